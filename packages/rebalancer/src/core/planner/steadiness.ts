@@ -32,6 +32,8 @@ export interface Steadiness {
   /** D: squared deviations of whole nodes, relative to their averages, and how many there were. */
   readonly deviation: Float64Array
   readonly observed: Float64Array
+  /** D: readings in a row in which no node carried any of it, up to `window`. */
+  readonly idle: Uint8Array
   /** Nodes that deviated last time, with the direction, by id. */
   suspects: ReadonlyMap<string, 1 | -1>
 }
@@ -42,6 +44,7 @@ export const makeSteadiness = (shards: number, dimensions: number): Steadiness =
   readings: new Uint8Array(shards),
   deviation: new Float64Array(dimensions).fill(firstGuessWeight * noiseAtFirst ** 2),
   observed: new Float64Array(dimensions).fill(firstGuessWeight),
+  idle: new Uint8Array(dimensions),
   suspects: new Map()
 })
 
@@ -56,6 +59,7 @@ export interface SteadyLoads {
 /** Takes one more reading in. `layout` holds it; `ids` names its nodes. */
 export const takeReading = (memory: Steadiness, layout: Layout, ids: ReadonlyArray<string>): SteadyLoads => {
   const sums = sumByLeader(memory, layout)
+  forgetEndedLoads(memory, sums)
   followCommonChange(memory, sums)
   const jumped = findJumps(memory, sums, ids)
   const { average, readings } = memory
@@ -108,6 +112,19 @@ const sumByLeader = ({ average, readings }: Steadiness, layout: Layout): NodeSum
     }
   }
   return sums
+}
+
+/**
+ * Drops a kind of load that no node has carried for a whole window. Its averages would only shrink, all alike, and so the node that was hot
+ * last would stay hot for ever.
+ */
+const forgetEndedLoads = ({ average, idle }: Steadiness, { dimensions, read }: NodeSums): void => {
+  for (let d = 0; d < dimensions; d++) {
+    const isCarried = read.some((load, index) => index % dimensions === d && load > 0)
+    idle[d] = isCarried ? 0 : Math.min(window, idle[d]! + 1)
+    if (idle[d]! < window) continue
+    for (let index = d; index < average.length; index += dimensions) average[index] = 0
+  }
 }
 
 /** Scales the averages by what the median node's load changed by. */
