@@ -67,8 +67,10 @@ const calls: ReadonlyMap<string, Call> = new Map<string, Call>([
       request: new Map(),
       answer: new Map<number, Field>([
         [1, header],
+        [2, { name: "version", holds: "text" }],
         [4, { name: "leader", holds: "uint64" }],
-        [6, { name: "raftTerm", holds: "uint64" }]
+        [6, { name: "raftTerm", holds: "uint64" }],
+        [7, { name: "raftAppliedIndex", holds: "uint64" }]
       ])
     }
   ],

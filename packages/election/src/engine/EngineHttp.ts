@@ -3,11 +3,12 @@
  *
  * No redirect is followed, so that credentials go nowhere but to the node they are for.
  */
+import { type HttpFailure, makeHttpPool } from "@coterie/membership/httpPool"
 import { Duration, Effect, Metric, RcMap, Redacted, type Scope, Semaphore } from "effect"
-import { errors, Pool } from "undici"
 
 import { ProtocolViolation, TimedOut, Unavailable } from "../ConsensusGroups.ts"
 import type { GrpcAnswer } from "../core/etcdGrpc.ts"
+import { makeGrpcChannel } from "./grpcChannel.ts"
 import type { EngineTls } from "./optionFields.ts"
 
 /** A node's HTTP API. */
@@ -79,10 +80,9 @@ export const makeEngineHttp = (options: EngineHttpOptions): Effect.Effect<Engine
     const withLine = <A>(
       { origin, tls }: HttpNode,
       purpose: LineKey["purpose"],
-      { body }: HttpQuestion,
       use: (line: Line) => Effect.Effect<A, Silence>
     ) =>
-      RcMap.get(lines, { origin, tls, purpose, isGrpc: typeof body === "object" }).pipe(
+      RcMap.get(lines, { origin, tls, purpose }).pipe(
         Effect.mapError(
           () => new Unavailable({ detail: `already connected to ${linesMax} ${options.engine} nodes` })
         ),
@@ -94,16 +94,16 @@ export const makeEngineHttp = (options: EngineHttpOptions): Effect.Effect<Engine
       const { method, path } = question
       yield* Metric.update(Metric.withAttributes(requests, { method, path }), 1)
       options.onRequest?.(method, path, origin)
-      return yield* exchange(line, origin, question)
+      return yield* Effect.mapError(line.exchange(question), (failure) => silenceOf(failure, origin))
     })
 
     return {
       ask: (node, question) =>
-        withLine(node, "ask", question, (line) => send(line, node, question)).pipe(within(question.timeout)),
+        withLine(node, "ask", (line) => send(line, node, question)).pipe(within(question.timeout)),
       time: (node, question) =>
-        withLine(node, "time", question, (line) =>
-          line.turn.withPermits(1)(timeOne(line, send(line, node, question)))
-        ).pipe(within(question.timeout))
+        withLine(node, "time", (line) => line.turn.withPermits(1)(timeOne(send(line, node, question)))).pipe(
+          within(question.timeout)
+        )
     }
   })
 
@@ -124,36 +124,33 @@ interface LineKey {
   readonly tls: EngineTls | undefined
   /** Timed requests have a connection of their own, so that they never queue behind others. */
   readonly purpose: "ask" | "time"
-  readonly isGrpc: boolean
 }
+
+type LineAnswer = HttpAnswer & { readonly wasConnected: boolean }
 
 interface Line {
-  readonly pool: Pool
+  readonly exchange: (question: HttpQuestion) => Effect.Effect<LineAnswer, HttpFailure>
   readonly turn: Semaphore.Semaphore
-  /** Connections opened so far. */
-  readonly opened: () => number
 }
 
-const openLine = ({ isGrpc, origin, purpose, tls }: LineKey, maxResponseSize: number) =>
-  Effect.acquireRelease(
-    Effect.sync((): Line => {
-      const pool = new Pool(origin, {
-        connections: purpose === "time" ? 1 : 4,
-        // HTTP/1.1 as documented, but for gRPC.
-        allowH2: isGrpc,
-        keepAliveTimeout: 120_000,
-        // Deadlines are Effect's; undici's own would only cut them short.
-        headersTimeout: 0,
-        bodyTimeout: 0,
-        maxResponseSize,
-        connect: { ...(tls === undefined ? {} : connectOptions(tls)), ...(isGrpc ? { useH2c: true } : {}) }
-      })
-      let opened = 0
-      pool.on("connect", () => (opened += 1))
-      return { pool, turn: Semaphore.makeUnsafe(1), opened: () => opened }
-    }),
-    ({ pool }) => Effect.promise(() => pool.destroy())
-  )
+const openLine = Effect.fnUntraced(function* (
+  key: LineKey,
+  answerBytesMax: number
+): Effect.fn.Return<Line, never, Scope.Scope> {
+  const tls = key.tls && connectOptions(key.tls)
+  const origin = new URL(key.origin)
+  const overHttp = yield* makeHttpPool({ connections: key.purpose === "time" ? 1 : 4, tls })
+  const overGrpc = yield* makeGrpcChannel(key.origin, tls)
+  return {
+    turn: Semaphore.makeUnsafe(1),
+    exchange: ({ body, headers, method, path, query }) => {
+      const request = { path: query === undefined ? path : `${path}?${query}`, headers, answerBytesMax }
+      return typeof body === "object"
+        ? Effect.map(overGrpc({ ...request, body }), (reply) => ({ ...reply, body: "" }))
+        : overHttp({ ...request, origin, method, body })
+    }
+  }
+})
 
 const connectOptions = ({ ca, cert, key, rejectUnauthorized, servername }: EngineTls) => ({
   rejectUnauthorized,
@@ -163,53 +160,11 @@ const connectOptions = ({ ca, cert, key, rejectUnauthorized, servername }: Engin
   ...(servername === undefined ? {} : { servername })
 })
 
-const exchange = ({ pool }: Line, origin: string, question: HttpQuestion) =>
-  Effect.tryPromise({
-    try: async (signal): Promise<HttpAnswer> => {
-      const { body, headers, statusCode, trailers } = await pool.request({
-        method: question.method,
-        path: question.query === undefined ? question.path : `${question.path}?${question.query}`,
-        headers: question.headers,
-        body: question.body ?? null,
-        signal
-      })
-      const { location } = headers
-      if (typeof question.body === "object") {
-        const frame = await body.bytes()
-        // A failure without a body has its status among the headers.
-        const { "grpc-message": message = "", "grpc-status": code } = { ...headers, ...trailers }
-        const grpc = { code: Number(code), message: String(message), frame }
-        return { status: statusCode, body: "", ...(code === undefined ? {} : { grpc }) }
-      }
-      return {
-        status: statusCode,
-        body: await body.text(),
-        location: typeof location === "string" ? location : undefined
-      }
-    },
-    catch: (cause) => silenceOf(cause, origin)
-  })
-
 /** Times the request; a first one that had to connect only warms the connection and is sent again. */
-const timeOne = (line: Line, send: Effect.Effect<HttpAnswer, Silence>) =>
-  Effect.gen(function* () {
-    const openedBefore = line.opened()
-    const first = yield* Effect.timed(send)
-    return line.opened() === openedBefore ? first : yield* Effect.timed(send)
-  })
+const timeOne = Effect.fnUntraced(function* (send: Effect.Effect<LineAnswer, Silence>) {
+  const first = yield* Effect.timed(send)
+  return first[1].wasConnected ? first : yield* Effect.timed(send)
+})
 
-const silenceOf = (cause: unknown, origin: string): Silence => {
-  const detail = `${origin}: ${causeText(cause)}`
-  return violations.some((violation) => cause instanceof violation)
-    ? new ProtocolViolation({ detail })
-    : new Unavailable({ detail })
-}
-
-/** Failures that are the other side's doing: it speaks, but no HTTP that we accept. */
-const violations = [errors.HTTPParserError, errors.HeadersOverflowError, errors.ResponseExceededMaxSizeError]
-
-/** An error of several connection attempts has a code and no message. */
-const causeText = (cause: unknown): string => {
-  if (!(cause instanceof Error)) return String(cause)
-  return cause.message === "" && "code" in cause ? String(cause.code) : cause.message
-}
+const silenceOf = ({ detail, kind }: HttpFailure, origin: string): Silence =>
+  new (kind === "unreachable" ? Unavailable : ProtocolViolation)({ detail: `${origin}: ${detail}` })

@@ -21,7 +21,9 @@ it("answers become what the JSON gateway gives", () => {
   assert.deepStrictEqual(JSON.parse(read(statusPath, hex(recorded[statusPath])).body), {
     header: { member_id: id },
     leader: id,
-    raftTerm: "2"
+    version: "3.4.23",
+    raftTerm: "2",
+    raftAppliedIndex: "4"
   })
   const list = "/v3/cluster/member/list"
   assert.deepStrictEqual(JSON.parse(read(list, hex(recorded[list])).body), {

@@ -36,6 +36,19 @@ describe.skipIf(!isAbleTo)(`${newest.name}, asked over gRPC where its gateway do
     }).pipe(Effect.scoped)
   )
 
+  // An answer's body and trailers arrive together about once in 150 calls.
+  it.live("loses no answer in a thousand readings", () =>
+    Effect.gen(function* () {
+      const { certificate, files, key } = yield* selfSigned
+      const { program } = newest
+      const { nodes } = yield* startEtcdCluster({ program, nodes: 1, tls: files, separateHttp: true })
+      const tls = { ca: certificate, cert: certificate, key: Redacted.make(key) }
+      const groups = yield* driverAt(present(nodes[0]).clientUrl, { ...timing, tls })
+      for (let reading = 0; reading < 1000; reading++)
+        assert.lengthOf((yield* groups.status("default")).voters, 1)
+    }).pipe(Effect.scoped)
+  )
+
   it.live("hands over where HTTP has a port of its own, and to the user of a certificate", () =>
     Effect.gen(function* () {
       const { certificate, files, key } = yield* selfSigned

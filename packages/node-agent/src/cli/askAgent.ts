@@ -87,7 +87,7 @@ const explain = (
 const explainSilence = (endpoint: string, code: string): string => {
   if (/CERT|SIGNATURE/.test(code))
     return `the certificate of ${endpoint} is not trusted (${code}); --ca-file and COTERIE_CA_FILE name its authority`
-  return /^(ECONNRESET|UND_ERR_SOCKET)$/.test(code) && endpoint.startsWith("http:")
+  return code === "ECONNRESET" && endpoint.startsWith("http:")
     ? `${endpoint} closed the connection; if its api.tls is set, the address begins with https://`
     : `no agent answers at ${endpoint}; is it running? --endpoint and COTERIE_ENDPOINT name another`
 }

@@ -4,7 +4,6 @@ import { userInfo } from "node:os"
 import { NodeHttpClient } from "@effect/platform-node"
 import { Effect, Layer, Option, Redacted } from "effect"
 import { HttpClient, HttpClientRequest } from "effect/http"
-import { Agent as Dispatcher } from "undici"
 
 import { reasonHeader, userHeader } from "../api/callerHeaders.ts"
 import { readArmoured } from "../config/readArmoured.ts"
@@ -16,18 +15,14 @@ import { CaFile, Endpoint, Reason, TokenFile } from "./options.ts"
 const unusable = (file: string) => (detail: string) =>
   new CliFailure({ code: exitCode.usage, detail: `${file} ${detail}` })
 
-/** Event streams are silent between decisions, so bodies have no deadline. */
-const dispatcher = Layer.effect(
-  NodeHttpClient.Dispatcher,
+/** Trusts the authority that `--ca-file` names. */
+const connections = Layer.unwrap(
   Effect.gen(function* () {
     const file = yield* CaFile
     const ca = Option.isNone(file)
       ? undefined
       : yield* Effect.mapError(readArmoured(file.value), unusable(file.value))
-    return yield* Effect.acquireRelease(
-      Effect.sync(() => new Dispatcher({ bodyTimeout: 0, ...(ca === undefined ? {} : { connect: { ca } }) })),
-      (made) => Effect.promise(() => made.destroy())
-    )
+    return NodeHttpClient.layerNodeHttpOptions({ ca })
   })
 )
 
@@ -74,4 +69,4 @@ export const httpClient = Layer.effect(
       )
     )
   })
-).pipe(Layer.provide(NodeHttpClient.layerUndiciNoDispatcher), Layer.provide(dispatcher))
+).pipe(Layer.provide(connections))
