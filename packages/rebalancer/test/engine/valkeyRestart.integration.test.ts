@@ -55,6 +55,14 @@ const makeFill = Effect.fn(function* (nodes: ReadonlyArray<EngineNode>) {
     })
 })
 
+const wantsNoMove = new Set(["balanced", "nothingToMove"])
+
+/** By the keys that the servers count. */
+const fullestOverMean = Effect.fn(function* ({ command, primaries, replicas }: ValkeyCluster) {
+  const keys = (yield* Effect.forEach([...primaries, ...replicas], (node) => command(node, "DBSIZE"))).map(Number)
+  return (Math.max(...keys) * keys.length) / keys.reduce((sum, count) => sum + count)
+})
+
 describe.skipIf(!requireEngine("valkey", "moves during a rolling restart").available)(
   "a rolling restart",
   () => {
@@ -130,10 +138,11 @@ describe.skipIf(!requireEngine("valkey", "moves during a rolling restart").avail
               yield* fill(round % 3)
               yield* restart(servers, node)
             }
-            // The plan wants every slot where it is.
-            yield* Effect.repeat(rebalancer.sweepOnce, {
+            yield* Effect.repeat(Effect.all([rebalancer.sweepOnce, fullestOverMean(servers)]), {
               schedule: Schedule.spaced("200 millis"),
-              until: ({ action }) => action._tag === "Skipped" && action.reason._tag === "balanced"
+              // Moves start at 1.1, and only beyond the noise that the planner has seen: bursts of writes are much noise.
+              until: ([{ action }, fullest]) =>
+                action._tag === "Skipped" && wantsNoMove.has(action.reason._tag) && fullest <= 1.2
             })
             const times = [...Map.groupBy(moved, (slot) => slot).values()].map(({ length }) => length)
             assert.isAbove(times.length, 50, "slots had to move")
