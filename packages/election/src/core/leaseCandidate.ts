@@ -58,11 +58,25 @@ export const countCandidateVote = (
   return settleBid(state, { ...bid, votes }, nowMillis)
 }
 
-/** Notes who refused the bid. */
-export const countRefusal = (state: LeasedQuorumState, from: string, epoch: number): LeasedQuorumState => {
+/**
+ * Notes who refused the bid. If the vote went to the bid of a preferred member, this node waits for its turn anew. A random pause would not
+ * part two bids: it may be shorter than a poll, or than a write to a slow disk.
+ */
+export const countRefusal = (
+  state: LeasedQuorumState,
+  from: string,
+  { epoch, grant }: LeaseAnswer,
+  nowMillis: number
+): LeasedQuorumState => {
   const { role } = state
   if (role._tag !== "Candidate" || role.bid.epoch !== epoch || role.bid.refusedBy.includes(from)) return state
-  return { ...state, role: { ...role, bid: { ...role.bid, refusedBy: [...role.bid.refusedBy, from] } } }
+  const givesWay =
+    grant?.established === false && preferredTo(state, state.self, nowMillis).includes(grant.holder)
+  return {
+    ...state,
+    role: { ...role, bid: { ...role.bid, refusedBy: [...role.bid.refusedBy, from] } },
+    openSinceMillis: givesWay ? undefined : state.openSinceMillis
+  }
 }
 
 /** A bid fails when half a heartbeat, or more after each that was late, runs out or too many refused; refusals only mean "not yet", so the next try comes sooner. */

@@ -292,7 +292,7 @@ const countVerdict = (
   nowMillis: number
 ): Step => {
   if (answer.verdict !== "granted") {
-    return [answer.kind === "bid" ? countRefusal(state, from, answer.epoch) : state, nothing]
+    return [answer.kind === "bid" ? countRefusal(state, from, answer, nowMillis) : state, nothing]
   }
   switch (state.role._tag) {
     case "Follower":
