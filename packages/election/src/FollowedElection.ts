@@ -1,9 +1,10 @@
 /**
  * The election as a node sees it that has no vote: it asks the voters who leads, and never leads itself.
  */
-import { type Member, Membership, monotonicMillis, NodeId, PeerCalls } from "@coterie/membership"
+import { type Member, Membership, monotonicMillis, type NodeId, PeerCalls } from "@coterie/membership"
 import { Duration, Effect, Layer, Option, Order, Schedule, Schema, Stream, SubscriptionRef } from "effect"
 
+import { hintCall, leadershipCall, noVote, Now } from "./answerFollowers.ts"
 import { explainCall } from "./clusterLeader.ts"
 import { Election, type Leadership, NotLeading, type Quorum } from "./Election.ts"
 import { LeadershipExplanation } from "./LeadershipExplanation.ts"
@@ -11,7 +12,7 @@ import { LeadershipExplanation } from "./LeadershipExplanation.ts"
 /** What is followed. */
 export interface FollowOptions {
   readonly voters: ReadonlyArray<NodeId>
-  /** Time between two questions, and for an answer; longer where many ask. */
+  /** Time between two questions, and for an answer; longer where many ask, and while nothing changes. */
   readonly interval: Duration.Duration
   /** Silence of all voters after which nobody is known to lead. */
   readonly deadAfter: Duration.Duration
@@ -22,29 +23,13 @@ export interface FollowOptions {
 /** Questions that all followers together put to the voters in a second, about. */
 const questionsPerSecond = 100
 
-const leadershipCall = "leader.now"
-/** What a voter knows of leadership. */
-const Now = Schema.Struct({
-  leader: Schema.NullOr(NodeId),
-  term: Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)),
-  quorum: Schema.Struct({ alive: Schema.Int, needed: Schema.Int, present: Schema.Boolean })
-})
-type Now = typeof Now.Type
-const noVote = "noVote"
+/** While nothing changes, each follower waits this long per member between two questions. */
+const calmMillisPerMember = 1000
+const calmMillisMax = 60_000
+
 const Answer = Schema.Union([Now, Schema.Literal(noVote)])
 type Answer = typeof Answer.Type
 const decodeAnswer = Schema.decodeUnknownEffect(Answer)
-
-/** Tells followers who leads, or that this node follows too, until the scope closes. */
-export const answerFollowers = (election: Election["Service"], calls: PeerCalls["Service"], votes: boolean) =>
-  calls.answer(
-    leadershipCall,
-    Effect.fnUntraced(function* () {
-      if (!votes) return noVote
-      const { leader = null, term } = yield* election.leadership
-      return { leader, term, quorum: { ...(yield* election.quorum) } }
-    })
-  )
 
 /** `Election` of a node without a vote. */
 export const FollowedElection = {
@@ -114,9 +99,13 @@ const follow = Effect.fnUntraced(function* (
   const warnNoVoters = makeWarnNoVoters(self, options)
   /** Start of the first round that nobody has answered; pauses in between are nobody's silence. */
   let silentSinceMillis: number | undefined
+  const calm = yield* makeCalm(options)
 
   const look = Effect.gen(function* () {
-    silentSinceMillis ??= yield* monotonicMillis
+    const nowMillis = yield* monotonicMillis
+    if (calm.lasts(nowMillis)) return
+    const noteAnswer = calm.ask(nowMillis)
+    silentSinceMillis ??= nowMillis
     const { term } = (yield* SubscriptionRef.get(told)).leadership
     const isNews = (said: Answer) => said === noVote || !termsFence || said.term >= term
     const answers = yield* askVoters(
@@ -129,6 +118,7 @@ const follow = Effect.fnUntraced(function* (
     const now = bestOf(known, termsFence)
     if (now === undefined) return
     silentSinceMillis = undefined
+    noteAnswer(now, yield* members)
     const leadership = { leader: now.leader ?? undefined, term: Math.max(term, now.term) }
     yield* SubscriptionRef.set(told, { quorum: now.quorum, leadership })
   })
@@ -146,6 +136,33 @@ const follow = Effect.fnUntraced(function* (
     }))
   })
   yield* Effect.forkScoped(Effect.repeat(forgetWhenSilent, Schedule.spaced(interval)))
+})
+
+/**
+ * Spares the voters questions while all of them live and the last answer promised a hint. The hint ends the calm. So does any change of
+ * membership, because a voter that is dead or cut off sends no hint.
+ */
+const makeCalm = Effect.fnUntraced(function* ({ voters }: FollowOptions) {
+  let calm = { untilMillis: -Infinity }
+  const end = Effect.sync(() => void (calm = { untilMillis: -Infinity }))
+  yield* (yield* PeerCalls).answer(hintCall, () => Effect.as(end, null))
+  yield* (yield* Membership).changes.pipe(
+    Stream.runForEach(() => end),
+    Effect.forkScoped({ startImmediately: true })
+  )
+  return {
+    lasts: (nowMillis: number): boolean => nowMillis < calm.untilMillis,
+    /** Returns what takes the answer. An answer that a hint has overtaken starts no calm. */
+    ask: (nowMillis: number) => {
+      const asked = calm
+      return (now: Now, members: ReadonlyArray<Member>): void => {
+        const living = members.filter(({ state }) => state === "alive").map(({ id }) => id)
+        const allLive = now.quorum.alive >= voters.length && voters.every((id) => living.includes(id))
+        if (now.hints === true && isSure(now) && allLive)
+          asked.untilMillis = nowMillis + Math.min(calmMillisMax, living.length * calmMillisPerMember)
+      }
+    }
+  }
 })
 
 /** Those that ask too, maybe. */

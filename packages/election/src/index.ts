@@ -43,7 +43,8 @@ export {
   NoLeader
 } from "./clusterLeader.ts"
 export { combineGroups } from "./combineGroups.ts"
-export { answerFollowers, FollowedElection, type FollowOptions } from "./FollowedElection.ts"
+export { answerFollowers } from "./answerFollowers.ts"
+export { FollowedElection, type FollowOptions } from "./FollowedElection.ts"
 export { FencedOut, fenced, type FencedResource, memoryFence } from "./fenced.ts"
 export { HeartbeatLeaseTransport } from "./HeartbeatLeaseTransport.ts"
 export { LeaderLease } from "./LeaderLease.ts"

@@ -1,0 +1,61 @@
+/** What voters tell the nodes without a vote: who leads when they ask, and a hint to ask again when that has changed. */
+import { NodeId, type PeerCalls } from "@coterie/membership"
+import { Duration, Effect, Schema, Stream } from "effect"
+
+import type { Election } from "./Election.ts"
+
+/** The call by which a follower asks a voter. */
+export const leadershipCall = "leader.now"
+
+/** The call by which a voter has a follower ask again. */
+export const hintCall = "leader.changed"
+
+/** What a voter knows of leadership. */
+export const Now = Schema.Struct({
+  leader: Schema.NullOr(NodeId),
+  term: Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)),
+  quorum: Schema.Struct({ alive: Schema.Int, needed: Schema.Int, present: Schema.Boolean }),
+  /** The voter sends a hint at the next change. Voters of earlier releases send none. */
+  hints: Schema.optionalKey(Schema.Boolean)
+})
+/** What a voter knows of leadership. */
+export type Now = typeof Now.Type
+
+/** The answer of a node that follows too. */
+export const noVote = "noVote"
+
+/** Maximum number of followers that wait for a hint. Further ones keep asking. */
+const waitingMax = 256
+const hintTimeout = Duration.seconds(1)
+
+/** Tells followers who leads, or that this node follows too, until the scope closes. */
+export const answerFollowers = Effect.fnUntraced(function* (
+  election: Election["Service"],
+  calls: PeerCalls["Service"],
+  votes: boolean
+) {
+  if (!votes) return yield* calls.answer(leadershipCall, () => Effect.succeed(noVote))
+  const waiting = new Set<NodeId>()
+  const hint = (follower: NodeId) =>
+    calls
+      .call(follower, { name: hintCall, payload: null, timeout: hintTimeout })
+      .pipe(
+        Effect.retry({ times: 2, while: ({ kind }) => kind !== "refused" }),
+        Effect.ignore({ log: "Debug" })
+      )
+  const hintAll = Effect.suspend(() => {
+    const followers = [...waiting]
+    waiting.clear()
+    return Effect.forkChild(Effect.forEach(followers, hint, { concurrency: "unbounded", discard: true }))
+  })
+  yield* Effect.forkScoped(Stream.runForEach(election.changes, () => hintAll))
+  yield* calls.answer(
+    leadershipCall,
+    Effect.fnUntraced(function* (from) {
+      // Before leadership is read, so that no change falls between.
+      if (waiting.size < waitingMax) waiting.add(from)
+      const { leader = null, term } = yield* election.leadership
+      return { leader, term, quorum: { ...(yield* election.quorum) }, hints: waiting.has(from) }
+    })
+  )
+})
