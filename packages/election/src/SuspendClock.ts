@@ -7,7 +7,7 @@
 import { platform, uptime } from "node:os"
 
 import { monotonicMillis } from "@coterie/membership"
-import { Context, Effect, Layer } from "effect"
+import { Context, DateTime, Effect, Layer } from "effect"
 
 /** Time that the machine was suspended since some fixed moment, in ms; never falls. By default none. */
 export const SuspendClock: Context.Reference<{ readonly suspendedMillis: () => number }> = Context.Reference(
@@ -27,6 +27,9 @@ const noticedMillis = 50
 /** A reading that took longer says nothing about either clock. */
 const readingMillisMax = 5
 
+/** The uptime is read this often even if the wall clock shows no leap: it may have been set back. */
+const rereadMillis = 1000
+
 /**
  * Suspended time as the growth of one clock that counts it (`uptime`) beyond one that does not. Readings that were interrupted in between
  * are ignored: an acceptor whose clock jumps ahead without cause would lend its vote twice.
@@ -34,6 +37,7 @@ const readingMillisMax = 5
 export const makeSuspendClock = (clocks: {
   readonly uptimeMillis: () => number
   readonly monotonicMillis: () => number
+  readonly wallMillis: () => number
 }): { readonly suspendedMillis: () => number } => {
   const aheadMillis = (): number | undefined => {
     const before = clocks.monotonicMillis()
@@ -42,10 +46,17 @@ export const makeSuspendClock = (clocks: {
   }
   let origin = aheadMillis()
   let suspended = 0
+  let read = { atMillis: -Infinity, wallAhead: 0 }
   return {
     suspendedMillis: () => {
+      // Reading the uptime opens a file. The wall clock is cheap and leaps in a suspend too, so it tells when to read.
+      const atMillis = clocks.monotonicMillis()
+      const wallAhead = clocks.wallMillis() - atMillis
+      const hasLeapt = Math.abs(wallAhead - read.wallAhead) > readingMillisMax
+      if (!hasLeapt && atMillis - read.atMillis < rereadMillis) return suspended
       const ahead = aheadMillis()
       if (ahead === undefined) return suspended
+      read = { atMillis, wallAhead }
       origin ??= ahead
       if (ahead - origin - suspended >= noticedMillis) suspended = ahead - origin
       return suspended
@@ -54,7 +65,7 @@ export const makeSuspendClock = (clocks: {
 }
 
 /**
- * Counts suspended time by the uptime of the operating system, read at every look at a lease. On Linux only: elsewhere the monotonic clock
+ * Counts suspended time by the uptime of the operating system. On Linux only: elsewhere the monotonic clock
  * counts it already, or the uptime follows the wall clock, which may jump.
  */
 export const layerSuspendClock: Layer.Layer<never> =
@@ -62,6 +73,7 @@ export const layerSuspendClock: Layer.Layer<never> =
     ? Layer.sync(SuspendClock, () =>
         makeSuspendClock({
           uptimeMillis: () => uptime() * 1000,
+          wallMillis: () => DateTime.toEpochMillis(DateTime.nowUnsafe()),
           monotonicMillis: () => Number(process.hrtime.bigint()) / 1e6
         })
       )

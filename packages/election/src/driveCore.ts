@@ -39,16 +39,22 @@ export const driveCore = Effect.fnUntraced(function* <Event, Act>(core: Core<Eve
   const { nowMillis, settled = Effect.void } = core
   const turn = yield* Semaphore.make(1)
   let stepped = Latch.makeUnsafe()
+  /** Waking too early is harmless, so only an earlier deadline replaces the timer. */
+  const sooner = Latch.makeUnsafe()
+  let wakesAtMillis = Infinity
 
   const apply = (event: Event) =>
     Effect.gen(function* () {
-      const stepping = core.step(event, yield* nowMillis)
+      const now = yield* nowMillis
+      const stepping = core.step(event, now)
       const acts = Effect.isEffect(stepping) ? yield* stepping : stepping
       yield* Effect.forEach(acts, core.perform, { discard: true })
       yield* settled
       const before = stepped
       stepped = Latch.makeUnsafe()
       before.openUnsafe()
+      const deadline = core.deadlineMillis(now)
+      if (deadline < wakesAtMillis || deadline <= now) sooner.openUnsafe()
       return acts
     }).pipe(Effect.uninterruptible, turn.withPermits(1))
 
@@ -58,19 +64,14 @@ export const driveCore = Effect.fnUntraced(function* <Event, Act>(core: Core<Eve
       return holds() ? Effect.void : Effect.andThen(next.await, until(holds))
     })
 
-  /** Sleeps until the core is due; false when a step came first, after which it may be due at another time. */
-  const due = Effect.gen(function* () {
-    const next = stepped
-    const now = yield* nowMillis
-    const left = core.deadlineMillis(now) - now
-    if (left <= 0) return true
-    const slept = Number.isFinite(left) ? Effect.sleep(Math.ceil(left)) : Effect.never
-    return yield* Effect.raceFirst(Effect.as(next.await, false), Effect.as(slept, true))
+  const tickOrSleep = Effect.flatMap(nowMillis, (now): Effect.Effect<unknown> => {
+    sooner.closeUnsafe()
+    wakesAtMillis = core.deadlineMillis(now)
+    return wakesAtMillis <= now
+      ? apply(core.tick)
+      : Effect.timeoutOption(sooner.await, Math.ceil(wakesAtMillis - now))
   })
-  yield* Effect.flatMap(due, (isDue) => (isDue ? apply(core.tick) : Effect.void)).pipe(
-    Effect.forever,
-    Effect.forkScoped
-  )
+  yield* Effect.forkScoped(Effect.forever(tickOrSleep))
 
   return { apply, until } satisfies CoreDriver<Event, Act>
 })

@@ -14,21 +14,29 @@ export const makeLeadershipReader = () => {
 }
 
 /** What one node tells of leadership; a slow listener hears the latest only. */
-export const makeLeadershipNews = Effect.map(
-  PubSub.sliding<Leadership>({ capacity: 1, replay: 1 }),
-  (latest) => ({
+export const makeLeadershipNews = Effect.gen(function* () {
+  const latest = yield* PubSub.sliding<Leadership>({ capacity: 1, replay: 1 })
+  const events = yield* PubSub.sliding<undefined>({ capacity: 1, replay: 1 })
+  let told: Leadership | undefined
+  return {
     /** Takes the leadership after every event, changed or not. */
-    announce: (leadership: Leadership) => Effect.asVoid(PubSub.publish(latest, leadership)),
-    changes: Stream.changesWith(
-      Stream.fromPubSub(latest),
-      (one, other) => one.leader === other.leader && one.term === other.term
-    ),
+    announce: (leadership: Leadership): Effect.Effect<void> =>
+      Effect.suspend(() => {
+        const isNews = told === undefined || !isSame(told, leadership)
+        told = leadership
+        const happened = PubSub.publish(events, undefined)
+        return isNews ? Effect.andThen(PubSub.publish(latest, leadership), happened) : happened
+      }),
+    changes: Stream.changesWith(Stream.fromPubSub(latest), isSame),
     /** Waits until this holds after an event. */
     until: (holds: Effect.Effect<boolean>): Effect.Effect<void> =>
-      Stream.fromPubSub(latest).pipe(
+      Stream.fromPubSub(events).pipe(
         Stream.filterEffect(() => holds),
         Stream.runHead,
         Effect.asVoid
       )
-  })
-)
+  }
+})
+
+const isSame = (one: Leadership, other: Leadership): boolean =>
+  one.leader === other.leader && one.term === other.term

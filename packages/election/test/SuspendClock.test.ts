@@ -5,7 +5,7 @@ import { layerSuspendClock, SuspendClock } from "../src/index.ts"
 import { makeSuspendClock } from "../src/SuspendClock.ts"
 
 /** Two clocks that a test moves. */
-const machine = () => {
+const machine = (wallStandsStill = false) => {
   let up = 5000
   let monotonic = 100
   let lost = 0
@@ -20,7 +20,8 @@ const machine = () => {
           lost = 0
           return now
         },
-        monotonicMillis: () => monotonic
+        monotonicMillis: () => monotonic,
+        wallMillis: () => (wallStandsStill ? monotonic : up)
       }),
     run: (millis: number) => {
       up += millis
@@ -37,6 +38,15 @@ const machine = () => {
 }
 
 describe("SuspendClock", () => {
+  it("notices a suspend within a second where the wall clock hides it", () => {
+    const { clock, run, suspend } = machine(true)
+    const { suspendedMillis } = clock()
+    assert.strictEqual(suspendedMillis(), 0)
+    suspend(8000)
+    run(1000)
+    assert.strictEqual(suspendedMillis(), 8000)
+  })
+
   it("counts time that the machine slept, and none that it ran", () => {
     const { clock, run, suspend } = machine()
     const { suspendedMillis } = clock()
