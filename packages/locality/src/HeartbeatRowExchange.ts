@@ -71,6 +71,7 @@ const make = Effect.fnUntraced(function* () {
   yield* heartbeats.ride({
     name: "locality.rows",
     audience: "everybody",
+    maySkipRepeats: true,
     request: messageTo,
     onTick: Effect.void,
     onBeat: (from, payload) => (payload === undefined ? Effect.undefined : take(from, payload)),

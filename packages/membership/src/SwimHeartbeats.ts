@@ -4,7 +4,7 @@
  * SWIM says who is alive; beats carry what riders have to say. Every round the voters beat each other, for elections, and every node beats two
  * more members at random, which brings documents to everybody in a few rounds, however many there are.
  */
-import { Duration, Effect, FiberMap, Layer, Schedule, Schema } from "effect"
+import { Duration, Effect, FiberMap, Layer, Schedule, Schema, Stream } from "effect"
 
 import { votersMax } from "./core/clusterLimits.ts"
 import { heartbeatLoop } from "./heartbeatMetrics.ts"
@@ -48,13 +48,27 @@ export class SwimHeartbeatsInvalid extends Schema.TaggedError<SwimHeartbeatsInva
 
 const build = Effect.fnUntraced(function* (input: SwimHeartbeatsOptionsInput) {
   const { deadAfter, interval, voters } = yield* checked(SwimHeartbeatsOptions, SwimHeartbeatsInvalid, input)
-  const { self } = yield* Membership
+  const { changes, self } = yield* Membership
   const calls = yield* PeerCalls
   const configured = voters.toSorted()
   // A node without a vote takes no part in elections, whoever beats it.
   const riders = makeRiders((peer) => configured.includes(self) && configured.includes(peer))
   const inFlight = yield* FiberMap.make<NodeId>()
-  const round = makeSwimRound({ self, configured, interval, swim: yield* Swim, calls, riders, inFlight })
+  const told = new Map<NodeId, string>()
+  // A voter that has restarted has forgotten what it was told.
+  yield* Effect.forkScoped(
+    Stream.runForEach(changes, ({ member }) => Effect.sync(() => told.delete(member.id)))
+  )
+  const round = makeSwimRound({
+    self,
+    configured,
+    interval,
+    swim: yield* Swim,
+    calls,
+    riders,
+    inFlight,
+    told
+  })
 
   const answered = Effect.ignore(FiberMap.awaitEmpty(inFlight))
 

@@ -120,6 +120,7 @@ const make = Effect.fnUntraced(function* <A>(
   yield* heartbeats.ride({
     name: rider,
     audience: "everybody",
+    maySkipRepeats: true,
     request: () => Effect.sync(revision),
     onTick: Effect.void,
     onBeat: (from, payload) => Effect.map(hear(from, payload), revision),

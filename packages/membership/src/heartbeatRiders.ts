@@ -13,6 +13,8 @@ export type Payloads = Readonly<Record<string, Schema.Json>>
 export interface Riders {
   readonly ride: (rider: HeartbeatRider) => Effect.Effect<void, never, Scope.Scope>
   readonly request: (peer: NodeId) => Effect.Effect<Payloads>
+  /** Whether the riders of all these payloads allow it. */
+  readonly maySkipRepeats: (payloads: Payloads) => boolean
   readonly onTick: Effect.Effect<void>
   readonly onBeat: (from: NodeId, payloads: Payloads) => Effect.Effect<Payloads>
   readonly onReply: (from: NodeId, payloads: Payloads) => Effect.Effect<void>
@@ -57,6 +59,8 @@ export const makeRiders = (isConfigured: (peer: NodeId) => boolean = () => true)
         () => Effect.sync(() => riders.delete(rider.name))
       ),
     request: (peer) => gather(peer, (rider) => rider.request(peer)),
+    maySkipRepeats: (payloads) =>
+      Object.keys(payloads).every((name) => riders.get(name)?.maySkipRepeats === true),
     onTick: Effect.suspend(() =>
       Effect.forEach(riders.values(), ({ name, onTick }) => guarded(name, onTick), { discard: true })
     ),

@@ -21,10 +21,11 @@ export const encodeReply = Schema.encodeEffect(Schema.fromJsonString(HeartbeatRe
 export const encodePayload = Schema.encodeEffect(Schema.fromJsonString(Schema.Json))
 
 /** Reads the payload of a call or its answer, or fails with what is wrong with it. */
-export const decodePayload = (text: string): Effect.Effect<Schema.Json, string> =>
-  decodeWith(decodeJson, text)
+export const decodePayload = (text: string): Effect.Effect<Schema.Json, string> => decodeWith(parseJson, text)
 
-const decodeJson = Schema.decodeEffect(Schema.fromJsonString(Schema.Json))
+const parseJson = Schema.decodeEffect(Schema.fromJsonString(Schema.Json))
+const parseRequest = Schema.decodeEffect(Schema.fromJsonString(HeartbeatRequest))
+const parseReply = Schema.decodeEffect(Schema.fromJsonString(HeartbeatReply))
 
 /** The text is not what was expected; `detail` says where. */
 export interface Unreadable {
@@ -34,7 +35,7 @@ export interface Unreadable {
 
 /** Reads a request; a request in another protocol version is told apart from nonsense. */
 export const decodeRequest = (text: string): Effect.Effect<HeartbeatRequest, Unreadable> =>
-  decodeWith(Schema.decodeEffect(Schema.fromJsonString(HeartbeatRequest)), text).pipe(
+  decodeWith(parseRequest, text).pipe(
     Effect.mapError((detail) => {
       const spoken = spokenProtocol(text)
       return spoken === undefined || spoken === protocolVersion
@@ -45,7 +46,7 @@ export const decodeRequest = (text: string): Effect.Effect<HeartbeatRequest, Unr
 
 /** Reads a reply, or fails with what is wrong with it. */
 export const decodeReply = (text: string): Effect.Effect<HeartbeatReply, string> =>
-  decodeWith(Schema.decodeEffect(Schema.fromJsonString(HeartbeatReply)), text)
+  decodeWith(parseReply, text)
 
 /** The sentence for a node of another protocol version. */
 export const protocolMismatch = (spoken: number): string =>

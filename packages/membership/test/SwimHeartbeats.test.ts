@@ -148,6 +148,42 @@ describe("beats over SWIM", () => {
     )
   )
 
+  it.effect("of nodes without a vote reach a voter in every round with news, and seldom without", () =>
+    onNetwork((network) =>
+      Effect.gen(function* () {
+        const guests = "defghijklmnopqrs".split("")
+        const members = yield* startAll(network, [...voters, ...guests])
+        const log: Array<string> = []
+        let said = "old"
+        for (const [id, member] of Object.entries(members))
+          yield* ride(
+            member,
+            noting(id, log, {
+              audience: "everybody",
+              maySkipRepeats: true,
+              request: () => Effect.succeed(said)
+            })
+          )
+        const fromGuests = () => log.splice(0).filter((line) => /^a hears [d-s]/.test(line))
+        yield* pass(3)
+        fromGuests()
+        yield* pass(10)
+        assert.isBelow(fromGuests().length, 60, "20 are expected, of 160 rounds")
+        said = "new"
+        yield* pass(1.5)
+        assert.includeMembers(
+          fromGuests(),
+          guests.map((id) => `a hears ${id}: "new"`)
+        )
+        const insistent: Array<string> = []
+        yield* ride(members["d"], noting("d", insistent, { name: "insistent", audience: "everybody" }))
+        yield* pass(10)
+        const answered = insistent.filter((line) => line.startsWith("d is answered by a"))
+        assert.isAtLeast(answered.length, 9, "a rider that allows no skipping rides in every round")
+      })
+    )
+  )
+
   it.effect("to a silent peer end before the next round, and delay nobody else's", () =>
     onNetwork((network) =>
       Effect.gen(function* () {

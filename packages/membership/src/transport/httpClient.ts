@@ -1,4 +1,5 @@
 /** The sending side of the HTTP transport. */
+import type { AgentOptions } from "node:https"
 import type { TcpNetConnectOpts } from "node:net"
 import type { ConnectionOptions } from "node:tls"
 
@@ -19,7 +20,9 @@ export interface HttpClientOptions {
   /** Extra headers of every request, such as an authorization. */
   readonly headers?: Readonly<Record<string, string>> | undefined
   /** TLS options for `https` addresses: `ca`, `cert`, `key`, `servername` and so on. */
-  readonly tls?: (ConnectionOptions & Partial<TcpNetConnectOpts>) | undefined
+  readonly tls?:
+    | (ConnectionOptions & Partial<TcpNetConnectOpts> & Pick<AgentOptions, "maxCachedSessions">)
+    | undefined
   /** The cluster's keys, from `makeHttpSeal`: they seal both what is sent and what is answered. */
   readonly seal?: HttpSeal | undefined
 }
