@@ -5,7 +5,7 @@
  */
 import { promiseWork } from "@coterie/election/lead/promiseWork"
 import { untilProcessStops } from "@coterie/election/lead/untilProcessStops"
-import { checkOptions } from "@coterie/membership/options"
+import { checkOptions, OptionInvalid } from "@coterie/membership/options"
 import { Cause, Duration, Effect, Exit, Layer, References, type Schema, type Scope } from "effect"
 
 import { meet, RunOptions } from "./runShards/meet.ts"
@@ -84,21 +84,33 @@ export const runShards = async ({ run, signal, ...input }: RunShardsOptions): Pr
 
 const shardsAt = (input: (typeof RunOptions)["~type.make.in"], run: RunShardsOptions["run"]) =>
   Layer.unwrap(
-    Effect.map(checkOptions("runShards", RunOptions, input), (options) => {
-      const { capacity, expect, handOver, lease, name, ops, shards } = options
-      const running = Shards.layer({
-        name,
-        shards,
-        capacity,
-        handOver,
-        ...(expect === undefined ? {} : { expect }),
-        ...(run === undefined ? {} : { run: (shard) => runPromise(shard, run) }),
-        interval: Duration.divideUnsafe(lease, 4)
-      })
-      const asked = ops === undefined ? Layer.empty : Layer.provide(serving(ops), ShardDirectory.layer())
-      return Layer.provideMerge(asked, running).pipe(Layer.provide(meet(options)))
-    })
+    Effect.map(
+      Effect.andThen(refuseUnknown(input), checkOptions("runShards", RunOptions, input)),
+      (options) => {
+        const { capacity, expect, handOver, lease, name, ops, shards } = options
+        const running = Shards.layer({
+          name,
+          shards,
+          capacity,
+          handOver,
+          ...(expect === undefined ? {} : { expect }),
+          ...(run === undefined ? {} : { run: (shard) => runPromise(shard, run) }),
+          interval: Duration.divideUnsafe(lease, 4)
+        })
+        const asked = ops === undefined ? Layer.empty : Layer.provide(serving(ops), ShardDirectory.layer())
+        return Layer.provideMerge(asked, running).pipe(Layer.provide(meet(options)))
+      }
+    )
   )
+
+/** Callers in plain JavaScript have no compiler to find a misspelt option. */
+const refuseUnknown = (input: object): Effect.Effect<void> => {
+  const known = [...Object.keys(RunOptions.fields), "run", "signal"].toSorted()
+  const option = Object.keys(input).find((name) => !known.includes(name))
+  if (option === undefined) return Effect.void
+  const detail = `${option} is not an option; the options are ${known.join(", ")}`
+  return Effect.die(new OptionInvalid({ of: "runShards", option, detail }))
+}
 
 /** Loaded only where it is wanted. */
 const serving = (port: number) =>

@@ -59,7 +59,9 @@ const wantsNoMove = new Set(["balanced", "nothingToMove"])
 
 /** By the keys that the servers count. */
 const fullestOverMean = Effect.fn(function* ({ command, primaries, replicas }: ValkeyCluster) {
-  const keys = (yield* Effect.forEach([...primaries, ...replicas], (node) => command(node, "DBSIZE"))).map(Number)
+  const keys = (yield* Effect.forEach([...primaries, ...replicas], (node) => command(node, "DBSIZE"))).map(
+    Number
+  )
   return (Math.max(...keys) * keys.length) / keys.reduce((sum, count) => sum + count)
 })
 
