@@ -51,8 +51,9 @@ export const stepCoordinator = (
   return turn.effects
 }
 
-/** When the coordinator next wants a `Tick`. */
-export const coordinatorDeadlineMillis = ({ tickAtMillis }: CoordinatorState): number => tickAtMillis
+/** When the coordinator next wants a `Tick`; never while it knows of no shards. */
+export const coordinatorDeadlineMillis = ({ spaces, tickAtMillis, wanted }: CoordinatorState): number =>
+  spaces.size === 0 && wanted.size === 0 ? Infinity : tickAtMillis
 
 /**
  * Whether every shard that was let go has its next owner, or nobody can take it. When a coordinator resigns earlier, such a shard waits a whole
