@@ -30,7 +30,19 @@ const hearing = Schedule.upTo(Schedule.spaced("500 millis"), { duration: "5 seco
 
 /** Answers with who leads after it. */
 export const transferGroup = (blocks: Blocks, wanted: Wanted) =>
-  Effect.repeat(transferOnce(blocks, wanted), { schedule: hearing, while: mayAskAgain })
+  Effect.andThen(
+    Effect.repeat(isUnheard(blocks, wanted.to), { schedule: hearing, while: (unheard) => unheard }),
+    Effect.repeat(transferOnce(blocks, wanted), { schedule: hearing, while: mayAskAgain })
+  )
+
+/** Whether the name is that of an agent that has yet to tell which replica it sits beside, as just after a start. */
+const isUnheard = Effect.fnUntraced(function* ({ membership, store }: Blocks, name: string) {
+  const state = (yield* membership.members).find(({ id }) => id === name)?.state
+  if (store === undefined || (state !== "alive" && state !== "suspect")) return false
+  const { groups, sights } = yield* store.situation
+  const isReplica = groups.some(({ replicas }) => replicas.some(({ id }) => id === name))
+  return !isReplica && sights.every(({ agent }) => agent !== name)
+})
 
 /**
  * Only the engine's own word decides whether the leader is beside this agent, as it is newer than what the agents

@@ -83,6 +83,27 @@ describe("coterie leader GROUP --transfer NODE", () => {
     }).pipe(Effect.scoped, quiet)
   )
 
+  it.live("waits for a node that is a member already and still starts", () =>
+    Effect.gen(function* () {
+      const groups = { orders: { leader: "db1", voters: ["db1", "db2", "db3"] } }
+      const world = Layer.succeedContext(yield* Layer.build(InMemoryGroups.layer({ groups })))
+      const start = yield* makeSwimFleet
+      const together = yield* stopTogether
+      const settings = {
+        membership: { plaintext: true, profile: "local" },
+        election: { strategy: "none" }
+      } as const
+      const beside = (replica: string) => Layer.provide(InMemoryGroups.layerNode(replica), world)
+      const n1 = yield* together(start("n1", settings, { consensusGroups: beside("db1") }))
+      const slowly = Layer.unwrap(Effect.as(Effect.sleep("1500 millis"), beside("db2")))
+      yield* Effect.forkScoped(together(start("n2", settings, { consensusGroups: slowly })))
+      yield* eventually(Context.get(n1, AgentBlocks).membership.members, ({ length }) => length === 2)
+      const { url } = Context.get(n1, ApiServer)
+      const hands = yield* runCommand(["leader", "orders", "--transfer", "n2", "--endpoint", url])
+      assert.match(hands.out, /^leader +db2$/m, JSON.stringify(hands))
+    }).pipe(Effect.scoped, quiet)
+  )
+
   it.live("so does coterie why group", () =>
     Effect.gen(function* () {
       const { run } = yield* startStore({ keys: [newSwimKey()] })
