@@ -1,8 +1,5 @@
 /** The drivers of the engines that `backend` or `backends` name. */
 import { combineGroups, type ConsensusGroups } from "@coterie/election"
-import { layerEtcd } from "@coterie/election/engine/etcd"
-import { layerNats } from "@coterie/election/engine/nats"
-import { layerRqlite } from "@coterie/election/engine/rqlite"
 import { NodeFileSystem } from "@effect/platform-node"
 import { Effect, Layer, Redacted } from "effect"
 
@@ -36,13 +33,32 @@ const driver = ({ engine, path }: EngineAt): Layer.Layer<ConsensusGroups, AgentF
     case "valkey":
       return failed(key, "has no groups with leaders")
     case "rqlite":
-      return Layer.unwrap(Effect.map(rqliteOptions(engine, key), (options) => layerRqlite(options)))
+      return loaded(
+        () => import("@coterie/election/engine/rqlite"),
+        rqliteOptions(engine, key),
+        ({ layerRqlite }, options) => layerRqlite(options)
+      )
     case "etcd":
-      return Layer.unwrap(Effect.map(groupOptions(engine, key), (options) => layerEtcd(options)))
+      return loaded(
+        () => import("@coterie/election/engine/etcd"),
+        groupOptions(engine, key),
+        ({ layerEtcd }, options) => layerEtcd(options)
+      )
     case "nats":
-      return Layer.unwrap(Effect.map(natsOptions(engine, key), (options) => layerNats(options)))
+      return loaded(
+        () => import("@coterie/election/engine/nats"),
+        natsOptions(engine, key),
+        ({ layerNats }, options) => layerNats(options)
+      )
   }
 }
+
+/** Only the drivers in use are loaded: each costs memory. */
+const loaded = <Module, Options>(
+  load: () => Promise<Module>,
+  options: Effect.Effect<Options, AgentFailed>,
+  make: (module: Module, options: Options) => Layer.Layer<ConsensusGroups>
+) => Layer.unwrap(Effect.zipWith(Effect.promise(load), options, make))
 
 const failed = (key: string, detail: string) => Layer.effectContext(new AgentFailed({ key, detail }))
 

@@ -4,8 +4,15 @@
  * Only agents with keys do so, as whoever reached the peer port could steer the others.
  */
 import type { CallFailed } from "@coterie/membership"
-import { Context, Duration, Effect, Option, Schema } from "effect"
-import { HttpEffect, HttpRouter, HttpServerRequest, HttpServerResponse, ProblemDetails } from "effect/http"
+import { Context, Deferred, Duration, Effect, Option, Schema } from "effect"
+import {
+  HttpClientRequest,
+  HttpEffect,
+  HttpRouter,
+  HttpServerRequest,
+  HttpServerResponse,
+  ProblemDetails
+} from "effect/http"
 
 import { AgentBlocks } from "../AgentBlocks.ts"
 import { arePeersProven } from "../config/peerTrust.ts"
@@ -158,20 +165,26 @@ export const forwardedRequests = HttpRouter.use(
     if (!arePeersProven(config)) return
     const services = yield* Effect.context()
     // When a request comes, all routes are there.
-    const handle = HttpEffect.toWebHandler(Effect.suspend(() => router.asHttpEffect()))
+    const routes = Effect.suspend(() => router.asHttpEffect())
     const answer = Effect.fnUntraced(function* (via: string, payload: Schema.Json) {
       const { body, method, reason, type, url, who } = yield* Effect.orDie(decodeForwarded(payload))
-      const request = new Request(new URL(url, "http://127.0.0.1"), {
-        method,
-        headers: { "content-type": type },
-        ...(method === "GET" ? {} : { body })
-      })
-      const context = Context.add(services, Caller, { who, reason, via })
-      const response = yield* Effect.promise(() => handle(request, context))
+      // No web `Request`: its first use loads Node's copy of undici, which stays in memory.
+      const asked = HttpClientRequest.make(method)(new URL(url, "http://127.0.0.1"))
+      const request = HttpServerRequest.fromClientRequest(
+        method === "GET" ? asked : HttpClientRequest.bodyText(asked, body, type)
+      )
+      const answered = yield* Deferred.make<HttpServerResponse.HttpServerResponse>()
+      yield* HttpEffect.toHandled(routes, (_, response) => Deferred.succeed(answered, response)).pipe(
+        Effect.provideService(HttpServerRequest.HttpServerRequest, request),
+        Effect.provideContext(Context.add(services, Caller, { who, reason, via })),
+        // A change that has begun goes on when the other agent stops waiting.
+        Effect.forkDetach
+      )
+      const response = HttpServerResponse.toClientResponse(yield* Deferred.await(answered))
       return {
         status: response.status,
-        type: response.headers.get("content-type") ?? "",
-        body: yield* Effect.promise(() => response.text())
+        type: response.headers["content-type"] ?? "",
+        body: yield* Effect.orDie(response.text)
       }
     })
     yield* reachability.calls.answer(requestCall, answer)

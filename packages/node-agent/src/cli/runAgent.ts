@@ -1,6 +1,4 @@
 /** `coterie agent`: runs until it is asked to stop, then drains and ends with exit code 0. */
-import { setFlagsFromString } from "node:v8"
-
 import { Context, Duration, Effect, Exit, Layer, Scope } from "effect"
 
 import { Agent } from "../Agent.ts"
@@ -17,9 +15,6 @@ import { version } from "../version.ts"
 import { configFailure } from "./configCommands.ts"
 import { CliFailure, exitCode } from "./exit.ts"
 import { StopSignal } from "./StopSignal.ts"
-
-// V8 lets the space for young objects grow to 32 MB while a program starts, and an agent at rest hardly uses it.
-setFlagsFromString("--semi-space-growth-factor=1")
 
 /** Runs an agent. Fails with exit code 9 for a wrong configuration, and with 1 when it cannot start. */
 export const runAgent = Effect.fnUntraced(function* (sources: ConfigSources) {

@@ -46,9 +46,10 @@ const maxAge = Duration.seconds(1)
 export const makeStoreWatch = Effect.fnUntraced(function* (options: StoreWatchOptions) {
   const { allCalls, calls, groups, membership } = options
   const seen = yield* Effect.cachedWithTTL(makeOwnSight(options), maxAge)
+  const outside = yield* Effect.cachedWithTTL(options.outsiders, maxAge)
   const asked = makeHandOvers()
   const own = Effect.gen(function* () {
-    const [sight, handOvers, outsiders] = yield* Effect.all([seen, asked.recent, options.outsiders])
+    const [sight, handOvers, outsiders] = yield* Effect.all([seen, asked.recent, outside])
     return {
       ...sight,
       ...(handOvers.length === 0 ? {} : { handOvers }),

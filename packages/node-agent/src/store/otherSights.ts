@@ -6,7 +6,7 @@ import {
   monotonicMillis,
   type PeerCalls
 } from "@coterie/membership"
-import { Duration, Effect, Result, Schedule, Schema } from "effect"
+import { Duration, Effect, Result, Schema } from "effect"
 
 import { ownReplica } from "../core/store/replicaHealth.ts"
 import type { GoneAgent } from "../core/store/verdict.ts"
@@ -57,12 +57,10 @@ export const askForSights = Effect.fnUntraced(function* (
 
 /** Ends when the member is no longer taken for alive, so that nobody waits for an agent that was killed. */
 const untilDoubted = ({ members }: Membership["Service"], agent: string): Effect.Effect<undefined> =>
-  Effect.as(
-    Effect.repeat(members, {
-      schedule: Schedule.spaced(doubtInterval),
-      until: (all) => all.find(({ id }) => id === agent)?.state !== "alive"
-    }),
-    undefined
+  members.pipe(
+    Effect.delay(doubtInterval),
+    Effect.repeat({ until: (all) => all.find(({ id }) => id === agent)?.state !== "alive" }),
+    Effect.as(undefined)
   )
 
 /** Its age counts from when it was asked for, so that nothing looks newer than it is. */

@@ -4,6 +4,7 @@ import { Command, Flag } from "effect/cli"
 
 import type { ConfigSources } from "../../config/loadConfig.ts"
 import { environment } from "../environment.ts"
+import { keepMemorySmall } from "../keepMemorySmall.ts"
 
 const file = Flag.String("config").pipe(
   Flag.withAlias("c"),
@@ -17,12 +18,14 @@ const sources = ({ config }: { readonly config: Option.Option<string> }): Config
   environment
 })
 
+const loadAgent = () => {
+  keepMemorySmall()
+  return import("../runAgent.ts")
+}
+
 /** `coterie agent` */
 export const agent = Command.make("agent", { config: file }, (flags) =>
-  Effect.flatMap(
-    Effect.promise(() => import("../runAgent.ts")),
-    ({ runAgent }) => runAgent(sources(flags))
-  )
+  Effect.flatMap(Effect.promise(loadAgent), ({ runAgent }) => runAgent(sources(flags)))
 ).pipe(Command.withDescription("Run an agent until SIGTERM or SIGINT, then drain and stop"))
 
 const configCommands = Effect.promise(() => import("../configCommands.ts"))
