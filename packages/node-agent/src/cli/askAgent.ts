@@ -1,22 +1,31 @@
 /** How commands ask a running agent, and what they say when that fails. */
 import { Duration, Effect, Option, Schema } from "effect"
 import { HttpClientError } from "effect/http"
-import { HttpApiClient } from "effect/http-api"
+import { HttpApi, HttpApiClient, type HttpApiGroup, HttpApiMiddleware } from "effect/http-api"
 
-import { AgentApi } from "../api/AgentApi.ts"
 import { CliFailure, exitCode } from "./exit.ts"
 import { Endpoint, Timeout } from "./options.ts"
 
-type Agent = HttpApiClient.ForApi<typeof AgentApi>
+/** A client of one group of routes: to load and prepare all of them would take longer than the answer. */
+const clientOf = <Group extends HttpApiGroup.Constraint>(routes: Group) =>
+  HttpApiClient.make(HttpApi.make("coterie").add(routes).middleware(HttpApiMiddleware.ProblemDetails))
+
+/** An agent, as far as these routes reach. */
+export type Agent<Group extends HttpApiGroup.Constraint> = Effect.Success<ReturnType<typeof clientOf<Group>>>
 
 /** Asks the agent at the endpoint and words what went wrong. Waits for `needs` at least, for answers that take their time. */
 export const ask = Effect.fnUntraced(function* <
+  Group extends HttpApiGroup.Constraint,
   A,
   E extends { readonly _tag: string; readonly message: string }
->(question: (agent: Agent) => Effect.Effect<A, E>, needs: Duration.Duration = Duration.zero) {
+>(
+  routes: Group,
+  question: (agent: Agent<Group>) => Effect.Effect<A, E>,
+  needs: Duration.Duration = Duration.zero
+) {
   const endpoint = yield* Endpoint
   const timeout = Duration.max(yield* Timeout, needs)
-  const agent = yield* HttpApiClient.make(AgentApi)
+  const agent = yield* clientOf(routes)
   return yield* question(agent).pipe(
     Effect.catchIf(
       // The question may have worded it itself.

@@ -2,6 +2,7 @@
 import { Console, Duration, Effect, Option, Stream } from "effect"
 
 import { StreamedEvent } from "../api/routes/EventsGroup.ts"
+import { EventsGroup } from "../api/routes/EventsGroup.ts"
 import { ask } from "./askAgent.ts"
 import { describeEvent } from "./describeEvent.ts"
 import { CliFailure, exitCode } from "./exit.ts"
@@ -31,10 +32,10 @@ export const showEvents = Effect.fnUntraced(function* ({ follow, since }: Events
       (line) => Console.log(line)
     )
   if (!follow) {
-    const { events } = yield* ask((agent) => agent.events.recentEvents({ query }))
+    const { events } = yield* ask(EventsGroup, (agent) => agent.events.recentEvents({ query }))
     return yield* Effect.forEach(events, print, { discard: true })
   }
-  const events = yield* ask((agent) => agent.events.followEvents({ query }))
+  const events = yield* ask(EventsGroup, (agent) => agent.events.followEvents({ query }))
   yield* Stream.runForEach(events, print).pipe(
     Effect.mapError(
       () =>

@@ -2,6 +2,7 @@
 import { Effect } from "effect"
 
 import { ForceLeaveReport } from "../api/responses.ts"
+import { MembersGroup } from "../api/routes/MembersGroup.ts"
 import { ask } from "./askAgent.ts"
 import { CliFailure, exitCode } from "./exit.ts"
 import { nodeId } from "./nodeId.ts"
@@ -10,7 +11,7 @@ import { printReport } from "./output.ts"
 /** Has a dead member declared left. */
 export const forceLeave = Effect.fnUntraced(function* (node: string) {
   const id = yield* nodeId(node)
-  const report = yield* ask((agent) =>
+  const report = yield* ask(MembersGroup, (agent) =>
     agent.members
       .forceLeave({ params: { id } })
       .pipe(

@@ -2,6 +2,7 @@
 import { Effect, Option, Redacted, Schema, Stdio, Stream } from "effect"
 
 import { KeyringChangeReport, KeyringReport } from "../api/keyringResponses.ts"
+import { KeyringGroup } from "../api/routes/KeyringGroup.ts"
 import { readBounded } from "../config/readBounded.ts"
 import { isSwimKey, newSwimKey, noSwimKey } from "../config/swimKey.ts"
 import { ask } from "./askAgent.ts"
@@ -19,7 +20,7 @@ export const generateKey = Effect.suspend(() => {
 
 /** `coterie keyring list`. */
 export const listKeys = Effect.gen(function* () {
-  const report = yield* ask((agent) => agent.keyring.keyring())
+  const report = yield* ask(KeyringGroup, (agent) => agent.keyring.keyring())
   yield* printReport(KeyringReport, report, (paint) => describeKeyring(report, paint))
   yield* mustBeComplete(report)
 })
@@ -27,7 +28,7 @@ export const listKeys = Effect.gen(function* () {
 /** `coterie keyring install`: the key is in a file, or on the standard input for `-`. */
 export const installKey = Effect.fnUntraced(function* (file: string) {
   const key = yield* readKey(file)
-  const report = yield* ask((agent) => agent.keyring.installKey({ payload: { key } }))
+  const report = yield* ask(KeyringGroup, (agent) => agent.keyring.installKey({ payload: { key } }))
   yield* showChange(report)
 })
 
@@ -39,12 +40,12 @@ interface ChosenKey {
 
 /** `coterie keyring use`. */
 export const useKey = Effect.fnUntraced(function* (chosen: ChosenKey) {
-  yield* showChange(yield* ask((agent) => agent.keyring.useKey({ payload: chosen })))
+  yield* showChange(yield* ask(KeyringGroup, (agent) => agent.keyring.useKey({ payload: chosen })))
 })
 
 /** `coterie keyring remove`. */
 export const removeKey = Effect.fnUntraced(function* (chosen: ChosenKey) {
-  yield* showChange(yield* ask((agent) => agent.keyring.removeKey({ payload: chosen })))
+  yield* showChange(yield* ask(KeyringGroup, (agent) => agent.keyring.removeKey({ payload: chosen })))
 })
 
 const showChange = Effect.fnUntraced(function* (report: KeyringChangeReport) {

@@ -2,6 +2,7 @@
 import { Effect, Option } from "effect"
 
 import { ExplainGroupReport, LocalityPlanReport, RttReport } from "../api/localityResponses.ts"
+import { LocalityGroup } from "../api/routes/LocalityGroup.ts"
 import { ask } from "./askAgent.ts"
 import { describeGroupExplanation, describePlan } from "./describeLocality.ts"
 import { describeLinks, describeMatrix, matrixPlacesMax, placeCalled, zoneMeans } from "./describeRtt.ts"
@@ -10,7 +11,7 @@ import { note, noteMissing, printReport } from "./output.ts"
 
 /** `coterie why group`. */
 export const whyGroup = Effect.fnUntraced(function* (group: string) {
-  const report = yield* ask((agent) => agent.locality.explainGroup({ query: { group } }))
+  const report = yield* ask(LocalityGroup, (agent) => agent.locality.explainGroup({ query: { group } }))
   yield* printReport(ExplainGroupReport, report, (paint) => describeGroupExplanation(report, paint))
 })
 
@@ -23,7 +24,7 @@ export interface RttSelection {
 
 /** `coterie rtt`. */
 export const showRtt = Effect.fnUntraced(function* ({ from, matrix, to }: RttSelection) {
-  const report = yield* ask((agent) => agent.locality.rtt())
+  const report = yield* ask(LocalityGroup, (agent) => agent.locality.rtt())
   if (Option.isSome(from)) {
     if (Option.isNone(to) || matrix) {
       return yield* new CliFailure({ code: exitCode.usage, detail: "expected two places, or --matrix" })
@@ -60,7 +61,7 @@ const findPlace = (report: RttReport, name: string) => {
 
 /** `coterie locality plan`. */
 export const showPlan = Effect.fnUntraced(function* (assumptions: ReadonlyArray<string>) {
-  const report = yield* ask((agent) => agent.locality.plan({ query: { if: assumptions } }))
+  const report = yield* ask(LocalityGroup, (agent) => agent.locality.plan({ query: { if: assumptions } }))
   yield* printReport(LocalityPlanReport, report, (paint) => describePlan(report, paint))
   yield* noteMissing(report)
   if (report.groups.length === 0)

@@ -2,6 +2,8 @@
 import { Duration, Effect, Option, Schedule } from "effect"
 
 import { GroupTransferReport, LeaderReport, TransferReport } from "../api/responses.ts"
+import { LeadershipGroup } from "../api/routes/LeadershipGroup.ts"
+import { StateGroup } from "../api/routes/StateGroup.ts"
 import { ask } from "./askAgent.ts"
 import { describeGroupTransfer, describeLeader, describeTransfer } from "./describeLeadership.ts"
 import { CliFailure, exitCode } from "./exit.ts"
@@ -28,7 +30,9 @@ export const moveLeadership = ({ group, stay, to, wait }: Move) =>
   Option.isSome(group) ? moveGroup({ group: group.value, to, stay }) : moveLeader(to, wait)
 
 const moveLeader = Effect.fnUntraced(function* (to: string, wait: boolean) {
-  const handOver = yield* ask((agent) => agent.leadership.transferLeader({ payload: { to } }))
+  const handOver = yield* ask(LeadershipGroup, (agent) =>
+    agent.leadership.transferLeader({ payload: { to } })
+  )
   if (!wait) return yield* printReport(TransferReport, handOver, () => describeTransfer(handOver))
   const successor = yield* awaitSuccessor(handOver)
   yield* printReport(LeaderReport, successor, () => describeLeader(successor))
@@ -38,7 +42,7 @@ const moveLeader = Effect.fnUntraced(function* (to: string, wait: boolean) {
 /** A node that lags names the old leader in the old term for a moment, and nobody in between. Who let go may have to lead again, in a later term. */
 const awaitSuccessor = Effect.fnUntraced(function* ({ from, released, term, to }: TransferReport) {
   const timeout = yield* Timeout
-  return yield* ask((agent) => agent.state.leader({ query: {} })).pipe(
+  return yield* ask(StateGroup, (agent) => agent.state.leader({ query: {} })).pipe(
     Effect.repeat({
       schedule: Schedule.spaced(lookInterval),
       until: (now) => now.leader !== undefined && (released || now.leader !== from) && (now.term ?? 0) > term
@@ -61,6 +65,7 @@ const moveGroup = Effect.fnUntraced(function* ({
   to
 }: Pick<Move, "stay" | "to"> & { readonly group: string }) {
   const report = yield* ask(
+    LeadershipGroup,
     (agent) =>
       agent.leadership.transferGroup({ params: { group }, payload: { to, ...(stay ? { stay } : {}) } }),
     handOverTimeout

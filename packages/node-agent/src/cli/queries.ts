@@ -9,6 +9,7 @@ import {
   StatusReport,
   ToldDecision
 } from "../api/responses.ts"
+import { StateGroup } from "../api/routes/StateGroup.ts"
 import { ask } from "./askAgent.ts"
 import {
   describeDecision,
@@ -25,7 +26,7 @@ import { jsonLine, note, noteMissing, printReport } from "./output.ts"
 
 /** `coterie status`: fails with exit code 4 when `failOn` is given and the agent is not well. */
 export const showStatus = Effect.fnUntraced(function* (failOn: Option.Option<"degraded">) {
-  const status = yield* ask((agent) => agent.state.status())
+  const status = yield* ask(StateGroup, (agent) => agent.state.status())
   yield* printReport(StatusReport, status, (paint) => describeStatus(status, paint))
   if (Option.isSome(failOn) && status.status !== "ok")
     return yield* new CliFailure({ code: exitCode.degraded, detail: `the agent is ${status.status}` })
@@ -33,7 +34,7 @@ export const showStatus = Effect.fnUntraced(function* (failOn: Option.Option<"de
 
 /** `coterie members`. */
 export const showMembers = Effect.fnUntraced(function* (wide: boolean) {
-  const members = yield* ask((agent) => agent.state.members())
+  const members = yield* ask(StateGroup, (agent) => agent.state.members())
   yield* printReport(MembersReport, members, (paint) =>
     (wide ? describeMembersWide : describeMembers)(members, paint)
   )
@@ -42,7 +43,7 @@ export const showMembers = Effect.fnUntraced(function* (wide: boolean) {
 /** `coterie leader`: fails with exit code 3 when nobody leads. */
 export const showLeader = Effect.fnUntraced(function* (group: Option.Option<string>) {
   const query = Option.isSome(group) ? { group: group.value } : {}
-  const leader = yield* ask((agent) => agent.state.leader({ query }))
+  const leader = yield* ask(StateGroup, (agent) => agent.state.leader({ query }))
   yield* printReport(LeaderReport, leader, () => describeLeader(leader))
   if (leader.leader === undefined)
     return yield* new CliFailure({
@@ -56,7 +57,7 @@ export const showLeader = Effect.fnUntraced(function* (group: Option.Option<stri
 
 /** `coterie groups`. */
 export const showGroups = Effect.gen(function* () {
-  const groups = yield* ask((agent) => agent.state.groups())
+  const groups = yield* ask(StateGroup, (agent) => agent.state.groups())
   yield* printReport(GroupsReport, groups, (paint) => describeGroups(groups, paint))
   yield* noteMissing(groups)
   if (groups.error !== undefined)
@@ -71,7 +72,7 @@ export const showDecisions = Effect.fnUntraced(function* (options: {
   readonly follow: boolean
 }) {
   if (options.follow) return yield* followDecisions(options.limit)
-  const report = yield* ask((agent) => agent.state.decisions({ query: { limit: options.limit } }))
+  const report = yield* ask(StateGroup, (agent) => agent.state.decisions({ query: { limit: options.limit } }))
   yield* printReport(DecisionsReport, report, (paint) => describeDecisions(report.decisions, paint))
   yield* noteMissing(report)
   if (report.decisions.length === 0)
@@ -81,7 +82,7 @@ export const showDecisions = Effect.fnUntraced(function* (options: {
 /** One line for each decision, as JSON or for people. */
 const followDecisions = Effect.fnUntraced(function* (limit: number) {
   const json = yield* Json
-  const decisions = yield* ask((agent) => agent.state.followDecisions({ query: { limit } }))
+  const decisions = yield* ask(StateGroup, (agent) => agent.state.followDecisions({ query: { limit } }))
   yield* decisions.pipe(
     Stream.mapEffect((decision) =>
       json ? jsonLine("decision/v1", ToldDecision, decision) : Effect.succeed(describeDecision(decision))

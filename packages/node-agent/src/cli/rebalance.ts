@@ -2,6 +2,7 @@
 import { Console, Duration, Effect } from "effect"
 
 import { BalanceReport, BalanceRunReport, ExplainBalanceReport } from "../api/balanceResponses.ts"
+import { BalanceGroup } from "../api/routes/BalanceGroup.ts"
 import { ask } from "./askAgent.ts"
 import { describeBalance, describeProgress, describeRun } from "./describeBalance.ts"
 import { CliFailure, exitCode } from "./exit.ts"
@@ -13,7 +14,7 @@ import { StopSignal } from "./StopSignal.ts"
 const measuring = Duration.seconds(30)
 
 const plan = (assumptions: ReadonlyArray<string>) =>
-  ask((agent) => agent.balance.balance({ query: { if: assumptions } }), measuring)
+  ask(BalanceGroup, (agent) => agent.balance.balance({ query: { if: assumptions } }), measuring)
 
 /** `coterie rebalance`: the plan; with `byHand` only the command lines that do it. */
 export const showBalance = Effect.fnUntraced(function* (assumptions: ReadonlyArray<string>, byHand: boolean) {
@@ -37,6 +38,7 @@ export const whyPlaced = Effect.fnUntraced(function* (
   subject: { readonly slot: number } | { readonly node: string }
 ) {
   const report = yield* ask(
+    BalanceGroup,
     (agent) =>
       "slot" in subject
         ? agent.balance.explainSlot({ query: subject })
@@ -55,12 +57,12 @@ export const applyBalance = Effect.gen(function* () {
   if (!json) yield* printReport(BalanceReport, report, (paint) => describeBalance(report, paint))
   if (report.moves.length === 0) return
   const stopped = yield* (yield* StopSignal).claim
-  yield* ask((agent) => agent.balance.applyBalance({ payload: { plan: report.plan } }))
+  yield* ask(BalanceGroup, (agent) => agent.balance.applyBalance({ payload: { plan: report.plan } }))
   const run = yield* Effect.raceFirst(
     followRun,
     Effect.andThen(
       stopped,
-      ask((agent) => agent.balance.stopBalance())
+      ask(BalanceGroup, (agent) => agent.balance.stopBalance())
     )
   )
   yield* printReport(BalanceRunReport, run, () => [describeRun(run)])
@@ -77,7 +79,7 @@ export const applyBalance = Effect.gen(function* () {
 const followRun = Effect.gen(function* () {
   const isWatched = process.stderr.isTTY
   for (;;) {
-    const run = yield* ask((agent) => agent.balance.balanceRun())
+    const run = yield* ask(BalanceGroup, (agent) => agent.balance.balanceRun())
     if (isWatched) process.stderr.write(`\r${describeProgress(run)}\u001b[K`)
     if (run.state !== "running") {
       if (isWatched) process.stderr.write("\n")

@@ -1,6 +1,7 @@
 /** `coterie shards` and `coterie shard`: where the shards of users' processes are, and why. */
 import type { ShardArrival, ShardList, ShardPlace, ShardSpace } from "@coterie/rebalancer"
 import { ShardListReport, ShardReport, ShardsReport } from "@coterie/rebalancer/api/ShardsApi"
+import { ShardsGroup } from "@coterie/rebalancer/api/ShardsApi"
 import { Effect, Option } from "effect"
 
 import { ask } from "./askAgent.ts"
@@ -18,7 +19,7 @@ export const showShards = Effect.fnUntraced(function* (name: Option.Option<strin
 })
 
 const showSpaces = Effect.gen(function* () {
-  const report = yield* ask((agent) => agent.shards.spaces())
+  const report = yield* ask(ShardsGroup, (agent) => agent.shards.spaces())
   yield* printReport(ShardsReport, report, (paint) =>
     report.spaces.flatMap((space, index) => [
       ...(index === 0 ? [] : [""]),
@@ -32,7 +33,7 @@ const showSpaces = Effect.gen(function* () {
 })
 
 const onlySpace = Effect.gen(function* () {
-  const { spaces } = yield* ask((agent) => agent.shards.spaces())
+  const { spaces } = yield* ask(ShardsGroup, (agent) => agent.shards.spaces())
   const [first, second] = spaces
   if (first !== undefined && second === undefined) return first.name
   const names = spaces.map(({ name }) => name).join(", ")
@@ -46,7 +47,9 @@ const onlySpace = Effect.gen(function* () {
 const hotMax = 20
 
 const listHottest = (space: string) =>
-  ask((agent) => agent.shards.list({ params: { space }, query: { order: "hottest", limit: hotMax } }))
+  ask(ShardsGroup, (agent) =>
+    agent.shards.list({ params: { space }, query: { order: "hottest", limit: hotMax } })
+  )
 
 /** The most that one answer holds. */
 const partMax = 1000
@@ -55,7 +58,7 @@ const listAll = Effect.fnUntraced(function* (space: string) {
   const shards: Array<ShardPlace> = []
   for (;;) {
     const query = { from: shards.length, limit: partMax }
-    const part = yield* ask((agent) => agent.shards.list({ params: { space }, query }))
+    const part = yield* ask(ShardsGroup, (agent) => agent.shards.list({ params: { space }, query }))
     shards.push(...part.shards)
     if (part.shards.length < partMax) return { space: part.space, shards } satisfies ShardList
   }
@@ -76,7 +79,7 @@ export const findShard = Effect.fnUntraced(function* ({ isNumber, key, space }: 
     ...(isNumber ? { shard: Number(key) } : { key }),
     ...(Option.isSome(space) ? { space: space.value } : {})
   }
-  return yield* ask((agent) => agent.shards.explain({ query }))
+  return yield* ask(ShardsGroup, (agent) => agent.shards.explain({ query }))
 })
 
 /** `coterie shard KEY`. */

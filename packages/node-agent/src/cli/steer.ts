@@ -1,9 +1,10 @@
 /** `coterie drain`, `undrain`, `pause` and `resume`: decisions about the whole cluster, from any node. */
 import { Duration, Effect, Option } from "effect"
 
+import { SteeringGroup } from "../api/routes/SteeringGroup.ts"
 import { type Holding, NodeDrainReport, SteeringReport } from "../api/steeringResponses.ts"
 import { nameOfPin } from "../core/store/keptLeaders.ts"
-import { ask as askAgent } from "./askAgent.ts"
+import { type Agent, ask as askAgent } from "./askAgent.ts"
 import { awaitEmpty, describeHoldings } from "./awaitEmpty.ts"
 import { CliFailure, exitCode } from "./exit.ts"
 import { nodeId } from "./nodeId.ts"
@@ -14,9 +15,10 @@ const deciding = Duration.seconds(15)
 
 /** Asks about what operators decide; what is not there is refused. */
 export const askSteering = <A, E extends { readonly _tag: string; readonly message: string }>(
-  question: Parameters<typeof askAgent<A, E>>[0]
+  question: (agent: Agent<typeof SteeringGroup>) => Effect.Effect<A, E>
 ) =>
   askAgent(
+    SteeringGroup,
     (agent) =>
       Effect.mapError(question(agent), (error) =>
         error._tag === "NotThere" ? new CliFailure({ code: exitCode.refused, detail: error.message }) : error

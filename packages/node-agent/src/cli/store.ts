@@ -1,6 +1,7 @@
 /** `coterie store` and `coterie history`: the whole store, and who led before, from any node. */
 import { Effect, Option } from "effect"
 
+import { StateGroup } from "../api/routes/StateGroup.ts"
 import { HistoryReport, type StoreReplica, StoreReport } from "../api/storeResponses.ts"
 import { explainCause } from "../core/store/leaderNews.ts"
 import { ask } from "./askAgent.ts"
@@ -9,7 +10,7 @@ import { shortMillis, tableLines } from "./table.ts"
 
 /** Prints every replica of every group. */
 export const showStore = Effect.gen(function* () {
-  const report = yield* ask((agent) => agent.state.store())
+  const report = yield* ask(StateGroup, (agent) => agent.state.store())
   yield* printReport(StoreReport, report, (paint) => describeStore(report, paint))
 })
 
@@ -19,7 +20,7 @@ export const showHistory = Effect.fnUntraced(function* (wanted: {
   readonly limit: number
 }) {
   const query = { limit: wanted.limit, ...(Option.isSome(wanted.group) ? { group: wanted.group.value } : {}) }
-  const report = yield* ask((agent) => agent.state.history({ query }))
+  const report = yield* ask(StateGroup, (agent) => agent.state.history({ query }))
   yield* printReport(HistoryReport, report, (paint) => describeHistory(report, paint))
   if (report.changes.length === 0)
     yield* note(

@@ -7,9 +7,7 @@ export const tableLines = (
   rows: ReadonlyArray<ReadonlyArray<string>>
 ): ReadonlyArray<string> => {
   const lines = [headings, ...rows].map((line) => line.map(printable))
-  const widths = headings.map((_, column) =>
-    Math.max(...lines.map((line) => CliOutput.displayWidth(line[column] ?? "")))
-  )
+  const widths = headings.map((_, column) => Math.max(...lines.map((line) => widthOf(line[column] ?? ""))))
   return lines.map((line) =>
     line
       .map((cell, column) => pad(cell, widths[column] ?? 0))
@@ -31,8 +29,13 @@ export const printable = (text: string): string =>
 
 const colourOrControl = new RegExp(`${String.fromCodePoint(0x1b)}\\[[\\d;]*m|\\p{Cc}`, "gu")
 
-const pad = (text: string, width: number): string =>
-  text + " ".repeat(Math.max(0, width - CliOutput.displayWidth(text)))
+/** Unicode's tables take 20 ms to load, and most cells need none. */
+const widthOf = (text: string): number => {
+  const plain = text.replaceAll(colourOrControl, "")
+  return /^[ -~]*$/.test(plain) ? plain.length : CliOutput.displayWidth(text)
+}
+
+const pad = (text: string, width: number): string => text + " ".repeat(Math.max(0, width - widthOf(text)))
 
 /** A length of time in its two largest units, such as 3d4h, 2m5s, 1.2s or 12ms. */
 export const shortDuration = (millis: number): string => {
