@@ -101,7 +101,7 @@ const agentAtRest = Effect.fnUntraced(function* (membership: Membership, peers: 
     }
     const [port = 0] = yield* Effect.promise(() => freePorts(1))
     const file = join(folder, "coterie.yaml")
-    writeFileSync(file, JSON.stringify({ ...watched, api: { ops: `127.0.0.1:${port}` } }))
+    writeFileSync(file, JSON.stringify({ ...watched, api: { ops: `127.0.0.1:${port}` } }), { mode: 0o600 })
     const agent = yield* start([`--import=${heapTeller}`, join(bundle, "bin.js"), "agent", "-c", file])
     return yield* Effect.promise(async () => {
       await pollUntil(() => notYetWhole(port, peers + 1), {

@@ -1,4 +1,6 @@
 /** The configurations of many agents of one cluster. */
+import { randomBytes } from "node:crypto"
+
 import { freePorts } from "@coterie/tools-engines"
 
 /** How the agents find each other. */
@@ -22,6 +24,7 @@ export const fleetSettings = async (
     id: `n${String(index + 1).padStart(2, "0")}`,
     address: `${isSwim ? "" : "http://"}127.0.0.1:${port}`
   }))
+  const keys = [randomBytes(32).toString("base64")]
   const voters = all.slice(0, votersMax)
   return all.map((self, index) => {
     const peers = isSwim ? voters : index < votersMax ? all : [...voters, self]
@@ -31,8 +34,9 @@ export const fleetSettings = async (
       node: { id: self.id, stateFolder: `${folder}/${self.id}` },
       api: { ops: "127.0.0.1:0" },
       peer: { listen: `127.0.0.1:${ports[index]}` },
-      membership: isSwim ? { mode: membership, plaintext: true, peers } : { mode: membership, peers },
-      election: { voters: voters.map(({ id }) => id) },
+      membership: isSwim ? { mode: membership, keys, peers } : { mode: membership, peers },
+      // The first agent starts last. It takes over soon, as the leader has the most to do.
+      election: { voters: voters.map(({ id }) => id), cooldown: "5s" },
       backend: url === undefined ? { kind: "none" } : { kind: "rqlite", url }
     }
   })
