@@ -5,4 +5,6 @@ export const keepMemorySmall = (): void => {
   const { setFlagsFromString } = process.getBuiltinModule("node:v8")
   setFlagsFromString("--optimize-for-size")
   setFlagsFromString("--semi-space-growth-factor=1")
+  // With a heap that may not grow, a compiler thread waits for a collection while the exit waits for that thread (nodejs/node#54918).
+  process.once("exit", () => setFlagsFromString("--no-optimize-for-size"))
 }
