@@ -137,7 +137,8 @@ describe.skipIf(!requireEngine("valkey", "moves during a rolling restart").avail
             )
             yield* Effect.forkScoped(rebalancer.run())
             for (const [round, node] of nodes.entries()) {
-              yield* fill(round % 3)
+              // The last third gets no keys, so balance takes some 40 moves at least.
+              yield* fill(round % 2)
               yield* restart(servers, node)
             }
             yield* Effect.repeat(Effect.all([rebalancer.sweepOnce, fullestOverMean(servers)]), {
@@ -147,7 +148,7 @@ describe.skipIf(!requireEngine("valkey", "moves during a rolling restart").avail
                 action._tag === "Skipped" && wantsNoMove.has(action.reason._tag) && fullest <= 1.2
             })
             const times = [...Map.groupBy(moved, (slot) => slot).values()].map(({ length }) => length)
-            assert.isAbove(times.length, 50, "slots had to move")
+            assert.isAbove(times.length, 30, "slots had to move")
             assert.isAtMost(Math.max(...times), 2)
           }).pipe(
             Effect.provide(
