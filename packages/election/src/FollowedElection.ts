@@ -152,7 +152,7 @@ const makeCalm = Effect.fnUntraced(function* ({ voters }: FollowOptions) {
   )
   return {
     lasts: (nowMillis: number): boolean => nowMillis < calm.untilMillis,
-    /** Returns what takes the answer. An answer that a hint has overtaken starts no calm. */
+    /** Starts a question; pass its answer to the returned function. If a hint comes first, the answer starts no calm. */
     ask: (nowMillis: number) => {
       const asked = calm
       return (now: Now, members: ReadonlyArray<Member>): void => {

@@ -19,7 +19,7 @@ const metPerRound = 2
 /** Beats of other members than voters that a voter should get in a round; with more members they take turns by chance. */
 const guestsMax = 64
 
-/** The same for beats that repeat what the voter has answered already. */
+/** Beats without news that a voter should get in a round from nodes without a vote. */
 const repeatsMax = 2
 
 /** A beat ends before the next round begins, so that a peer that is silent misses none. */

@@ -1,5 +1,5 @@
 /** The sending side of the HTTP transport. */
-import type { AgentOptions } from "node:https"
+import type { AgentOptions, RequestOptions } from "node:https"
 import type { TcpNetConnectOpts } from "node:net"
 import type { ConnectionOptions } from "node:tls"
 
@@ -21,10 +21,20 @@ export interface HttpClientOptions {
   readonly headers?: Readonly<Record<string, string>> | undefined
   /** TLS options for `https` addresses: `ca`, `cert`, `key`, `servername` and so on. */
   readonly tls?:
-    | (ConnectionOptions & Partial<TcpNetConnectOpts> & Pick<AgentOptions, "maxCachedSessions">)
+    | (ConnectionOptions &
+        Partial<TcpNetConnectOpts> &
+        Pick<AgentOptions, "maxCachedSessions"> &
+        Pick<RequestOptions, "socketPath"> &
+        IgnoredTlsOptions)
     | undefined
   /** The cluster's keys, from `makeHttpSeal`: they seal both what is sent and what is answered. */
   readonly seal?: HttpSeal | undefined
+}
+
+/** Accepted so that programs of earlier releases still compile. Heartbeats use HTTP/1.1. */
+interface IgnoredTlsOptions {
+  readonly allowH2?: boolean
+  readonly preferH2?: boolean
 }
 
 /** Path of heartbeat requests unless configured. */
