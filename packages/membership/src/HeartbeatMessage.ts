@@ -50,7 +50,7 @@ const envelope = {
 /** What the riders of one node say in a beat, by rider; at most 32. */
 export const RiderPayloads = Schema.Record(Schema.String, Schema.Json).check(
   Schema.isMaxProperties(32),
-  Schema.makeFilter((riders) => Object.keys(riders).every(Schema.is(PayloadName)) || "a rider has a bad name")
+  Schema.makeFilter((riders) => Object.keys(riders).every(isPayloadName) || "a rider has a bad name")
 )
 
 const presence = { metadata: Metadata, riders: RiderPayloads }
@@ -105,3 +105,6 @@ export type Refusal = typeof Refusal.Type
 export const HeartbeatReply = Schema.Union([Beat, Farewell, Answer, Refusal])
 /** Everything a node may answer. */
 export type HeartbeatReply = typeof HeartbeatReply.Type
+
+/** Whether a rider or a call may have this name. */
+export const isPayloadName = Schema.is(PayloadName)

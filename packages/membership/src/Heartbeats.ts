@@ -17,7 +17,7 @@ export interface HeartbeatRider {
    * `configured`.
    */
   readonly audience?: "configured" | "everybody"
-  /** Over SWIM, a node without a vote may leave out a payload that the voter has answered already. Default false. */
+  /** Over SWIM, a payload that the peer has answered already is left out of most beats. Default false. */
   readonly maySkipRepeats?: boolean
   /** Payload for a beat to `peer`, or undefined for none; over SWIM a beat for which no rider has one is not sent. */
   request(peer: NodeId): Effect.Effect<Schema.Json | undefined>

@@ -4,18 +4,21 @@
  * SWIM says who is alive; beats carry what riders have to say. Every round the voters beat each other, for elections, and every node beats two
  * more members at random, which brings documents to everybody in a few rounds, however many there are.
  */
-import { Duration, Effect, FiberMap, Layer, Schedule, Schema, Stream } from "effect"
+import { Duration, Effect, FiberMap, Layer, Schema, Stream } from "effect"
 
 import { votersMax } from "./core/clusterLimits.ts"
+import { restInStep } from "./core/roundStep.ts"
 import { heartbeatLoop } from "./heartbeatMetrics.ts"
 import { beatTiming, listedTwice, timingProblem } from "./HeartbeatOptions.ts"
 import { makeRiders } from "./heartbeatRiders.ts"
 import { Heartbeats } from "./Heartbeats.ts"
 import { Membership, NodeId } from "./Membership.ts"
+import { monotonicMillis } from "./monotonicMillis.ts"
 import { checked } from "./options.ts"
 import { PeerCalls } from "./PeerCalls.ts"
 import { Swim } from "./Swim.ts"
 import { answerBeats, makeSwimRound } from "./swimRound.ts"
+import { makeToldPayloads } from "./toldPayloads.ts"
 
 /** Options of `SwimHeartbeats`; equal on all members of the cluster. */
 export const SwimHeartbeatsOptions = Schema.Struct({
@@ -54,10 +57,10 @@ const build = Effect.fnUntraced(function* (input: SwimHeartbeatsOptionsInput) {
   // A node without a vote takes no part in elections, whoever beats it.
   const riders = makeRiders((peer) => configured.includes(self) && configured.includes(peer))
   const inFlight = yield* FiberMap.make<NodeId>()
-  const told = new Map<NodeId, string>()
-  // A voter that has restarted has forgotten what it was told.
+  const told = makeToldPayloads(riders)
+  // A member that has restarted has forgotten what it was told.
   yield* Effect.forkScoped(
-    Stream.runForEach(changes, ({ member }) => Effect.sync(() => told.delete(member.id)))
+    Stream.runForEach(changes, ({ member }) => Effect.sync(() => told.forget(member.id)))
   )
   const round = makeSwimRound({
     self,
@@ -72,11 +75,11 @@ const build = Effect.fnUntraced(function* (input: SwimHeartbeatsOptionsInput) {
 
   const answered = Effect.ignore(FiberMap.awaitEmpty(inFlight))
 
-  yield* answerBeats(calls, riders)
-  yield* heartbeatLoop.iteration(round).pipe(
-    // Not `fixed`: after a timer that fires a fraction of a ms early, or late, it has two rounds follow each other at once.
-    Effect.repeat(Schedule.spaced(interval)),
-    Effect.delay(interval),
+  const step = makeStep(configured.includes(self) ? configured[0] : undefined, interval)
+  yield* answerBeats(calls, riders, step.heard)
+  yield* step.rest.pipe(
+    Effect.andThen(heartbeatLoop.iteration(round)),
+    Effect.forever({ disableYield: true }),
     heartbeatLoop.whileRunning,
     Effect.forkScoped
   )
@@ -90,6 +93,18 @@ const build = Effect.fnUntraced(function* (input: SwimHeartbeatsOptionsInput) {
     ride: riders.ride
   })
 })
+
+/** The rest between two rounds, in step with the beats of `first`. A fixed schedule would have two rounds follow each other after a late timer. */
+const makeStep = (first: NodeId | undefined, interval: Duration.Duration) => {
+  let heardAtMillis = -Infinity
+  const noteBeat = Effect.map(monotonicMillis, (nowMillis) => void (heardAtMillis = nowMillis))
+  return {
+    heard: (from: NodeId): Effect.Effect<void> => (from === first ? noteBeat : Effect.void),
+    rest: Effect.flatMap(monotonicMillis, (nowMillis) =>
+      Effect.sleep(Math.ceil(restInStep(Duration.toMillis(interval), nowMillis - heardAtMillis)))
+    )
+  }
+}
 
 /** Heartbeats over SWIM. */
 export const SwimHeartbeats = {

@@ -73,6 +73,8 @@ const badRevisions = Metric.counter("document_bad_revisions_total", {
   incremental: true
 })
 
+const decodeRevision = Schema.decodeUnknownResult(Revision)
+
 const make = Effect.fnUntraced(function* <A>(
   options: VersionedDocumentOptions<A>
 ): Effect.fn.Return<
@@ -105,7 +107,7 @@ const make = Effect.fnUntraced(function* <A>(
 
   const hear = Effect.fnUntraced(function* (peer: NodeId, payload: Schema.Json | undefined) {
     if (payload === undefined) return
-    const heard = Schema.decodeUnknownResult(Revision)(payload)
+    const heard = decodeRevision(payload)
     if (heard._tag === "Failure") {
       return yield* Metric.update(Metric.withAttributes(badRevisions, { document: name }), 1)
     }
@@ -123,7 +125,8 @@ const make = Effect.fnUntraced(function* <A>(
     maySkipRepeats: true,
     request: () => Effect.sync(revision),
     onTick: Effect.void,
-    onBeat: (from, payload) => Effect.map(hear(from, payload), revision),
+    onBeat: (from, payload) =>
+      payload === undefined ? Effect.undefined : Effect.map(hear(from, payload), revision),
     onReply: hear
   })
 

@@ -1,7 +1,7 @@
 /** The riders of one node, called in the order in which they got on; one that dies is counted and skipped. */
-import { Effect, Schema, type Scope } from "effect"
+import { Effect, type Schema, type Scope } from "effect"
 
-import { PayloadName } from "./HeartbeatMessage.ts"
+import { isPayloadName } from "./HeartbeatMessage.ts"
 import { countRiderFailure, countUnclaimed } from "./heartbeatMetrics.ts"
 import type { HeartbeatRider } from "./Heartbeats.ts"
 import type { NodeId } from "./Membership.ts"
@@ -13,11 +13,11 @@ export type Payloads = Readonly<Record<string, Schema.Json>>
 export interface Riders {
   readonly ride: (rider: HeartbeatRider) => Effect.Effect<void, never, Scope.Scope>
   readonly request: (peer: NodeId) => Effect.Effect<Payloads>
-  /** Whether the riders of all these payloads allow it. */
-  readonly maySkipRepeats: (payloads: Payloads) => boolean
+  readonly maySkipRepeats: (rider: string) => boolean
   readonly onTick: Effect.Effect<void>
   readonly onBeat: (from: NodeId, payloads: Payloads) => Effect.Effect<Payloads>
-  readonly onReply: (from: NodeId, payloads: Payloads) => Effect.Effect<void>
+  /** With `sent`, a rider whose repeat was left out hears only of a reply that has a payload for it. */
+  readonly onReply: (from: NodeId, payloads: Payloads, sent?: Payloads) => Effect.Effect<void>
 }
 
 /** An empty set of riders; peers that are not configured are met by those that meet everybody. */
@@ -27,16 +27,18 @@ export const makeRiders = (isConfigured: (peer: NodeId) => boolean = () => true)
   const meets = ({ audience }: HeartbeatRider, peer: NodeId): boolean =>
     audience === "everybody" || isConfigured(peer)
 
-  const gather = (peer: NodeId, ask: (rider: HeartbeatRider) => Effect.Effect<Schema.Json | undefined>) =>
-    Effect.gen(function* () {
-      const payloads: Array<readonly [string, Schema.Json]> = []
-      for (const rider of riders.values()) {
-        if (!meets(rider, peer)) continue
-        const payload = yield* guarded(rider.name, ask(rider))
-        if (payload !== undefined) payloads.push([rider.name, payload])
-      }
-      return Object.fromEntries(payloads)
-    })
+  const gather = Effect.fnUntraced(function* (
+    peer: NodeId,
+    ask: (rider: HeartbeatRider) => Effect.Effect<Schema.Json | undefined>
+  ) {
+    const payloads: Array<readonly [string, Schema.Json]> = []
+    for (const rider of riders.values()) {
+      if (!meets(rider, peer)) continue
+      const payload = yield* guarded(rider.name, ask(rider))
+      if (payload !== undefined) payloads.push([rider.name, payload])
+    }
+    return Object.fromEntries(payloads)
+  })
 
   const count = (from: NodeId, payloads: Payloads) =>
     countUnclaimed(
@@ -59,8 +61,7 @@ export const makeRiders = (isConfigured: (peer: NodeId) => boolean = () => true)
         () => Effect.sync(() => riders.delete(rider.name))
       ),
     request: (peer) => gather(peer, (rider) => rider.request(peer)),
-    maySkipRepeats: (payloads) =>
-      Object.keys(payloads).every((name) => riders.get(name)?.maySkipRepeats === true),
+    maySkipRepeats: (name) => riders.get(name)?.maySkipRepeats === true,
     onTick: Effect.suspend(() =>
       Effect.forEach(riders.values(), ({ name, onTick }) => guarded(name, onTick), { discard: true })
     ),
@@ -69,17 +70,27 @@ export const makeRiders = (isConfigured: (peer: NodeId) => boolean = () => true)
         count(from, payloads),
         gather(from, (rider) => rider.onBeat(from, own(payloads, rider.name)))
       ),
-    onReply: (from, payloads) =>
+    onReply: (from, payloads, sent) =>
       Effect.andThen(
         count(from, payloads),
-        gather(from, (rider) => Effect.as(rider.onReply(from, own(payloads, rider.name)), undefined))
+        gather(from, (rider) => hearReply(rider, from, own(payloads, rider.name), sent))
       )
   }
 }
 
-const own = (payloads: Payloads, name: string) => (Object.hasOwn(payloads, name) ? payloads[name] : undefined)
+const hearReply = (
+  rider: HeartbeatRider,
+  from: NodeId,
+  payload: Schema.Json | undefined,
+  sent?: Payloads
+) => {
+  const wasLeftOut = rider.maySkipRepeats === true && sent !== undefined && !Object.hasOwn(sent, rider.name)
+  return wasLeftOut && payload === undefined
+    ? Effect.undefined
+    : Effect.as(rider.onReply(from, payload), undefined)
+}
 
-const isPayloadName = Schema.is(PayloadName)
+const own = (payloads: Payloads, name: string) => (Object.hasOwn(payloads, name) ? payloads[name] : undefined)
 
 const guarded = <A>(rider: string, effect: Effect.Effect<A>): Effect.Effect<A | undefined> =>
   Effect.catchDefect(effect, (defect) =>

@@ -168,7 +168,7 @@ describe("beats over SWIM", () => {
         yield* pass(3)
         fromGuests()
         yield* pass(10)
-        assert.isBelow(fromGuests().length, 60, "20 are expected, of 160 rounds")
+        assert.isBelow(fromGuests().length, 12, "1 is expected, of 160 rounds")
         said = "new"
         yield* pass(1.5)
         assert.includeMembers(

@@ -1,12 +1,12 @@
 /**
- * Wakes nodes and ends their streams in time: one timer for all that share a clock.
+ * Timers without fibers, for loops and deadlines that run all the time: one timer for all that share a clock.
  *
  * A node at rest changes its mind three times a second, mostly to a later time; a timer of its own for each would cost more than what it
  * wakes for. Waking too early is harmless, so only an earlier time replaces the timer.
  */
 import { type Clock, Duration, Effect, type Fiber } from "effect"
 
-/** The alarm of a node, or of one of its streams. */
+/** The alarm of one loop or deadline. */
 export interface Alarm {
   /** Rings once, at this monotonic time in ms or as soon after it as the process can; infinity is never. Replaces the time before. */
   readonly set: (atMillis: number) => void
@@ -16,8 +16,8 @@ export interface Alarm {
   readonly clear: () => void
 }
 
-/** An alarm that is not set. A `ring` that throws puts off the others by a turn of the event loop. */
-export const makeAlarm = (clock: Clock.Clock, ring: () => void): Alarm => {
+/** An alarm that is not set. `ring` gets the monotonic time of waking. A `ring` that throws puts off the others by a turn of the event loop. */
+export const makeAlarm = (clock: Clock.Clock, ring: (wokeMillis: number) => void): Alarm => {
   const timer = timers.get(clock) ?? makeTimer(clock)
   timers.set(clock, timer)
   const own: Waiting = { dueMillis: Infinity, ring }
@@ -28,9 +28,13 @@ export const makeAlarm = (clock: Clock.Clock, ring: () => void): Alarm => {
   }
 }
 
+/** The next multiple of the period. Loops that ring on such beats wake the process once for all of them. */
+export const nextBeat = (nowMillis: number, periodMillis: number): number =>
+  (Math.floor(nowMillis / periodMillis) + 1) * periodMillis
+
 interface Waiting {
   dueMillis: number
-  readonly ring: () => void
+  readonly ring: (wokeMillis: number) => void
 }
 
 interface Timer {
@@ -88,10 +92,12 @@ const makeTimer = (clock: Clock.Clock): Timer => {
 }
 
 const ringDue = (all: ReadonlySet<Waiting>, nowMillis: number): void => {
-  for (const waiting of [...all].filter(({ dueMillis }) => dueMillis <= nowMillis)) {
+  const due: Array<Waiting> = []
+  for (const waiting of all) if (waiting.dueMillis <= nowMillis) due.push(waiting)
+  for (const waiting of due) {
     // Another one's ring may have cleared it or put it off.
     if (waiting.dueMillis > nowMillis) continue
     waiting.dueMillis = Infinity
-    waiting.ring()
+    waiting.ring(nowMillis)
   }
 }

@@ -14,6 +14,7 @@ import { wireLimits } from "../core/swimWire/limits.ts"
 import { decodePayload, encodePayload } from "../messageCodec.ts"
 import type { CallPost, CallReceiver } from "./callPost.ts"
 import { isGone } from "./outboundCalls.ts"
+import type { StreamNet } from "./streamNet.ts"
 import type { RunFork } from "./swimDriver.ts"
 
 /** Answers that are worked on at a time. */
@@ -38,6 +39,7 @@ export interface InboundCallsParts {
   readonly answers: CallAnswers
   readonly post: CallPost
   readonly run: RunFork
+  readonly alarm: StreamNet["alarm"]
   readonly countRefused: (reason: CallRefusal | "expired", detail: string) => void
 }
 
@@ -48,7 +50,7 @@ interface Refusal {
 
 /** The answering side of a node. */
 export const makeInboundCalls = (parts: InboundCallsParts): ((heard: HeardCall) => void) => {
-  const { answers, countRefused, post, run, state } = parts
+  const { alarm, answers, countRefused, post, run, state } = parts
   const working = new Map<string, number>()
   let all = 0
 
@@ -85,19 +87,21 @@ export const makeInboundCalls = (parts: InboundCallsParts): ((heard: HeardCall) 
       return no("busy", `${all} answers are worked on, ${working.get(from.id) ?? 0} of them for ${from.id}`)
     }
     work(from.id, 1)
-    run(
-      answerOf(handler, from.id, call).pipe(
-        Effect.match({
-          onFailure: (refusal) => refuse(caller, call, refusal),
-          onSuccess: (payload) => post(caller, { _tag: "Reply", id: call.id, payload }, call.budgetMillis)
-        }),
-        Effect.timeoutOrElse({
-          duration: Math.min(call.budgetMillis, budgetMillisMax),
-          orElse: () => Effect.sync(() => countRefused("expired", `${call.name}: the caller waits no more`))
-        }),
-        Effect.ensuring(Effect.sync(() => work(from.id, -1)))
-      )
+    const answering = run(
+      Effect.match(answerOf(handler, from.id, call), {
+        onFailure: (refusal) => refuse(caller, call, refusal),
+        onSuccess: (payload) => post(caller, { _tag: "Reply", id: call.id, payload }, call.budgetMillis)
+      })
     )
+    const deadline = alarm(() => {
+      countRefused("expired", `${call.name}: the caller waits no more`)
+      answering.interruptUnsafe()
+    })
+    deadline.setIn(Math.min(call.budgetMillis, budgetMillisMax))
+    answering.addObserver(() => {
+      deadline.clear()
+      work(from.id, -1)
+    })
   }
 }
 

@@ -1,7 +1,7 @@
 /** Calls of this node: a bounded number waits for answers, each from the member that was asked and for so long as was said. */
 import { isUtf8 } from "node:buffer"
 
-import { Duration, Effect, Schema } from "effect"
+import { Duration, Effect } from "effect"
 
 import type { MemberRecord } from "../core/swim/memberRecord.ts"
 import { targetOf } from "../core/swim/probe.ts"
@@ -9,11 +9,12 @@ import type { SwimState } from "../core/swim/swimState.ts"
 import { memberView } from "../core/swim/view.ts"
 import type { CallRefused, Reply } from "../core/swimWire/callCodec.ts"
 import { wireLimits } from "../core/swimWire/limits.ts"
-import { PayloadName } from "../HeartbeatMessage.ts"
+import { isPayloadName } from "../HeartbeatMessage.ts"
 import type { NodeId } from "../Membership.ts"
 import { decodePayload, encodePayload } from "../messageCodec.ts"
 import { CallFailed, type PeerCalls, type Question } from "../PeerCalls.ts"
 import type { CallPost } from "./callPost.ts"
+import type { StreamNet } from "./streamNet.ts"
 
 /** Most calls of this node that wait at a time. */
 export const waitingMax = 1024
@@ -48,6 +49,7 @@ export interface OutboundCallsParts {
   readonly state: SwimState
   readonly random: () => number
   readonly post: CallPost
+  readonly alarm: StreamNet["alarm"]
   readonly countFailed: (kind: CallFailure) => void
 }
 
@@ -61,6 +63,7 @@ export interface OutboundCalls extends Pick<PeerCalls["Service"], "addressOf" | 
 
 /** No calls yet. */
 export const makeOutboundCalls = ({
+  alarm,
   countFailed,
   post,
   random,
@@ -74,34 +77,32 @@ export const makeOutboundCalls = ({
         return resume(useless("busy", `${waitingMax} calls of this node wait for answers already`))
       }
       const id = Math.floor(random() * 2 ** 53)
-      waiting.set(id, { peer: record.id, replyBytesMax, settle: resume })
+      const forget = (): void => {
+        waiting.delete(id)
+        deadline.clear()
+      }
+      const settle: Waiting["settle"] = (answer) => {
+        forget()
+        resume(answer)
+      }
+      const deadline = alarm(() => settle(timedOut(budgetMillis)))
+      deadline.setIn(budgetMillis)
+      waiting.set(id, { peer: record.id, replyBytesMax, settle })
       const target = targetOf(record)
       post(record, { _tag: "Call", id, target, name, budgetMillis, replyBytesMax, payload }, budgetMillis)
-      return Effect.sync(() => waiting.delete(id))
+      return Effect.sync(forget)
     })
 
   const exchange = Effect.fnUntraced(function* (peer: NodeId, question: Question) {
     if (isGone(state)) return yield* useless("left", `this node is ${state.phase}`)
     const record = reachable(state, peer)
     if (record === undefined) return yield* useless("no_address", "it is no other member with an address")
-    const prepared = yield* prepare(question)
-    const { timeout } = question
-    const answer = yield* send(record, prepared).pipe(
-      Effect.timeoutOrElse({
-        duration: timeout,
-        orElse: () =>
-          useless("timeout", `no answer within ${Duration.format(Duration.fromInputUnsafe(timeout))}`)
-      })
-    )
-    if (!isUtf8(answer)) return yield* useless("unreadable", "the answer is no UTF-8")
-    return yield* decodePayload(Buffer.from(answer).toString()).pipe(
-      Effect.catch((detail) => useless("unreadable", detail))
-    )
+    return yield* parseAnswer(yield* send(record, yield* prepare(question)))
   })
 
   return {
     addressOf: (peer) => Effect.sync(() => reachable(state, peer)?.address),
-    call: Effect.fn("PeerCalls.call")((peer, question) =>
+    call: Effect.fn("PeerCalls.call", { captureStackTrace: false })((peer, question) =>
       exchange(peer, question).pipe(
         Effect.tapError(({ kind }) => Effect.sync(() => countFailed(kind))),
         Effect.mapError((failure) => new CallFailed({ peer, name: question.name, ...failure }))
@@ -110,7 +111,6 @@ export const makeOutboundCalls = ({
     hear: (from, answer) => {
       const asked = waiting.get(answer.id)
       if (asked?.peer !== from) return false
-      waiting.delete(answer.id)
       asked.settle(readAnswer(answer, asked.replyBytesMax))
       return true
     },
@@ -132,7 +132,15 @@ interface Prepared {
 const useless = (kind: CallFailure, detail: string): Effect.Effect<never, Useless> =>
   Effect.fail({ kind, detail })
 
-const isName = Schema.is(PayloadName)
+const timedOut = (millis: number) =>
+  useless("timeout", `no answer within ${Duration.format(Duration.millis(millis))}`)
+
+const parseAnswer = (bytes: Uint8Array) =>
+  isUtf8(bytes)
+    ? decodePayload(Buffer.from(bytes).toString()).pipe(
+        Effect.catch((detail) => useless("unreadable", detail))
+      )
+    : useless("unreadable", "the answer is no UTF-8")
 
 const prepare = Effect.fnUntraced(function* ({
   name,
@@ -140,7 +148,7 @@ const prepare = Effect.fnUntraced(function* ({
   replyBytesMax = replyBytesDefault,
   timeout
 }: Question): Effect.fn.Return<Prepared, Useless> {
-  if (!isName(name)) return yield* useless("bad_message", "the name of a call is a PayloadName")
+  if (!isPayloadName(name)) return yield* useless("bad_message", "the name of a call is a PayloadName")
   const text = yield* encodePayload(payload).pipe(
     Effect.catch(({ message }) => useless("bad_message", `the payload is no JSON: ${message}`))
   )

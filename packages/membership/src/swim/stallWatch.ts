@@ -5,7 +5,7 @@
  */
 import type { Clock } from "effect"
 
-import { makeAlarm } from "./alarm.ts"
+import { makeAlarm, nextBeat } from "./alarm.ts"
 
 /** The watch looks this often, in ms; it is late when it looks more than this after its time. */
 const watchMillis = 100
@@ -47,8 +47,7 @@ const makeWatch = (clock: Clock.Clock): Watch => {
   const looks = new Set<Look>()
   let dueMillis = Infinity
   const rest = (): void => {
-    // On a beat of the clock, as probes begin: the process wakes once for both.
-    dueMillis = (Math.floor(nowMillis() / watchMillis) + 1) * watchMillis
+    dueMillis = nextBeat(nowMillis(), watchMillis)
     alarm.set(dueMillis)
   }
   const alarm = makeAlarm(clock, () => {

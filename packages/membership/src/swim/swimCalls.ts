@@ -38,15 +38,16 @@ export const makeSwimCalls = (
   metrics: SwimMetrics,
   random: () => number
 ): SwimCalls => {
-  const { run, state } = net
+  const { alarm, run, state } = net
   const answers = makeCallAnswers()
   const post = makeCallPost(net, packets)
-  const outbound = makeOutboundCalls({ state, random, post, countFailed: metrics.callFailed })
+  const outbound = makeOutboundCalls({ state, random, post, alarm, countFailed: metrics.callFailed })
   const answer = makeInboundCalls({
     state,
     answers,
     post,
     run,
+    alarm,
     countRefused: (reason, detail) => {
       metrics.callRefused(reason)
       run(Effect.logDebug("call refused", { reason, detail }))

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber } from "effect"
+import { Clock, Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
 
 import { makeCallAnswers } from "../../src/callAnswers.ts"
@@ -11,6 +11,7 @@ import { step } from "../../src/core/swim/swim.ts"
 import type { SwimState } from "../../src/core/swim/swimState.ts"
 import type { Call, CallMessage } from "../../src/core/swimWire/callCodec.ts"
 import type { CallFailed } from "../../src/index.ts"
+import { makeAlarm } from "../../src/swim/alarm.ts"
 import { answersMax, answersPerCallerMax, makeInboundCalls } from "../../src/swim/inboundCalls.ts"
 import { makeOutboundCalls, waitingMax } from "../../src/swim/outboundCalls.ts"
 import { recordOf, sizes } from "../core/swim/swimWorld.ts"
@@ -48,12 +49,15 @@ const told = (state: SwimState, from: string, item: "left" | "dead", about: Memb
   )
 }
 
-const startAsking = (state = startA()) => {
+const alarms = Effect.map(Clock.Clock, (clock) => (ring: () => void) => makeAlarm(clock, ring))
+
+const startAsking = Effect.fnUntraced(function* (state = startA()) {
   const posted: Array<CallMessage> = []
   const failed: Array<string> = []
   let drawn = 0
   const calls = makeOutboundCalls({
     state,
+    alarm: yield* alarms,
     random: () => ++drawn / 2 ** 20,
     post: (_, message) => posted.push(message),
     countFailed: (kind) => failed.push(kind)
@@ -64,14 +68,14 @@ const startAsking = (state = startA()) => {
       { startImmediately: true }
     )
   return { calls, call, posted, failed }
-}
+})
 
 const kindOf = (result: { readonly _tag: string; readonly failure?: CallFailed }) => result.failure?.kind
 
 describe("calls of a node", () => {
   it.effect("are answered by the member that was asked, once, and by nobody else", () =>
     Effect.gen(function* () {
-      const { call, calls, posted } = startAsking()
+      const { call, calls, posted } = yield* startAsking()
       const asked = yield* call("b")
       const { id } = posted[0] ?? { id: -1 }
       const reply = { _tag: "Reply", id, payload: text("yes") } as const
@@ -87,7 +91,7 @@ describe("calls of a node", () => {
 
   it.effect("refuse answers that are larger than was asked for, no text, no JSON, or nested too deep", () =>
     Effect.gen(function* () {
-      const { call, calls, failed, posted } = startAsking()
+      const { call, calls, failed, posted } = yield* startAsking()
       const answers: ReadonlyArray<readonly [Uint8Array, string]> = [
         [text("x".repeat(99)), "too_large"],
         [Uint8Array.of(0xff), "unreadable"],
@@ -106,7 +110,7 @@ describe("calls of a node", () => {
 
   it.effect("expect large answers over streams of those members only that are asked for them", () =>
     Effect.gen(function* () {
-      const { call, calls } = startAsking()
+      const { call, calls } = yield* startAsking()
       yield* call("b", 1_000_000)
       yield* call("b", 5)
       assert.deepStrictEqual([calls.expectedBytes("b"), calls.expectedBytes("c")], [1_000_000, 0])
@@ -119,7 +123,7 @@ describe("calls of a node", () => {
 
   it.effect("wait in a bounded number, and give their places back", () =>
     Effect.gen(function* () {
-      const { call, failed, posted } = startAsking()
+      const { call, failed, posted } = yield* startAsking()
       for (let count = 0; count < waitingMax; count++) yield* call("b")
       assert.strictEqual(kindOf(yield* Fiber.join(yield* call("c"))), "busy")
       assert.deepStrictEqual([posted.length, failed], [waitingMax, ["busy"]])
@@ -134,7 +138,7 @@ describe("calls of a node", () => {
       const state = startA([recordOf("b"), recordOf("c"), recordOf("d")])
       told(state, "b", "left", recordOf("c"))
       told(state, "b", "dead", recordOf("d"))
-      const { call, posted } = startAsking(state)
+      const { call, posted } = yield* startAsking(state)
       for (const peer of ["z", "c", "a"]) {
         assert.strictEqual(kindOf(yield* Fiber.join(yield* call(peer))), "no_address", peer)
       }
@@ -150,7 +154,7 @@ describe("calls of a node", () => {
 
   it.effect("name the process that is meant, how long they wait and how much they read", () =>
     Effect.gen(function* () {
-      const { call, posted } = startAsking()
+      const { call, posted } = yield* startAsking()
       yield* call("b")
       const [first] = posted
       assert.deepInclude(first, {
@@ -170,6 +174,7 @@ const startAnswering = Effect.fnUntraced(function* (state = startA()) {
   const fibers = yield* Effect.context()
   const hear = makeInboundCalls({
     state,
+    alarm: yield* alarms,
     answers,
     post: ({ address, id }, message) =>
       posted.push(
