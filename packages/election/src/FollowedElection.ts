@@ -52,7 +52,7 @@ const make = Effect.fnUntraced(function* (options: FollowOptions) {
     quorum: noQuorum(options)
   })
   const leadership = Effect.map(SubscriptionRef.get(told), (now) => now.leadership)
-  const askVoters = makeAskVoters(options, yield* PeerCalls, leadership)
+  const askVoters = makeAskVoters(options, yield* PeerCalls)
   yield* follow(options, { membership, told, askVoters })
 
   const notLeading = Effect.flatMap(leadership, ({ leader }) =>
@@ -72,7 +72,12 @@ const make = Effect.fnUntraced(function* (options: FollowOptions) {
     resign: notLeading,
     transfer: () => notLeading,
     explain: Effect.gen(function* () {
-      const [explained] = yield* askVoters(explainCall, decodeExplanation, () => true)
+      const { leader } = yield* leadership
+      const [explained] = yield* askVoters(
+        { name: explainCall, first: leader },
+        decodeExplanation,
+        () => true
+      )
       return explained ?? unexplained(self, options, yield* leadership)
     })
   })
@@ -106,10 +111,11 @@ const follow = Effect.fnUntraced(function* (
     if (calm.lasts(nowMillis)) return
     const noteAnswer = calm.ask(nowMillis)
     silentSinceMillis ??= nowMillis
-    const { term } = (yield* SubscriptionRef.get(told)).leadership
+    const { leader, term } = (yield* SubscriptionRef.get(told)).leadership
     const isNews = (said: Answer) => said === noVote || !termsFence || said.term >= term
     const answers = yield* askVoters(
-      leadershipCall,
+      // The leader knows best, but routine questions are shared among all voters.
+      { name: leadershipCall, first: calm.isUnbroken() ? undefined : leader },
       (answer) => Effect.filterOrFail(decodeAnswer(answer), isNews),
       (said) => said !== noVote && isSure(said)
     )
@@ -152,14 +158,16 @@ const makeCalm = Effect.fnUntraced(function* ({ voters }: FollowOptions) {
   )
   return {
     lasts: (nowMillis: number): boolean => nowMillis < calm.untilMillis,
+    /** Whether nothing has happened since the last calm began. */
+    isUnbroken: (): boolean => calm.untilMillis > -Infinity,
     /** Starts a question; pass its answer to the returned function. If a hint comes first, the answer starts no calm. */
     ask: (nowMillis: number) => {
       const asked = calm
       return (now: Now, members: ReadonlyArray<Member>): void => {
         const living = members.filter(({ state }) => state === "alive").map(({ id }) => id)
         const allLive = now.quorum.alive >= voters.length && voters.every((id) => living.includes(id))
-        if (now.hints === true && isSure(now) && allLive)
-          asked.untilMillis = nowMillis + Math.min(calmMillisMax, living.length * calmMillisPerMember)
+        const calmMillis = Math.min(calmMillisMax, living.length * calmMillisPerMember)
+        asked.untilMillis = now.hints === true && isSure(now) && allLive ? nowMillis + calmMillis : -Infinity
       }
     }
   }
@@ -195,22 +203,17 @@ const makeWarnNoVoters = (self: NodeId, { voters }: FollowOptions) => {
   })
 }
 
-/** Asks voter after voter, the leader first, as it knows best, and returns what could be read up to the first answer that is enough. */
-const makeAskVoters = (
-  { interval, voters }: FollowOptions,
-  calls: PeerCalls["Service"],
-  leadership: Effect.Effect<Leadership>
-) => {
+/** Asks voter after voter, beginning with `first`, and returns what could be read up to the first answer that is enough. */
+const makeAskVoters = ({ interval, voters }: FollowOptions, calls: PeerCalls["Service"]) => {
   let turn = 0
   return Effect.fnUntraced(function* <A, E>(
-    name: string,
+    { first, name }: { readonly name: string; readonly first: NodeId | undefined },
     read: (answer: Schema.Json) => Effect.Effect<A, E>,
     isEnough: (answer: A) => boolean
   ) {
-    const { leader } = yield* leadership
     turn = (turn + 1) % Math.max(1, voters.length)
     const inTurn = [...voters.slice(turn), ...voters.slice(0, turn)]
-    const order = leader === undefined ? inTurn : [leader, ...inTurn.filter((id) => id !== leader)]
+    const order = first === undefined ? inTurn : [first, ...inTurn.filter((id) => id !== first)]
     const answers: Array<A> = []
     for (const voter of order) {
       const answer = yield* calls

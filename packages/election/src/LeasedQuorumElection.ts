@@ -16,6 +16,7 @@ import { explainLeasedQuorum } from "./core/leasedQuorumReasons.ts"
 import { continuedEpoch, isLeader, leaseLeftMillis, liveMembers } from "./core/leasedQuorumState.ts"
 import { quorumSize } from "./core/quorumSize.ts"
 import { Election, TransferRefused } from "./Election.ts"
+import { keepPolling } from "./keepPolling.ts"
 import { makeLeadershipNews } from "./leadershipNews.ts"
 import { makeLeasedQuorumNode } from "./leasedQuorumNode.ts"
 import {
@@ -73,7 +74,7 @@ const make = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Ty
       onConfig: (from, config) => node.offer({ _tag: "ConfigHeard", from, config })
     })
     .pipe(Scope.provide(scope))
-  yield* node.poll.pipe(Effect.delay(options.poll), Effect.forever, Effect.forkIn(scope))
+  yield* Effect.forkIn(keepPolling(node, options.poll), scope)
 
   const view = { self, isLeader: node.query(isLeader), leadership: node.leadership }
   const stepDown = (to: NodeId | undefined) =>

@@ -7,7 +7,7 @@
 import { platform, uptime } from "node:os"
 
 import { monotonicMillis } from "@coterie/membership"
-import { Context, DateTime, Effect, Layer } from "effect"
+import { Clock, Context, Effect, Layer } from "effect"
 
 /** Time that the machine was suspended since some fixed moment, in ms; never falls. By default none. */
 export const SuspendClock: Context.Reference<{ readonly suspendedMillis: () => number }> = Context.Reference(
@@ -64,6 +64,8 @@ export const makeSuspendClock = (clocks: {
   }
 }
 
+const systemClock = Clock.Clock.defaultValue()
+
 /**
  * Counts suspended time by the uptime of the operating system. On Linux only: elsewhere the monotonic clock
  * counts it already, or the uptime follows the wall clock, which may jump.
@@ -73,7 +75,7 @@ export const layerSuspendClock: Layer.Layer<never> =
     ? Layer.sync(SuspendClock, () =>
         makeSuspendClock({
           uptimeMillis: () => uptime() * 1000,
-          wallMillis: () => DateTime.toEpochMillis(DateTime.nowUnsafe()),
+          wallMillis: () => systemClock.currentTimeMillisUnsafe(),
           monotonicMillis: () => Number(process.hrtime.bigint()) / 1e6
         })
       )

@@ -1,6 +1,7 @@
 /** What voters tell the nodes without a vote: who leads when they ask, and a hint to ask again when that has changed. */
 import { NodeId, type PeerCalls } from "@coterie/membership"
-import { Duration, Effect, Schema, Stream } from "effect"
+import { makeChangeHints } from "@coterie/membership/changeHints"
+import { Effect, Schema, Stream } from "effect"
 
 import type { Election } from "./Election.ts"
 
@@ -24,10 +25,6 @@ export type Now = typeof Now.Type
 /** The answer of a node that follows too. */
 export const noVote = "noVote"
 
-/** Maximum number of followers that wait for a hint. Further ones keep asking. */
-const waitingMax = 256
-const hintTimeout = Duration.seconds(1)
-
 /** Tells followers who leads, or that this node follows too, until the scope closes. */
 export const answerFollowers = Effect.fnUntraced(function* (
   election: Election["Service"],
@@ -35,27 +32,14 @@ export const answerFollowers = Effect.fnUntraced(function* (
   votes: boolean
 ) {
   if (!votes) return yield* calls.answer(leadershipCall, () => Effect.succeed(noVote))
-  const waiting = new Set<NodeId>()
-  const hint = (follower: NodeId) =>
-    calls
-      .call(follower, { name: hintCall, payload: null, timeout: hintTimeout })
-      .pipe(
-        Effect.retry({ times: 2, while: ({ kind }) => kind !== "refused" }),
-        Effect.ignore({ log: "Debug" })
-      )
-  const hintAll = Effect.suspend(() => {
-    const followers = [...waiting]
-    waiting.clear()
-    return Effect.forkChild(Effect.forEach(followers, hint, { concurrency: "unbounded", discard: true }))
-  })
-  yield* Effect.forkScoped(Stream.runForEach(election.changes, () => hintAll))
+  const hints = yield* makeChangeHints(calls, hintCall)
+  yield* Effect.forkScoped(Stream.runForEach(election.changes, () => hints.send))
   yield* calls.answer(
     leadershipCall,
     Effect.fnUntraced(function* (from) {
-      // Before leadership is read, so that no change falls between.
-      if (waiting.size < waitingMax) waiting.add(from)
+      const isPromised = hints.promise(from)
       const { leader = null, term } = yield* election.leadership
-      return { leader, term, quorum: { ...(yield* election.quorum) }, hints: waiting.has(from) }
+      return { leader, term, quorum: { ...(yield* election.quorum) }, hints: isPromised }
     })
   )
 })

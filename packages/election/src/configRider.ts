@@ -46,6 +46,7 @@ export const rideConfig = Effect.fnUntraced(function* (
   yield* heartbeats.ride({
     name: "election.config",
     audience: "everybody",
+    maySkipRepeats: true,
     request: Effect.fnUntraced(function* (peer) {
       const isTold = (yield* monotonicMillis) - (told.get(peer) ?? -Infinity) < tellAgainMillis
       return isTold && !peers.has(peer) ? undefined : config

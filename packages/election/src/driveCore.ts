@@ -3,13 +3,14 @@
  *
  * The time is that of leases: it goes on while the machine is suspended.
  */
+import { monotonicMillis } from "@coterie/membership"
 import { Effect, Latch, Semaphore } from "effect"
 
-import { leaseNowMillis, SuspendClock } from "./SuspendClock.ts"
+import { SuspendClock } from "./SuspendClock.ts"
 
 /** The time of leases, by the clock of the layer, whoever asks. */
 export const leaseClock: Effect.Effect<Effect.Effect<number>> = Effect.map(SuspendClock, (clock) =>
-  Effect.provideService(leaseNowMillis, SuspendClock, clock)
+  Effect.map(monotonicMillis, (millis) => millis + clock.suspendedMillis())
 )
 
 /** A core and the hands that it has. */
@@ -43,12 +44,12 @@ export const driveCore = Effect.fnUntraced(function* <Event, Act>(core: Core<Eve
   const sooner = Latch.makeUnsafe()
   let wakesAtMillis = Infinity
 
-  const apply = (event: Event) =>
-    Effect.gen(function* () {
+  const apply = Effect.fnUntraced(
+    function* (event: Event) {
       const now = yield* nowMillis
       const stepping = core.step(event, now)
       const acts = Effect.isEffect(stepping) ? yield* stepping : stepping
-      yield* Effect.forEach(acts, core.perform, { discard: true })
+      for (const act of acts) yield* core.perform(act)
       yield* settled
       const before = stepped
       stepped = Latch.makeUnsafe()
@@ -56,7 +57,9 @@ export const driveCore = Effect.fnUntraced(function* <Event, Act>(core: Core<Eve
       const deadline = core.deadlineMillis(now)
       if (deadline < wakesAtMillis || deadline <= now) sooner.openUnsafe()
       return acts
-    }).pipe(Effect.uninterruptible, turn.withPermits(1))
+    },
+    (stepping) => turn.withPermit(Effect.uninterruptible(stepping))
+  )
 
   const until = (holds: () => boolean): Effect.Effect<void> =>
     Effect.suspend(() => {

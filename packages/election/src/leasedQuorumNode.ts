@@ -9,6 +9,7 @@ import {
   type LeasedQuorumState,
   type LeasedQuorumTiming
 } from "./core/leasedQuorumState.ts"
+import { restsUntilMillis } from "./core/leaseRest.ts"
 import { runName } from "./core/memberRuns.ts"
 import { driveCore, leaseClock } from "./driveCore.ts"
 import type { Leadership } from "./Election.ts"
@@ -52,6 +53,7 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (
     nowMillis: yield* nowMillis,
     run: runName(yield* Clock.currentTimeMillis, yield* Random.next)
   })
+  let restEndMillis = -Infinity
   const leadershipOf = makeLeadershipReader()
   const leadership = Effect.map(nowMillis, (millis) => leadershipOf(knownLeader(state, millis)))
   const announce = Effect.flatMap(leadership, (now) => owner.announce(now))
@@ -64,6 +66,7 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (
     const promise = effects.find(({ _tag }) => _tag === "Persist")
     if (promise?._tag === "Persist") yield* saveIn(store, promise.promised)
     state = next
+    restEndMillis = restsUntilMillis(state, nowMillis)
     return effects
   })
 
@@ -94,6 +97,7 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (
     /** An event from outside; lost, as a message may be, when too many wait. */
     offer: (event: UndatedEvent): Effect.Effect<void> => unlessCrowded(apply(event)),
     poll: apply({ _tag: "Poll" }),
+    restsUntilMillis: () => restEndMillis,
     /** Answers a question about the state of this moment. */
     query: <A>(ask: (state: LeasedQuorumState, nowMillis: number) => A): Effect.Effect<A> =>
       Effect.map(nowMillis, (millis) => ask(state, millis)),

@@ -373,6 +373,21 @@ describe("LeasedQuorumElection", () => {
     }).pipe(Effect.provide(worldOf({ around: (self) => (self === "a" ? sleeping : Layer.empty) })))
   })
 
+  it.effect("a leader whose machine slept stops its work within a poll, also between two beats", () => {
+    let sleptMillis = 0
+    const sleeping = Layer.succeed(SuspendClock, { suspendedMillis: () => sleptMillis })
+    return Effect.gen(function* () {
+      const [a] = yield* startAll
+      yield* pass(3)
+      const work = yield* Effect.forkChild(a.whileLeader(Effect.never))
+      yield* TestClock.adjust("250 millis")
+      assert.isUndefined(work.pollUnsafe())
+      sleptMillis = 4000
+      yield* TestClock.adjust("100 millis")
+      assert.strictEqual((yield* Effect.flip(Fiber.join(work)))._tag, "LeadershipLost")
+    }).pipe(Effect.provide(worldOf({ around: (self) => (self === "a" ? sleeping : Layer.empty) })))
+  })
+
   it.live("a leader whose process stood still does not lead when it goes on, before any timer ran", () => {
     const layer = alone(100, { lease: Duration.millis(600), poll: Duration.millis(5) })
     return Effect.gen(function* () {

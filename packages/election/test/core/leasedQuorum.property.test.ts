@@ -6,11 +6,13 @@ import { startLeasedQuorum, stepLeasedQuorum } from "../../src/core/leasedQuorum
 import {
   configOf,
   isLeader,
+  knownLeader,
   type LeasedQuorumEvent,
   type LeasedQuorumState,
   leaseLeftMillis
 } from "../../src/core/leasedQuorumState.ts"
 import type { LeaseMessage } from "../../src/core/leaseMessages.ts"
+import { restsUntilMillis } from "../../src/core/leaseRest.ts"
 import { leasedTiming } from "./leasedWorld.ts"
 
 const members = ["a", "b", "c"]
@@ -224,6 +226,21 @@ describe("leased quorum properties, over any messages at all", () => {
       assert.strictEqual(after, before)
       assert.deepStrictEqual(effects, [])
     })
+  })
+
+  it("while a node rests, a poll would change nothing, and the known leader stays", () => {
+    let rests = 0
+    always((_, state, { event }) => {
+      const untilMillis = restsUntilMillis(state, event.nowMillis)
+      if (untilMillis <= event.nowMillis) return
+      rests++
+      for (const share of [0, 0.5, 0.999]) {
+        const nowMillis = event.nowMillis + share * (untilMillis - event.nowMillis)
+        assert.deepStrictEqual(stepLeasedQuorum(state, { _tag: "Poll", nowMillis, random: 0 }), [state, []])
+        assert.deepStrictEqual(knownLeader(state, nowMillis), knownLeader(state, event.nowMillis))
+      }
+    })
+    assert.isAbove(rests, 0)
   })
 
   it("memory is bounded by the members, whatever arrives", () => {

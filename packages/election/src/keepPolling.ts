@@ -1,0 +1,35 @@
+/** Polls an election regularly, except while it rests. */
+import { makeAlarm, nextBeat } from "@coterie/membership/alarm"
+import { Clock, Duration, Effect } from "effect"
+
+import { SuspendClock } from "./SuspendClock.ts"
+
+/** What is polled. */
+export interface Polled {
+  readonly poll: Effect.Effect<void>
+  /** No poll is needed before this moment, in the time of leases. */
+  readonly restsUntilMillis: () => number
+}
+
+/** Runs until it is interrupted. */
+export const keepPolling = Effect.fnUntraced(function* (node: Polled, interval: Duration.Duration) {
+  const clock = yield* Clock.Clock
+  const suspend = yield* SuspendClock
+  const intervalMillis = Duration.toMillis(interval)
+
+  // One long timer would not do: timers stand still while the machine is suspended, and a lease does not.
+  const rest = Effect.callback<void>((resume) => {
+    const look = (nowMillis: number): void => {
+      if (nowMillis + suspend.suspendedMillis() < node.restsUntilMillis())
+        alarm.set(nextBeat(nowMillis, intervalMillis))
+      else {
+        alarm.clear()
+        resume(Effect.void)
+      }
+    }
+    const alarm = makeAlarm(clock, look)
+    look(Number(clock.monotonicTimeNanosUnsafe()) / 1e6)
+    return Effect.sync(alarm.clear)
+  })
+  return yield* rest.pipe(Effect.andThen(node.poll), Effect.delay(interval), Effect.forever)
+})
