@@ -13,6 +13,7 @@ import {
   nextPart,
   type RelayAnswer,
   type RelayInbox,
+  type RelayMessage,
   receive
 } from "./core/rowRelay.ts"
 import { countRefusedRows } from "./localityMetrics.ts"
@@ -31,27 +32,27 @@ export const HeartbeatRowExchange = {
 const make = Effect.fnUntraced(function* () {
   const heartbeats = yield* Heartbeats
   // A later run has a later start; where a clock was set back, the peers' answers lift the epoch.
-  const outbox = { epoch: yield* Clock.currentTimeMillis, seq: 0, report: nothing }
+  const outbox = { epoch: yield* Clock.currentTimeMillis, seq: 0, report: nothing, total: 1 }
   const answers = new Map<NodeId, RelayAnswer>()
   const inboxes = new Map<NodeId, RelayInbox<Part>>()
   const heard = new Map<NodeId, HeardReport>()
 
+  /** Peers that ignore rows, such as agents without an engine, with the report that they ignored first. */
+  const deaf = new Map<NodeId, ReportName>()
+
   const messageTo = (peer: NodeId) =>
     Effect.map(monotonicMillis, (nowMillis) => {
-      const parts = partsOf(outbox.report, nowMillis)
-      const name = { epoch: outbox.epoch, seq: outbox.seq, total: parts.length }
-      const index = nextPart(name, answers.get(peer))
-      const body = index === undefined ? undefined : parts[index]
-      return {
-        format: 1,
-        ...name,
-        ...(index === undefined || body === undefined ? {} : { part: { index, body } })
-      }
+      // The same name again is a repeat, which is seldom sent. An answer to it shows that the peer listens now.
+      const ignored = deaf.get(peer)
+      return ignored === undefined
+        ? messageOf(outbox, answers.get(peer), nowMillis)
+        : { format: 1, ...ignored }
     })
 
   const take = Effect.fnUntraced(function* (from: NodeId, payload: Schema.Json) {
     const message = decodeRowMessage(payload)
     if (Option.isNone(message)) return yield* refuse(from)
+    deaf.delete(from)
     const before = inboxes.get(from) ?? emptyInbox
     const [after, answer] = receive(before, message.value)
     keep(inboxes, from, after)
@@ -61,7 +62,12 @@ const make = Effect.fnUntraced(function* () {
     return { ...answer }
   })
 
-  const takeAnswer = Effect.fnUntraced(function* (from: NodeId, payload: Schema.Json) {
+  const takeAnswer = Effect.fnUntraced(function* (from: NodeId, payload: Schema.Json | undefined) {
+    if (payload === undefined) {
+      answers.delete(from)
+      return keep(deaf, from, deaf.get(from) ?? nameOf(outbox))
+    }
+    deaf.delete(from)
     const answer = decodeRowAnswer(payload)
     if (Option.isNone(answer)) return yield* refuse(from)
     keep(answers, from, answer.value)
@@ -75,20 +81,39 @@ const make = Effect.fnUntraced(function* () {
     request: messageTo,
     onTick: Effect.void,
     onBeat: (from, payload) => (payload === undefined ? Effect.undefined : take(from, payload)),
-    onReply: (from, payload) =>
-      payload === undefined ? Effect.void : Effect.asVoid(takeAnswer(from, payload))
+    onReply: takeAnswer
   })
 
   return {
     publish: Effect.fnUntraced(function* (report: RowReport) {
       outbox.seq += 1
       outbox.report = report
+      outbox.total = partsOf(report, 0).length
       const links = [...report.rows.values()].reduce((sum, row) => sum + row.size, 0)
       if (links > linksMax) yield* countRefusedRows("too_many_links")
     }),
     heard: Effect.sync(() => [...heard.values()])
   }
 })
+
+type ReportName = Omit<RelayMessage<Part>, "part">
+
+const nameOf = ({ epoch, seq, total }: ReportName): ReportName => ({ epoch, seq, total })
+
+/** The name of the report, and the next part that the peer lacks. */
+const messageOf = (
+  outbox: ReportName & { readonly report: RowReport },
+  answered: RelayAnswer | undefined,
+  nowMillis: number
+) => {
+  const index = nextPart(outbox, answered)
+  const body = index === undefined ? undefined : partsOf(outbox.report, nowMillis)[index]
+  return {
+    format: 1,
+    ...nameOf(outbox),
+    ...(index === undefined || body === undefined ? {} : { part: { index, body } })
+  }
+}
 
 /** Agents of which something is kept: as many as HTTP heartbeats connect. */
 const agentsMax = 128

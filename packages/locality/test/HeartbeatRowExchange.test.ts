@@ -184,6 +184,23 @@ describe("HeartbeatRowExchange over SWIM", () => {
     }).pipe(Effect.scoped, Effect.provide(Layer.merge(registry, Logger.layer([]))))
   )
 
+  it.effect("brings the newest report to a member that ignored rows at first", () =>
+    Effect.gen(function* () {
+      const network = yield* makeSwimMemoryNetwork
+      const first = yield* Layer.build(Layer.provide(HeartbeatRowExchange.layer, swimMember("a", network)))
+      const member = yield* Layer.build(swimMember("d", network))
+      yield* pass(5)
+      yield* Context.get(first, RowExchange).publish(report(1, 7))
+      yield* pass(5)
+      const late = yield* Layer.build(
+        Layer.provide(Layer.fresh(HeartbeatRowExchange.layer), Layer.succeedContext(member))
+      )
+      yield* pass(3)
+      const [heard] = yield* Context.get(late, RowExchange).heard
+      assert.strictEqual(heard?.rows.get("pa")?.get("p0")?.p50Millis, 7)
+    }).pipe(Effect.scoped, Effect.provide(Layer.merge(registry, Logger.layer([]))))
+  )
+
   it.effect("keeps the reports of 128 agents, those heard last", () =>
     Effect.gen(function* () {
       let rider: HeartbeatRider | undefined
