@@ -1,12 +1,13 @@
 /**
- * The `coterie` program as one bundle, split where it imports on demand: a command loads only what it runs.
+ * The `coterie` program as one bundle, split where it imports on demand: a command loads only what it runs. Short commands have the same
+ * program once more, as one script: see `src/launch.ts`.
  *
  * The library beside it in dist/ comes from tsc; this replaces tsc's dist/bin.js.
  */
 import { rmSync } from "node:fs"
 import { join } from "node:path"
 
-import { defineConfig, type OutputOptions, type Plugin } from "rolldown"
+import { build, defineConfig, type InputOptions, type OutputOptions, type Plugin } from "rolldown"
 
 /** The files of a build and their names. */
 export const output = {
@@ -23,42 +24,98 @@ export const output = {
   minify: { compress: true, mangle: false }
 } satisfies OutputOptions
 
+/** Modules that few commands use. Loading them takes 10 ms, and `tls` has another thread read all root certificates. */
+const seldomUsed = ["node:child_process", "node:crypto", "node:readline", "node:tls"]
+
+/** Source of a stand-in for a function or a class, which loads its module at its first use. */
+const readLate = `(member) => new Proxy(function () {}, {
+  apply: (_, self, values) => Reflect.apply(read(member), self, values),
+  construct: (_, values) => Reflect.construct(read(member), values),
+  get: (_, key) => read(member)[key]
+})`
+
 /**
  * Takes Node's own modules as `require` gives them. An import reads all their members, also those that Node loads when they are first read:
  * `http.WebSocket` alone costs 100 ms and 13 MB.
  */
-const builtins: Plugin = {
+const builtins = (loadedLate: ReadonlyArray<string> = []): Plugin => ({
   name: "take Node's modules without their lazy members",
-  resolveId(id, importer, { kind }) {
+  resolveId(id, _importer, { kind }) {
     if (!id.startsWith("node:")) return null
-    // The first file must be readable for a Node that has no `getBuiltinModule`.
-    const asItIs = kind !== "import-statement" || importer?.endsWith("/src/bin.ts") === true
-    return asItIs ? { id, external: true } : { id: `\0${id}`, moduleSideEffects: false }
+    return kind === "import-statement" ? { id: `\0${id}`, moduleSideEffects: false } : { id, external: true }
   },
   load(id) {
     if (!id.startsWith("\0node:")) return null
     const name = id.slice(1)
-    const members = Object.keys(process.getBuiltinModule(name) ?? {}).filter((member) => member !== "default")
+    const builtin = process.getBuiltinModule(name) ?? {}
+    const members = Object.keys(builtin).filter((member) => member !== "default")
+    const isLate = (member: string) =>
+      loadedLate.includes(name) &&
+      typeof Object.getOwnPropertyDescriptor(builtin, member)?.value === "function"
     return [
-      `const builtin = process.getBuiltinModule("${name}")`,
-      "const read = (member) => builtin[member]",
-      "export default builtin",
+      "let builtin",
+      `const load = () => (builtin ??= process.getBuiltinModule("${name}"))`,
+      "const read = (member) => load()[member]",
+      `const readLate = ${readLate}`,
+      "export default /* @__PURE__ */ load()",
       // A member that nobody imports is not read.
       ...members.flatMap((member) => [
-        `const $${member} = /* @__PURE__ */ read("${member}")`,
+        `const $${member} = /* @__PURE__ */ ${isLate(member) ? "readLate" : "read"}("${member}")`,
         `export { $${member} as ${member} }`
       ])
     ].join("\n")
   }
+})
+
+/** Effect's HTTP client loads `https`, and with it `tls`, also for plain HTTP. */
+const lateHttps: Plugin = {
+  name: "load https at its first use",
+  load: (id) =>
+    /platform-node.dist.internal.http\.js$/.test(id)
+      ? [
+          "const late = (name) => new Proxy({}, { get: (_, member) => process.getBuiltinModule(name)[member] })",
+          'export const http = late("node:http")',
+          'export const https = late("node:https")'
+        ].join("\n")
+      : null
+}
+
+const sources = {
+  platform: "node",
+  resolve: { conditionNames: ["@coterie/source", "node", "import", "default"] }
+} satisfies InputOptions
+
+/** Writes the script of short commands. It leaves out the daemons, which `launch` never starts from it. */
+const commandsScript: Plugin = {
+  name: "bundle short commands as one script",
+  async writeBundle({ dir = "dist" }) {
+    await build({
+      ...sources,
+      input: join(import.meta.dirname, "src/main.ts"),
+      external: [/\/runAgent\.ts$/, /^\.\/(dev|node)\.ts$/],
+      plugins: [builtins(seldomUsed), lateHttps],
+      // Effect reads `import.meta.env`, which Node has in no format.
+      checks: { emptyImportMeta: false },
+      output: {
+        file: join(dir, "program/commands.cjs"),
+        format: "cjs",
+        strict: true,
+        codeSplitting: false,
+        charset: output.charset,
+        minify: output.minify,
+        footer: "exports.main()"
+      }
+    })
+  }
 }
 
 export default defineConfig({
+  ...sources,
   input: "src/bin.ts",
-  platform: "node",
-  resolve: { conditionNames: ["@coterie/source", "node", "import", "default"] },
   // Nothing else stays outside: the program runs wherever its files are copied to.
   plugins: [
-    builtins,
+    builtins(),
+    commandsScript,
     {
       name: "remove the chunks of earlier builds",
       renderStart: ({ dir = "dist" }) => rmSync(join(dir, "program"), { recursive: true, force: true })

@@ -2,9 +2,8 @@
 /**
  * Starts `coterie`, or says which Node it needs.
  *
- * This file is read by every Node before it can refuse: it links only what old ones have, and loads the rest when the version is right.
+ * This file is read by every Node before it can refuse: it links nothing, and loads the rest when the version is right.
  */
-import module from "node:module"
 
 const needed = "22.19"
 const { node: running } = process.versions
@@ -16,8 +15,6 @@ if (major < majorNeeded || (major === majorNeeded && minor < minorNeeded)) {
   process.stderr.write(`coterie: needs Node ${needed} or later, and this is ${running}\n`)
   process.exitCode = 1
 } else {
-  // The cache must be on before the rest is loaded, so the rest is imported, not linked.
-  module.enableCompileCache()
   // No `await`: it is a syntax error at the top of a file before Node 14.8.
-  void import("./main.ts").then(({ main }) => main())
+  void import("./launch.ts").then(({ launch }) => launch())
 }

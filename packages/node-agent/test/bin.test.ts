@@ -37,7 +37,7 @@ describe("coterie", () => {
 
   it("links nothing before that which an old Node does not have", () => {
     const source = readFileSync(join(root, "src/bin.ts"), "utf8")
-    assert.deepStrictEqual(source.match(/^import .*/gm), ['import module from "node:module"'])
+    assert.notMatch(source, /^import /m)
     assert.notMatch(source, /\bawait import\b/, "a syntax error at the top of a file before Node 14.8")
   })
 })

@@ -1,4 +1,5 @@
 /** How commands reach an agent: over TLS when its address says so, with a token where one is given. */
+import { Agent } from "node:http"
 import { userInfo } from "node:os"
 
 import { NodeHttpClient } from "@effect/platform-node"
@@ -15,6 +16,18 @@ import { CaFile, Endpoint, Reason, TokenFile } from "./options.ts"
 const unusable = (file: string) => (detail: string) =>
   new CliFailure({ code: exitCode.usage, detail: `${file} ${detail}` })
 
+/** Connections that close after each answer. They leave TLS unloaded, which saves a tenth of a command's time. */
+const plainConnections = NodeHttpClient.layerNodeHttpNoAgent.pipe(
+  Layer.provide(
+    Layer.sync(NodeHttpClient.HttpAgent, () => ({
+      http: new Agent(),
+      get https() {
+        return process.getBuiltinModule("node:https").globalAgent
+      }
+    }))
+  )
+)
+
 /** Trusts the authority that `--ca-file` names. */
 const connections = Layer.unwrap(
   Effect.gen(function* () {
@@ -22,7 +35,9 @@ const connections = Layer.unwrap(
     const ca = Option.isNone(file)
       ? undefined
       : yield* Effect.mapError(readArmoured(file.value), unusable(file.value))
-    return NodeHttpClient.layerNodeHttpOptions({ ca })
+    return (yield* Endpoint).startsWith("http:")
+      ? plainConnections
+      : NodeHttpClient.layerNodeHttpOptions({ ca })
   })
 )
 

@@ -19,7 +19,8 @@ import { StopSignal } from "./StopSignal.ts"
 /** Runs an agent. Fails with exit code 9 for a wrong configuration, and with 1 when it cannot start. */
 export const runAgent = Effect.fnUntraced(function* (sources: ConfigSources) {
   const { config } = yield* loadConfig(sources).pipe(Effect.catch(({ problems }) => configFailure(problems)))
-  yield* run(config).pipe(Effect.provide(jsonLogs(config)))
+  // The daemon exports no traces.
+  yield* run(config).pipe(Effect.provide(jsonLogs(config)), Effect.withTracerEnabled(false))
 })
 
 const run = Effect.fnUntraced(function* (config: AgentConfig) {

@@ -1,0 +1,29 @@
+/**
+ * Chooses how the program is loaded. Both ways run `main.ts`.
+ *
+ * A short command starts fastest from one script with cached code. A daemon needs least memory as modules that load on demand, and
+ * without a cache, of which Node would keep 3 MB.
+ */
+import { existsSync } from "node:fs"
+import { enableCompileCache, getCompileCacheDir } from "node:module"
+import { join } from "node:path"
+
+import { runCachedScript } from "./cli/cachedScript.ts"
+
+/** The build writes it beside this file. The sources have none. */
+const script = join(import.meta.dirname, "commands.cjs")
+
+/** Runs the command line. */
+export const launch = (): void => {
+  const words = process.argv.slice(2).filter((word) => /^[a-z]+$/.test(word))
+  const mayBeDaemon = words.includes("agent") || words.includes("dev")
+  const folder = mayBeDaemon ? undefined : cacheFolder()
+  if (folder === undefined || !existsSync(script)) void import("./main.ts").then(({ main }) => main())
+  else runCachedScript({ file: script, cacheFile: join(folder, "coterie-commands"), use: words[0] ?? "" })
+}
+
+/** Node's folder for this user and this version; undefined if it cannot be made, or the cache is turned off. */
+const cacheFolder = (): string | undefined => {
+  enableCompileCache()
+  return getCompileCacheDir()
+}
