@@ -49,11 +49,12 @@ export const makeEventLog = Effect.gen(function* () {
   })
 
   const recent = ({ limit, maxAgeMillis = Infinity }: EventSelection) =>
-    Effect.map(Clock.currentTimeMillis, (nowMillis) =>
-      eventsAfter(ring, Math.max(oldestId(ring), ring.nextId - limit) - 1, limit).events.filter(
-        ({ at }) => nowMillis - DateTime.toEpochMillis(DateTime.makeUnsafe(at)) <= maxAgeMillis
-      )
-    )
+    Effect.map(Clock.currentTimeMillis, (nowMillis) => {
+      // Times in ISO 8601 compare as text.
+      const since = DateTime.formatIso(DateTime.makeUnsafe(Math.max(0, nowMillis - maxAgeMillis)))
+      const { events } = eventsAfter(ring, Math.max(oldestId(ring), ring.nextId - limit) - 1, limit)
+      return events.filter(({ at }) => at >= since)
+    })
 
   const next = Effect.fnUntraced(function* (afterId: number) {
     if (afterId === ring.nextId - 1) yield* Deferred.await(news)

@@ -4,8 +4,9 @@
  * Every answer is ready in memory: no probe waits for a peer, an engine or a disk.
  */
 import { monotonicMillis } from "@coterie/membership"
+import { makeAlarm, nextBeat } from "@coterie/membership/alarm"
 import { checkOptions, Time } from "@coterie/membership/options"
-import { Context, Deferred, Duration, Effect, Layer, Metric, Schema } from "effect"
+import { Clock, Context, Deferred, Duration, Effect, Layer, Metric, Predicate, Schema } from "effect"
 
 import { judgeLiveness, type LoopSight, seeLoop, watchLoop } from "./core/liveness.ts"
 
@@ -95,15 +96,22 @@ const makeHealth = Effect.fnUntraced(function* (readinessDelay: Duration.Duratio
   const stopping = yield* Deferred.make<void>()
   const completed = new Set<StartupPhase>()
   const watched: Array<{ readonly counters: ReadonlyArray<string>; sight: LoopSight }> = []
-  let wokeMillis = startedMillis
-  const look = Effect.fnUntraced(function* () {
-    const now = yield* nowMillis
-    yield* Metric.update(lagSeconds, Math.max(0, now - wokeMillis - watchPeriodMillis) / 1000)
-    wokeMillis = now
-    const metrics = yield* readCounters(new Set(watched.flatMap(({ counters }) => counters)))
-    for (const loop of watched) loop.sight = seeLoop(loop.sight, sumOf(metrics, loop.counters), now)
+  const context = yield* Effect.context()
+  const clock = yield* Clock.Clock
+  let dueMillis = nextBeat(startedMillis, watchPeriodMillis)
+  const alarm = makeAlarm(clock, (wokeMillis) => {
+    const now = Math.floor(wokeMillis)
+    lagSeconds.updateUnsafe(Math.max(0, now - dueMillis) / 1000, context)
+    const counts = readCounters(
+      context,
+      watched.flatMap(({ counters }) => counters)
+    )
+    for (const loop of watched) loop.sight = seeLoop(loop.sight, sumOf(counts, loop.counters), now)
+    dueMillis = nextBeat(now, watchPeriodMillis)
+    alarm.set(dueMillis)
   })
-  yield* Effect.sleep(watchPeriodMillis).pipe(Effect.andThen(look()), Effect.forever, Effect.forkScoped)
+  yield* Effect.addFinalizer(() => Effect.sync(alarm.clear))
+  alarm.set(dueMillis)
 
   return Health.of({
     startup: Effect.sync(() => phases.find((phase) => !completed.has(phase))),
@@ -111,7 +119,7 @@ const makeHealth = Effect.fnUntraced(function* (readinessDelay: Duration.Duratio
     liveness: Effect.map(nowMillis, (now) =>
       judgeLiveness(
         watched.map(({ sight }) => sight),
-        now - wokeMillis - watchPeriodMillis,
+        now - dueMillis,
         now
       )
     ),
@@ -165,17 +173,20 @@ const makeDrain = (
   }
 }
 
-/** The metrics with these names; the thousands of series that a large cluster has are not read. */
-const readCounters = Effect.fnUntraced(function* (names: ReadonlySet<string>) {
-  const registry = yield* Metric.MetricRegistry
-  const wanted = new Map([...registry].filter(([, { id }]) => names.has(id)))
-  return yield* Effect.provideService(Metric.snapshot, Metric.MetricRegistry, wanted)
-})
+/** The sum of each of these counters over its labels. The thousands of other series that a large cluster has are not read. */
+const readCounters = (
+  context: Context.Context<never>,
+  names: ReadonlyArray<string>
+): ReadonlyMap<string, number> => {
+  const counts = new Map(names.map((name) => [name, 0]))
+  for (const { hooks, id, type } of Context.get(context, Metric.MetricRegistry).values()) {
+    const sum = counts.get(id)
+    if (sum === undefined || type !== "Counter") continue
+    const state: unknown = hooks.get(context)
+    if (Predicate.hasProperty(state, "count")) counts.set(id, sum + Number(state.count))
+  }
+  return counts
+}
 
-/** The sum of the counters with these names, whatever their labels. */
-const sumOf = (metrics: ReadonlyArray<Metric.Metric.Snapshot>, names: ReadonlyArray<string>): number =>
-  metrics.reduce(
-    (sum, metric) =>
-      metric.type === "Counter" && names.includes(metric.id) ? sum + Number(metric.state.count) : sum,
-    0
-  )
+const sumOf = (counts: ReadonlyMap<string, number>, names: ReadonlyArray<string>): number =>
+  names.reduce((sum, name) => sum + (counts.get(name) ?? 0), 0)

@@ -231,6 +231,7 @@ const watchStore = Effect.fnUntraced(function* (
     calls,
     allCalls: Context.get(ground, PeerCalls),
     outsiders,
+    heartbeat: parts.config.membership.interval,
     groups: consensusGroups,
     placesLeaders: parts.config.locality.enabled && consensusGroups !== undefined,
     decisions: Effect.suspend(() => locality?.latest ?? Effect.succeed(new Map<string, Decision>()))

@@ -1,6 +1,6 @@
 /** How a node withdraws: first it is no longer ready, while everything still works; then it may stop. */
 import type { Election } from "@coterie/election"
-import { Duration, Effect, Schedule } from "effect"
+import { Duration, Effect, Latch, Schedule } from "effect"
 
 import { AgentBlocks } from "./AgentBlocks.ts"
 import { hasVote } from "./config/voters.ts"
@@ -72,7 +72,14 @@ export const withholdLeadership = Effect.fnUntraced(function* (
     // A leader that nobody may follow goes on like any other.
     if (!(yield* election.isLeader)) yield* standAside(true)
   })
-  yield* Effect.repeat(look, Schedule.spaced(interval))
+  const began = Latch.makeUnsafe()
+  yield* health.onDrain?.({ begin: Effect.asVoid(began.open), cancel: Effect.void }) ?? Effect.void
+  const sleepWhileServing = Effect.gen(function* () {
+    yield* began.close
+    const isServing = (yield* health.drainState)._tag === "Serving"
+    if (isServing && !isAside && health.onDrain !== undefined) yield* began.await
+  })
+  yield* Effect.repeat(Effect.andThen(look, sleepWhileServing), Schedule.spaced(interval))
 })
 
 /** Kept of `drain.deadline` for the stop itself. */

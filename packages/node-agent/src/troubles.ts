@@ -10,9 +10,12 @@ type Blocks = AgentBlocks["Service"]
 
 /** The troubles, the worst first; empty when all is well. */
 export const findTroubles = Effect.fn("findTroubles")(function* (blocks: Blocks) {
-  const { balance, store } = blocks
-  const situation = yield* store?.situation ?? Effect.succeed(nothingSeen)
-  const slots = yield* balance?.trouble ?? Effect.undefined
+  return yield* troublesIn(blocks, yield* blocks.store?.situation ?? Effect.succeed(nothingSeen))
+})
+
+/** The troubles, if the store is in this situation. */
+export const troublesIn = Effect.fnUntraced(function* (blocks: Blocks, situation: Situation) {
+  const slots = yield* blocks.balance?.trouble ?? Effect.undefined
   return [
     ...judge(situation, yield* lostMajority(blocks, situation)),
     ...(slots === undefined ? [] : [`valkey: ${slots}`])

@@ -1,48 +1,55 @@
 /** Looks at the store all the time, and has logs, events and metrics tell what `coterie status` would say. */
-import { Duration, Effect, Metric } from "effect"
+import { Duration, Effect, Metric, Option } from "effect"
 
 import type { AgentBlocks } from "./AgentBlocks.ts"
 import { lastLeaders, leaderChanges, leaderNews, leadersOf } from "./core/store/leaderNews.ts"
+import type { Situation } from "./core/store/verdict.ts"
+import { restAfterLook, usualRestMillis } from "./core/store/watchPace.ts"
 import { reportStore } from "./store/storeMetrics.ts"
-import { findTroubles } from "./troubles.ts"
+import type { StoreNews, StoreWatch } from "./store/StoreWatch.ts"
+import { troublesIn } from "./troubles.ts"
 
-type Blocks = AgentBlocks["Service"]
-
-/** Between two looks pass two heartbeats, and more where there is much to look at: a look asks about each group, and each agent. */
-const restMillisOf = { group: 20, agent: 200 }
+type Blocks = AgentBlocks["Service"] & { readonly store: StoreWatch & StoreNews }
 
 /** Watches until the scope closes. */
 export const watchTroubles = Effect.fnUntraced(function* (blocks: Blocks) {
   const { config, membership, store } = blocks
+  const heartbeatMillis = Duration.toMillis(config.membership.interval)
   const tellTroubles = makeTellTroubles(blocks)
   const tellLeaders = makeTellLeaders(blocks)
-  const rest = Effect.gen(function* () {
-    const agents = (yield* membership.members).length
-    const { groups } = yield* store?.situation ?? Effect.succeed({ groups: [] })
-    return Math.max(
-      2 * Duration.toMillis(config.membership.interval),
-      agents * restMillisOf.agent,
-      groups.length * restMillisOf.group
-    )
+  let hasNewTrouble = false
+  let earlyLooks = 0
+
+  const lookAndRest = Effect.gen(function* () {
+    // A kept sight cannot confirm a trouble: the hint that ends it may be on its way.
+    const situation = yield* hasNewTrouble ? store.fresh : store.known
+    hasNewTrouble = yield* tellTroubles(situation)
+    yield* tellLeaders(situation)
+
+    const size = {
+      heartbeatMillis,
+      groups: situation.groups.length,
+      agents: (yield* membership.members).length
+    }
+    const { leastMillis, mostMillis } = restAfterLook(size, { earlyLooks, hasNewTrouble })
+    const news = yield* Effect.timeoutOption(Effect.delay(store.nextNews, leastMillis), mostMillis)
+    const restedMillis = Option.isSome(news) ? leastMillis : mostMillis
+    earlyLooks = restedMillis < usualRestMillis(size) ? earlyLooks + 1 : 0
   })
-  yield* Effect.forkScoped(
-    Effect.forever(
-      Effect.andThen(Effect.all([tellTroubles, tellLeaders]), Effect.flatMap(rest, Effect.sleep))
-    )
-  )
+  yield* Effect.forkScoped(Effect.forever(lookAndRest))
 })
 
 const troubles = Metric.gauge("troubles", {
   description: "Troubles that `coterie status` names, as far as they last"
 })
 
-/** Tells each trouble when two looks in a row have met it, as a hand-over is none, and again when it is over. */
+/** Tells each trouble when two looks in a row have met it, as a hand-over is none, and again when it is over. Returns whether a trouble awaits its second look. */
 const makeTellTroubles = (blocks: Blocks) => {
   const { events } = blocks
   let before: ReadonlySet<string> = new Set()
   const told = new Set<string>()
-  return Effect.gen(function* () {
-    const now = new Set(yield* findTroubles(blocks))
+  return Effect.fnUntraced(function* (situation: Situation) {
+    const now = new Set(yield* troublesIn(blocks, situation))
     for (const trouble of now) {
       if (told.has(trouble) || !before.has(trouble)) continue
       told.add(trouble)
@@ -57,6 +64,7 @@ const makeTellTroubles = (blocks: Blocks) => {
     }
     before = now
     yield* Metric.update(troubles, told.size)
+    return now.size > told.size
   })
 }
 
@@ -64,15 +72,16 @@ const makeTellTroubles = (blocks: Blocks) => {
 const makeTellLeaders = ({ events, history, store }: Blocks) => {
   let before = leadersOf([])
   let agentsHeard = 0
-  return Effect.gen(function* () {
-    if (store === undefined || history === undefined) return
-    const { groups, sights } = yield* store.situation
+  return Effect.fnUntraced(function* ({ groups, sights }: Situation) {
+    if (history === undefined) return
     yield* reportStore(sights[0], groups)
     // An agent that has just met others learns what it missed; else all would forget when they are restarted one after the other.
     if (sights.length > agentsHeard) before = new Map([...lastLeaders(yield* history.all), ...before])
     const isFirst = agentsHeard === 0
     agentsHeard = sights.length
-    const changes = leaderChanges(before, groups, yield* store.handOvers)
+    // Causes cost a question to every agent, so they are looked up only for a change.
+    const hasChanged = leaderChanges(before, groups, []).length > 0
+    const changes = hasChanged ? leaderChanges(before, groups, yield* store.handOvers) : []
     before = leadersOf(groups, before)
     yield* history.record(changes)
     // Who came to lead while this agent was away, and why, it cannot tell.

@@ -5,6 +5,7 @@ import { DateTime, Effect } from "effect"
 import { AgentBlocks } from "../AgentBlocks.ts"
 import { countVoters } from "../core/store/groupVerdict.ts"
 import type { GroupView, ReplicaView } from "../core/store/storeView.ts"
+import { isBlank } from "../core/store/watchPace.ts"
 import type { AgentSight } from "../store/StoreSight.ts"
 import { NotThere } from "./problems.ts"
 import type { HistoryReport, StoreReplica, StoreReport } from "./storeResponses.ts"
@@ -52,10 +53,11 @@ export const historyReport = Effect.fnUntraced(function* ({
   return { schema: "history/v1", node: config.node.id, changes } satisfies HistoryReport
 })
 
-/** When the earliest of the agents began to look. */
+/** When the earliest agent that adds to the answer began to look. */
 export const asOfSights = Effect.fnUntraced(function* (sights: ReadonlyArray<AgentSight>) {
   const nowMillis = yield* monotonicMillis
-  return yield* wallTime(Math.min(nowMillis, ...sights.map(({ seenAtMillis }) => seenAtMillis)))
+  const telling = sights.filter((sight, index) => index === 0 || !isBlank(sight))
+  return yield* wallTime(Math.min(nowMillis, ...telling.map(({ seenAtMillis }) => seenAtMillis)))
 })
 
 /** A monotonic time of this node, as reports write it. */

@@ -57,7 +57,9 @@ export const StoreSight = Schema.Struct({
   groups: Schema.Array(GroupSight),
   /** Hand-overs that the agent has just asked for, oldest first. */
   handOvers: Schema.optionalKey(Schema.Array(HandOver)),
-  outsiders: Schema.optionalKey(Schema.Array(Outsider))
+  outsiders: Schema.optionalKey(Schema.Array(Outsider)),
+  /** The agent sends the asker a hint when this sight changes. Agents of earlier releases send none. */
+  hints: Schema.optionalKey(Schema.Boolean)
 })
 
 /** A sight as it is kept: whose it is, and when the look began, in monotonic ms of this node. */

@@ -13,14 +13,19 @@ import { viewStore } from "../core/store/storeView.ts"
 import type { Situation } from "../core/store/verdict.ts"
 import { answerProbes, askUnknown } from "./askReplicas.ts"
 import { makeHandOvers } from "./handOvers.ts"
+import { makeKeptSights } from "./keptSights.ts"
 import type { HandOver } from "./LeaderChange.ts"
-import { answerSights, askForSights, goneAgents, replicasBeside, silentAgents } from "./otherSights.ts"
+import { goneAgents, silentAgents } from "./otherSights.ts"
 import { makeOwnSight, type OwnSightOptions, seatedSelf } from "./ownSight.ts"
+import { shareSight } from "./sharedSight.ts"
 import type { AgentSight, Outsider } from "./StoreSight.ts"
 
 /** What the agents see of the store. */
 export interface StoreWatch {
-  /** The whole store, the same at every node; this agent's sight comes first. At most 1 s old, plus the time that it took to find out. */
+  /**
+   * The whole store, the same at every node; this agent's sight comes first. At most 1 s old, plus the time that it took to find out. Agents
+   * without an engine are asked only after news.
+   */
   readonly situation: Effect.Effect<Situation>
   /** The agent that decides about what the replica beside this one leads; another one only where several sit beside it. */
   decidingAgent(status: GroupStatus): Effect.Effect<string>
@@ -30,6 +35,16 @@ export interface StoreWatch {
   readonly handOvers: Effect.Effect<ReadonlyArray<HandOver>>
 }
 
+/** What the agent's own background watch needs besides. */
+export interface StoreNews {
+  /** Like `situation`, but from all agents, and never older than an earlier `known`. */
+  readonly fresh: Effect.Effect<Situation>
+  /** Like `situation`, but asks the other agents only after news. Log positions and costs may be minutes old. */
+  readonly known: Effect.Effect<Situation>
+  /** Waits until a sight or a member has changed since it last returned. */
+  readonly nextNews: Effect.Effect<void>
+}
+
 /** What an agent looks at, and whom it asks. */
 export interface StoreWatchOptions extends OwnSightOptions {
   /** Calls that fail at once where the latest ones failed. */
@@ -37,6 +52,8 @@ export interface StoreWatchOptions extends OwnSightOptions {
   /** Calls that are always made, to find out what became of an agent. */
   readonly allCalls: PeerCalls["Service"]
   readonly outsiders: Effect.Effect<ReadonlyArray<Outsider>>
+  /** Time between two heartbeats. */
+  readonly heartbeat: Duration.Duration
 }
 
 /** Answers stay good for this long, however many ask. */
@@ -44,35 +61,28 @@ const maxAge = Duration.seconds(1)
 
 /** Answers the peers until the scope closes. */
 export const makeStoreWatch = Effect.fnUntraced(function* (options: StoreWatchOptions) {
-  const { allCalls, calls, groups, membership } = options
-  const seen = yield* Effect.cachedWithTTL(makeOwnSight(options), maxAge)
-  const outside = yield* Effect.cachedWithTTL(options.outsiders, maxAge)
+  const { allCalls, calls, groups, heartbeat, membership, outsiders } = options
   const asked = makeHandOvers()
-  const own = Effect.gen(function* () {
-    const [sight, handOvers, outsiders] = yield* Effect.all([seen, asked.recent, outside])
-    return {
-      ...sight,
-      ...(handOvers.length === 0 ? {} : { handOvers }),
-      ...(outsiders.length === 0 ? {} : { outsiders })
-    } satisfies AgentSight
-  })
-  yield* answerSights(calls, own)
-  yield* answerProbes(calls, groups)
-
-  /** The replicas beside each agent when it was heard last. */
-  const places = new Map<string, ReadonlyArray<string>>()
-  const others = yield* Effect.cachedWithTTL(
-    Effect.gen(function* () {
-      const sights = yield* askForSights(calls, membership)
-      for (const sight of sights) places.set(sight.agent, replicasBeside(sight))
-      return sights
-    }),
+  const { fresh, freshUnlessBlank, known, nextNews, noteNews, places } = yield* makeKeptSights(
+    calls,
+    membership,
     maxAge
   )
-  const seats = yield* Effect.cachedWithTTL(Effect.map(others, seatsIn), maxAge)
+  const { own } = yield* shareSight({
+    calls: allCalls,
+    readEngine: makeOwnSight(options),
+    outsiders,
+    handOvers: asked.recent,
+    onChange: noteNews,
+    heartbeat,
+    maxAge
+  })
+  yield* answerProbes(calls, groups)
+
+  const seats = yield* Effect.cachedWithTTL(Effect.map(known, seatsIn), maxAge)
   const gone = Effect.flatMap(membership.members, (members) => goneAgents(allCalls, members, places))
 
-  const situation = Effect.gen(function* () {
+  const situationWith = Effect.fnUntraced(function* (others: Effect.Effect<ReadonlyArray<AgentSight>>) {
     const [first, rest, away] = yield* Effect.all([own, others, gone], { concurrency: "unbounded" })
     const sights = [first, ...rest]
     const silent = silentAgents(yield* membership.members, rest, places)
@@ -82,7 +92,10 @@ export const makeStoreWatch = Effect.fnUntraced(function* (options: StoreWatchOp
   })
 
   return {
-    situation: yield* Effect.cachedWithTTL(situation, maxAge),
+    situation: yield* Effect.cachedWithTTL(situationWith(freshUnlessBlank), maxAge),
+    fresh: situationWith(fresh),
+    known: situationWith(known),
+    nextNews,
     decidingAgent: Effect.fnUntraced(function* (status) {
       const replica = ownReplica(status)
       if (replica === undefined) return membership.self
@@ -90,9 +103,9 @@ export const makeStoreWatch = Effect.fnUntraced(function* (options: StoreWatchOp
       return decidingAgent(replica, [yield* seatedSelf(membership), ...alsoThere])
     }),
     noteHandOver: asked.note,
-    handOvers: Effect.zipWith(others, asked.recent, (sights, ours) => [
+    handOvers: Effect.zipWith(fresh, asked.recent, (sights, ours) => [
       ...sights.flatMap(({ handOvers = [] }) => handOvers),
       ...ours
     ])
-  } satisfies StoreWatch
+  } satisfies StoreWatch & StoreNews
 })

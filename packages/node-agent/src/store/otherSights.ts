@@ -25,25 +25,24 @@ const askedAtOnce = 16
 /** A sight of about 5000 groups. */
 const sightBytesMax = 2_097_152
 
-const sightCall = "store.sight"
-const Told = Schema.toCodecJson(StoreSight)
+/** The call by which an agent asks for a sight. */
+export const sightCall = "store.sight"
+/** Its payload from an agent that wants a hint at the next change. Earlier releases ignore it. */
+export const withHint = "withHint"
+/** Its answer. */
+export const ToldSight = Schema.toCodecJson(StoreSight)
+/** The call by which an agent says that its sight has changed. */
+export const hintCall = "store.changed"
 
-/** Tells the others what this agent sees, until the scope closes. */
-export const answerSights = (calls: PeerCalls["Service"], own: Effect.Effect<AgentSight>) =>
-  calls.answer(sightCall, () =>
-    Effect.gen(function* () {
-      const { agent: _agent, seenAtMillis, ...sight } = yield* own
-      const ageMs = (yield* monotonicMillis) - seenAtMillis
-      return yield* Effect.orDie(Schema.encodeEffect(Told)({ ...sight, ageMs }))
-    })
-  )
+const decodeSight = Schema.decodeUnknownEffect(ToldSight)
 
-/** The sights of all living members but this one; whoever does not answer, or not this question, is left out. */
+/** The sights of all living members but this one and `except`. A member that does not answer this question is left out. */
 export const askForSights = Effect.fnUntraced(function* (
   calls: PeerCalls["Service"],
-  membership: Membership["Service"]
+  membership: Membership["Service"],
+  except: ReadonlySet<string> = new Set()
 ) {
-  const others = (yield* membership.members).filter(({ id }) => id !== membership.self)
+  const others = (yield* membership.members).filter(({ id }) => id !== membership.self && !except.has(id))
   const sights = yield* Effect.forEach(
     others.filter(({ state }) => state === "alive" || state === "suspect"),
     ({ id, state }) =>
@@ -52,7 +51,7 @@ export const askForSights = Effect.fnUntraced(function* (
         : Effect.raceFirst(askForSight(calls, id, answerTimeout), untilDoubted(membership, id)),
     { concurrency: askedAtOnce }
   )
-  return sights.filter((sight) => sight !== undefined)
+  return { asked: sights.length, sights: sights.filter((sight) => sight !== undefined) }
 })
 
 /** Ends when the member is no longer taken for alive, so that nobody waits for an agent that was killed. */
@@ -70,10 +69,10 @@ const askForSight = Effect.fnUntraced(function* (
   timeout: Duration.Duration
 ) {
   const askedAtMillis = yield* monotonicMillis
-  const question = { payload: null, timeout, replyBytesMax: sightBytesMax }
+  const question = { payload: withHint, timeout, replyBytesMax: sightBytesMax }
   const told = yield* calls
     .call(agent, { name: sightCall, ...question })
-    .pipe(Effect.flatMap(Schema.decodeUnknownEffect(Told)), Effect.result)
+    .pipe(Effect.flatMap(decodeSight), Effect.result)
   if (Result.isFailure(told)) return undefined
   const { ageMs, ...sight } = told.success
   return { ...sight, agent, seenAtMillis: askedAtMillis - ageMs } satisfies AgentSight

@@ -59,7 +59,7 @@ export const judge = (
     ...judgeGroups(groups),
     ...outsiders.values(),
     ...(lostMajority === undefined ? [] : [leaderless(lostMajority)]),
-    ...sights.flatMap((sight) => unreadable(sight, placeOf(sight.agent))),
+    ...sights.flatMap((sight) => unreadable(sight, placeOf)),
     ...strangers(groups),
     ...doubledIn(sights).map(doubled),
     ...gone.flatMap((agent) =>
@@ -79,7 +79,7 @@ const isSilent = ({ answers }: ReplicaView): boolean => answers === false
 /** Why an agent knows nothing of the engine node beside it, unless that node is known to be silent anyway. */
 const unreadable = (
   { agent, groups, trouble }: AgentSight,
-  place: ReadonlyArray<ReplicaView>
+  placeOf: (agent: string) => ReadonlyArray<ReplicaView>
 ): ReadonlyArray<string> => {
   const troubles = [trouble, ...groups.map((group) => group.trouble)]
   if (troubles.some((found) => found?.kind === "Unauthorized"))
@@ -87,7 +87,7 @@ const unreadable = (
       `the engine refuses the login of agent ${agent}: correct backend.username and backend.password there`
     ]
   const found = trouble ?? groups.find(({ self }) => self === undefined)?.trouble
-  return found === undefined || place.some(isSilent)
+  return found === undefined || placeOf(agent).some(isSilent)
     ? []
     : [`agent ${agent} cannot read its engine: start it, or correct backend.url there (${found.detail})`]
 }

@@ -1,0 +1,67 @@
+/** The sights of the other agents, kept until there is news: a hint of theirs, a change of members, or a change that this agent sees itself. */
+import { type Membership, monotonicMillis, type PeerCalls } from "@coterie/membership"
+import { type Duration, Effect, Latch, Random, Stream } from "effect"
+
+import { isBlank, keptMillis } from "../core/store/watchPace.ts"
+import { askForSights, hintCall, replicasBeside } from "./otherSights.ts"
+import type { AgentSight } from "./StoreSight.ts"
+
+type Sights = ReadonlyArray<AgentSight>
+
+/** Listens for news until the scope closes. */
+export const makeKeptSights = Effect.fnUntraced(function* (
+  calls: PeerCalls["Service"],
+  membership: Membership["Service"],
+  maxAge: Duration.Duration
+) {
+  const places = new Map<string, ReadonlyArray<string>>()
+  let kept: { readonly sights: Sights; readonly untilMillis: number } | undefined
+  let newsCount = 0
+  const unread = Latch.makeUnsafe()
+
+  const ask = Effect.gen(function* () {
+    const newsBefore = newsCount
+    const { asked, sights } = yield* askForSights(calls, membership)
+    for (const sight of sights) places.set(sight.agent, replicasBeside(sight))
+    const untilMillis = (yield* monotonicMillis) + keptMillis(sights, asked, yield* Random.next)
+    // A hint may overtake the answer that it outdates.
+    kept = newsCount === newsBefore ? { sights, untilMillis } : undefined
+    return sights
+  })
+  const [fresh, forgetFresh] = yield* Effect.cachedInvalidateWithTTL(ask, maxAge)
+  const noteNews = Effect.suspend(() => {
+    newsCount += 1
+    kept = undefined
+    return Effect.andThen(forgetFresh, unread.open)
+  })
+
+  const withKept = (use: (sights: Sights) => Effect.Effect<Sights>) =>
+    Effect.flatMap(monotonicMillis, (nowMillis) =>
+      kept !== undefined && nowMillis < kept.untilMillis ? use(kept.sights) : fresh
+    )
+  const askUnlessBlank = Effect.fnUntraced(function* (known: Sights) {
+    const blank = known.filter(isBlank)
+    const { asked, sights } = yield* askForSights(calls, membership, new Set(blank.map(({ agent }) => agent)))
+    if (sights.length < asked) yield* noteNews
+    return [...sights, ...blank]
+  })
+
+  yield* calls.answer(hintCall, () => Effect.as(noteNews, null))
+  yield* Effect.forkScoped(
+    Stream.runForEach(membership.changes, () => noteNews),
+    { startImmediately: true }
+  )
+  return {
+    /** At most `maxAge` old. */
+    fresh,
+    /** Asks only after news, or when the kept sights have expired. */
+    known: withKept(Effect.succeed),
+    /** Like `fresh`, but blank sights are taken as they are kept. */
+    freshUnlessBlank: withKept(askUnlessBlank),
+    /** The replicas beside each agent when it was heard last. */
+    places,
+    noteNews,
+    /** Waits until there has been news since it last returned. */
+    nextNews: Effect.asVoid(Effect.andThen(unread.await, unread.close))
+  }
+})
