@@ -7,6 +7,7 @@ import { localityTables } from "./localityTables.ts"
 import { coreThroughput } from "./membership/coreThroughput.ts"
 import { membershipBenchmark } from "./membershipBenchmark.ts"
 import { plannerBenchmark, plannerTables } from "./plannerBenchmark.ts"
+import { commandTable, slowCommands } from "./rest/commandTimes.ts"
 import { brokenAtRest, restBenchmark, restTable } from "./restBenchmark.ts"
 import { shardsBenchmark, shardsTables } from "./shardsBenchmark.ts"
 import { timingTable } from "./timingTable.ts"
@@ -79,8 +80,12 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     return { tables: plannerTables({ ...data, broken }), data, broken }
   },
   rest: async ({ nodes = 51, seconds = 60 }) => {
-    const rows = await restBenchmark({ peers: nodes - 1, seconds }, say)
-    return { tables: [restTable(rows)], data: { rows }, broken: brokenAtRest(rows) }
+    const { commands, rows } = await restBenchmark({ peers: nodes - 1, seconds }, say)
+    return {
+      tables: [restTable(rows), commandTable(commands)],
+      data: { rows, commands },
+      broken: [...brokenAtRest(rows), ...slowCommands(commands)]
+    }
   },
   shards: async ({ full, rounds = full ? 10 : 2 }) => {
     const { broken, ...data } = await shardsBenchmark(rounds, say)

@@ -12,6 +12,7 @@ import { Effect } from "effect"
 
 import { boundToUs } from "./boundToUs.ts"
 import { processCost } from "./failover/processCost.ts"
+import { type CommandRow, commandTimes } from "./rest/commandTimes.ts"
 import { fleetSettings, type Membership } from "./rest/fleet.ts"
 import { markdownTable } from "./trial/table.ts"
 
@@ -23,6 +24,8 @@ export interface RestRow {
   readonly heapBytes: number
   /** Share of a core in %. */
   readonly cpuPercent: number
+  /** The same while it came to rest. */
+  readonly startCpuPercent?: number
   readonly messagesPerSecond: number
 }
 
@@ -37,8 +40,8 @@ const cpuPercentMax = 1
 
 const peersPerProcess = 25
 const startMillis = 120_000
-/** Until compilers and caches have come to rest. */
-const settleMillis = 30_000
+/** For its first five minutes an agent measures its links more often, and V8 still compiles. */
+const settleSeconds = 300
 
 /** Has a process say what its heap holds when it gets SIGUSR2. */
 const heapTeller = `data:text/javascript,process.on("SIGUSR2",()=>console.error("heap",process.memoryUsage().heapUsed))`
@@ -110,8 +113,13 @@ const agentAtRest = Effect.fnUntraced(function* (membership: Membership, peers: 
       }).catch((cause: unknown) => {
         throw new Error(`the agent says: ${agent.lastWords()}`, { cause })
       })
-      await delay(settleMillis)
-      return measure(`agent, ${membership}, ${peers} peers`, agent, seconds)
+      const { cpuMillis } = await processCost([agent.child.pid ?? 0], settleSeconds)
+      const rest = await measure(`agent, ${membership}, ${peers} peers`, agent, seconds)
+      const asked = { cacheFolder: join(folder, "compiled"), endpoint: `127.0.0.1:${port}` }
+      return {
+        row: { ...rest, startCpuPercent: cpuMillis / settleSeconds / 10 },
+        commands: membership === "swim" ? await commandTimes(join(bundle, "bin.js"), asked) : []
+      }
     })
   })
 }, Effect.scoped)
@@ -131,21 +139,26 @@ const nodeAtRest = Effect.fnUntraced(function* (seconds: number) {
   })
 }, Effect.scoped)
 
-/** Measures Node alone, and the agent with each kind of membership. */
+/** Measures Node alone, the agent with each kind of membership, and commands that ask it. */
 export const restBenchmark = async (
   { peers, seconds }: { readonly peers: number; readonly seconds: number },
   say: (line: string) => void
-): Promise<ReadonlyArray<RestRow>> => {
+): Promise<{ readonly rows: ReadonlyArray<RestRow>; readonly commands: ReadonlyArray<CommandRow> }> => {
   execFileSync("npm", ["run", "bundle", "--", "--dir", bundle], { cwd: nodeAgent, stdio: "ignore" })
   const kinds: ReadonlyArray<Membership> = ["heartbeat", "swim"]
   return Effect.runPromise(
     Effect.gen(function* () {
       const rows = [yield* nodeAtRest(Math.min(seconds, 10))]
+      const commands: Array<CommandRow> = []
       for (const membership of kinds) {
-        say(`an agent and ${peers} peers, ${membership}, at rest for ${seconds} s`)
-        rows.push(yield* agentAtRest(membership, peers, seconds))
+        say(
+          `an agent and ${peers} peers, ${membership}: ${settleSeconds} s to settle, at rest for ${seconds} s`
+        )
+        const measured = yield* agentAtRest(membership, peers, seconds)
+        rows.push(measured.row)
+        commands.push(...measured.commands)
       }
-      return rows
+      return { rows, commands }
     })
   )
 }
@@ -164,12 +177,13 @@ export const brokenAtRest = (rows: ReadonlyArray<RestRow>): ReadonlyArray<string
 /** The rows for people. */
 export const restTable = (rows: ReadonlyArray<RestRow>): string =>
   markdownTable(
-    ["at rest", "resident memory", "heap", "CPU", "messages sent over TCP"],
-    rows.map(({ cpuPercent, heapBytes, messagesPerSecond, residentBytes, what }) => [
+    ["at rest", "resident memory", "heap", "CPU", "CPU, first 5 min", "messages sent over TCP"],
+    rows.map(({ cpuPercent, heapBytes, messagesPerSecond, residentBytes, startCpuPercent, what }) => [
       what,
       `${(residentBytes / 1e6).toFixed(0)} MB`,
       `${(heapBytes / 1e6).toFixed(0)} MB`,
       `${cpuPercent.toFixed(2)} % of a core`,
+      startCpuPercent === undefined ? "" : `${startCpuPercent.toFixed(2)} %`,
       `${messagesPerSecond.toFixed(0)}/s`
     ])
   )
