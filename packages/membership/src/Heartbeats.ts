@@ -28,7 +28,7 @@ export interface HeartbeatRider {
    * for us.
    */
   onBeat(from: NodeId, payload: Schema.Json | undefined): Effect.Effect<Schema.Json | undefined>
-  /** `from` answered our beat in time. */
+  /** `from` answered our beat in time. With `maySkipRepeats` over SWIM, it is called only if the beat or the answer has a payload of this rider. */
   onReply(from: NodeId, payload: Schema.Json | undefined): Effect.Effect<void>
 }
 

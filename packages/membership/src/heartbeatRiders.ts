@@ -16,7 +16,7 @@ export interface Riders {
   readonly maySkipRepeats: (rider: string) => boolean
   readonly onTick: Effect.Effect<void>
   readonly onBeat: (from: NodeId, payloads: Payloads) => Effect.Effect<Payloads>
-  /** With `sent`, a rider whose repeat was left out hears only of a reply that has a payload for it. */
+  /** `sent` has the payloads of our beat. A rider that was left out of the beat is called only if the reply has a payload for it. */
   readonly onReply: (from: NodeId, payloads: Payloads, sent?: Payloads) => Effect.Effect<void>
 }
 

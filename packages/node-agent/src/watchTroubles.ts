@@ -43,7 +43,10 @@ const troubles = Metric.gauge("troubles", {
   description: "Troubles that `coterie status` names, as far as they last"
 })
 
-/** Tells each trouble when two looks in a row have met it, as a hand-over is none, and again when it is over. Returns whether a trouble awaits its second look. */
+/**
+ * Reports when a trouble begins and ends. A trouble counts after two looks in a row, so that a hand-over raises no alarm. Returns whether a
+ * trouble awaits its second look.
+ */
 const makeTellTroubles = (blocks: Blocks) => {
   const { events } = blocks
   let before: ReadonlySet<string> = new Set()

@@ -24,7 +24,7 @@ import type { AgentSight, Outsider } from "./StoreSight.ts"
 export interface StoreWatch {
   /**
    * The whole store, the same at every node; this agent's sight comes first. At most 1 s old, plus the time that it took to find out. Agents
-   * without an engine are asked only after news.
+   * without an engine are asked after news, and every few minutes.
    */
   readonly situation: Effect.Effect<Situation>
   /** The agent that decides about what the replica beside this one leads; another one only where several sit beside it. */
@@ -39,7 +39,7 @@ export interface StoreWatch {
 export interface StoreNews {
   /** Like `situation`, but from all agents, and never older than an earlier `known`. */
   readonly fresh: Effect.Effect<Situation>
-  /** Like `situation`, but asks the other agents only after news. Log positions and costs may be minutes old. */
+  /** Like `situation`, but asks the other agents only after news or expiry. Log positions and costs may be minutes old. */
   readonly known: Effect.Effect<Situation>
   /** Waits until a sight or a member has changed since it last returned. */
   readonly nextNews: Effect.Effect<void>

@@ -55,7 +55,7 @@ export const shareSight = Effect.fnUntraced(function* (parts: SharedSightParts) 
       return yield* Effect.orDie(encodeSight({ ...sight, ageMs, hints: isPromised }))
     })
   )
-  // A reading that a question caused counts too.
+  // Every reading puts off the next one, also a reading for a peer's question.
   const readWhenDue = Effect.flatMap(monotonicMillis, (nowMillis) =>
     nowMillis < dueMillis ? Effect.sleep(Math.ceil(dueMillis - nowMillis)) : Effect.flatMap(seen, putOff)
   )
