@@ -88,7 +88,12 @@ const make = Effect.fnUntraced(function* () {
 
   yield* heartbeats.ride({
     name: channel,
-    request: (peer) => Effect.andThen(beginRound, exchange.take(peer)),
+    // Over SWIM a beat with nothing in it is not sent.
+    request: (peer) =>
+      beginRound.pipe(
+        Effect.andThen(exchange.take(peer)),
+        Effect.map((messages) => (messages.length === 0 ? undefined : messages))
+      ),
     // A round without a single peer to beat is one all the same.
     onTick: Effect.andThen(beginRound, endRound),
     onBeat: (from, payload) => exchange.answer(from, payload ?? []),

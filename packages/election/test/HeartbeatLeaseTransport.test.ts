@@ -72,6 +72,14 @@ const sendBoth = (send: LeaseTransport["Service"]["send"]) =>
   Effect.andThen(send("b", query), send("c", query))
 
 describe("HeartbeatLeaseTransport", () => {
+  it.effect("a peer to which nothing is sent needs no beat", () =>
+    Effect.gen(function* () {
+      const { rider } = yield* transportOf({ onRound: (send) => send("c", query) })
+      assert.isUndefined(yield* rider.request("b"))
+      assert.deepStrictEqual(yield* rider.request("c"), [query])
+    })
+  )
+
   it.effect("what is sent as a round begins rides on its beats, without a call", () =>
     Effect.gen(function* () {
       const { called, rider } = yield* transportOf({ onRound: sendBoth })

@@ -8,6 +8,7 @@ import {
   yieldsVote
 } from "./leasedQuorumState.ts"
 import type { LeaseMessage, LeaseRefusal, LeaseRequest } from "./leaseMessages.ts"
+import { needsQuery } from "./leaseQuery.ts"
 import { quorumSize } from "./quorumSize.ts"
 
 /** State after an event, and what to do. */
@@ -20,7 +21,7 @@ export const nothing: ReadonlyArray<LeasedQuorumEffect> = []
 export const sendAll = (
   { members, self }: LeasedQuorumState,
   message: LeaseMessage
-): ReadonlyArray<LeasedQuorumEffect> =>
+): ReadonlyArray<Extract<LeasedQuorumEffect, { readonly _tag: "Send" }>> =>
   members.filter((id) => id !== self).map((to) => ({ _tag: "Send", to, message }))
 
 /** A request of this node, sent now. */
@@ -39,10 +40,10 @@ export const request = (
   ...(yieldsVote(state, nowMillis) ? { yields: true } : {})
 })
 
-/** Asks everybody what they know. */
+/** Asks the others what they know, unless their last answer will do. */
 export const query = (state: LeasedQuorumState, nowMillis: number): Step => [
   state,
-  sendAll(state, request(state, "query", 0, nowMillis))
+  sendAll(state, request(state, "query", 0, nowMillis)).filter(({ to }) => needsQuery(state, to, nowMillis))
 ]
 
 /** Lets this node's acceptor decide on a request, be it another's or its own. */

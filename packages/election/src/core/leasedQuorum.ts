@@ -273,6 +273,7 @@ const onAnswer = (state: LeasedQuorumState, from: string, answer: LeaseAnswer, n
     ...state,
     highestEpoch: Math.max(state.highestEpoch, answer.promised),
     peers: new Map(state.peers).set(from, {
+      answeredAtMillis: nowMillis,
       grant,
       seesQuorum: answer.seesQuorum,
       willing: answer.willing,

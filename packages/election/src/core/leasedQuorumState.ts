@@ -63,6 +63,7 @@ export type LeaseRole =
 
 /** What a peer last answered. */
 export interface PeerReport {
+  readonly answeredAtMillis: number
   readonly grant: (GrantReport & { readonly expiresAtMillis: number }) | undefined
   readonly seesQuorum: boolean
   readonly willing: boolean
