@@ -4,7 +4,9 @@
  * A node at rest changes its mind three times a second, mostly to a later time; a timer of its own for each would cost more than what it
  * wakes for. Waking too early is harmless, so only an earlier time replaces the timer.
  */
-import { type Clock, Duration, Effect, type Fiber } from "effect"
+import { type Clock, Effect } from "effect"
+
+import { startTimer } from "./clockTimer.ts"
 
 /** The alarm of one loop or deadline. */
 export interface Alarm {
@@ -16,7 +18,7 @@ export interface Alarm {
   readonly clear: () => void
 }
 
-/** An alarm that is not set. `ring` gets the monotonic time of waking. A `ring` that throws puts off the others by a turn of the event loop. */
+/** An alarm that is not set. `ring` gets the monotonic time of waking. A `ring` that throws is logged, and the others still ring. */
 export const makeAlarm = (clock: Clock.Clock, ring: (wokeMillis: number) => void): Alarm => {
   const timer = timers.get(clock) ?? makeTimer(clock)
   timers.set(clock, timer)
@@ -50,29 +52,25 @@ const makeTimer = (clock: Clock.Clock): Timer => {
   const nowMillis = () => monotonicMillis(clock)
   const all = new Set<Waiting>()
   let wakesAtMillis = Infinity
-  let sleeper: Fiber.Fiber<void> | undefined
+  let cancel: (() => void) | undefined
 
   const sleepUntil = (atMillis: number): void => {
     if (atMillis >= wakesAtMillis) return
-    sleeper?.interruptUnsafe()
+    cancel?.()
     wakesAtMillis = atMillis
-    const sleep = clock.sleep(Duration.millis(Math.max(0, Math.ceil(atMillis - nowMillis()))))
-    sleeper = Effect.runFork(Effect.andThen(sleep, wake))
+    cancel = startTimer(clock, Math.max(0, Math.ceil(atMillis - nowMillis())), wake)
   }
 
-  const wake = Effect.sync(() => {
-    sleeper = undefined
+  const wake = (): void => {
+    cancel = undefined
     // What rings sets its alarm anew; the earliest of these is known only afterwards, and until then there is no timer to replace.
     wakesAtMillis = -Infinity
-    try {
-      ringDue(all, nowMillis())
-    } finally {
-      wakesAtMillis = Infinity
-      let nextMillis = Infinity
-      for (const { dueMillis } of all) nextMillis = Math.min(nextMillis, dueMillis)
-      sleepUntil(nextMillis)
-    }
-  })
+    ringDue(all, nowMillis())
+    wakesAtMillis = Infinity
+    let nextMillis = Infinity
+    for (const { dueMillis } of all) nextMillis = Math.min(nextMillis, dueMillis)
+    sleepUntil(nextMillis)
+  }
 
   return {
     wait: (waiting, atMillis) => {
@@ -84,8 +82,8 @@ const makeTimer = (clock: Clock.Clock): Timer => {
       waiting.dueMillis = Infinity
       all.delete(waiting)
       if (all.size > 0) return
-      sleeper?.interruptUnsafe()
-      sleeper = undefined
+      cancel?.()
+      cancel = undefined
       wakesAtMillis = Infinity
     }
   }
@@ -98,6 +96,10 @@ const ringDue = (all: ReadonlySet<Waiting>, nowMillis: number): void => {
     // Another one's ring may have cleared it or put it off.
     if (waiting.dueMillis > nowMillis) continue
     waiting.dueMillis = Infinity
-    waiting.ring(nowMillis)
+    try {
+      waiting.ring(nowMillis)
+    } catch (defect) {
+      Effect.runFork(Effect.logError("an alarm died", { defect }))
+    }
   }
 }
