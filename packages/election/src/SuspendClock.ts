@@ -6,7 +6,6 @@
  */
 import { platform, uptime } from "node:os"
 
-import { monotonicMillis } from "@coterie/membership"
 import { Clock, Context, Effect, Layer } from "effect"
 
 /** Time that the machine was suspended since some fixed moment, in ms; never falls. By default none. */
@@ -15,11 +14,15 @@ export const SuspendClock: Context.Reference<{ readonly suspendedMillis: () => n
   { defaultValue: () => ({ suspendedMillis: () => 0 }) }
 )
 
-/** Monotonic time in ms that goes on while the machine is suspended: the time of leases. */
-export const leaseNowMillis: Effect.Effect<number> = Effect.gen(function* () {
+/** Reads the time of leases without a fiber, by the clocks of whoever made it. */
+export const leaseTimeReader: Effect.Effect<() => number> = Effect.gen(function* () {
+  const clock = yield* Clock.Clock
   const suspend = yield* SuspendClock
-  return (yield* monotonicMillis) + suspend.suspendedMillis()
+  return () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6 + suspend.suspendedMillis()
 })
+
+/** Monotonic time in ms that goes on while the machine is suspended: the time of leases. */
+export const leaseNowMillis: Effect.Effect<number> = Effect.map(leaseTimeReader, (read) => read())
 
 /** Differences between two clocks below this are the coarseness of `uptime` (10 ms), and covered by a lease's guard. */
 const noticedMillis = 50

@@ -3,15 +3,13 @@
  *
  * The time is that of leases: it goes on while the machine is suspended.
  */
-import { monotonicMillis } from "@coterie/membership"
-import { Effect, Latch, Semaphore } from "effect"
+import { makeAlarm } from "@coterie/membership/alarm"
+import { Clock, Effect, Latch, Semaphore } from "effect"
 
-import { SuspendClock } from "./SuspendClock.ts"
+import { leaseTimeReader } from "./SuspendClock.ts"
 
 /** The time of leases, by the clock of the layer, whoever asks. */
-export const leaseClock: Effect.Effect<Effect.Effect<number>> = Effect.map(SuspendClock, (clock) =>
-  Effect.map(monotonicMillis, (millis) => millis + clock.suspendedMillis())
-)
+export const leaseClock: Effect.Effect<Effect.Effect<number>> = Effect.map(leaseTimeReader, Effect.sync)
 
 /** A core and the hands that it has. */
 export interface Core<Event, Act> {
@@ -40,9 +38,20 @@ export const driveCore = Effect.fnUntraced(function* <Event, Act>(core: Core<Eve
   const { nowMillis, settled = Effect.void } = core
   const turn = yield* Semaphore.make(1)
   let stepped = Latch.makeUnsafe()
-  /** Waking too early is harmless, so only an earlier deadline replaces the timer. */
-  const sooner = Latch.makeUnsafe()
-  let wakesAtMillis = Infinity
+  const due = Latch.makeUnsafe()
+  const alarm = makeAlarm(yield* Clock.Clock, () => due.openUnsafe())
+  let isClosed = false
+  const setAlarm = Effect.map(nowMillis, (now) => {
+    const leftMillis = core.deadlineMillis(now) - now
+    if (leftMillis <= 0) due.openUnsafe()
+    else if (!isClosed) alarm.setIn(leftMillis)
+  })
+  yield* Effect.addFinalizer(() =>
+    Effect.sync(() => {
+      isClosed = true
+      alarm.clear()
+    })
+  )
 
   const apply = Effect.fnUntraced(
     function* (event: Event) {
@@ -54,8 +63,7 @@ export const driveCore = Effect.fnUntraced(function* <Event, Act>(core: Core<Eve
       const before = stepped
       stepped = Latch.makeUnsafe()
       before.openUnsafe()
-      const deadline = core.deadlineMillis(now)
-      if (deadline < wakesAtMillis || deadline <= now) sooner.openUnsafe()
+      yield* setAlarm
       return acts
     },
     (stepping) => turn.withPermit(Effect.uninterruptible(stepping))
@@ -68,11 +76,8 @@ export const driveCore = Effect.fnUntraced(function* <Event, Act>(core: Core<Eve
     })
 
   const tickOrSleep = Effect.flatMap(nowMillis, (now): Effect.Effect<unknown> => {
-    sooner.closeUnsafe()
-    wakesAtMillis = core.deadlineMillis(now)
-    return wakesAtMillis <= now
-      ? apply(core.tick)
-      : Effect.timeoutOption(sooner.await, Math.ceil(wakesAtMillis - now))
+    due.closeUnsafe()
+    return core.deadlineMillis(now) <= now ? apply(core.tick) : Effect.andThen(setAlarm, due.await)
   })
   yield* Effect.forkScoped(Effect.forever(tickOrSleep))
 

@@ -2,7 +2,7 @@
 import { makeAlarm, nextBeat } from "@coterie/membership/alarm"
 import { Clock, Duration, Effect } from "effect"
 
-import { SuspendClock } from "./SuspendClock.ts"
+import { leaseTimeReader } from "./SuspendClock.ts"
 
 /** What is polled. */
 export interface Polled {
@@ -14,14 +14,13 @@ export interface Polled {
 /** Runs until it is interrupted. */
 export const keepPolling = Effect.fnUntraced(function* (node: Polled, interval: Duration.Duration) {
   const clock = yield* Clock.Clock
-  const suspend = yield* SuspendClock
+  const leaseNow = yield* leaseTimeReader
   const intervalMillis = Duration.toMillis(interval)
 
   // One long timer would not do: timers stand still while the machine is suspended, and a lease does not.
   const rest = Effect.callback<void>((resume) => {
     const look = (nowMillis: number): void => {
-      if (nowMillis + suspend.suspendedMillis() < node.restsUntilMillis())
-        alarm.set(nextBeat(nowMillis, intervalMillis))
+      if (leaseNow() < node.restsUntilMillis()) alarm.set(nextBeat(nowMillis, intervalMillis))
       else {
         alarm.clear()
         resume(Effect.void)
