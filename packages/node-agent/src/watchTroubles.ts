@@ -4,7 +4,7 @@ import { Duration, Effect, Metric, Option } from "effect"
 import type { AgentBlocks } from "./AgentBlocks.ts"
 import { lastLeaders, leaderChanges, leaderNews, leadersOf } from "./core/store/leaderNews.ts"
 import type { Situation } from "./core/store/verdict.ts"
-import { restAfterLook, usualRestMillis } from "./core/store/watchPace.ts"
+import { countEarlyLooks, restAfterLook } from "./core/store/watchPace.ts"
 import { reportStore } from "./store/storeMetrics.ts"
 import type { StoreNews, StoreWatch } from "./store/StoreWatch.ts"
 import { troublesIn } from "./troubles.ts"
@@ -33,8 +33,7 @@ export const watchTroubles = Effect.fnUntraced(function* (blocks: Blocks) {
     }
     const { leastMillis, mostMillis } = restAfterLook(size, { earlyLooks, hasNewTrouble })
     const news = yield* Effect.timeoutOption(Effect.delay(store.nextNews, leastMillis), mostMillis)
-    const restedMillis = Option.isSome(news) ? leastMillis : mostMillis
-    earlyLooks = restedMillis < usualRestMillis(size) ? earlyLooks + 1 : 0
+    earlyLooks = countEarlyLooks(size, earlyLooks, Option.isSome(news) ? leastMillis : mostMillis)
   })
   yield* Effect.forkScoped(Effect.forever(lookAndRest))
 })

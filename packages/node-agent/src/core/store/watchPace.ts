@@ -41,10 +41,14 @@ export const restAfterLook = (
   return { leastMillis: size.groups * restMillisPerGroup, mostMillis: usualRestMillis(size) }
 }
 
+/** The number of early looks in a row after one more rest. */
+export const countEarlyLooks = (size: StoreSize, before: number, restedMillis: number): number =>
+  restedMillis < usualRestMillis(size) ? before + 1 : 0
+
 const exactly = (millis: number): Rest => ({ leastMillis: millis, mostMillis: millis })
 
 /** Time between two looks while nothing changes. */
-export const usualRestMillis = (size: StoreSize): number =>
+const usualRestMillis = (size: StoreSize): number =>
   Math.max(confirmMillis(size), size.agents * restMillisPerAgent)
 
 /**

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { gistOf, keptMillis, restAfterLook } from "../../../src/core/store/watchPace.ts"
+import { countEarlyLooks, gistOf, keptMillis, restAfterLook } from "../../../src/core/store/watchPace.ts"
 import { blind, sight } from "./sights.ts"
 
 const size = { heartbeatMillis: 1000, groups: 1, agents: 50 }
@@ -14,6 +14,8 @@ describe("the watch over the store", () => {
   })
 
   it("takes its usual rest after five early looks", () => {
+    assert.strictEqual(countEarlyLooks(size, 4, 2000), 5)
+    assert.strictEqual(countEarlyLooks(size, 5, 10_000), 0)
     assert.strictEqual(restAfterLook(size, { earlyLooks: 5, hasNewTrouble: true }).leastMillis, 10_000)
   })
 
