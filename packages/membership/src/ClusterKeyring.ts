@@ -11,6 +11,7 @@ import type { Membership, MemberState } from "./Membership.ts"
 import { HeldKey, KeyChange, KeyChangeFailed, type OwnKeyring } from "./OwnKeyring.ts"
 import type { CallFailed, PeerCalls } from "./PeerCalls.ts"
 import { Claim, makeReservedRing, type ReservedRing } from "./ReservedRing.ts"
+import { makeSteadyCache } from "./steadyCache.ts"
 
 /** What one member says of its ring. */
 export interface MemberRing {
@@ -102,7 +103,7 @@ export const makeClusterKeyring = Effect.fnUntraced(function* (
   const oneAtATime = Semaphore.makeUnsafe(1).withPermits(1)
   return {
     // Whoever asks often shares an answer.
-    list: yield* Effect.cachedWithTTL(askAll({ _tag: "list" }), 0),
+    list: (yield* makeSteadyCache(askAll({ _tag: "list" }), 0)).get,
     change: Effect.fn("ClusterKeyring.change")(function* (change, force = false) {
       const claim = yield* Random.nextInt
       if (change._tag !== "install")

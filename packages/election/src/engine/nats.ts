@@ -6,6 +6,7 @@
  * Servers that want TLS before they say anything (`handshake_first`) are not supported.
  */
 import { checkOptions } from "@coterie/membership/options"
+import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Duration, Effect, identity, Layer } from "effect"
 
 import { ConsensusGroups, type StepDownOptions, UnknownGroup } from "../ConsensusGroups.ts"
@@ -46,7 +47,7 @@ const makeGroups = Effect.fnUntraced(function* (options: NatsOptions, hooks: Nat
   const servers = makeServerDirectory(options, reasoned(client.local))
   let listed: ReadonlyArray<string> = []
   let isTargeted = true
-  const account = yield* Effect.cachedWithTTL(readAccount(client, options), "1 minute")
+  const { get: account } = yield* makeSteadyCache(readAccount(client, options), "1 minute")
   const driver = yield* makeDriver({ options, client, servers, account, known: () => listed })
   const list = yield* makePromptList({
     list: Effect.tap(listGroups(driver), (groups) => Effect.sync(() => (listed = groups))),

@@ -1,4 +1,5 @@
 /** Why leaders sit where they do, and what if. */
+import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Context, Duration, Effect } from "effect"
 import { HttpApiBuilder } from "effect/http-api"
 
@@ -22,7 +23,7 @@ const groupsMaxAge = Duration.seconds(1)
 export const localityHandlers = HttpApiBuilder.group(AgentApi, "locality", (handlers) =>
   Effect.gen(function* () {
     const blocks = yield* Effect.context<AgentBlocks>()
-    const groups = yield* Effect.cachedWithTTL(groupsReport, groupsMaxAge)
+    const { get: groups } = yield* makeSteadyCache(groupsReport, groupsMaxAge)
     const agent = Context.get(blocks, AgentBlocks)
     const answer = <E>(report: Effect.Effect<object, E, AgentBlocks>) =>
       Effect.map(Effect.provideContext(report, blocks), (found) => jsonAnswer(found))

@@ -1,4 +1,5 @@
 /** What this node knows and decided, and the others with it. */
+import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Context, Duration, Effect, Schema } from "effect"
 import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
 import { HttpApiBuilder } from "effect/http-api"
@@ -25,12 +26,12 @@ const groupsMaxAge = Duration.seconds(1)
 export const stateHandlers = HttpApiBuilder.group(AgentApi, "state", (handlers) =>
   Effect.gen(function* () {
     const blocks = yield* Effect.context<AgentBlocks | Health>()
-    const groups = yield* Effect.cachedWithTTL(groupsReport, groupsMaxAge)
+    const { get: groups } = yield* makeSteadyCache(groupsReport, groupsMaxAge)
     const others = othersAnswers(Context.get(blocks, AgentBlocks), {
       schema: GroupsReport,
       url: "/v1/groups"
     })
-    const groupsOfAll = yield* Effect.cachedWithTTL(
+    const { get: groupsOfAll } = yield* makeSteadyCache(
       Effect.zipWith(groups, others, mergeGroups, { concurrent: true }),
       groupsMaxAge
     )

@@ -1,4 +1,5 @@
 /** Plans for the slots of a Valkey Cluster, in which nodes go by the addresses of their primaries. */
+import { monotonicMillis } from "@coterie/membership"
 import {
   makeSteadyPlanner,
   type Placement,
@@ -9,7 +10,7 @@ import {
   whatIf
 } from "@coterie/rebalancer"
 import type { ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
-import { Clock, Effect } from "effect"
+import { Effect } from "effect"
 
 import { readEdits } from "../core/clusterEdit.ts"
 import { primaryNames, renameNodes, renamePlan } from "./primaryNames.ts"
@@ -39,12 +40,12 @@ export const makeSlotPlans = (cluster: ValkeyCluster["Service"], placement: Plac
     const [took, made] = yield* Effect.timed(Effect.sync(() => planSteadily(snapshot)))
     yield* reportPlanning(took)
     latest = { snapshot: renameNodes(snapshot, found), plan: renamePlan(made, found) }
-    latestAt = yield* Clock.currentTimeMillis
+    latestAt = yield* monotonicMillis
     yield* reportPlan(latest)
     return latest
   })
   const recent = Effect.gen(function* () {
-    const age = (yield* Clock.currentTimeMillis) - latestAt
+    const age = (yield* monotonicMillis) - latestAt
     return latest !== undefined && age < recentMillis ? latest : yield* plan
   })
 

@@ -5,6 +5,7 @@
  */
 import type { GroupStatus } from "@coterie/election"
 import type { PeerCalls } from "@coterie/membership"
+import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Duration, Effect } from "effect"
 
 import { healthsIn, ownReplica, replicaKey } from "../core/store/replicaHealth.ts"
@@ -79,7 +80,7 @@ export const makeStoreWatch = Effect.fnUntraced(function* (options: StoreWatchOp
   })
   yield* answerProbes(calls, groups)
 
-  const seats = yield* Effect.cachedWithTTL(Effect.map(known, seatsIn), maxAge)
+  const { get: seats } = yield* makeSteadyCache(Effect.map(known, seatsIn), maxAge)
   const gone = Effect.flatMap(membership.members, (members) => goneAgents(allCalls, members, places))
 
   const situationWith = Effect.fnUntraced(function* (others: Effect.Effect<ReadonlyArray<AgentSight>>) {
@@ -92,7 +93,7 @@ export const makeStoreWatch = Effect.fnUntraced(function* (options: StoreWatchOp
   })
 
   return {
-    situation: yield* Effect.cachedWithTTL(situationWith(freshUnlessBlank), maxAge),
+    situation: (yield* makeSteadyCache(situationWith(freshUnlessBlank), maxAge)).get,
     fresh: situationWith(fresh),
     known: situationWith(known),
     nextNews,

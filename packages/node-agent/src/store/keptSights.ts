@@ -1,5 +1,6 @@
 /** The sights of the other agents, kept until there is news: a hint of theirs, a change of members, or a change that this agent sees itself. */
 import { type Membership, monotonicMillis, type PeerCalls } from "@coterie/membership"
+import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { type Duration, Effect, Latch, Random, Stream } from "effect"
 
 import { isBlank, keptMillis } from "../core/store/watchPace.ts"
@@ -28,7 +29,7 @@ export const makeKeptSights = Effect.fnUntraced(function* (
     kept = newsCount === newsBefore ? { sights, untilMillis } : undefined
     return sights
   })
-  const [fresh, forgetFresh] = yield* Effect.cachedInvalidateWithTTL(ask, maxAge)
+  const { forget: forgetFresh, get: fresh } = yield* makeSteadyCache(ask, maxAge)
   const noteNews = Effect.suspend(() => {
     newsCount += 1
     kept = undefined

@@ -1,6 +1,7 @@
 /** This agent's sight as the others get it: they ask for it, and get a hint when it has changed. */
 import { monotonicMillis, type PeerCalls } from "@coterie/membership"
 import { makeChangeHints } from "@coterie/membership/changeHints"
+import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Duration, Effect, Schema } from "effect"
 
 import { gistOf, readingRestMillis } from "../core/store/watchPace.ts"
@@ -41,7 +42,7 @@ export const shareSight = Effect.fnUntraced(function* (parts: SharedSightParts) 
       yield* Effect.uninterruptible(Effect.andThen(hints.send, parts.onChange))
     return sight
   })
-  const seen = yield* Effect.cachedWithTTL(Effect.tap(read, putOff), parts.maxAge)
+  const { get: seen } = yield* makeSteadyCache(Effect.tap(read, putOff), parts.maxAge)
   const own = Effect.zipWith(seen, parts.handOvers, (sight, handOvers): AgentSight =>
     handOvers.length === 0 ? sight : { ...sight, handOvers }
   )

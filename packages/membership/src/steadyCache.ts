@@ -1,0 +1,29 @@
+/** Keeps a result for a time on the monotonic clock. Effect's caches read the time of day: set back by an hour, they hold an hour longer. */
+import { Clock, Duration, Effect } from "effect"
+
+/** A result that is shared for a while. */
+export interface SteadyCache<A, E, R> {
+  /** The kept result, or a new one. Callers that come during a run share it. */
+  readonly get: Effect.Effect<A, E, R>
+  readonly forget: Effect.Effect<void>
+}
+
+/** Keeps each result or failure for `maxAge` after it came. */
+export const makeSteadyCache = Effect.fnUntraced(function* <A, E, R>(
+  effect: Effect.Effect<A, E, R>,
+  maxAge: Duration.Input
+): Effect.fn.Return<SteadyCache<A, E, R>> {
+  const clock = yield* Clock.Clock
+  const nowMillis = () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
+  /** Infinity while there is no result: a run does not expire. */
+  let untilMillis = Infinity
+  const [kept, invalidate] = yield* Effect.cachedInvalidateWithTTL(effect, () => {
+    untilMillis = nowMillis() + Duration.toMillis(maxAge)
+    return Duration.infinity
+  })
+  const forget = Effect.map(invalidate, () => void (untilMillis = Infinity))
+  return {
+    get: Effect.suspend(() => (nowMillis() < untilMillis ? kept : Effect.andThen(forget, kept))),
+    forget
+  }
+})
