@@ -79,7 +79,7 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     const { broken, ...data } = plannerBenchmark(say)
     return { tables: plannerTables({ ...data, broken }), data, broken }
   },
-  rest: async ({ nodes = 51, seconds = 60 }) => {
+  rest: async ({ nodes = 51, seconds = 180 }) => {
     const { commands, rows } = await restBenchmark({ peers: nodes - 1, seconds }, say)
     return {
       tables: [restTable(rows), commandTable(commands)],
