@@ -14,7 +14,7 @@ export const SuspendClock: Context.Reference<{ readonly suspendedMillis: () => n
   { defaultValue: () => ({ suspendedMillis: () => 0 }) }
 )
 
-/** Reads the time of leases without a fiber, by the clocks of whoever made it. */
+/** Makes a plain function that returns the time of leases in ms. It keeps the clocks that it was made with. */
 export const leaseTimeReader: Effect.Effect<() => number> = Effect.gen(function* () {
   const clock = yield* Clock.Clock
   const suspend = yield* SuspendClock

@@ -40,6 +40,7 @@ export const driveCore = Effect.fnUntraced(function* <Event, Act>(core: Core<Eve
   let stepped = Latch.makeUnsafe()
   const due = Latch.makeUnsafe()
   const alarm = makeAlarm(yield* Clock.Clock, () => due.openUnsafe())
+  // An event may come after the scope has closed. An alarm set then would keep the process alive.
   let isClosed = false
   const setAlarm = Effect.map(nowMillis, (now) => {
     const leftMillis = core.deadlineMillis(now) - now

@@ -9,7 +9,7 @@ const timerMillisMax = 2 ** 31 - 1
 /** Calls `wake` after so many ms, unless the returned function is called first. `wake` must not throw. */
 export const startTimer = (clock: Clock.Clock, millis: number, wake: () => void): (() => void) => {
   if (clock === systemClock && millis > 0 && millis <= timerMillisMax) {
-    // The system clock would set this same timer. A fiber around it costs more than most alarms do.
+    // The system clock would set this same timer. Alarms ring ten times a second at rest, so a fiber for each adds up.
     // oxlint-disable-next-line eslint/no-restricted-globals
     const timer = setTimeout(wake, millis)
     return () => clearTimeout(timer)
