@@ -4,18 +4,18 @@ import { setTimeout } from "node:timers/promises"
 
 import { LeadershipLost } from "@coterie/election"
 import { freePorts, pollUntil } from "@coterie/tools-engines"
-import { assert, describe, it } from "@effect/vitest"
+import { assert, describe, it, vi } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { lead, type Leading, type LeadOptions } from "../src/lead.ts"
 import { temporaryFolder } from "./support/temporaryFolder.ts"
 
 /** Runs a test with the options of an election in a file of its own. */
-const inFile = (test: (options: LeadOptions & { readonly path: string }) => Promise<void>) =>
+const inFile = (test: (options: LeadOptions, path: string) => Promise<void>) =>
   Effect.gen(function* () {
     const path = join(yield* temporaryFolder, "app.db")
     const signal = yield* Effect.abortSignal
-    yield* Effect.promise(() => test({ path, store: `sqlite:${path}`, lease: "2 seconds", signal }))
+    yield* Effect.promise(() => test({ store: `sqlite:${path}`, lease: "2 seconds", signal }, path))
   }).pipe(Effect.scoped)
 
 const until = (condition: () => boolean) =>
@@ -55,7 +55,7 @@ describe("lead", () => {
   )
 
   it.live("aborts the signal when leadership is lost, and begins anew with a higher token", () =>
-    inFile(async ({ path, ...options }) => {
+    inFile(async (options, path) => {
       const tokens: Array<number> = []
       const checks: Array<unknown> = []
       const result = await lead(options, async (leading) => {
@@ -129,6 +129,23 @@ describe("lead", () => {
       assert.deepStrictEqual(yield* Effect.promise(() => Promise.all(all)), [undefined, undefined, undefined])
       assert.strictEqual(new Set(order).size, order.length)
     }).pipe(Effect.scoped)
+  )
+
+  it.live("warns of a misspelt option without its value, and still leads", () =>
+    inFile(async (options) => {
+      const log = vi.spyOn(console, "log").mockReturnValue()
+      try {
+        assert.strictEqual(await lead({ ...options, nmae: "secret" } as LeadOptions, () => "leads"), "leads")
+        const said = log.mock.calls.flat().join(" ")
+        assert.include(
+          said,
+          'lead: ignores "nmae"; the options are store, peers, self, stateFile, lease, name, signal'
+        )
+        assert.notInclude(said, "secret")
+      } finally {
+        log.mockRestore()
+      }
+    })
   )
 
   it.each([

@@ -25,9 +25,21 @@ export type LeadOptions = (typeof Options)["~type.make.in"] & {
 
 /** The election at the place that the options name. */
 export const electionAt = (input: (typeof Options)["~type.make.in"]): Layer.Layer<Election, unknown> =>
-  Layer.unwrap(Effect.flatMap(checkOptions("lead", Options, input), choose)).pipe(
+  warnOfUnknown(input).pipe(
+    Effect.andThen(checkOptions("lead", Options, input)),
+    Effect.flatMap(choose),
+    Layer.unwrap,
     Layer.provide(layerSuspendClock)
   )
+
+/** Plain JavaScript has no compiler to catch a misspelt option. A refusal would break programs that pass their whole settings. */
+const warnOfUnknown = (input: object): Effect.Effect<void> => {
+  const known = [...Object.keys(Options.fields), "signal"]
+  const unknown = Object.keys(input).filter((key) => !known.includes(key))
+  if (unknown.length === 0) return Effect.void
+  const names = unknown.map((key) => JSON.stringify(key)).join(", ")
+  return Effect.logWarning(`lead: ignores ${names}; the options are ${known.join(", ")}`)
+}
 
 const choose = (options: typeof Options.Type): Effect.Effect<Layer.Layer<Election, unknown>> => {
   const { lease, name, peers, self, stateFile, store = "" } = options
