@@ -16,7 +16,10 @@ const quorum = { alive: 3, needed: 2, present: true }
 const noQuorum = { alive: 1, needed: 2, present: false }
 
 /** What each voter says; one that is missing lets the time for an answer pass. */
-type Voters = Map<string, "noVote" | (Leadership & { readonly quorum?: typeof quorum })>
+type Voters = Map<
+  string,
+  "noVote" | (Leadership & { readonly quorum?: typeof quorum; readonly hints?: boolean })
+>
 
 const callsTo = (voters: Voters, asked: Array<string> = []) =>
   Layer.succeed(PeerCalls, {
@@ -200,6 +203,17 @@ describe("a node without a vote", () => {
       assert.lengthOf(asked, 10)
       assert.strictEqual((yield* (yield* Election).leadership).leader, "a", "a long pause is no silence")
     }).pipe(Effect.provide(followed(["a"]).pipe(Layer.provide([callsTo(voters, asked), membership]))))
+  })
+
+  it.effect("shares its questions among the voters while nothing changes", () => {
+    const ids = ["a", "b", "c"]
+    const asked: Array<string> = []
+    const voters: Voters = new Map(ids.map((id) => [id, { leader: "a", term: 1, hints: true }]))
+    const membership = StaticMembership.layer({ self: "d", members: ids.map((id) => ({ id })) })
+    return Effect.gen(function* () {
+      yield* TestClock.adjust("1 minute")
+      assert.sameMembers(asked.slice(-3), ids)
+    }).pipe(Effect.provide(followed(ids).pipe(Layer.provide([callsTo(voters, asked), membership]))))
   })
 
   it.effect("warns once when each of the voters says that it has no vote, and again after it had one", () => {
