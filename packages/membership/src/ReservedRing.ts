@@ -2,8 +2,9 @@
  * The ring of this node as members change it. Who was told what it holds may act on that for some seconds, and nobody else: else one member could
  * remove a key from all rings while another puts it to use, each after a check that it passed.
  */
-import { Clock, Duration, Effect, Schema, Semaphore } from "effect"
+import { Duration, Effect, Schema, Semaphore } from "effect"
 
+import { monotonicMillis } from "./monotonicMillis.ts"
 import { type HeldKey, type KeyChange, KeyChangeFailed, type OwnKeyring } from "./OwnKeyring.ts"
 
 /** One command of one member: a number that it drew. */
@@ -29,7 +30,7 @@ export const makeReservedRing = (own: OwnKeyring): ReservedRing => {
   return {
     list: own.list,
     reserve: Effect.fnUntraced(function* (from, claim) {
-      const nowMillis = yield* Clock.currentTimeMillis
+      const nowMillis = yield* monotonicMillis
       if (nowMillis < holder.untilMillis && from !== holder.from)
         return yield* refuse(`its keys are being changed from ${holder.from}; ask again in 5 s`)
       holder = { from, claim, untilMillis: nowMillis + Duration.toMillis(reservation) }
@@ -37,7 +38,7 @@ export const makeReservedRing = (own: OwnKeyring): ReservedRing => {
     }, oneAtATime),
     change: Effect.fnUntraced(function* (claim, change) {
       if (change._tag === "install") return yield* own.change(change)
-      if (claim !== holder.claim || (yield* Clock.currentTimeMillis) >= holder.untilMillis)
+      if (claim !== holder.claim || (yield* monotonicMillis) >= holder.untilMillis)
         return yield* refuse("its keys were not checked just before; ask again")
       const keyId = yield* own.change(change)
       holder = { ...holder, untilMillis: 0 }

@@ -8,7 +8,7 @@ import { type Beat, protocolVersion } from "./HeartbeatMessage.ts"
 import { countStall } from "./heartbeatMetrics.ts"
 import type { HeartbeatOptions } from "./HeartbeatOptions.ts"
 import type { Member, MembershipChange, Metadata, NodeId } from "./Membership.ts"
-import { monotonicMillis } from "./monotonicMillis.ts"
+import { monotonicMillis, monotonicMillisOf } from "./monotonicMillis.ts"
 
 /** What every message says about its sender. */
 export type Envelope = Pick<Beat, "protocol" | "cluster" | "from" | "instance" | "advertise">
@@ -53,7 +53,7 @@ export const makeHeartbeatNode = Effect.fnUntraced(function* (options: Heartbeat
   const apply: HeartbeatNode["apply"] = (event) =>
     Clock.clockWith((clock) =>
       Effect.suspend(() => {
-        const nowMillis = Number(clock.monotonicTimeNanosUnsafe()) / 1e6
+        const nowMillis = monotonicMillisOf(clock)
         const [next, effects] = Core.step(view, { ...event, nowMillis })
         view = next
         for (const effect of effects) if (effect._tag === "Changed") feed.publishUnsafe(toChange(effect))

@@ -33,7 +33,7 @@ export {
   NodeId
 } from "./Membership.ts"
 export { OptionInvalid } from "./options.ts"
-export { monotonicMillis } from "./monotonicMillis.ts"
+export { monotonicMillis, monotonicMillisOf } from "./monotonicMillis.ts"
 export { CallFailed, PeerCalls, type Question } from "./PeerCalls.ts"
 export {
   type FailureMeaning,

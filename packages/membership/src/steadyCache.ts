@@ -1,5 +1,7 @@
 /** Keeps a result for a time on the monotonic clock. Effect's caches read the time of day: set back by an hour, they hold an hour longer. */
-import { Clock, Duration, Effect } from "effect"
+import { Clock, Duration, Effect, type Exit } from "effect"
+
+import { monotonicMillisOf } from "./monotonicMillis.ts"
 
 /** A result that is shared for a while. */
 export interface SteadyCache<A, E, R> {
@@ -11,14 +13,14 @@ export interface SteadyCache<A, E, R> {
 /** Keeps each result or failure for `maxAge` after it came. */
 export const makeSteadyCache = Effect.fnUntraced(function* <A, E, R>(
   effect: Effect.Effect<A, E, R>,
-  maxAge: Duration.Input
+  maxAge: Duration.Input | ((result: Exit.Exit<A, E>) => Duration.Input)
 ): Effect.fn.Return<SteadyCache<A, E, R>> {
   const clock = yield* Clock.Clock
-  const nowMillis = () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
+  const nowMillis = () => monotonicMillisOf(clock)
   /** Infinity while there is no result: a run does not expire. */
   let untilMillis = Infinity
-  const [kept, invalidate] = yield* Effect.cachedInvalidateWithTTL(effect, () => {
-    untilMillis = nowMillis() + Duration.toMillis(maxAge)
+  const [kept, invalidate] = yield* Effect.cachedInvalidateWithTTL(effect, (result) => {
+    untilMillis = nowMillis() + Duration.toMillis(typeof maxAge === "function" ? maxAge(result) : maxAge)
     return Duration.infinity
   })
   const forget = Effect.map(invalidate, () => void (untilMillis = Infinity))

@@ -51,6 +51,18 @@ describe("a ring that was checked", () => {
     })
   )
 
+  it.effect("is free after 5 s, though the time of day is set back", () =>
+    Effect.gen(function* () {
+      const { ring } = start()
+      yield* TestClock.setTime(3_600_000)
+      yield* ring.reserve("a", 1)
+      yield* TestClock.setTime(0)
+      yield* TestClock.adjust("5 seconds")
+      yield* Effect.flip(ring.change(1, use))
+      assert.lengthOf(yield* ring.reserve("b", 2), 1)
+    })
+  )
+
   it.effect("takes a new key at any time: that locks nobody out", () =>
     Effect.gen(function* () {
       const { done, ring } = start()

@@ -4,8 +4,9 @@
  * A node at rest changes its mind three times a second, mostly to a later time; a timer of its own for each would cost more than what it
  * wakes for. Waking too early is harmless, so only an earlier time replaces the timer.
  */
-import { type Clock, Effect } from "effect"
+import { type Clock, Context, Effect, Fiber } from "effect"
 
+import { monotonicMillisOf } from "../monotonicMillis.ts"
 import { startTimer } from "./clockTimer.ts"
 
 /** The alarm of one loop or deadline. */
@@ -22,10 +23,10 @@ export interface Alarm {
 export const makeAlarm = (clock: Clock.Clock, ring: (wokeMillis: number) => void): Alarm => {
   const timer = timers.get(clock) ?? makeTimer(clock)
   timers.set(clock, timer)
-  const own: Waiting = { dueMillis: Infinity, ring }
+  const own: Waiting = { dueMillis: Infinity, ring, context: Fiber.getCurrent()?.context ?? Context.empty() }
   return {
     set: (atMillis) => timer.wait(own, atMillis),
-    setIn: (millis) => timer.wait(own, monotonicMillis(clock) + millis),
+    setIn: (millis) => timer.wait(own, monotonicMillisOf(clock) + millis),
     clear: () => timer.forget(own)
   }
 }
@@ -37,6 +38,8 @@ export const nextBeat = (nowMillis: number, periodMillis: number): number =>
 interface Waiting {
   dueMillis: number
   readonly ring: (wokeMillis: number) => void
+  /** The services of whoever made the alarm, so that a defect reaches their logger. */
+  readonly context: Context.Context<never>
 }
 
 interface Timer {
@@ -46,10 +49,8 @@ interface Timer {
 
 const timers = new WeakMap<Clock.Clock, Timer>()
 
-const monotonicMillis = (clock: Clock.Clock): number => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
-
 const makeTimer = (clock: Clock.Clock): Timer => {
-  const nowMillis = () => monotonicMillis(clock)
+  const nowMillis = () => monotonicMillisOf(clock)
   const all = new Set<Waiting>()
   let wakesAtMillis = Infinity
   let cancel: (() => void) | undefined
@@ -99,7 +100,7 @@ const ringDue = (all: ReadonlySet<Waiting>, nowMillis: number): void => {
     try {
       waiting.ring(nowMillis)
     } catch (defect) {
-      Effect.runFork(Effect.logError("an alarm died", { defect }))
+      Effect.runForkWith(waiting.context)(Effect.logError("an alarm died", { defect }))
     }
   }
 }

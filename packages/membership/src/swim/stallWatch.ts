@@ -5,6 +5,7 @@
  */
 import type { Clock } from "effect"
 
+import { monotonicMillisOf } from "../monotonicMillis.ts"
 import { makeAlarm, nextBeat } from "./alarm.ts"
 
 /** The watch looks this often, in ms; it is late when it looks more than this after its time. */
@@ -43,7 +44,7 @@ const watches = new WeakMap<Clock.Clock, Watch>()
 
 /** A watch that runs while somebody takes part. */
 const makeWatch = (clock: Clock.Clock): Watch => {
-  const nowMillis = () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
+  const nowMillis = () => monotonicMillisOf(clock)
   const looks = new Set<Look>()
   let dueMillis = Infinity
   const rest = (): void => {

@@ -7,6 +7,7 @@ import { type Clock, Effect, type Fiber } from "effect"
 
 import { nextDeadlineMillis, step } from "../core/swim/swim.ts"
 import type { SwimEffect, SwimEvent, SwimState } from "../core/swim/swimState.ts"
+import { monotonicMillisOf } from "../monotonicMillis.ts"
 import { makeAlarm } from "./alarm.ts"
 import { type StallWatcher, watchStalls } from "./stallWatch.ts"
 
@@ -45,7 +46,7 @@ export interface SwimDriver {
 /** A driver at rest. */
 export const makeSwimDriver = (parts: DriverParts): SwimDriver => {
   const { clock, random, run, state } = parts
-  const nowMillis = () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
+  const nowMillis = () => monotonicMillisOf(clock)
   let isDraining = false
   let isStopped = false
   let watcher: StallWatcher | undefined

@@ -8,6 +8,7 @@ import { gossip as gossipOnly } from "../core/swim/outbox.ts"
 import { startSwim } from "../core/swim/startSwim.ts"
 import type { SwimState } from "../core/swim/swimState.ts"
 import { isCallMessage, packetSizes } from "../core/swimWire/packetCodec.ts"
+import { monotonicMillisOf } from "../monotonicMillis.ts"
 import type { PeerCalls } from "../PeerCalls.ts"
 import type { PeerRefused } from "../Swim.ts"
 import type { SwimTransport, SwimTransportHandler } from "../SwimTransport.ts"
@@ -64,7 +65,7 @@ export const makeSwimNode = Effect.fnUntraced(function* (parts: SwimNodeParts) {
     sizes: packetSizes(packets.overheadBytes(self.id)),
     admit: ({ address }) =>
       transport.isAddress(address) ? undefined : `${address} is no address of this cluster's transport`,
-    nowMillis: Number(clock.monotonicTimeNanosUnsafe()) / 1e6,
+    nowMillis: monotonicMillisOf(clock),
     random
   })
   const context = yield* Effect.context()

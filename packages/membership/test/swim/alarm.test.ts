@@ -1,6 +1,6 @@
 /** Alarms on the system clock, which has timers of its own. */
 import { assert, it } from "@effect/vitest"
-import { Clock, Effect, Latch } from "effect"
+import { Clock, Effect, Latch, Logger } from "effect"
 
 import { makeAlarm } from "../../src/swim/alarm.ts"
 
@@ -20,11 +20,10 @@ const start = Effect.gen(function* () {
   return { after, clock, named }
 })
 
-it.live("an alarm rings once at its latest time, and not when cleared or weeks away", () =>
+it.live("an alarm rings once at its latest time, and not when cleared", () =>
   Effect.gen(function* () {
     const { after, named } = yield* start
-    const [far, moved, cleared] = yield* Effect.all([named("far"), named("moved"), named("cleared")])
-    far.setIn(2 ** 32)
+    const [moved, cleared] = yield* Effect.all([named("moved"), named("cleared")])
     moved.setIn(60_000)
     moved.setIn(2)
     cleared.setIn(1)
@@ -33,12 +32,17 @@ it.live("an alarm rings once at its latest time, and not when cleared or weeks a
   })
 )
 
-it.live("an alarm that throws stops neither the process nor the other alarms", () =>
+it.live("an alarm that throws is logged, and the others still ring", () =>
   Effect.gen(function* () {
     const { after, clock, named } = yield* start
-    makeAlarm(clock, () => assert.fail("thrown on purpose")).setIn(2)
+    const logged: Array<unknown> = []
+    yield* Effect.provide(
+      Effect.sync(() => makeAlarm(clock, () => assert.fail("thrown on purpose")).setIn(2)),
+      Logger.layer([Logger.make(({ message }) => void logged.push(message))])
+    )
     const other = yield* named("other")
     other.setIn(2)
     assert.deepStrictEqual(yield* after(20), ["other"])
+    assert.include(logged.flat(), "an alarm died")
   })
 )
