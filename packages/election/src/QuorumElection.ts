@@ -4,7 +4,7 @@
  * No votes, no leases, no disk; elected within one heartbeat of a quorum. Each node decides from its own view, so a one-way or partial
  * network fault can have two nodes lead at once, and `term` is local: never use it as a fencing token. The rule is `core/quorumElection`.
  */
-import { Heartbeats, type HeartbeatRider, NodeId } from "@coterie/membership"
+import { type HeartbeatRider, Heartbeats, monotonicMillisOf, NodeId } from "@coterie/membership"
 import { checkOptions, duration, withDefault } from "@coterie/membership/options"
 import { Clock, Duration, Effect, Layer, Metric, Option, Schema, Stream, SubscriptionRef } from "effect"
 
@@ -136,7 +136,9 @@ const makeNode = Effect.fnUntraced(function* (rules: Core.QuorumRules) {
   const ref = yield* SubscriptionRef.make(Core.initial(rules))
 
   const query = <A>(ask: (state: Core.QuorumElectionState, nowMillis: number) => A): Effect.Effect<A> =>
-    Clock.clockWith((clock) => Effect.map(SubscriptionRef.get(ref), (state) => ask(state, millisOf(clock))))
+    Clock.clockWith((clock) =>
+      Effect.map(SubscriptionRef.get(ref), (state) => ask(state, monotonicMillisOf(clock)))
+    )
 
   const measure = Effect.gen(function* () {
     yield* reporter.set("isLeader", (yield* query(Core.isLeader)) ? 1 : 0)
@@ -147,7 +149,7 @@ const makeNode = Effect.fnUntraced(function* (rules: Core.QuorumRules) {
   const apply = (eventAt: (nowMillis: number) => Core.QuorumEvent): Effect.Effect<void> =>
     Clock.clockWith((clock) =>
       SubscriptionRef.modify(ref, (state) => {
-        const [next, effects] = Core.step(state, eventAt(millisOf(clock)))
+        const [next, effects] = Core.step(state, eventAt(monotonicMillisOf(clock)))
         return [effects, next]
       })
     ).pipe(
@@ -234,5 +236,3 @@ const payloadOf = (state: Core.QuorumElectionState): typeof Payload.Encoded => (
   leader: state.leader ?? null,
   standby: Core.isStandby(state)
 })
-
-const millisOf = (clock: Clock.Clock): number => Number(clock.monotonicTimeNanosUnsafe()) / 1_000_000

@@ -6,6 +6,7 @@
  */
 import { platform, uptime } from "node:os"
 
+import { monotonicMillisOf } from "@coterie/membership"
 import { Clock, Context, Effect, Layer } from "effect"
 
 /** Time that the machine was suspended since some fixed moment, in ms; never falls. By default none. */
@@ -18,7 +19,7 @@ export const SuspendClock: Context.Reference<{ readonly suspendedMillis: () => n
 export const leaseTimeReader: Effect.Effect<() => number> = Effect.gen(function* () {
   const clock = yield* Clock.Clock
   const suspend = yield* SuspendClock
-  return () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6 + suspend.suspendedMillis()
+  return () => monotonicMillisOf(clock) + suspend.suspendedMillis()
 })
 
 /** Monotonic time in ms that goes on while the machine is suspended: the time of leases. */

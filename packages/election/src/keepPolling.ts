@@ -1,4 +1,5 @@
 /** Polls an election regularly, except while it rests. */
+import { monotonicMillisOf } from "@coterie/membership"
 import { makeAlarm, nextBeat } from "@coterie/membership/alarm"
 import { Clock, Duration, Effect } from "effect"
 
@@ -27,7 +28,7 @@ export const keepPolling = Effect.fnUntraced(function* (node: Polled, interval: 
       }
     }
     const alarm = makeAlarm(clock, look)
-    look(Number(clock.monotonicTimeNanosUnsafe()) / 1e6)
+    look(monotonicMillisOf(clock))
     return Effect.sync(alarm.clear)
   })
   return yield* rest.pipe(Effect.andThen(node.poll), Effect.delay(interval), Effect.forever)

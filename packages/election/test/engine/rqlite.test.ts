@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Metric, Redacted, Schedule } from "effect"
+import { TestClock } from "effect/testing"
 
 import type { ConsensusError } from "../../src/ConsensusGroups.ts"
 import { type Misbehaviour, type RqliteFakeOptions, startRqliteFake } from "../../src/testing/index.ts"
@@ -362,6 +363,21 @@ describe.concurrent("an engine that is not itself", () => {
       const again = Schedule.spaced("50 millis")
       yield* Effect.retry(groups.probe("default", "3"), { schedule: again, times: 100 })
     }).pipe(Effect.scoped)
+  )
+
+  it.effect("a replica that is back is probed a second later, though the time of day is set back", () =>
+    Effect.gen(function* () {
+      const fake = yield* TestClock.withLive(startRqliteFake())
+      const groups = yield* driverAt(fake.url("1"))
+      yield* TestClock.setTime(3_600_000)
+      yield* fake.kill("3")
+      assert.strictEqual((yield* reasonOf(groups.probe("default", "3")))._tag, "Unavailable")
+      yield* fake.revive("3")
+      yield* TestClock.setTime(0)
+      yield* TestClock.adjust("1 second")
+      yield* groups.probe("default", "3")
+      assert.include((yield* fake.requests).at(-1), { node: "3", path: "/readyz" })
+    })
   )
 })
 

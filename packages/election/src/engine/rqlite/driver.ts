@@ -1,4 +1,5 @@
 /** What the driver does with one group: read it, ask who answers, and time a round trip to a replica. */
+import { makeSteadyCache, type SteadyCache } from "@coterie/membership/steadyCache"
 import { Cache, Duration, Effect, Exit } from "effect"
 
 import {
@@ -23,20 +24,18 @@ export interface Driver {
   readonly client: RqliteClient
   readonly directory: GroupDirectory
   /** The last reading of each group's `GET /nodes`, for the addresses of probes. */
-  readonly nodes: Cache.Cache<string, ReadonlyMap<string, NodeReading>, Reason>
+  readonly nodes: Cache.Cache<string, SteadyCache<ReadonlyMap<string, NodeReading>, Reason, never>>
 }
 
 /** Puts the parts together. */
 export const makeDriver = (parts: Omit<Driver, "nodes">): Effect.Effect<Driver> => {
   // Nodes that answer at all do so at once; waiting longer for a hung one would cost the probes of all others.
   const patience = Duration.divideUnsafe(parts.options.probeTimeout, 3)
-  return Effect.map(
-    Cache.makeWith((group: string) => askNodes(parts, group, patience), {
-      capacity: 4096,
-      timeToLive: (exit) => (Exit.isSuccess(exit) ? lifetime(exit.value) : Duration.zero)
-    }),
-    (nodes) => ({ ...parts, nodes })
-  )
+  const lookup = (group: string) =>
+    makeSteadyCache(askNodes(parts, group, patience), (exit) =>
+      Exit.isSuccess(exit) ? lifetime(exit.value) : Duration.zero
+    )
+  return Effect.map(Cache.make({ lookup, capacity: 4096 }), (nodes) => ({ ...parts, nodes }))
 }
 
 /** Addresses rarely change; a node that rqlite could not ask has none, so such a reading is soon taken again. */
@@ -111,7 +110,8 @@ export const probeReplica = (
 ): Effect.Effect<Duration.Duration, Reason> =>
   Effect.gen(function* () {
     const own = yield* driver.directory.find(group)
-    const node = (yield* Cache.get(driver.nodes, group)).get(replica)
+    const nodes = yield* Cache.get(driver.nodes, group)
+    const node = (yield* nodes.get).get(replica)
     if (node === undefined) return yield* new UnknownTarget({ target: replica })
     const endpoint = yield* endpointOf(own, node)
     const request: RqliteRequest = {
