@@ -1,5 +1,6 @@
 /** Progress on the standard error output. */
-import { Clock, Effect } from "effect"
+import { monotonicMillis } from "@coterie/membership"
+import { Effect } from "effect"
 
 import { note } from "./output.ts"
 import { shortDuration } from "./table.ts"
@@ -21,7 +22,7 @@ export const makeProgressLine = (): ProgressLine => {
   let shownAt = Number.NEGATIVE_INFINITY
   return {
     show: Effect.fnUntraced(function* (text) {
-      const now = yield* Clock.currentTimeMillis
+      const now = yield* monotonicMillis
       if (text === shown || (!isWatched && now - shownAt < logMillis)) return
       shown = text
       shownAt = now

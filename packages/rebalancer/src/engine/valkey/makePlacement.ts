@@ -1,5 +1,6 @@
 /** The placement port over a cluster: who owns which slot, and what each slot cost between two readings. */
-import { Clock, Duration, Effect, Semaphore } from "effect"
+import { monotonicMillis } from "@coterie/membership"
+import { Duration, Effect, Semaphore } from "effect"
 
 import type { ClusterSnapshot } from "../../core/planner/snapshot.ts"
 import { type Placement, PlacementUnavailable } from "../../Placement.ts"
@@ -49,7 +50,7 @@ export const makePlacement = (cluster: Cluster): ClusterPlacement => {
 
   const compare = Effect.gen(function* () {
     last ??= (yield* take).reading
-    const age = Number(yield* Clock.monotonicTimeNanos) / 1e6 - last.atMillis
+    const age = (yield* monotonicMillis) - last.atMillis
     yield* Effect.sleep(Math.max(0, Duration.toMillis(options.window) - age))
     const { reading, view } = yield* take
     const loads = loadsBetween(last, reading)

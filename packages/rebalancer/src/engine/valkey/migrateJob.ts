@@ -1,5 +1,6 @@
 /** One job: tells the source to hand slots over, follows the job to its end, and measures how long the source's clients wait. */
-import { Clock, Data, Duration, Effect, Schedule } from "effect"
+import { monotonicMillis } from "@coterie/membership"
+import { Data, Duration, Effect, Schedule } from "effect"
 
 import type { ClusterView } from "./core/clusterView.ts"
 import { stepIn } from "./core/migrationSteps.ts"
@@ -130,9 +131,9 @@ const abortReasonOf = (error: Effect.Error<ReturnType<typeof runSteps>>): AbortR
 const samplePauses = (send: Send, address: string, samples: Array<PauseSample>): Effect.Effect<never> =>
   send(address, "INFO", "clients").pipe(
     Effect.flatMap((info) =>
-      Effect.map(Clock.monotonicTimeNanos, (now) => {
+      Effect.map(monotonicMillis, (atMillis) => {
         const isPaused = (readInfo(textOf(info), "paused_actions") ?? "none") !== "none"
-        samples.push({ atMillis: Number(now) / 1e6, isPaused })
+        samples.push({ atMillis, isPaused })
       })
     ),
     Effect.ignore,

@@ -1,5 +1,6 @@
 /** Brings slots to the shards where they are wanted, job by job, looking at the servers before each step. */
-import { Clock, Duration, Effect } from "effect"
+import { monotonicMillis } from "@coterie/membership"
+import { Duration, Effect } from "effect"
 
 import type { SlotMove } from "./core/cutJobs.ts"
 import { type Dropped, nextStep, type Step } from "./core/nextStep.ts"
@@ -26,7 +27,7 @@ export const moveSlots: (
   const limits = { keysOf: world.keysOf, ...sizes }
   const dropped: Array<Dropped> = []
   let left = moves
-  let movedAt = yield* Clock.currentTimeMillis
+  let movedAt = yield* monotonicMillis
   for (;;) {
     const step = yield* Effect.match(world.observe, {
       onSuccess: (view) => nextStep(view, left, limits),
@@ -41,7 +42,7 @@ export const moveSlots: (
     })
     for (const end of ends) sizes.learn(end)
     const obstacle = step.obstacle ?? ends.find(({ failure }) => failure !== undefined)?.failure
-    const now = yield* Clock.currentTimeMillis
+    const now = yield* monotonicMillis
     if (ends.some(({ failure }) => failure === undefined)) movedAt = now
     if (obstacle === undefined) continue
     if (now - movedAt > Duration.toMillis(world.options.patience)) {

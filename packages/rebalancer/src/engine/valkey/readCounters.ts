@@ -1,5 +1,6 @@
 /** Reads how much each slot has cost so far, from every primary. */
-import { Clock, Effect } from "effect"
+import { monotonicMillis } from "@coterie/membership"
+import { Effect } from "effect"
 
 import type { ClusterView, PrimaryView } from "./core/clusterView.ts"
 import { textOf } from "./core/replies.ts"
@@ -20,7 +21,7 @@ const concurrency = 4
 /** Takes a reading of all slots that have an owner. */
 export const readCounters: (send: Send, view: ClusterView) => Effect.Effect<Reading, ValkeyCommandFailed> =
   Effect.fnUntraced(function* (send, view) {
-    const atMillis = Number(yield* Clock.monotonicTimeNanos) / 1e6
+    const atMillis = yield* monotonicMillis
     const answers = yield* Effect.forEach(view.primaries, (primary) => readPrimary(send, view, primary), {
       concurrency
     })
