@@ -42,7 +42,7 @@ export type LeaseAnswer = {
   readonly epoch: number
   readonly sentAtMillis: number
   readonly verdict: "granted" | LeaseRefusal | null
-  /** Highest epoch that the acceptor has promised. */
+  /** Highest epoch that the acceptor has promised or knows to be spent: a new bid must be higher. */
   readonly promised: number
   readonly grant: GrantReport | null
   /** The acceptor sees a majority alive and lends its vote, so leadership may be handed to it: false while it waits after a restart. */

@@ -13,6 +13,9 @@ import {
   type Votes
 } from "./leasedQuorumState.ts"
 import { stopLeading } from "./leaseHolder.ts"
+import { epochIn, type LeaseMessage } from "./leaseMessages.ts"
+import { contact } from "./liveness.ts"
+import { hearRun, type MemberRun, sameProcesses } from "./memberRuns.ts"
 
 /** What a peer said of another process with this node's id; it holds until the peer answers again, or is silent for long. */
 export const toldRival = (
@@ -22,8 +25,27 @@ export const toldRival = (
 ): PeerReport["rival"] =>
   run === undefined ? undefined : { run, untilMillis: nowMillis + runTimingOf(timing).overMillis }
 
+/** Notes which process of a member sent this message. Also returns the process that now speaks for the member. */
+export const noteProcess = (
+  before: LeasedQuorumState,
+  from: string,
+  message: LeaseMessage,
+  nowMillis: number
+): readonly [LeasedQuorumState, MemberRun] => {
+  const { run = "" } = message
+  const known = before.contacts.get(from)
+  const yields = message._tag === "Release" || message.yields === true
+  const process = hearRun(known?.process, { run, yields }, nowMillis, runTimingOf(before.timing))
+  const heard = { ...contact(known, nowMillis, before.timing.deadAfterMillis), process }
+  let state: LeasedQuorumState = { ...before, contacts: new Map(before.contacts).set(from, heard) }
+  if (known !== undefined && !sameProcesses(known.process, process))
+    state = spendEpochs(forgetVotes(state, from), state.highestEpoch)
+  if (process.run !== run) state = spendEpochs(state, epochIn(message))
+  return [state, process]
+}
+
 /** A member has another process, or one more: a vote that it lent is relied upon no longer, as the other may lend it to another node. */
-export const forgetVotes = (state: LeasedQuorumState, from: string): LeasedQuorumState => {
+const forgetVotes = (state: LeasedQuorumState, from: string): LeasedQuorumState => {
   const { role } = state
   const without = (bid: Bid): Bid => ({ ...bid, votes: withoutVote(bid.votes, from) })
   switch (role._tag) {
@@ -44,6 +66,16 @@ export const forgetVotes = (state: LeasedQuorumState, from: string): LeasedQuoru
 
 const withoutVote = (votes: Votes, from: string): Votes =>
   new Map([...votes].filter(([voter]) => voter !== from))
+
+/**
+ * Rules out bids up to `epoch`. Two majorities never win the same epoch because they share a member that remembers its promise. Two processes of
+ * that member don't know each other's promises, so whoever hears both remembers for them.
+ */
+const spendEpochs = (state: LeasedQuorumState, epoch: number): LeasedQuorumState => ({
+  ...state,
+  highestEpoch: Math.max(state.highestEpoch, epoch),
+  spentEpoch: Math.max(state.spentEpoch, epoch)
+})
 
 /** A peer knows another process with this node's id: says so once, and stops leading as the younger. */
 export const meetRival = (state: LeasedQuorumState, rival: string, nowMillis: number): Step => {

@@ -26,9 +26,8 @@ import {
   type LeaseRequest
 } from "./leaseMessages.ts"
 import { isWilling, preferredTo, successor } from "./leasePreference.ts"
-import { forgetVotes, meetRival, toldRival } from "./leaseRival.ts"
-import { contact } from "./liveness.ts"
-import { hearRun, rivalOf, sameProcesses, sameRuns, twoRuns, votes } from "./memberRuns.ts"
+import { meetRival, noteProcess, toldRival } from "./leaseRival.ts"
+import { rivalOf, sameRuns, twoRuns, votes } from "./memberRuns.ts"
 import { hearConfig } from "./otherConfigs.ts"
 
 /** A node that just started, with the promise it had on disk (0 for none). */
@@ -56,6 +55,7 @@ export const startLeasedQuorum = (options: {
     role: { _tag: "Follower" },
     peers: new Map(),
     highestEpoch: options.promised,
+    spentEpoch: 0,
     openSinceMillis: undefined,
     backOffUntilMillis: options.nowMillis,
     lateBids: 0,
@@ -137,14 +137,7 @@ const hear = (before: LeasedQuorumState, from: string, message: LeaseMessage, no
   const { run = "" } = message
   const timing = runTimingOf(before.timing)
   const known = before.contacts.get(from)
-  const yields = message._tag === "Release" || message.yields === true
-  const process = hearRun(known?.process, { run, yields }, nowMillis, timing)
-  const heard = { ...contact(known, nowMillis, before.timing.deadAfterMillis), process }
-  const isNews = known !== undefined && !sameProcesses(known.process, process)
-  const state = {
-    ...(isNews ? forgetVotes(before, from) : before),
-    contacts: new Map(before.contacts).set(from, heard)
-  }
+  const [state, process] = noteProcess(before, from, message, nowMillis)
   const grant = activeGrant(state.acceptor, nowMillis)
   // Who leads already goes on: the vote lent to it is lent to nobody else. A new bid counts its sender's own vote, which may be lent twice.
   const leadsOn =
@@ -181,8 +174,8 @@ const receiveUncounted = (
     case "Request":
       return onRequest(state, from, message, { nowMillis, counts: false })
     case "Answer":
-      // What the member's own process knows is worth knowing; the other one is nobody.
-      return state.contacts.get(from)?.process.run === message.run
+      // What the member's own process knows is worth knowing. Of the other one, only a warning that this node runs twice.
+      return state.contacts.get(from)?.process.run === message.run || message.rival !== undefined
         ? onAnswer(state, from, { ...message, verdict: null, seesQuorum: false }, nowMillis)
         : [state, nothing]
     case "Release": {
@@ -218,6 +211,7 @@ const onRequest = (
     if (!counts) verdict = "held"
     // As after a restart: what this process would lend, another with its id may have lent already.
     else if (isYounger(state, nowMillis)) verdict = "booting"
+    else if (message.kind === "bid" && message.epoch <= state.spentEpoch) verdict = "stale"
     else if (message.kind === "bid" && isDeferred(state, from, nowMillis)) verdict = "deferred"
     else [next, verdict] = vote(state, from, message, nowMillis)
   }
@@ -239,7 +233,7 @@ const answerTo = (
     epoch: request.epoch,
     sentAtMillis: request.sentAtMillis,
     verdict,
-    promised: state.acceptor.promised,
+    promised: Math.max(state.acceptor.promised, state.spentEpoch),
     grant: reportGrant(state.acceptor, nowMillis),
     seesQuorum: nowMillis >= state.acceptor.bootUntilMillis && seesQuorum(state, nowMillis),
     willing: isWilling(state, state.self, nowMillis),

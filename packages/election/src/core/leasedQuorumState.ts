@@ -97,6 +97,8 @@ export interface LeasedQuorumState {
   readonly peers: ReadonlyMap<string, PeerReport>
   /** Highest epoch heard of anywhere. */
   readonly highestEpoch: number
+  /** Bids must be above this epoch, which a second process of some member may have used: see `spendEpochs`. */
+  readonly spentEpoch: number
   /** Since when a bid of ours could win; undefined while it could not. */
   readonly openSinceMillis: number | undefined
   readonly backOffUntilMillis: number
