@@ -5,17 +5,21 @@
  * once every other has yielded, which is to say that it lends none: else each could help another node to lead.
  */
 
-/** The process that speaks for a member, and another one with its id, if there is one. */
-export interface MemberRun {
+/** A process, and when it was last heard. */
+interface Heard {
   readonly run: string
   readonly heardMillis: number
+}
+
+/** The process that speaks for a member, and another one with its id, if there is one. */
+export interface MemberRun extends Heard {
   readonly rival: Rival | undefined
 }
 
-/** Another process with the same id. */
-interface Rival {
-  readonly run: string
-  readonly heardMillis: number
+/** Another process with the same id; of several, the one heard last. */
+interface Rival extends Heard {
+  /** The rival before this one. There are three processes when a node restarts beside its copy. */
+  readonly previous?: Heard | undefined
   /** When it was last heard to lend votes. */
   readonly votingMillis: number
   /** Since when there have been two: a process that has just been replaced is still heard for a moment. */
@@ -32,28 +36,47 @@ export interface RunTiming {
 
 /** A message of a process came in; `yields` is what it says of itself. */
 export const hearRun = (
-  known: MemberRun | undefined,
+  before: MemberRun | undefined,
   { run, yields }: { readonly run: string; readonly yields: boolean },
   nowMillis: number,
   { overMillis }: RunTiming
 ): MemberRun => {
-  const isOver = (process: { readonly heardMillis: number }) => nowMillis - process.heardMillis >= overMillis
-  if (known === undefined || (run !== known.run && isOver(known)))
-    return { run, heardMillis: nowMillis, rival: undefined }
-  const rival = known.rival === undefined || isOver(known.rival) ? undefined : known.rival
-  if (run === known.run) return { run, heardMillis: nowMillis, rival }
-  const sinceMillis = rival?.sinceMillis ?? nowMillis
-  if (run < known.run) {
-    const { heardMillis } = known
+  const lives = (process: Heard | undefined) =>
+    process !== undefined && nowMillis - process.heardMillis < overMillis
+  const other = otherThan(run, before?.rival)
+  // When the process that spoke is over, the sender may still not be alone.
+  const heir = other !== undefined && lives(other) ? { ...other, rival: undefined } : undefined
+  const known = before?.run === run || lives(before) ? before : heir
+  if (known === undefined) return { run, heardMillis: nowMillis, rival: undefined }
+  const rival = lives(known.rival) ? known.rival : undefined
+  return run === known.run
+    ? { run, heardMillis: nowMillis, rival }
+    : hearAnother({ ...known, rival }, { run, yields }, nowMillis)
+}
+
+/** The sender is not the process that speaks for the member. The elder of the two speaks from now on. */
+const hearAnother = (
+  known: MemberRun,
+  { run, yields }: { readonly run: string; readonly yields: boolean },
+  nowMillis: number
+): MemberRun => {
+  const { heardMillis, rival } = known
+  const past = { sinceMillis: rival?.sinceMillis ?? nowMillis, previous: otherThan(run, rival) }
+  if (run < known.run)
     return {
       run,
       heardMillis: nowMillis,
-      rival: { run: known.run, heardMillis, votingMillis: heardMillis, sinceMillis }
+      rival: { ...past, run: known.run, heardMillis, votingMillis: heardMillis }
     }
-  }
   const votingMillis = yields && rival !== undefined ? rival.votingMillis : nowMillis
-  return { ...known, rival: { run, heardMillis: nowMillis, votingMillis, sinceMillis } }
+  return { ...known, rival: { ...past, run, heardMillis: nowMillis, votingMillis } }
 }
+
+/** The latest rival that is not this process. */
+const otherThan = (run: string, rival: Rival | undefined): Heard | undefined =>
+  rival === undefined || rival.run === run
+    ? rival?.previous
+    : { run: rival.run, heardMillis: rival.heardMillis }
 
 /** Whether a vote of the process that speaks for the member may be relied upon. */
 export const votes = ({ rival }: MemberRun, nowMillis: number, { overMillis }: RunTiming): boolean =>

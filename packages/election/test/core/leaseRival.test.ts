@@ -81,3 +81,14 @@ it("a copy lends no vote when a peer that has just restarted tells it of the ori
   copy.hear(11_000, "a", answer("a2", { asker: "b2", rival: "b1" }))
   assert.include(copy.hear(11_000, "c", request("c1", "bid", 1)), { verdict: "booting", yields: true })
 })
+
+it.each([
+  ["b2", "b3"],
+  ["b3", "b2"]
+])("when the original is over, of %s and %s the younger still gets no vote", (first, second) => {
+  const a = start("a", "a1")
+  a.hear(0, "b", request("b1", "query"))
+  for (const run of [first, second]) a.hear(5000, "b", { ...request(run, "query"), yields: true })
+  assert.include(a.hear(6000, "b", request("b3", "bid", 1)), { verdict: "held", rival: "b2" })
+  assert.include(a.hear(11_000, "b", request("b3", "bid", 2)), { verdict: "granted" }, "b2 is over too")
+})
