@@ -1,9 +1,8 @@
 /**
  * Membership from regular request/response beats between a fixed list of peers.
  *
- * For small clusters and networks that drop UDP: every node beats every other, so messages grow with the
- * square of the cluster. The rules are in `core/heartbeat.ts`; the files `heartbeat*.ts` give them time, a
- * transport and subscribers.
+ * For known nodes and networks that drop UDP. Voters beat each other; so do all members of a short list. The rules are in `core/heartbeat.ts`
+ * and `core/heartbeatRing.ts`; the files `heartbeat*.ts` give them time, a transport and subscribers.
  */
 import { Context, Duration, Effect, FiberSet, Layer } from "effect"
 
@@ -21,6 +20,7 @@ import { Membership } from "./Membership.ts"
 import { checked } from "./options.ts"
 import { PeerCalls } from "./PeerCalls.ts"
 import { makeSetMetadata } from "./setMetadata.ts"
+import { makeToldPayloads } from "./toldPayloads.ts"
 
 const build = Effect.fnUntraced(function* (input: HeartbeatOptionsInput) {
   const options = yield* checked(HeartbeatOptions, HeartbeatOptionsInvalid, input)
@@ -31,7 +31,8 @@ const build = Effect.fnUntraced(function* (input: HeartbeatOptionsInput) {
   const inbound = makeInbound(node, riders)
   const exchange = makeExchange(node, riders, transport)
   const inFlight = yield* FiberSet.make()
-  const round = makeRound(node, riders, exchange, inFlight)
+  const told = yield* makeToldPayloads(riders, node.changes)
+  const round = makeRound({ node, riders, exchange, inFlight, told })
   const join = makeJoin(exchange)
 
   yield* transport.serve(inbound.handle)
@@ -56,7 +57,9 @@ const build = Effect.fnUntraced(function* (input: HeartbeatOptionsInput) {
     configured: voters,
     intervalMillis: Duration.toMillis(options.interval),
     deadAfterMillis: Duration.toMillis(options.deadAfter),
-    beatNow: Effect.andThen(round, FiberSet.awaitEmpty(inFlight)),
+    beatNow: node
+      .apply({ _tag: "News" })
+      .pipe(Effect.andThen(round), Effect.andThen(FiberSet.awaitEmpty(inFlight))),
     ride: riders.ride
   })
   const calls = PeerCalls.of({

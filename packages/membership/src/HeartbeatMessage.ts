@@ -6,6 +6,7 @@
  */
 import { Schema } from "effect"
 
+import { heartbeatPeersMax } from "./core/clusterLimits.ts"
 import { Metadata, NodeId } from "./Membership.ts"
 
 /** Version of this format; nodes of different versions refuse each other with a reason. */
@@ -53,7 +54,14 @@ export const RiderPayloads = Schema.Record(Schema.String, Schema.Json).check(
   Schema.makeFilter((riders) => Object.keys(riders).every(isPayloadName) || "a rider has a bad name")
 )
 
-const presence = { metadata: Metadata, riders: RiderPayloads }
+/** What a node with a long list says about its ring; see `core/heartbeatRing.ts`. Earlier releases ignore it. */
+const RingReport = Schema.Struct({
+  list: Schema.Int,
+  silent: Schema.Array(Schema.Int).check(Schema.isMaxLength(heartbeatPeersMax + 1)),
+  toAll: Schema.Boolean
+})
+
+const presence = { metadata: Metadata, riders: RiderPayloads, ring: Schema.optionalKey(RingReport) }
 
 /** A regular sign of life; the answer to one has the same fields. */
 export const Beat = Schema.TaggedStruct("Beat", { ...envelope, ...presence })

@@ -1,12 +1,10 @@
 /** The options of `HeartbeatMembership`: who the members are, and the timing of their heartbeats. */
 import { Duration, Schema } from "effect"
 
+import { heartbeatPeersMax } from "./core/clusterLimits.ts"
 import { Address, ClusterName } from "./HeartbeatMessage.ts"
 import { NodeId } from "./Membership.ts"
 import { duration, wrongOption } from "./options.ts"
-
-/** Most peers of one node; every node beats every other, so traffic grows with the square of the cluster. */
-const peersMax = 128
 
 /** When beats go out and when silence means death, of every kind of heartbeats. */
 export const beatTiming = {
@@ -51,9 +49,12 @@ export const HeartbeatOptions = Schema.Struct({
   advertise: Schema.optionalKey(Address),
   /** The fixed list of members; this node may be in it. At most 128. */
   peers: Schema.Array(Schema.Struct({ id: NodeId, address: Schema.optionalKey(Address) })).check(
-    Schema.isMaxLength(peersMax)
+    Schema.isMaxLength(heartbeatPeersMax)
   ),
-  /** The members that take part in elections, the same list on every node. Default: all of them. */
+  /**
+   * The members that take part in elections, the same list on every node. Default: all of them. Voters beat each other in every round. With more
+   * than nine peers, name a few: the other members are then watched in a ring.
+   */
   voters: Schema.optionalKey(Schema.Array(NodeId).check(Schema.isMinLength(1))),
   ...beatTiming
 }).check(

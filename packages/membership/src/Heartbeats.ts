@@ -17,7 +17,7 @@ export interface HeartbeatRider {
    * `configured`.
    */
   readonly audience?: "configured" | "everybody"
-  /** Over SWIM, a payload that the peer has answered already is left out of most beats. Default false. */
+  /** Over SWIM, and over HTTP with a long list, a payload that the peer has answered already is left out of most rounds. Default false. */
   readonly maySkipRepeats?: boolean
   /** Payload for a beat to `peer`, or undefined for none; over SWIM a beat for which no rider has one is not sent. */
   request(peer: NodeId): Effect.Effect<Schema.Json | undefined>
@@ -32,7 +32,7 @@ export interface HeartbeatRider {
   onReply(from: NodeId, payload: Schema.Json | undefined): Effect.Effect<void>
 }
 
-/** Regular request/response contact with every peer. */
+/** Regular request/response contact with the peers. */
 export class Heartbeats extends Context.Service<
   Heartbeats,
   {

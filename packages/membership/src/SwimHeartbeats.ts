@@ -4,7 +4,7 @@
  * SWIM says who is alive; beats carry what riders have to say. Every round the voters beat each other, for elections, and every node beats two
  * more members at random, which brings documents to everybody in a few rounds, however many there are.
  */
-import { Duration, Effect, FiberMap, Layer, Schema, Stream } from "effect"
+import { Duration, Effect, FiberMap, Layer, Schema } from "effect"
 
 import { votersMax } from "./core/clusterLimits.ts"
 import { restInStep } from "./core/roundStep.ts"
@@ -57,11 +57,7 @@ const build = Effect.fnUntraced(function* (input: SwimHeartbeatsOptionsInput) {
   // A node without a vote takes no part in elections, whoever beats it.
   const riders = makeRiders((peer) => configured.includes(self) && configured.includes(peer))
   const inFlight = yield* FiberMap.make<NodeId>()
-  const told = makeToldPayloads(riders)
-  // A member that has restarted has forgotten what it was told.
-  yield* Effect.forkScoped(
-    Stream.runForEach(changes, ({ member }) => Effect.sync(() => told.forget(member.id)))
-  )
+  const told = yield* makeToldPayloads(riders, changes)
   const round = makeSwimRound({
     self,
     configured,

@@ -48,14 +48,22 @@ export const makeExchange = (
   return {
     ask,
     beat: (address, payloads, expected) => {
-      const beat = { _tag: "Beat", ...node.envelope(), metadata: node.metadata(), riders: payloads } as const
+      const beat = node.beatWith(payloads)
       return Effect.flatMap(ask(address, beat, { timeout: node.options.interval }), (reply) =>
         proofOfLife(node, reply, expected)
       )
     },
     accept: Effect.fnUntraced(function* (reply) {
-      const { from, instance, advertise, metadata } = reply
-      const effects = yield* node.apply({ _tag: "Heard", from, instance, advertise, metadata })
+      const { from, instance, advertise, metadata, ring } = reply
+      const effects = yield* node.apply({
+        _tag: "Heard",
+        from,
+        instance,
+        advertise,
+        metadata,
+        ring,
+        isReply: true
+      })
       const ignored = effects.find((effect) => effect._tag === "Ignored")
       if (ignored !== undefined) {
         return yield* Effect.fail({ kind: ignored.reason, detail: `the reply of ${from} proves nothing` })

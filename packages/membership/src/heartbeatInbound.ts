@@ -29,13 +29,13 @@ export const makeInbound = (node: HeartbeatNode, riders: Riders): Inbound => {
       from: request.from,
       instance: request.instance,
       advertise: request.advertise,
-      metadata: request.metadata
+      metadata: request.metadata,
+      ring: request.ring
     })
     if (effects.some(({ _tag }) => _tag === "Ignored")) {
       return refusal("left", `${request.from} said goodbye; a new run may come back`)
     }
-    const payloads = yield* riders.onBeat(request.from, request.riders)
-    return { _tag: "Beat", ...node.envelope(), metadata: node.metadata(), riders: payloads } as const
+    return node.beatWith(yield* riders.onBeat(request.from, request.riders))
   })
 
   const goodbye = (request: Of<"Goodbye">) =>

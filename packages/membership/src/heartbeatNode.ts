@@ -4,6 +4,7 @@ import { Clock, Duration, Effect, Random, type Stream } from "effect"
 import { type ChangeFeed, makeChangeFeed } from "./changeFeed.ts"
 import { changeKind } from "./changeKind.ts"
 import * as Core from "./core/heartbeat.ts"
+import { reportOf } from "./core/heartbeatRing.ts"
 import { type Beat, protocolVersion } from "./HeartbeatMessage.ts"
 import { countStall } from "./heartbeatMetrics.ts"
 import type { HeartbeatOptions } from "./HeartbeatOptions.ts"
@@ -21,7 +22,10 @@ export interface HeartbeatNode {
   /** Applies an event now, publishes the changes, and returns the effects that are left to do. */
   apply(event: Undated<Core.HeartbeatEvent>): Effect.Effect<ReadonlyArray<Core.HeartbeatEffect>>
   envelope(): Envelope
-  metadata(): Metadata
+  /** A beat of this node, or its reply to one. */
+  beatWith(riders: Beat["riders"]): Beat
+  /** Peers that the latest round has left to others to watch. */
+  unwatched(): Iterable<NodeId>
   hasLeft(): boolean
   addressOf(peer: NodeId): string | undefined
   /** Time until the next round is due, in ms; 0 when it is late. */
@@ -44,6 +48,7 @@ export const makeHeartbeatNode = Effect.fnUntraced(function* (options: Heartbeat
     {
       self: options.self,
       peers: peers.map(({ id, address }) => ({ id, address })),
+      voters: options.voters,
       intervalMillis: Duration.toMillis(options.interval),
       deadAfterMillis: Duration.toMillis(options.deadAfter)
     },
@@ -61,9 +66,22 @@ export const makeHeartbeatNode = Effect.fnUntraced(function* (options: Heartbeat
       })
     )
 
+  const news = Effect.asVoid(apply({ _tag: "News" }))
+
   return {
-    ...own,
     options,
+    envelope: own.envelope,
+    hasLeft: own.hasLeft,
+    enter: (state, reason) => Effect.andThen(own.enter(state, reason), news),
+    publishMetadata: (metadata) => Effect.andThen(own.publishMetadata(metadata), news),
+    beatWith: (riders) => ({
+      _tag: "Beat",
+      ...own.envelope(),
+      metadata: own.member().metadata,
+      riders,
+      ...(view.ring === undefined ? {} : { ring: reportOf(view.ring) })
+    }),
+    unwatched: () => view.ring?.unwatched ?? [],
     configured: [options.self, ...peers.map(({ id }) => id)].toSorted(),
     apply,
     addressOf: (id) => {
@@ -105,7 +123,6 @@ const makeOwnPresence = Effect.fnUntraced(function* (
 
   return {
     member: () => member,
-    metadata: () => member.metadata,
     hasLeft: () => member.state === "left",
     envelope: (): Envelope => ({
       protocol: protocolVersion,

@@ -14,6 +14,8 @@ export interface Riders {
   readonly ride: (rider: HeartbeatRider) => Effect.Effect<void, never, Scope.Scope>
   readonly request: (peer: NodeId) => Effect.Effect<Payloads>
   readonly maySkipRepeats: (rider: string) => boolean
+  /** Whether a rider needs a beat to this peer in every round. */
+  readonly needsEveryRound: (peer: NodeId) => boolean
   readonly onTick: Effect.Effect<void>
   readonly onBeat: (from: NodeId, payloads: Payloads) => Effect.Effect<Payloads>
   /** `sent` has the payloads of our beat. A rider that was left out of the beat is called only if the reply has a payload for it. */
@@ -62,6 +64,8 @@ export const makeRiders = (isConfigured: (peer: NodeId) => boolean = () => true)
       ),
     request: (peer) => gather(peer, (rider) => rider.request(peer)),
     maySkipRepeats: (name) => riders.get(name)?.maySkipRepeats === true,
+    needsEveryRound: (peer) =>
+      [...riders.values()].some((rider) => rider.maySkipRepeats !== true && meets(rider, peer)),
     onTick: Effect.suspend(() =>
       Effect.forEach(riders.values(), ({ name, onTick }) => guarded(name, onTick), { discard: true })
     ),

@@ -2,43 +2,73 @@
 import { Effect, FiberSet, Latch } from "effect"
 
 import { makeBeatFailures } from "./beatFailures.ts"
+import type { HeartbeatEffect } from "./core/heartbeat.ts"
 import type { Exchange, Useless } from "./heartbeatExchange.ts"
 import { recordMembers } from "./heartbeatMetrics.ts"
 import type { HeartbeatNode } from "./heartbeatNode.ts"
-import type { Riders } from "./heartbeatRiders.ts"
+import type { Payloads, Riders } from "./heartbeatRiders.ts"
 import type { NodeId } from "./Membership.ts"
+import type { ToldPayloads } from "./toldPayloads.ts"
+
+/** What a round is made of. */
+export interface RoundParts {
+  readonly node: HeartbeatNode
+  readonly riders: Riders
+  readonly exchange: Exchange
+  /** Beats that wait for their answers, each for one interval at most. */
+  readonly inFlight: FiberSet.FiberSet
+  readonly told: ToldPayloads
+}
 
 /**
- * A round: judges, sends one beat to every peer without waiting, and lets the riders tick before any answer
- * counts. Answers are awaited in fibers of `inFlight`, each for one interval at most.
+ * A round: judges, sends one beat to every watched peer without waiting, and lets the riders tick before any answer counts. Another peer gets a
+ * beat only when a rider needs it.
  */
-export const makeRound = (
-  node: HeartbeatNode,
-  riders: Riders,
-  exchange: Exchange,
-  inFlight: FiberSet.FiberSet
-): Effect.Effect<void> => {
+export const makeRound = ({ exchange, inFlight, node, riders, told }: RoundParts): Effect.Effect<void> => {
   const failures = makeBeatFailures(node.configured)
 
-  const beat = (peer: NodeId, address: string, ticked: Latch.Latch) =>
+  const beat = (peer: NodeId, address: string, payloads: Payloads, ticked: Latch.Latch) =>
     Effect.gen(function* () {
-      const reply = yield* Effect.result(exchange.beat(address, yield* riders.request(peer), peer))
+      const reply = yield* Effect.result(exchange.beat(address, payloads, peer))
       yield* ticked.await
       if (reply._tag === "Success") {
         yield* exchange.accept(reply.success)
+        told.note(peer, payloads)
         return yield* failures.answered(peer)
       }
       yield* node.apply({ _tag: "Unanswered", peer, address })
       return yield* Effect.fail(reply.failure)
     }).pipe(Effect.catch((useless) => failures.failed(peer, useless)))
 
+  const beatWatched = Effect.fnUntraced(function* (
+    effects: ReadonlyArray<HeartbeatEffect>,
+    ticked: Latch.Latch
+  ) {
+    for (const effect of effects) {
+      if (effect._tag === "NoAddress") yield* failures.failed(effect.peer, noAddress)
+      if (effect._tag !== "Send") continue
+      const { address, peer } = effect
+      yield* FiberSet.run(
+        inFlight,
+        Effect.flatMap(riders.request(peer), (payloads) => beat(peer, address, payloads, ticked))
+      )
+    }
+  })
+
+  const beatForRiders = Effect.fnUntraced(function* (ticked: Latch.Latch) {
+    for (const peer of node.unwatched()) {
+      const address = node.addressOf(peer)
+      if (address === undefined) continue
+      const payloads = yield* riders.request(peer)
+      if (riders.needsEveryRound(peer) || Object.keys(told.withoutRepeats(peer, payloads)).length > 0)
+        yield* FiberSet.run(inFlight, beat(peer, address, payloads, ticked))
+    }
+  })
+
   return Effect.gen(function* () {
     const effects = yield* node.apply({ _tag: "Tick" })
     const ticked = yield* Latch.make()
-    for (const effect of node.hasLeft() ? [] : effects) {
-      if (effect._tag === "Send") yield* FiberSet.run(inFlight, beat(effect.peer, effect.address, ticked))
-      if (effect._tag === "NoAddress") yield* failures.failed(effect.peer, noAddress)
-    }
+    if (!node.hasLeft()) yield* Effect.andThen(beatWatched(effects, ticked), beatForRiders(ticked))
     yield* riders.onTick
     yield* ticked.open
     yield* Effect.flatMap(node.members, recordMembers)

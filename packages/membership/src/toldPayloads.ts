@@ -1,19 +1,27 @@
-/** The payloads that each peer has answered last, so that beats over SWIM can leave out repeats. */
+/** The payloads that each peer has answered last, so that beats can leave out repeats. */
+import { Effect, Stream } from "effect"
+
 import type { Payloads, Riders } from "./heartbeatRiders.ts"
-import type { NodeId } from "./Membership.ts"
+import type { MembershipChange, NodeId } from "./Membership.ts"
 
 /** What peers were told by riders that allow skipping. */
 export interface ToldPayloads {
   readonly withoutRepeats: (peer: NodeId, payloads: Payloads) => Payloads
   /** The peer has answered a beat with these payloads. */
   readonly note: (peer: NodeId, payloads: Payloads) => void
-  readonly forget: (peer: NodeId) => void
 }
 
-/** Nobody was told anything yet. */
-export const makeToldPayloads = ({ maySkipRepeats }: Riders): ToldPayloads => {
+/** Nobody was told anything yet. Follows the changes of members until the scope closes. */
+export const makeToldPayloads = Effect.fnUntraced(function* (
+  { maySkipRepeats }: Riders,
+  changes: Stream.Stream<MembershipChange>
+) {
   /** JSON by peer and rider. */
   const told = new Map<NodeId, Map<string, string>>()
+  // A member that has restarted has forgotten what it was told.
+  yield* Effect.forkScoped(
+    Stream.runForEach(changes, ({ member }) => Effect.sync(() => told.delete(member.id)))
+  )
   return {
     withoutRepeats: (peer, payloads) =>
       Object.fromEntries(
@@ -27,7 +35,6 @@ export const makeToldPayloads = ({ maySkipRepeats }: Riders): ToldPayloads => {
       for (const [rider, payload] of Object.entries(payloads))
         if (maySkipRepeats(rider)) known.set(rider, JSON.stringify(payload))
       told.set(peer, known)
-    },
-    forget: (peer) => void told.delete(peer)
-  }
-}
+    }
+  } satisfies ToldPayloads
+})

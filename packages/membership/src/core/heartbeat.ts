@@ -3,13 +3,17 @@
  *
  * Rules Q1, Q5, Q6 and Q7 of the seed's quorum manager, with three differences: ids outside the list never
  * count, a goodbye makes a peer `left` at once, and a stall of this process is not held against its peers.
+ * In a long list a node watches only some peers: see `heartbeatRing.ts`.
  */
+import { beginRound, noteHeard, noteNews, type Ring, type RingReport, startRing } from "./heartbeatRing.ts"
 
 /** The fixed list and its timing. */
 export interface HeartbeatSettings {
   readonly self: string
   /** Every member but self; an address may be unknown until the peer advertises one. */
   readonly peers: ReadonlyArray<{ readonly id: string; readonly address: string | undefined }>
+  /** The members that elect. They watch each other, however long the list is. Default: all members. */
+  readonly voters?: ReadonlyArray<string> | undefined
   readonly intervalMillis: number
   readonly deadAfterMillis: number
 }
@@ -23,7 +27,7 @@ export interface Peer {
   readonly state: PeerState
   /** When `state` was entered; for `alive` this is the start of the streak that a cooldown counts from. */
   readonly sinceMillis: number
-  /** Last proof of life, or the start of this node; moved forward by stalls. */
+  /** Last proof of life, or the start of this node; moved forward by stalls, and while others watch the peer. */
   readonly lastSeenMillis: number
   /** Which run of the peer's process was heard last; undefined until it was heard. */
   readonly instance: string | undefined
@@ -40,6 +44,8 @@ export interface HeartbeatState {
   readonly peers: ReadonlyMap<string, Peer>
   /** When the next tick should run; being handed a later time means that this process stood still. */
   readonly dueMillis: number
+  /** Absent while this node watches every peer. */
+  readonly ring?: Ring
 }
 
 /** What happened. Times are monotonic and never go back. */
@@ -52,7 +58,13 @@ export type HeartbeatEvent =
       readonly instance: string
       readonly advertise: string | undefined
       readonly metadata: Readonly<Record<string, string>>
+      /** What the peer says about the ring, if it keeps one. */
+      readonly ring?: RingReport | undefined
+      /** It answered our beat. */
+      readonly isReply?: boolean
     }
+  /** This node has news that every peer must hear. */
+  | { readonly _tag: "News"; readonly nowMillis: number }
   | { readonly _tag: "Goodbye"; readonly nowMillis: number; readonly from: string; readonly instance: string }
   | {
       readonly _tag: "Unanswered"
@@ -108,7 +120,8 @@ export const initial = (settings: HeartbeatSettings, nowMillis: number): Heartbe
       }
     ])
   ),
-  dueMillis: nowMillis + settings.intervalMillis
+  dueMillis: nowMillis + settings.intervalMillis,
+  ...ringOf(settings)
 })
 
 /** Applies one event. */
@@ -116,10 +129,11 @@ export const step = (state: HeartbeatState, event: HeartbeatEvent): Step => {
   const [awake, stalled] = absorbStall(state, event.nowMillis)
   switch (event._tag) {
     case "Tick": {
-      const [judged, deaths] = judge(awake, event.nowMillis)
-      const next = { ...judged, dueMillis: event.nowMillis + state.settings.intervalMillis }
-      return [next, [...stalled, ...deaths, ...sends(judged)]]
+      const [next, effects] = tick(awake, event.nowMillis)
+      return [next, [...stalled, ...effects]]
     }
+    case "News":
+      return [withRing(awake, noteNews), stalled]
     case "Heard": {
       const [next, effects] = heard(awake, event)
       return [next, [...stalled, ...effects]]
@@ -152,6 +166,29 @@ const absorbStall = (state: HeartbeatState, nowMillis: number): Step => {
   return [{ ...state, peers, dueMillis: nowMillis }, [{ _tag: "Stalled", millis: lateMillis }]]
 }
 
+const ringOf = ({ peers, self, voters }: HeartbeatSettings): Pick<HeartbeatState, "ring"> => {
+  const ids = peers.map(({ id }) => id)
+  const ring = startRing(self, ids, voters)
+  return ring === undefined ? {} : { ring }
+}
+
+const tick = (state: HeartbeatState, nowMillis: number): Step => {
+  const silenceOf = (id: string) =>
+    (nowMillis - (state.peers.get(id)?.lastSeenMillis ?? nowMillis)) / state.settings.deadAfterMillis
+  const begun = withRing(state, (ring) => beginRound(ring, silenceOf))
+  const [judged, deaths] = judge(trustUnwatched(begun, nowMillis), nowMillis)
+  return [{ ...judged, dueMillis: nowMillis + state.settings.intervalMillis }, [...deaths, ...sends(judged)]]
+}
+
+/** The silence of a peer counts only while we beat it. */
+const trustUnwatched = (state: HeartbeatState, nowMillis: number): HeartbeatState => {
+  if (state.ring === undefined) return state
+  const peers = new Map(state.peers)
+  for (const peer of state.peers.values())
+    if (state.ring.unwatched.has(peer.id)) peers.set(peer.id, { ...peer, lastSeenMillis: nowMillis })
+  return { ...state, peers }
+}
+
 const judge = (state: HeartbeatState, nowMillis: number): Step => {
   const deaths = [...state.peers.values()]
     .filter((peer) => isOverdue(state, peer, nowMillis))
@@ -177,12 +214,14 @@ const silence = (peer: Peer, nowMillis: number): string =>
   `${((nowMillis - peer.lastSeenMillis) / 1000).toFixed(1)} s`
 
 const sends = (state: HeartbeatState): ReadonlyArray<HeartbeatEffect> =>
-  [...state.peers.values()].map((peer) => {
-    const address = addressOf(peer)
-    return address === undefined
-      ? { _tag: "NoAddress", peer: peer.id }
-      : { _tag: "Send", peer: peer.id, address }
-  })
+  [...state.peers.values()]
+    .filter(({ id }) => state.ring?.unwatched.has(id) !== true)
+    .map((peer) => {
+      const address = addressOf(peer)
+      return address === undefined
+        ? { _tag: "NoAddress", peer: peer.id }
+        : { _tag: "Send", peer: peer.id, address }
+    })
 
 const heard = (state: HeartbeatState, event: Heard): Step => {
   const known = state.peers.get(event.from)
@@ -204,7 +243,7 @@ const heard = (state: HeartbeatState, event: Heard): Step => {
   const reason = differs(before, after)
   const change: ReadonlyArray<Changed> =
     reason === undefined ? [] : [{ _tag: "Changed", peer: after, previous: before.state, reason }]
-  return [withPeer(state, after), [...death, ...change]]
+  return [withRing(withPeer(state, after), (ring) => noteHeard(ring, event)), [...death, ...change]]
 }
 
 const differs = (before: Peer, after: Peer): string | undefined => {
@@ -243,5 +282,8 @@ const withPeer = (state: HeartbeatState, peer: Peer): HeartbeatState => ({
   ...state,
   peers: new Map(state.peers).set(peer.id, peer)
 })
+
+const withRing = (state: HeartbeatState, change: (ring: Ring) => Ring): HeartbeatState =>
+  state.ring === undefined ? state : { ...state, ring: change(state.ring) }
 
 const ignored = (from: string, reason: IgnoredReason): HeartbeatEffect => ({ _tag: "Ignored", from, reason })

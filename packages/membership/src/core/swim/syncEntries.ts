@@ -1,4 +1,5 @@
 /** What two nodes compare in a push/pull: a hash per bucket of members, then the entries of the buckets that differ. */
+import { hashText } from "../hashText.ts"
 import type { MemberKey } from "./memberKey.ts"
 import { recordAt } from "./memberTable.ts"
 import { bucketsMax, type SyncEntry } from "./messages.ts"
@@ -10,7 +11,7 @@ export const bucketCount = (members: number): number =>
   Math.min(bucketsMax, Math.max(16, 2 ** Math.ceil(Math.log2(Math.max(1, members / 8)))))
 
 /** The bucket of a member among a power of two of them. */
-export const bucketOf = (id: string, buckets: number): number => hashText(2_166_136_261, id) & (buckets - 1)
+export const bucketOf = (id: string, buckets: number): number => hashText(id) & (buckets - 1)
 
 /** One hash per bucket over the ids and keys in it, whatever the order. */
 export const digestOf = (table: MemberTable, salt: number, buckets: number): Array<number> => {
@@ -43,17 +44,9 @@ export const entryAt = ({ table }: SwimState, slot: number, nowMillis: number): 
 const ranks = { alive: 0, suspect: 1, dead: 2, left: 3 } as const
 
 const hashKey = (salt: number, id: string, key: MemberKey): number => {
-  let hash = hashText(salt ^ 0x811c9dc5, id)
-  hash = hashText(hash, key.instance)
+  let hash = hashText(id, salt ^ 0x811c9dc5)
+  hash = hashText(key.instance, hash)
   hash = mix(hash, key.generation >>> 0)
   hash = mix(hash, Math.floor(key.generation / 2 ** 32))
   return mix(mix(hash, key.incarnation), ranks[key.kind])
-}
-
-const hashText = (start: number, text: string): number => {
-  let hash = start >>> 0
-  for (let index = 0; index < text.length; index += 1) {
-    hash = Math.imul(hash ^ text.charCodeAt(index), 0x01000193)
-  }
-  return (hash ^ (hash >>> 15)) >>> 0
 }

@@ -1,0 +1,151 @@
+/**
+ * Whom a node watches when the list is long. Beats between all members would grow with the square of the cluster.
+ *
+ * The members stand in a ring, sorted by id. A node watches the next member, and a voter also the other voters. When a watched member falls
+ * silent, the node tells everybody, and everybody watches that member. So a node declares a death only after its own beats went unanswered.
+ */
+import { repeatsPerRound } from "./beatChance.ts"
+import { meshPeersMax } from "./clusterLimits.ts"
+import { hashText } from "./hashText.ts"
+
+/** What a node says about the ring in each beat and reply. */
+export interface RingReport {
+  /** Hash of the sorted ids. Nodes with different lists would not agree on who watches whom. */
+  readonly list: number
+  /** Members that the receiver should watch, by their places in the sorted list. */
+  readonly silent: ReadonlyArray<number>
+  /** The sender beats everybody in this round. */
+  readonly toAll: boolean
+}
+
+/** One node's part in the ring. */
+export interface Ring {
+  /** All members, sorted. */
+  readonly members: ReadonlyArray<string>
+  /** The peers, beginning with the next member after this node. */
+  readonly peers: ReadonlyArray<string>
+  readonly list: number
+  readonly fellowVoters: ReadonlySet<string>
+  /** Peers that keep the same ring. We watch all others. */
+  readonly joined: ReadonlySet<string>
+  /** Peers that we have beaten, and not heard since. */
+  readonly awaited: ReadonlySet<string>
+  /** The awaited peers that we report. */
+  readonly silent: ReadonlySet<string>
+  /** Peers that others have reported since this round began. */
+  readonly doubted: ReadonlySet<string>
+  /** Peers about which another node has told everybody. We need not repeat it. */
+  readonly announced: ReadonlySet<string>
+  /** Peers that this round leaves to others. */
+  readonly unwatched: ReadonlySet<string>
+  readonly round: number
+  /** The last round that carries news to everybody. */
+  readonly newsUntilRound: number
+  /** The round in which a beat last came in. */
+  readonly beatenInRound: number
+}
+
+/** News goes out twice, because a reply from before the news may arrive after its first beat. */
+const newsRounds = 2
+
+/** Rounds without an inbound beat after which a node beats everybody: if it accepts no connections, only its own beats keep it alive. */
+const unreachedRounds = 2
+
+/** Share of `deadAfter` after which a node reports the members that follow it. One lost beat must not cause a beat from everybody. */
+const earlyShare = 0.5
+
+/** The ring of a node that starts now; undefined when it has to watch every peer anyway. Without `voters`, all members vote. */
+export const startRing = (
+  self: string,
+  peers: ReadonlyArray<string>,
+  voters: ReadonlyArray<string> | undefined
+): Ring | undefined => {
+  if (peers.length <= meshPeersMax || voters === undefined) return undefined
+  const members = [self, ...peers].toSorted()
+  const place = members.indexOf(self)
+  return {
+    members,
+    peers: [...members.slice(place + 1), ...members.slice(0, place)],
+    list: hashText(members.join("\n")),
+    fellowVoters: voters.includes(self) ? new Set(voters) : none,
+    joined: none,
+    awaited: none,
+    silent: none,
+    doubted: none,
+    announced: none,
+    unwatched: none,
+    round: 0,
+    newsUntilRound: newsRounds,
+    beatenInRound: 0
+  }
+}
+
+/** Begins a round: decides whom to report, and whom to leave to others. `silenceOf` is a peer's silence as a share of `deadAfter`. */
+export const beginRound = (ring: Ring, silenceOf: (peer: string) => number): Ring => {
+  const silent = silentPeers(ring, silenceOf)
+  const beatsAll =
+    ring.round < ring.newsUntilRound ||
+    ring.round - ring.beatenInRound >= unreachedRounds ||
+    [...silent].some((peer) => !ring.silent.has(peer) && !ring.announced.has(peer))
+  const unwatched = beatsAll ? none : leftToOthers(ring)
+  const awaited = new Set(ring.peers.filter((peer) => !unwatched.has(peer)))
+  return { ...ring, silent, unwatched, awaited, doubted: none, round: ring.round + 1 }
+}
+
+/** This node has news for everybody. */
+export const noteNews = (ring: Ring): Ring => ({ ...ring, newsUntilRound: ring.round + newsRounds })
+
+/** Takes a peer's beat or reply. Earlier releases and nodes with a short list send no report. */
+export const noteHeard = (
+  ring: Ring,
+  heard: { readonly from: string; readonly isReply?: boolean; readonly ring?: RingReport | undefined }
+): Ring => {
+  const report = heard.ring?.list === ring.list ? heard.ring : undefined
+  const reported = report?.silent.flatMap((place) => ring.members[place] ?? []) ?? []
+  return {
+    ...ring,
+    joined: report === undefined ? without(ring.joined, heard.from) : including(ring.joined, [heard.from]),
+    awaited: without(ring.awaited, heard.from),
+    silent: without(ring.silent, heard.from),
+    doubted: including(ring.doubted, reported),
+    announced: including(without(ring.announced, heard.from), report?.toAll === true ? reported : []),
+    beatenInRound: heard.isReply === true ? ring.beatenInRound : ring.round
+  }
+}
+
+/** What this node says about the ring. */
+export const reportOf = ({ list, members, silent, unwatched }: Ring): RingReport => ({
+  list,
+  silent: [...silent].map((id) => members.indexOf(id)),
+  toAll: unwatched.size === 0
+})
+
+/** Awaited peers that directly follow this node have no other watcher, so they are reported early. Any other is reported when it is dead. */
+const silentPeers = ({ awaited, peers }: Ring, silenceOf: (peer: string) => number): ReadonlySet<string> => {
+  if (awaited.size === 0) return none
+  const firstHeard = peers.findIndex((peer) => !awaited.has(peer))
+  const shareAt = (place: number) => (firstHeard === -1 || place < firstHeard ? earlyShare : 1)
+  return new Set(peers.filter((peer, place) => awaited.has(peer) && silenceOf(peer) > shareAt(place)))
+}
+
+const leftToOthers = (ring: Ring): ReadonlySet<string> => {
+  const [_next, ...further] = ring.peers.filter((peer) => ring.joined.has(peer) && !ring.awaited.has(peer))
+  const visited = visitedIn(ring)
+  return new Set(
+    further.filter((peer) => peer !== visited && !ring.doubted.has(peer) && !ring.fellowVoters.has(peer))
+  )
+}
+
+/** Now and then a round also beats one more peer, each in turn. That repeats what the peer could not use at first, and finds cut links. */
+const visitedIn = ({ peers, round }: Ring): string | undefined => {
+  const roundsPerVisit = Math.round(1 / repeatsPerRound)
+  return round % roundsPerVisit === 0 ? peers[(round / roundsPerVisit) % peers.length] : undefined
+}
+
+const none: ReadonlySet<string> = new Set()
+
+const including = (set: ReadonlySet<string>, ids: ReadonlyArray<string>): ReadonlySet<string> =>
+  ids.every((id) => set.has(id)) ? set : new Set([...set, ...ids])
+
+const without = (set: ReadonlySet<string>, id: string): ReadonlySet<string> =>
+  set.has(id) ? new Set([...set].filter((other) => other !== id)) : set
