@@ -18,6 +18,7 @@ import type { AgentConfig } from "./AgentConfig.ts"
 import { AgentFailed } from "./AgentFailed.ts"
 import { ownAddress } from "./config/ownAddress.ts"
 import { arePeersProven } from "./config/peerTrust.ts"
+import { manyVotersNotice } from "./config/voters.ts"
 import { openKeys } from "./openKeys.ts"
 import { openStateFolder } from "./stateFolder.ts"
 import { buildSwim } from "./swimGround.ts"
@@ -54,6 +55,8 @@ const build = Effect.fnUntraced(function* (
     case "swim":
       return yield* buildSwim(config, swimTransport)
     case "heartbeat": {
+      const notice = manyVotersNotice(config)
+      if (notice !== undefined) yield* Effect.logWarning(notice, { event: "election.many_voters" })
       const sealed = yield* sealWithKeys(config)
       const services = yield* buildHeartbeats(config, heartbeatTransport, sealed?.seal)
       return { services, swim: undefined, keyring: sealed?.keyring } satisfies BuiltGround

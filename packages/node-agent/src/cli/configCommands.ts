@@ -4,7 +4,7 @@ import { Effect, Schema } from "effect"
 import { describeConfig } from "../config/describeConfig.ts"
 import { type ConfigSources, type LoadedConfig, loadConfig } from "../config/loadConfig.ts"
 import { secretFileNotices } from "../config/secretFileNotices.ts"
-import { noVoteNotice } from "../config/voters.ts"
+import { manyVotersNotice, noVoteNotice } from "../config/voters.ts"
 import { CliFailure, exitCode } from "./exit.ts"
 import { Json } from "./options.ts"
 import { note, printReport } from "./output.ts"
@@ -39,8 +39,8 @@ export const checkConfig = Effect.fnUntraced(function* (sources: ConfigSources) 
 })
 
 const noticesOf = Effect.fnUntraced(function* (loaded: LoadedConfig) {
-  const noVote = noVoteNotice(loaded.config)
-  return [...(noVote === undefined ? [] : [noVote]), ...(yield* secretFileNotices(loaded))]
+  const onVoters = [noVoteNotice(loaded.config), manyVotersNotice(loaded.config)]
+  return [...onVoters.filter((notice) => notice !== undefined), ...(yield* secretFileNotices(loaded))]
 })
 
 /** `coterie config show`: every value and where it was written, secrets as `***`. */

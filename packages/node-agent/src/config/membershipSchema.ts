@@ -1,6 +1,6 @@
 /** The keys of `membership`, each where its mode takes it. */
 import { swimKeysMax } from "@coterie/membership"
-import { seedsMax } from "@coterie/membership/core/clusterLimits"
+import { meshPeersMax, seedsMax } from "@coterie/membership/core/clusterLimits"
 import { Duration, Predicate, Schema } from "effect"
 
 import {
@@ -80,9 +80,6 @@ const modes = {
   static: listed
 }
 
-/** Most peers that know each other by heartbeats unless that is asked for: each beats each, so traffic grows with the square. */
-const heartbeatPeersMax = 9
-
 const hasUrl = Schema.is(Schema.Struct({ address: Schema.String.check(Schema.isPattern(/^https?:/)) }))
 
 /** The mode of a section that names none. */
@@ -91,7 +88,7 @@ const likelyMode = (written: unknown): "heartbeat" | "swim" | undefined => {
     Predicate.hasProperty(written, "peers") && Array.isArray(written.peers) ? written.peers : []
   const isForSwim = ["seeds", ...Object.keys(keys)].some((key) => Predicate.hasProperty(written, key))
   if (isForSwim && !peers.some(hasUrl)) return "swim"
-  return peers.length > heartbeatPeersMax ? undefined : "heartbeat"
+  return peers.length > meshPeersMax ? undefined : "heartbeat"
 }
 
 /** The section with its mode: code that was written for earlier releases may build one without. */
@@ -102,8 +99,8 @@ export const withMode = (section: typeof Membership.Type): typeof Membership.Typ
 export const Membership = sectionBy({
   tag: "mode",
   description:
-    "How agents find each other. `heartbeat`: every peer in the list watches every other. `swim`: random probes and gossip, for any number of nodes. `static`: the peers in the list count as alive. Default: `swim` if `seeds`, keys or `plaintext` are set and no peer has a URL, otherwise `heartbeat`. Required with more than nine peers that have URLs.",
-  missing: `is required with more than ${heartbeatPeersMax} peers: swim is for any number of nodes; with heartbeat each watches each, so traffic grows with their square`,
+    "How agents find each other. `heartbeat`: the peers in the list watch each other over HTTP. `swim`: random probes and gossip, for any number of nodes. `static`: the peers in the list count as alive. Default: `swim` if `seeds`, keys or `plaintext` are set and no peer has a URL, otherwise `heartbeat`. Required with more than nine peers that have URLs.",
+  missing: `is required with more than ${meshPeersMax} peers: swim is for any number of nodes; with heartbeat, also name a few election.voters, or traffic grows with the square of the nodes`,
   shared: {
     interval: withDefault(
       durationBetween("10ms", "1m"),

@@ -1,4 +1,6 @@
 /** Who votes in the election among the agents. */
+import { meshPeersMax } from "@coterie/membership/core/clusterLimits"
+
 import type { AgentConfig } from "../AgentConfig.ts"
 
 type Configured = Pick<AgentConfig, "election" | "membership" | "node">
@@ -20,4 +22,15 @@ export const noVoteNotice = (config: Configured): string | undefined => {
   const list =
     config.election.voters === undefined ? "membership.peers, with SWIM the voters," : "election.voters"
   return `${config.node.id} has no vote and never leads: ${list} does not list it; if it is to vote, list it there too, the same on every node`
+}
+
+/** Without named voters, agents on heartbeats all beat each other in every round. That costs much in a long list. */
+export const manyVotersNotice = (config: Configured): string | undefined => {
+  const peers = votersOf(config).length - 1
+  if (config.membership.mode !== "heartbeat" || peers <= meshPeersMax) return undefined
+  const remedy =
+    config.election.strategy === "none"
+      ? "use SWIM"
+      : "name three or five election.voters, and restart all agents together"
+  return `this agent sends a heartbeat to each of its ${peers} peers in every round; to save processor time, ${remedy}`
 }

@@ -50,7 +50,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   "more peers than know each other by heartbeats, unless that is asked for": [
     `membership: { peers: [${urls(10)}] }`,
     [
-      "$:2:13  membership.mode: is required with more than 9 peers: swim is for any number of nodes; with heartbeat each watches each, so traffic grows with their square"
+      "$:2:13  membership.mode: is required with more than 9 peers: swim is for any number of nodes; with heartbeat, also name a few election.voters, or traffic grows with the square of the nodes"
     ]
   ],
   "a URL where SWIM needs an address": [
