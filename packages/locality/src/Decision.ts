@@ -92,7 +92,7 @@ export const StayReason = Schema.TaggedUnion({
   staleData: lacking,
   /** No voter is better by enough; `best` is the leader itself when none is better at all. */
   gainTooSmall: { best: Schema.String, gainMillis: Schema.Finite, neededMillis: Schema.Finite },
-  /** The most preferred voter that may lead does; `assigned` is true where a balancer prefers it, though another may be faster. */
+  /** The most preferred voter that may lead does; `assigned` is true where a balancer or an operator prefers it, though another may be faster. */
   preferred: { assigned: Schema.optional(Schema.Literal(true)) },
   /** The policy would transfer, but has not wanted the same for long enough. */
   notPersistent: { ...waiting, evaluations: Schema.Int },

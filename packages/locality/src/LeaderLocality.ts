@@ -58,8 +58,8 @@ export class LeaderLocality extends Context.Service<
     /**
      * Says from which replica each group should be led, for instance so that no node leads too many. It replaces what was said before; groups that are
      * left out go where they are fastest. With `quorumLatency` a leader goes there as soon as the guards allow, while a write costs at most
-     * `maxDetour` more than at the group's best place; those of `kept`, as an operator wants them there, whatever a write costs. Other policies
-     * ignore it.
+     * `maxDetour` more than at the group's best place; other policies ignore it. Groups in `kept` are an operator's pins: every policy leads them
+     * from there, whatever a write costs.
      */
     wantLeaders?(
       wanted: ReadonlyMap<string, string>,

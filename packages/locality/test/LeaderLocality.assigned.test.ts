@@ -41,11 +41,14 @@ describe("LeaderLocality: leaders that a balancer spreads", () => {
     }).pipe(Effect.scoped, Effect.provide(InMemoryGroups.layer(uneven)))
   )
 
-  it.effect(
-    "stay where an operator keeps them, whatever a write costs, and return when they are kept no more",
-    () =>
+  it.effect.each(["quorumLatency", "staticPreference", "nearestPeer"] as const)(
+    "stay where an operator keeps them, whatever a write costs, and return when they are kept no more: %s",
+    (policy) =>
       Effect.gen(function* () {
-        const fleet = yield* startFleet(nodes)
+        const fleet = yield* startFleet(nodes, {
+          policy,
+          ...(policy === "staticPreference" ? { preference: ["n1"] } : {})
+        })
         const kept = new Map([["a", "n3"]])
         const keep = (wanted: ReadonlyMap<string, string>) =>
           Effect.forEach(

@@ -60,8 +60,13 @@ export interface QuorumView {
   readonly draining: boolean
   /** The engine lets a transfer name its target. */
   readonly targeted: boolean
-  /** Where a balancer wants the group to be led from, and how much more an operation may cost there than under the best voter. */
-  readonly assigned?: { readonly id: string; readonly maxDetourMillis: number } | undefined
+  /**
+   * Where a balancer wants the group to be led from, and how much more an operation may cost there than under the best voter. With `isKept`
+   * an operator wants it there, which overrules the policy.
+   */
+  readonly assigned?:
+    | { readonly id: string; readonly maxDetourMillis: number; readonly isKept?: true }
+    | undefined
   /** What is left until this agent may transfer again after others of its groups; 0 when it may. */
   readonly agentRestMillis: number
 }

@@ -65,15 +65,12 @@ export const groupView = (
 /** More than any operation costs. */
 const endlessMillis = 1e9
 
-/** The other policies place leaders for other ends than speed, or cannot tell what a detour costs. */
+/** Every policy obeys an operator. Only `quorumLatency` heeds a balancer: the others don't aim at speed, or cannot tell what a detour costs. */
 const assignment = ({ assignments, limits }: PlacementState, group: string): QuorumView["assigned"] => {
   const id = assignments.wanted.get(group)
-  return id === undefined || limits.policy !== "quorumLatency"
-    ? undefined
-    : {
-        id,
-        maxDetourMillis: assignments.kept?.has(group) === true ? endlessMillis : assignments.maxDetourMillis
-      }
+  if (id === undefined) return undefined
+  if (assignments.kept?.has(group) === true) return { id, maxDetourMillis: endlessMillis, isKept: true }
+  return limits.policy === "quorumLatency" ? { id, maxDetourMillis: assignments.maxDetourMillis } : undefined
 }
 
 /** The place from which this node measures for the group. It must vote; `nearestPeer` needs the measurements of the leader alone. */

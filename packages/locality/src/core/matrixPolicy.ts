@@ -1,6 +1,6 @@
 /**
- * The frame that every policy over a matrix shares: only the agent beside the leader decides, evacuation comes before everything, and the
- * guards say when a good idea may be carried out.
+ * The frame that every policy over a matrix shares: only the agent beside the leader decides, evacuation comes before everything, an
+ * operator's pin comes before the policy, and the guards say when a good idea may be carried out.
  */
 import { assignedVoter, detourMillis } from "./assigned.ts"
 import { cheapest, scoreNow } from "./cheapest.ts"
@@ -103,19 +103,40 @@ export const matrixPolicy =
     const unsafe = whyUnsafe(view, candidates, limits)
     if (unsafe !== undefined) return wishless(stay(unsafe))
 
-    const finding = assess(view, candidates, limits)
+    const pinned = heedPin(view, candidates, limits)
+    const finding = pinned ?? assess(view, candidates, limits)
     if (finding._tag === "None") return wishless(stay(finding.reason))
     const { gainMillis, target } = finding
     const wishing = recordWish(seen, target, nowMillis)
-    const budget = view.targeted
-      ? limits
-      : { ...limits, attemptsPerDay: Math.min(limits.attemptsPerDay, rollsPerDay) }
+    const budget = {
+      ...limits,
+      attemptsPerDay: view.targeted ? limits.attemptsPerDay : Math.min(limits.attemptsPerDay, rollsPerDay),
+      settleMillis: pinned === undefined ? limits.settleMillis : Math.max(limits.settleMillis, unpinMillis)
+    }
     const wait = whyWait(wishing, { target, gainMillis }, budget, view)
     return [wishing, wait === undefined ? transfer(view, finding, false) : stay(wait)]
   }
 
 /** Attempts in 24 h on an engine that chooses for itself: each one is a roll of the dice. */
 const rollsPerDay = 3
+
+/** A hand-over by hand ends a pin, but the new leader's agent hears that a moment later. It must not hand back in between. */
+const unpinMillis = 10_000
+
+/** Leadership stays with the pinned voter, or returns to it. Undefined without a pin, or while that voter may not lead: the policy decides then. */
+const heedPin = (
+  view: QuorumView,
+  { current, others }: Candidates,
+  { rho }: MatrixPolicyLimits
+): Finding | undefined => {
+  if (view.assigned?.isKept !== true) return undefined
+  const { id } = view.assigned
+  if (id === view.self) return { _tag: "None", reason: { _tag: "preferred", assigned: true } }
+  const voter = assignedVoter(view, others)
+  if (voter === undefined) return undefined
+  const gainMillis = boundedMillis(scoreNow(view, current, rho) - scoreNow(view, voter, rho))
+  return { _tag: "Wish", target: id, gainMillis, isAssigned: true }
+}
 
 const transfer = (
   { targeted }: QuorumView,
