@@ -47,7 +47,7 @@ export const watchLeaders = Effect.fnUntraced(function* (
     const remember = rememberLeaders(blocks)
     let leader: string | undefined
     yield* watch(election.changes, (now) => {
-      if (now.leader === leader) return Effect.void
+      if (now.leader === leader) return remember(now)
       leader = now.leader
       return Effect.andThen(record({ _tag: "leader", leader, term: now.term }), remember(now))
     })
@@ -67,7 +67,7 @@ const rememberHandOver = Effect.fnUntraced(function* (
 ) {
   const next = action._tag === "Transfer" ? leaderAfter(action) : undefined
   if (history === undefined || next === undefined) return
-  const cause = causeOf({ group, to: next.to }, yield* store?.handOvers ?? Effect.succeed([]))
+  const cause = causeOf({ group, ...next }, yield* store?.ownHandOvers ?? Effect.succeed([]))
   yield* history.record([
     { group, ...(from === undefined ? {} : { from }), ...next, ...(cause && { cause }) }
   ])
@@ -89,11 +89,15 @@ const rememberLeaders = ({
   store
 }: Pick<Blocks, "history" | "membership" | "store">) => {
   let from: string | undefined
+  let lastTerm: number | undefined
   return Effect.fnUntraced(function* ({ leader: to, term }: Leadership) {
-    if (history === undefined || to === undefined || to === from) return
+    if (history === undefined || to === undefined) return
+    const fromTerm = lastTerm
+    lastTerm = term
+    if (to === from) return
     const before = (yield* membership.members).find(({ id }) => id === from)
     const cause =
-      causeOf({ to }, yield* store?.handOvers ?? Effect.succeed([])) ??
+      causeOf({ to, term, fromTerm }, yield* store?.handOvers ?? Effect.succeed([])) ??
       (before !== undefined && isDraining(before) ? { kind: "drain" } : undefined)
     yield* history.record([{ ...(from === undefined ? {} : { from }), to, term, ...(cause && { cause }) }])
     from = to

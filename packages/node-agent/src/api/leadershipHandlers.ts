@@ -5,7 +5,7 @@ import { HttpApiBuilder } from "effect/http-api"
 
 import { AgentBlocks } from "../AgentBlocks.ts"
 import { noVoteNotice } from "../config/voters.ts"
-import { isDraining } from "../memberLabels.ts"
+import type { Neighbour } from "../core/store/target.ts"
 import { AgentApi } from "./AgentApi.ts"
 import { unavailable } from "./decide.ts"
 import { jsonAnswer } from "./jsonAnswer.ts"
@@ -14,6 +14,7 @@ import { NotThere, TargetUnfit, TransferConflict } from "./problems.ts"
 import { asOf } from "./reports.ts"
 import type { ExplainLeaderReport, TransferReport } from "./responses.ts"
 import { transferGroup } from "./transferGroup.ts"
+import { whoDrains } from "./whoDrains.ts"
 
 /** Answers the group `leadership` of the API. */
 export const leadershipHandlers = HttpApiBuilder.group(AgentApi, "leadership", (handlers) =>
@@ -48,14 +49,18 @@ const explainLeader = Effect.fnUntraced(function* (blocks: Blocks) {
 })
 
 const transferLeader = Effect.fnUntraced(function* (blocks: Blocks, to: string) {
-  const target = (yield* blocks.membership.members).find(({ id }) => id === to)
-  if (target !== undefined && isDraining(target))
+  const election = yield* electionOf(blocks)
+  const drains = (members: ReadonlyArray<Neighbour>) =>
+    members.some(({ id, isDraining }) => id === to && isDraining)
+  if (drains(yield* whoDrains(blocks, drains)))
     return yield* new TargetUnfit({
       detail: `${to} drains and would hand leadership on`,
       reason: "draining"
     })
-  yield* noteHandOver(blocks, { to })
-  const handOver = yield* (yield* electionOf(blocks)).transfer(to).pipe(
+  const { end } = yield* noteHandOver(blocks, { to })
+  const handOver = yield* election.transfer(to).pipe(
+    Effect.tap(({ term }) => end({ fromTerm: term })),
+    Effect.tapError(() => end(undefined)),
     Effect.catchTags({
       NoLeader: (error) => Effect.fail(unavailable(error)),
       TransferRefused: (refused) => Effect.fail(refusal(refused))

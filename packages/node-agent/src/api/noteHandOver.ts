@@ -2,17 +2,18 @@
 import { Effect } from "effect"
 
 import type { AgentBlocks } from "../AgentBlocks.ts"
+import type { EndHandOver } from "../store/handOvers.ts"
 import type { HandOver } from "../store/LeaderChange.ts"
 import { Caller } from "./Caller.ts"
 
-/** Tells the other agents that the caller asks for this hand-over; returns it with its cause. */
+/** Tells the other agents that the caller asks for this hand-over; returns its cause, and `end` to say how it ended. */
 export const noteHandOver = Effect.fnUntraced(function* (
   { store }: Pick<AgentBlocks["Service"], "store">,
   wanted: Omit<HandOver, "cause">
 ) {
   const { reason, who } = yield* Caller
   const cause = { kind: "operator", who, ...(reason === undefined ? {} : { reason }) }
-  const handOver: HandOver = { ...wanted, cause }
-  if (store !== undefined) yield* store.noteHandOver(handOver)
-  return handOver
+  const end: EndHandOver =
+    store === undefined ? () => Effect.void : yield* store.noteHandOver({ ...wanted, cause })
+  return { cause, end }
 })

@@ -1,7 +1,7 @@
 /** Drains, pins and pauses of the whole cluster, the same from any node. */
 import type { Member } from "@coterie/membership"
 import type { Decided } from "@coterie/rebalancer"
-import { Clock, DateTime, Effect, Option, Stream } from "effect"
+import { Clock, DateTime, Effect } from "effect"
 import { HttpApiBuilder } from "effect/http-api"
 
 import { AgentBlocks } from "../AgentBlocks.ts"
@@ -20,6 +20,7 @@ import { isPinned, mayPin } from "./pins.ts"
 import { NotThere } from "./problems.ts"
 import { asOf } from "./reports.ts"
 import type { NodeDrainReport, SteeringReport } from "./steeringResponses.ts"
+import { drainedAsHeard } from "./whoDrains.ts"
 
 type Blocks = AgentBlocks["Service"]
 
@@ -102,13 +103,6 @@ const memberOf = Effect.fnUntraced(function* (blocks: Blocks, id: string) {
 
 const hasLivingAgent = (member: Member | undefined): member is Member =>
   member?.state === "alive" && member.metadata[versionLabel] !== undefined
-
-/** The drained nodes, as far as this node has heard. */
-const drainedAsHeard = ({ decisions }: Blocks): Effect.Effect<ReadonlyArray<string>> =>
-  Effect.map(
-    Stream.runHead(decisions?.changes ?? Stream.empty),
-    Option.match({ onNone: () => [], onSome: ({ drained }) => drained })
-  )
 
 /** With `decided` as of now, or as this node has heard. */
 const drainReport = Effect.fnUntraced(function* (blocks: Blocks, id: string, decided?: Decided) {

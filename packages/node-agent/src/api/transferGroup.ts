@@ -1,19 +1,24 @@
 /** Hands the leadership of a group of the engine over, from any node: the agent beside the leader does it. */
 import type { ConsensusError, ConsensusGroups, TransferOutcome } from "@coterie/election"
-import { Effect, Result, Schedule } from "effect"
+import { Data, Effect, Result, Schedule } from "effect"
+import type { HttpServerResponse } from "effect/http"
 
 import type { AgentBlocks } from "../AgentBlocks.ts"
 import type { GroupView } from "../core/store/storeView.ts"
-import { findTarget } from "../core/store/target.ts"
-import { isDraining } from "../memberLabels.ts"
+import { findTarget, type Neighbour } from "../core/store/target.ts"
+import { endingOf } from "../store/handOvers.ts"
 import { leaderAfter } from "../store/leaderAfter.ts"
 import type { LeaderChange } from "../store/LeaderChange.ts"
+import { engineTimeout, silence } from "../store/readGroups.ts"
+import type { AgentSight } from "../store/StoreSight.ts"
+import { Caller } from "./Caller.ts"
 import { forwardTo, mayAskAgain } from "./forward.ts"
 import { jsonAnswer } from "./jsonAnswer.ts"
 import { keepLeader, mayKeepLeader } from "./keepLeader.ts"
 import { noteHandOver } from "./noteHandOver.ts"
 import { EngineUnavailable, NotThere, TargetUnfit, TransferConflict } from "./problems.ts"
 import type { GroupTransferReport } from "./responses.ts"
+import { whoDrains } from "./whoDrains.ts"
 
 type Blocks = AgentBlocks["Service"]
 
@@ -25,6 +30,12 @@ interface Wanted {
   readonly stay?: boolean
 }
 
+/** The same with `to` as a replica, the replica beside this agent, and the term that it reports. */
+interface Move extends Wanted {
+  readonly from: string | undefined
+  readonly fromTerm: number | undefined
+}
+
 /** Agents hear within this time who leads after a hand-over, so that another one can follow at once. */
 const hearing = Schedule.upTo(Schedule.spaced("500 millis"), { duration: "5 seconds" })
 
@@ -32,8 +43,17 @@ const hearing = Schedule.upTo(Schedule.spaced("500 millis"), { duration: "5 seco
 export const transferGroup = (blocks: Blocks, wanted: Wanted) =>
   Effect.andThen(
     Effect.repeat(isUnheard(blocks, wanted.to), { schedule: hearing, while: (unheard) => unheard }),
-    Effect.repeat(transferOnce(blocks, wanted), { schedule: hearing, while: mayAskAgain })
+    transferOnce(blocks, wanted).pipe(
+      Effect.retry({ schedule: hearing, while: ({ _tag }) => _tag === "NoLeaderYet" }),
+      Effect.catchTag("NoLeaderYet", ({ problem }) => Effect.fail(problem)),
+      Effect.repeat({ schedule: hearing, while: asksAgain })
+    )
   )
+
+/** Only the agent that the operator asked tries again: another one may not hand the request on, however long it waits. */
+const asksAgain = Effect.fnUntraced(function* (response: HttpServerResponse.HttpServerResponse) {
+  return mayAskAgain(response) && (yield* Caller).via === undefined
+})
 
 /** Whether the name is that of an agent that has yet to tell which replica it sits beside, as just after a start. */
 const isUnheard = Effect.fnUntraced(function* ({ membership, store }: Blocks, name: string) {
@@ -45,29 +65,57 @@ const isUnheard = Effect.fnUntraced(function* ({ membership, store }: Blocks, na
 })
 
 /**
- * Only the engine's own word decides whether the leader is beside this agent, as it is newer than what the agents
- * have told each other.
+ * The engine's own word decides whether the leader is beside this agent, as it is newer than what the agents have
+ * told each other. Their word counts when the engine says nothing.
  */
 const transferOnce = Effect.fnUntraced(function* (blocks: Blocks, wanted: Wanted) {
-  const { group, to } = wanted
-  const { consensusGroups: engine } = blocks
-  const { groups } = yield* blocks.store?.situation ?? Effect.succeed({ groups: [] })
+  const { group } = wanted
+  const { config, consensusGroups: engine } = blocks
+  const { groups, sights } = yield* blocks.store?.situation ?? Effect.succeed({ groups: [], sights: [] })
   const view = groups.find((known) => known.group === group)
-  const target = view === undefined ? to : yield* targetIn(blocks, view, to)
-  if (engine === undefined) {
-    if (view !== undefined) return yield* handOn(blocks, view, view.leader)
-    const known = groups.map((seen) => seen.group).join(", ")
-    return yield* new NotThere({
-      detail:
-        known === "" ? "no agent looks after an engine; set backend.kind" : `no such group; known: ${known}`
-    })
-  }
-  if (wanted.stay === true) yield* mayKeepLeader(blocks, group)
-  const from = view?.replicas.find(({ agents }) => agents.includes(blocks.config.node.id))?.id
-  const outcome = yield* Effect.result(handOverHere(blocks, engine, { ...wanted, from, to: target }))
+  const to = view === undefined ? wanted.to : yield* targetIn(blocks, view, wanted.to)
+  if (engine === undefined)
+    return yield* view === undefined ? noSuchGroup(groups) : handOn(blocks, view, view.leader)
+  const from = view?.replicas.find(({ agents }) => agents.includes(config.node.id))?.id
+  const elsewhere = isLedElsewhere(view, from) ? handOn(blocks, view, view.leader) : undefined
+  // No need to wait again for an engine that hung a moment ago.
+  const own = sights.find(({ agent }) => agent === config.node.id)
+  if (elsewhere !== undefined && hasTrouble(own, group)) return yield* elsewhere
+
+  // A read comes first: after a hand-over that gets no answer, nobody knows whether it may be repeated elsewhere.
+  const status = yield* Effect.result(readStatus(engine, group))
+  if (Result.isFailure(status)) return yield* elsewhere ?? whyNot(status.failure, groups, view)
+  return yield* askEngine(blocks, engine, { ...wanted, from, fromTerm: status.success.term, to }, view)
+})
+
+const isLedElsewhere = (view: GroupView | undefined, here: string | undefined): view is GroupView =>
+  view?.leader !== undefined && view.leader !== here
+
+const hasTrouble = (sight: AgentSight | undefined, group: string): boolean =>
+  (sight?.trouble ?? sight?.groups.find((known) => known.group === group)?.trouble) !== undefined
+
+/** What to say when the engine does not report the group, and no other agent can take the request. */
+const whyNot = (
+  problem: ReturnType<typeof refusal>,
+  groups: ReadonlyArray<GroupView>,
+  view: GroupView | undefined
+) => {
+  if (view !== undefined) return Effect.fail(new NoLeaderYet({ problem }))
+  return Effect.fail(problem._tag === "NotThere" || groups.length === 0 ? problem : noSuchGroup(groups))
+}
+
+/** Hands over here, or hands the request on when the engine names another leader. */
+const askEngine = Effect.fnUntraced(function* (
+  blocks: Blocks,
+  engine: ConsensusGroups["Service"],
+  move: Move,
+  view: GroupView | undefined
+) {
+  const { group, stay = false, to } = move
+  if (stay) yield* mayKeepLeader(blocks, group)
+  const outcome = yield* Effect.result(handOverHere(blocks, engine, move))
   if (Result.isSuccess(outcome)) {
-    if (outcome.success.outcome === "moved")
-      yield* keepLeader(blocks, group, wanted.stay === true ? target : undefined)
+    if (outcome.success.outcome === "moved") yield* keepLeader(blocks, group, stay ? to : undefined)
     return jsonAnswer(outcome.success, 202)
   }
   const { reason } = outcome.failure
@@ -76,14 +124,33 @@ const transferOnce = Effect.fnUntraced(function* (blocks: Blocks, wanted: Wanted
     : yield* refusal(outcome.failure)
 })
 
+/** The engine beside this agent is silent, and the others know of no leader elsewhere: they may be electing one. Nothing was done. */
+class NoLeaderYet extends Data.TaggedError("NoLeaderYet")<{ readonly problem: ReturnType<typeof refusal> }> {}
+
+const readStatus = (engine: ConsensusGroups["Service"], group: string) =>
+  engine.status(group).pipe(
+    Effect.mapError(refusal),
+    Effect.timeoutOrElse({
+      duration: engineTimeout,
+      orElse: () => Effect.fail(new EngineUnavailable({ detail: silence(group) }))
+    })
+  )
+
+const noSuchGroup = (groups: ReadonlyArray<GroupView>) =>
+  new NotThere({
+    detail:
+      groups.length === 0
+        ? "no agent looks after an engine; set backend.kind"
+        : `no such group; known: ${groups.map(({ group }) => group).join(", ")}`
+  })
+
 /** The replica that is meant. */
-const targetIn = Effect.fnUntraced(function* ({ membership }: Blocks, view: GroupView, to: string) {
-  const members = (yield* membership.members).map((member) => ({
-    id: member.id,
-    address: member.address,
-    isDraining: isDraining(member)
-  }))
-  const target = findTarget(view, to, members)
+const targetIn = Effect.fnUntraced(function* (blocks: Blocks, view: GroupView, to: string) {
+  const drains = (members: ReadonlyArray<Neighbour>) => {
+    const found = findTarget(view, to, members)
+    return found._tag === "Unfit" && found.reason === "draining"
+  }
+  const target = findTarget(view, to, yield* whoDrains(blocks, drains))
   if (target._tag === "Fit") return target.replica
   const { detail, reason } = target
   return yield* new TargetUnfit({ detail, reason })
@@ -109,20 +176,19 @@ const handOn = Effect.fnUntraced(function* (
 const handOverHere = Effect.fnUntraced(function* (
   blocks: Blocks,
   engine: ConsensusGroups["Service"],
-  { from, group, stay = false, to }: Wanted & { readonly from: string | undefined }
+  { from, fromTerm, group, stay = false, to }: Move
 ) {
   const next =
     stay || blocks.locality === undefined ? undefined : yield* leaderAfter(blocks.locality, group, to)
-  const { cause } = yield* noteHandOver(blocks, { group, to })
-  const outcome = yield* engine
-    .transferLeadership(group, to)
+  const { cause, end } = yield* noteHandOver(blocks, { group, to })
+  const outcome = yield* engine.transferLeadership(group, to).pipe(
+    Effect.onExit((exit) => end(endingOf(exit, fromTerm))),
     // Who leads already can be kept there.
-    .pipe(
-      Effect.catchIf(
-        ({ reason }) => stay && reason._tag === "AlreadyLeader",
-        () => Effect.succeed<TransferOutcome>({ _tag: "Moved", leader: to, term: undefined })
-      )
+    Effect.catchIf(
+      ({ reason }) => stay && reason._tag === "AlreadyLeader",
+      () => Effect.succeed<TransferOutcome>({ _tag: "Moved", leader: to, term: undefined })
     )
+  )
   yield* Effect.logInfo("a group's leadership was asked to move", {
     event: "group.transfer",
     group,
@@ -130,7 +196,8 @@ const handOverHere = Effect.fnUntraced(function* (
     outcome: outcome._tag
   })
   const found = foundLeader(outcome)
-  if (found.outcome !== "unchanged") yield* rememberLeader(blocks, { ...found, group, from, cause })
+  if (found.outcome !== "unchanged")
+    yield* rememberLeader(blocks, { ...found, group, from, ...(found.outcome === "moved" ? { cause } : {}) })
   yield* blocks.events.record({
     _tag: "notice",
     notice: "GroupTransfer",

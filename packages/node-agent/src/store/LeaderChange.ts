@@ -21,6 +21,10 @@ export const HandOver = Schema.Struct({
   group: Schema.optionalKey(Schema.String),
   /** Who is to lead; absent where the engine chooses. */
   to: Schema.optionalKey(Schema.String),
+  /** The term that it led to, once that is known. */
+  term: Schema.optionalKey(Schema.Finite),
+  /** The term in which it was asked for; set when it has ended and `term` is not known. */
+  fromTerm: Schema.optionalKey(Schema.Finite),
   cause: LeaderCause
 })
 /** A hand-over that an agent has asked for. */

@@ -13,7 +13,7 @@ import { decidingAgent, seatsIn } from "../core/store/seats.ts"
 import { viewStore } from "../core/store/storeView.ts"
 import type { Situation } from "../core/store/verdict.ts"
 import { answerProbes, askUnknown } from "./askReplicas.ts"
-import { makeHandOvers } from "./handOvers.ts"
+import { type EndHandOver, makeHandOvers } from "./handOvers.ts"
 import { makeKeptSights } from "./keptSights.ts"
 import type { HandOver } from "./LeaderChange.ts"
 import { goneAgents, silentAgents } from "./otherSights.ts"
@@ -31,9 +31,11 @@ export interface StoreWatch {
   /** The agent that decides about what the replica beside this one leads; another one only where several sit beside it. */
   decidingAgent(status: GroupStatus): Effect.Effect<string>
   /** Tells the other agents that this one asks for a hand-over, so that all know the cause when they see the next leader. */
-  noteHandOver(handOver: HandOver): Effect.Effect<void>
-  /** What agents have just asked for, oldest first; of others as they were heard last. */
+  noteHandOver(handOver: HandOver): Effect.Effect<EndHandOver>
+  /** What agents have just asked for, oldest first. Asks them now: a kept sight may be older than the hand-over that explains a new leader. */
   readonly handOvers: Effect.Effect<ReadonlyArray<HandOver>>
+  /** What this agent has just asked for, oldest first. */
+  readonly ownHandOvers: Effect.Effect<ReadonlyArray<HandOver>>
 }
 
 /** What the agent's own background watch needs besides. */
@@ -64,7 +66,7 @@ const maxAge = Duration.seconds(1)
 export const makeStoreWatch = Effect.fnUntraced(function* (options: StoreWatchOptions) {
   const { allCalls, calls, groups, heartbeat, membership, outsiders } = options
   const asked = makeHandOvers()
-  const { fresh, freshUnlessBlank, known, nextNews, noteNews, places } = yield* makeKeptSights(
+  const { ask, fresh, freshUnlessBlank, known, nextNews, noteNews, places } = yield* makeKeptSights(
     calls,
     membership,
     maxAge
@@ -104,7 +106,8 @@ export const makeStoreWatch = Effect.fnUntraced(function* (options: StoreWatchOp
       return decidingAgent(replica, [yield* seatedSelf(membership), ...alsoThere])
     }),
     noteHandOver: asked.note,
-    handOvers: Effect.zipWith(fresh, asked.recent, (sights, ours) => [
+    ownHandOvers: asked.recent,
+    handOvers: Effect.zipWith(ask, asked.recent, (sights, ours) => [
       ...sights.flatMap(({ handOvers = [] }) => handOvers),
       ...ours
     ])

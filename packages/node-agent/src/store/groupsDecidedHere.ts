@@ -1,8 +1,15 @@
 /** The engine's groups as locality gets them: it decides only about those that are this agent's, and everybody hears of its hand-overs. */
-import { ConsensusGroups, type EngineAbilities, type StepDown } from "@coterie/election"
+import {
+  type ConsensusError,
+  ConsensusGroups,
+  type EngineAbilities,
+  type StepDown,
+  type TransferOutcome
+} from "@coterie/election"
 import { Effect } from "effect"
 
-import type { LeaderCause } from "./LeaderChange.ts"
+import { endingOf } from "./handOvers.ts"
+import type { HandOver, LeaderCause } from "./LeaderChange.ts"
 import type { StoreWatch } from "./StoreWatch.ts"
 
 /** No replica has this id. */
@@ -23,12 +30,16 @@ export const groupsDecidedHere = (
   groups: ConsensusGroups["Service"],
   { cause, self, store }: Decider
 ): ConsensusGroups["Service"] => {
-  const tell = (group: string, to?: string) =>
-    Effect.flatMap(cause, (why) =>
-      store.noteHandOver({ group, ...(to === undefined ? {} : { to }), cause: why })
-    )
+  const told = Effect.fnUntraced(function* (
+    wanted: Pick<HandOver, "group" | "to">,
+    fromTerm: number | undefined,
+    handOver: Effect.Effect<TransferOutcome, ConsensusError>
+  ) {
+    const end = yield* store.noteHandOver({ ...wanted, cause: yield* cause })
+    return yield* Effect.onExit(handOver, (exit) => end(endingOf(exit, fromTerm)))
+  })
   const telling = (stepDown: StepDown | undefined): StepDown | undefined =>
-    stepDown && ((group, options) => Effect.andThen(tell(group), stepDown(group, options)))
+    stepDown && ((group, options) => told({ group }, options?.term, stepDown(group, options)))
   return ConsensusGroups.of({
     ...groups,
     // Read anew each time: what an engine can do is known from its first answer on.
@@ -42,7 +53,7 @@ export const groupsDecidedHere = (
         )
       ),
     transferLeadership: (group, target, options) =>
-      Effect.andThen(tell(group, target), groups.transferLeadership(group, target, options)),
+      told({ group, to: target }, options?.term, groups.transferLeadership(group, target, options)),
     stepDown: telling(groups.stepDown),
     ...(groups.engineOf === undefined
       ? {}

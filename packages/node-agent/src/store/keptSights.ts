@@ -53,6 +53,8 @@ export const makeKeptSights = Effect.fnUntraced(function* (
     { startImmediately: true }
   )
   return {
+    /** Asks now, whatever is kept. */
+    ask,
     /** At most `maxAge` old. */
     fresh,
     /** Asks only after news, or when the kept sights have expired. */

@@ -1,19 +1,21 @@
 /** The leadership of an engine's groups, steered from any node. */
 import { InMemoryGroups } from "@coterie/election"
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Exit, Layer, References } from "effect"
+import { Cause, Context, Effect, Exit, Layer, References } from "effect"
 
 import { AgentBlocks } from "../../src/AgentBlocks.ts"
 import { ApiServer } from "../../src/api/ApiServer.ts"
+import type { CliFailure } from "../../src/cli/exit.ts"
 import { newSwimKey } from "../../src/config/swimKey.ts"
 import { Health } from "../../src/Health.ts"
-import { runCommand } from "../cli/localityFleet.ts"
+import { type Ran, runCommand } from "../cli/localityFleet.ts"
 import { eventually, makeSwimFleet, stopTogether } from "../swimFleet.ts"
 
 /** Agents n1 to n3 beside the replicas db1 to db3, of which db1 leads; n4 looks after none. */
 const startStore = Effect.fnUntraced(function* (
   trust: { readonly keys: ReadonlyArray<string> } | { readonly plaintext: true },
-  strategy: "leased" | "none" = "none"
+  strategy: "leased" | "none" = "none",
+  interval = "20ms"
 ) {
   const voters = ["db1", "db2", "db3"]
   const world = yield* Layer.build(InMemoryGroups.layer({ groups: { orders: { leader: "db1", voters } } }))
@@ -28,7 +30,7 @@ const startStore = Effect.fnUntraced(function* (
             ...trust,
             mode: "swim",
             profile: "local",
-            interval: "20ms",
+            interval,
             deadAfter: "1s",
             peers: [{ id: "n1" }, { id: "n2" }, { id: "n3" }]
           },
@@ -63,8 +65,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
       const hands = yield* run("n4", "leader", "orders", "--transfer", "n2", "--reason", "disk swap")
       assert.match(hands.out, /^leader +db2$/m, JSON.stringify(hands))
       assert.match((yield* run("n3", "history", "orders")).out, /db2 +db1 /, "at once")
-      // Who sees the new leader before it hears of the command tells no cause.
-      const sentence = /^db2 leads group orders, which db1 led before(: .+ asked for it \(disk swap\))?$/
+      const sentence = /^db2 leads group orders, which db1 led before: .+ asked for it \(disk swap\)$/
       for (const node of ["n1", "n2", "n3", "n4"]) {
         const { events } = Context.get(at(node), AgentBlocks)
         const told = yield* eventually(events.recent({ limit: 1000 }), (all) =>
@@ -75,7 +76,6 @@ describe("coterie leader GROUP --transfer NODE", () => {
         )
         assert.lengthOf(news, 1)
         assert.match(news[0] ?? "", sentence, node)
-        if (node === "n1") assert.include(news[0], "disk swap", "it was asked to hand over")
         const { out } = yield* run(node, "history", "orders")
         assert.match(out, /^\S+Z +orders +db2 +db1 +\d+ +.+ asked for it \(disk swap\)$/m, node)
         assert.lengthOf(out.split("\n"), 2, "each change is there once")
@@ -172,6 +172,46 @@ describe("coterie leader GROUP --transfer NODE", () => {
       assert.lengthOf(yield* world.transfers, 0)
       const hands = yield* run("n1", "leader", "orders", "--transfer", "n2")
       assert.match(hands.out, /^leader +db2$/m, JSON.stringify(hands))
+    }).pipe(Effect.scoped, quiet)
+  )
+})
+
+const codeOf = ({ exit }: Ran) => (Exit.isSuccess(exit) ? 0 : (Cause.squash(exit.cause) as CliFailure).code)
+
+describe("a hand-over of a group", () => {
+  it.live("reaches the leader from an agent whose own engine is dead; an unknown group is refused", () =>
+    Effect.gen(function* () {
+      const { run, world } = yield* startStore({ keys: [newSwimKey()] })
+      const unknown = yield* run("n1", "leader", "nosuch", "--transfer", "n2")
+      yield* world.kill("db3")
+      const hands = yield* run("n3", "leader", "orders", "--transfer", "n2")
+      assert.match(hands.out, /^leader +db2$/m, JSON.stringify(hands))
+      assert.strictEqual(codeOf(unknown), 5)
+      assert.strictEqual(codeOf(yield* run("n3", "leader", "nosuch", "--transfer", "n2")), 5)
+    }).pipe(Effect.scoped, quiet)
+  )
+
+  it.live("goes by a drain or an undrain that another node has just confirmed", () =>
+    Effect.gen(function* () {
+      const { run } = yield* startStore({ keys: [newSwimKey()] }, "leased", "200ms")
+      const transfer = run("n1", "leader", "orders", "--transfer", "n3")
+      yield* eventually(run("n2", "drain", "n3"), ({ exit }) => Exit.isSuccess(exit))
+      assert.include(JSON.stringify((yield* transfer).exit), "n3 drains")
+      yield* eventually(run("n1", "members", "--json"), ({ out }) => out.includes("draining"))
+      yield* run("n2", "undrain", "n3")
+      const hands = yield* transfer
+      assert.match(hands.out, /^leader +db3$/m, JSON.stringify(hands))
+    }).pipe(Effect.scoped, quiet)
+  )
+
+  it.live("that failed is not the cause of the next election", () =>
+    Effect.gen(function* () {
+      const { run, world } = yield* startStore({ keys: [newSwimKey()] })
+      yield* world.script("orders", { _tag: "Unchanged" })
+      assert.strictEqual(codeOf(yield* run("n1", "leader", "orders", "--transfer", "n2")), 7)
+      yield* world.elect("orders", "db2")
+      const { out } = yield* eventually(run("n4", "history", "orders"), (ran) => ran.out.includes("db2"))
+      assert.match(out, /db2 +db1 +\d+ +elected$/m)
     }).pipe(Effect.scoped, quiet)
   )
 })

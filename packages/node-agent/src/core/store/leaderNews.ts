@@ -25,16 +25,31 @@ export const leaderChanges = (
   groups.flatMap(({ group, leader, term }) => {
     const from = before.get(group)
     if (leader === undefined || from === undefined || from === leader) return []
-    const cause = causeOf({ group, to: leader }, handOvers)
+    const cause = causeOf({ group, to: leader, term }, handOvers)
     return [{ group, from, to: leader, ...(term === undefined ? {} : { term }), ...(cause && { cause }) }]
   })
 
+/** The terms of a change, as far as they are known. */
+interface Terms {
+  readonly term?: number | undefined
+  /** The last term of the leader before. Default: the one before `term`. */
+  readonly fromTerm?: number | undefined
+}
+
 /** Why leadership went there: the latest of these hand-overs that asked for it, or let the engine choose. */
 export const causeOf = (
-  { group, to }: Pick<LeaderChange, "group" | "to">,
+  { group, to, ...terms }: Pick<LeaderChange, "group" | "to"> & Terms,
   handOvers: ReadonlyArray<HandOver>
 ): LeaderCause | undefined =>
-  handOvers.findLast((asked) => asked.group === group && (asked.to ?? to) === to)?.cause
+  handOvers.findLast((asked) => asked.group === group && (asked.to ?? to) === to && fitsTerms(asked, terms))
+    ?.cause
+
+/** A hand-over explains one change only: its target may also win an election a few seconds later. */
+const fitsTerms = (asked: HandOver, { fromTerm, term }: Terms): boolean => {
+  if (term === undefined) return true
+  if (asked.term !== undefined) return asked.term === term
+  return asked.fromTerm === undefined || asked.fromTerm === (fromTerm ?? term - 1)
+}
 
 /** One sentence for all groups that went the same way for the same cause. */
 export const leaderNews = (changes: ReadonlyArray<LeaderChange>): ReadonlyArray<string> =>

@@ -1,6 +1,12 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { leaderChanges, leaderNews, type Leaders, leadersOf } from "../../../src/core/store/leaderNews.ts"
+import {
+  causeOf,
+  leaderChanges,
+  leaderNews,
+  type Leaders,
+  leadersOf
+} from "../../../src/core/store/leaderNews.ts"
 import type { GroupView } from "../../../src/core/store/storeView.ts"
 import type { HandOver } from "../../../src/store/LeaderChange.ts"
 
@@ -15,6 +21,24 @@ const led = (leaders: Readonly<Record<string, string | undefined>>): ReadonlyArr
 
 const news = (before: Leaders, groups: ReadonlyArray<GroupView>, handOvers: ReadonlyArray<HandOver> = []) =>
   leaderNews(leaderChanges(before, groups, handOvers))
+
+describe("the cause of a change", () => {
+  const cause = { kind: "operator" }
+
+  it("is no hand-over that led to another term", () => {
+    const asked = [{ group: "a", to: "n2", term: 3, cause }]
+    assert.strictEqual(causeOf({ group: "a", to: "n2", term: 3 }, asked), cause)
+    assert.isUndefined(causeOf({ group: "a", to: "n2", term: 6 }, asked))
+    assert.strictEqual(causeOf({ group: "a", to: "n2" }, asked), cause, "an engine without terms")
+  })
+
+  it("is a hand-over with an unknown outcome only for the next leader", () => {
+    const asked = [{ to: "n2", fromTerm: 3, cause }]
+    assert.strictEqual(causeOf({ to: "n2", term: 4 }, asked), cause)
+    assert.isUndefined(causeOf({ to: "n2", term: 6 }, asked))
+    assert.strictEqual(causeOf({ to: "n2", term: 6, fromTerm: 3 }, asked), cause, "terms may jump")
+  })
+})
 
 describe("news of the store's leaders", () => {
   it("are none at the first look, nor while nothing changes", () => {
