@@ -47,7 +47,8 @@ const Messages = Schema.Array(
       run,
       yields: Schema.optionalKey(Schema.Boolean),
       asker: run,
-      rival: run
+      rival: run,
+      rivalMillis: Schema.optionalKey(millis.check(Schema.isGreaterThanOrEqualTo(0)))
     }),
     Schema.TaggedStruct("Release", { epoch, reserveFor: Schema.NullOr(NodeId), run })
   ])

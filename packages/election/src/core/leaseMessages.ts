@@ -57,6 +57,8 @@ export type LeaseAnswer = {
   readonly asker?: string
   /** Another process with the asker's id, which counts here instead, or runs beside it. */
   readonly rival?: string
+  /** In how many ms the acceptor forgets `rival`, if that has been silent since the asker appeared, as after a restart. */
+  readonly rivalMillis?: number
 }
 
 /** The sender will never hold `epoch` again; acceptors may keep their grant for `reserveFor` for a moment (R7, R8). */
@@ -70,6 +72,13 @@ export type LeaseRelease = {
 
 /** Any message of the protocol. */
 export type LeaseMessage = LeaseRequest | LeaseAnswer | LeaseRelease
+
+/**
+ * Whether the acceptor refuses bids for a reason that can last seconds and that its grant doesn't show. Each bid costs a term and a write to disk,
+ * so the asker waits for the answer to its next query instead.
+ */
+export const withholdsVote = ({ grant, verdict, yields }: LeaseAnswer): boolean =>
+  yields === true || verdict === "booting" || verdict === "reserved" || (verdict === "held" && grant === null)
 
 /** The highest epoch that a message speaks of. */
 export const epochIn = (message: LeaseMessage): number =>

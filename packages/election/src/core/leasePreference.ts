@@ -41,9 +41,10 @@ const voters = (state: LeasedQuorumState, nowMillis: number): ReadonlyArray<stri
     return process === undefined || votes(process, nowMillis, runTimingOf(state.timing))
   })
 
-/** Whether enough live members have, as far as this node knows, no vote out to somebody else. */
+/** Whether enough live members have, as far as this node knows, a vote to give it. */
 export const couldWin = (state: LeasedQuorumState, nowMillis: number): boolean => {
   const free = voters(state, nowMillis).filter((id) => {
+    if (state.peers.get(id)?.withholds === true) return false
     const grant = id === state.self ? activeGrant(state.acceptor, nowMillis) : state.peers.get(id)?.grant
     return grant === undefined || grant.holder === state.self || nowMillis >= grant.expiresAtMillis
   })

@@ -13,17 +13,32 @@ import {
   type Votes
 } from "./leasedQuorumState.ts"
 import { stopLeading } from "./leaseHolder.ts"
-import { epochIn, type LeaseMessage } from "./leaseMessages.ts"
+import { epochIn, type LeaseAnswer, type LeaseMessage } from "./leaseMessages.ts"
 import { contact } from "./liveness.ts"
 import { hearRun, type MemberRun, sameProcesses } from "./memberRuns.ts"
 
-/** What a peer said of another process with this node's id; it holds until the peer answers again, or is silent for long. */
+/**
+ * What a peer said of another process with this node's id; it holds until the process that said so answers again, or is silent for long.
+ *
+ * A report of this process's predecessor ends when the peer forgets the predecessor. In a rolling restart that peer stops next, and never takes
+ * its report back.
+ */
 export const toldRival = (
-  { timing }: LeasedQuorumState,
-  run: string | undefined,
+  { peers, timing }: LeasedQuorumState,
+  from: string,
+  { rival, rivalMillis = Infinity, run: toldBy = "" }: LeaseAnswer,
   nowMillis: number
-): PeerReport["rival"] =>
-  run === undefined ? undefined : { run, untilMillis: nowMillis + runTimingOf(timing).overMillis }
+): PeerReport["rival"] => {
+  if (rival !== undefined)
+    return {
+      run: rival,
+      toldBy,
+      untilMillis: nowMillis + Math.min(rivalMillis, runTimingOf(timing).overMillis)
+    }
+  // The peer may run twice too, and its other process may not hear the rival.
+  const told = peers.get(from)?.rival
+  return told !== undefined && told.toldBy !== toldBy && nowMillis < told.untilMillis ? told : undefined
+}
 
 /** Notes which process of a member sent this message. Also returns the process that now speaks for the member. */
 export const noteProcess = (
@@ -39,9 +54,17 @@ export const noteProcess = (
   const heard = { ...contact(known, nowMillis, before.timing.deadAfterMillis), process }
   let state: LeasedQuorumState = { ...before, contacts: new Map(before.contacts).set(from, heard) }
   if (known !== undefined && !sameProcesses(known.process, process))
-    state = spendEpochs(forgetVotes(state, from), state.highestEpoch)
+    state = spendEpochs(forgetVotes(forgetReadiness(state, from), from), state.highestEpoch)
   if (process.run !== run) state = spendEpochs(state, epochIn(message))
   return [state, process]
+}
+
+/** The member's last answer may be of a process that has ended. Leadership is not handed to the member until it says again that it is ready. */
+const forgetReadiness = (state: LeasedQuorumState, from: string): LeasedQuorumState => {
+  const report = state.peers.get(from)
+  return report === undefined
+    ? state
+    : { ...state, peers: new Map(state.peers).set(from, { ...report, seesQuorum: false }) }
 }
 
 /** A member has another process, or one more: a vote that it lent is relied upon no longer, as the other may lend it to another node. */

@@ -23,11 +23,12 @@ import {
   type LeaseAnswer,
   type LeaseMessage,
   type LeaseRelease,
-  type LeaseRequest
+  type LeaseRequest,
+  withholdsVote
 } from "./leaseMessages.ts"
 import { isWilling, preferredTo, successor } from "./leasePreference.ts"
 import { meetRival, noteProcess, toldRival } from "./leaseRival.ts"
-import { rivalOf, sameRuns, twoRuns, votes } from "./memberRuns.ts"
+import { predecessorLeftMillis, rivalOf, sameRuns, twoRuns, votes } from "./memberRuns.ts"
 import { hearConfig } from "./otherConfigs.ts"
 
 /** A node that just started, with the promise it had on disk (0 for none). */
@@ -226,7 +227,12 @@ const answerTo = (
   request: LeaseRequest,
   { nowMillis, verdict }: { readonly nowMillis: number; readonly verdict: LeaseAnswer["verdict"] }
 ): Step => {
-  const rival = rivalOf(state.contacts.get(from)?.process, request.run ?? "", runTimingOf(state.timing))
+  const { run = "" } = request
+  const process = state.contacts.get(from)?.process
+  const timing = runTimingOf(state.timing)
+  const rival = rivalOf(process, run, timing)
+  const rivalMillis = predecessorLeftMillis(process, run, nowMillis, timing)
+  const yields = yieldsVote(state, nowMillis)
   const answer: LeaseAnswer = {
     _tag: "Answer",
     kind: request.kind,
@@ -235,12 +241,13 @@ const answerTo = (
     verdict,
     promised: Math.max(state.acceptor.promised, state.spentEpoch),
     grant: reportGrant(state.acceptor, nowMillis),
-    seesQuorum: nowMillis >= state.acceptor.bootUntilMillis && seesQuorum(state, nowMillis),
+    seesQuorum: !yields && nowMillis >= state.acceptor.bootUntilMillis && seesQuorum(state, nowMillis),
     willing: isWilling(state, state.self, nowMillis),
     run: state.run,
     ...(request.run === undefined ? {} : { asker: request.run }),
     ...(rival === undefined ? {} : { rival }),
-    ...(yieldsVote(state, nowMillis) ? { yields: true } : {})
+    ...(rivalMillis === undefined ? {} : { rivalMillis }),
+    ...(yields ? { yields } : {})
   }
   return [state, [{ _tag: "Send", to: from, message: answer }]]
 }
@@ -271,7 +278,8 @@ const onAnswer = (state: LeasedQuorumState, from: string, answer: LeaseAnswer, n
       grant,
       seesQuorum: answer.seesQuorum,
       willing: answer.willing,
-      rival: toldRival(state, answer.rival, nowMillis)
+      withholds: withholdsVote(answer),
+      rival: toldRival(state, from, answer, nowMillis)
     })
   }
   const [next, effects] = countVerdict(told, from, answer, nowMillis)

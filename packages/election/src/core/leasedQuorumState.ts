@@ -67,8 +67,10 @@ export interface PeerReport {
   readonly grant: (GrantReport & { readonly expiresAtMillis: number }) | undefined
   readonly seesQuorum: boolean
   readonly willing: boolean
-  /** Another process with this node's id that the peer knows of, and until when that holds without being told again. */
-  readonly rival: { readonly run: string; readonly untilMillis: number } | undefined
+  /** It would refuse a bid of this node though its vote is not lent: see `withholdsVote`. */
+  readonly withholds: boolean
+  /** Another process with this node's id that the peer knows of, which of its processes said so, and until when that holds. */
+  readonly rival: { readonly run: string; readonly toldBy: string; readonly untilMillis: number } | undefined
 }
 
 /** When a member was heard from, and by which of its processes. */

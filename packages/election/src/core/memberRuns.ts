@@ -101,6 +101,22 @@ export const twoRuns = (
 export const rivalOf = (known: MemberRun | undefined, run: string, timing: RunTiming): string | undefined =>
   known === undefined || known.run === run ? twoRuns(known, timing)?.[1] : known.run
 
+/**
+ * In how many ms the process that speaks for the member is over, if it has been silent since `run` appeared. Undefined if the two were heard side
+ * by side, or if there is a third.
+ */
+export const predecessorLeftMillis = (
+  known: MemberRun | undefined,
+  run: string,
+  nowMillis: number,
+  { overMillis }: RunTiming
+): number | undefined =>
+  known?.rival?.run === run &&
+  known.rival.previous === undefined &&
+  known.heardMillis < known.rival.sinceMillis
+    ? known.heardMillis + overMillis - nowMillis
+    : undefined
+
 /** Whether two answers of `twoRuns` name the same processes. */
 export const sameRuns = (one: ReturnType<typeof twoRuns>, other: ReturnType<typeof twoRuns>): boolean =>
   one?.[0] === other?.[0] && one?.[1] === other?.[1]

@@ -92,3 +92,16 @@ it.each([
   assert.include(a.hear(6000, "b", request("b3", "bid", 1)), { verdict: "held", rival: "b2" })
   assert.include(a.hear(11_000, "b", request("b3", "bid", 2)), { verdict: "granted" }, "b2 is over too")
 })
+
+it("a warning of an elder holds until the process that gave it takes it back", () => {
+  const a = start("a", "a2")
+  const yields = () => a.hear(1000, "c", request("c1", "query"))
+  a.hear(1000, "b", answer("b1"))
+  a.hear(1000, "b", answer("b2", { rival: "a1" }))
+  a.hear(1000, "b", answer("b1"))
+  assert.propertyVal(yields(), "yields", true)
+
+  a.hear(1000, "b", answer("b1", { rival: "a1" }))
+  a.hear(1000, "b", answer("b1"))
+  assert.notProperty(yields(), "yields")
+})

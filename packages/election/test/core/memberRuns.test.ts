@@ -1,6 +1,14 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { hearRun, type MemberRun, rivalOf, runName, twoRuns, votes } from "../../src/core/memberRuns.ts"
+import {
+  hearRun,
+  type MemberRun,
+  predecessorLeftMillis,
+  rivalOf,
+  runName,
+  twoRuns,
+  votes
+} from "../../src/core/memberRuns.ts"
 
 const timing = { overMillis: 5200, besideMillis: 2000 }
 
@@ -12,6 +20,8 @@ const after = (...heard: ReadonlyArray<readonly [run: string, atMillis: number, 
   if (known === undefined) throw new Error("nobody was heard")
   return known
 }
+
+const left = (known: MemberRun) => predecessorLeftMillis(known, "3", 2000, timing)
 
 describe("the processes of a member", () => {
   it("a restarted one speaks for the member once the one before is over, and nobody calls it a double", () => {
@@ -45,6 +55,14 @@ describe("the processes of a member", () => {
     assert.strictEqual(known.run, "1")
     assert.isFalse(votes(known, 15_199, timing))
     assert.isTrue(votes(known, 15_200, timing))
+  })
+
+  it("a predecessor is over at a known moment; a process that is heard beside the new one is not", () => {
+    assert.strictEqual(left(after(["1", 0], ["3", 300], ["3", 2000])), 3200)
+    assert.isUndefined(left(after(["1", 0], ["3", 300], ["1", 1000], ["3", 2000])))
+    assert.isUndefined(left(after(["3", 0], ["1", 1000], ["3", 2000])))
+    assert.isUndefined(left(after(["1", 0], ["2", 300], ["3", 2000])))
+    assert.isUndefined(left(after(["3", 2000])))
   })
 
   it("names sort by their start", () => {
