@@ -58,6 +58,17 @@ const cloneBehindCut = <M, N extends Contender<M>>(world: World<M, N>): void => 
   cutBetween(world, bothWays([...beside, world.clone("a")], rest), cloneCutMillis)
 }
 
+/** Restarts one node after the other, twice, as for an upgrade. A leader hands over first, as it does on SIGTERM. */
+const rollingRestart = (apartMillis: number): Scenario =>
+  scripted(`rolling restart, ${apartMillis / 1000} s apart`, (world) => {
+    const firstMillis = world.now + world.random.between(0, 1000)
+    for (const [index, id] of [...world.members, ...world.members].entries()) {
+      const atMillis = firstMillis + index * apartMillis
+      world.at(atMillis, () => world.tell(id, (node, now) => node.stepDown(now, undefined)))
+      world.at(atMillis + 2 * stopMillisMax, () => restart(world, id, world.random.between(200, 1500)))
+    }
+  })
+
 /** What the store sends. */
 const answersOf = <M, N extends Contender<M>>(world: World<M, N>): ReadonlyArray<readonly [string, string]> =>
   world.members.map((id) => [storeId, id])
@@ -71,6 +82,8 @@ export const scenarios: ReadonlyArray<Scenario> = [
   scripted("a hands over", (world) => world.tell("a", (node, now) => node.stepDown(now, undefined))),
   scripted("a paused 10 s", (world) => world.pause("a", 10_000)),
   scripted("b restarts, a healthy", (world) => restart(world, "b", world.random.between(200, 3000))),
+  rollingRestart(5000),
+  rollingRestart(10_000),
   scripted("a,b split 30 s", (world) =>
     cutBetween(world, bothWays(["a", "b"], allBut(world, "a", "b")), 30_000)
   ),

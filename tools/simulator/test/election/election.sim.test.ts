@@ -51,7 +51,8 @@ describe("the leased quorum never has two leaders", () => {
 
   const rare = {
     "a clone that leads behind a cut is told so and stops": 796,
-    "the original comes back from behind a cut, and a voter remembers its last lease": 8214
+    "the original comes back from behind a cut, and a voter remembers its last lease": 8214,
+    "two nodes have clones behind cuts, and only one process of a voter knows of the other clone": 3467
   }
   for (const [name, seed] of Object.entries(rare))
     it(`also while ${name}`, () => {
@@ -129,6 +130,11 @@ describe("the leased quorum is quick", () => {
   it("hands over within three round trips and two writes to disk", () => {
     // A round trip is up to 5 ms, a write up to 5 ms.
     for (const gap of gaps("a hands over", 3)) assert.isAtMost(gap, 3 * 5 + 2 * 5)
+  })
+
+  it("leads through a rolling restart, with short gaps if a voter stops before the last one votes again", () => {
+    for (const gap of gaps("rolling restart, 10 s apart", 3)) assert.isAtMost(gap, 3 * 5 + 2 * 5)
+    for (const gap of gaps("rolling restart, 5 s apart", 3)) assert.isAtMost(gap, 2500)
   })
 
   it("follows a crashed leader within a lease and a heartbeat", () => {
