@@ -1,13 +1,14 @@
 /** Writes down what the blocks of an agent tell of themselves. */
 import type { Leadership } from "@coterie/election"
 import type { Decision, LocalityAction } from "@coterie/locality"
-import type { PeerRefusal, SwimNotice } from "@coterie/membership"
+import type { Member, PeerRefusal, SwimNotice } from "@coterie/membership"
 import { Effect, Stream } from "effect"
 
 import type { AgentBlocks } from "./AgentBlocks.ts"
+import { isMemberNews, nothingSaid, type Said } from "./core/memberNews.ts"
 import { causeOf } from "./core/store/leaderNews.ts"
 import type { EventLog } from "./EventLog.ts"
-import { isDraining } from "./memberLabels.ts"
+import { isDraining, versionLabel } from "./memberLabels.ts"
 
 type Blocks = AgentBlocks["Service"]
 
@@ -16,25 +17,34 @@ export const watchMembers = Effect.fnUntraced(function* (
   { record }: EventLog,
   { membership, swim }: Pick<Blocks, "membership" | "swim">
 ) {
-  const draining = new Set<string>()
-  yield* watch(membership.changes, ({ kind, member, previous, reason }) => {
-    const { id, state } = member
-    const drains = isDraining(member)
-    if (drains === draining.has(id))
-      return record({ _tag: "member", change: kind, member: id, from: previous, to: state, reason })
-    if (drains) draining.add(id)
-    else draining.delete(id)
-    return record({
-      _tag: "notice",
-      notice: drains ? "DrainBegan" : "DrainEnded",
-      reason: drains ? `${id} drains` : `${id} drains no longer`,
-      member: id
+  const said = new Map((yield* membership.members).map((member) => [member.id, saidBy(member)]))
+  yield* watch(
+    membership.changes,
+    Effect.fnUntraced(function* (change) {
+      const { kind, member, previous, reason } = change
+      const { id, state } = member
+      const [before, now] = [said.get(id) ?? nothingSaid, saidBy(member)]
+      said.set(id, now)
+      if (isMemberNews(change, before, now))
+        yield* record({ _tag: "member", change: kind, member: id, from: previous, to: state, reason })
+      if (now.drains !== before.drains)
+        yield* record({
+          _tag: "notice",
+          notice: now.drains ? "DrainBegan" : "DrainEnded",
+          reason: now.drains ? `${id} drains` : `${id} drains no longer`,
+          member: id
+        })
     })
-  })
+  )
   if (swim !== undefined)
     yield* watch(swim.notices, (notice) =>
       record({ _tag: "notice", notice: notice._tag, reason: explainNotice(notice), ...aboutWhom(notice) })
     )
+})
+
+const saidBy = (member: Member): Said => ({
+  isIntroduced: member.metadata[versionLabel] !== undefined,
+  drains: isDraining(member)
 })
 
 /** Records changes of the agents' leader and hand-overs of the engine's until the scope closes. */
