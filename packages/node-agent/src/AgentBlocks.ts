@@ -3,7 +3,7 @@ import type { ClusterLeader, ConsensusGroups, Election } from "@coterie/election
 import type { LeaderLocality } from "@coterie/locality"
 import type { ClusterKeyring, Membership, Reachability, Swim } from "@coterie/membership"
 import type { Decisions, Rebalancer, ShardDirectory } from "@coterie/rebalancer"
-import { Context } from "effect"
+import { Context, type Effect } from "effect"
 
 import type { AgentConfig } from "./AgentConfig.ts"
 import type { SlotBalance } from "./balance/SlotBalance.ts"
@@ -27,6 +27,8 @@ export class AgentBlocks extends Context.Service<
     readonly election: Election["Service"] | undefined
     /** The leadership of the election, asked for anywhere and answered by the leader; there when `election` is. */
     readonly clusterLeader: ClusterLeader | undefined
+    /** For how many ms this node has known no leader of the agents; 0 while it knows one. */
+    readonly leaderlessMillis?: Effect.Effect<number>
     /** What operators decided about the cluster; undefined where this node heeds no decisions. */
     readonly decisions?: Decisions["Service"] | undefined
     readonly consensusGroups: ConsensusGroups["Service"] | undefined

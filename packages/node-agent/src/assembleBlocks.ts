@@ -47,6 +47,7 @@ import { makeLeaderHistory } from "./store/LeaderHistory.ts"
 import { findOutsiders } from "./store/outsiders.ts"
 import { makeStoreWatch, type StoreWatchOptions } from "./store/StoreWatch.ts"
 import { swimRtt } from "./swimRtt.ts"
+import { timeLeaderless } from "./troubles.ts"
 import { udpEcho } from "./udpEcho.ts"
 import { makeDrainPaces, watchDrains } from "./watchDrains.ts"
 import { watchLeaders, watchMembers } from "./watchEvents.ts"
@@ -116,6 +117,7 @@ export const assembleBlocks = Effect.fn("assembleBlocks")(function* (parts: Agen
     events,
     election,
     clusterLeader,
+    leaderlessMillis: yield* timeLeaderless(election),
     decisions,
     consensusGroups,
     store,

@@ -1,30 +1,58 @@
 /** What is wrong around this agent: one sentence for each trouble, with what to do. `coterie status`, events and logs tell the same. */
-import { Effect } from "effect"
+import type { Election } from "@coterie/election"
+import { monotonicMillis } from "@coterie/membership"
+import { Duration, Effect, Stream } from "effect"
 
 import type { AgentBlocks } from "./AgentBlocks.ts"
 import { hasVote } from "./config/voters.ts"
-import { judge, type LostMajority, type Situation } from "./core/store/verdict.ts"
+import type { Verdict } from "./core/store/troubleNews.ts"
+import { judge, type NoLeader, type Situation } from "./core/store/verdict.ts"
+import { electionMillis } from "./core/store/watchPace.ts"
 import { quorumNow } from "./quorumNow.ts"
 
 type Blocks = AgentBlocks["Service"]
 
 /** The troubles, the worst first; empty when all is well. */
 export const findTroubles = Effect.fn("findTroubles")(function* (blocks: Blocks) {
-  return yield* troublesIn(blocks, yield* blocks.store?.situation ?? Effect.succeed(nothingSeen))
+  const { troubles } = yield* verdictOn(blocks, yield* situationOf(blocks))
+  return troubles.map(({ sentence }) => sentence)
 })
 
-/** The troubles, if the store is in this situation. */
-export const troublesIn = Effect.fnUntraced(function* (blocks: Blocks, situation: Situation) {
+/** What the agents see of the store. */
+export const situationOf = ({ store }: Pick<Blocks, "store">): Effect.Effect<Situation> =>
+  store?.situation ?? Effect.succeed({ sights: [], groups: [], gone: [] })
+
+/** The verdict, if the store is in this situation. */
+export const verdictOn = Effect.fnUntraced(function* (blocks: Blocks, situation: Situation) {
   const slots = yield* blocks.balance?.trouble ?? Effect.undefined
-  return [
-    ...judge(situation, yield* lostMajority(blocks, situation)),
-    ...(slots === undefined ? [] : [`valkey: ${slots}`])
-  ]
+  const { faults, troubles } = judge(situation, yield* noLeader(blocks, situation))
+  const ofSlots = slots === undefined ? [] : [{ sentence: `valkey: ${slots}`, faults: [] }]
+  return { faults, troubles: [...troubles, ...ofSlots] } satisfies Verdict
 })
 
-const nothingSeen: Situation = { sights: [], groups: [], gone: [] }
+/** Follows the election until the scope closes. The result tells for how many ms this node has known no leader. */
+export const timeLeaderless = Effect.fnUntraced(function* (election: Election["Service"] | undefined) {
+  let sinceMillis: number | undefined
+  yield* Stream.runForEach(election?.changes ?? Stream.empty, ({ leader }) =>
+    Effect.map(monotonicMillis, (nowMillis) => {
+      sinceMillis = leader === undefined ? (sinceMillis ?? nowMillis) : undefined
+    })
+  ).pipe(Effect.forkScoped({ startImmediately: true }))
+  return Effect.map(monotonicMillis, (nowMillis) => nowMillis - (sinceMillis ?? nowMillis))
+})
 
-const lostMajority = Effect.fnUntraced(function* (blocks: Blocks, { gone, sights }: Situation) {
+const isElectionOverdue = ({ config, leaderlessMillis = Effect.succeed(0) }: Blocks) =>
+  Effect.map(
+    leaderlessMillis,
+    (millis) =>
+      millis >
+      electionMillis({
+        leaseMillis: Duration.toMillis(config.election.lease),
+        heartbeatMillis: Duration.toMillis(config.membership.interval)
+      })
+  )
+
+const noLeader = Effect.fnUntraced(function* (blocks: Blocks, { gone, sights }: Situation) {
   const { config, election, membership } = blocks
   // Who is not let in, or votes under another name, has no majority for that reason.
   const isOutside = sights.some(({ outsiders = [] }) =>
@@ -32,7 +60,7 @@ const lostMajority = Effect.fnUntraced(function* (blocks: Blocks, { gone, sights
   )
   if (election === undefined || isOutside) return undefined
   const quorum = yield* quorumNow(election, blocks)
-  if (quorum.present) return undefined
+  if (quorum.present && !(yield* isElectionOverdue(blocks))) return undefined
   const missing = gone.map(({ id }) => id).filter((id) => hasVote(config, id))
-  return { alive: quorum.alive, needed: quorum.needed, missing } satisfies LostMajority
+  return { alive: quorum.alive, needed: quorum.needed, missing } satisfies NoLeader
 })

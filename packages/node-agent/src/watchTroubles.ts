@@ -3,11 +3,12 @@ import { Duration, Effect, Metric, Option } from "effect"
 
 import type { AgentBlocks } from "./AgentBlocks.ts"
 import { lastLeaders, leaderChanges, leaderNews, leadersOf } from "./core/store/leaderNews.ts"
+import { noteVerdict, noTroubles } from "./core/store/troubleNews.ts"
 import type { Situation } from "./core/store/verdict.ts"
 import { countEarlyLooks, restAfterLook } from "./core/store/watchPace.ts"
 import { reportStore } from "./store/storeMetrics.ts"
 import type { StoreNews, StoreWatch } from "./store/StoreWatch.ts"
-import { troublesIn } from "./troubles.ts"
+import { verdictOn } from "./troubles.ts"
 
 type Blocks = AgentBlocks["Service"] & { readonly store: StoreWatch & StoreNews }
 
@@ -42,31 +43,26 @@ const troubles = Metric.gauge("troubles", {
   description: "Troubles that `coterie status` names, as far as they last"
 })
 
-/**
- * Reports when a trouble begins and ends. A trouble counts after two looks in a row, so that a hand-over raises no alarm. Returns whether a
- * trouble awaits its second look.
- */
+/** Reports when a trouble begins and ends. Returns whether a trouble awaits its second look. */
 const makeTellTroubles = (blocks: Blocks) => {
   const { events } = blocks
-  let before: ReadonlySet<string> = new Set()
-  const told = new Set<string>()
+  let memory = noTroubles
   return Effect.fnUntraced(function* (situation: Situation) {
-    const now = new Set(yield* troublesIn(blocks, situation))
-    for (const trouble of now) {
-      if (told.has(trouble) || !before.has(trouble)) continue
-      told.add(trouble)
+    const [next, { began, count, ended, isUnconfirmed }] = noteVerdict(
+      memory,
+      yield* verdictOn(blocks, situation)
+    )
+    memory = next
+    for (const trouble of began) {
       yield* Effect.logWarning(trouble, { event: "trouble.began" })
       yield* events.record({ _tag: "notice", notice: "TroubleBegan", reason: trouble })
     }
-    for (const trouble of told) {
-      if (now.has(trouble)) continue
-      told.delete(trouble)
+    for (const trouble of ended) {
       yield* Effect.logInfo("a trouble is over", { event: "trouble.ended", trouble })
       yield* events.record({ _tag: "notice", notice: "TroubleEnded", reason: `over: ${trouble}` })
     }
-    before = now
-    yield* Metric.update(troubles, told.size)
-    return now.size > told.size
+    yield* Metric.update(troubles, count)
+    return isUnconfirmed
   })
 }
 

@@ -12,6 +12,10 @@ import { eventually } from "./swimFleet.ts"
 import { temporaryFolder } from "./temporaryFolder.ts"
 
 interface Trust {
+  /** Its `node.id`, where the other agent lists it under another one. */
+  readonly name?: string
+  /** Its own entry in its list. */
+  readonly listsItself?: (peer: { readonly id: string; readonly address: string }) => object
   readonly keys?: ReadonlyArray<string>
   readonly plaintext?: true
 }
@@ -24,12 +28,19 @@ const startPair = Effect.fnUntraced(function* (trusts: Readonly<Record<(typeof i
   const ports = yield* Effect.promise(() => freePorts(2))
   const peers = ids.map((id, index) => ({ id, address: `http://127.0.0.1:${ports[index]}` }))
   const start = Effect.fnUntraced(function* (id: (typeof ids)[number]) {
+    const { listsItself = (peer) => peer, name = id, ...trust } = trusts[id]
     const config = yield* configFrom({
       cluster: "test",
-      node: { id, stateFolder },
+      node: { id: name, stateFolder },
       api: { ops: "127.0.0.1:0" },
       peer: { listen: `127.0.0.1:${ports[ids.indexOf(id)]}` },
-      membership: { mode: "heartbeat", interval: "50ms", deadAfter: "1s", peers, ...trusts[id] },
+      membership: {
+        mode: "heartbeat",
+        interval: "50ms",
+        deadAfter: "1s",
+        peers: peers.map((peer) => (peer.id === id ? listsItself(peer) : peer)),
+        ...trust
+      },
       election: { strategy: "none" }
     })
     const services = yield* Layer.build(Agent.layer(config))
@@ -89,6 +100,26 @@ describe("agents on heartbeats with keys", () => {
         [yield* statesOf(n1), (yield* Effect.flip(n2.reachability.calls.call("n1", hello))).kind],
         ["alive dead", "refused"]
       )
+    }).pipe(Effect.scoped, quiet)
+  )
+
+  it.live.each([
+    {
+      listsItself: (peer: object) => ({ ...peer, id: "N2" }),
+      says: "agent n1 lives, and refuses this one (N2 is not among the configured members of n1): correct node.id or cluster here, or membership.peers there"
+    },
+    {
+      listsItself: ({ address }: { readonly address: string }) => ({
+        id: "n2",
+        address: address.replace("127.0.0.1", "localhost")
+      }),
+      says: "agent N2 lives in the place of n2: correct node.id there, or membership.peers everywhere"
+    }
+  ])("tell an agent with a wrong name so: $says", ({ listsItself, says }) =>
+    Effect.gen(function* () {
+      const keys = [newSwimKey()]
+      const { n2 } = yield* startPair({ n1: { keys }, n2: { keys, listsItself, name: "N2" } })
+      yield* eventually(findTroubles(n2), (troubles) => troubles.join() === says)
     }).pipe(Effect.scoped, quiet)
   )
 

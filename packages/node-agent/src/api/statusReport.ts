@@ -3,9 +3,10 @@ import type { Member, MemberState } from "@coterie/membership"
 import { DateTime, Duration, Effect, Option, Stream } from "effect"
 
 import { AgentBlocks } from "../AgentBlocks.ts"
+import { hasTrouble } from "../core/store/replicaHealth.ts"
 import { Health } from "../Health.ts"
 import { quorumNow } from "../quorumNow.ts"
-import { findTroubles } from "../troubles.ts"
+import { situationOf, verdictOn } from "../troubles.ts"
 import { version } from "../version.ts"
 import type { GroupsReport, StatusReport } from "./responses.ts"
 import { asOfSights } from "./storeReport.ts"
@@ -16,7 +17,11 @@ export const statusReport = Effect.fnUntraced(function* (
 ) {
   const blocks = yield* AgentBlocks
   const { config, locality, membership, store } = blocks
-  const [groups, problems] = yield* Effect.all([readGroups, findTroubles(blocks)], { concurrency: 2 })
+  const [groups, kept] = yield* Effect.all([readGroups, situationOf(blocks)], { concurrency: 2 })
+  // The kept situation may be from just before the engine failed. The verdict must not miss what this very answer has seen.
+  const isOutdated = hasFailed(groups) && kept.sights.slice(0, 1).every((own) => !hasTrouble(own))
+  const situation = isOutdated && store !== undefined ? yield* store.lookAgain : kept
+  const problems = (yield* verdictOn(blocks, situation)).troubles.map(({ sentence }) => sentence)
   const health = yield* Health
   const members = yield* membership.members
   const election = yield* electionReport
@@ -26,7 +31,7 @@ export const statusReport = Effect.fnUntraced(function* (
     cluster: config.cluster,
     node: config.node.id,
     version,
-    asOf: yield* asOfSights((yield* store?.situation ?? Effect.succeed({ sights: [] })).sights),
+    asOf: yield* asOfSights(situation.sights),
     uptimeMs: Duration.toMillis(yield* health.uptime),
     problems,
     membership: { mode: config.membership.mode, ...countStates(members) },
@@ -42,6 +47,9 @@ export const statusReport = Effect.fnUntraced(function* (
     decided: yield* decidedReport
   } satisfies StatusReport
 })
+
+const hasFailed = ({ error, groups }: GroupsReport): boolean =>
+  error !== undefined || groups.some((group) => group.error !== undefined)
 
 const electionReport = Effect.gen(function* () {
   const blocks = yield* AgentBlocks

@@ -16,7 +16,7 @@ import { answerProbes, askUnknown } from "./askReplicas.ts"
 import { type EndHandOver, makeHandOvers } from "./handOvers.ts"
 import { makeKeptSights } from "./keptSights.ts"
 import type { HandOver } from "./LeaderChange.ts"
-import { goneAgents, silentAgents } from "./otherSights.ts"
+import { goneAgents, refusingAgents, silentAgents } from "./otherSights.ts"
 import { makeOwnSight, type OwnSightOptions, seatedSelf } from "./ownSight.ts"
 import { shareSight } from "./sharedSight.ts"
 import type { AgentSight, Outsider } from "./StoreSight.ts"
@@ -28,6 +28,8 @@ export interface StoreWatch {
    * without an engine are asked after news, and every few minutes.
    */
   readonly situation: Effect.Effect<Situation>
+  /** Like `situation`, but reads the engine node beside this agent anew: for a caller that has just seen it fail. */
+  readonly lookAgain: Effect.Effect<Situation>
   /** The agent that decides about what the replica beside this one leads; another one only where several sit beside it. */
   decidingAgent(status: GroupStatus): Effect.Effect<string>
   /** Tells the other agents that this one asks for a hand-over, so that all know the cause when they see the next leader. */
@@ -66,12 +68,12 @@ const maxAge = Duration.seconds(1)
 export const makeStoreWatch = Effect.fnUntraced(function* (options: StoreWatchOptions) {
   const { allCalls, calls, groups, heartbeat, membership, outsiders } = options
   const asked = makeHandOvers()
-  const { ask, fresh, freshUnlessBlank, known, nextNews, noteNews, places } = yield* makeKeptSights(
+  const { ask, fresh, freshUnlessBlank, known, nextNews, noteNews, places, refusals } = yield* makeKeptSights(
     calls,
     membership,
     maxAge
   )
-  const { own } = yield* shareSight({
+  const { forget: forgetOwn, own } = yield* shareSight({
     calls: allCalls,
     readEngine: makeOwnSight(options),
     outsiders,
@@ -88,14 +90,18 @@ export const makeStoreWatch = Effect.fnUntraced(function* (options: StoreWatchOp
   const situationWith = Effect.fnUntraced(function* (others: Effect.Effect<ReadonlyArray<AgentSight>>) {
     const [first, rest, away] = yield* Effect.all([own, others, gone], { concurrency: "unbounded" })
     const sights = [first, ...rest]
-    const silent = silentAgents(yield* membership.members, rest, places)
+    const members = yield* membership.members
+    const unheard = [...refusingAgents(members, refusals), ...silentAgents(members, rest, places)]
     const told = healthsIn(sights)
     const found = yield* askUnknown({ calls, groups }, sights, told)
-    return { sights, groups: viewStore(sights, new Map([...found, ...told])), gone: [...away, ...silent] }
+    return { sights, groups: viewStore(sights, new Map([...found, ...told])), gone: [...away, ...unheard] }
   })
 
+  const { forget, get: situation } = yield* makeSteadyCache(situationWith(freshUnlessBlank), maxAge)
+
   return {
-    situation: (yield* makeSteadyCache(situationWith(freshUnlessBlank), maxAge)).get,
+    situation,
+    lookAgain: forgetOwn.pipe(Effect.andThen(forget), Effect.andThen(situation)),
     fresh: situationWith(fresh),
     known: situationWith(known),
     nextNews,

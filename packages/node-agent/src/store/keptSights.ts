@@ -16,13 +16,16 @@ export const makeKeptSights = Effect.fnUntraced(function* (
   maxAge: Duration.Duration
 ) {
   const places = new Map<string, ReadonlyArray<string>>()
+  const refusals = new Map<string, string>()
   let kept: { readonly sights: Sights; readonly untilMillis: number } | undefined
   let newsCount = 0
   const unread = Latch.makeUnsafe()
 
   const ask = Effect.gen(function* () {
     const newsBefore = newsCount
-    const { asked, sights } = yield* askForSights(calls, membership)
+    const { asked, refusing, sights } = yield* askForSights(calls, membership)
+    refusals.clear()
+    for (const { id, refusal } of refusing) refusals.set(id, refusal)
     for (const sight of sights) places.set(sight.agent, replicasBeside(sight))
     const untilMillis = (yield* monotonicMillis) + keptMillis(sights, asked, yield* Random.next)
     // A hint may overtake the answer that it outdates.
@@ -63,6 +66,8 @@ export const makeKeptSights = Effect.fnUntraced(function* (
     freshUnlessBlank: withKept(askUnlessBlank),
     /** The replicas beside each agent when it was heard last. */
     places,
+    /** Why agents refused this one when they were asked last. */
+    refusals,
     noteNews,
     /** Waits until there has been news since it last returned. */
     nextNews: Effect.asVoid(Effect.andThen(unread.await, unread.close))

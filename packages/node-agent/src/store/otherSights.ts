@@ -43,7 +43,7 @@ export const askForSights = Effect.fnUntraced(function* (
   except: ReadonlySet<string> = new Set()
 ) {
   const others = (yield* membership.members).filter(({ id }) => id !== membership.self && !except.has(id))
-  const sights = yield* Effect.forEach(
+  const answers = yield* Effect.forEach(
     others.filter(({ state }) => state === "alive" || state === "suspect"),
     ({ id, state }) =>
       state === "suspect"
@@ -51,7 +51,13 @@ export const askForSights = Effect.fnUntraced(function* (
         : Effect.raceFirst(askForSight(calls, id, answerTimeout), untilDoubted(membership, id)),
     { concurrency: askedAtOnce }
   )
-  return { asked: sights.length, sights: sights.filter((sight) => sight !== undefined) }
+  const heard = answers.filter((answer) => answer !== undefined)
+  return {
+    asked: answers.length,
+    sights: heard.filter((answer) => "groups" in answer),
+    /** Members that refuse this agent for its name. They count as alive all the same, because their own heartbeats arrive. */
+    refusing: heard.filter((answer) => "refusal" in answer)
+  }
 })
 
 /** Ends when the member is no longer taken for alive, so that nobody waits for an agent that was killed. */
@@ -67,13 +73,16 @@ const askForSight = Effect.fnUntraced(function* (
   calls: PeerCalls["Service"],
   agent: string,
   timeout: Duration.Duration
-) {
+): Effect.fn.Return<AgentSight | { readonly id: string; readonly refusal: string } | undefined> {
   const askedAtMillis = yield* monotonicMillis
   const question = { payload: withHint, timeout, replyBytesMax: sightBytesMax }
   const told = yield* calls
     .call(agent, { name: sightCall, ...question })
     .pipe(Effect.flatMap(decodeSight), Effect.result)
-  if (Result.isFailure(told)) return undefined
+  if (Result.isFailure(told)) {
+    const refusal = told.failure._tag === "CallFailed" ? refusalForName(told.failure) : undefined
+    return refusal === undefined ? undefined : { id: agent, refusal }
+  }
   const { ageMs, ...sight } = told.success
   return { ...sight, agent, seenAtMillis: askedAtMillis - ageMs } satisfies AgentSight
 })
@@ -103,8 +112,9 @@ export const goneAgents = (
         ? Effect.succeed(gone)
         : Effect.match(calls.call(gone.id, { name: sightCall, payload: null, timeout: strangerTimeout }), {
             onSuccess: () => gone,
-            onFailure: ({ detail, kind }: CallFailed) => {
-              if (kind === "refused") return { ...gone, refuses: true }
+            onFailure: (failure) => {
+              const { detail, kind } = failure
+              if (kind === "refused") return { ...gone, refuses: true, refusal: refusalForName(failure) }
               return strangerKinds.has(kind) ? { ...gone, instead: detail } : gone
             }
           }),
@@ -126,6 +136,24 @@ export const silentAgents = (
     return state !== "suspect" || replicas === undefined || sights.some(({ agent }) => agent === id)
       ? []
       : [{ id, address, state: "dead", replicas }]
+  })
+
+/** The reason of a refusal for this agent's id or cluster. Only its text tells it from a refusal for a key. */
+const refusalForName = ({ detail, kind }: CallFailed): string | undefined =>
+  kind === "refused" && /is not among the configured members|the sender belongs to/.test(detail)
+    ? detail
+    : undefined
+
+/** Members that still count as alive, and refuse this agent. `refusals` are their reasons, by id. */
+export const refusingAgents = (
+  members: ReadonlyArray<Member>,
+  refusals: ReadonlyMap<string, string>
+): ReadonlyArray<GoneAgent> =>
+  members.flatMap(({ address, id, state }) => {
+    const refusal = refusals.get(id)
+    return refusal === undefined || state === "dead" || state === "left"
+      ? []
+      : [{ id, address, state: "dead", replicas: [], refuses: true, refusal }]
   })
 
 /** Kinds of `CallFailed` that mean that somebody else lives there. */

@@ -16,7 +16,8 @@ const eventsLookedAt = 1000
 
 /** Each with what to do about it. When this node itself is not let in it knows of no other. */
 export const findOutsiders = Effect.fnUntraced(function* ({ config, events, membership, swim }: Witnesses) {
-  if (swim === undefined) return []
+  // Heartbeats admit listed peers only, so only this node can be a member under a wrong name.
+  if (swim === undefined) return misnamed(config.membership.peers, yield* livingIn(membership))
   const recent = yield* events.recent({ limit: eventsLookedAt, maxAgeMillis: refusalMaxAgeMillis })
   const notices = recent.filter((event) => event._tag === "notice")
   const refusal = notices.findLast(({ notice }) => notice === "JoinFailed")
@@ -24,7 +25,7 @@ export const findOutsiders = Effect.fnUntraced(function* ({ config, events, memb
   const isRefused = lastJoin === "refused" || lastJoin === "name_conflict"
   if (isRefused && refusal !== undefined && (yield* swim.size) === 1)
     return [{ id: membership.self, detail: refusal.reason }]
-  const living = (yield* membership.members).filter(({ state }) => state === "alive")
+  const living = yield* livingIn(membership)
   const replaced = misnamed(config.membership.peers, living)
   const refused = notices.flatMap(({ address, member, notice, reason }) =>
     notice !== "PeerRefused" || [...living, ...replaced].some(({ id }) => id === member)
@@ -33,6 +34,9 @@ export const findOutsiders = Effect.fnUntraced(function* ({ config, events, memb
   )
   return [...refused, ...replaced]
 })
+
+const livingIn = ({ members }: Witnesses["membership"]) =>
+  Effect.map(members, (all) => all.filter(({ state }) => state === "alive"))
 
 /** A stranger comes from another port each time, which would make it another trouble. */
 const withoutPort = (reason: string, address = ""): string =>
@@ -43,9 +47,11 @@ const misnamed = (
   peers: ReadonlyArray<{ readonly id: string; readonly address?: string }>,
   living: ReadonlyArray<Member>
 ): ReadonlyArray<Outsider> => {
-  const unlisted = living.filter(({ id }) => peers.every((peer) => peer.id !== id))
+  const listed = new Set(peers.map(({ id }) => id))
+  const alive = new Set(living.map(({ id }) => id))
+  const unlisted = living.filter(({ id }) => !listed.has(id))
   return peers.flatMap(({ address, id }) => {
-    if (living.some((member) => member.id === id)) return []
+    if (alive.has(id)) return []
     const instead = unlisted.find(
       (member) =>
         member.id.toLowerCase() === id.toLowerCase() || (address !== undefined && member.address === address)

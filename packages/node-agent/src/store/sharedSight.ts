@@ -22,7 +22,7 @@ export interface SharedSightParts {
 
 const encodeSight = Schema.encodeEffect(ToldSight)
 
-/** Keeps reading the engine and answers the others until the scope closes. `own` is at most `maxAge` old. */
+/** Keeps reading the engine and answers the others until the scope closes. `own` is at most `maxAge` old; after `forget` it is new. */
 export const shareSight = Effect.fnUntraced(function* (parts: SharedSightParts) {
   const hints = yield* makeChangeHints(parts.calls, hintCall)
   let gist: string | undefined
@@ -42,7 +42,7 @@ export const shareSight = Effect.fnUntraced(function* (parts: SharedSightParts) 
       yield* Effect.uninterruptible(Effect.andThen(hints.send, parts.onChange))
     return sight
   })
-  const { get: seen } = yield* makeSteadyCache(Effect.tap(read, putOff), parts.maxAge)
+  const { forget, get: seen } = yield* makeSteadyCache(Effect.tap(read, putOff), parts.maxAge)
   const own = Effect.zipWith(seen, parts.handOvers, (sight, handOvers): AgentSight =>
     handOvers.length === 0 ? sight : { ...sight, handOvers }
   )
@@ -61,5 +61,5 @@ export const shareSight = Effect.fnUntraced(function* (parts: SharedSightParts) 
     nowMillis < dueMillis ? Effect.sleep(Math.ceil(dueMillis - nowMillis)) : Effect.flatMap(seen, putOff)
   )
   yield* Effect.forkScoped(Effect.forever(readWhenDue, { disableYield: true }))
-  return { own }
+  return { own, forget }
 })

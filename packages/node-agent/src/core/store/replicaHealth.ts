@@ -27,6 +27,10 @@ export const ownReplica = ({
 }: Pick<GroupSight, "nonVoters" | "self" | "voters">): ReplicaName | undefined =>
   [...voters, ...nonVoters].find(({ id }) => id === self)
 
+/** Whether the agent failed to read its engine, or one of its groups. */
+export const hasTrouble = ({ groups, trouble }: AgentSight): boolean =>
+  trouble !== undefined || groups.some((group) => group.trouble !== undefined)
+
 /**
  * What the agents say about the replicas beside them. One that shows any of its groups answers; one that refuses the login may answer
  * others.

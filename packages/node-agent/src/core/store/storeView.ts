@@ -14,6 +14,8 @@ export interface ReplicaView extends ReplicaName {
   /** Expected ms of a write with this replica as leader. */
   readonly costMillis?: number | undefined
   readonly version?: string | undefined
+  /** The last log entry that it has applied. */
+  readonly position?: number | undefined
   /** Log entries that the leader has applied and this replica has not; both were looked at within a second or so. */
   readonly lag?: number | undefined
 }
@@ -80,6 +82,7 @@ const viewGroup = (group: string, readings: ReadonlyArray<Reading>, healths: Hea
       agents: there.map(({ agent }) => agent).toSorted(),
       costMillis: costs?.[id],
       version,
+      position: applied,
       lag: written === undefined || applied === undefined ? undefined : Math.max(0, written - applied)
     }
   }

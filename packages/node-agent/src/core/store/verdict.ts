@@ -2,9 +2,11 @@
 import type { AgentSight } from "../../store/StoreSight.ts"
 import { listed, someOf } from "../listed.ts"
 import { besideOf } from "../planNodes.ts"
-import { judgeGroups } from "./groupVerdict.ts"
+import { groupFaults, groupTroubles } from "./groupVerdict.ts"
+import { hasTrouble } from "./replicaHealth.ts"
 import { type Doubled, doubledIn } from "./seats.ts"
 import type { GroupView, ReplicaView } from "./storeView.ts"
+import { fault, type Trouble, type Verdict } from "./troubleNews.ts"
 
 /** An agent that takes part no longer. */
 export interface GoneAgent {
@@ -15,8 +17,10 @@ export interface GoneAgent {
   readonly replicas: ReadonlyArray<string>
   /** What answers at its address, if it is not the agent, such as "N1 lives there, not n1". */
   readonly instead?: string | undefined
-  /** It lives, and refuses what this node says, as it has no key in common with it. */
+  /** It lives, and refuses what this node says. */
   readonly refuses?: boolean | undefined
+  /** Why it refuses, unless the two have no key in common. */
+  readonly refusal?: string | undefined
 }
 
 /** What a verdict rests on. */
@@ -27,8 +31,8 @@ export interface Situation {
   readonly gone: ReadonlyArray<GoneAgent>
 }
 
-/** The election among the agents has no majority. */
-export interface LostMajority {
+/** The agents have no leader: for want of a majority, or for longer than an election takes. */
+export interface NoLeader {
   /** Voters that answer, and how many a majority takes. */
   readonly alive: number
   readonly needed: number
@@ -36,11 +40,9 @@ export interface LostMajority {
   readonly missing: ReadonlyArray<string>
 }
 
-/** The troubles, the worst first; empty when all is well. */
-export const judge = (
-  { gone, groups, sights }: Situation,
-  lostMajority?: LostMajority
-): ReadonlyArray<string> => {
+/** The troubles, and the faults behind them. */
+export const judge = (situation: Situation, noLeader?: NoLeader): Verdict => {
+  const { gone, groups, sights } = situation
   const agents = [...gone, ...sights.map(({ address, agent }) => ({ id: agent, address }))]
   const beside = besideOf(agents)
   const replicas = [
@@ -55,23 +57,59 @@ export const judge = (
       .toSorted((a, b) => (a.detail < b.detail ? 1 : -1))
       .map(({ detail, id = detail }) => [id, detail])
   )
-  return [
-    ...judgeGroups(groups),
-    ...outsiders.values(),
-    ...(lostMajority === undefined ? [] : [leaderless(lostMajority)]),
-    ...sights.flatMap((sight) => unreadable(sight, placeOf)),
-    ...strangers(groups),
-    ...doubledIn(sights).map(doubled),
-    ...gone.flatMap((agent) =>
-      outsiders.has(agent.id) ? [] : abandoned(agent, placeOf(agent.id, agent.replicas))
+  // The others refuse an agent that has a wrong name, and that name is the one thing to correct.
+  const isMisnamed = sights[0]?.outsiders?.some(({ instead }) => instead === sights[0]?.agent) === true
+  const unexplained = gone.filter(
+    ({ id, refuses }) => !outsiders.has(id) && !(isMisnamed && refuses === true)
+  )
+  const troubles = [
+    ...groupTroubles(groups),
+    ...[...outsiders].flatMap(([id, detail]) => about([detail], fault("goneAgent", id))),
+    ...about(noLeader === undefined ? [] : leaderless(noLeader, gone), fault("noAgentLeader")),
+    ...sights.flatMap((sight) => about(unreadable(sight, placeOf), fault("unreadEngine", sight.agent))),
+    ...about([...strangers(groups), ...doubledIn(sights).map(doubled)]),
+    ...unexplained.flatMap((agent) =>
+      about(abandoned(agent, placeOf(agent.id, agent.replicas)), fault("goneAgent", agent.id))
     )
   ]
+  const faults = [
+    ...groups.flatMap(groupFaults),
+    ...agentFaults(situation, [...outsiders.keys()]),
+    ...(noLeader === undefined ? [] : [fault("noAgentLeader")])
+  ]
+  return { troubles, faults: new Set(faults) }
 }
 
-const leaderless = ({ alive, missing, needed }: LostMajority): string => {
-  const count = needed - alive
-  const remedy = missing.length === 0 ? "" : `: start ${someOf(missing, count)}`
-  return `the agents have no leader, as ${alive} of them ${alive === 1 ? "answers" : "answer"} and ${needed} are needed${remedy}`
+const about = (sentences: ReadonlyArray<string>, ...faults: ReadonlyArray<string>): ReadonlyArray<Trouble> =>
+  sentences.map((sentence) => ({ sentence, faults }))
+
+/** An agent that is gone reads no engine either. */
+const agentFaults = (
+  { gone, sights }: Situation,
+  outsiders: ReadonlyArray<string>
+): ReadonlyArray<string> => [
+  ...[...gone.map(({ id }) => id), ...outsiders].flatMap((id) => [
+    fault("goneAgent", id),
+    fault("unreadEngine", id)
+  ]),
+  ...sights.filter(hasTrouble).map(({ agent }) => fault("unreadEngine", agent))
+]
+
+const leaderless = (
+  { alive, missing, needed }: NoLeader,
+  gone: ReadonlyArray<GoneAgent>
+): ReadonlyArray<string> => {
+  const inquire = "run coterie why leader, which says what each voter waits for"
+  if (alive >= needed) return [`the agents have no leader, though enough of them answer: ${inquire}`]
+  // A voter that runs needs no start, and its own sentence has the remedy.
+  const running = gone.filter(({ instead, refuses }) => refuses === true || instead !== undefined)
+  const stopped = missing.filter((voter) => running.every(({ id }) => id !== voter))
+  const count = needed - alive - (missing.length - stopped.length)
+  if (count <= 0) return []
+  const remedy = stopped.length === 0 ? inquire : `start ${someOf(stopped, count)}`
+  return [
+    `the agents have no leader, as ${alive} of them ${alive === 1 ? "answers" : "answer"} and ${needed} are needed: ${remedy}`
+  ]
 }
 
 const isSilent = ({ answers }: ReplicaView): boolean => answers === false
@@ -111,11 +149,15 @@ const doubled = ({ decides, idle, replica }: Doubled): string => {
 }
 
 const abandoned = (
-  { id, instead, refuses = false, state }: GoneAgent,
+  { id, instead, refusal, refuses = false, state }: GoneAgent,
   place: ReadonlyArray<ReplicaView>
 ): ReadonlyArray<string> => {
   if (instead !== undefined)
     return [`agent ${id} is not at its address (${instead}): correct node.id there, or membership.peers here`]
+  if (refusal !== undefined)
+    return [
+      `agent ${id} lives, and refuses this one (${refusal}): correct node.id or cluster here, or membership.peers there`
+    ]
   if (refuses)
     return [
       `agent ${id} lives, and refuses what this one says: give both a key in common (membership.keys_file)`

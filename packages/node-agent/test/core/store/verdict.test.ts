@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { judge, type Situation } from "../../../src/core/store/verdict.ts"
+import { judge, type NoLeader, type Situation } from "../../../src/core/store/verdict.ts"
 import { blind, gone, replica, sight, situation } from "./sights.ts"
 
 const all = [sight("n1"), sight("n2"), sight("n3")]
@@ -122,14 +122,36 @@ const cases: ReadonlyArray<readonly [string, Situation, ReadonlyArray<string>]> 
   ]
 ]
 
+const sentences = (found: Situation, noLeader?: NoLeader) =>
+  judge(found, noLeader).troubles.map(({ sentence }) => sentence)
+
 describe("the verdict on a store", () => {
   it.each(cases)("when %s", (_, found, verdict) => {
-    assert.deepStrictEqual(judge(found), verdict)
+    assert.deepStrictEqual(sentences(found), verdict)
+  })
+
+  it("does not ask to start agents that run and refuse this one", () => {
+    const away = [gone("n2", { refuses: true }), gone("n3", { refuses: true })]
+    assert.deepStrictEqual(
+      sentences(situation([], { away }), { alive: 1, needed: 2, missing: ["n2", "n3"] }),
+      ["n2", "n3"].map(
+        (id) =>
+          `agent ${id} lives, and refuses what this one says: give both a key in common (membership.keys_file)`
+      )
+    )
+  })
+
+  it("rests on a view that has each replica's position", () => {
+    const { groups } = situation([sight("n1", "n1", { applied: 9 }), sight("n2", "n2", { applied: 7 })])
+    assert.deepStrictEqual(
+      groups[0]?.replicas.map(({ position }) => position),
+      [9, 7, undefined]
+    )
   })
 
   it("when the agents have no majority", () => {
     const lost = { alive: 1, needed: 2, missing: ["n2", "n3"] }
-    assert.deepStrictEqual(judge(situation([]), lost), [
+    assert.deepStrictEqual(sentences(situation([]), lost), [
       "the agents have no leader, as 1 of them answers and 2 are needed: start n2 or n3"
     ])
   })

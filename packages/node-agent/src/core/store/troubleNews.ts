@@ -1,0 +1,72 @@
+/** When a trouble begins and when it is over. A worse trouble may replace its sentence in `status`; that does not end it. */
+
+/** A trouble: its sentence, and the faults that it reports. */
+export interface Trouble {
+  readonly sentence: string
+  /** Keys made by `fault`. Without any, the trouble is over when `status` drops its sentence. */
+  readonly faults: ReadonlyArray<string>
+}
+
+/** What is wrong at one moment. */
+export interface Verdict {
+  /** The worst first; empty when all is well. */
+  readonly troubles: ReadonlyArray<Trouble>
+  /** Every fault that lasts, also those that no sentence reports. */
+  readonly faults: ReadonlySet<string>
+}
+
+/** The key of a fault. `subject` is a replica, a group or an agent. */
+export const fault = (
+  kind: "silentReplica" | "noQuorum" | "noGroupLeader" | "goneAgent" | "unreadEngine" | "noAgentLeader",
+  subject = ""
+): string => `${kind} ${subject}`
+
+/** What a watch remembers between two looks. */
+export interface TroubleMemory {
+  /** Sentences of the last look. */
+  readonly seen: ReadonlySet<string>
+  /** Troubles that began and are not over, oldest first. */
+  readonly open: ReadonlyArray<Trouble>
+}
+
+/** The memory before the first look. */
+export const noTroubles: TroubleMemory = { seen: new Set(), open: [] }
+
+/** What one look adds. */
+export interface TroubleNews {
+  readonly began: ReadonlyArray<string>
+  readonly ended: ReadonlyArray<string>
+  /** Lasting troubles that `status` names. At least 1 while a new sentence replaces an open one. */
+  readonly count: number
+  /** A trouble awaits its second look. */
+  readonly isUnconfirmed: boolean
+}
+
+/** Replaced troubles that stay open at most: an engine's error text may differ each time. */
+const replacedMax = 100
+
+/** Takes in one look. A trouble begins at its second look in a row, so that a hand-over raises no alarm. */
+export const noteVerdict = (
+  { open, seen }: TroubleMemory,
+  { faults, troubles }: Verdict
+): readonly [TroubleMemory, TroubleNews] => {
+  const now = new Set(troubles.map(({ sentence }) => sentence))
+  const told = new Set(open.map(({ sentence }) => sentence))
+  const untold = troubles.filter(({ sentence }) => !told.has(sentence))
+  const began = untold.filter(({ sentence }) => seen.has(sentence))
+  const named = [...open.filter(({ sentence }) => now.has(sentence)), ...began]
+  const dropped = open.filter(({ sentence }) => !now.has(sentence))
+  // When `status` says ok, events must agree, even if nobody can tell about some replica.
+  const replaced = dropped
+    .filter((trouble) => now.size > 0 && trouble.faults.some((key) => faults.has(key)))
+    .slice(-replacedMax)
+  return [
+    { seen: now, open: [...replaced, ...named] },
+    {
+      began: began.map(({ sentence }) => sentence),
+      ended: dropped.filter((trouble) => !replaced.includes(trouble)).map(({ sentence }) => sentence),
+      count: Math.max(named.length, Math.min(1, replaced.length)),
+      isUnconfirmed: untold.length > began.length
+    }
+  ]
+}
