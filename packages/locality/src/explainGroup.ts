@@ -138,7 +138,7 @@ const causeOf = Match.typeTags<StayReason, string>()({
     `${nearest} is ${shown(nearestMillis)} ms away, up to ${shown(thresholdMillis)} ms are near enough`,
   cooldown: ({ remainingMillis }) => `cooldown${left(remainingMillis)}`,
   paused: () => "paused, until an operator resumes it",
-  noSpare: ({ alive, needed }) => `no voter to spare, ${alive} alive, ${needed} needed`,
+  noSpare: ({ alive, needed }) => `no voter to spare: ${alive} answer, a move needs ${needed}`,
   noTarget: ({ detail }) => detail,
   insufficientData: ({ links, remainingMillis }) =>
     remainingMillis === undefined

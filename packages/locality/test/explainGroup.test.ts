@@ -56,7 +56,10 @@ const reasons: {
   ],
   cooldown: [{ _tag: "cooldown", ...waiting, remainingMillis: 599_000 }, `${better} cooldown, 10 min left`],
   paused: [{ _tag: "paused" }, `${better} paused, until an operator resumes it`],
-  noSpare: [{ _tag: "noSpare", alive: 3, needed: 4 }, `${better} no voter to spare, 3 alive, 4 needed`],
+  noSpare: [
+    { _tag: "noSpare", alive: 3, needed: 4 },
+    `${better} no voter to spare: 3 answer, a move needs 4`
+  ],
   noTarget: [
     { _tag: "noTarget", detail: "every other voter is away" },
     `${better} every other voter is away`

@@ -30,7 +30,7 @@ const describeReason = Match.typeTags<StayReason, string>()({
   cooldown: ({ remainingMillis, target }) =>
     `would move to ${target}, cooling down for ${shortDuration(remainingMillis)}`,
   paused: () => "the agent is paused",
-  noSpare: ({ alive, needed }) => `no voter to spare, ${alive} alive, ${needed} needed`,
+  noSpare: ({ alive, needed }) => `no voter to spare: ${alive} answer, a move needs ${needed}`,
   noTarget: ({ detail }) => detail,
   insufficientData: ({ links, remainingMillis }) =>
     remainingMillis === undefined

@@ -30,11 +30,15 @@ export const pinShard = Effect.fnUntraced(function* (wanted: WantedShard, name: 
 export const unpinShard = Effect.fnUntraced(function* (wanted: WantedShard) {
   const { shard, space } = yield* findShard(wanted)
   const report = yield* askSteering((agent) => agent.steering.unpinShard({ params: { space, shard } }))
-  yield* printReport(SteeringReport, report, () => [`shard ${shard} of ${space} goes where it is best`])
+  yield* printReport(SteeringReport, report, () => [
+    `shard ${shard} of ${space} is pinned no more; the agents may move it again`
+  ])
 })
 
 /** Keeps the leader of a group nowhere. */
 export const unpinGroup = Effect.fnUntraced(function* (group: string) {
   const report = yield* askSteering((agent) => agent.steering.unpinGroup({ params: { group } }))
-  yield* printReport(SteeringReport, report, () => [`group ${group} is led from where it is best`])
+  yield* printReport(SteeringReport, report, () => [
+    `group ${group} is pinned no more; the agents may move its leader again`
+  ])
 })

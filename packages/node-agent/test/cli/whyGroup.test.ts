@@ -38,7 +38,7 @@ const cases: Readonly<Record<string, Case>> = {
   noSpare: {
     before: ({ looks, world }) => Effect.andThen(world.kill("n2"), looks(1)),
     rule: "noSpare",
-    says: ["no voter to spare, 2 alive, 3 needed", "no, it does not answer"]
+    says: ["no voter to spare: 2 answer, a move needs 3", "no, it does not answer"]
   },
   voterUnreachable: {
     options: { options: { strictAllReachable: true } },

@@ -82,7 +82,7 @@ describe("coterie pin shard", () => {
       )
       assert.strictEqual(
         (yield* run("n1", "unpin", "shard", ...shard)).out,
-        "shard 2 of rooms goes where it is best"
+        "shard 2 of rooms is pinned no more; the agents may move it again"
       )
       assert.strictEqual((yield* run("n2", "pin")).out, "nothing is pinned")
     }).pipe(Effect.scoped, Effect.provideService(References.MinimumLogLevel, "None"))

@@ -154,7 +154,11 @@ describe("coterie leader GROUP --transfer NODE", () => {
       assert.match(kept.out, /^db3 keeps it/m, JSON.stringify(kept))
       assert.strictEqual((yield* run("n2", "pin")).out, "group orders is pinned to db3")
       const freed = yield* run("n2", "unpin", "group", "orders")
-      assert.strictEqual(freed.out, "group orders is led from where it is best", freed.err)
+      assert.strictEqual(
+        freed.out,
+        "group orders is pinned no more; the agents may move its leader again",
+        freed.err
+      )
       // What operators decided about the whole cluster is part of the status of each node.
       const paused = yield* run("n1", "pause", "--for", "1h")
       assert.isTrue(Exit.isSuccess(paused.exit), paused.err)

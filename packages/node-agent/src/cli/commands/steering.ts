@@ -82,14 +82,16 @@ export const undrain = Command.make("undrain", { node }, (wanted) =>
   asking(steering, ({ undrainNode }) => undrainNode(wanted.node))
 ).pipe(Command.withDescription("Let a node have work again"))
 
+const pauseDefault = "2h"
+
 /** `coterie pause` */
 export const pause = Command.make(
   "pause",
   {
     for: Flag.String("for").pipe(
       Flag.withMetavar("DURATION"),
-      Flag.withDescription("Such as 30m or 2h, at most 30d"),
-      Flag.withDefault("2h"),
+      Flag.withDescription(`Such as 30m or 1d, at most 30d (default ${pauseDefault})`),
+      Flag.withDefault(pauseDefault),
       Flag.withSchema(durationBetween("1s", "30d"))
     )
   },
