@@ -5,8 +5,11 @@ import { Effect, Option } from "effect"
 
 import { AgentBlocks } from "../AgentBlocks.ts"
 import { besideOf, planNodes } from "../core/planNodes.ts"
-import { judgeGroups } from "../core/store/groupVerdict.ts"
+import { explainLostQuorum, isQuorumLost, judgeGroups } from "../core/store/groupVerdict.ts"
+import type { GroupView } from "../core/store/storeView.ts"
 import { engineTimeout } from "../store/readGroups.ts"
+import { situationOf } from "../troubles.ts"
+import { currentPlans } from "./currentPlans.ts"
 import type { ExplainGroupReport, LocalityPlanReport, RttReport } from "./localityResponses.ts"
 import { AssumptionUnreadable, NotThere } from "./problems.ts"
 import { asOf } from "./reports.ts"
@@ -35,15 +38,28 @@ export const explainGroupReport = Effect.fnUntraced(function* (group: string) {
     ({ message }) => new NotThere({ detail: message })
   )
   const since = yield* leaderSince(explanation)
-  const { store } = yield* AgentBlocks
-  const seen = (yield* store?.situation ?? Effect.undefined)?.groups ?? []
+  const seen = (yield* situationOf(yield* AgentBlocks)).groups.filter((view) => view.group === group)
+  const stopped = seen.find(isQuorumLost)
   return {
     schema: "explain-group/v1",
     ...(yield* head),
-    since,
-    explanation,
-    problems: judgeGroups(seen.filter((view) => view.group === group))
+    ...(stopped === undefined
+      ? { since, explanation }
+      : { explanation: withoutQuorum(explanation, stopped) }),
+    problems: judgeGroups(seen)
   } satisfies ExplainGroupReport
+})
+
+/** One engine node cannot tell a lost quorum from an election, and costs from before the loss no longer hold. */
+const withoutQuorum = (explanation: GroupExplanation, view: GroupView): GroupExplanation => ({
+  ...explanation,
+  leader: view.leader,
+  term: view.term,
+  summary: `${view.leader === undefined ? "nobody leads" : `stays at ${view.leader}`}: ${explainLostQuorum(view)}`,
+  best: undefined,
+  gainMillis: undefined,
+  neededMillis: undefined,
+  voters: []
 })
 
 /** Who leads the group now, unless the explanation says so, or the engine does not. */
@@ -82,8 +98,9 @@ export const localityPlanReport = Effect.fnUntraced(function* (
 ) {
   const locality = yield* runningLocality
   const nodes = planNodes(yield* knownMembers, replicasIn(groups))
+  const seen = (yield* situationOf(yield* AgentBlocks)).groups
   const plan = yield* Effect.mapError(
-    locality.plan(assumptions, nodes),
+    currentPlans(locality, { assumptions, nodes }, seen),
     ({ at, expected, message, part, text }) =>
       new AssumptionUnreadable({ detail: message, text, part, at, expected })
   )
@@ -92,7 +109,8 @@ export const localityPlanReport = Effect.fnUntraced(function* (
     ...(yield* head),
     assumptions,
     nodes,
-    groups: plan
+    groups: plan,
+    problems: judgeGroups(seen)
   } satisfies LocalityPlanReport
 })
 

@@ -81,7 +81,10 @@ export const LocalityPlanReport = Schema.Struct({
       replicas: Schema.Array(Schema.String)
     })
   ),
+  /** Voters that do not answer count as down, before and after. */
   groups: Schema.Array(GroupPlanReport),
+  /** What is wrong with the groups, as in `status`. */
+  problems: Schema.optional(Schema.Array(Schema.String)),
   missing
 })
 /** What would be if. */

@@ -1,4 +1,6 @@
 /** One answer out of what several agents know; of each thing the agent tells that decides about it. */
+import { isQuorumLost, judgeGroups } from "../core/store/groupVerdict.ts"
+import type { GroupView } from "../core/store/storeView.ts"
 import type { LocalityPlanReport } from "./localityResponses.ts"
 import type { OthersAnswers } from "./othersAnswers.ts"
 import type { DecisionsReport, GroupReport, GroupsReport, ToldDecision } from "./responses.ts"
@@ -28,6 +30,17 @@ export const mergeGroups = (
       ? { error, missing }
       : { missing: reasons.length === 0 ? undefined : reasons.join("; ") })
   }
+}
+
+/** Adds what only all agents together can tell: an engine node without a quorum reports no more than that it elects. */
+export const withVerdict = (report: GroupsReport, views: ReadonlyArray<GroupView>): GroupsReport => {
+  const problems = judgeGroups(views)
+  if (problems.length === 0) return report
+  const lost = new Set(views.filter(isQuorumLost).map(({ group }) => group))
+  const groups = report.groups.map((row) =>
+    lost.has(row.group) ? Object.assign({}, row, { quorumLost: true }) : row
+  )
+  return { ...report, groups, problems }
 }
 
 const isBetter = (one: GroupReport, other: GroupReport): boolean => {

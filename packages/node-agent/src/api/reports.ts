@@ -1,6 +1,7 @@
 /** What this node knows, in the shapes of the API. */
 import { ConsensusError } from "@coterie/election"
 import type { Decision } from "@coterie/locality"
+import { asOfNow } from "@coterie/locality/core/overtaken"
 import { monotonicMillis, type Swim } from "@coterie/membership"
 import { DateTime, Duration, Effect, Result } from "effect"
 
@@ -185,10 +186,12 @@ export const groupsReport = Effect.gen(function* () {
   })
 })
 
-const groupReport = ({ group, status }: GroupReading, decision: Decision | undefined): GroupReport => {
+const groupReport = ({ group, status }: GroupReading, latest: Decision | undefined): GroupReport => {
   if (Result.isFailure(status))
     return { group, electing: false, voters: [], nonVoters: [], error: status.failure.detail }
   const { electing, leader, nonVoters, self, term, voters } = status.success
+  // The newest decision may be about an earlier leader.
+  const decision = latest && asOfNow(latest, status.success)
   return {
     group,
     self,

@@ -181,7 +181,9 @@ export const GroupReport = Schema.Struct({
   electing: Schema.Boolean,
   voters: Schema.Array(ReplicaReport),
   nonVoters: Schema.Array(ReplicaReport),
-  /** The newest decision about the group's leader. */
+  /** True when fewer voters answer than the group needs. */
+  quorumLost: Schema.optional(Schema.Boolean),
+  /** The newest decision about the group's leader; after a change of leaders, what holds until the next one. */
   decision: Schema.optional(Decision),
   /** The node whose agent tells all this: the one beside the leader, where that can be heard. */
   node: Schema.optional(Schema.String),
@@ -204,6 +206,8 @@ export const GroupsReport = Schema.Struct({
   groups: Schema.Array(GroupReport),
   /** Why the groups could not be listed. */
   error: Schema.optional(Schema.String),
+  /** What is wrong with the groups, as in `status`. */
+  problems: Schema.optional(Schema.Array(Schema.String)),
   missing
 })
 /** Every group of the engine. */

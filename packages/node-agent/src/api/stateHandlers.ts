@@ -6,11 +6,12 @@ import { HttpApiBuilder } from "effect/http-api"
 
 import { AgentBlocks } from "../AgentBlocks.ts"
 import type { Health } from "../Health.ts"
+import { situationOf } from "../troubles.ts"
 import { AgentApi } from "./AgentApi.ts"
 import { Caller } from "./Caller.ts"
 import { decisionEvents, decisionsOfAll } from "./decisionStream.ts"
 import { jsonAnswer } from "./jsonAnswer.ts"
-import { mergeGroups } from "./mergedReports.ts"
+import { mergeGroups, withVerdict } from "./mergedReports.ts"
 import { othersAnswers } from "./othersAnswers.ts"
 import { groupLeaderReport, groupsReport, membersReport, ownLeaderReport } from "./reports.ts"
 import { GroupsReport, type LeaderReport } from "./responses.ts"
@@ -32,7 +33,12 @@ export const stateHandlers = HttpApiBuilder.group(AgentApi, "state", (handlers) 
       url: "/v1/groups"
     })
     const { get: groupsOfAll } = yield* makeSteadyCache(
-      Effect.zipWith(groups, others, mergeGroups, { concurrent: true }),
+      Effect.zipWith(
+        Effect.zipWith(groups, others, mergeGroups, { concurrent: true }),
+        situationOf(Context.get(blocks, AgentBlocks)),
+        (report, situation) => withVerdict(report, situation.groups),
+        { concurrent: true }
+      ),
       groupsMaxAge
     )
     const answer = <E>(report: Effect.Effect<object, E, AgentBlocks | Health>) =>

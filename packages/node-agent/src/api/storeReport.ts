@@ -3,12 +3,15 @@ import { monotonicMillis } from "@coterie/membership"
 import { DateTime, Effect } from "effect"
 
 import { AgentBlocks } from "../AgentBlocks.ts"
+import { besideOf } from "../core/planNodes.ts"
 import { countVoters } from "../core/store/groupVerdict.ts"
 import type { GroupView, ReplicaView } from "../core/store/storeView.ts"
 import { isBlank } from "../core/store/watchPace.ts"
+import { isDraining } from "../memberLabels.ts"
 import type { AgentSight } from "../store/StoreSight.ts"
 import { NotThere } from "./problems.ts"
 import type { HistoryReport, StoreReplica, StoreReport } from "./storeResponses.ts"
+import { drainedAsHeard } from "./whoDrains.ts"
 
 /** Every group and replica. Fails with `NotThere` when this agent looks after no engine and no other does. */
 export const storeReport = Effect.gen(function* () {
@@ -16,23 +19,50 @@ export const storeReport = Effect.gen(function* () {
   const { groups, sights } = yield* store?.situation ?? Effect.succeed({ groups: [], sights: [] })
   if (groups.length === 0 && sights.every(({ trouble }) => trouble === undefined))
     return yield* new NotThere({ detail: "no agent looks after an engine; set backend.kind" })
+  const drains = yield* drainingReplicas
   return {
     schema: "store/v1",
     node: config.node.id,
     asOf: yield* asOfSights(sights),
-    groups: groups.map(groupReport)
+    groups: groups.map((view) => groupReport(view, drains))
   } satisfies StoreReport
 })
 
-const groupReport = (view: GroupView): StoreReport["groups"][number] => {
+/** Tells whether a replica's node drains: as its agent says, or as operators decided, which also holds while the agent is gone. */
+const drainingReplicas = Effect.gen(function* () {
+  const blocks = yield* AgentBlocks
+  const members = yield* blocks.membership.members
+  const nodes = new Set([
+    ...(yield* drainedAsHeard(blocks)),
+    ...members.filter((member) => member.state === "alive" && isDraining(member)).map(({ id }) => id)
+  ])
+  const beside = besideOf(members)
+  return (replica: ReplicaView): boolean =>
+    (replica.agents.length > 0 ? replica.agents : [beside(replica)?.id ?? replica.id]).some((id) =>
+      nodes.has(id)
+    )
+})
+
+const groupReport = (
+  view: GroupView,
+  drains: (replica: ReplicaView) => boolean
+): StoreReport["groups"][number] => {
   const { group, leader, replicas, term } = view
   const { alive, needed } = countVoters(view)
-  return { group, leader, term, alive, needed, replicas: replicas.map(replicaReport) }
+  return {
+    group,
+    leader,
+    term,
+    alive,
+    needed,
+    replicas: replicas.map((replica) => replicaReport(replica, drains(replica)))
+  }
 }
 
-const replicaReport = ({ costMillis, ...replica }: ReplicaView): StoreReplica => ({
+const replicaReport = ({ costMillis, ...replica }: ReplicaView, draining: boolean): StoreReplica => ({
   writeMs: costMillis,
-  ...replica
+  ...replica,
+  ...(draining ? { draining } : {})
 })
 
 /** The latest changes of leaders, of one group or of all and of the agents. */

@@ -18,6 +18,10 @@ export const StoreReplica = Schema.Struct({
   /** Expected time of a write with this replica as leader. */
   writeMs: Schema.optional(Schema.Finite),
   version: Schema.optional(Schema.String),
+  /** True when its node drains. */
+  draining: Schema.optional(Schema.Boolean),
+  /** The last log entry that it has applied, where the engine tells. */
+  position: Schema.optional(Schema.Finite),
   /** Log entries behind the leader; the agents look within a second or so of each other. */
   lag: Schema.optional(Schema.Finite)
 })

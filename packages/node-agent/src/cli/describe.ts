@@ -10,6 +10,7 @@ import type {
 import { listed } from "../core/listed.ts"
 import { describeAction } from "./describeAction.ts"
 import { describeQuorum, leaderName } from "./describeLeadership.ts"
+import { problemLines } from "./describeProblems.ts"
 import type { Paint } from "./output.ts"
 import { fieldLines, shortDuration, shortMillis, tableLines } from "./table.ts"
 
@@ -41,7 +42,7 @@ export const describeStatus = (report: StatusReport, paint: Paint): ReadonlyArra
       rebalancer: report.rebalancer && describeRebalancer(report.rebalancer),
       operators: report.decided && describeDecided(report.decided)
     }),
-    ...report.problems.map((problem) => `${paint.bad("!")} ${problem}`)
+    ...problemLines(report.problems, paint)
   ]
 }
 
@@ -111,14 +112,27 @@ const whyStanding = ({ reason, suspicion }: MemberReport): string => {
 }
 
 /** One line for each group, with the agent that tells it: the one beside the leader, where that can be heard. */
-export const describeGroups = ({ groups }: GroupsReport, paint: Paint): ReadonlyArray<string> =>
-  tableLines(
+export const describeGroups = ({ groups, problems }: GroupsReport, paint: Paint): ReadonlyArray<string> => [
+  ...tableLines(
     ["GROUP", "LEADER", "TERM", "VOTERS", "NEAREST", "AGENT", "WHY"].map(paint.strong),
     groups.map((group) => groupRow(group, paint))
-  )
+  ),
+  ...problemLines(problems, paint)
+]
 
 const groupRow = (
-  { decision, electing, error, group, leader, node = none, self, term, voters }: GroupReport,
+  {
+    decision,
+    electing,
+    error,
+    group,
+    leader,
+    node = none,
+    quorumLost = false,
+    self,
+    term,
+    voters
+  }: GroupReport,
   paint: Paint
 ) => {
   if (error !== undefined) return [group, paint.bad("?"), none, none, none, node, error]
@@ -126,7 +140,7 @@ const groupRow = (
   return [
     group,
     leader === undefined
-      ? paint.bad(electing ? "electing" : "nobody")
+      ? paint.bad(electing && !quorumLost ? "electing" : "nobody")
       : leader === self
         ? `${leader} *`
         : leader,
@@ -134,7 +148,7 @@ const groupRow = (
     voters.map(({ id }) => id).join(",") || none,
     rtts.length === 0 ? none : shortMillis(Math.min(...rtts)),
     node,
-    decision === undefined ? none : describeAction(decision.action)
+    quorumLost ? "no quorum" : decision === undefined ? none : describeAction(decision.action)
   ]
 }
 

@@ -3,6 +3,7 @@ import type { GroupPlanReport, LocalityAction, PlacementReport, VoterExplanation
 
 import type { ExplainGroupReport, LocalityPlanReport } from "../api/localityResponses.ts"
 import { listed } from "../core/listed.ts"
+import { problemLines } from "./describeProblems.ts"
 import type { Paint } from "./output.ts"
 import { fieldLines, shortDuration, shortMillis, tableLines } from "./table.ts"
 
@@ -10,7 +11,7 @@ const none = "-"
 
 /** The verdict in a sentence, the rule that fired, and every voter as leader; `*` marks the leader. */
 export const describeGroupExplanation = (
-  { explanation, node, problems = [], since }: ExplainGroupReport,
+  { explanation, node, problems, since }: ExplainGroupReport,
   paint: Paint
 ): ReadonlyArray<string> => {
   const { action, best, decidedAgoMillis, gainMillis, leader, neededMillis, voters } = explanation
@@ -33,7 +34,7 @@ export const describeGroupExplanation = (
       decided: `${shortDuration(decidedAgoMillis)} ago${before}`,
       "told by": node
     }),
-    ...problems.map((problem) => `${paint.bad("!")} ${problem}`),
+    ...problemLines(problems, paint),
     ...(voters.length === 0
       ? []
       : [
@@ -77,29 +78,30 @@ const obstacles: Readonly<Record<NonNullable<VoterExplanation["obstacle"]>, stri
 const millisOr = (millis: number | undefined): string => (millis === undefined ? none : shortMillis(millis))
 
 /** Each group before and after, and what losing one more voter would cost. */
-export const describePlan = ({ groups }: LocalityPlanReport, paint: Paint): ReadonlyArray<string> =>
+export const describePlan = ({ groups, problems }: LocalityPlanReport, paint: Paint): ReadonlyArray<string> =>
   groups.length === 0
-    ? []
+    ? problemLines(problems, paint)
     : [
         ...tableLines(
           ["GROUP", "NOW", "THEN", "BEST", "THEN THE AGENT"].map(paint.strong),
           groups.map(({ after, before, group }) => [
             group,
-            placed(before.leader, before.leaderMillis),
+            before.quorumLost ? paint.bad("no quorum") : placed(before.leader, before.leaderMillis),
             after.quorumLost ? paint.bad("no quorum") : placed(after.leader, after.leaderMillis),
             placed(after.best, after.bestMillis),
             conduct(after)
           ])
         ),
-        ...groups.flatMap(lossLines)
+        ...groups.flatMap(lossLines),
+        ...problemLines(problems, paint)
       ]
 
 const placed = (voter: string | undefined, millis: number | undefined): string =>
   voter === undefined ? "nobody" : millis === undefined ? voter : `${voter} at ${shortMillis(millis)}`
 
 const conduct = ({ leader, quorumLost, reason, target }: PlacementReport): string => {
-  if (target !== undefined) return `moves it to ${target}`
   if (quorumLost) return "waits for voters"
+  if (target !== undefined) return `moves it to ${target}`
   return leader === undefined ? "waits for the election" : `stays, ${reason ?? "for no reason"}`
 }
 

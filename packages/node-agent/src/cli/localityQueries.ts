@@ -65,5 +65,7 @@ export const showPlan = Effect.fnUntraced(function* (assumptions: ReadonlyArray<
   yield* printReport(LocalityPlanReport, report, (paint) => describePlan(report, paint))
   yield* noteMissing(report)
   if (report.groups.length === 0)
-    yield* note("no agent that was heard leads a group, or the policy is nearestPeer, which cannot plan")
+    yield* note(
+      "no plan: no agent that was heard has measured a group that it leads now, or the policy is nearestPeer, which cannot plan"
+    )
 })

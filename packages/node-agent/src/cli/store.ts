@@ -49,7 +49,7 @@ export const describeHistory = ({ changes }: HistoryReport, paint: Paint): Reado
 /** One line for each replica. */
 export const describeStore = ({ groups }: StoreReport, paint: Paint): ReadonlyArray<string> =>
   tableLines(
-    ["GROUP", "REPLICA", "ROLE", "ANSWERS", "LAG", "WRITE", "VERSION", "AGENT"].map(paint.strong),
+    ["GROUP", "REPLICA", "ROLE", "ANSWERS", "POSITION", "LAG", "WRITE", "VERSION", "AGENT"].map(paint.strong),
     groups.flatMap(({ group, replicas }) =>
       replicas.map((replica, index) => [index === 0 ? group : "", ...replicaRow(replica, paint)])
     )
@@ -58,12 +58,13 @@ export const describeStore = ({ groups }: StoreReport, paint: Paint): ReadonlyAr
 const roles = { leader: "leader", voter: "voter", nonVoter: "no vote" } as const
 
 const replicaRow = (
-  { agents, answers, id, lag, role, version, writeMs }: StoreReplica,
+  { agents, answers, draining, id, lag, position, role, version, writeMs }: StoreReplica,
   paint: Paint
 ): ReadonlyArray<string> => [
   id,
-  roles[role],
+  draining === true ? `${roles[role]}, draining` : roles[role],
   answers === undefined ? "?" : answers ? paint.good("yes") : paint.bad("no"),
+  position === undefined ? none : String(position),
   lag === undefined ? none : String(lag),
   writeMs === undefined ? none : shortMillis(writeMs),
   version ?? none,
