@@ -5,7 +5,15 @@
  * count, a goodbye makes a peer `left` at once, and a stall of this process is not held against its peers.
  * In a long list a node watches only some peers: see `heartbeatRing.ts`.
  */
-import { beginRound, noteHeard, noteNews, type Ring, type RingReport, startRing } from "./heartbeatRing.ts"
+import {
+  beats,
+  beginRound,
+  noteHeard,
+  noteNews,
+  type Ring,
+  type RingReport,
+  startRing
+} from "./heartbeatRing.ts"
 
 /** The fixed list and its timing. */
 export interface HeartbeatSettings {
@@ -215,7 +223,7 @@ const silence = (peer: Peer, nowMillis: number): string =>
 
 const sends = (state: HeartbeatState): ReadonlyArray<HeartbeatEffect> =>
   [...state.peers.values()]
-    .filter(({ id }) => state.ring?.unwatched.has(id) !== true)
+    .filter(({ id }) => state.ring === undefined || beats(state.ring, id))
     .map((peer) => {
       const address = addressOf(peer)
       return address === undefined

@@ -38,6 +38,8 @@ export interface Ring {
   readonly announced: ReadonlySet<string>
   /** Peers that this round leaves to others. */
   readonly unwatched: ReadonlySet<string>
+  /** Dead peers that this round does not try. */
+  readonly spared: ReadonlySet<string>
   readonly round: number
   /** The last round that carries news to everybody. */
   readonly newsUntilRound: number
@@ -50,6 +52,9 @@ const newsRounds = 2
 
 /** Rounds without an inbound beat after which a node beats everybody: if it accepts no connections, only its own beats keep it alive. */
 const unreachedRounds = 2
+
+/** A dead peer is tried once in so many rounds. That only has to end a partition: a peer that restarts beats everybody. */
+const roundsPerRetry = 4
 
 /** Share of `deadAfter` after which a node reports the members that follow it. One lost beat must not cause a beat from everybody. */
 const earlyShare = 0.5
@@ -74,6 +79,7 @@ export const startRing = (
     doubted: none,
     announced: none,
     unwatched: none,
+    spared: none,
     round: 0,
     newsUntilRound: newsRounds,
     beatenInRound: 0
@@ -89,7 +95,16 @@ export const beginRound = (ring: Ring, silenceOf: (peer: string) => number): Rin
     [...silent].some((peer) => !ring.silent.has(peer) && !ring.announced.has(peer))
   const unwatched = beatsAll ? none : leftToOthers(ring)
   const awaited = new Set(ring.peers.filter((peer) => !unwatched.has(peer)))
-  return { ...ring, silent, unwatched, awaited, doubted: none, round: ring.round + 1 }
+  const spared = new Set(
+    ring.peers.filter(
+      (peer, place) =>
+        silent.has(peer) &&
+        silenceOf(peer) > 1 &&
+        !ring.fellowVoters.has(peer) &&
+        (ring.round + place) % roundsPerRetry !== 0
+    )
+  )
+  return { ...ring, silent, unwatched, awaited, spared, doubted: none, round: ring.round + 1 }
 }
 
 /** This node has news for everybody. */
@@ -112,6 +127,10 @@ export const noteHeard = (
     beatenInRound: heard.isReply === true ? ring.beatenInRound : ring.round
   }
 }
+
+/** Whether this round beats the peer. */
+export const beats = ({ spared, unwatched }: Ring, peer: string): boolean =>
+  !unwatched.has(peer) && !spared.has(peer)
 
 /** What this node says about the ring. */
 export const reportOf = ({ list, members, silent, unwatched }: Ring): RingReport => ({

@@ -95,11 +95,11 @@ describe("beats at rest", () => {
     assert.deepStrictEqual(cluster.deaths, [])
   })
 
-  it("grow by two a node for a member that stays dead", () => {
+  it("grow little for a member that stays dead", () => {
     const cluster = evenCluster(51)
     cluster.hung.add(idOf(20))
     cluster.run(15)
-    assert.isAtMost(cluster.run(20) / 20, 3 * 51)
+    assert.isAtMost(cluster.run(20) / 20, 1.5 * 51)
   })
 
   it("don't grow after one lost beat", () => {
@@ -169,7 +169,7 @@ describe("a cut", () => {
     )
   })
 
-  it("into any two parts is known on both sides, and heals to beats at rest", () => {
+  it("into any two parts is known on both sides, and heals within four rounds", () => {
     fc.assert(
       fc.property(anyPhases, fc.array(fc.nat(), { minLength: 1, maxLength: 10 }), (phases, picks) => {
         const cluster = makeCluster(phases)
@@ -183,7 +183,7 @@ describe("a cut", () => {
             `at ${id}`
           )
         cluster.isLost = () => false
-        cluster.run(1)
+        cluster.run(4)
         assert.deepStrictEqual(cluster.ids.flatMap(cluster.deadAt), [])
         cluster.run(5)
         assert.isAtMost(cluster.run(10) / 10, 1.1 * phases.length + 4)
