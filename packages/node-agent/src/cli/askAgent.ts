@@ -75,7 +75,6 @@ const codes: Readonly<Record<string, number>> = {
   MemberNotDead: exitCode.refused,
   MutationRefused: exitCode.refused,
   NoSuchShards: exitCode.refused,
-  NotThere: exitCode.refused,
   TargetUnfit: exitCode.refused,
   TooManyReaders: exitCode.unreachable,
   TransferConflict: exitCode.refused

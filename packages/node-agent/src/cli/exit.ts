@@ -27,7 +27,7 @@ const meanings: ReadonlyArray<readonly [code: number, meaning: string]> = [
     "No agent answers, or what it had to ask does not (its engine, a leader); or nobody leads"
   ],
   [exitCode.degraded, "With --fail-on: the agent answers, and is not well"],
-  [exitCode.refused, "Refused, or what you named is not there; nothing was changed"],
+  [exitCode.refused, "Refused; nothing was changed"],
   [exitCode.underWay, "Time ran out; what was asked for may still happen"],
   [exitCode.elsewhere, "Another node leads than the one you named"],
   [exitCode.config, "The configuration is wrong"],

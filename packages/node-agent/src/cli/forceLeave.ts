@@ -4,13 +4,22 @@ import { Effect } from "effect"
 import { ForceLeaveReport } from "../api/responses.ts"
 import { MembersGroup } from "../api/routes/MembersGroup.ts"
 import { ask } from "./askAgent.ts"
+import { CliFailure, exitCode } from "./exit.ts"
 import { nodeId } from "./nodeId.ts"
 import { printReport } from "./output.ts"
 
 /** Has a dead member declared left. */
 export const forceLeave = Effect.fnUntraced(function* (node: string) {
   const id = yield* nodeId(node)
-  const report = yield* ask(MembersGroup, (agent) => agent.members.forceLeave({ params: { id } }))
+  const report = yield* ask(MembersGroup, (agent) =>
+    agent.members
+      .forceLeave({ params: { id } })
+      .pipe(
+        Effect.catchTag("NotThere", ({ message }) =>
+          Effect.fail(new CliFailure({ code: exitCode.refused, detail: message }))
+        )
+      )
+  )
   yield* printReport(ForceLeaveReport, report, () => [describeForceLeave(report)])
 })
 

@@ -54,7 +54,7 @@ const findPlace = (report: RttReport, name: string) => {
   if (place !== undefined) return Effect.succeed(place)
   const known = report.places.flatMap(({ place, replicas }) => [place, ...replicas]).slice(0, 20)
   return new CliFailure({
-    code: exitCode.refused,
+    code: exitCode.internal,
     detail: `"${name}" is no place that was measured; known: ${known.join(", ") || "none"}`
   })
 }

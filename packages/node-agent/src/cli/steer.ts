@@ -13,10 +13,18 @@ import { printReport } from "./output.ts"
 /** The agents look for a leader this long, and then for a majority of disks. */
 const deciding = Duration.seconds(15)
 
-/** Asks about what operators decide. */
+/** Asks about what operators decide; what is not there is refused. */
 export const askSteering = <A, E extends { readonly _tag: string; readonly message: string }>(
   question: (agent: Agent<typeof SteeringGroup>) => Effect.Effect<A, E>
-) => askAgent(SteeringGroup, question, deciding)
+) =>
+  askAgent(
+    SteeringGroup,
+    (agent) =>
+      Effect.mapError(question(agent), (error) =>
+        error._tag === "NotThere" ? new CliFailure({ code: exitCode.refused, detail: error.message }) : error
+      ),
+    deciding
+  )
 
 /** What was asked for on the command line. */
 export interface Drain {

@@ -76,7 +76,7 @@ describe("coterie rtt", () => {
     Effect.gen(function* () {
       const fleet = yield* measured
       assert.deepStrictEqual(failureOf(yield* fleet.run(["rtt", "far", "mars"])), [
-        5,
+        1,
         '"mars" is no place that was measured; known: far.memory:0, far, n1.memory:0, n1, n2.memory:0, n2'
       ])
       assert.deepStrictEqual(failureOf(yield* fleet.run(["rtt", "far"])), [
@@ -200,7 +200,7 @@ describe("the API of locality", () => {
         assert.strictEqual(status, 404)
         assert.include(String(body["detail"]), "locality.enabled")
       }
-      assert.strictEqual(failureOf(yield* fleet.run(["rtt"]))[0], 5)
+      assert.strictEqual(failureOf(yield* fleet.run(["rtt"]))[0], 1)
     })
   )
 })

@@ -176,7 +176,7 @@ describe("coterie", () => {
       assert.strictEqual((JSON.parse(stdout) as { schema: string }).schema, `${command}/v1`)
     }
     const missing = await run(["leader", "nosuch"], environment)
-    assert.strictEqual(missing.code, 5)
+    assert.strictEqual(missing.code, 1)
     assert.include(missing.stderr, "no such group")
     const stranger = await run(["members", "force-leave", "nx"], environment)
     assert.strictEqual(stranger.code, 5, stranger.stderr)
