@@ -4,7 +4,6 @@ import {
   createDecipheriv,
   createHmac,
   createSecretKey,
-  hkdfSync,
   type KeyObject,
   timingSafeEqual
 } from "node:crypto"
@@ -28,13 +27,22 @@ const nonceBytes = 12
 /** Bytes that sealing adds to a body. */
 export const sealBytes = (mode: FrameMode): number => (mode === "plain" ? 0 : tagBytes)
 
-/** HKDF-SHA256 of a key for one purpose and what makes it unique. A key object costs a third of raw bytes at every use. */
+/**
+ * HKDF-SHA256 (RFC 5869) of a key for one purpose and what makes it unique: no salt, 32 bytes. Node's `hkdfSync` would repeat the first step for
+ * each stream, at several times the cost. A key object costs a third of raw bytes at every use.
+ */
 export const deriveSubkey = (key: Uint8Array, purpose: string, unique: Uint8Array): KeyObject => {
-  const info = Buffer.concat([Buffer.from(`${purpose}\0`), unique])
-  return createSecretKey(Buffer.from(hkdfSync("sha256", key, new Uint8Array(0), info, 32)))
+  const extracted =
+    extractedKeys.get(key) ?? createSecretKey(createHmac("sha256", noSubkey).update(key).digest())
+  extractedKeys.set(key, extracted)
+  const info = Buffer.concat([Buffer.from(`${purpose}\0`), unique, firstBlock])
+  return createSecretKey(createHmac("sha256", extracted).update(info).digest())
 }
 
-/** In the place of a subkey when plain. */
+const extractedKeys = new WeakMap<Uint8Array, KeyObject>()
+const firstBlock = Uint8Array.of(1)
+
+/** 32 zero bytes: in the place of a subkey when plain, and the salt of HKDF. */
 export const noSubkey = createSecretKey(Buffer.alloc(32))
 
 /** The sealed body, in pieces to be sent one after the other. */
