@@ -114,7 +114,7 @@ export const predecessorLeftMillis = (
   known?.rival?.run === run &&
   known.rival.previous === undefined &&
   known.heardMillis < known.rival.sinceMillis
-    ? known.heardMillis + overMillis - nowMillis
+    ? Math.max(0, known.heardMillis + overMillis - nowMillis)
     : undefined
 
 /** Whether two answers of `twoRuns` name the same processes. */
