@@ -89,7 +89,8 @@ const make = Effect.fnUntraced(function* () {
 
   yield* heartbeats.ride({
     name: channel,
-    // Over SWIM a beat with nothing in it is not sent.
+    // A round without a message for a peer needs no beat. A message that the peer has answered has done its work.
+    maySkipRepeats: true,
     request: (peer) =>
       beginRound.pipe(
         Effect.andThen(exchange.take(peer)),

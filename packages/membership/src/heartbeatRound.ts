@@ -8,6 +8,7 @@ import { recordMembers } from "./heartbeatMetrics.ts"
 import type { HeartbeatNode } from "./heartbeatNode.ts"
 import type { Payloads, Riders } from "./heartbeatRiders.ts"
 import type { NodeId } from "./Membership.ts"
+import { makeNewsSearch } from "./newsSearch.ts"
 import type { ToldPayloads } from "./toldPayloads.ts"
 
 /** What a round is made of. */
@@ -55,14 +56,24 @@ export const makeRound = ({ exchange, inFlight, node, riders, told }: RoundParts
     }
   })
 
+  /** Beats the peer if a rider needs that, and says whether it did. */
+  const offerBeat = Effect.fnUntraced(function* (peer: NodeId, ticked: Latch.Latch) {
+    const address = node.addressOf(peer)
+    if (address === undefined) return false
+    const payloads = yield* riders.request(peer)
+    if (!riders.needsEveryRound(peer) && Object.keys(told.withoutRepeats(peer, payloads)).length === 0)
+      return false
+    yield* FiberSet.run(inFlight, beat(peer, address, payloads, ticked))
+    return true
+  })
+  const offerToOthers = makeNewsSearch()
+
   const beatForRiders = Effect.fnUntraced(function* (ticked: Latch.Latch) {
-    for (const peer of node.unwatched()) {
-      const address = node.addressOf(peer)
-      if (address === undefined) continue
-      const payloads = yield* riders.request(peer)
-      if (riders.needsEveryRound(peer) || Object.keys(told.withoutRepeats(peer, payloads)).length > 0)
-        yield* FiberSet.run(inFlight, beat(peer, address, payloads, ticked))
-    }
+    const unwatched = [...node.unwatched()]
+    const { voters = [] } = node.options
+    for (const peer of unwatched) if (voters.includes(peer)) yield* offerBeat(peer, ticked)
+    const others = unwatched.filter((peer) => !voters.includes(peer))
+    yield* offerToOthers(others, (peer) => offerBeat(peer, ticked))
   })
 
   return Effect.gen(function* () {

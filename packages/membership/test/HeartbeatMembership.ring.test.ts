@@ -15,7 +15,7 @@ import { isolated } from "./support/isolated.ts"
 
 const ids = "a b c d e f g h i j k l".split(" ")
 const peers = ids.map((id) => ({ id, address: addressOf(id) }))
-const optionsOf = (self: string) => ({ cluster: "test", self, peers, voters: ["a", "e", "i"] })
+const optionsOf = (self: string) => ({ cluster: "test", self, peers, voters: ["a", "b", "c"] })
 
 /** Twelve members at rest. `beaten` runs some rounds and tells how often a member has beaten each peer. */
 const startRing = Effect.fnUntraced(function* (differing: Record<string, object> = {}) {
@@ -71,15 +71,29 @@ const test = (name: string, body: () => Generator<Effect.Effect<unknown, unknown
   it.effect(name, () => isolated(Effect.gen(body)))
 
 describe("with more than nine peers", () => {
-  test("a member beats the next one, and a voter also the other voters", function* () {
+  test("a member beats the next one, and the last member a voter", function* () {
     const { beaten } = yield* startRing()
-    assert.deepStrictEqual(yield* beaten("l", 2), { a: 2 })
-    assert.deepStrictEqual(yield* beaten("e", 2), { a: 2, f: 2, i: 2 })
+    assert.deepStrictEqual(yield* beaten("d", 2), { e: 2 })
+    assert.deepStrictEqual(yield* beaten("l", 2), { c: 2 })
+  })
+
+  test("the first voter beats only voters, and they need not beat it back", function* () {
+    const { beaten, members } = yield* startRing()
+    yield* members.a.heartbeats.ride({ ...rider, audience: "configured" })
+    assert.deepStrictEqual(yield* beaten("a", 2), { b: 2, c: 2 })
+    assert.notProperty(yield* beaten("c", 2), "a")
+  })
+
+  test("all see a killed voter dead within 8 s", function* () {
+    const { members } = yield* startRing()
+    yield* members.a.kill
+    yield* TestClock.adjust("8 seconds")
+    assert.deepStrictEqual(yield* seenAs(members, "a"), ["dead"])
   })
 
   test("a member visits every other one in time", function* () {
     const { beaten } = yield* startRing()
-    assert.hasAllKeys(yield* beaten("b", 110), Object.keys(everyRound("b")))
+    assert.hasAllKeys(yield* beaten("d", 110), Object.keys(everyRound("d")))
   })
 
   test("a member that names no voters beats everybody, and everybody beats it", function* () {
@@ -94,7 +108,7 @@ describe("with more than nine peers", () => {
 
   test("everybody beats a member with another list", function* () {
     const { beaten } = yield* startRing({ g: { peers: peers.filter(({ id }) => id !== "k") } })
-    assert.include(yield* beaten("b"), { c: 4, g: 4 })
+    assert.include(yield* beaten("d"), { e: 4, g: 4 })
   })
 
   test("all see a killed member dead within 8 s, and alive a round after its restart", function* () {
@@ -159,6 +173,25 @@ describe("with more than nine peers", () => {
     for (const document of documents) assert.strictEqual((yield* document.current).value, "new")
     yield* TestClock.adjust("2 seconds")
     assert.deepStrictEqual(yield* beaten("g"), { h: 4 })
+  })
+
+  test("news for one peer reaches it within a few rounds, and more news for it in the next", function* () {
+    const { members } = yield* startRing()
+    const heard: Array<unknown> = []
+    const skipping = { ...rider, maySkipRepeats: true }
+    yield* members.e.heartbeats.ride({
+      ...skipping,
+      onBeat: (_, part) => Effect.sync(() => void (part === undefined || heard.push(part)))
+    })
+    yield* members.g.heartbeats.ride({
+      ...skipping,
+      request: (peer) => Effect.sync(() => (peer === "e" ? heard.length : undefined))
+    })
+    yield* TestClock.adjust("2 seconds")
+    const before = heard.length
+    assert.isAbove(before, 0)
+    yield* TestClock.adjust("3 seconds")
+    assert.lengthOf(heard, before + 3)
   })
 
   test("a rider that does not allow skipping gets a beat to every peer in every round", function* () {

@@ -39,6 +39,7 @@ export const completeJoin = Effect.fnUntraced(function* (
   })
   yield* heartbeats.ride({
     name: "agent.startup",
+    maySkipRepeats: true,
     request: () => Effect.undefined,
     onTick: Effect.suspend(() => (isOver ? Effect.void : look())),
     onBeat: () => Effect.undefined,

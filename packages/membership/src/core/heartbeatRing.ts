@@ -1,7 +1,7 @@
 /**
  * Whom a node watches when the list is long. Beats between all members would grow with the square of the cluster.
  *
- * The members stand in a ring, sorted by id. A node watches the next member, and a voter also the other voters. When a watched member falls
+ * The members stand in a ring. A node watches the next member, and a voter also the other voters. When a watched member falls
  * silent, the node tells everybody, and everybody watches that member. So a node declares a death only after its own beats went unanswered.
  */
 import { repeatsPerRound } from "./beatChance.ts"
@@ -10,9 +10,9 @@ import { hashText } from "./hashText.ts"
 
 /** What a node says about the ring in each beat and reply. */
 export interface RingReport {
-  /** Hash of the sorted ids. Nodes with different lists would not agree on who watches whom. */
+  /** Hash of the ids in the order of the ring. Nodes with different lists would not agree on who watches whom. */
   readonly list: number
-  /** Members that the receiver should watch, by their places in the sorted list. */
+  /** Members that the receiver should watch, by their places in the ring. */
   readonly silent: ReadonlyArray<number>
   /** The sender beats everybody in this round. */
   readonly toAll: boolean
@@ -20,7 +20,7 @@ export interface RingReport {
 
 /** One node's part in the ring. */
 export interface Ring {
-  /** All members, sorted. */
+  /** All members, in the order of the ring. */
   readonly members: ReadonlyArray<string>
   /** The peers, beginning with the next member after this node. */
   readonly peers: ReadonlyArray<string>
@@ -43,6 +43,8 @@ export interface Ring {
   readonly round: number
   /** The last round that carries news to everybody. */
   readonly newsUntilRound: number
+  /** Fellow voters that have beaten us since this round began. One beat shows both ends that the other lives. */
+  readonly beatenBy: ReadonlySet<string>
   /** The round in which a beat last came in. */
   readonly beatenInRound: number
 }
@@ -66,7 +68,7 @@ export const startRing = (
   voters: ReadonlyArray<string> | undefined
 ): Ring | undefined => {
   if (peers.length <= meshPeersMax || voters === undefined) return undefined
-  const members = [self, ...peers].toSorted()
+  const members = inRingOrder([self, ...peers], voters)
   const place = members.indexOf(self)
   return {
     members,
@@ -82,6 +84,7 @@ export const startRing = (
     spared: none,
     round: 0,
     newsUntilRound: newsRounds,
+    beatenBy: none,
     beatenInRound: 0
   }
 }
@@ -91,7 +94,7 @@ export const beginRound = (ring: Ring, silenceOf: (peer: string) => number): Rin
   const silent = silentPeers(ring, silenceOf)
   const beatsAll =
     ring.round < ring.newsUntilRound ||
-    ring.round - ring.beatenInRound >= unreachedRounds ||
+    isUnreached(ring) ||
     [...silent].some((peer) => !ring.silent.has(peer) && !ring.announced.has(peer))
   const unwatched = beatsAll ? none : leftToOthers(ring)
   const awaited = new Set(ring.peers.filter((peer) => !unwatched.has(peer)))
@@ -104,7 +107,7 @@ export const beginRound = (ring: Ring, silenceOf: (peer: string) => number): Rin
         (ring.round + place) % roundsPerRetry !== 0
     )
   )
-  return { ...ring, silent, unwatched, awaited, spared, doubted: none, round: ring.round + 1 }
+  return { ...ring, silent, unwatched, awaited, spared, doubted: none, beatenBy: none, round: ring.round + 1 }
 }
 
 /** This node has news for everybody. */
@@ -116,6 +119,7 @@ export const noteHeard = (
   heard: { readonly from: string; readonly isReply?: boolean; readonly ring?: RingReport | undefined }
 ): Ring => {
   const report = heard.ring?.list === ring.list ? heard.ring : undefined
+  const isBeat = heard.isReply !== true
   const reported = report?.silent.flatMap((place) => ring.members[place] ?? []) ?? []
   return {
     ...ring,
@@ -124,7 +128,9 @@ export const noteHeard = (
     silent: without(ring.silent, heard.from),
     doubted: including(ring.doubted, reported),
     announced: including(without(ring.announced, heard.from), report?.toAll === true ? reported : []),
-    beatenInRound: heard.isReply === true ? ring.beatenInRound : ring.round
+    beatenBy:
+      isBeat && ring.fellowVoters.has(heard.from) ? including(ring.beatenBy, [heard.from]) : ring.beatenBy,
+    beatenInRound: isBeat ? ring.round : ring.beatenInRound
   }
 }
 
@@ -139,6 +145,23 @@ export const reportOf = ({ list, members, silent, unwatched }: Ring): RingReport
   toAll: unwatched.size === 0
 })
 
+/** The first voter usually leads and has the most to do. It stands between two other voters, with which it exchanges beats anyway. */
+const inRingOrder = (
+  members: ReadonlyArray<string>,
+  voters: ReadonlyArray<string>
+): ReadonlyArray<string> => {
+  const sorted = voters.toSorted()
+  return [
+    ...members.filter((id) => !voters.includes(id)).toSorted(),
+    ...sorted.slice(-1),
+    ...sorted.slice(0, -1)
+  ]
+}
+
+/** A voter may get no beats, because the other voters are content with its own. */
+const isUnreached = ({ beatenInRound, fellowVoters, round }: Ring): boolean =>
+  fellowVoters.size === 0 && round - beatenInRound >= unreachedRounds
+
 /** Awaited peers that directly follow this node have no other watcher, so they are reported early. Any other is reported when it is dead. */
 const silentPeers = ({ awaited, peers }: Ring, silenceOf: (peer: string) => number): ReadonlySet<string> => {
   if (awaited.size === 0) return none
@@ -148,11 +171,11 @@ const silentPeers = ({ awaited, peers }: Ring, silenceOf: (peer: string) => numb
 }
 
 const leftToOthers = (ring: Ring): ReadonlySet<string> => {
-  const [_next, ...further] = ring.peers.filter((peer) => ring.joined.has(peer) && !ring.awaited.has(peer))
+  const steady = ring.peers.filter((peer) => ring.joined.has(peer) && !ring.awaited.has(peer))
   const visited = visitedIn(ring)
-  return new Set(
-    further.filter((peer) => peer !== visited && !ring.doubted.has(peer) && !ring.fellowVoters.has(peer))
-  )
+  const isWatched = (peer: string) =>
+    ring.fellowVoters.has(peer) ? !ring.beatenBy.has(peer) : peer === steady[0] || peer === visited
+  return new Set(steady.filter((peer) => !isWatched(peer) && !ring.doubted.has(peer)))
 }
 
 /** Now and then a round also beats one more peer, each in turn. That repeats what the peer could not use at first, and finds cut links. */

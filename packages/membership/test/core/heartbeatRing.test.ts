@@ -192,11 +192,11 @@ describe("a cut", () => {
     )
   })
 
-  it("that lets no connection reach a member leaves it alive by its own beats", () => {
+  it("that lets no connection reach a member without a vote leaves it alive by its own beats", () => {
     fc.assert(
       fc.property(anyPhases, fc.nat(), (phases, pick) => {
         const cluster = makeCluster(phases)
-        cluster.isLost = (_from, to) => to === idOf(pick % phases.length)
+        cluster.isLost = (_from, to) => to === idOf(3 + (pick % (phases.length - 3)))
         cluster.run(40)
         assert.deepStrictEqual(cluster.deaths, [])
       }),
