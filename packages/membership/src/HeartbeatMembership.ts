@@ -19,6 +19,7 @@ import { HeartbeatTransport } from "./HeartbeatTransport.ts"
 import { Membership } from "./Membership.ts"
 import { checked } from "./options.ts"
 import { PeerCalls } from "./PeerCalls.ts"
+import { makeRoundPace } from "./roundPace.ts"
 import { makeSetMetadata } from "./setMetadata.ts"
 import { makeToldPayloads } from "./toldPayloads.ts"
 
@@ -35,9 +36,17 @@ const build = Effect.fnUntraced(function* (input: HeartbeatOptionsInput) {
   const round = makeRound({ node, riders, exchange, inFlight, told })
   const join = makeJoin(exchange)
 
-  yield* transport.serve(inbound.handle)
+  const pace = makeRoundPace(
+    node.hasRing && voters.includes(options.self) ? voters[0] : undefined,
+    options.interval
+  )
+  yield* transport.serve((request) =>
+    request._tag === "Beat"
+      ? Effect.andThen(pace.heard(request.from), inbound.handle(request))
+      : inbound.handle(request)
+  )
   yield* node.untilDueMillis.pipe(
-    Effect.flatMap(Effect.sleep),
+    Effect.flatMap(pace.rest),
     Effect.andThen(heartbeatLoop.iteration(round)),
     Effect.forever,
     heartbeatLoop.whileRunning,

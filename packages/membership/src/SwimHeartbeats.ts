@@ -7,15 +7,14 @@
 import { Duration, Effect, FiberMap, Layer, Schema } from "effect"
 
 import { votersMax } from "./core/clusterLimits.ts"
-import { restInStep } from "./core/roundStep.ts"
 import { heartbeatLoop } from "./heartbeatMetrics.ts"
 import { beatTiming, listedTwice, timingProblem } from "./HeartbeatOptions.ts"
 import { makeRiders } from "./heartbeatRiders.ts"
 import { Heartbeats } from "./Heartbeats.ts"
 import { Membership, NodeId } from "./Membership.ts"
-import { monotonicMillis } from "./monotonicMillis.ts"
 import { checked } from "./options.ts"
 import { PeerCalls } from "./PeerCalls.ts"
+import { makeRoundPace } from "./roundPace.ts"
 import { Swim } from "./Swim.ts"
 import { answerBeats, makeSwimRound } from "./swimRound.ts"
 import { makeToldPayloads } from "./toldPayloads.ts"
@@ -71,14 +70,17 @@ const build = Effect.fnUntraced(function* (input: SwimHeartbeatsOptionsInput) {
 
   const answered = Effect.ignore(FiberMap.awaitEmpty(inFlight))
 
-  const step = makeStep(configured.includes(self) ? configured[0] : undefined, interval)
-  yield* answerBeats(calls, riders, step.heard)
-  yield* step.rest.pipe(
-    Effect.andThen(heartbeatLoop.iteration(round)),
-    Effect.forever({ disableYield: true }),
-    heartbeatLoop.whileRunning,
-    Effect.forkScoped
-  )
+  const pace = makeRoundPace(configured.includes(self) ? configured[0] : undefined, interval)
+  yield* answerBeats(calls, riders, pace.heard)
+  // A fixed schedule would have two rounds follow each other after a late timer.
+  yield* pace
+    .rest(Duration.toMillis(interval))
+    .pipe(
+      Effect.andThen(heartbeatLoop.iteration(round)),
+      Effect.forever({ disableYield: true }),
+      heartbeatLoop.whileRunning,
+      Effect.forkScoped
+    )
   return Heartbeats.of({
     self,
     configured,
@@ -89,18 +91,6 @@ const build = Effect.fnUntraced(function* (input: SwimHeartbeatsOptionsInput) {
     ride: riders.ride
   })
 })
-
-/** The rest between two rounds, in step with the beats of `first`. A fixed schedule would have two rounds follow each other after a late timer. */
-const makeStep = (first: NodeId | undefined, interval: Duration.Duration) => {
-  let heardAtMillis = -Infinity
-  const noteBeat = Effect.map(monotonicMillis, (nowMillis) => void (heardAtMillis = nowMillis))
-  return {
-    heard: (from: NodeId): Effect.Effect<void> => (from === first ? noteBeat : Effect.void),
-    rest: Effect.flatMap(monotonicMillis, (nowMillis) =>
-      Effect.sleep(Math.ceil(restInStep(Duration.toMillis(interval), nowMillis - heardAtMillis)))
-    )
-  }
-}
 
 /** Heartbeats over SWIM. */
 export const SwimHeartbeats = {

@@ -53,7 +53,7 @@ export const countUnclaimed = (payloads: number): Effect.Effect<void> =>
 export const countStall = Metric.update(stalls, 1)
 
 /** Records how many members are in each state. */
-export const recordMembers = (view: ReadonlyArray<Member>): Effect.Effect<void> =>
+export const recordMembers = (view: ReadonlyArray<Pick<Member, "state">>): Effect.Effect<void> =>
   Effect.contextWith((context: Context.Context<never>) =>
     Effect.sync(() => {
       const counts = { alive: 0, suspect: 0, dead: 0, left: 0 }

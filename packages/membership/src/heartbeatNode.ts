@@ -24,6 +24,8 @@ export interface HeartbeatNode {
   envelope(): Envelope
   /** A beat of this node, or its reply to one. */
   beatWith(riders: Beat["riders"]): Beat
+  /** Whether it watches only some of its peers. */
+  readonly hasRing: boolean
   /** Peers that the latest round has left to others to watch. */
   unwatched(): Iterable<NodeId>
   hasLeft(): boolean
@@ -31,6 +33,8 @@ export interface HeartbeatNode {
   /** Time until the next round is due, in ms; 0 when it is late. */
   readonly untilDueMillis: Effect.Effect<number>
   readonly members: Effect.Effect<ReadonlyArray<Member>>
+  /** The same without order, times and labels: enough to count them. */
+  states(): ReadonlyArray<Pick<Member, "state">>
   readonly changes: Stream.Stream<MembershipChange>
   /** Enters a state of its own; `alive` after `left` begins a new run with a new instance name. */
   enter(state: "alive" | "left", reason: string): Effect.Effect<void>
@@ -81,6 +85,7 @@ export const makeHeartbeatNode = Effect.fnUntraced(function* (options: Heartbeat
       riders,
       ...(view.ring === undefined ? {} : { ring: reportOf(view.ring) })
     }),
+    hasRing: view.ring !== undefined,
     unwatched: () => view.ring?.unwatched ?? [],
     configured: [options.self, ...peers.map(({ id }) => id)].toSorted(),
     apply,
@@ -90,6 +95,7 @@ export const makeHeartbeatNode = Effect.fnUntraced(function* (options: Heartbeat
     },
     untilDueMillis: Effect.map(monotonicMillis, (now) => Math.max(0, view.dueMillis - now)),
     members: Effect.sync(() => [own.member(), ...[...view.peers.values()].map(toMember)].toSorted(byId)),
+    states: () => [own.member(), ...view.peers.values()],
     changes: feed.stream
   } satisfies HeartbeatNode
 })

@@ -82,7 +82,7 @@ export const makeRound = ({ exchange, inFlight, node, riders, told }: RoundParts
     if (!node.hasLeft()) yield* Effect.andThen(beatWatched(effects, ticked), beatForRiders(ticked))
     yield* riders.onTick
     yield* ticked.open
-    yield* Effect.flatMap(node.members, recordMembers)
+    yield* recordMembers(node.states())
   })
 }
 

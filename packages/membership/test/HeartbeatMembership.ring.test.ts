@@ -93,7 +93,7 @@ describe("with more than nine peers", () => {
 
   test("a member visits every other one in time", function* () {
     const { beaten } = yield* startRing()
-    assert.hasAllKeys(yield* beaten("d", 110), Object.keys(everyRound("d")))
+    assert.hasAllKeys(yield* beaten("d", 220), Object.keys(everyRound("d")))
   })
 
   test("a member that names no voters beats everybody, and everybody beats it", function* () {

@@ -7,7 +7,7 @@ export const metPerRound = 2
 const guestBeatsPerRound = 64
 
 /** Repeats that a node should get in a round. They reach a peer that could not act on the news at first. */
-export const repeatsPerRound = 0.1
+const repeatsPerRound = 0.1
 
 /** Who could beat whom. */
 export interface Meeting {

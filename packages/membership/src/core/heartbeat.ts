@@ -35,7 +35,7 @@ export interface Peer {
   readonly state: PeerState
   /** When `state` was entered; for `alive` this is the start of the streak that a cooldown counts from. */
   readonly sinceMillis: number
-  /** Last proof of life, or the start of this node; moved forward by stalls, and while others watch the peer. */
+  /** Last proof of life, or the start of this node; moved forward by stalls, and when this node begins to watch the peer. */
   readonly lastSeenMillis: number
   /** Which run of the peer's process was heard last; undefined until it was heard. */
   readonly instance: string | undefined
@@ -184,18 +184,23 @@ const tick = (state: HeartbeatState, nowMillis: number): Step => {
   const silenceOf = (id: string) =>
     (nowMillis - (state.peers.get(id)?.lastSeenMillis ?? nowMillis)) / state.settings.deadAfterMillis
   const begun = withRing(state, (ring) => beginRound(ring, silenceOf))
-  const [judged, deaths] = judge(trustUnwatched(begun, nowMillis), nowMillis)
+  const [judged, deaths] = judge(startWatching(state, begun, nowMillis), nowMillis)
   return [{ ...judged, dueMillis: nowMillis + state.settings.intervalMillis }, [...deaths, ...sends(judged)]]
 }
 
-/** The silence of a peer counts only while we beat it. */
-const trustUnwatched = (state: HeartbeatState, nowMillis: number): HeartbeatState => {
-  if (state.ring === undefined) return state
-  const peers = new Map(state.peers)
-  for (const peer of state.peers.values())
-    if (state.ring.unwatched.has(peer.id)) peers.set(peer.id, { ...peer, lastSeenMillis: nowMillis })
-  return { ...state, peers }
+/** The silence of a peer counts only while we watch it: from the round before, if others watched it then. */
+const startWatching = (before: HeartbeatState, state: HeartbeatState, nowMillis: number): HeartbeatState => {
+  const lastSeenMillis = nowMillis - state.settings.intervalMillis
+  let next = state
+  for (const id of state.ring?.awaited ?? []) {
+    const peer = state.peers.get(id)
+    if (peer !== undefined && isUnwatched(before, id) && peer.lastSeenMillis < lastSeenMillis)
+      next = withPeer(next, { ...peer, lastSeenMillis })
+  }
+  return next
 }
+
+const isUnwatched = ({ ring }: HeartbeatState, id: string): boolean => ring?.unwatched.has(id) === true
 
 const judge = (state: HeartbeatState, nowMillis: number): Step => {
   const deaths = [...state.peers.values()]
@@ -206,7 +211,8 @@ const judge = (state: HeartbeatState, nowMillis: number): Step => {
 
 const isOverdue = (state: HeartbeatState, peer: Peer, nowMillis: number): boolean =>
   (peer.state === "alive" || peer.state === "suspect") &&
-  nowMillis - peer.lastSeenMillis > state.settings.deadAfterMillis
+  nowMillis - peer.lastSeenMillis > state.settings.deadAfterMillis &&
+  !isUnwatched(state, peer.id)
 
 const bury = (peer: Peer, nowMillis: number): Changed => ({
   _tag: "Changed",

@@ -4,7 +4,6 @@
  * The members stand in a ring. A node watches the next member, and a voter also the other voters. When a watched member falls
  * silent, the node tells everybody, and everybody watches that member. So a node declares a death only after its own beats went unanswered.
  */
-import { repeatsPerRound } from "./beatChance.ts"
 import { meshPeersMax } from "./clusterLimits.ts"
 import { hashText } from "./hashText.ts"
 
@@ -55,6 +54,9 @@ const newsRounds = 2
 /** Rounds without an inbound beat after which a node beats everybody: if it accepts no connections, only its own beats keep it alive. */
 const unreachedRounds = 2
 
+/** Rounds between two visits. Among 128 peers each is visited within an hour, which is how long elections remember what a peer said. */
+const roundsPerVisit = 20
+
 /** A dead peer is tried once in so many rounds. That only has to end a partition: a peer that restarts beats everybody. */
 const roundsPerRetry = 4
 
@@ -98,15 +100,7 @@ export const beginRound = (ring: Ring, silenceOf: (peer: string) => number): Rin
     [...silent].some((peer) => !ring.silent.has(peer) && !ring.announced.has(peer))
   const unwatched = beatsAll ? none : leftToOthers(ring)
   const awaited = new Set(ring.peers.filter((peer) => !unwatched.has(peer)))
-  const spared = new Set(
-    ring.peers.filter(
-      (peer, place) =>
-        silent.has(peer) &&
-        silenceOf(peer) > 1 &&
-        !ring.fellowVoters.has(peer) &&
-        (ring.round + place) % roundsPerRetry !== 0
-    )
-  )
+  const spared = new Set([...silent].filter((peer) => silenceOf(peer) > 1 && !isRetried(ring, peer)))
   return { ...ring, silent, unwatched, awaited, spared, doubted: none, beatenBy: none, round: ring.round + 1 }
 }
 
@@ -178,9 +172,11 @@ const leftToOthers = (ring: Ring): ReadonlySet<string> => {
   return new Set(steady.filter((peer) => !isWatched(peer) && !ring.doubted.has(peer)))
 }
 
+const isRetried = ({ fellowVoters, peers, round }: Ring, peer: string): boolean =>
+  fellowVoters.has(peer) || (round + peers.indexOf(peer)) % roundsPerRetry === 0
+
 /** Now and then a round also beats one more peer, each in turn. That repeats what the peer could not use at first, and finds cut links. */
 const visitedIn = ({ peers, round }: Ring): string | undefined => {
-  const roundsPerVisit = Math.round(1 / repeatsPerRound)
   return round % roundsPerVisit === 0 ? peers[(round / roundsPerVisit) % peers.length] : undefined
 }
 
