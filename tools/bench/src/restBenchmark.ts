@@ -19,7 +19,6 @@ import { markdownTable } from "./trial/table.ts"
 /** What a process costs while nothing happens. */
 export interface RestRow {
   readonly what: string
-  readonly membership?: Membership
   readonly residentBytes: number
   /** Objects in V8's heap, garbage included. */
   readonly heapBytes: number
@@ -118,7 +117,7 @@ const agentAtRest = Effect.fnUntraced(function* (membership: Membership, peers: 
       const rest = await measure(`agent, ${membership}, ${peers} peers`, agent, seconds)
       const asked = { cacheFolder: join(folder, "compiled"), endpoint: `127.0.0.1:${port}` }
       return {
-        row: { ...rest, membership, startCpuPercent: cpuMillis / settleSeconds / 10 },
+        row: { ...rest, startCpuPercent: cpuMillis / settleSeconds / 10 },
         commands: membership === "swim" ? await commandTimes(join(bundle, "bin.js"), asked) : []
       }
     })
@@ -164,13 +163,13 @@ export const restBenchmark = async (
   )
 }
 
-/** The promises that an agent among 50 peers does not keep. Heartbeats are for small clusters, so their CPU is only shown. */
+/** The promises that an agent among 50 peers does not keep. */
 export const brokenAtRest = (rows: ReadonlyArray<RestRow>): ReadonlyArray<string> =>
-  rows.flatMap(({ cpuPercent, membership, residentBytes, what }) => [
+  rows.flatMap(({ cpuPercent, residentBytes, what }) => [
     ...(residentBytes < residentBytesMax
       ? []
       : [`${what}: ${(residentBytes / 1e6).toFixed(0)} MB, less than ${residentBytesMax / 1e6}`]),
-    ...(cpuPercent < cpuPercentMax || membership === "heartbeat"
+    ...(cpuPercent < cpuPercentMax
       ? []
       : [`${what}: ${cpuPercent.toFixed(2)} % of a core, less than ${cpuPercentMax}`])
   ])

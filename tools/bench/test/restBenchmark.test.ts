@@ -16,14 +16,6 @@ describe("an agent at rest", () => {
       "agent: 1.50 % of a core, less than 1"
     ])
   })
-
-  it("is held to the memory in both modes, and to the processor with SWIM", () => {
-    const heavy = { ...row, residentBytes: 120e6, cpuPercent: 10 }
-    assert.lengthOf(brokenAtRest([{ ...heavy, membership: "swim" }]), 2)
-    assert.deepStrictEqual(brokenAtRest([{ ...heavy, membership: "heartbeat" }]), [
-      "agent: 120 MB, less than 110"
-    ])
-  })
 })
 
 describe("a command", () => {

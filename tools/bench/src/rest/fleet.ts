@@ -6,13 +6,10 @@ import { freePorts } from "@coterie/tools-engines"
 /** How the agents find each other. */
 export type Membership = "heartbeat" | "swim"
 
-/** Agents that vote, and know everybody: those beside the engine's nodes. */
+/** Agents that vote: those beside the engine's nodes. */
 const votersMax = 3
 
-/**
- * Settings of `count` agents; the first ones sit beside the engine's nodes at `urls`. With heartbeats the others know only these: it is all the
- * same to the first agent, and spares the machine what they would tell each other.
- */
+/** Settings of `count` agents with keys; the first ones sit beside the engine's nodes at `urls`. */
 export const fleetSettings = async (
   membership: Membership,
   count: number,
@@ -27,15 +24,14 @@ export const fleetSettings = async (
   const keys = [randomBytes(32).toString("base64")]
   const voters = all.slice(0, votersMax)
   return all.map((self, index) => {
-    const peers = isSwim ? voters : index < votersMax ? all : [...voters, self]
     const url = urls[index]
     return {
       cluster: "rest",
       node: { id: self.id, stateFolder: `${folder}/${self.id}` },
       api: { ops: "127.0.0.1:0" },
       peer: { listen: `127.0.0.1:${ports[index]}` },
-      membership: isSwim ? { mode: membership, keys, peers } : { mode: membership, peers },
-      // The first agent starts last. It takes over soon, as the leader has the most to do.
+      membership: { mode: membership, keys, peers: isSwim ? voters : all },
+      // The first agent may start late. It takes over soon, as the leader has the most to do.
       election: { voters: voters.map(({ id }) => id), cooldown: "5s" },
       backend: url === undefined ? { kind: "none" } : { kind: "rqlite", url }
     }

@@ -5,12 +5,17 @@ import { Effect, Layer, References } from "effect"
 
 const settings = JSON.parse(process.argv[2] ?? "[]") as ReadonlyArray<Parameters<typeof configFrom>[0]>
 
-Effect.forEach(settings, configFrom, { concurrency: "unbounded" }).pipe(
-  Effect.map((configs) =>
-    Layer.mergeAll(Layer.empty, ...configs.map((config) => Layer.fresh(Agent.layer(config))))
-  ),
-  Layer.unwrap,
-  Layer.launch,
+/** An agent that starts greets all others. Two cores cannot carry that for 50 agents at once. */
+const startPause = "2 seconds"
+
+const start = Effect.fnUntraced(function* (one: (typeof settings)[number]) {
+  yield* Layer.build(Layer.fresh(Agent.layer(yield* configFrom(one))))
+  yield* Effect.sleep(startPause)
+})
+
+Effect.forEach(settings, start, { discard: true }).pipe(
+  Effect.andThen(Effect.never),
+  Effect.scoped,
   Effect.provideService(References.MinimumLogLevel, "None"),
   NodeRuntime.runMain
 )
