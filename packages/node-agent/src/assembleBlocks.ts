@@ -117,7 +117,7 @@ export const assembleBlocks = Effect.fn("assembleBlocks")(function* (parts: Agen
     events,
     election,
     clusterLeader,
-    leaderlessMillis: yield* timeLeaderless(election),
+    ...(yield* timeLeaderless(election)),
     decisions,
     consensusGroups,
     store,

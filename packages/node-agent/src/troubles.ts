@@ -30,7 +30,7 @@ export const verdictOn = Effect.fnUntraced(function* (blocks: Blocks, situation:
   return { faults, troubles: [...troubles, ...ofSlots] } satisfies Verdict
 })
 
-/** Follows the election until the scope closes. The result tells for how many ms this node has known no leader. */
+/** Follows the election until the scope closes. `leaderlessMillis` tells for how many ms this node has known no leader. */
 export const timeLeaderless = Effect.fnUntraced(function* (election: Election["Service"] | undefined) {
   let sinceMillis: number | undefined
   yield* Stream.runForEach(election?.changes ?? Stream.empty, ({ leader }) =>
@@ -38,7 +38,9 @@ export const timeLeaderless = Effect.fnUntraced(function* (election: Election["S
       sinceMillis = leader === undefined ? (sinceMillis ?? nowMillis) : undefined
     })
   ).pipe(Effect.forkScoped({ startImmediately: true }))
-  return Effect.map(monotonicMillis, (nowMillis) => nowMillis - (sinceMillis ?? nowMillis))
+  return {
+    leaderlessMillis: Effect.map(monotonicMillis, (nowMillis) => nowMillis - (sinceMillis ?? nowMillis))
+  }
 })
 
 const isElectionOverdue = ({ config, leaderlessMillis = Effect.succeed(0) }: Blocks) =>

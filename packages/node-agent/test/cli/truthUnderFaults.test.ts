@@ -74,7 +74,7 @@ describe("agents that have a majority and no leader", () => {
         ...(blocks.election ?? assert.fail("no election")),
         changes: Stream.succeed({ leader: undefined, term: 0 })
       }
-      const troubles = findTroubles({ ...blocks, leaderlessMillis: yield* timeLeaderless(stuck) })
+      const troubles = findTroubles({ ...blocks, ...(yield* timeLeaderless(stuck)) })
       yield* moment
       assert.deepStrictEqual(yield* troubles, [])
       yield* fleet.looks(1)

@@ -191,7 +191,7 @@ describe("a hand-over of a group", () => {
       const hands = yield* run("n3", "leader", "orders", "--transfer", "n2")
       assert.match(hands.out, /^leader +db2$/m, JSON.stringify(hands))
       assert.strictEqual(codeOf(unknown), 1)
-      assert.strictEqual(codeOf(yield* run("n3", "leader", "nosuch", "--transfer", "n2")), 5)
+      assert.strictEqual(codeOf(yield* run("n3", "leader", "nosuch", "--transfer", "n2")), 1)
     }).pipe(Effect.scoped, quiet)
   )
 
