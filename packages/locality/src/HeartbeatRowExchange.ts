@@ -1,8 +1,8 @@
 /**
  * `RowExchange` that rides on heartbeats: each beat carries what its receiver lacks, in a steady state only the name of the newest report.
  *
- * Over HTTP all agents meet in every round, or in a long list when one has news. Over SWIM voters meet in every round; others meet the voters and, now and then, each other. A report that cannot be
- * read is counted and ignored.
+ * Over HTTP all agents meet in every round, or in a long list when one has news. Over SWIM voters meet in every round; others
+ * meet the voters and, now and then, each other. A report that cannot be read is counted and ignored.
  */
 import { Heartbeats, monotonicMillis, type NodeId } from "@coterie/membership"
 import { Clock, Effect, Layer, Option, type Schema } from "effect"

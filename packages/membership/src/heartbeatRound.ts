@@ -34,7 +34,7 @@ export const makeRound = ({ exchange, inFlight, node, riders, told }: RoundParts
       yield* ticked.await
       if (reply._tag === "Success") {
         yield* exchange.accept(reply.success)
-        told.note(peer, payloads)
+        if (node.hasRing) told.note(peer, payloads)
         return yield* failures.answered(peer)
       }
       yield* node.apply({ _tag: "Unanswered", peer, address })

@@ -1,8 +1,8 @@
 /**
  * Whom a node watches when the list is long. Beats between all members would grow with the square of the cluster.
  *
- * The members stand in a ring. A node watches the next member, and a voter also the other voters. When a watched member falls
- * silent, the node tells everybody, and everybody watches that member. So a node declares a death only after its own beats went unanswered.
+ * The members stand in a ring. A node watches the next member, and a voter also the other voters. When a watched member falls silent, the
+ * node tells everybody, and everybody watches that member. So a node declares a death only after its own beats went unanswered.
  */
 import { meshPeersMax } from "./clusterLimits.ts"
 import { hashText } from "./hashText.ts"
@@ -152,7 +152,7 @@ const inRingOrder = (
   ]
 }
 
-/** A voter may get no beats, because the other voters are content with its own. */
+/** Voters are exempt: the other voters do not beat a voter that beats them. */
 const isUnreached = ({ beatenInRound, fellowVoters, round }: Ring): boolean =>
   fellowVoters.size === 0 && round - beatenInRound >= unreachedRounds
 
@@ -176,9 +176,8 @@ const isRetried = ({ fellowVoters, peers, round }: Ring, peer: string): boolean 
   fellowVoters.has(peer) || (round + peers.indexOf(peer)) % roundsPerRetry === 0
 
 /** Now and then a round also beats one more peer, each in turn. That repeats what the peer could not use at first, and finds cut links. */
-const visitedIn = ({ peers, round }: Ring): string | undefined => {
-  return round % roundsPerVisit === 0 ? peers[(round / roundsPerVisit) % peers.length] : undefined
-}
+const visitedIn = ({ peers, round }: Ring): string | undefined =>
+  round % roundsPerVisit === 0 ? peers[(round / roundsPerVisit) % peers.length] : undefined
 
 const none: ReadonlySet<string> = new Set()
 
