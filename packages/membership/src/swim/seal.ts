@@ -29,7 +29,7 @@ export const sealBytes = (mode: FrameMode): number => (mode === "plain" ? 0 : ta
 
 /**
  * HKDF-SHA256 (RFC 5869) of a key for one purpose and what makes it unique: no salt, 32 bytes. Node's `hkdfSync` would repeat the first step for
- * each stream, at several times the cost. A key object costs a third of raw bytes at every use.
+ * each stream, at about twice the cost. A key object costs a third of raw bytes at every use.
  */
 export const deriveSubkey = (key: Uint8Array, purpose: string, unique: Uint8Array): KeyObject => {
   const extracted =
