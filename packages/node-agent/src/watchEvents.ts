@@ -24,7 +24,9 @@ export const watchMembers = Effect.fnUntraced(function* (
       const { kind, member, previous, reason } = change
       const { id, state } = member
       const [before, now] = [said.get(id) ?? nothingSaid, saidBy(member)]
-      said.set(id, now)
+      // Members come and go, so one that is gone is forgotten, unless its drain has yet to end.
+      if ((state === "dead" || state === "left") && !now.drains) said.delete(id)
+      else said.set(id, now)
       if (isMemberNews(change, before, now))
         yield* record({ _tag: "member", change: kind, member: id, from: previous, to: state, reason })
       if (now.drains !== before.drains)
