@@ -33,7 +33,7 @@ export interface HeartbeatNode {
   /** Time until the next round is due, in ms; 0 when it is late. */
   readonly untilDueMillis: Effect.Effect<number>
   readonly members: Effect.Effect<ReadonlyArray<Member>>
-  /** The same without order, times and labels: enough to count them. */
+  /** The state of each member, in any order. Cheaper than `members`, for counting in every round. */
   states(): ReadonlyArray<Pick<Member, "state">>
   readonly changes: Stream.Stream<MembershipChange>
   /** Enters a state of its own; `alive` after `left` begins a new run with a new instance name. */

@@ -54,7 +54,7 @@ const newsRounds = 2
 /** Rounds without an inbound beat after which a node beats everybody: if it accepts no connections, only its own beats keep it alive. */
 const unreachedRounds = 2
 
-/** Rounds between two visits. Among 128 peers each is visited within an hour, which is how long elections remember what a peer said. */
+/** Rounds between two visits. With rounds of 1 s, each of 128 peers is visited within the hour for which elections remember what it said. */
 const roundsPerVisit = 20
 
 /** A dead peer is tried once in so many rounds. That only has to end a partition: a peer that restarts beats everybody. */
