@@ -3,8 +3,8 @@
  * the installer gets it. Data only; imports nothing, so that the installer can use it on a bare clone.
  */
 
-/** The engines that tests and trials can start. */
-export type EngineName = "rqlite" | "etcd" | "nats" | "redis" | "valkey" | "postgres" | "pgbouncer"
+/** The engines that tests and trials can start. `redis` is any Redis from 7.0 on; `redis8` moves slots atomically. */
+export type EngineName = "rqlite" | "etcd" | "nats" | "redis" | "redis8" | "valkey" | "postgres" | "pgbouncer"
 
 /** What is known of one engine's server program. */
 export interface EngineProgram {
@@ -18,8 +18,13 @@ export interface EngineProgram {
   readonly debianPackage?: string
   /** Whether the Go tools module (`go/go.mod`) builds it; preferred over the Debian package. */
   readonly goTool: boolean
-  /** Whether a Python wheel brings it (`install/valkeyWheel.ts`). */
-  readonly wheel?: boolean
+  /** The package of conda-forge that brings it, where Debian's is too old. */
+  readonly conda?: {
+    readonly package: string
+    readonly version: string
+    /** The package's programs, by the name that each gets in `.cache/bin`. */
+    readonly links: Readonly<Record<string, string>>
+  }
   /** A second program, which Go builds: the newest supported version where `binary` is the oldest, or the oldest. */
   readonly otherBinary?: string
 }
@@ -50,12 +55,23 @@ export const engines: Readonly<Record<EngineName, EngineProgram>> = {
     debianPackage: "redis-server",
     goTool: false
   },
+  redis8: {
+    binary: "redis-server-8",
+    variable: "REDIS_8",
+    versionArgument: "--version",
+    goTool: false,
+    conda: { package: "redis-server", version: "8.8.0", links: { "redis-server-8": "redis-server" } }
+  },
   valkey: {
     binary: "valkey-server",
     variable: "VALKEY_SERVER",
     versionArgument: "--version",
     goTool: false,
-    wheel: true
+    conda: {
+      package: "valkey-server",
+      version: "9.1.0",
+      links: { "valkey-server": "valkey-server", "valkey-cli": "valkey-cli" }
+    }
   },
   postgres: {
     binary: "postgres",
@@ -79,6 +95,7 @@ export const engineNames: ReadonlyArray<EngineName> = [
   "etcd",
   "nats",
   "redis",
+  "redis8",
   "valkey",
   "postgres",
   "pgbouncer"

@@ -42,6 +42,7 @@ export {
   startRqliteCluster
 } from "./engine/rqlite.ts"
 export {
+  startRedis8Cluster,
   startRedisCluster,
   startValkeyCluster,
   type ValkeyCluster,

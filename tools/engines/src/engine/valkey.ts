@@ -51,8 +51,11 @@ export const startValkeyCluster = (options?: ValkeyClusterOptions) => startClust
 /** The same with Redis, 7.0 or later. */
 export const startRedisCluster = (options?: ValkeyClusterOptions) => startCluster("redis", options)
 
+/** The same with a Redis that moves slots atomically: 8.8, as the installer brings it. */
+export const startRedis8Cluster = (options?: ValkeyClusterOptions) => startCluster("redis8", options)
+
 const startCluster = (
-  engine: "valkey" | "redis",
+  engine: "valkey" | "redis" | "redis8",
   options: ValkeyClusterOptions = {}
 ): Effect.Effect<ValkeyCluster, EngineStartError, Scope.Scope> =>
   Effect.gen(function* () {

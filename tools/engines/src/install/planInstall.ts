@@ -10,7 +10,7 @@ export interface Found {
   readonly path?: string
   /** Its version, where it says one. */
   readonly version?: string
-  /** Whether it was built here from other sources than the Go tools module now names. */
+  /** Whether it was installed here from other sources than the Go tools module or the catalogue now names. */
   readonly stale?: boolean
 }
 
@@ -24,8 +24,8 @@ export interface Findings {
   /** A C compiler, which rqlite's SQLite needs. */
   readonly cc: Found
   readonly go: Found
-  /** Python 3, whose pip fetches Valkey. */
-  readonly python: Found
+  /** Fetches Valkey and Redis 8 from conda-forge. */
+  readonly micromamba: Found
 }
 
 /** What the machine allows. */
@@ -41,7 +41,7 @@ export type Step =
   | { readonly kind: "present"; readonly item: string; readonly found: Found }
   | { readonly kind: "debian"; readonly item: string; readonly packages: ReadonlyArray<string> }
   | { readonly kind: "go"; readonly item: string }
-  | { readonly kind: "wheel"; readonly item: string }
+  | { readonly kind: "conda"; readonly item: string; readonly engine: EngineName }
   | { readonly kind: "unavailable"; readonly item: string; readonly advice: string }
 
 /** First NATS version whose step-down takes a preferred leader. */
@@ -65,16 +65,17 @@ export const planInstall = (findings: Findings, machine: Machine): ReadonlyArray
 
 const planEngine = (engine: EngineName, findings: Findings, machine: Machine): Step => {
   const found = findings.engines[engine]
-  const { binary, debianPackage, goTool, wheel } = engines[engine]
+  const { binary, debianPackage, goTool, conda, variable } = engines[engine]
   const canBuild = goTool && findings.go.path !== undefined
-  if (found.path !== undefined && !(canBuild && isOutdated(engine, found))) {
+  const canFetch = conda !== undefined && findings.micromamba.path !== undefined
+  if (found.path !== undefined && !((canBuild || canFetch) && isOutdated(engine, found))) {
     return { kind: "present", item: binary, found }
   }
   if (canBuild) return { kind: "go", item: binary }
-  if (wheel === true) {
-    return findings.python.path === undefined
-      ? { kind: "unavailable", item: binary, advice: "install Python 3 with pip, then run this again" }
-      : { kind: "wheel", item: binary }
+  if (canFetch) return { kind: "conda", item: binary, engine }
+  if (conda !== undefined) {
+    const advice = `install micromamba, then run this again; or install ${conda.package} ${conda.version} yourself and set ${variable} to its path`
+    return { kind: "unavailable", item: binary, advice }
   }
   if (debianPackage === undefined) {
     return { kind: "unavailable", item: binary, advice: goAdvice }

@@ -1,16 +1,30 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { requireEngine, startRedisCluster, startValkeyCluster, version } from "../../src/index.ts"
+import {
+  requireEngine,
+  startRedis8Cluster,
+  startRedisCluster,
+  startValkeyCluster,
+  version
+} from "../../src/index.ts"
 import { allGone, pidsOf } from "../processes.ts"
 
 it.skipIf(!requireEngine("valkey", "its version").available)("Valkey moves slots atomically", () => {
   assert.isAtLeast(Number.parseInt(version("valkey") ?? "0", 10), 9)
 })
 
+it.effect.skipIf(!requireEngine("redis8", "its commands").available)("Redis 8 moves slots atomically", () =>
+  Effect.gen(function* () {
+    const { command, primaries } = yield* startRedis8Cluster({ primaries: 1 })
+    assert.deepStrictEqual(yield* command(primaries[0], "CLUSTER", "MIGRATION", "STATUS", "ALL"), [])
+  })
+)
+
 describe.each([
   ["valkey", startValkeyCluster],
-  ["redis", startRedisCluster]
+  ["redis", startRedisCluster],
+  ["redis8", startRedis8Cluster]
 ] as const)("a cluster of %s", (engine, start) => {
   it.effect.skipIf(!requireEngine(engine, `${engine} cluster`).available)(
     "serves all slots with replicas and a password, keeps data over a restart, and leaves no process behind",
