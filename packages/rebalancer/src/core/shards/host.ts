@@ -6,7 +6,7 @@
  */
 import type { HostEffect, HostEvent, HostOptions, HostState, HostTurn } from "./hostState.ts"
 import { endLeases, takeLeases } from "./leaseShards.ts"
-import { stopWork, workEnded } from "./letGo.ts"
+import { stopWork, workEnded, workInterrupted } from "./letGo.ts"
 import type { Answer } from "./messages.ts"
 import { obeys } from "./newestTerm.ts"
 import { emptyOwnerTable } from "./ownerTable.ts"
@@ -63,6 +63,8 @@ const react = (turn: HostTurn, event: HostEvent): void => {
       return renewSoon(turn)
     case "Answered":
       return takeAnswer(turn, event.answer)
+    case "WorkInterrupted":
+      return workInterrupted(turn, event.shard, event.token)
     case "WorkEnded":
       return workEnded(turn, event.shard, event.token)
     case "Refresh":

@@ -37,6 +37,8 @@ export type HostEvent =
   | { readonly _tag: "Asked"; readonly from: string; readonly ask: Ask }
   /** The coordinator answered a `Renew`. */
   | { readonly _tag: "Answered"; readonly answer: Answer }
+  /** The calls that were under way at a `Stop` have ended, and the work is interrupted now: its time to end counts from here. */
+  | { readonly _tag: "WorkInterrupted"; readonly shard: number; readonly token: number }
   /** The work that a `Stop` interrupted has ended, finalizers included. */
   | { readonly _tag: "WorkEnded"; readonly shard: number; readonly token: number }
   /** A caller needs the newest owners: renews at once. */

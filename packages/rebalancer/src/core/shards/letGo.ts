@@ -24,6 +24,13 @@ export const stopWork = (turn: HostTurn, shard: number, hosted: HostedShard, rea
   effects.push({ _tag: "Stop", shard, token: hosted.token, reason })
 }
 
+/** The work gets all of `handOverMillis`, however long the calls before it took. */
+export const workInterrupted = ({ nowMillis, state }: HostTurn, shard: number, token: number): void => {
+  const hosted = state.shards.get(shard)
+  if (hosted?.token === token && hosted.phase === "stopping")
+    hosted.letGoAtMillis = nowMillis + state.options.handOverMillis
+}
+
 /** The work has ended, finalizers included. */
 export const workEnded = (turn: HostTurn, shard: number, token: number): void => {
   const { shards } = turn.state
