@@ -3,10 +3,10 @@
  *
  * Options name the place where the processes meet, and nothing else is to be assembled; the election is the same as that of the layers.
  */
-import { Cause, Data, Effect, Exit, References, Schema } from "effect"
+import { Cause, Data, Duration, Effect, Exit, Fiber, References, Schema } from "effect"
 
 import { Election, LeadershipLost } from "./Election.ts"
-import { electionAt, type LeadOptions } from "./lead/electionAt.ts"
+import { checkLeadOptions, electionAt, type LeadOptions } from "./lead/electionAt.ts"
 import { promiseWork } from "./lead/promiseWork.ts"
 import { untilProcessStops } from "./lead/untilProcessStops.ts"
 import { LeaderLease } from "./LeaderLease.ts"
@@ -29,20 +29,28 @@ export interface Leading {
  * - Leadership lost: `signal` is aborted; what `work` does from then on does not count. Once it has ended, this process campaigns again, and
  *   `work` begins anew with a new token.
  * - `work` throws: leadership is handed over, and the promise is rejected with that error.
- * - To stop: `work` is asked to end by its `signal`, leadership is handed over, and the promise is resolved with `undefined`. Without
- *   `options.signal` SIGTERM and SIGINT do this, and then end the process as ever, unless it has listeners of its own for them.
+ * - To stop: `work` is asked to end by its `signal`, leadership is handed over, and the promise is resolved with `undefined`, within twice
+ *   `handOver`. Without `options.signal` SIGTERM and SIGINT do this, and then end the process as ever, unless it has listeners of its own for them.
  * - A store that does not answer is waited for, with a warning. Wrong options and files that cannot be opened reject the promise.
  */
 export const lead = async <A>(
   options: LeadOptions,
   work: (leading: Leading) => Promise<A> | A
 ): Promise<A | undefined> => {
+  const { handOver } = await Effect.runPromise(checkLeadOptions(options))
+  const grace = Duration.times(handOver, 2)
   const stop =
-    options.signal === undefined ? untilProcessStops() : { signal: options.signal, ended: () => {} }
+    options.signal === undefined
+      ? untilProcessStops(Duration.toMillis(grace))
+      : { signal: options.signal, ended: () => {} }
   const isStopped = () => stop.signal.aborted
+  const afterStop = (time: Duration.Duration) => Effect.andThen(untilAborted(stop.signal), Effect.sleep(time))
   try {
     if (isStopped()) return undefined
-    const exit = await Effect.runPromiseExit(whenLeading(options, work), { signal: stop.signal })
+    const leading = Effect.runFork(whenLeading(options, work, afterStop(handOver)), { signal: stop.signal })
+    const exit = await Effect.runPromise(
+      Effect.raceFirst(Fiber.await(leading), Effect.as(afterStop(grace), Exit.succeed(undefined)))
+    )
     if (Exit.isSuccess(exit)) return exit.value
     if (isStopped() && Cause.hasInterruptsOnly(exit.cause)) return undefined
     const error = Cause.squash(exit.cause)
@@ -52,10 +60,20 @@ export const lead = async <A>(
   }
 }
 
+const untilAborted = (signal: AbortSignal): Effect.Effect<void> =>
+  Effect.callback((resume, interrupted) => {
+    if (signal.aborted) resume(Effect.void)
+    else signal.addEventListener("abort", () => resume(Effect.void), { signal: interrupted })
+  })
+
 /** What the work threw. */
 class WorkFailed extends Data.TaggedError("WorkFailed")<{ readonly cause: unknown }> {}
 
-const whenLeading = <A>(options: LeadOptions, work: (leading: Leading) => Promise<A> | A) =>
+const whenLeading = <A>(
+  options: LeadOptions,
+  work: (leading: Leading) => Promise<A> | A,
+  giveUp: Effect.Effect<void>
+) =>
   Effect.gen(function* () {
     const election = yield* Election
     const leading = Effect.gen(function* () {
@@ -64,7 +82,8 @@ const whenLeading = <A>(options: LeadOptions, work: (leading: Leading) => Promis
       return yield* promiseWork(
         (signal) => work({ signal, token, check: () => runSync(check) }),
         // From `check`: the work noticed first.
-        (cause) => (isLost(cause) ? cause : new WorkFailed({ cause }))
+        (cause) => (isLost(cause) ? cause : new WorkFailed({ cause })),
+        giveUp
       )
     })
     return yield* Effect.retry(election.whileLeader(leading), { while: isLost })

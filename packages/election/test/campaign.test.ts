@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Duration, Effect, Fiber, Layer, Ref, Schedule, SubscriptionRef } from "effect"
+import { Clock, Duration, Effect, Fiber, Layer, Ref, Schedule, SubscriptionRef } from "effect"
 import { TestClock } from "effect/testing"
 
 import { campaign, Election, LeaderLease, type Leadership, makeLeaderWork } from "../src/index.ts"
@@ -59,6 +59,20 @@ describe("campaign", () => {
       assert.deepStrictEqual(terms, [1, 3])
       assert.strictEqual(yield* resignations, 0)
       yield* Fiber.interrupt(call)
+    })
+  )
+
+  it.effect("pauses for a second again when the work fails after a healthy run", () =>
+    Effect.gen(function* () {
+      const { election } = yield* electionOfA
+      const starts: Array<number> = []
+      const work = Effect.gen(function* () {
+        if (starts.push(yield* Clock.currentTimeMillis) === 4) yield* Effect.sleep("61 seconds")
+        return yield* Effect.fail("broken")
+      })
+      yield* Effect.forkChild(Effect.provide(campaign(work), election))
+      yield* pass(80)
+      assert.isAtMost(starts[4] - starts[3] - 61_000, 1300)
     })
   )
 

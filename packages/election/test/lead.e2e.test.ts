@@ -12,11 +12,11 @@ import { temporaryFolder } from "./support/temporaryFolder.ts"
 const program = fileURLToPath(new URL("support/leader.ts", import.meta.url))
 
 /** Starts the program; ends with the scope. */
-const start = (store: string) =>
+const start = (...words: Array<string>) =>
   Effect.map(
     Effect.acquireRelease(
       Effect.sync(() => {
-        const child = spawn(process.execPath, ["--conditions=@coterie/source", program, store], {
+        const child = spawn(process.execPath, ["--conditions=@coterie/source", program, ...words], {
           stdio: ["ignore", "pipe", "inherit"]
         })
         const printed: Array<string> = []
@@ -59,6 +59,15 @@ describe("a process that leads", () => {
         // Its lease would last an hour.
         yield* next.prints("leads with token 2")
       }).pipe(Effect.scoped)
+  )
+
+  it.live("leaves the end of the process to the program's own listener, also one added with once", () =>
+    Effect.gen(function* () {
+      const leader = yield* start(`sqlite:${join(yield* temporaryFolder, "app.db")}`, "once")
+      yield* leader.prints("leads with token 1")
+      assert.isNull(yield* leader.stop)
+      yield* leader.prints("own clean-up ended")
+    }).pipe(Effect.scoped)
   )
 
   it.live.skipIf(!requireEngine("postgres", "lead with PostgreSQL").available)(

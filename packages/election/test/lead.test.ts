@@ -100,6 +100,22 @@ describe("lead", () => {
     })
   )
 
+  it.live("stops and hands over although the work ignores its signal, and fails that work's check", () =>
+    inFile(async (options) => {
+      const stop = new AbortController()
+      const started = Promise.withResolvers<Leading>()
+      const stuck = lead({ ...options, lease: "1 hour", handOver: 300, signal: stop.signal }, (leading) => {
+        started.resolve(leading)
+        return new Promise(() => {})
+      })
+      const { check } = await started.promise
+      stop.abort()
+      assert.isUndefined(await stuck)
+      assert.strictEqual(await lead({ ...options, self: "b" }, () => "leads"), "leads")
+      assert.throws(check, LeadershipLost)
+    })
+  )
+
   it.live("elects among processes that only know each other", () =>
     Effect.gen(function* () {
       const folder = yield* temporaryFolder
@@ -139,7 +155,7 @@ describe("lead", () => {
         const said = log.mock.calls.flat().join(" ")
         assert.include(
           said,
-          'lead: ignores "nmae"; the options are store, peers, self, stateFile, lease, name, signal'
+          'lead: ignores "nmae"; the options are store, peers, self, stateFile, lease, name, handOver, signal'
         )
         assert.notInclude(said, "secret")
       } finally {

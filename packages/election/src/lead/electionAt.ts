@@ -2,7 +2,7 @@
 import { hostname } from "node:os"
 import process from "node:process"
 
-import { checkOptions, withDefault } from "@coterie/membership/options"
+import { checkOptions, duration, timeProblem, withDefault } from "@coterie/membership/options"
 import { Effect, Layer, Schema } from "effect"
 
 import type { Election } from "../Election.ts"
@@ -14,8 +14,10 @@ import { openStore } from "./openStore.ts"
 const Options = Schema.Struct({
   ...placeOptions,
   /** Which election, where the processes hold several; 1 to 64 letters, digits and `._-`. Default `leader`. */
-  name: withDefault(Schema.String.check(Schema.isPattern(/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/)), "leader")
-}).check(Schema.makeFilter(placeProblem))
+  name: withDefault(Schema.String.check(Schema.isPattern(/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/)), "leader"),
+  /** How long work may take to end when this process is to stop. Then leadership is handed over without it. Default 10 s. */
+  handOver: duration("10 seconds")
+}).check(Schema.makeFilter((options) => placeProblem(options) ?? timeProblem(options)))
 
 /** Where the processes meet, and when to stop. */
 export type LeadOptions = (typeof Options)["~type.make.in"] & {
@@ -23,10 +25,14 @@ export type LeadOptions = (typeof Options)["~type.make.in"] & {
   readonly signal?: AbortSignal
 }
 
+/** The options with every default filled in. A wrong option is a defect, `OptionInvalid`. */
+export const checkLeadOptions = (input: LeadOptions): Effect.Effect<typeof Options.Type> =>
+  checkOptions("lead", Options, input)
+
 /** The election at the place that the options name. */
 export const electionAt = (input: (typeof Options)["~type.make.in"]): Layer.Layer<Election, unknown> =>
   warnOfUnknown(input).pipe(
-    Effect.andThen(checkOptions("lead", Options, input)),
+    Effect.andThen(checkLeadOptions(input)),
     Effect.flatMap(choose),
     Layer.unwrap,
     Layer.provide(layerSuspendClock)

@@ -8,11 +8,13 @@ const patience = "10 seconds"
 
 /**
  * Runs the function with a signal that is aborted on interruption, and then waits for it to end: whoever comes next must not start beside it.
- * What it throws then is logged, unless it only passes on that it was aborted.
+ * What it throws then is logged, unless it only passes on that it was aborted. The wait also ends when `giveUp` does, which starts at the
+ * interruption; by default never.
  */
 export const promiseWork = <A, E>(
   run: (signal: AbortSignal) => Promise<A> | A,
-  failure: (cause: unknown) => E
+  failure: (cause: unknown) => E,
+  giveUp: Effect.Effect<void> = Effect.never
 ): Effect.Effect<A, E> =>
   Effect.callback((resume) => {
     const controller = new AbortController()
@@ -26,12 +28,14 @@ export const promiseWork = <A, E>(
     )
     return Effect.gen(function* () {
       controller.abort()
-      const ending = Effect.promise(() => ended)
-      yield* Effect.timeoutOrElse(ending, {
-        duration: patience,
-        orElse: () =>
-          Effect.andThen(Effect.logWarning("work goes on long after its signal was aborted"), ending)
-      })
+      yield* Effect.raceAllFirst([
+        Effect.promise(() => ended),
+        Effect.andThen(giveUp, Effect.logWarning("work ignores its signal, and is no longer waited for")),
+        Effect.logWarning("work goes on long after its signal was aborted").pipe(
+          Effect.delay(patience),
+          Effect.andThen(Effect.never)
+        )
+      ])
       if (thrown !== undefined && !isAbort(thrown)) {
         yield* Effect.logWarning("work failed after its signal was aborted", thrown)
       }

@@ -4,16 +4,27 @@ import { clearTimeout, setTimeout } from "node:timers"
 
 const signals = ["SIGTERM", "SIGINT"] as const
 
-/** Most time between the signal and the end, unless a duty asks for more; supervisors kill after 10 s or more. */
+/** Most time between the signal and the end, unless a duty asks for more. */
 const defaultGraceMillis = 5000
+
+/** Node runs a timer at once whose delay is above this. */
+const delayMillisMax = 2 ** 31 - 1
+
+/** A signal that arrived while there were duties. */
+interface Stopping {
+  readonly signal: NodeJS.Signals
+  /** Whether the program listened too. Then it decides when the process ends. */
+  readonly isHandled: boolean
+  readonly deadline: NodeJS.Timeout
+}
 
 /** What is to be done first, and how long it may take. */
 const duties = new Map<AbortController, number>()
-let received: NodeJS.Signals | undefined
-let deadline: NodeJS.Timeout | undefined
+let stopping: Stopping | undefined
 
 const listen = (): void => {
-  for (const signal of signals) process.on(signal, stop)
+  // Before the program's listeners: one that was added with `once` is gone after it has run.
+  for (const signal of signals) process.prependListener(signal, stop)
 }
 
 const unlisten = (): void => {
@@ -21,30 +32,44 @@ const unlisten = (): void => {
 }
 
 const stop = (signal: NodeJS.Signals): void => {
-  received = signal
-  // A second signal ends the process at once.
-  unlisten()
-  deadline = setTimeout(end, Math.max(...duties.values()))
-  for (const duty of duties.keys()) duty.abort(new Error(`the process received ${signal}`))
+  const graceMillis = Math.min(delayMillisMax, Math.max(...duties.values()))
+  stopping = { signal, isHandled: process.listenerCount(signal) > 1, deadline: setTimeout(end, graceMillis) }
+  // A second signal ends the process at once. Not before the other listeners have run: some end the process if they find themselves alone.
+  queueMicrotask(unlisten)
+  for (const duty of duties.keys()) abort(duty, signal)
 }
 
-/** Sends the signal again, now that nobody here listens; a program with listeners of its own decides for itself. */
+const abort = (duty: AbortController, signal: NodeJS.Signals): void =>
+  duty.abort(new Error(`the process received ${signal}`))
+
+/** Sends the signal again, now that nobody here listens, unless the program has listeners of its own. */
 const end = (): void => {
+  if (stopping === undefined) return
+  const { deadline, isHandled, signal } = stopping
+  stopping = undefined
   clearTimeout(deadline)
-  const signal = received
-  received = undefined
-  if (signal !== undefined && process.listenerCount(signal) === 0) process.kill(process.pid, signal)
+  if (!isHandled && process.listenerCount(signal) === 0) process.kill(process.pid, signal)
 }
 
-/** A signal for one duty, aborted by SIGTERM and SIGINT. Call `ended` when the duty is done: the process stops after the last one. */
-export const untilProcessStops = (
-  graceMillis = defaultGraceMillis
-): { readonly signal: AbortSignal; readonly ended: () => void } => {
+/** What a process does before it stops. */
+export interface Duty {
+  /** Aborted by SIGTERM and SIGINT. */
+  readonly signal: AbortSignal
+  /** Whether the program had a listener of its own when the signal came. */
+  readonly programListens: () => boolean
+  /** Call it when the duty is done: the process stops after the last one. */
+  readonly ended: () => void
+}
+
+/** A duty that has `graceMillis` from the signal on. */
+export const untilProcessStops = (graceMillis = defaultGraceMillis): Duty => {
   const duty = new AbortController()
-  if (duties.size === 0) listen()
+  if (stopping !== undefined) abort(duty, stopping.signal)
+  else if (duties.size === 0) listen()
   duties.set(duty, graceMillis)
   return {
     signal: duty.signal,
+    programListens: () => stopping?.isHandled === true,
     ended: () => {
       duties.delete(duty)
       if (duties.size > 0) return

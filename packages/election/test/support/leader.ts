@@ -1,8 +1,11 @@
 /** A program as users write it: leads at the store that its argument names until it is told to stop, and prints what happens. */
-import { argv, stdout } from "node:process"
+import process, { argv, stdout } from "node:process"
 import { setTimeout } from "node:timers/promises"
 
 import { lead } from "../../src/lead.ts"
+
+if (argv[3] === "once")
+  process.once("SIGTERM", () => void setTimeout(1000).then(() => stdout.write("own clean-up ended\n")))
 
 await lead({ store: argv[2] ?? "", lease: "1 hour" }, async ({ signal, token }) => {
   stdout.write(`leads with token ${token}\n`)
