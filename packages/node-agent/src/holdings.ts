@@ -3,7 +3,7 @@ import { Effect } from "effect"
 
 import type { AgentBlocks } from "./AgentBlocks.ts"
 import type { Holding } from "./api/steeringResponses.ts"
-import { shardsBeside } from "./balance/heedDrains.ts"
+import { shardsDrainedBy } from "./balance/core/shardDrains.ts"
 import { besideOf } from "./core/planNodes.ts"
 import { handsOver } from "./evacuation.ts"
 
@@ -49,9 +49,9 @@ const byHand =
 
 const slotsBeside = Effect.fnUntraced(function* ({ balance, membership }: Blocks, member: string) {
   if (balance === undefined) return []
-  const isBeside = shardsBeside(yield* membership.members)
+  const members = yield* membership.members
   const shards = yield* Effect.orElseSucceed(balance.shards, () => [])
-  const slots = shards.filter((shard) => isBeside(shard, member)).reduce((sum, shard) => sum + shard.slots, 0)
+  const slots = shardsDrainedBy({ shards, members }, member).reduce((sum, shard) => sum + shard.slots, 0)
   const stays =
     balance.mode === "act" ? {} : { stays: "rebalancer.mode is advise: coterie rebalance apply moves them" }
   return slots === 0 ? [] : [{ kind: "slots", name: String(slots), count: slots, ...stays } as const]

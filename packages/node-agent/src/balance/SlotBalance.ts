@@ -2,7 +2,7 @@
 import type { Election } from "@coterie/election"
 import type { Membership } from "@coterie/membership"
 import type { ClusterSnapshot, Decisions, ExplainedPlan, PlacementUnavailable } from "@coterie/rebalancer"
-import type { ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
+import type { ValkeyCluster, ValkeyServers } from "@coterie/rebalancer/engine/valkey"
 import { Data, type Effect } from "effect"
 
 import type { AgentConfig } from "../AgentConfig.ts"
@@ -49,6 +49,8 @@ export interface SlotBalance {
   readonly mode: "advise" | "act"
   /** The primaries with their replicas, and how many slots each has. */
   readonly shards: ValkeyCluster["Service"]["shards"]
+  /** Asks single servers about themselves. */
+  readonly servers?: ValkeyServers["Service"]
   /** Why slots cannot be moved now, in one sentence with what to do; undefined when they can. */
   readonly obstacle: Effect.Effect<string | undefined>
   /** What keeps this node from planning, as of its last look; undefined when nothing does, and on nodes that do not plan. */

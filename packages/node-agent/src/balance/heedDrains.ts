@@ -1,10 +1,10 @@
 /** Slots leave the nodes that operators drained: those beside a drained agent, and those drained by the address of their primary. */
 import { Placement } from "@coterie/rebalancer"
-import { ValkeyCluster, type ValkeyShard } from "@coterie/rebalancer/engine/valkey"
-import { Context, Effect, Option, Stream } from "effect"
+import { ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
+import { Context, Effect } from "effect"
 
-import { besideOf } from "../core/planNodes.ts"
 import type { BalanceSurroundings } from "./SlotBalance.ts"
+import { slotIntent } from "./slotIntent.ts"
 
 /** The engine's ports, with a placement in which drained nodes are `draining`. */
 export const heedDrains = <R>(
@@ -13,14 +13,8 @@ export const heedDrains = <R>(
 ): Context.Context<Placement | ValkeyCluster | R> => {
   const placement = Context.get(ports, Placement)
   const { shards } = Context.get(ports, ValkeyCluster)
-  const drainedShards = Effect.gen(function* () {
-    const decided = Option.getOrUndefined(yield* Stream.runHead(decisions?.changes ?? Stream.empty))
-    const drained = decided?.drained ?? []
-    if (drained.length === 0) return new Set<string>()
-    const isBeside = shardsBeside(yield* membership.members)
-    const found = (yield* shards).filter((shard) => drained.some((node) => isBeside(shard, node)))
-    return new Set(found.map(({ id }) => id))
-  })
+  const intent = Effect.flatMap(shards, (all) => slotIntent({ decisions, membership }, all))
+  const drainedShards = Effect.map(intent, ({ draining }) => draining)
   const read = Effect.gen(function* () {
     const snapshot = yield* placement.read
     const drained = yield* Effect.orElseSucceed(drainedShards, () => new Set<string>())
@@ -33,11 +27,4 @@ export const heedDrains = <R>(
     }
   })
   return Context.add(ports, Placement, { read })
-}
-
-/** Tells whether a shard's primary is beside a member, or has that very address. */
-export const shardsBeside = (members: Parameters<typeof besideOf>[0]) => {
-  const beside = besideOf(members)
-  return ({ primary }: ValkeyShard, node: string): boolean =>
-    primary !== undefined && (primary === node || beside({ id: primary, address: primary })?.id === node)
 }

@@ -1,7 +1,7 @@
 /** Builds the balance of a Valkey Cluster: the engine, its plans, the runs that operators start, and the duty of the elected node. */
 import { campaign, Election } from "@coterie/election"
 import { MigrationDispatcher, Placement } from "@coterie/rebalancer"
-import { layerValkey, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
+import { layerValkey, ValkeyCluster, ValkeyServers } from "@coterie/rebalancer/engine/valkey"
 import { Context, Effect, Layer } from "effect"
 
 import { AgentFailed } from "../AgentFailed.ts"
@@ -59,6 +59,7 @@ export const makeSlotBalance = Effect.fnUntraced(function* (
   return {
     mode: config.rebalancer.mode,
     shards: cluster.shards,
+    servers: Context.get(engineParts, ValkeyServers),
     obstacle: cluster.obstacle,
     trouble: Effect.sync(() => trouble),
     latest,

@@ -17,16 +17,20 @@ import { Placement } from "../Placement.ts"
 import { makeCluster } from "./valkey/makeCluster.ts"
 import { makeDispatcher } from "./valkey/makeDispatcher.ts"
 import { makePlacement } from "./valkey/makePlacement.ts"
+import { makeServers } from "./valkey/makeServers.ts"
 import type { ValkeyClientMissing } from "./valkey/ValkeyClient.ts"
 import { ValkeyCluster } from "./valkey/ValkeyCluster.ts"
 import { ValkeyOptions } from "./valkey/ValkeyOptions.ts"
+import { ValkeyServers } from "./valkey/ValkeyServers.ts"
 
+export type { ServerInfo } from "./valkey/core/serverInfo.ts"
 export { formatSlots } from "./valkey/core/slots.ts"
 export { ClusterUnreachable } from "./valkey/observe.ts"
-export { ValkeyClientMissing } from "./valkey/ValkeyClient.ts"
-export { ValkeyCluster, type ValkeyShard } from "./valkey/ValkeyCluster.ts"
+export { ValkeyClientMissing, ValkeyCommandFailed } from "./valkey/ValkeyClient.ts"
+export { ValkeyCluster, type ValkeyServer, type ValkeyShard } from "./valkey/ValkeyCluster.ts"
 export { ValkeyEvent } from "./valkey/ValkeyEvent.ts"
 export { ValkeyOptions } from "./valkey/ValkeyOptions.ts"
+export { ValkeyServers } from "./valkey/ValkeyServers.ts"
 
 /** The ports that a Valkey Cluster serves. */
 export type ValkeyPorts = ElectionGate | MigrationDispatcher | Placement | ValkeyCluster
@@ -37,13 +41,14 @@ export type ValkeyPorts = ElectionGate | MigrationDispatcher | Placement | Valke
  */
 export const layerValkey = (
   options: (typeof ValkeyOptions)["~type.make.in"]
-): Layer.Layer<ValkeyPorts, ValkeyClientMissing> =>
+): Layer.Layer<ValkeyPorts | ValkeyServers, ValkeyClientMissing> =>
   Layer.effectContext(
     Effect.gen(function* () {
       const cluster = yield* makeCluster(yield* checkOptions("engine/valkey", ValkeyOptions, options))
       const placement = makePlacement(cluster)
       const dispatcher = makeDispatcher(cluster, placement.restart)
       return Context.make(ValkeyCluster, cluster.service).pipe(
+        Context.add(ValkeyServers, makeServers(cluster)),
         Context.add(Placement, placement.service),
         Context.add(MigrationDispatcher, dispatcher.service),
         Context.add(ElectionGate, dispatcher.gate)

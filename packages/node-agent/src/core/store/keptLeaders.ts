@@ -1,7 +1,7 @@
 /** Groups whose leader operators keep in a place: pins among what they decided. */
 
 /** A pin as the decisions have it. */
-interface Pin {
+export interface Pin {
   readonly space: string
   readonly shard: number
   readonly node: string

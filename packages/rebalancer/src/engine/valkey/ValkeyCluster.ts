@@ -5,6 +5,18 @@ import type { PlannedMove } from "../../MigrationDispatcher.ts"
 import type { ClusterUnreachable } from "./observe.ts"
 import type { ValkeyEvent } from "./ValkeyEvent.ts"
 
+/** One server, as the cluster lists it. */
+export interface ValkeyServer {
+  /** Its node id, which lasts as long as its `nodes.conf`. */
+  readonly id: string
+  /** Where clients reach it, `host:port`. */
+  readonly address: string
+  /** A primary that failed is listed as a primary until it returns, also after a replica has taken over. */
+  readonly role: "primary" | "replica"
+  /** False once the cluster has marked it as failed, and for a replica that has no data yet. */
+  readonly isOnline: boolean
+}
+
 /** A primary with its replicas: what the planner calls a node. */
 export interface ValkeyShard {
   /** The node's id in snapshots and plans; it stays the same over fail-overs. */
@@ -14,6 +26,10 @@ export interface ValkeyShard {
   readonly replicas: ReadonlyArray<string>
   /** How many slots it owns. */
   readonly slots: number
+  /** The slots that it owns; `first` and `last` are included. `layerValkey` always gives them. */
+  readonly ranges?: ReadonlyArray<{ readonly first: number; readonly last: number }>
+  /** Its primary and its replicas. `layerValkey` always gives them. */
+  readonly servers?: ReadonlyArray<ValkeyServer>
 }
 
 /** A cluster whose slots are watched and moved. */

@@ -104,6 +104,8 @@ const describeShard = (shard: Shard) => {
     id: shard.id,
     primary: primary?.address,
     replicas: shard.nodes.filter((node) => node !== primary).map(({ address }) => address),
-    slots: shard.slots.reduce((sum, { first, last }) => sum + last - first + 1, 0)
+    slots: shard.slots.reduce((sum, { first, last }) => sum + last - first + 1, 0),
+    ranges: shard.slots,
+    servers: shard.nodes
   }
 }

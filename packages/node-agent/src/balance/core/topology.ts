@@ -1,0 +1,48 @@
+/** A Valkey Cluster and its agents, as the rules about drains, pins and problems see them. */
+
+/** One server, as the cluster lists it. */
+export interface Server {
+  readonly id: string
+  readonly address: string
+  readonly role: "primary" | "replica"
+  readonly isOnline: boolean
+}
+
+/** A primary with its replicas. */
+export interface Shard {
+  readonly id: string
+  /** The address of its primary; undefined while that has failed. */
+  readonly primary: string | undefined
+  readonly slots: number
+  readonly ranges?: ReadonlyArray<{ readonly first: number; readonly last: number }>
+  readonly servers?: ReadonlyArray<Server>
+}
+
+/** A member of the agents' cluster. */
+export interface AgentMember {
+  readonly id: string
+  readonly address: string | undefined
+  readonly metadata: Readonly<Record<string, string>>
+}
+
+/** The servers and the agents. */
+export interface Topology {
+  readonly shards: ReadonlyArray<Shard>
+  readonly members: ReadonlyArray<AgentMember>
+}
+
+/** A server with its shard. */
+export interface PlacedServer {
+  readonly server: Server
+  readonly shard: Shard
+}
+
+/** Every server of the cluster. */
+export const serversIn = (shards: ReadonlyArray<Shard>): ReadonlyArray<PlacedServer> =>
+  shards.flatMap((shard) => (shard.servers ?? []).map((server) => ({ server, shard })))
+
+/** The server that holds a shard's slots; until a replica has taken over, that is the primary that failed. */
+export const primaryIn = ({ primary, servers = [], slots }: Shard): Server | undefined =>
+  primary === undefined
+    ? servers.find(({ role }) => role === "primary" && slots > 0)
+    : servers.find(({ address, role }) => role === "primary" && address === primary)

@@ -1,0 +1,16 @@
+/** The single servers of a Valkey or Redis Cluster: which one an address leads to, and what each says about itself. */
+import { Context, type Effect } from "effect"
+
+import type { ServerInfo } from "./core/serverInfo.ts"
+import type { ValkeyCommandFailed } from "./ValkeyClient.ts"
+
+/** Asks single servers. Both questions fail with `ValkeyCommandFailed` when the server refuses or does not answer. */
+export class ValkeyServers extends Context.Service<
+  ValkeyServers,
+  {
+    /** The node id of the server that the first address in `nodes` leads to, whatever address that server announces. */
+    readonly firstId: Effect.Effect<string, ValkeyCommandFailed>
+    /** What the server at the address says about itself now. */
+    info(address: string): Effect.Effect<ServerInfo, ValkeyCommandFailed>
+  }
+>()("@coterie/rebalancer/engine/valkey/ValkeyServers") {}

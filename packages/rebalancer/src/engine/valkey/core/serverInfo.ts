@@ -1,0 +1,40 @@
+/** Reads what a server says about itself. */
+import { readInfo } from "./replies.ts"
+import { readVersion } from "./settings.ts"
+
+/** What a server says about itself. */
+export interface ServerInfo {
+  /** Such as `Valkey 9.1.0`. */
+  readonly version: string
+  readonly usedBytes: number
+  /** `maxmemory`; undefined without a limit. */
+  readonly maxBytes: number | undefined
+  readonly keys: number
+  /** `availability-zone`; undefined where it is not set, and on Redis. */
+  readonly zone: string | undefined
+  /** Whether a replica follows its primary now; undefined on a primary. */
+  readonly isReplicating: boolean | undefined
+  /** Whether a replica is receiving or loading a full copy. */
+  readonly isSyncing: boolean
+}
+
+/** Reads the default sections of `INFO`. */
+export const readServerInfo = (info: string): ServerInfo => {
+  const { name, version } = readVersion(info)
+  const link = readInfo(info, "master_link_status")
+  const zone = readInfo(info, "availability_zone")
+  const databases = [...info.matchAll(/^db\d+:keys=(\d+)/gm)]
+  return {
+    version: `${name} ${version}`,
+    usedBytes: Number(readInfo(info, "used_memory") ?? 0),
+    maxBytes: Number(readInfo(info, "maxmemory")) || undefined,
+    keys: databases.reduce((sum, [, keys]) => sum + Number(keys), 0),
+    zone: zone === "" ? undefined : zone,
+    isReplicating: link === undefined ? undefined : link === "up",
+    isSyncing: readInfo(info, "master_sync_in_progress") === "1" || readInfo(info, "loading") === "1"
+  }
+}
+
+/** The node id of the server that answered `CLUSTER NODES`. */
+export const readOwnId = (clusterNodes: string): string =>
+  /^(\w+) \S+ myself\b/m.exec(clusterNodes)?.[1] ?? ""
