@@ -38,10 +38,15 @@ export class Network {
     this.#change(from, to, -1)
   }
 
+  /** Whether a cut stops messages from one node to another. */
+  isCut(from: string, to: string): boolean {
+    return this.#cuts.size > 0 && this.#cuts.has(`${from}>${to}`)
+  }
+
   /** Delays in ms of the copies that arrive of one message: none, one or two. */
   deliveries(from: string, to: string): ReadonlyArray<number> {
     const { delayMillisMax, delayMillisMin, duplication, loss, straggling = 0 } = this.link
-    if (this.#cuts.size > 0 && this.#cuts.has(`${from}>${to}`)) return []
+    if (this.isCut(from, to)) return []
     if (loss > 0 && this.#random.chance(loss)) return []
     const delay = () =>
       straggling > 0 && this.#random.chance(straggling)

@@ -57,8 +57,8 @@ const flags = {
 const scenarioNames = scenarios.map(({ name }) => name)
 
 const header = [
-  "| scenario | nodes | strategy | two leaders, mean | no leader | gap mean | gap p99 | fenced violations |",
-  "| --- | --- | --- | --- | --- | --- | --- | --- |"
+  "| scenario | nodes | strategy | two leaders, mean | no leader | gap mean | gap p99 | fenced violations | failed by a copy behind a cut |",
+  "| --- | --- | --- | --- | --- | --- | --- | --- | --- |"
 ]
 
 /** The table of all rows, in Markdown. */
@@ -73,8 +73,12 @@ const line = (row: ElectionRow): string =>
     `${(row.noMasterShare * 100).toFixed(2).padStart(5)} %`,
     `${row.gapMeanMillis.toFixed(0).padStart(6)} ms`,
     `${row.gapP99Millis.toFixed(0).padStart(6)} ms`,
-    row.fencedViolations
+    row.fencedViolations,
+    copiesBehindCut(row)
   ].join(" | ")} |`
+
+const copiesBehindCut = ({ copiesBehindCut: runs }: ElectionRow): string =>
+  runs.length === 0 ? "0" : `${runs.length} (seed ${runs.map(({ seed }) => seed).join(", ")})`
 
 /** How to see a failed run again, for a strategy that promises never to fail. */
 export const replay = ({ failure, nodes, scenario, strategy }: ElectionRow): string | undefined =>

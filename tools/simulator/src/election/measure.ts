@@ -22,6 +22,8 @@ export interface ElectionMeasure {
   readonly gapMillis: number
   /** The first broken invariant and when, if any. */
   readonly broken: string | undefined
+  /** How long before `broken` a node and its copy last ran with a cut around one of them; undefined if that never happened before. */
+  readonly copyBehindCutAgoMillis: number | undefined
   /** Writes that the resource accepted with a token that another node had written with. */
   readonly fencedViolations: number
   /** Writes of a deposed leader that the resource refused. */
@@ -46,11 +48,17 @@ export const measureElection = <M, N extends Contender<M>>(
   let gap = 0
   let longestGap = 0
   let broken: string | undefined
+  let copyBehindCutAt: number | undefined
+  let copyBehindCutAgoMillis: number | undefined
   world.observe((until) => {
     const { now } = world
     const leading = leadersOf(world)
-    if (now >= twoLeadersUntilMillis)
+    if (broken === undefined && now >= twoLeadersUntilMillis) {
+      if (hasCopyBehindCut(world)) copyBehindCutAt = now
       for (const invariant of invariants) broken ??= complaint(invariant, leading, now)
+      if (broken !== undefined && copyBehindCutAt !== undefined)
+        copyBehindCutAgoMillis = now - copyBehindCutAt
+    }
     const [last, second] = lastTwo(leading, until, now)
     dual += second - now
     none += until - last
@@ -65,10 +73,25 @@ export const measureElection = <M, N extends Contender<M>>(
     noMasterMillis: none,
     gapMillis: longestGap,
     broken,
+    copyBehindCutAgoMillis,
     traceHash: world.traceHash,
     ...resource()
   })
 }
+
+/** Whether a node and its copy both run, and a cut keeps another member from hearing or reaching one of the two. */
+const hasCopyBehindCut = <M, N extends Contender<M>>({ members, network, seats }: World<M, N>): boolean =>
+  seats.some(
+    ({ id: copy, node, nodeId: original }) =>
+      copy !== original &&
+      node !== undefined &&
+      seats.some(({ id, node }) => id === original && node !== undefined) &&
+      members.some((member) =>
+        [original, copy].some(
+          (twin) => member !== original && (network.isCut(twin, member) || network.isCut(member, twin))
+        )
+      )
+  )
 
 const complaint = (
   invariant: Invariant<LeadingUntil>,

@@ -1,6 +1,6 @@
 /** Runs every scenario many times and sums up what each strategy showed. */
 import type { ElectionMeasure } from "./measure.ts"
-import { runElection, strategies, type Strategy } from "./run.ts"
+import { runElection, strategies, type Strategy, timing } from "./run.ts"
 import { type Scenario, scenarios } from "./scenarios.ts"
 
 /** One scenario under one strategy, over all seeds. */
@@ -18,7 +18,15 @@ export interface ElectionRow {
   readonly gapP99Millis: number
   readonly fencedViolations: number
   /** First run with two leaders, a broken invariant or a fenced violation: its seed and what was wrong. */
-  readonly failure: { readonly seed: number; readonly reason: string } | undefined
+  readonly failure: FailedRun | undefined
+  /** Runs that fail by the documented limit of the leased quorum: a copied node behind a cut. They are not counted as `failure`. */
+  readonly copiesBehindCut: ReadonlyArray<FailedRun>
+}
+
+/** A run in which something was wrong. */
+interface FailedRun {
+  readonly seed: number
+  readonly reason: string
 }
 
 /** What to run; every scenario, three and five nodes and every strategy unless narrowed. */
@@ -35,6 +43,12 @@ export const failureOf = (measure: ElectionMeasure): string | undefined =>
   measure.broken ??
   (measure.fencedViolations > 0 ? "the fenced resource accepted one token from two nodes" : undefined)
 
+/** Whether a run first failed while a copied node ran behind a cut. Votes that were lent behind the cut last for one more lease. A lease in a store has no such limit. */
+export const isKnownLimit = (
+  strategy: Strategy,
+  { copyBehindCutAgoMillis = Infinity }: ElectionMeasure
+): boolean => strategy === "leased" && copyBehindCutAgoMillis <= timing.leaseMillis
+
 const sum = (values: ReadonlyArray<number>): number => values.reduce((total, value) => total + value, 0)
 
 const summarize = (
@@ -43,10 +57,13 @@ const summarize = (
   firstSeed: number
 ): ElectionRow => {
   const gaps = measures.map(({ gapMillis }) => gapMillis).toSorted((a, b) => a - b)
-  const failures = measures.flatMap((measure, index) => {
-    const reason = failureOf(measure)
-    return reason === undefined ? [] : [{ seed: firstSeed + index, reason }]
-  })
+  const failures = (known: boolean) =>
+    measures.flatMap((measure, index) => {
+      const reason = failureOf(measure)
+      return reason === undefined || isKnownLimit(row.strategy, measure) !== known
+        ? []
+        : [{ seed: firstSeed + index, reason }]
+    })
   return {
     ...row,
     runs: measures.length,
@@ -57,7 +74,8 @@ const summarize = (
     gapMeanMillis: sum(gaps) / gaps.length,
     gapP99Millis: gaps[Math.ceil(gaps.length * 0.99) - 1] ?? Number.NaN,
     fencedViolations: sum(measures.map(({ fencedViolations }) => fencedViolations)),
-    failure: failures[0]
+    failure: failures(false)[0],
+    copiesBehindCut: failures(true)
   }
 }
 

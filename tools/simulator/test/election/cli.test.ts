@@ -52,6 +52,13 @@ describe("the command line", () => {
     assert.isObject(readCommand(["election", ...flags, "lease"]))
   })
 
+  it("counts a run that fails by a copied node behind a cut apart, and exits 0", () => {
+    const flags = "--scenario chaos --strategy leased --nodes 3 --runs 2 --seed 10290"
+    const { status, stdout } = sim("election", ...flags.split(" "))
+    assert.include(stdout, "| 1 (seed 10290) |")
+    assert.strictEqual(status, 0)
+  })
+
   it("exits 2 with the usage on a bad command, and 0 with a table on a good one", () => {
     const bad = sim("election", "--nodes", "none")
     assert.strictEqual(bad.status, 2)

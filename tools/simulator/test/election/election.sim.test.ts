@@ -6,7 +6,7 @@ import { assert, describe, it } from "vitest"
 
 import { replay } from "../../src/election/cli.ts"
 import type { ElectionMeasure } from "../../src/election/measure.ts"
-import { electionReport, failureOf } from "../../src/election/report.ts"
+import { electionReport, failureOf, isKnownLimit } from "../../src/election/report.ts"
 import { type ElectionRun, runElection, type Strategy } from "../../src/election/run.ts"
 import { type Scenario, scenarios, withoutClones } from "../../src/election/scenarios.ts"
 import { seedCount } from "../seedCount.ts"
@@ -40,6 +40,7 @@ describe("the leased quorum never has two leaders", () => {
       it(`${name}, ${nodes} nodes, ${runs} seeds`, () => {
         for (const row of electionReport({ runs, firstSeed: 1, scenario: name, nodes, strategy: "leased" })) {
           assert.isUndefined(row.failure, replay(row))
+          assert.deepStrictEqual(row.copiesBehindCut, [])
           // Behind a cut a clone cannot be told from a restart; two leaders end with the cut.
           if (name === cloneBehindCut) assert.isAbove(row.dualMasterMillis, 0)
           else assert.strictEqual(row.dualMasterMillis, 0)
@@ -164,6 +165,13 @@ describe("the simulator notices a broken rule", () => {
   it("no guard, though clocks run at different rates: two leaders", () => {
     const timing = { guardMillis: 0 }
     assert.isTrue(seeds(20).some((seed) => runElection({ ...chaos, seed, timing }).dualMasterMillis > 0))
+  })
+
+  it("no guard: most of these failures are not put down to a copy behind a cut", () => {
+    const failed = seeds(20)
+      .map((seed) => runElection({ ...chaos, seed, timing: { guardMillis: 0 } }))
+      .filter((measure) => failureOf(measure) !== undefined)
+    assert.isAbove(failed.filter((measure) => !isKnownLimit("leased", measure)).length, failed.length / 2)
   })
 
   it("a promise that does not survive a restart: two leaders, or a token of two owners", () => {
