@@ -30,9 +30,9 @@ database.exec(`
     room TEXT, number INTEGER, id TEXT, text TEXT, PRIMARY KEY(room, number), UNIQUE(room, id))`)
 
 const raiseToken = database.prepare(`
-  INSERT INTO owners VALUES(?1, ?2) ON CONFLICT(shard) DO UPDATE SET token = ?2 WHERE token <= ?2`)
+  INSERT INTO owners VALUES(:shard, :token) ON CONFLICT(shard) DO UPDATE SET token = :token WHERE token <= :token`)
 const insert = database.prepare(`
-  INSERT OR IGNORE INTO messages SELECT ?1, coalesce(max(number), 0) + 1, ?2, ?3 FROM messages WHERE room = ?1`)
+  INSERT OR IGNORE INTO messages SELECT :room, coalesce(max(number), 0) + 1, :id, :text FROM messages WHERE room = :room`)
 const numberOf = database.prepare("SELECT number, id, text FROM messages WHERE room = ? AND id = ?")
 const since = database.prepare(
   "SELECT number, id, text FROM messages WHERE room = ? AND number > ? ORDER BY number"
@@ -42,8 +42,8 @@ const since = database.prepare(
 const keep = (shard: number, token: number, room: string, { id, text }: { id: string; text: string }) => {
   database.exec("BEGIN IMMEDIATE")
   try {
-    if (raiseToken.run(shard, token).changes === 0) throw new Error("this room has a newer owner")
-    insert.run(room, id, text)
+    if (raiseToken.run({ shard, token }).changes === 0) throw new Error("this room has a newer owner")
+    insert.run({ room, id, text })
     return numberOf.get(room, id)
   } finally {
     database.exec("COMMIT")

@@ -39,8 +39,8 @@ if (command === "add") {
 const interrupt = database.prepare(`
   UPDATE jobs SET state = 'interrupted' WHERE shard = ? AND state = 'running' AND token < ?`)
 const begin = database.prepare(`
-  UPDATE jobs SET state = 'running', token = ?1 WHERE id = (
-    SELECT id FROM jobs WHERE shard = ?2 AND state = 'waiting' AND due <= ?3 ORDER BY due, id LIMIT 1)
+  UPDATE jobs SET state = 'running', token = ? WHERE id = (
+    SELECT id FROM jobs WHERE shard = ? AND state = 'waiting' AND due <= ? ORDER BY due, id LIMIT 1)
   RETURNING id, customer, job`)
 const finish = database.prepare(
   "UPDATE jobs SET state = 'done' WHERE id = ? AND state = 'running' AND token = ?"

@@ -2,6 +2,7 @@
  * Tries every package as a new user gets it, from the files that npm would publish. Run after a build.
  *
  * - Each alone with the newest `effect` that it allows, and all with the oldest: types, the README's example, the API of an embedded agent.
+ * - Every program of the READMEs and of `docs/` on the oldest Node that is supported.
  * - The program `coterie` as `npm install git+...` brings it, on the oldest Node that is supported and on an older one; `coterie --help` is timed.
  */
 import { spawnSync } from "node:child_process"
@@ -110,13 +111,19 @@ const tryPackages = (): void => {
     console.log(`@coterie/${name}: installs alone, types resolve, its examples run`)
   }
   const shown = pages().flatMap(examplesOf)
-  compile(
+  const programs = compile(
     install(names, effectRange("node-agent"), files),
     shown.map(({ source }) => source)
   )
   console.log(`all packages: the types of ${shown.length} programs on the pages resolve`)
   const oldestNode = (manifest("packages/node-agent").engines?.["node"] ?? "").replace(">=", "")
   const supported = otherNode(`${oldestNode}.0`)
+  for (const [index, program] of programs.entries()) {
+    // Each in a folder of its own, for the files that it writes.
+    if (run(supported, [program], mkdtempSync(join(home, "page-"))).stdout === "")
+      throw new Error(`${shown[index]?.name} printed nothing on Node ${oldestNode}`)
+  }
+  console.log(`all packages: the ${programs.length} programs on the pages run on Node ${oldestNode}`)
   for (const [range, packages] of Map.groupBy(names, effectRange)) {
     const oldest = range.replace("^", "")
     runExamples(packages, install(packages, oldest, files), supported)

@@ -44,6 +44,12 @@ describe("the pages' programs", () => {
       assert.isTrue(shown.has(`packages/${name}/README.md 1`), name)
   })
 
+  it("and the examples number no parameter of SQLite, which Node 22.19 and 24.6 cannot bind by position", () => {
+    const files = repositoryFiles().filter((path) => path.startsWith("examples/"))
+    for (const { name, source } of [...examples, ...files.map((name) => ({ name, source: read(name) }))])
+      assert.notMatch(source, /[ (]\?\d/, name)
+  })
+
   it.concurrent.each(examples)(
     "$name runs and prints what it shows",
     { timeout: 180_000 },
