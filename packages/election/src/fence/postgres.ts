@@ -5,12 +5,14 @@
  * `timeout`, then the server ends its transaction.
  */
 import { checkOptions, duration, timeProblem } from "@coterie/membership/options"
-import { Duration, Effect, Schema, Semaphore } from "effect"
+import { Effect, Schema, Semaphore } from "effect"
 import { escapeIdentifier, type Pool, type PoolClient } from "pg"
 
 import type { FencedResource } from "../fenced.ts"
 import { leaseTable, type SqlStatement } from "../store/leaseSql.ts"
-import { createFence, createFenceTable, ElectionName, FenceFailed, makeSqlFence } from "./sqlFence.ts"
+import { isCreatedMeanwhile, stateOf } from "../store/postgresStates.ts"
+import { attempt, makeTransact, resource } from "./postgresTransaction.ts"
+import { createFence, createFenceTable, ElectionName, type FenceFailed, makeSqlFence } from "./sqlFence.ts"
 
 export { FenceFailed } from "./sqlFence.ts"
 
@@ -26,14 +28,12 @@ export const PostgresFenceOptions = Schema.Struct({
 
 /** A PostgreSQL database that takes writes only from who leads. */
 export interface PostgresFence extends FencedResource<FenceFailed> {
-  /** Runs statements in the transaction of the `fenced` write around it; they must not begin or end one. */
+  /**
+   * Runs statements in the transaction of the `fenced` write around it; they must not begin or end one. A statement that fails
+   * fails the whole write, even if its error is caught, unless you roll back to a savepoint. Once the transaction has ended, `query` throws.
+   */
   use<A>(statements: (client: PoolClient) => Promise<A>): Effect.Effect<A, FenceFailed>
 }
-
-const resource = "PostgreSQL"
-
-const attempt = <A>(statements: () => Promise<A>): Effect.Effect<A, FenceFailed> =>
-  Effect.tryPromise({ try: statements, catch: (cause) => new FenceFailed({ resource, cause }) })
 
 /** The first row that a statement finds. */
 const query = (client: Pick<PoolClient, "query">, { parameters, sql }: SqlStatement) =>
@@ -55,14 +55,18 @@ export const postgresFence = Effect.fn("postgresFence")(function* (
   const { election, schema, timeout } = yield* checkOptions("fence/postgres", PostgresFenceOptions, options)
   const turn = yield* Semaphore.make(1)
   const table = `${escapeIdentifier(schema ?? "public")}.coterie_fence`
+  const transact = makeTransact(pool, timeout)
   // A user who may not create tables may still use one that is there.
   const found = yield* query(pool, { sql: "SELECT to_regclass(?1) AS found", parameters: [table] })
-  if (found?.["found"] === null) yield* query(pool, { sql: createFenceTable(table), parameters: [] })
-  yield* query(pool, createFence(table, election))
-
-  const millis = Math.ceil(Duration.toMillis(timeout))
-  const begin = `BEGIN ISOLATION LEVEL READ COMMITTED;
-    SET LOCAL lock_timeout = ${millis}; SET LOCAL idle_in_transaction_session_timeout = ${millis}`
+  if (found?.["found"] === null) {
+    yield* query(pool, { sql: createFenceTable(table), parameters: [] }).pipe(
+      Effect.catchIf(
+        ({ cause }) => isCreatedMeanwhile(stateOf(cause)),
+        () => Effect.void
+      )
+    )
+  }
+  yield* transact((client) => query(client, createFence(table, election)))
   const epoch = makeReadEpoch(election, schema)
 
   const { connection, fence } = makeSqlFence<PoolClient>({
@@ -74,23 +78,7 @@ export const postgresFence = Effect.fn("postgresFence")(function* (
       const row = yield* query(client, lock)
       return Math.max(Number(row?.["token"] ?? 0), yield* epoch(client))
     }),
-    transact: (write) =>
-      Effect.acquireUseRelease(
-        Effect.map(connect(pool, timeout), hold),
-        (held) => {
-          const end = (how: "COMMIT" | "ROLLBACK") =>
-            Effect.map(
-              attempt(() => held.client.query(how)),
-              () => (held.ended = true)
-            )
-          return attempt(() => held.client.query(begin)).pipe(
-            Effect.andThen(write(held.client)),
-            Effect.tap(end("COMMIT")),
-            Effect.tapError(() => Effect.ignore(end("ROLLBACK")))
-          )
-        },
-        (held) => Effect.sync(held.release)
-      ).pipe(turn.withPermits(1)),
+    transact: (write) => transact(write).pipe(turn.withPermits(1)),
     run: query
   })
   return {
@@ -113,42 +101,4 @@ const makeReadEpoch = (election: string, schema: string | undefined) => {
     const lock = { sql: `SELECT epoch FROM ${table} WHERE name = ?1 FOR KEY SHARE`, parameters: [election] }
     return Number((yield* query(client, lock))?.["epoch"] ?? 0)
   })
-}
-
-/** A connection of its own; one that comes too late goes back to the pool. */
-const connect = (pool: Pool, timeout: Duration.Duration): Effect.Effect<PoolClient, FenceFailed> =>
-  Effect.suspend(() => {
-    const connecting = pool.connect()
-    const giveBack = Effect.sync(
-      () =>
-        void connecting.then(
-          (client) => client.release(),
-          () => {}
-        )
-    )
-    return attempt(() => connecting).pipe(
-      Effect.timeoutOrElse({
-        duration: timeout,
-        orElse: () =>
-          Effect.fail(new FenceFailed({ resource, cause: new Error("no connection before the deadline") }))
-      }),
-      Effect.onError(() => giveBack)
-    )
-  }).pipe(Effect.interruptible)
-
-const ignore = (): void => {}
-
-/** A connection in use: when it breaks it says so by an event, which ends the process if nobody listens. */
-const hold = (client: PoolClient) => {
-  client.on("error", ignore)
-  const held = {
-    client,
-    /** Whether the transaction is over; the server rolls back what a closed connection has begun. */
-    ended: false,
-    release: (): void => {
-      client.release(!held.ended)
-      client.off("error", ignore)
-    }
-  }
-  return held
 }

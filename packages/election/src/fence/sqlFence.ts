@@ -27,9 +27,10 @@ export const ElectionName = withDefault(Schema.NonEmptyString.check(Schema.isMax
 export const createFenceTable = (table: string): string =>
   `CREATE TABLE IF NOT EXISTS ${table}(name TEXT PRIMARY KEY, token BIGINT NOT NULL)`
 
-/** Creates the election's row, which its writes lock. */
+/** Creates the election's row, which its writes lock. `ON CONFLICT` alone would wait for a write that is changing the row. */
 export const createFence = (table: string, election: string): SqlStatement => ({
-  sql: `INSERT INTO ${table}(name, token) VALUES(?1, 0) ON CONFLICT(name) DO NOTHING`,
+  sql: `INSERT INTO ${table}(name, token) SELECT ?1, 0 WHERE NOT EXISTS(SELECT 1 FROM ${table} WHERE name = ?1)
+        ON CONFLICT(name) DO NOTHING`,
   parameters: [election]
 })
 
@@ -42,11 +43,23 @@ export interface FenceDatabase<Connection> {
   readonly table: string
   /** The higher one of the last token and the lease's epoch; both stay as they are until the transaction ends. */
   highest(connection: Connection): Effect.Effect<number, FenceFailed>
-  /** Begins a transaction on a connection of its own, runs the effect, and commits or rolls back as it ends. */
+  /** Runs the effect in a transaction on a connection of its own. Succeeds only if that transaction committed. */
   transact<A, E, R>(
     run: (connection: Connection) => Effect.Effect<A, E, R>
   ): Effect.Effect<A, E | FenceFailed, R>
   run(connection: Connection, statement: SqlStatement): Effect.Effect<unknown, FenceFailed>
+}
+
+/** Why a statement or a commit is refused: outside the transaction no token is checked, and nothing can be undone. */
+export const transactionEnded = (): Error =>
+  new Error(
+    "the transaction of the fenced write has already ended: the database rolled it back, a statement ended it, or the write is over"
+  )
+
+/** A fenced write, as the fibers that it starts see it. They may outlive it. */
+interface Write<Connection> {
+  readonly connection: Connection
+  isOver: boolean
 }
 
 let fences = 0
@@ -54,13 +67,19 @@ let fences = 0
 /** The fence, and the connection of the write under way. */
 export const makeSqlFence = <Connection extends object>(database: FenceDatabase<Connection>) => {
   const { election, resource, table } = database
-  const Current = Context.Reference<Connection | undefined>(`@coterie/election/fence/${++fences}`, {
+  const Current = Context.Reference<Write<Connection> | undefined>(`@coterie/election/fence/${++fences}`, {
     defaultValue: () => undefined
   })
   const connection = Effect.filterOrElse(
     Current,
     (current) => current !== undefined,
     () => Effect.die(new Error(`${resource}: statements of a fence belong inside a fenced write`))
+  ).pipe(
+    Effect.flatMap((write) =>
+      write.isOver
+        ? Effect.fail(new FenceFailed({ resource, cause: transactionEnded() }))
+        : Effect.succeed(write.connection)
+    )
   )
   const raise = (token: number): SqlStatement => ({
     sql: `UPDATE ${table} SET token = ?2 WHERE name = ?1`,
@@ -68,7 +87,14 @@ export const makeSqlFence = <Connection extends object>(database: FenceDatabase<
   })
   const fence: FencedResource<FenceFailed> = {
     name: resource,
-    atomically: (effect) => database.transact((current) => Effect.provideService(effect, Current, current)),
+    atomically: (effect) =>
+      database.transact((current) =>
+        Effect.acquireUseRelease(
+          Effect.sync((): Write<Connection> => ({ connection: current, isOver: false })),
+          (write) => Effect.provideService(effect, Current, write),
+          (write) => Effect.sync(() => (write.isOver = true))
+        )
+      ),
     highest: Effect.flatMap(connection, (current) => database.highest(current)),
     raise: (token) =>
       Effect.flatMap(connection, (current) => Effect.asVoid(database.run(current, raise(token))))

@@ -7,13 +7,20 @@
 import type { DatabaseSync } from "node:sqlite"
 
 import { checkOptions, duration, timeProblem } from "@coterie/membership/options"
-import { Duration, Effect, Schema, type Scope, Semaphore } from "effect"
+import { Duration, Effect, Predicate, Schema, type Scope, Semaphore } from "effect"
 
 import { TimedOut } from "../ConsensusGroups.ts"
 import type { FencedResource } from "../fenced.ts"
 import { createLeaseTable, leaseTable } from "../store/leaseSql.ts"
-import { attempt, openDatabase } from "../store/sqliteFile.ts"
-import { createFence, createFenceTable, ElectionName, FenceFailed, makeSqlFence } from "./sqlFence.ts"
+import { attempt, numbered, openDatabase } from "../store/sqliteFile.ts"
+import {
+  createFence,
+  createFenceTable,
+  ElectionName,
+  FenceFailed,
+  makeSqlFence,
+  transactionEnded
+} from "./sqlFence.ts"
 
 export { FenceFailed } from "./sqlFence.ts"
 
@@ -29,7 +36,7 @@ export const SqliteFenceOptions = Schema.Struct({
 
 /** A SQLite file that takes writes only from who leads. */
 export interface SqliteFence extends FencedResource<FenceFailed> {
-  /** Runs statements in the transaction of the `fenced` write around it; they must not begin or end one. */
+  /** Runs statements in the transaction of the `fenced` write around it; they must not begin or end one. Once that transaction has ended, every statement throws. */
   use<A>(statements: (database: DatabaseSync) => A): Effect.Effect<A, FenceFailed>
 }
 
@@ -58,24 +65,26 @@ export const sqliteFence = Effect.fn("sqliteFence")(function* (
     (open) => Effect.sync(() => open.close())
   )
   const { parameters, sql } = createFence(table, election)
-  yield* run(() => database.prepare(sql).run(...parameters))
+  yield* run(() => database.prepare(sql).run(numbered(parameters)))
+  const guarded = insideTransaction(database, database)
 
   const { connection, fence } = makeSqlFence<DatabaseSync>({
     resource: path,
     election,
     table,
-    highest: (open) => run(() => Number(open.prepare(selectHighest).get(election)?.["highest"] ?? 0)),
+    highest: (open) =>
+      run(() => Number(open.prepare(selectHighest).get(numbered([election]))?.["highest"] ?? 0)),
     transact: (write) =>
       Effect.acquireUseRelease(
         run(() => database.exec("BEGIN IMMEDIATE")),
         () =>
           Effect.tap(
-            write(database),
-            run(() => database.exec("COMMIT"))
+            write(guarded),
+            run(() => guarded.exec("COMMIT"))
           ),
         () => Effect.sync(() => (database.isTransaction ? database.exec("ROLLBACK") : undefined))
       ).pipe(turn.withPermits(1)),
-    run: (open, { parameters, sql }) => run(() => open.prepare(sql).run(...parameters))
+    run: (open, { parameters, sql }) => run(() => open.prepare(sql).run(numbered(parameters)))
   })
   return {
     ...fence,
@@ -88,3 +97,25 @@ export const sqliteFence = Effect.fn("sqliteFence")(function* (
       )
   }
 })
+
+/** Methods that return an object which runs statements later. */
+const preparing: ReadonlySet<PropertyKey> = new Set(["prepare", "createTagStore"])
+
+/**
+ * The database, or one of its prepared statements, with methods that throw outside a transaction. SQLite rolls back by itself on a full disk,
+ * `OR ROLLBACK` and `RAISE(ROLLBACK)`. If the user's code catches that error, each further statement would commit alone, unfenced.
+ */
+const insideTransaction = <Target extends object>(database: DatabaseSync, target: Target): Target =>
+  new Proxy(target, {
+    get: (_, key) => {
+      const member: unknown = Reflect.get(target, key)
+      if (typeof member !== "function" || key === "constructor") return member
+      return (...parameters: ReadonlyArray<unknown>): unknown => {
+        if (!database.isTransaction) throw transactionEnded()
+        const result: unknown = Reflect.apply(member, target, parameters)
+        return preparing.has(key) && Predicate.isObjectKeyword(result)
+          ? insideTransaction(database, result)
+          : result
+      }
+    }
+  })

@@ -1,7 +1,8 @@
 /**
  * Leases as rows of a SQL table, for SQLite, rqlite and PostgreSQL alike: each statement is a whole compare-and-set.
  *
- * Never delete a row: it keeps the epoch. Parameters are written `?1`, `?2`.
+ * Never delete a row: it keeps the epoch. Parameters are written `?1`, `?2`. `ON CONFLICT` names no key, because in PostgreSQL the loser of
+ * a race may meet either of the two.
  */
 import { Effect, Schema } from "effect"
 
@@ -49,7 +50,7 @@ export const takeLeaseOver = (
   from === undefined
     ? {
         sql: `INSERT INTO ${table}(name, holder, epoch, seq, ttl_millis) VALUES(?1, ?2, ?3, 1, ?4)
-              ON CONFLICT(name) DO NOTHING`,
+              ON CONFLICT DO NOTHING`,
         parameters: [name, holder, epochMin, ttlMillis]
       }
     : {
@@ -89,7 +90,7 @@ export const writeNote = (
   return from === 0
     ? {
         sql: `INSERT INTO ${table}(name, holder, epoch, seq, ttl_millis) SELECT ?1, ?2, 1, 1, 1 WHERE ${held}
-              ON CONFLICT(name) DO NOTHING`,
+              ON CONFLICT DO NOTHING`,
         parameters
       }
     : {

@@ -12,6 +12,7 @@ import { LeaseStore } from "../LeaseStore.ts"
 import { leaseTable, type SqlStatement } from "./leaseSql.ts"
 import { makePostgresClient } from "./postgresClient.ts"
 import { makePostgresTable, tableIn } from "./postgresTable.ts"
+import { usableUrl } from "./postgresUrl.ts"
 import { makeSqlLeaseStore } from "./sqlLeaseStore.ts"
 
 /** Names the parameter of the URL that would replace the option `tls`; undefined when none would. */
@@ -25,7 +26,7 @@ const tlsTwice = ({ tls, url }: { readonly tls?: unknown; readonly url: Redacted
 
 /** Options of the store. */
 export const PostgresLeaseOptions = Schema.Struct({
-  /** Where and as whom to connect, such as `postgres://user:password@host:5432/database`. */
+  /** Where and as whom to connect, such as `postgres://user:password@host:5432/database`. It names one host. */
   url: Schema.RedactedFromValue(Schema.NonEmptyString),
   /**
    * The schema of the table `coterie_lease`; the same for all contenders. Default `public`. Where the user's `search_path` finds a table
@@ -39,7 +40,8 @@ export const PostgresLeaseOptions = Schema.Struct({
 }).check(Schema.makeFilter((options) => timeProblem(options) ?? tlsTwice(options)))
 
 /**
- * Leases in PostgreSQL's table `coterie_lease`, created when it is first needed and missing. A wrong option is a defect, `OptionInvalid`; a server that is down at the start is none.
+ * Leases in PostgreSQL's table `coterie_lease`, created when it is first needed and missing. A wrong option is a defect,
+ * `OptionInvalid`, and so is a URL that can never work; a server that is down at the start is none.
  */
 export const layerPostgres = (
   options: (typeof PostgresLeaseOptions)["~type.make.in"]
@@ -60,7 +62,8 @@ export const leaseLock = (name: string, token: number, schema?: string): SqlStat
 })
 
 const make = Effect.fnUntraced(function* (options: typeof PostgresLeaseOptions.Type) {
-  const table = yield* makePostgresTable(yield* makePostgresClient(options), options.schema)
+  const url = yield* usableUrl(options.url)
+  const table = yield* makePostgresTable(yield* makePostgresClient({ ...options, url }), options.schema)
   return makeSqlLeaseStore({
     system: "postgres",
     timeout: options.timeout,

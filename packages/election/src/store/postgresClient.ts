@@ -9,6 +9,7 @@ import { escapeLiteral, Pool, type PoolConfig, type QueryConfig, type QueryResul
 
 import type { EngineTls } from "../engine/optionFields.ts"
 import type { SqlStatement, SqlValue } from "./leaseSql.ts"
+import { stateOf } from "./postgresStates.ts"
 
 /** What PostgreSQL, or the way to it, says of a statement that failed. */
 export class PostgresFailed extends Data.TaggedError("PostgresFailed")<{
@@ -42,7 +43,7 @@ export const makePostgresClient = Effect.fnUntraced(function* (target: PostgresT
         const text = `${settings}; ${withLiterals(statement)}`
         return lastOf(await pool.query({ text, query_timeout: timeoutMillis } as QueryConfig))
       },
-      catch: failureOf
+      catch: (cause) => failureOf(cause, target)
     })
   return run
 })
@@ -56,10 +57,12 @@ const lastOf = (results: QueryResult<Row> | ReadonlyArray<QueryResult<Row>>): Qu
 
 /**
  * The timeout has a statement that was given up here end there too, rather than wait for a lock. A commit that does not wait for the disk,
- * or for the standbys that the server waits for, would let a crash take an epoch back, and with it a fencing token.
+ * or for the standbys that the server waits for, would let a crash take an epoch back, and with it a fencing token. Under a
+ * stricter default isolation, the loser of a race for the lease would get an error instead of an answer.
  */
 const settingsFor = (timeoutMillis: number): string =>
   [
+    "SET TRANSACTION ISOLATION LEVEL READ COMMITTED",
     `SET LOCAL statement_timeout = ${timeoutMillis}`,
     `SELECT set_config('synchronous_commit', 'on', true) WHERE current_setting('synchronous_commit') <> 'remote_apply'`
   ].join("; ")
@@ -100,8 +103,24 @@ const sslOf = ({ key, servername, ...tls }: EngineTls): Exclude<PoolConfig["ssl"
     : { checkServerIdentity: (_, certificate) => checkServerIdentity(servername, certificate) })
 })
 
-const failureOf = (cause: unknown): PostgresFailed =>
-  new PostgresFailed({
-    detail: cause instanceof Error ? cause.message : String(cause),
-    state: cause instanceof Error && "code" in cause && typeof cause.code === "string" ? cause.code : ""
-  })
+/** Node's codes for a certificate whose authority it does not know. */
+const unknownAuthority: ReadonlySet<string> = new Set([
+  "DEPTH_ZERO_SELF_SIGNED_CERT",
+  "SELF_SIGNED_CERT_IN_CHAIN",
+  "UNABLE_TO_GET_ISSUER_CERT",
+  "UNABLE_TO_GET_ISSUER_CERT_LOCALLY",
+  "UNABLE_TO_VERIFY_LEAF_SIGNATURE"
+])
+
+const failureOf = (cause: unknown, { tls }: PostgresTarget): PostgresFailed => {
+  const state = stateOf(cause)
+  // An error of several connection attempts has a code and no message.
+  const detail = (cause instanceof Error ? cause.message : String(cause)) || state
+  if (!unknownAuthority.has(state)) return new PostgresFailed({ detail, state })
+  // Unlike psql, pg verifies the certificate with sslmode=require, which is what hosted databases put in their URLs.
+  const remedy =
+    tls === undefined
+      ? "add sslrootcert=FILE with the certificate of the server's authority to the URL, or set sslmode=no-verify to encrypt without verifying the server"
+      : "set tls.ca to the certificate of the server's authority, or tls.rejectUnauthorized to false to encrypt without verifying the server"
+  return new PostgresFailed({ detail: `${detail}; ${remedy}`, state })
+}

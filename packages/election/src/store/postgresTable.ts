@@ -6,6 +6,7 @@ import { ProtocolViolation, Unauthorized, Unavailable } from "../ConsensusGroups
 import type { LeaseStoreError } from "../LeaseStore.ts"
 import { createLeaseTable, leaseTable, type SqlStatement } from "./leaseSql.ts"
 import type { PostgresFailed, RunStatement } from "./postgresClient.ts"
+import { isCreatedMeanwhile, states } from "./postgresStates.ts"
 
 type Reason = LeaseStoreError["reason"]
 
@@ -104,7 +105,7 @@ const create = (run: RunStatement, { role, table }: Place, schema: string): Effe
   run(createLeaseTable(table)).pipe(
     // Another contender made it in the same moment.
     Effect.catchIf(
-      ({ state }) => state === states.duplicate,
+      ({ state }) => isCreatedMeanwhile(state),
       () => Effect.void
     ),
     Effect.mapError((failure) =>
@@ -119,8 +120,6 @@ const create = (run: RunStatement, { role, table }: Place, schema: string): Effe
     ),
     Effect.asVoid
   )
-
-const states = { duplicate: "23505", noSchema: "3F000", noTable: "42P01", noRight: "42501" } as const
 
 /** By classes and codes of SQLSTATE: who may connect, who may use the table, and statements that do not fit the table. */
 const reasonOf = ({ detail, state }: PostgresFailed, grant?: string): Reason => {

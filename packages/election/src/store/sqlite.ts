@@ -9,7 +9,7 @@ import { Effect, Layer, Schema } from "effect"
 
 import { LeaseStore, type LeaseStoreError } from "../LeaseStore.ts"
 import { createLeaseTable, leaseTable } from "./leaseSql.ts"
-import { attempt, openDatabase } from "./sqliteFile.ts"
+import { attempt, numbered, openDatabase } from "./sqliteFile.ts"
 import { makeSqlLeaseStore } from "./sqlLeaseStore.ts"
 import { makeStoreCall } from "./storeCall.ts"
 
@@ -40,8 +40,8 @@ const make = Effect.fnUntraced(function* ({ path, timeout }: typeof SqliteLeaseO
     system: "sqlite",
     timeout,
     table: Effect.succeed(leaseTable),
-    find: ({ parameters, sql }) => attempt(() => database.prepare(sql).get(...parameters)),
+    find: ({ parameters, sql }) => attempt(() => database.prepare(sql).get(numbered(parameters))),
     change: ({ parameters, sql }) =>
-      attempt(() => Number(database.prepare(sql).run(...parameters).changes) === 1)
+      attempt(() => Number(database.prepare(sql).run(numbered(parameters)).changes) === 1)
   })
 })

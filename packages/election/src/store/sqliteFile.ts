@@ -4,6 +4,7 @@ import { DatabaseSync } from "node:sqlite"
 import { Data, Duration, Effect, Schedule } from "effect"
 
 import { ProtocolViolation, Unavailable } from "../ConsensusGroups.ts"
+import type { SqlStatement, SqlValue } from "./leaseSql.ts"
 
 /** Calls block the process, so SQLite itself waits only a moment for a lock; the rest of the waiting is not done in SQLite. */
 const busyTimeoutMillis = 20
@@ -25,6 +26,10 @@ export const openDatabase = (path: string, createTables: string): DatabaseSync =
     throw cause
   }
 }
+
+/** The parameters of a statement by their names `?1`, `?2`. Node 22.19 and 24.6 cannot bind numbered parameters by position. */
+export const numbered = (parameters: SqlStatement["parameters"]): Record<string, SqlValue> =>
+  Object.fromEntries(parameters.map((value, index) => [`?${index + 1}`, value]))
 
 /** Runs a statement; while the database is busy, again and again. */
 export const attempt = <A>(run: () => A): Effect.Effect<A, Unavailable | ProtocolViolation> =>

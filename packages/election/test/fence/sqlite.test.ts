@@ -1,7 +1,7 @@
 import { join } from "node:path"
 
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Exit } from "effect"
+import { Deferred, Effect, Exit, Fiber } from "effect"
 
 import { sqliteFence } from "../../src/fence/sqlite.ts"
 import { FencedOut, fenced, LeaseStore } from "../../src/index.ts"
@@ -74,6 +74,55 @@ describe("a SQLite file behind a fence", () => {
       yield* Effect.exit(next.write(8, Effect.andThen(next.deposit, Effect.interrupt)))
       yield* old.write(1, old.deposit)
       assert.strictEqual(yield* balance, 1)
+    }).pipe(Effect.scoped)
+  )
+
+  const rollsBack = "CREATE TABLE seen(id UNIQUE); INSERT OR ROLLBACK INTO seen VALUES(1), (1)"
+
+  it.live("fails a write that SQLite rolled back, and runs none of its later statements", () =>
+    Effect.gen(function* () {
+      const { balance, old } = yield* makeWorld
+      const caught = Effect.ignore(old.fence.use((db) => db.exec(rollsBack)))
+      const inOneCall = old.fence.use((db) => {
+        const prepared = db.prepare("INSERT INTO deposit VALUES(1)")
+        assert.throws(() => db.exec(rollsBack), /UNIQUE/)
+        prepared.run()
+      })
+      for (const rest of [caught, Effect.andThen(caught, old.deposit), inOneCall]) {
+        const failed = yield* Effect.flip(old.write(1, Effect.andThen(old.deposit, rest)))
+        assert.include(failed.message, "the transaction of the fenced write has already ended")
+      }
+      assert.strictEqual(yield* balance, 0)
+    }).pipe(Effect.scoped)
+  )
+
+  it.live("commits a write that handles an error which undid only its statement", () =>
+    Effect.gen(function* () {
+      const { balance, old } = yield* makeWorld
+      const prepared = yield* old.write(
+        1,
+        old.fence.use((db) => db.prepare("INSERT INTO deposit VALUES(1)"))
+      )
+      const caught = Effect.ignore(old.fence.use((db) => db.exec("INSERT INTO nowhere VALUES(1)")))
+      yield* old.write(
+        1,
+        Effect.andThen(
+          caught,
+          old.fence.use(() => prepared.run())
+        )
+      )
+      assert.strictEqual(yield* balance, 1)
+    }).pipe(Effect.scoped)
+  )
+
+  it.live("keeps a fiber that outlives its write out of the next write", () =>
+    Effect.gen(function* () {
+      const { balance, old } = yield* makeWorld
+      const go = yield* Deferred.make<void>()
+      const late = yield* old.write(1, Effect.forkScoped(Effect.andThen(Deferred.await(go), old.deposit)))
+      const exit = yield* old.write(2, Effect.andThen(Deferred.succeed(go, undefined), Fiber.await(late)))
+      assert.isTrue(Exit.hasFails(exit))
+      assert.strictEqual(yield* balance, 0)
     }).pipe(Effect.scoped)
   )
 

@@ -129,6 +129,26 @@ describe.skipIf(!requireEngine("postgres", "the table of leases").available)("th
       })
     )
 
+    it.effect(
+      "is made by several contenders at once, of which one wins, also where serializable is the default",
+      () =>
+        Effect.gen(function* () {
+          const server = yield* database("together")
+          yield* server.query("ALTER DATABASE together SET default_transaction_isolation = serializable")
+          for (let round = 0; round < 8; round++) {
+            yield* server.query(`CREATE SCHEMA round${round}`)
+            const contend = Effect.flatMap(
+              openAs(server, "coterie", { schema: `round${round}`, timeout: "30 seconds" }),
+              (store) => store.takeOver("x", claim)
+            )
+            const epochs = yield* Effect.scoped(
+              Effect.replicateEffect(contend, 4, { concurrency: "unbounded" })
+            )
+            assert.deepStrictEqual(epochs.filter(Boolean), [1])
+          }
+        })
+    )
+
     it.effect("is not made anew by a process that has seen it: tokens would start again", () =>
       Effect.gen(function* () {
         const server = yield* database("gone")
@@ -171,6 +191,27 @@ describe.skipIf(!requireEngine("postgres", "crashes of PostgreSQL").available)(
 )
 
 describe.skipIf(!requireEngine("postgres", "PostgreSQL over TLS").available)("PostgreSQL over TLS", () => {
+  it.live("names the two settings that help with a private authority, and both do", () =>
+    Effect.gen(function* () {
+      const { files } = yield* selfSigned
+      const { url } = yield* startPostgres({ tls: files })
+      const read = (query: string, options = {}) =>
+        Effect.flatMap(openAs({ url: `${url}${query}` }, "coterie", options), (store) => store.read("x"))
+      // With `system` the server is reached and verified; it is the certificate that no public authority signed.
+      for (const query of [
+        "?sslmode=require",
+        "?sslrootcert=system",
+        "?sslrootcert=system&sslmode=verify-full"
+      ]) {
+        const { message } = yield* Effect.flip(read(query))
+        assert.match(message, /self-signed certificate.*sslrootcert=FILE.*sslmode=no-verify/)
+      }
+      assert.match((yield* Effect.flip(read("", { tls: {} }))).message, /tls\.ca.*tls\.rejectUnauthorized/)
+      yield* read(`?sslmode=require&sslrootcert=${files.certificate}`)
+      yield* read("?sslmode=no-verify")
+    })
+  )
+
   it.live("is known by the name that is set, also where the URL has a host name", () =>
     Effect.gen(function* () {
       const { certificate: ca, files } = yield* selfSigned

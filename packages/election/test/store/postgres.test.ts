@@ -1,7 +1,9 @@
+import { OptionInvalid } from "@coterie/membership/options"
 import { assert, describe, it } from "@effect/vitest"
-import { Result, Schema } from "effect"
+import { Layer, Redacted, Result, Schema } from "effect"
 
-import { leaseLock, PostgresLeaseOptions } from "../../src/store/postgres.ts"
+import { lead } from "../../src/lead.ts"
+import { layerPostgres, leaseLock, PostgresLeaseOptions } from "../../src/store/postgres.ts"
 
 const decode = Schema.decodeUnknownResult(PostgresLeaseOptions)
 
@@ -21,6 +23,50 @@ describe("options of leases in PostgreSQL", () => {
     const url = "postgres://user@db.example/app?application_name=sslmode#sslmode=disable"
     assert.isTrue(Result.isSuccess(decode({ url, tls: {} })))
   })
+})
+
+describe("the URL of a store", () => {
+  const here = "postgres://me:s3cret@127.0.0.1:1"
+  const noPem = encodeURIComponent(import.meta.filename.replace(/test.store.*$/, "package.json"))
+
+  it.each([
+    [`${here},127.0.0.1:2/app`, "names several hosts"],
+    ["postgres://me:s3cret@127.0.0.1,127.0.0.2/app", "names several hosts"],
+    ["postgres://me:s3cret@/app?host=127.0.0.1,127.0.0.2", "names several hosts"],
+    [`${here}/app?port=none`, "port from 1 to 65535"],
+    ["postgres://me:s3cret@127.0.0.1:70000/app", "must look like postgres://"],
+    ["postgres://me:s3cret#1@127.0.0.1/app", "percent-encoded"],
+    ["postgres:me:s3cret@127.0.0.1/app", "must look like postgres://"],
+    [
+      `${here}/app?sslrootcert=/nowhere/ca.pem`,
+      "cannot be read: ENOENT: no such file or directory, open '/nowhere/ca.pem'"
+    ],
+    [`${here}/app?sslkey=/nowhere/key.pem`, "/nowhere/key.pem"],
+    [`${here}/app?sslrootcert=${noPem}`, "holds no certificate"],
+    [`${here}/app?sslcert=${noPem}&sslkey=${noPem}`, "not a certificate and its key"],
+    [`${here}/app?sslrootcert=system&sslmode=disable`, "remove one of them"],
+    [`${here}/app?uselibpqcompat=true&sslmode=verify-ca`, "requires specifying a CA"],
+    ["rqlite:127.0.0.1:4001", "origin such as"],
+    ["rqlite:http://me:s3cret@127.0.0.1:1", "origin such as"],
+    ["etcd:http://127.0.0.1:1,", "origin such as"]
+  ])("is refused at once when it can never work: %s", async (store, words) => {
+    const refusal = await lead({ store, signal: AbortSignal.timeout(10_000) }, () => {}).catch(
+      (cause: unknown) => cause
+    )
+    assert.instanceOf(refusal, OptionInvalid)
+    assert.include(refusal.message, words)
+    assert.notInclude(refusal.message, "s3cret")
+  })
+
+  it.effect.each([
+    "postgres://me:a,b@c@[::1]:1/app?options=a@b,c",
+    "postgresql:///app?host=/nowhere",
+    "postgres://me@%2Fnowhere/app",
+    "socket:/nowhere?db=app",
+    "/nowhere app"
+  ])("is taken in every form that pg knows: %s", (url) =>
+    Layer.build(layerPostgres({ url: Redacted.make(url) }))
+  )
 })
 
 describe("the statement that locks a lease", () => {

@@ -26,7 +26,7 @@ const makeWrite = Effect.gen(function* () {
     return (token: number) =>
       fenced(fence)(
         token,
-        fence.use((db) => db.prepare(insert.replaceAll("$", "?")).run(token, self))
+        fence.use((db) => db.prepare(insert.replaceAll(/\$\d/g, "?")).run(token, self))
       )
   }
   const pool = new Pool({ connectionString: where })
