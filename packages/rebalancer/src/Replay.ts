@@ -47,7 +47,9 @@ const ReplayText = Schema.fromJsonString(
     pins: Schema.optionalKey(Schema.Array(Schema.Struct({ shard: Schema.Int, node: Schema.String }))),
     tenants: Schema.optionalKey(Schema.Array(Tenant)),
     pending: Schema.optionalKey(Schema.Array(Move)),
-    resting: Schema.optionalKey(Schema.Array(Schema.Int))
+    resting: Schema.optionalKey(Schema.Array(Schema.Int)),
+    amounts: Schema.optionalKey(Strings),
+    prefersRuns: Schema.optionalKey(Schema.Boolean)
   })
 )
 

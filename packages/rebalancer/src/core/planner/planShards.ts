@@ -6,6 +6,7 @@
  */
 import { type Bounds, lowerBounds } from "./bounds.ts"
 import { fillEmpty } from "./fill.ts"
+import { gatherRuns, mendedByRuns } from "./gatherRuns.ts"
 import { spreadGiants } from "./giants.ts"
 import { firstStanding, type Layout, makeLayout, restore, standingOf } from "./layout.ts"
 import { handOverLeads } from "./leads.ts"
@@ -67,7 +68,16 @@ export const planLayout = (
   const isCertain = isStuck || isHotBeyondDoubt()
   const isUncertain = !isCertain && isHot()
   if (isCertain && !isStuck) balance(search, settings)
-  const plan = writePlan({ ...findings, initialLoad: initial.load, isUncertain, mended })
+  const hasRuns =
+    snapshot.prefersRuns === true &&
+    gatherRuns(search, { initial, isBalancing: isCertain && !isStuck, settings })
+  const plan = writePlan({
+    ...findings,
+    initialLoad: initial.load,
+    isUncertain,
+    mended: hasRuns ? mendedByRuns(layout, mended) : mended,
+    hasRuns
+  })
   restore(layout, initial)
   return plan
 }

@@ -24,6 +24,8 @@ export interface Schedule {
 export interface Allowance {
   readonly maxMoves: number
   readonly movesPerNode: number
+  /** Whether each source gives its shards in ascending order, so that a part of the plan still moves runs. */
+  readonly hasRuns?: boolean
   /** Whether a shard moves off this node for another reason than balance: such moves come first. */
   readonly isRepair: (shard: number, from: number) => boolean
 }
@@ -77,12 +79,16 @@ const sortByWave = (wave: Int32Array): Uint32Array => {
 }
 
 /** Repairs, then moves by how full their source still is when their turn comes; each source gives its largest first. */
-const inOrder = (progress: Progress, moves: NetMoves, { isRepair, maxMoves }: Allowance): Uint32Array => {
+const inOrder = (
+  progress: Progress,
+  moves: NetMoves,
+  { hasRuns, isRepair, maxMoves }: Allowance
+): Uint32Array => {
   const firsts = firstOfEachShard(moves)
   const sizes = new Float64Array(firsts.length)
   for (let rank = 0; rank < firsts.length; rank++) sizes[rank] = reliefBy(progress, moves, firsts[rank]!)
   const urgencies = new Float64Array(firsts.length)
-  for (const rank of largestFirst(sizes)) {
+  for (const rank of hasRuns === true ? firsts.keys() : largestFirst(sizes)) {
     const first = firsts[rank]!
     urgencies[rank] = fullnessAt(progress, moves.from[first]!)
     takeOff(progress, moves, first)

@@ -83,6 +83,10 @@ export interface ClusterSnapshot {
   readonly pending?: ReadonlyArray<PendingMove>
   /** Shards that balance leaves alone for now, for instance because they moved a minute ago. */
   readonly resting?: ReadonlyArray<number>
+  /** Dimensions that are an amount, such as memory, and no rate. The planner takes their latest reading instead of an average. */
+  readonly amounts?: ReadonlyArray<string>
+  /** Move runs of neighbouring shards where they serve as well as single ones, because clients load the owners as ranges. One copy per shard only. */
+  readonly prefersRuns?: boolean
 }
 
 /** A shard for `makeSnapshot`. */

@@ -61,7 +61,7 @@ export const makeSteadyPlanner = (
     const layout = makeLayout({
       ...snapshot,
       resting,
-      shards: { ...snapshot.shards, load: withGaps(load, snapshot.shards.load) }
+      shards: { ...snapshot.shards, load: loadsToPlanWith(load, snapshot) }
     })
     const caution = cautionOf(memory)
     const standing: Stuck = { nodes: standingOfNodes(snapshot), unease: unease(layout, settings) }
@@ -87,11 +87,17 @@ export const makeSteadyPlanner = (
   }
 }
 
-/** The averages, except where there is no reading now: what cannot be read is not planned with. */
-const withGaps = (averages: Float64Array, reading: Float64Array): Float64Array =>
-  reading.every(isReadable)
-    ? averages
-    : averages.map((load, index) => (isReadable(reading[index]!) ? load : Number.NaN))
+/** The averages, but the latest reading of amounts. A load that cannot be read now is not planned with. */
+const loadsToPlanWith = (
+  averages: Float64Array,
+  { amounts = [], dimensions, shards: { load: reading } }: ClusterSnapshot
+): Float64Array => {
+  if (amounts.length === 0 && reading.every(isReadable)) return averages
+  const isAmount = dimensions.map((dimension) => amounts.includes(dimension))
+  return reading.map((load, index) =>
+    isAmount[index % dimensions.length]! || !isReadable(load) ? load : averages[index]!
+  )
+}
 
 /** The part of the usual doubt that counts. */
 const cautionOf = ({ isUnfinished, lastBalance, round }: Memory): number =>

@@ -23,6 +23,8 @@ export interface Findings {
   /** Whether the loads are too uncertain to balance by. */
   readonly isUncertain: boolean
   readonly mended: Mended
+  /** Whether the moves were gathered into runs. */
+  readonly hasRuns?: boolean
 }
 
 /** The plan that leads to the layout found. */
@@ -32,6 +34,7 @@ export const writePlan = (findings: Findings): ExplainedPlan => {
   const scheduled = schedule(layout, initialLoad, wanted, {
     maxMoves: settings.maxMoves ?? Math.min(10_000, Math.max(10, Math.ceil(layout.shards / 10))),
     movesPerNode: settings.movesPerNode,
+    hasRuns: findings.hasRuns ?? false,
     isRepair: (shard, from) => causeOf(findings, shard, from) !== "balance"
   })
   const achieved = achievementOf(findings, scheduled.load, scheduled.order.length < wanted.count)

@@ -1,0 +1,145 @@
+/**
+ * Replaces scattered moves by runs of neighbouring shards, where runs serve as well.
+ *
+ * The search picks shards by load alone, so a drain deals them out like cards. Clients that load the owners as ranges pay for each range. This
+ * phase keeps how much load goes from which node to which, and chooses anew which shards carry it.
+ */
+import { bestRun, type Flow } from "./bestRun.ts"
+import { fillEmpty } from "./fill.ts"
+import { type Layout, place, restore, type Standing, standingOf } from "./layout.ts"
+import { relieve } from "./relieve.ts"
+import { type Mended, repair } from "./repair.ts"
+import { mayHold } from "./rules.ts"
+import type { Search } from "./search.ts"
+import type { PlannerSettings } from "./settings.ts"
+import { shed } from "./shed.ts"
+import { unease } from "./trigger.ts"
+
+/** What a round's corrections scatter, the next round gathers. */
+const rounds = 4
+
+/** One more range costs as much as moving this many shards of average size. */
+const shardsPerRange = 10
+
+/** Runs serve as well if they leave at most this part of a fair share more out of balance. */
+const uneaseTolerance = 0.01
+
+/** How the search came to its layout. */
+export interface Searched {
+  /** The layout before anything moved. */
+  readonly initial: Standing
+  /** Whether the search moved shards for balance. If not, neither does this phase. */
+  readonly isBalancing: boolean
+  readonly settings: PlannerSettings
+}
+
+/** Leaves the layout with the cheapest placement that is as good as the present one, and returns whether it changed. One copy per shard only. */
+export const gatherRuns = (search: Search, { initial, isBalancing, settings }: Searched): boolean => {
+  const { layout } = search
+  if (layout.copies > 1) return false
+  const scattered = standingOf(layout)
+  const allowed = { unease: unease(layout, settings) + uneaseTolerance, breach: breachOf(layout) }
+  const correcting = { ...search, layout: isBalancing ? layout : onlyMovedShards(layout) }
+  let best = { standing: scattered, cost: costOf(layout) }
+  let base = initial
+  for (let round = 0; round < rounds; round++) {
+    const flows = flowsSince(layout, base)
+    if (flows.length === 0) break
+    restore(layout, base)
+    moveRuns(layout, flows)
+    base = standingOf(layout)
+    correct(correcting, settings)
+    const cost = costOf(layout)
+    const isAsGood = unease(layout, settings) <= allowed.unease && breachOf(layout) <= allowed.breach
+    if (isAsGood && cost < best.cost) best = { standing: standingOf(layout), cost }
+  }
+  restore(layout, best.standing)
+  return best.standing !== scattered
+}
+
+/** The causes of the runs: a run has the cause for which its node gave single shards away. */
+export const mendedByRuns = ({ home, start }: Layout, mended: Mended): Mended => {
+  const causes = new Map([...mended].map(([shard, cause]) => [start[shard]!, cause]))
+  return new Map(
+    [...start.entries()].flatMap(([shard, from]) => {
+      const cause = home[shard] === from ? undefined : causes.get(from)
+      return cause === undefined ? [] : [[shard, cause]]
+    })
+  )
+}
+
+/** The same working copy, in which only the shards that the search moved may move. */
+const onlyMovedShards = (layout: Layout): Layout => {
+  const { home, rules, start } = layout
+  const resting = rules.resting.map((rests, shard) => (home[shard] === start[shard] ? 1 : rests))
+  return { ...layout, rules: { ...rules, resting } }
+}
+
+/** What went from which node to which since `base`. Pinned shards and shards without an owner are left to `repair`. */
+const flowsSince = (
+  { dimensions, home, lead, nodes, rules }: Layout,
+  base: Standing
+): ReadonlyArray<Flow> => {
+  const flows = new Map<number, Flow & { count: number }>()
+  for (const [shard, from] of base.home.entries()) {
+    const to = home[shard]!
+    if (from < 0 || to === from || rules.pins.get(shard) === to) continue
+    const flow = flows.get(from * nodes + to) ?? { from, to, count: 0, load: new Float64Array(dimensions) }
+    flows.set(from * nodes + to, flow)
+    flow.count += 1
+    for (let d = 0; d < dimensions; d++) flow.load[d]! += lead[shard * dimensions + d]!
+  }
+  return [...flows.values()].toSorted((a, b) => a.from - b.from || a.count - b.count)
+}
+
+/** Moves one run for each flow. All runs leave before any arrives, because one may make room for another. */
+const moveRuns = (layout: Layout, flows: ReadonlyArray<Flow>): void => {
+  const runs = flows.map((flow, index) => {
+    const own = movableAt(layout, flow.from)
+    const takesRest = layout.closing[flow.from] === 1 && flows[index + 1]?.from !== flow.from
+    const shards = takesRest && own.length < 2 * flow.count ? own : bestRun(layout, own, flow)
+    for (const shard of shards) place(layout, shard, -1)
+    return { ...flow, shards }
+  })
+  for (const { from, shards, to } of runs) {
+    let hasRoom = true
+    for (const shard of shards) {
+      hasRoom &&= mayHold(layout, shard, to)
+      place(layout, shard, hasRoom ? to : from)
+    }
+  }
+}
+
+/** The shards of a node that may move, ascending. */
+const movableAt = ({ closing, home, rules }: Layout, node: number): ReadonlyArray<number> => {
+  const found: Array<number> = []
+  for (let shard = 0; shard < home.length; shard++) {
+    if (home[shard] === node && (closing[node] === 1 || rules.resting[shard] === 0)) found.push(shard)
+  }
+  return found
+}
+
+/** Mends with single shards what the runs left open. Nothing is pruned: that would take the idle shards out of each run. */
+const correct = (search: Search, { start }: PlannerSettings): void => {
+  repair(search)
+  shed(search)
+  relieve(search)
+  fillEmpty(search, 1 - 2 * start, 1 - start)
+}
+
+/** What the moves cost, and the ranges that they leave. Moving a shard of average size costs 2, or 1 where sizes are not known. */
+const costOf = ({ cost, home, start }: Layout): number => {
+  const rangeCost = shardsPerRange * (cost === undefined ? 1 : 2)
+  let sum = 0
+  for (let shard = 0; shard < home.length; shard++) {
+    if (home[shard] !== start[shard]) sum += cost?.[shard] ?? 1
+    if (home[shard] !== home[shard - 1]) sum += rangeCost
+  }
+  return sum
+}
+
+/** How many rules the layout breaks: nodes that are not empty though they must be, limits that are exceeded, pins that are not met. */
+const breachOf = ({ closing, held, home, load, rules }: Layout): number =>
+  closing.filter((isClosing, node) => isClosing === 1 && held[node]! > 0).length +
+  (rules.limits?.filter((limit, index) => load[index]! > limit).length ?? 0) +
+  [...rules.pins].filter(([shard, node]) => home[shard] !== node).length

@@ -1,0 +1,142 @@
+import * as fc from "fast-check"
+import { assert, describe, it } from "vitest"
+
+import type { ExplainedPlan } from "../../../src/core/planner/plan.ts"
+import { planShards } from "../../../src/core/planner/planShards.ts"
+import { type ClusterSnapshot, makeSnapshot, type SnapshotInput } from "../../../src/core/planner/snapshot.ts"
+import { makeSteadyPlanner } from "../../../src/core/planner/steadyPlanner.ts"
+
+const whole = { maxMoves: 16_384, movesPerNode: 16_384 }
+
+/** Numbers from 0 to 1 that look random, by slot. */
+const noise = (slot: number, salt: number) => Math.abs(Math.sin(slot * 12.9898 + salt) * 43_758.5453) % 1
+
+/** Nodes a, b and c with a third of the slots each, in one range. */
+const cluster = (
+  load: (slot: number, owner: string) => ReadonlyArray<number>,
+  nodes: SnapshotInput["nodes"] = [{ id: "a" }, { id: "b" }, { id: "c" }],
+  count = 16_384
+): ClusterSnapshot => ({
+  ...makeSnapshot({
+    dimensions: ["cpu", "keys"],
+    nodes,
+    shards: Array.from({ length: count }, (_, slot) => {
+      const owner = "abc".charAt(Math.floor((3 * slot) / count))
+      return { replicas: [owner], load: load(slot, owner), size: load(slot, owner)[1] }
+    })
+  }),
+  prefersRuns: true
+})
+
+const ownersAfter = ({ nodes, shards }: ClusterSnapshot, moves: ExplainedPlan["moves"]) => {
+  const owners = Array.from(shards.replicas, (node) => nodes[node]?.id)
+  for (const { shard, to } of moves) owners[shard] = to
+  return owners
+}
+const rangesAfter = (snapshot: ClusterSnapshot, moves: ExplainedPlan["moves"]) =>
+  ownersAfter(snapshot, moves).filter((owner, slot, owners) => owner !== owners[slot - 1]).length
+const fullest = ({ balance }: ExplainedPlan) => Math.max(...balance.map(({ after }) => after))
+
+const even = (slot: number) => [noise(slot, 1), Math.floor(14 * noise(slot, 2))]
+const drainingC = [{ id: "a" }, { id: "b" }, { id: "c", condition: "draining" as const }]
+
+describe("a planner that prefers runs", () => {
+  it.each<[string, ClusterSnapshot, number]>([
+    ["drains a node", cluster(even, drainingC), 4],
+    ["drains a node without load", cluster(() => [0, 0], drainingC), 4],
+    [
+      "drains a node with hot slots",
+      cluster((slot) => [slot % 97 === 0 ? 100 * noise(slot, 3) : 0, 5], drainingC),
+      20
+    ],
+    ["fills a new node", cluster(even, [{ id: "a" }, { id: "b" }, { id: "c" }, { id: "d" }]), 20],
+    [
+      "relieves a node with three times the keys",
+      cluster((slot, owner) => even(slot).map((load) => (owner === "a" ? 3 * load : load))),
+      12
+    ],
+    [
+      "exchanges slots between a busy node and a full one",
+      cluster((slot, owner) => even(slot).map((load, d) => (owner === "ab".charAt(d) ? 20 * load : load))),
+      40
+    ]
+  ])("%s and keeps the map small", (_, snapshot, rangesMax) => {
+    const plan = planShards(snapshot, whole)
+    assert.isAtMost(rangesAfter(snapshot, plan.moves), rangesMax)
+    assert.isAtMost(fullest(plan), 1.06)
+    assert.deepStrictEqual(plan.stranded, [])
+  })
+
+  it("moves a few hot slots alone rather than with thousands of idle ones", () => {
+    const snapshot = cluster((slot) => [slot < 5400 && slot % 600 === 0 ? 100 : 0, 0])
+    assert.lengthOf(planShards(snapshot, whole).moves, 6)
+  })
+
+  it("moves runs in a plan that is cut short, too", () => {
+    const snapshot = cluster(even, drainingC)
+    const firstWave = planShards(snapshot).moves.filter(({ wave }) => wave === 0)
+    assert.isAbove(firstWave.length, 200)
+    assert.isAtMost(rangesAfter(snapshot, firstWave), 6)
+  })
+
+  it("balances as well as with single slots, with no more ranges, and keeps limits and pins", () => {
+    fc.assert(
+      fc.property(
+        fc.record({
+          salt: fc.nat(1000),
+          skew: fc.integer({ min: 1, max: 8 }),
+          weights: fc.array(fc.integer({ min: 0, max: 6 }), { minLength: 6, maxLength: 6 }),
+          isDraining: fc.boolean(),
+          limit: fc.integer({ min: 50, max: 2000 }),
+          pin: fc.nat(599)
+        }),
+        ({ isDraining, limit, pin, salt, skew, weights }) => {
+          const load = (slot: number, owner: string) =>
+            [0, 1].map((d) => (weights[2 * "abc".indexOf(owner) + d] ?? 0) * noise(slot, salt + d) ** skew)
+          const nodes = [{ id: "a" }, { id: "b", limit: [Infinity, limit] }, { id: "c" }]
+          const snapshot = {
+            ...cluster(load, isDraining ? nodes.with(2, drainingC[2] ?? assert.fail()) : nodes, 600),
+            pins: [{ shard: pin, node: "a" }]
+          }
+          const runs = planShards(snapshot, whole)
+          const singles = planShards({ ...snapshot, prefersRuns: false }, whole)
+          if (fullest(singles) <= 1.05) assert.isAtMost(fullest(runs), 1.061)
+          assert.isAtMost(rangesAfter(snapshot, runs.moves), rangesAfter(snapshot, singles.moves) + 10)
+          assert.isAtMost(runs.stranded.length, singles.stranded.length)
+          const owners = ownersAfter(snapshot, runs.moves)
+          assert.strictEqual(owners[pin], "a")
+          const keysAtB = owners.reduce(
+            (sum, owner, slot) => sum + (owner === "b" ? (snapshot.shards.load[2 * slot + 1] ?? 0) : 0),
+            0
+          )
+          assert.isAtMost(keysAtB, limit + 1e-6)
+        }
+      ),
+      { numRuns: 60, seed: 24 }
+    )
+  })
+})
+
+describe("the planner with a memory", () => {
+  const withKeysAtB = (keys: number): ClusterSnapshot => ({
+    ...cluster(
+      (_, owner) => [0, owner === "b" ? keys : 1],
+      [{ id: "a" }, { id: "b", limit: [Infinity, 22] }, { id: "c" }],
+      60
+    ),
+    amounts: ["keys"]
+  })
+
+  it("gives a node nothing that its latest amount has no room for, whatever the average says", () => {
+    const plan = makeSteadyPlanner(whole)
+    for (let round = 0; round < 20; round++) plan(withKeysAtB(0.9))
+    const full = withKeysAtB(1.09)
+    const { moves } = plan({ ...full, nodes: full.nodes.with(2, { id: "c", condition: "draining" }) })
+    assert.deepStrictEqual(new Set(moves.map(({ to }) => to)), new Set(["a"]))
+  })
+
+  it("names a hot key from its first reading on, and does not call it noise", () => {
+    const { hot } = makeSteadyPlanner(whole)(cluster((slot) => [slot === 7 ? 120 : 1, 1], undefined, 60))
+    assert.deepInclude(hot[0]?.reason, { _tag: "oneShard", shard: 7 })
+  })
+})
