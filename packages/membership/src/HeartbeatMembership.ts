@@ -19,6 +19,7 @@ import { HeartbeatTransport } from "./HeartbeatTransport.ts"
 import { Membership } from "./Membership.ts"
 import { checked } from "./options.ts"
 import { PeerCalls } from "./PeerCalls.ts"
+import { withStreams } from "./peerStreams.ts"
 import { makeRoundPace } from "./roundPace.ts"
 import { makeSetMetadata } from "./setMetadata.ts"
 import { makeToldPayloads } from "./toldPayloads.ts"
@@ -78,7 +79,7 @@ const build = Effect.fnUntraced(function* (input: HeartbeatOptionsInput) {
   })
   return Context.make(Membership, membership).pipe(
     Context.add(Heartbeats, heartbeats),
-    Context.add(PeerCalls, calls)
+    Context.add(PeerCalls, withStreams(calls, transport.streams))
   )
 })
 

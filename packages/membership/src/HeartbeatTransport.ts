@@ -6,6 +6,7 @@
 import { Context, type Effect, Schema, type Scope } from "effect"
 
 import type { HeartbeatReply, HeartbeatRequest } from "./HeartbeatMessage.ts"
+import type { StreamPort } from "./StreamPort.ts"
 
 const TransportFailure = Schema.Literals([
   "bad_address",
@@ -38,6 +39,8 @@ export type HeartbeatHandler = (request: HeartbeatRequest) => Effect.Effect<Hear
 export interface SendOptions {
   /** Largest reply in bytes that is read. Default 64 KiB. */
   readonly replyBytesMax?: number | undefined
+  /** The reply may take long, so the request must not use a connection that heartbeats need. Default false. */
+  readonly isSlow?: boolean | undefined
 }
 
 /** Carries heartbeats between nodes. */
@@ -58,5 +61,7 @@ export class HeartbeatTransport extends Context.Service<
      * `not_serving`. Dies when somebody serves already.
      */
     serve(handler: HeartbeatHandler): Effect.Effect<void, never, Scope.Scope>
+    /** Lasting streams at the same address, for `PeerCalls.streams`. */
+    readonly streams?: StreamPort
   }
 >()("@coterie/membership/HeartbeatTransport") {}

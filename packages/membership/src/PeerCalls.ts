@@ -3,9 +3,12 @@
  *
  * Calls have the admission rules of their membership: same cluster, and the configured members only, or those that are alive.
  */
+import type { Duplex } from "node:stream"
+
 import { Context, type Duration, type Effect, Schema, type Scope } from "effect"
 
 import type { NodeId } from "./Membership.ts"
+import type { StreamPort } from "./StreamPort.ts"
 
 /** A call got no answer. */
 export class CallFailed extends Schema.TaggedError<CallFailed>()("CallFailed", {
@@ -13,7 +16,7 @@ export class CallFailed extends Schema.TaggedError<CallFailed>()("CallFailed", {
   name: Schema.String,
   /**
    * `no_address`, `timeout`, `refused`, a kind of `TransportError`; over SWIM also `left` (this node has) or `busy` (too many calls wait); from
-   * `Reachability` also `circuit_open` (the latest calls failed, and none was made).
+   * `Reachability` also `circuit_open` (the latest calls failed, and none was made); from `streams` also `no_streams` (the peer accepts none).
    */
   kind: Schema.String,
   detail: Schema.String
@@ -32,6 +35,22 @@ export interface Question {
   readonly timeout: Duration.Input
   /** Largest reply in bytes that is read. Default 64 KiB. */
   readonly replyBytesMax?: number | undefined
+  /** The answer may take long, so the call must not use a connection that heartbeats need. Default false. */
+  readonly isSlow?: boolean | undefined
+}
+
+/** Lasting, encrypted connections between members, apart from the traffic of membership. Whoever gets a stream must destroy it. */
+export interface PeerStreams {
+  /** The same object for all memberships that share a port. */
+  readonly port: StreamPort
+  /** The key that seals the membership now, undefined for none. A stream is as trustworthy as the key that it was opened under. */
+  readonly keyId: () => number | undefined
+  /** Opens a stream to a peer, within 4 s. Fails with `CallFailed`; nothing is retried. */
+  readonly connect: (peer: NodeId) => Effect.Effect<Duplex, CallFailed>
+  /** Takes the streams that peers open, until the scope closes. Dies when they are taken already. */
+  readonly accept: (
+    onStream: (stream: Duplex, origin: { readonly from: NodeId; readonly keyId: number | undefined }) => void
+  ) => Effect.Effect<void, never, Scope.Scope>
 }
 
 /** Questions between members. */
@@ -47,5 +66,7 @@ export class PeerCalls extends Context.Service<
       name: string,
       handler: (from: NodeId, payload: Schema.Json) => Effect.Effect<Schema.Json>
     ): Effect.Effect<void, never, Scope.Scope>
+    /** Present when the transport can carry streams. */
+    readonly streams?: PeerStreams
   }
 >()("@coterie/membership/PeerCalls") {}

@@ -5,6 +5,8 @@
  */
 import { Context, type Effect, Schema, type Scope } from "effect"
 
+import type { StreamPort } from "./StreamPort.ts"
+
 /** A seed's name could not be turned into addresses. */
 export class SeedUnresolved extends Schema.TaggedError<SeedUnresolved>()("SeedUnresolved", {
   seed: Schema.String,
@@ -60,5 +62,7 @@ export class SwimTransport extends Context.Service<
     readonly drain: Effect.Effect<void>
     /** Makes the handler take what arrives until the scope closes; before and after, all is lost. Dies when there is one already. */
     serve(handler: SwimTransportHandler): Effect.Effect<void, never, Scope.Scope>
+    /** Lasting streams at the same address, for `PeerCalls.streams`. */
+    readonly streams?: StreamPort
   }
 >()("@coterie/membership/SwimTransport") {}

@@ -13,6 +13,9 @@ export interface CallAnswers {
   readonly answer: PeerCalls["Service"]["answer"]
 }
 
+/** The refusal of a call that has no handler. Callers of all releases recognize it by its text. */
+export const nobodyAnswers = (name: string): string => `nobody here answers ${name}`
+
 /** No answers yet. */
 export const makeCallAnswers = (): CallAnswers => {
   const answers = new Map<string, CallHandler>()

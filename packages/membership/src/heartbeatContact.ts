@@ -38,12 +38,12 @@ export const makeGoodbyes = (node: HeartbeatNode, exchange: Exchange): Effect.Ef
 
 /** Asks one peer something. */
 export const makeCall = (node: HeartbeatNode, exchange: Exchange): PeerCalls["Service"]["call"] =>
-  Effect.fn("PeerCalls.call")(function* (peer, { name, payload, timeout, replyBytesMax }) {
+  Effect.fn("PeerCalls.call")(function* (peer, { name, payload, ...options }) {
     const fail = ({ kind, detail }: Useless) => new CallFailed({ peer, name, kind, detail })
     const address = node.addressOf(peer)
     if (address === undefined) return yield* fail({ kind: "no_address", detail: "no address is known" })
     const request = { _tag: "Call", ...node.envelope(), name, payload } as const
-    const reply = yield* Effect.mapError(exchange.ask(address, request, { timeout, replyBytesMax }), fail)
+    const reply = yield* Effect.mapError(exchange.ask(address, request, options), fail)
     if (reply._tag === "Refusal") return yield* fail({ kind: "refused", detail: reply.detail })
     const wrong = stranger(node, reply, peer)
     if (wrong !== undefined) return yield* fail(wrong)

@@ -1,7 +1,7 @@
 /** Answers what other nodes ask: who is admitted, and what a beat, a goodbye and a call do. */
 import { Effect } from "effect"
 
-import { makeCallAnswers } from "./callAnswers.ts"
+import { makeCallAnswers, nobodyAnswers } from "./callAnswers.ts"
 import type { HeartbeatReply, HeartbeatRequest, Refusal } from "./HeartbeatMessage.ts"
 import { protocolVersion } from "./HeartbeatMessage.ts"
 import { countRefused } from "./heartbeatMetrics.ts"
@@ -45,7 +45,7 @@ export const makeInbound = (node: HeartbeatNode, riders: Riders): Inbound => {
 
   const call = Effect.fnUntraced(function* (request: Of<"Call">) {
     const handler = answers.find(request.name)
-    if (handler === undefined) return refusal("no_answer", `nobody here answers ${request.name}`)
+    if (handler === undefined) return refusal("no_answer", nobodyAnswers(request.name))
     const payload = yield* handler(request.from, request.payload)
     return { _tag: "Answer", ...node.envelope(), payload } as const
   })

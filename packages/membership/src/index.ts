@@ -34,7 +34,8 @@ export {
 } from "./Membership.ts"
 export { OptionInvalid } from "./options.ts"
 export { monotonicMillis, monotonicMillisOf } from "./monotonicMillis.ts"
-export { CallFailed, PeerCalls, type Question } from "./PeerCalls.ts"
+export { CallFailed, PeerCalls, type PeerStreams, type Question } from "./PeerCalls.ts"
+export type { StreamPort, StreamTicket } from "./StreamPort.ts"
 export {
   type FailureMeaning,
   PeerUnreachable,

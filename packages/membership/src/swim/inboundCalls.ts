@@ -3,7 +3,7 @@ import { isUtf8 } from "node:buffer"
 
 import { Effect } from "effect"
 
-import type { CallAnswers, CallHandler } from "../callAnswers.ts"
+import { type CallAnswers, type CallHandler, nobodyAnswers } from "../callAnswers.ts"
 import { isPresent } from "../core/swim/memberKey.ts"
 import { isMe } from "../core/swim/probe.ts"
 import type { SwimState } from "../core/swim/swimState.ts"
@@ -82,7 +82,7 @@ export const makeInboundCalls = (parts: InboundCallsParts): ((heard: HeardCall) 
       return no("unknown_caller", `${from.id} is no living member in the view of ${state.self.id}`)
     }
     const handler = answers.find(call.name)
-    if (handler === undefined) return no("no_answer", `nobody here answers ${call.name}`)
+    if (handler === undefined) return no("no_answer", nobodyAnswers(call.name))
     if (isBusy(from.id)) {
       return no("busy", `${all} answers are worked on, ${working.get(from.id) ?? 0} of them for ${from.id}`)
     }

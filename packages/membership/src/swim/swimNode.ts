@@ -10,6 +10,7 @@ import type { SwimState } from "../core/swim/swimState.ts"
 import { isCallMessage, packetSizes } from "../core/swimWire/packetCodec.ts"
 import { monotonicMillisOf } from "../monotonicMillis.ts"
 import type { PeerCalls } from "../PeerCalls.ts"
+import { withStreams } from "../peerStreams.ts"
 import type { PeerRefused } from "../Swim.ts"
 import type { SwimTransport, SwimTransportHandler } from "../SwimTransport.ts"
 import { makeAlarm } from "./alarm.ts"
@@ -111,7 +112,7 @@ export const makeSwimNode = Effect.fnUntraced(function* (parts: SwimNodeParts) {
     driver,
     handler,
     random,
-    peerCalls: calls.peerCalls,
+    peerCalls: withStreams(calls.peerCalls, transport.streams, () => trust.primary()?.keyId),
     report
   } satisfies SwimNode
 })

@@ -1,10 +1,12 @@
 /** A listener of its own for heartbeats, where no HTTP server exists that could mount them. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http"
 import { createServer as createTlsServer, type ServerOptions as TlsOptions } from "node:https"
+import type { Duplex } from "node:stream"
 
 import { Context, Effect, FiberSet, Metric, Schema, type Scope } from "effect"
 
 import { type HttpAnswer, toAnswer } from "./HttpInbox.ts"
+import { acceptUpgrade } from "./httpUpgrade.ts"
 import { type Inbox, tooLarge } from "./inbox.ts"
 
 /** Options of the listener. */
@@ -61,7 +63,8 @@ const droppedConnections = Metric.counter("heartbeat_http_dropped_connections_to
 export const listen = Effect.fnUntraced(function* (
   inbox: Inbox,
   handle: (body: string) => Effect.Effect<HttpAnswer>,
-  options: HttpListenerOptions & Pick<Exchange, "path" | "bodyBytesMax">
+  options: HttpListenerOptions &
+    Pick<Exchange, "path" | "bodyBytesMax"> & { readonly takeStream: (socket: Duplex) => void }
 ): Effect.fn.Return<HttpListener["Service"], ListenFailed, Scope.Scope> {
   const run = yield* FiberSet.makeRuntime()
   const { bodyBytesMax, path } = options
@@ -80,12 +83,31 @@ export const listen = Effect.fnUntraced(function* (
   server.on("tlsClientError", dropped)
   const { host = "127.0.0.1" } = options
   yield* open(server, host, options.port)
+  yield* serveUpgrades(server, options.takeStream)
   // Accepting fails when the process runs out of file descriptors; without a listener that would end it.
   server.on("error", dropped)
   const port = portOf(server.address())
   const name = host.includes(":") ? `[${host}]` : host
   return { address: `${options.tls === undefined ? "http" : "https"}://${name}:${port}` }
 })
+
+/** The server forgets an upgraded connection, yet waits for it when it closes; so they are closed here. */
+const serveUpgrades = (server: Server, takeStream: (socket: Duplex) => void) =>
+  Effect.suspend(() => {
+    const upgraded = new Set<Duplex>()
+    const onUpgrade = (request: IncomingMessage, socket: Duplex): void => {
+      if (!acceptUpgrade(request, socket)) return
+      upgraded.add(socket.once("close", () => upgraded.delete(socket)))
+      takeStream(socket)
+    }
+    server.on("upgrade", onUpgrade)
+    return Effect.addFinalizer(() =>
+      Effect.sync(() => {
+        server.off("upgrade", onUpgrade)
+        for (const socket of upgraded) socket.destroy()
+      })
+    )
+  })
 
 const makeServer = ({ tls }: HttpListenerOptions): Server => {
   const limits = {

@@ -11,8 +11,10 @@ import { HeartbeatTransport } from "../HeartbeatTransport.ts"
 import { defaultPath, type HttpClientOptions, makeHttpSend } from "./httpClient.ts"
 import { handleThrough, HttpInbox } from "./HttpInbox.ts"
 import { HttpListener, type HttpListenerOptions, listen, type ListenFailed } from "./HttpListener.ts"
+import { requestUpgrade } from "./httpUpgrade.ts"
 import { makeInbox } from "./inbox.ts"
 import { sealedBytesMax } from "./sealedText.ts"
+import { makeTlsStreams } from "./tlsStreams.ts"
 
 export { messageBytesMax } from "../HeartbeatMessage.ts"
 export type { HttpClientOptions } from "./httpClient.ts"
@@ -31,7 +33,7 @@ const build = Effect.fnUntraced(function* (options: HttpClientOptions) {
   const transport = HeartbeatTransport.of({ send: yield* makeHttpSend(options), serve: inbox.serve })
   const handle = handleThrough(inbox, options.seal)
   const context = Context.make(HeartbeatTransport, transport).pipe(Context.add(HttpInbox, { handle }))
-  return { inbox, handle, context }
+  return { inbox, handle, transport, context }
 })
 
 /** Heartbeats over HTTP. */
@@ -50,13 +52,18 @@ export const HttpTransport = {
     Layer.effectContext(
       Effect.gen(function* () {
         const path = options.listen.path ?? defaultPath
-        const { inbox, handle, context } = yield* build({ ...options, path })
+        const { inbox, handle, transport, context } = yield* build({ ...options, path })
+        const streams = yield* makeTlsStreams(requestUpgrade({ ...options, path }))
         const listener = yield* listen(inbox, handle, {
           ...options.listen,
           path,
+          takeStream: streams.take,
           bodyBytesMax: options.seal === undefined ? messageBytesMax : sealedBytesMax(messageBytesMax)
         })
-        return Context.add(context, HttpListener, listener)
+        return context.pipe(
+          Context.add(HttpListener, listener),
+          Context.add(HeartbeatTransport, { ...transport, streams: streams.port })
+        )
       })
     )
 } as const

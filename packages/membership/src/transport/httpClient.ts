@@ -43,11 +43,15 @@ export const defaultPath = "/coterie/heartbeat"
 /** Connections per peer: one for beats, one for a call that takes long. */
 const connectionsPerPeer = 2
 
+/** Further connections per peer, for requests that are marked as slow. */
+const slowConnectionsPerPeer = 32
+
 /** Sends requests over HTTP; connections close with the scope. */
 export const makeHttpSend = Effect.fnUntraced(function* (
   options: HttpClientOptions
 ): Effect.fn.Return<HeartbeatTransport["Service"]["send"], never, Scope.Scope> {
-  const exchange = yield* makeHttpPool({ connections: connectionsPerPeer, tls: options.tls })
+  const quick = yield* makeHttpPool({ connections: connectionsPerPeer, tls: options.tls })
+  const slow = yield* makeHttpPool({ connections: slowConnectionsPerPeer, tls: options.tls })
   const headers = { ...options.headers, "content-type": "application/json" }
   const path = options.path ?? defaultPath
 
@@ -62,6 +66,7 @@ export const makeHttpSend = Effect.fnUntraced(function* (
     if (Buffer.byteLength(body) > messageBytesMax) {
       return yield* fail("too_large", `a request has at most ${messageBytesMax} bytes`)
     }
+    const exchange = limits?.isSlow === true ? slow : quick
     const post: SealedQuestion<TransportError>["post"] = (body, answerBytesMax) =>
       exchange({
         origin: url,

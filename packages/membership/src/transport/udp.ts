@@ -27,6 +27,7 @@ import {
 import { parseIpAddress } from "./ipAddress.ts"
 import { resolveSeed } from "./seedNames.ts"
 import { makeServing, type Serving } from "./serving.ts"
+import { makeTlsStreams } from "./tlsStreams.ts"
 
 /** Options of the transport. */
 export interface UdpTransportOptions {
@@ -58,8 +59,14 @@ const droppedConnections = Metric.counter("swim_connections_dropped_total", {
   incremental: true
 })
 
-/** Most TCP connections from others at once; more than 128 streams of a node and those that are closing. */
+/** Most TCP connections from others at once, lasting streams aside; more than 128 streams of a node and those that are closing. */
 const connectionsMax = 256
+
+/** Most lasting streams from others that are not counted among those. */
+const lastingMax = 4096
+
+/** The first byte of a TLS handshake; SWIM's frames begin with 0xc0. */
+const tlsHandshake = 0x16
 
 /** Turns of the event loop that may hand packets over; each takes up to 32 from the system. */
 const drainTurnsMax = 8
@@ -105,7 +112,9 @@ const build = Effect.fnUntraced(function* ({
   const noteDropped = () => droppedConnections.updateUnsafe(1, context)
   server.on("error", noteDropped)
   server.on("drop", noteDropped)
-  server.on("connection", (socket) => accept(serving, kept(connections, socket), linger))
+  const streams = yield* makeTlsStreams((to) => dial(to, connections))
+  const takeTls = makeRoomFor(server, streams.take)
+  server.on("connection", (socket) => accept(serving, kept(connections, socket), { linger, takeTls }))
 
   return SwimTransport.of({
     address,
@@ -122,14 +131,11 @@ const build = Effect.fnUntraced(function* ({
         if (unreachable.has(codeOf(error))) serving.handler()?.onUnreachable(to)
       })
     },
-    connect: (to, handler) => {
-      const { host: toHost, port: toPort } = parseIpAddress(to) ?? { host: "", port: 0 }
-      const socket = connectTcp({ host: toHost, port: toPort, noDelay: true })
-      return streamOf(kept(connections, socket), handler, linger)
-    },
+    connect: (to, handler) => streamOf(connectTo(to, connections), handler, linger),
     resolve: resolveSeed,
     drain: drainBy(() => packets),
-    serve: serving.serve
+    serve: serving.serve,
+    streams: streams.port
   })
 })
 
@@ -190,7 +196,35 @@ const kept = (connections: Set<TcpSocket>, socket: TcpSocket): TcpSocket => {
   return socket.once("close", () => connections.delete(socket))
 }
 
-const accept = (serving: Serving<SwimTransportHandler>, socket: TcpSocket, linger: Linger): void => {
+const connectTo = (address: string, connections: Set<TcpSocket>): TcpSocket => {
+  const { host, port } = parseIpAddress(address) ?? { host: "", port: 0 }
+  return kept(connections, connectTcp({ host, port, noDelay: true }))
+}
+
+/** A connection that is established. */
+const dial = (address: string, connections: Set<TcpSocket>) =>
+  Effect.callback<TcpSocket, string>((resume) => {
+    const socket = connectTo(address, connections)
+    socket.once("error", (error) => resume(Effect.fail(explainCode(codeOf(error)))))
+    socket.once("connect", () => resume(Effect.succeed(socket)))
+    return Effect.sync(() => socket.destroy())
+  })
+
+/** Lasting streams must not use up the connections that probes and joins need. */
+const makeRoomFor =
+  (server: Server, take: (socket: TcpSocket) => void) =>
+  (socket: TcpSocket): void => {
+    if (server.maxConnections >= connectionsMax + lastingMax) return void socket.destroy()
+    server.maxConnections += 1
+    take(socket.once("close", () => (server.maxConnections -= 1)))
+  }
+
+/** A connection is a stream of SWIM until its first byte says otherwise: SWIM's limits for strangers hold from the start. */
+const accept = (
+  serving: Serving<SwimTransportHandler>,
+  socket: TcpSocket,
+  { linger, takeTls }: { readonly linger: Linger; readonly takeTls: (socket: TcpSocket) => void }
+): void => {
   const handler = serving.handler()
   if (handler === undefined) {
     socket.on("error", () => undefined).destroy()
@@ -201,6 +235,13 @@ const accept = (serving: Serving<SwimTransportHandler>, socket: TcpSocket, linge
     onBytes: (bytes) => own?.onBytes(bytes),
     onClosed: (detail) => own?.onClosed(detail)
   }
+  socket.once("data", (bytes: Buffer) => {
+    if (bytes[0] !== tlsHandshake) return
+    own?.onClosed("the connection is a lasting stream")
+    own = undefined
+    socket.removeAllListeners("data").pause().unshift(bytes)
+    takeTls(socket)
+  })
   const stream = streamOf(socket, forOwn, linger)
   own = handler.onStream(stream, peerOf(socket))
 }

@@ -1,0 +1,24 @@
+/**
+ * Lasting TLS streams on the port that a transport has anyway, for traffic that heartbeats and probes must not wait behind.
+ *
+ * A port knows no members. It takes a stream only for a ticket that it was told to expect, and each ticket only once.
+ */
+import type { Duplex } from "node:stream"
+
+import type { Effect } from "effect"
+
+/** What both ends of one stream have agreed on. */
+export interface StreamTicket {
+  /** Random, and sent in clear. */
+  readonly id: string
+  /** The pre-shared key of TLS, 32 bytes. */
+  readonly key: Uint8Array
+}
+
+/** The streams of one port. Whoever gets a stream must destroy it, and listen for its errors. */
+export interface StreamPort {
+  /** Opens a stream to the port at this address, which expects the ticket. Fails with the reason, in a clause. Sets no deadline. */
+  connect(address: string, ticket: StreamTicket): Effect.Effect<Duplex, string>
+  /** Hands over the stream that comes with this ticket. The ticket expires after 10 s. */
+  expect(ticket: StreamTicket, onStream: (stream: Duplex) => void): void
+}
