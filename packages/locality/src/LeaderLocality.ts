@@ -4,7 +4,7 @@
  * Only the agent beside a group's leader decides about that group. It asks for hand-overs and nothing else: the engine's membership is
  * out of its reach.
  */
-import type { ConsensusGroups } from "@coterie/election"
+import type { ConsensusGroups, GroupStatus } from "@coterie/election"
 import { checkOptions } from "@coterie/membership/options"
 import { Context, type Duration, Effect, Layer, type Stream } from "effect"
 
@@ -37,6 +37,11 @@ export class LeaderLocality extends Context.Service<
     readonly matrix: Effect.Effect<LatencyMatrix>
     /** What the last look at each group that is led here saw: the input of `quorumLatency`, for questions of what would be if. */
     readonly views: Effect.Effect<ReadonlyMap<string, QuorumView>>
+    /**
+     * Expected ms of a write with each voter as leader, from the round trips known now: for a group that no pass has judged under its present
+     * leader. A voter that depends on an unmeasured link is left out. Undefined under `nearestPeer`, which measures too little.
+     */
+    scores?(status: GroupStatus): Effect.Effect<Readonly<Record<string, number>> | undefined>
     /** Explains the newest decision about the group: numbers, rule, and what stands in the way. Fails with `NotDecided` before the first one. */
     explain(group: string): Effect.Effect<GroupExplanation, NotDecided>
     /**
@@ -53,7 +58,7 @@ export class LeaderLocality extends Context.Service<
      * interrupted. Empty when the engine cannot list its groups (counted in `locality_loop_errors_total`).
      */
     readonly evaluateNow: Effect.Effect<ReadonlyArray<Decision>>
-    /** Changes what is asked of this agent, from the next pass on; peers learn of `draining` over `RowExchange`. */
+    /** Changes what is asked of this agent, at once: a transfer that has not begun is judged again. Peers learn of `draining` over `RowExchange`. */
     setStance(stance: LocalityStance): Effect.Effect<void>
     /**
      * Says from which replica each group should be led, for instance so that no node leads too many. It replaces what was said before; groups that are

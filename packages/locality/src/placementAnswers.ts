@@ -19,6 +19,7 @@ import type { HandOverOutcome } from "./Decision.ts"
 import { countEngineRowsFailed, loop } from "./localityMetrics.ts"
 import type { LocalityOptions } from "./LocalityOptions.ts"
 import { measureRound } from "./measureRound.ts"
+import { RowExchange } from "./RowExchange.ts"
 import { RttProbe } from "./RttProbe.ts"
 
 /** An event without its time: the node stamps it. */
@@ -32,6 +33,7 @@ export type UndatedEvent = PlacementEvent extends infer Event
 interface Sources {
   readonly groups: ConsensusGroups["Service"]
   readonly probe: RttProbe["Service"]
+  readonly exchange: RowExchange
   /** Voters that are probed at a time. */
   readonly probing: Semaphore.Semaphore
   readonly options: LocalityOptions
@@ -42,6 +44,7 @@ export const makeAnswers = Effect.fnUntraced(function* (options: LocalityOptions
   const sources: Sources = {
     groups: yield* ConsensusGroups,
     probe: yield* RttProbe,
+    exchange: yield* RowExchange,
     probing: yield* Semaphore.make(options.probeConcurrency),
     options
   }
@@ -95,10 +98,13 @@ const read = (sources: Sources, group: string): Effect.Effect<UndatedEvent> =>
     }
   })
 
-const reach = ({ groups, options }: Sources, group: string): Effect.Effect<UndatedEvent> =>
+const reachabilityOf = ({ groups, options }: Sources, group: string) =>
   askEngine("reachability", options.evaluationTimeout, () =>
     Effect.map(groups.reachability(group), (all) => new Map(all.entries()))
-  ).pipe(
+  )
+
+const reach = (sources: Sources, group: string): Effect.Effect<UndatedEvent> =>
+  reachabilityOf(sources, group).pipe(
     Effect.match({
       onFailure: (reason) => ({ _tag: "LookFailed", group, reason }),
       onSuccess: (reachability) => ({ _tag: "Reached", group, reachability })
@@ -145,7 +151,6 @@ const measure = (
 
 const confirm = (sources: Sources, { group, target }: Question<"Confirm">): Effect.Effect<UndatedEvent> =>
   Effect.gen(function* () {
-    const status = yield* statusOf(sources, group)
     const probing = askEngine("probe", sources.options.evaluationTimeout, () =>
       sources.groups.probe(group, target)
     )
@@ -153,7 +158,11 @@ const confirm = (sources: Sources, { group, target }: Question<"Confirm">): Effe
       onFailure: ({ detail }) => detail,
       onSuccess: () => undefined
     })
-    return { _tag: "Confirmed", group, status, silence } satisfies UndatedEvent
+    const reachability = yield* reachabilityOf(sources, group)
+    // Last, as the questions before may wait for a node that is away.
+    const status = yield* statusOf(sources, group)
+    const heard = yield* sources.exchange.heard
+    return { _tag: "Confirmed", group, status, silence, reachability, heard } satisfies UndatedEvent
   }).pipe(Effect.catch((reason) => Effect.succeed({ _tag: "NotConfirmed", group, reason } as const)))
 
 const transfer = Effect.fn("LeaderLocality.transfer")(function* (

@@ -72,7 +72,10 @@ export const makePlacementNode = Effect.fnUntraced(function* (options: LocalityO
       reports.begin()
       yield* tell({ _tag: "Woke", asked, random: yield* Random.next, heard: yield* exchange.heard })
       return [...state.groups.keys()].flatMap((group) => reports.decisions.get(group) ?? [])
-    }).pipe(passTurn.withPermits(1))
+    }).pipe(Effect.tapDefect(dropPass), passTurn.withPermits(1))
+
+  /** The answers to a pass that died never come, and no other pass begins while one is under way. */
+  const dropPass = () => Effect.sync(() => void (state = { ...state, pass: undefined, open: new Set() }))
 
   const watch = Effect.gen(function* () {
     // Asked after a pass that may be under way, as its end says when to wake up next.

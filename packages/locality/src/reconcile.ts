@@ -1,10 +1,11 @@
 /** Leader locality at work: one agent, the log of its decisions, and answers to whoever asks. */
-import { ConsensusGroups } from "@coterie/election"
+import { ConsensusGroups, type GroupStatus } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Option } from "effect"
 
 import { askEngine } from "./askEngine.ts"
 import type { PlanNode } from "./core/assumptions.ts"
+import { presumedScores } from "./core/looks.ts"
 import type { PlacementState } from "./core/placementState.ts"
 import { policies } from "./core/policies.ts"
 import type { Decision } from "./Decision.ts"
@@ -28,6 +29,8 @@ export const makeReconciler = Effect.fnUntraced(function* (options: LocalityOpti
     rows: Effect.map(log.latest, rowsOf),
     matrix: Effect.map(state, ({ matrix }) => matrix),
     views: Effect.map(state, viewsOf),
+    scores: (status: GroupStatus) =>
+      Effect.zipWith(state, monotonicMillis, (now, nowMillis) => presumedScores(now, status, nowMillis)),
     explain: Effect.fn("LeaderLocality.explain")(function* (group: string) {
       const latest = yield* log.latest
       const decision = latest.get(group)

@@ -13,6 +13,7 @@ import {
 import { Heartbeats, makeClusterKeyring, Membership, PeerCalls, Reachability } from "@coterie/membership"
 import {
   type ControlStore,
+  Decisions,
   ElectionGate,
   layerKickOnMembershipChange,
   type LoadMetrics,
@@ -41,7 +42,7 @@ import { Health, type WatchedLoop } from "./Health.ts"
 import { spreadLeaders } from "./leaders/spreadLeaders.ts"
 import { memberLabels } from "./memberLabels.ts"
 import { openStateFolder } from "./stateFolder.ts"
-import { groupsDecidedHere } from "./store/groupsDecidedHere.ts"
+import { groupsDecidedHere, handOverCause } from "./store/groupsDecidedHere.ts"
 import { openHistoryFile } from "./store/historyFile.ts"
 import { makeLeaderHistory } from "./store/LeaderHistory.ts"
 import { findOutsiders } from "./store/outsiders.ts"
@@ -99,7 +100,7 @@ export const assembleBlocks = Effect.fn("assembleBlocks")(function* (parts: Agen
   })
   const history = yield* makeLeaderHistory(calls, membership, yield* historyFile(config))
   yield* spreadLeaders({ calls, config, decisions, election, locality, store })
-  const rebalancer = yield* buildRebalancer(parts, ground, { consensusGroups, election })
+  const rebalancer = yield* buildRebalancer(parts, ground, { consensusGroups, decisions, election })
   const balance = yield* buildBalance({ config, decisions, election, events, membership })
   const shards = yield* agentShards({ config, decisions, election, membership, reachability })
   yield* Effect.forEach(watchedLoops(config, { election, locality, rebalancer }), (loop) =>
@@ -236,12 +237,10 @@ const watchStore = Effect.fnUntraced(function* (
     heartbeat: parts.config.membership.interval,
     groups: consensusGroups,
     placesLeaders: parts.config.locality.enabled && consensusGroups !== undefined,
-    decisions: Effect.suspend(() => locality?.latest ?? Effect.succeed(new Map<string, Decision>()))
+    decisions: Effect.suspend(() => locality?.latest ?? Effect.succeed(new Map<string, Decision>())),
+    scores: (status) => locality?.scores?.(status) ?? Effect.undefined
   })
-  const health = yield* Health
-  const cause = Effect.map(health.drainState, ({ _tag }) => ({
-    kind: _tag === "Serving" ? "locality" : "drain"
-  }))
+  const cause = handOverCause(yield* Health, decisions)
   const decidedHere =
     consensusGroups && groupsDecidedHere(consensusGroups, { store, cause, self: membership.self })
   const rows = drainedPlaces({ decisions, membership, store })
@@ -283,7 +282,11 @@ const buildLocality = Effect.fnUntraced(function* (
 const buildRebalancer = Effect.fnUntraced(function* (
   { config, rebalancing }: AgentParts,
   ground: Context.Context<Ground>,
-  { consensusGroups, election }: Pick<AgentBlocks["Service"], "consensusGroups" | "election">
+  {
+    consensusGroups,
+    decisions,
+    election
+  }: Pick<AgentBlocks["Service"], "consensusGroups" | "decisions" | "election">
 ) {
   if (!config.rebalancer.enabled) return undefined
   if (rebalancing === undefined)
@@ -298,7 +301,11 @@ const buildRebalancer = Effect.fnUntraced(function* (
       : ElectionGate.layerConsensusGroups.pipe(Layer.provide(Layer.succeed(ConsensusGroups, consensusGroups)))
   const layer = layerKickOnMembershipChange.pipe(
     Layer.provideMerge(Rebalancer.layer({ interval: config.rebalancer.interval })),
-    Layer.provide([gate, rebalancing])
+    Layer.provide([
+      gate,
+      rebalancing,
+      decisions === undefined ? Layer.empty : Layer.succeed(Decisions, decisions)
+    ])
   )
   const rebalancer = yield* serviceOf(Rebalancer, layer, ground)
   const sweeping =

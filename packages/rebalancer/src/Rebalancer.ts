@@ -2,14 +2,18 @@
  * The rebalancer port: sweeps that compare the nodes' loads and move the lead of shards from hot nodes to cold ones.
  *
  * Only one node of a cluster should run it, or every move is dispatched several times: `election.whileLeader(rebalancer.run())`.
+ * A layer that is built with `Decisions` at hand starts no move to a drained node, and in a pause only moves that empty a node.
  */
 import { checkOptions } from "@coterie/membership/options"
-import { Context, DateTime, Duration, Effect, Latch, Layer, PubSub, Semaphore, Stream } from "effect"
+import { Context, DateTime, Duration, Effect, Latch, Layer, Option, PubSub, Semaphore, Stream } from "effect"
 
+import { nothingDecided } from "./core/decided.ts"
 import type { LoadPlan } from "./core/nodedbCompat/loadPlan.ts"
 import type { DecidedPlan } from "./core/planner/explain.ts"
+import { mustBeEmptied } from "./core/planner/snapshot.ts"
 import { decidePlacement, type PlacementInputs } from "./decidePlacement.ts"
 import { decideSweep, type SweepInputs, type SweepOutcome } from "./decideSweep.ts"
+import { Decisions } from "./Decisions.ts"
 import { makeDispatches } from "./dispatchMoves.ts"
 import type { MigrationDispatcher, PlannedMove } from "./MigrationDispatcher.ts"
 import { Planner } from "./Planner.ts"
@@ -30,7 +34,8 @@ export class Rebalancer extends Context.Service<
     readonly kick: Effect.Effect<void>
     /**
      * Sweeps every interval and after kicks until the signal completes, in whatever way: a signal that fails shuts down too. The sweep
-     * under way is finished first. Without a signal it runs until interrupted. A second `run` waits for the first to end.
+     * under way is finished first. Without a signal it runs until interrupted, as by a lost leadership; that interrupts the moves under way too.
+     * A second `run` waits for the first to end.
      */
     run(shutdown?: Effect.Effect<unknown, unknown>): Effect.Effect<void>
     /** The last plan over a control store, or undefined while no sweep came that far. */
@@ -87,6 +92,7 @@ const makeRebalancer = Effect.fnUntraced(function* <R>(
 ) {
   const services = yield* Effect.context<R>()
   const dispatches = yield* makeDispatches(options.maxMovesPending)
+  const decisions = Option.getOrUndefined(yield* Effect.serviceOption(Decisions))
   const published = yield* PubSub.sliding<SweepDecision>(options.history)
   const sweeping = yield* Semaphore.make(1)
   const running = yield* Semaphore.make(1)
@@ -99,9 +105,9 @@ const makeRebalancer = Effect.fnUntraced(function* <R>(
 
   const sweep = Effect.fn("Rebalancer.sweep")(function* (trigger: SweepTrigger) {
     const at = DateTime.formatIso(yield* DateTime.now)
-    const [took, { action, decided, plan }] = yield* Effect.timed(decide(dispatches.pending())).pipe(
-      Effect.provide(services)
-    )
+    const [took, outcome] = yield* Effect.timed(decide(dispatches.pending())).pipe(Effect.provide(services))
+    const action = yield* stillWanted(outcome, decisions)
+    const { decided, plan } = outcome
     if (action._tag === "Dispatched") yield* dispatches.start(action.moves)
     yield* loopMetrics.completed(took)
     sweeps += 1
@@ -120,6 +126,7 @@ const makeRebalancer = Effect.fnUntraced(function* <R>(
     kick: Effect.asVoid(kicked.open),
     run: Effect.fn("Rebalancer.run")(
       (shutdown = Effect.never) => runSweepLoop({ interval: options.interval, kicked, shutdown, sweep }),
+      Effect.onInterrupt(() => dispatches.interrupt),
       Semaphore.withPermit(running)
     ),
     lastPlan: Effect.sync(() => lastPlan),
@@ -127,6 +134,26 @@ const makeRebalancer = Effect.fnUntraced(function* <R>(
     recent: Effect.sync(() => recent),
     decisions: Stream.fromPubSub(published)
   })
+})
+
+/** Reading and planning take time, so operators' decisions are read last, right before the moves start. */
+const stillWanted = Effect.fnUntraced(function* (
+  { action, decided }: SweepOutcome,
+  decisions: Decisions["Service"] | undefined
+): Effect.fn.Return<SweepAction> {
+  if (action._tag === "Skipped" || decisions === undefined) return action
+  const { drained, paused } = Option.getOrElse(yield* Stream.runHead(decisions.changes), () => nothingDecided)
+  const leaving = new Set(
+    decided?.snapshot.nodes.flatMap(({ condition, id }) => (mustBeEmptied(condition) ? [id] : []))
+  )
+  const moves = action.moves.filter(
+    ({ source, target }) =>
+      !drained.includes(target) && (paused === null || leaving.has(source) || drained.includes(source))
+  )
+  const detail = paused === null ? "operators drained the targets of all moves" : "operators paused the moves"
+  return moves.length > 0
+    ? { ...action, moves }
+    : { _tag: "Skipped", reason: { _tag: "nothingToMove", detail } }
 })
 
 const report = (action: SweepAction) =>

@@ -10,6 +10,8 @@ import { countMoves, countRepeatedMoves, loopMetrics, reportPendingMoves } from 
 export interface Dispatches {
   /** Starts moves; one beyond the limit is refused and counted. */
   readonly start: (moves: ReadonlyArray<PlannedMove>) => Effect.Effect<void>
+  /** Interrupts the moves that have not ended, and waits for that. */
+  readonly interrupt: Effect.Effect<void>
   /** Moves that were started and have not ended. */
   readonly pending: () => ReadonlyArray<PlannedMove>
 }
@@ -73,7 +75,7 @@ export const makeDispatches: (
         yield* follow(accepted, () => dispatcher.dispatchAll?.(accepted) ?? Effect.succeed([]))
       }
     })
-    return { start, pending: () => [...pending] }
+    return { start, interrupt: FiberSet.clear(fibers), pending: () => [...pending] }
   }
 )
 

@@ -1,11 +1,12 @@
 /**
  * Transfers: evacuations first, then what gains most, one at a time.
  *
- * The order of a transfer is the point. The group is read again and the target's process must answer; then the attempt is remembered and told to
- * the others; only then is the engine called. So a call that fails or hangs is not repeated at the next pass, and not by the next leader's agent.
+ * The order of a transfer is the point. The group is read again, the target's process must answer, and the policy must still want the transfer;
+ * then the attempt is remembered and told to the others; only then is the engine called. So a call that fails or hangs is not repeated at the next pass, and not by the next leader's agent.
  */
 import type { HandOverOutcome, StayReason } from "../Decision.ts"
 import { addAttempt, agentRestMillis } from "./attempts.ts"
+import { groupView } from "./groupView.ts"
 import { conclude, staying } from "./looks.ts"
 import { whyNoLonger } from "./ownership.ts"
 import { paybackMillis } from "./payback.ts"
@@ -20,8 +21,9 @@ import {
   type Wish,
   withGroup
 } from "./placementState.ts"
-import { boundedMillis } from "./QuorumVerdict.ts"
-import { publish } from "./reports.ts"
+import { policies, policyLimits } from "./policies.ts"
+import { boundedMillis, type QuorumVerdict } from "./QuorumVerdict.ts"
+import { hear, isNews, publish } from "./reports.ts"
 import { type GuardState, recordAttempt, recordEnd } from "./transferGuards.ts"
 
 type Happened<Tag extends PlacementEvent["_tag"]> = Extract<PlacementEvent, { readonly _tag: Tag }>
@@ -31,9 +33,9 @@ export const carryOutNext = (state: PlacementState, pass: Pass, nowMillis: numbe
   const [wish, ...wishes] = pass.wishes.toSorted((a, b) => urgency(b) - urgency(a))
   if (wish === undefined) return [state, nothing]
   const rest = { ...state, pass: { ...pass, wishes } }
-  const reason = whyNotNow(state, pass, wish, nowMillis)
-  if (reason !== undefined) return conclude(rest, wish, staying(reason), nowMillis)
-  const handOver = { ...wish, calledMillis: undefined }
+  const verdict = judgeAgain(state, pass, wish, nowMillis)
+  if (verdict._tag === "Stay") return conclude(rest, wish, verdict, nowMillis)
+  const handOver = { ...wish, verdict, calledMillis: undefined }
   return [
     { ...rest, pass: { ...rest.pass, handOver } },
     [{ _tag: "Confirm", group: wish.group, target: wish.verdict.target }]
@@ -43,11 +45,27 @@ export const carryOutNext = (state: PlacementState, pass: Pass, nowMillis: numbe
 const urgency = ({ verdict: { evacuation, gainMillis } }: Wish): number =>
   evacuation ? Number.POSITIVE_INFINITY : gainMillis
 
+/** What the policy says of a wish now. Wishes wait for each other, and meanwhile operators may pause, undrain or pin, and nodes may go away. */
+const judgeAgain = (
+  state: PlacementState,
+  pass: Pass,
+  { group, reachability = new Map(), reading }: Wish,
+  nowMillis: number
+): QuorumVerdict<StayReason> => {
+  const [, verdict] = policies[state.limits.policy].decide(
+    groupOf(state, group).guards,
+    groupView(state, reading, reachability, nowMillis),
+    policyLimits(state.limits, reading.abilities)
+  )
+  const reason = verdict._tag === "Stay" ? undefined : whyNotNow(state, pass, verdict, nowMillis)
+  return reason === undefined ? verdict : { _tag: "Stay", reason }
+}
+
 /** Why a transfer that the policy wants is not made now; undefined when it is. */
 const whyNotNow = (
   state: PlacementState,
   { isEarly }: Pass,
-  { verdict: { evacuation, gainMillis, target } }: Wish,
+  { evacuation, gainMillis, target }: Wish["verdict"],
   nowMillis: number
 ): StayReason | undefined => {
   const { beat, limits } = state
@@ -62,22 +80,34 @@ const whyNotNow = (
   return remainingMillis > 0 ? { _tag: "cooldown", target, gainMillis, remainingMillis } : undefined
 }
 
-/** Calls the engine, unless leadership changed since it was judged or the target's process does not answer. */
-export const confirmed = (
-  state: PlacementState,
-  { group, nowMillis, silence, status }: Happened<"Confirmed">
-): Step => {
+/** Calls the engine, unless leadership changed since it was judged, the target's process does not answer, or the transfer is no longer wanted. */
+export const confirmed = (before: PlacementState, event: Happened<"Confirmed">): Step => {
+  const { group, heard = before.heard, nowMillis, silence, status } = event
+  const state = isNews(before, heard) ? hear(before, heard, nowMillis) : before
   const { pass } = state
   const wish = pass?.handOver
   if (pass === undefined || wish?.group !== group || wish.calledMillis !== undefined) return [state, nothing]
-  const { evacuation, gainMillis, target, untargeted = false } = wish.verdict
+  const { target } = wish.verdict
   const changed = whyNoLonger(wish.reading.status, status)
   if (changed !== undefined) return giveUp(state, pass, changed, nowMillis)
   if (silence !== undefined) {
     const reason = { _tag: "voterUnreachable", voters: [{ id: target, detail: silence }] } as const
     return giveUp(state, pass, reason, nowMillis)
   }
-  const { self: from, term } = status
+  const { reachability = wish.reachability ?? new Map() } = event
+  const renewed = { ...wish, reading: { ...wish.reading, status }, reachability }
+  const verdict = judgeAgain(state, pass, renewed, nowMillis)
+  if (verdict._tag === "Stay") return giveUp(state, pass, verdict.reason, nowMillis)
+  // Another target has not been probed.
+  if (verdict.target !== target) return giveUp(state, pass, { _tag: "settling" }, nowMillis)
+  return call(state, pass, { ...renewed, verdict }, nowMillis)
+}
+
+/** Remembers the attempt, tells the others, and calls the engine. */
+const call = (state: PlacementState, pass: Pass, wish: Wish, nowMillis: number): Step => {
+  const { group, reading, verdict } = wish
+  const { evacuation, gainMillis, target, untargeted = false } = verdict
+  const { self: from, term } = reading.status
   const attempt = { group, from, to: target, term, voluntary: !evacuation, atMillis: nowMillis }
   const noted: PlacementState = {
     ...withGuards(state, group, (guards) => recordAttempt(guards, attempt, nowMillis)),

@@ -1,7 +1,7 @@
 /** A look at one group: the engine is read, what the decision needs is asked for, and then the policy judges. */
 import type { Decision, LocalityAction, StayReason } from "../Decision.ts"
 import { scoreNow } from "./cheapest.ts"
-import { leadsHere, type Reading } from "./engineReading.ts"
+import { type GroupStatus, leadsHere, type Reading } from "./engineReading.ts"
 import { groupView, newestRow } from "./groupView.ts"
 import { linkQuestions, nameLacking } from "./measuring.ts"
 import { lookAgainMillis } from "./nextLook.ts"
@@ -72,7 +72,7 @@ export const judge = (state: PlacementState, group: string, nowMillis: number): 
     view: leadsHere(reading) ? view : undefined
   })
   if (verdict._tag === "Stay") return conclude(judged, { group, sight }, verdict, nowMillis)
-  const wish = { group, reading, sight, verdict }
+  const wish = { group, reading, reachability: look.reachability, sight, verdict }
   return [
     judged.pass === undefined
       ? judged
@@ -90,6 +90,21 @@ const sightOf = (state: PlacementState, reading: Reading, view: QuorumView): Sig
     ({ id }, voter) => [id, boundedMillis(scoreNow(view, voter, limits.rho))] as const
   )
   return { self, leader, term, row, scores: Object.fromEntries(scores) }
+}
+
+/** What a write costs under each voter if all of them answer, in ms; undefined where the policy cannot compare voters. */
+export const presumedScores = (
+  state: PlacementState,
+  status: GroupStatus,
+  nowMillis: number
+): Decision["scores"] => {
+  const { policy, rho } = state.limits
+  const { reading } = groupOf(state, status.group)
+  if (reading === undefined || policies[policy].weigh === undefined) return undefined
+  const answering = new Map(status.voters.map(({ id }) => [id, { reachable: true, detail: undefined }]))
+  const view = groupView(state, { ...reading, status }, answering, nowMillis)
+  const scores = view.voters.map(({ id }, voter) => [id, scoreNow(view, voter, rho)] as const)
+  return Object.fromEntries(scores.filter(([, millis]) => Number.isFinite(millis)))
 }
 
 const endLook = (state: PlacementState, group: string): PlacementState =>

@@ -75,6 +75,7 @@ export interface Look {
 export interface Wish {
   readonly group: string
   readonly reading: Reading
+  readonly reachability?: Reachability
   readonly sight: Sight
   readonly verdict: Extract<QuorumVerdict, { readonly _tag: "Transfer" }>
 }
@@ -180,6 +181,10 @@ export type PlacementEvent =
       readonly group: string
       readonly status: GroupStatus
       readonly silence: string | undefined
+      /** Which replicas answer now; default: those that did at the look. */
+      readonly reachability?: Reachability
+      /** The newest report of each other agent; default: those of the start of the pass. */
+      readonly heard?: ReadonlyArray<HeardReport>
     }
   /** The engine could not be read again. */
   | {
@@ -217,7 +222,7 @@ export type PlacementQuestion =
   | { readonly _tag: "ReadRtts"; readonly group: string }
   /** Answered by `Probed`. */
   | { readonly _tag: "Probe"; readonly link: Link; readonly target: ProbeTarget }
-  /** Read the group again and probe the target's process: answered by `Confirmed` or `NotConfirmed`. */
+  /** Read the group and who answers again, and probe the target's process: answered by `Confirmed` or `NotConfirmed`. */
   | { readonly _tag: "Confirm"; readonly group: string; readonly target: string }
   /** Answered by `Transferred`. */
   | {

@@ -4,8 +4,8 @@ import { Schema } from "effect"
 /** Why leadership moved. */
 export const LeaderCause = Schema.Struct({
   /**
-   * `operator`: somebody asked for it; `locality`: an agent found a better place; `drain`: the node of the old leader drains; a later version may
-   * know others.
+   * `operator`: somebody asked for it; `locality`: an agent found a better place; `drain`: the node of the old leader drains; `pin`: the group
+   * returned to where an operator pinned it; a later version may know others.
    */
   kind: Schema.String,
   /** Who asked, such as `alice@127.0.0.1`, and why, as far as they said so. */

@@ -8,6 +8,7 @@ import type { PeerCalls } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Duration, Effect } from "effect"
 
+import { type HandOverFrom, handOversIn } from "../core/store/leaderNews.ts"
 import { healthsIn, ownReplica, replicaKey } from "../core/store/replicaHealth.ts"
 import { decidingAgent, seatsIn } from "../core/store/seats.ts"
 import { viewStore } from "../core/store/storeView.ts"
@@ -35,7 +36,7 @@ export interface StoreWatch {
   /** Tells the other agents that this one asks for a hand-over, so that all know the cause when they see the next leader. */
   noteHandOver(handOver: HandOver): Effect.Effect<EndHandOver>
   /** What agents have just asked for, oldest first. Asks them now: a kept sight may be older than the hand-over that explains a new leader. */
-  readonly handOvers: Effect.Effect<ReadonlyArray<HandOver>>
+  readonly handOvers: Effect.Effect<ReadonlyArray<HandOverFrom>>
   /** What this agent has just asked for, oldest first. */
   readonly ownHandOvers: Effect.Effect<ReadonlyArray<HandOver>>
 }
@@ -113,9 +114,8 @@ export const makeStoreWatch = Effect.fnUntraced(function* (options: StoreWatchOp
     }),
     noteHandOver: asked.note,
     ownHandOvers: asked.recent,
-    handOvers: Effect.zipWith(ask, asked.recent, (sights, ours) => [
-      ...sights.flatMap(({ handOvers = [] }) => handOvers),
-      ...ours
-    ])
+    handOvers: Effect.map(Effect.all([ask, own, asked.recent]), ([others, ours, handOvers]) =>
+      [...others, { ...ours, handOvers }].flatMap(handOversIn)
+    )
   } satisfies StoreWatch & StoreNews
 })

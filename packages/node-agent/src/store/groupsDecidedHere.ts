@@ -6,8 +6,11 @@ import {
   type StepDown,
   type TransferOutcome
 } from "@coterie/election"
-import { Effect } from "effect"
+import type { Decisions } from "@coterie/rebalancer"
+import { Effect, Option, Stream } from "effect"
 
+import { keptLeaders } from "../core/store/keptLeaders.ts"
+import type { Health } from "../Health.ts"
 import { endingOf } from "./handOvers.ts"
 import type { HandOver, LeaderCause } from "./LeaderChange.ts"
 import type { StoreWatch } from "./StoreWatch.ts"
@@ -19,8 +22,21 @@ const nowhere = ""
 export interface Decider {
   readonly store: StoreWatch
   readonly self: string
-  readonly cause: Effect.Effect<LeaderCause>
+  readonly cause: (wanted: Pick<HandOver, "group" | "to">) => Effect.Effect<LeaderCause>
 }
+
+/** Why this agent hands a group over by itself: its node is draining, the group returns to its pin, or the place is better. */
+export const handOverCause = (
+  health: Health["Service"],
+  decisions: Decisions["Service"] | undefined
+): Decider["cause"] =>
+  Effect.fnUntraced(function* ({ group = "", to }) {
+    if ((yield* health.drainState)._tag !== "Serving") return { kind: "drain" }
+    const decided = Option.getOrUndefined(yield* Stream.runHead(decisions?.changes ?? Stream.empty))
+    const isPinned = to !== undefined && keptLeaders(decided?.pins ?? []).get(group) === to
+    // Earlier releases print the reason of a kind that they don't know.
+    return isPinned ? { kind: "pin", reason: `an operator pinned it to ${to}` } : { kind: "locality" }
+  })
 
 /**
  * The groups as this agent may decide about them: where another agent decides, this one sits beside no replica. So it measures nothing, and never
@@ -35,7 +51,7 @@ export const groupsDecidedHere = (
     fromTerm: number | undefined,
     handOver: Effect.Effect<TransferOutcome, ConsensusError>
   ) {
-    const end = yield* store.noteHandOver({ ...wanted, cause: yield* cause })
+    const end = yield* store.noteHandOver({ ...wanted, cause: yield* cause(wanted) })
     return yield* Effect.onExit(handOver, (exit) => end(endingOf(exit, fromTerm)))
   })
   const telling = (stepDown: StepDown | undefined): StepDown | undefined =>

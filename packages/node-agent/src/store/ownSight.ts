@@ -18,10 +18,20 @@ export interface OwnSightOptions {
   readonly placesLeaders: boolean
   /** The newest decision about each group. */
   readonly decisions: Effect.Effect<ReadonlyMap<string, Decision>>
+  /** Expected ms of a write with each voter as leader, from the round trips known now. */
+  readonly scores?: (status: GroupStatus) => Effect.Effect<GroupSight["costs"]>
 }
 
 /** A look that remembers the one before. */
-export const makeOwnSight = ({ decisions, groups: engine, membership, placesLeaders }: OwnSightOptions) => {
+export const makeOwnSight = (options: OwnSightOptions) => {
+  const { decisions, groups: engine, membership, placesLeaders, scores } = options
+  /** A new leader's agent decides with its next pass only, but it has the round trips already. */
+  const costsOf = (status: GroupStatus, decision: Decision | undefined) => {
+    if (status.leader !== status.self) return Effect.undefined
+    return decision?.scores !== undefined && decision.leader === status.leader
+      ? Effect.succeed(decision.scores)
+      : (scores?.(status) ?? Effect.undefined)
+  }
   let known: ReadonlyMap<string, GroupSight> = new Map()
   const remembered = (group: string, trouble: EngineTrouble): GroupSight => ({
     ...(known.get(group) ?? { group, electing: false, voters: [], nonVoters: [] }),
@@ -38,10 +48,10 @@ export const makeOwnSight = ({ decisions, groups: engine, membership, placesLead
       return { ...head, trouble: read.failure, groups: yield* markAwake(engine, groups) } satisfies AgentSight
     }
     const latest = yield* decisions
-    const groups = read.success.map(({ group, status }) =>
+    const groups = yield* Effect.forEach(read.success, ({ group, status }) =>
       Result.isSuccess(status)
-        ? groupSight(status.success, latest.get(group))
-        : remembered(group, status.failure)
+        ? Effect.map(costsOf(status.success, latest.get(group)), (costs) => groupSight(status.success, costs))
+        : Effect.succeed(remembered(group, status.failure))
     )
     known = new Map(groups.map(({ trouble: _trouble, ...sight }) => [sight.group, sight]))
     return { ...head, groups: yield* markAwake(engine, groups) } satisfies AgentSight
@@ -86,7 +96,7 @@ export const seatedSelf = ({ members, self }: Membership["Service"]): Effect.Eff
 
 const groupSight = (
   { applied, electing, group, leader, nonVoters, self, term, version, voters }: GroupStatus,
-  decision: Decision | undefined
+  costs: GroupSight["costs"]
 ): GroupSight => ({
   group,
   self,
@@ -97,5 +107,5 @@ const groupSight = (
   ...(term === undefined ? {} : { term }),
   ...(version === undefined ? {} : { version }),
   ...(applied === undefined ? {} : { applied }),
-  ...(decision?.scores === undefined || decision.leader !== leader ? {} : { costs: decision.scores })
+  ...(costs === undefined ? {} : { costs })
 })

@@ -1,5 +1,6 @@
 /** Who has begun to lead groups of the engine, and why. */
 import type { HandOver, LeaderCause, LeaderChange } from "../../store/LeaderChange.ts"
+import type { AgentSight } from "../../store/StoreSight.ts"
 import { fewOf } from "../listed.ts"
 import type { GroupView } from "./storeView.ts"
 
@@ -16,18 +17,50 @@ export const leadersOf = (groups: ReadonlyArray<GroupView>, before: Leaders = ne
 export const lastLeaders = (changes: ReadonlyArray<LeaderChange>): Leaders =>
   new Map(changes.flatMap(({ group, to }) => (group === undefined ? [] : [[group, to]])))
 
+/** A hand-over, and the replica that gave leadership up. */
+export type HandOverFrom = HandOver & { readonly from?: string | undefined }
+
+/** The hand-overs of one agent. It hands over only what the replica beside it leads. */
+export const handOversIn = ({
+  groups,
+  handOvers = []
+}: Pick<AgentSight, "groups" | "handOvers">): ReadonlyArray<HandOverFrom> =>
+  handOvers.map((asked) => ({ ...asked, from: groups.find(({ group }) => group === asked.group)?.self }))
+
 /** Every group that another replica leads than before, with the cause where one of these hand-overs was it. */
 export const leaderChanges = (
   before: Leaders,
   groups: ReadonlyArray<GroupView>,
-  handOvers: ReadonlyArray<HandOver>
+  handOvers: ReadonlyArray<HandOverFrom>
 ): ReadonlyArray<LeaderChange> =>
   groups.flatMap(({ group, leader, term }) => {
     const from = before.get(group)
     if (leader === undefined || from === undefined || from === leader) return []
-    const cause = causeOf({ group, to: leader, term }, handOvers)
-    return [{ group, from, to: leader, ...(term === undefined ? {} : { term }), ...(cause && { cause }) }]
+    return changesSince(from, { group, to: leader, term }, handOvers)
   })
+
+/** The changes from the leader that was seen last to this one, oldest first. The hand-overs show who led between two observations. */
+const changesSince = (
+  seen: string,
+  { group, term, to }: { readonly group: string; readonly to: string; readonly term: number | undefined },
+  handOvers: ReadonlyArray<HandOverFrom>
+): ReadonlyArray<LeaderChange> => {
+  const asked = handOverTo({ group, to, term }, handOvers)
+  const previous = handOvers.findLast(
+    (earlier) => earlier.group === group && term !== undefined && earlier.term === term - 1
+  )
+  const from = [asked?.from, previous?.to].find((id) => id !== undefined && id !== to) ?? seen
+  const change = {
+    group,
+    from,
+    to,
+    ...(term === undefined ? {} : { term }),
+    ...(asked && { cause: asked.cause })
+  }
+  return from === seen || previous === undefined
+    ? [change]
+    : [...changesSince(seen, { group, to: from, term: previous.term }, handOvers), change]
+}
 
 /** The terms of a change, as far as they are known. */
 interface Terms {
@@ -36,13 +69,15 @@ interface Terms {
   readonly fromTerm?: number | undefined
 }
 
-/** Why leadership went there: the latest of these hand-overs that asked for it, or let the engine choose. */
-export const causeOf = (
-  { group, to, ...terms }: Pick<LeaderChange, "group" | "to"> & Terms,
-  handOvers: ReadonlyArray<HandOver>
-): LeaderCause | undefined =>
+type Arrival = Pick<LeaderChange, "group" | "to"> & Terms
+
+/** Why leadership went there; undefined when none of these hand-overs was the cause. */
+export const causeOf = (arrival: Arrival, handOvers: ReadonlyArray<HandOver>): LeaderCause | undefined =>
+  handOverTo(arrival, handOvers)?.cause
+
+/** The latest hand-over that asked for this leader, or let the engine choose. */
+const handOverTo = ({ group, to, ...terms }: Arrival, handOvers: ReadonlyArray<HandOverFrom>) =>
   handOvers.findLast((asked) => asked.group === group && (asked.to ?? to) === to && fitsTerms(asked, terms))
-    ?.cause
 
 /** A hand-over explains one change only: its target may also win an election a few seconds later. */
 const fitsTerms = (asked: HandOver, { fromTerm, term }: Terms): boolean => {
