@@ -14,6 +14,10 @@ const outcomeOf = (decision: Decision): string => {
   switch (decision._tag) {
     case "drain":
       return `${decision.node} is drained`
+    case "drainServers":
+      return decision.servers.length === 0
+        ? `the drain of ${decision.node} has no slots left to move`
+        : `the drain of ${decision.node} now covers ${decision.servers.length === 1 ? "1 server" : `${decision.servers.length} servers`}`
     case "undrain":
       return `${decision.node} takes work again`
     case "pin": {

@@ -26,9 +26,14 @@ const Asked = {
   reason: Schema.optionalKey(Schema.String.check(Schema.isMaxLength(256)))
 }
 
+/** Ids of an engine's servers. */
+const Servers = Schema.Array(NodeId)
+
 /** One decision, with who decides and why; each can be repeated without harm. */
 export const Decision = Schema.TaggedUnion({
-  drain: { node: NodeId, ...Asked },
+  drain: { node: NodeId, servers: Schema.optionalKey(Servers), ...Asked },
+  /** Replaces the servers of a drain. Changes nothing unless the node is drained, so it cannot undo an `undrain`. */
+  drainServers: { node: NodeId, servers: Servers, ...Asked },
   undrain: { node: NodeId, ...Asked },
   pin: { ...Pinned, node: NodeId, ...Asked },
   unpin: { ...Pinned, ...Asked },
@@ -58,6 +63,8 @@ export const Decided = Schema.Struct({
   version: Schema.Natural,
   /** Nodes whose work is to go elsewhere, and that get none. */
   drained: Schema.Array(NodeId),
+  /** For drained nodes, the servers that may take over the node's data in a fail-over; the drain then goes on there. */
+  drainedServers: Schema.optionalKey(Schema.Array(Schema.Struct({ node: NodeId, servers: Servers }))),
   /** Shards that are to run on one node. */
   pins: Schema.Array(Schema.Struct({ ...Pinned, node: NodeId })),
   /** Until then nothing is moved to even out the load; null when nothing is paused. */

@@ -7,6 +7,12 @@ export interface Pin {
   readonly node: string
 }
 
+/** The servers of an engine at which the drain of a node goes on after a fail-over. */
+interface DrainedServers {
+  readonly node: string
+  readonly servers: ReadonlyArray<string>
+}
+
 /** Who decides, and why, as far as they say so. */
 interface Asked {
   readonly by?: string
@@ -16,7 +22,8 @@ interface Asked {
 /** One decision; each can be repeated without harm. */
 export type Decision = Asked &
   (
-    | { readonly _tag: "drain"; readonly node: string }
+    | { readonly _tag: "drain"; readonly node: string; readonly servers?: ReadonlyArray<string> }
+    | ({ readonly _tag: "drainServers" } & DrainedServers)
     | { readonly _tag: "undrain"; readonly node: string }
     | ({ readonly _tag: "pin" } & Pin)
     | { readonly _tag: "unpin"; readonly space: string; readonly shard: number }
@@ -30,6 +37,7 @@ export interface Decided {
   readonly version: number
   /** Nodes whose work is to go elsewhere. */
   readonly drained: ReadonlyArray<string>
+  readonly drainedServers?: ReadonlyArray<DrainedServers>
   readonly pins: ReadonlyArray<Pin>
   /** Until then nothing moves to even out the load; null when nothing is paused. */
   readonly paused: { readonly untilMillis: number } | null
@@ -60,10 +68,16 @@ export const decide = (decided: Decided, decision: Decision, nowMillis: number):
 const change = (decided: Decided, decision: Decision): Decided => {
   const { drained, pins } = decided
   switch (decision._tag) {
-    case "drain":
-      return { ...decided, drained: [...without(drained, decision.node), decision.node].toSorted() }
+    case "drain": {
+      const { node, servers } = decision
+      if (drained.includes(node) && servers === undefined) return decided
+      // The undrain of an earlier release leaves the servers behind, so a new drain replaces them in any case.
+      return { ...withServers(decided, node, servers), drained: [...without(drained, node), node].toSorted() }
+    }
+    case "drainServers":
+      return drained.includes(decision.node) ? withServers(decided, decision.node, decision.servers) : decided
     case "undrain":
-      return { ...decided, drained: without(drained, decision.node) }
+      return { ...withServers(decided, decision.node, undefined), drained: without(drained, decision.node) }
     case "pin": {
       const { node, shard, space } = decision
       return { ...decided, pins: [...otherPins(pins, decision), { space, shard, node }].toSorted(byPlace) }
@@ -75,6 +89,13 @@ const change = (decided: Decided, decision: Decision): Decided => {
     case "resume":
       return { ...decided, paused: null }
   }
+}
+
+const withServers = (decided: Decided, node: string, servers: ReadonlyArray<string> | undefined): Decided => {
+  if (decided.drainedServers === undefined && servers === undefined) return decided
+  const others = (decided.drainedServers ?? []).filter((entry) => entry.node !== node)
+  const all = servers === undefined ? others : [...others, { node, servers: servers.toSorted() }]
+  return { ...decided, drainedServers: all.toSorted((one, other) => (one.node < other.node ? -1 : 1)) }
 }
 
 const without = (names: ReadonlyArray<string>, name: string): ReadonlyArray<string> =>
