@@ -12,8 +12,9 @@ import { mayTake } from "./hostCondition.ts"
 import { noteListed } from "./hostListing.ts"
 import { clearTarget, ownerOfShard, setOwner, setTarget, type Space, type SpaceHost } from "./space.ts"
 
-/** Begins as many of the planned moves as may be under way. */
+/** Begins as many of the planned moves as may be under way; none once hosts or decisions have changed, until the next plan is there. */
 export const beginMoves = (turn: CoordinatorTurn, space: Space): void => {
+  if (space.isPlanDue || space.isPlanning) return
   const most = space.settings.movesAtOnce ?? Math.max(1, Math.floor(space.settings.shards / 10))
   while (space.moving.size < most) {
     const next = space.queue.pop()

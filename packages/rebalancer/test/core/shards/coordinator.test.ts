@@ -1,7 +1,8 @@
 import { assert, describe, it } from "vitest"
 
+import { planShards } from "../../../src/core/planner/planShards.ts"
 import { makeSteadyPlanner } from "../../../src/core/planner/steadyPlanner.ts"
-import { mayResign } from "../../../src/core/shards/coordinator.ts"
+import { mayResign, stepCoordinator } from "../../../src/core/shards/coordinator.ts"
 import { describeSpace, listShards } from "../../../src/core/shards/describeSpace.ts"
 import { explainShard } from "../../../src/core/shards/explainShard.ts"
 import { ownerOf } from "../../../src/core/shards/ownerTable.ts"
@@ -246,5 +247,45 @@ describe("the coordinator", () => {
       Array.from({ length: 12 }, () => "b")
     )
     assert.deepStrictEqual(listShards(cluster.coordinator, "halls", cluster.nowMillis), [])
+  })
+})
+
+describe("a planned move that is no longer wanted", () => {
+  it.each([
+    ["an undrain", { drained: ["a"] }, { paused: true }],
+    ["a pause", {}, { paused: true }],
+    ["a pin", {}, { pins: [0, 1, 2, 3, 4, 5].map((shard) => ({ space: "rooms", shard, node: "a" })) }]
+  ])("does not start after %s, also when its plan arrives afterwards", (_, before, after) => {
+    const cluster = clusterOf(["a"], { shards: 6 })
+    cluster.decide({ paused: true })
+    cluster.join("b")
+    cluster.pass(3000)
+    const decided = (decisions: object) =>
+      stepCoordinator(
+        cluster.coordinator,
+        { _tag: "Decided", decisions: { drained: [], pins: [], paused: false, ...decisions } },
+        cluster.nowMillis
+      )
+    const { snapshot } = decided(before).find((effect) => effect._tag === "Plan")!
+    decided(after)
+    const plan = planShards(snapshot, { maxMoves: Infinity })
+    assert.isNotEmpty(plan.moves)
+    cluster.coordinate({ _tag: "Planned", space: "rooms", plan })
+    cluster.pass(5000)
+    assert.isEmpty(cluster.effects.filter(({ _tag }) => _tag === "Stop"))
+  })
+
+  it("does not start while the next plan is being made", () => {
+    const cluster = clusterOf(["a", "b"], { movesAtOnce: 1 })
+    cluster.held.add("a")
+    cluster.decide({ drained: ["a"] })
+    cluster.pass(100)
+    const undrained = { _tag: "Decided", decisions: { drained: [], pins: [], paused: false } } as const
+    stepCoordinator(cluster.coordinator, undrained, cluster.nowMillis)
+    cluster.held.clear()
+    const { shard, token } = cluster.effects.find((effect) => effect._tag === "Stop")!
+    cluster.tell("a", { _tag: "WorkEnded", shard, token })
+    cluster.pass(5000)
+    assert.deepStrictEqual(cluster.counts(), { a: 5, b: 7 })
   })
 })
