@@ -86,6 +86,11 @@ export class Election extends Context.Service<
     /** The current leadership, then every change; a slow reader sees the latest only. */
     readonly changes: Stream.Stream<Leadership>
     /**
+     * `changes`, but another node leads only once this node has seen it take or renew the lease in this node's own store. A copy of a store names
+     * the leader of another cluster. Undefined where the strategy has no store.
+     */
+    readonly confirmedChanges?: Stream.Stream<Leadership> | undefined
+    /**
      * Waits for leadership, runs the effect in a scope of its own with its `LeaderLease`, and returns its result. When leadership is lost or
      * resigned first, the effect is interrupted, its finalizers run, and the call fails with `LeadershipLost`; call again to campaign again.
      * The effect's own failure is the call's failure and gives nothing up: `campaign` resigns then and tries again later.

@@ -25,6 +25,10 @@ export class LeaderLease extends Context.Service<
      * Undefined where there is no `token`; fails when leadership ends before the number is drawn.
      */
     readonly smallTerm?: Effect.Effect<number, LeadershipLost> | undefined
+    /** `smallTerm`, but also above a number that the strategy's store may have forgotten. Undefined where the strategy cannot record one. */
+    readonly smallTermAbove?: ((floor: number) => Effect.Effect<number, LeadershipLost>) | undefined
+    /** How long an earlier leader may still lead, from the start of the work, because the store has forgotten it. Undefined counts as zero. */
+    readonly overlap?: Duration.Duration | undefined
     /** Fails once this leadership has ended, decided by the clock at the moment of the call. */
     readonly check: Effect.Effect<void, LeadershipLost>
     /** How long this leadership lasts unless it is renewed: zero once it ended, infinite where the strategy knows no deadline. */

@@ -10,9 +10,15 @@ import { checkOptions } from "@coterie/membership/options"
 import { Duration, Effect, Layer, Random, Scope } from "effect"
 
 import { explainLease } from "./core/leaseContenderReasons.ts"
-import { holderName, isLeader, isSteppingDown, leaseLeftMillis } from "./core/leaseContenderState.ts"
+import {
+  holderName,
+  isLeader,
+  isSteppingDown,
+  leaseLeftMillis,
+  overlapLeftMillis
+} from "./core/leaseContenderState.ts"
 import { countLeader } from "./countLeader.ts"
-import { Election } from "./Election.ts"
+import { Election, type Leadership } from "./Election.ts"
 import { makeLeadershipNews } from "./leadershipNews.ts"
 import { leaseElectionLoop } from "./leaseElectionMetrics.ts"
 import { makeLeaseElectionNode } from "./leaseElectionNode.ts"
@@ -44,18 +50,27 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
   // Outlives the hand-over at the end, which needs the node to go on renewing.
   const scope = yield* Scope.fork(yield* Effect.scope)
   const { announce, changes, until } = yield* makeLeadershipNews
+  const confirmed = yield* makeLeadershipNews
+  const announceAll = (leadership: Leadership) =>
+    Effect.andThen(announce(leadership), confirmed.announce(leadership))
   const work = yield* makeLeaderWork(self, changes, {
     remaining: (term): Effect.Effect<Duration.Duration> =>
       Effect.map(node.query(leaseLeftMillis(term)), Duration.millis),
     termIsFencingToken: true,
     smallTerm: (term): Effect.Effect<number | undefined> =>
-      countLeader(store, options.name, { holder, epoch: term })
+      countLeader(store, options.name, { holder, epoch: term }),
+    smallTermAbove: (term, floor): Effect.Effect<number | undefined> =>
+      countLeader(store, options.name, { holder, epoch: term }, floor),
+    overlap: Effect.suspend((): Effect.Effect<Duration.Duration> =>
+      Effect.map(node.query(overlapLeftMillis), Duration.millis)
+    )
   })
   yield* leaseElectionLoop.register
   const node = yield* makeLeaseElectionNode(
     { self, holder, name: options.name, timing },
     {
       announce,
+      announceConfirmed: confirmed.announce,
       // In a fiber of the node: work that resigns is itself interrupted, and must not take the release with it.
       stopWork: (stopped) => Effect.asVoid(Effect.forkIn(work.afterWork(stopped), scope))
     }
@@ -67,7 +82,12 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
     Effect.andThen(until(Effect.map(node.query(isSteppingDown), (is) => !is)))
   )
   yield* Effect.acquireRelease(leaseElectionLoop.running(true), () => leaseElectionLoop.running(false))
-  yield* handOverAtClose(stepDown, { scope, leadership: view.leadership, announce, within: options.ttl })
+  yield* handOverAtClose(stepDown, {
+    scope,
+    leadership: view.leadership,
+    announce: announceAll,
+    within: options.ttl
+  })
 
   return Election.of({
     ...view,
@@ -76,6 +96,7 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
     failOver: failOverOf(timing),
     survivesRestarts: store.survivesRestarts ?? false,
     changes,
+    confirmedChanges: confirmed.changes,
     whileLeader: work.whileLeader,
     resign: stepDown.pipe(uninterrupted(scope), Effect.withSpan("LeaseElection.resign")),
     transfer: refuseTransfer(view, "a lease is taken by whoever asks for it first"),

@@ -81,6 +81,8 @@ export class LeaseStore extends Context.Service<
     readonly notes?: LeaseNotes
     /** Whether leases and notes are still there after all contenders were stopped. Default false. */
     readonly survivesRestarts?: boolean
+    /** Whether `read` still finds a lease after its release, so that a missing lease was never taken or was lost. Default false. */
+    readonly keepsReleased?: boolean
   }
 >()("@coterie/election/LeaseStore") {
   /** Leases in this process, for tests and demos: contenders share the one layer. */

@@ -1,25 +1,29 @@
 /**
  * Counts the leaders of a lease election, for tokens that have room for a small number only: epochs may be as large as etcd's revisions.
  *
- * The count is the version of a note beside the lease. Only who holds the lease changes notes, so a later leader always draws a higher number.
- * Agents of older releases draw none, and do no harm.
+ * The count is the version of a note beside the lease, or the number in its text if that is higher: a leader skips numbers when the store has
+ * forgotten some. Only the holder of the lease changes notes, so a later leader always draws a higher number.
  */
 import { Effect } from "effect"
 
 import type { Holder, LeaseStore } from "./LeaseStore.ts"
 
-const note = "leaders"
+/** The name of the note. It exists once a leader has drawn a number. */
+export const leadersNote = "leaders"
 
-/** Draws the next number for this holder; undefined when the store did not say that it is drawn. In stores without notes it is the epoch. */
+/** Draws the next number above `floor` for this holder; undefined when the store did not confirm it. In stores without notes it is the epoch. */
 export const countLeader = (
   { notes }: LeaseStore["Service"],
   name: string,
-  by: Holder
+  by: Holder,
+  floor = 0
 ): Effect.Effect<number | undefined> => {
-  if (notes === undefined) return Effect.succeed(by.epoch)
+  if (notes === undefined) return Effect.succeed(Math.max(by.epoch, floor + 1))
   return Effect.gen(function* () {
-    const { version: from = 0 } = (yield* notes.read(name, note)) ?? {}
-    return (yield* notes.write(name, note, { by, from, text: by.holder })) ? from + 1 : undefined
-    // Trouble with the store is told by the renewals.
+    const { text = "", version: from = 0 } = (yield* notes.read(name, leadersNote)) ?? {}
+    // Earlier releases wrote their name here.
+    const drawn = Math.max(from, /^\d{1,15}$/.test(text) ? Number(text) : 0, floor) + 1
+    return (yield* notes.write(name, leadersNote, { by, from, text: String(drawn) })) ? drawn : undefined
+    // The renewals report trouble with the store.
   }).pipe(Effect.catch(() => Effect.undefined))
 }

@@ -5,6 +5,7 @@ import { Duration, Effect, Random } from "effect"
 import { ProtocolViolation, TimedOut } from "./ConsensusGroups.ts"
 import { startContender, stepContender } from "./core/leaseContender.ts"
 import {
+  confirmedLeader,
   type ContenderEffect,
   type ContenderEvent,
   type ContenderState,
@@ -41,6 +42,8 @@ export interface LeaseContender {
 export interface LeaseElectionOwner {
   /** Takes the leadership after every event, changed or not. */
   announce(leadership: Leadership): Effect.Effect<void>
+  /** The same for `Election.confirmedChanges`. */
+  announceConfirmed(leadership: Leadership): Effect.Effect<void>
   /** Stops the leader's work, in a fiber of its own, and runs `stopped` after it. */
   stopWork(stopped: Effect.Effect<void>): Effect.Effect<void>
 }
@@ -53,7 +56,8 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
   const nowMillis = yield* leaseClock
   const scope = yield* Effect.scope
   const call = yield* makeCaller({ name, holder, ttlMillis: timing.ttlMillis })
-  let state = startContender({ node: self, holder, timing, nowMillis: yield* nowMillis })
+  const { keepsReleased } = yield* LeaseStore
+  let state = startContender({ node: self, holder, timing, keepsReleased, nowMillis: yield* nowMillis })
   const reporter = makeElectionReporter(name)
   const leadershipOf = makeLeadershipReader()
   const leadership = Effect.map(nowMillis, (millis) => leadershipOf(knownLeader(state, millis)))
@@ -93,6 +97,7 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
     perform,
     settled: Effect.gen(function* () {
       yield* owner.announce(yield* leadership)
+      yield* owner.announceConfirmed(leadershipOf(confirmedLeader(state, yield* nowMillis)))
       yield* reporter.set("quorum", state.reachable ? 1 : 0)
     })
   })

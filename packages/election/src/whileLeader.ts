@@ -32,6 +32,10 @@ export interface LeaderWorkOptions {
   readonly continues?: (term: number) => Effect.Effect<number | undefined>
   /** One try at `LeaderLease.smallTerm` of this node's leadership of `term`; undefined to be asked again. Default: there is none. */
   readonly smallTerm?: (term: number) => Effect.Effect<number | undefined>
+  /** One try at `LeaderLease.smallTermAbove`, likewise. */
+  readonly smallTermAbove?: (term: number, floor: number) => Effect.Effect<number | undefined>
+  /** `LeaderLease.overlap` as of now. Default undefined. */
+  readonly overlap?: Effect.Effect<Duration.Duration>
 }
 
 const unlimited = () => Effect.succeed(Duration.infinity)
@@ -95,7 +99,14 @@ export const makeLeaderWork = Effect.fnUntraced(function* (
 /** What work may ask of this node's leadership of a term. */
 const makeLeaseOf = (
   self: NodeId,
-  { continues, remaining = unlimited, smallTerm, termIsFencingToken = false }: LeaderWorkOptions
+  {
+    continues,
+    overlap,
+    remaining = unlimited,
+    smallTerm,
+    smallTermAbove,
+    termIsFencingToken = false
+  }: LeaderWorkOptions
 ) =>
   Effect.fnUntraced(function* (term: number) {
     const check = Effect.flatMap(remaining(term), (left) =>
@@ -108,6 +119,9 @@ const makeLeaseOf = (
       token: termIsFencingToken ? term : undefined,
       continues: yield* continues?.(term) ?? Effect.undefined,
       smallTerm: smallTerm && untilKnown(Effect.andThen(check, smallTerm(term))),
+      smallTermAbove:
+        smallTermAbove && ((floor) => untilKnown(Effect.andThen(check, smallTermAbove(term, floor)))),
+      overlap: yield* overlap ?? Effect.undefined,
       remaining: remaining(term),
       check
     })

@@ -33,7 +33,10 @@ export const startContender = (options: {
   readonly holder: string
   readonly timing: ContenderTiming
   readonly nowMillis: number
+  /** See `LeaseStore.keepsReleased`. Default false. */
+  readonly keepsReleased?: boolean | undefined
 }): ContenderState => ({
+  keepsReleased: options.keepsReleased ?? false,
   node: options.node,
   holder: options.holder,
   timing: options.timing,
@@ -137,13 +140,35 @@ const seen = (state: ContenderState, lease: Lease | undefined, nowMillis: number
   return {
     ...state,
     // A change happened no later than it was read; when it was asked for, the holder may not have renewed yet.
-    sighting: isSame ? sighting : { lease, sinceMillis: nowMillis },
+    sighting: isSame ? sighting : { lease, sinceMillis: nowMillis, isConfirmed: isConfirmed(state, lease) },
+    ...(!isSame && wasForgotten(state, lease) ? { overlapUntilMillis: overlapEnd(state, nowMillis) } : {}),
     highestEpoch: Math.max(state.highestEpoch, lease?.epoch ?? 0),
     mustRead: false,
     // Another has led, so whoever resigned is as good a candidate as any.
     standBackUntilMillis: isAnothers ? nowMillis : state.standBackUntilMillis
   }
 }
+
+/** Whether a change shows that the holder writes to this store: it has renewed the lease, or has just taken it. */
+const isConfirmed = ({ highestEpoch, sighting }: ContenderState, lease: Lease | undefined): boolean => {
+  if (lease?.holder === undefined) return false
+  const before = sighting?.lease
+  if (before?.holder === lease.holder && before.epoch === lease.epoch)
+    return sighting?.isConfirmed === true || lease.seq > before.seq
+  const isFirstRead = sighting === undefined && highestEpoch === 0
+  return lease.seq === 1 && !isFirstRead
+}
+
+/** Whether the store has lost the lease, or shows an earlier one than before. */
+const wasForgotten = (
+  { highestEpoch, keepsReleased, sighting }: ContenderState,
+  lease: Lease | undefined
+): boolean =>
+  lease === undefined ? keepsReleased === true : lease.epoch < (sighting?.lease?.epoch ?? highestEpoch)
+
+/** The forgotten holder renewed no later than now. */
+const overlapEnd = ({ sighting, timing }: ContenderState, nowMillis: number): number =>
+  nowMillis + (sighting?.lease?.ttlMillis ?? timing.ttlMillis) * (1 + timing.drift)
 
 /**
  * Leads, unless the answer took the whole lease, which proves nothing any more, or the epoch is none that rises, since the store was put back

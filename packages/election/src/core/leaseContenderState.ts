@@ -33,6 +33,8 @@ export interface Sighting {
   readonly lease: Lease | undefined
   /** Since when the same (epoch, seq) has been read, on this node's clock. */
   readonly sinceMillis: number
+  /** Whether this node has seen the holder take or renew the lease. A copy of a store names a holder that never writes to it. */
+  readonly isConfirmed?: boolean
 }
 
 /** What a contender asks of the store. */
@@ -88,6 +90,10 @@ export interface ContenderState {
   readonly sighting: Sighting | undefined
   /** Highest epoch seen; the next one taken lies above it, whatever became of the store. */
   readonly highestEpoch: number
+  /** Whether the store keeps a released lease, so that a missing one was lost. */
+  readonly keepsReleased?: boolean
+  /** The store has lost the lease or gone back to an earlier one: until then its last holder may not know, and still lead. */
+  readonly overlapUntilMillis?: number
   /** Something else than a read has been asked since the lease was read: it must be read before it is claimed. */
   readonly mustRead: boolean
   readonly pending: PendingCall | undefined
@@ -171,7 +177,19 @@ export const knownLeader = (
   return holder === node ? undefined : { holder, epoch: lease.epoch }
 }
 
-/** When the lease seen is nobody's any more, renewed or not: counted from when we saw it change, on our clock. */
+/** `knownLeader`, but another node only once it was seen to take or renew the lease in this node's store. */
+export const confirmedLeader = (state: ContenderState, nowMillis: number): ReturnType<typeof knownLeader> =>
+  state.role._tag === "Holding" || state.sighting?.isConfirmed === true
+    ? knownLeader(state, nowMillis)
+    : undefined
+
+/** How long a holder that the store has forgotten may still lead, in ms; 0 when there is none. */
+export const overlapLeftMillis = (
+  { overlapUntilMillis = -Infinity }: ContenderState,
+  nowMillis: number
+): number => Math.max(0, overlapUntilMillis - nowMillis)
+
+/** When we may treat the lease as expired: `ttl` after we last saw it change, by our own clock. */
 export const expiresAtMillis = ({ sighting, timing }: ContenderState): number =>
   sighting?.lease?.holder === undefined
     ? -Infinity

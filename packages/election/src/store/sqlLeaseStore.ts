@@ -56,6 +56,7 @@ export const makeSqlLeaseStore = (database: LeaseDatabase): LeaseStore["Service"
           during("writeNote")
         )
     },
-    survivesRestarts: true
+    survivesRestarts: true,
+    keepsReleased: true
   })
 }

@@ -3,11 +3,13 @@
  *
  * It decides nothing itself: the core does. What the core decided is sent only if leadership still lasts right after the decision.
  */
-import { Election, LeaderLease, LeadershipLost } from "@coterie/election"
+import type { LeaderLease } from "@coterie/election"
+import { runName } from "@coterie/election/core/memberRuns"
 import { driveCore, leaseClock } from "@coterie/election/driveCore"
 import type { NodeId } from "@coterie/membership"
-import { Effect, Exit, Schema } from "effect"
+import { Clock, Deferred, Effect, Exit, Random, type Scope } from "effect"
 
+import type { Plan } from "../core/planner/plan.ts"
 import {
   coordinatorDeadlineMillis,
   mayResign,
@@ -24,6 +26,7 @@ import type { Answer, Ask, Renewal } from "../core/shards/messages.ts"
 import { reportOwners } from "./ownerMetrics.ts"
 import { type PlanSpace, planSpaces } from "./planSpaces.ts"
 import { countDropped } from "./shardMessages.ts"
+import { takeTerms, type Term } from "./takeTerms.ts"
 import { watchCluster } from "./watchCluster.ts"
 
 /** The coordinator of one node. */
@@ -41,6 +44,8 @@ interface Leading {
   readonly lease: LeaderLease["Service"]
   readonly state: CoordinatorState
   readonly plan: PlanSpace
+  /** Gets the term of a host that obeys a coordinator which the election has forgotten. */
+  readonly outranked: Deferred.Deferred<number>
 }
 
 /** Coordinates whenever this node leads, until the scope closes. `tell` asks a node to renew, without waiting for it. */
@@ -48,7 +53,6 @@ export const coordinateShards = Effect.fnUntraced(function* (
   timing: ShardTiming,
   tell: (node: NodeId, ask: Ask) => Effect.Effect<void>
 ) {
-  const election = yield* Election
   const watch = yield* watchCluster
   const scope = yield* Effect.scope
   const nowMillis = yield* leaseClock
@@ -57,23 +61,9 @@ export const coordinateShards = Effect.fnUntraced(function* (
   let isLeading = false
   const reporting = yield* reportOwners(() => (isLeading ? latest?.state : undefined))
 
-  const perform = (effect: CoordinatorEffect): Effect.Effect<unknown> => {
-    if (latest === undefined) return Effect.void
-    switch (effect._tag) {
-      case "Answer":
-        // `renew` sends it.
-        return Effect.void
-      case "Ask":
-        return Effect.when(tell(effect.to, effect.ask), holds(latest.lease))
-      case "Plan":
-        return latest.plan(effect.space, effect.snapshot).pipe(
-          Effect.flatMap((plan) => driver.apply({ _tag: "Planned", space: effect.space, plan })),
-          Effect.forkIn(scope)
-        )
-      case "Dropped":
-        return countDropped(effect.reason)
-    }
-  }
+  const planned: Hands["planned"] = (state, space, plan) =>
+    // A plan of an earlier leadership is no longer wanted.
+    latest?.state === state ? driver.apply({ _tag: "Planned", space, plan }) : Effect.void
 
   const driver = yield* driveCore<CoordinatorEvent, CoordinatorEffect>({
     nowMillis,
@@ -81,22 +71,22 @@ export const coordinateShards = Effect.fnUntraced(function* (
       latest === undefined ? [] : reporting(stepCoordinator(latest.state, event, nowMillis)),
     deadlineMillis: () => (isLeading && latest ? coordinatorDeadlineMillis(latest.state) : Infinity),
     tick: { _tag: "Tick" },
-    perform
+    perform: (effect) =>
+      latest === undefined ? Effect.void : perform(effect, latest, { tell, planned, scope })
   })
 
-  const lead = Effect.gen(function* () {
-    const lease = yield* LeaderLease
-    const plan = yield* planSpaces
-    const term = yield* lease.smallTerm ?? Effect.succeed(lease.term)
-    const isContinued = latest !== undefined && latest.lease.term >= (lease.continues ?? lease.term)
-    const known = isContinued ? latest?.state : undefined
-    latest = { lease, plan, state: known ?? begin({ election, term, timing }, yield* nowMillis) }
+  const coordinate = Effect.fnUntraced(function* ({ hasPredecessor, lease, term }: Term) {
+    const known = latest !== undefined && isContinuedBy(latest, lease) ? latest.state : undefined
+    const state =
+      known ?? startCoordinator({ id: yield* drawId, term, timing, hasPredecessor }, yield* nowMillis)
+    const outranked = yield* Deferred.make<number>()
+    latest = { lease, state, outranked, plan: yield* planSpaces }
     if (known !== undefined) yield* driver.apply({ _tag: "TermRose", term })
     isLeading = true
-    return yield* watch(driver.apply)
-  }).pipe(Effect.ensuring(Effect.sync(() => reporting(void (isLeading = false)))))
-
-  yield* election.whileLeader(lead).pipe(Effect.retry({ while: isLost }), Effect.forkScoped)
+    yield* Effect.addFinalizer(() => Effect.sync(() => reporting(void (isLeading = false))))
+    return yield* Effect.raceFirst(Deferred.await(outranked), watch(driver.apply))
+  })
+  yield* Effect.forkScoped(takeTerms(coordinate))
 
   return {
     renew: Effect.fnUntraced(function* (from, renewal) {
@@ -113,20 +103,41 @@ export const coordinateShards = Effect.fnUntraced(function* (
   } satisfies ShardCoordinator
 })
 
-interface Beginning {
-  readonly election: Election["Service"]
-  readonly term: number
-  readonly timing: ShardTiming
+/** What the coordinator acts with. */
+interface Hands {
+  readonly tell: (node: NodeId, ask: Ask) => Effect.Effect<void>
+  readonly planned: (state: CoordinatorState, space: string, plan: Plan) => Effect.Effect<unknown>
+  readonly scope: Scope.Scope
 }
 
-/** A memory that hosts have yet to fill. */
-const begin = ({ election, term, timing }: Beginning, nowMillis: number): CoordinatorState =>
-  startCoordinator(
-    { term, timing, hasPredecessor: !(term === 1 && election.survivesRestarts === true) },
-    nowMillis
-  )
+const perform = (
+  effect: CoordinatorEffect,
+  { lease, outranked, plan, state }: Leading,
+  { planned, scope, tell }: Hands
+): Effect.Effect<unknown> => {
+  switch (effect._tag) {
+    case "Answer":
+      // `renew` sends it.
+      return Effect.void
+    case "Ask":
+      return Effect.when(tell(effect.to, effect.ask), holds(lease))
+    case "Plan":
+      return plan(effect.space, effect.snapshot).pipe(
+        Effect.flatMap((made) => planned(state, effect.space, made)),
+        Effect.forkIn(scope)
+      )
+    case "Outranked":
+      return Deferred.succeed(outranked, effect.term)
+    case "Dropped":
+      return countDropped(effect.reason)
+  }
+}
 
-const isLost = Schema.is(LeadershipLost)
+const drawId = Effect.zipWith(Clock.currentTimeMillis, Random.next, runName)
+
+/** Whether nobody else has coordinated since, so that what the coordinator knew still holds. */
+const isContinuedBy = (before: Leading, { continues, term }: LeaderLease["Service"]): boolean =>
+  before.lease.term >= (continues ?? term) && !Deferred.isDoneUnsafe(before.outranked)
 
 /** Whether the leadership lasts, by the clock. */
 const holds = (lease: LeaderLease["Service"] | undefined): Effect.Effect<boolean> =>

@@ -82,7 +82,7 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
   const coordinator = yield* coordinateShards(timing, (node, ask) =>
     (node === self
       ? asked(self, ask)
-      : calls.call(node, { name: callName.ask, payload: { term: ask.term }, timeout: renewalTimeout })
+      : calls.call(node, { name: callName.ask, payload: { ...ask }, timeout: renewalTimeout })
     ).pipe(Effect.ignore, Effect.forkIn(scope), Effect.asVoid)
   )
 

@@ -27,6 +27,7 @@ export const RenewalMessage = Schema.Struct({
   run,
   sentAtMillis: Schema.Finite,
   term: count,
+  termBy: Schema.optionalKey(Schema.String.check(Schema.isMaxLength(64))),
   heard: Schema.optionalKey(Schema.Struct({ sentAtMillis: Schema.Finite, version: count })),
   owned: integers,
   letGo: integers,
@@ -39,7 +40,8 @@ export const RenewalMessage = Schema.Struct({
   )
 })
 
-const reply = { term: count, run, sentAtMillis: Schema.Finite }
+const signature = { term: count, by: Schema.optionalKey(run) }
+const reply = { ...signature, run, sentAtMillis: Schema.Finite }
 
 /** The coordinator's answer to it; null from a node that does not coordinate. */
 export const AnswerMessage = Schema.NullOr(
@@ -70,7 +72,7 @@ export const AnswerMessage = Schema.NullOr(
 )
 
 /** The coordinator wants a renewal at once. */
-export const AskMessage = Schema.Struct({ term: count })
+export const AskMessage = Schema.Struct(signature)
 
 /** A question to the owner of a key. */
 export const QuestionMessage = Schema.Struct({

@@ -27,7 +27,8 @@ export const takePart = Effect.fnUntraced(function* <R>(
       capacity: run === undefined ? 0 : capacity,
       handOverMillis: Duration.toMillis(handOver),
       intervalMillis: Duration.toMillis(interval),
-      drift: clockDrift
+      drift: clockDrift,
+      obeysOnlyLeader: election.confirmedChanges !== undefined
     },
     { work, renew: node.renew }
   )
@@ -36,7 +37,7 @@ export const takePart = Effect.fnUntraced(function* <R>(
     // Waits for the work to offer an answer: the caller gives up in time.
     answer: (shard, asked) => work.ask(shard, asked, Duration.infinity)
   })
-  yield* election.changes.pipe(
+  yield* (election.confirmedChanges ?? election.changes).pipe(
     Stream.runForEach(({ leader }) => host.apply({ _tag: "LeaderKnown", node: leader })),
     Effect.forkScoped
   )

@@ -19,6 +19,15 @@ export class LeaseRecord {
   #changedAtMillis = 0
   #broken: string | undefined
 
+  /** The lease as it is stored. Set it to restore a backup. */
+  get lease(): Lease | undefined {
+    return this.#lease
+  }
+
+  set lease(lease: Lease | undefined) {
+    this.#lease = lease
+  }
+
   /** Does a call, whole and at once. */
   answer({ call, holder, ttlMillis }: LeaseRequest, realMillis: number): LeaseAnswer {
     const lease = this.#lease

@@ -22,10 +22,20 @@ export type StoreMessage =
   | ({ readonly kind: "call"; readonly id: number } & LeaseRequest)
   | { readonly kind: "answer"; readonly id: number; readonly holder: string; readonly answer: LeaseAnswer }
 
-/** A contender for the lease; its leader's work needs up to `stopMillisMax` to stop. */
+/** What a contender is made of. */
+export interface StoreContenderOptions {
+  readonly timing: ContenderTiming
+  /** How long the leader's work may need to stop. */
+  readonly stopMillisMax: number
+  /** Is given every effect of the core. */
+  readonly told?: (effect: ContenderEffect) => void
+}
+
+/** A contender for the lease. */
 export class StoreContender implements Contender<StoreMessage> {
   readonly #context: NodeContext<StoreMessage>
   readonly #stopMillisMax: number
+  readonly #told: StoreContenderOptions["told"]
   #state: ContenderState
   /** Which alarm counts: timers of a world cannot be taken back. */
   #alarm = 0
@@ -33,13 +43,19 @@ export class StoreContender implements Contender<StoreMessage> {
   constructor(
     context: NodeContext<StoreMessage>,
     nowMillis: number,
-    { stopMillisMax, timing }: { readonly timing: ContenderTiming; readonly stopMillisMax: number }
+    { stopMillisMax, timing, told }: StoreContenderOptions
   ) {
     this.#context = context
     this.#stopMillisMax = stopMillisMax
+    this.#told = told
     const holder = holderName(context.id, Math.floor(context.random.between(0, 2 ** 53)).toString(36))
-    this.#state = startContender({ node: context.id, holder, timing, nowMillis })
+    this.#state = startContender({ node: context.id, holder, timing, nowMillis, keepsReleased: true })
     context.after(0, "alarm 0")
+  }
+
+  /** To be read only. */
+  get state(): ContenderState {
+    return this.#state
   }
 
   get token(): number {
@@ -91,6 +107,7 @@ export class StoreContender implements Contender<StoreMessage> {
 
   #do(effect: ContenderEffect): void {
     const { holder, timing } = this.#state
+    this.#told?.(effect)
     switch (effect._tag) {
       case "Ask":
         this.#context.send(storeId, {

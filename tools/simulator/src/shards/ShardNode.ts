@@ -1,5 +1,4 @@
 /** A process that takes part in the election, runs shards, and coordinates them while it leads: the real cores in a simulated world. */
-import type { LeasedQuorumTiming } from "@coterie/election/core/leasedQuorumState"
 import type { LeaseMessage } from "@coterie/election/core/leaseMessages"
 import { planShards } from "@coterie/rebalancer/core/planner/planShards"
 import {
@@ -19,9 +18,11 @@ import type { HostEffect, HostEvent, HostState, StopReason } from "@coterie/reba
 import type { Answer, Ask, Renewal } from "@coterie/rebalancer/core/shards/messages"
 
 import type { Contender } from "../election/Contender.ts"
-import { LeasedContender } from "../election/leasedContender.ts"
+import type { SimulatedTiming } from "../election/run.ts"
 import type { NodeContext } from "../World.ts"
 import { type BrokenRule, misread } from "./brokenRules.ts"
+import type { Database } from "./Database.ts"
+import { electAt, electByVotes, type ElectionOwner, type ShardElection } from "./elections.ts"
 
 /** What the nodes send each other. */
 export type ShardMessage =
@@ -38,7 +39,10 @@ export type ShardNews =
 
 /** What nodes are made of. */
 export interface ShardNodeOptions {
-  readonly election: LeasedQuorumTiming
+  readonly election: SimulatedTiming
+  /** Where the lease is kept; undefined where the processes vote. */
+  readonly database: Database | undefined
+  readonly failOverMillis: number
   readonly timing: ShardTiming
   readonly shards: number
   readonly handOverMillis: number
@@ -60,10 +64,15 @@ export class ShardNode implements Contender<ShardMessage> {
   readonly host: HostState
   readonly #context: NodeContext<ShardMessage>
   readonly #options: ShardNodeOptions
-  readonly #contender: LeasedContender
+  readonly #election: ShardElection
   #coordinator: CoordinatorState | undefined
   /** Whether the lead was lost since the coordinator began: then its memory is worth nothing to the next one. */
   #hasLost = false
+  /** The latest leadership, and the latest term that this process has coordinated with. */
+  #won = { token: 0, atMillis: 0 }
+  #term = 0
+  /** The token of the leadership in which that term was drawn. */
+  #coordinatesUnder = 0
   /** What to do at timers that are not the election's, by their names. */
   readonly #later = new Map<string, (nowMillis: number) => void>()
   #timers = 0
@@ -73,22 +82,21 @@ export class ShardNode implements Contender<ShardMessage> {
     this.#context = context
     this.#options = options
     this.run = `${context.id}${Math.floor(context.random.next() * 1e6)}`
-    this.#contender = new LeasedContender(
-      {
-        ...context,
-        send: (to, message) => context.send(to, { _tag: "Election", message })
-      },
-      nowMillis,
-      {
-        timing: options.election,
-        stopMillisMax: 50,
-        nameless: false,
-        told: ({ _tag }) => {
-          if (_tag === "Lost" || _tag === "StopLeading") this.#stopCoordinating()
-          if (_tag === "Lead") this.#after(0, (now) => this.#lead(now))
-        }
-      }
-    )
+    const { broken, database } = options
+    const owner: ElectionOwner = {
+      context: { ...context, send: (to, message) => context.send(to, { _tag: "Election", message }) },
+      timing: options.election,
+      after: (millis, action) =>
+        this.#after(millis, (now) => {
+          action(now)
+          this.#followLeader(now)
+        }),
+      changed: (leads) => (leads ? this.#after(0, (now) => this.#lead(now)) : this.#stopCoordinating())
+    }
+    this.#election =
+      database === undefined
+        ? electByVotes(owner, nowMillis)
+        : electAt(owner, nowMillis, { database, trustsAnyLease: broken === "confirmed" })
     this.host = startHost(
       {
         space: { name: "rooms", shards: options.shards },
@@ -96,14 +104,15 @@ export class ShardNode implements Contender<ShardMessage> {
         capacity: 1,
         handOverMillis: options.handOverMillis,
         intervalMillis: options.timing.intervalMillis,
-        drift: options.drift
+        drift: options.drift,
+        obeysOnlyLeader: database !== undefined && broken !== "onlyLeader"
       },
       nowMillis
     )
   }
 
   get token(): number {
-    return this.#contender.token
+    return this.#election.contender.token
   }
 
   /** Whether this process coordinates. */
@@ -118,11 +127,11 @@ export class ShardNode implements Contender<ShardMessage> {
   }
 
   leadsUntil(): number | undefined {
-    return this.#contender.leadsUntil()
+    return this.#election.contender.leadsUntil()
   }
 
   stepDown(nowMillis: number, to: string | undefined): void {
-    this.#contender.stepDown(nowMillis, to)
+    this.#election.contender.stepDown(nowMillis, to)
   }
 
   /** Has the shards of this host moved away, or no longer. */
@@ -133,7 +142,7 @@ export class ShardNode implements Contender<ShardMessage> {
   receive(nowMillis: number, from: string, message: ShardMessage): void {
     switch (message._tag) {
       case "Election":
-        this.#contender.receive(nowMillis, from, message.message)
+        this.#election.receive(nowMillis, from, message.message)
         return this.#followLeader(nowMillis)
       case "Renewal":
         return this.#stepCoordinator({ _tag: "Renewed", from, renewal: message.renewal }, nowMillis)
@@ -150,7 +159,7 @@ export class ShardNode implements Contender<ShardMessage> {
   timer(nowMillis: number, name: string): void {
     const action = this.#later.get(name)
     if (action === undefined) {
-      this.#contender.timer(nowMillis, name)
+      this.#election.contender.timer(nowMillis, name)
       return this.#followLeader(nowMillis)
     }
     this.#later.delete(name)
@@ -164,24 +173,50 @@ export class ShardNode implements Contender<ShardMessage> {
   }
 
   #followLeader(nowMillis: number): void {
-    const node = this.#contender.leader(nowMillis)
-    // Who leads unknown is no news: the last one known may still answer.
-    if (node !== undefined && node !== this.host.coordinator)
-      this.#stepHost({ _tag: "LeaderKnown", node }, nowMillis)
+    const node = this.#election.leader(nowMillis, this.host.coordinator)
+    if (node !== this.host.coordinator) this.#stepHost({ _tag: "LeaderKnown", node }, nowMillis)
   }
 
   #lead(nowMillis: number): void {
-    const term = this.#contender.token
-    if (!this.#leads(nowMillis, term)) return
+    this.#won = { token: this.token, atMillis: nowMillis }
+    this.#drawTerm(this.#term, nowMillis + this.#election.overlapMillis(nowMillis), nowMillis)
+  }
+
+  /** Coordinates with a term above `floor`, but not before a forgotten coordinator has ceased to lead. */
+  #drawTerm(floor: number, soleAtMillis: number, nowMillis: number): void {
+    const { token } = this.#won
+    if (!this.#leads(nowMillis, token)) return
+    const term = this.#election.drawTerm(floor)
+    const later = (millis: number, action: (nowMillis: number) => void) =>
+      this.#after(millis, (now) => {
+        if (this.#leads(now, token)) action(now)
+      })
+    if (term === undefined) return later(50, (now) => this.#drawTerm(floor, soleAtMillis, now))
+    if (term === 1 || nowMillis >= soleAtMillis || this.#options.broken === "overlap")
+      return this.#coordinate(term, nowMillis)
+    later(soleAtMillis - nowMillis, (now) => this.#coordinate(term, now))
+  }
+
+  #coordinate(term: number, nowMillis: number): void {
+    this.#term = term
+    this.#coordinatesUnder = this.token
     this.#options.report(this.run, { _tag: "Coordinates", term })
     if (this.#coordinator !== undefined && !this.#hasLost)
       return this.#stepCoordinator({ _tag: "TermRose", term }, nowMillis)
     this.#hasLost = false
-    const hasPredecessor = term !== 1 && this.#options.broken !== "takeOver"
-    this.#coordinator = startCoordinator({ term, timing: this.#options.timing, hasPredecessor }, nowMillis)
+    const { broken, timing } = this.#options
+    const hasPredecessor = term !== 1 && broken !== "takeOver"
+    const id = broken === "sameTerm" ? {} : { id: `${this.run} ${nowMillis}` }
+    this.#coordinator = startCoordinator({ ...id, term, timing, hasPredecessor }, nowMillis)
     const members = this.#context.members.map((node) => ({ node, isAlive: true }))
     this.#stepCoordinator({ _tag: "Members", members }, nowMillis)
     this.#tickCoordinator(this.#coordinator)
+  }
+
+  #outranked(term: number, nowMillis: number): void {
+    if (this.#options.broken === "higherTerm" || !this.#leads(nowMillis, this.#coordinatesUnder)) return
+    this.#coordinator = undefined
+    this.#drawTerm(term, this.#won.atMillis + this.#options.failOverMillis, nowMillis)
   }
 
   /** The coordinator's fiber is interrupted a moment after the lead was lost. */
@@ -201,31 +236,33 @@ export class ShardNode implements Contender<ShardMessage> {
     })
   }
 
-  #leads(nowMillis: number, term: number): boolean {
-    const until = this.#contender.leadsUntil()
-    return this.#contender.token === term && until !== undefined && nowMillis < until
+  #leads(nowMillis: number, token: number): boolean {
+    const until = this.#election.contender.leadsUntil()
+    return this.#election.contender.token === token && until !== undefined && nowMillis < until
   }
 
   #stepCoordinator(event: CoordinatorEvent, nowMillis: number): void {
     const coordinator = this.#coordinator
     if (coordinator === undefined) return
-    const { term } = coordinator
+    const token = this.#coordinatesUnder
     const origin = event._tag === "Renewed" ? event.from : this.#context.id
     for (const effect of stepCoordinator(coordinator, event, nowMillis)) {
       if (effect._tag === "Plan") {
         const plan = planShards(effect.snapshot, { maxMoves: Number.POSITIVE_INFINITY })
         this.#stepCoordinator({ _tag: "Planned", space: effect.space, plan }, nowMillis)
+      } else if (effect._tag === "Outranked") {
+        this.#outranked(effect.term, nowMillis)
       } else if (effect._tag !== "Dropped") {
-        this.#whileLeading(term, nowMillis, (now) => this.#send(origin, effect, now))
+        this.#whileLeading(token, nowMillis, (now) => this.#send(origin, effect, now))
       }
     }
   }
 
   /** As the shell does: what is decided is sent only if this process leads after the decision. It may stand still before and after it looks. */
-  #whileLeading(term: number, nowMillis: number, send: (nowMillis: number) => void): void {
+  #whileLeading(token: number, nowMillis: number, send: (nowMillis: number) => void): void {
     const { broken, stallMillis } = this.#options
     this.#afterStall(stallMillis(), nowMillis, (now) => {
-      if (broken === "check" || this.#leads(now, term)) this.#afterStall(stallMillis(), now, send)
+      if (broken === "check" || this.#leads(now, token)) this.#afterStall(stallMillis(), now, send)
     })
   }
 

@@ -1,5 +1,6 @@
 /** What scripts of faults act on. */
 import type { World } from "../World.ts"
+import type { Database } from "./Database.ts"
 import type { ShardMessage, ShardNode } from "./ShardNode.ts"
 import type { Watch } from "./Watch.ts"
 
@@ -10,6 +11,9 @@ export type ShardWorld = World<ShardMessage, ShardNode>
 export interface Stage {
   readonly world: ShardWorld
   readonly watch: Watch
+  /** Where the members meet in a scenario `atStore`, and the database of the process `staging`. */
+  readonly database: Database
+  readonly stagingDatabase: Database
   /** Longest lease of a shard, and longest time without a leader. */
   readonly leaseMillis: number
   readonly failOverMillis: number
@@ -21,6 +25,10 @@ export interface ShardScenario {
   readonly name: string
   /** Whether finalizers may hang, and coordinators stand still at the worst moment. */
   readonly isWild: boolean
+  /** Whether the processes meet at a database. By default they vote. */
+  readonly atStore?: boolean
+  /** Whether the world has a place for `staging`. */
+  readonly hasStaging?: boolean
   /** Plans the faults; returns when the last one is over, and by when every shard must have an owner. */
   plan(stage: Stage): { readonly calmFromMillis: number; readonly endMillis: number }
 }

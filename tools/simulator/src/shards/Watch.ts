@@ -2,6 +2,7 @@
 import { ownedUntilMillis } from "@coterie/rebalancer/core/shards/leaseShards"
 
 import { realTimeOf, type World } from "../World.ts"
+import { staging } from "./Database.ts"
 import type { ShardMessage, ShardNews, ShardNode } from "./ShardNode.ts"
 
 /** What one run showed. */
@@ -127,7 +128,7 @@ export class Watch {
     const { now, seats } = this.#world
     this.#owners.fill(undefined)
     for (const seat of seats) {
-      if (seat.node === undefined) continue
+      if (seat.node === undefined || seat.id === staging) continue
       for (const [shard, hosted] of seat.node.host.shards) {
         if (hosted.phase === "ending" || realTimeOf(seat, ownedUntilMillis(hosted)) <= now) continue
         const other = this.#owners[shard]

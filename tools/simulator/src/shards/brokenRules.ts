@@ -9,7 +9,12 @@ export const rules = {
   check: "what a coordinator decided is sent only if it still leads after the decision",
   guard: "a lease ends early at its host, since clocks drift",
   run: "an answer counts for the process that it names only",
-  spentTokens: "a token that ended at a host never starts there again"
+  spentTokens: "a token that ended at a host never starts there again",
+  higherTerm: "a coordinator takes a term above all that its hosts have seen",
+  sameTerm: "a coordinator notices that another one had its term before",
+  overlap: "a coordinator waits until one that the store has forgotten leads no more",
+  confirmed: "a process follows only a leader that it sees renewing in its own store",
+  onlyLeader: "a process obeys no other node than that leader"
 } as const
 
 /** A rule that is left out. */

@@ -64,7 +64,7 @@ export const table = (rows: ReadonlyArray<ShardRow>): string => [...header, ...r
 
 const line = (row: ShardRow): string =>
   `| ${[
-    row.scenario.padEnd(19),
+    row.scenario.padEnd(20),
     row.runs,
     row.failures,
     row.starts.toFixed(1),

@@ -1,10 +1,11 @@
 /** Runs one scenario of shards with one seed. */
 import { shardTiming } from "@coterie/rebalancer/core/shards/timing"
 
-import { timing as election } from "../election/run.ts"
+import { timing as voting } from "../election/run.ts"
 import { calm } from "../faults.ts"
 import { World } from "../World.ts"
 import type { BrokenRule } from "./brokenRules.ts"
+import { Database, staging } from "./Database.ts"
 import { type ShardMessage, ShardNode } from "./ShardNode.ts"
 import type { ShardScenario } from "./Stage.ts"
 import { type ShardMeasure, Watch } from "./Watch.ts"
@@ -22,21 +23,33 @@ export interface ShardRun {
 
 const shards = 8
 const handOverMillis = 10_000
-const failOverMillis = election.leaseMillis + election.deferMillis + election.heartbeatMillis
+
+/** The timing of `runShards` with a store. */
+const election = { ...voting, pollMillis: voting.ttlMillis / 20 }
+
+const failOverOf = ({ atStore = false }: ShardScenario): number =>
+  atStore
+    ? election.ttlMillis * (1 + election.drift) + 2 * election.pollMillis
+    : election.leaseMillis + election.deferMillis + election.heartbeatMillis
 
 /** Runs a scenario and says what it showed. */
 export const runShards = ({ broken, nodes, scenario, seed, trace }: ShardRun): ShardMeasure => {
+  const failOverMillis = failOverOf(scenario)
+  const [database, stagingDatabase] = [new Database(), new Database()]
   const timing = shardTiming({ intervalMillis: election.heartbeatMillis, failOverMillis })
   if (typeof timing === "string") throw new RangeError(timing)
   const members = "abcde".slice(0, nodes ?? 3 + (seed % 3)).split("")
   const world: World<ShardMessage, ShardNode> = new World({
     seed,
     members,
+    bystanders: scenario.hasStaging === true ? [staging] : [],
     link: calm,
     clockSkew: election.drift,
     start: (context, now) =>
       new ShardNode(context, now, {
         election,
+        failOverMillis,
+        database: context.id === staging ? stagingDatabase : scenario.atStore === true ? database : undefined,
         timing: broken === "wait" ? { ...timing, waitMillis: timing.leaseMillis / 2 } : timing,
         shards,
         handOverMillis,
@@ -46,7 +59,7 @@ export const runShards = ({ broken, nodes, scenario, seed, trace }: ShardRun): S
           scenario.isWild && world.random.chance(0.01) ? world.random.between(0, 11_000) : 0,
         noticeMillis: () => world.random.between(0, scenario.isWild ? 300 : 5),
         broken,
-        report: (run, news) => watch.report(run, news)
+        report: (run, news) => (context.id === staging ? undefined : watch.report(run, news))
       })
   })
   const watch = new Watch(world, shards, trace)
@@ -54,6 +67,8 @@ export const runShards = ({ broken, nodes, scenario, seed, trace }: ShardRun): S
   const { calmFromMillis, endMillis } = scenario.plan({
     world,
     watch,
+    database,
+    stagingDatabase,
     leaseMillis,
     failOverMillis,
     intervalMillis

@@ -3,6 +3,7 @@ import { startAll } from "../faults.ts"
 import { chaos } from "./chaos.ts"
 import type { ShardNode } from "./ShardNode.ts"
 import { coordinatorOf, type ShardScenario, type ShardWorld, type Stage } from "./Stage.ts"
+import { storeFaults } from "./storeFaults.ts"
 
 /** What shards are promised when something happens. */
 interface Promised {
@@ -50,13 +51,15 @@ const [startSpreadMillis, restartMillisMax] = [1000, 5000]
 /** Eight shards are spread over three to five nodes. */
 const [shards, shareMax] = [8, 3]
 
+const crashCoordinator = ({ failOverMillis, intervalMillis, leaseMillis, world }: Stage): Promised => {
+  world.crash(coordinatorOf(world))
+  return { unownedMillisMax: failOverMillis + leaseMillis + intervalMillis, startsMax: shareMax, stopsMax: 0 }
+}
+
 /** Scripts of one event, then random faults. */
 export const scenarios: ReadonlyArray<ShardScenario> = [
-  scripted("coordinator crashes", ({ failOverMillis, intervalMillis, leaseMillis, world }) => {
-    world.crash(coordinatorOf(world))
-    const unownedMillisMax = failOverMillis + leaseMillis + intervalMillis
-    return { unownedMillisMax, startsMax: shareMax, stopsMax: 0 }
-  }),
+  scripted("coordinator crashes", crashCoordinator),
+  { ...scripted("lease holder crashes", crashCoordinator), atStore: true },
   scripted("host crashes", ({ intervalMillis, leaseMillis, world }) => {
     const coordinator = coordinatorOf(world)
     world.crash(world.random.pick(world.members.filter((id) => id !== coordinator)))
@@ -117,7 +120,9 @@ export const scenarios: ReadonlyArray<ShardScenario> = [
       return { calmFromMillis: endMillis, endMillis }
     }
   },
-  { name: "chaos", isWild: true, plan: chaos }
+  ...storeFaults,
+  { name: "chaos", isWild: true, plan: chaos },
+  { name: "chaos at a store", isWild: true, atStore: true, plan: chaos }
 ]
 
 /** Two hosts that do not coordinate. */

@@ -36,10 +36,19 @@ describe("every shard runs in exactly one process", () => {
 
 const seedsMax = 2000
 
+/** The scenario that shows what a rule is for, where that is not "chaos". */
+const shownBy: Partial<Record<BrokenRule, string>> = {
+  higherTerm: "store is restored",
+  sameTerm: "store is emptied",
+  overlap: "lease is deleted",
+  confirmed: "database is copied",
+  onlyLeader: "database is copied"
+}
+
 /** The first of many runs that fails without the rule. */
 const firstFailure = (broken: BrokenRule): string | undefined => {
   for (let seed = 1; seed <= seedsMax; seed++) {
-    const failure = runShards({ scenario: named("chaos"), seed, broken }).broken
+    const failure = runShards({ scenario: named(shownBy[broken] ?? "chaos"), seed, broken }).broken
     if (failure !== undefined) return failure
   }
   return undefined

@@ -3,7 +3,8 @@
  * sends exactly what was decided. In the other order a coordinator that stood still in between could lease what is no longer its own.
  */
 import { tellChanges } from "./changeLog.ts"
-import type { CoordinatorState, CoordinatorTurn } from "./coordinatorState.ts"
+import { type CoordinatorState, type CoordinatorTurn, signatureOf } from "./coordinatorState.ts"
+import { termEnd } from "./fencingToken.ts"
 import { takeLetGo } from "./freeShards.ts"
 import { isDeaf, mayTake } from "./hostCondition.ts"
 import { confirmListing } from "./hostListing.ts"
@@ -19,8 +20,10 @@ import { isAtRest, noteHosts } from "./whenToPlan.ts"
 export const answerRenewal = (turn: CoordinatorTurn, from: string, renewal: Renewal): Space | undefined => {
   const { effects, nowMillis, state } = turn
   const { run, sentAtMillis } = renewal
-  if (renewal.term > state.term) {
+  if (obeysAnother(state, renewal)) {
     effects.push({ _tag: "Dropped", reason: "higherTerm" })
+    // No cluster has had so many coordinators, and a term above it would leave no tokens.
+    if (renewal.term < termEnd / 2) effects.push({ _tag: "Outranked", term: renewal.term })
     return undefined
   }
   state.wanted.delete(from)
@@ -31,7 +34,10 @@ export const answerRenewal = (turn: CoordinatorTurn, from: string, renewal: Rene
       shards: renewal.space.shards,
       expected: space.settings.shards
     }
-    effects.push({ _tag: "Answer", answer: { _tag: "Refusal", term: state.term, run, sentAtMillis, reason } })
+    effects.push({
+      _tag: "Answer",
+      answer: { _tag: "Refusal", ...signatureOf(state), run, sentAtMillis, reason }
+    })
     return undefined
   }
   const host = hostOf(space, from, renewal, nowMillis)
@@ -43,6 +49,10 @@ export const answerRenewal = (turn: CoordinatorTurn, from: string, renewal: Rene
   answer(turn, space, host, renewal)
   return space
 }
+
+const obeysAnother = ({ id, term }: CoordinatorState, renewal: Renewal): boolean =>
+  renewal.term > term ||
+  (renewal.term === term && id !== undefined && renewal.termBy !== undefined && renewal.termBy !== id)
 
 /** Where nothing says how many shards there are, a host that was served before knows better than one that has just come. */
 const findSpace = ({ nowMillis, state }: CoordinatorTurn, { space: settings, term }: Renewal): Space => {
@@ -91,7 +101,7 @@ const answer = (
     _tag: "Answer",
     answer: {
       _tag: "Leases",
-      term: state.term,
+      ...signatureOf(state),
       run,
       sentAtMillis,
       leaseMillis,

@@ -1,5 +1,5 @@
 /** The coordinator asks a process to renew when it has news for it, and again every quarter of an interval until it did. */
-import type { CoordinatorTurn } from "./coordinatorState.ts"
+import { type CoordinatorTurn, signatureOf } from "./coordinatorState.ts"
 
 /** Asks the node now, unless it has been asked and has not answered yet. Gives up after the length of a lease. */
 export const want = ({ nowMillis, state }: CoordinatorTurn, node: string): void => {
@@ -13,7 +13,7 @@ export const askWanted = ({ effects, nowMillis, state }: CoordinatorTurn): void 
     if (nowMillis >= asked.untilMillis) state.wanted.delete(node)
     else if (nowMillis >= asked.askAtMillis) {
       asked.askAtMillis = nowMillis + state.timing.intervalMillis / 4
-      effects.push({ _tag: "Ask", to: node, ask: { term: state.term } })
+      effects.push({ _tag: "Ask", to: node, ask: signatureOf(state) })
     }
   }
 }

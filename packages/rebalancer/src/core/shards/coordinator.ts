@@ -23,10 +23,11 @@ import { noteHosts, noteRest, requestPlan } from "./whenToPlan.ts"
 
 /** A leader that has just been elected and knows nothing yet. Tell it the members at once, so that it can ask them. */
 export const startCoordinator = (
-  { hasPredecessor, term, timing }: CoordinatorOptions,
+  { hasPredecessor, id, term, timing }: CoordinatorOptions,
   nowMillis: number
 ): CoordinatorState => ({
   term,
+  id,
   timing,
   unreportedAreFreeAtMillis: hasPredecessor ? nowMillis + timing.waitMillis : nowMillis,
   spaces: new Map(),

@@ -21,6 +21,8 @@ export interface CoordinatorOptions {
   readonly timing: ShardTiming
   /** Whether somebody may have coordinated before; false only for term 1 of an election whose state survives restarts. */
   readonly hasPredecessor: boolean
+  /** A name that no other coordinator ever has. Without it, a term that was given out twice goes unnoticed. */
+  readonly id?: string
 }
 
 /** A member of the cluster, whether it runs shards or not. */
@@ -64,6 +66,11 @@ export type CoordinatorEffect =
   | { readonly _tag: "Ask"; readonly to: string; readonly ask: Ask }
   /** Ask the `Planner`, and report its plan as `Planned`; until then no other plan is asked for. When it fails, report an empty plan. */
   | { readonly _tag: "Plan"; readonly space: string; readonly snapshot: ClusterSnapshot }
+  /**
+   * A host obeys another coordinator with this term, which is not below ours. If this node still leads, the election has forgotten that
+   * coordinator: wait until it leads no more, and start anew with a higher term and a predecessor.
+   */
+  | { readonly _tag: "Outranked"; readonly term: number }
   /** Something was dropped, to be counted: a renewal of a host that obeys a higher term; an assignment beyond the last token of a term. */
   | { readonly _tag: "Dropped"; readonly reason: "higherTerm" | "tokensSpent" }
 
@@ -73,6 +80,7 @@ export type PlacementCause = "found" | "first" | MoveCause
 /** The coordinator's memory. Changed in place. Nothing of it outlives the leader: the next one learns it from the hosts. */
 export interface CoordinatorState {
   term: number
+  readonly id?: string | undefined
   readonly timing: ShardTiming
   /** Shards that no host reported belong to nobody from this moment on. */
   readonly unreportedAreFreeAtMillis: number
@@ -91,3 +99,7 @@ export interface CoordinatorTurn {
   readonly nowMillis: number
   readonly effects: Array<CoordinatorEffect>
 }
+
+/** What every message of the coordinator begins with. */
+export const signatureOf = ({ id, term }: CoordinatorState): Ask =>
+  id === undefined ? { term } : { term, by: id }

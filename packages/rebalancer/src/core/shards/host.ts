@@ -4,10 +4,10 @@
  * One event and the time go in, effects come out; the state is changed in place. A shell calls `Tick` at `hostDeadlineMillis` and does what the
  * effects say; it decides nothing.
  */
-import type { HostEffect, HostEvent, HostOptions, HostState, HostTurn } from "./hostState.ts"
+import type { DropReason, HostEffect, HostEvent, HostOptions, HostState, HostTurn } from "./hostState.ts"
 import { endLeases, takeLeases } from "./leaseShards.ts"
 import { stopWork, workEnded, workInterrupted } from "./letGo.ts"
-import type { Answer } from "./messages.ts"
+import type { Answer, Ask } from "./messages.ts"
 import { obeys } from "./newestTerm.ts"
 import { emptyOwnerTable } from "./ownerTable.ts"
 import { renewSoon, renewWhenDue } from "./renewLeases.ts"
@@ -20,6 +20,7 @@ export const startHost = (options: HostOptions, nowMillis: number): HostState =>
   letGo: new Map(),
   owners: emptyOwnerTable(options.space.shards),
   term: 0,
+  termBy: "",
   heard: undefined,
   coordinator: undefined,
   intervalMillis: options.intervalMillis,
@@ -58,9 +59,7 @@ const react = (turn: HostTurn, event: HostEvent): void => {
     case "LeaderKnown":
       return followLeader(turn, event.node)
     case "Asked":
-      if (!obeys(state, event.ask.term)) return drop(turn, "oldTerm")
-      state.coordinator = event.from
-      return renewSoon(turn)
+      return takeAsk(turn, event.from, event.ask)
     case "Answered":
       return takeAnswer(turn, event.answer)
     case "WorkInterrupted":
@@ -86,17 +85,26 @@ const followLeader = (turn: HostTurn, node: string | undefined): void => {
   renewSoon(turn)
 }
 
+const takeAsk = (turn: HostTurn, from: string, { by, term }: Ask): void => {
+  const { state } = turn
+  if (state.options.obeysOnlyLeader === true && from !== state.coordinator) return drop(turn, "notLeader")
+  if (obeys(state, term, by)) state.coordinator = from
+  else drop(turn, "oldTerm")
+  // A leader whose term is too low learns the right one from the renewal.
+  if (from === state.coordinator) renewSoon(turn)
+}
+
 const takeAnswer = (turn: HostTurn, answer: Answer): void => {
   const { effects, state } = turn
   if (answer.run !== state.options.run) return drop(turn, "otherRun")
-  if (!obeys(state, answer.term)) return drop(turn, "oldTerm")
+  if (!obeys(state, answer.term, answer.by)) return drop(turn, "oldTerm")
   if (answer._tag === "Leases") return takeLeases(turn, answer)
   if (JSON.stringify(state.refused) !== JSON.stringify(answer.reason))
     effects.push({ _tag: "Refused", reason: answer.reason })
   state.refused = answer.reason
 }
 
-const drop = ({ effects }: HostTurn, reason: "oldTerm" | "otherRun"): void => {
+const drop = ({ effects }: HostTurn, reason: DropReason): void => {
   effects.push({ _tag: "Dropped", reason })
 }
 

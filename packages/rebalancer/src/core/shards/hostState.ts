@@ -23,6 +23,8 @@ export interface HostOptions {
   readonly intervalMillis: number
   /** How much two clocks may differ in speed, as a part of 1. */
   readonly drift: number
+  /** Whether only the node that `LeaderKnown` named may ask for a renewal. By default any node that asks is taken for the coordinator. */
+  readonly obeysOnlyLeader?: boolean
 }
 
 /**
@@ -60,8 +62,11 @@ export type HostEffect =
   | { readonly _tag: "Stop"; readonly shard: number; readonly token: number; readonly reason: StopReason }
   /** The coordinator does not serve this host; said once for each reason. */
   | { readonly _tag: "Refused"; readonly reason: RefusalReason }
-  /** A message was dropped: of a coordinator that has been replaced, or meant for another run. To be counted. */
-  | { readonly _tag: "Dropped"; readonly reason: "oldTerm" | "otherRun" }
+  /** A message was dropped: of a coordinator that has been replaced or that the election does not name, or meant for another run. To be counted. */
+  | { readonly _tag: "Dropped"; readonly reason: DropReason }
+
+/** Why a host dropped a message. */
+export type DropReason = "oldTerm" | "notLeader" | "otherRun"
 
 /** Why a shard stops here: the coordinator moves it, the lease was not renewed in time, or this process leaves. */
 export type StopReason = "moved" | "leaseRanOut" | "leaving"
@@ -97,6 +102,8 @@ export interface HostState {
   readonly owners: OwnerTable
   /** The highest term heard of; 0 for none. */
   term: number
+  /** The coordinator that gave it out; empty when it did not say. */
+  termBy: string
   /** The newest answer of this term. */
   heard: HeardAnswer | undefined
   /** Whom to send renewals to. */

@@ -44,6 +44,8 @@ export interface Renewal {
   readonly sentAtMillis: number
   /** The highest term that the host has heard of; it obeys no lower one from here on. 0 for none. */
   readonly term: number
+  /** The coordinator that gave out this term, by its `by`; empty when it had none. Undefined from hosts of earlier releases. */
+  readonly termBy?: string
   /** Undefined until a coordinator of this term answered. */
   readonly heard?: HeardAnswer
   /** Shards that run here and that the coordinator of this term may not know of. A shard that is missing here may run all the same. */
@@ -100,6 +102,8 @@ export interface OwnedShards {
 export interface Leases {
   readonly _tag: "Leases"
   readonly term: number
+  /** See `Ask`. */
+  readonly by?: string
   readonly run: string
   /** `sentAtMillis` of the renewal. */
   readonly sentAtMillis: number
@@ -127,6 +131,8 @@ export type RefusalReason =
 export interface Refusal {
   readonly _tag: "Refusal"
   readonly term: number
+  /** See `Ask`. */
+  readonly by?: string
   readonly run: string
   readonly sentAtMillis: number
   readonly reason: RefusalReason
@@ -138,4 +144,6 @@ export type Answer = Leases | Refusal
 /** The coordinator wants a process to renew all its spaces at once; it also tells who coordinates. */
 export interface Ask {
   readonly term: number
+  /** Names the coordinator, because a store that forgets gives a term out twice. Undefined from coordinators of earlier releases. */
+  readonly by?: string
 }

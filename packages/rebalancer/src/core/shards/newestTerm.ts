@@ -2,12 +2,13 @@
 import type { HostState } from "./hostState.ts"
 
 /**
- * Whether a message of this term counts. A higher term than before begins anew: its coordinator has to list the shards, and to be told of them,
+ * Whether a message of this term and coordinator counts. A higher term than before begins anew: its coordinator has to list the shards, and to be told of them,
  * before anything is leased.
  */
-export const obeys = (state: HostState, term: number): boolean => {
-  if (term <= state.term) return term === state.term
+export const obeys = (state: HostState, term: number, by = ""): boolean => {
+  if (term <= state.term) return term === state.term && by === state.termBy
   state.term = term
+  state.termBy = by
   state.heard = undefined
   for (const hosted of state.shards.values()) {
     hosted.isListed = false

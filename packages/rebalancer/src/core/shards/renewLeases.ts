@@ -39,12 +39,13 @@ const writeRenewal = (state: HostState, nowMillis: number): Renewal => {
   const isLong = shards.owned.length + shards.letGo.length > 0
   const loads = isLong ? undefined : nextLoads(state)
   const { capacity, run, space } = state.options
-  const { draining, heard, leaving, term } = state
+  const { draining, heard, leaving, term, termBy } = state
   return {
     space,
     run,
     sentAtMillis: nowMillis,
     term,
+    termBy,
     ...(heard === undefined ? {} : { heard }),
     ...shards,
     table: state.owners.known,
