@@ -35,7 +35,7 @@ const bundle = join(nodeAgent, ".cache/rest")
 const peersProgram = fileURLToPath(new URL("rest/peers.ts", import.meta.url))
 
 /** The promise, with 50 peers. */
-const residentBytesMax = 110e6
+const residentBytesMax = 135e6
 const cpuPercentMax = 1
 
 const peersPerProcess = 25

@@ -6,13 +6,13 @@ import { brokenAtRest } from "../src/restBenchmark.ts"
 const row = { what: "agent", residentBytes: 100e6, heapBytes: 30e6, cpuPercent: 0.5, messagesPerSecond: 100 }
 
 describe("an agent at rest", () => {
-  it("keeps its promise below 110 MB and 1 % of a core", () => {
+  it("keeps its promise below 135 MB and 1 % of a core", () => {
     assert.deepStrictEqual(brokenAtRest([row]), [])
   })
 
   it("breaks it with more memory or more time of the processor, and says how much", () => {
-    assert.deepStrictEqual(brokenAtRest([{ ...row, residentBytes: 120e6, cpuPercent: 1.5 }]), [
-      "agent: 120 MB, less than 110",
+    assert.deepStrictEqual(brokenAtRest([{ ...row, residentBytes: 140e6, cpuPercent: 1.5 }]), [
+      "agent: 140 MB, less than 135",
       "agent: 1.50 % of a core, less than 1"
     ])
   })

@@ -3,12 +3,14 @@
  *
  * No redirect is followed, so that credentials go nowhere but to the node they are for.
  */
-import { type HttpFailure, makeHttpPool } from "@coterie/membership/httpPool"
+import type { HttpFailure } from "@coterie/membership/httpPool"
 import { Duration, Effect, Metric, RcMap, Redacted, type Scope, Semaphore } from "effect"
 
 import { ProtocolViolation, TimedOut, Unavailable } from "../ConsensusGroups.ts"
 import type { GrpcAnswer } from "../core/etcdGrpc.ts"
 import { makeGrpcChannel } from "./grpcChannel.ts"
+import { makeHttpChannel } from "./http/httpChannel.ts"
+import { loadUndici, type Undici } from "./http/loadUndici.ts"
 import type { EngineTls } from "./optionFields.ts"
 
 /** A node's HTTP API. */
@@ -26,6 +28,8 @@ export interface HttpQuestion {
   readonly headers: Readonly<Record<string, string>>
   /** Text over HTTP/1.1; bytes are a gRPC message, over HTTP/2. */
   readonly body?: string | Uint8Array
+  /** A POST that changes nothing. Like a GET, it is sent again when its kept connection was reset. Default false. */
+  readonly isRead?: boolean
   readonly timeout: Duration.Duration
 }
 
@@ -71,8 +75,10 @@ export const makeEngineHttp = (options: EngineHttpOptions): Effect.Effect<Engine
       description: `Requests sent to ${options.engine} nodes, by method and path`,
       incremental: true
     })
+    // Here, so that loading counts against no request's deadline.
+    const undici = yield* loadUndici
     const lines = yield* RcMap.make({
-      lookup: (key: LineKey) => openLine(key, options.responseBytesMax),
+      lookup: (key: LineKey) => openLine(undici, key, options.responseBytesMax),
       idleTimeToLive: "5 minutes",
       capacity: linesMax
     })
@@ -134,20 +140,21 @@ interface Line {
 }
 
 const openLine = Effect.fnUntraced(function* (
+  undici: Undici,
   key: LineKey,
   answerBytesMax: number
 ): Effect.fn.Return<Line, never, Scope.Scope> {
   const tls = key.tls && connectOptions(key.tls)
-  const origin = new URL(key.origin)
-  const overHttp = yield* makeHttpPool({ connections: key.purpose === "time" ? 1 : 4, tls })
+  const connections = key.purpose === "time" ? 1 : 4
+  const overHttp = yield* makeHttpChannel(undici, { origin: key.origin, tls, connections, answerBytesMax })
   const overGrpc = yield* makeGrpcChannel(key.origin, tls)
   return {
     turn: Semaphore.makeUnsafe(1),
-    exchange: ({ body, headers, method, path, query }) => {
-      const request = { path: query === undefined ? path : `${path}?${query}`, headers, answerBytesMax }
+    exchange: ({ body, headers, method, isRead = method === "GET", path, query }) => {
+      const request = { path: query === undefined ? path : `${path}?${query}`, headers }
       return typeof body === "object"
-        ? Effect.map(overGrpc({ ...request, body }), (reply) => ({ ...reply, body: "" }))
-        : overHttp({ ...request, origin, method, body })
+        ? Effect.map(overGrpc({ ...request, body, answerBytesMax }), (reply) => ({ ...reply, body: "" }))
+        : overHttp({ ...request, method, body, isRead })
     }
   }
 })

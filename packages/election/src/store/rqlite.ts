@@ -68,6 +68,7 @@ const makeSql = Effect.fnUntraced(function* ({ auth, timeout, tls, urls }: typeo
               ...(auth === undefined ? {} : { authorization: `Basic ${basicToken(auth)}` })
             },
             body: JSON.stringify([[sql, ...parameters]]),
+            isRead: path === "/db/query",
             timeout
           }
         )

@@ -130,6 +130,7 @@ const question = (
     ...(needsLeader === true ? { "grpc-metadata-hasleader": "true" } : {})
   },
   body: JSON.stringify(body),
+  isRead: /\/(authenticate|list|range|status)$/.test(path),
   timeout
 })
 

@@ -1,0 +1,17 @@
+/** undici, loaded on demand: it costs a process about 20 MB, which only users of an engine's HTTP API should pay. */
+import { Effect } from "effect"
+import type * as Module from "undici"
+
+/** The module. */
+export type Undici = typeof Module
+
+/** Where Node's `fetch`, and undici before version 8, keep their dispatcher. */
+const fetchDispatcher = Symbol.for("undici.globalDispatcher.1")
+
+/** Loads undici. Loading replaces the dispatcher of `fetch`, so one that the program has set, such as its proxy, is put back. */
+export const loadUndici: Effect.Effect<Undici> = Effect.promise(async () => {
+  const before: unknown = Reflect.get(globalThis, fetchDispatcher)
+  const undici = await import("undici")
+  if (before !== undefined) Reflect.set(globalThis, fetchDispatcher, before)
+  return undici
+})
