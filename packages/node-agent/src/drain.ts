@@ -6,7 +6,7 @@ import { AgentBlocks } from "./AgentBlocks.ts"
 import { hasVote } from "./config/voters.ts"
 import { type Evacuation, finishEvacuation } from "./evacuation.ts"
 import { type DrainActions, Health } from "./Health.ts"
-import { isDraining, memberLabels } from "./memberLabels.ts"
+import { drainingLabel, isDraining, setLabel } from "./memberLabels.ts"
 
 /**
  * What a drain does besides turning readiness to 503: the other members are told, and the engine's leadership is handed over. The agents' own is
@@ -28,8 +28,8 @@ export const drainActions = (neighbours: Neighbours, evacuation: Evacuation): Dr
 type Neighbours = Pick<AgentBlocks["Service"], "config" | "membership">
 
 /** So that nobody hands leadership to a node that withdraws. */
-const tellOthers = ({ config, membership }: Neighbours, isDraining: boolean) =>
-  Effect.ignore(membership.setMetadata(memberLabels(config, isDraining)))
+const tellOthers = ({ membership }: Neighbours, isDraining: boolean) =>
+  setLabel(membership, drainingLabel, isDraining ? "yes" : undefined)
 
 /** Nobody is left to lead when all others withdraw too: then a resignation would only be followed by the next. */
 const giveUpLeadership = Effect.fnUntraced(function* (

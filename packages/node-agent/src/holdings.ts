@@ -3,7 +3,8 @@ import { Effect } from "effect"
 
 import type { AgentBlocks } from "./AgentBlocks.ts"
 import type { Holding } from "./api/steeringResponses.ts"
-import { shardsDrainedBy } from "./balance/core/shardDrains.ts"
+import type { Drains } from "./balance/core/shardDrains.ts"
+import { slotHoldings } from "./balance/slotHoldings.ts"
 import { besideOf } from "./core/planNodes.ts"
 import { handsOver } from "./evacuation.ts"
 
@@ -12,6 +13,7 @@ type Blocks = AgentBlocks["Service"]
 /** What sits on a member, as far as this agent sees. Only about its own node it says why something stays. */
 export const holdingsOf = Effect.fnUntraced(function* (
   blocks: Blocks,
+  drains: Drains,
   member: string
 ): Effect.fn.Return<ReadonlyArray<Holding>> {
   const { election } = blocks
@@ -19,7 +21,7 @@ export const holdingsOf = Effect.fnUntraced(function* (
   return [
     ...(isLeader ? [{ kind: "leadership", name: "agents" } as const] : []),
     ...(yield* groupsLedBeside(blocks, member)),
-    ...(yield* slotsBeside(blocks, member)),
+    ...(yield* slotHoldings(blocks, drains, member)),
     ...(yield* shardsOn(blocks, member))
   ]
 })
@@ -46,16 +48,6 @@ const groupsLedBeside = Effect.fnUntraced(function* (
 
 const byHand =
   "this agent hands nothing over (locality.mode, locality.policy): coterie leader GROUP --transfer NODE does"
-
-const slotsBeside = Effect.fnUntraced(function* ({ balance, membership }: Blocks, member: string) {
-  if (balance === undefined) return []
-  const members = yield* membership.members
-  const shards = yield* Effect.orElseSucceed(balance.shards, () => [])
-  const slots = shardsDrainedBy({ shards, members }, member).reduce((sum, shard) => sum + shard.slots, 0)
-  const stays =
-    balance.mode === "act" ? {} : { stays: "rebalancer.mode is advise: coterie rebalance apply moves them" }
-  return slots === 0 ? [] : [{ kind: "slots", name: String(slots), count: slots, ...stays } as const]
-})
 
 /** Shards that a member's own process runs, by name. */
 const shardsOn = Effect.fnUntraced(function* ({ shards }: Blocks, member: string) {

@@ -4,6 +4,7 @@ import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Stream } from "effect"
 
 import type { AgentBlocks } from "./AgentBlocks.ts"
+import { type ClusterHealth, clusterHealth } from "./balance/clusterHealth.ts"
 import { hasVote } from "./config/voters.ts"
 import type { Verdict } from "./core/store/troubleNews.ts"
 import { judge, type NoLeader, type Situation } from "./core/store/verdict.ts"
@@ -14,7 +15,7 @@ type Blocks = AgentBlocks["Service"]
 
 /** The troubles, the worst first; empty when all is well. */
 export const findTroubles = Effect.fn("findTroubles")(function* (blocks: Blocks) {
-  const { troubles } = yield* verdictOn(blocks, yield* situationOf(blocks))
+  const { troubles } = yield* verdictOn(blocks, yield* situationOf(blocks), yield* clusterHealth(blocks))
   return troubles.map(({ sentence }) => sentence)
 })
 
@@ -22,11 +23,19 @@ export const findTroubles = Effect.fn("findTroubles")(function* (blocks: Blocks)
 export const situationOf = ({ store }: Pick<Blocks, "store">): Effect.Effect<Situation> =>
   store?.situation ?? Effect.succeed({ sights: [], groups: [], gone: [] })
 
-/** The verdict, if the store is in this situation. */
-export const verdictOn = Effect.fnUntraced(function* (blocks: Blocks, situation: Situation) {
-  const slots = yield* blocks.balance?.trouble ?? Effect.undefined
+/** The verdict, if the store is in this situation and the Valkey Cluster in this health. */
+export const verdictOn = Effect.fnUntraced(function* (
+  blocks: Blocks,
+  situation: Situation,
+  valkey: ClusterHealth | undefined
+) {
+  // That no slots move during an outage would only repeat it.
+  const slots = valkey?.hasOutage === true ? undefined : yield* blocks.balance?.trouble ?? Effect.undefined
   const { faults, troubles } = judge(situation, yield* noLeader(blocks, situation))
-  const ofSlots = slots === undefined ? [] : [{ sentence: `valkey: ${slots}`, faults: [] }]
+  const ofSlots = [...(valkey?.problems ?? []), ...(slots === undefined ? [] : [slots])].map((sentence) => ({
+    sentence: `valkey: ${sentence}`,
+    faults: []
+  }))
   return { faults, troubles: [...troubles, ...ofSlots] } satisfies Verdict
 })
 

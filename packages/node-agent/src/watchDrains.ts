@@ -1,9 +1,11 @@
 /** How drains get on: what is left on drained nodes, and how long that takes. */
 import { monotonicMillis } from "@coterie/membership"
-import { Duration, Effect, Metric, Option, Stream } from "effect"
+import { Duration, Effect, Metric, Stream } from "effect"
 
 import type { AgentBlocks } from "./AgentBlocks.ts"
 import type { Holding } from "./api/steeringResponses.ts"
+import { decidedAsHeard, type Steering } from "./api/whoDrains.ts"
+import { recordDrains } from "./balance/recordDrains.ts"
 import { etaMillis, notePace, type Pace } from "./core/pace.ts"
 import { holdingsOf } from "./holdings.ts"
 
@@ -21,6 +23,7 @@ export const makeDrainPaces = (): DrainPaces => {
   return {
     note: (node, holds) =>
       Effect.map(monotonicMillis, (now) => {
+        if (hasUnknownSlots(holds)) return undefined
         const counts = countByKind(holds)
         const before = paces.get(node) ?? new Map<string, Pace>()
         const kinds = new Set([...before.keys(), ...counts.keys()])
@@ -35,6 +38,9 @@ export const makeDrainPaces = (): DrainPaces => {
   }
 }
 
+const hasUnknownSlots = (holds: ReadonlyArray<Holding>): boolean =>
+  holds.some(({ count, kind }) => kind === "slots" && count === undefined)
+
 const countByKind = (holds: ReadonlyArray<Holding>): ReadonlyMap<string, number> => {
   const counts = new Map<string, number>()
   for (const { count = 1, kind } of holds) counts.set(kind, (counts.get(kind) ?? 0) + count)
@@ -43,12 +49,12 @@ const countByKind = (holds: ReadonlyArray<Holding>): ReadonlyMap<string, number>
 
 /** The drained nodes that still have slots of a Valkey Cluster. */
 export const slotDrains = Effect.fnUntraced(function* (blocks: Blocks) {
-  const decided = Option.getOrUndefined(yield* Stream.runHead(blocks.decisions?.changes ?? Stream.empty))
-  const drains = yield* Effect.forEach(decided?.drained ?? [], (node) =>
+  const decided = yield* decidedAsHeard(blocks)
+  const drains = yield* Effect.forEach(decided.drained, (node) =>
     Effect.gen(function* () {
-      const holds = yield* holdingsOf(blocks, node)
+      const holds = yield* holdingsOf(blocks, decided, node)
       const etaMs = yield* blocks.drains?.note(node, holds) ?? Effect.undefined
-      return { node, slots: countByKind(holds).get("slots") ?? 0, etaMs }
+      return { node, slots: hasUnknownSlots(holds) ? 0 : (countByKind(holds).get("slots") ?? 0), etaMs }
     })
   )
   return drains.filter(({ slots }) => slots > 0)
@@ -74,23 +80,28 @@ export const watchDrains = Effect.fnUntraced(function* (blocks: Blocks) {
   const follow = (nodes: ReadonlyArray<string>) =>
     Effect.gen(function* () {
       const isLeader = yield* election.isLeader
+      const coversServers = yield* recordDrains(blocks, isLeader)
       const left = yield* Effect.forEach(nodes, (node) =>
         isLeader ? reportDrain(blocks, node) : Effect.as(forgetDrain(node), 0)
       )
-      yield* Effect.sleep(left.some((count) => count > 0) ? lookInterval : restInterval)
+      yield* Effect.sleep(coversServers || left.some((count) => count > 0) ? lookInterval : restInterval)
     }).pipe(Effect.forever, Effect.ensuring(Effect.forEach(nodes, forgetDrain)))
   yield* decisions.changes.pipe(
+    Stream.changesWith((one, other) => drainsIn(one) === drainsIn(other)),
     Stream.map(({ drained }) => drained),
-    Stream.changesWith((one, other) => one.join() === other.join()),
     Stream.switchMap((nodes) => Stream.fromEffect(nodes.length === 0 ? Effect.void : follow(nodes))),
     Stream.runDrain,
     Effect.forkScoped
   )
 })
 
+const drainsIn = ({ drained, drainedServers }: Steering): string => JSON.stringify([drained, drainedServers])
+
 /** Returns how much is left. */
 const reportDrain = Effect.fnUntraced(function* (blocks: Blocks, node: string) {
-  const holds = yield* holdingsOf(blocks, node)
+  const holds = yield* holdingsOf(blocks, yield* decidedAsHeard(blocks), node)
+  // Slots that cannot be counted now must not read as none, so the gauges keep their values.
+  if (hasUnknownSlots(holds)) return holds.length
   const counts = countByKind(holds)
   for (const kind of kinds)
     yield* Metric.update(Metric.withAttributes(remaining, { node, kind }), counts.get(kind) ?? 0)

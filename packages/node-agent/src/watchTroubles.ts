@@ -2,6 +2,7 @@
 import { Duration, Effect, Metric, Option } from "effect"
 
 import type { AgentBlocks } from "./AgentBlocks.ts"
+import { type ClusterHealth, clusterHealth } from "./balance/clusterHealth.ts"
 import { lastLeaders, leaderChanges, leaderNews, leadersOf } from "./core/store/leaderNews.ts"
 import { noteVerdict, noTroubles } from "./core/store/troubleNews.ts"
 import type { Situation } from "./core/store/verdict.ts"
@@ -24,7 +25,8 @@ export const watchTroubles = Effect.fnUntraced(function* (blocks: Blocks) {
   const lookAndRest = Effect.gen(function* () {
     // A kept sight cannot confirm a trouble: the hint that ends it may be on its way.
     const situation = yield* hasNewTrouble ? store.fresh : store.known
-    hasNewTrouble = yield* tellTroubles(situation)
+    const valkey = yield* clusterHealth(blocks, hasNewTrouble ? "survey" : "recentSurvey")
+    hasNewTrouble = yield* tellTroubles(situation, valkey)
     yield* tellLeaders(situation)
 
     const size = {
@@ -47,10 +49,10 @@ const troubles = Metric.gauge("troubles", {
 const makeTellTroubles = (blocks: Blocks) => {
   const { events } = blocks
   let memory = noTroubles
-  return Effect.fnUntraced(function* (situation: Situation) {
+  return Effect.fnUntraced(function* (situation: Situation, valkey: ClusterHealth | undefined) {
     const [next, { began, count, ended, isUnconfirmed }] = noteVerdict(
       memory,
-      yield* verdictOn(blocks, situation)
+      yield* verdictOn(blocks, situation, valkey)
     )
     memory = next
     for (const trouble of began) {

@@ -14,6 +14,7 @@ import {
 } from "./balanceReports.ts"
 import { jsonAnswer } from "./jsonAnswer.ts"
 import { listOf } from "./listOf.ts"
+import { pinNotes, primaryNamed } from "./slotSteering.ts"
 
 /** Answers the group `balance` of the API. */
 export const balanceHandlers = HttpApiBuilder.group(AgentApi, "balance", (handlers) =>
@@ -23,11 +24,16 @@ export const balanceHandlers = HttpApiBuilder.group(AgentApi, "balance", (handle
       Effect.map(Effect.provideService(report, AgentBlocks, blocks), (found) => jsonAnswer(found, status))
     return handlers.handleAll({
       balance: ({ query }) => answer(balanceReport(listOf(query.if))),
-      explainSlot: ({ query }) => answer(explainSlotReport(query.slot)),
-      explainNode: ({ query }) => answer(explainNodeReport(query.node)),
+      explainSlot: ({ query }) => answer(explainPinnedSlot(query.slot)),
+      explainNode: ({ query }) => answer(Effect.flatMap(primaryNamed(blocks, query.node), explainNodeReport)),
       balanceRun: () => answer(balanceRunReport),
       applyBalance: ({ payload }) => answer(applyBalance(payload.plan), 202),
       stopBalance: () => answer(stopBalance)
     })
   })
 )
+
+const explainPinnedSlot = Effect.fnUntraced(function* (slot: number) {
+  const report = yield* explainSlotReport(slot)
+  return { ...report, sentences: [...report.sentences, ...(yield* pinNotes(yield* AgentBlocks, slot))] }
+})

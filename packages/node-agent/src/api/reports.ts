@@ -6,6 +6,7 @@ import { monotonicMillis, type Swim } from "@coterie/membership"
 import { DateTime, Duration, Effect, Result } from "effect"
 
 import { AgentBlocks } from "../AgentBlocks.ts"
+import { serverLabel } from "../balance/core/serverNames.ts"
 import type { EventLog } from "../EventLog.ts"
 import { drainingLabel, versionLabel } from "../memberLabels.ts"
 import { quorumNow } from "../quorumNow.ts"
@@ -25,7 +26,13 @@ export const membersReport = Effect.gen(function* () {
   const members = yield* Effect.forEach(
     yield* membership.members,
     Effect.fnUntraced(function* ({ address, id, metadata, sinceMillis, state }) {
-      const { zone, [versionLabel]: version, [drainingLabel]: draining, ...tags } = metadata
+      const {
+        zone,
+        [versionLabel]: version,
+        [drainingLabel]: draining,
+        [serverLabel]: _server,
+        ...tags
+      } = metadata
       const self = id === membership.self
       const sinceMs = Math.max(0, Math.round(now - sinceMillis))
       const reach = yield* reachability.reach(id)

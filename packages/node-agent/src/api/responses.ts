@@ -249,6 +249,8 @@ export const StatusReport = Schema.Struct({
   uptimeMs: Schema.Finite,
   /** What is wrong, one sentence each. */
   problems: Schema.Array(Schema.String),
+  /** What is worth knowing though nothing is wrong, one sentence each; so far only about a Valkey Cluster. */
+  notes: Schema.optional(Schema.Array(Schema.String)),
   membership: Schema.Struct({ mode: Schema.String, alive: Count, suspect: Count, dead: Count, left: Count }),
   election: Schema.optional(
     Schema.Struct({
@@ -266,6 +268,20 @@ export const StatusReport = Schema.Struct({
       ledHere: Count,
       leaderless: Count,
       unreadable: Count
+    })
+  ),
+  /** The Valkey Cluster; absent while no server answers. */
+  valkey: Schema.optional(
+    Schema.Struct({
+      primaries: Count,
+      replicas: Count,
+      /** Servers that do not answer. */
+      down: Count,
+      /** Slots that have an owner. */
+      slots: Count,
+      /** Memory in use on the primaries that answer. */
+      usedBytes: Schema.Finite,
+      zones: Schema.Array(Schema.String)
     })
   ),
   locality: Schema.optional(

@@ -3,6 +3,7 @@ import type { Member, MemberState } from "@coterie/membership"
 import { DateTime, Duration, Effect, Option, Stream } from "effect"
 
 import { AgentBlocks } from "../AgentBlocks.ts"
+import { clusterHealth } from "../balance/clusterHealth.ts"
 import { hasTrouble } from "../core/store/replicaHealth.ts"
 import { Health } from "../Health.ts"
 import { quorumNow } from "../quorumNow.ts"
@@ -10,6 +11,7 @@ import { situationOf, verdictOn } from "../troubles.ts"
 import { version } from "../version.ts"
 import type { GroupsReport, StatusReport } from "./responses.ts"
 import { asOfSights } from "./storeReport.ts"
+import { valkeySummary } from "./valkeyReport.ts"
 
 /** The agent at a glance; `readGroups` gives a recent reading of the engine's groups. */
 export const statusReport = Effect.fnUntraced(function* (
@@ -17,11 +19,13 @@ export const statusReport = Effect.fnUntraced(function* (
 ) {
   const blocks = yield* AgentBlocks
   const { config, locality, membership, store } = blocks
-  const [groups, kept] = yield* Effect.all([readGroups, situationOf(blocks)], { concurrency: 2 })
+  const [groups, kept, valkey] = yield* Effect.all([readGroups, situationOf(blocks), clusterHealth(blocks)], {
+    concurrency: 3
+  })
   // The kept situation may be from just before the engine failed. The verdict must not miss what this very answer has seen.
   const isOutdated = hasFailed(groups) && kept.sights.slice(0, 1).every((own) => !hasTrouble(own))
   const situation = isOutdated && store !== undefined ? yield* store.lookAgain : kept
-  const problems = (yield* verdictOn(blocks, situation)).troubles.map(({ sentence }) => sentence)
+  const problems = (yield* verdictOn(blocks, situation, valkey)).troubles.map(({ sentence }) => sentence)
   const health = yield* Health
   const members = yield* membership.members
   const election = yield* electionReport
@@ -34,9 +38,11 @@ export const statusReport = Effect.fnUntraced(function* (
     asOf: yield* asOfSights(situation.sights),
     uptimeMs: Duration.toMillis(yield* health.uptime),
     problems,
+    notes: valkey?.notes.map((sentence) => `valkey: ${sentence}`),
     membership: { mode: config.membership.mode, ...countStates(members) },
     election,
     backend: backendReport(groups),
+    valkey: valkey && valkeySummary(valkey.table),
     locality: locality && {
       mode: locality.options.mode,
       policy: locality.options.policy,

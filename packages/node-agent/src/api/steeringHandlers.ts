@@ -5,9 +5,10 @@ import { Clock, DateTime, Effect } from "effect"
 import { HttpApiBuilder } from "effect/http-api"
 
 import { AgentBlocks } from "../AgentBlocks.ts"
+import { serversNamed } from "../balance/core/serverNames.ts"
 import { arePeersProven } from "../config/peerTrust.ts"
 import { listed } from "../core/listed.ts"
-import { pinOf } from "../core/store/keptLeaders.ts"
+import { pinOf, pinOfSlot } from "../core/store/keptLeaders.ts"
 import { describeDecision } from "../describeDecision.ts"
 import { Health } from "../Health.ts"
 import { holdingsOf } from "../holdings.ts"
@@ -17,10 +18,11 @@ import { decide, decisionsOf, unavailable } from "./decide.ts"
 import { forwardTo } from "./forward.ts"
 import { jsonAnswer } from "./jsonAnswer.ts"
 import { isPinned, mayPin } from "./pins.ts"
-import { NotThere } from "./problems.ts"
+import { BalanceRefused, NotThere } from "./problems.ts"
 import { asOf } from "./reports.ts"
+import { drainOutlook, slotPin } from "./slotSteering.ts"
 import type { NodeDrainReport, SteeringReport } from "./steeringResponses.ts"
-import { drainedAsHeard } from "./whoDrains.ts"
+import { decidedAsHeard, decidedNow, drainedAsHeard } from "./whoDrains.ts"
 
 type Blocks = AgentBlocks["Service"]
 
@@ -50,7 +52,7 @@ export const steeringHandlers = HttpApiBuilder.group(AgentApi, "steering", (hand
         yield* memberOf(blocks, id)
         // A node can always be drained by its own agent, though not over restarts.
         const isLocal = id === self && blocks.decisions === undefined
-        const decided = isLocal ? undefined : yield* decide(blocks, { _tag: "drain", node: id })
+        const decided = isLocal ? undefined : yield* orderDrain(blocks, id)
         if (isLocal) yield* health.drain
         return jsonAnswer(yield* drainReport(blocks, id, decided), 202)
       }),
@@ -73,6 +75,12 @@ export const steeringHandlers = HttpApiBuilder.group(AgentApi, "steering", (hand
         yield* isPinned(blocks, params)
         return yield* steered({ _tag: "unpin", ...params })
       }),
+      pinSlot: ({ params: { slot }, payload: { node } }) =>
+        Effect.flatMap(slotPin(blocks, slot, node), (pin) => steered({ _tag: "pin", ...pin })),
+      unpinSlot: Effect.fnUntraced(function* ({ params: { slot } }) {
+        yield* isPinned(blocks, pinOfSlot(slot))
+        return yield* steered({ _tag: "unpin", ...pinOfSlot(slot) })
+      }),
       unpinGroup: Effect.fnUntraced(function* ({ params: { group } }) {
         yield* isPinned(blocks, pinOf(group))
         return yield* steered({ _tag: "unpin", ...pinOf(group) })
@@ -81,7 +89,19 @@ export const steeringHandlers = HttpApiBuilder.group(AgentApi, "steering", (hand
   })
 )
 
-/** The member; undefined for a primary of the Valkey Cluster, which can be drained by its address. */
+/** Fails with `BalanceRefused` when the node's slots cannot leave. */
+const orderDrain = Effect.fnUntraced(function* (blocks: Blocks, node: string) {
+  const { refusal, servers } = yield* drainOutlook(blocks, yield* drainsAt(blocks), node)
+  if (refusal !== undefined)
+    return yield* new BalanceRefused({ detail: `${node} cannot be drained: ${refusal}` })
+  return yield* decide(blocks, { _tag: "drain", node, ...(servers === undefined ? {} : { servers }) })
+})
+
+/** Which slots a drain covers may have been decided a moment ago, at another agent. */
+const drainsAt = (blocks: Blocks) =>
+  blocks.balance === undefined ? decidedAsHeard(blocks) : decidedNow(blocks)
+
+/** The member; undefined for a server of the Valkey Cluster, which can be drained by its address. */
 const memberOf = Effect.fnUntraced(function* (blocks: Blocks, id: string) {
   const { balance, membership } = blocks
   const members = yield* membership.members
@@ -96,9 +116,10 @@ const memberOf = Effect.fnUntraced(function* (blocks: Blocks, id: string) {
           balance.shards,
           ({ message }) => new NotThere({ detail: `${id} is no member, and ${message}` })
         )
-  if (shards.some(({ primary }) => primary === id)) return undefined
+  if (serversNamed({ shards, members }, id).length > 0) return undefined
+  const servers = balance === undefined ? "" : ", and coterie store lists the addresses of the servers"
   const names = members.map((known) => known.id).toSorted()
-  return yield* new NotThere({ detail: `${id} is no member; there are ${listed(names)}` })
+  return yield* new NotThere({ detail: `${id} is no member; there are ${listed(names)}${servers}` })
 })
 
 const hasLivingAgent = (member: Member | undefined): member is Member =>
@@ -107,10 +128,11 @@ const hasLivingAgent = (member: Member | undefined): member is Member =>
 /** With `decided` as of now, or as this node has heard. */
 const drainReport = Effect.fnUntraced(function* (blocks: Blocks, id: string, decided?: Decided) {
   const { config, membership } = blocks
-  const drained = decided?.drained ?? (yield* drainedAsHeard(blocks))
+  const drains = decided ?? (yield* drainsAt(blocks))
   const member = (yield* membership.members).find((known) => known.id === id)
-  const holds = yield* holdingsOf(blocks, id)
-  const isDrained = drained.includes(id)
+  const holds = yield* holdingsOf(blocks, drains, id)
+  const { notes, refusal } = yield* drainOutlook(blocks, drains, id)
+  const isDrained = drains.drained.includes(id)
   return {
     schema: "node-drain/v1",
     node: config.node.id,
@@ -120,7 +142,9 @@ const drainReport = Effect.fnUntraced(function* (blocks: Blocks, id: string, dec
     // Only agents say so themselves.
     draining: hasLivingAgent(member) ? isDraining(member) : isDrained,
     holds,
-    etaMs: isDrained ? yield* blocks.drains?.note(id, holds) ?? Effect.undefined : undefined
+    etaMs: isDrained ? yield* blocks.drains?.note(id, holds) ?? Effect.undefined : undefined,
+    refusal,
+    notes
   } satisfies NodeDrainReport
 })
 

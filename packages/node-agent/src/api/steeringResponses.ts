@@ -7,7 +7,7 @@ const Holding = Schema.Struct({
   kind: Schema.Literals(["leadership", "group", "slots", "shards"]),
   /** Its name; how many slots; how many shards of which name. */
   name: Schema.String,
-  /** How many slots or shards; absent for what is one. */
+  /** How many slots or shards; absent for what is one, and for slots that cannot be counted now. */
   count: Schema.optional(Schema.Natural),
   /** Why it stays though the node drains, and what to do. */
   stays: Schema.optional(Schema.String)
@@ -28,7 +28,11 @@ export const NodeDrainReport = Schema.Struct({
   draining: Schema.Boolean,
   holds: Schema.Array(Holding),
   /** How long it takes until the node is empty, at the pace so far; absent until something has left. */
-  etaMs: Schema.optional(Schema.Finite)
+  etaMs: Schema.optional(Schema.Finite),
+  /** Why a drain would be refused, and what to do. */
+  refusal: Schema.optional(Schema.String),
+  /** What a drain leads to in a Valkey Cluster, one sentence each. */
+  notes: Schema.optional(Schema.Array(Schema.String))
 })
 /** Whether a node is drained, and what is still there. */
 export type NodeDrainReport = typeof NodeDrainReport.Type

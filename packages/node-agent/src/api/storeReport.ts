@@ -3,6 +3,8 @@ import { monotonicMillis } from "@coterie/membership"
 import { DateTime, Effect } from "effect"
 
 import { AgentBlocks } from "../AgentBlocks.ts"
+import { clusterHealth } from "../balance/clusterHealth.ts"
+import { serverLabel } from "../balance/core/serverNames.ts"
 import { besideOf } from "../core/planNodes.ts"
 import { countVoters } from "../core/store/groupVerdict.ts"
 import type { GroupView, ReplicaView } from "../core/store/storeView.ts"
@@ -11,21 +13,42 @@ import { isDraining } from "../memberLabels.ts"
 import type { AgentSight } from "../store/StoreSight.ts"
 import { NotThere } from "./problems.ts"
 import type { HistoryReport, StoreReplica, StoreReport } from "./storeResponses.ts"
+import { shardReport } from "./valkeyReport.ts"
 import { drainedAsHeard } from "./whoDrains.ts"
 
 /** Every group and replica. Fails with `NotThere` when this agent looks after no engine and no other does. */
 export const storeReport = Effect.gen(function* () {
-  const { config, store } = yield* AgentBlocks
+  const blocks = yield* AgentBlocks
+  const { config, store } = blocks
+  const valkey = yield* clusterHealth(blocks)
   const { groups, sights } = yield* store?.situation ?? Effect.succeed({ groups: [], sights: [] })
-  if (groups.length === 0 && sights.every(({ trouble }) => trouble === undefined))
-    return yield* new NotThere({ detail: "no agent looks after an engine; set backend.kind" })
+  if (valkey === undefined && groups.length === 0 && sights.every(({ trouble }) => trouble === undefined))
+    return yield* noEngine
   const drains = yield* drainingReplicas
   return {
     schema: "store/v1",
     node: config.node.id,
     asOf: yield* asOfSights(sights),
-    groups: groups.map((view) => groupReport(view, drains))
+    groups: groups.map((view) => groupReport(view, drains)),
+    valkey: valkey && {
+      shards: valkey.table.map(shardReport),
+      problems: valkey.problems,
+      notes: valkey.notes
+    }
   } satisfies StoreReport
+})
+
+const noEngine = Effect.gen(function* () {
+  const { membership } = yield* AgentBlocks
+  const other = (yield* membership.members).find(
+    ({ metadata, state }) => state === "alive" && serverLabel in metadata
+  )
+  return yield* new NotThere({
+    detail:
+      other === undefined
+        ? "no agent looks after an engine; set backend.kind"
+        : `${membership.self} has no backend; ask an agent of the Valkey Cluster, such as ${other.id}`
+  })
 })
 
 /** Tells whether a replica's node drains: as its agent says, or as operators decided, which also holds while the agent is gone. */

@@ -1,4 +1,5 @@
 /** Who drains, for a hand-over that may follow `drain` or `undrain` at once. */
+import type { Decided } from "@coterie/rebalancer"
 import { Duration, Effect, Option, Schedule, Stream } from "effect"
 
 import type { AgentBlocks } from "../AgentBlocks.ts"
@@ -13,21 +14,27 @@ const readTimeout = Duration.seconds(1)
 const hearingBeats = 4
 const hearingMax = Duration.seconds(8)
 
-/** The drained nodes, as far as this node has heard. */
-export const drainedAsHeard = ({ decisions }: Blocks): Effect.Effect<ReadonlyArray<string>> =>
+/** The drains and pins among what operators decided. */
+export type Steering = Pick<Decided, "drained" | "drainedServers" | "pins">
+
+/** The drains and pins, as far as this node has heard. */
+export const decidedAsHeard = ({ decisions }: Pick<Blocks, "decisions">): Effect.Effect<Steering> =>
   Effect.map(
     Stream.runHead(decisions?.changes ?? Stream.empty),
-    Option.match({ onNone: () => [], onSome: ({ drained }) => drained })
+    Option.getOrElse(() => ({ drained: [], pins: [] }))
   )
 
-/** The drained nodes by the word of the agents' leader, which knows of every confirmed decision. */
-const drainedNow = (blocks: Blocks): Effect.Effect<ReadonlyArray<string>> =>
+/** The drained nodes, as far as this node has heard. */
+export const drainedAsHeard = (blocks: Blocks): Effect.Effect<ReadonlyArray<string>> =>
+  Effect.map(decidedAsHeard(blocks), ({ drained }) => drained)
+
+/** The drains and pins by the word of the agents' leader, which knows of every confirmed decision; without its answer, as heard. */
+export const decidedNow = (blocks: Blocks): Effect.Effect<Steering> =>
   blocks.decisions === undefined
-    ? Effect.succeed([])
+    ? decidedAsHeard(blocks)
     : blocks.decisions.read.pipe(
         Effect.timeout(readTimeout),
-        Effect.map(({ drained }) => drained),
-        Effect.catch(() => drainedAsHeard(blocks))
+        Effect.catch(() => decidedAsHeard(blocks))
       )
 
 /**
@@ -38,7 +45,7 @@ export const whoDrains = Effect.fnUntraced(function* (
   blocks: Blocks,
   targetDrains: (members: ReadonlyArray<Neighbour>) => boolean
 ) {
-  const drained = yield* drainedNow(blocks)
+  const { drained } = yield* decidedNow(blocks)
   const members = (byOwnWord: boolean) =>
     Effect.map(blocks.membership.members, (all) =>
       all.map((member): Neighbour => ({

@@ -2,12 +2,13 @@
 import type { Election } from "@coterie/election"
 import type { Membership } from "@coterie/membership"
 import type { ClusterSnapshot, Decisions, ExplainedPlan, PlacementUnavailable } from "@coterie/rebalancer"
-import type { ValkeyCluster, ValkeyServers } from "@coterie/rebalancer/engine/valkey"
+import type { ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { Data, type Effect } from "effect"
 
 import type { AgentConfig } from "../AgentConfig.ts"
 import type { UnreadableEdit } from "../core/clusterEdit.ts"
 import type { EventLog } from "../EventLog.ts"
+import type { ServerWatch } from "./watchServers.ts"
 
 /** What the balance needs from the agent. */
 export interface BalanceSurroundings {
@@ -49,8 +50,8 @@ export interface SlotBalance {
   readonly mode: "advise" | "act"
   /** The primaries with their replicas, and how many slots each has. */
   readonly shards: ValkeyCluster["Service"]["shards"]
-  /** Asks single servers about themselves. */
-  readonly servers?: ValkeyServers["Service"]
+  /** What the servers say about themselves. */
+  readonly servers?: ServerWatch
   /** Why slots cannot be moved now, in one sentence with what to do; undefined when they can. */
   readonly obstacle: Effect.Effect<string | undefined>
   /** What keeps this node from planning, as of its last look; undefined when nothing does, and on nodes that do not plan. */

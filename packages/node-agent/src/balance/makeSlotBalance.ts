@@ -1,7 +1,7 @@
 /** Builds the balance of a Valkey Cluster: the engine, its plans, the runs that operators start, and the duty of the elected node. */
 import { campaign, Election } from "@coterie/election"
 import { MigrationDispatcher, Placement } from "@coterie/rebalancer"
-import { layerValkey, ValkeyCluster, ValkeyServers } from "@coterie/rebalancer/engine/valkey"
+import { layerValkey, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { Context, Effect, Layer } from "effect"
 
 import { AgentFailed } from "../AgentFailed.ts"
@@ -13,6 +13,7 @@ import { type BalanceSurroundings, RunRefused, type SlotBalance } from "./SlotBa
 import { makeSlotPlans } from "./slotPlans.ts"
 import { makeSlotRuns } from "./slotRuns.ts"
 import { valkeyOptions } from "./valkeyOptions.ts"
+import { watchServers } from "./watchServers.ts"
 
 /** Starts the balance; it stops with the scope. Fails with `AgentFailed` for options that cannot be used. */
 export const makeSlotBalance = Effect.fnUntraced(function* (
@@ -59,7 +60,7 @@ export const makeSlotBalance = Effect.fnUntraced(function* (
   return {
     mode: config.rebalancer.mode,
     shards: cluster.shards,
-    servers: Context.get(engineParts, ValkeyServers),
+    servers: yield* watchServers(engineParts, surroundings, options.nodes[0] ?? ""),
     obstacle: cluster.obstacle,
     trouble: Effect.sync(() => trouble),
     latest,

@@ -10,7 +10,8 @@ import type {
 import { listed } from "../core/listed.ts"
 import { describeAction } from "./describeAction.ts"
 import { describeQuorum, leaderName } from "./describeLeadership.ts"
-import { problemLines } from "./describeProblems.ts"
+import { noteLines, problemLines } from "./describeProblems.ts"
+import { describeSummary } from "./describeValkey.ts"
 import type { Paint } from "./output.ts"
 import { fieldLines, shortDuration, shortMillis, tableLines } from "./table.ts"
 
@@ -36,13 +37,15 @@ export const describeStatus = (report: StatusReport, paint: Paint): ReadonlyArra
         `${backend.engine}, ${plural(backend.groups, "group")}, ${backend.ledHere} led here${
           backend.leaderless > 0 ? `, ${backend.leaderless} without leader` : ""
         }${backend.unreadable > 0 ? `, ${backend.unreadable} unreadable` : ""}`,
+      valkey: report.valkey && describeSummary(report.valkey),
       locality:
         locality &&
         `${locality.mode}, ${locality.policy} every ${shortDuration(locality.intervalMs)}, ${plural(locality.decisions, "decision")}`,
       rebalancer: report.rebalancer && describeRebalancer(report.rebalancer),
       operators: report.decided && describeDecided(report.decided)
     }),
-    ...problemLines(report.problems, paint)
+    ...problemLines(report.problems, paint),
+    ...noteLines(report.notes, paint)
   ]
 }
 

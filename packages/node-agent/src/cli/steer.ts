@@ -8,7 +8,7 @@ import { type Agent, ask as askAgent } from "./askAgent.ts"
 import { awaitEmpty, describeHoldings } from "./awaitEmpty.ts"
 import { CliFailure, exitCode } from "./exit.ts"
 import { nodeId } from "./nodeId.ts"
-import { printReport } from "./output.ts"
+import { note, printReport } from "./output.ts"
 
 /** The agents look for a leader this long, and then for a majority of disks. */
 const deciding = Duration.seconds(15)
@@ -41,20 +41,26 @@ export const drainNode = Effect.fnUntraced(function* ({ dryRun, node, wait }: Dr
   const look = askSteering((agent) => agent.steering.nodeDrain({ params }))
   if (dryRun) {
     const report = yield* look
-    return yield* printReport(NodeDrainReport, report, () => [
-      report.holds.length === 0
-        ? `a drain of ${id} would move nothing`
-        : `a drain of ${id} would move ${describeHoldings(report.holds)}`,
-      ...reasonsIn(report.holds)
-    ])
+    const { holds, notes = [], refusal } = report
+    const lines = [
+      `a drain of ${id} would move ${holds.length === 0 ? "nothing" : describeHoldings(holds)}`,
+      ...reasonsIn(holds),
+      ...notes
+    ]
+    yield* printReport(NodeDrainReport, report, () => (refusal === undefined ? lines : []))
+    if (refusal === undefined) return
+    return yield* new CliFailure({ code: exitCode.refused, detail: `${id} cannot be drained: ${refusal}` })
   }
   const begun = yield* askSteering((agent) => agent.steering.drainNode({ params }))
+  // They say what will happen, so they are of no use after the wait.
+  if (wait)
+    yield* Effect.forEach(begun.holds.some(({ kind }) => kind === "slots") ? (begun.notes ?? []) : [], note)
   const report = wait ? yield* awaitEmpty(look) : begun
   yield* printReport(NodeDrainReport, report, () => describeDrain(report))
   if (wait && report.holds.length > 0)
     return yield* new CliFailure({
       code: exitCode.underWay,
-      detail: `${describeHoldings(report.holds)} will not leave ${id} by itself`
+      detail: `${describeHoldings(report.holds)} will not leave ${id} by itself: ${reasonsIn(report.holds).join("; ")}`
     })
 })
 
@@ -62,7 +68,11 @@ export const drainNode = Effect.fnUntraced(function* ({ dryRun, node, wait }: Dr
 export const undrainNode = Effect.fnUntraced(function* (node: string) {
   const params = { id: yield* nodeId(node) }
   const report = yield* askSteering((agent) => agent.steering.undrainNode({ params }))
-  yield* printReport(NodeDrainReport, report, () => [`${params.id} takes work again`])
+  yield* printReport(NodeDrainReport, report, () => [
+    `${params.id} takes work again`,
+    // While it still has slots, the notes are about another drain.
+    ...(report.holds.some(({ kind }) => kind === "slots") ? [] : (report.notes ?? []))
+  ])
 })
 
 /** Has nothing move by itself for a while. */
@@ -97,12 +107,19 @@ const showSteering = Effect.gen(function* () {
   })
 })
 
-const describeDrain = ({ decided, draining, holds, member }: NodeDrainReport): ReadonlyArray<string> => [
+const describeDrain = ({
+  decided,
+  draining,
+  holds,
+  member,
+  notes = []
+}: NodeDrainReport): ReadonlyArray<string> => [
   decided
     ? `${member} is drained until coterie undrain ${member}, over restarts too`
     : `${member} drains until coterie undrain ${member} or a restart of its agent`,
   ...(holds.length > 0 ? [`still there: ${describeHoldings(holds)}`, ...reasonsIn(holds)] : []),
-  ...(holds.length === 0 && draining ? ["nothing is left there"] : [])
+  ...(holds.length === 0 && draining ? ["nothing is left there"] : []),
+  ...notes
 ]
 
 const describePause = ({ pausedUntil }: SteeringReport): string =>

@@ -5,13 +5,21 @@ import { StateGroup } from "../api/routes/StateGroup.ts"
 import { HistoryReport, type StoreReplica, StoreReport } from "../api/storeResponses.ts"
 import { explainCause } from "../core/store/leaderNews.ts"
 import { ask } from "./askAgent.ts"
+import { noteLines, problemLines } from "./describeProblems.ts"
+import { describeShards } from "./describeValkey.ts"
+import { CliFailure, exitCode } from "./exit.ts"
 import { note, type Paint, printReport } from "./output.ts"
 import { shortMillis, tableLines } from "./table.ts"
 
-/** Prints every replica of every group. */
+/** Prints every replica of every group, and every server of a Valkey Cluster. */
 export const showStore = Effect.gen(function* () {
   const report = yield* ask(StateGroup, (agent) => agent.state.store())
   yield* printReport(StoreReport, report, (paint) => describeStore(report, paint))
+  if (report.groups.length === 0 && report.valkey?.shards.length === 0)
+    return yield* new CliFailure({
+      code: exitCode.unreachable,
+      detail: "no server of the Valkey Cluster answers"
+    })
 })
 
 /** Prints every change of leaders. */
@@ -46,8 +54,18 @@ export const describeHistory = ({ changes }: HistoryReport, paint: Paint): Reado
     ])
   )
 
-/** One line for each replica. */
-export const describeStore = ({ groups }: StoreReport, paint: Paint): ReadonlyArray<string> =>
+/** One line for each replica and each server. */
+export const describeStore = ({ groups, valkey }: StoreReport, paint: Paint): ReadonlyArray<string> =>
+  valkey === undefined
+    ? describeGroups(groups, paint)
+    : [
+        ...(groups.length === 0 ? [] : [...describeGroups(groups, paint), ""]),
+        ...(valkey.shards.length === 0 ? [] : describeShards(valkey.shards, paint)),
+        ...problemLines(valkey.problems, paint),
+        ...noteLines(valkey.notes, paint)
+      ]
+
+const describeGroups = (groups: StoreReport["groups"], paint: Paint): ReadonlyArray<string> =>
   tableLines(
     ["GROUP", "REPLICA", "ROLE", "ANSWERS", "POSITION", "LAG", "WRITE", "VERSION", "AGENT"].map(paint.strong),
     groups.flatMap(({ group, replicas }) =>

@@ -3,7 +3,13 @@ import { NodeId } from "@coterie/membership"
 import { Schema } from "effect"
 import { HttpApiEndpoint, HttpApiGroup, HttpApiSchema, OpenApi } from "effect/http-api"
 
-import { LeaderUnavailable, MutationRefused, NotThere } from "../problems.ts"
+import {
+  BalanceRefused,
+  EngineUnavailable,
+  LeaderUnavailable,
+  MutationRefused,
+  NotThere
+} from "../problems.ts"
 import { NodeDrainReport, SteeringReport } from "../steeringResponses.ts"
 import { describe, GroupId } from "./questions.ts"
 
@@ -13,6 +19,9 @@ const drainPath = "/v1/members/:id/drain"
 
 const shard = { space: Schema.String, shard: Schema.FiniteFromString.pipe(Schema.decodeTo(Schema.Natural)) }
 const shardPinPath = "/v1/shards/:space/:shard/pin"
+
+const slot = { slot: shard.shard }
+const slotPinPath = "/v1/slots/:slot/pin"
 
 /** 30 days: a pause that somebody forgot ends. */
 const pauseMillisMax = 2_592_000_000
@@ -34,7 +43,7 @@ export const SteeringGroup = HttpApiGroup.make("steering")
     HttpApiEndpoint.post("drainNode", drainPath, {
       params: member,
       success: NodeDrainReport.pipe(HttpApiSchema.status(202)),
-      error: steeringRefusals
+      error: [...steeringRefusals, BalanceRefused]
     }).annotateMerge(
       describe("Have a node's work go elsewhere, and give it none until the drain is taken back.")
     ),
@@ -69,6 +78,19 @@ export const SteeringGroup = HttpApiGroup.make("steering")
       success: SteeringReport,
       error: steeringRefusals
     }).annotateMerge(describe("Let a shard go where it is best.")),
+    HttpApiEndpoint.post("pinSlot", slotPinPath, {
+      params: slot,
+      payload: Schema.Struct({ node: Schema.optionalKey(NodeId) }),
+      success: SteeringReport,
+      error: [...steeringRefusals, BalanceRefused, EngineUnavailable]
+    }).annotateMerge(
+      describe("Keep a slot of the Valkey Cluster on the shard of a node; without a node, where it is.")
+    ),
+    HttpApiEndpoint.delete("unpinSlot", slotPinPath, {
+      params: slot,
+      success: SteeringReport,
+      error: steeringRefusals
+    }).annotateMerge(describe("Let a slot move again.")),
     HttpApiEndpoint.delete("unpinGroup", "/v1/groups/:group/pin", {
       params: { group: GroupId },
       success: SteeringReport,

@@ -2,11 +2,8 @@
 import { besideOf } from "../../core/planNodes.ts"
 import { type PlacedServer, serversIn, type Topology } from "./topology.ts"
 
-/** The label in which an agent names the node id of the server at its `backend.url`; `unknownServer` until that server has answered. */
+/** The label in which an agent names the node id of the server at its `backend.url`. Until that server has answered, it holds the address. */
 export const serverLabel = "coterie/server"
-
-/** The value of `serverLabel` while an agent has never reached its server. */
-export const unknownServer = "unknown"
 
 /**
  * The servers that a name means: the server of that agent, or the server with that address. An agent of an earlier release does not name
@@ -17,7 +14,7 @@ export const serversNamed = ({ members, shards }: Topology, name: string): Reado
   const member = members.find(({ id }) => id === name)
   if (member === undefined) return all.filter(({ server }) => server.address === name)
   const own = member.metadata[serverLabel]
-  if (own !== undefined) return all.filter(({ server }) => server.id === own)
+  if (own !== undefined) return all.filter(({ server }) => server.id === own || server.address === own)
   const beside = besideOf(members)
   return all.filter(({ server: { address } }) => beside({ id: address, address }) === member)
 }

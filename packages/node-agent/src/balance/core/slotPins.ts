@@ -1,9 +1,6 @@
 /** Slots that operators keep on a shard, as pins among their decisions. */
-import type { Pin } from "../../core/store/keptLeaders.ts"
+import { type Pin, slotOfPin } from "../../core/store/keptLeaders.ts"
 import { type PlacedServer, type Server, serversIn, type Shard } from "./topology.ts"
-
-/** The space of the pins of slots. */
-export const slotSpace = "valkey:slots"
 
 const idLength = 8
 /** With the id, this fills the 128 characters of a node's name. */
@@ -17,7 +14,7 @@ export const pinTarget = ({ address, id }: Server): string =>
   `${address.slice(0, addressLengthMax)}#${id.slice(0, idLength)}`
 
 /** The server that a pin names, or else the one that has taken its address; undefined when the cluster has neither. */
-export const findPinTarget = (shards: ReadonlyArray<Shard>, target: string): PlacedServer | undefined => {
+const findPinTarget = (shards: ReadonlyArray<Shard>, target: string): PlacedServer | undefined => {
   const [address, id] = target.split("#")
   const all = serversIn(shards)
   return (
@@ -32,8 +29,15 @@ export const pinnedSlots = (
   pins: ReadonlyArray<Pin>
 ): ReadonlyMap<number, string> =>
   new Map(
-    pins.flatMap(({ node, shard: slot, space }) => {
-      const found = space === slotSpace ? findPinTarget(shards, node) : undefined
+    slotPins(pins).flatMap(({ node, shard: slot }) => {
+      const found = findPinTarget(shards, node)
       return found === undefined ? [] : [[slot, found.shard.id]]
     })
   )
+
+/** The pins that have no effect, because their server has left the cluster. */
+export const lostPins = (shards: ReadonlyArray<Shard>, pins: ReadonlyArray<Pin>): ReadonlyArray<Pin> =>
+  slotPins(pins).filter(({ node }) => findPinTarget(shards, node) === undefined)
+
+const slotPins = (pins: ReadonlyArray<Pin>): ReadonlyArray<Pin> =>
+  pins.filter((pin) => slotOfPin(pin) !== undefined)

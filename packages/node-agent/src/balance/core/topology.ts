@@ -22,6 +22,7 @@ export interface Shard {
 export interface AgentMember {
   readonly id: string
   readonly address: string | undefined
+  readonly state: string
   readonly metadata: Readonly<Record<string, string>>
 }
 
@@ -46,3 +47,7 @@ export const primaryIn = ({ primary, servers = [], slots }: Shard): Server | und
   primary === undefined
     ? servers.find(({ role }) => role === "primary" && slots > 0)
     : servers.find(({ address, role }) => role === "primary" && address === primary)
+
+/** The shard that owns a slot. */
+export const ownerOf = (shards: ReadonlyArray<Shard>, slot: number): Shard | undefined =>
+  shards.find(({ ranges = [] }) => ranges.some(({ first, last }) => first <= slot && slot <= last))

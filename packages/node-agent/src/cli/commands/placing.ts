@@ -2,6 +2,7 @@
 import { Argument, Command, Flag } from "effect/cli"
 
 import { asking } from "./asking.ts"
+import { oneSlot } from "./pins.ts"
 
 const rebalanceModule = () => import("../rebalance.ts")
 const localityQueries = () => import("../localityQueries.ts")
@@ -27,18 +28,19 @@ export const why = Command.make("why").pipe(
         "Why a group is led from where it is, what another voter would gain, and what blocks it for how long"
       )
     ),
-    Command.make(
-      "shard",
-      {
-        slot: Argument.Int("slot").pipe(Argument.withDescription("A slot of the Valkey Cluster, 0 to 16383"))
-      },
-      ({ slot }) => asking(rebalanceModule, ({ whyPlaced }) => whyPlaced({ slot }))
-    ).pipe(Command.withDescription("Why a slot is where it is, and where else it could be")),
+    Command.make("shard", oneSlot, (wanted) =>
+      asking(
+        () => import("../slots.ts"),
+        ({ whySlot }) => whySlot(wanted)
+      )
+    ).pipe(
+      Command.withDescription("Why a slot, or the slot of a key, is where it is, and where else it could be")
+    ),
     Command.make(
       "node",
       {
         node: Argument.String("node").pipe(
-          Argument.withDescription("Address of a primary of the Valkey Cluster")
+          Argument.withDescription("Address of a server of the Valkey Cluster, or id of its agent")
         )
       },
       ({ node }) => asking(rebalanceModule, ({ whyPlaced }) => whyPlaced({ node }))

@@ -51,7 +51,7 @@ export const leader = Command.make(
 
 const steering = () => import("../steer.ts")
 const node = Argument.String("node").pipe(
-  Argument.withDescription("Id of a member, as coterie members shows it")
+  Argument.withDescription("Id of a member, as coterie members shows it, or address of a Valkey server")
 )
 
 /** `coterie drain` */
@@ -65,7 +65,9 @@ export const drain = Command.make(
       Flag.withoutNegation
     ),
     wait: Flag.Boolean("wait").pipe(
-      Flag.withDescription("Return when the node is empty; exit code 6 when what is left needs a hand"),
+      Flag.withDescription(
+        "Return when the node is empty; exit code 6, with the cause, when what is left cannot leave"
+      ),
       Flag.withDefault(false),
       Flag.withoutNegation
     )

@@ -24,7 +24,7 @@ export const store = Command.make("store", { watch }, ({ watch }) =>
   showing(watch, storeModule, ({ showStore }) => showStore)
 ).pipe(
   Command.withDescription(
-    "Every replica of the store: its role, whether it answers, its log position, what a write would cost with it as leader"
+    "Every replica of the store: its role, whether it answers, its log position, what a write would cost with it as leader; of a Valkey Cluster its slots, memory and zone"
   )
 )
 

@@ -20,8 +20,18 @@ export const pinOf = (group: string): Omit<Pin, "node"> => ({ space: `${prefix}$
 export const groupOfPin = ({ space }: Pick<Pin, "space">): string | undefined =>
   space.startsWith(prefix) ? space.slice(prefix.length) : undefined
 
-/** What the pin keeps where it is, such as "group orders" or "shard 17 of rooms". */
+const slotSpace = "valkey:slots"
+
+/** Where the pin of a slot of a Valkey Cluster is kept. */
+export const pinOfSlot = (slot: number): Omit<Pin, "node"> => ({ space: slotSpace, shard: slot })
+
+/** The slot that the pin keeps, or undefined when it keeps something else. */
+export const slotOfPin = ({ shard, space }: Omit<Pin, "node">): number | undefined =>
+  space === slotSpace ? shard : undefined
+
+/** What the pin keeps where it is, such as "group orders", "slot 5" or "shard 17 of rooms". */
 export const nameOfPin = (pin: Omit<Pin, "node">): string => {
+  if (slotOfPin(pin) !== undefined) return `slot ${pin.shard}`
   const group = groupOfPin(pin)
   return group === undefined ? `shard ${pin.shard} of ${pin.space}` : `group ${group}`
 }

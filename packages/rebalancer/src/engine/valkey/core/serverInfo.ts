@@ -16,6 +16,8 @@ export interface ServerInfo {
   readonly isReplicating: boolean | undefined
   /** Whether a replica is receiving or loading a full copy. */
   readonly isSyncing: boolean
+  /** Replicas that are connected to it, also those that still wait for their copy. */
+  readonly connectedReplicas: number
 }
 
 /** Reads the default sections of `INFO`. */
@@ -31,7 +33,8 @@ export const readServerInfo = (info: string): ServerInfo => {
     keys: databases.reduce((sum, [, keys]) => sum + Number(keys), 0),
     zone: zone === "" ? undefined : zone,
     isReplicating: link === undefined ? undefined : link === "up",
-    isSyncing: readInfo(info, "master_sync_in_progress") === "1" || readInfo(info, "loading") === "1"
+    isSyncing: readInfo(info, "master_sync_in_progress") === "1" || readInfo(info, "loading") === "1",
+    connectedReplicas: Number(readInfo(info, "connected_slaves") ?? 0)
   }
 }
 

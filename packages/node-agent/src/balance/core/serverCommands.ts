@@ -1,0 +1,28 @@
+/** Command lines that an operator runs against the servers. They leave out the options for login and TLS. */
+import type { Server } from "./topology.ts"
+
+/** The client that comes with the servers. */
+export type Client = "valkey-cli" | "redis-cli"
+
+/** The client for servers of this version, such as `Redis 8.8.0`. */
+export const clientFor = (version: string | undefined): Client =>
+  version?.startsWith("Redis") === true ? "redis-cli" : "valkey-cli"
+
+/** Sends a `CLUSTER` command to one server. */
+export const clusterCommand = (client: Client, { address }: Server, words: string): string => {
+  const colon = address.lastIndexOf(":")
+  const host = address.slice(0, colon).replaceAll(/^\[|\]$/g, "")
+  return `${client} -h ${host} -p ${address.slice(colon + 1)} CLUSTER ${words}`
+}
+
+/** Adds a new server as a replica of the primary. `valkey-cli` takes the options of `redis-cli` too. */
+export const addReplica = (client: Client, { address, id }: Server): string =>
+  `${client} --cluster add-node NEW_HOST:PORT ${address} --cluster-slave --cluster-master-id ${id}`
+
+/** Turns a replica into an empty primary. After a soft reset, Redis would go on listing it in its old shard. */
+export const makePrimary = (client: Client, server: Server, other: Server): string =>
+  [
+    clusterCommand(client, server, "RESET HARD"),
+    clusterCommand(client, other, `FORGET ${server.id}`),
+    `${client} --cluster add-node ${server.address} ${other.address}`
+  ].join(" && ")
