@@ -5,6 +5,7 @@ import type { AgentBlocks } from "./AgentBlocks.ts"
 import type { Holding } from "./api/steeringResponses.ts"
 import type { Drains } from "./balance/core/shardDrains.ts"
 import { slotHoldings } from "./balance/slotHoldings.ts"
+import { hasVote } from "./config/voters.ts"
 import { besideOf } from "./core/planNodes.ts"
 import { handsOver } from "./evacuation.ts"
 
@@ -16,14 +17,30 @@ export const holdingsOf = Effect.fnUntraced(function* (
   drains: Drains,
   member: string
 ): Effect.fn.Return<ReadonlyArray<Holding>> {
-  const { election } = blocks
-  const isLeader = election !== undefined && (yield* election.leadership).leader === member
   return [
-    ...(isLeader ? [{ kind: "leadership", name: "agents" } as const] : []),
+    ...(yield* leadershipOn(blocks, drains, member)),
     ...(yield* groupsLedBeside(blocks, member)),
     ...(yield* slotHoldings(blocks, drains, member)),
     ...(yield* shardsOn(blocks, member))
   ]
+})
+
+const leadershipOn = Effect.fnUntraced(function* (
+  { config, election, membership }: Blocks,
+  { drained }: Drains,
+  member: string
+): Effect.fn.Return<ReadonlyArray<Holding>> {
+  if (election === undefined || (yield* election.leadership).leader !== member) return []
+  const holding = { kind: "leadership", name: "agents" } as const
+  if (!drained.includes(member)) return [holding]
+  const others = (yield* membership.members).filter(({ id }) => id !== member)
+  // An agent that is alone leads nobody, so a drain has nothing to wait for.
+  if (others.length === 0) return []
+  const hasSuccessor = others.some(
+    ({ id, state }) =>
+      (state === "alive" || state === "suspect") && hasVote(config, id) && !drained.includes(id)
+  )
+  return [hasSuccessor ? holding : { ...holding, stays: "no other agent can lead: start or undrain a voter" }]
 })
 
 const groupsLedBeside = Effect.fnUntraced(function* (

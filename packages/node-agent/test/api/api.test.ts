@@ -274,6 +274,7 @@ describe("everything else", () => {
           "/v1/steering",
           "/v1/pause",
           "/v1/shards/{space}/{shard}/pin",
+          "/v1/slots/{slot}/pin",
           "/v1/groups/{group}/pin",
           "/v1/members/{id}/force-leave",
           "/v1/groups",
