@@ -2,6 +2,7 @@
 export { type EngineName, type EngineProgram, engineNames, engines } from "./Engine.ts"
 export { EngineMissing, type EngineStartError, EngineStartFailed } from "./EngineError.ts"
 export { type EngineNode } from "./EngineNode.ts"
+export { EngineProcess } from "./EngineProcess.ts"
 export { freePorts, portMax, portMin } from "./freePorts.ts"
 export { type HttpAnswer, httpAnswer, type HttpQuestion, type TlsFiles } from "./httpAnswer.ts"
 export { type LaunchOptions } from "./launchCluster.ts"

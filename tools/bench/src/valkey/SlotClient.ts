@@ -15,32 +15,32 @@ const waitMillis = 1000
 /** Sends writes to the owner of their slot, and follows the slot where it goes. */
 export class SlotClient {
   readonly #seeds: ReadonlyArray<string>
+  readonly #onRefusal: ((message: string) => void) | undefined
   readonly #connections = new Map<string, Promise<Redis>>()
   #owners: Array<string | undefined> = []
   #isClosed = false
 
-  constructor(seeds: ReadonlyArray<string>) {
+  /** `onRefusal` gets each error that a server answers with. */
+  constructor(seeds: ReadonlyArray<string>, onRefusal?: (message: string) => void) {
     this.#seeds = seeds
+    this.#onRefusal = onRefusal
   }
 
   /** Adds 1 to a counter. `confirmed` when `isCareful` and a replica has it too, which `WAIT 1` tells. */
-  async increment(slot: number, key: string, isCareful: boolean): Promise<Outcome> {
-    while (!this.#isClosed) {
-      const connection = await this.#ownerOf(slot)
-      if (connection === undefined) {
-        await pause(retryMillis)
-        continue
-      }
-      try {
-        const written = connection.incr(key)
-        const copies = isCareful ? connection.wait(1, waitMillis).catch(() => 0) : 0
-        await written
-        return (await copies) >= 1 ? "confirmed" : "acknowledged"
-      } catch (cause) {
-        if (!this.#follow(slot, cause)) return "unknown"
-      }
-    }
-    return "unknown"
+  increment(slot: number, key: string, isCareful: boolean): Promise<Outcome> {
+    return this.#untilAccepted(slot, async (connection) => {
+      const written = connection.incr(key)
+      const copies = isCareful ? connection.wait(1, waitMillis).catch(() => 0) : 0
+      await written
+      return (await copies) >= 1 ? "confirmed" : "acknowledged"
+    })
+  }
+
+  /** Sends any command that writes to the slot. */
+  write(slot: number, command: string, ...words: ReadonlyArray<string>): Promise<Outcome> {
+    return this.#untilAccepted(slot, (connection) =>
+      connection.call(command, ...words).then(() => "acknowledged")
+    )
   }
 
   /** The address that owns each slot, as the first known node that answers sees it. */
@@ -48,12 +48,12 @@ export class SlotClient {
     return this.#findOwners()
   }
 
-  /** Reads a counter; fails when its slot has no owner that answers for 10 s. */
-  async read(slot: number, key: string): Promise<number> {
+  /** The reply to a command that reads from the slot; fails when the slot has no owner that answers for 10 s. */
+  async query(slot: number, command: string, ...words: ReadonlyArray<string>): Promise<unknown> {
     for (let millis = 0; millis < 10_000; millis += retryMillis) {
       const connection = await this.#ownerOf(slot)
       try {
-        if (connection !== undefined) return Number((await connection.get(key)) ?? 0)
+        if (connection !== undefined) return await connection.call(command, ...words)
       } catch (cause) {
         this.#follow(slot, cause)
       }
@@ -72,11 +72,30 @@ export class SlotClient {
       )
   }
 
+  /** Sends a write again for as long as it was surely not carried out. */
+  async #untilAccepted(slot: number, send: (connection: Redis) => Promise<Outcome>): Promise<Outcome> {
+    while (!this.#isClosed) {
+      const connection = await this.#ownerOf(slot)
+      if (connection === undefined) {
+        await pause(retryMillis)
+        continue
+      }
+      try {
+        return await send(connection)
+      } catch (cause) {
+        if (!this.#follow(slot, cause)) return "unknown"
+      }
+    }
+    return "unknown"
+  }
+
   /** Whether the server surely did nothing, as it answered with an error; with `MOVED` it also says who owns the slot. */
   #follow(slot: number, cause: unknown): boolean {
     const isRefusal = cause instanceof Error && cause.name === "ReplyError"
-    if (isRefusal) this.#owners[slot] = /^MOVED \d+ (\S+)$/.exec(cause.message)?.[1]
-    else this.#owners = []
+    if (isRefusal) {
+      this.#onRefusal?.(cause.message)
+      this.#owners[slot] = /^MOVED \d+ (\S+)$/.exec(cause.message)?.[1]
+    } else this.#owners = []
     return isRefusal
   }
 

@@ -94,7 +94,10 @@ export class Writers {
     const written = [...expected.entries()].filter(([, writes]) => writes > 0)
     const lost = await Promise.all(
       written.map(async ([slot, writes]) =>
-        Math.max(0, writes - ((await client?.read(slot, keyOf(this.#name, slot, isCareful))) ?? 0))
+        Math.max(
+          0,
+          writes - Number((await client?.query(slot, "GET", keyOf(this.#name, slot, isCareful))) ?? 0)
+        )
       )
     )
     return lost.reduce((sum, value) => sum + value, 0)

@@ -1,0 +1,142 @@
+/** Three agents with `mode: act`, each beside one of the first primaries. The trial knows them only by their HTTP API. */
+import { randomBytes } from "node:crypto"
+import { writeFileSync } from "node:fs"
+import { join } from "node:path"
+
+import { EngineProcess, freePorts, pollUntil } from "@coterie/tools-engines"
+import { Effect, Schema, type Scope } from "effect"
+
+import { agentLogin, type Node, type Servers } from "./Servers.ts"
+
+const agentCount = 3
+
+/** Bound for a busy machine; an idle one takes a few seconds. */
+const patience = { timeoutMillis: 90_000, intervalMillis: 200 }
+
+const Status = Schema.Struct({
+  status: Schema.String,
+  problems: Schema.Array(Schema.String),
+  election: Schema.Struct({ isLeader: Schema.Boolean })
+})
+
+interface Agent {
+  readonly id: string
+  readonly url: string
+  readonly server: Node
+  readonly process: EngineProcess
+}
+
+/** Starts the agents and waits until one leads. They are killed with the scope; their logs lie beside the servers'. */
+export const startAgents = (program: string, servers: Servers): Effect.Effect<Agents, never, Scope.Scope> =>
+  Effect.gen(function* () {
+    const all = configure(program, servers, yield* Effect.promise(() => freePorts(2 * agentCount)))
+    yield* Effect.addFinalizer(() =>
+      Effect.promise(() => Promise.all(all.map(({ process }) => process.kill())))
+    )
+    for (const { process } of all) process.start()
+    const agents = new Agents(all)
+    yield* Effect.promise(() => agents.leader())
+    return agents
+  })
+
+const configure = (
+  program: string,
+  { directory, nodes }: Servers,
+  ports: ReadonlyArray<number>
+): ReadonlyArray<Agent> => {
+  const key = randomBytes(32).toString("base64")
+  const places = nodes.slice(0, agentCount).map((server, index) => ({
+    id: `a${index}`,
+    server,
+    peer: `127.0.0.1:${ports[2 * index]}`,
+    ops: `127.0.0.1:${ports[2 * index + 1]}`
+  }))
+  return places.map(({ id, ops, peer, server }) => {
+    const config = {
+      cluster: "chaos",
+      node: { id, stateFolder: join(directory, "data", "agents") },
+      peer: { listen: peer },
+      api: { ops },
+      membership: {
+        keys: [key],
+        peers: places.map((place) => ({ id: place.id, address: `http://${place.peer}` }))
+      },
+      backend: { kind: "valkey", url: `valkey://${server.address}`, ...agentLogin },
+      rebalancer: { mode: "act", interval: "1s" }
+    }
+    const file = join(directory, `${id}.yaml`)
+    // JSON is YAML.
+    writeFileSync(file, JSON.stringify(config), { mode: 0o600 })
+    const command = [process.execPath, program, "agent", "-c", file] as const
+    const logPath = join(directory, `${id}.log`)
+    return { id, server, url: `http://${ops}`, process: new EngineProcess({ id, command, logPath }) }
+  })
+}
+
+/** Running agents. */
+export class Agents {
+  readonly #all: ReadonlyArray<Agent>
+  #orders = 0
+
+  constructor(all: ReadonlyArray<Agent>) {
+    this.#all = all
+  }
+
+  /** The id of the agent whose `backend.url` names the server, if there is one. */
+  beside(server: Node): string | undefined {
+    return this.#all.find((agent) => agent.server === server)?.id
+  }
+
+  /** The problems in the status of each agent. */
+  async problems(): Promise<ReadonlyArray<ReadonlyArray<string>>> {
+    return (await Promise.all(this.#all.map(statusOf))).map(({ problems }) => problems)
+  }
+
+  /** Gives an order, each time to another agent, and repeats it while no leader answers. Returns the refusal, if there is one. */
+  async order(method: "POST" | "DELETE", path: string, json?: unknown): Promise<string | undefined> {
+    const { url } = this.#all[this.#orders++ % this.#all.length] as Agent
+    const body =
+      json === undefined
+        ? {}
+        : { headers: { "content-type": "application/json" }, body: JSON.stringify(json) }
+    let refusal: string | undefined
+    await pollUntil(async () => {
+      const response = await fetch(`${url}${path}`, { method, signal: AbortSignal.timeout(30_000), ...body })
+      const answer = `${response.status} ${await response.text()}`
+      refusal = response.ok ? undefined : answer
+      return response.status >= 500 ? `${method} ${path}: ${answer}` : undefined
+    }, patience)
+    return refusal
+  }
+
+  /** Kills the leader with SIGKILL, starts it again, and waits until an agent leads. Returns the id of the killed agent. */
+  async killLeader(): Promise<string> {
+    const { id, process } = await this.leader()
+    await process.kill()
+    process.start()
+    await this.leader()
+    return id
+  }
+
+  /** Waits until all agents have started and one leads. */
+  async leader(): Promise<Agent> {
+    let leader: Agent | undefined
+    await pollUntil(async () => {
+      if (this.#all.some(({ process }) => process.exit !== undefined)) return undefined
+      const statuses = await Promise.all(this.#all.map(statusOf))
+      leader = this.#all[statuses.findIndex(({ election }) => election.isLeader)]
+      if (statuses.some(({ status }) => status === "starting")) return "an agent is starting"
+      return leader === undefined ? "no agent leads" : undefined
+    }, patience)
+    // Rejects with the last words of an agent that has ended.
+    await this.problems()
+    return leader as Agent
+  }
+}
+
+const statusOf = async ({ id, process, url }: Agent): Promise<typeof Status.Type> => {
+  if (process.exit !== undefined)
+    throw new Error(`agent ${id} ended with ${process.exit}: ${process.logTail(5)}`)
+  const response = await fetch(`${url}/v1/status`, { signal: AbortSignal.timeout(10_000) })
+  return Schema.decodeUnknownSync(Status)(await response.json())
+}

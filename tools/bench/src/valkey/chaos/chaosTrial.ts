@@ -1,0 +1,56 @@
+/** The chaos trial: one run for each seed, one after another. */
+import type { EngineStartError } from "@coterie/tools-engines"
+import { Effect } from "effect"
+
+import type { Results } from "../Results.ts"
+import type { Server } from "../Server.ts"
+import { bundleAgent } from "./bundleAgent.ts"
+import { type ChaosReport, runChaos } from "./runChaos.ts"
+
+/** Runs the seeds, and prints each one's row to standard error as it ends. */
+export const chaosTrial = (
+  server: Server,
+  seeds: ReadonlyArray<number>
+): Effect.Effect<Results, EngineStartError> =>
+  Effect.gen(function* () {
+    const program = yield* bundleAgent
+    const reports: Array<ChaosReport> = []
+    for (const seed of seeds) {
+      console.error(`seed ${seed} on ${server} ...`)
+      const report = yield* runChaos(program, server, seed)
+      console.error(row(report).join(" | "))
+      reports.push(report)
+    }
+    const broken = reports.flatMap((report) => report.broken.map((line) => `seed ${report.seed}: ${line}`))
+    return { header, rows: reports.map(row), reports, broken }
+  }).pipe(Effect.scoped)
+
+const header = [
+  "seed",
+  "seconds",
+  "slots moved",
+  "fullest server",
+  "most ranges",
+  "stuck move named after",
+  "writes",
+  "lost",
+  "refused",
+  "keys evicted",
+  "result"
+]
+
+const row = ({ broken, history, seconds, seed }: ChaosReport): ReadonlyArray<string> => {
+  const { evictedKeys, fillMax, jobs, rangesMax, stuck, writes } = history
+  const completed = jobs.filter(({ isCompleted }) => isCompleted)
+  const named = stuck[0]?.namedAfterMillis
+  return [
+    String(seed),
+    seconds.toFixed(0),
+    `${completed.reduce((sum, { slots }) => sum + slots, 0)} in ${completed.length} jobs`,
+    `${(100 * fillMax).toFixed(0)} %`,
+    String(rangesMax),
+    named === undefined ? "never" : `${(named / 1000).toFixed(1)} s`,
+    ...[writes.acknowledged, writes.lost, writes.refused, evictedKeys].map(String),
+    broken.length === 0 ? "ok" : "BROKEN"
+  ]
+}
