@@ -82,6 +82,8 @@ const lateHttps: Plugin = {
 
 const sources = {
   platform: "node",
+  // The oldest Node that is supported cannot parse `await using`.
+  transform: { target: "node22.19" },
   resolve: { conditionNames: ["@coterie/source", "node", "import", "default"] }
 } satisfies InputOptions
 

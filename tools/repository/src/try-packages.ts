@@ -6,9 +6,9 @@
  * - The program `coterie` as `npm install git+...` brings it, on the oldest Node that is supported and on an older one; `coterie --help` is timed.
  */
 import { spawnSync } from "node:child_process"
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
+import { existsSync, globSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
-import { join } from "node:path"
+import { dirname, join } from "node:path"
 
 import { examplesOf, pages } from "./pageExamples.ts"
 import { read, root } from "./Sources.ts"
@@ -138,6 +138,11 @@ const tryProgram = (file: string, supported: string, oldestNode: string): void =
   const demo: Written = run("npx", ["coterie", "dev", "--once", "--deadline-seconds", "120"], folder)
   console.log(`npx coterie dev --once: ${/Writes through .*/.exec(demo.stdout)?.[0] ?? demo.stdout}`)
   run(supported, [bin, "--version"], folder)
+  // A command loads only its own files, so a syntax that is too new for this Node may hide in any other.
+  const files = globSync("program/*.{js,cjs}", { cwd: dirname(bin) })
+  if (files.length === 0) throw new Error(`no files of the program beside ${bin}`)
+  for (const each of files) run(supported, ["--check", each], dirname(bin))
+  console.log(`the program's ${files.length} files parse on Node ${oldestNode}`)
   const refused = spawnSync(otherNode("20"), [bin, "--version"], { encoding: "utf8" })
   if (refused.status !== 1 || !refused.stderr.startsWith(`coterie: needs Node ${oldestNode} or later`))
     throw new Error(`on Node 20: ${refused.stdout}${refused.stderr}`)
