@@ -73,6 +73,9 @@ const install = (
     effect
   })
 
+/** Node 22 prints this in every program that uses `node:sqlite`. */
+const sqliteNotice = /^\(node:\d+\) ExperimentalWarning: SQLite .*\n\(Use .*\n/
+
 /** Runs what the READMEs of these packages show, and the agent's own trial; a program that warns or complains is a failure. */
 const runExamples = (packages: ReadonlyArray<string>, folder: string, node = process.execPath): void => {
   const sources = packages.flatMap((name) => [
@@ -81,7 +84,8 @@ const runExamples = (packages: ReadonlyArray<string>, folder: string, node = pro
   ])
   for (const program of compile(folder, sources)) {
     const { stderr, stdout } = run(node, [program], folder)
-    if (stdout === "" || stderr !== "") throw new Error(`an example in ${folder} wrote: ${stdout}${stderr}`)
+    if (stdout === "" || stderr.replace(sqliteNotice, "") !== "")
+      throw new Error(`an example in ${folder} wrote: ${stdout}${stderr}`)
   }
 }
 
