@@ -78,7 +78,7 @@ const build = Effect.fnUntraced(function* (input: SwimOptionsInput) {
     leave: passages.leave,
     setMetadata: makeSetMetadata((metadata) => Effect.sync(() => labels.announce(metadata)))
   })
-  const keyring = keys.mode === "plain" ? undefined : withoutKeys(keys.keyring)
+  const keyring = "keyring" in keys ? withoutKeys(keys.keyring) : undefined
   return Context.make(Membership, membership).pipe(
     Context.add(Swim, makeSwimOperations(node, { desk, passages, roundTrips }, keyring)),
     Context.add(PeerCalls, node.peerCalls)
@@ -95,7 +95,8 @@ const untilClosed = Effect.fnUntraced(function* ({ driver, report }: SwimNode) {
   yield* Effect.addFinalizer(() => stop)
 })
 
-const keysOf = Effect.fnUntraced(function* ({ keys, sealing }: SwimOptions) {
+const keysOf = Effect.fnUntraced(function* ({ currentKey, keys, sealing }: SwimOptions) {
+  if (currentKey !== undefined) return { mode: "changing", currentKey } satisfies FrameKeys
   if (keys === undefined) return { mode: "plain" } satisfies FrameKeys
   const keyring = yield* makeKeyring(keys).pipe(
     Effect.mapError(({ message }) => new SwimOptionsInvalid({ detail: message }))

@@ -50,6 +50,15 @@ export const SwimOptions = Schema.Struct({
   self: NodeId,
   /** Keys of the cluster in base64 of 32 random bytes each; the first seals, each opens. At most 16. */
   keys: Schema.optionalKey(Schema.NonEmptyArray(Schema.Redacted(Schema.String))),
+  /**
+   * Instead of `keys`, a key of 32 bytes that is kept elsewhere and may change; undefined trusts whoever reaches the port. It is asked for
+   * every frame, so return the same array until the key changes.
+   */
+  currentKey: Schema.optionalKey(
+    Schema.declare((input): input is () => Uint8Array | undefined => typeof input === "function", {
+      expected: "a function"
+    })
+  ),
   /** `aes` encrypts; `hmac` only proves the sender. Default `aes`. */
   sealing: Schema.optionalKey(Schema.Literals(["aes", "hmac"])),
   /** Trust whoever reaches the port, instead of `keys`. */
@@ -65,8 +74,10 @@ export const SwimOptions = Schema.Struct({
   /** File that keeps this node's generation over restarts; without it the wall clock at the start is the generation. */
   generationFile: Schema.optionalKey(Schema.NonEmptyString)
 }).check(
-  Schema.makeFilter(({ keys, plaintext }) => {
+  Schema.makeFilter(({ currentKey, keys, plaintext }) => {
     const isPlain = plaintext === true
+    if (currentKey !== undefined)
+      return keys === undefined && !isPlain ? undefined : "currentKey excludes keys and `plaintext: true`"
     if (keys === undefined && !isPlain) {
       return "keys are needed; `plaintext: true` trusts whoever reaches the port"
     }

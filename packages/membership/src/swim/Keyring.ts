@@ -145,6 +145,11 @@ const parseKey = (key: Redacted.Redacted, index: number): Effect.Effect<SwimKey,
   if (bytes.every((byte) => byte === bytes[0])) {
     return refuse(`all of its bytes are the same; ${keyBytes} random bytes are needed`)
   }
-  const keyId = createHash("sha256").update("coterie swim key").update(bytes).digest().readUInt32BE(0)
-  return Effect.succeed({ keyId, bytes })
+  return Effect.succeed(keyOf(bytes))
 }
+
+/** The key of these bytes. */
+export const keyOf = (bytes: Uint8Array): SwimKey => ({
+  keyId: createHash("sha256").update("coterie swim key").update(bytes).digest().readUInt32BE(0),
+  bytes
+})

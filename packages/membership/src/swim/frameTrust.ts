@@ -12,7 +12,7 @@ import {
 } from "../core/swimWire/frameHeader.ts"
 import type { RefusalReason } from "../core/swimWire/refusal.ts"
 import type { Malformed } from "../core/swimWire/wireReader.ts"
-import type { SealingKeyring, SwimKey } from "./Keyring.ts"
+import { keyOf, type SealingKeyring, type SwimKey } from "./Keyring.ts"
 import { makeSenderTable, type SenderLimits, type SenderTable } from "./senderTable.ts"
 
 /** A frame that was dropped. */
@@ -27,6 +27,8 @@ export interface Refused {
 export type FrameKeys =
   | { readonly mode: "plain" }
   | { readonly mode: "aes" | "hmac"; readonly keyring: SealingKeyring }
+  /** One key that may change at any time: `aes` while there is one, `plain` otherwise. */
+  | { readonly mode: "changing"; readonly currentKey: () => Uint8Array | undefined }
 
 /** How frames of one node are sealed. */
 export interface SealingOptions extends Partial<SenderLimits> {
@@ -50,7 +52,10 @@ export interface OwnName {
 
 /** What the frames of one node have in common. */
 export interface FrameTrust {
+  /** How frames are sealed now. */
   readonly mode: FrameMode
+  /** The mode with the longest seal that this node may ever use. */
+  readonly longestMode: FrameMode
   readonly senders: SenderTable
   /** A new header with the next sequence number, and its bytes. */
   readonly nextHeader: (use: FrameUse, own: OwnName, key: SwimKey | undefined) => FramePrefix
@@ -78,11 +83,11 @@ const defaults = { sendersMax: 8192, retiredMax: 131_072, unknownPerSecond: 1000
 
 /** The trust of one node. */
 export const makeFrameTrust = (options: SealingOptions): FrameTrust => {
-  const { instance, keys, label } = options
-  const labelHash = createHash("sha256").update(label).digest().readUInt32BE(0)
+  const { instance, label } = options
+  const labelHash = hashLabel(label)
   const labelBytes = Buffer.from(label)
   const associatedLabel = Buffer.concat([Buffer.from([labelBytes.length]), labelBytes])
-  const keyring = keys.mode === "plain" ? undefined : keys.keyring
+  const keys = readKeys(options.keys)
   let seq = 0
 
   const admit: FrameTrust["admit"] = (bytes, use) => {
@@ -90,13 +95,13 @@ export const makeFrameTrust = (options: SealingOptions): FrameTrust => {
     if (decoded._tag === "Malformed") return refusedHeader(decoded)
     const header = decoded.value
     if (header.use !== use) return refused("use", `a frame for ${header.use} where ${use} belongs`)
-    if (header.mode !== keys.mode) {
-      return refused("mode", `sealed as ${header.mode}; this cluster's mode is ${keys.mode} on all nodes`)
+    if (header.mode !== keys.mode()) {
+      return refused("mode", `sealed as ${header.mode}; this cluster's mode is ${keys.mode()} on all nodes`)
     }
     if (header.labelHash !== labelHash) return refused("label", `a frame of another cluster than ${label}`)
     if (header.sender.instance === instance) return refused("own", "a frame of this process came back")
-    const key = keyring?.find(header.keyId)
-    if (keyring !== undefined && key === undefined) {
+    const key = keys.find(header.keyId)
+    if (header.mode !== "plain" && key === undefined) {
       return refused(
         "unknown_key",
         `key ${header.keyId.toString(16).padStart(8, "0")} is not in the key ring`
@@ -106,20 +111,51 @@ export const makeFrameTrust = (options: SealingOptions): FrameTrust => {
   }
 
   return {
-    mode: keys.mode,
+    get mode() {
+      return keys.mode()
+    },
+    longestMode: options.keys.mode === "changing" ? "aes" : options.keys.mode,
     senders: makeSenderTable({ ...defaults, ...options }),
     admit,
     nextHeader: (use, own, key) => {
       seq += 1
       const sender: Sender = { id: own.id, generation: own.generation, instance }
-      const header = { use, mode: keys.mode, labelHash, keyId: key?.keyId ?? 0, seq, sender }
+      const header = { use, mode: keys.mode(), labelHash, keyId: key?.keyId ?? 0, seq, sender }
       const bytes = new Uint8Array(headerBytes(own.id))
       writeHeader({ bytes, offset: 0 }, header)
       return { _tag: "Prefix", header, bytes }
     },
-    primary: () => keyring?.primary(),
+    primary: keys.primary,
     associate: (...parts) => Buffer.concat([associatedLabel, ...parts]),
     mayDerive: makeLimit(options.unknownPerSecond ?? defaults.unknownPerSecond)
+  }
+}
+
+/** `FrameHeader.labelHash` of a cluster. */
+export const hashLabel = (label: string): number =>
+  createHash("sha256").update(label).digest().readUInt32BE(0)
+
+/** The keys as they are at the moment of each call. */
+interface CurrentKeys {
+  readonly mode: () => FrameMode
+  readonly primary: () => SwimKey | undefined
+  readonly find: (keyId: number) => SwimKey | undefined
+}
+
+const readKeys = (keys: FrameKeys): CurrentKeys => {
+  if (keys.mode === "plain") return { mode: () => "plain", primary: () => undefined, find: () => undefined }
+  if (keys.mode !== "changing")
+    return { mode: () => keys.mode, primary: keys.keyring.primary, find: keys.keyring.find }
+  let key: SwimKey | undefined
+  const primary = () => {
+    const bytes = keys.currentKey()
+    if (bytes !== key?.bytes) key = bytes && keyOf(bytes)
+    return key
+  }
+  return {
+    mode: () => (primary() === undefined ? "plain" : "aes"),
+    primary,
+    find: (keyId) => (primary()?.keyId === keyId ? key : undefined)
   }
 }
 

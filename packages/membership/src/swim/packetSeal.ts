@@ -49,7 +49,7 @@ export const makePacketSeal = (trust: FrameTrust): PacketSeal => {
   }
 
   return {
-    overheadBytes: (id) => headerBytes(id) + sealBytes(trust.mode),
+    overheadBytes: (id) => headerBytes(id) + sealBytes(trust.longestMode),
     seal: (sender, body) => {
       const writer = { bytes: scratch, offset: 0 }
       writePacketBody(writer, body)

@@ -20,6 +20,7 @@ export { messageBytesMax } from "../HeartbeatMessage.ts"
 export type { HttpClientOptions } from "./httpClient.ts"
 export { type HttpAnswer, HttpInbox } from "./HttpInbox.ts"
 export { type HttpSeal, type HttpSealOptions, makeHttpSeal } from "./httpSeal.ts"
+export { splitHeartbeatTransport } from "./split.ts"
 export { sealedBytesMax } from "./sealedText.ts"
 export { HttpListener, type HttpListenerOptions, ListenFailed } from "./HttpListener.ts"
 

@@ -29,6 +29,8 @@ import { resolveSeed } from "./seedNames.ts"
 import { makeServing, type Serving } from "./serving.ts"
 import { makeTlsStreams } from "./tlsStreams.ts"
 
+export { splitSwimTransport } from "./split.ts"
+
 /** Options of the transport. */
 export interface UdpTransportOptions {
   /** IP address to bind. Default `127.0.0.1`; `0.0.0.0` and `::` (IPv6 only) need `advertise`. */

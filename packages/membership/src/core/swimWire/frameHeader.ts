@@ -67,6 +67,13 @@ export const headerBytesMin = 46
 /** Where the identity (instance, generation, id) begins, to the end of the header. */
 export const identityOffset = 21
 
+/** Bytes of a header up to the end of `labelHash`. */
+const labelHashEnd = 9
+
+/** The `labelHash` of a frame, unchecked; undefined while the frame is too short. */
+export const peekLabelHash = (bytes: Uint8Array): number | undefined =>
+  bytes.length < labelHashEnd ? undefined : readU32(makeReader(bytes.subarray(labelHashEnd - 4)))
+
 /** Bytes of the header of a sender's frames. */
 export const headerBytes = (id: string): number => headerBytesMin + id.length
 
