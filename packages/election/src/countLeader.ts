@@ -8,8 +8,7 @@ import { Effect } from "effect"
 
 import type { Holder, LeaseStore } from "./LeaseStore.ts"
 
-/** The name of the note. It exists once a leader has drawn a number. */
-export const leadersNote = "leaders"
+const leadersNote = "leaders"
 
 /** Draws the next number above `floor` for this holder; undefined when the store did not confirm it. In stores without notes it is the epoch. */
 export const countLeader = (

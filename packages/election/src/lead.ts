@@ -3,10 +3,11 @@
  *
  * Options name the place where the processes meet, and nothing else is to be assembled; the election is the same as that of the layers.
  */
-import { Cause, Data, Duration, Effect, Exit, Fiber, References, Schema } from "effect"
+import { Cause, Data, Duration, Effect, Exit, Fiber, References, Schema, Stream } from "effect"
 
 import { Election, LeadershipLost } from "./Election.ts"
 import { checkLeadOptions, electionAt, type LeadOptions } from "./lead/electionAt.ts"
+import { holderAddress, nameTaken } from "./lead/holderAddress.ts"
 import { promiseWork } from "./lead/promiseWork.ts"
 import { untilProcessStops } from "./lead/untilProcessStops.ts"
 import { LeaderLease } from "./LeaderLease.ts"
@@ -31,7 +32,8 @@ export interface Leading {
  * - `work` throws: leadership is handed over, and the promise is rejected with that error.
  * - To stop: `work` is asked to end by its `signal`, leadership is handed over, and the promise is resolved with `undefined`, within twice
  *   `handOver`. Without `options.signal` SIGTERM and SIGINT do this, and then end the process as ever, unless it has listeners of its own for them.
- * - A store that does not answer is waited for, with a warning. Wrong options and files that cannot be opened reject the promise.
+ * - A store that does not answer is waited for, with a warning. Wrong options, files that cannot be opened and a name that `runShards` uses in
+ *   the same store reject the promise.
  */
 export const lead = async <A>(
   options: LeadOptions,
@@ -86,11 +88,33 @@ const whenLeading = <A>(
         giveUp
       )
     })
-    return yield* Effect.retry(election.whileLeader(leading), { while: isLost })
+    return yield* Effect.raceFirst(
+      Effect.retry(election.whileLeader(leading), { while: isLost }),
+      refuseShards(election, options.name ?? "leader")
+    )
   }).pipe(
     Effect.provide(electionAt(options)),
     // Who does not know Effect has no logger of its own: only trouble is told.
     Effect.provideService(References.MinimumLogLevel, "Warn")
   )
+
+/** Fails if the first leader that this process sees is `runShards`, which would never hand over. */
+const refuseShards = Effect.fnUntraced(function* (
+  { confirmedChanges, self }: Election["Service"],
+  name: string
+) {
+  // Processes that are named like this themselves cannot tell the two apart.
+  if (confirmedChanges === undefined || holderAddress(self) !== undefined) return yield* Effect.never
+  let isFirst = true
+  yield* Stream.runForEach(confirmedChanges, ({ leader }) => {
+    if (leader === undefined) return Effect.void
+    const wasFirst = isFirst
+    isFirst = false
+    if (holderAddress(leader) === undefined) return Effect.void
+    const taken = nameTaken("lead", name, leader)
+    return wasFirst ? Effect.fail(taken) : Effect.logError(taken.message)
+  })
+  return yield* Effect.never
+})
 
 const isLost = Schema.is(LeadershipLost)

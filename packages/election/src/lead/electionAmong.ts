@@ -10,22 +10,22 @@ import { LeasedQuorumElection } from "../LeasedQuorumElection.ts"
 /** Beats in the time of a lease. */
 const beatsPerLease = 4
 
-/** Elects among processes that reach each other over HTTP, and offers what it stands on; this one listens where the others expect it. */
-export const electionAmong = ({
-  cluster,
-  lease = Duration.seconds(4),
-  peers,
-  self,
-  stateFile
-}: {
+/** Who elects, and where this process keeps its promises. */
+interface Voters {
   readonly cluster: string
   readonly lease: Duration.Duration | undefined
   readonly peers: Readonly<Record<string, string>>
   readonly self: NodeId
   readonly stateFile: string
-}) => {
-  const { hostname, port } = new URL(peers[self] ?? "")
-  return LeasedQuorumElection.layer({ lease }).pipe(
+}
+
+/** Elects among processes that reach each other over HTTP, and offers what it stands on; this one listens where the others expect it. */
+export const electionAmong = (voters: Voters) =>
+  Layer.provide(electionOver(voters), HttpTransport.layerListening({ listen: listenAt(voters) }))
+
+/** The same over a `HeartbeatTransport` of your own. */
+export const electionOver = ({ cluster, lease = Duration.seconds(4), peers, self, stateFile }: Voters) =>
+  LeasedQuorumElection.layer({ lease }).pipe(
     Layer.provide([HeartbeatLeaseTransport.layer, FilePromiseStore.layer(stateFile)]),
     Layer.provideMerge(
       HeartbeatMembership.layer({
@@ -35,11 +35,11 @@ export const electionAmong = ({
         interval: Duration.divideUnsafe(lease, beatsPerLease),
         deadAfter: lease
       })
-    ),
-    Layer.provide(
-      HttpTransport.layerListening({
-        listen: { host: hostname.replace(/^\[(.*)\]$/, "$1"), port: Number(port) }
-      })
     )
   )
+
+/** Where the other peers expect this one. */
+export const listenAt = ({ peers, self }: Pick<Voters, "peers" | "self">) => {
+  const { hostname, port } = new URL(peers[self] ?? "")
+  return { host: hostname.replace(/^\[(.*)\]$/, "$1"), port: Number(port) }
 }

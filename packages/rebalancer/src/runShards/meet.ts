@@ -6,6 +6,7 @@ import process from "node:process"
 import { type Election, layerSuspendClock } from "@coterie/election"
 import { placeOptions, placeProblem } from "@coterie/election/lead/meetingPlace"
 import type { Membership, PeerCalls } from "@coterie/membership"
+import { formatHostPort, parseHostPort } from "@coterie/membership/hostPort"
 import { duration } from "@coterie/membership/options"
 import { Effect, Layer, Schema } from "effect"
 
@@ -13,25 +14,56 @@ import { ShardsOptions } from "../ShardsOptions.ts"
 
 const { capacity, expect, handOver, name, shards } = ShardsOptions.fields
 
+const Port = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 65_535 }))
+
+/** An address as the transport takes it: port 0 stands for the port at which this process listens. */
+const withPort = (address: string): string =>
+  isIP(address) > 0 ? formatHostPort({ host: address, port: 0 }) : address
+
 /** Where the processes meet, and what they run shards of. */
 export const RunOptions = Schema.Struct({
   ...placeOptions,
   /** How long the others wait for a silent process that coordinates, 500 ms to 1 day; shards of a dead process are elsewhere after about twice as long. Default 4 s. */
   lease: duration("4 seconds"),
   /**
-   * With a store: the IP address at which the other processes reach this one, on a free port. They talk without keys, for a network that you
-   * trust. Default 127.0.0.1 with `sqlite:`, whose processes are on one machine; needed with other stores.
+   * With a store: the IP address at which this process listens and, without `advertise`, at which the others reach it. Default 127.0.0.1 with
+   * `sqlite:`, whose processes are on one machine; needed with other stores.
    */
   host: Schema.optionalKey(
     Schema.String.check(
       Schema.makeFilter((text) => isIP(text) > 0 || "expected an IP address such as 10.0.0.1")
     )
   ),
+  /** With a store: the port for UDP and TCP. Kinds of shards in one process may name the same port. Default: a free one. */
+  port: Schema.optionalKey(Port),
+  /** With a store: where the others reach this process, if not at `host` and `port`: `203.0.113.7`, or `203.0.113.7:7946`. */
+  advertise: Schema.optionalKey(
+    Schema.String.check(
+      Schema.makeFilter(
+        (text) =>
+          isIP(parseHostPort(withPort(text), 0)?.host ?? "") > 0 ||
+          "expected an IP address, with or without a port, such as 203.0.113.7:7946"
+      )
+    )
+  ),
+  /**
+   * With a store: `false` starts a new cluster unsealed, for processes of earlier releases; `true` seals an unsealed cluster. By default a new
+   * cluster is sealed, and an existing one stays as it is.
+   */
+  sealed: Schema.optionalKey(Schema.Boolean),
+  /** With `peers`: a random text of 16 characters or more, the same in all, that seals what they say. Without it any process can take part. */
+  secret: Schema.optionalKey(
+    Schema.String.check(
+      Schema.makeFilter(
+        (text) => text.length >= 16 || "expected 16 characters or more, as from openssl rand -base64 32"
+      )
+    )
+  ),
   /**
    * A port on 127.0.0.1 where `coterie shards` can ask, 7480 unless you tell it another. All processes of one machine may name the same port: any
    * of them answers for all.
    */
-  ops: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 65_535 }))),
+  ops: Schema.optionalKey(Port),
   name,
   shards,
   capacity,
@@ -40,9 +72,20 @@ export const RunOptions = Schema.Struct({
 }).check(
   Schema.makeFilter((options) => {
     const problem = placeProblem(options)
-    const { host, store } = options
-    if (problem !== undefined || store === undefined || store.startsWith("sqlite:") || host !== undefined)
-      return problem
+    if (problem !== undefined) return problem
+    const { host, secret, store } = options
+    if (store === undefined) {
+      const misplaced = (["port", "advertise", "sealed"] as const).find((option) => option in options)
+      return (
+        misplaced && {
+          path: [misplaced],
+          issue: `${misplaced} is for a store; peers have their URLs and a secret`
+        }
+      )
+    }
+    if (secret !== undefined)
+      return { path: ["secret"], issue: "secret is for peers; with a store, the store keeps the secret" }
+    if (store.startsWith("sqlite:") || host !== undefined) return undefined
     return {
       path: ["host"],
       issue: "host is needed with this store: the IP address at which the other processes reach this one"
@@ -59,16 +102,26 @@ export const meet = (options: RunOptions): Layer.Layer<Election | Membership | P
 const choose = (
   options: RunOptions
 ): Effect.Effect<Layer.Layer<Election | Membership | PeerCalls, unknown>> => {
-  const { host = "127.0.0.1", lease, name, peers, self, stateFile, store = "" } = options
-  if (peers !== undefined && self !== undefined && stateFile !== undefined) {
+  const { advertise, host = "127.0.0.1", lease, name, peers, port = 0, sealed, secret, stateFile } = options
+  const { self = `${hostname()}-${process.pid}`, store = "" } = options
+  if (peers !== undefined && stateFile !== undefined) {
     return Effect.map(
-      Effect.promise(() => import("@coterie/election/lead/electionAmong")),
-      ({ electionAmong }) => electionAmong({ peers, self, stateFile, cluster: name, lease })
+      Effect.promise(() => import("./meetAmongPeers.ts")),
+      ({ meetAmongPeers }) => meetAmongPeers({ name, self, peers, stateFile, lease, secret })
     )
   }
   return Effect.map(
     Effect.promise(() => import("./meetAtStore.ts")),
     ({ meetAtStore }) =>
-      meetAtStore({ store, name, host, lease, self: self ?? `${hostname()}-${process.pid}` })
+      meetAtStore({
+        store,
+        name,
+        self,
+        host,
+        port,
+        advertise: advertise === undefined ? undefined : withPort(advertise),
+        lease,
+        sealed
+      })
   )
 }

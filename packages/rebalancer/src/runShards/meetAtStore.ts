@@ -1,12 +1,16 @@
 /**
- * What `Shards` stands on when processes share nothing but a database: whoever holds the lease in it leads, and the lease's holder is named
- * with the address where the others find it.
+ * What `Shards` stands on when processes share nothing but a database: the holder of the lease in it leads, the lease names the address at
+ * which the others find the holder, and a secret beside the lease seals all that they say.
  */
-import { Election, LeaseElection, type Leadership } from "@coterie/election"
+import { Election, LeaseElection, LeaseStore } from "@coterie/election"
 import { openStore } from "@coterie/election/lead/openStore"
-import { Membership, type NodeId, SwimMembership, SwimTransport } from "@coterie/membership"
-import { UdpTransport } from "@coterie/membership/transport/udp"
-import { type Duration, Effect, Layer, Schedule, Stream } from "effect"
+import { type NodeId, SwimMembership, SwimTransport } from "@coterie/membership"
+import { splitSwimTransport, UdpTransport } from "@coterie/membership/transport/udp"
+import { Context, type Duration, Effect, Layer } from "effect"
+
+import { followHolder } from "./followHolder.ts"
+import { sharedByProcess } from "./sharedByProcess.ts"
+import { makeStoreSecret } from "./storeSecret.ts"
 
 /** Where and how processes meet. */
 export interface StoreMeeting {
@@ -14,58 +18,47 @@ export interface StoreMeeting {
   /** Name of the lease and of the cluster. */
   readonly name: string
   readonly self: NodeId
-  /** IP address at which the others reach this process. */
+  /** IP address and port at which this process listens; port 0 takes a free one. */
   readonly host: string
+  readonly port: number
+  /** Where the others reach it, if that differs, as `UdpTransport` takes it. */
+  readonly advertise: string | undefined
   readonly lease: Duration.Duration
+  readonly sealed: boolean | undefined
 }
 
 /** Leads or follows at the store, and finds the others through the leader. */
-export const meetAtStore = ({ host, lease, name, self, store }: StoreMeeting) => {
-  const holding = Layer.unwrap(
+export const meetAtStore = (meeting: StoreMeeting) =>
+  Layer.unwrap(
     Effect.gen(function* () {
-      const { address } = yield* SwimTransport
-      const opened = yield* openStore(store)
-      return LeaseElection.layer({ self: `${self}@${address}`, name, ttl: lease }).pipe(Layer.provide(opened))
+      const { lease, name, sealed, self } = meeting
+      const transport = yield* openPort(meeting)
+      const store = yield* LeaseStore
+      const secret = yield* makeStoreSecret(name, sealed)
+      const holding = LeaseElection.layer({ self: `${self}@${transport.address}`, name, ttl: lease }).pipe(
+        // A coordinator overwrites the sign that an earlier release began the cluster, so it must know the secret first.
+        Layer.provide(
+          Layer.succeed(LeaseStore, {
+            ...store,
+            takeOver: (name, claim) => Effect.andThen(secret.known, store.takeOver(name, claim))
+          })
+        )
+      )
+      return Layer.effect(Election, followHolder({ lease, name, secret, self })).pipe(
+        Layer.provide(holding),
+        Layer.provideMerge(SwimMembership.layer({ cluster: name, self, currentKey: secret.currentKey })),
+        Layer.provide(Layer.succeed(SwimTransport, transport))
+      )
     })
-  )
-  return Layer.effect(Election, followAddresses(self)).pipe(
-    Layer.provide(holding),
-    Layer.provideMerge(SwimMembership.layer({ cluster: name, self, plaintext: true })),
-    Layer.provide(UdpTransport.layer({ host, port: 0 }))
-  )
-}
+  ).pipe(Layer.provide(Layer.unwrap(openStore(meeting.store))))
 
-/** How soon a process looks for a leader that it does not see yet. */
-const lookAgain = "200 millis"
+const ports = sharedByProcess<(cluster: string) => SwimTransport["Service"]>()
 
-/** The election of holders as one of nodes; joins the leader whenever it is out of sight. */
-const followAddresses = Effect.fnUntraced(function* (self: NodeId) {
-  const holders = yield* Election
-  const membership = yield* Membership
-  const joinLeader = Effect.gen(function* () {
-    const { leader } = yield* holders.leadership
-    if (leader === undefined || leader === holders.self) return
-    const members = yield* membership.members
-    const seen = members.find(({ id }) => id === nodeOf(leader))
-    // One that has left keeps the lease for another moment.
-    if (seen?.state === "alive" || (seen?.state === "left" && seen.address === addressOf(leader))) return
-    yield* Effect.ignore(membership.join([addressOf(leader)]))
-  })
-  yield* joinLeader.pipe(Effect.repeat(Schedule.spaced(lookAgain)), Effect.forkScoped)
-  // Others need not wait until they miss this process.
-  yield* Effect.addFinalizer(() => membership.leave)
-  return Election.of({
-    ...holders,
-    self,
-    leadership: Effect.map(holders.leadership, nameNode),
-    changes: Stream.map(holders.changes, nameNode)
-  })
-})
-
-const nameNode = ({ leader, term }: Leadership): Leadership => ({
-  leader: leader === undefined ? undefined : nodeOf(leader),
-  term
-})
-
-const nodeOf = (holder: string): NodeId => holder.slice(0, holder.lastIndexOf("@"))
-const addressOf = (holder: string): string => holder.slice(holder.lastIndexOf("@") + 1)
+const openPort = ({ advertise, host, name, port, self }: StoreMeeting) =>
+  ports(
+    JSON.stringify([self, host, port, advertise]),
+    name,
+    Layer.build(UdpTransport.layer({ host, port, advertise })).pipe(
+      Effect.flatMap((built) => splitSwimTransport(Context.get(built, SwimTransport)))
+    )
+  ).pipe(Effect.map((transportOf) => transportOf(name)))

@@ -266,7 +266,7 @@ describe("a planned move that is no longer wanted", () => {
         { _tag: "Decided", decisions: { drained: [], pins: [], paused: false, ...decisions } },
         cluster.nowMillis
       )
-    const { snapshot } = decided(before).find((effect) => effect._tag === "Plan")!
+    const [snapshot] = decided(before).flatMap((effect) => (effect._tag === "Plan" ? [effect.snapshot] : []))
     decided(after)
     const plan = planShards(snapshot, { maxMoves: Infinity })
     assert.isNotEmpty(plan.moves)
@@ -283,7 +283,7 @@ describe("a planned move that is no longer wanted", () => {
     const undrained = { _tag: "Decided", decisions: { drained: [], pins: [], paused: false } } as const
     stepCoordinator(cluster.coordinator, undrained, cluster.nowMillis)
     cluster.held.clear()
-    const { shard, token } = cluster.effects.find((effect) => effect._tag === "Stop")!
+    const [{ shard, token }] = cluster.effects.flatMap((effect) => (effect._tag === "Stop" ? [effect] : []))
     cluster.tell("a", { _tag: "WorkEnded", shard, token })
     cluster.pass(5000)
     assert.deepStrictEqual(cluster.counts(), { a: 5, b: 7 })

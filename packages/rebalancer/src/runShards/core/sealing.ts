@@ -1,0 +1,23 @@
+/** Whether a cluster that meets at a store is sealed. Once it is, nothing unseals it. */
+
+/** How a cluster talks: `sealed` with the secret in its store, or `unsealed`, open to any process that reaches a port. */
+export type Sealing = "sealed" | "unsealed"
+
+/** What a process knows when it decides. */
+export interface SealingFacts {
+  /** What the store says; undefined when it has no record, or has lost it. */
+  readonly stored: string | undefined
+  /** How this process has talked so far. */
+  readonly remembered: Sealing | undefined
+  /** The option `sealed`. */
+  readonly wanted: boolean | undefined
+  /** Whether the last coordinator was of a release that cannot seal. */
+  readonly isOfEarlierRelease: boolean
+}
+
+/** What the store is to say. A record that this release does not know counts as sealed. */
+export const decideSealing = ({ isOfEarlierRelease, remembered, stored, wanted }: SealingFacts): Sealing => {
+  if (remembered === "sealed" || wanted === true) return "sealed"
+  if (stored !== undefined) return stored === "unsealed" ? "unsealed" : "sealed"
+  return remembered === "unsealed" || wanted === false || isOfEarlierRelease ? "unsealed" : "sealed"
+}

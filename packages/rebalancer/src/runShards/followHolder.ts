@@ -1,0 +1,103 @@
+/** Makes an election of nodes from that of the lease's holders, and joins the holder that this process sees renewing in its own store. */
+import { Election, type Leadership } from "@coterie/election"
+import { holderAddress, nameTaken } from "@coterie/election/lead/holderAddress"
+import { Membership, monotonicMillis, type NodeId } from "@coterie/membership"
+import { Duration, Effect, Option, Schedule, Stream } from "effect"
+
+import type { StoreSecret } from "./storeSecret.ts"
+
+/** Who follows the holder of which lease. */
+export interface Follower {
+  readonly self: NodeId
+  readonly name: string
+  readonly lease: Duration.Duration
+  readonly secret: StoreSecret
+}
+
+/** How soon a process tries again to read the secret, or to join the leader. */
+const retryAfter = "200 millis"
+
+/** How long the start waits for a store that does not say who holds the lease. */
+const firstAnswerTimeout = "1 second"
+
+/** Follows until the scope closes. Fails with `OptionInvalid` when `lead` holds the lease. */
+export const followHolder = Effect.fnUntraced(function* (follower: Follower) {
+  const { lease, name, secret, self } = follower
+  const holders = yield* Election
+  const membership = yield* Membership
+  const confirmed = holders.confirmedChanges ?? holders.changes
+  // The election reports trouble with the store.
+  const refresh = Effect.retry(secret.refresh, Schedule.spaced(retryAfter))
+
+  yield* confirmed.pipe(
+    Stream.switchMap(({ leader }) =>
+      Stream.fromEffect(
+        Effect.all(
+          [
+            Effect.repeat(refresh, Schedule.spaced(lease)),
+            leader === undefined || leader === holders.self ? Effect.void : stayWith(leader, follower)
+          ],
+          { concurrency: 2 }
+        )
+      )
+    ),
+    Stream.runDrain,
+    Effect.forkScoped
+  )
+  const first = Option.flatten(yield* Effect.timeoutOption(firstLeader(holders.changes), firstAnswerTimeout))
+  if (Option.exists(first, isOfLead)) {
+    // Its process may have died long ago.
+    const living = yield* firstLeader(confirmed)
+    if (Option.isSome(living) && isOfLead(living.value))
+      return yield* nameTaken("runShards", name, living.value)
+  }
+  // Others need not wait until they miss this process.
+  yield* Effect.addFinalizer(() => membership.leave)
+  return Election.of({
+    ...holders,
+    self,
+    leadership: Effect.map(holders.leadership, nameNode),
+    changes: Stream.map(holders.changes, nameNode),
+    confirmedChanges: Stream.map(confirmed, nameNode)
+  })
+})
+
+/** Joins the holder whenever it is not a living member. Warns once when that fails for longer than a lease. */
+const stayWith = Effect.fnUntraced(function* (holder: string, { lease, name }: Follower) {
+  const membership = yield* Membership
+  const leader = holderAddress(holder)
+  if (leader === undefined) return yield* Effect.logError(nameTaken("runShards", name, holder).message)
+  const { address, node } = leader
+  const nextWarning = Effect.map(monotonicMillis, (now) => now + Duration.toMillis(lease))
+  let warnAtMillis = yield* nextWarning
+  const join = Effect.gen(function* () {
+    const member = (yield* membership.members).find(({ id }) => id === node)
+    // One that has left keeps the lease for another moment.
+    if (member?.state === "alive" || (member?.state === "left" && member.address === address))
+      warnAtMillis = yield* nextWarning
+    else yield* membership.join([address])
+  })
+  const warn = Effect.fnUntraced(function* ({ detail }: { readonly detail: string }) {
+    if ((yield* monotonicMillis) < warnAtMillis) return
+    warnAtMillis = Infinity
+    yield* Effect.logWarning(cannotJoin, { name, coordinator: node, address, reason: detail })
+  })
+  return yield* join.pipe(Effect.catch(warn), Effect.repeat(Schedule.spaced(retryAfter)))
+})
+
+const cannotJoin =
+  "this process gets no shards, because it cannot join their coordinator. Its address must be reachable over UDP and TCP, and a sealed cluster needs this release in all processes"
+
+const firstLeader = (changes: Stream.Stream<Leadership>) =>
+  changes.pipe(
+    Stream.map(({ leader }) => leader),
+    Stream.filter((leader) => leader !== undefined),
+    Stream.runHead
+  )
+
+const isOfLead = (holder: string): boolean => holderAddress(holder) === undefined
+
+const nameNode = ({ leader, term }: Leadership): Leadership => ({
+  leader: leader === undefined ? undefined : holderAddress(leader)?.node,
+  term
+})

@@ -1,0 +1,84 @@
+/**
+ * The secret of the processes that meet at a store. The first process makes it, and a process that remembers it writes it back when the store
+ * has lost it.
+ *
+ * Two records hold it: `#secret` for the whole store, so that kinds of shards can share connections, and `NAME#sealing` for each kind. They have
+ * the form of leases, because any process may write a lease by compare-and-set, but only the leader may write a note.
+ */
+import { randomBytes } from "node:crypto"
+
+import { LeaseStore, type LeaseStoreError } from "@coterie/election"
+import { Effect, Latch, Semaphore } from "effect"
+
+import { decideSealing, type Sealing } from "./core/sealing.ts"
+import { secretKey } from "./secretKey.ts"
+
+/** The secret as one process knows it. */
+export interface StoreSecret {
+  /** The key as of now; undefined in an unsealed cluster. Until the store has answered it is a key that nobody else has. */
+  readonly currentKey: () => Uint8Array | undefined
+  /** Reads the store again, and writes back what it has lost. */
+  readonly refresh: Effect.Effect<void, LeaseStoreError>
+  /** Returns once a `refresh` has succeeded. */
+  readonly known: Effect.Effect<void>
+}
+
+/** The secret of the shards of this name; `wanted` is the option `sealed`. */
+export const makeStoreSecret = Effect.fnUntraced(function* (name: string, wanted: boolean | undefined) {
+  const store = yield* LeaseStore
+  const known = yield* Latch.make()
+  const turn = yield* Semaphore.make(1)
+  let sealing: Sealing | undefined
+  let secret = randomBytes(32).toString("base64")
+  let key: Uint8Array | undefined = secretKey(secret)
+
+  const refresh = Effect.gen(function* () {
+    const isOfEarlierRelease = sealing === undefined && (yield* wasLedByEarlierRelease(store, name))
+    const decided = yield* agree(store, `${name}#sealing`, (stored) =>
+      decideSealing({ stored, remembered: sealing, wanted, isOfEarlierRelease })
+    )
+    const agreed =
+      decided === "sealed" ? yield* agree(store, "#secret", (stored) => stored ?? secret) : secret
+    if (decided === sealing && agreed === secret) return
+    if (decided !== sealing) yield* report(name, decided, wanted)
+    sealing = decided
+    secret = agreed
+    key = decided === "sealed" ? secretKey(secret) : undefined
+    yield* known.open
+  })
+  return {
+    currentKey: () => key,
+    refresh: turn.withPermit(refresh),
+    known: known.await
+  } satisfies StoreSecret
+})
+
+/** Makes the record say what `decide` makes of it, and returns that. */
+const agree = Effect.fnUntraced(function* <Text extends string>(
+  store: LeaseStore["Service"],
+  record: string,
+  decide: (stored: string | undefined) => Text
+) {
+  for (;;) {
+    const from = yield* store.read(record)
+    const holder = decide(from?.holder)
+    if (holder === from?.holder) return holder
+    const epochMin = (from?.epoch ?? 0) + 1
+    if ((yield* store.takeOver(record, { from, holder, epochMin, ttlMillis: 1 })) !== undefined) return holder
+  }
+})
+
+/** Coordinators count themselves in a note. Those of earlier releases write their name there, later ones a number. */
+const wasLedByEarlierRelease = ({ notes }: LeaseStore["Service"], name: string) =>
+  Effect.map(notes?.read(name, "leaders") ?? Effect.undefined, (note) => note?.text.includes("@") === true)
+
+const report = (name: string, sealing: Sealing, wanted: boolean | undefined): Effect.Effect<void> => {
+  if (sealing === "unsealed")
+    return Effect.logWarning(
+      "these shards are unsealed: any process that reaches their port can call and own them. Once no process of an earlier release is left, set sealed: true",
+      { name }
+    )
+  return wanted === false
+    ? Effect.logWarning("sealed: false has no effect, because these shards are sealed already", { name })
+    : Effect.void
+}
