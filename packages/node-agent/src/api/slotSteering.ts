@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 
 import type { AgentBlocks } from "../AgentBlocks.ts"
-import { drainNotes } from "../balance/core/drainNotes.ts"
+import { drainNotes, undrainNotes } from "../balance/core/drainNotes.ts"
 import { slotCount } from "../balance/core/keySlot.ts"
 import { serversNamed } from "../balance/core/serverNames.ts"
 import { drainingShards, type Drains, serversToDrain, shardsToDrain } from "../balance/core/shardDrains.ts"
@@ -34,13 +34,20 @@ export const drainOutlook = Effect.fnUntraced(function* (blocks: Blocks, drains:
   const draining = drainingShards(topology, drains)
   // A drain that is under way is never refused; its holdings say why it is stuck.
   const added = shardsToDrain(topology, drains, name).filter(({ id }) => !draining.has(id))
-  const client = yield* blocks.balance?.servers?.client ?? Effect.succeed("valkey-cli" as const)
   return {
     servers: serversToDrain(topology, drains, name),
     refusal: yield* drainRefusal(topology, drains, added),
-    notes: drainNotes(topology, drains, { client, name })
+    notes: drainNotes(topology, drains, { name, client: yield* clientOf(blocks) })
   }
 })
+
+/** What the operator needs to know about the slots after an undrain. */
+export const undrainOutlook = Effect.fnUntraced(function* (blocks: Blocks, name: string) {
+  const topology = yield* Effect.orElseSucceed(topologyOf(blocks), () => undefined)
+  return topology && undrainNotes(topology, { name, client: yield* clientOf(blocks) })
+})
+
+const clientOf = ({ balance }: Blocks) => balance?.servers?.client ?? Effect.succeed("valkey-cli" as const)
 
 /** The pin that keeps a slot on the shard of a node, or without one where it is. */
 export const slotPin = Effect.fnUntraced(function* (blocks: Blocks, slot: number, name: string | undefined) {

@@ -20,7 +20,7 @@ import { jsonAnswer } from "./jsonAnswer.ts"
 import { isPinned, mayPin } from "./pins.ts"
 import { BalanceRefused, NotThere } from "./problems.ts"
 import { asOf } from "./reports.ts"
-import { drainOutlook, slotPin } from "./slotSteering.ts"
+import { drainOutlook, slotPin, undrainOutlook } from "./slotSteering.ts"
 import type { NodeDrainReport, SteeringReport } from "./steeringResponses.ts"
 import { decidedAsHeard, decidedNow, drainedAsHeard } from "./whoDrains.ts"
 
@@ -60,7 +60,8 @@ export const steeringHandlers = HttpApiBuilder.group(AgentApi, "steering", (hand
         if (id === self) yield* health.cancelDrain
         const isLocal = id === self && blocks.decisions === undefined
         const decided = isLocal ? undefined : yield* decide(blocks, { _tag: "undrain", node: id })
-        return jsonAnswer(yield* drainReport(blocks, id, decided))
+        const report = yield* drainReport(blocks, id, decided)
+        return jsonAnswer({ ...report, notes: yield* undrainOutlook(blocks, id) } satisfies NodeDrainReport)
       }),
       pause: ({ payload: { forMs } }) =>
         Effect.flatMap(Clock.currentTimeMillis, (now) =>
@@ -130,8 +131,10 @@ const drainReport = Effect.fnUntraced(function* (blocks: Blocks, id: string, dec
   const { config, membership } = blocks
   const drains = decided ?? (yield* drainsAt(blocks))
   const member = (yield* membership.members).find((known) => known.id === id)
-  const holds = yield* holdingsOf(blocks, drains, id)
-  const { notes, refusal } = yield* drainOutlook(blocks, drains, id)
+  const [holds, { notes, refusal }] = yield* Effect.all(
+    [holdingsOf(blocks, drains, id), drainOutlook(blocks, drains, id)],
+    { concurrency: 2 }
+  )
   const isDrained = drains.drained.includes(id)
   return {
     schema: "node-drain/v1",

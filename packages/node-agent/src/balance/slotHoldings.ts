@@ -27,8 +27,10 @@ export const slotHoldings = Effect.fnUntraced(function* (
   const shards = yield* Effect.result(balance.shards)
   if (shards._tag === "Failure") return unknown(shards.failure.message)
   const topology = { shards: shards.success, members }
-  const isLost = server !== undefined && serversNamed(topology, name).length === 0
-  if (isLost && recordedServers(drains, name) === undefined)
+  const isListed = serversNamed(topology, name).length > 0
+  if (!isListed && topology.shards.every(({ slots }) => slots === 0))
+    return unknown(`the server of ${membership.self} belongs to no cluster with slots; ask another agent`)
+  if (!isListed && server !== undefined && recordedServers(drains, name) === undefined)
     return unknown(
       `the cluster does not list the server of ${name} (${server}); start it, or correct backend.url`
     )

@@ -52,11 +52,11 @@ export const drainNode = Effect.fnUntraced(function* ({ dryRun, node, wait }: Dr
     return yield* new CliFailure({ code: exitCode.refused, detail: `${id} cannot be drained: ${refusal}` })
   }
   const begun = yield* askSteering((agent) => agent.steering.drainNode({ params }))
-  // They say what will happen, so they are of no use after the wait.
-  if (wait)
-    yield* Effect.forEach(begun.holds.some(({ kind }) => kind === "slots") ? (begun.notes ?? []) : [], note)
+  // While slots are there, the notes say what will happen. That is of no use after the wait.
+  if (wait && hasSlots(begun)) yield* Effect.forEach(begun.notes ?? [], note)
   const report = wait ? yield* awaitEmpty(look) : begun
-  yield* printReport(NodeDrainReport, report, () => describeDrain(report))
+  const notes = wait && hasSlots(report) ? [] : (report.notes ?? [])
+  yield* printReport(NodeDrainReport, report, () => [...describeDrain(report), ...notes])
   if (wait && report.holds.length > 0)
     return yield* new CliFailure({
       code: exitCode.underWay,
@@ -70,8 +70,7 @@ export const undrainNode = Effect.fnUntraced(function* (node: string) {
   const report = yield* askSteering((agent) => agent.steering.undrainNode({ params }))
   yield* printReport(NodeDrainReport, report, () => [
     `${params.id} takes work again`,
-    // While it still has slots, the notes are about another drain.
-    ...(report.holds.some(({ kind }) => kind === "slots") ? [] : (report.notes ?? []))
+    ...(report.notes ?? [])
   ])
 })
 
@@ -107,19 +106,14 @@ const showSteering = Effect.gen(function* () {
   })
 })
 
-const describeDrain = ({
-  decided,
-  draining,
-  holds,
-  member,
-  notes = []
-}: NodeDrainReport): ReadonlyArray<string> => [
+const hasSlots = ({ holds }: NodeDrainReport): boolean => holds.some(({ kind }) => kind === "slots")
+
+const describeDrain = ({ decided, draining, holds, member }: NodeDrainReport): ReadonlyArray<string> => [
   decided
     ? `${member} is drained until coterie undrain ${member}, over restarts too`
     : `${member} drains until coterie undrain ${member} or a restart of its agent`,
   ...(holds.length > 0 ? [`still there: ${describeHoldings(holds)}`, ...reasonsIn(holds)] : []),
-  ...(holds.length === 0 && draining ? ["nothing is left there"] : []),
-  ...notes
+  ...(holds.length === 0 && draining ? ["nothing is left there"] : [])
 ]
 
 const describePause = ({ pausedUntil }: SteeringReport): string =>

@@ -59,6 +59,13 @@ const unassignedSlots = (table: ReadonlyArray<ShardRow>, client: Client): Readon
   const missing = slotCount - table.reduce((sum, { slots }) => sum + slots, 0)
   const address = table.flatMap(rowsOf).find((server) => !isDown(server))?.address
   if (missing <= 0 || address === undefined) return []
+  // To assign the slots to a server that was reset would start a second cluster.
+  if (missing === slotCount)
+    return [
+      outage(
+        `${address} belongs to no cluster with slots; to add it to one: ${client} --cluster add-node ${address} CLUSTER_HOST:PORT`
+      )
+    ]
   return [
     outage(`no primary owns ${missing} of the slots; to assign them: ${client} --cluster fix ${address}`)
   ]

@@ -92,6 +92,8 @@ const serverRows = (topology: Topology, { drained }: Drains, answers: Answers) =
     return {
       ...server,
       ...answer,
+      // The cluster drops the address of a node id that was reset, and lists it without a port.
+      address: /:[1-9]\d*$/.test(server.address) ? server.address : `node ${server.id.slice(0, 8)}`,
       zone: answer?.info?.zone ?? members[0]?.metadata["zone"],
       agents: living.map(({ id }) => id).toSorted(),
       drainedAs: own.find((name) => drained.includes(name))
