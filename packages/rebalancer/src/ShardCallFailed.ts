@@ -4,7 +4,7 @@ import { Schema } from "effect"
 /** Longest part of a key that the message shows. */
 const keyLengthMax = 100
 
-/** A question to the owner of a key got no answer. */
+/** A call to the owner of a key has no answer. `outcome` says whether its handler ran. */
 export class ShardCallFailed extends Schema.TaggedError<ShardCallFailed>()("ShardCallFailed", {
   /** Name of the shards. */
   name: Schema.String,
@@ -12,10 +12,42 @@ export class ShardCallFailed extends Schema.TaggedError<ShardCallFailed>()("Shar
   shard: Schema.Int,
   /** `noOwner`: nobody took the question, so it may be asked again. `noAnswer`: its work may have been done, in part or in full. */
   reason: Schema.Literals(["noOwner", "noAnswer"]),
-  detail: Schema.String
+  /** The cause, for programs; docs/shard-calls.md lists the codes. Every failure of a call has one. */
+  code: Schema.optionalKey(
+    Schema.Literals([
+      "handlerFailed",
+      "noOwner",
+      "starting",
+      "shardFailing",
+      "unreachable",
+      "overloaded",
+      "invalidQuestion",
+      "invalidAnswer",
+      "ownerLost",
+      "timeout",
+      "aborted",
+      "stopped"
+    ])
+  ),
+  /** The cause, for a person. */
+  detail: Schema.String,
+  /** With the outcome `failed`: a copy of what the handler threw. */
+  error: Schema.optionalKey(Schema.Unknown)
 }) {
+  /** `failed`: the handler threw `error`. `notRun`: no handler ran or will run, so the call is safe to repeat. `unknown`: a handler may have run, once. */
+  readonly outcome: "failed" | "notRun" | "unknown" =
+    this.code === "handlerFailed" ? "failed" : this.reason === "noOwner" ? "notRun" : "unknown"
+
   override get message(): string {
     const key = this.key.length > keyLengthMax ? `${this.key.slice(0, keyLengthMax)}...` : this.key
     return `no answer for ${key} from shard ${this.shard} of ${this.name}: ${this.detail}`
   }
 }
+
+/** `ShardCallFailed` by outcome, with the type of what handlers throw. */
+export type ShardCallFailure<Failure = Error> = ShardCallFailed &
+  (
+    | { readonly outcome: "failed"; readonly error: Failure }
+    | { readonly outcome: "notRun" }
+    | { readonly outcome: "unknown" }
+  )

@@ -6,6 +6,7 @@
  */
 import type { NodeId } from "@coterie/membership"
 import { Context, type Duration, type Effect, Schema, type Scope } from "effect"
+import type { StandardSchemaV1 } from "effect/StandardSchema"
 
 /** This process no longer owns the shard, or no longer under this token. */
 export class ShardLost extends Schema.TaggedError<ShardLost>()("ShardLost", {
@@ -20,12 +21,24 @@ export class ShardLost extends Schema.TaggedError<ShardLost>()("ShardLost", {
 }
 
 /** A question as `Shards.call` asked it. */
-export interface ShardQuestion {
+export interface ShardQuestion<Question = Schema.Json> {
   /** The key that led to this shard. */
   readonly key: string
-  readonly question: Schema.Json
+  readonly question: Question
   /** The node that asks. */
   readonly from: NodeId
+}
+
+/** A question as a handler of `runShards` gets it. */
+export interface ShardCall<Question = Schema.Json> extends ShardQuestion<Question> {
+  /** Aborted when nobody waits for the answer any more: the caller gave up or died, or the shard has left. */
+  readonly signal: AbortSignal
+}
+
+/** How a shard answers. */
+export interface AnswerOptions {
+  /** A Standard Schema that every question must pass. The handler gets its output; an invalid question is not run. */
+  readonly schema?: StandardSchemaV1 | undefined
 }
 
 /** One ownership of a shard by this process, from its start to its end. */
@@ -42,10 +55,11 @@ export class ShardLease extends Context.Service<
     readonly remaining: Effect.Effect<Duration.Duration>
     /**
      * Answers what `Shards.call` asks about this shard's keys, until the scope closes. Before the shard leaves, questions under way are
-     * answered, and later ones wait for the next owner. A shard has one handler; the latest counts.
+     * answered, and later ones wait for the next owner. A shard has one handler; the latest counts. It is interrupted when its caller gives up.
      */
     answer<R>(
-      handler: (asked: ShardQuestion) => Effect.Effect<Schema.Json, never, R>
+      handler: (asked: ShardQuestion) => Effect.Effect<Schema.Json, never, R>,
+      options?: AnswerOptions
     ): Effect.Effect<void, never, R | Scope.Scope>
   }
 >()("@coterie/rebalancer/ShardLease") {}

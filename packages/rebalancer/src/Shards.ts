@@ -6,7 +6,7 @@
  */
 import type { Election } from "@coterie/election"
 import type { Membership, NodeId, PeerCalls } from "@coterie/membership"
-import { Context, type Duration, type Effect, Layer, type Schema, type Stream } from "effect"
+import { Context, type Duration, Effect, Layer, type Schema, type Stream } from "effect"
 
 import type { ShardCallFailed } from "./ShardCallFailed.ts"
 import { makeClusterShards } from "./shards/clusterShards.ts"
@@ -38,7 +38,7 @@ export interface ShardAccount {
 
 /** How to ask the owner of a key. */
 export interface ShardCallOptions {
-  /** How long to wait for the answer once the shard has an owner. Default 5 s. */
+  /** How long the whole call may take, of any length. By default it waits 5 s for an owner, and then 5 s for the answer. */
   readonly timeout?: Duration.Input | undefined
 }
 
@@ -53,21 +53,21 @@ export class Shards extends Context.Service<
     /** Who owns the key's shard, from the local copy: no network. Undefined while nobody is known to. */
     ownerOf(key: string): Effect.Effect<ShardOwner | undefined>
     /**
-     * Asks the owner of the key, which answers by `ShardLease.answer`. Waits up to 5 s while the shard has no owner. A question is brought to
-     * another process only when the first one said that it had done nothing, never after a timeout. Fails with `ShardCallFailed`.
+     * Asks the owner of the key, which answers by `ShardLease.answer`. The handler runs at most once. Fails with `ShardCallFailed`, whose
+     * `outcome` says whether it ran. `ShardCalls` is the same with your own types.
      */
     call(
       key: string,
       question: Schema.Json,
       options?: ShardCallOptions
     ): Effect.Effect<Schema.Json, ShardCallFailed>
-    /** Returns when this process takes part and every shard is owned: a rolling restart may go on to the next process then. */
+    /** Returns when this process takes part and every shard is owned: a rolling restart may go on to the next process then. Dies with `ShardsStopped` after a stop. */
     readonly ready: Effect.Effect<void>
     /** The shards that this process owns, in order: those of now, then whenever they change. */
     readonly owned: Stream.Stream<ReadonlyArray<number>>
     /**
      * Hands all shards of this process over, takes no more, and returns when the last one is gone. Closing the layer's scope does the same.
-     * A drained process still knows owners and calls them.
+     * A drained process still knows owners and calls them. Shards that no other process can take are stopped.
      */
     readonly drain: Effect.Effect<void>
     /** Who owns a shard and why, and what is planned for it. */
@@ -80,7 +80,10 @@ export class Shards extends Context.Service<
   static readonly layer = <R = never>(
     options: ShardsOptionsInput<R>
   ): Layer.Layer<Shards, never, WorkNeeds<R> | Election | Membership | PeerCalls> =>
-    Layer.effect(Shards, makeClusterShards(options))
+    Layer.effect(
+      Shards,
+      Effect.map(makeClusterShards(options), ({ shards }) => shards)
+    )
 
   /** Owns all shards at once, in this process alone: for tests and development. A wrong option is a defect, `OptionInvalid`. */
   static readonly layerLocal = <R = never>(

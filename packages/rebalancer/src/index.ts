@@ -125,7 +125,8 @@ export { countMoves, reportPendingMoves, reportPlan, reportPlanning } from "./re
 export { RebalancerOptions, type RebalancerOptionsInput } from "./RebalancerOptions.ts"
 export { type MappedShard, Routing, ShardNotMapped } from "./Routing.ts"
 export { readReplay, writeReplay } from "./Replay.ts"
-export { ShardCallFailed } from "./ShardCallFailed.ts"
+export { ShardCallFailed, type ShardCallFailure } from "./ShardCallFailed.ts"
+export { ShardCalls } from "./ShardCalls.ts"
 export { ShardDirectory } from "./ShardDirectory.ts"
 export {
   DirectoryUnavailable,
@@ -142,6 +143,7 @@ export {
 export { ShardLease, ShardLost, type ShardQuestion } from "./ShardLease.ts"
 export { type ShardAccount, type ShardCallOptions, type ShardOwner, Shards } from "./Shards.ts"
 export { ShardsOptions, type ShardsOptionsInput } from "./ShardsOptions.ts"
+export { ShardsStopped } from "./ShardsStopped.ts"
 export { explainSkip, SkipReason, SweepAction, SweepDecision, SweepTrigger } from "./SweepDecision.ts"
 export { Decided, Decision, DecisionRefused, Decisions, DecisionsUnavailable } from "./Decisions.ts"
 export { LeaderDecisions } from "./LeaderDecisions.ts"

@@ -1,48 +1,73 @@
 /** `Shards` of a cluster. */
 import { Membership } from "@coterie/membership"
 import { checkOptions } from "@coterie/membership/options"
-import { Effect, Scope, SubscriptionRef } from "effect"
+import { Context, Deferred, Effect, Layer, Scope, SubscriptionRef } from "effect"
 
+import { routeCalls } from "../calls/routeCalls.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
 import type { ExplainedShard } from "../shardReports.ts"
 import type { ShardAccount, ShardOwner, Shards } from "../Shards.ts"
 import { ShardsOptions, type ShardsOptionsInput } from "../ShardsOptions.ts"
-import type { ShardAnswer } from "./answerDesk.ts"
-import { makeCallOwner } from "./callOwner.ts"
+import { ShardsStopped } from "../ShardsStopped.ts"
+import { type Caller, effectCall, makeCaller } from "./callOwner.ts"
 import { drainShards, leaveShards } from "./leaveShards.ts"
 import { takePart } from "./takePart.ts"
+
+/** `Shards`, and what `runShards` needs beyond that service. */
+export class ClusterShards extends Context.Service<
+  ClusterShards,
+  {
+    readonly shards: Shards["Service"]
+    readonly caller: Caller
+    /** Does now what closing the scope would do first. Between the hand-over and the end of calls it waits for `linger`. */
+    readonly leave: (linger: Effect.Effect<void>) => Effect.Effect<void>
+  }
+>()("@coterie/rebalancer/shards/clusterShards/ClusterShards") {
+  static readonly layer = <R = never>(options: ShardsOptionsInput<R>) =>
+    Layer.effect(ClusterShards, makeClusterShards(options))
+}
 
 /** Takes part until the scope closes; then it hands its shards over first. */
 export const makeClusterShards = Effect.fnUntraced(function* <R>({ run, ...input }: ShardsOptionsInput<R>) {
   const options = yield* checkOptions("Shards", ShardsOptions, input)
-  const { name, shards: count } = options
+  const { handOver, name, shards: count } = options
   const { self } = yield* Membership
-  // Outlives the hand-over at the end, which needs leases to be renewed.
-  const scope = yield* Scope.fork(yield* Effect.scope)
-  const { host, node, ownerOfShard, work } = yield* Scope.provide(takePart(options, run), scope)
-  yield* Effect.addFinalizer(() => leaveShards(host, { handOver: options.handOver, mayStop: node.mayStop }))
+  // Outlives the hand-over at the end, which needs leases to be renewed and calls to go on.
+  const inScope = Scope.provide(yield* Scope.fork(yield* Effect.scope))
+  const { host, node, ownerOfShard, timing, work } = yield* inScope(takePart(options, run))
+  const send = yield* inScope(
+    routeCalls({ name, deliver: work.deliver, ownerOfShard, leaseMillis: timing.leaseMillis })
+  )
+  const caller = yield* inScope(
+    makeCaller({ name, count, self, send, refresh: host.apply({ _tag: "Refresh" }) })
+  )
 
-  const service: Shards["Service"] = {
+  const leaving = yield* Deferred.make<void>()
+  const left = yield* Deferred.make<void>()
+  const leave = (linger: Effect.Effect<void>) =>
+    leaveShards(host, {
+      handOver,
+      mayStop: node.mayStop,
+      endCalls: Effect.andThen(linger, caller.finish)
+    }).pipe(
+      Effect.ensuring(Deferred.succeed(left, undefined)),
+      Effect.when(Deferred.succeed(leaving, undefined)),
+      Effect.asVoid
+    )
+  yield* Effect.addFinalizer(() => leave(Effect.void))
+  const stopped = Effect.andThen(Deferred.await(leaving), Effect.die(new ShardsStopped({ name })))
+
+  const shards: Shards["Service"] = {
     name,
     count,
     ownerOf: (key) => Effect.sync(() => ownerOfShard(shardOfKey(key, count))),
-    call: makeCallOwner({
-      name,
-      count,
-      self,
-      bring: (shard, asked, timeout) =>
-        Effect.suspend(() => {
-          const owner = ownerOfShard(shard)?.owner
-          if (owner === undefined) return notMine
-          return owner === self
-            ? work.ask(shard, asked, timeout)
-            : node.ask({ owner, name, shard, timeout }, asked)
-        }),
-      refresh: host.apply({ _tag: "Refresh" })
-    }),
-    ready: host.until(() => host.state.isSettled),
+    call: effectCall(caller),
+    ready: Effect.raceFirst(
+      stopped,
+      host.until(() => host.state.isSettled && !Deferred.isDoneUnsafe(leaving))
+    ),
     owned: SubscriptionRef.changes(host.owned),
-    drain: drainShards(host),
+    drain: Effect.raceFirst(Deferred.await(left), drainShards(host, handOver)),
     explain: (shard) =>
       node.describe({ _tag: "Explain", wanted: { space: name, which: { shard } } }).pipe(
         Effect.map((answer) =>
@@ -51,10 +76,8 @@ export const makeClusterShards = Effect.fnUntraced(function* <R>({ run, ...input
         Effect.catch(() => Effect.sync(() => ownAccount(shard, ownerOfShard(shard))))
       )
   }
-  return service
+  return { shards, caller, leave }
 })
-
-const notMine = Effect.succeed<ShardAnswer>({ _tag: "NotMine" })
 
 const accountOf = ({ next, owner, sentences, shard, token }: ExplainedShard): ShardAccount => {
   const [reason = "", outlook = ""] = sentences

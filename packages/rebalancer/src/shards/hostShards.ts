@@ -55,7 +55,11 @@ export const hostShards = Effect.fnUntraced(function* (options: HostOptions, { r
       }
       case "Stop": {
         const { reason, shard, token } = effect
-        return (reason === "leaseRanOut" ? work.cut(shard) : work.handOver(shard)).pipe(
+        return (
+          reason === "leaseRanOut"
+            ? work.cut(shard)
+            : work.handOver(shard, driver.apply({ _tag: "WorkInterrupted", shard, token }))
+        ).pipe(
           Effect.andThen(driver.apply({ _tag: "WorkEnded", shard, token })),
           Effect.andThen(tellOwned),
           Effect.forkIn(scope),

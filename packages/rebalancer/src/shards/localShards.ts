@@ -2,10 +2,12 @@
 import { checkOptions } from "@coterie/membership/options"
 import { Duration, Effect, Schema, SubscriptionRef } from "effect"
 
+import { makeCallQueue } from "../calls/callQueue.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
 import type { Shards } from "../Shards.ts"
 import { spaceOptions } from "../ShardsOptions.ts"
-import { makeCallOwner } from "./callOwner.ts"
+import { effectCall, makeCaller } from "./callOwner.ts"
+import { handOverTime } from "./leaveShards.ts"
 import { makeShardWork, type RunShard } from "./shardWork.ts"
 
 const LocalOptions = Schema.Struct(spaceOptions)
@@ -26,19 +28,25 @@ const self = "local"
 /** The token of a shard's only owner. */
 const token = 1
 
+/** As by default in a cluster. */
+const handOver = Duration.seconds(10)
+
 /** Starts the work of every shard; it ends with the scope. */
 export const makeLocalShards = Effect.fnUntraced(function* <R>({ run, ...options }: LocalShardsOptions<R>) {
   const { name, shards: count } = yield* checkOptions("Shards", LocalOptions, options)
-  const work = yield* makeShardWork(name, run)
+  const work = yield* makeShardWork(name, run, handOver)
+  const { send } = makeCallQueue(work.deliver)
+  const caller = yield* makeCaller({ name, count, self, send, refresh: Effect.void })
   const all = Array.from({ length: count }, (_, shard) => shard)
   const owned = yield* SubscriptionRef.make<ReadonlyArray<number>>(all)
   const isOwned = () => SubscriptionRef.getUnsafe(owned).length > 0
 
   const remaining = Effect.succeed(Duration.infinity)
   yield* Effect.forEach(all, (shard) => work.start({ shard, token, remaining }), { discard: true })
-  const drain = Effect.forEach(all, work.handOver, { concurrency: "unbounded", discard: true }).pipe(
-    Effect.andThen(SubscriptionRef.set(owned, []))
-  )
+  const drain = Effect.forEach(all, (shard) => work.handOver(shard), {
+    concurrency: "unbounded",
+    discard: true
+  }).pipe(Effect.timeoutOption(handOverTime(handOver)), Effect.andThen(SubscriptionRef.set(owned, [])))
   yield* Effect.addFinalizer(() => drain)
 
   const service: Shards["Service"] = {
@@ -48,7 +56,7 @@ export const makeLocalShards = Effect.fnUntraced(function* <R>({ run, ...options
       Effect.sync(() =>
         isOwned() ? { shard: shardOfKey(key, count), owner: self, address: undefined, token } : undefined
       ),
-    call: makeCallOwner({ name, count, self, bring: work.ask, refresh: Effect.void }),
+    call: effectCall(caller),
     ready: Effect.void,
     owned: SubscriptionRef.changes(owned),
     drain,

@@ -7,44 +7,22 @@ import { Duration, Effect, RcRef, Schema, Scope } from "effect"
 
 import type { ShardTiming } from "../core/shards/coordinatorState.ts"
 import type { Answer, Ask, Renewal } from "../core/shards/messages.ts"
-import type { ShardQuestion } from "../ShardLease.ts"
 import type { DirectoryUnavailable, ShardsUnknown } from "../shardReports.ts"
-import type { ShardAnswer } from "./answerDesk.ts"
 import { answerQuestions } from "./answerQuestions.ts"
 import { coordinateShards, type ShardCoordinator } from "./coordinateShards.ts"
 import type { DirectoryAnswer, DirectoryQuestion } from "./directoryMessages.ts"
-import {
-  AnswerMessage,
-  AskMessage,
-  callName,
-  QuestionMessage,
-  QuestionReply,
-  readMessage,
-  RenewalMessage
-} from "./shardMessages.ts"
+import { AnswerMessage, AskMessage, callName, readMessage, RenewalMessage } from "./shardMessages.ts"
 
 /** The shards of one name in this process, as other nodes reach them. */
 export interface LocalSpace {
   /** A coordinator wants a renewal. */
   readonly asked: (from: NodeId, ask: Ask) => Effect.Effect<unknown>
-  /** Somebody asks about a key. */
-  readonly answer: (shard: number, asked: ShardQuestion) => Effect.Effect<ShardAnswer>
-}
-
-/** Where a question goes. */
-export interface QuestionTarget {
-  readonly owner: NodeId
-  readonly name: string
-  readonly shard: number
-  readonly timeout: Duration.Duration
 }
 
 /** The node as its own shards use it. */
 export interface NodeShards {
   /** Brings a renewal to a coordinator; undefined when there is no answer. */
   readonly renew: (to: NodeId, renewal: Renewal) => Effect.Effect<Answer | undefined>
-  /** Brings a question to the owner of a shard, which is another node. */
-  readonly ask: (target: QuestionTarget, asked: ShardQuestion) => Effect.Effect<ShardAnswer>
   /** Lets others reach the shards of this name here, until the scope closes. */
   readonly open: (name: string, space: LocalSpace) => Effect.Effect<void, never, Scope.Scope>
   /** Returns once this node can stop and leave no shard waiting for the next coordinator. */
@@ -86,7 +64,7 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
     ).pipe(Effect.ignore, Effect.forkIn(scope), Effect.asVoid)
   )
 
-  yield* answerPeers(coordinator, spaces, asked)
+  yield* answerPeers(coordinator, asked)
 
   return {
     renew: (to, renewal) => {
@@ -100,12 +78,6 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
         )
       )
     },
-    ask: ({ name, owner, shard, timeout }, { key, question }) =>
-      calls.call(owner, { name: callName.question, payload: { name, shard, key, question }, timeout }).pipe(
-        Effect.flatMap((reply) => readMessage(QuestionReply, reply)),
-        Effect.map((answer) => answer ?? unreadable),
-        Effect.catch(({ detail, kind }) => Effect.succeed(notSent.has(kind) ? notMine : broken(detail)))
-      ),
     open: (name, space) =>
       Effect.acquireRelease(
         spaces.has(name)
@@ -127,7 +99,6 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
 /** Answers what other nodes send. */
 const answerPeers = Effect.fnUntraced(function* (
   coordinator: ShardCoordinator,
-  spaces: ReadonlyMap<string, LocalSpace>,
   asked: (from: NodeId, ask: Ask) => Effect.Effect<void>
 ) {
   const calls = yield* PeerCalls
@@ -144,24 +115,7 @@ const answerPeers = Effect.fnUntraced(function* (
       return null
     })
   )
-  yield* calls.answer(callName.question, (from, payload) =>
-    Effect.gen(function* () {
-      const message = yield* readMessage(QuestionMessage, payload)
-      if (message === undefined) return writeReply(notMine)
-      const { key, name, question, shard } = message
-      const answered = spaces.get(name)?.answer(shard, { key, question, from })
-      return writeReply(answered === undefined ? notMine : yield* answered)
-    })
-  )
 })
 
 const writeRenewal = Schema.encodeSync(RenewalMessage)
 const writeAnswer = Schema.encodeSync(AnswerMessage)
-const writeReply = Schema.encodeSync(QuestionReply)
-
-const notMine: ShardAnswer = { _tag: "NotMine" }
-const broken = (detail: string): ShardAnswer => ({ _tag: "Broken", detail })
-const unreadable = broken("its owner answered something unreadable")
-
-/** Failures of calls that reached nobody who could have done anything; a respondent never refuses a question that it took. */
-const notSent: ReadonlySet<string> = new Set(["no_address", "refused", "circuit_open", "left", "busy"])

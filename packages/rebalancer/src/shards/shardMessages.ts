@@ -8,7 +8,6 @@ import { spaceOptions } from "../ShardsOptions.ts"
 export const callName = {
   renew: "shards.renew",
   ask: "shards.ask",
-  question: "shards.question",
   describe: "shards.describe"
 } as const
 
@@ -73,21 +72,6 @@ export const AnswerMessage = Schema.NullOr(
 
 /** The coordinator wants a renewal at once. */
 export const AskMessage = Schema.Struct(signature)
-
-/** A question to the owner of a key. */
-export const QuestionMessage = Schema.Struct({
-  name: spaceOptions.name,
-  shard: count,
-  key: Schema.String,
-  question: Schema.Json
-})
-
-/** What became of it there. */
-export const QuestionReply = Schema.Union([
-  Schema.TaggedStruct("Answered", { answer: Schema.Json }),
-  Schema.TaggedStruct("NotMine", {}),
-  Schema.TaggedStruct("Broken", { detail: Schema.String })
-])
 
 const dropped = Metric.counter("shards_messages_dropped_total", {
   description: "Messages about shards that were not taken in, by reason",

@@ -1,23 +1,31 @@
-/** Runs the work of the shards that this process owns, and brings questions to it. It decides nothing: who owns what comes from outside. */
-import { Context, Duration, Effect, Fiber, Metric, Schedule, Scope } from "effect"
+/** Runs the work of the shards that this process owns, and brings calls to it. It decides nothing: who owns what comes from outside. */
+import { Cause, Clock, Context, Duration, Effect, Fiber, Metric, Random, type Schema, Scope } from "effect"
 
-import { ShardLease, ShardLost, type ShardQuestion } from "../ShardLease.ts"
-import { type AnswerDesk, makeAnswerDesk, type ShardAnswer } from "./answerDesk.ts"
+import { notMine, refuse, type Send } from "../calls/Attempt.ts"
+import { followPromises } from "../calls/computeTime.ts"
+import { effectHandler } from "../calls/handlers.ts"
+import { describeThrown } from "../calls/values.ts"
+import { type AnswerOptions, ShardLease, ShardLost, type ShardQuestion } from "../ShardLease.ts"
+import { AnswerDesk, makeAnswerDesk } from "./answerDesk.ts"
 
-const failures = Metric.counter("shards_work_failures_total", {
+const failuresTotal = Metric.counter("shards_work_failures_total", {
   description: "Times that the work of a shard failed and was started again",
   incremental: true
 })
 
-/** A second, doubling to a minute, each a little off so that shards do not fail in step. */
-const backOff = Schedule.min([Schedule.exponential("1 second"), Schedule.spaced("1 minute")]).pipe(
-  Schedule.jittered
-)
+/** The pause before failed work starts again. It doubles with each failure in a row. */
+const pauseMillis = { first: 1000, longest: 60_000 }
+
+/** After work has run this long, its earlier failures are forgotten. */
+const healthyMillis = 60_000
+
+/** When a shard leaves, its work waits for this part of `handOver` for the calls under way. */
+export const callsFirstShare = 0.5
 
 /** What a user runs for one shard. */
 export type RunShard<R> = (shard: number) => Effect.Effect<unknown, unknown, R>
 /** What each shard has of its own, for its work. */
-export type ShardOwn = ShardLease | Scope.Scope
+export type ShardOwn = ShardLease | AnswerDesk | Scope.Scope
 /** What the work needs from outside. */
 export type WorkNeeds<R> = Exclude<R, ShardOwn>
 
@@ -25,59 +33,112 @@ export type WorkNeeds<R> = Exclude<R, ShardOwn>
 export interface Grant {
   readonly shard: number
   readonly token: number
-  /** Time left unless the ownership is renewed: zero once it ended. */
+  /** Time left unless the ownership is renewed: zero once it ended. It must not suspend. */
   readonly remaining: Effect.Effect<Duration.Duration>
 }
+
+/** A shard whose work failed, and has not run for a minute since. */
+export interface FailingShard {
+  readonly shard: number
+  /** Failures in a row. */
+  readonly failures: number
+  /** One line of at most 200 characters. */
+  readonly lastError: string
+}
+
+/** Is told of each call whose handler has ended. */
+export type OnCall = (shard: number, key: string, computeMillis: number) => void
 
 /** The work of one process. */
 export interface ShardWork {
   /** Starts a shard's work; it goes on until `handOver` or `cut`, and begins anew when it fails. */
-  start(grant: Grant): Effect.Effect<void>
-  /** Answers what is under way, then interrupts the work, and returns when its finalizers ended. */
-  handOver(shard: number): Effect.Effect<void>
-  /** Interrupts the work and its answers at once, and returns when the finalizers ended. */
-  cut(shard: number): Effect.Effect<void>
-  /** Brings a question to the work of a shard, if it runs here, and waits this long for the answer. */
-  ask(shard: number, asked: ShardQuestion, timeout: Duration.Duration): Effect.Effect<ShardAnswer>
+  readonly start: (grant: Grant) => Effect.Effect<void>
+  /**
+   * Takes no more calls, and gives those under way `handOver` to end. After them, or after half of that time, it runs `interrupting` and interrupts
+   * the work. Returns when calls and finalizers have ended.
+   */
+  readonly handOver: (shard: number, interrupting?: Effect.Effect<unknown>) => Effect.Effect<void>
+  /** Interrupts the work and its calls at once, and returns when the finalizers ended. */
+  readonly cut: (shard: number) => Effect.Effect<void>
+  /** Brings a call to the work of its shard, if that runs here. */
+  readonly deliver: Send
+  /** Measures calls from now on. Call it at most once. */
+  readonly measure: (onCall: OnCall) => void
+  readonly failing: () => ReadonlyArray<FailingShard>
 }
 
-/** No work yet. What still runs when the scope closes is cut. */
-export const makeShardWork = Effect.fnUntraced(function* <R>(name: string, run: RunShard<R>) {
-  const services = yield* Effect.context<WorkNeeds<R>>()
-  const scope = yield* Effect.scope
+/** No work yet. What still runs when the scope closes is interrupted, and not waited for. */
+export const makeShardWork = Effect.fnUntraced(function* <R>(
+  name: string,
+  run: RunShard<R>,
+  handOver: Duration.Duration
+) {
+  const ground: Ground = {
+    name,
+    run: provideWork(run, yield* Effect.context<WorkNeeds<R>>()),
+    handOver,
+    clock: yield* Clock.Clock,
+    onCall: undefined
+  }
   const running = new Map<number, Running>()
+  let stopMeasuring: (() => void) | undefined
+  yield* Effect.addFinalizer(() =>
+    Effect.sync(() => {
+      stopMeasuring?.()
+      for (const work of running.values()) {
+        work.state.hasEnded = true
+        work.desk.cut()
+        work.fiber.interruptUnsafe()
+      }
+    })
+  )
 
-  const end = (shard: number, endAnswers: (work: Running) => Effect.Effect<void>) =>
+  const end = (shard: number, ending: (work: Running) => Effect.Effect<unknown>) =>
     Effect.suspend(() => {
       const work = running.get(shard)
       if (work === undefined) return Effect.void
-      return endAnswers(work).pipe(
-        Effect.andThen(Fiber.interrupt(work.fiber)),
-        Effect.ensuring(
-          Effect.sync(() => {
-            if (running.get(shard) === work) running.delete(shard)
-          })
-        )
-      )
+      return Effect.map(ending(work), () => {
+        work.state.hasEnded = true
+        if (running.get(shard) === work) running.delete(shard)
+      })
     })
 
   return {
-    start: (grant) =>
-      runWork(name, provideWork(run, services), grant).pipe(
-        Scope.provide(scope),
-        Effect.map((work) => void running.set(grant.shard, work))
-      ),
-    handOver: (shard) =>
-      end(shard, ({ desk, grant }) =>
-        Effect.raceFirst(desk.close, Effect.andThen(untilLost(grant.remaining), desk.cut))
-      ),
-    cut: (shard) => end(shard, ({ desk }) => desk.cut),
-    ask: (shard, asked, timeout) =>
-      Effect.suspend(() => running.get(shard)?.desk.ask(asked) ?? notMine).pipe(
-        Effect.timeoutOrElse({ duration: timeout, orElse: () => late(timeout) })
-      )
+    start: (grant) => Effect.map(startWork(ground, grant), (work) => void running.set(grant.shard, work)),
+    handOver: (shard, interrupting = Effect.void) =>
+      end(shard, (work) => endInOrder(work, handOver, interrupting)),
+    cut: (shard) =>
+      end(shard, ({ desk, fiber }) => Effect.andThen(Effect.sync(desk.cut), Fiber.interrupt(fiber))),
+    deliver: (attempt, onReply) =>
+      running.get(attempt.shard)?.desk.ask(attempt, onReply) ?? refuse(onReply, notMine),
+    measure: (onCall) => {
+      ground.onCall = onCall
+      stopMeasuring ??= followPromises()
+    },
+    failing: () => [...running.values()].flatMap(({ state }) => state.failing ?? [])
   } satisfies ShardWork
 })
+
+/** What the work of all shards stands on. */
+interface Ground {
+  readonly name: string
+  readonly run: RunShard<ShardOwn>
+  readonly handOver: Duration.Duration
+  readonly clock: Clock.Clock
+  onCall: OnCall | undefined
+}
+
+interface WorkState {
+  hasEnded: boolean
+  failing: FailingShard | undefined
+}
+
+interface Running {
+  readonly grant: Grant
+  readonly desk: AnswerDesk["Service"]
+  readonly fiber: Fiber.Fiber<unknown, unknown>
+  readonly state: WorkState
+}
 
 /** The work with everything but what each shard has of its own; overloaded because the compiler cannot subtract from an `R` that it does not know. */
 function provideWork<R>(run: RunShard<R>, services: Context.Context<WorkNeeds<R>>): RunShard<ShardOwn>
@@ -85,43 +146,84 @@ function provideWork<R>(run: RunShard<R | ShardOwn>, services: Context.Context<R
   return (shard) =>
     Effect.contextWith((context: Context.Context<ShardOwn>) =>
       // The layer has a scope as well: the shard's own goes before it.
-      Effect.provide(run(shard), Context.merge(services, Context.pick(ShardLease, Scope.Scope)(context)))
+      Effect.provide(
+        run(shard),
+        Context.merge(services, Context.pick(ShardLease, AnswerDesk, Scope.Scope)(context))
+      )
     )
 }
 
-interface Running {
-  readonly grant: Grant
-  readonly desk: AnswerDesk
-  readonly fiber: Fiber.Fiber<unknown, unknown>
-}
-
-/** Forks the work of one ownership into the scope around it. */
-const runWork = Effect.fnUntraced(function* (name: string, run: RunShard<ShardOwn>, grant: Grant) {
+/** The fiber belongs to no scope, because closing one would wait for work that never ends. */
+const startWork = Effect.fnUntraced(function* (ground: Ground, grant: Grant) {
+  const { clock, handOver, name, run } = ground
   const { shard } = grant
-  let hasEnded = false
-  const remaining = Effect.suspend(() => (hasEnded ? Effect.succeed(Duration.zero) : grant.remaining))
-  const desk = makeAnswerDesk(Effect.map(remaining, Duration.isPositive))
-  const lease = leaseOf(name, { ...grant, remaining }, desk)
-  const fiber = yield* Effect.suspend(() => run(shard)).pipe(
+  const state: WorkState = { hasEnded: false, failing: undefined }
+  const remaining = Effect.suspend(() => (state.hasEnded ? Effect.succeed(Duration.zero) : grant.remaining))
+  const onCall = (key: string, computeMillis: number) => ground.onCall?.(shard, key, computeMillis)
+  const desk = makeAnswerDesk({
+    clock,
+    isMine: () => Duration.isPositive(Effect.runSync(remaining)),
+    abandonedMillis: Duration.toMillis(handOver),
+    meter: () => ground.onCall && onCall
+  })
+  const untilFailure = Effect.suspend(() => run(shard)).pipe(
     // The scope stays open while the shard is owned, so that work may consist of answers alone.
     Effect.andThen(Effect.never),
     Effect.scoped,
-    Effect.provideService(ShardLease, lease),
+    Effect.provideService(ShardLease, leaseOf(name, { ...grant, remaining }, desk)),
+    Effect.provideService(AnswerDesk, desk),
     Effect.sandbox,
-    Effect.tapError((cause) =>
-      Effect.andThen(
-        Metric.update(failures, 1),
-        Effect.logError("the work of a shard failed and is started again", { name, shard }, cause)
-      )
-    ),
-    Effect.retry(backOff),
-    Effect.ensuring(Effect.sync(() => void (hasEnded = true))),
-    Effect.forkIn(yield* Effect.scope)
+    Effect.flip
   )
-  return { grant, desk, fiber } satisfies Running
+  const fiber = yield* Effect.forkDetach(
+    Effect.forever(runAndPause(untilFailure, { name, shard, desk, state }))
+  )
+  return { grant, desk, fiber, state } satisfies Running
 })
 
-const leaseOf = (name: string, { remaining, shard, token }: Grant, desk: AnswerDesk) =>
+/** Runs the work until it fails, reports that, and pauses. */
+const runAndPause = Effect.fnUntraced(function* (
+  untilFailure: Effect.Effect<Cause.Cause<unknown>>,
+  { desk, name, shard, state }: { name: string; shard: number; desk: AnswerDesk["Service"]; state: WorkState }
+) {
+  const recovering = Effect.delay(
+    Effect.sync(() => (state.failing = undefined)),
+    healthyMillis
+  )
+  const cause = yield* state.failing === undefined
+    ? untilFailure
+    : Effect.raceFirst(untilFailure, Effect.andThen(recovering, Effect.never))
+  const failures = (state.failing?.failures ?? 0) + 1
+  const lastError = describeThrown(Cause.squash(cause))
+  state.failing = { shard, failures, lastError }
+  yield* Metric.update(failuresTotal, 1)
+  yield* Effect.logError("the work of a shard failed and is started again", { name, shard, failures }, cause)
+  // After a single failure the pause is short, and callers wait for the next start.
+  if (failures > 1) {
+    const detail = `the shard's work has failed ${failures} times in a row, last with ${lastError}`
+    desk.refuseWith({ _tag: "NotRun", code: "shardFailing", detail })
+  }
+  const pause = Math.min(pauseMillis.first * 2 ** (failures - 1), pauseMillis.longest)
+  // A little off, so that shards do not fail in step.
+  yield* Effect.sleep(pause * (yield* Random.nextBetween(0.8, 1.2)))
+  desk.refuseWith(undefined)
+})
+
+const endInOrder = (
+  { desk, fiber, grant }: Running,
+  handOver: Duration.Duration,
+  interrupting: Effect.Effect<unknown>
+) => {
+  const outOfTime = Effect.timeoutOption(untilLost(grant.remaining), handOver)
+  const endCalls = Effect.raceFirst(desk.idle, Effect.andThen(outOfTime, Effect.sync(desk.cut)))
+  const endWork = Effect.timeoutOption(desk.idle, Duration.times(handOver, callsFirstShare)).pipe(
+    Effect.andThen(interrupting),
+    Effect.andThen(Fiber.interrupt(fiber))
+  )
+  return Effect.andThen(Effect.sync(desk.close), Effect.all([endCalls, endWork], { concurrency: 2 }))
+}
+
+const leaseOf = (name: string, { remaining, shard, token }: Grant, desk: AnswerDesk["Service"]) =>
   ShardLease.of({
     shard,
     token,
@@ -129,8 +231,13 @@ const leaseOf = (name: string, { remaining, shard, token }: Grant, desk: AnswerD
     check: Effect.flatMap(remaining, (left) =>
       Duration.isPositive(left) ? Effect.void : Effect.fail(new ShardLost({ name, shard, token }))
     ),
-    answer: (handler) =>
-      Effect.contextWith((context) => desk.offer((asked) => Effect.provide(handler(asked), context)))
+    answer: <R>(
+      handler: (asked: ShardQuestion) => Effect.Effect<Schema.Json, never, R>,
+      options?: AnswerOptions
+    ) =>
+      Effect.contextWith((services: Context.Context<R>) =>
+        desk.offer({ handler: effectHandler(handler, services), schema: options?.schema })
+      )
   })
 
 /** Returns when an ownership has ended that may be renewed meanwhile. */
@@ -138,12 +245,4 @@ const untilLost = (remaining: Grant["remaining"]): Effect.Effect<void> =>
   Effect.flatMap(remaining, (left) => {
     if (!Duration.isPositive(left)) return Effect.void
     return Duration.isFinite(left) ? Effect.andThen(Effect.sleep(left), untilLost(remaining)) : Effect.never
-  })
-
-const notMine = Effect.succeed<ShardAnswer>({ _tag: "NotMine" })
-
-const late = (timeout: Duration.Duration) =>
-  Effect.succeed<ShardAnswer>({
-    _tag: "Broken",
-    detail: `its owner did not answer within ${Duration.format(timeout)}`
   })

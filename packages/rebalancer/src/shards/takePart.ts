@@ -18,8 +18,9 @@ export const takePart = Effect.fnUntraced(function* <R>(
 ) {
   const { capacity, expect, handOver, interval, name, shards } = options
   const election = yield* Election
-  const node = yield* nodeShards(yield* timingOf(options))
-  const work = yield* makeShardWork(name, run ?? (() => Effect.void))
+  const timing = yield* timingOf(options)
+  const node = yield* nodeShards(timing)
+  const work = yield* makeShardWork(name, run ?? (() => Effect.void), handOver)
   const host = yield* hostShards(
     {
       space: { name, shards, ...(expect === undefined ? {} : { expect }) },
@@ -33,13 +34,11 @@ export const takePart = Effect.fnUntraced(function* <R>(
     { work, renew: node.renew }
   )
   yield* node.open(name, {
-    asked: (from, ask) => host.apply({ _tag: "Asked", from, ask }),
-    // Waits for the work to offer an answer: the caller gives up in time.
-    answer: (shard, asked) => work.ask(shard, asked, Duration.infinity)
+    asked: (from, ask) => host.apply({ _tag: "Asked", from, ask })
   })
   yield* (election.confirmedChanges ?? election.changes).pipe(
     Stream.runForEach(({ leader }) => host.apply({ _tag: "LeaderKnown", node: leader })),
     Effect.forkScoped
   )
-  return { host, node, work, ownerOfShard: yield* makeOwnerLookup(host.state.owners) }
+  return { host, node, timing, work, ownerOfShard: yield* makeOwnerLookup(host.state.owners) }
 })

@@ -1,0 +1,126 @@
+/** One end of a connection for calls: it sends frames in batches, reads frames, and notices when the other end has gone silent. */
+import type { Duplex } from "node:stream"
+import { setImmediate } from "node:timers"
+
+import { makeAlarm } from "@coterie/membership/alarm"
+import type { Clock } from "effect"
+
+import { addFrame, type Batch, type Frame, frameBytes, prefixBytes, readFrame, writeBatch } from "./frames.ts"
+import { describeThrown } from "./values.ts"
+
+/** The user of a connection. */
+export interface FrameListener {
+  readonly onFrame: (frame: Frame) => void
+  /** `isBackedUp` may have become false. */
+  readonly onDrain: () => void
+  /** Called once and last, with the cause in a clause. */
+  readonly onClose: (detail: string) => void
+}
+
+/** One end of a connection. */
+export interface FramedStream {
+  /** Writes the frame in this turn of the event loop or the next. */
+  readonly send: (frame: Frame) => void
+  /** Whether so much waits to be sent that more should be held back. */
+  readonly isBackedUp: () => boolean
+  /** Sends what waits, and then nothing more. The connection closes when the other end has closed it too. */
+  readonly end: () => void
+  readonly destroy: () => void
+}
+
+/** A batch is written early at this many frames, so that the other process can work on it while this one makes the next. */
+const batchFrames = 32
+
+const backlogBytesMax = 1024 * 1024
+
+/** Above any frame with a value of 16 MiB and the longest key. */
+const frameBytesMax = 32 * 1024 * 1024
+
+const pingMillis = 1000
+
+/** Takes over a stream. It is closed when nothing has arrived for `silenceMillis`. */
+export const makeFramedStream = (
+  stream: Duplex,
+  { clock, silenceMillis }: { readonly clock: Clock.Clock; readonly silenceMillis: number },
+  listener: FrameListener
+): FramedStream => {
+  const writer = makeWriter(stream, listener.onDrain)
+  const read = makeReader(listener.onFrame)
+  let detail = "the connection was closed"
+  // Counted in rings, not read from the clock: a stall of this process is not silence of the other.
+  let silentMillis = 0
+  const alarm = makeAlarm(clock, () => {
+    silentMillis += pingMillis
+    if (silentMillis > silenceMillis + pingMillis)
+      return void stream.destroy(new Error(`nothing arrived for ${Math.round(silenceMillis / 1000)} s`))
+    if (!writer.isBackedUp()) writer.send({ _tag: "Ping" })
+    alarm.setIn(pingMillis)
+  })
+  alarm.setIn(pingMillis)
+
+  stream.on("data", (chunk: Buffer) => {
+    silentMillis = 0
+    try {
+      read(chunk)
+    } catch (thrown) {
+      stream.destroy(new Error(`the other process sent an unreadable frame: ${describeThrown(thrown)}`))
+    }
+  })
+  stream.on("error", ({ message }) => (detail = message))
+  stream.on("end", () => stream.destroy())
+  stream.on("close", () => {
+    alarm.clear()
+    listener.onClose(detail)
+  })
+  return { ...writer, destroy: () => void stream.destroy() }
+}
+
+const makeWriter = (stream: Duplex, onDrain: () => void): Omit<FramedStream, "destroy"> => {
+  let batch: Batch = { parts: [], bytesMax: 0 }
+  let isScheduled = false
+  const flush = (): void => {
+    if (batch.parts.length > 0 && stream.writable) stream.write(writeBatch(batch), onDrain)
+    batch = { parts: [], bytesMax: 0 }
+  }
+  const flushScheduled = (): void => {
+    isScheduled = false
+    flush()
+  }
+  return {
+    send: (frame) => {
+      addFrame(batch, frame)
+      if (batch.parts.length >= 2 * batchFrames || batch.bytesMax >= backlogBytesMax) return flush()
+      if (!isScheduled) setImmediate(flushScheduled)
+      isScheduled = true
+    },
+    isBackedUp: () => stream.writableLength >= backlogBytesMax,
+    end: () => {
+      flush()
+      stream.end()
+    }
+  }
+}
+
+/** Cuts chunks into frames. The chunks of a large frame are joined only once, when all have arrived. */
+const makeReader = (onFrame: (frame: Frame) => void): ((chunk: Buffer) => void) => {
+  let chunks: Array<Buffer> = []
+  let available = 0
+  let needed = prefixBytes
+  return (chunk) => {
+    chunks.push(chunk)
+    available += chunk.length
+    if (available < needed) return
+    const bytes = chunks.length === 1 ? chunk : Buffer.concat(chunks)
+    let offset = 0
+    for (;;) {
+      available = bytes.length - offset
+      needed = available < prefixBytes ? prefixBytes : frameBytes(bytes, offset)
+      if (needed > frameBytesMax) throw new RangeError(`it has ${needed} bytes`)
+      if (available < needed) break
+      const frame = readFrame(bytes, offset)
+      offset += needed
+      if (frame !== undefined) onFrame(frame)
+    }
+    chunks = available === 0 ? [] : [bytes.subarray(offset)]
+  }
+}

@@ -1,0 +1,103 @@
+/**
+ * Calls as messages of `PeerCalls`: for processes of earlier releases, and for transports without streams.
+ *
+ * SWIM works on 64 messages of one sender at a time, renewals of leases included. So only half as many calls are under way between two processes.
+ */
+import { type CallFailed, type NodeId, PeerCalls } from "@coterie/membership"
+import { Duration, Effect, FiberSet, RcMap, type Schema, Semaphore } from "effect"
+
+import { type Attempt, type NoAnswer, notMine, refuse, type Reply, type Send } from "./Attempt.ts"
+import { readRequest, readResponse, writeRequest, writeResponse } from "./callMessages.ts"
+import { makeCallQueue } from "./callQueue.ts"
+import { makeSharedResource } from "./sharedResource.ts"
+
+const callName = "shards.question"
+const callsPerPeerMax = 32
+const questionBytesMax = 65_536
+const replyBytesMax = 1_048_576
+
+/** Callers withdraw calls themselves; `PeerCalls` only needs some limit. */
+const timeout = Duration.days(1)
+
+/** Takes calls for these shards until the scope closes, and returns how to reach an owner. */
+export const useMessageCalls = Effect.fnUntraced(function* (name: string, deliver: Send) {
+  const calls = yield* PeerCalls
+  const { kinds, sendTo } = yield* sharedCalls(calls, openCalls(calls))
+  yield* Effect.acquireRelease(
+    Effect.sync(() => kinds.set(name, deliver)),
+    () => Effect.sync(() => kinds.delete(name))
+  )
+  return sendTo
+})
+
+const sharedCalls = makeSharedResource<Effect.Success<ReturnType<typeof openCalls>>>()
+
+const openCalls = Effect.fnUntraced(function* (calls: PeerCalls["Service"]) {
+  const kinds = new Map<string, Send>()
+  const { send } = makeCallQueue(
+    (attempt, onReply) => kinds.get(attempt.name)?.(attempt, onReply) ?? refuse(onReply, notMine)
+  )
+  yield* calls.answer(callName, (from, payload) => respond(send, from, payload))
+  return { kinds, sendTo: yield* makeSendTo(calls) }
+})
+
+const respond = (send: Send, from: NodeId, payload: Schema.Json): Effect.Effect<Schema.Json> =>
+  Effect.callback((resume) => {
+    const request = readRequest(from, payload)
+    if (request === undefined) return resume(Effect.succeed(writeResponse(notMine, false)))
+    const { attempt, readsFrames } = request
+    return Effect.sync(send(attempt, (reply) => resume(Effect.succeed(writeResponse(reply, readsFrames)))))
+  })
+
+const makeSendTo = Effect.fnUntraced(function* (calls: PeerCalls["Service"]) {
+  const turns = yield* RcMap.make<NodeId, Semaphore.Semaphore, never, never>({
+    lookup: () => Semaphore.make(callsPerPeerMax)
+  })
+  const run = yield* FiberSet.makeRuntime()
+
+  const ask = (owner: NodeId, attempt: Attempt, payload: Schema.Json): Effect.Effect<Reply> =>
+    Effect.match(calls.call(owner, { name: callName, payload, timeout, replyBytesMax, isSlow: true }), {
+      onSuccess: (response) => readResponse(response, attempt),
+      onFailure: replyOf
+    })
+
+  return (owner: NodeId): Send =>
+    (attempt, onReply) => {
+      const payload = writeRequest(attempt)
+      if (Buffer.byteLength(JSON.stringify(payload)) > questionBytesMax) return refuse(onReply, tooLarge)
+      let isSent = false
+      const asking = Effect.suspend(() => {
+        isSent = true
+        return Effect.map(ask(owner, attempt, payload), onReply)
+      })
+      const fiber = run(
+        Effect.scoped(Effect.flatMap(RcMap.get(turns, owner), (turn) => turn.withPermit(asking)))
+      )
+      return () => {
+        fiber.interruptUnsafe()
+        return !isSent
+      }
+    }
+})
+
+const tooLarge: NoAnswer = {
+  _tag: "NotRun",
+  code: "invalidQuestion",
+  detail:
+    "the question exceeds 64 KiB, the limit for an owner of an earlier release or a transport without streams"
+}
+
+/** Kinds of `CallFailed` after which no handler has run. */
+const notTaken: ReadonlySet<string> = new Set(["no_address", "refused", "circuit_open", "left", "busy"])
+
+/** Earlier releases also refuse after the handler has run, when its answer is not JSON. Only the text shows that. */
+const refusedAfterRun = /the answer died|the answer is no JSON|the handler of this node died/
+
+const replyOf = ({ detail, kind, peer }: CallFailed): NoAnswer => {
+  if (kind === "bad_message") return { _tag: "NotRun", code: "invalidQuestion", detail }
+  if (kind === "too_large" || refusedAfterRun.test(detail))
+    return { _tag: "Unknown", code: "invalidAnswer", detail }
+  return notTaken.has(kind)
+    ? { _tag: "Retry", code: "unreachable", detail: `its owner ${peer} was not reached: ${detail}` }
+    : { _tag: "Unknown", code: "ownerLost", detail }
+}

@@ -1,0 +1,107 @@
+/**
+ * Several hosts of shards in one process, for tests: no store, no ports, and no waiting for leases.
+ *
+ * Work, calls, values, limits and outcomes are those of `runShards`. Only the placement is simpler: shards are spread evenly, at once.
+ */
+import { NodeId } from "@coterie/membership"
+import { timeProblem, withDefault } from "@coterie/membership/options"
+import { type Array as Arr, Effect, Schema } from "effect"
+
+import { checkProgramOptions, type ProgramOptions } from "./calls/programOptions.ts"
+import { type OwnedShard, promiseShard } from "./calls/promiseApi.ts"
+import { layerLogger } from "./calls/userLogger.ts"
+import { ShardsOptions, spaceOptions } from "./ShardsOptions.ts"
+import { makeMemoryCluster } from "./testShards/memoryCluster.ts"
+import { type RunEffect, startTestHost, type TestHost } from "./testShards/testHost.ts"
+
+export type { TestHost } from "./testShards/testHost.ts"
+
+const Options = Schema.Struct({
+  /** As in `runShards`. Default `test`. */
+  name: withDefault(spaceOptions.name, "test"),
+  shards: spaceOptions.shards,
+  /** The names of the hosts, or their number (1 to 100): they are then called `host-1`, `host-2` and so on. Default 3. */
+  hosts: withDefault(
+    Schema.Union([
+      Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 100 })),
+      Schema.NonEmptyArray(NodeId)
+    ]),
+    3
+  ),
+  handOver: ShardsOptions.fields.handOver
+}).check(Schema.makeFilter((options) => timeProblem(options)))
+
+/** What the shards are, how many hosts run them, and what runs for one. */
+export type TestShardsOptions<
+  Question = Schema.Json,
+  Answer = Schema.Json,
+  Asked = Question
+> = (typeof Options)["~type.make.in"] &
+  ProgramOptions<Question, Asked> & {
+    /** As in `runShards`, for every host; `host` is the name of the one that runs the shard. */
+    readonly run: (shard: number, owned: OwnedShard<Question, Answer> & { readonly host: string }) => unknown
+  }
+
+/** Hosts in one process. */
+export interface TestShards<Question = Schema.Json, Answer = Schema.Json, Failure = Error> {
+  /** All hosts in the order in which they were started, also those that have stopped. */
+  readonly hosts: Arr.NonEmptyReadonlyArray<TestHost<Question, Answer, Failure>>
+  /** The running host that owns a key. Throws while there is none. */
+  readonly hostOf: (key: string) => TestHost<Question, Answer, Failure>
+  /** Starts another host, and resolves when it has its share. */
+  readonly add: (self?: string) => Promise<TestHost<Question, Answer, Failure>>
+  /** Stops all hosts. */
+  readonly stop: () => Promise<void>
+}
+
+/** Starts the hosts, and resolves when every shard runs. Wrong options reject the promise. The type arguments are those of `runShards`. */
+export const testShards = async <
+  Question = Schema.Json,
+  Answer = Schema.Json,
+  Failure = Error,
+  Asked = Question
+>(
+  input: TestShardsOptions<Question, Answer, Asked>
+): Promise<TestShards<Asked, Answer, Failure>> => {
+  const options = checkProgramOptions("testShards", Options, input)
+  const cluster = makeMemoryCluster(options)
+  const run: RunEffect = (effect) => Effect.runPromise(Effect.provide(effect, layerLogger(input.logger)))
+  const start = (self: string) =>
+    startTestHost<Asked, Answer, Failure>(cluster, run, {
+      self,
+      work: (ended) =>
+        promiseShard<Question, Answer>((shard, owned) => input.run(shard, { ...owned, host: self }), {
+          schema: input.schema,
+          ended
+        })
+    })
+
+  const [first, ...others] = namesOf(options.hosts)
+  const hosts: Arr.NonEmptyArray<TestHost<Asked, Answer, Failure>> = [await start(first)]
+  for (const self of others) hosts.push(await start(self))
+  await run(cluster.rebalance)
+  return {
+    hosts,
+    hostOf: (key) => {
+      const owner = cluster.ownerOf(key)?.owner
+      const host = hosts.findLast(({ self }) => self === owner)
+      if (host === undefined) throw new Error(`no host owns ${key} at the moment`)
+      return host
+    },
+    add: async (self = `host-${hosts.length + 1}`) => {
+      const host = await start(self)
+      hosts.push(host)
+      await run(cluster.rebalance)
+      return host
+    },
+    stop: async () => {
+      cluster.cordonAll()
+      await Promise.all(hosts.map((host) => host.stop()))
+    }
+  }
+}
+
+const namesOf = (hosts: number | Arr.NonEmptyReadonlyArray<string>): Arr.NonEmptyReadonlyArray<string> =>
+  typeof hosts === "number"
+    ? ["host-1", ...Array.from({ length: hosts - 1 }, (_, index) => `host-${index + 2}`)]
+    : hosts

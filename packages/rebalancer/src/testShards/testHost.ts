@@ -1,0 +1,54 @@
+/** One host of `testShards`. */
+import { Effect, type Schema } from "effect"
+
+import { promiseCalls } from "../calls/promiseApi.ts"
+import type { RunningShards } from "../runShards.ts"
+import { stopTime } from "../shards/leaveShards.ts"
+import type { RunShard, ShardOwn } from "../shards/shardWork.ts"
+import { ShardsStopped } from "../ShardsStopped.ts"
+import type { makeMemoryCluster } from "./memoryCluster.ts"
+
+/** One host: what `runShards` gives a process, and `kill`. */
+export interface TestHost<
+  Question = Schema.Json,
+  Answer = Schema.Json,
+  Failure = Error
+> extends RunningShards<Question, Answer, Failure> {
+  readonly self: string
+  /**
+   * Like a crash: the outcome of calls under way is `unknown`, `check` throws, and the next owners start without waiting for this host's work. That
+   * work gets its `signal`, so that it can end.
+   */
+  readonly kill: () => Promise<void>
+}
+
+/** Runs an effect with the test's logger. */
+export type RunEffect = <A>(effect: Effect.Effect<A>) => Promise<A>
+
+/** Adds a host to the cluster; it gets its shards at the next `rebalance`. `work` is given the host's `ended`. */
+export const startTestHost = async <Question, Answer, Failure>(
+  cluster: ReturnType<typeof makeMemoryCluster>,
+  run: RunEffect,
+  { self, work }: { readonly self: string; readonly work: (ended: Promise<void>) => RunShard<ShardOwn> }
+): Promise<TestHost<Question, Answer, Failure>> => {
+  const { handOver, name } = cluster.options
+  const { promise: ended, resolve: end } = Promise.withResolvers<void>()
+  const { caller, close, cordon, isRunning } = await run(cluster.join(self, work(ended)))
+  const drain = Effect.andThen(cordon, cluster.rebalance)
+  const kill = Effect.all([close, Effect.sync(end), cluster.rebalance], { discard: true })
+  const endCalls = Effect.suspend(() => (cluster.hasTakers() ? caller.finish : Effect.void))
+  const stop = Effect.andThen(drain, endCalls).pipe(
+    Effect.timeoutOption(stopTime(handOver)),
+    Effect.andThen(kill)
+  )
+  return {
+    ...promiseCalls(caller),
+    self,
+    ownerOf: cluster.ownerOf,
+    ready: () => run(isRunning() ? cluster.rebalance : Effect.die(new ShardsStopped({ name }))),
+    drain: () => run(drain),
+    stop: () => run(stop),
+    kill: () => run(kill),
+    ended
+  }
+}
