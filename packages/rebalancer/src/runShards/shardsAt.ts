@@ -2,6 +2,7 @@
 import { Duration, Effect, Layer } from "effect"
 
 import { ShardDirectory } from "../ShardDirectory.ts"
+import { Shards } from "../Shards.ts"
 import { ClusterShards } from "../shards/clusterShards.ts"
 import type { RunShard, ShardOwn } from "../shards/shardWork.ts"
 import { meet, type RunOptions } from "./meet.ts"
@@ -21,9 +22,15 @@ export const shardsAt = (
     ...(run === undefined ? {} : { run }),
     interval: Duration.divideUnsafe(lease, 4)
   })
-  const asked = ops === undefined ? Layer.empty : Layer.provide(serving(ops), ShardDirectory.layer())
+  const asked =
+    ops === undefined ? Layer.empty : Layer.provide(serving(ops), [ShardDirectory.layer(), asShards])
   return Layer.provideMerge(asked, running).pipe(Layer.provide(meet(options)))
 }
+
+const asShards = Layer.effect(
+  Shards,
+  ClusterShards.useSync(({ shards }) => shards)
+)
 
 /** Loaded only where it is wanted. */
 const serving = (port: number) =>
