@@ -21,6 +21,7 @@ import {
   once,
   oneOf,
   optional,
+  percentUpTo,
   PeerAddress,
   required,
   Secret,
@@ -161,6 +162,21 @@ const Rebalancer = section({
     durationBetween("10ms", "10s"),
     "150ms",
     "Valkey Cluster: how long clients of a node may wait because slots move."
+  ),
+  memoryReserve: withDefault(
+    percentUpTo(90),
+    "10%",
+    "Valkey Cluster: the part of a primary's `maxmemory` that no move may fill."
+  ),
+  acceptEvictions: withDefault(
+    Switch,
+    false,
+    "Valkey Cluster: for caches that always run at `maxmemory`. A primary with an eviction policy takes slots without having room, and evicts keys for them."
+  ),
+  backpressureCpu: withDefault(
+    percentUpTo(100),
+    "80%",
+    "Valkey Cluster: no slots move to a primary whose main thread is busier than this."
   ),
   enableSlotStats: optional(
     Switch,

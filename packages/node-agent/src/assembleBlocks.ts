@@ -101,7 +101,7 @@ export const assembleBlocks = Effect.fn("assembleBlocks")(function* (parts: Agen
   const history = yield* makeLeaderHistory(calls, membership, yield* historyFile(config))
   yield* spreadLeaders({ calls, config, decisions, election, locality, store })
   const rebalancer = yield* buildRebalancer(parts, ground, { consensusGroups, decisions, election })
-  const balance = yield* buildBalance({ config, decisions, election, events, membership })
+  const balance = yield* buildBalance({ calls, config, decisions, election, events, membership })
   const shards = yield* agentShards({ config, decisions, election, membership, reachability })
   yield* Effect.forEach(watchedLoops(config, { election, locality, rebalancer }), (loop) =>
     health.watchLoop(loop)

@@ -22,7 +22,9 @@ export type PlannedMove = typeof PlannedMove.Type
 /** The move was not carried out; the next sweep plans anew. */
 export class DispatchFailed extends Schema.TaggedError<DispatchFailed>()("DispatchFailed", {
   move: PlannedMove,
-  detail: Schema.String
+  detail: Schema.String,
+  /** Nothing went wrong: the move was no longer wanted when its turn came. */
+  isWithdrawn: Schema.optionalKey(Schema.Boolean)
 }) {
   override get message(): string {
     const { group, source, target } = this.move

@@ -48,15 +48,13 @@ export const makeDispatches: (
       work: () => Effect.Effect<ReadonlyArray<DispatchFailed>, DispatchFailed>
     ) =>
       Effect.suspend(work).pipe(
-        Effect.tap((failures) => Effect.forEach(failures, (why) => report(why.move, "failed", why))),
+        Effect.tap(reportFailures),
         Effect.flatMap((failures) => {
           const failed = new Set(failures.map(({ move }) => move.shard))
           return complete(moves.filter(({ shard }) => !failed.has(shard)))
         }),
         Effect.catchCause((cause) =>
-          Cause.hasInterruptsOnly(cause)
-            ? Effect.void
-            : Effect.forEach(moves, (move) => report(move, "failed", cause), { discard: true })
+          Cause.hasInterruptsOnly(cause) ? Effect.void : report(moves, "failed", cause)
         ),
         Effect.ensuring(end(moves)),
         (ending) => Effect.andThen(begin(moves), FiberSet.run(fibers, ending))
@@ -66,9 +64,8 @@ export const makeDispatches: (
     const start = Effect.fnUntraced(function* (moves: ReadonlyArray<PlannedMove>) {
       const room = Math.max(0, maxPending - pending.size)
       const accepted = moves.slice(0, room)
-      for (const move of moves.slice(room)) {
-        yield* report(move, "refused", `${maxPending} moves are under way already`)
-      }
+      if (moves.length > room)
+        yield* report(moves.slice(room), "refused", `${maxPending} moves are under way already`)
       if (dispatcher.dispatchAll === undefined) {
         for (const move of accepted) yield* follow([move], () => Effect.as(dispatcher.dispatch(move), []))
       } else if (accepted.length > 0) {
@@ -79,9 +76,23 @@ export const makeDispatches: (
   }
 )
 
-const report = (move: PlannedMove, outcome: "failed" | "refused", why: unknown) =>
+/** One line for each cause: an engine that moves thousands of shards by one command fails them all alike. */
+const reportFailures = (failures: ReadonlyArray<DispatchFailed>) =>
+  Effect.forEach(
+    Map.groupBy(failures, ({ detail }) => detail).values(),
+    (alike) => {
+      const moves = alike.map(({ move }) => move)
+      return alike[0]?.isWithdrawn === true
+        ? countMoves("withdrawn", moves)
+        : report(moves, "failed", alike[0])
+    },
+    { discard: true }
+  )
+
+/** The line names the first move, and how many there are. */
+const report = (moves: ReadonlyArray<PlannedMove>, outcome: "failed" | "refused", why: unknown) =>
   Effect.logWarning("A move was not carried out", why).pipe(
-    Effect.annotateLogs({ ...move, outcome }),
-    Effect.andThen(loopMetrics.failed("dispatch")),
-    Effect.andThen(countMoves(outcome, [move]))
+    Effect.annotateLogs({ ...moves[0], outcome, moves: moves.length }),
+    Effect.andThen(Effect.forEach(moves, () => loopMetrics.failed("dispatch"), { discard: true })),
+    Effect.andThen(countMoves(outcome, moves))
   )

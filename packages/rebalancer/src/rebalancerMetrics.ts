@@ -87,9 +87,9 @@ export const reportPlanning = (took: Duration.Duration): Effect.Effect<void> =>
 export const countNoMove = (reason: SkipReason["_tag"]): Effect.Effect<void> =>
   Metric.update(Metric.withAttributes(noMoves, { reason }), 1)
 
-/** Counts moves that ended; `refused` never started because too many were under way. */
+/** Counts moves that ended; `refused` never started because too many were under way, `withdrawn` because they were no longer wanted. */
 export const countMoves = (
-  outcome: "completed" | "failed" | "refused",
+  outcome: "completed" | "failed" | "refused" | "withdrawn",
   ended: ReadonlyArray<PlannedMove>
 ): Effect.Effect<void> =>
   Effect.forEach(

@@ -10,6 +10,7 @@ import { formatSlots } from "@coterie/rebalancer/engine/valkey"
 import { Effect } from "effect"
 
 import { AgentBlocks } from "../AgentBlocks.ts"
+import { explainFullPrimaries } from "../balance/core/fullPrimaries.ts"
 import type { EditRefused, SlotRun } from "../balance/SlotBalance.ts"
 import { slotDrains } from "../watchDrains.ts"
 import type { BalanceReport, BalanceRunReport, ExplainBalanceReport } from "./balanceResponses.ts"
@@ -47,6 +48,8 @@ export const balanceReport = Effect.fnUntraced(function* (assumptions: ReadonlyA
     Effect.mapError((error) => (error._tag === "EditRefused" ? unreadable(error) : unavailable(error)))
   )
   const { plan } = decided
+  const obstacle = isReal ? yield* balance.obstacle : undefined
+  const stuck = isReal ? yield* balance.stuck ?? Effect.undefined : undefined
   return {
     schema: "balance/v1",
     ...(yield* head),
@@ -60,9 +63,13 @@ export const balanceReport = Effect.fnUntraced(function* (assumptions: ReadonlyA
       bound
     })),
     moves: byWay(plan.moves),
-    hot: plan.hot.map((node) => sayHotNode(Object.assign({ unit: "slot" }, node))),
+    hot: [
+      ...plan.hot.map((node) => sayHotNode(Object.assign({ unit: "slot" }, node))),
+      ...explainFullPrimaries(decided.snapshot, plan),
+      ...(stuck === undefined || stuck === obstacle ? [] : [stuck])
+    ],
     drains: isReal ? yield* slotDrains(yield* AgentBlocks) : [],
-    obstacle: isReal ? yield* balance.obstacle : undefined,
+    obstacle,
     commands: isReal ? yield* balance.commands(decided) : []
   } satisfies BalanceReport
 })

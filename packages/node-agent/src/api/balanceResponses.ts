@@ -27,7 +27,7 @@ export const BalanceReport = Schema.Struct({
     Schema.Struct({ load: Schema.String, before: Schema.Finite, after: Schema.Finite, bound: Schema.Finite })
   ),
   moves: Schema.Array(SlotMove),
-  /** Nodes that stay hot, and why. */
+  /** What no move mends, a sentence each: nodes that stay hot or full, and moves that were given up. */
   hot: Schema.Array(Schema.String),
   /** Drained nodes that still have slots, and how long they take to empty at the pace so far. */
   drains: Schema.optional(

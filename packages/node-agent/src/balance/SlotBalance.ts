@@ -1,18 +1,20 @@
 /** The port to the Valkey Cluster beside an agent: what its slots carry, where they should be, and how to bring them there. */
 import type { Election } from "@coterie/election"
-import type { Membership } from "@coterie/membership"
+import type { Membership, PeerCalls } from "@coterie/membership"
 import type { ClusterSnapshot, Decisions, ExplainedPlan, PlacementUnavailable } from "@coterie/rebalancer"
-import type { ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
+import type { ClusterUnreachable, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { Data, type Effect } from "effect"
 
 import type { AgentConfig } from "../AgentConfig.ts"
 import type { UnreadableEdit } from "../core/clusterEdit.ts"
 import type { EventLog } from "../EventLog.ts"
+import type { Premises } from "./core/premises.ts"
 import type { ServerWatch } from "./watchServers.ts"
 
 /** What the balance needs from the agent. */
 export interface BalanceSurroundings {
   readonly config: AgentConfig
+  readonly calls: PeerCalls["Service"]
   readonly events: EventLog
   readonly election: Election["Service"] | undefined
   readonly membership: Membership["Service"]
@@ -23,6 +25,8 @@ export interface BalanceSurroundings {
 export interface SlotPlan {
   readonly snapshot: ClusterSnapshot
   readonly plan: ExplainedPlan
+  /** The shards, drains and pins that the plan was made for. */
+  readonly premises: Premises
 }
 
 /** How far a plan has been carried out. */
@@ -54,8 +58,14 @@ export interface SlotBalance {
   readonly servers?: ServerWatch
   /** Why slots cannot be moved now, in one sentence with what to do; undefined when they can. */
   readonly obstacle: Effect.Effect<string | undefined>
-  /** What keeps this node from planning, as of its last look; undefined when nothing does, and on nodes that do not plan. */
+  /** What keeps slots from being planned or moved, with the remedy; the same at every agent. Undefined when nothing does. */
   readonly trouble: Effect.Effect<string | undefined>
+  /** The same, but only once the moves were given up: a drain will not end by itself. */
+  readonly stuck?: Effect.Effect<string | undefined>
+  /** Has the elected agent forget what failed, and try drains and pins again at once. */
+  readonly retry?: Effect.Effect<void>
+  /** Why the shard cannot give its slots away beside those that are draining, with the bytes that are missing; undefined when it can. */
+  drainRefusal?(shard: string): Effect.Effect<string | undefined, ClusterUnreachable>
   /** The last plan of this node for the cluster as it is; undefined before the first. */
   readonly latest: Effect.Effect<SlotPlan | undefined>
   /** Measures the cluster, which takes up to 15 s, and plans. */

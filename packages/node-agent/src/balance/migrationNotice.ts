@@ -13,7 +13,11 @@ export const noteMigrations = (
 ): Effect.Effect<void> =>
   Stream.runForEach(migrations, (event) => {
     const notice = noticeOf(event)
-    return notice === undefined ? Effect.void : events.record(notice)
+    if (notice === undefined) return Effect.void
+    if (event._tag !== "MigrationFailed") return events.record(notice)
+    const { count, detail, from, to } = event
+    const fields = { event: "migration.failed", from, to, slots: count, detail }
+    return Effect.andThen(Effect.logWarning("a slot migration failed", fields), events.record(notice))
   })
 
 /** Undefined for what is not worth an event of its own. */

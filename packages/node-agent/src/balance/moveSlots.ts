@@ -1,5 +1,6 @@
-/** Moves slots wherever the planner wants them, again and again. While operators pause, only nodes that must be emptied give slots away. */
+/** Moves slots wherever the planner wants them, again and again. While operators pause, slots move only for drains and pins. */
 import {
+  type ClusterSnapshot,
   type Decisions,
   type ElectionGate,
   type MigrationDispatcher,
@@ -16,44 +17,62 @@ import { slotPlanning } from "./slotPlans.ts"
 /** The first reading takes 5 s, one after a move twice that. */
 const readTimeout = Duration.seconds(20)
 
-/** Time until a drain tries again that slots on their way held up. */
-const retryInterval = Duration.seconds(1)
+/** Time until the next sweep while an operator waits for slots, and while the cluster holds moves up. */
+const soon = Duration.seconds(1)
+const later = Duration.seconds(3)
 
 /** What moving slots takes. */
-export interface SlotMover {
+export interface SlotSweeps {
   readonly ports: Context.Context<ElectionGate | MigrationDispatcher | Placement>
   readonly interval: Duration.Duration
   readonly decisions: Decisions["Service"] | undefined
   /** Hears of every sweep. */
   readonly watch: (decision: SweepDecision) => void
+  /** Hears of every plan, as it is carried out. */
+  readonly watchPlan: (snapshot: ClusterSnapshot, plan: Plan) => Effect.Effect<void>
+  /** Whether the last moves were given up; the next sweep then waits for the interval. */
+  readonly isStuck: Effect.Effect<boolean>
+  /** Each element asks for a sweep, if a drain or a pin waits for one. */
+  readonly retries: Stream.Stream<void>
 }
 
 /** Runs until it is interrupted. */
-export const moveSlots = ({ decisions, interval, ports, watch }: SlotMover): Effect.Effect<void> => {
+export const moveSlots = (sweeps: SlotSweeps): Effect.Effect<void> => {
+  const { decisions, interval, isStuck, ports, retries, watch, watchPlan } = sweeps
   let isPaused = false
-  let drained = ""
+  let hasOrders = false
   const planner = Layer.effect(
     Planner,
     Effect.map(Planner, (planner) => ({
       plan: (snapshot) =>
-        Effect.map(planner.plan(snapshot), (plan) => (isPaused ? withoutBalance(plan) : plan))
+        planner.plan(snapshot).pipe(
+          Effect.map((plan) => (isPaused ? onlyOrders(plan) : plan)),
+          Effect.tap((plan) => watchPlan(snapshot, plan))
+        )
     }))
   ).pipe(Layer.provide(Planner.layer(slotPlanning)))
 
   return Effect.gen(function* () {
     const rebalancer = yield* Rebalancer
-    const heed = Stream.runForEach(decisions?.changes ?? Stream.never, (decided) => {
-      isPaused = decided.paused !== null
-      const before = drained
-      drained = decided.drained.join()
-      // Who drains a node waits for it.
-      return drained === before ? Effect.void : rebalancer.kick
+    const kickForOrders = Effect.suspend(() => (hasOrders ? rebalancer.kick : Effect.void))
+    const follow = Stream.runForEach(decisions?.changes ?? Stream.never, ({ drained, paused, pins }) => {
+      isPaused = paused !== null
+      hasOrders = drained.length + pins.length > 0
+      return kickForOrders
     })
-    const report = Stream.runForEach(rebalancer.decisions, (decision) => {
-      watch(decision)
-      return isHeldUp(decision) ? Effect.delay(rebalancer.kick, retryInterval) : Effect.void
-    })
-    yield* Effect.raceAllFirst([rebalancer.run(), heed, report])
+    const report = Stream.runForEach(rebalancer.decisions, (decision) =>
+      Effect.flatMap(isStuck, (stuck) => {
+        watch(decision)
+        const delay = nextSweepIn(decision, hasOrders && !stuck)
+        return delay === undefined ? Effect.void : Effect.delay(rebalancer.kick, delay)
+      })
+    )
+    yield* Effect.raceAllFirst([
+      rebalancer.run(),
+      follow,
+      report,
+      Stream.runForEach(retries, () => kickForOrders)
+    ])
   }).pipe(
     Effect.provide(
       Rebalancer.layerPlacement({
@@ -66,18 +85,21 @@ export const moveSlots = ({ decisions, interval, ports, watch }: SlotMover): Eff
   )
 }
 
-/** Whether somebody waits for this sweep, and it waits for slots that are still on their way. */
-const isHeldUp = ({ action, trigger }: SweepDecision): boolean =>
-  trigger === "kick" &&
-  action._tag === "Skipped" &&
-  action.reason._tag === "electing" &&
-  action.reason.group === "moves"
+/** When to sweep again before the interval is over; undefined for not at all. */
+const nextSweepIn = ({ action }: SweepDecision, isAwaited: boolean): Duration.Duration | undefined => {
+  // One sweep may not finish a drain: moves can be withdrawn, or wait for room that others make.
+  if (action._tag === "Dispatched") return isAwaited ? soon : undefined
+  const { reason } = action
+  // The obstacle is in `status` until a sweep finds it gone.
+  if (reason._tag === "electing" && reason.group === "valkey") return later
+  if (!isAwaited) return undefined
+  return reason._tag === "electing" ? soon : reason._tag === "metricsUnavailable" ? later : undefined
+}
 
-/** What must be emptied is emptied by the rule in front of every planner. */
-const withoutBalance = ({ moves }: Plan): Plan => {
-  const needed = moves.filter(({ cause }) => cause !== "balance")
+const onlyOrders = ({ moves }: Plan): Plan => {
+  const ordered = moves.filter(({ cause }) => cause === "draining" || cause === "pinned")
   return {
-    moves: needed,
-    rest: needed.length > 0 ? undefined : { _tag: "nothingToMove", detail: "operators paused the agents" }
+    moves: ordered,
+    rest: ordered.length > 0 ? undefined : { _tag: "nothingToMove", detail: "operators paused the agents" }
   }
 }

@@ -18,7 +18,8 @@ export const primaryNames = (shards: ReadonlyArray<ValkeyShard>): PrimaryNames =
 /** The snapshot with its nodes renamed. */
 export const renameNodes = (snapshot: ClusterSnapshot, { nameOf }: PrimaryNames): ClusterSnapshot => ({
   ...snapshot,
-  nodes: snapshot.nodes.map((node) => Object.assign({}, node, { id: nameOf(node.id) }))
+  nodes: snapshot.nodes.map((node) => Object.assign({}, node, { id: nameOf(node.id) })),
+  pins: (snapshot.pins ?? []).map(({ node, shard }) => ({ shard, node: nameOf(node) }))
 })
 
 /** The plan with its nodes renamed. */

@@ -2,7 +2,6 @@
 import { monotonicMillis } from "@coterie/membership"
 import {
   makeSteadyPlanner,
-  type Placement,
   PlacementUnavailable,
   planShards,
   reportPlan,
@@ -13,6 +12,7 @@ import type { ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { Effect } from "effect"
 
 import { readEdits } from "../core/clusterEdit.ts"
+import type { OrderedPlacement } from "./orderedPlacement.ts"
 import { primaryNames, renameNodes, renamePlan } from "./primaryNames.ts"
 import { EditRefused, type SlotPlan } from "./SlotBalance.ts"
 
@@ -23,7 +23,7 @@ const recentMillis = 30_000
 export const slotPlanning = { maxMoves: 16_384, movesPerNode: 16_384 }
 
 /** Makes plans and remembers the last one. */
-export const makeSlotPlans = (cluster: ValkeyCluster["Service"], placement: Placement["Service"]) => {
+export const makeSlotPlans = (cluster: ValkeyCluster["Service"], placement: OrderedPlacement) => {
   // It remembers earlier readings, so that a cluster that was balanced a minute ago is not balanced again for noise.
   const planSteadily = makeSteadyPlanner(slotPlanning)
   let latest: SlotPlan | undefined
@@ -34,12 +34,12 @@ export const makeSlotPlans = (cluster: ValkeyCluster["Service"], placement: Plac
     onSuccess: primaryNames
   })
   const plan = Effect.gen(function* () {
-    const snapshot = yield* placement.read
+    const { premises, snapshot } = yield* placement.read
     const found = yield* names
     // Planned with the shards' own ids: their primaries change with each fail-over.
     const [took, made] = yield* Effect.timed(Effect.sync(() => planSteadily(snapshot)))
     yield* reportPlanning(took)
-    latest = { snapshot: renameNodes(snapshot, found), plan: renamePlan(made, found) }
+    latest = { snapshot: renameNodes(snapshot, found), plan: renamePlan(made, found), premises }
     latestAt = yield* monotonicMillis
     yield* reportPlan(latest)
     return latest
@@ -49,6 +49,14 @@ export const makeSlotPlans = (cluster: ValkeyCluster["Service"], placement: Plac
     return latest !== undefined && age < recentMillis ? latest : yield* plan
   })
 
+  /** Moves of a plan as the mover takes them, with the ids of the shards. */
+  const movesOf = (moves: SlotPlan["plan"]["moves"]) =>
+    Effect.map(names, ({ idOf }) =>
+      moves.flatMap(({ from, kind, shard, to }) =>
+        from === undefined ? [] : [{ shard, source: idOf(from), target: idOf(to), group: shard, kind }]
+      )
+    )
+
   return {
     plan,
     recent,
@@ -56,21 +64,23 @@ export const makeSlotPlans = (cluster: ValkeyCluster["Service"], placement: Plac
     /** Forgets the last plan, for instance because it is being carried out. */
     forget: Effect.sync(() => void (latest = undefined)),
     whatIf: Effect.fn("SlotBalance.whatIf")(function* (assumptions: ReadonlyArray<string>) {
-      const { snapshot } = yield* recent
+      const { premises, snapshot } = yield* recent
       const edit = readEdits(
         assumptions,
         snapshot.nodes.map(({ id }) => id)
       )
       if ("text" in edit) return yield* new EditRefused(edit)
       const imagined = whatIf(snapshot, edit)
-      return { snapshot: imagined, plan: planShards(imagined, slotPlanning) }
+      return { snapshot: imagined, plan: planShards(imagined, slotPlanning), premises }
     }),
-    /** The plan as the dispatcher takes it, with the ids of the shards. */
-    movesOf: Effect.fnUntraced(function* ({ plan: { moves } }: SlotPlan) {
-      const { idOf } = yield* names
-      return moves.flatMap(({ from, kind, shard, to }) =>
-        from === undefined ? [] : [{ shard, source: idOf(from), target: idOf(to), group: shard, kind }]
+    movesOf,
+    /** A later wave needs the room that the earlier ones make, so no line mixes waves. The warning that begins each wave's lines stands once. */
+    commands: ({ plan: { moves } }: SlotPlan) =>
+      Effect.forEach(Map.groupBy(moves, ({ wave }) => wave).values(), (wave) =>
+        Effect.flatMap(movesOf(wave), (planned) => cluster.commands(planned))
+      ).pipe(
+        Effect.map((lines) => lines.flat().filter((line, index) => index === 0 || !line.startsWith("#"))),
+        Effect.orElseSucceed(() => [])
       )
-    })
   }
 }

@@ -1,13 +1,7 @@
 /** Carries plans out, one at a time, and counts what has arrived. */
 import { monotonicMillis } from "@coterie/membership"
-import {
-  countMoves,
-  type DispatchFailed,
-  type MigrationDispatcher,
-  type PlannedMove,
-  reportPendingMoves
-} from "@coterie/rebalancer"
-import type { ValkeyCluster, ValkeyEvent } from "@coterie/rebalancer/engine/valkey"
+import { countMoves, type DispatchFailed, type PlannedMove, reportPendingMoves } from "@coterie/rebalancer"
+import type { SlotMover, ValkeyCluster, ValkeyEvent } from "@coterie/rebalancer/engine/valkey"
 import { Effect, FiberHandle, Stream } from "effect"
 
 import { etaMillis, notePace, type Pace } from "../core/pace.ts"
@@ -30,22 +24,23 @@ const endRun = (moves: ReadonlyArray<PlannedMove>, failures: ReadonlyArray<Dispa
 })
 
 const countRun = (moves: ReadonlyArray<PlannedMove>, failures: ReadonlyArray<DispatchFailed>) => {
-  const failed = new Set(failures.map(({ move }) => move.shard))
-  return Effect.andThen(
-    countMoves(
-      "completed",
-      moves.filter(({ shard }) => !failed.has(shard))
-    ),
-    countMoves(
-      "failed",
-      moves.filter(({ shard }) => failed.has(shard))
+  const outcomes = new Map(
+    failures.map(
+      ({ isWithdrawn, move }) => [move.shard, isWithdrawn === true ? "withdrawn" : "failed"] as const
     )
+  )
+  return Effect.forEach(
+    Map.groupBy(moves, ({ shard }) => outcomes.get(shard) ?? ("completed" as const)),
+    ([outcome, those]) => countMoves(outcome, those)
   )
 }
 
+/** Which moves are still wanted; asked before each job. */
+type StillWanted = Parameters<SlotMover["Service"]["move"]>[1]
+
 /** Runs end with the scope; the servers finish what they have begun. */
 export const makeSlotRuns = Effect.fnUntraced(function* (
-  dispatcher: MigrationDispatcher["Service"],
+  mover: SlotMover["Service"],
   events: ValkeyCluster["Service"]["events"]
 ) {
   const fiber = yield* FiberHandle.make()
@@ -70,9 +65,8 @@ export const makeSlotRuns = Effect.fnUntraced(function* (
     )
   )
 
-  const work = (moves: ReadonlyArray<PlannedMove>) =>
-    // The Valkey engine, the only one that comes here, takes all moves of a plan together.
-    Effect.flatMap(dispatcher.dispatchAll?.(moves) ?? Effect.die("no dispatchAll"), (failures) => {
+  const work = (moves: ReadonlyArray<PlannedMove>, stillWanted: StillWanted) =>
+    Effect.flatMap(Effect.andThen(mover.forgetFailures, mover.move(moves, stillWanted)), (failures) => {
       run = endRun(moves, failures)
       return countRun(moves, failures)
     }).pipe(Effect.ensuring(reportPendingMoves(0)))
@@ -81,7 +75,7 @@ export const makeSlotRuns = Effect.fnUntraced(function* (
     run: Effect.map(monotonicMillis, (now) =>
       run?.state === "running" && pace !== undefined ? { ...run, etaMillis: etaMillis(pace, now) } : run
     ),
-    start: Effect.fnUntraced(function* (moves: ReadonlyArray<PlannedMove>) {
+    start: Effect.fnUntraced(function* (moves: ReadonlyArray<PlannedMove>, stillWanted: StillWanted) {
       if (run?.state === "running")
         return yield* new RunRefused({
           detail: `${run.moved} of ${run.slots} slots have moved already in a run that goes on; stop it first`
@@ -89,7 +83,7 @@ export const makeSlotRuns = Effect.fnUntraced(function* (
       const started = beginRun(moves.length)
       run = started
       pace = undefined
-      yield* FiberHandle.run(fiber, work(moves))
+      yield* FiberHandle.run(fiber, work(moves, stillWanted))
       return started
     }),
     stop: Effect.andThen(

@@ -16,7 +16,14 @@ const isSecure = (url: string): boolean => /^(valkeys|rediss):/.test(url)
 /** Fails with `AgentFailed` when a file cannot be read. */
 export const valkeyOptions = Effect.fnUntraced(function* (
   { engine, path }: EngineAt<"valkey">,
-  { enableSlotStats, mode, pauseMax }: AgentConfig["rebalancer"]
+  {
+    acceptEvictions,
+    backpressureCpu,
+    enableSlotStats,
+    memoryReserve,
+    mode,
+    pauseMax
+  }: AgentConfig["rebalancer"]
 ) {
   const key = path.join(".")
   const urls = [engine.url, ...(engine.servers ?? [])]
@@ -25,6 +32,9 @@ export const valkeyOptions = Effect.fnUntraced(function* (
   return {
     nodes: urls.map(addressIn),
     pauseMax: Duration.toMillis(pauseMax),
+    memoryReserve,
+    acceptEvictions,
+    backpressureCpu,
     // Acting needs the statistics; advising changes no setting of a server unless it is told to.
     enableSlotStats: enableSlotStats ?? mode === "act",
     ...loginOf(engine, login),

@@ -65,6 +65,25 @@ export const durationBetween = (minimum: string, maximum: string) =>
       })
     )
 
+const parsePart = (text: string): number => Number.parseFloat(text) / (text.endsWith("%") ? 100 : 1)
+
+/** A part of a whole up to `most` percent, written as 10% or 0.1. Its value is from 0 to 1. */
+export const percentUpTo = (most: number) => {
+  const expected = `a percentage from 0% to ${most}%, such as 10%`
+  return matching(/^\d+(\.\d+)?( ?%)?$/, expected)
+    .check(
+      Schema.makeFilter((text: string) =>
+        parsePart(text) <= most / 100 ? undefined : `expected ${expected}`
+      )
+    )
+    .pipe(
+      Schema.decodeTo(Schema.Finite, {
+        decode: SchemaGetter.transform(parsePart),
+        encode: SchemaGetter.transform((part) => `${Number((100 * part).toPrecision(12))}%`)
+      })
+    )
+}
+
 const hostPortText = "host:port such as 127.0.0.1:7480 or [::1]:7480"
 
 /** Where to listen: host:port, an IPv6 address in brackets. */

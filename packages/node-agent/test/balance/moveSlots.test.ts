@@ -7,7 +7,7 @@ import {
   type PlannedMove
 } from "@coterie/rebalancer"
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Duration, Effect } from "effect"
+import { Context, Duration, Effect, Stream } from "effect"
 import { TestClock } from "effect/testing"
 
 import { moveSlots } from "../../src/balance/moveSlots.ts"
@@ -46,7 +46,10 @@ const makeWorld = Effect.gen(function* () {
       ports,
       interval: Duration.seconds(30),
       decisions,
-      watch: () => undefined
+      watch: () => undefined,
+      watchPlan: () => Effect.void,
+      isStuck: Effect.succeed(false),
+      retries: Stream.never
     })
   )
   return {

@@ -1,12 +1,12 @@
 /**
  * Valkey Cluster as an engine of the rebalancer: `Placement` reads who owns which slot and what each slot costs, `MigrationDispatcher` moves slots by
- * the server's own atomic migration (Valkey 9 and later), and `ElectionGate` holds sweeps back while the cluster is not settled.
+ * the server's own atomic migration (Valkey 9, Redis 8.4 and later), and `ElectionGate` holds sweeps back while the cluster is not settled.
  *
  * A node of the plan is a shard: a primary with its replicas. Nothing about moves is kept anywhere but in the servers, so an agent that takes
- * over sees what its predecessor began. Redis and older Valkey are watched: `ValkeyCluster.commands` says how to move their slots by hand.
+ * over sees what its predecessor began. Older servers are watched: `ValkeyCluster.commands` says how to move their slots by hand.
  *
- * The user needs `+info +config|get +cluster|shards +cluster|nodes +cluster|info +cluster|slot-stats +cluster|getslotmigrations
- * +cluster|migrateslots`, and `+config|set` for `enableSlotStats`.
+ * The user needs `+info +config|get +cluster|shards +cluster|nodes +cluster|info +cluster|slot-stats`, on Valkey
+ * `+cluster|getslotmigrations +cluster|migrateslots`, on Redis `+cluster|migration`, and `+config|set` for `enableSlotStats`.
  */
 import { checkOptions } from "@coterie/membership/options"
 import { Context, Effect, Layer } from "effect"
@@ -18,6 +18,7 @@ import { makeCluster } from "./valkey/makeCluster.ts"
 import { makeDispatcher } from "./valkey/makeDispatcher.ts"
 import { makePlacement } from "./valkey/makePlacement.ts"
 import { makeServers } from "./valkey/makeServers.ts"
+import { SlotMover } from "./valkey/SlotMover.ts"
 import type { ValkeyClientMissing } from "./valkey/ValkeyClient.ts"
 import { ValkeyCluster } from "./valkey/ValkeyCluster.ts"
 import { ValkeyOptions } from "./valkey/ValkeyOptions.ts"
@@ -26,6 +27,7 @@ import { ValkeyServers } from "./valkey/ValkeyServers.ts"
 export type { ServerInfo } from "./valkey/core/serverInfo.ts"
 export { formatSlots } from "./valkey/core/slots.ts"
 export { ClusterUnreachable } from "./valkey/observe.ts"
+export { type MoveProblem, SlotMover } from "./valkey/SlotMover.ts"
 export { ValkeyClientMissing, ValkeyCommandFailed } from "./valkey/ValkeyClient.ts"
 export { ValkeyCluster, type ValkeyServer, type ValkeyShard } from "./valkey/ValkeyCluster.ts"
 export { ValkeyEvent } from "./valkey/ValkeyEvent.ts"
@@ -41,7 +43,7 @@ export type ValkeyPorts = ElectionGate | MigrationDispatcher | Placement | Valke
  */
 export const layerValkey = (
   options: (typeof ValkeyOptions)["~type.make.in"]
-): Layer.Layer<ValkeyPorts | ValkeyServers, ValkeyClientMissing> =>
+): Layer.Layer<ValkeyPorts | SlotMover | ValkeyServers, ValkeyClientMissing> =>
   Layer.effectContext(
     Effect.gen(function* () {
       const cluster = yield* makeCluster(yield* checkOptions("engine/valkey", ValkeyOptions, options))
@@ -49,6 +51,7 @@ export const layerValkey = (
       const dispatcher = makeDispatcher(cluster, placement.restart)
       return Context.make(ValkeyCluster, cluster.service).pipe(
         Context.add(ValkeyServers, makeServers(cluster)),
+        Context.add(SlotMover, dispatcher.mover),
         Context.add(Placement, placement.service),
         Context.add(MigrationDispatcher, dispatcher.service),
         Context.add(ElectionGate, dispatcher.gate)

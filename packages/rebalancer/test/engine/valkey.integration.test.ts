@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process"
 import { promisify } from "node:util"
 
-import { freePorts, locateCommand, requireEngine, startValkeyCluster } from "@coterie/tools-engines"
+import { freePorts, locateCompanion, requireEngine, startValkeyCluster } from "@coterie/tools-engines"
 import { assert, describe, it, layer } from "@effect/vitest"
 import { Duration, Effect, Fiber, Layer, Redacted, Stream } from "effect"
 
@@ -68,7 +68,7 @@ describe.skipIf(!available)("Valkey Cluster", () => {
         const writes = Array.from({ length: 10_000 }, () => redis.incr("{b}"))
         yield* Effect.promise(() => Promise.all(writes))
         // The slot of "b"; one key is no load.
-        assert.deepStrictEqual(yield* busySlots, { cpu: [3300], bytes: [3300], keys: [] })
+        assert.deepStrictEqual(yield* busySlots, { cpu: [3300], bytes: [3300], keys: [], memory: [] })
       })
     )
 
@@ -136,19 +136,18 @@ describe.skipIf(!available)("Valkey Cluster", () => {
       })
     )
 
-    it.effect.skipIf(locateCommand("redis-cli") === undefined)(
-      "prints command lines that exchange slots between two primaries, one after the other",
-      () =>
-        Effect.gen(function* () {
-          const [there, back] = [yield* movesOf(0, 1, 100), yield* movesOf(1, 0, 100)]
-          const lines = yield* (yield* ValkeyCluster).commands([...there, ...back])
-          assert.lengthOf(lines, 2)
-          // The wheel with the server has no client; that of Redis takes the same words.
-          const script = lines.join("\n").replaceAll("valkey-cli", "redis-cli")
-          yield* Effect.promise(() => promisify(execFile)("sh", ["-c", script]))
-          assert.deepStrictEqual(yield* ownersOf(there), new Set([there[0]?.target]))
-          assert.deepStrictEqual(yield* ownersOf(back), new Set([back[0]?.target]))
-        })
+    it.effect("prints command lines that exchange slots between two primaries, one after the other", () =>
+      Effect.gen(function* () {
+        const [there, back] = [yield* movesOf(0, 1, 100), yield* movesOf(1, 0, 100)]
+        const lines = yield* (yield* ValkeyCluster).commands([...there, ...back])
+        assert.lengthOf(lines, 2)
+        const script = lines
+          .join("\n")
+          .replaceAll("valkey-cli", locateCompanion("valkey", "valkey-cli") ?? "")
+        yield* Effect.promise(() => promisify(execFile)("sh", ["-c", script]))
+        assert.deepStrictEqual(yield* ownersOf(there), new Set([there[0]?.target]))
+        assert.deepStrictEqual(yield* ownersOf(back), new Set([back[0]?.target]))
+      })
     )
 
     it.effect("refuses to move while the timeouts of a server can lose writes, and names them", () =>

@@ -24,10 +24,11 @@ describe.skipIf(!requireEngine("redis", "watching a Redis Cluster").available)("
         // Slot 3300, on the first node.
         yield* Effect.promise(() => Promise.all(Array.from({ length: 10_000 }, () => redis.incr("{b}"))))
         redis.disconnect()
-        const { nodes: known, shards: slots } = yield* placement.read
+        const { dimensions, nodes: known, shards: slots } = yield* placement.read
         const bytes = known.map((_, node) =>
           slots.replicas.reduce(
-            (sum, owner, slot) => sum + (owner === node ? (slots.load[3 * slot + 1] ?? 0) : 0),
+            (sum, owner, slot) =>
+              sum + (owner === node ? (slots.load[dimensions.length * slot + 1] ?? 0) : 0),
             0
           )
         )
@@ -45,8 +46,7 @@ describe.skipIf(!requireEngine("redis", "watching a Redis Cluster").available)("
           Effect.map(cluster.shards, (all) => all.find((shard) => shard.id === id)?.slots ?? 0)
         const [had, got] = [yield* slotsOf(source), yield* slotsOf(target)]
         const [line = ""] = yield* cluster.commands(moves)
-        const [program = "", ...words] = line.split(" ")
-        yield* Effect.promise(() => run(program, words))
+        yield* Effect.promise(() => run("sh", ["-c", line]))
         const schedule = Schedule.spaced("50 millis")
         yield* Effect.repeat(slotsOf(source), { schedule, until: (count) => count === had - 2 })
         yield* Effect.repeat(slotsOf(target), { schedule, until: (count) => count === got + 2 })

@@ -37,6 +37,12 @@ export const ValkeyOptions = Schema.Struct({
   tls: Schema.optionalKey(ValkeyTls),
   /** How long clients of a node may wait because of a move. At least 10 ms, default 150 ms. */
   pauseMax: duration("150 millis"),
+  /** The part of `maxmemory` that no move may fill, 0 to 0.9. Default 0.1. */
+  memoryReserve: withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 0.9 })), 0.1),
+  /** For caches that always run at `maxmemory`: a primary with an eviction policy takes slots without room, and evicts keys for them. Default false. */
+  acceptEvictions: withDefault(Schema.Boolean, false),
+  /** No job goes to a primary whose main thread is busy for more than this part of the time, 0 to 1. Default 0.8. */
+  backpressureCpu: withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })), 0.8),
   /** Whether to switch load statistics by slot on where they are off, also after a restart of a node. Default false. */
   enableSlotStats: withDefault(Schema.Boolean, false),
   /** Shortest time between two readings from which loads are computed. Default 5 s. */

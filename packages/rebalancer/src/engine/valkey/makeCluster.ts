@@ -1,13 +1,15 @@
 /** What the ports of a cluster share: connections, the way to see the whole cluster, and its events. */
 import { Effect, PubSub, type Scope, Stream } from "effect"
 
-import { type ClusterView, findObstacle } from "./core/clusterView.ts"
+import { type ClusterView, findObstacle, findOldServer } from "./core/clusterView.ts"
 import { handCommands } from "./core/handCommands.ts"
 import type { Shard } from "./core/replies.ts"
-import { findRisk, migrationOf, readSettings, settingNames } from "./core/settings.ts"
+import { findRisk, readSettings, settingNames } from "./core/settings.ts"
+import type { Reading } from "./core/slotLoads.ts"
 import { countMigration } from "./migrationMetrics.ts"
 import { askNodes, type ClusterUnreachable, findShards, observe, primaryOf } from "./observe.ts"
-import { makeSend, type Send, type ValkeyClientMissing } from "./ValkeyClient.ts"
+import { makeSlotReader } from "./readCounters.ts"
+import { makeSend, type Send, type ValkeyClientMissing, type ValkeyCommandFailed } from "./ValkeyClient.ts"
 import type { ValkeyCluster } from "./ValkeyCluster.ts"
 import type { ValkeyEvent } from "./ValkeyEvent.ts"
 import type { ValkeyOptions } from "./ValkeyOptions.ts"
@@ -23,6 +25,10 @@ export interface Cluster {
   readonly obstacleIn: (view: ClusterView) => Effect.Effect<string | undefined>
   /** Why slots must not be moved until somebody changes the servers; undefined when they may. */
   readonly refusal: (view: ClusterView) => Effect.Effect<string | undefined>
+  /** Reads the counters of all slots, and estimates their memory. */
+  readonly readCounters: (view: ClusterView) => Effect.Effect<Reading, ValkeyCommandFailed>
+  /** Corrects the estimates of slots that turned out to take this many times the memory. */
+  readonly correctMemory: (slots: ReadonlyArray<number>, ratio: number) => void
   readonly publish: (event: ValkeyEvent) => Effect.Effect<void>
   readonly service: ValkeyCluster["Service"]
 }
@@ -51,23 +57,8 @@ export const makeCluster: (
   )
   const look = Effect.flatMap(shards, (all) => observe(asking, all))
 
-  const refusal = Effect.fnUntraced(
-    function* ({ primaries }: ClusterView) {
-      const old = primaries.find(({ version }) => migrationOf(version) !== "source")
-      if (old !== undefined) {
-        const { name, version } = old.version
-        return `${old.address} runs ${name} ${version}: slots are moved for you from Valkey 9 on, and by hand before`
-      }
-      const risks = yield* askNodes(yield* shards, (address) =>
-        Effect.map(send(address, "CONFIG GET", ...settingNames), (reply) => {
-          const risk = findRisk(readSettings(reply))
-          return risk === undefined ? undefined : `${address}: ${risk}`
-        })
-      )
-      return risks.find((risk) => risk !== undefined)
-    },
-    Effect.catch(({ message }) => Effect.succeed(message))
-  )
+  const refusal = (view: ClusterView) =>
+    Effect.map(findRiskIn(send, view), (risk) => risk ?? findOldServer(view))
 
   const obstacleIn = (view: ClusterView) =>
     Effect.map(refusal(view), (reason) => reason ?? findObstacle(view))
@@ -79,6 +70,7 @@ export const makeCluster: (
     observe: look,
     obstacleIn,
     refusal,
+    ...makeSlotReader(send),
     publish: (event) => Effect.andThen(PubSub.publish(published, event), countMigration(event)),
     service: {
       shards: Effect.map(shards, (all) => all.map(describeShard)),
@@ -87,16 +79,34 @@ export const makeCluster: (
         Effect.catch(({ message }) => Effect.succeed(message))
       ),
       commands: (moves) =>
-        Effect.map(look, ({ primaries }) =>
-          handCommands(
-            primaries,
-            moves.map(({ shard, source, target }) => ({ slot: shard, from: source, to: target }))
+        Effect.flatMap(look, (view) =>
+          Effect.map(findRiskIn(send, view), (risk) =>
+            handCommands(
+              view.primaries,
+              moves.map(({ shard, source, target }) => ({ slot: shard, from: source, to: target })),
+              risk
+            )
           )
         ),
       events: Stream.fromPubSub(published)
     }
   }
 })
+
+/** Why a migration could lose writes, naming the server; undefined when it cannot, and where slots move key by key. */
+const findRiskIn = (send: Send, view: ClusterView): Effect.Effect<string | undefined> => {
+  if (findOldServer(view) !== undefined) return Effect.undefined
+  return askNodes(view.primaries[0]?.shards ?? [], (address) =>
+    Effect.map(send(address, "CONFIG GET", ...settingNames), (reply) => {
+      const risk = findRisk(readSettings(reply))
+      return risk === undefined ? [] : [`${address}: ${risk}`]
+    })
+  ).pipe(
+    // Sorted, so that the same server is named each time.
+    Effect.map((risks) => risks.flat().toSorted()[0]),
+    Effect.catch(({ message }) => Effect.succeed(message))
+  )
+}
 
 const describeShard = (shard: Shard) => {
   const primary = primaryOf(shard)

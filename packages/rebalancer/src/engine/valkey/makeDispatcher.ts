@@ -1,85 +1,104 @@
-/** The dispatcher port over a cluster, and the gate that holds sweeps back while slots move or the cluster is not settled. */
-import { Data, Duration, Effect, Schedule, Semaphore } from "effect"
+/** The mover and the dispatcher port over a cluster, and the gate that holds sweeps back while slots move or the cluster is not settled. */
+import { monotonicMillis } from "@coterie/membership"
+import { Duration, Effect, Semaphore } from "effect"
 
 import type { ElectionGate } from "../../ElectionGate.ts"
 import { DispatchFailed, type MigrationDispatcher, type PlannedMove } from "../../MigrationDispatcher.ts"
-import { findObstacle } from "./core/clusterView.ts"
+import { findOpenSlots } from "./core/clusterView.ts"
+import type { SlotMove } from "./core/cutJobs.ts"
+import { findDrainRefusal } from "./core/drainFit.ts"
+import { makeJobHistory } from "./jobHistory.ts"
 import type { Cluster } from "./makeCluster.ts"
 import { makeGate } from "./makeGate.ts"
-import { moveSlots, retryInterval } from "./moveSlots.ts"
+import { makeInspector } from "./makeInspector.ts"
+import { moveSlots, type MoveWorld } from "./moveSlots.ts"
 import { makeNoteResumes } from "./noteResumes.ts"
-import { readCounters } from "./readCounters.ts"
+import { ClusterUnreachable } from "./observe.ts"
+import type { SlotMover } from "./SlotMover.ts"
 
-/** The two ports. */
+/** The three services. */
 export interface ClusterDispatcher {
+  readonly mover: SlotMover["Service"]
   readonly service: Required<MigrationDispatcher["Service"]>
   readonly gate: ElectionGate["Service"]
 }
 
-class ClusterUnsettled extends Data.TaggedError("ClusterUnsettled")<{ readonly message: string }> {}
-
-/** Makes the ports. `settled` hears after each round which slots moved. */
+/** Makes the services. `settled` hears after each run which slots moved. */
 export const makeDispatcher = (
   cluster: Cluster,
   settled: (moved: ReadonlyArray<number>) => Effect.Effect<void>
 ): ClusterDispatcher => {
+  const { options } = cluster
   const turn = Semaphore.makeUnsafe(1)
   let moving = 0
   const noteResumes = makeNoteResumes()
+  const rules = { ...options, pauseMaxMillis: Duration.toMillis(options.pauseMax) }
+  const history = makeJobHistory(rules)
+  const inspect = makeInspector(cluster, noteResumes)
+  const world = { ...cluster, rules, history, inspect, patienceMillis: Duration.toMillis(options.patience) }
 
-  /** The keys in each slot, or why nothing may be moved. Waits for a cluster that is not settled, as during a fail-over. */
-  const prepare = Effect.gen(function* () {
-    const view = yield* Effect.tap(cluster.observe, noteResumes)
-    const refusal = yield* cluster.refusal(view)
-    if (refusal !== undefined) return refusal
-    const obstacle = findObstacle(view)
-    if (obstacle !== undefined) return yield* new ClusterUnsettled({ message: obstacle })
-    return (yield* readCounters(cluster.send, view)).slots
-  }).pipe(
-    Effect.tapError(({ message }) => cluster.publish({ _tag: "Waiting", reason: message })),
-    Effect.retry({
-      schedule: Schedule.spaced(retryInterval),
-      times: Math.ceil(Duration.toMillis(cluster.options.patience) / Duration.toMillis(retryInterval))
-    })
-  )
-
-  const moveAll = Effect.fnUntraced(function* (moves: ReadonlyArray<PlannedMove>) {
-    const slots = yield* prepare
-    if (typeof slots === "string") return moves.map((move) => new DispatchFailed({ move, detail: slots }))
-    const dropped = yield* moveSlots(
-      { ...cluster, keysOf: (slot) => slots[slot]?.keys ?? 0 },
-      moves.map(({ shard, source, target }) => ({ slot: shard, from: source, to: target }))
-    )
-    const reasons = new Map(dropped.map(({ move, reason }) => [move.slot, reason]))
-    yield* settled(moves.map(({ shard }) => shard).filter((slot) => !reasons.has(slot)))
-    return moves.flatMap((move) => {
-      const detail = reasons.get(move.shard)
-      return detail === undefined ? [] : [new DispatchFailed({ move, detail })]
-    })
-  })
-
-  const dispatchAll = Effect.fn("Valkey.dispatchAll")((moves: ReadonlyArray<PlannedMove>) =>
+  const move: SlotMover["Service"]["move"] = Effect.fn("Valkey.move")((moves, stillWanted) =>
     Effect.acquireUseRelease(
       Effect.sync(() => void (moving += moves.length)),
-      () =>
-        moveAll(moves).pipe(
-          Effect.catch(({ message }) =>
-            Effect.succeed(moves.map((move) => new DispatchFailed({ move, detail: message })))
-          ),
-          turn.withPermits(1)
-        ),
+      () => turn.withPermits(1)(moveAll(world, moves, { stillWanted, settled })),
       () => Effect.sync(() => void (moving -= moves.length))
     )
   )
+  const dispatchAll = (moves: ReadonlyArray<PlannedMove>) =>
+    move(
+      moves,
+      Effect.succeed(() => true)
+    )
 
   return {
+    mover: {
+      move,
+      problem: Effect.map(monotonicMillis, (now) => history.problem(now)),
+      forgetFailures: Effect.sync(() => history.forgetFailures()),
+      openSlots: Effect.map(cluster.observe, findOpenSlots),
+      drainRefusal: (shards) =>
+        Effect.flatMap(cluster.observe, ({ primaries, silent: [detail] }) =>
+          detail === undefined
+            ? Effect.succeed(findDrainRefusal(primaries, shards, options))
+            : Effect.fail(new ClusterUnreachable({ detail }))
+        )
+    },
     service: {
       dispatchAll,
-      dispatch: (move) =>
-        Effect.flatMap(dispatchAll([move]), ([failure]) =>
+      dispatch: (planned) =>
+        Effect.flatMap(dispatchAll([planned]), ([failure]) =>
           failure === undefined ? Effect.void : Effect.fail(failure)
         )
     },
     gate: makeGate(cluster, () => moving, noteResumes)
   }
 }
+
+/** Translates between the port's moves and the engine's. */
+const moveAll = Effect.fnUntraced(function* (
+  world: Omit<MoveWorld, "stillWanted">,
+  moves: ReadonlyArray<PlannedMove>,
+  caller: {
+    readonly stillWanted: Effect.Effect<(move: PlannedMove) => boolean>
+    readonly settled: (moved: ReadonlyArray<number>) => Effect.Effect<void>
+  }
+) {
+  const stillWanted = Effect.map(
+    caller.stillWanted,
+    (isWanted) =>
+      ({ from, slot, to }: SlotMove) =>
+        isWanted({ shard: slot, group: slot, source: from, target: to })
+  )
+  const dropped = yield* moveSlots(
+    { ...world, stillWanted },
+    moves.map(({ shard, source, target }) => ({ slot: shard, from: source, to: target }))
+  )
+  const bySlot = new Map(dropped.map((each) => [each.move.slot, each]))
+  const moved = moves.map(({ shard }) => shard).filter((slot) => !bySlot.has(slot))
+  if (moved.length > 0) yield* caller.settled(moved)
+  return moves.flatMap((move) => {
+    const stays = bySlot.get(move.shard)
+    if (stays === undefined) return []
+    return [new DispatchFailed({ move, detail: stays.reason, isWithdrawn: stays.kind === "withdrawn" })]
+  })
+})

@@ -2,25 +2,15 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Semaphore } from "effect"
 
-import type { ClusterSnapshot } from "../../core/planner/snapshot.ts"
 import { type Placement, PlacementUnavailable } from "../../Placement.ts"
-import type { ClusterView } from "./core/clusterView.ts"
-import { firstJobKeys, slotKeysMax } from "./core/pause.ts"
+import type { PrimaryView } from "./core/clusterView.ts"
 import { predictionErrors, sharesOf } from "./core/predictionError.ts"
-import {
-  keysIn,
-  loadDimensions,
-  loadsBetween,
-  type Reading,
-  slotsAbove,
-  withoutTrifles
-} from "./core/slotLoads.ts"
-import { briefSlots, slotCount } from "./core/slots.ts"
+import { loadDimensions, loadsBetween, type Reading } from "./core/slotLoads.ts"
+import { briefSlots } from "./core/slots.ts"
+import { snapshotOf } from "./core/snapshotOf.ts"
 import type { Cluster } from "./makeCluster.ts"
 import { reportPredictionError } from "./migrationMetrics.ts"
 import { askNodes } from "./observe.ts"
-import { readCounters } from "./readCounters.ts"
-import type { ValkeyOptions } from "./ValkeyOptions.ts"
 
 /** The port, and a way to begin anew. */
 export interface ClusterPlacement {
@@ -31,18 +21,17 @@ export interface ClusterPlacement {
 
 /** Makes the port. The first snapshot takes as long as `window`; later ones compare with the reading of the one before. */
 export const makePlacement = (cluster: Cluster): ClusterPlacement => {
-  const { options, send } = cluster
+  const { options } = cluster
   const turn = Semaphore.makeUnsafe(1)
   let last: Reading | undefined
   const judge = makeJudge()
 
   const take = Effect.gen(function* () {
     const view = yield* cluster.observe
-    const reading = yield* readCounters(send, view)
-    const [address] = reading.keysOnly
-    if (address !== undefined) {
-      if (!options.enableSlotStats)
-        return yield* new PlacementUnavailable({ detail: explainStatsOff(address) })
+    const reading = yield* cluster.readCounters(view)
+    const off = view.primaries.find(({ address }) => address === reading.keysOnly.toSorted()[0])
+    if (off !== undefined) {
+      if (!options.enableSlotStats) return yield* new PlacementUnavailable({ detail: explainStatsOff(off) })
       yield* enableSlotStats(cluster)
     }
     return { view, reading }
@@ -63,7 +52,10 @@ export const makePlacement = (cluster: Cluster): ClusterPlacement => {
     // After a move, a fail-over or a restart it takes another reading to compare with.
     const { loads, view } = first.loads._tag === "Known" ? first : yield* compare
     if (loads._tag === "Known") {
-      const snapshot = snapshotOf(view, loads.load, options)
+      const snapshot = snapshotOf(view, loads.load, {
+        ...options,
+        pauseMaxMillis: Duration.toMillis(options.pauseMax)
+      })
       yield* judge.take(snapshot.shards.load)
       return snapshot
     }
@@ -110,36 +102,19 @@ const makeJudge = () => {
   }
 }
 
-const explainStatsOff = (address: string): string =>
-  `${address} does not count load by slot: set enableSlotStats: true (an agent's rebalancer.enableSlotStats), or run CONFIG SET cluster-slot-stats-enabled yes on every node, ` +
-  "replicas too, and write it to their configuration files"
+const explainStatsOff = ({ address, version }: PrimaryView): string =>
+  `${address} does not count load by slot: set enableSlotStats: true (an agent's rebalancer.enableSlotStats), or run ` +
+  `CONFIG SET cluster-slot-stats-enabled ${version.name === "Redis" ? '"cpu net"' : "yes"} on every node, replicas too, and write it to their configuration files`
 
+/** Redis refuses `yes` unless it has counted memory from its start. The shorter list comes second, because it ends that count for good. */
 const enableSlotStats = ({ send, shards }: Cluster) =>
   Effect.flatMap(shards, (all) =>
-    askNodes(all, (address) => send(address, "CONFIG SET", "cluster-slot-stats-enabled", "yes"))
+    askNodes(all, (address) => {
+      const set = (value: string) => send(address, "CONFIG SET", "cluster-slot-stats-enabled", value)
+      return set("yes").pipe(
+        Effect.catch((error) =>
+          error.isRefusal ? Effect.mapError(set("cpu net"), () => error) : Effect.fail(error)
+        )
+      )
+    })
   )
-
-const snapshotOf = (
-  { owners, primaries }: ClusterView,
-  load: Float64Array,
-  { pauseMax }: Pick<ValkeyOptions, "pauseMax">
-): ClusterSnapshot => {
-  // Each server lists the shards in an order of its own; equal clusters must give equal plans.
-  const shards = primaries.map(({ shard }) => shard).toSorted()
-  const indexes = new Map(shards.map((shard, index) => [shard, index]))
-  const pauseMaxMillis = Duration.toMillis(pauseMax)
-  const heavy = slotsAbove(load, slotKeysMax(firstJobKeys(pauseMaxMillis), pauseMaxMillis))
-  return {
-    dimensions: loadDimensions,
-    nodes: shards.map((id) => ({ id, condition: "active" })),
-    shards: {
-      count: slotCount,
-      copies: 1,
-      replicas: Int32Array.from(owners, (owner) => indexes.get(owner ?? "") ?? -1),
-      load: withoutTrifles(load, owners),
-      size: keysIn(load)
-    },
-    // Slots whose move would hold clients up: the planner moves others instead.
-    pins: heavy.map((slot) => ({ shard: slot, node: owners[slot] ?? "" }))
-  }
-}

@@ -1,4 +1,4 @@
-/** One job: tells the source to hand slots over, follows the job to its end, and measures how long the source's clients wait. */
+/** One job: starts a migration, follows the job to its end, and measures how long the source's clients wait. */
 import { monotonicMillis } from "@coterie/membership"
 import { Data, Duration, Effect, Schedule } from "effect"
 
@@ -6,8 +6,9 @@ import type { ClusterView } from "./core/clusterView.ts"
 import { stepIn } from "./core/migrationSteps.ts"
 import type { PlacedJob } from "./core/nextStep.ts"
 import { longestPause, type PauseSample } from "./core/pause.ts"
-import { hasEnded, type Migration, readInfo, readMigrations, textOf } from "./core/replies.ts"
-import { formatSlots, toRanges } from "./core/slots.ts"
+import { hasEnded, type Migration, readInfo, textOf } from "./core/replies.ts"
+import { formatSlots } from "./core/slots.ts"
+import { startMigration } from "./migrationDialects.ts"
 import { type AbortReason, startSteps, type StepClock } from "./migrationMetrics.ts"
 import type { ClusterUnreachable } from "./observe.ts"
 import type { Send } from "./ValkeyClient.ts"
@@ -26,6 +27,8 @@ export interface JobEnd {
   /** Why the slots stay; undefined when they moved. */
   readonly failure: string | undefined
   readonly pauseMillis: number
+  /** The cluster once the slots have moved. */
+  readonly after?: ClusterView
 }
 
 /** Time between two looks at the job. */
@@ -53,63 +56,62 @@ export const migrateJob: (world: JobWorld, job: PlacedJob) => Effect.Effect<JobE
   }
   yield* world.publish({ _tag: "MigrationStarted", ...told })
   const samples: Array<PauseSample> = []
-  const [took, failure] = yield* handOver(world, job).pipe(
+  const [took, end] = yield* handOver(world, job).pipe(
     Effect.timed,
     Effect.raceFirst(samplePauses(world.send, job.source.address, samples))
   )
-  const pauseMillis = longestPause(samples)
+  const { failure } = end
+  const pauseMillis = Math.max(longestPause(samples), end.pauseMillis)
   yield* world.publish(
     failure === undefined
       ? { _tag: "MigrationCompleted", ...told, tookMillis: Duration.toMillis(took), pauseMillis }
       : { _tag: "MigrationFailed", ...told, detail: failure }
   )
-  return { job, failure, pauseMillis }
+  return { ...end, job, pauseMillis }
 })
 
-/** Returns why the slots stay; undefined when most primaries say that they moved. */
-const handOver = Effect.fnUntraced(function* (world: JobWorld, job: PlacedJob) {
+/** The slots have moved when most primaries say so. */
+const handOver = Effect.fnUntraced(function* (
+  world: JobWorld,
+  job: PlacedJob
+): Effect.fn.Return<Omit<JobEnd, "job">> {
   const steps = yield* startSteps
   return yield* Effect.matchEffect(runSteps(world, job, steps), {
-    onSuccess: () => Effect.as(steps.done, undefined),
-    onFailure: (error) => Effect.as(steps.abort(abortReasonOf(error)), error.message)
+    onSuccess: (moved) => Effect.as(steps.done, { ...moved, failure: undefined }),
+    onFailure: (error) =>
+      Effect.as(steps.abort(abortReasonOf(error)), {
+        failure:
+          error._tag === "TimeoutError" ? "the migration did not end within 10 minutes" : error.message,
+        pauseMillis: 0
+      })
   })
 })
 
 /** Fails when the slots stay. */
-const runSteps = Effect.fnUntraced(function* (
-  { observe, send }: JobWorld,
-  { slots, source, target, to }: PlacedJob,
-  steps: StepClock
-) {
-  const list = Effect.map(send(source.address, "CLUSTER GETSLOTMIGRATIONS"), readMigrations)
-  const earlier = new Set((yield* list).map(({ name }) => name))
-  const ranges = toRanges(slots).flatMap(({ first, last }) => [String(first), String(last)])
-  yield* send(source.address, "CLUSTER MIGRATESLOTS", "SLOTSRANGE", ...ranges, "NODE", target.id)
-
-  const started = list.pipe(
-    Effect.map((jobs) => jobs.find(({ name }) => !earlier.has(name))),
-    Effect.tap((found) =>
-      found === undefined || hasEnded(found) ? Effect.void : steps.reach(stepIn(found.state))
-    )
+const runSteps = Effect.fnUntraced(function* ({ observe, send }: JobWorld, job: PlacedJob, steps: StepClock) {
+  const migration = yield* startMigration(send, job)
+  const follow = Effect.tap(migration.read, (found) =>
+    found === undefined || hasEnded(found) ? Effect.void : steps.reach(stepIn(found.state))
   )
-  const ended = yield* Effect.repeat(started, {
+  const ended = yield* Effect.repeat(follow, {
     schedule: Schedule.spaced(jobInterval),
     until: (found) => found === undefined || hasEnded(found)
   }).pipe(Effect.timeout(jobDeadline))
   if (ended?.state === "success") yield* steps.reach("confirm")
   // The list is in the server's memory only, and "failed" does not prove that the slots stayed: the owners decide.
-  const hasMoved = Effect.map(observe, ({ owners }) => slots.every((slot) => owners[slot] === to))
-  const moved = yield* Effect.repeat(hasMoved, {
-    schedule: Schedule.spaced(jobInterval),
-    until: (isDone) => isDone || ended?.state !== "success"
-  }).pipe(Effect.timeoutOrElse({ duration: gossipDeadline, orElse: () => Effect.succeed(false) }))
-  if (!moved) return yield* new SlotsStay({ job: ended })
+  const hasMoved = ({ owners }: ClusterView) => job.slots.every((slot) => owners[slot] === job.to)
+  const after = yield* Effect.repeat(observe, {
+    schedule: Schedule.upTo(Schedule.spaced(jobInterval), { duration: gossipDeadline }),
+    until: (view) => hasMoved(view) || ended?.state !== "success"
+  })
+  if (!hasMoved(after)) return yield* new SlotsStay({ job: ended })
+  return { after, pauseMillis: yield* migration.pauseMillis }
 })
 
 /** The migration has ended, and most primaries name the old owner. */
 class SlotsStay extends Data.TaggedError("SlotsStay")<{ readonly job: Migration | undefined }> {
   override get message(): string {
-    return this.job === undefined ? "the source forgot the job" : `${this.job.state}: ${this.job.message}`
+    return this.job === undefined ? "the server forgot the job" : `${this.job.state}: ${this.job.message}`
   }
 }
 

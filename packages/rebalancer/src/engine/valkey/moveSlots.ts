@@ -1,68 +1,109 @@
-/** Brings slots to the shards where they are wanted, job by job, looking at the servers before each step. */
+/** Brings slots to the shards where they are wanted, job by job. Each job is decided from a fresh reading, and only if it is still wanted. */
 import { monotonicMillis } from "@coterie/membership"
-import { Duration, Effect } from "effect"
+import { Duration, Effect, Result } from "effect"
 
 import type { SlotMove } from "./core/cutJobs.ts"
-import { type Dropped, nextStep, type Step } from "./core/nextStep.ts"
-import { firstJobKeys, nextJobKeys, slotKeysMax } from "./core/pause.ts"
-import { type JobEnd, type JobWorld, migrateJob } from "./migrateJob.ts"
-import type { ValkeyOptions } from "./ValkeyOptions.ts"
+import { type Inspection, jobLimits, type JobRules } from "./core/jobLimits.ts"
+import { type Dropped, giveUpAfter, nextStep, obstructedStep, type PlacedJob } from "./core/nextStep.ts"
+import type { JobHistory } from "./jobHistory.ts"
+import type { Obstructed } from "./makeInspector.ts"
+import { type JobWorld, migrateJob } from "./migrateJob.ts"
 
-/** Time between two looks at a cluster that is not ready, and after a job that failed. */
-export const retryInterval = Duration.millis(500)
+/** Time between two readings of a cluster in which no job can start. */
+const retryInterval = Duration.millis(500)
 
 /** What moving takes. */
 export interface MoveWorld extends JobWorld {
-  readonly options: Pick<ValkeyOptions, "patience" | "pauseMax">
-  /** Keys in a slot, as of the start. */
-  readonly keysOf: (slot: number) => number
+  readonly rules: JobRules
+  /** How long moves wait while nothing moves. */
+  readonly patienceMillis: number
+  readonly history: JobHistory
+  readonly inspect: Effect.Effect<Inspection, Obstructed>
+  /** Hears that slots take this many times the memory that was estimated. */
+  readonly correctMemory: (slots: ReadonlyArray<number>, ratio: number) => void
+  readonly stillWanted: Effect.Effect<(move: SlotMove) => boolean>
 }
 
-/** Moves the slots and returns those that stay, each with its reason. Gives up when nothing moved for `patience`. */
+/** Moves the slots and returns those that stay, each with its reason. */
 export const moveSlots: (
   world: MoveWorld,
   moves: ReadonlyArray<SlotMove>
 ) => Effect.Effect<ReadonlyArray<Dropped>> = Effect.fn("Valkey.moveSlots")(function* (world, moves) {
-  const sizes = makeJobSizes(Duration.toMillis(world.options.pauseMax))
-  const limits = { keysOf: world.keysOf, ...sizes }
+  const { history } = world
   const dropped: Array<Dropped> = []
   let left = moves
   let movedAt = yield* monotonicMillis
+  history.begin()
+  // Also when the caller gives up: a wait that has ended is no problem.
+  yield* Effect.addFinalizer(() =>
+    Effect.map(monotonicMillis, (now) => history.end(stuckAt(dropped, moves.length), now))
+  )
   for (;;) {
-    const step = yield* Effect.match(world.observe, {
-      onSuccess: (view) => nextStep(view, left, limits),
-      onFailure: ({ message }): Step => ({ left, dropped: [], jobs: [], obstacle: message })
-    })
+    const step = yield* decideStep(world, left)
     left = step.left
-    dropped.push(...step.dropped)
+    for (const each of step.dropped) dropped.push(each)
     if (left.length === 0) return dropped
-
-    const ends = yield* Effect.forEach(step.jobs, (job) => migrateJob(world, job), {
-      concurrency: "unbounded"
-    })
-    for (const end of ends) sizes.learn(end)
-    const obstacle = step.obstacle ?? ends.find(({ failure }) => failure !== undefined)?.failure
-    const now = yield* monotonicMillis
-    if (ends.some(({ failure }) => failure === undefined)) movedAt = now
-    if (obstacle === undefined) continue
-    if (now - movedAt > Duration.toMillis(world.options.patience)) {
-      return [...dropped, ...left.map((move) => ({ move, reason: obstacle }))]
+    if (step.obstacle === undefined) {
+      const moved = yield* runJobs(world, step.jobs)
+      if (moved.size > 0) movedAt = yield* monotonicMillis
+      left = left.filter(({ slot }) => !moved.has(slot))
+      if (left.length === 0) return dropped
+      continue
     }
-    yield* world.publish({ _tag: "Waiting", reason: obstacle })
+    const now = yield* monotonicMillis
+    const { kind, reason } = step.obstacle
+    if (now - movedAt >= giveUpAfter(kind, world.patienceMillis)) {
+      for (const move of left) dropped.push({ move, reason, kind: kind === "full" ? "full" : "stuck" })
+      return dropped
+    }
+    history.noteWait(reason, now)
+    yield* world.publish({ _tag: "Waiting", reason })
     yield* Effect.sleep(retryInterval)
   }
+}, Effect.scoped)
+
+/** Asks whether the moves are still wanted after the reading, which may take seconds, and so right before the jobs. */
+const decideStep = Effect.fnUntraced(function* (world: MoveWorld, moves: ReadonlyArray<SlotMove>) {
+  const found = yield* Effect.result(world.inspect)
+  const isWanted = yield* world.stillWanted
+  if (Result.isFailure(found)) {
+    const { isLasting, message, view } = found.failure
+    return obstructedStep(
+      view,
+      moves,
+      { kind: isLasting ? "givenUp" : "unsettled", reason: message },
+      isWanted
+    )
+  }
+  return nextStep(found.success.view, moves, jobLimits(found.success, world.history, world.rules), isWanted)
 })
 
-/** How many keys a job may move, learned for each source from the pauses that its jobs made. */
-const makeJobSizes = (pauseMaxMillis: number) => {
-  const learned = new Map<string, number>()
-  const keysMax = (from: string): number => learned.get(from) ?? firstJobKeys(pauseMaxMillis)
-  return {
-    keysMax,
-    slotKeysMax: (from: string): number => slotKeysMax(keysMax(from), pauseMaxMillis),
-    learn: ({ failure, job, pauseMillis }: JobEnd): void => {
-      if (failure !== undefined) return
-      learned.set(job.from, nextJobKeys(keysMax(job.from), { keys: job.keys, pauseMillis }, pauseMaxMillis))
-    }
-  }
-}
+/** Runs the jobs at the same time, learns from them, and returns the slots that moved. */
+const runJobs = Effect.fnUntraced(function* (world: MoveWorld, jobs: ReadonlyArray<PlacedJob>) {
+  const { history } = world
+  const running = new Set(jobs)
+  const noteRunning = Effect.map(monotonicMillis, (now) => {
+    const [slowest] = running
+    history.noteWait(slowest && explainSlowJob(slowest), now)
+  })
+  history.noteWait(undefined, 0)
+  yield* noteRunning
+  const run = Effect.fnUntraced(function* (job: PlacedJob) {
+    const end = yield* migrateJob(world, job)
+    history.noteEnd(end, yield* monotonicMillis)
+    running.delete(job)
+    yield* noteRunning
+    const ratio = end.after && history.noteGrowth(job, end.after)
+    if (ratio !== undefined) world.correctMemory(job.slots, ratio)
+    return end.failure === undefined ? job.slots : []
+  })
+  return new Set((yield* Effect.forEach(jobs, run, { concurrency: "unbounded" })).flat())
+})
+
+const explainSlowJob = ({ source, target }: PlacedJob): string =>
+  `a migration from ${source.address} to ${target.address} is taking long: ` +
+  "it waits while the source writes a snapshot or an AOF, and both servers must answer"
+
+/** Why moves were given up. A full target is no problem while other slots moved: the next plan chooses another target. */
+const stuckAt = (dropped: ReadonlyArray<Dropped>, moves: number): string | undefined =>
+  dropped.find(({ kind }) => kind === "stuck" || (kind === "full" && dropped.length === moves))?.reason

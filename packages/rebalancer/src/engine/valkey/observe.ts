@@ -2,16 +2,10 @@
 import { Effect, Schema } from "effect"
 
 import { type ClusterView, type PrimaryView, viewOf } from "./core/clusterView.ts"
-import {
-  readInfo,
-  readMigrations,
-  readOpenSlots,
-  readShards,
-  type Shard,
-  type ShardNode,
-  textOf
-} from "./core/replies.ts"
-import { migrationOf, readVersion } from "./core/settings.ts"
+import { readInfo, readOpenSlots, readShards, type Shard, type ShardNode, textOf } from "./core/replies.ts"
+import { readVersion } from "./core/settings.ts"
+import { readUsage } from "./core/usage.ts"
+import { listMigrations } from "./migrationDialects.ts"
 import type { Send, ValkeyCommandFailed } from "./ValkeyClient.ts"
 
 /** No node of the cluster could say what the cluster is. */
@@ -71,27 +65,34 @@ const askPrimary = Effect.fnUntraced(function* ({ isTls, send }: Asking, shard: 
     )
   }
   const { address } = node
-  const ask = (command: string, ...words: ReadonlyArray<string>) =>
-    Effect.mapError(send(address, command, ...words), ({ detail }) => `${address} does not answer: ${detail}`)
-  const version = readVersion(textOf(yield* ask("INFO", "server")))
-  const [shards, nodes, info, migrations] = yield* Effect.all(
+  const [server, shards, nodes, info] = yield* Effect.all(
     [
-      ask("CLUSTER SHARDS"),
-      ask("CLUSTER NODES"),
-      ask("CLUSTER INFO"),
-      migrationOf(version) === "source" ? ask("CLUSTER GETSLOTMIGRATIONS") : Effect.succeed([])
+      Effect.flatMap(send(address, "INFO"), (reply) => {
+        const [version, usage] = [readVersion(textOf(reply)), readUsage(textOf(reply))]
+        return Effect.map(listMigrations(send, { address, version }), (migrations) => ({
+          version,
+          usage,
+          migrations
+        }))
+      }),
+      send(address, "CLUSTER SHARDS"),
+      send(address, "CLUSTER NODES"),
+      send(address, "CLUSTER INFO")
     ],
     { concurrency: "unbounded" }
+  ).pipe(
+    Effect.mapError(({ command, detail, isRefusal }) =>
+      isRefusal ? `${address} refuses ${command}: ${detail}` : `${address} does not answer: ${detail}`
+    )
   )
   return {
     address,
     id: node.id,
     shard: shard.id,
-    version,
+    ...server,
     shards: readShards(shards, address, isTls),
     isOk: readInfo(textOf(info), "cluster_state") === "ok",
-    openSlots: readOpenSlots(textOf(nodes)),
-    migrations: readMigrations(migrations)
+    openSlots: readOpenSlots(textOf(nodes))
   } satisfies PrimaryView
 })
 

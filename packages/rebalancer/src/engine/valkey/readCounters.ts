@@ -13,13 +13,29 @@ import {
   readSlotStats,
   spreadNodeStats
 } from "./core/slotLoads.ts"
+import { estimateMemory, rescale } from "./core/slotMemory.ts"
 import type { Send, ValkeyCommandFailed } from "./ValkeyClient.ts"
 
 /** How many servers are asked at once: an answer can be 2 MB. */
 const concurrency = 4
 
+/** Takes readings in which each slot has its memory, and keeps the estimates from one reading to the next. */
+export const makeSlotReader = (send: Send) => {
+  let slots: Reading["slots"] = []
+  return {
+    readCounters: (view: ClusterView): Effect.Effect<Reading, ValkeyCommandFailed> =>
+      Effect.map(readCounters(send, view), (reading) => {
+        slots = estimateMemory(slots, reading.slots, view.primaries)
+        return { ...reading, slots }
+      }),
+    correctMemory: (moved: ReadonlyArray<number>, ratio: number): void => {
+      slots = rescale(slots, moved, ratio)
+    }
+  }
+}
+
 /** Takes a reading of all slots that have an owner. */
-export const readCounters: (send: Send, view: ClusterView) => Effect.Effect<Reading, ValkeyCommandFailed> =
+const readCounters: (send: Send, view: ClusterView) => Effect.Effect<Reading, ValkeyCommandFailed> =
   Effect.fnUntraced(function* (send, view) {
     const atMillis = yield* monotonicMillis
     const answers = yield* Effect.forEach(view.primaries, (primary) => readPrimary(send, view, primary), {

@@ -117,16 +117,16 @@ describe("a planner that prefers runs", () => {
   })
 })
 
-describe("the planner with a memory", () => {
-  const withKeysAtB = (keys: number): ClusterSnapshot => ({
-    ...cluster(
-      (_, owner) => [0, owner === "b" ? keys : 1],
-      [{ id: "a" }, { id: "b", limit: [Infinity, 22] }, { id: "c" }],
-      60
-    ),
-    amounts: ["keys"]
-  })
+const withKeysAtB = (keys: number): ClusterSnapshot => ({
+  ...cluster(
+    (_, owner) => [0, owner === "b" ? keys : 1],
+    [{ id: "a" }, { id: "b", limit: [Infinity, 22] }, { id: "c" }],
+    60
+  ),
+  amounts: ["keys"]
+})
 
+describe("the planner with a memory", () => {
   it("gives a node nothing that its latest amount has no room for, whatever the average says", () => {
     const plan = makeSteadyPlanner(whole)
     for (let round = 0; round < 20; round++) plan(withKeysAtB(0.9))

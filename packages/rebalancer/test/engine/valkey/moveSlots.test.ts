@@ -1,21 +1,28 @@
 import { assert, it } from "@effect/vitest"
-import { Duration, Effect, Exit } from "effect"
+import { Effect, Exit } from "effect"
 import { TestClock } from "effect/testing"
 
+import { makeJobHistory } from "../../../src/engine/valkey/jobHistory.ts"
+import { Obstructed } from "../../../src/engine/valkey/makeInspector.ts"
 import { moveSlots, type MoveWorld } from "../../../src/engine/valkey/moveSlots.ts"
-import { ClusterUnreachable } from "../../../src/engine/valkey/observe.ts"
+
+const rules = { pauseMaxMillis: 100, memoryReserve: 0.1, acceptEvictions: false, backpressureCpu: 0.8 }
 
 it.effect("a move gives up when its patience ends, though the time of day is set back", () =>
   Effect.gen(function* () {
-    const silence = new ClusterUnreachable({ detail: "connection refused" })
+    const silence = new Obstructed({ message: "connection refused", isLasting: false })
     const move = { slot: 7, from: "a", to: "b" }
     const setBackOnce = yield* Effect.cached(TestClock.setTime(0))
     const world: MoveWorld = {
-      observe: Effect.andThen(setBackOnce, Effect.fail(silence)),
+      observe: Effect.die("no job runs in a silent cluster"),
+      inspect: Effect.andThen(setBackOnce, Effect.fail(silence)),
       send: () => Effect.die("nothing is sent to a silent cluster"),
       publish: () => Effect.void,
-      keysOf: () => 1,
-      options: { patience: Duration.seconds(20), pauseMax: Duration.millis(100) }
+      correctMemory: () => undefined,
+      stillWanted: Effect.succeed(() => true),
+      history: makeJobHistory(rules),
+      patienceMillis: 20_000,
+      rules
     }
     yield* TestClock.setTime(3_600_000)
     const moving = yield* Effect.forkChild(moveSlots(world, [move]), { startImmediately: true })
@@ -23,6 +30,9 @@ it.effect("a move gives up when its patience ends, though the time of day is set
     yield* TestClock.adjust("19 seconds")
     assert.isUndefined(moving.pollUnsafe())
     yield* TestClock.adjust("2 seconds")
-    assert.deepStrictEqual(moving.pollUnsafe(), Exit.succeed([{ move, reason: silence.message }]))
+    assert.deepStrictEqual(
+      moving.pollUnsafe(),
+      Exit.succeed([{ move, reason: silence.message, kind: "stuck" }])
+    )
   })
 )

@@ -1,7 +1,8 @@
 /** What the servers of a cluster say about it at one moment, and what that means for a move. */
 import { hasEnded, type Migration, type Shard } from "./replies.ts"
-import type { ServerVersion } from "./settings.ts"
+import { migrationOf, type ServerVersion } from "./settings.ts"
 import { briefSlots, formatSlots, majorityOwners } from "./slots.ts"
+import type { Usage } from "./usage.ts"
 
 /** What one primary says. */
 export interface PrimaryView {
@@ -18,6 +19,7 @@ export interface PrimaryView {
   /** Slots that somebody moves key by key. */
   readonly openSlots: ReadonlyArray<number>
   readonly migrations: ReadonlyArray<Migration>
+  readonly usage: Usage
 }
 
 /** The cluster at one moment. */
@@ -44,17 +46,39 @@ export const viewOf = (
 })
 
 /** Why no move may start now, in one sentence; undefined when nothing stands in the way. It passes by itself, or somebody is at work. */
-export const findObstacle = ({ owners, primaries, silent }: ClusterView): string | undefined => {
-  const [mute] = silent
-  if (mute !== undefined) return mute
-  for (const { address, isOk, migrations, openSlots } of primaries) {
+export const findObstacle = (view: ClusterView): string | undefined => {
+  const { owners, primaries, silent } = view
+  const blocked = silent[0] ?? findOpenSlots(view)
+  if (blocked !== undefined) return blocked
+  for (const { address, isOk, migrations } of primaries) {
     if (!isOk) return `${address} says that the cluster is not ok`
-    if (openSlots.length > 0) {
-      return `${address} has slots open for a move key by key (${formatSlots(openSlots)}): finish it, or run --cluster fix`
-    }
     const running = migrations.find((job) => !hasEnded(job))
-    if (running !== undefined) return `${address} is at migration ${running.name}, which is ${running.state}`
+    if (running?.state === "retrying")
+      return `${address} keeps trying a migration that fails: run CLUSTER MIGRATION CANCEL ID ${running.name} there`
+    if (running !== undefined) return `${address} is at migration ${running.name}, which has not ended yet`
   }
   const disputed = owners.flatMap((owner, slot) => (owner === undefined ? [slot] : []))
   return disputed.length === 0 ? undefined : `the primaries do not agree who owns ${briefSlots(disputed)}`
+}
+
+/** Slots that another tool moves key by key, or has left half moved, with the remedy; undefined when there are none. */
+export const findOpenSlots = ({ primaries }: ClusterView): string | undefined => {
+  const [open] = primaries
+    .filter(({ openSlots }) => openSlots.length > 0)
+    .toSorted((a, b) => a.address.localeCompare(b.address))
+  if (open === undefined) return undefined
+  const tool = open.version.name === "Valkey" ? "valkey-cli" : "redis-cli"
+  return (
+    `${open.address} has slots open for a move key by key (${formatSlots(open.openSlots)}), and no other slot can move meanwhile: ` +
+    `if no tool is moving them, run ${tool} --cluster fix ${open.address}`
+  )
+}
+
+/** A primary that cannot take part in an atomic migration with the others; undefined when all can. */
+export const findOldServer = ({ primaries }: ClusterView): string | undefined => {
+  const first = primaries[0]?.version.name
+  const old = primaries.find(({ version }) => migrationOf(version) === "keys" || version.name !== first)
+  if (old === undefined) return undefined
+  const { name, version } = old.version
+  return `${old.address} runs ${name} ${version}: slots are moved for you from Valkey 9 on and from Redis 8.4 on, if all primaries run the same of the two`
 }

@@ -7,6 +7,9 @@ export interface SlotMove {
   readonly to: string
 }
 
+/** Names the way from one shard to another. */
+export const routeOf = ({ from, to }: Pick<SlotMove, "from" | "to">): string => `${from} ${to}`
+
 /** Slots that go from one shard to another by one command. */
 export interface Job {
   readonly from: string
@@ -14,6 +17,18 @@ export interface Job {
   /** Ascending. */
   readonly slots: ReadonlyArray<number>
   readonly keys: number
+  /** The memory that the slots take, as far as it is known. */
+  readonly bytes: number
+}
+
+/** Why no job may start. */
+export interface Hold {
+  /**
+   * `unsettled`: the cluster is not ready; `busy` and `full`: the target is; `backoff`: the last job failed a moment ago; `givenUp`: waiting
+   * would not help.
+   */
+  readonly kind: "unsettled" | "busy" | "full" | "backoff" | "givenUp"
+  readonly reason: string
 }
 
 /** What a job may hold. */
@@ -24,6 +39,12 @@ export interface JobLimits {
   readonly keysMax: (from: string) => number
   /** Keys that a slot of this shard may have to be moved at all. */
   readonly slotKeysMax: (from: string) => number
+  /** Memory of each slot. */
+  readonly bytesOf: (slot: number) => number
+  /** Memory that one job between these shards may move. */
+  readonly bytesMax: (from: string, to: string) => number
+  /** Why no job may begin with this move now; undefined when one may. */
+  readonly holdOf: (move: SlotMove) => Hold | undefined
 }
 
 /** Slots of one job at most: the command names each range. */
@@ -35,10 +56,7 @@ const slotsMax = 1000
  *
  * A slot cannot be divided: one that is bigger than a job goes alone, which is also how a source learns that it can take more.
  */
-export const cutJobs = (
-  moves: ReadonlyArray<SlotMove>,
-  { keysMax, keysOf }: JobLimits
-): ReadonlyArray<Job> => {
+export const cutJobs = (moves: ReadonlyArray<SlotMove>, limits: JobLimits): ReadonlyArray<Job> => {
   const busy = new Set<string>()
   const jobs: Array<Job> = []
   for (const { from, to } of moves) {
@@ -46,18 +64,20 @@ export const cutJobs = (
     busy.add(from).add(to)
     const slots = moves.filter((move) => move.from === from && move.to === to).map(({ slot }) => slot)
     const ascending = slots.toSorted((left, right) => left - right)
-    jobs.push({ from, to, ...fill(ascending, keysOf, keysMax(from)) })
+    jobs.push(fill(from, to, ascending, limits))
   }
   return jobs
 }
 
 /** The first slots, as many as fit; at least one. */
-const fill = (slots: ReadonlyArray<number>, keysOf: JobLimits["keysOf"], keysMax: number) => {
-  let keys = 0
-  const size = slots.findIndex((slot, index) => {
-    keys += keysOf(slot)
-    return index > 0 && (keys > keysMax || index >= slotsMax)
-  })
-  const taken = size < 0 ? slots : slots.slice(0, size)
-  return { slots: taken, keys: taken.reduce((sum, slot) => sum + keysOf(slot), 0) }
+const fill = (from: string, to: string, slots: ReadonlyArray<number>, limits: JobLimits): Job => {
+  const [keysMax, bytesMax] = [limits.keysMax(from), limits.bytesMax(from, to)]
+  const job = { from, to, slots: new Array<number>(), keys: 0, bytes: 0 }
+  for (const slot of slots.slice(0, slotsMax)) {
+    const [keys, bytes] = [job.keys + limits.keysOf(slot), job.bytes + limits.bytesOf(slot)]
+    if (job.slots.length > 0 && (keys > keysMax || bytes > bytesMax)) break
+    job.slots.push(slot)
+    Object.assign(job, { keys, bytes })
+  }
+  return job
 }

@@ -1,4 +1,4 @@
-/** The steps of a migration, from the states that its source names. */
+/** The steps of a migration, from the states that Valkey and Redis name. */
 
 /**
  * In their order. `prepare`: until the source takes its snapshot; `copy`: the keys, and what is written meanwhile; `hand_over`: the source holds
@@ -13,10 +13,18 @@ export const stepIn = (state: string): MigrationStep => {
   switch (state) {
     case "snapshotting":
     case "replicating":
+    case "send-bulk-and-stream":
+    case "send-stream":
+    case "accumulate-buffer":
+    case "streaming-buffer":
       return "copy"
     case "waiting-to-pause":
     case "failover-paused":
     case "failover-granted":
+    case "handoff":
+    case "stream-eof":
+    case "wait-stream-eof":
+    case "takeover":
       return "hand_over"
     default:
       return "prepare"

@@ -23,12 +23,14 @@ export interface Shard {
   readonly nodes: ReadonlyArray<ShardNode>
 }
 
-/** One job of `CLUSTER GETSLOTMIGRATIONS`. */
+/** One job of Valkey's `CLUSTER GETSLOTMIGRATIONS`. Redis's tasks are read into the same words. */
 export interface Migration {
   readonly name: string
   readonly operation: string
   readonly state: string
   readonly message: string
+  /** How long the source held writes back; only Redis says so. */
+  readonly pauseMillis?: number
 }
 
 /** A map reply by field name, from the flat list of RESP2. */
@@ -87,11 +89,32 @@ export const readMigrations = (reply: unknown): ReadonlyArray<Migration> =>
       name: textOf(job.get("name")),
       operation: textOf(job.get("operation")),
       state: textOf(job.get("state")),
-      message: textOf(job.get("message"))
+      message: textOf(job.get("message")).trim()
     }
   })
 
-/** Whether a job of `CLUSTER GETSLOTMIGRATIONS` has come to its end. */
+/** Reads Redis's `CLUSTER MIGRATION STATUS`, newest first. An import that has failed is `retrying`, because its target tries again by itself. */
+export const readTasks = (reply: unknown): ReadonlyArray<Migration> =>
+  listOf(reply).map((entry) => {
+    const task = fieldsOf(entry)
+    const isImport = textOf(task.get("operation")) === "import"
+    const state = textOf(task.get("state"))
+    const isRetrying = isImport && (state === "failed" || Number(task.get("retries")) > 0)
+    return {
+      name: textOf(task.get("id")),
+      operation: isImport ? "IMPORT" : "EXPORT",
+      state: taskEnds.get(state) ?? (isRetrying ? "retrying" : state),
+      message: textOf(task.get("last_error")).trim(),
+      pauseMillis: Number(task.get("write_pause_ms") ?? 0)
+    }
+  })
+
+const taskEnds = new Map([
+  ["completed", "success"],
+  ["canceled", "cancelled"]
+])
+
+/** Whether a migration has come to its end. */
 export const hasEnded = ({ state }: Migration): boolean =>
   state === "success" || state === "failed" || state === "cancelled"
 

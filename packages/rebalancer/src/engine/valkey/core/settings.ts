@@ -37,33 +37,52 @@ export interface ServerSettings {
   readonly nodeTimeout: number | undefined
   /** `cluster-manual-failover-timeout` in milliseconds; undefined when the server does not tell. */
   readonly manualFailoverTimeout: number | undefined
+  /** Redis's `cluster-slot-migration-write-pause-timeout` in milliseconds. */
+  readonly writePauseTimeout?: number
 }
 
 /** The settings to ask `CONFIG GET` for. */
-export const settingNames = ["cluster-node-timeout", "cluster-manual-failover-timeout"] as const
+export const settingNames = [
+  "cluster-node-timeout",
+  "cluster-manual-failover-timeout",
+  "cluster-slot-migration-write-pause-timeout"
+] as const
 
 /** Reads the answer of `CONFIG GET`. */
 export const readSettings = (reply: unknown): ServerSettings => {
   const fields = fieldsOf(reply)
   const millis = (name: string): number | undefined =>
     fields.has(name) ? Number(fields.get(name)) : undefined
+  const writePauseTimeout = millis("cluster-slot-migration-write-pause-timeout")
   return {
+    ...(writePauseTimeout === undefined ? {} : { writePauseTimeout }),
     nodeTimeout: millis("cluster-node-timeout"),
     manualFailoverTimeout: millis("cluster-manual-failover-timeout")
   }
 }
 
+/** Redis noticed that it was cut off after up to this many times its node timeout. */
+const noticingFactor = 1.5
+
 /**
- * Why a move could lose acknowledged writes on this server; undefined when it cannot. While a slot changes hands the source holds writes back
- * for twice the manual fail-over timeout, then serves again. A source that is cut off must have noticed by then that it may not serve.
+ * Why a move could lose acknowledged writes on this server; undefined when it cannot. While a slot changes hands the source holds writes back:
+ * Valkey for twice the manual fail-over timeout, Redis for the write pause timeout. Then it serves again. A source that is cut off must have
+ * noticed by then that it may not serve.
  */
-export const findRisk = ({ manualFailoverTimeout, nodeTimeout }: ServerSettings): string | undefined => {
-  if (nodeTimeout === undefined || manualFailoverTimeout === undefined) {
-    return "it does not tell cluster-node-timeout and cluster-manual-failover-timeout: allow the user CONFIG GET"
+export const findRisk = (settings: ServerSettings): string | undefined => {
+  const { manualFailoverTimeout, nodeTimeout, writePauseTimeout } = settings
+  if (nodeTimeout === undefined) return unknownSettings
+  const risk = `a network failure during a move could lose writes: cluster-node-timeout (${nodeTimeout} ms) must be less than`
+  if (writePauseTimeout !== undefined) {
+    return noticingFactor * nodeTimeout < writePauseTimeout
+      ? undefined
+      : `${risk} two thirds of cluster-slot-migration-write-pause-timeout (${writePauseTimeout} ms)`
   }
-  if (nodeTimeout < 2 * manualFailoverTimeout) return undefined
-  return (
-    `a network failure during a move could lose writes: cluster-node-timeout (${nodeTimeout} ms) must be less than twice ` +
-    `cluster-manual-failover-timeout (${manualFailoverTimeout} ms)`
-  )
+  if (manualFailoverTimeout === undefined) return unknownSettings
+  return nodeTimeout < 2 * manualFailoverTimeout
+    ? undefined
+    : `${risk} twice cluster-manual-failover-timeout (${manualFailoverTimeout} ms)`
 }
+
+const unknownSettings =
+  "it does not tell the timeouts that decide whether a move is safe: allow the user CONFIG GET"

@@ -5,8 +5,8 @@
 import { fieldsOf, listOf, readInfo } from "./replies.ts"
 import { slotCount } from "./slots.ts"
 
-/** The kinds of load of a slot: time that its commands ran, bytes in and out, both per second; and how many keys it has. */
-export const loadDimensions = ["cpu", "bytes", "keys"] as const
+/** The kinds of load of a slot: time that its commands ran, bytes in and out, both per second; how many keys it has, and their memory in bytes. */
+export const loadDimensions = ["cpu", "bytes", "keys", "memory"] as const
 
 /** The counters of one slot. */
 export interface SlotCounters {
@@ -15,6 +15,8 @@ export interface SlotCounters {
   /** Bytes in and out. */
   readonly bytes: number
   readonly keys: number
+  /** Bytes that its keys take. Only Redis counts them; see `estimateMemory`. */
+  readonly memory?: number
 }
 
 /** The counters of all slots at one moment. */
@@ -46,7 +48,8 @@ export const readSlotStats = (reply: unknown): Counters => {
     counters.set(Number(slot), {
       cpu: count("cpu-usec"),
       bytes: count("network-bytes-in") + count("network-bytes-out"),
-      keys: count("key-count")
+      keys: count("key-count"),
+      ...(fields.has("memory-bytes") ? { memory: count("memory-bytes") } : {})
     })
   }
   return counters
@@ -84,7 +87,10 @@ export const loadsBetween = (before: Reading, after: Reading): SlotLoads => {
   for (let slot = 0; slot < slotCount; slot++) {
     const [old, now] = [before.slots[slot], after.slots[slot]]
     if (old === undefined || now === undefined || !isContinued(old, now)) unknown.push(slot)
-    else load.set([(now.cpu - old.cpu) / seconds, (now.bytes - old.bytes) / seconds, now.keys], slot * 3)
+    else {
+      const rates = [(now.cpu - old.cpu) / seconds, (now.bytes - old.bytes) / seconds]
+      load.set([...rates, now.keys, now.memory ?? 0], slot * loadDimensions.length)
+    }
   }
   return unknown.length === 0 ? { _tag: "Known", load } : { _tag: "Unknown", slots: unknown }
 }
@@ -92,13 +98,17 @@ export const loadsBetween = (before: Reading, after: Reading): SlotLoads => {
 const isContinued = (old: ReadingSlot, now: ReadingSlot): boolean =>
   now.node === old.node && now.cpu >= old.cpu && now.bytes >= old.bytes
 
-/** What the busiest node must carry before a kind of load counts: 0.2 ms of commands and 10 kB per second, and 10,000 keys. */
-const loadMin = [200, 10_000, 10_000]
+/** What the busiest node must carry before a kind of load counts: 0.2 ms of commands and 10 kB per second, 10,000 keys, and 10 MB. */
+const loadMin = [200, 10_000, 10_000, 10e6]
 
-/** The loads without the kinds of which no node has much: a cluster at rest is balanced, whoever serves the last client. */
+/**
+ * The loads without the kinds of which no node has much: a cluster at rest is balanced, whoever serves the last client. Memory always counts
+ * where it is scarce.
+ */
 export const withoutTrifles = (
   load: Float64Array,
-  owners: ReadonlyArray<string | undefined>
+  owners: ReadonlyArray<string | undefined>,
+  isMemoryScarce = false
 ): Float64Array => {
   const width = loadDimensions.length
   const sums = loadDimensions.map(() => new Map<string | undefined, number>())
@@ -106,7 +116,11 @@ export const withoutTrifles = (
     const [sum, owner] = [sums[index % width], owners[Math.floor(index / width)]]
     sum?.set(owner, (sum.get(owner) ?? 0) + amount)
   }
-  const counts = sums.map((sum, dimension) => Math.max(...sum.values()) >= (loadMin[dimension] ?? 0))
+  const counts = sums.map(
+    (sum, dimension) =>
+      Math.max(...sum.values()) >= (loadMin[dimension] ?? 0) ||
+      (isMemoryScarce && loadDimensions[dimension] === "memory")
+  )
   return load.map((amount, index) => (counts[index % width] === true ? amount : 0))
 }
 

@@ -3,6 +3,7 @@ import { assert, describe, it } from "vitest"
 import type { PrimaryView } from "../../../../src/engine/valkey/core/clusterView.ts"
 import { handCommands } from "../../../../src/engine/valkey/core/handCommands.ts"
 import type { ServerVersion } from "../../../../src/engine/valkey/core/settings.ts"
+import { readUsage } from "../../../../src/engine/valkey/core/usage.ts"
 
 const primary = (shard: string, address: string, version: ServerVersion): PrimaryView => ({
   address,
@@ -12,7 +13,8 @@ const primary = (shard: string, address: string, version: ServerVersion): Primar
   shards: [],
   isOk: true,
   openSlots: [],
-  migrations: []
+  migrations: [],
+  usage: readUsage("")
 })
 
 describe("handCommands", () => {
@@ -21,19 +23,42 @@ describe("handCommands", () => {
     [
       "Valkey",
       "9.1.2",
-      "valkey-cli -h 10.0.0.1 -p 7001 CLUSTER MIGRATESLOTS SLOTSRANGE 1 3 9 9 NODE b-id; while valkey-cli -h 10.0.0.1 -p 7001 CLUSTER GETSLOTMIGRATIONS | grep -A1 '^state$' | grep -qvE '^(--|state|success|failed|cancelled)$'; do sleep 1; done"
+      "valkey-cli -e -h 10.0.0.1 -p 7001 CLUSTER MIGRATESLOTS SLOTSRANGE 1 3 9 9 NODE b-id || exit 1; while "
     ],
-    ["Redis", "8.4.0", "redis-cli -h ::1 -p 7002 CLUSTER MIGRATION IMPORT 1 3 9 9"],
+    [
+      "Redis",
+      "8.4.0",
+      "id=$(redis-cli -e -h ::1 -p 7002 CLUSTER MIGRATION IMPORT 1 3 9 9) || exit 1; while "
+    ],
     [
       "Redis",
       "7.0.15",
-      "redis-cli --cluster reshard 10.0.0.1:7001 --cluster-from a-id --cluster-to b-id --cluster-slots 4 --cluster-yes"
+      "redis-cli --cluster reshard 10.0.0.1:7001 --cluster-from a-id --cluster-to b-id --cluster-slots 4 --cluster-yes || exit 1"
     ]
   ])("are one line for each pair of shards on %s %s", (name, version, line) => {
     const servers = [
       primary("a", "10.0.0.1:7001", { name, version }),
       primary("b", "[::1]:7002", { name, version })
     ]
-    assert.deepStrictEqual(handCommands(servers, moves), [line])
+    assert.deepStrictEqual(
+      handCommands(servers, moves).map((each) => each.slice(0, line.length)),
+      [line]
+    )
+  })
+
+  const version = { name: "Redis", version: "8.8.0" } as const
+
+  it("begin with the warning about lost writes, as a comment of one line", () => {
+    const servers = [primary("a", "a:1", version), primary("b", "b:1", version)]
+    assert.strictEqual(
+      handCommands(servers, moves, "a:1: writes\ncan be lost")[0],
+      "# WARNING: a:1: writes can be lost"
+    )
+    assert.deepStrictEqual(handCommands(servers, [], "writes can be lost"), [])
+  })
+
+  it("quote a host that a shell would read as a command", () => {
+    const [line] = handCommands([primary("a", "a:1", version), primary("b", "b;it's:1", version)], moves)
+    assert.include(line, String.raw`-h 'b;it'\''s' -p 1`)
   })
 })

@@ -6,6 +6,7 @@ import type { SlotMove } from "../../../../src/engine/valkey/core/cutJobs.ts"
 import { nextStep } from "../../../../src/engine/valkey/core/nextStep.ts"
 import { readMigrations, readOpenSlots, readShards } from "../../../../src/engine/valkey/core/replies.ts"
 import { readVersion } from "../../../../src/engine/valkey/core/settings.ts"
+import { readUsage } from "../../../../src/engine/valkey/core/usage.ts"
 import { valkey9 } from "../recorded.ts"
 
 /** The three primaries at the moment of the recording. */
@@ -22,13 +23,21 @@ const primaries: ReadonlyArray<PrimaryView> = [valkey9.first, valkey9.second, va
       shards,
       isOk: true,
       openSlots: readOpenSlots(nodes),
-      migrations: readMigrations(valkey9.migrations.ended)
+      migrations: readMigrations(valkey9.migrations.ended),
+      usage: readUsage(info)
     }
   }
 )
 const [a = "", b = "", c = ""] = primaries.map(({ shard }) => shard)
 const view = viewOf(primaries, [])
-const limits = { keysMax: () => 100, slotKeysMax: () => 200, keysOf: () => 40 }
+const limits = {
+  keysMax: () => 100,
+  slotKeysMax: () => 200,
+  keysOf: () => 40,
+  bytesOf: () => 0,
+  bytesMax: () => 1000,
+  holdOf: () => undefined
+}
 
 /** The view with some slots at another owner. */
 const withOwners = (owners: Readonly<Record<number, string | undefined>>): ClusterView => ({
@@ -92,11 +101,38 @@ describe("nextStep", () => {
     })
   })
 
+  it("cuts a job at the bytes that it may bring", () => {
+    const { jobs } = nextStep(view, moves, { ...limits, keysOf: () => 1, bytesOf: () => 300 })
+    assert.deepInclude(jobs[0], { slots: [first, second, third], bytes: 900 })
+  })
+
+  it("sends nothing to a target that is held, and goes on with another", () => {
+    const hold = { kind: "full", reason: "b is full" } as const
+    const held = { ...limits, holdOf: ({ to }: SlotMove) => (to === b ? hold : undefined) }
+    const other = { slot: fourth + 1, from: a, to: c }
+    assert.deepStrictEqual(
+      nextStep(view, [...moves, other], held).jobs.map(({ to }) => to),
+      [c]
+    )
+    assert.deepInclude(nextStep(view, moves, held), { jobs: [], obstacle: hold })
+  })
+
+  it("withdraws what is no longer wanted, also while the cluster is not ready", () => {
+    for (const seen of [view, withFirst({ isOk: false })]) {
+      const { dropped, left } = nextStep(seen, moves, limits, ({ slot }) => slot === first)
+      assert.deepStrictEqual(left, moves.slice(0, 1))
+      assert.deepStrictEqual(
+        dropped.map(({ kind }) => kind),
+        ["withdrawn", "withdrawn", "withdrawn"]
+      )
+    }
+  })
+
   it("leaves a slot alone that somebody else moved", () => {
     const { dropped, left } = nextStep(withOwners({ [first]: c }), moves, limits)
     assert.deepStrictEqual(
       dropped.map(({ reason }) => reason),
-      [`slot ${first} went to shard ${c} in the meantime`]
+      [`the slot went to shard ${c} in the meantime`]
     )
     assert.lengthOf(left, 3)
   })
@@ -105,7 +141,7 @@ describe("nextStep", () => {
     const { dropped } = nextStep(view, moves, { ...limits, keysOf: (slot) => (slot === second ? 201 : 1) })
     assert.deepStrictEqual(
       dropped.map(({ reason }) => reason),
-      [`slot ${second} has 201 keys: clients would wait longer than pauseMax allows`]
+      [`slot ${second} has more than 200 keys, so clients would wait too long: raise rebalancer.pauseMax`]
     )
   })
 
@@ -128,7 +164,7 @@ describe("nextStep", () => {
     [`the primaries do not agree who owns 1 slot (${first})`, withOwners({ [first]: undefined })]
   ])("waits while %s", (reason, obstructed) => {
     const step = nextStep(obstructed, moves, limits)
-    assert.include(step.obstacle, reason)
+    assert.include(step.obstacle?.reason, reason)
     assert.deepStrictEqual([step.jobs, step.left.length], [[], 4])
   })
 
@@ -146,6 +182,7 @@ describe("nextStep", () => {
           const plan = wanted.map(({ slot, to }) => ({ slot, from: owners[slot] ?? "", to }))
           const moved: Array<number> = []
           const sizes = {
+            ...limits,
             keysMax: () => 100,
             slotKeysMax: () => 200,
             keysOf: (slot: number) => keys.get(slot) ?? 0

@@ -34,6 +34,9 @@ describe("what a version can do", () => {
   })
 })
 
+const redis = (millis: string) =>
+  readSettings(["cluster-node-timeout", millis, "cluster-slot-migration-write-pause-timeout", "10000"])
+
 describe("findRisk", () => {
   const settings = readSettings(valkey9.settings)
 
@@ -50,6 +53,15 @@ describe("findRisk", () => {
         "cluster-manual-failover-timeout (5000 ms)"
     )
     assert.isDefined(findRisk({ ...settings, nodeTimeout: 10_000 }))
+  })
+
+  it("names Redis's own timeout, with which its defaults lose writes too", () => {
+    assert.include(
+      findRisk(redis("15000")),
+      "two thirds of cluster-slot-migration-write-pause-timeout (10000 ms)"
+    )
+    assert.isDefined(findRisk(redis("7000")))
+    assert.isUndefined(findRisk(redis("5000")))
   })
 
   it("trusts no server that does not tell", () => {

@@ -56,11 +56,11 @@ describe("loadsBetween", () => {
   it("is what was added, per second, and the keys as they are", () => {
     const loads = loadsBetween(
       reading(1000, { 7: { cpu: 100, bytes: 5000, keys: 9 } }),
-      reading(3000, { 7: { cpu: 900, bytes: 5500, keys: 4 } })
+      reading(3000, { 7: { cpu: 900, bytes: 5500, keys: 4, memory: 77 } })
     )
     assert.deepStrictEqual(
-      loads._tag === "Known" ? Array.from(loads.load.subarray(18, 27)) : loads,
-      [0, 0, 0, 400, 250, 4, 0, 0, 0]
+      loads._tag === "Known" ? Array.from(loads.load.subarray(24, 36)) : loads,
+      [0, 0, 0, 0, 400, 250, 4, 77, 0, 0, 0, 0]
     )
   })
 
@@ -77,17 +77,25 @@ describe("loadsBetween", () => {
 describe("withoutTrifles", () => {
   const owners = ["a", "a", "b"]
 
+  const load = Float64Array.from([120, 5000, 5000, 7, 90, 5000, 4000, 8, 199, 9999, 9999, 9])
+
   it("counts a kind of load as none while no node has much of it", () => {
-    const load = Float64Array.from([120, 5000, 5000, 90, 5000, 4000, 199, 9999, 9999])
     assert.deepStrictEqual(
       Array.from(withoutTrifles(load, owners)),
-      [120, 5000, 0, 90, 5000, 0, 199, 9999, 0]
+      [120, 5000, 0, 0, 90, 5000, 0, 0, 199, 9999, 0, 0]
     )
+  })
+
+  it("counts any memory where memory is scarce", () => {
+    assert.deepStrictEqual(Array.from(withoutTrifles(load, owners, true).subarray(0, 4)), [120, 5000, 0, 7])
   })
 })
 
 describe("slotsAbove", () => {
   it("finds the slots with too many keys", () => {
-    assert.deepStrictEqual(slotsAbove(Float64Array.from([9, 9, 100, 9, 9, 101, 900, 900, 0]), 100), [1])
+    assert.deepStrictEqual(
+      slotsAbove(Float64Array.from([9, 9, 100, 9, 9, 9, 101, 9, 900, 900, 0, 900]), 100),
+      [1]
+    )
   })
 })

@@ -1,0 +1,24 @@
+/** Drains and pins for which a plan has no move. */
+import type { Plan } from "@coterie/rebalancer/core/planner/plan"
+import type { ClusterSnapshot } from "@coterie/rebalancer/core/planner/snapshot"
+
+/** An operator's order that the planner cannot carry out. */
+export type UnmetOrder =
+  | { readonly _tag: "drain"; readonly shards: ReadonlySet<string> }
+  | { readonly _tag: "pin"; readonly slot: number }
+
+/** The first order that is not met and that the plan does nothing about; undefined when there is none. */
+export const findUnmetOrder = (snapshot: ClusterSnapshot, { moves }: Plan): UnmetOrder | undefined => {
+  const { nodes, pins = [], shards } = snapshot
+  const ownerOf = (slot: number) => nodes[shards.replicas[slot] ?? -1]
+  const draining = nodes.filter(
+    ({ condition }, node) => condition === "draining" && shards.replicas.includes(node)
+  )
+  if (draining.length > 0) {
+    const isMoving = moves.some(({ cause }) => cause === "draining")
+    return isMoving ? undefined : { _tag: "drain", shards: new Set(draining.map(({ id }) => id)) }
+  }
+  const moving = new Set(moves.map(({ shard }) => shard))
+  const pin = pins.find(({ node, shard }) => ownerOf(shard)?.id !== node && !moving.has(shard))
+  return pin && { _tag: "pin", slot: pin.shard }
+}

@@ -1,0 +1,36 @@
+/** Moves slots job by job, and says what keeps them from moving. `MigrationDispatcher` is the same mover, for callers that never change their mind. */
+import { Context, type Effect } from "effect"
+
+import type { DispatchFailed, PlannedMove } from "../../MigrationDispatcher.ts"
+import type { ClusterUnreachable } from "./observe.ts"
+
+/** Something that keeps slots from moving. */
+export interface MoveProblem {
+  /** The cause and the remedy. The text stays the same while the problem lasts. */
+  readonly sentence: string
+  /** True once the moves were given up. Until then the mover is waiting or trying again. */
+  readonly isStuck: boolean
+}
+
+/** Moves the slots of a Valkey or Redis Cluster. */
+export class SlotMover extends Context.Service<
+  SlotMover,
+  {
+    /**
+     * Carries the moves out, and returns those that it did not. Runs `stillWanted` right before each job, and withdraws the moves that its
+     * result rejects. A job that is running comes to its end.
+     */
+    move(
+      moves: ReadonlyArray<PlannedMove>,
+      stillWanted: Effect.Effect<(move: PlannedMove) => boolean>
+    ): Effect.Effect<ReadonlyArray<DispatchFailed>>
+    /** What keeps this mover's slots from moving; undefined when nothing does. A mover that gave up says so for 10 minutes. */
+    readonly problem: Effect.Effect<MoveProblem | undefined>
+    /** Forgets earlier failures, so that the next moves are tried at once. */
+    readonly forgetFailures: Effect.Effect<void>
+    /** A slot that another tool left open, with the remedy; undefined when there is none. */
+    readonly openSlots: Effect.Effect<string | undefined, ClusterUnreachable>
+    /** Why these shards cannot give all their slots away, with the bytes that are missing; undefined when the others have room. */
+    drainRefusal(shards: ReadonlySet<string>): Effect.Effect<string | undefined, ClusterUnreachable>
+  }
+>()("@coterie/rebalancer/engine/valkey/SlotMover") {}

@@ -1,0 +1,32 @@
+/** Whether the other primaries have room for what a drain moves. */
+import type { PrimaryView } from "./clusterView.ts"
+import { formatBytes, type MemoryRules, roomOf } from "./usage.ts"
+
+/** What makes room, for the end of a sentence. */
+export const howToMakeRoom = (targets: ReadonlyArray<PrimaryView>): string =>
+  targets.some(({ usage }) => usage.evicts)
+    ? "raise maxmemory, add a primary, or set rebalancer.acceptEvictions if this is a cache"
+    : "raise maxmemory or add a primary"
+
+/** Why the shards in `draining` cannot give all their slots away, with the bytes that are missing; undefined when they can. */
+export const findDrainRefusal = (
+  primaries: ReadonlyArray<PrimaryView>,
+  draining: ReadonlySet<string>,
+  rules: MemoryRules
+): string | undefined => {
+  const sources = primaries.filter(({ shard }) => draining.has(shard))
+  const targets = primaries.filter(({ shard }) => !draining.has(shard))
+  if (sources.length === 0) return undefined
+  const names = sources
+    .map(({ address }) => address)
+    .toSorted()
+    .join(" and ")
+  if (targets.length === 0) return `no other primary is left to take the slots of ${names}; add a primary`
+  const needed = sources.reduce((sum, { usage }) => sum + usage.dataBytes, 0)
+  const room = targets.reduce((sum, { usage }) => sum + Math.max(0, roomOf(usage, rules)), 0)
+  if (needed <= room) return undefined
+  return (
+    `the keys of ${names} do not fit: they take ${formatBytes(needed)}, and the other primaries have room for ${formatBytes(room)}, ` +
+    `so ${formatBytes(needed - room)} (${Math.ceil(needed - room)} bytes) are missing; ${howToMakeRoom(targets)}`
+  )
+}

@@ -1,0 +1,62 @@
+/** When a job that failed is tried again. Each try forks the source, so tries back off, and after a few the moves are given up for a while. */
+import type { PlacedJob } from "./nextStep.ts"
+
+/** The jobs from one shard to another that failed in a row. */
+export interface Setback {
+  readonly failures: number
+  /** The cause of the last failure and its remedy, in one sentence. */
+  readonly problem: string
+  /** On the clock of `nowMillis`. */
+  readonly retryAtMillis: number
+}
+
+/** Failures in a row after which moves are given up. A fail-over causes one or two. */
+const failuresMax = 4
+
+const firstRetryMillis = 500
+const firstRestMillis = 30_000
+const longestRestMillis = 900_000
+
+/** The setback after one more failure. */
+export const afterFailure = (before: Setback | undefined, problem: string, nowMillis: number): Setback => {
+  const failures = (before?.failures ?? 0) + 1
+  const waitMillis =
+    failures < failuresMax
+      ? firstRetryMillis * 2 ** (failures - 1)
+      : Math.min(longestRestMillis, firstRestMillis * 2 ** (failures - failuresMax))
+  return { failures, problem, retryAtMillis: nowMillis + waitMillis }
+}
+
+/** Whether the moves are given up until `retryAtMillis`, instead of being waited for. */
+export const isGivenUp = ({ failures }: Setback): boolean => failures >= failuresMax
+
+/** What a failed job means for an operator. `detail` is in the server's words. */
+export const explainFailure = (
+  { source, target }: Pick<PlacedJob, "source" | "target">,
+  detail: string
+): string => {
+  const remedy =
+    remedies.find(([pattern]) => pattern.test(detail))?.[1] ?? "the logs of both servers say more"
+  return `slots cannot move from ${source.address} to ${target.address} (${detail}): ${remedy}`
+}
+
+const grantReplication =
+  "grant the replication user (primaryuser) +cluster|syncslots +@write +select ~* on every server"
+
+/** The servers give causes as text only. */
+const remedies: ReadonlyArray<readonly [RegExp, string]> = [
+  [/NOPERM.*'cluster\|migration'/, "grant the agent's user +cluster|migration on every server"],
+  [
+    /NOPERM.*'cluster\|(migrateslots|getslotmigrations)'/,
+    "grant the agent's user +cluster|migrateslots +cluster|getslotmigrations on every server"
+  ],
+  [
+    /NOAUTH|WRONGPASS|AUTH/,
+    "set primaryuser and primaryauth on the source to a login that the target accepts"
+  ],
+  [/\bOOM\b|memory/i, "raise maxmemory on the target"],
+  [/NOPERM/, grantReplication],
+  // A target that refuses a command after the handshake only closes the connection.
+  [/Connection lost to target/, `if the target's log says NOPERM, ${grantReplication}`],
+  [/connect/i, "check that the two servers reach each other's client port"]
+]
