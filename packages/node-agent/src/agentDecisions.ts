@@ -6,7 +6,7 @@ import { join } from "node:path"
 import { Election, type NoteFileFailed, VotersNote } from "@coterie/election"
 import { replaceFile } from "@coterie/membership/replaceFile"
 import { Decisions, LeaderDecisions } from "@coterie/rebalancer"
-import { Clock, Context, Effect, Layer, Stream } from "effect"
+import { Context, Effect, Layer, Stream } from "effect"
 
 import type { AgentBlocks } from "./AgentBlocks.ts"
 import type { AgentConfig } from "./AgentConfig.ts"
@@ -76,26 +76,25 @@ const heedDecisions = Effect.fnUntraced(function* (
   const followDecision = (drained: boolean) => health.followDecision?.(drained) ?? Effect.void
   const { isThere, keep } = drainMark(yield* openStateFolder(config))
   if (isThere) yield* followDecision(true)
-  const startedMillis = yield* Clock.currentTimeMillis
-  let heard = 0
   yield* decisions.changes.pipe(
     // Until this node has heard from the others, it goes on as before its restart.
     Stream.filter(({ version }) => version > 0),
     Stream.runForEach(
-      Effect.fnUntraced(function* ({ drained, paused, record, version }) {
-        const news = record.slice(Math.max(0, record.length - (version - heard)))
-        heard = version
-        // The record also tells of what was decided before this agent started.
-        for (const { atMillis, decision } of news)
-          if (atMillis >= startedMillis)
-            yield* events.record({ _tag: "notice", notice: "Decision", reason: describeDecision(decision) })
+      Effect.fnUntraced(function* ({ drained, paused }) {
         const isDrained = drained.includes(membership.self)
-        yield* keep(isDrained)
+        // Moves stop before the disk is waited for.
         yield* evacuation.pause(paused !== null)
-        yield* followDecision(isDrained)
+        if (!isDrained) yield* followDecision(false)
+        yield* keep(isDrained)
+        if (isDrained) yield* followDecision(true)
       })
     ),
     Effect.forkScoped
+  )
+  yield* Effect.forkScoped(
+    Stream.runForEach(decisions.decisionsMade ?? Stream.empty, (decision) =>
+      events.record({ _tag: "notice", notice: "Decision", reason: describeDecision(decision) })
+    )
   )
 })
 

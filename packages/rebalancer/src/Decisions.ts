@@ -67,7 +67,7 @@ export const Decided = Schema.Struct({
   drainedServers: Schema.optionalKey(Schema.Array(Schema.Struct({ node: NodeId, servers: Servers }))),
   /** Shards that are to run on one node. */
   pins: Schema.Array(Schema.Struct({ ...Pinned, node: NodeId })),
-  /** Until then nothing is moved to even out the load; null when nothing is paused. */
+  /** Nothing is moved to even out the load; null when nothing is paused. The time is for people: it is by the clock of the node that asked. */
   paused: Schema.NullOr(Schema.Struct({ untilMillis: Schema.Natural })),
   /** The latest decisions that changed something, newest last. */
   record: Record
@@ -103,6 +103,8 @@ export class Decisions extends Context.Service<
     decide(decision: Decision): Effect.Effect<Decided, DecisionsUnavailable | DecisionRefused>
     /** What this node knows to be decided, then every change; a slow reader may miss all but the latest. Nothing is decided until it has heard. */
     readonly changes: Stream.Stream<Decided>
+    /** Each decision that changed something since this service started, as far as the record keeps them; absent where that is not known. */
+    readonly decisionsMade?: Stream.Stream<Decision>
   }
 >()("@coterie/rebalancer/Decisions") {
   /** Decisions of this process, forgotten with it: for tests and for a single node. */

@@ -1,25 +1,18 @@
 /**
  * `Decisions` that the elected leader keeps in its note. Any node asks the leader; only the leader changes anything, and tells all nodes.
+ * The leader also ends a pause, by its monotonic clock. Time without a leader does not count.
  *
  * Provide `VotersNote` with `LeasedQuorumElection`, `StoreNote` with `LeaseElection`.
  */
 import { Election } from "@coterie/election"
-import { type NodeId, PeerCalls, VersionedDocument } from "@coterie/membership"
+import { monotonicMillis, type NodeId, PeerCalls, VersionedDocument } from "@coterie/membership"
 import { OptionInvalid } from "@coterie/membership/options"
-import { Duration, Effect, Layer, Schedule, Schema, Stream } from "effect"
+import { Clock, Duration, Effect, Layer, Schedule, Schema, Stream, SubscriptionRef } from "effect"
 
 import { nothingDecided } from "./core/decided.ts"
-import { decideAsLeader } from "./decideAsLeader.ts"
+import { decideAsLeader, type DecisionAnswer, type DecisionRequest } from "./decideAsLeader.ts"
 import { readDecided } from "./decidedText.ts"
-import {
-  Decided,
-  Decision,
-  DecisionRefused,
-  Decisions,
-  DecisionsUnavailable,
-  endPause,
-  endPauses
-} from "./Decisions.ts"
+import { Decided, Decision, DecisionRefused, Decisions, DecisionsUnavailable, endPause } from "./Decisions.ts"
 
 /** Decisions in the leader's note. */
 export const LeaderDecisions = {
@@ -36,11 +29,17 @@ const patience = Duration.seconds(10)
 const answerTimeout = Duration.seconds(3)
 
 const decisionsCall = "decisions"
-/** What the leader is asked to decide; null only to read. */
-const Asked = Schema.Struct({ decision: Schema.NullOr(Decision) })
+const Asked = Schema.Struct({
+  decision: Schema.NullOr(Decision),
+  forMillis: Schema.optionalKey(Schema.Finite)
+})
 const decodeAsked = Schema.decodeUnknownEffect(Asked)
+const Ages = Schema.Array(Schema.Struct({ version: Schema.Natural, ageMillis: Schema.Finite }))
 const Answered = Schema.toCodecJson(
-  Schema.Result(Decided, Schema.Union([DecisionsUnavailable, DecisionRefused]))
+  Schema.Result(
+    Schema.Struct({ ...Decided.fields, ages: Schema.optionalKey(Ages) }),
+    Schema.Union([DecisionsUnavailable, DecisionRefused])
+  )
 )
 
 const make = Effect.fnUntraced(function* () {
@@ -58,7 +57,8 @@ const make = Effect.fnUntraced(function* () {
       const { leader } = yield* election.leadership
       if (leader === undefined)
         return yield* new DecisionsUnavailable({ detail: `${self} knows of no leader` })
-      return yield* leader === self ? decideHere(decision) : askLeader(leader, decision)
+      const request = yield* requestFor(decision)
+      return yield* leader === self ? decideHere(request) : askLeader(leader, request)
     }).pipe(
       // Whatever became of the last try: a decision may be repeated.
       Effect.retry({
@@ -67,17 +67,81 @@ const make = Effect.fnUntraced(function* () {
       })
     )
 
+  // To read is to decide nothing, so there is nothing to refuse.
+  const answer = Effect.catchTag(ask(null), "DecisionRefused", ({ detail }) =>
+    Effect.fail(new DecisionsUnavailable({ detail }))
+  )
+  const read = Effect.flatMap(answer, decidedIn)
+  const changes = yield* withEndedPauses(copy.changes, read)
   return Decisions.of({
-    read: ask(null).pipe(
-      // To read is to decide nothing, so there is nothing to refuse.
-      Effect.catchTag("DecisionRefused", ({ detail }) => Effect.fail(new DecisionsUnavailable({ detail }))),
-      Effect.flatMap(endPause),
-      Effect.withSpan("LeaderDecisions.read")
-    ),
-    decide: Effect.fn("LeaderDecisions.decide")(ask),
-    changes: endPauses(copy.changes)
+    read: Effect.withSpan(read, "LeaderDecisions.read"),
+    decide: Effect.fn("LeaderDecisions.decide")(ask, Effect.flatMap(decidedIn)),
+    changes,
+    decisionsMade: decisionsSince(yield* monotonicMillis, changes, answer)
   })
 })
+
+/** The length of a pause travels, as the leader's clock may differ from ours. */
+const requestFor = (decision: Decision | null): Effect.Effect<DecisionRequest> =>
+  Effect.map(Clock.currentTimeMillis, (nowMillis) =>
+    decision?._tag === "pause" ? { decision, forMillis: decision.untilMillis - nowMillis } : { decision }
+  )
+
+/** A leader of an earlier release leaves it to each node to end a pause, by its own clock. */
+const decidedIn = ({ ages, ...decided }: DecisionAnswer): Effect.Effect<Decided> =>
+  ages === undefined ? endPause(decided) : Effect.succeed(decided)
+
+const askAgain = Schedule.spaced("2 seconds")
+
+/** The changes, and the end of a pause under a leader of an earlier release, which publishes none. Our clock only says when to begin to ask. */
+const withEndedPauses = Effect.fnUntraced(function* (
+  changes: Stream.Stream<Decided>,
+  read: Effect.Effect<Decided, DecisionsUnavailable>
+) {
+  const known = yield* SubscriptionRef.make<Decided>(nothingDecided)
+  const follow = Effect.fnUntraced(function* (decided: Decided) {
+    yield* SubscriptionRef.set(known, decided)
+    if (decided.paused === null) return
+    yield* Effect.sleep(Math.max(0, decided.paused.untilMillis - (yield* Clock.currentTimeMillis)))
+    yield* read.pipe(
+      Effect.retry(askAgain),
+      Effect.repeat({
+        schedule: askAgain,
+        until: ({ paused, version }) => paused === null && version === decided.version
+      })
+    )
+    yield* SubscriptionRef.set(known, { ...decided, paused: null })
+  })
+  yield* changes.pipe(
+    Stream.switchMap((decided) => Stream.fromEffect(follow(decided))),
+    Stream.runDrain,
+    Effect.forkScoped
+  )
+  return Stream.changes(SubscriptionRef.changes(known))
+})
+
+/** The record also holds what was decided before the start. Its times are of other clocks, so the leader is asked for ages. */
+const decisionsSince = (
+  startedMillis: number,
+  changes: Stream.Stream<Decided>,
+  answer: Effect.Effect<DecisionAnswer, DecisionsUnavailable>
+): Stream.Stream<Decision> =>
+  Stream.unwrap(
+    Effect.gen(function* () {
+      yield* Stream.runHead(Stream.filter(changes, ({ version }) => version > 0))
+      const { ages = [], version: newest } = yield* Effect.orDie(Effect.retry(answer, askAgain))
+      const uptimeMillis = (yield* monotonicMillis) - startedMillis
+      const first = ages.find(({ ageMillis }) => ageMillis <= uptimeMillis)?.version ?? newest + 1
+      return Stream.mapAccum(
+        changes,
+        () => first - 1,
+        (seen, { record, version }) => [
+          Math.max(seen, version),
+          record.slice(Math.max(0, record.length - (version - seen))).map(({ decision }) => decision)
+        ]
+      )
+    })
+  )
 
 /** What this node knows to be decided; the leader's copy spreads to all nodes. */
 const makeCopy = Effect.gen(function* () {
@@ -117,14 +181,14 @@ const makeCalls = Effect.fnUntraced(function* (
         () =>
           new DecisionRefused({ detail: `${self} does not know such a decision; is it of an older release?` })
       ),
-      Effect.flatMap(({ decision }) => decideHere(decision)),
+      Effect.flatMap(decideHere),
       Effect.result,
       Effect.flatMap(Schema.encodeEffect(Answered)),
       Effect.orDie
     )
   )
-  return (leader: NodeId, decision: Decision | null) =>
-    calls.call(leader, { name: decisionsCall, payload: { decision }, timeout: answerTimeout }).pipe(
+  return (leader: NodeId, request: DecisionRequest) =>
+    calls.call(leader, { name: decisionsCall, payload: { ...request }, timeout: answerTimeout }).pipe(
       Effect.flatMap(Schema.decodeUnknownEffect(Answered)),
       Effect.mapError(
         ({ message }) =>

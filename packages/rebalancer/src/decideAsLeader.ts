@@ -1,46 +1,73 @@
-/** The leader's part in decisions: it alone reads and changes the note that holds them. */
+/** The leader's part in decisions: it alone reads and changes the note that holds them, and it ends a pause when its time is up. */
 import { type Election, LeaderNote, type OpenNote } from "@coterie/election"
+import { monotonicMillis } from "@coterie/membership"
 import { Clock, Effect, Stream } from "effect"
 
 import { decide } from "./core/decided.ts"
-import { readDecided, writeDecided } from "./decidedText.ts"
-import { type Decision, DecisionsUnavailable } from "./Decisions.ts"
+import { type PauseLeft, readDecided, readPauseLeft, writeDecided } from "./decidedText.ts"
+import { type Decided, type Decision, DecisionsUnavailable } from "./Decisions.ts"
+
+/** What the leader is asked. */
+export interface DecisionRequest {
+  /** Null only reads. */
+  readonly decision: Decision | null
+  /** How long a pause lasts from now on. Earlier releases send none. */
+  readonly forMillis?: number
+}
+
+/** What the leader answers. */
+export interface DecisionAnswer extends Decided {
+  /** The latest versions that this leader made, oldest first. Earlier releases send none, and don't end pauses. */
+  readonly ages?: ReadonlyArray<{ readonly version: number; readonly ageMillis: number }>
+}
 
 /**
- * Opens the note whenever this node leads, until the scope closes; `tell` hears what is decided then, and each change. Returns what decides, or with
- * null only reads; it fails while this node does not lead.
+ * Opens the note whenever this node leads, until the scope closes; `publish` gets what is decided then, and each change. Returns what answers a
+ * request; it fails while this node does not lead.
  */
 export const decideAsLeader = Effect.fnUntraced(function* (
   election: Election["Service"],
-  tell: (text: string) => Effect.Effect<void>
+  publish: (text: string) => Effect.Effect<void>
 ) {
   const { open } = yield* LeaderNote
   /** There while this node leads and knows what is decided. */
   let note: OpenNote | undefined
+  let made: ReadonlyArray<{ readonly version: number; readonly atMillis: number }> = []
+
+  const apply = Effect.fnUntraced(function* (text: string, decision: Decision, pauseLeft?: PauseLeft) {
+    const before = yield* readDecided(text)
+    const after = decide(before, decision, yield* Clock.currentTimeMillis)
+    if (after === before) return text
+    made = [...made, { version: after.version, atMillis: yield* monotonicMillis }].slice(-agesMax)
+    return yield* writeDecided(text, after, pauseLeft)
+  })
+
   const lead = Effect.gen(function* () {
     const opened = yield* Effect.acquireRelease(
       Effect.tap(open, (found) => Effect.sync(() => void (note = found))),
       () => Effect.sync(() => void (note = undefined))
     )
-    yield* Stream.runForEach(opened.texts, tell)
+    const ending = endPauses(opened, (text) => apply(text, { _tag: "resume" }))
+    yield* Effect.all([Stream.runForEach(opened.texts, publish), ending], { concurrency: 2 })
   })
   yield* Effect.forkScoped(Effect.forever(Effect.ignore(election.whileLeader(lead))))
 
   return Effect.fnUntraced(
-    function* (decision: Decision | null) {
+    function* ({ decision, forMillis }: DecisionRequest) {
       if (note === undefined || !(yield* election.isLeader)) {
         const detail = `${election.self} does not lead, or does not know yet what is decided`
         return yield* new DecisionsUnavailable({ detail })
       }
-      const now = yield* Clock.currentTimeMillis
+      const pauseLeft =
+        decision?._tag === "pause" && forMillis !== undefined
+          ? { untilMillis: decision.untilMillis, leftMillis: forMillis }
+          : undefined
       const text = yield* note.change((before) =>
-        decision === null
-          ? Effect.succeed(before)
-          : Effect.flatMap(readDecided(before), (decided) =>
-              writeDecided(before, decide(decided, decision, now))
-            )
+        decision === null ? Effect.succeed(before) : apply(before, decision, pauseLeft)
       )
-      return yield* readDecided(text)
+      const nowMillis = yield* monotonicMillis
+      const ages = made.map(({ atMillis, version }) => ({ version, ageMillis: nowMillis - atMillis }))
+      return { ...(yield* readDecided(text)), ages } satisfies DecisionAnswer
     },
     Effect.catchTag("LeadershipLost", ({ message }) =>
       Effect.fail(
@@ -48,4 +75,44 @@ export const decideAsLeader = Effect.fnUntraced(function* (
       )
     )
   )
+})
+
+/** As many as the record keeps. */
+const agesMax = 20
+
+type Change = (text: string) => Effect.Effect<string, unknown>
+
+/** Counts each pause down, and ends it with `resume`. Runs until it is interrupted. */
+const endPauses = (note: OpenNote, resume: Change): Effect.Effect<void> =>
+  note.texts.pipe(
+    Stream.mapEffect(readPauseLeft),
+    Stream.changesWith((one, other) => one?.untilMillis === other?.untilMillis),
+    Stream.switchMap((pause) =>
+      pause === undefined ? Stream.empty : Stream.fromEffect(countDown(note, pause, resume))
+    ),
+    Stream.runDrain
+  )
+
+/** The note says what is left, so that the next leader goes on from there. A change of leader lengthens a pause by up to one step. */
+const countDown = Effect.fnUntraced(function* (
+  note: OpenNote,
+  { leftMillis, untilMillis }: PauseLeft,
+  resume: Change
+) {
+  const endMillis = (yield* monotonicMillis) + leftMillis
+  const stepMillis = Math.min(60_000, Math.max(1000, leftMillis / 20))
+  const left = Effect.map(monotonicMillis, (nowMillis) => Math.ceil(endMillis - nowMillis))
+  const step = Effect.fnUntraced(function* (text: string) {
+    const decided = yield* readDecided(text)
+    // An operator may have come first.
+    if (decided.paused?.untilMillis !== untilMillis) return text
+    const pauseLeft = { untilMillis, leftMillis: yield* left }
+    return yield* pauseLeft.leftMillis > 0 ? writeDecided(text, decided, pauseLeft) : resume(text)
+  })
+  for (let millis = leftMillis; millis > 0; millis = yield* left) {
+    yield* Effect.sleep(Math.min(millis, stepMillis))
+    if (millis > stepMillis) yield* Effect.ignore(note.change(step))
+  }
+  // Fails only when leadership ends, and then the next leader ends the pause.
+  yield* Effect.ignore(note.change(step))
 })

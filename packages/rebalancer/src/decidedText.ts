@@ -1,5 +1,5 @@
 /** What is decided, as the text of the leader's note: JSON, of which a release keeps what it does not know. */
-import { Effect, Schema } from "effect"
+import { Clock, Effect, Option, Schema } from "effect"
 
 import { nothingDecided } from "./core/decided.ts"
 import { Decided, DecisionRefused, DecisionsUnavailable } from "./Decisions.ts"
@@ -22,19 +22,42 @@ export const readDecided = (text: string): Effect.Effect<Decided, DecisionsUnava
     )
   )
 
+/** How much is left of a pause. `untilMillis` only names the pause: it was read from the clock of the node that asked for it. */
+const PauseLeft = Schema.Struct({ untilMillis: Schema.Natural, leftMillis: Schema.Finite })
+/** How much is left of a pause. */
+export type PauseLeft = typeof PauseLeft.Type
+
+const decodePauseLeft = Schema.decodeUnknownOption(
+  Schema.fromJsonString(Schema.Struct({ pauseLeft: PauseLeft }))
+)
+
+/** What was left of the pause when this text was written; undefined without a pause, or when the text cannot be read. */
+export const readPauseLeft = Effect.fnUntraced(function* (text: string) {
+  const { paused } = yield* Effect.orElseSucceed(readDecided(text), () => nothingDecided)
+  if (paused === null) return undefined
+  const { untilMillis } = paused
+  const noted = Option.getOrUndefined(decodePauseLeft(text))?.pauseLeft
+  // A pause of an earlier release has nothing but its time of day.
+  return noted?.untilMillis === untilMillis
+    ? noted
+    : { untilMillis, leftMillis: untilMillis - (yield* Clock.currentTimeMillis) }
+})
+
 /**
- * The text with this decided instead; keys of later releases stay. Where it is too long, the record is shortened, so that a decision can always be
+ * The text with this decided instead; keys of later releases stay, and so does what is left of a pause unless it is given. Where it is too long, the record is shortened, so that a decision can always be
  * taken back; fails with `DecisionRefused` when that is not enough.
  */
 export const writeDecided = Effect.fnUntraced(function* (
   text: string,
-  decided: Decided
+  decided: Decided,
+  pauseLeft?: PauseLeft
 ): Effect.fn.Return<string, DecisionRefused> {
-  const next = JSON.stringify({ ...(yield* Effect.orDie(parse(text))), ...decided })
+  const pause = decided.paused === null ? { pauseLeft: undefined } : pauseLeft && { pauseLeft }
+  const next = JSON.stringify({ ...(yield* Effect.orDie(parse(text))), ...decided, ...pause })
   const bytes = Buffer.byteLength(next)
   if (bytes > bytesMax) {
     const [, ...newer] = decided.record
-    if (decided.record.length > 0) return yield* writeDecided(text, { ...decided, record: newer })
+    if (decided.record.length > 0) return yield* writeDecided(text, { ...decided, record: newer }, pauseLeft)
     const detail = `all decisions together may have ${bytesMax} bytes, and this would make them ${bytes}; take some back first`
     return yield* new DecisionRefused({ detail })
   }

@@ -16,13 +16,34 @@ import {
 import { HeartbeatMembership } from "@coterie/membership"
 import { makeMemoryNetwork } from "@coterie/membership/testing"
 import { assert, describe, it } from "@effect/vitest"
-import { Cause, Context, Effect, Exit, Layer, References, Schedule, Scope, Stream } from "effect"
+import {
+  Cause,
+  Clock,
+  Context,
+  Effect,
+  Exit,
+  Fiber,
+  Layer,
+  Option,
+  References,
+  Schedule,
+  Scope,
+  Stream
+} from "effect"
 
 import { Decisions } from "../src/Decisions.ts"
 import { LeaderDecisions } from "../src/LeaderDecisions.ts"
 import { decisionsContract } from "../src/testing/index.ts"
 
 const ids = ["a", "b", "c"] as const
+
+/** The machine's clock, with another time of day. */
+const withClockAhead = (millis: number) => {
+  const real = Clock.Clock.defaultValue()
+  const now = () => real.currentTimeMillisUnsafe() + millis
+  const shifted = { currentTimeMillisUnsafe: now, currentTimeMillis: Effect.sync(now) }
+  return Effect.provideService(Clock.Clock, Object.assign(Object.create(real), shifted))
+}
 
 /** Three agents in memory, whose disks outlive them; each can be stopped and started again. */
 const makeCluster = Effect.gen(function* () {
@@ -33,7 +54,7 @@ const makeCluster = Effect.gen(function* () {
   const network = yield* makeMemoryNetwork
   const outer = yield* Effect.scope
   const peers = ids.map((id) => ({ id, address: id }))
-  const start = Effect.fnUntraced(function* (self: string) {
+  const start = Effect.fnUntraced(function* (self: string, aheadMillis: number = 0) {
     const scope = yield* Scope.fork(outer)
     const ground = HeartbeatMembership.layer({
       cluster: "test",
@@ -53,15 +74,20 @@ const makeCluster = Effect.gen(function* () {
       Layer.provide(VotersNote.layer({ file: join(folder, self, "decisions.json") })),
       Layer.provideMerge(election),
       Layer.provide(ground),
-      Layer.buildWithScope(scope)
+      Layer.buildWithScope(scope),
+      withClockAhead(aheadMillis)
     )
     return {
       decisions: Context.get(services, Decisions),
       election: Context.get(services, Election),
+      pause: (millis: number) =>
+        Context.get(services, Decisions)
+          .decide({ _tag: "pause", untilMillis: Date.now() + aheadMillis + millis })
+          .pipe(withClockAhead(aheadMillis)),
       stop: Scope.close(scope, Exit.void)
     }
   })
-  return { start, startAll: Effect.forEach(ids, start) }
+  return { start, startAll: Effect.forEach(ids, (id) => start(id)) }
 })
 
 type Agent = Effect.Success<ReturnType<Effect.Success<typeof makeCluster>["start"]>>
@@ -144,6 +170,75 @@ describe("decisions on the voters' disks", () => {
         Exit.isFailure(exit) ? Cause.pretty(exit.cause) : "",
         "needs an election with fencing tokens"
       )
+    }).pipe(quietly)
+  )
+})
+
+const hasVersion = ({ decisions }: Agent, least: number) =>
+  Effect.map(
+    Stream.runHead(Stream.filter(decisions.changes, ({ version }) => version >= least)),
+    Option.getOrThrow
+  )
+const unpaused = ({ decisions }: Agent, least: number) =>
+  Stream.runHead(
+    Stream.filter(decisions.changes, ({ paused, version }) => version >= least && paused === null)
+  )
+
+const firstAt = ({ decisions }: Agent) =>
+  Effect.forkChild(Effect.map(Stream.runHead(decisions.decisionsMade ?? Stream.empty), Option.getOrThrow))
+
+describe("where the clocks are minutes apart", () => {
+  const startApart = Effect.flatMap(makeCluster, ({ start }) =>
+    Effect.map(Effect.all([start("a"), start("b", -300_000), start("c", 300_000)]), (agents) => ({
+      agents,
+      start
+    }))
+  )
+
+  it.live("a pause holds at every node, and ends after its time, whichever node was asked", () =>
+    Effect.gen(function* () {
+      const { agents } = yield* startApart
+      for (const asked of agents) {
+        const long = yield* asked.pause(120_000)
+        for (const agent of agents) {
+          assert.isNotNull((yield* hasVersion(agent, long.version)).paused)
+          assert.isNotNull((yield* agent.decisions.read).paused)
+        }
+        const begun = performance.now()
+        const { version } = yield* asked.pause(300)
+        for (const agent of agents) yield* unpaused(agent, version)
+        assert.isAtLeast(performance.now() - begun, 299)
+      }
+    }).pipe(quietly)
+  )
+
+  it.live("the next leader ends a pause, and not early", () =>
+    Effect.gen(function* () {
+      const { agents } = yield* startApart
+      const leader = yield* leaderOf(agents)
+      const begun = performance.now()
+      const { version } = yield* leader.pause(3000)
+      yield* leader.stop
+      for (const agent of agents) if (agent !== leader) yield* unpaused(agent, version)
+      assert.isAtLeast(performance.now() - begun, 2999)
+    }).pipe(quietly)
+  )
+
+  it.live("a node reports the decisions made since its start, and no earlier ones", () =>
+    Effect.gen(function* () {
+      const { agents, start } = yield* startApart
+      const leader = yield* leaderOf(agents)
+      const follower = agents.find((agent) => agent !== leader) ?? assert.fail()
+      const early = yield* Effect.forEach(agents, firstAt)
+      yield* leader.decisions.decide({ _tag: "drain", node: "x" })
+      for (const first of early)
+        assert.deepStrictEqual(yield* Fiber.join(first), { _tag: "drain", node: "x" })
+      yield* follower.stop
+      const restarted = yield* start(follower.election.self, -600_000)
+      const late = yield* firstAt(restarted)
+      yield* hasVersion(restarted, 1)
+      yield* leader.decisions.decide({ _tag: "drain", node: "y" })
+      assert.deepStrictEqual(yield* Fiber.join(late), { _tag: "drain", node: "y" })
     }).pipe(quietly)
   )
 })
