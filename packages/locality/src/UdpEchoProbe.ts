@@ -16,8 +16,9 @@ import { Clock, Deferred, Duration, Effect, Layer, Redacted, Result, Schedule } 
 import { NetAddress } from "effect/net"
 import { DatagramSocket } from "effect/socket"
 
-import { decodeEcho, type EchoPacket, encodeEcho, isRecent, echoBytes, sealBytes } from "./core/echoPacket.ts"
+import { decodeEcho, type EchoPacket, encodeEcho, echoBytes, sealBytes } from "./core/echoPacket.ts"
 import { type SourceRates, takeToken } from "./core/sourceRates.ts"
+import { isFresh, type SenderClocks } from "./echo/core/senderClocks.ts"
 import { countEchoDropped, type EchoDrop } from "./localityMetrics.ts"
 import { EchoLimits, unlessLate } from "./loopLateness.ts"
 import { ProbeFailed, type ProbeTarget, RttProbe } from "./RttProbe.ts"
@@ -68,10 +69,10 @@ const make = Effect.fnUntraced(function* (options: UdpEchoProbeOptions) {
   const writer = yield* socket.writer
   const pending = new Map<string, Pending>()
   const rates: SourceRates = new Map()
+  const senders: SenderClocks = new Map()
   const receive = Effect.fnUntraced(function* (datagram: DatagramSocket.Datagram) {
     const packet = openPacket(seal, datagram.payload)
     if (typeof packet === "string") return yield* countEchoDropped(packet)
-    if (!isRecent(packet, yield* Clock.currentTimeMillis)) return yield* countEchoDropped("stale")
     if (packet.kind === "reply") {
       const waiting = pending.get(nameOf(packet.nonce))
       return waiting === undefined
@@ -79,10 +80,13 @@ const make = Effect.fnUntraced(function* (options: UdpEchoProbeOptions) {
         : yield* Deferred.succeed(waiting, yield* Clock.monotonicTimeNanos)
     }
     const source = NetAddress.formatIp(datagram.address.address)
+    const sender = `${source} ${datagram.address.port}`
+    if (!isFresh(senders, sender, packet, yield* Clock.currentTimeMillis))
+      return yield* countEchoDropped("stale")
     if (!takeToken(rates, source, yield* monotonicMillis)) return yield* countEchoDropped("rate")
-    const atMillis = yield* Clock.currentTimeMillis
+    // The reply repeats the request's time, which askers of earlier releases compare with their own clock.
     yield* writer
-      .write({ payload: seal({ ...packet, kind: "reply", atMillis }), address: datagram })
+      .write({ payload: seal({ ...packet, kind: "reply" }), address: datagram })
       .pipe(Effect.catch(() => countEchoDropped("unsent")))
   })
   const opened = yield* Deferred.make<NetAddress.InetAddress, DatagramSocket.DatagramSocketError>()

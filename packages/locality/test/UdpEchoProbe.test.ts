@@ -80,6 +80,20 @@ describe.concurrent("UdpEchoProbe", () => {
     }).pipe(Effect.scoped, Effect.provide(fresh))
   )
 
+  it.live("an asker whose clock is off is answered from its second request on, and a repeat is not", () =>
+    Effect.gen(function* () {
+      const { there } = yield* world
+      const times: Array<number> = []
+      const client = yield* udpClient((answer) => times.push(answer.readDoubleBE(2)))
+      const behind = Date.now() - 300_000
+      const second = sealed("request", behind + 1)
+      for (const request of [sealed("request", behind), second, second, sealed("request", behind + 2)])
+        yield* Effect.promise(() => sent(client, request, there))
+      yield* until(Effect.sync(() => times.length >= 2))
+      assert.deepStrictEqual([times, yield* dropped("stale")], [[behind + 1, behind + 2], 2])
+    }).pipe(Effect.scoped, Effect.provideService(Metric.MetricRegistry, new Map()))
+  )
+
   it.live("a sample during which this process was busy is not used", () =>
     Effect.gen(function* () {
       const [here, there] = [yield* freeUdpPort, yield* freeUdpPort]

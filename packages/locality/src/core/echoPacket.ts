@@ -7,7 +7,7 @@
 /** One packet. */
 export interface EchoPacket {
   readonly kind: "request" | "reply"
-  /** Wall clock of the sender, in ms. */
+  /** Wall clock of the node that asks, in ms. */
   readonly atMillis: number
   /** 16 bytes. */
   readonly nonce: Uint8Array
