@@ -6,7 +6,7 @@ import { campaign, Election } from "@coterie/election"
 import type { LeaderLocality } from "@coterie/locality"
 import type { PeerCalls } from "@coterie/membership"
 import { type Decisions, makeLeaderPlanner } from "@coterie/rebalancer"
-import { Duration, Effect, Option, Schedule, Schema } from "effect"
+import { Duration, Effect, Schedule, Schema, Stream } from "effect"
 
 import type { AgentConfig } from "../AgentConfig.ts"
 import { keptLeaders } from "../core/store/keptLeaders.ts"
@@ -32,7 +32,13 @@ const planBytesMax = 2_097_152
 
 const planCall = "leaders.plan"
 /** The replica that should lead, by group; null from an agent that plans nothing. A later version may only add fields, and they must be optional. */
-const Plan = Schema.NullOr(Schema.Struct({ wanted: Schema.Record(Schema.String, Schema.String) }))
+const Plan = Schema.NullOr(
+  Schema.Struct({
+    wanted: Schema.Record(Schema.String, Schema.String),
+    /** The version of operators' decisions that it was made from. */
+    version: Schema.optionalKey(Schema.Natural)
+  })
+)
 
 /**
  * Has leaders stay where operators keep them, until the scope closes. With `locality.maxDetour` it also plans while this agent is elected, and heeds
@@ -46,19 +52,43 @@ export const spreadLeaders = Effect.fnUntraced(function* (surroundings: Surround
   let current: typeof Plan.Type = null
   yield* calls.answer(planCall, () => Effect.sync(() => current))
   const duty = Effect.ensuring(
-    makePlans(surroundings, Duration.toMillis(maxDetour), (wanted) => void (current = { wanted })),
+    makePlans(surroundings, Duration.toMillis(maxDetour), (plan) => void (current = plan)),
     Effect.sync(() => void (current = null))
   )
   yield* Effect.forkScoped(Effect.provideService(campaign(duty), Election, election))
 
-  /** Without an answer the last plan holds: an agent of an earlier release knows no such question. */
-  const heed = Effect.gen(function* () {
-    const { leader } = yield* election.leadership
-    if (leader === undefined) return
-    const plan = leader === election.self ? current : yield* askForPlan(calls, leader)
-    if (plan !== null) yield* wantedLeaders.plan(new Map(Object.entries(plan.wanted)), maxDetour)
+  let hasPlan = false
+  /** Without any plan, leaders would return to their fastest places. So until the next plan they are wanted where they are. */
+  const suspendPlan = Effect.gen(function* () {
+    if (!hasPlan) return
+    const here = [...(yield* locality.latest)].flatMap(([group, { self }]) =>
+      self === undefined ? [] : [[group, self] as const]
+    )
+    yield* wantedLeaders.plan(new Map(here), maxDetour)
   })
-  yield* Effect.forkScoped(Effect.repeat(heed, Schedule.spaced(interval)))
+  const followPlan = Effect.fnUntraced(function* (leader: string | undefined, version: number) {
+    const plan =
+      leader === undefined ? null : leader === election.self ? current : yield* askForPlan(calls, leader)
+    if (plan === null || (plan.version ?? version) < version) return yield* suspendPlan
+    hasPlan = true
+    yield* wantedLeaders.plan(new Map(Object.entries(plan.wanted)), maxDetour)
+  })
+  // A plan is outdated as soon as its author no longer leads, or operators decide something.
+  const leaders = election.changes.pipe(
+    Stream.map(({ leader }) => leader),
+    Stream.changes
+  )
+  const versions =
+    decisions === undefined ? Stream.succeed(0) : Stream.map(decisions.changes, ({ version }) => version)
+  yield* Stream.zipLatest(leaders, versions).pipe(
+    Stream.switchMap(([leader, version]) =>
+      Stream.fromEffect(
+        Effect.andThen(suspendPlan, Effect.repeat(followPlan(leader, version), Schedule.spaced(interval)))
+      )
+    ),
+    Stream.runDrain,
+    Effect.forkScoped
+  )
 })
 
 const askForPlan = (calls: PeerCalls["Service"], leader: string) =>
@@ -69,22 +99,22 @@ const askForPlan = (calls: PeerCalls["Service"], leader: string) =>
       Effect.orElseSucceed(() => null)
     )
 
-/** Plans again and again, but not while operators pause. */
+/** Plans again and again, but not while operators pause, or while their decisions cannot be read. */
 const makePlans = (
   { decisions, store }: Surroundings,
   maxDetour: number,
-  tell: (wanted: Readonly<Record<string, string>>) => void
+  publish: (plan: typeof Plan.Type) => void
 ) =>
   Effect.suspend(() => {
     const plan = makeLeaderPlanner({ maxDetour })
     let before: LogEnds = new Map()
     return Effect.gen(function* () {
-      const decided = Option.getOrUndefined(yield* Effect.option(decisions?.read ?? Effect.undefined))
+      const decided = yield* decisions?.read ?? Effect.undefined
       if (decided !== undefined && decided.paused !== null) return
       const drained = new Set(decided?.drained)
       const kept = keptLeaders(decided?.pins ?? [])
       const { ends, reading } = leaderReading(yield* store.situation, { before, drained, kept })
       before = ends
-      tell(Object.fromEntries(plan(reading).wanted))
-    }).pipe(Effect.repeat(Schedule.spaced(interval)))
+      publish({ wanted: Object.fromEntries(plan(reading).wanted), version: decided?.version ?? 0 })
+    }).pipe(Effect.ignore, Effect.repeat(Schedule.spaced(interval)))
   })

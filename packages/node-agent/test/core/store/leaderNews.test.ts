@@ -82,3 +82,25 @@ describe("news of the store's leaders", () => {
     ])
   })
 })
+
+describe("news after two changes between two observations", () => {
+  const before = leadersOf(led({ a: "r3" }))
+  const now = [{ group: "a", leader: "r1", term: 4, replicas: [], strangers: [] }]
+  const byHand = { group: "a", from: "r3", to: "r2", term: 3, cause: { kind: "operator", who: "ann" } }
+  const byDrain = { group: "a", from: "r2", to: "r1", term: 4, cause: { kind: "drain" } }
+  const first = "r2 leads group a, which r3 led before: ann asked for it"
+  const second = "r1 leads group a, which r2 led before: r2 drains"
+
+  it("name the leader in between, and the node that really drains", () => {
+    assert.deepStrictEqual(news(before, now, [byDrain, byHand]), [first, second])
+    assert.deepStrictEqual(news(before, now, [byDrain]), [second])
+    assert.deepStrictEqual(news(before, now, [byHand]), [
+      first,
+      "r1 leads group a, which r2 led before: elected"
+    ])
+  })
+
+  it("repeat no change that was seen", () => {
+    assert.deepStrictEqual(news(leadersOf(led({ a: "r2" })), now, [byHand, byDrain]), [second])
+  })
+})
