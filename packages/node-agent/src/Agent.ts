@@ -13,6 +13,7 @@ import { type AgentParts, assembleBlocks } from "./assembleBlocks.ts"
 import { withMode } from "./config/membershipSchema.ts"
 import { Health } from "./Health.ts"
 import { processMetrics } from "./processMetrics.ts"
+import { watchLoops } from "./watchLoops.ts"
 
 /** An agent of one node. Closing its scope says goodbye to the peers, without a drain before. */
 export const Agent = {
@@ -25,6 +26,7 @@ export const Agent = {
     const config = { ...parts.config, membership: withMode(parts.config.membership) }
     return Layer.merge(ApiServer.layer(config), processMetrics(config)).pipe(
       Layer.provideMerge(Layer.effect(AgentBlocks, assembleBlocks({ ...parts, config }))),
+      watchLoops,
       Layer.provideMerge(Health.layer(config.drain.readinessDelay))
     )
   }

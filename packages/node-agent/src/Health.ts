@@ -6,7 +6,18 @@
 import { monotonicMillis } from "@coterie/membership"
 import { makeAlarm, nextBeat } from "@coterie/membership/alarm"
 import { checkOptions, Time } from "@coterie/membership/options"
-import { Clock, Context, Deferred, Duration, Effect, Layer, Metric, Predicate, Schema } from "effect"
+import {
+  type Cause,
+  Clock,
+  Context,
+  Deferred,
+  Duration,
+  Effect,
+  Layer,
+  Metric,
+  Predicate,
+  Schema
+} from "effect"
 
 import { judgeLiveness, type LoopSight, seeLoop, watchLoop } from "./core/liveness.ts"
 
@@ -45,10 +56,14 @@ export class Health extends Context.Service<
     readonly startup: Effect.Effect<StartupPhase | undefined>
     /** Ends a phase and begins the next. */
     completePhase(phase: StartupPhase): Effect.Effect<void>
-    /** One check for the event loop and one for each watched loop. */
+    /** One check for the event loop and one for each watched loop; one more, which fails, once a loop has died. */
     readonly liveness: Effect.Effect<ReadonlyArray<{ readonly name: string; readonly ok: boolean }>>
     /** Watches a loop by the metrics that count its steps. */
     watchLoop(loop: WatchedLoop): Effect.Effect<void>
+    /** Reports that a background loop has died; the agent does not recover from that. */
+    noteDeadLoop?(cause: Cause.Cause<unknown>): Effect.Effect<void>
+    /** Waits until a loop has died. A program that embeds the agent should then end, or close the agent and build a new one. */
+    readonly deadLoop?: Effect.Effect<Cause.Cause<unknown>>
     readonly drainState: Effect.Effect<DrainState>
     /**
      * Begins to drain: readiness turns 503, the other members are told, and leadership is handed over. Harmless when repeated. True when it
@@ -94,6 +109,7 @@ const nowMillis = Effect.map(monotonicMillis, Math.floor)
 const makeHealth = Effect.fnUntraced(function* (readinessDelay: Duration.Duration) {
   const startedMillis = yield* nowMillis
   const stopping = yield* Deferred.make<void>()
+  const deadLoop = yield* Deferred.make<Cause.Cause<unknown>>()
   const completed = new Set<StartupPhase>()
   const watched: Array<{ readonly counters: ReadonlyArray<string>; sight: LoopSight }> = []
   const context = yield* Effect.context()
@@ -116,13 +132,16 @@ const makeHealth = Effect.fnUntraced(function* (readinessDelay: Duration.Duratio
   return Health.of({
     startup: Effect.sync(() => phases.find((phase) => !completed.has(phase))),
     completePhase: (phase) => Effect.sync(() => completed.add(phase)),
-    liveness: Effect.map(nowMillis, (now) =>
-      judgeLiveness(
+    liveness: Effect.map(nowMillis, (now) => [
+      ...judgeLiveness(
         watched.map(({ sight }) => sight),
         now - dueMillis,
         now
-      )
-    ),
+      ),
+      ...(Deferred.isDoneUnsafe(deadLoop) ? [{ name: "loops", ok: false }] : [])
+    ]),
+    noteDeadLoop: (cause) => Effect.asVoid(Deferred.succeed(deadLoop, cause)),
+    deadLoop: Deferred.await(deadLoop),
     watchLoop: ({ counters, interval, name, stepTimeout = Duration.zero }) =>
       Effect.map(nowMillis, (now) => {
         const bounds = {

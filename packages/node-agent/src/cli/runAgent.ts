@@ -1,5 +1,5 @@
 /** `coterie agent`: runs until it is asked to stop, then drains and ends with exit code 0. */
-import { Context, Duration, Effect, Exit, Layer, Scope } from "effect"
+import { Context, Duration, Effect, Exit, Layer, Result, Scope } from "effect"
 
 import { Agent } from "../Agent.ts"
 import { AgentBlocks } from "../AgentBlocks.ts"
@@ -12,11 +12,12 @@ import { drain } from "../drain.ts"
 import { Health } from "../Health.ts"
 import { jsonLogs } from "../logging/jsonLogs.ts"
 import { version } from "../version.ts"
+import { awaitBreakdown } from "./awaitBreakdown.ts"
 import { configFailure } from "./configCommands.ts"
 import { CliFailure, exitCode } from "./exit.ts"
 import { StopSignal } from "./StopSignal.ts"
 
-/** Runs an agent. Fails with exit code 9 for a wrong configuration, and with 1 when it cannot start. */
+/** Runs an agent. Fails with exit code 9 for a wrong configuration, and with 1 when it cannot start or loses one of its loops. */
 export const runAgent = Effect.fnUntraced(function* (sources: ConfigSources) {
   const { config } = yield* loadConfig(sources).pipe(Effect.catch(({ problems }) => configFailure(problems)))
   // The daemon exports no traces.
@@ -31,12 +32,23 @@ const run = Effect.fnUntraced(function* (config: AgentConfig) {
     Effect.mapError((error) => new CliFailure({ code: exitCode.internal, detail: error.message }))
   )
   yield* sayStarted.pipe(Effect.provide(agent))
-  const signal = yield* stopAsked
-  yield* Effect.logInfo("stopping", { event: "agent.stopping", signal })
+  const health = Context.get(agent, Health)
+  const close = Effect.andThen(health.stop, Scope.close(scope, Exit.void))
+  const end = yield* Effect.raceFirst(
+    Effect.map(stopAsked, Result.succeed),
+    Effect.map(awaitBreakdown(health), Result.fail)
+  )
   yield* stop.endWithin(Duration.toMillis(config.drain.deadline), exitCode.internal)
+  if (Result.isFailure(end)) {
+    // No drain: it needs the loops, and the store is well.
+    const detail = `the agent stops, and must be started again: ${end.failure}`
+    yield* Effect.logError(detail, { event: "agent.failed" })
+    yield* close
+    return yield* new CliFailure({ code: exitCode.internal, detail })
+  }
+  yield* Effect.logInfo("stopping", { event: "agent.stopping", signal: end.success })
   yield* drain.pipe(Effect.provide(agent))
-  yield* Context.get(agent, Health).stop
-  yield* Scope.close(scope, Exit.void)
+  yield* close
   yield* Effect.logInfo("stopped", { event: "agent.stopped" })
 })
 

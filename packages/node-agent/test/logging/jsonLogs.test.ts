@@ -60,6 +60,16 @@ describe("jsonLogs", () => {
       assert.include(JSON.stringify(lines), "***")
     })
   )
+  it.effect("goes on after a value that cannot be printed", () =>
+    Effect.gen(function* () {
+      const odd = [Object.create(null)]
+      const lines = yield* linesOf("info", Effect.andThen(Effect.logInfo("odd", odd), Effect.logInfo("next")))
+      assert.deepStrictEqual(
+        lines.map(({ msg }) => msg),
+        ["next"]
+      )
+    })
+  )
   it.effect("writes an error with its type and stack", () =>
     Effect.gen(function* () {
       const [line] = yield* linesOf("info", Effect.logError("failed", Cause.fail(new TypeError("odd"))))
