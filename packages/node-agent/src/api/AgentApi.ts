@@ -4,6 +4,7 @@
 import { ShardsGroup } from "@coterie/rebalancer/api/ShardsApi"
 import { HttpApi, HttpApiMiddleware, OpenApi } from "effect/http-api"
 
+import { declareBearer } from "./declareBearer.ts"
 import { BalanceGroup } from "./routes/BalanceGroup.ts"
 import { EventsGroup } from "./routes/EventsGroup.ts"
 import { HealthGroup } from "./routes/HealthGroup.ts"
@@ -27,4 +28,4 @@ export const AgentApi = HttpApi.make("coterie")
   .add(SteeringGroup)
   .add(ShardsGroup)
   .middleware(HttpApiMiddleware.ProblemDetails)
-  .annotateMerge(OpenApi.annotations({ title: "Coterie agent", version: "1" }))
+  .annotateMerge(OpenApi.annotations({ title: "Coterie agent", version: "1", transform: declareBearer }))

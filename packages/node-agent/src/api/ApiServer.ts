@@ -34,6 +34,7 @@ import { memberHandlers } from "./memberHandlers.ts"
 import { shardDirectory } from "./shardDirectory.ts"
 import { leaderAliases, stateHandlers } from "./stateHandlers.ts"
 import { steeringHandlers } from "./steeringHandlers.ts"
+import { useCertificate } from "./useCertificate.ts"
 
 /** Most connections at once; further ones are closed at once. */
 const connectionsMax = 512
@@ -92,16 +93,10 @@ const listener = ({ ops, tls }: AgentConfig["api"]) => {
   const followed = followFiles({
     key: "api.tls",
     paths: [tls.cert, tls.key],
-    use: ([cert, key]) =>
-      Effect.try({
-        try: () => server.setSecureContext({ cert, key }),
-        catch: (cause) => `${tls.cert} and ${tls.key} cannot be used together: ${describeCause(cause)}`
-      })
+    use: ([cert = "", key = ""]) => useCertificate(server, tls, { cert, key })
   })
   return Layer.unwrap(Effect.as(followed, serveOn(server, ops)))
 }
-
-const describeCause = (cause: unknown): string => (cause instanceof Error ? cause.message : String(cause))
 
 const serveOn = (server: Server, ops: HostPort) => {
   server.maxConnections = connectionsMax

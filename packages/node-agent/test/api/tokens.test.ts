@@ -2,6 +2,7 @@ import { appendFile, writeFile } from "node:fs/promises"
 
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"
+import type { OpenApi } from "effect/http-api"
 
 import { newToken, tokenLine } from "../../src/config/apiTokens.ts"
 import type { Role } from "../../src/core/access.ts"
@@ -147,3 +148,20 @@ describe("a token", () => {
     )
   })
 })
+
+it.live("/openapi.json declares the bearer scheme and 401 wherever a wrong token is refused", () =>
+  withToken("viewer", ({ as, token }) =>
+    Effect.gen(function* () {
+      const { components, paths } = (yield* as(token)("/openapi.json")).body as OpenApi.OpenAPISpec
+      assert.include(components.securitySchemes["bearer"], { type: "http", scheme: "bearer" })
+      for (const [path, operations] of Object.entries(paths))
+        for (const method of ["get", "post", "delete"] as const) {
+          const operation = operations[method]
+          if (operation === undefined) continue
+          const { status } = yield* as("wrong")(path.replaceAll(/{\w+}/g, "1"), method)
+          const declared = [401 in operation.responses, operation.security.some((one) => "bearer" in one)]
+          assert.deepStrictEqual(declared, [status === 401, status === 401], `${method} ${path}`)
+        }
+    })
+  )
+)

@@ -1,3 +1,4 @@
+import { generateKeyPairSync } from "node:crypto"
 import { copyFile, writeFile } from "node:fs/promises"
 import { dirname, join } from "node:path"
 import { connect } from "node:tls"
@@ -90,6 +91,30 @@ describe("an API with TLS and tokens", () => {
       (fingerprint) => fingerprint !== before
     )
     assert.notStrictEqual(after, before)
+  })
+
+  it("keeps its certificate when the new files cannot be used", async () => {
+    const files = await certificate()
+    const agent = await startAgent(
+      agentConfig("n1").replace(
+        'ops: "127.0.0.1:0"',
+        `ops: "127.0.0.1:0", tls: { cert: ${files.certificate}, key: ${files.key} }`
+      )
+    )
+    const before = await served(agent.url)
+    const otherKind = generateKeyPairSync("ed25519").privateKey.export({ type: "pkcs8", format: "pem" })
+    for (const [file, text, problem] of [
+      [files.key, otherKind, "the key is not that of the certificate"],
+      [files.key, "", "holds no unencrypted private key"],
+      [files.certificate, "", "holds no certificate"]
+    ] as const) {
+      await writeFile(file, text)
+      await eventually(
+        async () => agent.stderr(),
+        (log) => log.includes(problem)
+      )
+      assert.strictEqual(await served(agent.url), before, problem)
+    }
   })
 })
 
