@@ -15,6 +15,7 @@ import {
   FilePath,
   formatDuration,
   HostPort,
+  identifier,
   listOf,
   matching,
   name,
@@ -41,7 +42,7 @@ const badLabels = (labels: Readonly<Record<string, string>>): Schema.FilterOutpu
     .filter((key) => !/^[A-Za-z][\w.:/-]{0,63}$/.test(key))
     .map((key) => ({
       path: [key],
-      issue: "expected a label of letters, digits and _.:/-, starting with a letter"
+      issue: "expected a label of 1 to 64 ASCII letters, digits and _.:/-, starting with a letter"
     }))
 }
 
@@ -58,9 +59,12 @@ const Node = section({
     "Address at which peers reach `peer.listen`: a URL, or an IP address and port with SWIM. Default: this node's entry in `membership.peers`, otherwise `peer.listen`."
   ),
   tags: withDefault(
-    Schema.Record(Schema.String, matching(/^.{0,256}$/, "text of at most 256 characters")).check(
-      Schema.makeFilter(badLabels)
-    ),
+    Schema.Record(
+      Schema.String,
+      matching(/^.{0,256}$/s, "text of at most 256 characters").check(
+        Schema.isPattern(/^.*$/, { message: "expected text without line breaks" })
+      )
+    ).check(Schema.makeFilter(badLabels)),
     {},
     `Labels that the other members see: at most ${tagsMax}.`
   ),
@@ -231,8 +235,8 @@ const Telemetry = section({
 /** Configuration of an agent, defaults filled in. */
 export const AgentConfig = section({
   cluster: required(
-    matching(/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/, "1 to 64 letters, digits and ._-"),
-    "Name of the cluster: 1 to 64 letters, digits and ._-. Nodes of different clusters refuse each other."
+    identifier(64),
+    "Name of the cluster: 1 to 64 ASCII letters, digits and ._-, first a letter or digit. Nodes of different clusters refuse each other."
   ),
   node: withDefault(Node, {}, "Who this node is."),
   peer: withDefault(

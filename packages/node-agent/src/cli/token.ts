@@ -20,7 +20,7 @@ const fileBytesMax = 1024 * 1024
 /** Prints a new token, the only time that anybody sees it, and adds its hash to the file. */
 export const createToken = Effect.fnUntraced(function* (holder: TokenHolder, file: Option.Option<string>) {
   if (!holderName.test(holder.name))
-    return yield* refuse(`"${holder.name}" is no name: 1 to 64 letters, digits and _.@-`)
+    return yield* refuse(`"${holder.name}" is no name: 1 to 64 ASCII letters, digits and _.@-`)
   const token = newToken()
   const line = tokenLine(token, holder)
   if (Option.isSome(file)) yield* addLine(file.value, line, holder.name)

@@ -6,6 +6,7 @@ import {
   FilePath,
   httpOrigin,
   listOf,
+  identifier,
   matching,
   name,
   NatsUrl,
@@ -122,7 +123,7 @@ export const NamedBackend = sectionBy({
   description: "Kind of the engine. Its other keys are those of `backend`.",
   shared: {
     name: required(
-      matching(/^[A-Za-z0-9][A-Za-z0-9._-]{0,31}$/, "1 to 32 letters, digits and ._-"),
+      identifier(32),
       "Name of the engine. With several engines, ids of groups begin with it: `jobs/stream/ORDERS`."
     )
   },

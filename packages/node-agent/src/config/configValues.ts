@@ -14,7 +14,16 @@ export const matching = (pattern: RegExp, expected: string) =>
 
 /** Text of 1 to `length` printable ASCII characters without spaces. */
 export const name = (length: number) =>
-  matching(new RegExp(`^[\\x21-\\x7e]{1,${length}}$`), `1 to ${length} printable characters without spaces`)
+  matching(
+    new RegExp(`^[\\x21-\\x7e]{1,${length}}$`),
+    `1 to ${length} printable ASCII characters without spaces`
+  )
+
+/** The name of a cluster or an engine. */
+export const identifier = (length: number) =>
+  matching(new RegExp(`^[\\w.-]{1,${length}}$`), `1 to ${length} letters, digits and ._-`).check(
+    Schema.isPattern(/^[A-Za-z0-9]/, { message: "expected a name that begins with a letter or a digit" })
+  )
 
 const unitMillis: Readonly<Record<string, number>> = {
   d: 86_400_000,
@@ -109,7 +118,11 @@ const isHttpUrl = (text: string): boolean => {
 
 const url = (expected: string, isRight: (text: string) => boolean) =>
   Schema.String.annotate({ message: `expected ${expected}` }).check(
-    Schema.makeFilter((text: string) => (isRight(text) ? undefined : `expected ${expected}`))
+    Schema.makeFilter((text: string) => {
+      if (isRight(text)) return undefined
+      const isLoginUnnamed = /^\w+:\/\/[^/]*@/.test(text) && !expected.includes("user name")
+      return `expected ${isLoginUnnamed ? "an address without user name or password" : expected}`
+    })
   )
 
 /** Where an agent answers operators: a URL, or host:port, which becomes one. */
@@ -162,7 +175,11 @@ export const NatsUrl = engineUrl(
 /** The address of a server of a Valkey or Redis Cluster. */
 export const ValkeyUrl = engineUrl(
   "valkey://127.0.0.1:6379",
-  (text) => /^(valkeys?|rediss?):\/\/[^/@?#\s]+:\d{1,5}\/?$/.test(text) && URL.canParse(text)
+  (text) => /^(valkeys?|rediss?):\/\/[^/@?#\s]+\/?$/.test(text) && URL.canParse(text)
+).check(
+  Schema.isPattern(/:\d{1,5}\/?$/, {
+    message: "expected an address with a port, such as valkey://127.0.0.1:6379"
+  })
 )
 
 /** The path of a file or folder. */

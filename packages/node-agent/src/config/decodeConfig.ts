@@ -53,11 +53,13 @@ const got = (tree: SourceTree, path: Path, message: string): string => {
   if (value === undefined || value === null) return ""
   if (typeof value === "object") return `, got ${Array.isArray(value) ? "a list" : "keys"}`
   const shown = JSON.stringify(value).replace(/\/\/[^/@\s]*@/, "//***@")
-  return `, got ${shown.length > 60 ? `${shown.slice(0, 60)}...` : shown}${inPlainLetters(value)}`
+  return `, got ${shown.length > 60 ? `${shown.slice(0, 60)}...` : shown}${inPlainLetters(value, message)}`
 }
 
-/** Full-width letters, ligatures and the like look nearly as those that are meant. */
-const inPlainLetters = (value: unknown): string => {
-  const plain = typeof value === "string" ? value.normalize("NFKC") : value
-  return plain === value ? "" : "; type it in plain letters"
+/** Full-width letters, ligatures and the like look nearly as those that are meant; and in names, ü does not count as a letter. */
+const inPlainLetters = (value: unknown, message: string): string => {
+  if (typeof value !== "string") return ""
+  if (value.normalize("NFKC") !== value) return "; type it in plain letters"
+  const [foreign] = /\P{ASCII}/u.exec(value) ?? []
+  return foreign !== undefined && /letters|ASCII/.test(message) ? `; "${foreign}" is not ASCII` : ""
 }

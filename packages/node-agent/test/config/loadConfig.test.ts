@@ -71,6 +71,34 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
     "cluster: prod\nbackend: { kind: rqlite, url: 'http://127.0.0.1:4001', username: u, password: [1234] }\n",
     ["$:2:79  backend.password: expected text"]
   ],
+  "an id beyond ASCII": [
+    "cluster: a\nnode: { id: münchen-1 }",
+    [
+      '$:2:13  node.id: expected 1 to 128 printable ASCII characters without spaces, got "münchen-1"; "ü" is not ASCII'
+    ]
+  ],
+  "a name beyond ASCII": [
+    "cluster: münchen",
+    ['$:1:10  cluster: expected 1 to 64 letters, digits and ._-, got "münchen"; "ü" is not ASCII']
+  ],
+  "a name that begins with a sign": [
+    "cluster: _prod",
+    ['$:1:10  cluster: expected a name that begins with a letter or a digit, got "_prod"']
+  ],
+  "a label of two lines": [
+    'cluster: a\nnode: { tags: { a: "b\\nc" } }',
+    ['$:2:20  node.tags.a: expected text without line breaks, got "b\\nc"']
+  ],
+  "a Valkey server without a port": [
+    "cluster: a\nbackend: { kind: valkey, url: valkey://db }",
+    [
+      '$:2:31  backend.url: expected an address with a port, such as valkey://127.0.0.1:6379, got "valkey://db"'
+    ]
+  ],
+  "a login in a node's address": [
+    "cluster: a\nnode: { advertise: http://u:p@db:1 }",
+    ['$:2:20  node.advertise: expected an address without user name or password, got "http://***@db:1"']
+  ],
   "a bad label": [
     "cluster: prod\nnode: { tags: { disk: [1] } }\n",
     ["$:2:23  node.tags.disk: expected text of at most 256 characters, got a list"]
