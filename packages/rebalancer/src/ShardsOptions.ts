@@ -16,11 +16,27 @@ export const spaceOptions = {
   shards: Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000_000 }))
 }
 
+/** The load of a shard now: one amount, or amounts by kind such as `{ connections: 120, bytes: 4e6 }`. Each is 0 or more. */
+export type MeasureLoad = (shard: number) => number | Readonly<Record<string, number>>
+
+const Load = Schema.declare(
+  (input): input is "calls" | "count" | MeasureLoad =>
+    input === "calls" || input === "count" || typeof input === "function",
+  { expected: `"calls", "count" or a function` }
+)
+
 /** What this process takes part with, and how long things take. */
 export const ShardsOptions = Schema.Struct({
   ...spaceOptions,
   /** How much this process can carry compared with others, above 0 and up to 1000. Default 1. */
   capacity: withDefault(Schema.Finite.check(Schema.isGreaterThan(0), Schema.isLessThanOrEqualTo(1000)), 1),
+  /**
+   * What makes a shard hot, so that it leaves an overloaded process: `"calls"`, their number and the time that handlers compute; a function, which
+   * is called for each shard here once per interval; or `"count"` for placement by number alone. Default `"calls"`.
+   */
+  load: withDefault(Load, "calls"),
+  /** No shard comes here for its load while the event loop is busy for more than this part of the time, 0 to 1. Default 0.8. */
+  backpressureCpu: withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })), 0.8),
   /** How long finalizers may take before the shard goes elsewhere all the same. Default 10 s. */
   handOver: duration("10 seconds"),
   /** How many processes the first placement waits for; without it, it waits for two intervals. */

@@ -10,6 +10,7 @@ import { checkProgramOptions, type ProgramOptions } from "./calls/programOptions
 import { type OwnedShard, promiseCalls, type PromiseCalls, promiseShard } from "./calls/promiseApi.ts"
 import { layerLogger } from "./calls/userLogger.ts"
 import { RunOptions } from "./runShards/meet.ts"
+import { metricsText } from "./runShards/metricsText.ts"
 import { shardsAt } from "./runShards/shardsAt.ts"
 import type { ShardOwner } from "./Shards.ts"
 import { ClusterShards } from "./shards/clusterShards.ts"
@@ -50,6 +51,8 @@ export interface RunningShards<
   readonly drain: () => Promise<void>
   /** Hands all shards over and takes part no more, within twice `handOver`. The process ends by itself if nothing else keeps it. */
   readonly stop: () => Promise<void>
+  /** The metrics of this whole process in the text format of Prometheus, for a route of your own. */
+  readonly metrics: () => string
   /** Resolves when this process has stopped to take part, whatever the reason. */
   readonly ended: Promise<void>
 }
@@ -92,6 +95,7 @@ export const runShards = async <
         Deferred.doneUnsafe(stopCalled, Effect.void)
         return ended
       },
+      metrics: metricsText,
       ended
     })
     const linger = Effect.raceFirst(Deferred.await(stopCalled), caller.quietFor(quietTime))

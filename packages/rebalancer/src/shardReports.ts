@@ -28,6 +28,13 @@ export const ShardArrival = Schema.Struct({
 /** Shards that came to one owner at about the same time and for the same reason. */
 export type ShardArrival = typeof ShardArrival.Type
 
+/** How the work of a shard keeps failing. */
+const ShardFailure = Schema.Struct({
+  /** Failures in a row. */
+  failures: Schema.Natural,
+  lastError: Schema.String
+})
+
 /** The shards of one name. */
 export const ShardSpace = Schema.Struct({
   name: Schema.String,
@@ -42,7 +49,16 @@ export const ShardSpace = Schema.Struct({
   dimensions: Schema.Array(Schema.String),
   processes: Schema.Array(ShardProcess),
   /** What changed last, newest first; 10 at most. */
-  arrivals: Schema.Array(ShardArrival)
+  arrivals: Schema.Array(ShardArrival),
+  /** How many shards have work that keeps failing, and the first 20 of them; absent while there is none. */
+  failing: Schema.optionalKey(
+    Schema.Struct({
+      count: Schema.Natural,
+      shards: Schema.Array(
+        Schema.Struct({ shard: Schema.Natural, owner: Schema.String, ...ShardFailure.fields })
+      )
+    })
+  )
 })
 /** The shards of one name. */
 export type ShardSpace = typeof ShardSpace.Type
@@ -60,8 +76,10 @@ export const ShardPlace = Schema.Struct({
   reason: Schema.String,
   /** Which process gets it next; absent while it stays. */
   next: Schema.optionalKey(Schema.String),
-  /** In the order of `dimensions`. */
-  loads: Schema.Array(Schema.Finite)
+  /** In the order of `dimensions`. Measured loads are 0 unless the shard is among the 32 busiest of its process. */
+  loads: Schema.Array(Schema.Finite),
+  /** Absent unless its work keeps failing. */
+  failing: Schema.optionalKey(ShardFailure)
 })
 /** One shard. */
 export type ShardPlace = typeof ShardPlace.Type

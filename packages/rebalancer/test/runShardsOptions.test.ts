@@ -8,5 +8,8 @@ it("a misspelt option is refused by name, beside the right ones", async () => {
     ({ stop }) => stop(),
     String
   )
-  assert.match(refusal ?? "", /runShards: capacty is not an option; the options are capacity, /)
+  assert.match(
+    refusal ?? "",
+    /runShards: capacty is not an option; the options are advertise, backpressureCpu, capacity, /
+  )
 })

@@ -7,7 +7,7 @@ import { Effect, Option } from "effect"
 import { ask } from "./askAgent.ts"
 import { CliFailure, exitCode } from "./exit.ts"
 import { note, type Paint, printReport } from "./output.ts"
-import { shortDuration, tableLines } from "./table.ts"
+import { printable, shortDuration, tableLines } from "./table.ts"
 
 /** `coterie shards`: the processes of every name; with a name each of its shards, or the hottest. */
 export const showShards = Effect.fnUntraced(function* (name: Option.Option<string>, isHot: boolean) {
@@ -24,6 +24,7 @@ const showSpaces = Effect.gen(function* () {
     report.spaces.flatMap((space, index) => [
       ...(index === 0 ? [] : [""]),
       ...describeSpace(space, paint),
+      ...describeFailing(space, paint),
       "",
       ...describeArrivals(space.arrivals, paint)
     ])
@@ -87,7 +88,7 @@ export const showShard = Effect.fnUntraced(function* (wanted: WantedShard) {
   const report = yield* findShard(wanted)
   yield* printReport(ShardReport, report, (paint) => [
     `${paint.strong(`${report.space} ${report.shard}`)}: ${report.owner ?? paint.bad("no owner")} for ${shortDuration(report.ageMs)}`,
-    ...report.sentences
+    ...report.sentences.map(printable)
   ])
 })
 
@@ -108,13 +109,13 @@ export const describeMissing = (
 
 /** One line about all shards of a name, then a table of the processes. */
 const describeSpace = (
-  { dimensions, moving, name, processes, shards, unowned }: ShardSpace,
+  { dimensions, failing, moving, name, processes, shards, unowned }: ShardSpace,
   paint: Paint
 ): ReadonlyArray<string> => {
   const measured = dimensions.filter((dimension) => dimension !== "shards")
   const missing = describeMissing(unowned, processes)
   return [
-    `${paint.strong(name)}: ${shards} shards, ${missing === undefined ? "all have an owner" : paint.bad(missing)}${moving === 0 ? "" : `, ${moving} on the move`}`,
+    `${paint.strong(name)}: ${shards} shards, ${missing === undefined ? "all have an owner" : paint.bad(missing)}${moving === 0 ? "" : `, ${moving} on the move`}${failing === undefined ? "" : `, ${paint.bad(`${failing.count} failing`)}`}`,
     ...tableLines(
       ["PROCESS", "STATE", "SHARDS", ...measured.map((dimension) => dimension.toUpperCase())].map(
         paint.strong
@@ -126,6 +127,25 @@ const describeSpace = (
         ...measured.map((dimension) => shortNumber(loads[dimensions.indexOf(dimension)] ?? 0))
       ])
     )
+  ]
+}
+
+/** The shards whose work keeps failing, after an empty line. */
+const describeFailing = ({ failing }: ShardSpace, paint: Paint): ReadonlyArray<string> => {
+  if (failing === undefined) return []
+  const { count, shards } = failing
+  return [
+    "",
+    ...tableLines(
+      ["FAILING", "OWNER", "FAILURES", "LAST ERROR"].map(paint.strong),
+      shards.map(({ failures, lastError, owner, shard }) => [
+        paint.bad(String(shard)),
+        owner,
+        String(failures),
+        lastError
+      ])
+    ),
+    ...(count > shards.length ? [`and ${count - shards.length} more`] : [])
   ]
 }
 
@@ -157,7 +177,9 @@ const describeShards = (
       shortDuration(shard.ageMs),
       shard.next ?? "-",
       ...loads.map((_, index) => shortNumber(shard.loads[index] ?? 0)),
-      shard.reason
+      shard.failing === undefined
+        ? shard.reason
+        : `${shard.reason}; ${paint.bad(`failing (${shard.failing.failures})`)}: ${shard.failing.lastError}`
     ])
   )
 }

@@ -12,7 +12,7 @@ import { Effect, Layer, Schema } from "effect"
 
 import { ShardsOptions } from "../ShardsOptions.ts"
 
-const { capacity, expect, handOver, name, shards } = ShardsOptions.fields
+const { backpressureCpu, capacity, expect, handOver, load, name, shards } = ShardsOptions.fields
 
 const Port = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 65_535 }))
 
@@ -60,13 +60,15 @@ export const RunOptions = Schema.Struct({
     )
   ),
   /**
-   * A port on 127.0.0.1 where `coterie shards` can ask, 7480 unless you tell it another. All processes of one machine may name the same port: any
+   * A port on 127.0.0.1 where `coterie shards` can ask, 7480 unless you tell it another, and Prometheus at `/metrics`. All processes of one machine may name the same port: any
    * of them answers for all.
    */
   ops: Schema.optionalKey(Port),
   name,
   shards,
   capacity,
+  load,
+  backpressureCpu,
   expect,
   handOver
 }).check(

@@ -12,11 +12,13 @@ export const shardsAt = (
   options: RunOptions,
   run: RunShard<ShardOwn> | undefined
 ): Layer.Layer<ClusterShards, unknown> => {
-  const { capacity, expect, handOver, lease, name, ops, shards } = options
+  const { backpressureCpu, capacity, expect, handOver, lease, load, name, ops, shards } = options
   const running = ClusterShards.layer({
     name,
     shards,
     capacity,
+    load,
+    backpressureCpu,
     handOver,
     ...(expect === undefined ? {} : { expect }),
     ...(run === undefined ? {} : { run }),

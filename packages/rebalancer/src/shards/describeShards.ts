@@ -37,15 +37,18 @@ export const describeShards = (
 const spaceOf = (state: CoordinatorState, name: string, nowMillis: number): ShardSpace | undefined => {
   const standing = describeSpace(state, name, nowMillis)
   if (standing === undefined) return undefined
-  const { hosts, ...space } = standing
+  const { failing, failingCount, hosts, ...space } = standing
   return {
     ...space,
     processes: hosts
       .map((host) => Struct.omit(host, ["run"]))
       .toSorted((one, other) => (one.node < other.node ? -1 : 1)),
-    arrivals: groupArrivals(listShards(state, name, nowMillis))
+    arrivals: groupArrivals(listShards(state, name, nowMillis)),
+    ...(failingCount === 0 ? {} : { failing: { count: failingCount, shards: failing.slice(0, failingMax) } })
   }
 }
+
+const failingMax = 20
 
 /** Shards that came within this time of each other came together. */
 const togetherMillis = 1000
@@ -147,14 +150,15 @@ const explain = (
 }
 
 const placeOf = (standing: ShardStanding): ShardPlace => {
-  const { ageMillis, loads, next, owner, shard } = standing
+  const { ageMillis, failing, loads, next, owner, shard } = standing
   return {
     shard,
     ...(owner === undefined ? {} : { owner: owner.node, token: owner.token }),
     ageMs: Math.round(ageMillis),
     reason: owner === undefined ? "nobody owns it" : reasonOf(standing),
     ...(next === undefined ? {} : { next: next.node }),
-    loads
+    loads,
+    ...(failing === undefined ? {} : { failing: Struct.omit(failing, ["shard"]) })
   }
 }
 

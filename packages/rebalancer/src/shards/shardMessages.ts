@@ -16,6 +16,28 @@ const positive = Schema.Int.check(Schema.isGreaterThan(0))
 const integers = Schema.Array(Schema.Int)
 const run = Schema.String.check(Schema.isPattern(/^[0-9a-z-]{1,64}$/))
 
+const amounts = Schema.Array(Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0)))
+
+const Report = Schema.Struct({
+  usage: Schema.optionalKey(
+    Schema.Struct({
+      level: Schema.Literals(["idle", "working", "busy"]),
+      hasRoom: Schema.Boolean,
+      dimensions: Schema.Array(Schema.String),
+      totals: amounts,
+      shards: Schema.Array(
+        Schema.Struct({
+          shard: count,
+          amounts,
+          hotKey: Schema.optionalKey(Schema.Struct({ key: Schema.String, share: Schema.Finite }))
+        })
+      )
+    })
+  ),
+  failingCount: count,
+  failing: Schema.Array(Schema.Struct({ shard: count, failures: count, lastError: Schema.String }))
+})
+
 /** A host asks to keep its shards. */
 export const RenewalMessage = Schema.Struct({
   space: Schema.Struct({
@@ -36,7 +58,8 @@ export const RenewalMessage = Schema.Struct({
   draining: Schema.Boolean,
   loads: Schema.optionalKey(
     Schema.Struct({ dimensions: Schema.Array(Schema.String), amounts: Schema.Array(Schema.Finite) })
-  )
+  ),
+  report: Schema.optionalKey(Report)
 })
 
 const signature = { term: count, by: Schema.optionalKey(run) }

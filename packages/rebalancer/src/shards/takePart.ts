@@ -8,6 +8,7 @@ import type { ShardsOptions } from "../ShardsOptions.ts"
 import { hostShards } from "./hostShards.ts"
 import { nodeShards } from "./nodeShards.ts"
 import { makeOwnerLookup } from "./ownerLookup.ts"
+import { reportShards } from "./reportShards.ts"
 import { makeShardWork, type RunShard } from "./shardWork.ts"
 import { timingOf } from "./timingOf.ts"
 
@@ -33,6 +34,7 @@ export const takePart = Effect.fnUntraced(function* <R>(
     },
     { work, renew: node.renew }
   )
+  yield* reportShards(options, host, work)
   yield* node.open(name, {
     asked: (from, ask) => host.apply({ _tag: "Asked", from, ask })
   })

@@ -3,6 +3,7 @@ import { Effect, type Schema } from "effect"
 
 import { promiseCalls } from "../calls/promiseApi.ts"
 import type { RunningShards } from "../runShards.ts"
+import { metricsText } from "../runShards/metricsText.ts"
 import { stopTime } from "../shards/leaveShards.ts"
 import type { RunShard, ShardOwn } from "../shards/shardWork.ts"
 import { ShardsStopped } from "../ShardsStopped.ts"
@@ -44,6 +45,7 @@ export const startTestHost = async <Question, Answer, Failure>(
   return {
     ...promiseCalls(caller),
     self,
+    metrics: metricsText,
     ownerOf: cluster.ownerOf,
     ready: () => run(isRunning() ? cluster.rebalance : Effect.die(new ShardsStopped({ name }))),
     drain: () => run(drain),

@@ -75,6 +75,7 @@ const noteRenewal = ({ nowMillis, state }: CoordinatorTurn, host: SpaceHost, ren
   host.seenAtMillis = nowMillis
   host.capacity = capacity
   host.draining = draining
+  if (renewal.report !== undefined) host.report = renewal.report
   if (host.ending.size + ending.length > 0) host.ending = new Set(ending)
   if (term === state.term && heard !== undefined && heard.sentAtMillis > host.heardMillis) {
     host.heardMillis = heard.sentAtMillis

@@ -1,3 +1,4 @@
+import { relieveHosts } from "../../shards/core/hotShards.ts"
 /**
  * The coordinator: the elected leader, which alone says who runs which shard, for every space of the cluster.
  *
@@ -19,7 +20,7 @@ import { beginMoves } from "./moveShards.ts"
 import { takePlan } from "./placeShards.ts"
 import { shardsOf, type Space, type SpaceHost } from "./space.ts"
 import { noteMembers } from "./takeOver.ts"
-import { noteHosts, noteRest, requestPlan } from "./whenToPlan.ts"
+import { isAtRest, noteHosts, noteRest, requestPlan } from "./whenToPlan.ts"
 
 /** A leader that has just been elected and knows nothing yet. Tell it the members at once, so that it can ask them. */
 export const startCoordinator = (
@@ -110,8 +111,10 @@ const tick = (turn: CoordinatorTurn): Iterable<Space> => {
   for (const space of state.spaces.values()) {
     expireHosts(turn, space)
     for (const host of space.hosts.values()) if (isAwaited(turn, space, host)) want(turn, host.node)
+    noteHosts(turn, space)
+    if (isAtRest(space)) relieveHosts(turn, space)
   }
-  return lookAtHosts(turn)
+  return state.spaces.values()
 }
 
 /** Whether a free shard waits for the host to renew. */

@@ -1,7 +1,9 @@
 /** The figures of a space, as the coordinator knows them: who takes part, who owns which shard, since when and why, and what is to move. */
+import { usageOf } from "../../shards/core/spaceUsage.ts"
 import type { CoordinatorState, PlacementCause } from "./coordinatorState.ts"
 import { conditionOf, type HostCondition } from "./hostCondition.ts"
-import { ownerOfShard, type Space } from "./space.ts"
+import type { FailingShard } from "./messages.ts"
+import { ownerOfShard, type Space, type SpaceHost } from "./space.ts"
 import { loadsForPlan } from "./spaceLoads.ts"
 import { isAtRest } from "./whenToPlan.ts"
 
@@ -17,6 +19,9 @@ export interface SpaceStanding {
   /** The kinds of load, in the order of all `loads`: `shards` until loads are measured. */
   readonly dimensions: ReadonlyArray<string>
   readonly hosts: ReadonlyArray<HostStanding>
+  /** How many shards have work that keeps failing, and those that their hosts have named. */
+  readonly failingCount: number
+  readonly failing: ReadonlyArray<FailingShard & { readonly owner: string }>
 }
 
 /** One process that takes part in a space. */
@@ -44,6 +49,8 @@ export interface ShardStanding {
   /** The node that gets it next, and why; undefined while it stays. */
   readonly next: { readonly node: string; readonly cause: PlacementCause } | undefined
   readonly loads: ReadonlyArray<number>
+  /** Set while its work keeps failing. */
+  readonly failing?: FailingShard | undefined
 }
 
 /** The figures of a space; undefined for one that the coordinator does not know. */
@@ -54,12 +61,8 @@ export const describeSpace = (
 ): SpaceStanding | undefined => {
   const space = state.spaces.get(name)
   if (space === undefined) return undefined
-  const { dimensions } = space.loads
-  const sums = space.slots.map(() => dimensions.map(() => 0))
-  for (const [index, load] of loadsForPlan(space.loads).entries()) {
-    const sum = sums[space.owners[Math.floor(index / dimensions.length)]!]
-    if (sum !== undefined) sum[index % dimensions.length]! += load
-  }
+  const { dimensions, ofHost } = loadsOf(space)
+  const hosts = [...space.hosts.values()]
   return {
     name,
     shards: space.settings.shards,
@@ -67,14 +70,22 @@ export const describeSpace = (
     moving: space.moving.size,
     isSettled: isAtRest(space),
     dimensions,
-    hosts: [...space.hosts.values()].map((host) => ({
+    hosts: hosts.map((host) => ({
       node: host.node,
       run: host.run,
       condition: conditionOf(state, host, nowMillis),
       capacity: host.capacity,
       shards: host.held,
-      loads: sums[host.slot]!
-    }))
+      loads: ofHost(host)
+    })),
+    failingCount: hosts.reduce((sum, { held, report }) => sum + Math.min(held, report?.failingCount ?? 0), 0),
+    failing: hosts
+      .flatMap(({ node, report, slot }) =>
+        (report?.failing ?? [])
+          .filter(({ shard }) => space.owners[shard] === slot)
+          .map(({ failures, lastError, shard }) => ({ shard, owner: node, failures, lastError }))
+      )
+      .toSorted((one, other) => one.shard - other.shard)
   }
 }
 
@@ -93,8 +104,7 @@ export const listShards = (
 /** Describes shards of a space as of one moment. */
 export const shardsAt = (space: Space, nowMillis: number): ((shard: number) => ShardStanding) => {
   const queued = new Map(space.queue.map((move) => [move.shard, move]))
-  const loads = loadsForPlan(space.loads)
-  const width = space.loads.dimensions.length
+  const { ofShard } = loadsOf(space)
   const nextOf = (shard: number): ShardStanding["next"] => {
     const target = space.slots[space.targets[shard]!]
     if (target !== undefined) return { node: target.node, cause: target.incoming.get(shard) ?? "orphaned" }
@@ -111,7 +121,48 @@ export const shardsAt = (space: Space, nowMillis: number): ((shard: number) => S
       ageMillis: nowMillis - space.sinceMillis[shard]!,
       former: space.formers[shard],
       next: nextOf(shard),
-      loads: [...loads.subarray(shard * width, (shard + 1) * width)]
+      loads: ofShard(shard),
+      failing: owner?.report?.failing.find((one) => one.shard === shard)
     }
+  }
+}
+
+/** The loads to show, in the order of their dimensions. */
+interface ShownLoads {
+  readonly dimensions: ReadonlyArray<string>
+  readonly ofHost: (host: SpaceHost) => ReadonlyArray<number>
+  readonly ofShard: (shard: number) => ReadonlyArray<number>
+}
+
+/** What the hosts report, where they do; a shard that is not among the busiest of its host shows none. */
+const loadsOf = (space: Space): ShownLoads => {
+  const { amountsOf, dimensions } = usageOf(space)
+  if (dimensions.length === 0) return plannedLoadsOf(space)
+  const none = dimensions.map(() => 0)
+  return {
+    dimensions,
+    ofHost: ({ report }) =>
+      report?.usage === undefined ? none : amountsOf(report.usage, report.usage.totals),
+    ofShard: (shard) => {
+      const usage = ownerOfShard(space, shard)?.report?.usage
+      const found = usage?.shards.find((one) => one.shard === shard)
+      return usage === undefined || found === undefined ? none : amountsOf(usage, found.amounts)
+    }
+  }
+}
+
+const plannedLoadsOf = ({ loads, owners, slots }: Space): ShownLoads => {
+  const { dimensions } = loads
+  const width = dimensions.length
+  const amounts = loadsForPlan(loads)
+  const sums = slots.map(() => dimensions.map(() => 0))
+  for (const [index, amount] of amounts.entries()) {
+    const sum = sums[owners[Math.floor(index / width)]!]
+    if (sum !== undefined) sum[index % width]! += amount
+  }
+  return {
+    dimensions,
+    ofHost: ({ slot }) => sums[slot]!,
+    ofShard: (shard) => [...amounts.subarray(shard * width, (shard + 1) * width)]
   }
 }

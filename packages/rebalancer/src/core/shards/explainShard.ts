@@ -1,4 +1,5 @@
 /** Answers to "where is this shard, why, and what is to become of it", from what the coordinator knows. */
+import { hotShardsOf, usageOf } from "../../shards/core/spaceUsage.ts"
 import type { CoordinatorState } from "./coordinatorState.ts"
 import { type ShardStanding, shardsAt } from "./describeSpace.ts"
 import { isFree } from "./freeShards.ts"
@@ -29,7 +30,9 @@ export const explainShard = (
         ? [`nobody owns shard ${shard}: ${reasonOf(standing)}`, whyUnowned(state, space, shard, nowMillis)]
         : [
             `${owner.node} owns shard ${shard}: ${reasonOf(standing)}`,
-            next === undefined ? whyItStays(state, owner, nowMillis) : whyItMoves(space, shard, next)
+            next === undefined ? whyItStays(state, owner, nowMillis) : whyItMoves(space, shard, next),
+            ...whatFails(standing),
+            ...whyItIsHot(space, owner, shard)
           ]
   }
 }
@@ -56,11 +59,31 @@ export const reasonOf = ({ cause, former = "the node before it" }: ShardStanding
     case "domain":
       return "copies are spread over failure domains"
     case "limit":
-      return `${former} was over a limit`
+      return `${former} was overloaded`
     case "balance":
       return `${former} had more than its share`
   }
 }
+
+const whatFails = ({ failing }: ShardStanding): ReadonlyArray<string> =>
+  failing === undefined
+    ? []
+    : [
+        `its work is failing, ${failing.failures === 1 ? "once so far" : `${failing.failures} times in a row`}, and starts again after a pause; last error: ${failing.lastError}`
+      ]
+
+const whyItIsHot = (space: Space, owner: SpaceHost, shard: number): ReadonlyArray<string> => {
+  const hot = hotShardsOf(space, usageOf(space), owner).find((one) => one.shard === shard)
+  if (hot === undefined) return []
+  const { hotKey, share } = hot
+  const cause =
+    hotKey === undefined
+      ? ""
+      : `; one key, ${JSON.stringify(hotKey.key)}, causes at least ${percent(hotKey.share)} of that, and no move can split a key`
+  return [`it has ${percent(share)} of the load of all shards${cause}`]
+}
+
+const percent = (part: number): string => `${Math.floor(part * 100 + 1e-6)} %`
 
 const whyUnowned = (state: CoordinatorState, space: Space, shard: number, nowMillis: number): string => {
   if (!isFree(state, space, shard, nowMillis)) {
@@ -88,9 +111,10 @@ const whyItMoves = (
 const whyItStays = (state: CoordinatorState, host: SpaceHost, nowMillis: number): string => {
   switch (conditionOf(state, host, nowMillis)) {
     case "active":
-      return state.decisions.paused
-        ? "it stays: an operator paused moves that only even out the load"
-        : "it stays: no other node would be a better place"
+      if (state.decisions.paused) return "it stays: an operator paused moves that only even out the load"
+      return host.overloadedSinceMillis === undefined
+        ? "it stays: no other node would be a better place"
+        : `it stays for now: ${host.node} has been overloaded for ${seconds(nowMillis - host.overloadedSinceMillis)}; after a minute, hot shards move if another process has room and would be less loaded`
     case "draining":
       return "it stays although its node is drained: no other process can take it"
     case "suspect": {

@@ -30,6 +30,7 @@ export const startHost = (options: HostOptions, nowMillis: number): HostState =>
   draining: false,
   leaving: false,
   loads: undefined,
+  report: undefined,
   hasOthers: true,
   isSettled: false,
   refused: undefined
@@ -71,6 +72,9 @@ const react = (turn: HostTurn, event: HostEvent): void => {
     case "Drain":
       state.draining = event.draining
       return renewSoon(turn)
+    case "Reported":
+      state.report = event.report
+      return
     case "Measured":
       state.loads = event.loads
       return

@@ -3,6 +3,7 @@ import type {
   Answer,
   Ask,
   HeardAnswer,
+  HostReport,
   RefusalReason,
   Renewal,
   ShardLoads,
@@ -47,7 +48,9 @@ export type HostEvent =
   | { readonly _tag: "Refresh" }
   /** From now on the coordinator moves the shards of this host elsewhere, or no longer does. */
   | { readonly _tag: "Drain"; readonly draining: boolean }
-  /** New loads of shards that run here. */
+  /** How the shards here are doing now. */
+  | { readonly _tag: "Reported"; readonly report: HostReport }
+  /** New loads of shards that run here, for the planner. */
   | { readonly _tag: "Measured"; readonly loads: ShardLoads }
   /** Stops every shard at once and lets them go, wherever they end up; starts no other. The last resort of a process that has to end. */
   | { readonly _tag: "Leave" }
@@ -117,6 +120,8 @@ export interface HostState {
   leaving: boolean
   /** Loads that the coordinator has not been told. */
   loads: ShardLoads | undefined
+  /** A report that the coordinator has not been sent. */
+  report: HostReport | undefined
   /** What the newest answer said of the space: see `Leases`. */
   hasOthers: boolean
   isSettled: boolean

@@ -35,6 +35,52 @@ export interface ShardLoads {
   readonly amounts: ReadonlyArray<number>
 }
 
+/** The one key that causes most of a shard's load. */
+export interface HotKey {
+  /** Its first 100 characters. */
+  readonly key: string
+  /** It causes at least this part of the load, from 0.5 to 1. */
+  readonly share: number
+}
+
+/** The load of one shard over the last seconds. */
+export interface ShardUsage {
+  readonly shard: number
+  /** One amount per kind of load. */
+  readonly amounts: ReadonlyArray<number>
+  readonly hotKey?: HotKey
+}
+
+/** The load of one host over the last seconds. */
+export interface HostUsage {
+  /** Shards leave only a `busy` host for their load. On an `idle` one their load plays no part at all. */
+  readonly level: "idle" | "working" | "busy"
+  /** Whether shards may come here for their load. */
+  readonly hasRoom: boolean
+  /** The kinds of load, and the sums over all its shards in that order. */
+  readonly dimensions: ReadonlyArray<string>
+  readonly totals: ReadonlyArray<number>
+  /** Its busiest shards, the busiest first. */
+  readonly shards: ReadonlyArray<ShardUsage>
+}
+
+/** A shard whose work keeps failing. */
+export interface FailingShard {
+  readonly shard: number
+  /** Failures in a row. */
+  readonly failures: number
+  readonly lastError: string
+}
+
+/** How the shards of a host are doing. Each report replaces the one before. */
+export interface HostReport {
+  /** Undefined where shards are placed by count. */
+  readonly usage?: HostUsage
+  readonly failingCount: number
+  /** The first few of the failing shards. */
+  readonly failing: ReadonlyArray<FailingShard>
+}
+
 /** A host asks to keep its shards. Sent every interval, and at once when the coordinator asks or a shard ended. */
 export interface Renewal {
   readonly space: SpaceSettings
@@ -62,6 +108,8 @@ export interface Renewal {
   readonly draining: boolean
   /** Loads measured since the last renewal, or a part of them. */
   readonly loads?: ShardLoads
+  /** Made since the last renewal. */
+  readonly report?: HostReport
 }
 
 /** A state of the table of owners: versions rise with every change and begin anew with every term. */

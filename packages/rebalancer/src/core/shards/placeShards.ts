@@ -1,4 +1,5 @@
 /** Who should own what: the planner decides, from a snapshot of the space. */
+import { keptForLoad } from "../../shards/core/hotShards.ts"
 import type { ExplainedPlan, Plan } from "../planner/plan.ts"
 import type { ClusterSnapshot, SnapshotNode } from "../planner/snapshot.ts"
 import { want } from "./askToRenew.ts"
@@ -35,7 +36,7 @@ export const takeSnapshot = (state: CoordinatorState, space: Space, nowMillis: n
     dimensions,
     nodes,
     shards: { count: settings.shards, copies: 1, replicas, load: loadsForPlan(space.loads) },
-    resting: [...space.moving],
+    resting: [...space.moving, ...keptForLoad(space, nowMillis)],
     pins: state.decisions.pins.filter(
       ({ node, shard, space }) => space === settings.name && shard < settings.shards && hosts.has(node)
     )

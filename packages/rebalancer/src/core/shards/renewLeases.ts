@@ -38,6 +38,8 @@ const writeRenewal = (state: HostState, nowMillis: number): Renewal => {
   const shards = writeShards(state, nowMillis)
   const isLong = shards.owned.length + shards.letGo.length > 0
   const loads = isLong ? undefined : nextLoads(state)
+  const report = isLong ? undefined : state.report
+  if (report !== undefined) state.report = undefined
   const { capacity, run, space } = state.options
   const { draining, heard, leaving, term, termBy } = state
   return {
@@ -51,7 +53,8 @@ const writeRenewal = (state: HostState, nowMillis: number): Renewal => {
     table: state.owners.known,
     capacity,
     draining: draining || leaving,
-    ...(loads === undefined ? {} : { loads })
+    ...(loads === undefined ? {} : { loads }),
+    ...(report === undefined ? {} : { report })
   }
 }
 

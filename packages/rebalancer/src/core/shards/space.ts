@@ -3,7 +3,7 @@ import type { MoveCause, ShardMove } from "../planner/plan.ts"
 import { type ChangeLog, emptyLog, logChange } from "./changeLog.ts"
 import type { PlacementCause } from "./coordinatorState.ts"
 import { emptyListing, type HostListing, noteListed } from "./hostListing.ts"
-import type { Renewal, SpaceSettings } from "./messages.ts"
+import type { HostReport, Renewal, SpaceSettings } from "./messages.ts"
 import { emptyLoads, type SpaceLoads } from "./spaceLoads.ts"
 
 /** One run of a process that has the space. Changed in place. */
@@ -29,6 +29,10 @@ export interface SpaceHost {
   held: number
   /** Shards that it is to get, and why. */
   readonly incoming: Map<number, MoveCause>
+  /** Its newest report; hosts of earlier releases send none. */
+  report?: HostReport
+  /** Since when it has been busy with more than its share of the load. */
+  overloadedSinceMillis?: number | undefined
 }
 
 /** One space. Changed in place; by shard there are arrays, as a space may have a hundred thousand. */

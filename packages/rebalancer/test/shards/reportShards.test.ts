@@ -1,0 +1,64 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { TestClock } from "effect/testing"
+
+import { metricsText } from "../../src/runShards/metricsText.ts"
+import { finish, makeShardsCluster, until } from "../support/shardProcesses.ts"
+
+const nodes = ["a", "b", "c"]
+
+const pass = (seconds: number) =>
+  Effect.forEach(Array.from({ length: seconds * 10 }), () => TestClock.adjust("100 millis"), {
+    discard: true
+  })
+
+describe("what hosts report", () => {
+  it.effect("spreads shards by a load of the user's, whatever that function does for other shards", () =>
+    Effect.gen(function* () {
+      const cluster = yield* makeShardsCluster(nodes)
+      const owners = new Map<number, string>()
+      let hot: ReadonlyArray<number> = []
+      const load = (shard: number) => {
+        if (hot.includes(shard)) return { connections: 500 }
+        if (shard % 3 === 0) throw new Error("not measured")
+        return shard % 3 === 1 ? Number.NaN : { connections: 1 }
+      }
+      for (const self of nodes) {
+        const run = (shard: number) => Effect.sync(() => void owners.set(shard, self))
+        // On the test clock the event loop is always busy.
+        yield* cluster.start(self, { run, load, expect: 3, backpressureCpu: 1 })
+      }
+      yield* until(() => owners.size === 12, "all shards run")
+      hot = [...owners.keys()].filter((shard) => owners.get(shard) === "a").slice(0, 3)
+      yield* pass(75)
+      assert.sameMembers(
+        hot.map((shard) => owners.get(shard)),
+        nodes
+      )
+    })
+  )
+
+  it.effect("shows a shard as failing, with the count and the last error, until it has run for a while", () =>
+    Effect.gen(function* () {
+      const cluster = yield* makeShardsCluster(["a"])
+      let attempts = 0
+      const run = (shard: number) =>
+        shard === 2 && ++attempts <= 3
+          ? Effect.die(new Error(`record ${attempts} cannot be read`))
+          : Effect.never
+      const { directory } = yield* cluster.start("a", { run })
+      yield* until(() => attempts === 3, "three failures")
+      yield* pass(3)
+      const [, [space]] = yield* finish(directory.spaces)
+      assert.strictEqual(space.failing?.count, 1)
+      assert.include(space.failing?.shards[0], { shard: 2, owner: "a", failures: 3 })
+      const [, { sentences }] = yield* finish(directory.explain({ which: { shard: 2 } }))
+      assert.match(sentences.join("\n"), /failing, 3 times in a row.*record 3 cannot be read/)
+      assert.include(metricsText(), 'coterie_shards_failing{space="rooms"} 1')
+      yield* pass(70)
+      const [, [healed]] = yield* finish(directory.spaces)
+      assert.notProperty(healed, "failing")
+      assert.include(metricsText(), 'coterie_shards_failing{space="rooms"} 0')
+    })
+  )
+})
