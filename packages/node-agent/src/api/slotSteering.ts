@@ -2,13 +2,12 @@
 import { Effect } from "effect"
 
 import type { AgentBlocks } from "../AgentBlocks.ts"
-import { drainNotes, undrainNotes } from "../balance/core/drainNotes.ts"
+import { drainNotes, remainingShards, undrainNotes } from "../balance/core/drainNotes.ts"
 import { slotCount } from "../balance/core/keySlot.ts"
 import { serversNamed } from "../balance/core/serverNames.ts"
 import { drainingShards, type Drains, serversToDrain, shardsToDrain } from "../balance/core/shardDrains.ts"
 import { pinTarget } from "../balance/core/slotPins.ts"
-import { ownerOf, primaryIn } from "../balance/core/topology.ts"
-import { drainRefusal } from "../balance/slotHoldings.ts"
+import { ownerOf, primaryIn, type Topology } from "../balance/core/topology.ts"
 import { fewOf } from "../core/listed.ts"
 import { pinOfSlot, slotOfPin } from "../core/store/keptLeaders.ts"
 import { BalanceRefused, EngineUnavailable, NotThere } from "./problems.ts"
@@ -31,14 +30,31 @@ const topologyOf = Effect.fnUntraced(function* ({ balance, membership }: Blocks)
 export const drainOutlook = Effect.fnUntraced(function* (blocks: Blocks, drains: Drains, name: string) {
   const topology = yield* Effect.orElseSucceed(topologyOf(blocks), () => undefined)
   if (topology === undefined) return {}
-  const draining = drainingShards(topology, drains)
-  // A drain that is under way is never refused; its holdings say why it is stuck.
-  const added = shardsToDrain(topology, drains, name).filter(({ id }) => !draining.has(id))
   return {
     servers: serversToDrain(topology, drains, name),
-    refusal: yield* drainRefusal(topology, drains, added),
+    refusal: yield* drainRefusal(blocks, topology, drains, name),
     notes: drainNotes(topology, drains, { name, client: yield* clientOf(blocks) })
   }
+})
+
+/** A drain that is under way is never refused: its data counts twice while it moves, and its holdings say why it is stuck. */
+const drainRefusal = Effect.fnUntraced(function* (
+  { balance }: Blocks,
+  topology: Topology,
+  drains: Drains,
+  name: string
+) {
+  const draining = drainingShards(topology, drains)
+  const added = shardsToDrain(topology, drains, name).filter(
+    ({ id, slots }) => slots > 0 && !draining.has(id)
+  )
+  if (added.length > 0 && remainingShards(topology, drains, added).length === 0)
+    return "no other primary could take the slots; add a primary, or undrain one"
+  // While a primary does not answer, its room is unknown. Each job checks it again.
+  const refusals = yield* Effect.forEach(added, ({ id }) =>
+    Effect.orElseSucceed(balance?.drainRefusal?.(id) ?? Effect.undefined, () => undefined)
+  )
+  return refusals.find((refusal) => refusal !== undefined)
 })
 
 /** What the operator needs to know about the slots after an undrain. */

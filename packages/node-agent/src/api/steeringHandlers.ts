@@ -95,7 +95,14 @@ const orderDrain = Effect.fnUntraced(function* (blocks: Blocks, node: string) {
   const { refusal, servers } = yield* drainOutlook(blocks, yield* drainsAt(blocks), node)
   if (refusal !== undefined)
     return yield* new BalanceRefused({ detail: `${node} cannot be drained: ${refusal}` })
-  return yield* decide(blocks, { _tag: "drain", node, ...(servers === undefined ? {} : { servers }) })
+  const decided = yield* decide(blocks, {
+    _tag: "drain",
+    node,
+    ...(servers === undefined ? {} : { servers })
+  })
+  // The operator may have mended what made this drain fail, and repeats it.
+  yield* blocks.balance?.retry ?? Effect.void
+  return decided
 })
 
 /** Which slots a drain covers may have been decided a moment ago, at another agent. */

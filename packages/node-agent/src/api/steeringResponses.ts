@@ -10,7 +10,9 @@ const Holding = Schema.Struct({
   /** How many slots or shards; absent for what is one, and for slots that cannot be counted now. */
   count: Schema.optional(Schema.Natural),
   /** Why it stays though the node drains, and what to do. */
-  stays: Schema.optional(Schema.String)
+  stays: Schema.optional(Schema.String),
+  /** What keeps it from leaving now, and may pass by itself, such as a fail-over. */
+  waitsFor: Schema.optional(Schema.String)
 })
 /** Work that sits on a node. */
 export type Holding = typeof Holding.Type

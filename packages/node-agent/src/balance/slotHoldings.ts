@@ -3,10 +3,9 @@ import { Effect } from "effect"
 
 import type { AgentBlocks } from "../AgentBlocks.ts"
 import type { Holding } from "../api/steeringResponses.ts"
-import { remainingShards } from "./core/drainNotes.ts"
 import { serverLabel, serversNamed } from "./core/serverNames.ts"
 import { type Drains, recordedServers, shardsDrainedBy, shardsTakenOver } from "./core/shardDrains.ts"
-import type { Shard, Topology } from "./core/topology.ts"
+import type { Shard } from "./core/topology.ts"
 import type { SlotBalance } from "./SlotBalance.ts"
 
 type Blocks = AgentBlocks["Service"]
@@ -36,46 +35,40 @@ export const slotHoldings = Effect.fnUntraced(function* (
     )
   const emptied = shardsDrainedBy(topology, drains, name).filter(({ slots }) => slots > 0)
   const takenOver = shardsTakenOver(topology, drains, name)
+  const stays = `${name} became a primary after it was drained; coterie drain ${name} moves its slots`
   return [
-    ...holding(
-      emptied,
-      emptied.length === 0 ? undefined : yield* whySlotsStay(blocks, balance, drains, name)
-    ),
-    ...holding(
-      takenOver,
-      `${name} became a primary after it was drained; coterie drain ${name} moves its slots`
-    )
+    ...(emptied.length === 0 ? [] : [{ ...holding(emptied), ...(yield* hindrance(blocks, balance)) }]),
+    ...(takenOver.length === 0 ? [] : [{ ...holding(takenOver), stays }])
   ]
 })
 
-/** Why the shards cannot be emptied; undefined when they can. */
-export const drainRefusal = (
-  topology: Topology,
-  drains: Drains,
-  emptied: ReadonlyArray<Shard>
-): Effect.Effect<string | undefined> =>
-  Effect.succeed(
-    emptied.some(({ slots }) => slots > 0) && remainingShards(topology, drains, emptied).length === 0
-      ? "no other primary could take the slots; add a primary, or undrain one"
-      : undefined
-  )
-
-const whySlotsStay = Effect.fnUntraced(function* (
-  { decisions }: Blocks,
-  balance: SlotBalance,
-  _drains: Drains,
-  _name: string
-) {
-  if (decisions === undefined) return "slots only leave a drained node with election.strategy: leased"
-  if (balance.mode !== "act") return "rebalancer.mode is advise: coterie rebalance apply moves them"
-  return yield* Effect.undefined
+/** What keeps drained slots where they are: for good, or for now. */
+const hindrance = Effect.fnUntraced(function* (
+  { decisions, election, membership }: Blocks,
+  balance: SlotBalance
+): Effect.fn.Return<Pick<Holding, "stays" | "waitsFor">> {
+  if (decisions === undefined || election === undefined)
+    return {
+      stays: "slots leave a drained node only if the agents keep decisions; coterie drain says why they don't"
+    }
+  const stuck = yield* balance.stuck ?? Effect.undefined
+  if (stuck !== undefined) return { stays: stuck }
+  if (balance.mode !== "act")
+    return { stays: "rebalancer.mode is advise: coterie rebalance apply moves them" }
+  const { leader } = yield* election.leadership
+  if (leader === undefined)
+    return { waitsFor: "the agents have no leader; coterie status says what to start" }
+  const labels = (yield* membership.members).find(({ id }) => id === leader)?.metadata
+  if (labels?.[serverLabel] === undefined)
+    return {
+      waitsFor: `${leader} leads the agents and names no Valkey server; give it the backend, or upgrade it`
+    }
+  return { waitsFor: yield* balance.trouble }
 })
 
-const holding = (shards: ReadonlyArray<Shard>, stays: string | undefined): ReadonlyArray<Holding> => {
+const holding = (shards: ReadonlyArray<Shard>): Holding => {
   const count = shards.reduce((sum, { slots }) => sum + slots, 0)
-  return count === 0
-    ? []
-    : [{ kind: "slots", name: String(count), count, ...(stays === undefined ? {} : { stays }) }]
+  return { kind: "slots", name: String(count), count }
 }
 
 const unknown = (stays: string): ReadonlyArray<Holding> => [

@@ -1,4 +1,5 @@
 /** Waits until a drained node is empty, and says how far it is. */
+import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect } from "effect"
 
 import type { Holding, NodeDrainReport } from "../api/steeringResponses.ts"
@@ -7,20 +8,32 @@ import { makeProgressLine, toGo } from "./progressLine.ts"
 
 const lookInterval = Duration.millis(500)
 
+/** An obstacle that lasts this long without any progress is unlikely to pass by itself; a fail-over takes less. */
+const patienceMillis = 20_000
+
 /** Looks until the node is empty, or until everything that is left needs a hand. Says what it waits for, and how long. */
 export const awaitEmpty = Effect.fnUntraced(function* <E, R>(look: Effect.Effect<NodeDrainReport, E, R>) {
   const line = makeProgressLine()
+  let blocked = { holds: "", sinceMillis: 0 }
   for (;;) {
     const report = yield* look
     const { draining, etaMs, holds, member } = report
-    if (draining && holds.every(({ stays }) => stays !== undefined)) {
+    const nowMillis = yield* monotonicMillis
+    if (JSON.stringify(holds) !== blocked.holds)
+      blocked = { holds: JSON.stringify(holds), sinceMillis: nowMillis }
+    const isOverdue = nowMillis - blocked.sinceMillis >= patienceMillis
+    if (
+      draining &&
+      holds.every(({ stays, waitsFor }) => stays !== undefined || (isOverdue && waitsFor !== undefined))
+    ) {
       yield* line.end
       return report
     }
+    const obstacle = holds.find(({ waitsFor }) => waitsFor !== undefined)?.waitsFor
     yield* line.show(
       holds.length === 0
         ? `waiting for ${member} to hear of it`
-        : `waiting for ${describeHoldings(holds)} to leave ${member}${toGo(etaMs)}`
+        : `waiting for ${describeHoldings(holds)} to leave ${member}${obstacle === undefined ? toGo(etaMs) : `: ${obstacle}`}`
     )
     yield* Effect.sleep(lookInterval)
   }

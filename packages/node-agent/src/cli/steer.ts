@@ -60,7 +60,7 @@ export const drainNode = Effect.fnUntraced(function* ({ dryRun, node, wait }: Dr
   if (wait && report.holds.length > 0)
     return yield* new CliFailure({
       code: exitCode.underWay,
-      detail: `${describeHoldings(report.holds)} will not leave ${id} by itself: ${reasonsIn(report.holds).join("; ")}`
+      detail: `${describeHoldings(report.holds)} cannot leave ${id}: ${reasonsIn(report.holds).join("; ")}`
     })
 })
 
@@ -120,5 +120,5 @@ const describePause = ({ pausedUntil }: SteeringReport): string =>
   `nothing moves by itself until ${pausedUntil}; drains go on`
 
 const reasonsIn = (holds: ReadonlyArray<Holding>): ReadonlyArray<string> => [
-  ...new Set(holds.flatMap(({ stays }) => stays ?? []))
+  ...new Set(holds.flatMap(({ stays, waitsFor }) => stays ?? waitsFor ?? []))
 ]
