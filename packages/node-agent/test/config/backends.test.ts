@@ -16,6 +16,10 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
     "backends: [{ name: a, kind: redis }]",
     ['$:2:29  backends.0.kind: expected one of rqlite, etcd, nats, valkey, got "redis"']
   ],
+  "a reserve without its percent sign": [
+    "rebalancer: { memoryReserve: 20 }",
+    ['$:2:30  rebalancer.memoryReserve: expected a percentage from 0% to 90%, such as 10%, got "20"']
+  ],
   "an engine of no kind": [
     "backends: [{ name: a }]",
     ["$:2:12  backends.0.kind: is required: one of rqlite, etcd, nats, valkey"]
@@ -193,6 +197,13 @@ describe("engines and locality with a mistake", () => {
 })
 
 describe("a Valkey Cluster", () => {
+  it.effect("takes its reserve and its limit for the processor as percentages or as parts", () =>
+    Effect.gen(function* () {
+      const { config } = yield* load("cluster: prod\nrebalancer: { memoryReserve: 25%, backpressureCpu: 0.5 }\n", {})
+      assert.deepInclude(config.rebalancer, { memoryReserve: 0.25, backpressureCpu: 0.5 })
+    })
+  )
+
   it.effect("needs its address only, and may have a password without a user", () =>
     Effect.gen(function* () {
       const { config } = yield* load(

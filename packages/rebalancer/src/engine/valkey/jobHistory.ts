@@ -1,5 +1,5 @@
-import { routeOf } from "./core/cutJobs.ts"
 /** What a mover remembers of its jobs: how large they may be, which keep failing, and what an operator should know. */
+import { routeOf } from "./core/cutJobs.ts"
 import { growthRatio, firstTrust, nextTrust, type Trust } from "./core/jobBytes.ts"
 import { type Experience, type Inspection, type JobRules } from "./core/jobLimits.ts"
 import type { PlacedJob } from "./core/nextStep.ts"

@@ -1,0 +1,69 @@
+/** One agent with `mode: act` beside a real Valkey Cluster in which slots must not or cannot move. */
+import { requireEngine, startValkeyCluster, type ValkeyCluster } from "@coterie/tools-engines"
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+
+import { agentConfig, eventually, run, startAgent } from "./AgentProcess.ts"
+
+const { available } = requireEngine("valkey", "slots that do not move")
+
+const startBeside = Effect.fn(function* ({ primaries }: ValkeyCluster) {
+  const [address = ""] = primaries.map(({ ports }) => `127.0.0.1:${ports["client"]}`)
+  const more = `backend: { kind: valkey, url: "valkey://${address}" }\nrebalancer: { mode: act, interval: 1h }\n`
+  const agent = yield* Effect.promise(() => startAgent(agentConfig("n1", more)))
+  const coterie = (...args: ReadonlyArray<string>) => run([...args, "--endpoint", agent.url])
+  const until = (path: string, satisfies: (text: string) => boolean) =>
+    Effect.promise(() => eventually(() => agent.text(path), satisfies))
+  yield* until("/v1/status", (text) => text.includes('"status":"ok"'))
+  return { address, agent, coterie, until }
+})
+
+describe.skipIf(!available)("an agent that moves slots", () => {
+  it.live("names a slot that another tool left open, long before its next plan, until it is closed", () =>
+    Effect.gen(function* () {
+      const servers = yield* startValkeyCluster()
+      const [a, b] = [0, 1].map((index) => servers.primaries[index] ?? assert.fail("no primary"))
+      const { address, until } = yield* startBeside(servers)
+      const target = String(yield* servers.command(b, "CLUSTER", "MYID"))
+      yield* servers.command(a, "CLUSTER", "SETSLOT", "7", "MIGRATING", target)
+      const status = yield* until("/v1/status", (text) => text.includes('"status":"degraded"'))
+      assert.include(status, `valkey-cli --cluster fix ${address}`)
+      yield* servers.command(a, "CLUSTER", "SETSLOT", "7", "STABLE")
+      yield* until("/v1/status", (text) => text.includes('"status":"ok"'))
+    }).pipe(Effect.scoped)
+  )
+
+  it.live("starts no further job after an undrain, and warns of nothing", () =>
+    Effect.gen(function* () {
+      const servers = yield* startValkeyCluster()
+      const source = servers.primaries[0] ?? assert.fail("no primary")
+      yield* servers.command(source, "EVAL", "for i=1,3000 do redis.pcall('set','k'..i,1) end", "0")
+      yield* servers.command(source, "CONFIG", "SET", "rdb-key-save-delay", "20000")
+      const { address, agent, coterie, until } = yield* startBeside(servers)
+      const jobs = Effect.map(servers.command(source, "CLUSTER", "GETSLOTMIGRATIONS"), (list) => (list as Array<unknown>).length)
+      assert.strictEqual((yield* Effect.promise(() => coterie("drain", address))).code, 0)
+      yield* until("/metrics", (text) => text.includes('step="copy"'))
+      assert.strictEqual((yield* Effect.promise(() => coterie("undrain", address))).code, 0)
+      const begun = yield* jobs
+      yield* until("/metrics", (text) => text.includes('outcome="withdrawn"'))
+      assert.strictEqual(yield* jobs, begun)
+      assert.notInclude(agent.stderr(), "not carried out")
+    }).pipe(Effect.scoped)
+  )
+
+  it.live("warns once for each failed job, not for each slot", () =>
+    Effect.gen(function* () {
+      const servers = yield* startValkeyCluster({
+        extraConfiguration: () => "primaryuser repl\nprimaryauth pw\nuser repl on >pw +psync +replconf +ping"
+      })
+      const { address, agent, coterie } = yield* startBeside(servers)
+      const { code, stderr, stdout } = yield* Effect.promise(() => coterie("drain", address, "--wait"))
+      assert.strictEqual(code, 6)
+      assert.include(stdout + stderr, "+cluster|syncslots")
+      const warnings = agent.stderr().split("\n").filter((line) => line.includes('"level":"warn"'))
+      // Four tries for each of two targets.
+      assert.lengthOf(warnings.filter((line) => line.includes("migration.failed")), 8)
+      assert.isBelow(warnings.length, 16)
+    }).pipe(Effect.scoped)
+  )
+})
