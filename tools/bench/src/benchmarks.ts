@@ -1,4 +1,5 @@
 /** The benchmarks by name. */
+import { callsBenchmark, callsTables } from "./callsBenchmark.ts"
 import { electionBenchmark } from "./electionBenchmark.ts"
 import { failoverBenchmark, failoverTable } from "./failoverBenchmark.ts"
 import { idleBenchmark, idleTable } from "./idleBenchmark.ts"
@@ -46,6 +47,10 @@ const say = (line: string): void => console.error(line)
 
 /** Every benchmark by its name on the command line. */
 export const benchmarks: Readonly<Record<string, Benchmark>> = {
+  calls: async ({ full, rounds = full ? 7 : 3, scenarios, seconds = 2 }) => {
+    const { broken, ...data } = await callsBenchmark({ rounds, scenarios, seconds })
+    return { tables: callsTables({ ...data, broken }), data, broken }
+  },
   election: async ({ full, idle, rounds = full ? 100 : 20, seconds = full ? 120 : 30 }) => {
     const steps = idle ? [] : electionBenchmark()
     const atRest = await idleBenchmark(seconds, say)

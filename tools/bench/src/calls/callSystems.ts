@@ -1,0 +1,13 @@
+/** What calls are compared with. */
+
+/** The systems by the names that tables give them. Each process loads only its own. */
+export const callSystems = {
+  "Coterie, sealed": () => import("./systems/coterie.ts"),
+  "`node:http` with keep-alive": () => import("./systems/http.ts"),
+  "`effect/rpc` over a socket": () => import("./systems/effectRpc.ts"),
+  "Effect Cluster": () => import("./systems/effectCluster.ts"),
+  "bare socket": () => import("./systems/socket.ts")
+}
+
+/** The name of a system. */
+export type SystemName = keyof typeof callSystems

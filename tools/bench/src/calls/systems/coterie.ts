@@ -1,0 +1,31 @@
+/** `runShards` with its defaults, which seal a new cluster. One process owns all shards, and the other only calls. */
+import { join } from "node:path"
+
+import { runShards } from "@coterie/rebalancer/runShards"
+
+import { type Answer, type CallSystem, handle, type Place, type Question } from "../CallSystem.ts"
+
+const optionsAt = ({ folder }: Place) => ({
+  name: "bench",
+  shards: 64,
+  store: `sqlite:${join(folder, "shards.db")}`
+})
+
+/** Coterie. */
+export const system: CallSystem = {
+  serve: async (place, onLost) => {
+    const shards = await runShards<Question, Answer>({
+      ...optionsAt(place),
+      run: (_, { answer, signal }) => {
+        signal.addEventListener("abort", onLost)
+        answer(({ question }) => handle(question))
+      }
+    })
+    await shards.ready()
+  },
+  connect: async (place) => {
+    const shards = await runShards<Question, Answer>(optionsAt(place))
+    await shards.ready()
+    return (question) => shards.call(question.account, question)
+  }
+}
