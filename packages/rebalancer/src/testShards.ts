@@ -4,8 +4,8 @@
  * Work, calls, values, limits and outcomes are those of `runShards`. Only the placement is simpler: shards are spread evenly, at once.
  */
 import { NodeId } from "@coterie/membership"
-import { timeProblem, withDefault } from "@coterie/membership/options"
-import { type Array as Arr, Effect, Schema } from "effect"
+import { OptionInvalid, timeProblem, withDefault } from "@coterie/membership/options"
+import { type Array as Arr, Effect, Predicate, Schema } from "effect"
 
 import { checkProgramOptions, type ProgramOptions } from "./calls/programOptions.ts"
 import { type OwnedShard, promiseShard } from "./calls/promiseApi.ts"
@@ -64,6 +64,8 @@ export const testShards = async <
   input: TestShardsOptions<Question, Answer, Asked>
 ): Promise<TestShards<Asked, Answer, Failure>> => {
   const options = checkProgramOptions("testShards", Options, input)
+  if (!Predicate.isFunction(input.run))
+    throw new OptionInvalid({ of: "testShards", option: "run", detail: "run must be a function" })
   const cluster = makeMemoryCluster(options)
   const run: RunEffect = (effect) => Effect.runPromise(Effect.provide(effect, layerLogger(input.logger)))
   const start = (self: string) =>

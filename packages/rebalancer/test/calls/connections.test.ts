@@ -1,0 +1,103 @@
+/** The two ends of a connection, over streams in memory. */
+import { duplexPair, PassThrough } from "node:stream"
+import { setImmediate as nextTurn } from "node:timers/promises"
+
+import { Clock, Context } from "effect"
+import { expect, it, onTestFinished, vi } from "vitest"
+
+import type { Attempt, Reply, Send } from "../../src/calls/Attempt.ts"
+import { makeFramedStream } from "../../src/calls/framedStream.ts"
+import { addFrame, type Frame, writeBatch } from "../../src/calls/frames.ts"
+import { serveConnection } from "../../src/calls/inboundConnection.ts"
+import { makeOutboundConnection } from "../../src/calls/outboundConnection.ts"
+
+const clock = Context.get(Context.empty(), Clock.Clock)
+const timing = { clock, silenceMillis: 60_000 }
+const attempt: Attempt = { name: "rooms", shard: 1, key: "é", from: "a", question: "1", waitMillis: 5 }
+
+const connect = (deliver: Send, admits: (attempt: Attempt) => boolean = () => true) => {
+  const [near, far] = duplexPair()
+  const inbound = serveConnection(far, { clock, deliver, admits, onClose() {} })
+  const outbound = makeOutboundConnection(timing)
+  outbound.open(near)
+  onTestFinished(() => {
+    inbound.destroy()
+    outbound.destroy()
+  })
+  const call = (changes: Partial<Attempt> = {}) =>
+    new Promise<Reply>((resolve) => outbound.send({ ...attempt, ...changes }, resolve))
+  return { inbound, outbound, call, near }
+}
+
+const readAll = async (chunks: ReadonlyArray<Uint8Array>) => {
+  const stream = new PassThrough()
+  const frames: Array<Frame> = []
+  const detail = await new Promise((onClose) => {
+    makeFramedStream(stream, timing, { onFrame: (frame) => frames.push(frame), onDrain() {}, onClose })
+    for (const chunk of chunks) stream.push(chunk)
+    stream.push(null)
+  })
+  return { frames, detail }
+}
+
+it("frames are read wherever their bytes are cut", async () => {
+  const frames: Array<Frame> = [
+    { _tag: "Call", id: 2 ** 40, attempt },
+    { _tag: "Ping" },
+    { _tag: "Reply", id: 1, reply: { _tag: "Answered", value: Buffer.from([1, 2]) } },
+    { _tag: "Reply", id: 2, reply: { _tag: "Retry", code: "starting", detail: "🙂" } }
+  ]
+  const batch = { parts: [], bytesMax: 0 }
+  for (const frame of frames) addFrame(batch, frame)
+  const bytes = writeBatch(batch)
+  for (let cut = 1; cut < bytes.length; cut++)
+    expect((await readAll([bytes.subarray(0, cut), bytes.subarray(cut)])).frames).toEqual(frames)
+})
+
+it.each([Buffer.alloc(9, 0xff), Buffer.alloc(9)])(
+  "bytes that are no frame close the connection (%#)",
+  async (bytes) => {
+    expect((await readAll([bytes])).detail).toContain("unreadable frame")
+  }
+)
+
+it("after an owner's goodbye, a call that had started is unknown and one that had not may be repeated", async () => {
+  const deliver = vi.fn<Send>(() => () => false)
+  const { call, inbound } = connect(deliver)
+  const started = call()
+  await vi.waitFor(() => expect(deliver).toHaveBeenCalled())
+  const underWay = call()
+  inbound.sayGoodbye()
+  expect(await started).toMatchObject({ _tag: "Unknown" })
+  expect(await underWay).toMatchObject({ _tag: "Retry" })
+  expect(deliver).toHaveBeenCalledOnce()
+})
+
+it("a connection that is no longer trusted takes no more calls, and still brings earlier answers", async () => {
+  const replies: Array<(reply: Reply) => void> = []
+  const deliver: Send = (_, onReply) => {
+    replies.push(onReply)
+    return () => false
+  }
+  const { call, outbound } = connect(deliver, ({ key }) => key === "earlier")
+  const earlier = call({ key: "earlier" })
+  expect(await call()).toMatchObject({ _tag: "Retry" })
+  expect(outbound.isUsable()).toBe(false)
+  await vi.waitFor(() => expect(replies).toHaveLength(1))
+  replies[0]({ _tag: "Answered", value: "2" })
+  expect(await earlier).toEqual({ _tag: "Answered", value: "2" })
+})
+
+it("an owner makes no further answers for a caller that does not read", async () => {
+  const deliver = vi.fn<Send>((_, onReply) => {
+    onReply({ _tag: "Answered", value: new Uint8Array(1024 * 1024) })
+    return () => false
+  })
+  const { call, near } = connect(deliver)
+  near.pause()
+  const calls = Array.from({ length: 30 }, () => call())
+  for (let turn = 0; turn < 100; turn++) await nextTurn()
+  expect(deliver.mock.calls.length).toBeLessThan(5)
+  near.resume()
+  expect(await Promise.all(calls)).toHaveLength(30)
+})
