@@ -26,15 +26,20 @@ export const takeTerms = Effect.fnUntraced(function* (
   const lead = Effect.gen(function* () {
     const lease = yield* LeaderLease
     const wonAtMillis = yield* nowMillis
-    for (let { overlap } = lease; ; overlap = election.failOver) {
+    let { overlap = Duration.zero } = lease
+    // A new store has no lease either.
+    if (highest > 0 && Duration.isPositive(overlap)) yield* Effect.logWarning(forgotten, { highest })
+    for (;;) {
       const term = yield* drawTerm(lease, highest)
       highest = term
       const hasPredecessor = !(term === 1 && election.survivesRestarts === true)
-      const leftMillis = wonAtMillis + Duration.toMillis(overlap ?? 0) - (yield* nowMillis)
+      const leftMillis = wonAtMillis + Duration.toMillis(overlap) - (yield* nowMillis)
       if (hasPredecessor && leftMillis > 0) yield* Effect.sleep(leftMillis)
       highest = yield* Effect.scoped(coordinate({ term, lease, hasPredecessor }))
+      // A host that outranks a leader who has been replaced is no news.
       yield* lease.check
-      yield* Effect.logWarning(forgotten, { term, highest })
+      yield* Effect.logWarning(forgotten, { highest })
+      overlap = election.failOver ?? Duration.zero
     }
   })
   return yield* Effect.retry(election.whileLeader(lead), { while: isLost })

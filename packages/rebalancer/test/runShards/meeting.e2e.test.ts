@@ -35,17 +35,16 @@ const peersOf = async () => {
   return Object.fromEntries(["a", "b", "c"].map((id, index) => [id, `http://127.0.0.1:${ports[index]}`]))
 }
 
-const leaders = "SELECT 1 FROM coterie_lease WHERE name = 'rooms#leaders'"
 const secretRow = "SELECT holder FROM coterie_lease WHERE name = '#secret'"
 
 describe("a store that forgets", () => {
   it("gets its secret back, and tokens go on rising", async () => {
-    const { runs, sql, start } = hostsHere()
+    const { runs, sql, start, warnings } = hostsHere()
     const [a] = [await start("a"), await start("b")]
     await until(() => runs("a") === 2 && runs("b") === 2)
     const secret = sql(secretRow)
     sql("DELETE FROM coterie_lease")
-    await until(() => sql(leaders).length > 0)
+    await until(() => warnings.some((warning) => warning.includes("was forgotten")))
     await a.stop()
     await until(() => runs("b") === 4)
     assert.lengthOf(secret, 1)
@@ -110,16 +109,21 @@ describe("sealing", () => {
     assert.isFalse(await admitsStranger(again))
   })
 
-  it("among peers gives no shard to a process with another secret, until it is restarted with the right one", async () => {
+  it("seals peers by the steps of upgrading.md, and keeps a peer without the secret out meanwhile", async () => {
     const { runs, start } = hostsHere()
-    const options = { peers: await peersOf(), secret: "a secret of the right length" }
-    const [a] = [await start("a", options), await start("b", options)]
-    const unsealed = await start("c", { peers: options.peers, lease: "1 second" })
+    const peers = await peersOf()
+    const sealed = { peers, secret: "a secret of the right length" }
+    const [a, b, c] = await Promise.all(["a", "b", "c"].map((self) => start(self, { peers })))
     await a.ready()
-    assert.isUndefined(unsealed.ownerOf("key"))
+    await a.stop()
+    const first = await start("a", sealed)
+    await b.stop()
+    await start("b", sealed)
+    await first.ready()
+    assert.strictEqual(runs("a") + runs("b"), 4)
     assert.strictEqual(runs("c"), 0)
-    await unsealed.stop()
-    await start("c", options)
+    await c.stop()
+    await start("c", sealed)
     await until(() => runs("c") > 0)
   })
 })

@@ -1,10 +1,10 @@
-import { relieveHosts } from "../../shards/core/hotShards.ts"
 /**
  * The coordinator: the elected leader, which alone says who runs which shard, for every space of the cluster.
  *
  * One event and the time go in, effects come out; the state is changed in place. A shell calls `Tick` at `coordinatorDeadlineMillis` and does
  * what the effects say; it decides nothing.
  */
+import { relieveHosts } from "../../shards/core/hotShards.ts"
 import { answerRenewal } from "./answerRenewal.ts"
 import { askWanted, want } from "./askToRenew.ts"
 import type {
