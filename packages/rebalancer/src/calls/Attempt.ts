@@ -18,6 +18,8 @@ export interface Attempt {
   readonly question: Encoded
   /** How long the owner may wait for the shard's work to offer a handler, in ms. */
   readonly waitMillis: number
+  /** How long the caller waits for the reply, in ms. Known only in the caller's process. */
+  readonly timeoutMillis?: number
 }
 
 /** Why there is no answer. */

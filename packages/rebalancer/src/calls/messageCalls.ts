@@ -16,8 +16,9 @@ const callsPerPeerMax = 32
 const questionBytesMax = 65_536
 const replyBytesMax = 1_048_576
 
-/** Callers withdraw calls themselves; `PeerCalls` only needs some limit. */
-const timeout = Duration.days(1)
+/** SWIM cannot withdraw a message, so the owner works on one until its timeout. That ends just after the caller's own, and after a day at most. */
+const timeoutOf = ({ timeoutMillis = Infinity }: Attempt): Duration.Duration =>
+  Duration.min(Duration.millis(Math.ceil(timeoutMillis) + 100), Duration.days(1))
 
 /** Takes calls for these shards until the scope closes, and returns how to reach an owner. */
 export const useMessageCalls = Effect.fnUntraced(function* (name: string, deliver: Send) {
@@ -56,10 +57,19 @@ const makeSendTo = Effect.fnUntraced(function* (calls: PeerCalls["Service"]) {
   const run = yield* FiberSet.makeRuntime()
 
   const ask = (owner: NodeId, attempt: Attempt, payload: Schema.Json): Effect.Effect<Reply> =>
-    Effect.match(calls.call(owner, { name: callName, payload, timeout, replyBytesMax, isSlow: true }), {
-      onSuccess: (response) => readResponse(response, attempt),
-      onFailure: replyOf
-    })
+    Effect.match(
+      calls.call(owner, {
+        name: callName,
+        payload,
+        timeout: timeoutOf(attempt),
+        replyBytesMax,
+        isSlow: true
+      }),
+      {
+        onSuccess: (response) => readResponse(response, attempt),
+        onFailure: replyOf
+      }
+    )
 
   return (owner: NodeId): Send =>
     (attempt, onReply) => {

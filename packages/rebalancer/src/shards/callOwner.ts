@@ -39,8 +39,6 @@ export interface Caller {
   readonly quietFor: (duration: Duration.Input) => Effect.Effect<void>
   /** Refuses further calls, and returns when the open ones have ended. */
   readonly finish: Effect.Effect<void>
-  /** Refuses further calls, and ends the open ones at once. */
-  readonly stop: () => void
 }
 
 /** Without a timeout, a call waits this long for an owner, and as long again for the answer. */
@@ -64,7 +62,7 @@ const callsMade = Metric.counter("shards_calls_total", {
   incremental: true
 })
 
-/** A caller that stops with the scope. */
+/** A caller. When the scope closes, it ends the open calls at once. */
 export const makeCaller = Effect.fnUntraced(function* (route: Route) {
   const context = yield* Effect.context()
   const counter = (outcome: string) => Metric.withAttributes(callsMade, { name: route.name, outcome })
@@ -115,8 +113,7 @@ export const makeCaller = Effect.fnUntraced(function* (route: Route) {
     finish: Effect.suspend(() => {
       calls.isStopped = true
       return calls.isIdle.await
-    }),
-    stop
+    })
   } satisfies Caller
 })
 
@@ -244,10 +241,11 @@ const millisOf = (time: Duration.Input): number =>
 const attempt = (calls: Calls, call: Call, nowMillis: number): void => {
   const { name, self, send } = calls.route
   const { key, question, shard } = call
-  const waitMillis = Math.floor(Math.min(call.lastAttemptMillis - nowMillis, waitMillisMax))
-  call.alarm.set(call.timeoutMillis === undefined ? nowMillis + defaultMillis : call.deadlineMillis)
+  const waitMillis = Math.floor(Math.max(0, Math.min(call.lastAttemptMillis - nowMillis, waitMillisMax)))
+  const timeoutMillis = call.timeoutMillis === undefined ? defaultMillis : call.deadlineMillis - nowMillis
+  call.alarm.set(nowMillis + timeoutMillis)
   let hasReply = false as boolean
-  const withdraw = send({ name, shard, key, from: self, question, waitMillis }, (reply) => {
+  const withdraw = send({ name, shard, key, from: self, question, waitMillis, timeoutMillis }, (reply) => {
     hasReply = true
     if (!calls.open.has(call)) return
     call.withdraw = undefined

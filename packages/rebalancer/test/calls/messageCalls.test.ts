@@ -7,6 +7,7 @@ import { Context, Effect, Layer, type Schema } from "effect"
 import { refuse, type Reply, type Send } from "../../src/calls/Attempt.ts"
 import { useMessageCalls } from "../../src/calls/messageCalls.ts"
 import { encodeThrown, encodeValue } from "../../src/calls/values.ts"
+import { until } from "../support/shardProcesses.ts"
 
 const name = "shards.question"
 
@@ -61,6 +62,17 @@ describe("an owner of an earlier release", () => {
     })
   )
 })
+
+it.effect("a message does not outlast its call by much, because it holds a place that renewals need", () =>
+  Effect.gen(function* () {
+    const { earlier, send } = yield* startPair(() => () => true)
+    yield* earlier.answer(name, () => Effect.never)
+    const replies: Array<Reply> = []
+    const attempt = { name: "rooms", shard: 0, key: "k", from: "new", question: "1", waitMillis: 0 }
+    send({ ...attempt, timeoutMillis: 1000 }, (reply) => replies.push(reply))
+    assert.isBelow(yield* until(() => replies.length > 0, "the message to time out"), 1200)
+  })
+)
 
 describe("a caller of an earlier release", () => {
   it.effect.each([
