@@ -1,0 +1,109 @@
+/** What a trial of shards records. The checker reads nothing else. */
+
+/** What a call asks its handler to do. A `lateWrite` waits first, so that faults catch it between the call and the write. */
+export type CallKind = "read" | "write" | "lateWrite" | "throw" | "hang" | "unsendable"
+
+/** The four outcomes of a call. */
+export type Outcome = "answered" | "failed" | "notRun" | "unknown"
+
+/** A method of `runShards` other than a call. */
+export type Method = "ready" | "drain" | "stop"
+
+/** What a process records. A promise's `limitMillis` is the time within which it must settle; without one it must settle before the exit. */
+export type ProcessReport =
+  | {
+      readonly _tag: "Called"
+      readonly id: string
+      readonly kind: CallKind
+      readonly limitMillis: number
+    }
+  | {
+      readonly _tag: "Returned"
+      readonly id: string
+      readonly outcome: Outcome
+      /** Why the call failed, for the reader of a violation. */
+      readonly detail?: string
+      /** Whether the answer or the error is exactly what the handler gave for this call. */
+      readonly isIntact?: boolean
+    }
+  | { readonly _tag: "Invoked"; readonly id: string; readonly method: Method; readonly limitMillis?: number }
+  | { readonly _tag: "Settled"; readonly id: string }
+  | ({ readonly _tag: "Started" } & Ownership)
+  | ({ readonly _tag: "Handled"; readonly id: string } & Ownership)
+  | { readonly _tag: "Ended"; readonly shard: number; readonly token: number }
+  /** The database refused a write for its token. */
+  | { readonly _tag: "Refused"; readonly id: string }
+  | { readonly _tag: "Coordinating"; readonly isCoordinator: boolean }
+  /** The process is ending by itself: nothing is left that could settle a promise. */
+  | { readonly _tag: "Exiting" }
+
+/** A shard as its work sees it. */
+export interface Ownership {
+  readonly shard: number
+  readonly token: number
+  /** Whether `check()` passed. It is called after the event's time is read, so the process owned the shard at that time or later. */
+  readonly isOwner: boolean
+}
+
+/** A report with its origin. */
+export type ProcessEvent = ProcessReport & {
+  /** One run of one host: `b2` is the second process named `b`. */
+  readonly process: string
+  /** Milliseconds on the machine's monotonic clock, which all processes share. */
+  readonly at: number
+  /** Milliseconds for which the process's timers have been firing. Time spent stopped, blocked or starved does not count. */
+  readonly awakeMillis: number
+}
+
+/** What the trial itself records. */
+export type TrialReport =
+  | { readonly _tag: "Fault"; readonly description: string }
+  /** No fault is active: these processes must get every shard running. */
+  | { readonly _tag: "Calm"; readonly processes: ReadonlyArray<string> }
+  /** A burst of calls is sent while all is well; their ids begin with `prefix`. */
+  | { readonly _tag: "CalmBurst"; readonly prefix: string }
+  /** A process ended without being told to, or did not end when it was told to. */
+  | { readonly _tag: "BadExit"; readonly process: string; readonly detail: string }
+
+/** Anything that happened. */
+export type HistoryEvent = ProcessEvent | (TrialReport & { readonly at: number })
+
+/** The events of one kind. */
+export type EventOf<Tag extends HistoryEvent["_tag"]> = Extract<HistoryEvent, { readonly _tag: Tag }>
+
+/** One run of the trial. */
+export interface History {
+  readonly shards: number
+  /** In the order of `at`. */
+  readonly events: ReadonlyArray<HistoryEvent>
+  /** The calls whose writes the database holds at the end. */
+  readonly stored: ReadonlySet<string>
+}
+
+/** Selects the events of one kind. */
+export const eventsOf = <Tag extends HistoryEvent["_tag"]>(
+  events: ReadonlyArray<HistoryEvent>,
+  tag: Tag
+): ReadonlyArray<EventOf<Tag>> => events.filter((event): event is EventOf<Tag> => event._tag === tag)
+
+/** A call with everything that became of it. */
+export interface Call {
+  readonly called: EventOf<"Called">
+  readonly handled: ReadonlyArray<EventOf<"Handled">>
+  readonly returned: EventOf<"Returned"> | undefined
+}
+
+/** Joins the events of each call. */
+export const callsOf = (events: ReadonlyArray<HistoryEvent>): ReadonlyArray<Call> => {
+  const handled = Map.groupBy(eventsOf(events, "Handled"), ({ id }) => id)
+  const returned = new Map(eventsOf(events, "Returned").map((event) => [event.id, event]))
+  return eventsOf(events, "Called").map((called) => ({
+    called,
+    handled: handled.get(called.id) ?? [],
+    returned: returned.get(called.id)
+  }))
+}
+
+/** Whether the caller was told that its write is stored. */
+export const isAcknowledgedWrite = ({ called, returned }: Call): boolean =>
+  (called.kind === "write" || called.kind === "lateWrite") && returned?.outcome === "answered"

@@ -1,0 +1,98 @@
+/** One run of the trial: a cluster goes through the faults of a seed, and the checker reads its history. */
+import { mkdtempSync, rmSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { join } from "node:path"
+
+import { Effect } from "effect"
+
+import { checkHistory } from "./core/checkHistory.ts"
+import { type Coverage, coverageOf, gapsIn } from "./core/coverage.ts"
+import { eventsOf, type History } from "./core/History.ts"
+import { backUpLeases, injectFault } from "./injectFault.ts"
+import { readLedger } from "./ledger.ts"
+import { planFaults } from "./planFaults.ts"
+import { now, shardOptions } from "./protocol.ts"
+import {
+  allHosts,
+  type Cluster,
+  type ClusterOptions,
+  recover,
+  startCluster,
+  waitFor
+} from "./startCluster.ts"
+
+/** What to run. */
+export interface ShardsTrialOptions extends ClusterOptions {
+  /** Seconds after the recovery from the last fault at which every shard must still be running. Default 0. */
+  readonly calmSeconds?: number
+}
+
+/** How a run went. */
+export interface ShardsTrialResult {
+  readonly coverage: Coverage
+  readonly seconds: number
+  /** Empty when the run passed. Otherwise its faults and violations in order, and the folder with its histories and logs. */
+  readonly failure: ReadonlyArray<string>
+}
+
+/** Runs the trial. Fails only when the machine cannot: PostgreSQL or network namespaces are missing. */
+export const runShardsTrial = Effect.fnUntraced(function* (options: ShardsTrialOptions) {
+  const { place, seed } = options
+  const startedAt = now()
+  const folder = mkdtempSync(join(tmpdir(), `coterie-trial-shards-${seed}-${place}-`))
+  const cluster = yield* startCluster(options, folder)
+  const stuck = yield* goThroughFaults(cluster, options).pipe(
+    Effect.as([]),
+    Effect.catchTag("Stuck", ({ message }) => Effect.succeed([`STUCK: ${message}`]))
+  )
+  // All at once: the last process has nobody to hand over to.
+  yield* Effect.promise(() => Promise.all(allHosts.map((host) => cluster.hosts.terminate(host))))
+  const stored = new Set((yield* cluster.postgres.query(readLedger)).split("\n"))
+  const history = { shards: shardOptions.shards, events: cluster.hosts.events(), stored }
+  const coverage = coverageOf(history)
+  const violations = describeViolations(history)
+  const gaps = gapsIn(coverage).map((gap) => `TOO LITTLE HAPPENED: ${gap}`)
+  const hasPassed = violations.length + stuck.length + gaps.length === 0
+  if (hasPassed) rmSync(folder, { recursive: true })
+  const faults = eventsOf(history.events, "Fault").map(({ at, description }) => ({ at, text: description }))
+  const timeline = [...faults, ...violations]
+    .toSorted((left, right) => left.at - right.at)
+    .map(({ at, text }) => `${at.toFixed(0)} ${text}`)
+  const failure = hasPassed ? [] : [...timeline, ...stuck, ...gaps, `histories and logs: ${folder}`]
+  return { coverage, seconds: (now() - startedAt) / 1000, failure } satisfies ShardsTrialResult
+}, Effect.scoped)
+
+const goThroughFaults = Effect.fnUntraced(function* (
+  cluster: Cluster,
+  { calmSeconds = 0, place, seed }: ShardsTrialOptions
+) {
+  yield* recover(cluster)
+  yield* backUpLeases(cluster)
+  for (const fault of planFaults(seed, place)) {
+    if (fault.awaitsRecovery) yield* recover(cluster)
+    yield* injectFault(cluster, fault)
+  }
+  yield* recover(cluster)
+  yield* Effect.sleep(calmSeconds * 1000)
+  yield* sendCalmBurst(cluster)
+  yield* recover(cluster)
+})
+
+const sendCalmBurst = ({ hosts }: Cluster) => {
+  const [prefix, count] = ["calm", 1000]
+  hosts.record({ _tag: "CalmBurst", prefix })
+  hosts.send(0, { _tag: "Burst", prefix, count, kinds: ["read"], timeoutMillis: 20_000 })
+  return waitFor(() => {
+    const open = count - eventsOf(hosts.events(), "Returned").filter(({ id }) => id.startsWith(prefix)).length
+    return open === 0 ? undefined : `${open} calls of a burst are open`
+  })
+}
+
+/** The first violation of each rule, with the number of the others. */
+const describeViolations = (history: History) =>
+  [...Map.groupBy(checkHistory(history), ({ rule }) => rule).values()].flatMap((found) =>
+    found.slice(0, 1).map(({ at, detail, rule }) => ({
+      at,
+      text: `VIOLATION ${rule} (${found.length} in all): ${detail}`
+    }))
+  )

@@ -1,0 +1,99 @@
+/** The machinery of one run: three hosts in network namespaces, and a PostgreSQL server. */
+import { randomBytes } from "node:crypto"
+import { join } from "node:path"
+
+import { shardOfKey } from "@coterie/rebalancer/core/shardOfKey"
+import { pollUntil, PollTimeout, type Postgres, startPostgres } from "@coterie/tools-engines"
+import { startWan, type Wan } from "@coterie/tools-wan"
+import { Effect, Schema } from "effect"
+
+import { boundToUs } from "../boundToUs.ts"
+import { drawFrom } from "../fuzz/randomNumbers.ts"
+import { missingService, recoveryMillis } from "./core/missingService.ts"
+import { type HostPlan, Hosts } from "./Hosts.ts"
+import { createLedger } from "./ledger.ts"
+import type { Place } from "./planFaults.ts"
+import { shardOptions } from "./protocol.ts"
+import { type Relay, startRelay } from "./startRelay.ts"
+
+/** The cluster did not get somewhere in a minute, so the run cannot go on. */
+export class Stuck extends Schema.TaggedError<Stuck>()("Stuck", { message: Schema.String }) {}
+
+/** Which cluster to start. */
+export interface ClusterOptions {
+  readonly place: Place
+  readonly seed: number
+  /** The path that `bundleHost` gave. */
+  readonly program: string
+}
+
+/** What faults act on. */
+export interface Cluster {
+  readonly place: Place
+  readonly hosts: Hosts
+  readonly wan: Wan
+  readonly postgres: Postgres
+  /** Each host's way to the lease table; none with `peers`. */
+  readonly relays: ReadonlyArray<Relay>
+}
+
+/** The hosts' indexes. */
+export const allHosts = [0, 1, 2] as const
+
+const nameOf = (host: number): string => "abc".charAt(host)
+
+const candidates = Array.from({ length: 1000 }, (_, index) => `tenant-${index}`)
+const keys = [...new Map(candidates.map((key) => [shardOfKey(key, shardOptions.shards), key])).values()]
+
+/** Starts everything; it ends with the scope. */
+export const startCluster = Effect.fnUntraced(function* (
+  { place, program, seed }: ClusterOptions,
+  folder: string
+) {
+  const postgres = yield* startPostgres()
+  yield* postgres.query(createLedger)
+  // A socket file is reachable from every namespace, so a host that is cut off can still try to write.
+  const database = `${postgres.url}?host=${yield* postgres.query("SHOW unix_socket_directories")}`
+  const wan = yield* startWan({ nodes: allHosts.length, rttMillis: 0 })
+  const relays =
+    place === "peers" ? [] : yield* Effect.forEach(wan.nodes, (node) => startRelay(node, postgres.url))
+  const peers = Object.fromEntries(
+    wan.nodes.map(({ address, index }) => [nameOf(index), `http://${address}:7070`])
+  )
+  const secret = randomBytes(32).toString("base64")
+  const draw = drawFrom(seed)
+  const plan = (host: number): HostPlan => {
+    const { address, execPrefix } = wan.node(host)
+    const self = nameOf(host)
+    const store = relays[host]?.url
+    const meeting =
+      store === undefined
+        ? { self, peers, secret, stateFile: join(folder, `${self}.state`) }
+        : { self, store, host: address }
+    const onSigterm = draw.pick(["nothing", "stop", "drainAndStop"] as const)
+    const command = [...execPrefix, ...boundToUs, process.execPath, program]
+    return { command, settings: { seed: draw.below(2 ** 32), database, keys, onSigterm, meeting } }
+  }
+  const hosts = yield* Effect.acquireRelease(
+    Effect.sync(() => new Hosts(folder, plan)),
+    (started) => Effect.promise(() => started.close())
+  )
+  for (const host of allHosts) hosts.start(host)
+  return { place, hosts, wan, postgres, relays } satisfies Cluster
+})
+
+/** Polls until `missing` gives undefined. */
+export const waitFor = (
+  missing: () => Promise<string | undefined> | string | undefined
+): Effect.Effect<void, Stuck> =>
+  Effect.tryPromise({
+    try: (signal) => pollUntil(missing, { timeoutMillis: recoveryMillis, intervalMillis: 100, signal }),
+    catch: (cause) => new Stuck({ message: cause instanceof PollTimeout ? cause.message : String(cause) })
+  })
+
+/** Records that no fault is active, and waits until every shard runs. */
+export const recover = ({ hosts }: Cluster): Effect.Effect<void, Stuck> =>
+  Effect.suspend(() => {
+    const calm = hosts.record({ _tag: "Calm", processes: hosts.names })
+    return waitFor(() => missingService(hosts.events(), calm, shardOptions.shards))
+  })

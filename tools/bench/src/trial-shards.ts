@@ -1,0 +1,80 @@
+/**
+ * `npm run trial:shards -- --seed N`: real processes that use only `runShards` go through the faults of a seed, over PostgreSQL and over
+ * `peers` at once. Needs PostgreSQL, and root for network namespaces. Fails when the checker finds a broken promise or too little happened.
+ */
+import { parseArgs } from "node:util"
+
+import { Cause, Effect, Exit, Fiber } from "effect"
+
+import { bundleHost } from "./shardsTrial/bundleHost.ts"
+import type { Place } from "./shardsTrial/planFaults.ts"
+import { runShardsTrial, type ShardsTrialOptions } from "./shardsTrial/runShardsTrial.ts"
+import { wholeNumber } from "./wholeNumber.ts"
+
+const usage =
+  "usage: npm run trial:shards -- [--seed N | --seed FIRST-LAST] [--over postgres|peers] [--calm SECONDS]"
+
+const readCommand = () => {
+  try {
+    const { values } = parseArgs({
+      options: { seed: { type: "string", default: "1" }, over: { type: "string" }, calm: { type: "string" } }
+    })
+    const [first = 1, last = first, ...more] = values.seed.split("-").map((text) => wholeNumber("seed", text))
+    if (last < first || more.length > 0)
+      return `--seed is a number or a range such as 1-50, not "${values.seed}"`
+    const places = (["postgres", "peers"] satisfies Array<Place>).filter(
+      (place) => (values.over ?? place) === place
+    )
+    if (places.length === 0) return `--over is postgres or peers, not "${values.over}"`
+    const seeds = Array.from({ length: last - first + 1 }, (_, index) => first + index)
+    return { seeds, places, calmSeconds: values.calm === undefined ? 0 : wholeNumber("calm", values.calm) }
+  } catch (cause) {
+    return cause instanceof Error ? cause.message : String(cause)
+  }
+}
+
+/** Prints a run's result, and says whether it passed. */
+const runAndPrint = (options: ShardsTrialOptions) =>
+  Effect.map(runShardsTrial(options), ({ coverage, failure, seconds }) => {
+    const counts = Object.entries(coverage).map(([name, count]) => `${name}=${count}`)
+    const verdict = failure.length === 0 ? "passed" : "FAILED"
+    const head = `seed ${options.seed} over ${options.place} ${verdict} in ${seconds.toFixed(0)} s: ${counts.join(" ")}`
+    console.log([head, ...failure].join("\n  "))
+    return failure.length === 0
+  })
+
+const runSeeds = Effect.fnUntraced(function* ({
+  calmSeconds,
+  places,
+  seeds
+}: Exclude<typeof command, string>) {
+  const program = yield* bundleHost
+  const failed: Array<number> = []
+  for (const seed of seeds) {
+    const passed = yield* Effect.forEach(
+      places,
+      (place) => runAndPrint({ place, seed, program, calmSeconds }),
+      {
+        concurrency: "unbounded"
+      }
+    )
+    if (passed.includes(false)) failed.push(seed)
+  }
+  const list = failed.length === 0 ? "" : `; failed: ${failed.join(", ")}`
+  console.log(`${seeds.length - failed.length} of ${seeds.length} seeds passed${list}`)
+  return failed.length === 0
+}, Effect.scoped)
+
+const command = readCommand()
+if (typeof command === "string") {
+  console.error(`${command}\n${usage}`)
+  process.exitCode = 2
+} else {
+  const fiber = Effect.runFork(runSeeds(command))
+  for (const signal of ["SIGINT", "SIGTERM"] as const)
+    process.once(signal, () => Effect.runFork(Fiber.interrupt(fiber)))
+  const exit = await Effect.runPromise(Fiber.await(fiber))
+  if (Exit.isFailure(exit))
+    console.error(Cause.hasInterruptsOnly(exit.cause) ? "interrupted" : Cause.pretty(exit.cause))
+  process.exitCode = Exit.isSuccess(exit) && exit.value ? 0 : 1
+}
