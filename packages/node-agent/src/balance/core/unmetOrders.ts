@@ -9,7 +9,9 @@ export type UnmetOrder =
 
 /** The first order that is not met and that the plan does nothing about; undefined when there is none. */
 export const findUnmetOrder = (snapshot: ClusterSnapshot, { moves }: Plan): UnmetOrder | undefined => {
-  const { nodes, pins = [], shards } = snapshot
+  const { nodes, pending = [], pins = [], shards } = snapshot
+  // A plan has no move for a slot that is on its way, and that says nothing about room.
+  if (pending.length > 0) return undefined
   const ownerOf = (slot: number) => nodes[shards.replicas[slot] ?? -1]
   const draining = nodes.filter(
     ({ condition }, node) => condition === "draining" && shards.replicas.includes(node)

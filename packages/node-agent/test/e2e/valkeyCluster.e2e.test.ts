@@ -1,0 +1,191 @@
+/** What agents show of a real Valkey or Redis Cluster, and how drains and pins find its servers. */
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+
+import { NodeDrainReport } from "../../src/api/steeringResponses.ts"
+import type { ValkeyShardReport } from "../../src/api/storeResponses.ts"
+import { agreedLeader, makeLead } from "./AgentCluster.ts"
+import { addressOf, makes, startFleet, until } from "./ValkeyFleet.ts"
+
+for (const make of makes)
+  describe.skipIf(!make.available)(`agents beside a cluster of ${make.engine}`, () => {
+    it.live(
+      "show each server with its agent, pin slots, and name commands that mend what is wrong",
+      () =>
+        Effect.gen(function* () {
+          const { at, cluster, follow, servers } = yield* startFleet(make, { beside: [1, 3], mode: "advise" })
+          const [a, b, c, replicaOfA, , replicaOfC] = servers.map(addressOf)
+          const { coterie, shards, status } = at("n1")
+
+          const store = yield* coterie("store")
+          assert.match(
+            store.stdout,
+            new RegExp(
+              `^5462 \\(5461-10922\\) +${b} +primary +yes +0 +[\\d.]+MiB +z1 +\\w+ [\\d.]+ +n1$`,
+              "m"
+            )
+          )
+          assert.match(store.stdout, new RegExp(`^ +${replicaOfA} +replica +yes .* z2 .* n2$`, "m"))
+          const healthy = yield* until(status, (report) => report.status === "ok")
+          assert.deepInclude(healthy.valkey, { primaries: 3, replicas: 3, down: 0, slots: 16_384 })
+          assert.match(healthy.notes?.join("\n") ?? "", /^valkey: all primaries are on host 127.0.0.1/)
+
+          const ofPrimary = yield* at("n2").coterie("drain", "n1", "--dry-run")
+          assert.match(ofPrimary.stdout, /would move .*5462 slots[^]*become replicas[^]*2 primaries remain/)
+          // The other primaries have room for 2 MB each at most, and n1's has 10 MB of data.
+          yield* cluster.command(servers[1], "SETRANGE", "{c}", "10000000", "x")
+          const limit = (bytes: string) =>
+            Effect.forEach([servers[0], servers[2]], (server) =>
+              cluster.command(server, "CONFIG", "SET", "maxmemory", bytes)
+            )
+          yield* limit("4mb")
+          for (const flags of [["--dry-run"], []]) {
+            const { code, stderr } = yield* coterie("drain", "n1", ...flags)
+            assert.match(`${code} ${stderr}`, /^5 coterie: n1 cannot be drained: .*\d/)
+          }
+          assert.isUndefined((yield* Effect.promise(status)).decided)
+          yield* limit("0")
+          const ofReplica = yield* coterie("drain", "n2", "--wait")
+          assert.include(
+            ofReplica.stdout,
+            `nothing is left there\nn2 (${replicaOfA}) is a replica of ${a}`,
+            ofReplica.stderr
+          )
+
+          // Nobody asked to empty the shard that the drained replica takes over.
+          yield* cluster.command(servers[3], "CLUSTER", "FAILOVER")
+          const promoted = yield* until(status, ({ problems }) =>
+            problems.some((line) => /n2 is drained but.*FAILOVER$/.test(line))
+          )
+          assert.isFalse((yield* Effect.promise(shards)).some(({ draining }) => draining === true))
+          yield* follow(promoted.problems[0])
+          yield* until(shards, ([first]) => first?.servers[0]?.address === a)
+          assert.strictEqual((yield* coterie("undrain", "n2")).code, 0)
+
+          const key = "{user:17}:cart"
+          const slot = Number(yield* cluster.command(servers[0], "CLUSTER", "KEYSLOT", key))
+          const pinned = yield* coterie("pin", "slot", key, "n1")
+          assert.include(pinned.stdout, `slot ${slot} is pinned to ${b}#`, pinned.stderr)
+          const why = yield* coterie("why", "shard", key)
+          assert.include(why.stderr, `key ${key} is in slot ${slot}, by its hash tag {user:17}`)
+          assert.match(
+            why.stdout,
+            new RegExp(`owns slot ${slot}[^]*operators pinned it to the shard of ${b}`)
+          )
+          assert.deepInclude(yield* coterie("pin", "slot", "16384"), { code: 2, stdout: "" })
+          assert.deepInclude(yield* coterie("pin", "slot", "5", "n9"), { code: 5, stdout: "" })
+          assert.strictEqual((yield* coterie("unpin", "slot", String(slot))).code, 0)
+          assert.strictEqual((yield* coterie("pin")).stdout, "nothing is pinned\n")
+
+          yield* servers[5].kill
+          const isDead = (line = "") =>
+            line.startsWith(`valkey: replica ${replicaOfC} of ${c} does not answer`)
+          const dead = yield* until(
+            at("n2").status,
+            ({ problems }) => problems.length === 1 && isDead(problems[0])
+          )
+          assert.strictEqual(dead.status, "degraded")
+          yield* follow(dead.problems[0])
+          yield* until(status, ({ problems }) =>
+            problems.some((line) => line.startsWith(`valkey: primary ${c} has no replica, though`))
+          )
+
+          yield* Effect.forEach(servers, ({ kill }) => kill)
+          const blind = yield* coterie("drain", "n1", "--wait")
+          assert.strictEqual(blind.code, 6)
+          assert.include(blind.stdout, "an unknown number of slots\nno node tells what the cluster is")
+          yield* until(status, ({ problems }) => /no node tells what the cluster is/.test(problems.join()))
+          assert.strictEqual((yield* coterie("store")).code, 3)
+        }),
+      180_000
+    )
+
+    it.live(
+      "finish a drain by address after its primary and the agents' leader have died, and end it there",
+      () =>
+        Effect.gen(function* () {
+          const fleet = yield* startFleet(make, { beside: [0, 1, 2], mode: "act" })
+          const { agent, agents, at, cluster, follow, servers } = fleet
+          const [doomed, heir] = [servers[2], servers[5]]
+          const name = addressOf(doomed)
+          const { coterie, shards } = at("n1")
+          // Slot 15495 takes minutes to leave this server, so the drain is under way when it dies.
+          yield* cluster.command(doomed, "EVAL", "for i=1,500 do redis.call('set','{a}'..i,i) end", "1", "a")
+          yield* until(
+            () => Effect.runPromise(cluster.command(heir, "DBSIZE")),
+            (keys) => keys === 500
+          )
+          yield* cluster.command(doomed, "CONFIG", "SET", "rdb-key-save-delay", "200000")
+          yield* Effect.promise(() => makeLead(agents, "n3"))
+
+          const begun = yield* coterie("drain", name)
+          assert.match(begun.stdout, /still there: \d+ slots/, begun.stderr)
+          agent("n3").child.kill("SIGKILL")
+          yield* doomed.kill
+          agents.delete("n3")
+
+          const drain = () => agent("n1").read(NodeDrainReport, `/v1/members/${name}/drain`)
+          yield* until(drain, ({ holds }) => holds.length === 0)
+          const shardOfHeir = (all: ReadonlyArray<ValkeyShardReport>) =>
+            all.find((shard) => shard.servers.some(({ address }) => address === addressOf(heir)))
+          const merged = yield* until(
+            shards,
+            (all) =>
+              shardOfHeir(all)?.slots > 0 &&
+              shardOfHeir(all).servers.some(
+                (row) => row.address === addressOf(heir) && row.replicating === true
+              )
+          )
+          const owners = merged
+            .filter(({ slots }) => slots > 0)
+            .map((shard: ValkeyShardReport) => shard.servers[0]?.address)
+          assert.sameMembers(owners, servers.slice(0, 2).map(addressOf))
+          yield* until(
+            shards,
+            (all) => all.reduce((sum, shard) => sum + (shard.servers[0]?.keys ?? 0), 0) === 500
+          )
+
+          // The heir is a replica of the receiver now. A fail-over to it must not empty that shard too.
+          const leader = agent(yield* Effect.promise(() => agreedLeader(agents)))
+          yield* until(
+            () => leader.text("/v1/steering"),
+            (text) => /now covers 1 server|no slots left to move/.test(text)
+          )
+          const receiver = shardOfHeir(merged).servers[0].address
+          yield* cluster.command(heir, "CLUSTER", "FAILOVER")
+          const after = yield* until(
+            shards,
+            (all) => shardOfHeir(all)?.servers[0].address === addressOf(heir)
+          )
+          assert.isUndefined(shardOfHeir(after).draining)
+
+          const undrained = yield* coterie("undrain", receiver)
+          assert.include(undrained.stdout, `${receiver} is a replica of ${addressOf(heir)} and gets no slots`)
+          yield* follow(undrained.stdout.trim().split("\n").at(-1))
+          yield* until(shards, (all) =>
+            all.some(({ servers: [first, second] }) => first?.address === receiver && second === undefined)
+          )
+        }),
+      180_000
+    )
+  })
+
+describe.skipIf(!makes[0].available)("a drain whose moves fail", () => {
+  it.live(
+    "ends its wait with the cause at any agent, and goes on when it is repeated after the repair",
+    () =>
+      Effect.gen(function* () {
+        const { agents, at, cluster, servers } = yield* startFleet(makes[0], { beside: [0, 1], mode: "act" })
+        const allow = (right: string) =>
+          Effect.forEach(servers, (server) => cluster.command(server, "ACL", "SETUSER", "coterie", right))
+        yield* Effect.promise(() => makeLead(agents, "n1"))
+        yield* allow("-cluster|migrateslots")
+        const failed = yield* at("n2").coterie("drain", "n2", "--wait")
+        assert.match(`${failed.code} ${failed.stderr}`, /^6 [^]*5462 slots cannot leave n2: .*migrateslots/i)
+        yield* allow("+cluster|migrateslots")
+        const repeated = yield* at("n2").coterie("drain", "n2", "--wait")
+        assert.include(repeated.stdout, "nothing is left there", repeated.stderr)
+      }),
+    180_000
+  )
+})
