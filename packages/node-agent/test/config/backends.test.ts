@@ -199,7 +199,10 @@ describe("engines and locality with a mistake", () => {
 describe("a Valkey Cluster", () => {
   it.effect("takes its reserve and its limit for the processor as percentages or as parts", () =>
     Effect.gen(function* () {
-      const { config } = yield* load("cluster: prod\nrebalancer: { memoryReserve: 25%, backpressureCpu: 0.5 }\n", {})
+      const { config } = yield* load(
+        "cluster: prod\nrebalancer: { memoryReserve: 25%, backpressureCpu: 0.5 }\n",
+        {}
+      )
       assert.deepInclude(config.rebalancer, { memoryReserve: 0.25, backpressureCpu: 0.5 })
     })
   )

@@ -40,7 +40,10 @@ describe.skipIf(!available)("an agent that moves slots", () => {
       yield* servers.command(source, "EVAL", "for i=1,3000 do redis.pcall('set','k'..i,1) end", "0")
       yield* servers.command(source, "CONFIG", "SET", "rdb-key-save-delay", "20000")
       const { address, agent, coterie, until } = yield* startBeside(servers)
-      const jobs = Effect.map(servers.command(source, "CLUSTER", "GETSLOTMIGRATIONS"), (list) => (list as Array<unknown>).length)
+      const jobs = Effect.map(
+        servers.command(source, "CLUSTER", "GETSLOTMIGRATIONS"),
+        (list) => (list as Array<unknown>).length
+      )
       assert.strictEqual((yield* Effect.promise(() => coterie("drain", address))).code, 0)
       yield* until("/metrics", (text) => text.includes('step="copy"'))
       assert.strictEqual((yield* Effect.promise(() => coterie("undrain", address))).code, 0)
@@ -60,9 +63,15 @@ describe.skipIf(!available)("an agent that moves slots", () => {
       const { code, stderr, stdout } = yield* Effect.promise(() => coterie("drain", address, "--wait"))
       assert.strictEqual(code, 6)
       assert.include(stdout + stderr, "+cluster|syncslots")
-      const warnings = agent.stderr().split("\n").filter((line) => line.includes('"level":"warn"'))
+      const warnings = agent
+        .stderr()
+        .split("\n")
+        .filter((line) => line.includes('"level":"warn"'))
       // Four tries for each of two targets.
-      assert.lengthOf(warnings.filter((line) => line.includes("migration.failed")), 8)
+      assert.lengthOf(
+        warnings.filter((line) => line.includes("migration.failed")),
+        8
+      )
       assert.isBelow(warnings.length, 16)
     }).pipe(Effect.scoped)
   )
