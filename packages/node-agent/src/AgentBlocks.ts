@@ -6,11 +6,11 @@ import type { Decisions, Rebalancer, ShardDirectory } from "@coterie/rebalancer"
 import { Context, type Effect } from "effect"
 
 import type { AgentConfig } from "./AgentConfig.ts"
-import type { SlotBalance } from "./balance/SlotBalance.ts"
-import type { EventLog } from "./EventLog.ts"
-import type { LeaderHistory } from "./store/LeaderHistory.ts"
-import type { StoreWatch } from "./store/StoreWatch.ts"
-import type { DrainPaces } from "./watchDrains.ts"
+import type { DrainPaces } from "./features/drain/watchDrains.ts"
+import type { LeaderHistory } from "./features/groups/history/LeaderHistory.ts"
+import type { StoreWatch } from "./features/groups/observe/GroupObserver.ts"
+import type { SlotBalance } from "./features/slots/SlotBalance.ts"
+import type { EventLog } from "./runtime/events/EventLog.ts"
 
 /** The running blocks of one node; one that is off is undefined. */
 export class AgentBlocks extends Context.Service<

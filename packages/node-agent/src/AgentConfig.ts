@@ -32,7 +32,7 @@ import {
 } from "./config/configValues.ts"
 import { crossFieldProblems } from "./config/crossFieldProblems.ts"
 import { Membership } from "./config/membershipSchema.ts"
-import { tagsMax } from "./memberLabels.ts"
+import { tagsMax } from "./runtime/cluster/memberLabels.ts"
 
 /** The bounds of `Metadata` in @coterie/membership, less the labels of the agent itself. */
 const badLabels = (labels: Readonly<Record<string, string>>): Schema.FilterOutput => {

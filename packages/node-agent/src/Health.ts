@@ -19,7 +19,7 @@ import {
   Schema
 } from "effect"
 
-import { judgeLiveness, type LoopSight, seeLoop, watchLoop } from "./core/liveness.ts"
+import { judgeLiveness, type LoopSight, seeLoop, watchLoop } from "./runtime/health/core/liveness.ts"
 
 /** What a process does before it serves, in this order; `join` ends as `completeJoin` says. */
 export type StartupPhase = "bind" | "join"

@@ -1,10 +1,10 @@
-export { Agent } from "./Agent.ts"
+export { Agent } from "./compat/Agent.ts"
 export { AgentBlocks } from "./AgentBlocks.ts"
 export { AgentConfig } from "./AgentConfig.ts"
 export { AgentFailed } from "./AgentFailed.ts"
-export { AgentApi } from "./api/AgentApi.ts"
+export { AgentApi } from "./compat/AgentApi.ts"
 export { ApiServer } from "./api/ApiServer.ts"
-export type { AgentParts } from "./assembleBlocks.ts"
+export type { AgentParts } from "./runtime/startAgent.ts"
 export { ConfigInvalid } from "./config/ConfigInvalid.ts"
 export {
   type ClusterLeader,
@@ -13,6 +13,6 @@ export {
   NoLeader
 } from "@coterie/election"
 export { configFrom, loadConfig, type LoadedConfig } from "./config/loadConfig.ts"
-export { drain } from "./drain.ts"
-export type { Ground } from "./ground.ts"
+export { drain } from "./runtime/drain.ts"
+export type { Ground } from "./runtime/cluster/startCluster.ts"
 export { type DrainActions, type DrainState, Health, type StartupPhase } from "./Health.ts"

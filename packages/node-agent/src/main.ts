@@ -3,7 +3,7 @@ import { NodeServices } from "@effect/platform-node"
 import { Cause, Console, Effect, Exit, Layer, Logger, Runtime } from "effect"
 import { CliConfig, CliError, CliOutput, Command, GlobalFlag } from "effect/cli"
 
-import { coterie } from "./cli/coterie.ts"
+import { coterie } from "./cli/commandLine.ts"
 import { exitCode, exitCodesHelp } from "./cli/exit.ts"
 import { listenForSignals } from "./cli/listenForSignals.ts"
 import { StopSignal } from "./cli/StopSignal.ts"

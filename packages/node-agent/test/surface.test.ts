@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import type { Command } from "effect/cli"
 import { OpenApi } from "effect/http-api"
 
-import { coterie } from "../src/cli/coterie.ts"
+import { coterie } from "../src/cli/commandLine.ts"
 import { AgentApi } from "../src/index.ts"
 import { withAgent } from "./api/withAgent.ts"
 import { runCommand } from "./cli/localityFleet.ts"

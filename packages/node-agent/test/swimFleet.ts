@@ -1,9 +1,9 @@
 import { makeSwimMemoryNetwork } from "@coterie/membership/testing"
 import { Effect, Exit, Layer, Schedule, Scope } from "effect"
 
-import { Agent } from "../src/Agent.ts"
-import type { AgentParts } from "../src/assembleBlocks.ts"
+import { Agent } from "../src/compat/Agent.ts"
 import { configFrom } from "../src/config/loadConfig.ts"
+import type { AgentParts } from "../src/runtime/startAgent.ts"
 import { temporaryFolder } from "./temporaryFolder.ts"
 
 type Blocks = Required<Pick<Parameters<typeof configFrom>[0], "election" | "membership">>

@@ -2,7 +2,7 @@
 import { Predicate, Record } from "effect"
 import type { OpenApi } from "effect/http-api"
 
-import { neededRole } from "../core/access.ts"
+import { neededRole } from "./core/access.ts"
 
 type Operation = OpenApi.OpenAPISpecOperation
 

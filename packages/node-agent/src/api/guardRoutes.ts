@@ -10,11 +10,11 @@ import {
 
 import type { AgentConfig } from "../AgentConfig.ts"
 import { type ApiTokens, parseTokens } from "../config/apiTokens.ts"
-import { changesKeys, isReading, type Refusal, refusalOf } from "../core/access.ts"
-import { followFiles } from "../followFiles.ts"
-import { readAsking } from "./asking.ts"
 import { Caller } from "./Caller.ts"
+import { changesKeys, isReading, type Refusal, refusalOf } from "./core/access.ts"
+import { followFiles } from "./followFiles.ts"
 import { MutationRefused } from "./problems.ts"
+import { readAsking } from "./readCaller.ts"
 
 /** Guards every route that it is provided to. Fails with `AgentFailed` when the tokens cannot be read. */
 export const guardRoutes = ({ api }: AgentConfig) =>

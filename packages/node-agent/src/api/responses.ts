@@ -8,7 +8,7 @@ import { Decision } from "@coterie/locality"
 import { MemberState } from "@coterie/membership"
 import { Schema } from "effect"
 
-import { AgentEvent } from "../AgentEvent.ts"
+import { AgentEvent } from "../runtime/events/AgentEvent.ts"
 
 const Count = Schema.Natural
 

@@ -1,9 +1,9 @@
 /** One node of the demo: a real agent and a voter of the embedded group, told what to do on its standard input. */
 import { type Cause, Context, Deferred, Duration, Effect, Layer, Queue, Stdio, Stream } from "effect"
 
-import { Agent } from "../Agent.ts"
 import { AgentBlocks } from "../AgentBlocks.ts"
 import { ApiServer } from "../api/ApiServer.ts"
+import { Agent } from "../compat/Agent.ts"
 import { layerEmbeddedConsensusGroups } from "./embeddedConsensusGroups.ts"
 import { EmbeddedGroup } from "./EmbeddedGroup.ts"
 import {

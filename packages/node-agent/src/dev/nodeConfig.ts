@@ -9,7 +9,7 @@ import { Duration, Effect, Layer, Schema } from "effect"
 
 import { AgentConfig } from "../AgentConfig.ts"
 import { AgentFailed } from "../AgentFailed.ts"
-import type { GivenTransports } from "../ground.ts"
+import type { GivenTransports } from "../runtime/cluster/startCluster.ts"
 import { layerDelayedSwim } from "./delayedSwim.ts"
 import { EmbeddedGroup } from "./EmbeddedGroup.ts"
 import { layerDelayed } from "./Latency.ts"

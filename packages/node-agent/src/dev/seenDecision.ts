@@ -1,7 +1,7 @@
 /** Puts a decision about the group's leadership into the terms of the view. */
 import type { Decision } from "@coterie/locality"
 
-import { describeAction } from "../cli/describeAction.ts"
+import { describeAction } from "../features/groups/cli/describeAction.ts"
 import type { SeenDecision } from "./core/demoState.ts"
 
 /** The decision of this node's agent. */

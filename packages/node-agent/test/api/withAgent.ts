@@ -2,9 +2,9 @@
 import { InMemoryGroups } from "@coterie/election"
 import { Effect, Layer, Logger, References, Schedule } from "effect"
 
-import { Agent } from "../../src/Agent.ts"
 import { AgentBlocks } from "../../src/AgentBlocks.ts"
 import { ApiServer } from "../../src/api/ApiServer.ts"
+import { Agent } from "../../src/compat/Agent.ts"
 import { configFrom } from "../../src/config/loadConfig.ts"
 import { temporaryFolder } from "../temporaryFolder.ts"
 

@@ -1,6 +1,7 @@
 /** Golden files of what commands print: a change of them is a change that scripts and people see. `vitest run -u` rewrites them. */
 import { describe, expect, it } from "@effect/vitest"
 
+import { plain } from "../../src/cli/output.ts"
 import {
   describeDecision,
   describeDecisions,
@@ -8,16 +9,15 @@ import {
   describeMembers,
   describeMembersWide,
   describeStatus
-} from "../../src/cli/describe.ts"
-import { describeEvent } from "../../src/cli/describeEvent.ts"
-import { describeKeyring, describeKeyringChange } from "../../src/cli/describeKeyring.ts"
+} from "../../src/features/groups/cli/describeGroups.ts"
+import { describeKeyring, describeKeyringChange } from "../../src/features/keyring/cli/describeKeyring.ts"
 import {
   describeExplanation,
   describeGroupTransfer,
   describeLeader,
   describeTransfer
-} from "../../src/cli/describeLeadership.ts"
-import { plain } from "../../src/cli/output.ts"
+} from "../../src/runtime/election/describeLeadership.ts"
+import { describeEvent } from "../../src/runtime/events/describeEvent.ts"
 import { membershipAsJson, membershipReports, streamedEvents } from "./membershipReports.ts"
 import { asJson, reports } from "./reports.ts"
 

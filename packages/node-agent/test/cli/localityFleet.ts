@@ -7,13 +7,13 @@ import { Console, Context, Effect, Exit, Layer, Metric, Random, References, Scop
 import { Command } from "effect/cli"
 import { TestClock } from "effect/testing"
 
-import { Agent } from "../../src/Agent.ts"
 import { AgentBlocks } from "../../src/AgentBlocks.ts"
 import { ApiServer } from "../../src/api/ApiServer.ts"
-import type { AgentParts } from "../../src/assembleBlocks.ts"
-import { coterie } from "../../src/cli/coterie.ts"
+import { coterie } from "../../src/cli/commandLine.ts"
 import { StopSignal } from "../../src/cli/StopSignal.ts"
+import { Agent } from "../../src/compat/Agent.ts"
 import { configFrom } from "../../src/config/loadConfig.ts"
+import type { AgentParts } from "../../src/runtime/startAgent.ts"
 
 type Groups = ConsensusGroups["Service"]
 type Config = Parameters<typeof configFrom>[0]

@@ -2,9 +2,9 @@ import { NodeServices } from "@effect/platform-node"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem, Redacted } from "effect"
 
-import { valkeyEngine, valkeyOptions } from "../../src/balance/valkeyOptions.ts"
 import { describeConfig } from "../../src/config/describeConfig.ts"
 import { loadConfig } from "../../src/config/loadConfig.ts"
+import { valkeyEngine, valkeyOptions } from "../../src/features/slots/valkeyOptions.ts"
 import { load, problemsOf } from "./problems.ts"
 
 const etcd = "name: meta, kind: etcd, url: http://127.0.0.1:2379"

@@ -14,7 +14,7 @@ import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { StatusReport } from "../../src/api/responses.ts"
-import { StoreReport } from "../../src/api/storeResponses.ts"
+import { StoreReport } from "../../src/features/groups/responses.ts"
 import { newSwimKey } from "../../src/config/swimKey.ts"
 import { agreedLeader } from "./AgentCluster.ts"
 import {

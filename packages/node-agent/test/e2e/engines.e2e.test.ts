@@ -3,8 +3,8 @@ import { requireEngine, startEtcdCluster, startNatsCluster } from "@coterie/tool
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { ExplainGroupReport } from "../../src/api/localityResponses.ts"
 import { GroupsReport } from "../../src/api/responses.ts"
+import { ExplainGroupReport } from "../../src/features/locality/responses.ts"
 import { agentConfig, eventually, run, startAgent } from "./AgentProcess.ts"
 import { createStream } from "./createStream.ts"
 

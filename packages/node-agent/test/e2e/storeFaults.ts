@@ -11,7 +11,7 @@ import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
 
 import { EventsReport } from "../../src/api/responses.ts"
-import { StoreReport } from "../../src/api/storeResponses.ts"
+import { StoreReport } from "../../src/features/groups/responses.ts"
 import { eventually, freePorts, run, type RunningAgent } from "./AgentProcess.ts"
 import { createStream } from "./createStream.ts"
 import { startStoreFleet, type StoreFleet } from "./StoreFleet.ts"

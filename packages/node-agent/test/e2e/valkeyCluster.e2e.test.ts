@@ -2,8 +2,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { NodeDrainReport } from "../../src/api/steeringResponses.ts"
-import type { ValkeyShardReport } from "../../src/api/storeResponses.ts"
+import { NodeDrainReport } from "../../src/features/drain/responses.ts"
+import type { ValkeyShardReport } from "../../src/features/groups/responses.ts"
 import { agreedLeader, makeLead } from "./AgentCluster.ts"
 import { addressOf, makes, startFleet, until } from "./ValkeyFleet.ts"
 

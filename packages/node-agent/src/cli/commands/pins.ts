@@ -2,12 +2,12 @@
 import { Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 
-import { asking } from "./asking.ts"
-import { oneShard } from "./shards.ts"
+import { oneShard } from "../../features/shards/commands.ts"
+import { asking } from "../runCommand.ts"
 
-const pins = () => import("../pins.ts")
-const slots = () => import("../slots.ts")
-const moving = () => import("../moveLeadership.ts")
+const pins = () => import("../../features/drain/cli/pins.ts")
+const slots = () => import("../../features/slots/cli/slots.ts")
+const moving = () => import("../../runtime/election/transferLeader.ts")
 
 const group = Argument.String("group").pipe(
   Argument.withDescription("A group of the engine, as coterie groups shows it")

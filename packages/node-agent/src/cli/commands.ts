@@ -1,0 +1,44 @@
+/** Commands that need no running agent: to run one, and to check what it is given. */
+import { Effect, Option } from "effect"
+import { Command, Flag } from "effect/cli"
+
+import type { ConfigSources } from "../config/loadConfig.ts"
+import { environment } from "./environment.ts"
+import { keepMemorySmall } from "./keepMemorySmall.ts"
+
+const file = Flag.String("config").pipe(
+  Flag.withAlias("c"),
+  Flag.withMetavar("FILE"),
+  Flag.withDescription("YAML configuration; COTERIE_... variables override it"),
+  Flag.optional
+)
+
+const sources = ({ config }: { readonly config: Option.Option<string> }): ConfigSources => ({
+  file: Option.getOrUndefined(config),
+  environment
+})
+
+const loadAgent = () => {
+  keepMemorySmall()
+  return import("../runtime/runAgent.ts")
+}
+
+/** `coterie agent` */
+export const agent = Command.make("agent", { config: file }, (flags) =>
+  Effect.flatMap(Effect.promise(loadAgent), ({ runAgent }) => runAgent(sources(flags)))
+).pipe(Command.withDescription("Run an agent until SIGTERM or SIGINT, then drain and stop"))
+
+const configCommands = Effect.promise(() => import("./configCommands.ts"))
+
+/** `coterie config` */
+export const config = Command.make("config").pipe(
+  Command.withDescription("Check a configuration, or show every value"),
+  Command.withSubcommands([
+    Command.make("check", { config: file }, (flags) =>
+      Effect.flatMap(configCommands, ({ checkConfig }) => checkConfig(sources(flags)))
+    ).pipe(Command.withDescription("List everything that is wrong; exit code 9 when something is")),
+    Command.make("show", { config: file }, (flags) =>
+      Effect.flatMap(configCommands, ({ showConfig }) => showConfig(sources(flags)))
+    ).pipe(Command.withDescription("Print every value and where it comes from; secrets are ***"))
+  ])
+)

@@ -1,0 +1,57 @@
+/** Waits until a drained node is empty, and says how far it is. */
+import { monotonicMillis } from "@coterie/membership"
+import { Duration, Effect } from "effect"
+
+import { makeProgressLine, toGo } from "../../../cli/progressLine.ts"
+import { fewOf } from "../../../core/listed.ts"
+import type { Holding, NodeDrainReport } from "../responses.ts"
+
+const lookInterval = Duration.millis(500)
+
+/** An obstacle that lasts this long without any progress is unlikely to pass by itself; a fail-over takes less. */
+const patienceMillis = 20_000
+
+/** Looks until the node is empty, or until everything that is left needs a hand. Says what it waits for, and how long. */
+export const awaitEmpty = Effect.fnUntraced(function* <E, R>(look: Effect.Effect<NodeDrainReport, E, R>) {
+  const line = makeProgressLine()
+  let blocked = { holds: "", sinceMillis: 0 }
+  for (;;) {
+    const report = yield* look
+    const { draining, etaMs, holds, member } = report
+    const nowMillis = yield* monotonicMillis
+    if (JSON.stringify(holds) !== blocked.holds)
+      blocked = { holds: JSON.stringify(holds), sinceMillis: nowMillis }
+    const isOverdue = nowMillis - blocked.sinceMillis >= patienceMillis
+    if (
+      draining &&
+      holds.every(({ stays, waitsFor }) => stays !== undefined || (isOverdue && waitsFor !== undefined))
+    ) {
+      yield* line.end
+      return report
+    }
+    const obstacle = holds.find(({ waitsFor }) => waitsFor !== undefined)?.waitsFor
+    yield* line.show(
+      holds.length === 0
+        ? `waiting for ${member} to hear of it`
+        : `waiting for ${describeHoldings(holds)} to leave ${member}${obstacle === undefined ? toGo(etaMs) : `: ${obstacle}`}`
+    )
+    yield* Effect.sleep(lookInterval)
+  }
+})
+
+/** Such as "the agents' leadership, group orders and 5461 slots". */
+export const describeHoldings = (holds: ReadonlyArray<Holding>): string =>
+  fewOf(
+    holds.map(({ kind, name }) => {
+      switch (kind) {
+        case "leadership":
+          return "the agents' leadership"
+        case "group":
+          return `group ${name}`
+        case "slots":
+          return `${name} slots`
+        case "shards":
+          return `shards (${name})`
+      }
+    })
+  )

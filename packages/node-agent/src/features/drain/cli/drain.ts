@@ -1,0 +1,124 @@
+/** `coterie drain`, `undrain`, `pause` and `resume`: decisions about the whole cluster, from any node. */
+import { Duration, Effect, Option } from "effect"
+
+import { type Agent, ask as askAgent } from "../../../cli/askAgent.ts"
+import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { nodeId } from "../../../cli/nodeId.ts"
+import { note, printReport } from "../../../cli/output.ts"
+import { SteeringGroup } from "../api.ts"
+import { nameOfPin } from "../core/pins.ts"
+import { type Holding, NodeDrainReport, SteeringReport } from "../responses.ts"
+import { awaitEmpty, describeHoldings } from "./awaitEmpty.ts"
+
+/** The agents look for a leader this long, and then for a majority of disks. */
+const deciding = Duration.seconds(15)
+
+/** Asks about what operators decide; what is not there is refused. */
+export const askSteering = <A, E extends { readonly _tag: string; readonly message: string }>(
+  question: (agent: Agent<typeof SteeringGroup>) => Effect.Effect<A, E>
+) =>
+  askAgent(
+    SteeringGroup,
+    (agent) =>
+      Effect.mapError(question(agent), (error) =>
+        error._tag === "NotThere" ? new CliFailure({ code: exitCode.refused, detail: error.message }) : error
+      ),
+    deciding
+  )
+
+/** What was asked for on the command line. */
+export interface Drain {
+  readonly node: Option.Option<string>
+  readonly dryRun: boolean
+  readonly wait: boolean
+}
+
+/** Drains a node; without one, says what is drained, pinned and paused. */
+export const drainNode = Effect.fnUntraced(function* ({ dryRun, node, wait }: Drain) {
+  if (Option.isNone(node)) return yield* showSteering
+  const id = yield* nodeId(node.value)
+  const params = { id }
+  const look = askSteering((agent) => agent.steering.nodeDrain({ params }))
+  if (dryRun) {
+    const report = yield* look
+    const { holds, notes = [], refusal } = report
+    const lines = [
+      `a drain of ${id} would move ${holds.length === 0 ? "nothing" : describeHoldings(holds)}`,
+      ...reasonsIn(holds),
+      ...notes
+    ]
+    yield* printReport(NodeDrainReport, report, () => (refusal === undefined ? lines : []))
+    if (refusal === undefined) return
+    return yield* new CliFailure({ code: exitCode.refused, detail: `${id} cannot be drained: ${refusal}` })
+  }
+  const begun = yield* askSteering((agent) => agent.steering.drainNode({ params }))
+  // While slots are there, the notes say what will happen. That is of no use after the wait.
+  if (wait && hasSlots(begun)) yield* Effect.forEach(begun.notes ?? [], note)
+  const report = wait ? yield* awaitEmpty(look) : begun
+  const notes = wait && hasSlots(report) ? [] : (report.notes ?? [])
+  yield* printReport(NodeDrainReport, report, () => [...describeDrain(report), ...notes])
+  if (wait && report.holds.length > 0)
+    return yield* new CliFailure({
+      code: exitCode.underWay,
+      detail: `${describeHoldings(report.holds)} cannot leave ${id}: ${reasonsIn(report.holds).join("; ")}`
+    })
+})
+
+/** Lets a node have work again. */
+export const undrainNode = Effect.fnUntraced(function* (node: string) {
+  const params = { id: yield* nodeId(node) }
+  const report = yield* askSteering((agent) => agent.steering.undrainNode({ params }))
+  yield* printReport(NodeDrainReport, report, () => [
+    `${params.id} takes work again`,
+    ...(report.notes ?? [])
+  ])
+})
+
+/** Has nothing move by itself for a while. */
+export const pauseMoves = Effect.fnUntraced(function* (duration: Duration.Duration) {
+  const payload = { forMs: Duration.toMillis(duration) }
+  const report = yield* askSteering((agent) => agent.steering.pause({ payload }))
+  yield* printReport(SteeringReport, report, () => [
+    `${describePause(report)}; coterie resume ends the pause`
+  ])
+})
+
+/** Ends the pause. */
+export const resumeMoves = Effect.gen(function* () {
+  const report = yield* askSteering((agent) => agent.steering.resume())
+  yield* printReport(SteeringReport, report, () => ["the agents move leaders, slots and shards again"])
+})
+
+/** What operators keep where. */
+export const describePin = (pin: SteeringReport["pins"][number]): string =>
+  `${nameOfPin(pin)} is pinned to ${pin.node}`
+
+const showSteering = Effect.gen(function* () {
+  const report = yield* askSteering((agent) => agent.steering.steering())
+  yield* printReport(SteeringReport, report, ({ weak }) => {
+    const { drained, pins, record } = report
+    return [
+      drained.length === 0 ? "no node is drained" : `drained: ${drained.join(", ")}`,
+      ...(report.pausedUntil === undefined ? [] : [describePause(report)]),
+      ...pins.map(describePin),
+      ...record.map(({ at, decision }) => weak(`${at}  ${decision}`))
+    ]
+  })
+})
+
+const hasSlots = ({ holds }: NodeDrainReport): boolean => holds.some(({ kind }) => kind === "slots")
+
+const describeDrain = ({ decided, draining, holds, member }: NodeDrainReport): ReadonlyArray<string> => [
+  decided
+    ? `${member} is drained until coterie undrain ${member}, over restarts too`
+    : `${member} drains until coterie undrain ${member} or a restart of its agent`,
+  ...(holds.length > 0 ? [`still there: ${describeHoldings(holds)}`, ...reasonsIn(holds)] : []),
+  ...(holds.length === 0 && draining ? ["nothing is left there"] : [])
+]
+
+const describePause = ({ pausedUntil }: SteeringReport): string =>
+  `nothing moves by itself until ${pausedUntil}; drains go on`
+
+const reasonsIn = (holds: ReadonlyArray<Holding>): ReadonlyArray<string> => [
+  ...new Set(holds.flatMap(({ stays, waitsFor }) => stays ?? waitsFor ?? []))
+]

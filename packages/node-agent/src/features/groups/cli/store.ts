@@ -1,0 +1,90 @@
+/** `coterie store` and `coterie history`: the whole store, and who led before, from any node. */
+import { Effect, Option } from "effect"
+
+import { ask } from "../../../cli/askAgent.ts"
+import { noteLines, problemLines } from "../../../cli/describeProblems.ts"
+import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { note, type Paint, printReport } from "../../../cli/output.ts"
+import { shortMillis, tableLines } from "../../../cli/table.ts"
+import { describeShards } from "../../slots/cli/describeValkey.ts"
+import { StateGroup } from "../api.ts"
+import { explainCause } from "../core/leaderChanges.ts"
+import { HistoryReport, type StoreReplica, StoreReport } from "../responses.ts"
+
+/** Prints every replica of every group, and every server of a Valkey Cluster. */
+export const showStore = Effect.gen(function* () {
+  const report = yield* ask(StateGroup, (agent) => agent.state.store())
+  yield* printReport(StoreReport, report, (paint) => describeStore(report, paint))
+  if (report.groups.length === 0 && report.valkey?.shards.length === 0)
+    return yield* new CliFailure({
+      code: exitCode.unreachable,
+      detail: "no server of the Valkey Cluster answers"
+    })
+})
+
+/** Prints every change of leaders. */
+export const showHistory = Effect.fnUntraced(function* (wanted: {
+  readonly group: Option.Option<string>
+  readonly limit: number
+}) {
+  const query = { limit: wanted.limit, ...(Option.isSome(wanted.group) ? { group: wanted.group.value } : {}) }
+  const report = yield* ask(StateGroup, (agent) => agent.state.history({ query }))
+  yield* printReport(HistoryReport, report, (paint) => describeHistory(report, paint))
+  if (report.changes.length === 0)
+    yield* note(
+      Option.isSome(wanted.group)
+        ? `no change of the leader of group ${wanted.group.value} is known; coterie groups lists the groups`
+        : "no change of a leader is known"
+    )
+})
+
+const none = "-"
+
+/** One line for each change, newest last. */
+export const describeHistory = ({ changes }: HistoryReport, paint: Paint): ReadonlyArray<string> =>
+  tableLines(
+    ["AT", "GROUP", "LEADER", "BEFORE", "TERM", "WHY"].map(paint.strong),
+    changes.map((change) => [
+      change.at,
+      change.group ?? "(agents)",
+      change.to,
+      change.from ?? none,
+      change.term === undefined ? none : String(change.term),
+      explainCause(change)
+    ])
+  )
+
+/** One line for each replica and each server. */
+export const describeStore = ({ groups, valkey }: StoreReport, paint: Paint): ReadonlyArray<string> =>
+  valkey === undefined
+    ? describeGroups(groups, paint)
+    : [
+        ...(groups.length === 0 ? [] : [...describeGroups(groups, paint), ""]),
+        ...(valkey.shards.length === 0 ? [] : describeShards(valkey.shards, paint)),
+        ...problemLines(valkey.problems, paint),
+        ...noteLines(valkey.notes, paint)
+      ]
+
+const describeGroups = (groups: StoreReport["groups"], paint: Paint): ReadonlyArray<string> =>
+  tableLines(
+    ["GROUP", "REPLICA", "ROLE", "ANSWERS", "POSITION", "LAG", "WRITE", "VERSION", "AGENT"].map(paint.strong),
+    groups.flatMap(({ group, replicas }) =>
+      replicas.map((replica, index) => [index === 0 ? group : "", ...replicaRow(replica, paint)])
+    )
+  )
+
+const roles = { leader: "leader", voter: "voter", nonVoter: "no vote" } as const
+
+const replicaRow = (
+  { agents, answers, draining, id, lag, position, role, version, writeMs }: StoreReplica,
+  paint: Paint
+): ReadonlyArray<string> => [
+  id,
+  draining === true ? `${roles[role]}, draining` : roles[role],
+  answers === undefined ? "?" : answers ? paint.good("yes") : paint.bad("no"),
+  position === undefined ? none : String(position),
+  lag === undefined ? none : String(lag),
+  writeMs === undefined ? none : shortMillis(writeMs),
+  version ?? none,
+  agents.length === 0 ? none : agents.join(",")
+]

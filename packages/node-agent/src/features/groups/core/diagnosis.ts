@@ -1,0 +1,174 @@
+import { listed, someOf } from "../../../core/listed.ts"
+import { fault, type Trouble, type Verdict } from "../../../runtime/status/core/problemChanges.ts"
+/** What is wrong with the store and its agents: one sentence for each trouble, with what to do. */
+import type { AgentSight } from "../observe/Observation.ts"
+import { type Doubled, doubledIn } from "./colocation.ts"
+import { groupFaults, groupTroubles } from "./groupDiagnosis.ts"
+import type { GroupView, ReplicaView } from "./groupView.ts"
+import { besideOf } from "./planNodes.ts"
+import { hasTrouble } from "./replicaHealth.ts"
+
+/** An agent that takes part no longer. */
+export interface GoneAgent {
+  readonly id: string
+  readonly state: "dead" | "left"
+  readonly address: string | undefined
+  /** Replicas that it sat beside, as far as this node has heard. */
+  readonly replicas: ReadonlyArray<string>
+  /** What answers at its address, if it is not the agent, such as "N1 lives there, not n1". */
+  readonly instead?: string | undefined
+  /** It lives, and refuses what this node says. */
+  readonly refuses?: boolean | undefined
+  /** Why it refuses, unless the two have no key in common. */
+  readonly refusal?: string | undefined
+}
+
+/** What a verdict rests on. */
+export interface Situation {
+  /** What each living agent sees. */
+  readonly sights: ReadonlyArray<AgentSight>
+  readonly groups: ReadonlyArray<GroupView>
+  readonly gone: ReadonlyArray<GoneAgent>
+}
+
+/** The agents have no leader: for want of a majority, or for longer than an election takes. */
+export interface NoLeader {
+  /** Voters that answer, and how many a majority takes. */
+  readonly alive: number
+  readonly needed: number
+  /** Voters that are gone. */
+  readonly missing: ReadonlyArray<string>
+}
+
+/** The troubles, and the faults behind them. */
+export const judge = (situation: Situation, noLeader?: NoLeader): Verdict => {
+  const { gone, groups, sights } = situation
+  const agents = [...gone, ...sights.map(({ address, agent }) => ({ id: agent, address }))]
+  const beside = besideOf(agents)
+  const replicas = [
+    ...new Map(groups.flatMap((group) => group.replicas).map((replica) => [replica.id, replica])).values()
+  ]
+  const placeOf = (agent: string, known: ReadonlyArray<string> = []) =>
+    replicas.filter((replica) => known.includes(replica.id) || beside(replica)?.id === agent)
+  // Several agents may tell of the same one, each in its own words: all choose the same.
+  const outsiders = new Map(
+    sights
+      .flatMap((sight) => sight.outsiders ?? [])
+      .toSorted((a, b) => (a.detail < b.detail ? 1 : -1))
+      .map(({ detail, id = detail }) => [id, detail])
+  )
+  // The others refuse an agent that has a wrong name, and that name is the one thing to correct.
+  const isMisnamed = sights[0]?.outsiders?.some(({ instead }) => instead === sights[0]?.agent) === true
+  const unexplained = gone.filter(
+    ({ id, refuses }) => !outsiders.has(id) && !(isMisnamed && refuses === true)
+  )
+  const troubles = [
+    ...groupTroubles(groups),
+    ...[...outsiders].flatMap(([id, detail]) => about([detail], fault("goneAgent", id))),
+    ...about(noLeader === undefined ? [] : leaderless(noLeader, gone), fault("noAgentLeader")),
+    ...sights.flatMap((sight) => about(unreadable(sight, placeOf), fault("unreadEngine", sight.agent))),
+    ...about([...strangers(groups), ...doubledIn(sights).map(doubled)]),
+    ...unexplained.flatMap((agent) =>
+      about(abandoned(agent, placeOf(agent.id, agent.replicas)), fault("goneAgent", agent.id))
+    )
+  ]
+  const faults = [
+    ...groups.flatMap(groupFaults),
+    ...agentFaults(situation, [...outsiders.keys()]),
+    ...(noLeader === undefined ? [] : [fault("noAgentLeader")])
+  ]
+  return { troubles, faults: new Set(faults) }
+}
+
+const about = (sentences: ReadonlyArray<string>, ...faults: ReadonlyArray<string>): ReadonlyArray<Trouble> =>
+  sentences.map((sentence) => ({ sentence, faults }))
+
+/** An agent that is gone reads no engine either. */
+const agentFaults = (
+  { gone, sights }: Situation,
+  outsiders: ReadonlyArray<string>
+): ReadonlyArray<string> => [
+  ...[...gone.map(({ id }) => id), ...outsiders].flatMap((id) => [
+    fault("goneAgent", id),
+    fault("unreadEngine", id)
+  ]),
+  ...sights.filter(hasTrouble).map(({ agent }) => fault("unreadEngine", agent))
+]
+
+const leaderless = (
+  { alive, missing, needed }: NoLeader,
+  gone: ReadonlyArray<GoneAgent>
+): ReadonlyArray<string> => {
+  const inquire = "run coterie why leader, which says what each voter waits for"
+  if (alive >= needed) return [`the agents have no leader, though enough of them answer: ${inquire}`]
+  // A voter that runs needs no start, and its own sentence has the remedy.
+  const running = gone.filter(({ instead, refuses }) => refuses === true || instead !== undefined)
+  const stopped = missing.filter((voter) => running.every(({ id }) => id !== voter))
+  const count = needed - alive - (missing.length - stopped.length)
+  if (count <= 0) return []
+  const remedy = stopped.length === 0 ? inquire : `start ${someOf(stopped, count)}`
+  return [
+    `the agents have no leader, as ${alive} of them ${alive === 1 ? "answers" : "answer"} and ${needed} are needed: ${remedy}`
+  ]
+}
+
+const isSilent = ({ answers }: ReplicaView): boolean => answers === false
+
+/** Why an agent knows nothing of the engine node beside it, unless that node is known to be silent anyway. */
+const unreadable = (
+  { agent, groups, trouble }: AgentSight,
+  placeOf: (agent: string) => ReadonlyArray<ReplicaView>
+): ReadonlyArray<string> => {
+  const troubles = [trouble, ...groups.map((group) => group.trouble)]
+  if (troubles.some((found) => found?.kind === "Unauthorized"))
+    return [
+      `the engine refuses the login of agent ${agent}: correct backend.username and backend.password there`
+    ]
+  const found = trouble ?? groups.find(({ self }) => self === undefined)?.trouble
+  return found === undefined || placeOf(agent).some(isSilent)
+    ? []
+    : [`agent ${agent} cannot read its engine: start it, or correct backend.url there (${found.detail})`]
+}
+
+const strangers = (groups: ReadonlyArray<GroupView>): ReadonlyArray<string> => [
+  ...new Set(
+    groups
+      .flatMap((group) => group.strangers)
+      .map(
+        ({ agent, replica }) =>
+          `agent ${agent} watches ${replica}, which is of another store than what the others watch: correct backend.url there, or name its groups differently`
+      )
+  )
+]
+
+const doubled = ({ decides, idle, replica }: Doubled): string => {
+  const all = [decides, ...idle].toSorted()
+  const remedy =
+    idle.length === 1 ? "the engine node beside it" : "the engine nodes beside them, a different one for each"
+  return `${listed(all)} ${all.length === 2 ? "both" : "all"} watch ${replica}, and only ${decides} decides: set backend.url of ${listed(idle)} to ${remedy}`
+}
+
+const abandoned = (
+  { id, instead, refusal, refuses = false, state }: GoneAgent,
+  place: ReadonlyArray<ReplicaView>
+): ReadonlyArray<string> => {
+  if (instead !== undefined)
+    return [`agent ${id} is not at its address (${instead}): correct node.id there, or membership.peers here`]
+  if (refusal !== undefined)
+    return [
+      `agent ${id} lives, and refuses this one (${refusal}): correct node.id or cluster here, or membership.peers there`
+    ]
+  if (refuses)
+    return [
+      `agent ${id} lives, and refuses what this one says: give both a key in common (membership.keys_file)`
+    ]
+  const alone = place.filter((replica) => replica.agents.length === 0 && !isSilent(replica))
+  if (alone.length > 0) {
+    const [has, it] = alone.length === 1 ? ["has", "it leads"] : ["have", "they lead"]
+    return [
+      `${listed(alone.map((replica) => replica.id))} ${has} no living agent: nobody moves what ${it}; start agent ${id}`
+    ]
+  }
+  // Whoever starts the silent replica again is told of the agent then.
+  return state === "left" || place.some(isSilent) ? [] : [`agent ${id} is dead: start it`]
+}

@@ -1,0 +1,151 @@
+/** The store as all agents together see it: the same at every node, since each compares the same sights. */
+import type { AgentSight, GroupSight } from "../observe/Observation.ts"
+import { type Healths, ownReplica, replicaKey, type ReplicaName } from "./replicaHealth.ts"
+
+/** One replica of a group. */
+export interface ReplicaView extends ReplicaName {
+  readonly role: "leader" | "voter" | "nonVoter"
+  /** Undefined when nobody could tell. */
+  readonly answers: boolean | undefined
+  /** Why it does not answer. */
+  readonly detail?: string | undefined
+  /** Living agents beside it, sorted. */
+  readonly agents: ReadonlyArray<string>
+  /** Expected ms of a write with this replica as leader. */
+  readonly costMillis?: number | undefined
+  readonly version?: string | undefined
+  /** The last log entry that it has applied. */
+  readonly position?: number | undefined
+  /** Log entries that the leader has applied and this replica has not; both were looked at within a second or so. */
+  readonly lag?: number | undefined
+}
+
+/** One group of the engine. */
+export interface GroupView {
+  readonly group: string
+  readonly leader: string | undefined
+  readonly term: number | undefined
+  /** Sorted by id, those without a vote last; empty when no agent has ever seen the group. */
+  readonly replicas: ReadonlyArray<ReplicaView>
+  /** Agents that sit beside a replica of another store, which calls a group the same. */
+  readonly strangers: ReadonlyArray<{ readonly agent: string; readonly replica: string }>
+}
+
+interface Reading {
+  readonly agent: string
+  readonly sight: GroupSight
+}
+
+/** Every group that an agent sees, by name. */
+export const viewStore = (sights: ReadonlyArray<AgentSight>, healths: Healths): ReadonlyArray<GroupView> => {
+  const readings = new Map<string, Array<Reading>>()
+  for (const { agent, groups } of sights)
+    for (const sight of groups) {
+      const known = readings.get(sight.group)
+      if (known === undefined) readings.set(sight.group, [{ agent, sight }])
+      else known.push({ agent, sight })
+    }
+  return [...readings]
+    .toSorted(([a], [b]) => (a < b ? -1 : 1))
+    .map(([group, found]) => viewGroup(group, found, healths))
+}
+
+/** Replicas about which nobody has said whether they answer, each once, with a group that it belongs to. */
+export const unknownReplicas = (
+  groups: ReadonlyArray<GroupView>
+): ReadonlyArray<{ readonly group: string; readonly replica: ReplicaName }> => {
+  const unknown = new Map<string, { readonly group: string; readonly replica: ReplicaName }>()
+  for (const { group, replicas } of groups)
+    for (const { address, answers, id } of replicas)
+      if (answers === undefined) unknown.set(replicaKey({ id, address }), { group, replica: { id, address } })
+  return [...unknown.values()]
+}
+
+const viewGroup = (group: string, readings: ReadonlyArray<Reading>, healths: Healths): GroupView => {
+  const [store = [], ...otherStores] = storesIn(readings)
+  const best = bestOf(store)
+  const beside = Map.groupBy(store, ({ sight }) => sight.self)
+  const ofLeader = beside.get(best?.leader)?.map(({ sight }) => sight) ?? []
+  const costs = ofLeader.find((sight) => sight.costs !== undefined)?.costs
+  const written = ofLeader.find(({ trouble }) => trouble === undefined)?.applied
+
+  const viewReplica = ({ address, id }: ReplicaName, role: ReplicaView["role"]): ReplicaView => {
+    const health = healths.get(replicaKey({ id, address }))
+    const there = beside.get(id) ?? []
+    const { applied, version } = there.find(({ sight }) => sight.trouble === undefined)?.sight ?? {}
+    return {
+      id,
+      address,
+      role,
+      answers: health?.answers,
+      detail: health?.detail,
+      agents: there.map(({ agent }) => agent).toSorted(),
+      costMillis: costs?.[id],
+      version,
+      position: applied,
+      lag: written === undefined || applied === undefined ? undefined : Math.max(0, written - applied)
+    }
+  }
+  return {
+    group,
+    leader: best?.leader,
+    term: best?.term,
+    replicas: [
+      ...(best?.voters ?? []).map((voter) =>
+        viewReplica(voter, voter.id === best?.leader ? "leader" : "voter")
+      ),
+      ...(best?.nonVoters ?? []).map((replica) => viewReplica(replica, "nonVoter"))
+    ],
+    strangers: otherStores
+      .flat()
+      .map(({ agent, sight }) => ({ agent, replica: sight.self ?? "" }))
+      .toSorted((a, b) => (a.agent < b.agent ? -1 : 1))
+  }
+}
+
+/** The readings by store: two that name a common replica are of one store. The store of most agents comes first. */
+const storesIn = (readings: ReadonlyArray<Reading>): ReadonlyArray<ReadonlyArray<Reading>> => {
+  const stores: Array<{ readonly replicas: Set<string>; readonly readings: Array<Reading> }> = []
+  for (const reading of readings.toSorted((a, b) => (a.agent < b.agent ? -1 : 1))) {
+    const { sight } = reading
+    if (ownReplica(sight) === undefined) continue
+    const replicas = [...sight.voters, ...sight.nonVoters].map(replicaKey)
+    const store = stores.find((known) => replicas.some((replica) => known.replicas.has(replica)))
+    if (store === undefined) stores.push({ replicas: new Set(replicas), readings: [reading] })
+    else {
+      store.readings.push(reading)
+      for (const replica of replicas) store.replicas.add(replica)
+    }
+  }
+  return stores.toSorted((a, b) => b.readings.length - a.readings.length).map(({ readings: found }) => found)
+}
+
+/**
+ * The reading to believe: one that is fresh, then one that names a leader, as a node that is cut off names none in ever higher terms; then the
+ * highest term, and the leader's own word.
+ */
+const bestOf = (readings: ReadonlyArray<Reading>): GroupSight | undefined => {
+  const best = readings
+    .map(({ sight }) => sight)
+    .reduce<GroupSight | undefined>(
+      (best, next) => (best === undefined || isBetter(next, best) ? next : best),
+      undefined
+    )
+  // What the engine said before it fell silent tells its replicas, not who leads now.
+  if (best?.trouble === undefined) return best
+  const { leader: _leader, ...remembered } = best
+  return remembered
+}
+
+const isBetter = (one: GroupSight, other: GroupSight): boolean => {
+  const [a, b] = [rank(one), rank(other)]
+  const differs = a.findIndex((value, index) => value !== b[index])
+  return differs >= 0 && (a[differs] ?? 0) > (b[differs] ?? 0)
+}
+
+const rank = ({ leader, self, term = 0, trouble }: GroupSight): ReadonlyArray<number> => [
+  trouble === undefined ? 1 : 0,
+  leader === undefined ? 0 : 1,
+  term,
+  leader === self ? 1 : 0
+]

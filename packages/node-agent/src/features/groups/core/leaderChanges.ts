@@ -1,0 +1,115 @@
+import { fewOf } from "../../../core/listed.ts"
+/** Who has begun to lead groups of the engine, and why. */
+import type { HandOver, LeaderCause, LeaderChange } from "../history/LeaderChange.ts"
+import type { AgentSight } from "../observe/Observation.ts"
+import type { GroupView } from "./groupView.ts"
+
+/** The last known leader of each group. */
+export type Leaders = ReadonlyMap<string, string>
+
+/** The leaders now; where there is none, the last one stays, so that the next one is news only if it is another. */
+export const leadersOf = (groups: ReadonlyArray<GroupView>, before: Leaders = new Map()): Leaders =>
+  new Map(
+    groups.flatMap(({ group, leader = before.get(group) }) => (leader === undefined ? [] : [[group, leader]]))
+  )
+
+/** The last known leader of each group that these changes tell of, oldest first. */
+export const lastLeaders = (changes: ReadonlyArray<LeaderChange>): Leaders =>
+  new Map(changes.flatMap(({ group, to }) => (group === undefined ? [] : [[group, to]])))
+
+/** A hand-over, and the replica that gave leadership up. */
+export type HandOverFrom = HandOver & { readonly from?: string | undefined }
+
+/** The hand-overs of one agent. It hands over only what the replica beside it leads. */
+export const handOversIn = ({
+  groups,
+  handOvers = []
+}: Pick<AgentSight, "groups" | "handOvers">): ReadonlyArray<HandOverFrom> =>
+  handOvers.map((asked) => ({ ...asked, from: groups.find(({ group }) => group === asked.group)?.self }))
+
+/** Every group that another replica leads than before, with the cause where one of these hand-overs was it. */
+export const leaderChanges = (
+  before: Leaders,
+  groups: ReadonlyArray<GroupView>,
+  handOvers: ReadonlyArray<HandOverFrom>
+): ReadonlyArray<LeaderChange> =>
+  groups.flatMap(({ group, leader, term }) => {
+    const from = before.get(group)
+    if (leader === undefined || from === undefined || from === leader) return []
+    return changesSince(from, { group, to: leader, term }, handOvers)
+  })
+
+/** The changes from the leader that was seen last to this one, oldest first. The hand-overs show who led between two observations. */
+const changesSince = (
+  seen: string,
+  { group, term, to }: { readonly group: string; readonly to: string; readonly term: number | undefined },
+  handOvers: ReadonlyArray<HandOverFrom>
+): ReadonlyArray<LeaderChange> => {
+  const asked = handOverTo({ group, to, term }, handOvers)
+  const previous = handOvers.findLast(
+    (earlier) => earlier.group === group && term !== undefined && earlier.term === term - 1
+  )
+  const from = [asked?.from, previous?.to].find((id) => id !== undefined && id !== to) ?? seen
+  const change = {
+    group,
+    from,
+    to,
+    ...(term === undefined ? {} : { term }),
+    ...(asked && { cause: asked.cause })
+  }
+  return from === seen || previous === undefined
+    ? [change]
+    : [...changesSince(seen, { group, to: from, term: previous.term }, handOvers), change]
+}
+
+/** The terms of a change, as far as they are known. */
+interface Terms {
+  readonly term?: number | undefined
+  /** The last term of the leader before. Default: the one before `term`. */
+  readonly fromTerm?: number | undefined
+}
+
+type Arrival = Pick<LeaderChange, "group" | "to"> & Terms
+
+/** Why leadership went there; undefined when none of these hand-overs was the cause. */
+export const causeOf = (arrival: Arrival, handOvers: ReadonlyArray<HandOver>): LeaderCause | undefined =>
+  handOverTo(arrival, handOvers)?.cause
+
+/** The latest hand-over that asked for this leader, or let the engine choose. */
+const handOverTo = ({ group, to, ...terms }: Arrival, handOvers: ReadonlyArray<HandOverFrom>) =>
+  handOvers.findLast((asked) => asked.group === group && (asked.to ?? to) === to && fitsTerms(asked, terms))
+
+/** A hand-over explains one change only: its target may also win an election a few seconds later. */
+const fitsTerms = (asked: HandOver, { fromTerm, term }: Terms): boolean => {
+  if (term === undefined) return true
+  if (asked.term !== undefined) return asked.term === term
+  return asked.fromTerm === undefined || asked.fromTerm === (fromTerm ?? term - 1)
+}
+
+/** One sentence for all groups that went the same way for the same cause. */
+export const leaderNews = (changes: ReadonlyArray<LeaderChange>): ReadonlyArray<string> =>
+  [...Map.groupBy(changes, ({ cause, from, to }) => JSON.stringify([from, to, cause])).values()].flatMap(
+    (same) => {
+      const [first] = same
+      if (first === undefined) return []
+      const names = same.flatMap(({ group }) => group ?? [])
+      const groups = `${same.length === 1 ? "group" : "groups"} ${fewOf(names)}`
+      return [`${first.to} leads ${groups}, which ${first.from} led before: ${explainCause(first)}`]
+    }
+  )
+
+/** The cause in part of a sentence. */
+export const explainCause = ({ cause, from = "the node" }: Pick<LeaderChange, "cause" | "from">): string => {
+  switch (cause?.kind) {
+    case undefined:
+      return "elected"
+    case "operator":
+      return `${cause.who ?? "an operator"} asked for it${cause.reason === undefined ? "" : ` (${cause.reason})`}`
+    case "locality":
+      return "an agent found a better place"
+    case "drain":
+      return `${from} drains`
+    default:
+      return cause?.reason ?? cause?.kind ?? ""
+  }
+}

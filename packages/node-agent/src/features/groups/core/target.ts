@@ -1,0 +1,65 @@
+/** Which replica an operator means who names a node, and whether it may lead. */
+import { listed } from "../../../core/listed.ts"
+import type { GroupView, ReplicaView } from "./groupView.ts"
+import { besideOf } from "./planNodes.ts"
+
+/** A member, as far as it matters here. */
+export interface Neighbour {
+  readonly id: string
+  readonly address: string | undefined
+  readonly isDraining: boolean
+}
+
+/** The replica that is meant. */
+export interface Fit {
+  readonly _tag: "Fit"
+  readonly replica: string
+}
+
+/** Nothing that may lead is meant; `reason` is a word for scripts. */
+export interface Unfit {
+  readonly _tag: "Unfit"
+  readonly reason: "unknownMember" | "notEligible" | "notAlive" | "draining"
+  readonly detail: string
+}
+
+/** Finds the replica that has this name, else the one beside the agent of this name. The leader itself is fit. */
+export const findTarget = (
+  { group, replicas }: GroupView,
+  name: string,
+  members: ReadonlyArray<Neighbour>
+): Fit | Unfit => {
+  const beside = besideOf(members)
+  const agentsOf = (replica: ReplicaView): ReadonlyArray<string> =>
+    replica.agents.length > 0 ? replica.agents : [beside(replica)?.id ?? ""]
+  const found =
+    replicas.find(({ id }) => id === name) ?? replicas.find((replica) => agentsOf(replica).includes(name))
+  const drains = (replica: ReplicaView) =>
+    members.find(({ id, isDraining }) => isDraining && agentsOf(replica).includes(id))
+
+  const others = replicas.filter(
+    (replica) =>
+      replica !== found &&
+      replica.role === "voter" &&
+      replica.answers !== false &&
+      drains(replica) === undefined
+  )
+  const unfit = (reason: Unfit["reason"], detail: string): Unfit => {
+    const choice =
+      others.length === 0
+        ? ""
+        : `; choose ${listed(
+            others.map(({ id }) => id),
+            "or"
+          )}`
+    return { _tag: "Unfit", reason, detail: `${detail}${choice}` }
+  }
+  if (found === undefined) return unfit("unknownMember", `${name} has no replica of group ${group}`)
+  const { answers, id, role } = found
+  if (role === "nonVoter") return unfit("notEligible", `${id} has no vote in group ${group}`)
+  if (answers === false) return unfit("notAlive", `${id} does not answer: start it`)
+  const draining = drains(found)
+  return draining === undefined || role === "leader"
+    ? { _tag: "Fit", replica: id }
+    : unfit("draining", `${draining.id} drains and would hand leadership on`)
+}

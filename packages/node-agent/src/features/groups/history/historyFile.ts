@@ -1,0 +1,90 @@
+/** The history of leaders on this node's disk: a small file that is replaced as a whole. */
+import { readFile } from "node:fs/promises"
+
+import { monotonicMillis } from "@coterie/membership"
+import { replaceFile } from "@coterie/membership/replaceFile"
+import { Clock, Duration, Effect, Queue, Schema } from "effect"
+
+import type { DatedChange } from "../core/changeLog.ts"
+import { LeaderChange } from "./LeaderChange.ts"
+
+/** The times are ms since 1970. A later version may only add fields, and they must be optional. */
+const Content = Schema.fromJsonString(
+  Schema.Struct({
+    schema: Schema.Literal("leaders/v1"),
+    changes: Schema.Array(Schema.Struct({ ...LeaderChange.fields, atMillis: Schema.Finite }))
+  })
+)
+const decode = Schema.decodeUnknownEffect(Content)
+const encode = Schema.encodeEffect(Content)
+
+/** After a change the disk is left to the election for this long: its voters wait for it. */
+const patience = Duration.seconds(1)
+
+/** Where the history survives a stop of all agents. */
+export interface HistoryFile {
+  /** What was kept, in monotonic ms of this process. */
+  readonly kept: ReadonlyArray<DatedChange>
+  /** Has the file hold this soon. */
+  save(changes: ReadonlyArray<DatedChange>): Effect.Effect<void>
+}
+
+/** Opens the file, which need not be there, and writes into it until the scope closes. One that cannot be read is logged, and replaced by the next change. */
+export const openHistoryFile = Effect.fnUntraced(function* (path: string) {
+  const content = yield* Effect.promise(() => readFile(path, "utf8").catch(nothingWhereMissing)).pipe(
+    Effect.flatMap(decode),
+    Effect.catchCause((cause) =>
+      Effect.as(
+        Effect.logWarning("the history of leaders on disk cannot be read; it begins anew", { path }, cause),
+        nothing
+      )
+    )
+  )
+  const clockOffset = Effect.zipWith(
+    Clock.currentTimeMillis,
+    monotonicMillis,
+    (wall, monotonic) => wall - monotonic
+  )
+  const offset = yield* clockOffset
+  const nowMillis = yield* monotonicMillis
+
+  let pending: ReadonlyArray<DatedChange> | undefined
+  const changed = yield* Queue.sliding<void>(1)
+  const write = Effect.fnUntraced(function* (changes: ReadonlyArray<DatedChange>) {
+    const shift = yield* clockOffset
+    const dated = changes.map((change) => ({ ...change, atMillis: Math.round(change.atMillis + shift) }))
+    const text = yield* Effect.orDie(encode({ schema: "leaders/v1", changes: dated }))
+    yield* Effect.tryPromise(() => replaceFile(path, `${text}\n`)).pipe(
+      Effect.catch((error) =>
+        Effect.logWarning("the history of leaders cannot be written to disk", { path, error })
+      )
+    )
+  })
+  const writePending = Effect.suspend(() => {
+    const changes = pending
+    pending = undefined
+    return changes === undefined ? Effect.void : Effect.uninterruptible(write(changes))
+  })
+  yield* Effect.addFinalizer(() => writePending)
+  yield* Effect.forkScoped(
+    Effect.forever(Effect.andThen(Effect.andThen(Queue.take(changed), Effect.sleep(patience)), writePending))
+  )
+  return {
+    // A clock that was set back dates nothing into the future.
+    kept: content.changes.map(({ atMillis, ...change }) =>
+      Object.assign(change, { atMillis: Math.min(nowMillis, atMillis - offset) })
+    ),
+    save: (changes) =>
+      Effect.suspend(() => {
+        pending = changes
+        return Effect.asVoid(Queue.offer(changed, undefined))
+      })
+  } satisfies HistoryFile
+})
+
+const nothing: typeof Content.Type = { schema: "leaders/v1", changes: [] }
+
+const nothingWhereMissing = (cause: unknown): string => {
+  if (cause instanceof Error && "code" in cause && cause.code === "ENOENT") return JSON.stringify(nothing)
+  throw cause
+}

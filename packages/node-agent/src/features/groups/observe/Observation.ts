@@ -1,0 +1,69 @@
+/** What one agent sees of the store, as agents tell each other. A later version may only add fields, and they must be optional. */
+import { Schema } from "effect"
+
+import { HandOver } from "../history/LeaderChange.ts"
+
+/** A replica as the engine names it; some engines give no address. */
+const Replica = Schema.Struct({ id: Schema.String, address: Schema.String })
+
+/** Why the engine could not be read: the tag of `ConsensusError`'s reason, and a sentence. */
+export const EngineTrouble = Schema.Struct({ kind: Schema.String, detail: Schema.String })
+/** Why the engine could not be read. */
+export type EngineTrouble = typeof EngineTrouble.Type
+
+/** One group, as the engine node beside an agent shows it; with `trouble` as it did last, and empty if it never did. */
+export const GroupSight = Schema.Struct({
+  group: Schema.String,
+  trouble: Schema.optionalKey(EngineTrouble),
+  /** The replica beside the agent. */
+  self: Schema.optionalKey(Schema.String),
+  /** With `trouble`: the replica's process answers all the same, as that of NATS does without a quorum. */
+  awake: Schema.optionalKey(Schema.Boolean),
+  leader: Schema.optionalKey(Schema.String),
+  term: Schema.optionalKey(Schema.Finite),
+  electing: Schema.Boolean,
+  voters: Schema.Array(Replica),
+  nonVoters: Schema.Array(Replica),
+  /** Version of the replica beside the agent, and the last log entry that it has applied. */
+  version: Schema.optionalKey(Schema.String),
+  applied: Schema.optionalKey(Schema.Finite),
+  /** Expected ms of a write with each voter as leader; only the agent beside the leader knows it. */
+  costs: Schema.optionalKey(Schema.Record(Schema.String, Schema.Finite))
+})
+/** One group, as the engine node beside an agent shows it. */
+export type GroupSight = typeof GroupSight.Type
+
+/** An agent that should be a member and is not. */
+export const Outsider = Schema.Struct({
+  id: Schema.optionalKey(Schema.String),
+  /** The agent that lives in its place, if one does. */
+  instead: Schema.optionalKey(Schema.String),
+  /** Why it is none, and what to do. */
+  detail: Schema.String
+})
+/** An agent that should be a member and is not. */
+export type Outsider = typeof Outsider.Type
+
+/** What one agent sees of the store. */
+export const StoreSight = Schema.Struct({
+  /** Time since the agent began to look. */
+  ageMs: Schema.Finite,
+  /** Where peers reach the agent; its host tells which replica it should sit beside. */
+  address: Schema.optionalKey(Schema.String),
+  /** The agent decides where leaders sit, or would with `mode: act`. */
+  placesLeaders: Schema.Boolean,
+  /** Why the engine does not list its groups. */
+  trouble: Schema.optionalKey(EngineTrouble),
+  groups: Schema.Array(GroupSight),
+  /** Hand-overs that the agent has just asked for, oldest first. */
+  handOvers: Schema.optionalKey(Schema.Array(HandOver)),
+  outsiders: Schema.optionalKey(Schema.Array(Outsider)),
+  /** The agent sends the asker a hint when this sight changes. Agents of earlier releases send none. */
+  hints: Schema.optionalKey(Schema.Boolean)
+})
+
+/** A sight as it is kept: whose it is, and when the look began, in monotonic ms of this node. */
+export interface AgentSight extends Omit<typeof StoreSight.Type, "ageMs"> {
+  readonly agent: string
+  readonly seenAtMillis: number
+}

@@ -1,0 +1,111 @@
+/** What this agent sees of the store beside it. While its engine is silent, it tells what it saw last, and that it is old. */
+import type { ConsensusGroups, GroupStatus } from "@coterie/election"
+import type { Decision } from "@coterie/locality"
+import { type Membership, monotonicMillis } from "@coterie/membership"
+import { Duration, Effect, Option, Result } from "effect"
+
+import type { Seated } from "../core/colocation.ts"
+import { ownReplica, replicaKey } from "../core/replicaHealth.ts"
+import { readGroups } from "../readGroups.ts"
+import type { AgentSight, EngineTrouble, GroupSight } from "./Observation.ts"
+
+/** What an agent looks at. */
+export interface OwnSightOptions {
+  readonly membership: Membership["Service"]
+  /** The engine beside this agent; undefined when it looks after none. */
+  readonly groups: ConsensusGroups["Service"] | undefined
+  /** This agent decides where leaders sit, or would with `mode: act`. */
+  readonly placesLeaders: boolean
+  /** The newest decision about each group. */
+  readonly decisions: Effect.Effect<ReadonlyMap<string, Decision>>
+  /** Expected ms of a write with each voter as leader, from the round trips known now. */
+  readonly scores?: (status: GroupStatus) => Effect.Effect<GroupSight["costs"]>
+}
+
+/** A look that remembers the one before. */
+export const makeOwnSight = (options: OwnSightOptions) => {
+  const { decisions, groups: engine, membership, placesLeaders, scores } = options
+  /** A new leader's agent decides with its next pass only, but it has the round trips already. */
+  const costsOf = (status: GroupStatus, decision: Decision | undefined) => {
+    if (status.leader !== status.self) return Effect.undefined
+    return decision?.scores !== undefined && decision.leader === status.leader
+      ? Effect.succeed(decision.scores)
+      : (scores?.(status) ?? Effect.undefined)
+  }
+  let known: ReadonlyMap<string, GroupSight> = new Map()
+  const remembered = (group: string, trouble: EngineTrouble): GroupSight => ({
+    ...(known.get(group) ?? { group, electing: false, voters: [], nonVoters: [] }),
+    trouble
+  })
+
+  return Effect.gen(function* () {
+    const seenAtMillis = yield* monotonicMillis
+    const head = { ...(yield* seatedSelf(membership)), placesLeaders, seenAtMillis }
+    if (engine === undefined) return { ...head, groups: [] } satisfies AgentSight
+    const read = yield* Effect.result(readGroups(engine))
+    if (Result.isFailure(read)) {
+      const groups = [...known.keys()].map((group) => remembered(group, read.failure))
+      return { ...head, trouble: read.failure, groups: yield* markAwake(engine, groups) } satisfies AgentSight
+    }
+    const latest = yield* decisions
+    const groups = yield* Effect.forEach(read.success, ({ group, status }) =>
+      Result.isSuccess(status)
+        ? Effect.map(costsOf(status.success, latest.get(group)), (costs) => groupSight(status.success, costs))
+        : Effect.succeed(remembered(group, status.failure))
+    )
+    known = new Map(groups.map(({ trouble: _trouble, ...sight }) => [sight.group, sight]))
+    return { ...head, groups: yield* markAwake(engine, groups) } satisfies AgentSight
+  })
+}
+
+/** Time for the process of a replica to show that it lives, when its groups cannot be read. */
+const wakeTimeout = Duration.millis(500)
+
+/** Finds out whether the replicas of groups that cannot be read answer at all, each replica once. */
+const markAwake = Effect.fnUntraced(function* (
+  engine: ConsensusGroups["Service"],
+  groups: ReadonlyArray<GroupSight>
+) {
+  const silent = new Map<string, { readonly group: string; readonly id: string }>()
+  for (const sight of groups) {
+    const replica = sight.trouble && ownReplica(sight)
+    if (replica !== undefined) silent.set(replicaKey(replica), { group: sight.group, id: replica.id })
+  }
+  if (silent.size === 0) return groups
+  const awake = new Set<string>()
+  yield* Effect.forEach(
+    silent,
+    ([key, { group, id }]) =>
+      Effect.map(Effect.timeoutOption(Effect.result(engine.probe(group, id)), wakeTimeout), (answer) => {
+        if (Option.isSome(answer) && Result.isSuccess(answer.value)) awake.add(key)
+      }),
+    { concurrency: "unbounded", discard: true }
+  )
+  return groups.map((sight) => {
+    const replica = sight.trouble && ownReplica(sight)
+    return replica === undefined ? sight : Object.assign({}, sight, { awake: awake.has(replicaKey(replica)) })
+  })
+})
+
+/** This agent, and where the others were told that it lives. */
+export const seatedSelf = ({ members, self }: Membership["Service"]): Effect.Effect<Seated> =>
+  Effect.map(members, (all) => {
+    const address = all.find(({ id }) => id === self)?.address
+    return { agent: self, ...(address === undefined ? {} : { address }) }
+  })
+
+const groupSight = (
+  { applied, electing, group, leader, nonVoters, self, term, version, voters }: GroupStatus,
+  costs: GroupSight["costs"]
+): GroupSight => ({
+  group,
+  self,
+  electing,
+  voters,
+  nonVoters,
+  ...(leader === undefined ? {} : { leader }),
+  ...(term === undefined ? {} : { term }),
+  ...(version === undefined ? {} : { version }),
+  ...(applied === undefined ? {} : { applied }),
+  ...(costs === undefined ? {} : { costs })
+})

@@ -1,0 +1,160 @@
+/** What the other agents see of the store, and what became of those that are gone. */
+import {
+  type CallFailed,
+  type Member,
+  type Membership,
+  monotonicMillis,
+  type PeerCalls
+} from "@coterie/membership"
+import { Duration, Effect, Result, Schema } from "effect"
+
+import type { GoneAgent } from "../core/diagnosis.ts"
+import { ownReplica } from "../core/replicaHealth.ts"
+import { listTimeout } from "../readGroups.ts"
+import { type AgentSight, StoreSight } from "./Observation.ts"
+
+/** Time for a peer to look at its engine, which may hang, and to answer. */
+export const answerTimeout = Duration.sum(listTimeout, Duration.seconds(1))
+/** Time for one that others doubt already. */
+const doubtfulTimeout = Duration.seconds(1)
+const doubtInterval = Duration.millis(250)
+/** Time for whoever lives at the address of an agent that is gone. */
+const strangerTimeout = Duration.millis(500)
+/** Agents that are asked at a time. */
+const askedAtOnce = 16
+/** A sight of about 5000 groups. */
+const sightBytesMax = 2_097_152
+
+/** The call by which an agent asks for a sight. */
+export const sightCall = "store.sight"
+/** Its payload from an agent that wants a hint at the next change. Earlier releases ignore it. */
+export const withHint = "withHint"
+/** Its answer. */
+export const ToldSight = Schema.toCodecJson(StoreSight)
+/** The call by which an agent says that its sight has changed. */
+export const hintCall = "store.changed"
+
+const decodeSight = Schema.decodeUnknownEffect(ToldSight)
+
+/** The sights of all living members but this one and `except`. A member that does not answer this question is left out. */
+export const askForSights = Effect.fnUntraced(function* (
+  calls: PeerCalls["Service"],
+  membership: Membership["Service"],
+  except: ReadonlySet<string> = new Set()
+) {
+  const others = (yield* membership.members).filter(({ id }) => id !== membership.self && !except.has(id))
+  const answers = yield* Effect.forEach(
+    others.filter(({ state }) => state === "alive" || state === "suspect"),
+    ({ id, state }) =>
+      state === "suspect"
+        ? askForSight(calls, id, doubtfulTimeout)
+        : Effect.raceFirst(askForSight(calls, id, answerTimeout), untilDoubted(membership, id)),
+    { concurrency: askedAtOnce }
+  )
+  const heard = answers.filter((answer) => answer !== undefined)
+  return {
+    asked: answers.length,
+    sights: heard.filter((answer) => "groups" in answer),
+    /** Members that refuse this agent for its name. They count as alive all the same, because their own heartbeats arrive. */
+    refusing: heard.filter((answer) => "refusal" in answer)
+  }
+})
+
+/** Ends when the member is no longer taken for alive, so that nobody waits for an agent that was killed. */
+const untilDoubted = ({ members }: Membership["Service"], agent: string): Effect.Effect<undefined> =>
+  members.pipe(
+    Effect.delay(doubtInterval),
+    Effect.repeat({ until: (all) => all.find(({ id }) => id === agent)?.state !== "alive" }),
+    Effect.as(undefined)
+  )
+
+/** Its age counts from when it was asked for, so that nothing looks newer than it is. */
+const askForSight = Effect.fnUntraced(function* (
+  calls: PeerCalls["Service"],
+  agent: string,
+  timeout: Duration.Duration
+): Effect.fn.Return<AgentSight | { readonly id: string; readonly refusal: string } | undefined> {
+  const askedAtMillis = yield* monotonicMillis
+  const question = { payload: withHint, timeout, replyBytesMax: sightBytesMax }
+  const told = yield* calls
+    .call(agent, { name: sightCall, ...question })
+    .pipe(Effect.flatMap(decodeSight), Effect.result)
+  if (Result.isFailure(told)) {
+    const refusal = told.failure._tag === "CallFailed" ? refusalForName(told.failure) : undefined
+    return refusal === undefined ? undefined : { id: agent, refusal }
+  }
+  const { ageMs, ...sight } = told.success
+  return { ...sight, agent, seenAtMillis: askedAtMillis - ageMs } satisfies AgentSight
+})
+
+/** The replicas beside an agent. */
+export const replicasBeside = ({ groups }: AgentSight): ReadonlyArray<string> => [
+  ...new Set(groups.flatMap((sight) => ownReplica(sight)?.id ?? []))
+]
+
+/** Addresses that are looked at: a cluster that has shrunk has many that nobody lives at, and each costs the whole time. */
+const strangersMax = askedAtOnce
+
+/** Members that are dead or have left, and who answers at their addresses. `places` are the replicas that each sat beside. */
+export const goneAgents = (
+  calls: PeerCalls["Service"],
+  members: ReadonlyArray<Member>,
+  places: ReadonlyMap<string, ReadonlyArray<string>>
+): Effect.Effect<ReadonlyArray<GoneAgent>> =>
+  Effect.forEach(
+    members.flatMap(({ address, id, state }) =>
+      (state === "dead" || state === "left") && !isTaken(members, address)
+        ? [{ id, address, state, replicas: places.get(id) ?? [] }]
+        : []
+    ),
+    (gone, index) =>
+      index >= strangersMax
+        ? Effect.succeed(gone)
+        : Effect.match(calls.call(gone.id, { name: sightCall, payload: null, timeout: strangerTimeout }), {
+            onSuccess: () => gone,
+            onFailure: (failure) => {
+              const { detail, kind } = failure
+              if (kind === "refused") return { ...gone, refuses: true, refusal: refusalForName(failure) }
+              return strangerKinds.has(kind) ? { ...gone, instead: detail } : gone
+            }
+          }),
+    { concurrency: askedAtOnce }
+  )
+
+/** Whether another agent lives there now: then nobody misses the one before it. */
+const isTaken = (members: ReadonlyArray<Member>, address: string | undefined): boolean =>
+  address !== undefined && members.some((member) => member.state === "alive" && member.address === address)
+
+/** Members that are doubted, no longer tell what they see, and did so before: they are as good as dead, long before that is certain. */
+export const silentAgents = (
+  members: ReadonlyArray<Member>,
+  sights: ReadonlyArray<AgentSight>,
+  places: ReadonlyMap<string, ReadonlyArray<string>>
+): ReadonlyArray<GoneAgent> =>
+  members.flatMap(({ address, id, state }) => {
+    const replicas = places.get(id)
+    return state !== "suspect" || replicas === undefined || sights.some(({ agent }) => agent === id)
+      ? []
+      : [{ id, address, state: "dead", replicas }]
+  })
+
+/** The reason of a refusal for this agent's id or cluster. Only its text tells it from a refusal for a key. */
+const refusalForName = ({ detail, kind }: CallFailed): string | undefined =>
+  kind === "refused" && /is not among the configured members|the sender belongs to/.test(detail)
+    ? detail
+    : undefined
+
+/** Members that still count as alive, and refuse this agent. `refusals` are their reasons, by id. */
+export const refusingAgents = (
+  members: ReadonlyArray<Member>,
+  refusals: ReadonlyMap<string, string>
+): ReadonlyArray<GoneAgent> =>
+  members.flatMap(({ address, id, state }) => {
+    const refusal = refusals.get(id)
+    return refusal === undefined || state === "dead" || state === "left"
+      ? []
+      : [{ id, address, state: "dead", replicas: [], refuses: true, refusal }]
+  })
+
+/** Kinds of `CallFailed` that mean that somebody else lives there. */
+const strangerKinds = new Set(["wrong_peer", "wrong_cluster", "own_id"])

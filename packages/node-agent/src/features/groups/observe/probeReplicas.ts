@@ -1,0 +1,86 @@
+/** Finds out whether replicas answer that no living agent sits beside: an engine node tries to reach them. */
+import type { ConsensusError, ConsensusGroups } from "@coterie/election"
+import type { PeerCalls } from "@coterie/membership"
+import { Effect, Schema } from "effect"
+
+import { unknownReplicas, viewStore } from "../core/groupView.ts"
+import { type Healths, type ReplicaHealth, replicaKey } from "../core/replicaHealth.ts"
+import { engineTimeout } from "../readGroups.ts"
+import type { AgentSight } from "./Observation.ts"
+import { answerTimeout } from "./peerObservations.ts"
+
+/** Replicas that are asked at a time. */
+const askedAtOnce = 16
+
+const probeCall = "store.probe"
+/** Replicas, each by a group that it belongs to. */
+const Asked = Schema.toCodecJson(
+  Schema.Array(Schema.Struct({ group: Schema.String, replica: Schema.String }))
+)
+/** Whether each answers; null when that could not be found out. */
+const Found = Schema.toCodecJson(
+  Schema.Array(
+    Schema.NullOr(Schema.Struct({ answers: Schema.Boolean, detail: Schema.optionalKey(Schema.String) }))
+  )
+)
+
+type Engine = ConsensusGroups["Service"] | undefined
+
+/** Has the engine node beside this agent reach replicas for others, until the scope closes. */
+export const answerProbes = (calls: PeerCalls["Service"], engine: Engine) =>
+  calls.answer(probeCall, (_, payload) =>
+    Schema.decodeEffect(Asked)(payload).pipe(
+      Effect.flatMap((asked) => reachAll(engine, asked)),
+      Effect.flatMap(Schema.encodeEffect(Found)),
+      Effect.orElseSucceed(() => [])
+    )
+  )
+
+/** Asks about each replica of which no agent tells; by the engine node of this agent, the first in `sights`, or of another one that works. */
+export const askUnknown = Effect.fnUntraced(function* (
+  { calls, groups: engine }: { readonly calls: PeerCalls["Service"]; readonly groups: Engine },
+  sights: ReadonlyArray<AgentSight>,
+  told: Healths
+) {
+  const unknown = unknownReplicas(viewStore(sights, told))
+  const helper = sights.find(({ groups }) => groups.length > 0 && groups.every(({ trouble }) => !trouble))
+  if (unknown.length === 0 || helper === undefined) return []
+  const asked = unknown.map(({ group, replica }) => ({ group, replica: replica.id }))
+  const found = yield* helper === sights[0]
+    ? reachAll(engine, asked)
+    : calls.call(helper.agent, { name: probeCall, payload: asked, timeout: answerTimeout }).pipe(
+        Effect.flatMap(Schema.decodeUnknownEffect(Found)),
+        Effect.orElseSucceed(() => [])
+      )
+  return unknown.flatMap(({ replica }, index) => {
+    const health = found[index] ?? undefined
+    return health === undefined ? [] : [[replicaKey(replica), health] as const]
+  })
+})
+
+const reachAll = (
+  engine: Engine,
+  asked: typeof Asked.Type
+): Effect.Effect<ReadonlyArray<ReplicaHealth | null>> =>
+  engine === undefined
+    ? Effect.succeed([])
+    : Effect.forEach(
+        asked,
+        ({ group, replica }) =>
+          engine.probe(group, replica).pipe(
+            Effect.match({ onSuccess: () => ({ answers: true }), onFailure: healthOf }),
+            Effect.timeoutOrElse({
+              duration: engineTimeout,
+              orElse: () => Effect.succeed({ answers: false, detail: "it did not answer in time" })
+            })
+          ),
+        { concurrency: askedAtOnce }
+      )
+
+/** Who refuses a login is there; other failures are those of the question. */
+const healthOf = ({ message, reason }: ConsensusError): ReplicaHealth | null => {
+  if (reason._tag === "Unauthorized") return { answers: true }
+  return reason._tag === "TimedOut" || reason._tag === "Unavailable"
+    ? { answers: false, detail: message }
+    : null
+}

@@ -1,0 +1,69 @@
+/** Agents that should be members and are not, as this one sees it: they are not let in, or have another name than the others expect. */
+import type { Member } from "@coterie/membership"
+import { Effect } from "effect"
+
+import type { AgentBlocks } from "../../../AgentBlocks.ts"
+import { hostOf } from "../../../core/hostOf.ts"
+import type { Outsider } from "./Observation.ts"
+
+/** What tells of them. */
+export type Witnesses = Pick<AgentBlocks["Service"], "config" | "events" | "membership" | "swim">
+
+/** Refusals are told once a minute; an older one is over. */
+const refusalMaxAgeMillis = 90_000
+/** Events among which refusals are looked for. */
+const eventsLookedAt = 1000
+
+/** Each with what to do about it. When this node itself is not let in it knows of no other. */
+export const findOutsiders = Effect.fnUntraced(function* ({ config, events, membership, swim }: Witnesses) {
+  // Heartbeats admit listed peers only, so only this node can be a member under a wrong name.
+  if (swim === undefined) return misnamed(config.membership.peers, yield* livingIn(membership))
+  const recent = yield* events.recent({ limit: eventsLookedAt, maxAgeMillis: refusalMaxAgeMillis })
+  const notices = recent.filter((event) => event._tag === "notice")
+  const refusal = notices.findLast(({ notice }) => notice === "JoinFailed")
+  const { lastJoin } = yield* swim.health
+  const isRefused = lastJoin === "refused" || lastJoin === "name_conflict"
+  if (isRefused && refusal !== undefined && (yield* swim.size) === 1)
+    return [{ id: membership.self, detail: refusal.reason }]
+  const living = yield* livingIn(membership)
+  const replaced = misnamed(config.membership.peers, living)
+  const refused = notices.flatMap(({ address, member, notice, reason }) =>
+    notice !== "PeerRefused" || [...living, ...replaced].some(({ id }) => id === member)
+      ? []
+      : [{ ...(member === undefined ? {} : { id: member }), detail: withoutPort(reason, address) }]
+  )
+  return [...refused, ...replaced]
+})
+
+const livingIn = ({ members }: Witnesses["membership"]) =>
+  Effect.map(members, (all) => all.filter(({ state }) => state === "alive"))
+
+/** A stranger comes from another port each time, which would make it another trouble. */
+const withoutPort = (reason: string, address = ""): string =>
+  reason.replace(address, hostOf(address) ?? address)
+
+/** Listed peers in whose place an agent lives that nobody lists: a name is another one when only its case differs. */
+const misnamed = (
+  peers: ReadonlyArray<{ readonly id: string; readonly address?: string }>,
+  living: ReadonlyArray<Member>
+): ReadonlyArray<Outsider> => {
+  const listed = new Set(peers.map(({ id }) => id))
+  const alive = new Set(living.map(({ id }) => id))
+  const unlisted = living.filter(({ id }) => !listed.has(id))
+  return peers.flatMap(({ address, id }) => {
+    if (alive.has(id)) return []
+    const instead = unlisted.find(
+      (member) =>
+        member.id.toLowerCase() === id.toLowerCase() || (address !== undefined && member.address === address)
+    )
+    return instead === undefined
+      ? []
+      : [
+          {
+            id,
+            instead: instead.id,
+            detail: `agent ${instead.id} lives in the place of ${id}: correct node.id there, or membership.peers everywhere`
+          }
+        ]
+  })
+}

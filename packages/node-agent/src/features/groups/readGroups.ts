@@ -1,0 +1,58 @@
+/** Reads the groups of the engine from the node beside this agent. */
+import type { ConsensusError, ConsensusGroups, GroupStatus } from "@coterie/election"
+import { Duration, Effect, type Result } from "effect"
+
+import type { EngineTrouble } from "./observe/Observation.ts"
+
+/** How long the local engine node may take to report one group. */
+export const engineTimeout = Duration.seconds(2)
+/** How long it may take to list its groups; several engines have 3 s, so that a hung one hides no other. */
+export const listTimeout = Duration.millis(3200)
+/** Groups that are read at a time. */
+const engineConcurrency = 16
+
+/** One group, and what the engine said about it. */
+export interface GroupReading {
+  readonly group: string
+  readonly status: Result.Result<GroupStatus, EngineTrouble>
+}
+
+/** Every group. Fails when the engine does not list them. */
+export const readGroups = (
+  groups: ConsensusGroups["Service"]
+): Effect.Effect<ReadonlyArray<GroupReading>, EngineTrouble> =>
+  groups.list.pipe(
+    Effect.mapError(troubleOf),
+    Effect.timeoutOrElse({
+      duration: listTimeout,
+      orElse: () =>
+        Effect.fail<EngineTrouble>({
+          kind: "TimedOut",
+          detail: `the engine did not list its groups within ${Duration.format(listTimeout)}`
+        })
+    }),
+    Effect.flatMap(
+      Effect.forEach((group) => Effect.map(readGroup(groups, group), (status) => ({ group, status })), {
+        concurrency: engineConcurrency
+      })
+    )
+  )
+
+const readGroup = (groups: ConsensusGroups["Service"], group: string) =>
+  groups.status(group).pipe(
+    Effect.mapError(troubleOf),
+    Effect.timeoutOrElse({
+      duration: engineTimeout,
+      orElse: () => Effect.fail<EngineTrouble>({ kind: "TimedOut", detail: silence(group) })
+    }),
+    Effect.result
+  )
+
+/** That a hung engine said nothing about the group. */
+export const silence = (group: string): string =>
+  `the engine did not report group ${group} within ${Duration.format(engineTimeout)}`
+
+const troubleOf = ({ message, reason }: ConsensusError): EngineTrouble => ({
+  kind: reason._tag,
+  detail: message
+})

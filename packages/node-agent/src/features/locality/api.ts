@@ -1,0 +1,33 @@
+/** Routes about the best place of leaders. */
+import { HttpApiEndpoint, HttpApiGroup, OpenApi } from "effect/http-api"
+
+import { assumptions, describe, GroupId } from "../../api/parameters.ts"
+import { AssumptionUnreadable, NotThere } from "../../api/problems.ts"
+import { ExplainGroupReport, LocalityPlanReport, RttReport } from "./responses.ts"
+
+/** Why leaders sit where they do, and what if. */
+export const LocalityGroup = HttpApiGroup.make("locality")
+  .add(
+    HttpApiEndpoint.get("explainGroup", "/v1/explain/group", {
+      query: { group: GroupId },
+      success: ExplainGroupReport,
+      error: NotThere
+    }).annotateMerge(
+      describe(
+        "Why a group of the engine is led from where it is: every voter's score, the rule that fired, what blocks."
+      )
+    ),
+    HttpApiEndpoint.get("rtt", "/v1/rtt", { success: RttReport, error: NotThere }).annotateMerge(
+      describe("Round trips between all places of replicas, measured here or told by the other agents.")
+    ),
+    HttpApiEndpoint.get("plan", "/v1/locality/plan", {
+      query: { if: assumptions },
+      success: LocalityPlanReport,
+      error: [NotThere, AssumptionUnreadable]
+    }).annotateMerge(
+      describe(
+        "What would be if: each group that is led here, before and after ?if=n3 down&if=zone b %2B80ms&if=n1-n2 120ms."
+      )
+    )
+  )
+  .annotateMerge(OpenApi.annotations({ description: "Why leaders sit where they do, and what if." }))

@@ -1,0 +1,78 @@
+/** Decisions about leaders as they are made: those of this agent at once, those of the others when they are asked again. */
+import { Duration, Effect, Schedule, Schema, Stream } from "effect"
+
+import { AgentBlocks } from "../../AgentBlocks.ts"
+import { eventStream } from "../../api/eventStream.ts"
+import { DecisionsReport, ToldDecision } from "../../api/responses.ts"
+import { Health } from "../../Health.ts"
+import { decisionsReport } from "../groups/groupReports.ts"
+import { leavesItToOthers, mergeDecisions } from "../groups/mergedReports.ts"
+import { othersAnswers } from "../groups/peerAnswers.ts"
+
+/** How often the other agents are asked. */
+const askInterval = Duration.seconds(2)
+/** How many of its latest decisions an agent is asked for; all that it keeps where these are all new. */
+const askedFor = { usually: 100, atMost: 1000 } as const
+
+const askOthers = (blocks: AgentBlocks["Service"], limit: number) =>
+  othersAnswers(blocks, { schema: DecisionsReport, url: `/v1/decisions?limit=${limit}` })
+
+/** The latest decisions of all agents; of this one alone where another agent asks. */
+export const decisionsOfAll = Effect.fnUntraced(function* (limit: number) {
+  const others = yield* askOthers(yield* AgentBlocks, limit)
+  return mergeDecisions(yield* decisionsReport(limit), others, limit)
+})
+
+const encode = Schema.encodeEffect(Schema.fromJsonString(ToldDecision))
+
+/** Server-sent events: the latest decisions, then each new one, until the client or the agent ends it. */
+export const decisionEvents = Effect.fnUntraced(function* (limit: number) {
+  const blocks = yield* AgentBlocks
+  const health = yield* Health
+  const decisions = Stream.unwrap(
+    Effect.gen(function* () {
+      // Listening starts before the past is read, so that no decision falls between; one that is in both comes once.
+      const live = yield* ownDecisions(blocks)
+      const past = yield* Effect.provideService(decisionsOfAll(limit), AgentBlocks, blocks)
+      const told = new Set(past.decisions.map(keyOf))
+      const others = yield* newsOfOthers(blocks)
+      return Stream.concat(
+        Stream.fromIterable(past.decisions),
+        Stream.merge(live, others).pipe(Stream.filter((decision) => !told.has(keyOf(decision))))
+      )
+    })
+  )
+  const events = Stream.mapEffect(decisions, (decision) =>
+    Effect.map(Effect.orDie(encode(decision)), (data) => `data: ${data}\n\n`)
+  )
+  return eventStream(events, health.stopping)
+})
+
+const ownDecisions = Effect.fnUntraced(function* ({ config, locality }: AgentBlocks["Service"]) {
+  if (locality === undefined) return Stream.never
+  const live = yield* Stream.toQueue(locality.decisions, { capacity: locality.options.history })
+  return Stream.map(Stream.fromQueue(live), (decision): ToldDecision => ({
+    ...decision,
+    node: config.node.id
+  }))
+})
+
+/** What the other agents decide from now on. */
+const newsOfOthers = Effect.fnUntraced(function* (blocks: AgentBlocks["Service"]) {
+  const look = (limit: number) =>
+    Effect.map(askOthers(blocks, limit), ({ answers }) =>
+      answers.flatMap(({ decisions, node }) => decisions.map((decision) => ({ ...decision, node })))
+    )
+  let known = new Set((yield* look(askedFor.atMost)).map(keyOf))
+  const unknown = (now: ReadonlyArray<ToldDecision>) => now.filter((decision) => !known.has(keyOf(decision)))
+  const news = Effect.gen(function* () {
+    const latest = yield* look(askedFor.usually)
+    const now = unknown(latest).length < askedFor.usually ? latest : yield* look(askedFor.atMost)
+    const found = unknown(now)
+    known = new Set(now.map(keyOf))
+    return found.filter((decision) => !leavesItToOthers(decision))
+  })
+  return Stream.fromEffectSchedule(news, Schedule.spaced(askInterval)).pipe(Stream.flattenIterable)
+})
+
+const keyOf = ({ at, group, node }: ToldDecision): string => JSON.stringify([node, group, at])

@@ -1,0 +1,22 @@
+/** Routes that change who is a member. */
+import { NodeId } from "@coterie/membership"
+import { HttpApiEndpoint, HttpApiGroup, OpenApi } from "effect/http-api"
+
+import { describe } from "../../api/parameters.ts"
+import { MemberNotDead, MutationRefused, NotThere } from "../../api/problems.ts"
+import { ForceLeaveReport } from "../../api/responses.ts"
+
+/** Who is in the cluster. */
+export const MembersGroup = HttpApiGroup.make("members")
+  .add(
+    HttpApiEndpoint.post("forceLeave", "/v1/members/:id/force-leave", {
+      params: { id: NodeId },
+      success: ForceLeaveReport,
+      error: [MutationRefused, NotThere, MemberNotDead]
+    }).annotateMerge(
+      describe(
+        "With SWIM: declare a dead member left, everywhere; one that lives after all comes back as new."
+      )
+    )
+  )
+  .annotateMerge(OpenApi.annotations({ description: "Who is in the cluster." }))

@@ -1,0 +1,29 @@
+/** `coterie members force-leave`: a dead member is not waited for any more. */
+import { Effect } from "effect"
+
+import { ForceLeaveReport } from "../../../api/responses.ts"
+import { ask } from "../../../cli/askAgent.ts"
+import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { nodeId } from "../../../cli/nodeId.ts"
+import { printReport } from "../../../cli/output.ts"
+import { MembersGroup } from "../api.ts"
+
+/** Has a dead member declared left. */
+export const forceLeave = Effect.fnUntraced(function* (node: string) {
+  const id = yield* nodeId(node)
+  const report = yield* ask(MembersGroup, (agent) =>
+    agent.members
+      .forceLeave({ params: { id } })
+      .pipe(
+        Effect.catchTag("NotThere", ({ message }) =>
+          Effect.fail(new CliFailure({ code: exitCode.refused, detail: message }))
+        )
+      )
+  )
+  yield* printReport(ForceLeaveReport, report, () => [describeForceLeave(report)])
+})
+
+const describeForceLeave = ({ member, node, was }: ForceLeaveReport): string =>
+  was === "left"
+    ? `${member} had left already`
+    : `${member} was dead and has left now; ${node} tells the other members`

@@ -1,0 +1,187 @@
+/** `coterie shards` and `coterie shard`: where the shards of users' processes are, and why. */
+import type { ShardArrival, ShardList, ShardPlace, ShardSpace } from "@coterie/rebalancer"
+import { ShardListReport, ShardReport, ShardsReport } from "@coterie/rebalancer/api/ShardsApi"
+import { ShardsGroup } from "@coterie/rebalancer/api/ShardsApi"
+import { Effect, Option } from "effect"
+
+import { ask } from "../../../cli/askAgent.ts"
+import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { note, type Paint, printReport } from "../../../cli/output.ts"
+import { printable, shortDuration, tableLines } from "../../../cli/table.ts"
+
+/** `coterie shards`: the processes of every name; with a name each of its shards, or the hottest. */
+export const showShards = Effect.fnUntraced(function* (name: Option.Option<string>, isHot: boolean) {
+  if (Option.isNone(name) && !isHot) return yield* showSpaces
+  const space = Option.isSome(name) ? name.value : yield* onlySpace
+  const listed = yield* isHot ? listHottest(space) : listAll(space)
+  const report = { schema: "shard-list/v1" as const, ...listed }
+  yield* printReport(ShardListReport, report, (paint) => describeShards(listed, isHot, paint))
+})
+
+const showSpaces = Effect.gen(function* () {
+  const report = yield* ask(ShardsGroup, (agent) => agent.shards.spaces())
+  yield* printReport(ShardsReport, report, (paint) =>
+    report.spaces.flatMap((space, index) => [
+      ...(index === 0 ? [] : [""]),
+      ...describeSpace(space, paint),
+      ...describeFailing(space, paint),
+      "",
+      ...describeArrivals(space.arrivals, paint)
+    ])
+  )
+  if (report.spaces.length === 0)
+    yield* note("no process runs shards, or none has reported to a new coordinator yet")
+})
+
+const onlySpace = Effect.gen(function* () {
+  const { spaces } = yield* ask(ShardsGroup, (agent) => agent.shards.spaces())
+  const [first, second] = spaces
+  if (first !== undefined && second === undefined) return first.name
+  const names = spaces.map(({ name }) => name).join(", ")
+  return yield* new CliFailure({
+    code: exitCode.usage,
+    detail: first === undefined ? "no process runs shards" : `say which shards you mean: ${names}`
+  })
+})
+
+/** How many of the hottest shards are shown. */
+const hotMax = 20
+
+const listHottest = (space: string) =>
+  ask(ShardsGroup, (agent) =>
+    agent.shards.list({ params: { space }, query: { order: "hottest", limit: hotMax } })
+  )
+
+/** The most that one answer holds. */
+const partMax = 1000
+
+const listAll = Effect.fnUntraced(function* (space: string) {
+  const shards: Array<ShardPlace> = []
+  for (;;) {
+    const query = { from: shards.length, limit: partMax }
+    const part = yield* ask(ShardsGroup, (agent) => agent.shards.list({ params: { space }, query }))
+    shards.push(...part.shards)
+    if (part.shards.length < partMax) return { space: part.space, shards } satisfies ShardList
+  }
+})
+
+/** A shard as the command line names it; with `isNumber` the key is the number of a shard. */
+export interface WantedShard {
+  readonly key: string
+  readonly isNumber: boolean
+  readonly space: Option.Option<string>
+}
+
+/** Finds the shard and what is known of it. */
+export const findShard = Effect.fnUntraced(function* ({ isNumber, key, space }: WantedShard) {
+  if (isNumber && !/^\d{1,7}$/.test(key))
+    return yield* new CliFailure({ code: exitCode.usage, detail: `${key} is no number of a shard` })
+  const query = {
+    ...(isNumber ? { shard: Number(key) } : { key }),
+    ...(Option.isSome(space) ? { space: space.value } : {})
+  }
+  return yield* ask(ShardsGroup, (agent) => agent.shards.explain({ query }))
+})
+
+/** `coterie shard KEY`. */
+export const showShard = Effect.fnUntraced(function* (wanted: WantedShard) {
+  const report = yield* findShard(wanted)
+  yield* printReport(ShardReport, report, (paint) => [
+    `${paint.strong(`${report.space} ${report.shard}`)}: ${report.owner ?? paint.bad("no owner")} for ${shortDuration(report.ageMs)}`,
+    ...report.sentences.map(printable)
+  ])
+})
+
+/** How many shards may not run now: nobody owns them, or their owner is silent and keeps them until its leases have run out. */
+export const describeMissing = (
+  unowned: number,
+  processes: ReadonlyArray<Pick<ShardSpace["processes"][number], "condition" | "shards">>
+): string | undefined => {
+  const silent = processes
+    .filter(({ condition }) => condition === "suspect")
+    .reduce((sum, { shards }) => sum + shards, 0)
+  const parts = [
+    ...(unowned === 0 ? [] : [`${unowned} have no owner`]),
+    ...(silent === 0 ? [] : [`${silent} are held for silent processes`])
+  ]
+  return parts.length === 0 ? undefined : parts.join(", ")
+}
+
+/** One line about all shards of a name, then a table of the processes. */
+const describeSpace = (
+  { dimensions, failing, moving, name, processes, shards, unowned }: ShardSpace,
+  paint: Paint
+): ReadonlyArray<string> => {
+  const measured = dimensions.filter((dimension) => dimension !== "shards")
+  const missing = describeMissing(unowned, processes)
+  return [
+    `${paint.strong(name)}: ${shards} shards, ${missing === undefined ? "all have an owner" : paint.bad(missing)}${moving === 0 ? "" : `, ${moving} on the move`}${failing === undefined ? "" : `, ${paint.bad(`${failing.count} failing`)}`}`,
+    ...tableLines(
+      ["PROCESS", "STATE", "SHARDS", ...measured.map((dimension) => dimension.toUpperCase())].map(
+        paint.strong
+      ),
+      processes.map(({ capacity, condition, loads, node, shards: owned }) => [
+        node,
+        condition === "suspect" ? paint.bad(condition) : capacity === 0 ? "client" : condition,
+        String(owned),
+        ...measured.map((dimension) => shortNumber(loads[dimensions.indexOf(dimension)] ?? 0))
+      ])
+    )
+  ]
+}
+
+/** The shards whose work keeps failing, after an empty line. */
+const describeFailing = ({ failing }: ShardSpace, paint: Paint): ReadonlyArray<string> => {
+  if (failing === undefined) return []
+  const { count, shards } = failing
+  return [
+    "",
+    ...tableLines(
+      ["FAILING", "OWNER", "FAILURES", "LAST ERROR"].map(paint.strong),
+      shards.map(({ failures, lastError, owner, shard }) => [
+        paint.bad(String(shard)),
+        owner,
+        String(failures),
+        lastError
+      ])
+    ),
+    ...(count > shards.length ? [`and ${count - shards.length} more`] : [])
+  ]
+}
+
+/** What came where of late, and why. */
+const describeArrivals = (arrivals: ReadonlyArray<ShardArrival>, paint: Paint): ReadonlyArray<string> =>
+  tableLines(
+    ["SINCE", "OWNER", "SHARDS", "WHY"].map(paint.strong),
+    arrivals.map(({ ageMs, count, owner, reason, shards }) => [
+      shortDuration(ageMs),
+      owner ?? paint.bad("none"),
+      `${shards.join(",")}${count > shards.length ? ` and ${count - shards.length} more` : ""}`,
+      reason
+    ])
+  )
+
+const describeShards = (
+  { shards, space: { dimensions } }: ShardList,
+  isHot: boolean,
+  paint: Paint
+): ReadonlyArray<string> => {
+  const loads = isHot ? dimensions : []
+  return tableLines(
+    ["SHARD", "OWNER", "SINCE", "NEXT", ...loads.map((dimension) => dimension.toUpperCase()), "WHY"].map(
+      paint.strong
+    ),
+    shards.map((shard) => [
+      String(shard.shard),
+      shard.owner ?? paint.bad("none"),
+      shortDuration(shard.ageMs),
+      shard.next ?? "-",
+      ...loads.map((_, index) => shortNumber(shard.loads[index] ?? 0)),
+      shard.failing === undefined
+        ? shard.reason
+        : `${shard.reason}; ${paint.bad(`failing (${shard.failing.failures})`)}: ${shard.failing.lastError}`
+    ])
+  )
+}
+
+const shortNumber = (value: number): string => String(Number(value.toPrecision(3)))

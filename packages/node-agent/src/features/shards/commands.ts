@@ -1,0 +1,44 @@
+/** Commands that show the shards of the user's own processes. */
+import { Argument, Command, Flag } from "effect/cli"
+
+import { asking, showing, watch } from "../../cli/runCommand.ts"
+
+const shardsModule = () => import("./cli/shards.ts")
+
+/** `coterie shards` */
+export const shards = Command.make(
+  "shards",
+  {
+    name: Argument.String("name").pipe(
+      Argument.withDescription("List each shard of this name; without it, the processes of every name"),
+      Argument.optional
+    ),
+    hot: Flag.Boolean("hot").pipe(
+      Flag.withDescription("The 20 shards with the largest loads"),
+      Flag.withDefault(false),
+      Flag.withoutNegation
+    ),
+    watch
+  },
+  ({ hot, name, watch }) => showing(watch, shardsModule, ({ showShards }) => showShards(name, hot))
+).pipe(Command.withDescription("Which process runs which shards, since when and why"))
+
+/** Names one shard. */
+export const oneShard = {
+  key: Argument.String("key").pipe(Argument.withDescription("A key such as room-17")),
+  isNumber: Flag.Boolean("number").pipe(
+    Flag.withDescription("KEY is the number of a shard"),
+    Flag.withDefault(false),
+    Flag.withoutNegation
+  ),
+  space: Flag.String("of").pipe(
+    Flag.withMetavar("NAME"),
+    Flag.withDescription("What the shards are called; needed when processes run several kinds"),
+    Flag.optional
+  )
+}
+
+/** `coterie shard` */
+export const shard = Command.make("shard", oneShard, (wanted) =>
+  asking(shardsModule, ({ showShard }) => showShard(wanted))
+).pipe(Command.withDescription("Who owns the shard of a key, since when and why, and where it goes next"))

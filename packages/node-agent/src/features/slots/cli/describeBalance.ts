@@ -1,0 +1,46 @@
+import type { Paint } from "../../../cli/output.ts"
+import { toGo } from "../../../cli/progressLine.ts"
+import { tableLines } from "../../../cli/table.ts"
+import { shortenSlots } from "../core/shortenSlots.ts"
+/** Plans for the slots of a Valkey Cluster as lines for people. */
+import type { BalanceReport, BalanceRunReport } from "../responses.ts"
+
+/** How full the busiest node is, the moves, and what no move can mend. */
+export const describeBalance = (
+  { balance, drains = [], hot, moves, obstacle }: BalanceReport,
+  paint: Paint
+): ReadonlyArray<string> => [
+  ...tableLines(
+    ["LOAD", "BUSIEST NODE", "AFTER", "BEST POSSIBLE"].map(paint.strong),
+    balance.map(({ after, before, bound, load }) => [load, ...[before, after, bound].map(ofFairShare)])
+  ),
+  "100 % is a node's fair share",
+  "",
+  ...(moves.length === 0
+    ? ["no slot needs to move"]
+    : tableLines(
+        ["FROM", "TO", "SLOTS", "WHICH"].map(paint.strong),
+        moves.map(({ count, from, slots, to }) => [from, to, String(count), shortenSlots(slots)])
+      )),
+  ...drains.map(
+    ({ etaMs, node, slots }) => `${node} is drained: ${slots} slots are still there${toGo(etaMs)}`
+  ),
+  ...hot.map((sentence) => `${paint.bad("!")} ${sentence}`),
+  ...(obstacle === undefined ? [] : [`${paint.bad("!")} slots cannot be moved now: ${obstacle}`])
+]
+
+/** 1 is exactly fair. */
+const ofFairShare = (ratio: number): string => `${Math.round(ratio * 100)} %`
+
+/** What became of a run. */
+export const describeRun = ({ moved, slots, state }: BalanceRunReport): string =>
+  `${moved} of ${slots} slots moved${state === "stopped" ? "; stopped" : ""}`
+
+const barWidth = 30
+
+/** One line that shows how far a run is. */
+export const describeProgress = (run: BalanceRunReport): string => {
+  const done = run.slots === 0 ? barWidth : Math.floor((barWidth * run.moved) / run.slots)
+  const waiting = run.waitingFor === undefined ? "" : `; waiting: ${run.waitingFor}`
+  return `[${"#".repeat(done)}${"-".repeat(barWidth - done)}] ${describeRun(run)}${toGo(run.etaMs)}${waiting}`
+}

@@ -1,0 +1,90 @@
+/** Commands about the slots of a Valkey Cluster. */
+import { Console, Duration, Effect } from "effect"
+
+import { ask } from "../../../cli/askAgent.ts"
+import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { Json } from "../../../cli/options.ts"
+import { note, printReport } from "../../../cli/output.ts"
+import { StopSignal } from "../../../cli/StopSignal.ts"
+import { BalanceGroup } from "../api.ts"
+import { BalanceReport, BalanceRunReport, ExplainBalanceReport } from "../responses.ts"
+import { describeBalance, describeProgress, describeRun } from "./describeBalance.ts"
+
+/** Measuring takes the agent 5 s, and up to three times as long right after slots moved. */
+const measuring = Duration.seconds(30)
+
+const plan = (assumptions: ReadonlyArray<string>) =>
+  ask(BalanceGroup, (agent) => agent.balance.balance({ query: { if: assumptions } }), measuring)
+
+/** `coterie rebalance`: the plan; with `byHand` only the command lines that do it. */
+export const showBalance = Effect.fnUntraced(function* (assumptions: ReadonlyArray<string>, byHand: boolean) {
+  const report = yield* plan(assumptions)
+  if (byHand) return yield* Console.log(report.commands.join("\n"))
+  yield* printReport(BalanceReport, report, (paint) => describeBalance(report, paint))
+  if (report.moves.length === 0 || assumptions.length > 0) return
+  yield* note(whatNext(report))
+})
+
+const whatNext = ({ mode, obstacle }: BalanceReport): string => {
+  if (obstacle !== undefined)
+    return "coterie rebalance --commands prints the command lines that do it by hand"
+  return mode === "act"
+    ? "the agents do it by themselves; coterie rebalance apply does it now"
+    : "coterie rebalance apply does it now; rebalancer.mode: act does it always"
+}
+
+/** `coterie why shard` and `coterie why node`. */
+export const whyPlaced = Effect.fnUntraced(function* (
+  subject: { readonly slot: number } | { readonly node: string }
+) {
+  const report = yield* ask(
+    BalanceGroup,
+    (agent) =>
+      "slot" in subject
+        ? agent.balance.explainSlot({ query: subject })
+        : agent.balance.explainNode({ query: subject }),
+    measuring
+  )
+  yield* printReport(ExplainBalanceReport, report, () => report.sentences)
+})
+
+const lookInterval = Duration.millis(500)
+
+/** `coterie rebalance apply`: carries the plan out and shows how far it is. Interrupted, it stops the run; the next one goes on from there. */
+export const applyBalance = Effect.gen(function* () {
+  const report = yield* plan([])
+  const json = yield* Json
+  if (!json) yield* printReport(BalanceReport, report, (paint) => describeBalance(report, paint))
+  if (report.moves.length === 0) return
+  const stopped = yield* (yield* StopSignal).claim
+  yield* ask(BalanceGroup, (agent) => agent.balance.applyBalance({ payload: { plan: report.plan } }))
+  const run = yield* Effect.raceFirst(
+    followRun,
+    Effect.andThen(
+      stopped,
+      ask(BalanceGroup, (agent) => agent.balance.stopBalance())
+    )
+  )
+  yield* printReport(BalanceRunReport, run, () => [describeRun(run)])
+  if (run.state === "stopped")
+    return yield* new CliFailure({
+      code: exitCode.interrupted,
+      detail: "interrupted; run the command again to go on from here"
+    })
+  const [failure] = run.failures
+  if (failure !== undefined) return yield* new CliFailure({ code: exitCode.refused, detail: failure })
+})
+
+/** Looks until the run has ended, and draws a bar where somebody watches. */
+const followRun = Effect.gen(function* () {
+  const isWatched = process.stderr.isTTY
+  for (;;) {
+    const run = yield* ask(BalanceGroup, (agent) => agent.balance.balanceRun())
+    if (isWatched) process.stderr.write(`\r${describeProgress(run)}\u001b[K`)
+    if (run.state !== "running") {
+      if (isWatched) process.stderr.write("\n")
+      return run
+    }
+    yield* Effect.sleep(lookInterval)
+  }
+})

@@ -1,0 +1,89 @@
+/** What a drain leads to in a Valkey Cluster, in sentences for the operator. */
+import { listed } from "../../../core/listed.ts"
+import { type Client, clusterCommand, makePrimary } from "./serverCommands.ts"
+import { serversNamed } from "./serverNames.ts"
+import { drainingShards, type Drains, shardsDrainedBy } from "./shardDrains.ts"
+import { primaryIn, type Server, type Shard, type Topology } from "./topology.ts"
+
+/** The node that the notes are about, and the client for their commands. */
+interface Subject {
+  readonly name: string
+  readonly client: Client
+}
+
+/** The notes about a drain, whether it is only considered, under way or finished. */
+export const drainNotes = (
+  topology: Topology,
+  drains: Drains,
+  { client, name }: Subject
+): ReadonlyArray<string> => {
+  const emptied = shardsDrainedBy(topology, drains, name).filter(({ slots }) => slots > 0)
+  if (emptied.length === 0)
+    return replicasNamed(topology, name).map(
+      ({ primary, subject }) =>
+        `${subject} is a replica of ${primary.address} and has no slots of its own; coterie drain ${primary.address} empties that shard`
+    )
+  return [
+    ...emptied.flatMap((shard) => shardNotes(topology, shard, name)),
+    primariesLeft(remainingShards(topology, drains, emptied).length),
+    `a replica gets no slots, even after coterie undrain ${name}; that command prints how to make it a primary again`,
+    ...(drains.drained.includes(name) ? [] : emptied.flatMap((shard) => failOverInstead(shard, client)))
+  ]
+}
+
+/** How a node that a drain has left as a replica gets slots again. */
+export const undrainNotes = (topology: Topology, { client, name }: Subject): ReadonlyArray<string> =>
+  replicasNamed(topology, name).map(
+    ({ primary, server, subject }) =>
+      `${subject} is a replica of ${primary.address} and gets no slots; to make it an empty primary: ${makePrimary(client, server, primary)}`
+  )
+
+/** The shards that can take the slots when these are emptied too. */
+export const remainingShards = (
+  topology: Topology,
+  drains: Drains,
+  emptied: ReadonlyArray<Shard>
+): ReadonlyArray<Shard> => {
+  const draining = drainingShards(topology, drains)
+  return topology.shards.filter(
+    (shard) => primaryIn(shard) !== undefined && !draining.has(shard.id) && !emptied.includes(shard)
+  )
+}
+
+const shardNotes = (topology: Topology, shard: Shard, name: string): ReadonlyArray<string> => {
+  const primary = primaryIn(shard)
+  if (primary === undefined) return []
+  const replicas = replicasIn(shard).map(({ address }) => address)
+  const [become, load] = replicas.length === 0 ? ["becomes a replica", "loads"] : ["become replicas", "load"]
+  const isNamed = serversNamed(topology, name).some(({ server }) => server === primary)
+  return [
+    ...(isNamed
+      ? []
+      : [`${primary.address} has taken over the shard of ${name}, so the drain goes on there`]),
+    `without slots, ${listed([primary.address, ...replicas])} ${become} of the primary that took the last slot and ${load} a full copy of it (unless cluster-allow-replica-migration is no)`
+  ]
+}
+
+/** A fail-over needs the votes of most primaries, and the one that failed counts among them. */
+const primariesLeft = (count: number): string => {
+  const left = count === 1 ? "1 primary remains" : `${count} primaries remain`
+  return count < 3 ? `${left}; with fewer than 3, no replica takes over by itself when a primary fails` : left
+}
+
+const failOverInstead = (shard: Shard, client: Client): ReadonlyArray<string> =>
+  replicasIn(shard)
+    .slice(0, 1)
+    .map(
+      (replica) =>
+        `to take only this server out and keep its shard, fail over first: ${clusterCommand(client, replica, "FAILOVER")}`
+    )
+
+const replicasIn = ({ servers = [] }: Shard): ReadonlyArray<Server> =>
+  servers.filter(({ role }) => role === "replica")
+
+const replicasNamed = (topology: Topology, name: string) =>
+  serversNamed(topology, name).flatMap(({ server, shard }) => {
+    const primary = primaryIn(shard)
+    const subject = name === server.address ? name : `${name} (${server.address})`
+    return primary === undefined || primary === server ? [] : [{ primary, server, subject }]
+  })

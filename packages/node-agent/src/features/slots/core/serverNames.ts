@@ -1,0 +1,20 @@
+/** Which server of a Valkey Cluster a name means: that of an agent, or an address. */
+import { besideOf } from "../../groups/core/planNodes.ts"
+import { type PlacedServer, serversIn, type Topology } from "./topology.ts"
+
+/** The label in which an agent names the node id of the server at its `backend.url`. Until that server has answered, it holds the address. */
+export const serverLabel = "coterie/server"
+
+/**
+ * The servers that a name means: the server of that agent, or the server with that address. An agent of an earlier release does not name
+ * its server, so it is taken to belong to the servers on its host.
+ */
+export const serversNamed = ({ members, shards }: Topology, name: string): ReadonlyArray<PlacedServer> => {
+  const all = serversIn(shards)
+  const member = members.find(({ id }) => id === name)
+  if (member === undefined) return all.filter(({ server }) => server.address === name)
+  const own = member.metadata[serverLabel]
+  if (own !== undefined) return all.filter(({ server }) => server.id === own || server.address === own)
+  const beside = besideOf(members)
+  return all.filter(({ server: { address } }) => beside({ id: address, address }) === member)
+}

@@ -1,0 +1,142 @@
+/** The balance of a Valkey Cluster in the shapes of the API. */
+import {
+  explainNode,
+  explainShard,
+  type PlacementUnavailable,
+  type PlannedShardMove,
+  sayHotNode
+} from "@coterie/rebalancer"
+import { formatSlots } from "@coterie/rebalancer/engine/valkey"
+import { Effect } from "effect"
+
+import { AgentBlocks } from "../../AgentBlocks.ts"
+import { AssumptionUnreadable, BalanceRefused, EngineUnavailable, NotThere } from "../../api/problems.ts"
+import { slotDrains } from "../drain/watchDrains.ts"
+import { asOf } from "../groups/groupReports.ts"
+import { explainFullPrimaries } from "./core/fullPrimaries.ts"
+import type { BalanceReport, BalanceRunReport, ExplainBalanceReport } from "./responses.ts"
+import type { EditRefused, SlotRun } from "./SlotBalance.ts"
+
+const runningBalance = Effect.gen(function* () {
+  const { balance } = yield* AgentBlocks
+  return (
+    balance ?? (yield* new NotThere({ detail: "this agent balances no slots; set backend.kind: valkey" }))
+  )
+})
+
+const head = Effect.gen(function* () {
+  const { config } = yield* AgentBlocks
+  return { node: config.node.id, asOf: yield* asOf }
+})
+
+const unavailable = ({ message }: PlacementUnavailable) => new EngineUnavailable({ detail: message })
+
+const unreadable = ({ expected, text }: EditRefused) =>
+  new AssumptionUnreadable({
+    detail: `"${text}" cannot be read; expected ${expected}`,
+    text,
+    part: text,
+    at: 0,
+    expected
+  })
+
+/** The plan for now, or for the cluster that the assumptions describe. */
+export const balanceReport = Effect.fnUntraced(function* (assumptions: ReadonlyArray<string>) {
+  const balance = yield* runningBalance
+  const isReal = assumptions.length === 0
+  const decided = yield* (isReal ? balance.plan : balance.whatIf(assumptions)).pipe(
+    Effect.mapError((error) => (error._tag === "EditRefused" ? unreadable(error) : unavailable(error)))
+  )
+  const { plan } = decided
+  const obstacle = isReal ? yield* balance.obstacle : undefined
+  const stuck = isReal ? yield* balance.stuck ?? Effect.undefined : undefined
+  return {
+    schema: "balance/v1",
+    ...(yield* head),
+    mode: balance.mode,
+    plan: plan.id,
+    assumptions,
+    balance: plan.balance.map(({ after, before, bound, dimension }) => ({
+      load: dimension,
+      before,
+      after,
+      bound
+    })),
+    moves: byWay(plan.moves),
+    hot: [
+      ...plan.hot.map((node) => sayHotNode(Object.assign({ unit: "slot" }, node))),
+      ...explainFullPrimaries(decided.snapshot, plan),
+      ...(stuck === undefined || stuck === obstacle ? [] : [stuck])
+    ],
+    drains: isReal ? yield* slotDrains(yield* AgentBlocks) : [],
+    obstacle,
+    commands: isReal ? yield* balance.commands(decided) : []
+  } satisfies BalanceReport
+})
+
+/** One entry for each pair of nodes, the most slots first. */
+const byWay = (moves: ReadonlyArray<PlannedShardMove>): BalanceReport["moves"] =>
+  [...Map.groupBy(moves, ({ from = "nobody", to }) => JSON.stringify([from, to])).values()]
+    .map((group) => ({
+      from: group[0]?.from ?? "nobody",
+      to: group[0]?.to ?? "",
+      count: group.length,
+      slots: formatSlots(group.map(({ shard }) => shard).toSorted((a, b) => a - b))
+    }))
+    .toSorted((a, b) => b.count - a.count)
+
+const recentPlan = Effect.flatMap(runningBalance, ({ recent }) => Effect.mapError(recent, unavailable))
+
+/** Why a slot is where it is. */
+export const explainSlotReport = Effect.fnUntraced(function* (slot: number) {
+  const explained = explainShard(yield* recentPlan, slot, "slot")
+  if (explained === undefined)
+    return yield* new NotThere({ detail: `there is no slot ${slot}; slots are 0 to 16383` })
+  return yield* explanation(`slot ${slot}`, explained.sentences)
+})
+
+/** Why a node carries what it carries. */
+export const explainNodeReport = Effect.fnUntraced(function* (node: string) {
+  const decided = yield* recentPlan
+  const explained = explainNode(decided, node, "slot")
+  if (explained !== undefined) return yield* explanation(node, explained.sentences)
+  const known = decided.snapshot.nodes.map(({ id }) => id).join(", ")
+  return yield* new NotThere({ detail: `there is no node ${node}; the primaries are ${known}` })
+})
+
+const explanation = (subject: string, sentences: ReadonlyArray<string>) =>
+  Effect.map(
+    head,
+    (at) => ({ schema: "explain-balance/v1", ...at, subject, sentences }) satisfies ExplainBalanceReport
+  )
+
+/** How far the last run is. */
+export const balanceRunReport = Effect.gen(function* () {
+  const balance = yield* runningBalance
+  return yield* reportRun(yield* balance.run)
+})
+
+/** Begins a run. */
+export const applyBalance = Effect.fnUntraced(function* (plan: string) {
+  const balance = yield* runningBalance
+  const run = yield* Effect.mapError(balance.apply(plan), ({ detail }) => new BalanceRefused({ detail }))
+  yield* Effect.logInfo("an operator had slots moved", { event: "balance.apply", slots: run.slots })
+  return yield* reportRun(run)
+})
+
+/** Stops the run. */
+export const stopBalance = Effect.gen(function* () {
+  const balance = yield* runningBalance
+  return yield* reportRun(yield* balance.stop)
+})
+
+const reportRun = (run: SlotRun | undefined) =>
+  Effect.map(AgentBlocks, ({ config }) => {
+    const { etaMillis, ...shown } = run ?? { state: "none" as const, slots: 0, moved: 0, failures: [] }
+    return {
+      schema: "balance-run/v1",
+      node: config.node.id,
+      ...shown,
+      etaMs: etaMillis
+    } satisfies BalanceRunReport
+  })

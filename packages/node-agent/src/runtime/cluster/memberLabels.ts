@@ -1,0 +1,45 @@
+/** What an agent says of itself to the other members. */
+import type { Member, Membership, Metadata } from "@coterie/membership"
+import { labelsMax } from "@coterie/membership/core/clusterLimits"
+import { Effect, Semaphore } from "effect"
+
+import type { AgentConfig } from "../../AgentConfig.ts"
+import { serverLabel } from "../../features/slots/core/serverNames.ts"
+import { version } from "../../version.ts"
+
+/** The label that names the version of the agent. */
+export const versionLabel = "coterie/version"
+
+/** The label of a node that withdraws. */
+export const drainingLabel = "coterie/draining"
+
+/** Tags of a node, at most: three labels are the agent's own. */
+export const tagsMax = labelsMax - 3
+
+/** The labels of a node: its tags, its zone, and the version of its agent. */
+export const memberLabels = ({ node: { tags, zone } }: Pick<AgentConfig, "node">): Metadata => ({
+  ...tags,
+  ...(zone === undefined ? {} : { zone }),
+  [versionLabel]: version
+})
+
+const changingLabels = Semaphore.makeUnsafe(1)
+
+/** Sets one label of this node, or with undefined removes it. When the tags leave no room for all, `serverLabel` gives way. */
+export const setLabel = Effect.fnUntraced(
+  function* (membership: Membership["Service"], label: string, value: string | undefined) {
+    const own = (yield* membership.members).find(({ id }) => id === membership.self)?.metadata ?? {}
+    const wanted = Object.entries({ ...own, [label]: value }).filter(
+      (entry): entry is [string, string] => entry[1] !== undefined
+    )
+    const next = Object.fromEntries(
+      wanted.length > labelsMax ? wanted.filter(([key]) => key !== serverLabel) : wanted
+    )
+    if (next[label] !== own[label]) yield* Effect.ignore(membership.setMetadata(next))
+  },
+  (change) => changingLabels.withPermit(change)
+)
+
+/** Whether a member withdraws, as it says itself. */
+export const isDraining = ({ metadata }: Pick<Member, "metadata">): boolean =>
+  metadata[drainingLabel] !== undefined

@@ -1,0 +1,31 @@
+/** The cluster's keys as this node starts with them: those of the configuration, and what was changed while it ran. */
+import { join } from "node:path"
+
+import { openKeyring } from "@coterie/membership"
+import { Effect } from "effect"
+
+import type { AgentConfig } from "../../AgentConfig.ts"
+import { AgentFailed } from "../../AgentFailed.ts"
+
+/** Reads them out of the node's own folder; undefined without keys. */
+export const openKeys = Effect.fnUntraced(function* (
+  { membership: { keys, keys_file } }: AgentConfig,
+  folder: string
+) {
+  const [first, ...others] = keys ?? []
+  if (first !== undefined)
+    return yield* openKeyring(join(folder, "keyring.json"), [first, ...others]).pipe(
+      Effect.mapError(
+        ({ detail, reason }) =>
+          new AgentFailed({
+            key: reason === "tooManyKeys" ? "membership.keys_file" : "node.stateFolder",
+            detail
+          })
+      )
+    )
+  if (keys_file === undefined) return undefined
+  return yield* new AgentFailed({
+    key: "membership.keys_file",
+    detail: "is read by loadConfig only; give keys in code"
+  })
+})

@@ -1,0 +1,166 @@
+/** Writes down what the blocks of an agent tell of themselves. */
+import type { Leadership } from "@coterie/election"
+import type { Decision, LocalityAction } from "@coterie/locality"
+import type { Member, PeerRefusal, SwimNotice } from "@coterie/membership"
+import { Effect, Stream } from "effect"
+
+import type { AgentBlocks } from "../../AgentBlocks.ts"
+import { causeOf } from "../../features/groups/core/leaderChanges.ts"
+import type { EventLog } from "../events/EventLog.ts"
+import { isMemberNews, nothingSaid, type Said } from "./core/memberEvents.ts"
+import { isDraining, versionLabel } from "./memberLabels.ts"
+
+type Blocks = AgentBlocks["Service"]
+
+/** Records changes of members and notices of SWIM until the scope closes. */
+export const watchMembers = Effect.fnUntraced(function* (
+  { record }: EventLog,
+  { membership, swim }: Pick<Blocks, "membership" | "swim">
+) {
+  const said = new Map((yield* membership.members).map((member) => [member.id, saidBy(member)]))
+  yield* watch(
+    membership.changes,
+    Effect.fnUntraced(function* (change) {
+      const { kind, member, previous, reason } = change
+      const { id, state } = member
+      const [before, now] = [said.get(id) ?? nothingSaid, saidBy(member)]
+      // Members come and go, so one that is gone is forgotten, unless its drain has yet to end.
+      if ((state === "dead" || state === "left") && !now.drains) said.delete(id)
+      else said.set(id, now)
+      if (isMemberNews(change, before, now))
+        yield* record({ _tag: "member", change: kind, member: id, from: previous, to: state, reason })
+      if (now.drains !== before.drains)
+        yield* record({
+          _tag: "notice",
+          notice: now.drains ? "DrainBegan" : "DrainEnded",
+          reason: now.drains ? `${id} drains` : `${id} drains no longer`,
+          member: id
+        })
+    })
+  )
+  if (swim !== undefined)
+    yield* watch(swim.notices, (notice) =>
+      record({ _tag: "notice", notice: notice._tag, reason: explainNotice(notice), ...aboutWhom(notice) })
+    )
+})
+
+const saidBy = (member: Member): Said => ({
+  isIntroduced: member.metadata[versionLabel] !== undefined,
+  drains: isDraining(member)
+})
+
+/** Records changes of the agents' leader and hand-overs of the engine's until the scope closes. */
+export const watchLeaders = Effect.fnUntraced(function* (
+  { record }: EventLog,
+  blocks: Pick<Blocks, "election" | "history" | "locality" | "membership" | "store">
+) {
+  const { election, locality } = blocks
+  if (election !== undefined) {
+    const remember = rememberLeaders(blocks)
+    let leader: string | undefined
+    yield* watch(election.changes, (now) => {
+      if (now.leader === leader) return remember(now)
+      leader = now.leader
+      return Effect.andThen(record({ _tag: "leader", leader, term: now.term }), remember(now))
+    })
+  }
+  if (locality !== undefined)
+    yield* watch(locality.decisions, (decision) =>
+      decision.action._tag === "Transfer"
+        ? Effect.andThen(record({ _tag: "locality", decision }), rememberHandOver(blocks, decision))
+        : Effect.void
+    )
+})
+
+/** Writes into the history who leads a group after a hand-over by this agent, with the time of the hand-over. */
+const rememberHandOver = Effect.fnUntraced(function* (
+  { history, store }: Pick<Blocks, "history" | "store">,
+  { action, group, leader: from }: Decision
+) {
+  const next = action._tag === "Transfer" ? leaderAfter(action) : undefined
+  if (history === undefined || next === undefined) return
+  const cause = causeOf({ group, ...next }, yield* store?.ownHandOvers ?? Effect.succeed([]))
+  yield* history.record([
+    { group, ...(from === undefined ? {} : { from }), ...next, ...(cause && { cause }) }
+  ])
+})
+
+const leaderAfter = ({ outcome, target }: Extract<LocalityAction, { readonly _tag: "Transfer" }>) => {
+  if (outcome._tag !== "moved" && outcome._tag !== "movedElsewhere") return undefined
+  const { term } = outcome
+  return {
+    to: outcome._tag === "moved" ? target : outcome.leader,
+    ...(term === undefined ? {} : { term })
+  }
+}
+
+/** Writes the agents' leaders into the history, with the cause as far as it is known here. */
+const rememberLeaders = ({
+  history,
+  membership,
+  store
+}: Pick<Blocks, "history" | "membership" | "store">) => {
+  let from: string | undefined
+  let lastTerm: number | undefined
+  return Effect.fnUntraced(function* ({ leader: to, term }: Leadership) {
+    if (history === undefined || to === undefined) return
+    const fromTerm = lastTerm
+    lastTerm = term
+    if (to === from) return
+    const before = (yield* membership.members).find(({ id }) => id === from)
+    const cause =
+      causeOf({ to, term, fromTerm }, yield* store?.handOvers ?? Effect.succeed([])) ??
+      (before !== undefined && isDraining(before) ? { kind: "drain" } : undefined)
+    yield* history.record([{ ...(from === undefined ? {} : { from }), to, term, ...(cause && { cause }) }])
+    from = to
+  })
+}
+
+const watch = <A>(stream: Stream.Stream<A>, note: (told: A) => Effect.Effect<void>) =>
+  Effect.forkScoped(Stream.runForEach(stream, note), { startImmediately: true })
+
+const aboutWhom = (notice: SwimNotice) => {
+  if (notice._tag !== "PeerRefused" && notice._tag !== "UdpBlocked") return {}
+  const { address, id } = notice
+  return { address, ...(id === undefined ? {} : { member: id }) }
+}
+
+/** What would be right, by the word for a refusal. */
+const remedies: ReadonlyMap<string, string> = new Map<PeerRefusal, string>([
+  ["version", "run releases that understand each other"],
+  ["mode", "either all nodes have membership.keys_file or none"],
+  ["label", "cluster must be the same on all nodes"],
+  ["full", "the cluster has as many members as it may have: coterie members force-leave removes dead ones"],
+  ["unknown_key", "both need a key in common, see coterie keyring list"]
+])
+
+const withRemedy = (text: string, reason = ""): string =>
+  remedies.has(reason) ? `${text}; ${remedies.get(reason)}` : text
+
+const explainNotice = (notice: SwimNotice): string => {
+  switch (notice._tag) {
+    case "PeerRefused": {
+      const { address, detail, id = "somebody", reason } = notice
+      return withRemedy(`${id} at ${address} is not let in (${reason}): ${detail}`, reason)
+    }
+    case "JoinFailed":
+      // A refusal ends with its word.
+      return withRemedy(`this node cannot join: ${notice.detail}`, notice.detail.split(": ").at(-1))
+    case "NameConflict":
+      return `another process uses this node's name at ${notice.other.address}: stop it, or give one of them another node.id`
+    case "Superseded":
+      return `the process at ${notice.by.address} has taken this node's name; this node takes no part any more: stop it, or give one of them another node.id`
+    case "Refuted":
+      return notice.accusation === undefined
+        ? "refuted what was held against this node"
+        : `refuted being ${notice.accusation.kind}, as ${notice.accusation.by} said`
+    case "Isolated":
+      return "this node seems to be cut off: look at its network; until then it declares nobody dead"
+    case "Reconnected":
+      return "this node is no longer cut off"
+    case "Stalled":
+      return `this process stood still for ${Math.round(notice.millis)} ms`
+    case "UdpBlocked":
+      return `${notice.id} at ${notice.address} answers over streams only; packets between it and this node are lost: open UDP between their peer.listen`
+  }
+}

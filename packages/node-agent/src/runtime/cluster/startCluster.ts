@@ -1,0 +1,131 @@
+/** The ground floor of an agent: membership, heartbeats and calls between peers. */
+import {
+  HeartbeatMembership,
+  type Heartbeats,
+  type HeartbeatTransport,
+  makeOwnKeyring,
+  type Membership,
+  type OwnKeyring,
+  type PeerCalls,
+  StaticMembership,
+  type Swim,
+  type SwimTransport
+} from "@coterie/membership"
+import { HttpListener, type HttpSeal, HttpTransport, makeHttpSeal } from "@coterie/membership/transport/http"
+import { Context, Effect, Layer } from "effect"
+
+import type { AgentConfig } from "../../AgentConfig.ts"
+import { AgentFailed } from "../../AgentFailed.ts"
+import { ownAddress } from "../../config/ownAddress.ts"
+import { arePeersProven } from "../../config/peerTrust.ts"
+import { manyVotersNotice } from "../../config/voters.ts"
+import { openStateFolder } from "../stateFolder.ts"
+import { openKeys } from "./openKeys.ts"
+import { buildSwim } from "./startSwim.ts"
+
+/** What the parts given in code may be built on. */
+export type Ground = Membership | Heartbeats | PeerCalls
+
+/** Transports given in code, in place of `peer.listen`. */
+export interface GivenTransports {
+  /** Carries heartbeats over HTTP; peers are told `node.advertise`, which it should serve. */
+  readonly heartbeatTransport?: Layer.Layer<HeartbeatTransport, AgentFailed>
+  /** Carries SWIM; its address is told to the peers. */
+  readonly swimTransport?: Layer.Layer<SwimTransport, AgentFailed>
+}
+
+/** The ground floor, and what only SWIM has. */
+export interface BuiltGround {
+  readonly services: Context.Context<Ground>
+  readonly swim: Swim["Service"] | undefined
+  readonly keyring: OwnKeyring | undefined
+}
+
+/** Starts it; with a transport given, nothing listens on `peer.listen`. */
+export const buildGround = (config: AgentConfig, given: GivenTransports) =>
+  Effect.mapError(build(config, given), (error) =>
+    error instanceof AgentFailed ? error : new AgentFailed({ key: "membership", detail: error.message })
+  )
+
+const build = Effect.fnUntraced(function* (
+  config: AgentConfig,
+  { heartbeatTransport, swimTransport }: GivenTransports
+) {
+  switch (config.membership.mode) {
+    case "swim":
+      return yield* buildSwim(config, swimTransport)
+    case "heartbeat": {
+      const notice = manyVotersNotice(config)
+      if (notice !== undefined) yield* Effect.logWarning(notice, { event: "election.many_voters" })
+      const sealed = yield* sealWithKeys(config)
+      const services = yield* buildHeartbeats(config, heartbeatTransport, sealed?.seal)
+      return { services, swim: undefined, keyring: sealed?.keyring } satisfies BuiltGround
+    }
+    case "static": {
+      const services = yield* Layer.build(alone(config))
+      return { services, swim: undefined, keyring: undefined } satisfies BuiltGround
+    }
+  }
+})
+
+/** The seal of heartbeats, and the ring behind it; undefined without keys. */
+const sealWithKeys = Effect.fnUntraced(function* (config: AgentConfig) {
+  const { cluster, membership, node } = config
+  if (membership.keys === undefined && membership.keys_file === undefined) return undefined
+  const kept = yield* openKeys(config, yield* openStateFolder(config))
+  if (kept === undefined) return undefined
+  const acceptPlaintext = !arePeersProven(config)
+  const seal = yield* makeHttpSeal({ cluster, self: node.id, keys: kept.keys, acceptPlaintext })
+  // A new key must not reach a node in clear, so the ring is changed when all of them seal.
+  return { seal, keyring: acceptPlaintext ? undefined : yield* makeOwnKeyring(seal.keyring, kept) }
+})
+
+/** A fixed membership, over heartbeats that are exchanged with nobody; a call to a peer fails, as no address is known. */
+const alone = ({ cluster, membership, node }: AgentConfig) =>
+  StaticMembership.layer({
+    self: node.id,
+    members: membership.peers.filter(({ id }) => id !== node.id)
+  }).pipe(
+    Layer.provideMerge(
+      HeartbeatMembership.layer({
+        cluster,
+        self: node.id,
+        peers: [],
+        interval: membership.interval,
+        deadAfter: membership.deadAfter
+      })
+    ),
+    Layer.provide(HttpTransport.layer())
+  )
+
+const buildHeartbeats = Effect.fnUntraced(function* (
+  config: AgentConfig,
+  given: Layer.Layer<HeartbeatTransport, AgentFailed> | undefined,
+  seal: HttpSeal | undefined
+) {
+  const { cluster, election, membership, node } = config
+  if (given !== undefined && seal !== undefined)
+    return yield* new AgentFailed({
+      key: "membership.keys_file",
+      detail: "seals what goes over peer.listen; a transport that code gives needs a seal of its own"
+    })
+  const { address, transport } = yield* given === undefined
+    ? openPeerListener(config, seal)
+    : Effect.map(Layer.build(given), (transport) => ({ transport, address: undefined }))
+  const advertise = ownAddress(config) ?? address
+  return yield* HeartbeatMembership.layer({
+    cluster,
+    self: node.id,
+    ...(advertise === undefined ? {} : { advertise }),
+    peers: membership.peers,
+    ...(election.voters === undefined ? {} : { voters: election.voters }),
+    interval: membership.interval,
+    deadAfter: membership.deadAfter
+  }).pipe(Layer.provide(Layer.succeedContext(transport)), Layer.build)
+})
+
+const openPeerListener = (config: AgentConfig, seal: HttpSeal | undefined) =>
+  Layer.build(HttpTransport.layerListening({ listen: config.peer.listen, seal })).pipe(
+    Effect.map((transport) => ({ transport, address: Context.get(transport, HttpListener).address })),
+    Effect.mapError((error) => new AgentFailed({ key: "peer.listen", detail: error.message }))
+  )

@@ -1,0 +1,23 @@
+/** Whether the agents can have a leader, in line with what this node says of its members. */
+import type { Quorum } from "@coterie/election"
+import { Effect } from "effect"
+
+import type { AgentBlocks } from "../../AgentBlocks.ts"
+import { votersOf } from "../../config/voters.ts"
+
+/**
+ * How many voters of the agents' election are alive, and how many it needs. One that is dead or has left doesn't count, although the election may
+ * have heard of it a moment ago.
+ */
+export const quorumNow = Effect.fnUntraced(function* (
+  election: NonNullable<AgentBlocks["Service"]["election"]>,
+  { config, membership }: Pick<AgentBlocks["Service"], "config" | "membership">
+) {
+  const { alive, needed, present } = yield* election.quorum
+  const voters = votersOf(config)
+  const gone = (yield* membership.members).filter(
+    ({ id, state }) => voters.includes(id) && (state === "dead" || state === "left")
+  )
+  const left = Math.min(alive, voters.length - gone.length)
+  return { alive: left, needed, present: present && left >= needed } satisfies Quorum
+})

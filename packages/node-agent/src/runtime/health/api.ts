@@ -1,0 +1,41 @@
+/** Routes that ask whether a node is well. */
+import { HttpApiEndpoint, HttpApiGroup, HttpApiSchema, OpenApi } from "effect/http-api"
+
+import { describe } from "../../api/parameters.ts"
+import { MutationRefused } from "../../api/problems.ts"
+import { DrainReport, HealthReport } from "../../api/responses.ts"
+
+/** A probe answers 200 or 503 with the same body. */
+const probeAnswers = [HealthReport, HealthReport.pipe(HttpApiSchema.status(503))] as const
+
+/** Probes and drain. */
+export const HealthGroup = HttpApiGroup.make("health")
+  .add(
+    HttpApiEndpoint.get("live", "/health/live", { success: probeAnswers }).annotateMerge(
+      describe(
+        "200 while the process works: its event loop turns and its loops tick; peers and engine are not looked at."
+      )
+    ),
+    HttpApiEndpoint.get("startup", "/health/startup", { success: probeAnswers }).annotateMerge(
+      describe("200 once startup is done.")
+    ),
+    HttpApiEndpoint.get("ready", "/health/ready", { success: probeAnswers }).annotateMerge(
+      describe("200 while the node should get traffic: started, alive in its own view and not draining.")
+    ),
+    HttpApiEndpoint.get("drainState", "/health/drain", { success: DrainReport }).annotateMerge(
+      describe("How far a drain has come.")
+    ),
+    HttpApiEndpoint.post("drain", "/health/drain", {
+      success: DrainReport.pipe(HttpApiSchema.status(202)),
+      error: MutationRefused
+    }).annotateMerge(
+      describe(
+        "Stop being ready and give the agents' leadership up, with everything still working; harmless when repeated."
+      )
+    ),
+    HttpApiEndpoint.delete("cancelDrain", "/health/drain", {
+      success: DrainReport,
+      error: MutationRefused
+    }).annotateMerge(describe("Be ready again."))
+  )
+  .annotateMerge(OpenApi.annotations({ description: "Probes and drain." }))

@@ -1,0 +1,71 @@
+/** `coterie agent`: runs until it is asked to stop, then drains and ends with exit code 0. */
+import { Context, Duration, Effect, Exit, Layer, Result, Scope } from "effect"
+
+import { AgentBlocks } from "../AgentBlocks.ts"
+import type { AgentConfig } from "../AgentConfig.ts"
+import { ApiServer } from "../api/ApiServer.ts"
+import { configFailure } from "../cli/configCommands.ts"
+import { CliFailure, exitCode } from "../cli/exit.ts"
+import { StopSignal } from "../cli/StopSignal.ts"
+import { Agent } from "../compat/Agent.ts"
+import { insecureNotices } from "../config/insecureNotices.ts"
+import { type ConfigSources, loadConfig } from "../config/loadConfig.ts"
+import { hasVote } from "../config/voters.ts"
+import { Health } from "../Health.ts"
+import { version } from "../version.ts"
+import { awaitBreakdown } from "./awaitBreakdown.ts"
+import { drain } from "./drain.ts"
+import { jsonLogs } from "./logging/jsonLogs.ts"
+
+/** Runs an agent. Fails with exit code 9 for a wrong configuration, and with 1 when it cannot start or loses one of its loops. */
+export const runAgent = Effect.fnUntraced(function* (sources: ConfigSources) {
+  const { config } = yield* loadConfig(sources).pipe(Effect.catch(({ problems }) => configFailure(problems)))
+  // The daemon exports no traces.
+  yield* run(config).pipe(Effect.provide(jsonLogs(config)), Effect.withTracerEnabled(false))
+})
+
+const run = Effect.fnUntraced(function* (config: AgentConfig) {
+  const stop = yield* StopSignal
+  const stopAsked = yield* stop.claim
+  const scope = yield* Scope.make()
+  const agent = yield* Layer.buildWithScope(Agent.layer(config), scope).pipe(
+    Effect.mapError((error) => new CliFailure({ code: exitCode.internal, detail: error.message }))
+  )
+  yield* sayStarted.pipe(Effect.provide(agent))
+  const health = Context.get(agent, Health)
+  const close = Effect.andThen(health.stop, Scope.close(scope, Exit.void))
+  const end = yield* Effect.raceFirst(
+    Effect.map(stopAsked, Result.succeed),
+    Effect.map(awaitBreakdown(health), Result.fail)
+  )
+  yield* stop.endWithin(Duration.toMillis(config.drain.deadline), exitCode.internal)
+  if (Result.isFailure(end)) {
+    // No drain: it needs the loops, and the store is well.
+    const detail = `the agent stops, and must be started again: ${end.failure}`
+    yield* Effect.logError(detail, { event: "agent.failed" })
+    yield* close
+    return yield* new CliFailure({ code: exitCode.internal, detail })
+  }
+  yield* Effect.logInfo("stopping", { event: "agent.stopping", signal: end.success })
+  yield* drain.pipe(Effect.provide(agent))
+  yield* close
+  yield* Effect.logInfo("stopped", { event: "agent.stopped" })
+})
+
+const sayStarted = Effect.gen(function* () {
+  const { config, consensusGroups, election, locality, rebalancer } = yield* AgentBlocks
+  const { url } = yield* ApiServer
+  yield* Effect.logInfo("started", {
+    event: "agent.started",
+    version,
+    api: url,
+    membership: config.membership.mode,
+    peers: config.membership.peers.length,
+    election: election === undefined ? "none" : config.election.strategy,
+    votes: election !== undefined && hasVote(config),
+    backend: consensusGroups?.engine ?? "none",
+    locality: locality?.options.mode ?? "off",
+    rebalancer: rebalancer === undefined ? "off" : "on"
+  })
+  yield* Effect.forEach(insecureNotices(config), ({ event, notice }) => Effect.logWarning(notice, { event }))
+})

@@ -1,0 +1,54 @@
+/**
+ * Notices when a background loop of the agent dies. Effect reports nothing about a fiber that nobody joins.
+ *
+ * A loop is a fiber that the start of the agent leaves running. It is not started again: its state may be half updated, and it has missed changes.
+ */
+import { Cause, Effect, Exit, Fiber, Layer, type Supervisor } from "effect"
+
+import { Health } from "../Health.ts"
+
+type AnyFiber = Fiber.Fiber<unknown, unknown>
+
+/** The same layer. When one of the fibers that it forks fails, the cause is logged and `Health` is told. */
+export const watchLoops = <A, E, R>(layer: Layer.Layer<A, E, R>): Layer.Layer<A, E, R | Health> =>
+  Layer.effectContext(
+    Effect.gen(function* () {
+      const health = yield* Health
+      const { supervisor, takeLoops } = recordForks()
+      const services = yield* Effect.withSupervisor(Layer.build(layer), supervisor)
+      const report = (exit: Exit.Exit<unknown, unknown>) =>
+        Exit.isSuccess(exit) || Cause.hasInterruptsOnly(exit.cause)
+          ? Effect.void
+          : Effect.ensuring(
+              Effect.logError("a loop of the agent died", { event: "loop.died" }, exit.cause),
+              health.noteDeadLoop?.(exit.cause) ?? Effect.void
+            )
+      for (const loop of takeLoops()) yield* Effect.forkScoped(Effect.flatMap(Fiber.await(loop), report))
+      return services
+    })
+  )
+
+/** Records who forks whom, until `takeLoops`. */
+const recordForks = () => {
+  let parents: Map<AnyFiber, AnyFiber | undefined> | undefined = new Map()
+  const supervisor: Supervisor.Supervisor = {
+    onStart: (fiber, parent) => void parents?.set(fiber, parent),
+    onEnd: () => {},
+    onBlock: () => {},
+    onUnblock: () => {}
+  }
+  const takeLoops = (): ReadonlyArray<AnyFiber> => {
+    const forks = parents ?? new Map<AnyFiber, undefined>()
+    parents = undefined
+    const [build] = forks.keys()
+    /** A loop handles the failures of its own children, so only the children of finished parts of the start count. */
+    const isPartOfStart = (fiber: AnyFiber | undefined): boolean =>
+      fiber === build || (fiber?.pollUnsafe()?._tag === "Success" && isPartOfStart(forks.get(fiber)))
+    return [...forks].flatMap(([fiber, parent]) => {
+      const exit = fiber.pollUnsafe()
+      // An error that came during the start was handled there, or the start would have failed.
+      return isPartOfStart(parent) && (exit === undefined || Exit.hasDies(exit)) ? [fiber] : []
+    })
+  }
+  return { supervisor, takeLoops }
+}

@@ -1,0 +1,36 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Fiber } from "effect"
+import { TestClock } from "effect/testing"
+
+import { awaitEmpty } from "../../../../src/features/drain/cli/awaitEmpty.ts"
+
+/** Whether the wait has ended after so many seconds; `slotsAt` gives the holding of each look. */
+const hasEndedAfter = Effect.fn(function* (seconds: number, slotsAt: (look: number) => object) {
+  let looks = 0
+  const look = Effect.sync(() => ({
+    member: "n1",
+    draining: true,
+    holds: [{ kind: "slots", name: "9", ...slotsAt(looks++) }]
+  }))
+  const waiting = yield* Effect.forkChild(awaitEmpty(look))
+  yield* TestClock.adjust(seconds * 1000)
+  const hasEnded = waiting.pollUnsafe() !== undefined
+  yield* Fiber.interrupt(waiting)
+  return hasEnded
+})
+
+describe("waiting for a drain", () => {
+  it.effect("outlasts a fail-over, and gives up on an obstacle that stays", () =>
+    Effect.gen(function* () {
+      assert.isFalse(yield* hasEndedAfter(15, () => ({ waitsFor: "a primary is down" })))
+      assert.isTrue(yield* hasEndedAfter(21, () => ({ waitsFor: "a primary is down" })))
+    })
+  )
+
+  it.effect("goes on while slots leave, and during a long job", () =>
+    Effect.gen(function* () {
+      assert.isFalse(yield* hasEndedAfter(60, (look) => ({ count: 999 - look, waitsFor: "a busy target" })))
+      assert.isFalse(yield* hasEndedAfter(60, () => ({})))
+    })
+  )
+})

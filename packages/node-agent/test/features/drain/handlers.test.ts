@@ -1,0 +1,89 @@
+import { Election } from "@coterie/election"
+import { Membership, PeerCalls } from "@coterie/membership"
+import { Shards } from "@coterie/rebalancer"
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Layer, Schedule } from "effect"
+
+import { AgentBlocks } from "../../../src/AgentBlocks.ts"
+import type { NodeDrainReport, SteeringReport } from "../../../src/features/drain/responses.ts"
+import { withAgent } from "../../api/withAgent.ts"
+
+const json = (method: string, body?: unknown): RequestInit => ({
+  method,
+  headers: { "content-type": "application/json", "coterie-user": "ann", "coterie-reason": "new disk" },
+  ...(body === undefined ? {} : { body: JSON.stringify(body) })
+})
+
+describe("steering the cluster", () => {
+  it.live("names who decided what and why, and what would leave a node", () =>
+    withAgent((send) =>
+      Effect.gen(function* () {
+        const before = (yield* send("/v1/members/n1/drain")).body as NodeDrainReport
+        assert.deepInclude(before, { member: "n1", decided: false, draining: false })
+        assert.deepInclude(before.holds, { kind: "leadership", name: "agents" })
+        assert.strictEqual((yield* send("/v1/members/n1/drain", json("POST"))).status, 202)
+        const { status } = yield* send("/v1/pause", json("POST", { forMs: 60_000 }))
+        assert.strictEqual(status, 200)
+        const { drained, pausedUntil, record } = (yield* send("/v1/steering")).body as SteeringReport
+        assert.deepStrictEqual(drained, ["n1"])
+        assert.isString(pausedUntil)
+        assert.strictEqual(record[0]?.decision, "n1 is drained, as ann@127.0.0.1 decided: new disk")
+        assert.match(record[1]?.decision ?? "", /^nothing moves by itself until \d{4}-.*Z, as ann/)
+      })
+    )
+  )
+
+  it.live("counts the shards that a program runs which embeds the agent", () =>
+    withAgent((send) =>
+      Effect.gen(function* () {
+        const { election, membership, reachability } = yield* AgentBlocks
+        if (election === undefined) return assert.fail("no election")
+        yield* Shards.layer({ name: "rooms", shards: 4, run: () => Effect.never }).pipe(
+          Layer.provide([
+            Layer.succeed(Election, election),
+            Layer.succeed(Membership, membership),
+            Layer.succeed(PeerCalls, reachability.calls)
+          ]),
+          Layer.build
+        )
+        yield* send("/v1/members/n1/drain").pipe(
+          Effect.map(({ body }) => (body as NodeDrainReport).holds.find(({ kind }) => kind === "shards")),
+          Effect.repeat({
+            until: (held) => held?.name === "4 of rooms",
+            schedule: Schedule.spaced("50 millis")
+          })
+        )
+      }).pipe(Effect.scoped)
+    )
+  )
+
+  it.live("says what is wrong with a request, and changes nothing", () =>
+    withAgent((send) =>
+      Effect.gen(function* () {
+        const stranger = yield* send("/v1/members/n9/drain", json("POST"))
+        assert.strictEqual(stranger.status, 404)
+        assert.include(JSON.stringify(stranger.body), "n9 is no member; there are n1")
+        for (const forMs of [0, -1, 1.5, "2h", 9e12])
+          assert.strictEqual((yield* send("/v1/pause", json("POST", { forMs }))).status, 400, String(forMs))
+        assert.deepInclude((yield* send("/v1/steering")).body, { drained: [], record: [] })
+      })
+    )
+  )
+
+  it.live("without an election drains only the own node, and says what the rest needs", () =>
+    withAgent(
+      (send) =>
+        Effect.gen(function* () {
+          const { body, status } = yield* send("/v1/members/n1/drain", json("POST"))
+          assert.strictEqual(status, 202)
+          assert.deepInclude(body, { decided: false, draining: true })
+          assert.strictEqual((yield* send("/health/ready")).status, 503)
+          assert.deepInclude((yield* send("/v1/members/n1/drain", json("DELETE"))).body, { draining: false })
+          const refused = yield* send("/v1/pause", json("POST", { forMs: 60_000 }))
+          assert.strictEqual(refused.status, 403)
+          assert.include(JSON.stringify(refused.body), "election.strategy: leased")
+        }),
+      { election: { strategy: "none" } }
+    )
+  )
+})

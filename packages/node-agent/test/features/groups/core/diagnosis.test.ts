@@ -1,0 +1,158 @@
+import { assert, describe, it } from "@effect/vitest"
+
+import { judge, type NoLeader, type Situation } from "../../../../src/features/groups/core/diagnosis.ts"
+import { blind, gone, replica, sight, situation } from "./observations.ts"
+
+const all = [sight("n1"), sight("n2"), sight("n3")]
+const leaderless = (agent: string) => ({
+  ...sight(agent),
+  groups: sight(agent).groups.map(({ leader: _leader, ...group }) => Object.assign(group, { electing: true }))
+})
+const five = { voters: ["n1", "n2", "n3", "n4", "n5"].map(replica) }
+const twoGroups = (agent: string) => ({
+  ...sight(agent),
+  groups: ["a", "b"].flatMap((group) => sight(agent, agent, { group }).groups)
+})
+const unseen = { voters: [], self: undefined, leader: undefined } as object
+
+const cases: ReadonlyArray<readonly [string, Situation, ReadonlyArray<string>]> = [
+  ["all is well", situation(all), []],
+  [
+    "an engine node is silent",
+    situation([sight("n1"), sight("n2"), blind("n3")]),
+    ["group default: n3 does not answer; one more loss stops it: start n3"]
+  ],
+  [
+    "one of five is silent",
+    situation([sight("n1", "n1", five), blind("n5", "TimedOut", five)], {
+      asked: { n2: true, n3: true, n4: true }
+    }),
+    ["group default: n5 does not answer: start n5"]
+  ],
+  [
+    "the same is wrong with two groups",
+    situation([twoGroups("n1"), twoGroups("n2")], { asked: { n3: false } }),
+    ["groups a and b: n3 does not answer; one more loss stops them: start n3"]
+  ],
+  [
+    "two of three are silent",
+    situation([leaderless("n1"), blind("n2"), blind("n3")]),
+    ["group default has no quorum: start n2 or n3"]
+  ],
+  [
+    "all are silent",
+    situation([blind("n1"), blind("n2"), blind("n3")]),
+    ["group default has no quorum: start 2 of n1, n2 and n3"]
+  ],
+  [
+    "nobody leads, though all answer",
+    situation([leaderless("n1"), leaderless("n2"), leaderless("n3")]),
+    [
+      "group default has no leader, though enough voters answer: if that lasts, look into the logs of n1, n2 and n3"
+    ]
+  ],
+  [
+    "a reader is silent",
+    situation(
+      ["n1", "n2", "n3"].map((id) => sight(id, id, { nonVoters: [replica("r1")] })),
+      { asked: { r1: false } }
+    ),
+    ["group default: r1 does not answer: start r1"]
+  ],
+  [
+    "an agent is dead and its engine node lives",
+    situation([sight("n1"), sight("n2")], { asked: { n3: true }, away: [gone("n3")] }),
+    ["n3 has no living agent: nobody moves what it leads; start agent n3"]
+  ],
+  [
+    "an agent has left, and its engine node lives",
+    situation([sight("n1"), sight("n2")], { asked: { n3: true }, away: [gone("n3", { state: "left" })] }),
+    ["n3 has no living agent: nobody moves what it leads; start agent n3"]
+  ],
+  [
+    "a whole machine is gone",
+    situation([sight("n1"), sight("n2")], { asked: { n3: false }, away: [gone("n3")] }),
+    ["group default: n3 does not answer; one more loss stops it: start n3"]
+  ],
+  [
+    "an agent without an engine node is dead",
+    situation(all, { away: [gone("x", { replicas: [] })] }),
+    ["agent x is dead: start it"]
+  ],
+  [
+    "another node lives at an agent's address",
+    situation([sight("n1"), sight("n2")], {
+      asked: { n3: true },
+      away: [gone("n3", { instead: "N3 lives there, not n3" })]
+    }),
+    [
+      "agent n3 is not at its address (N3 lives there, not n3): correct node.id there, or membership.peers here"
+    ]
+  ],
+  [
+    "a url is wrong from the start",
+    situation([sight("n1"), sight("n2"), blind("n3", "Unavailable", unseen)], { asked: { n3: true } }),
+    ["agent n3 cannot read its engine: start it, or correct backend.url there (connection refused)"]
+  ],
+  [
+    "an engine node is down from the start",
+    situation([sight("n1"), sight("n2"), blind("n3", "Unavailable", unseen)], { asked: { n3: false } }),
+    ["group default: n3 does not answer; one more loss stops it: start n3"]
+  ],
+  [
+    "a login is refused",
+    situation([sight("n1"), sight("n2"), blind("n3", "Unauthorized")], { asked: { n3: true } }),
+    ["the engine refuses the login of agent n3: correct backend.username and backend.password there"]
+  ],
+  [
+    "a url names another store",
+    situation([sight("n1"), sight("n2"), sight("n3", "x1", { voters: [replica("x1")], leader: "x1" })], {
+      asked: { n3: true }
+    }),
+    [
+      "agent n3 watches x1, which is of another store than what the others watch: correct backend.url there, or name its groups differently"
+    ]
+  ],
+  [
+    "a url was copied twice",
+    situation([sight("n1"), sight("n2", "n1"), sight("n3", "n1")], { asked: { n2: true, n3: true } }),
+    [
+      "n1, n2 and n3 all watch n1, and only n1 decides: set backend.url of n2 and n3 to the engine nodes beside them, a different one for each"
+    ]
+  ]
+]
+
+const sentences = (found: Situation, noLeader?: NoLeader) =>
+  judge(found, noLeader).troubles.map(({ sentence }) => sentence)
+
+describe("the verdict on a store", () => {
+  it.each(cases)("when %s", (_, found, verdict) => {
+    assert.deepStrictEqual(sentences(found), verdict)
+  })
+
+  it("does not ask to start agents that run and refuse this one", () => {
+    const away = [gone("n2", { refuses: true }), gone("n3", { refuses: true })]
+    assert.deepStrictEqual(
+      sentences(situation([], { away }), { alive: 1, needed: 2, missing: ["n2", "n3"] }),
+      ["n2", "n3"].map(
+        (id) =>
+          `agent ${id} lives, and refuses what this one says: give both a key in common (membership.keys_file)`
+      )
+    )
+  })
+
+  it("rests on a view that has each replica's position", () => {
+    const { groups } = situation([sight("n1", "n1", { applied: 9 }), sight("n2", "n2", { applied: 7 })])
+    assert.deepStrictEqual(
+      groups[0]?.replicas.map(({ position }) => position),
+      [9, 7, undefined]
+    )
+  })
+
+  it("when the agents have no majority", () => {
+    const lost = { alive: 1, needed: 2, missing: ["n2", "n3"] }
+    assert.deepStrictEqual(sentences(situation([]), lost), [
+      "the agents have no leader, as 1 of them answers and 2 are needed: start n2 or n3"
+    ])
+  })
+})

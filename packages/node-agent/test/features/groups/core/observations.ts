@@ -1,0 +1,52 @@
+import type { GoneAgent, Situation } from "../../../../src/features/groups/core/diagnosis.ts"
+import { viewStore } from "../../../../src/features/groups/core/groupView.ts"
+/** What agents beside a store of three replicas see. */
+import { healthsIn, type Healths, replicaKey } from "../../../../src/features/groups/core/replicaHealth.ts"
+import type { AgentSight, GroupSight } from "../../../../src/features/groups/observe/Observation.ts"
+
+export const replica = (id: string) => ({ id, address: `${id}.example:4002` })
+
+/** What the agent sees beside the replica, while `n1` leads and all is well. */
+export const sight = (agent: string, beside = agent, group: Partial<GroupSight> = {}): AgentSight => ({
+  agent,
+  seenAtMillis: 0,
+  placesLeaders: true,
+  groups: [
+    {
+      group: "default",
+      self: beside,
+      leader: "n1",
+      term: 2,
+      electing: false,
+      voters: ["n1", "n2", "n3"].map(replica),
+      nonVoters: [],
+      ...group
+    }
+  ]
+})
+
+/** What the agent sees while its engine node is silent. */
+export const blind = (agent: string, kind = "Unavailable", group: Partial<GroupSight> = {}): AgentSight =>
+  sight(agent, agent, { trouble: { kind, detail: "connection refused" }, ...group })
+
+export const gone = (id: string, more: Partial<GoneAgent> = {}): GoneAgent => ({
+  id,
+  state: "dead",
+  address: undefined,
+  replicas: [id],
+  ...more
+})
+
+/** The situation that these sights make; `asked` are replicas without an agent, and whether they answered. */
+export const situation = (
+  sights: ReadonlyArray<AgentSight>,
+  {
+    asked = {},
+    away = []
+  }: { readonly asked?: Readonly<Record<string, boolean>>; readonly away?: ReadonlyArray<GoneAgent> } = {}
+): Situation => {
+  const found: Healths = new Map(
+    Object.entries(asked).map(([id, answers]) => [replicaKey(replica(id)), { answers }])
+  )
+  return { sights, groups: viewStore(sights, new Map([...found, ...healthsIn(sights)])), gone: away }
+}

@@ -1,0 +1,39 @@
+import { assert, describe, it } from "@effect/vitest"
+
+import {
+  countEarlyLooks,
+  gistOf,
+  keptMillis,
+  restAfterLook
+} from "../../../../src/features/groups/core/watchPace.ts"
+import { blind, sight } from "./observations.ts"
+
+const size = { heartbeatMillis: 1000, groups: 1, agents: 50 }
+const rest = (hasNewTrouble: boolean) => restAfterLook(size, { earlyLooks: 0, hasNewTrouble })
+const hinting = { ...sight("n2"), hints: true }
+
+describe("the watch over the store", () => {
+  it("looks at once after news, and confirms a trouble two heartbeats later", () => {
+    assert.deepStrictEqual(rest(false), { leastMillis: 20, mostMillis: 10_000 })
+    assert.deepStrictEqual(rest(true), { leastMillis: 2000, mostMillis: 2000 })
+  })
+
+  it("takes its usual rest after five early looks", () => {
+    assert.strictEqual(countEarlyLooks(size, 4, 2000), 5)
+    assert.strictEqual(countEarlyLooks(size, 5, 10_000), 0)
+    assert.strictEqual(restAfterLook(size, { earlyLooks: 5, hasNewTrouble: true }).leastMillis, 10_000)
+  })
+
+  it("keeps no sights while an agent is silent or of an earlier release", () => {
+    assert.strictEqual(keptMillis([hinting], 1, 0), 10_000)
+    assert.strictEqual(keptMillis([hinting], 2, 0), 0)
+    assert.strictEqual(keptMillis([hinting, sight("n3")], 2, 0), 0)
+  })
+
+  it("takes a new leader or a silent engine for news, but not a write", () => {
+    const gist = gistOf(sight("n1"))
+    assert.strictEqual(gistOf(sight("n1", "n1", { applied: 9, costs: { n1: 2 } })), gist)
+    assert.notStrictEqual(gistOf(sight("n1", "n1", { leader: "n2" })), gist)
+    assert.notStrictEqual(gistOf(blind("n1")), gist)
+  })
+})

@@ -1,0 +1,45 @@
+/** Agents that are not members although they should be: all others say the same of them. */
+import { assert, describe, it } from "@effect/vitest"
+import { Context, Effect, Exit, References, Scope } from "effect"
+
+import { AgentBlocks } from "../../../../src/AgentBlocks.ts"
+import { newSwimKey } from "../../../../src/config/swimKey.ts"
+import { findTroubles } from "../../../../src/features/groups/problems.ts"
+import { eventually, makeSwimFleet } from "../../../swimFleet.ts"
+
+/** Waits until each names exactly these troubles. */
+const say = (all: ReadonlyArray<Context.Context<AgentBlocks>>, ...sentences: ReadonlyArray<string>) =>
+  Effect.forEach(all, (one) =>
+    eventually(
+      findTroubles(Context.get(one, AgentBlocks)),
+      (troubles) => JSON.stringify(troubles) === JSON.stringify(sentences)
+    )
+  )
+
+describe("an agent whose name differs from the listed one by its case", () => {
+  it.live("is named by all, itself included, until it has the right name", () =>
+    Effect.gen(function* () {
+      const start = yield* makeSwimFleet
+      const keys = [newSwimKey()]
+      const peers = ["n1", "n2", "n3"].map((id) => ({ id }))
+      const agent = (id: string) =>
+        start(id, {
+          membership: { keys, peers, mode: "swim", profile: "local", interval: "20ms", deadAfter: "1s" },
+          election: { strategy: "leased" }
+        })
+      const misnamed = yield* Scope.make()
+      const agents = [
+        yield* agent("n1"),
+        yield* agent("n2"),
+        yield* Effect.provideService(agent("N3"), Scope.Scope, misnamed)
+      ]
+      yield* say(
+        agents,
+        "agent N3 lives in the place of n3: correct node.id there, or membership.peers everywhere"
+      )
+      yield* Scope.close(misnamed, Exit.void)
+      yield* say([...agents.slice(0, 2), yield* agent("n3")])
+      assert.lengthOf(agents, 3)
+    }).pipe(Effect.scoped, Effect.provideService(References.MinimumLogLevel, "None"))
+  )
+})

@@ -1,0 +1,284 @@
+/** The leadership of an engine's groups, steered from any node. */
+import { InMemoryGroups } from "@coterie/election"
+import { assert, describe, it } from "@effect/vitest"
+import { Cause, Context, Effect, Exit, Layer, References } from "effect"
+
+import { AgentBlocks } from "../../../src/AgentBlocks.ts"
+import { ApiServer } from "../../../src/api/ApiServer.ts"
+import type { CliFailure } from "../../../src/cli/exit.ts"
+import { newSwimKey } from "../../../src/config/swimKey.ts"
+import { Health } from "../../../src/Health.ts"
+import { type Ran, runCommand } from "../../cli/localityFleet.ts"
+import { eventually, makeSwimFleet, stopTogether } from "../../swimFleet.ts"
+
+/** Agents n1 to n3 beside the replicas db1 to db3, of which db1 leads; n4 looks after none. */
+const startStore = Effect.fnUntraced(function* (
+  trust: { readonly keys: ReadonlyArray<string> } | { readonly plaintext: true },
+  strategy: "leased" | "none" = "none",
+  interval = "20ms"
+) {
+  const voters = ["db1", "db2", "db3"]
+  const world = yield* Layer.build(InMemoryGroups.layer({ groups: { orders: { leader: "db1", voters } } }))
+  const start = yield* makeSwimFleet
+  const together = yield* stopTogether
+  const agents = yield* Effect.forEach(["n1", "n2", "n3", "n4"], (id) =>
+    together(
+      start(
+        id,
+        {
+          membership: {
+            ...trust,
+            mode: "swim",
+            profile: "local",
+            interval,
+            deadAfter: "1s",
+            peers: [{ id: "n1" }, { id: "n2" }, { id: "n3" }]
+          },
+          election: { strategy }
+        },
+        id === "n4"
+          ? {}
+          : {
+              consensusGroups: InMemoryGroups.layerNode(id.replace("n", "db")).pipe(
+                Layer.provide(Layer.succeedContext(world))
+              )
+            }
+      )
+    )
+  )
+  const at = (id: string) => agents[Number(id.slice(1)) - 1] ?? assert.fail(id)
+  const run = (node: string, ...args: ReadonlyArray<string>) =>
+    runCommand([...args, "--endpoint", Context.get(at(node), ApiServer).url])
+  for (const node of ["n1", "n2", "n3", "n4"])
+    yield* eventually(run(node, "store"), ({ out }) =>
+      voters.every((id) => new RegExp(`${id} .*n\\d`).test(out))
+    )
+  return { at, run, world: Context.get(world, InMemoryGroups) }
+})
+
+const quiet = Effect.provideService(References.MinimumLogLevel, "None")
+
+describe("coterie leader GROUP --transfer NODE", () => {
+  it.live("reaches the agent beside the leader from any node; events and history name who asked", () =>
+    Effect.gen(function* () {
+      const { at, run } = yield* startStore({ keys: [newSwimKey()] })
+      const hands = yield* run("n4", "leader", "orders", "--transfer", "n2", "--reason", "disk swap")
+      assert.match(hands.out, /^leader +db2$/m, JSON.stringify(hands))
+      assert.match((yield* run("n3", "history", "orders")).out, /db2 +db1 /, "at once")
+      const sentence = /^db2 leads group orders, which db1 led before: .+ asked for it \(disk swap\)$/
+      for (const node of ["n1", "n2", "n3", "n4"]) {
+        const { events } = Context.get(at(node), AgentBlocks)
+        const told = yield* eventually(events.recent({ limit: 1000 }), (all) =>
+          all.some((event) => event._tag === "notice" && event.notice === "StoreLeader")
+        )
+        const news = told.flatMap((event) =>
+          event._tag === "notice" && event.notice === "StoreLeader" ? [event.reason] : []
+        )
+        assert.lengthOf(news, 1)
+        assert.match(news[0] ?? "", sentence, node)
+        const { out } = yield* run(node, "history", "orders")
+        assert.match(out, /^\S+Z +orders +db2 +db1 +\d+ +.+ asked for it \(disk swap\)$/m, node)
+        assert.lengthOf(out.split("\n"), 2, "each change is there once")
+      }
+    }).pipe(Effect.scoped, quiet)
+  )
+
+  it.live("waits for a node that is a member already and still starts", () =>
+    Effect.gen(function* () {
+      const groups = { orders: { leader: "db1", voters: ["db1", "db2", "db3"] } }
+      const world = Layer.succeedContext(yield* Layer.build(InMemoryGroups.layer({ groups })))
+      const start = yield* makeSwimFleet
+      const together = yield* stopTogether
+      const settings = {
+        membership: { plaintext: true, profile: "local" },
+        election: { strategy: "none" }
+      } as const
+      const beside = (replica: string) => Layer.provide(InMemoryGroups.layerNode(replica), world)
+      const n1 = yield* together(start("n1", settings, { consensusGroups: beside("db1") }))
+      const slowly = Layer.unwrap(Effect.as(Effect.sleep("1500 millis"), beside("db2")))
+      yield* Effect.forkScoped(together(start("n2", settings, { consensusGroups: slowly })))
+      yield* eventually(Context.get(n1, AgentBlocks).membership.members, ({ length }) => length === 2)
+      const { url } = Context.get(n1, ApiServer)
+      const hands = yield* runCommand(["leader", "orders", "--transfer", "n2", "--endpoint", url])
+      assert.match(hands.out, /^leader +db2$/m, JSON.stringify(hands))
+    }).pipe(Effect.scoped, quiet)
+  )
+
+  it.live("so does coterie why group", () =>
+    Effect.gen(function* () {
+      const { run } = yield* startStore({ keys: [newSwimKey()] })
+      const { out } = yield* eventually(run("n4", "why", "group", "orders"), ({ exit }) =>
+        Exit.isSuccess(exit)
+      )
+      assert.match(out, /^leader +db1\n[^]*^told by +n1$/m, "as the agent beside the leader sees it")
+    }).pipe(Effect.scoped, quiet)
+  )
+
+  it.live("refuses a node that drains, from any node, and names those that can lead", () =>
+    Effect.gen(function* () {
+      const { at, run, world } = yield* startStore({ keys: [newSwimKey()] })
+      yield* Context.get(at("n2"), Health).drain
+      const { events } = Context.get(at("n4"), AgentBlocks)
+      yield* eventually(events.recent({ limit: 1000 }), (all) =>
+        all.some((event) => event._tag === "notice" && event.reason === "n2 drains")
+      )
+      const refused = yield* run("n4", "leader", "orders", "--transfer", "db2")
+      assert.include(
+        JSON.stringify(refused.exit),
+        "n2 drains and would hand leadership on; choose db3",
+        refused.out
+      )
+      assert.lengthOf(yield* world.transfers, 0)
+    }).pipe(Effect.scoped, quiet)
+  )
+
+  it.live("--stay has the agents keep it there, until the next hand-over by hand", () =>
+    Effect.gen(function* () {
+      const { at, run } = yield* startStore({ keys: [newSwimKey()] }, "leased")
+      const decided = (node: string, sentence: RegExp) =>
+        eventually(Context.get(at(node), AgentBlocks).events.recent({ limit: 1000 }), (events) =>
+          events.some((event) => event._tag === "notice" && sentence.test(event.reason))
+        )
+      // Whoever leads the agents writes it down.
+      const { out } = yield* eventually(
+        run("n4", "leader", "orders", "--transfer", "n2", "--stay", "--reason", "trial"),
+        ({ exit }) => Exit.isSuccess(exit)
+      )
+      assert.match(out, /^db2 keeps it until the next hand-over by hand$/m)
+      yield* decided("n3", /^db2 is to lead group orders, as .+ decided: trial$/)
+      const back = yield* run("n3", "leader", "orders", "--transfer", "db1")
+      assert.notMatch(back.out, /keeps it/, back.err)
+      yield* decided("n1", /^group orders may be led from anywhere, as .+ decided$/)
+      // The same, and its end without a hand-over.
+      const kept = yield* run("n4", "pin", "group", "orders", "n3")
+      assert.match(kept.out, /^db3 keeps it/m, JSON.stringify(kept))
+      assert.strictEqual((yield* run("n2", "pin")).out, "group orders is pinned to db3")
+      const freed = yield* run("n2", "unpin", "group", "orders")
+      assert.strictEqual(
+        freed.out,
+        "group orders is pinned no more; the agents may move its leader again",
+        freed.err
+      )
+      // What operators decided about the whole cluster is part of the status of each node.
+      const paused = yield* run("n1", "pause", "--for", "1h")
+      assert.isTrue(Exit.isSuccess(paused.exit), paused.err)
+      yield* eventually(run("n4", "status"), ({ out }) =>
+        /^operators +nothing moves by itself until \S+Z$/m.test(out)
+      )
+    }).pipe(Effect.scoped, quiet)
+  )
+
+  it.live("between agents without keys says where to run it instead", () =>
+    Effect.gen(function* () {
+      const { run, world } = yield* startStore({ plaintext: true })
+      const refused = yield* run("n3", "leader", "orders", "--transfer", "n2")
+      assert.match(JSON.stringify(refused.exit), /this is for n1, .*run the command there/)
+      assert.lengthOf(yield* world.transfers, 0)
+      const hands = yield* run("n1", "leader", "orders", "--transfer", "n2")
+      assert.match(hands.out, /^leader +db2$/m, JSON.stringify(hands))
+    }).pipe(Effect.scoped, quiet)
+  )
+})
+
+const codeOf = ({ exit }: Ran) => (Exit.isSuccess(exit) ? 0 : (Cause.squash(exit.cause) as CliFailure).code)
+
+describe("a hand-over of a group", () => {
+  it.live("reaches the leader from an agent whose own engine is dead; an unknown group fails", () =>
+    Effect.gen(function* () {
+      const { run, world } = yield* startStore({ keys: [newSwimKey()] })
+      const unknown = yield* run("n1", "leader", "nosuch", "--transfer", "n2")
+      yield* world.kill("db3")
+      const hands = yield* run("n3", "leader", "orders", "--transfer", "n2")
+      assert.match(hands.out, /^leader +db2$/m, JSON.stringify(hands))
+      assert.strictEqual(codeOf(unknown), 1)
+      assert.strictEqual(codeOf(yield* run("n3", "leader", "nosuch", "--transfer", "n2")), 1)
+    }).pipe(Effect.scoped, quiet)
+  )
+
+  it.live("goes by a drain or an undrain that another node has just confirmed", () =>
+    Effect.gen(function* () {
+      const { run } = yield* startStore({ keys: [newSwimKey()] }, "leased", "200ms")
+      const transfer = run("n1", "leader", "orders", "--transfer", "n3")
+      yield* eventually(run("n2", "drain", "n3"), ({ exit }) => Exit.isSuccess(exit))
+      assert.include(JSON.stringify((yield* transfer).exit), "n3 drains")
+      yield* eventually(run("n1", "members", "--json"), ({ out }) => out.includes("draining"))
+      yield* run("n2", "undrain", "n3")
+      const hands = yield* transfer
+      assert.match(hands.out, /^leader +db3$/m, JSON.stringify(hands))
+    }).pipe(Effect.scoped, quiet)
+  )
+
+  it.live("that failed is not the cause of the next election", () =>
+    Effect.gen(function* () {
+      const { run, world } = yield* startStore({ keys: [newSwimKey()] })
+      yield* world.script("orders", { _tag: "Unchanged" })
+      assert.strictEqual(codeOf(yield* run("n1", "leader", "orders", "--transfer", "n2")), 7)
+      yield* world.elect("orders", "db2")
+      const { out } = yield* eventually(run("n4", "history", "orders"), (ran) => ran.out.includes("db2"))
+      assert.match(out, /db2 +db1 +\d+ +elected$/m)
+    }).pipe(Effect.scoped, quiet)
+  )
+})
+
+describe("what operators ask about the store", () => {
+  const questions = [
+    ["leader", "orders"],
+    ["groups", "--json"],
+    ["decisions"],
+    ["locality", "plan", "--if", "db2 down"],
+    ["why", "group", "orders"]
+  ]
+
+  it.live("has the same answer at every node, also where no engine is", () =>
+    Effect.gen(function* () {
+      const { run } = yield* startStore({ keys: [newSwimKey()] })
+      for (const question of questions) {
+        const said = (node: string) =>
+          Effect.map(run(node, ...question), ({ err, exit, out }) => ({
+            err,
+            ok: Exit.isSuccess(exit),
+            out: withoutTimes(out)
+          }))
+        const first = yield* eventually(said("n1"), ({ err, ok, out }) => ok && err === "" && /db1/.test(out))
+        for (const node of ["n2", "n3", "n4"])
+          yield* eventually(said(node), ({ err, ok, out }) => ok && err === "" && out === first.out)
+      }
+    }).pipe(Effect.scoped, quiet)
+  )
+
+  it.live("is followed at any node as the agents decide", () =>
+    Effect.gen(function* () {
+      const { at } = yield* startStore({ keys: [newSwimKey()] })
+      let text = ""
+      yield* Effect.forkScoped(
+        Effect.promise(async (signal) => {
+          const { url } = Context.get(at("n4"), ApiServer)
+          const { body } = await fetch(`${url}/v1/decisions/stream`, { signal })
+          for await (const part of body ?? []) text += Buffer.from(part).toString()
+        }).pipe(Effect.ignore)
+      )
+      const told = Effect.sync(() => text.split('"node":"n1"').length - 1)
+      const before = yield* eventually(told, (count) => count > 0)
+      yield* Context.get(at("n1"), AgentBlocks).locality?.evaluateNow ?? Effect.void
+      yield* eventually(told, (count) => count > before)
+    }).pipe(Effect.scoped, quiet)
+  )
+
+  it.live("says whom to ask for the rest where agents have no keys", () =>
+    Effect.gen(function* () {
+      const { run } = yield* startStore({ plaintext: true })
+      yield* eventually(run("n2", "decisions"), ({ err }) =>
+        err.includes("this is what n2 knows: ask n1 and n3 for the rest, or set membership.keys_file")
+      )
+    }).pipe(Effect.scoped, quiet)
+  )
+})
+
+/** What differs from node to node: who was asked and when, and which replica is beside it. */
+const withoutTimes = (out: string): string =>
+  out
+    .replace(/^ {2}"(node|asOf)": .*\n/gm, "")
+    .replace(/^ {6}"self": .*\n/gm, "")
+    .replace(/(db\d) (\*|\(this node\))/g, "$1")
+    .replace(/^decided .*$/m, "")
+    .replace(/ {2,}/g, " ")

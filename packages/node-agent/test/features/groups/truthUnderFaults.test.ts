@@ -1,0 +1,105 @@
+/** Commands tell how the store is now, also between two looks of locality. */
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Fiber, Stream } from "effect"
+import { TestClock } from "effect/testing"
+
+import { AgentBlocks } from "../../../src/AgentBlocks.ts"
+import { groupsReport } from "../../../src/features/groups/groupReports.ts"
+import { findTroubles, situationOf, timeLeaderless } from "../../../src/features/groups/problems.ts"
+import { Health } from "../../../src/Health.ts"
+import { statusReport } from "../../../src/runtime/status/handlers.ts"
+import { runCommand, startFleet } from "../../cli/localityFleet.ts"
+
+const measured = Effect.tap(startFleet({ options: { minRounds: 1 } }), ({ looks }) => looks(2))
+
+/** Long enough for kept answers to expire, too short for a look of locality. */
+const moment = TestClock.adjust("3 seconds")
+
+describe("right after a fault", () => {
+  it.effect("plan, groups and why group name the lost quorum", () =>
+    Effect.gen(function* () {
+      const { run, world } = yield* measured
+      yield* world.kill("n2")
+      yield* moment
+      assert.include((yield* run(["locality", "plan"])).out, "losing far or n1 too would lose the quorum")
+      yield* Effect.all([world.kill("n1"), world.elect("db", undefined)])
+      yield* moment
+      const problem = "\n! group db has no quorum: start n1 or n2"
+      const plan = (yield* run(["locality", "plan"])).out
+      assert.match(plan, /^db +no quorum +no quorum +nobody +waits for voters\n!/m)
+      assert.include(plan, problem)
+      const groups = (yield* run(["groups"])).out
+      assert.match(groups, /^db +nobody .* no quorum$/m)
+      assert.include(groups, problem)
+      assert.include(
+        (yield* run(["why", "group", "db"])).out,
+        "nobody leads: no quorum, n1 and n2 do not answer"
+      )
+    })
+  )
+
+  it.effect("groups and plan do not speak of the leader before", () =>
+    Effect.gen(function* () {
+      const { run, world } = yield* measured
+      yield* world.elect("db", "n1")
+      assert.match((yield* run(["groups"], "n1")).out, /^db +n1 \* .* stay: leadership just changed/m)
+      yield* moment
+      assert.notInclude((yield* run(["locality", "plan"])).out, "far at")
+    })
+  )
+
+  it.effect("status names the hung engine, though a kept look says that all is well", () =>
+    Effect.gen(function* () {
+      const { blocks, world } = yield* measured
+      yield* situationOf(blocks("far"))
+      yield* world.hang("far")
+      const asking = yield* statusReport(groupsReport).pipe(
+        Effect.provideService(AgentBlocks, blocks("far")),
+        Effect.provide(Health.layer(0)),
+        Effect.forkChild
+      )
+      yield* TestClock.adjust("9 seconds")
+      assert.match((yield* Fiber.join(asking)).problems.join(), /far does not answer/)
+    })
+  )
+})
+
+describe("agents that have a majority and no leader", () => {
+  it.effect("are a trouble once an election has had its time", () =>
+    Effect.gen(function* () {
+      const fleet = yield* startFleet({ election: { strategy: "quorum" } })
+      yield* fleet.looks(1)
+      const blocks = fleet.blocks("far")
+      const stuck = {
+        ...(blocks.election ?? assert.fail("no election")),
+        changes: Stream.succeed({ leader: undefined, term: 0 })
+      }
+      const troubles = findTroubles({ ...blocks, ...(yield* timeLeaderless(stuck)) })
+      yield* moment
+      assert.deepStrictEqual(yield* troubles, [])
+      yield* fleet.looks(1)
+      assert.deepStrictEqual(yield* troubles, [
+        "the agents have no leader, though enough of them answer: run coterie why leader, which says what each voter waits for"
+      ])
+      assert.deepStrictEqual(yield* findTroubles(blocks), [])
+    })
+  )
+})
+
+describe("the command line shows", () => {
+  it.effect("a node that drains in store", () =>
+    Effect.gen(function* () {
+      const { looks, run, url } = yield* startFleet({})
+      yield* Effect.promise(() => fetch(`${url("n2")}/health/drain`, { method: "POST" }))
+      yield* looks(1)
+      const { out } = yield* run(["store"])
+      assert.match(out, /ANSWERS +POSITION +LAG/)
+      assert.match(out, / n1 +voter +yes/)
+      assert.match(out, / n2 +voter, draining +yes/)
+    })
+  )
+
+  it.effect("how long a pause lasts by default", () =>
+    Effect.map(runCommand(["pause", "--help"]), ({ out }) => assert.include(out, "(default 2h)"))
+  )
+})

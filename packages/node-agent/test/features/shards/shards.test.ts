@@ -1,0 +1,81 @@
+import { Election } from "@coterie/election"
+import { Membership, PeerCalls } from "@coterie/membership"
+import { Shards } from "@coterie/rebalancer"
+import { assert, describe, it } from "@effect/vitest"
+import { Cause, Effect, Exit, Layer, Runtime } from "effect"
+
+import { AgentBlocks } from "../../../src/AgentBlocks.ts"
+import { describeMissing } from "../../../src/features/shards/cli/shards.ts"
+import { withAgent } from "../../api/withAgent.ts"
+import { runCommand } from "../../cli/localityFleet.ts"
+
+/** A program that embeds its agent, and runs shards with it. */
+const rooms = Effect.gen(function* () {
+  const { config, election, membership, reachability } = yield* AgentBlocks
+  assert.isDefined(election)
+  const ground = Layer.mergeAll(
+    Layer.succeed(Election, election),
+    Layer.succeed(Membership, membership),
+    Layer.succeed(PeerCalls, reachability.calls)
+  )
+  const layer = Shards.layer({
+    name: "rooms",
+    shards: 4,
+    interval: config.membership.interval,
+    run: () => Effect.void
+  })
+  const shards = yield* Effect.provide(Shards, yield* Layer.build(Layer.provide(layer, ground)))
+  yield* shards.ready
+})
+
+const runAt =
+  (url: string) =>
+  (...args: ReadonlyArray<string>) =>
+    runCommand([...args, "--endpoint", url])
+
+describe("coterie shards and coterie shard", () => {
+  it.live("tell who runs which shard and why, at an agent that coordinates them", () =>
+    withAgent(
+      (_, url) =>
+        Effect.gen(function* () {
+          const run = runAt(url)
+          assert.include((yield* run("shards")).err, "no process runs shards")
+          yield* rooms
+          const { out } = yield* run("shards")
+          assert.match(
+            out.replace(/\d+m?s /, "1s "),
+            new RegExp(
+              [
+                "^rooms: 4 shards, all have an owner",
+                "PROCESS +STATE +SHARDS",
+                "n1 +active +4",
+                "",
+                "SINCE +OWNER +SHARDS +WHY",
+                "1s +n1 +0,1,2,3 +the shard had not run anywhere yet$"
+              ].join("\n")
+            )
+          )
+          assert.match((yield* run("shards", "rooms")).out, /^SHARD +OWNER[^]+\n3 +n1 [^\n]+$/)
+          assert.match((yield* run("shard", "room-17")).out, /^rooms \d: n1 for [^]+\nn1 owns shard/)
+          const json: unknown = JSON.parse((yield* run("shard", "2", "--number", "--json")).out)
+          assert.deepInclude(json, { schema: "shard/v1", space: "rooms", shard: 2, owner: "n1" })
+          const { exit } = yield* run("shards", "jobs")
+          const error = Exit.isFailure(exit) ? Cause.squash(exit.cause) : undefined
+          assert.strictEqual(Runtime.getErrorExitCode(error), 5)
+          assert.include(String(error), "no process runs shards called jobs; there are rooms")
+        }).pipe(Effect.scoped),
+      // A busy machine holds a process up for more than the usual 20 ms of tests.
+      { membership: { interval: "500ms", deadAfter: "3s" } }
+    )
+  )
+
+  it("say when shards may not run: without an owner, or at one that is silent", () => {
+    const processes = [
+      { condition: "active", shards: 4 },
+      { condition: "suspect", shards: 3 }
+    ] as const
+    assert.isUndefined(describeMissing(0, processes.slice(0, 1)))
+    assert.strictEqual(describeMissing(0, processes), "3 are held for silent processes")
+    assert.strictEqual(describeMissing(2, processes), "2 have no owner, 3 are held for silent processes")
+  })
+})

@@ -1,0 +1,35 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Context, Effect, Exit, References, Scope } from "effect"
+
+import { AgentBlocks } from "../../../src/AgentBlocks.ts"
+import { newSwimKey } from "../../../src/config/swimKey.ts"
+import { quorumNow } from "../../../src/runtime/election/quorumNow.ts"
+import { eventually, makeSwimFleet } from "../../swimFleet.ts"
+
+describe("the quorum of the agents", () => {
+  it.live("counts no voter that has left, from the moment in which the members show it", () =>
+    Effect.gen(function* () {
+      const start = yield* makeSwimFleet
+      const keys = [newSwimKey()]
+      const peers = ["n1", "n2", "n3"].map((id) => ({ id }))
+      const agent = (id: string) =>
+        start(id, {
+          // An election hears of a voter for so long after it has gone.
+          membership: { keys, peers, mode: "swim", profile: "local", interval: "20ms", deadAfter: "1m" },
+          election: { strategy: "leased" }
+        })
+      const blocks = Context.get(yield* agent("n1"), AgentBlocks)
+      yield* agent("n2")
+      const third = yield* Scope.make()
+      yield* Effect.provideService(agent("n3"), Scope.Scope, third)
+      const { election, membership } = blocks
+      if (election === undefined) return assert.fail("no election")
+      yield* eventually(quorumNow(election, blocks), ({ alive }) => alive === 3)
+      yield* Scope.close(third, Exit.void)
+      yield* eventually(membership.members, (members) =>
+        members.some(({ id, state }) => id === "n3" && state === "left")
+      )
+      assert.deepStrictEqual(yield* quorumNow(election, blocks), { alive: 2, needed: 2, present: true })
+    }).pipe(Effect.scoped, Effect.provideService(References.MinimumLogLevel, "None"))
+  )
+})
