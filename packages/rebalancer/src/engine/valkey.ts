@@ -51,7 +51,7 @@ export const layerValkey = (
       const dispatcher = makeDispatcher(cluster, placement.restart)
       return Context.make(ValkeyCluster, cluster.service).pipe(
         Context.add(ValkeyServers, makeServers(cluster)),
-        Context.add(SlotMover, dispatcher.mover),
+        Context.add(SlotMover, { ...dispatcher.mover, hurry: placement.hurry }),
         Context.add(Placement, placement.service),
         Context.add(MigrationDispatcher, dispatcher.service),
         Context.add(ElectionGate, dispatcher.gate)

@@ -42,6 +42,7 @@ export const balanceDuty = (parts: DutyParts, surroundings: BalanceSurroundings)
     watch: ({ action }) => problems.notePlanning(problemIn(action)),
     watchPlan: problems.notePlan,
     isStuck: Effect.map(mover.problem, (problem) => problem?.isStuck === true),
+    hurry: mover.hurry,
     retries: problems.retries
   })
   return Effect.raceFirst(mode === "act" ? act : advise, problems.watch).pipe(

@@ -32,13 +32,15 @@ export interface SlotSweeps {
   readonly watchPlan: (snapshot: ClusterSnapshot, plan: Plan) => Effect.Effect<void>
   /** Whether the last moves were given up; the next sweep then waits for the interval. */
   readonly isStuck: Effect.Effect<boolean>
+  /** Shortens the next reading of the placement. */
+  readonly hurry: Effect.Effect<void>
   /** Each element asks for a sweep, if a drain or a pin waits for one. */
   readonly retries: Stream.Stream<void>
 }
 
 /** Runs until it is interrupted. */
 export const moveSlots = (sweeps: SlotSweeps): Effect.Effect<void> => {
-  const { decisions, interval, isStuck, ports, retries, watch, watchPlan } = sweeps
+  const { decisions, hurry, interval, isStuck, ports, retries, watch, watchPlan } = sweeps
   let isPaused = false
   let hasOrders = false
   const planner = Layer.effect(
@@ -54,7 +56,9 @@ export const moveSlots = (sweeps: SlotSweeps): Effect.Effect<void> => {
 
   return Effect.gen(function* () {
     const rebalancer = yield* Rebalancer
-    const kickForOrders = Effect.suspend(() => (hasOrders ? rebalancer.kick : Effect.void))
+    const kickForOrders = Effect.suspend(() =>
+      hasOrders ? Effect.andThen(hurry, rebalancer.kick) : Effect.void
+    )
     const follow = Stream.runForEach(decisions?.changes ?? Stream.never, ({ drained, paused, pins }) => {
       isPaused = paused !== null
       hasOrders = drained.length + pins.length > 0

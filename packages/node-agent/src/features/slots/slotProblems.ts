@@ -69,7 +69,7 @@ export const makeSlotProblems = Effect.fnUntraced(function* (
       const unmet = findUnmetOrder(snapshot, plan)
       // The first sentence stays: its figures would differ each time, and each would be a new problem.
       found.unmetOrder = unmet && (found.unmetOrder ?? (yield* explainUnmet(mover, unmet)))
-      if (plan.moves.length === 0) yield* mover.forgetFailures
+      if (plan.moves.length === 0 && (snapshot.pending ?? []).length === 0) yield* mover.forgetFailures
     }),
     watch: mover.openSlots.pipe(
       Effect.orElseSucceed(() => undefined),

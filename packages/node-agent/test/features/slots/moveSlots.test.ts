@@ -49,6 +49,7 @@ const makeWorld = Effect.gen(function* () {
       watch: () => undefined,
       watchPlan: () => Effect.void,
       isStuck: Effect.succeed(false),
+      hurry: Effect.void,
       retries: Stream.never
     })
   )

@@ -21,8 +21,8 @@ const rounds = 4
 /** One more range costs as much as moving this many shards of average size. */
 const shardsPerRange = 10
 
-/** Runs serve as well if they leave at most this part of a fair share more out of balance. */
-const uneaseTolerance = 0.01
+/** A whole fair share out of balance, or above a limit, costs as much as this many ranges: 1 % is worth 20. The next plan goes on from there. */
+const rangesPerShare = 2000
 
 /** How the search came to its layout. */
 export interface Searched {
@@ -33,14 +33,18 @@ export interface Searched {
   readonly settings: PlannerSettings
 }
 
-/** Leaves the layout with the cheapest placement that is as good as the present one, and returns whether it changed. One copy per shard only. */
+/** Leaves the layout with the cheapest placement that it finds, and returns whether it changed. One copy per shard only. */
 export const gatherRuns = (search: Search, { initial, isBalancing, settings }: Searched): boolean => {
   const { layout } = search
   if (layout.copies > 1) return false
   const scattered = standingOf(layout)
-  const allowed = { unease: unease(layout, settings) + uneaseTolerance, breach: breachOf(layout) }
   const correcting = { ...search, layout: isBalancing ? layout : onlyMovedShards(layout) }
-  let best = { standing: scattered, cost: costOf(layout) }
+  const unmetPins = countUnmetPins(layout)
+  let best = { standing: scattered, cost: costOf(layout, settings) }
+  const consider = (): void => {
+    const cost = costOf(layout, settings)
+    if (cost < best.cost && countUnmetPins(layout) <= unmetPins) best = { standing: standingOf(layout), cost }
+  }
   let base = initial
   for (let round = 0; round < rounds; round++) {
     const flows = flowsSince(layout, base)
@@ -48,10 +52,9 @@ export const gatherRuns = (search: Search, { initial, isBalancing, settings }: S
     restore(layout, base)
     moveRuns(layout, flows)
     base = standingOf(layout)
+    consider()
     correct(correcting, settings)
-    const cost = costOf(layout)
-    const isAsGood = unease(layout, settings) <= allowed.unease && breachOf(layout) <= allowed.breach
-    if (isAsGood && cost < best.cost) best = { standing: standingOf(layout), cost }
+    consider()
   }
   restore(layout, best.standing)
   return best.standing !== scattered
@@ -127,19 +130,26 @@ const correct = (search: Search, { start }: PlannerSettings): void => {
   fillEmpty(search, 1 - 2 * start, 1 - start)
 }
 
-/** What the moves cost, and the ranges that they leave. Moving a shard of average size costs 2, or 1 where sizes are not known. */
-const costOf = ({ cost, home, start }: Layout): number => {
+/**
+ * What the moves cost, and what they leave: ranges, imbalance, load above limits, and shards on nodes that must be emptied. Moving a shard of
+ * average size costs 2, or 1 where sizes are not known.
+ */
+const costOf = (layout: Layout, settings: PlannerSettings): number => {
+  const { closing, cost, home, load, perShare, rules, start } = layout
   const rangeCost = shardsPerRange * (cost === undefined ? 1 : 2)
-  let sum = 0
+  const excess = rules.limits?.reduce(
+    (sum, limit, index) => sum + Math.max(0, load[index]! - limit) * perShare[index]!,
+    0
+  )
+  let sum = rangeCost * rangesPerShare * (unease(layout, settings) + (excess ?? 0))
   for (let shard = 0; shard < home.length; shard++) {
     if (home[shard] !== start[shard]) sum += cost?.[shard] ?? 1
     if (home[shard] !== home[shard - 1]) sum += rangeCost
+    // More than the two ranges that moving it could add.
+    if (closing[home[shard]!] === 1) sum += 3 * rangeCost
   }
   return sum
 }
 
-/** How many rules the layout breaks: nodes that are not empty though they must be, limits that are exceeded, pins that are not met. */
-const breachOf = ({ closing, held, home, load, rules }: Layout): number =>
-  closing.filter((isClosing, node) => isClosing === 1 && held[node]! > 0).length +
-  (rules.limits?.filter((limit, index) => load[index]! > limit).length ?? 0) +
+const countUnmetPins = ({ home, rules }: Layout): number =>
   [...rules.pins].filter(([shard, node]) => home[shard] !== node).length

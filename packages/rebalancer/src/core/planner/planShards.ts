@@ -67,10 +67,13 @@ export const planLayout = (
   const mended = repair(search)
   const isCertain = isStuck || isHotBeyondDoubt()
   const isUncertain = !isCertain && isHot()
-  if (isCertain && !isStuck) balance(search, settings)
-  const hasRuns =
-    snapshot.prefersRuns === true &&
-    gatherRuns(search, { initial, isBalancing: isCertain && !isStuck, settings })
+  const prefersRuns = snapshot.prefersRuns === true
+  // A drain's moves come first, and alone in a pause. So its runs must fit without the room that balancing would make: the next plan balances.
+  const isDraining =
+    prefersRuns && layout.start.some((node, row) => layout.closing[node] === 1 && layout.home[row] !== node)
+  const isBalancing = isCertain && !isStuck && !isDraining
+  if (isBalancing) balance(search, settings)
+  const hasRuns = prefersRuns && gatherRuns(search, { initial, isBalancing, settings })
   const plan = writePlan({
     ...findings,
     initialLoad: initial.load,

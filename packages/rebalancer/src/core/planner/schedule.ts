@@ -52,10 +52,14 @@ export const schedule = (
   const waveOf = makeWaves(layout, initialLoad, moves, allowance.movesPerNode)
   const wave = new Int32Array(moves.count)
   const filled = new Float64Array(moves.count * 4)
+  // The wave of each run's latest shard. No shard overtakes one that waits for room: the small ones would leave a gap for each large one.
+  const runs = new Map<number, number>()
   for (let index = 0; index < moves.count; index++) {
-    wave[index] = waveOf(index)
-    if (wave[index]! < 0) continue
     const [from, to] = [moves.from[index]!, moves.to[index]!]
+    const earliest = runs.get(from * layout.nodes + to) ?? 0
+    wave[index] = earliest < 0 ? -1 : waveOf(index, earliest)
+    if (allowance.hasRuns === true) runs.set(from * layout.nodes + to, wave[index]!)
+    if (wave[index]! < 0) continue
     filled[index * 4] = fullnessAt(progress, from)
     filled[index * 4 + 2] = fullness(progress, to)
     carryOut(progress, moves, index)
@@ -132,9 +136,9 @@ const makeWaves = (layout: Layout, initialLoad: Float64Array, moves: NetMoves, m
   const settled = startFrom(layout, initialLoad)
   let last = { shard: -1, wave: -1 }
 
-  return (index: number): number => {
+  return (index: number, earliest: number): number => {
     const [from, shard, to] = [moves.from[index]!, moves.shard[index]!, moves.to[index]!]
-    let wave = shard === last.shard ? last.wave + 1 : 0
+    let wave = shard === last.shard ? last.wave + 1 : earliest
     if (limits !== undefined && !fits(arriving, limits, moves, index)) {
       if (!fits(settled, limits, moves, index)) return -1
       wave = Math.max(wave, lastDeparture[to]! + 1)

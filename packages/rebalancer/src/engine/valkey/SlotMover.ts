@@ -28,6 +28,8 @@ export class SlotMover extends Context.Service<
     readonly problem: Effect.Effect<MoveProblem | undefined>
     /** Forgets earlier failures, so that the next moves are tried at once. */
     readonly forgetFailures: Effect.Effect<void>
+    /** Has the next snapshot of `Placement` measure loads for a second instead of `window`, because an operator is waiting for moves. */
+    readonly hurry: Effect.Effect<void>
     /** A slot that another tool left open, with the remedy; undefined when there is none. */
     readonly openSlots: Effect.Effect<string | undefined, ClusterUnreachable>
     /** Why these shards cannot give all their slots away, with the bytes that are missing; undefined when the others have room. */

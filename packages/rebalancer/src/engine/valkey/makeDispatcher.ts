@@ -18,7 +18,7 @@ import type { SlotMover } from "./SlotMover.ts"
 
 /** The three services. */
 export interface ClusterDispatcher {
-  readonly mover: SlotMover["Service"]
+  readonly mover: Omit<SlotMover["Service"], "hurry">
   readonly service: Required<MigrationDispatcher["Service"]>
   readonly gate: ElectionGate["Service"]
 }
@@ -57,9 +57,15 @@ export const makeDispatcher = (
       forgetFailures: Effect.sync(() => history.forgetFailures()),
       openSlots: Effect.map(cluster.observe, findOpenSlots),
       drainRefusal: (shards) =>
-        Effect.flatMap(cluster.observe, ({ primaries, silent: [detail] }) =>
+        Effect.flatMap(cluster.observe, ({ owners, primaries, silent: [detail] }) =>
           detail === undefined
-            ? Effect.succeed(findDrainRefusal(primaries, shards, options))
+            ? Effect.succeed(
+                findDrainRefusal(
+                  primaries.filter(({ shard }) => !shards.has(shard) || owners.includes(shard)),
+                  shards,
+                  options
+                )
+              )
             : Effect.fail(new ClusterUnreachable({ detail }))
         )
     },

@@ -1,6 +1,6 @@
 /** The placement port over a cluster: who owns which slot, and what each slot cost between two readings. */
 import { monotonicMillis } from "@coterie/membership"
-import { Duration, Effect, Semaphore } from "effect"
+import { Duration, Effect, Latch, Semaphore } from "effect"
 
 import { type Placement, PlacementUnavailable } from "../../Placement.ts"
 import type { PrimaryView } from "./core/clusterView.ts"
@@ -17,7 +17,12 @@ export interface ClusterPlacement {
   readonly service: Placement["Service"]
   /** Takes a new first reading, as the counters of slots that moved begin anew. The next loads tell whether these slots bring what was expected. */
   readonly restart: (moved: ReadonlyArray<number>) => Effect.Effect<void>
+  /** Has the snapshot under way, or else the next one, measure loads for a second at most. */
+  readonly hurry: Effect.Effect<void>
 }
+
+/** Loads are measured over at least this long when an operator is waiting. A drain moves all slots, so rough loads will do. */
+const hurriedMillis = 1000
 
 /** Makes the port. The first snapshot takes as long as `window`; later ones compare with the reading of the one before. */
 export const makePlacement = (cluster: Cluster): ClusterPlacement => {
@@ -25,22 +30,17 @@ export const makePlacement = (cluster: Cluster): ClusterPlacement => {
   const turn = Semaphore.makeUnsafe(1)
   let last: Reading | undefined
   const judge = makeJudge()
+  const hurried = Latch.makeUnsafe()
 
-  const take = Effect.gen(function* () {
-    const view = yield* cluster.observe
-    const reading = yield* cluster.readCounters(view)
-    const off = view.primaries.find(({ address }) => address === reading.keysOnly.toSorted()[0])
-    if (off !== undefined) {
-      if (!options.enableSlotStats) return yield* new PlacementUnavailable({ detail: explainStatsOff(off) })
-      yield* enableSlotStats(cluster)
-    }
-    return { view, reading }
-  })
+  const take = takeReading(cluster)
 
   const compare = Effect.gen(function* () {
     last ??= (yield* take).reading
     const age = (yield* monotonicMillis) - last.atMillis
-    yield* Effect.sleep(Math.max(0, Duration.toMillis(options.window) - age))
+    yield* Effect.raceFirst(
+      Effect.sleep(Math.max(0, Duration.toMillis(options.window) - age)),
+      Effect.delay(hurried.await, Math.max(0, hurriedMillis - age))
+    )
     const { reading, view } = yield* take
     const loads = loadsBetween(last, reading)
     last = reading
@@ -70,9 +70,11 @@ export const makePlacement = (cluster: Cluster): ClusterPlacement => {
         Effect.mapError((error) =>
           error._tag === "PlacementUnavailable" ? error : new PlacementUnavailable({ detail: error.message })
         ),
+        Effect.ensuring(hurried.close),
         turn.withPermits(1)
       )
     },
+    hurry: Effect.asVoid(hurried.open),
     restart: (moved) => {
       judge.expect(moved)
       return Effect.match(take, {
@@ -82,6 +84,19 @@ export const makePlacement = (cluster: Cluster): ClusterPlacement => {
     }
   }
 }
+
+/** Reads the counters, and switches them on where they are off and that is allowed. */
+const takeReading = Effect.fnUntraced(function* (cluster: Cluster) {
+  const view = yield* cluster.observe
+  const reading = yield* cluster.readCounters(view)
+  const off = view.primaries.find(({ address }) => address === reading.keysOnly.toSorted()[0])
+  if (off !== undefined) {
+    if (!cluster.options.enableSlotStats)
+      return yield* new PlacementUnavailable({ detail: explainStatsOff(off) })
+    yield* enableSlotStats(cluster)
+  }
+  return { view, reading }
+})
 
 /** Compares what slots carried when they were moved with what they carry at their new owners. */
 const makeJudge = () => {
