@@ -4,7 +4,7 @@
  * Options name the place where the processes meet, and nothing else is to be assembled; it is `Shards.layer` all the same.
  */
 import { untilProcessStops } from "@coterie/election/lead/untilProcessStops"
-import { Cause, Deferred, Duration, Effect, Exit, Fiber, Predicate, type Schema } from "effect"
+import { Cause, Deferred, Duration, Effect, Exit, Fiber, Layer, Predicate, type Schema } from "effect"
 
 import { checkProgramOptions, type ProgramOptions } from "./calls/programOptions.ts"
 import { type OwnedShard, promiseCalls, type PromiseCalls, promiseShard } from "./calls/promiseApi.ts"
@@ -103,8 +103,9 @@ export const runShards = async <
       leave(duty?.programListens() === true ? linger : Effect.void)
     )
   }).pipe(
-    Effect.provide(shardsAt(options, run && promiseShard(run, { schema, ended }))),
-    Effect.provide(layerLogger(logger))
+    Effect.provide(
+      Layer.provideMerge(shardsAt(options, run && promiseShard(run, { schema, ended })), layerLogger(logger))
+    )
   )
 
   const untilEnd = Effect.gen(function* () {

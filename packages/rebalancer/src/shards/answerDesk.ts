@@ -40,7 +40,7 @@ export class AnswerDesk extends Context.Service<
     /** Returns when no handler runs. */
     readonly idle: Effect.Effect<void>
   }
->()("@coterie/rebalancer/shards/answerDesk/AnswerDesk") {}
+>()("@coterie/rebalancer/shards/answerDesk") {}
 
 /** What a desk stands on. */
 export interface DeskGround {

@@ -22,7 +22,7 @@ export class ClusterShards extends Context.Service<
     /** Does now what closing the scope would do first. Between the hand-over and the end of calls it waits for `linger`. */
     readonly leave: (linger: Effect.Effect<void>) => Effect.Effect<void>
   }
->()("@coterie/rebalancer/shards/clusterShards/ClusterShards") {
+>()("@coterie/rebalancer/shards/clusterShards") {
   static readonly layer = <R = never>(options: ShardsOptionsInput<R>) =>
     Layer.effect(ClusterShards, makeClusterShards(options))
 }

@@ -162,7 +162,7 @@ const startWork = Effect.fnUntraced(function* (ground: Ground, grant: Grant) {
   const onCall = (key: string, computeMillis: number) => ground.onCall?.(shard, key, computeMillis)
   const desk = makeAnswerDesk({
     clock,
-    isMine: () => Duration.isPositive(Effect.runSync(remaining)),
+    isMine: () => hasTimeLeft(remaining),
     abandonedMillis: Duration.toMillis(handOver),
     meter: () => ground.onCall && onCall
   })
@@ -239,6 +239,8 @@ const leaseOf = (name: string, { remaining, shard, token }: Grant, desk: AnswerD
         desk.offer({ handler: effectHandler(handler, services), schema: options?.schema })
       )
   })
+
+const hasTimeLeft = (remaining: Grant["remaining"]): boolean => Duration.isPositive(Effect.runSync(remaining))
 
 /** Returns when an ownership has ended that may be renewed meanwhile. */
 const untilLost = (remaining: Grant["remaining"]): Effect.Effect<void> =>
