@@ -128,7 +128,7 @@ export const endPause = (decided: Decided): Effect.Effect<Decided> =>
   )
 
 /** The same, and once more when a pause ends. */
-export const endPauses = (changes: Stream.Stream<Decided>): Stream.Stream<Decided> =>
+const endPauses = (changes: Stream.Stream<Decided>): Stream.Stream<Decided> =>
   Stream.switchMap(changes, (decided) =>
     Stream.fromEffect(endPause(decided)).pipe(
       Stream.flatMap((now) =>

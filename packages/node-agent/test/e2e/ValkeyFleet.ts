@@ -14,8 +14,8 @@ import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { StatusReport } from "../../src/api/responses.ts"
-import { StoreReport } from "../../src/features/groups/responses.ts"
 import { newSwimKey } from "../../src/config/swimKey.ts"
+import { StoreReport } from "../../src/features/groups/responses.ts"
 import { agreedLeader } from "./AgentCluster.ts"
 import {
   agentConfig,
