@@ -61,6 +61,29 @@ describe("testShards", () => {
     await cluster.add(victim.self)
   })
 
+  it("keeps the name and the start of an error that is too large", async () => {
+    const text = "x".repeat(9 * 1024 * 1024)
+    const fail = () =>
+      Promise.reject(Object.assign(new RangeError(text + text), { one: text, other: text, status: 7 }))
+    const { cluster } = await start({ run: (_, { answer }) => answer(fail) })
+    const { error } = (await cluster.hosts[0].tryCall("key", null, { timeout: Infinity })) as { error: Error }
+    expect([error.name, error.message.length, Object.keys(error)]).toEqual([
+      "RangeError",
+      65_536,
+      ["name", "one", "status"]
+    ])
+  })
+
+  it("logs when the work of a shard starts and has ended", async () => {
+    const info = vi.fn<() => void>()
+    const { cluster } = await start({ shards: 1, logger: { info, warn() {}, error() {} } })
+    await cluster.stop()
+    expect(info.mock.calls).toEqual([
+      [{ shard: 0, token: 1 }, "the work of a shard starts"],
+      [{ shard: 0, token: 1 }, "the work of a shard has ended"]
+    ])
+  })
+
   it("stops although work ignores its signal", async () => {
     const logger = { info() {}, warn() {}, error() {} }
     const { cluster } = await start({ handOver: 20, logger, run: () => new Promise(() => {}) })

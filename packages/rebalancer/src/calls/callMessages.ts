@@ -40,8 +40,9 @@ const earlierWaitMillis = 4000
 /** The message of an attempt. */
 export const writeRequest = ({ key, name, question, shard, waitMillis }: Attempt): Schema.Json => {
   const value = decodeValue(question)
-  const carried = isJson(value) ? { question: value } : { encoded: Buffer.from(question).toString("base64") }
-  return { name, shard, key, waitMillis, ...carried }
+  const head = { name, shard, key, waitMillis }
+  if (isJson(value)) return { ...head, question: value }
+  return { ...head, encoded: Buffer.from(question).toString("base64") }
 }
 
 /** The attempt in a message; undefined when it has none. */

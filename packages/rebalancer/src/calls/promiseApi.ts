@@ -92,6 +92,10 @@ export const promiseShard = <Question, Answer>(
     const lease = yield* ShardLease
     const desk = yield* AnswerDesk
     const runSync = Effect.runSyncWith(yield* Effect.context<Scope.Scope>())
+    const fields = { shard, token: lease.token }
+    yield* Effect.acquireRelease(Effect.logInfo("the work of a shard starts", fields), () =>
+      Effect.logInfo("the work of a shard has ended", fields)
+    )
     // Tells work that has returned as well.
     const leaving = yield* Effect.acquireRelease(
       Effect.sync(() => new AbortController()),

@@ -58,13 +58,20 @@ const roomAfterMembers = (value: object, room: number): number => {
 /** Copied from an error even where they are inherited or not enumerable. */
 const errorFields = ["name", "message", "stack", "cause", "_tag", "code", "data"]
 
-/** Encodes what a handler threw. Never throws: fields that cannot be sent are left out. */
+/** An error's message and stack are cut to this many characters. */
+const errorTextMax = 65_536
+
+/** Encodes what a handler threw. Never throws: fields that cannot be sent, or no longer fit, are left out. */
 export const encodeThrown = (thrown: unknown): Encoded => {
   try {
     if (!Predicate.isError(thrown)) return encodeValue({ value: thrown })
-    const fields = [...new Set([...errorFields, ...Object.keys(thrown)])]
-      .map((name): [string, unknown] => [name, Reflect.get(thrown, name)])
-      .filter(([, value]) => value !== undefined && canEncode(value))
+    const fields: Array<[string, unknown]> = []
+    for (const name of new Set([...errorFields, ...Object.keys(thrown)])) {
+      const value: unknown = Reflect.get(thrown, name)
+      const isText = (name === "message" || name === "stack") && typeof value === "string"
+      const field: [string, unknown] = [name, isText ? value.slice(0, errorTextMax) : value]
+      if (value !== undefined && canEncode({ fields: [...fields, field] })) fields.push(field)
+    }
     return encodeValue({ fields })
   } catch {
     return encodeValue({ fields: [["message", describeThrown(thrown)]] })

@@ -18,6 +18,8 @@ export interface Route {
   readonly send: Send
   /** Asks for news of the owners. */
   readonly refresh: Effect.Effect<unknown>
+  /** Whether this process is stopping as the last one, so that a call need not wait for a next owner. */
+  readonly isLastToStop?: () => boolean
 }
 
 /** The answer, or why there is none. */
@@ -65,7 +67,7 @@ const callsMade = Metric.counter("shards_calls_total", {
 /** A caller. When the scope closes, it ends the open calls at once. */
 export const makeCaller = Effect.fnUntraced(function* (route: Route) {
   const context = yield* Effect.context()
-  const counter = (outcome: string) => Metric.withAttributes(callsMade, { name: route.name, outcome })
+  const counter = (outcome: string) => Metric.withAttributes(callsMade, { space: route.name, outcome })
   const counters = {
     answered: counter("answered"),
     failed: counter("failed"),
@@ -256,6 +258,8 @@ const attempt = (calls: Calls, call: Call, nowMillis: number): void => {
 }
 
 const pause = (calls: Calls, call: Call, refusal: NoAnswer): void => {
+  if (refusal.code === "noOwner" && calls.route.isLastToStop?.() === true)
+    return end(calls, call, notRun("noOwner", "this process is stopping, and no other can take the shard"))
   call.refusal = refusal
   calls.wantsNews.openUnsafe()
   const nextMillis = monotonicMillisOf(calls.clock) + call.pauseMillis

@@ -38,11 +38,12 @@ export const makeClusterShards = Effect.fnUntraced(function* <R>({ run, ...input
   const send = yield* inScope(
     routeCalls({ name, deliver: work.deliver, ownerOfShard, leaseMillis: timing.leaseMillis })
   )
+  const leaving = yield* Deferred.make<void>()
+  const isLastToStop = () => Deferred.isDoneUnsafe(leaving) && !host.state.hasOthers
   const caller = yield* inScope(
-    makeCaller({ name, count, self, send, refresh: host.apply({ _tag: "Refresh" }) })
+    makeCaller({ name, count, self, send, isLastToStop, refresh: host.apply({ _tag: "Refresh" }) })
   )
 
-  const leaving = yield* Deferred.make<void>()
   const left = yield* Deferred.make<void>()
   const leave = (linger: Effect.Effect<void>) =>
     leaveShards(host, {

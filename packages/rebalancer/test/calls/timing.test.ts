@@ -69,6 +69,21 @@ describe("a stop", () => {
     })
   )
 
+  it.effect("of the last process does not let its work wait for an owner that cannot come", () =>
+    Effect.gen(function* () {
+      const codes = new Set<string | undefined>()
+      let shards: Shards["Service"]
+      const callOnce = Effect.suspend(() => Effect.flip(shards.call("key", null, { timeout: "1 hour" })))
+      const { owner } = yield* startWith(() =>
+        Effect.addFinalizer(() => Effect.map(callOnce, ({ code }) => codes.add(code)))
+      )
+      shards = owner.shards
+      const [took] = yield* finish(owner.end())
+      assert.isBelow(took, handOverMillis / 2)
+      assert.deepStrictEqual([...codes], ["noOwner"])
+    })
+  )
+
   it.effect("releases who waits for ready", () =>
     Effect.gen(function* () {
       const cluster = yield* makeShardsCluster(["a", "b", "c"])
