@@ -49,7 +49,7 @@ database.exec(`
   CREATE TABLE IF NOT EXISTS bookings(tenant TEXT, id TEXT, amount INTEGER, at INTEGER, PRIMARY KEY(tenant, id))`)
 
 const raiseToken = database.prepare(`
-  INSERT INTO owners VALUES(?1, ?2) ON CONFLICT(shard) DO UPDATE SET token = ?2 WHERE token <= ?2`)
+  INSERT INTO owners VALUES(?, ?) ON CONFLICT(shard) DO UPDATE SET token = excluded.token WHERE token <= excluded.token`)
 const findBooking = database.prepare("SELECT 1 FROM bookings WHERE tenant = ? AND id = ?")
 const insertBooking = database.prepare("INSERT INTO bookings VALUES(?, ?, ?, ?)")
 const sumBookings = database.prepare(

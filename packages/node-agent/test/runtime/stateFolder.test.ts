@@ -27,12 +27,12 @@ describe("the state folder of a node", () => {
       for (const made of [folder, join(stateFolder, "prod")])
         assert.strictEqual((yield* Effect.promise(() => stat(made))).mode & 0o777, 0o700, made)
       assert.strictEqual(yield* open({ id: "n1", stateFolder }), folder, "a second time")
-      for (const id of ["../..", ".", "a/../../b", "%2E%2E"]) {
+      for (const id of ["..", ".", "a/../../b", "%2E%2E"]) {
         const other = yield* open({ id, stateFolder })
-        assert.strictEqual(join(other, "../.."), join(stateFolder, "prod"), `${id} stays inside`)
+        assert.strictEqual(join(other, ".."), join(stateFolder, "prod"), `${id} stays inside`)
       }
       assert.notStrictEqual(
-        yield* open({ id: "../..", stateFolder }),
+        yield* open({ id: "..", stateFolder }),
         yield* open({ id: "%2E%2E", stateFolder })
       )
     })

@@ -1,6 +1,6 @@
+/** One answer out of what several agents know; of each thing the agent tells that decides about it. */
 import type { DecisionsReport, GroupReport, GroupsReport, ToldDecision } from "../../api/responses.ts"
 import type { LocalityPlanReport } from "../locality/responses.ts"
-/** One answer out of what several agents know; of each thing the agent tells that decides about it. */
 import { isQuorumLost, judgeGroups } from "./core/groupDiagnosis.ts"
 import type { GroupView } from "./core/groupView.ts"
 import type { OthersAnswers } from "./peerAnswers.ts"

@@ -1,6 +1,6 @@
+/** A Valkey Cluster in the shapes of the API. */
 import type { StatusReport } from "../../api/responses.ts"
 import type { ValkeyServerReport, ValkeyShardReport } from "../groups/responses.ts"
-/** A Valkey Cluster in the shapes of the API. */
 import { rowsOf, type ServerRow, type ShardRow } from "./core/clusterTable.ts"
 
 /** One shard of `store`. */

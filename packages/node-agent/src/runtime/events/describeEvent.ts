@@ -1,6 +1,6 @@
+/** What happened, as a line for people. */
 import { printable } from "../../cli/table.ts"
 import { describeAction } from "../../features/groups/cli/describeAction.ts"
-/** What happened, as a line for people. */
 import type { StreamedEvent } from "./api.ts"
 
 /** One event: when, of what kind, whom it concerns, what happened and why. */

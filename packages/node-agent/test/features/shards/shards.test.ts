@@ -47,8 +47,8 @@ describe("coterie shards and coterie shard", () => {
             new RegExp(
               [
                 "^rooms: 4 shards, all have an owner",
-                "PROCESS +STATE +SHARDS",
-                "n1 +active +4",
+                "PROCESS +STATE +SHARDS +CALLS +CPU",
+                "n1 +active +4 +0 +0",
                 "",
                 "SINCE +OWNER +SHARDS +WHY",
                 "1s +n1 +0,1,2,3 +the shard had not run anywhere yet$"

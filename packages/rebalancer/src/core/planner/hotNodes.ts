@@ -29,14 +29,11 @@ export const findHotNodes = (
     const ratio = Math.max(...ratios)
     if (ratio <= hotFrom) continue
     const d = ratios.indexOf(ratio)
-    const reason = reasonToStay(layout, { node, d, ratio }, isCut)
-    // More readings change nothing about a shard that is too much for any node.
-    const isSure = !isUncertain || (reason._tag === "oneShard" && reason.share > hotFrom)
     found.push({
       node: ids[node]!,
       dimension: dimensions[d]!,
       ratio,
-      reason: isSure ? reason : { _tag: "uncertain" }
+      reason: isUncertain ? { _tag: "uncertain" } : reasonToStay(layout, { node, d, ratio }, isCut)
     })
   }
   return found.toSorted((a, b) => b.ratio - a.ratio)

@@ -13,6 +13,7 @@ export const prune = (search: Search, floor: number): void => {
   for (let row = 0; row < home.length; row++) {
     const before = start[row]!
     if (home[row] === before || home[row]! < 0 || before < 0 || open[before] === 0) continue
+    if (layout.rules.pins.get(Math.floor(row / layout.copies)) === home[row]) continue
     const fullness = fullnessWith(layout, before, row, 1)
     // Old nodes only get fuller from here on: what does not fit now never will.
     if (fullness > goal) continue

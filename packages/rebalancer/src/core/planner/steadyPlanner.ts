@@ -1,5 +1,6 @@
 /** The planner with a memory: it plans from loads averaged over rounds, so that noise moves nothing, and lets shards rest that just moved. */
 import { lowerBounds } from "./bounds.ts"
+import { findHotNodes } from "./hotNodes.ts"
 import { isReadable, type Layout, makeLayout } from "./layout.ts"
 import type { ExplainedPlan } from "./plan.ts"
 import { planLayout } from "./planShards.ts"
@@ -83,8 +84,25 @@ export const makeSteadyPlanner = (
     const isInVain = !isBalancing && !isWaiting && plan.hot.some(({ reason }) => reason._tag !== "uncertain")
     memory.stuck = isInVain ? (memory.stuck ?? standing) : undefined
     // A balance that goes on also looks at nodes that are not hot enough to start one, or to speak of.
-    return { ...plan, hot: plan.hot.filter(({ ratio }) => ratio > 1 + settings.start) }
+    const hot = plan.hot.filter(({ ratio }) => ratio > 1 + settings.start)
+    return { ...plan, hot: nameHotShards(hot, { layout, snapshot, hotFrom: 1 + settings.start }) }
   }
+}
+
+/** A node is not hot by chance when one of its shards alone is too much for any node: more readings change nothing about that. */
+const nameHotShards = (
+  hot: ExplainedPlan["hot"],
+  { hotFrom, layout, snapshot }: { layout: Layout; snapshot: ClusterSnapshot; hotFrom: number }
+): ExplainedPlan["hot"] => {
+  if (!hot.some(({ reason }) => reason._tag === "uncertain")) return hot
+  const { dimensions, nodes } = snapshot
+  const ids = nodes.map(({ id }) => id)
+  const sure = new Map(
+    findHotNodes(layout, layout.load, { ids, dimensions, hotFrom, isCut: false, isUncertain: false })
+      .filter(({ reason }) => reason._tag === "oneShard" && reason.share > hotFrom)
+      .map((found) => [found.node, found])
+  )
+  return hot.map((found) => sure.get(found.node) ?? found)
 }
 
 /** The averages, but the latest reading of amounts. A load that cannot be read now is not planned with. */

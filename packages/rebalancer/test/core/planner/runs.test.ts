@@ -130,7 +130,8 @@ describe("a planner that prefers runs", () => {
           }
           const runs = planShards(snapshot, whole)
           const singles = planShards({ ...snapshot, prefersRuns: false }, whole)
-          if (fullest(singles) <= 1.05) assert.isAtMost(fullest(runs), 1.1)
+          // While a node drains, balance waits for the next plan.
+          if (!isDraining && fullest(singles) <= 1.05) assert.isAtMost(fullest(runs), 1.1)
           assert.isAtMost(rangesAfter(snapshot, runs.moves), rangesAfter(snapshot, singles.moves) + 10)
           assert.isAtMost(runs.stranded.length, singles.stranded.length)
           const owners = ownersAfter(snapshot, runs.moves)

@@ -1,8 +1,8 @@
-import { hostOf } from "../../../core/hostOf.ts"
 /**
  * Which replica each agent sits beside. After a copied `backend.url` several sit beside the same one, and each would take itself for the agent
  * that decides about it. One does, and all agents name the same one, since they compare the same facts.
  */
+import { hostOf } from "../../../core/hostOf.ts"
 import type { AgentSight } from "../observe/Observation.ts"
 import { ownReplica, replicaKey, type ReplicaName } from "./replicaHealth.ts"
 

@@ -1,6 +1,6 @@
+/** What is wrong with the store and its agents: one sentence for each trouble, with what to do. */
 import { listed, someOf } from "../../../core/listed.ts"
 import { fault, type Trouble, type Verdict } from "../../../runtime/status/core/problemChanges.ts"
-/** What is wrong with the store and its agents: one sentence for each trouble, with what to do. */
 import type { AgentSight } from "../observe/Observation.ts"
 import { type Doubled, doubledIn } from "./colocation.ts"
 import { groupFaults, groupTroubles } from "./groupDiagnosis.ts"

@@ -1,5 +1,5 @@
-import { fewOf } from "../../../core/listed.ts"
 /** Who has begun to lead groups of the engine, and why. */
+import { fewOf } from "../../../core/listed.ts"
 import type { HandOver, LeaderCause, LeaderChange } from "../history/LeaderChange.ts"
 import type { AgentSight } from "../observe/Observation.ts"
 import type { GroupView } from "./groupView.ts"

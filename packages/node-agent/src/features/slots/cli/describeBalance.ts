@@ -1,8 +1,8 @@
+/** Plans for the slots of a Valkey Cluster as lines for people. */
 import type { Paint } from "../../../cli/output.ts"
 import { toGo } from "../../../cli/progressLine.ts"
 import { tableLines } from "../../../cli/table.ts"
 import { shortenSlots } from "../core/shortenSlots.ts"
-/** Plans for the slots of a Valkey Cluster as lines for people. */
 import type { BalanceReport, BalanceRunReport } from "../responses.ts"
 
 /** How full the busiest node is, the moves, and what no move can mend. */
