@@ -19,7 +19,7 @@ const overSwim = Effect.fnUntraced(function* (self: string, key: Redacted.Redact
     )
   )
   return { node, address: Context.get(node, SwimTransport).address }
-})
+}, Effect.orDie)
 
 const overHttp = Effect.fnUntraced(function* (self: string, key: Redacted.Redacted) {
   const seal = yield* makeHttpSeal({ cluster: "test", self, keys: [key] })
@@ -32,7 +32,7 @@ const overHttp = Effect.fnUntraced(function* (self: string, key: Redacted.Redact
     )
   )
   return { node, address }
-})
+}, Effect.orDie)
 
 const streamsOf = ({ node }: { node: Context.Context<PeerCalls> }) => Context.get(node, PeerCalls).streams
 

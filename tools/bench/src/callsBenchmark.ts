@@ -1,5 +1,5 @@
 /** Calls between two processes on one machine: Coterie beside plain HTTP, Effect's RPC and cluster, and a bare socket as the limit. */
-import { fork } from "node:child_process"
+import { type ChildProcess, fork } from "node:child_process"
 import { once } from "node:events"
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
@@ -45,10 +45,8 @@ const startEnd = Effect.fnUntraced(function* (settings: EndSettings) {
     Effect.sync(() => fork(new URL("calls/callProcess.ts", import.meta.url), [JSON.stringify(settings)])),
     (child) => Effect.sync(() => child.kill("SIGKILL"))
   )
-  const died = new AbortController()
-  child.once("exit", () => died.abort(`the ${settings.role} of ${settings.system} has ended`))
-  const reply = <A>() =>
-    Effect.promise(async () => (await once(child, "message", { signal: died.signal }))[0] as A)
+  const died = abortAtExit(child, `the ${settings.role} of ${settings.system} has ended`)
+  const reply = <A>() => Effect.promise(async () => (await once(child, "message", { signal: died }))[0] as A)
   yield* reply()
   return <A>(order: Order) =>
     Effect.andThen(
@@ -188,3 +186,9 @@ export const callsTables = ({ burst, rows }: CallsReport): ReadonlyArray<string>
     ])
   )
 ]
+
+const abortAtExit = (child: ChildProcess, reason: string): AbortSignal => {
+  const controller = new AbortController()
+  child.once("exit", () => controller.abort(reason))
+  return controller.signal
+}

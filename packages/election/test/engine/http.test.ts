@@ -210,7 +210,9 @@ const startProxy = Effect.fnUntraced(function* (port: number, status: number) {
   }).on("connect", ({ url }, socket) => {
     seen.push(`CONNECT ${url}`)
     socket.write("HTTP/1.1 200 OK\r\n\r\n")
-    socket.pipe(connect(port, "127.0.0.1").on("error", () => {})).pipe(socket)
+    const upstream = connect(port, "127.0.0.1").on("error", () => {})
+    socket.pipe(upstream)
+    upstream.pipe(socket)
   })
   vi.stubEnv("HTTP_PROXY", (yield* listen(server)).origin)
   return seen

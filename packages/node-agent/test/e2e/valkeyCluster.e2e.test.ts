@@ -111,8 +111,9 @@ for (const make of makes)
           const { coterie, shards } = at("n1")
           // Slot 15495 takes minutes to leave this server, so the drain is under way when it dies.
           yield* cluster.command(doomed, "EVAL", "for i=1,500 do redis.call('set','{a}'..i,i) end", "1", "a")
+          const run = Effect.runPromiseWith(yield* Effect.context())
           yield* until(
-            () => Effect.runPromise(cluster.command(heir, "DBSIZE")),
+            () => run(cluster.command(heir, "DBSIZE")),
             (keys) => keys === 500
           )
           yield* cluster.command(doomed, "CONFIG", "SET", "rdb-key-save-delay", "200000")

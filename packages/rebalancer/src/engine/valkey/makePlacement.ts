@@ -127,8 +127,9 @@ const enableSlotStats = ({ send, shards }: Cluster) =>
     askNodes(all, (address) => {
       const set = (value: string) => send(address, "CONFIG SET", "cluster-slot-stats-enabled", value)
       return set("yes").pipe(
-        Effect.catch((error) =>
-          error.isRefusal ? Effect.mapError(set("cpu net"), () => error) : Effect.fail(error)
+        Effect.catchIf(
+          ({ isRefusal }) => isRefusal,
+          (error) => Effect.mapError(set("cpu net"), () => error)
         )
       )
     })

@@ -32,6 +32,7 @@ export const system: CallSystem = {
         Layer.provide(NodeClusterSocket.layer({ storage: "sql", clientOnly: true }), postgres(place))
       )
       const clientOf = yield* Effect.provide(Account.client, cluster)
-      return (question: Question) => Effect.runPromise(clientOf(question.account).Deposit(question))
+      const run = Effect.runPromiseWith(yield* Effect.context())
+      return (question: Question) => run(clientOf(question.account).Deposit(question))
     }).pipe(forever, Effect.runPromise)
 }

@@ -30,6 +30,7 @@ export const system: CallSystem = {
         ])
       )
       const client = yield* Effect.provide(RpcClient.make(group, { disableTracing: true }), protocol)
-      return (question: Parameters<typeof handle>[0]) => Effect.runPromise(client.Deposit(question))
+      const run = Effect.runPromiseWith(yield* Effect.context())
+      return (question: Parameters<typeof handle>[0]) => run(client.Deposit(question))
     }).pipe(forever, Effect.runPromise)
 }
