@@ -40,10 +40,13 @@ export const gatherRuns = (search: Search, { initial, isBalancing, settings }: S
   const scattered = standingOf(layout)
   const correcting = { ...search, layout: isBalancing ? layout : onlyMovedShards(layout) }
   const unmetPins = countUnmetPins(layout)
+  // Runs take idle shards along. Where a wave holds few moves, that would make one plan's work last many.
+  const movesMax = Math.max(settings.movesPerNode, 1.5 * countMoves(layout))
   let best = { standing: scattered, cost: costOf(layout, settings) }
   const consider = (): void => {
     const cost = costOf(layout, settings)
-    if (cost < best.cost && countUnmetPins(layout) <= unmetPins) best = { standing: standingOf(layout), cost }
+    const isAllowed = countUnmetPins(layout) <= unmetPins && countMoves(layout) <= movesMax
+    if (isAllowed && cost < best.cost) best = { standing: standingOf(layout), cost }
   }
   let base = initial
   for (let round = 0; round < rounds; round++) {
@@ -153,3 +156,6 @@ const costOf = (layout: Layout, settings: PlannerSettings): number => {
 
 const countUnmetPins = ({ home, rules }: Layout): number =>
   [...rules.pins].filter(([shard, node]) => home[shard] !== node).length
+
+const countMoves = ({ home, start }: Layout): number =>
+  home.reduce((count, node, shard) => (node === start[shard] ? count : count + 1), 0)

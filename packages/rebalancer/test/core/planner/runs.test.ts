@@ -72,6 +72,11 @@ describe("a planner that prefers runs", () => {
     assert.lengthOf(planShards(snapshot, whole).moves, 6)
   })
 
+  it("moves hot slots alone where runs would take many more waves", () => {
+    const snapshot = cluster((slot) => [slot < 5400 && slot % 14 === 0 ? 100 : 0, 0])
+    assert.isAtMost(Math.max(...planShards(snapshot).moves.map(({ wave }) => wave)), 1)
+  })
+
   it("moves runs in a plan that is cut short, too", () => {
     const snapshot = cluster(even, drainingC)
     const firstWave = planShards(snapshot).moves.filter(({ wave }) => wave === 0)
