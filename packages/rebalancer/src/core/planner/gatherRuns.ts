@@ -1,5 +1,5 @@
 /**
- * Replaces scattered moves by runs of neighbouring shards, where runs serve as well.
+ * Replaces scattered moves by runs of neighbouring shards, where runs serve about as well.
  *
  * The search picks shards by load alone, so a drain deals them out like cards. Clients that load the owners as ranges pay for each range. This
  * phase keeps how much load goes from which node to which, and chooses anew which shards carry it.

@@ -85,7 +85,7 @@ export interface ClusterSnapshot {
   readonly resting?: ReadonlyArray<number>
   /** Dimensions that are an amount, such as memory, and no rate. The planner takes their latest reading instead of an average. */
   readonly amounts?: ReadonlyArray<string>
-  /** Move runs of neighbouring shards where they serve as well as single ones, because clients load the owners as ranges. One copy per shard only. */
+  /** Move runs of neighbouring shards where they serve about as well as single ones, because clients load the owners as ranges. One copy per shard only. */
   readonly prefersRuns?: boolean
 }
 
