@@ -10,9 +10,9 @@ import { OptionInvalid } from "@coterie/membership/options"
 import { Clock, Duration, Effect, Layer, Schedule, Schema, Stream, SubscriptionRef } from "effect"
 
 import { nothingDecided } from "./core/decided.ts"
-import { decideAsLeader, type DecisionAnswer, type DecisionRequest } from "./decideAsLeader.ts"
-import { readDecided } from "./decidedText.ts"
 import { Decided, Decision, DecisionRefused, Decisions, DecisionsUnavailable, endPause } from "./Decisions.ts"
+import { decideAsLeader, type DecisionAnswer, type DecisionRequest } from "./overrides/decideAsLeader.ts"
+import { readDecided } from "./overrides/overridesText.ts"
 
 /** Decisions in the leader's note. */
 export const LeaderDecisions = {

@@ -8,8 +8,8 @@ import type { Plan } from "./core/planner/plan.ts"
 import type { PlannerSettings } from "./core/planner/settings.ts"
 import { type ClusterSnapshot, findSnapshotFault } from "./core/planner/snapshot.ts"
 import { makeSteadyPlanner } from "./core/planner/steadyPlanner.ts"
+import { makePlannerThread } from "./planner/PlannerThread.ts"
 import { PlannerOptions, type PlannerOptionsInput } from "./PlannerOptions.ts"
-import { makePlannerThread } from "./PlannerThread.ts"
 
 /** The snapshot contradicts itself; the message says where and what would be right. */
 export class SnapshotInvalid extends Schema.TaggedError<SnapshotInvalid>()("SnapshotInvalid", {

@@ -11,16 +11,21 @@ import { nothingDecided } from "./core/decided.ts"
 import type { LoadPlan } from "./core/nodedbCompat/loadPlan.ts"
 import type { DecidedPlan } from "./core/planner/explain.ts"
 import { mustBeEmptied } from "./core/planner/snapshot.ts"
-import { decidePlacement, type PlacementInputs } from "./decidePlacement.ts"
-import { decideSweep, type SweepInputs, type SweepOutcome } from "./decideSweep.ts"
 import { Decisions } from "./Decisions.ts"
-import { makeDispatches } from "./dispatchMoves.ts"
 import type { MigrationDispatcher, PlannedMove } from "./MigrationDispatcher.ts"
 import { Planner } from "./Planner.ts"
-import { countNoMove, loopMetrics } from "./rebalancerMetrics.ts"
 import { RebalancerOptions, type RebalancerOptionsInput } from "./RebalancerOptions.ts"
-import { runSweepLoop } from "./runSweepLoop.ts"
-import { explainSkip, type SweepAction, type SweepDecision, type SweepTrigger } from "./SweepDecision.ts"
+import { decidePlacement, type PlacementInputs } from "./sweep/decidePlacement.ts"
+import { decideSweep, type SweepInputs, type SweepOutcome } from "./sweep/decideSweep.ts"
+import { makeDispatches } from "./sweep/dispatchMoves.ts"
+import { countNoMove, loopMetrics } from "./sweep/rebalancerMetrics.ts"
+import { runSweepLoop } from "./sweep/runSweepLoop.ts"
+import {
+  explainSkip,
+  type SweepAction,
+  type SweepDecision,
+  type SweepTrigger
+} from "./sweep/SweepDecision.ts"
 
 /** The rebalancer and what it decided. */
 export class Rebalancer extends Context.Service<

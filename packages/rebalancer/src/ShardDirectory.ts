@@ -7,6 +7,7 @@ import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
 import { Context, type Duration, type Effect, Layer } from "effect"
 
+import { makeDirectory } from "./shards/makeDirectory.ts"
 import type {
   DirectoryUnavailable,
   ExplainedShard,
@@ -15,8 +16,7 @@ import type {
   ShardSpace,
   ShardsUnknown,
   ShardWanted
-} from "./shardReports.ts"
-import { makeDirectory } from "./shards/makeDirectory.ts"
+} from "./shards/shardReports.ts"
 
 /** Where all shards are. */
 export class ShardDirectory extends Context.Service<

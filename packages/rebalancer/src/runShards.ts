@@ -85,7 +85,7 @@ export const runShards = async <
   const started = Promise.withResolvers<RunningShards<Asked, Answer, Failure>>()
   const { promise: ended, resolve: end } = Promise.withResolvers<void>()
 
-  const takePart = ClusterShards.use(({ caller, leave, shards }) => {
+  const joinShards = ClusterShards.use(({ caller, leave, shards }) => {
     started.resolve({
       ...promiseCalls(caller),
       ownerOf: (key) => Effect.runSync(shards.ownerOf(key)),
@@ -109,7 +109,7 @@ export const runShards = async <
   )
 
   const untilEnd = Effect.gen(function* () {
-    const fiber = yield* Effect.forkDetach(takePart)
+    const fiber = yield* Effect.forkDetach(joinShards)
     yield* Effect.raceAllFirst([
       Fiber.await(fiber),
       Deferred.await(stopCalled),

@@ -9,7 +9,7 @@ import {
   OpenApi
 } from "effect/http-api"
 
-import { ExplainedShard, ShardList, ShardSelection, ShardSpace } from "../shardReports.ts"
+import { ExplainedShard, ShardList, ShardSelection, ShardSpace } from "../shards/shardReports.ts"
 
 /** There are no such shards. */
 export class NoSuchShards extends HttpApiError.Problem<NoSuchShards>()("NoSuchShards", {

@@ -4,7 +4,7 @@ import { type HttpRouter, HttpServer } from "effect/http"
 import { HttpApiBuilder, HttpApiMiddleware } from "effect/http-api"
 
 import { ShardDirectory } from "../ShardDirectory.ts"
-import type { DirectoryUnavailable, ShardsUnknown } from "../shardReports.ts"
+import type { DirectoryUnavailable, ShardsUnknown } from "../shards/shardReports.ts"
 import { CoordinatorUnavailable, NoSuchShards, ShardsApi } from "./ShardsApi.ts"
 
 /** Answers the group `shards` of an API called `coterie`. */

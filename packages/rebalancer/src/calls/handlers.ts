@@ -1,4 +1,4 @@
-/** The two kinds of handlers that users write, async functions and effects, in the one form that a desk runs. */
+/** The two kinds of handlers that users write, async functions and effects, in the one form that `RequestHandler` runs. */
 import type { NodeId } from "@coterie/membership"
 import { Cause, Context, Effect, Exit, Predicate, Tracer } from "effect"
 

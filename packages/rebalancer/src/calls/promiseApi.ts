@@ -6,8 +6,8 @@ import type { StandardSchemaV1 } from "effect/StandardSchema"
 import type { ShardCallFailure } from "../ShardCallFailed.ts"
 import { type ShardCall, ShardLease } from "../ShardLease.ts"
 import type { ShardCallOptions } from "../Shards.ts"
-import { AnswerDesk } from "../shards/answerDesk.ts"
 import type { Caller, CallResult } from "../shards/callOwner.ts"
+import { RequestHandler } from "../shards/requestHandler.ts"
 import type { RunShard, ShardOwn } from "../shards/shardWork.ts"
 import { promiseHandler } from "./handlers.ts"
 
@@ -90,7 +90,7 @@ export const promiseShard = <Question, Answer>(
 ): RunShard<ShardOwn> =>
   Effect.fnUntraced(function* (shard) {
     const lease = yield* ShardLease
-    const desk = yield* AnswerDesk
+    const requests = yield* RequestHandler
     const runSync = Effect.runSyncWith(yield* Effect.context<Scope.Scope>())
     const fields = { shard, token: lease.token }
     yield* Effect.acquireRelease(Effect.logInfo("the work of a shard starts", fields), () =>
@@ -108,7 +108,7 @@ export const promiseShard = <Question, Answer>(
       check: () => runSync(lease.check),
       answer: (handler) => {
         // Else a run that has failed could replace the handler of the next one.
-        if (!signal.aborted) runSync(desk.offer({ handler: promiseHandler(handler), schema }))
+        if (!signal.aborted) runSync(requests.offer({ handler: promiseHandler(handler), schema }))
       }
     }
     yield* promiseWork(

@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 
 import type { ShardDirectory } from "../ShardDirectory.ts"
-import { ShardsUnknown } from "../shardReports.ts"
+import { ShardsUnknown } from "../shards/shardReports.ts"
 
 /** Answers from the directories that the map holds at the moment of each question, by the name of their shards. */
 export const combineDirectories = (

@@ -3,11 +3,11 @@ import { Election } from "@coterie/election"
 import { PeerCalls } from "@coterie/membership"
 import { Duration, Effect, Result, Schedule, Schema } from "effect"
 
-import { DirectoryUnavailable, type ShardsUnknown } from "../shardReports.ts"
 import type { ShardCoordinator } from "./coordinateShards.ts"
 import { describeShards } from "./describeShards.ts"
 import { type DirectoryAnswer, DirectoryQuestion, DirectoryReply } from "./directoryMessages.ts"
 import { callName } from "./shardMessages.ts"
+import { DirectoryUnavailable, type ShardsUnknown } from "./shardReports.ts"
 
 /** A thousand shards with long names. */
 const replyBytesMax = 1_048_576

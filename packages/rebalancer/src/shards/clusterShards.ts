@@ -5,13 +5,13 @@ import { Context, Deferred, Effect, Layer, Scope, SubscriptionRef } from "effect
 
 import { routeCalls } from "../calls/routeCalls.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
-import type { ExplainedShard } from "../shardReports.ts"
 import type { ShardAccount, ShardOwner, Shards } from "../Shards.ts"
 import { ShardsOptions, type ShardsOptionsInput } from "../ShardsOptions.ts"
 import { ShardsStopped } from "../ShardsStopped.ts"
 import { type Caller, effectCall, makeCaller } from "./callOwner.ts"
+import { joinShards } from "./joinShards.ts"
 import { drainShards, leaveShards } from "./leaveShards.ts"
-import { takePart } from "./takePart.ts"
+import type { ExplainedShard } from "./shardReports.ts"
 
 /** `Shards`, and what `runShards` needs beyond that service. */
 export class ClusterShards extends Context.Service<
@@ -34,7 +34,7 @@ export const makeClusterShards = Effect.fnUntraced(function* <R>({ run, ...input
   const { self } = yield* Membership
   // Outlives the hand-over at the end, which needs leases to be renewed and calls to go on.
   const inScope = Scope.provide(yield* Scope.fork(yield* Effect.scope))
-  const { host, node, ownerOfShard, timing, work } = yield* inScope(takePart(options, run))
+  const { host, node, ownerOfShard, timing, work } = yield* inScope(joinShards(options, run))
   const send = yield* inScope(
     routeCalls({ name, deliver: work.deliver, ownerOfShard, leaseMillis: timing.leaseMillis })
   )

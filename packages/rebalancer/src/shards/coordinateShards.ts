@@ -48,10 +48,10 @@ interface Leading {
   readonly outranked: Deferred.Deferred<number>
 }
 
-/** Coordinates whenever this node leads, until the scope closes. `tell` asks a node to renew, without waiting for it. */
+/** Coordinates whenever this node leads, until the scope closes. `requestRenewal` asks a node to renew, without waiting for it. */
 export const coordinateShards = Effect.fnUntraced(function* (
   timing: ShardTiming,
-  tell: (node: NodeId, ask: Ask) => Effect.Effect<void>
+  requestRenewal: (node: NodeId, ask: Ask) => Effect.Effect<void>
 ) {
   const watch = yield* watchCluster
   const scope = yield* Effect.scope
@@ -61,7 +61,7 @@ export const coordinateShards = Effect.fnUntraced(function* (
   let isLeading = false
   const reporting = yield* reportOwners(() => (isLeading ? latest?.state : undefined))
 
-  const planned: Hands["planned"] = (state, space, plan) =>
+  const planned: Dependencies["planned"] = (state, space, plan) =>
     // A plan of an earlier leadership is no longer wanted.
     latest?.state === state ? driver.apply({ _tag: "Planned", space, plan }) : Effect.void
 
@@ -72,7 +72,7 @@ export const coordinateShards = Effect.fnUntraced(function* (
     deadlineMillis: () => (isLeading && latest ? coordinatorDeadlineMillis(latest.state) : Infinity),
     tick: { _tag: "Tick" },
     perform: (effect) =>
-      latest === undefined ? Effect.void : perform(effect, latest, { tell, planned, scope })
+      latest === undefined ? Effect.void : perform(effect, latest, { requestRenewal, planned, scope })
   })
 
   const coordinate = Effect.fnUntraced(function* ({ hasPredecessor, lease, term }: Term) {
@@ -104,8 +104,8 @@ export const coordinateShards = Effect.fnUntraced(function* (
 })
 
 /** What the coordinator acts with. */
-interface Hands {
-  readonly tell: (node: NodeId, ask: Ask) => Effect.Effect<void>
+interface Dependencies {
+  readonly requestRenewal: (node: NodeId, ask: Ask) => Effect.Effect<void>
   readonly planned: (state: CoordinatorState, space: string, plan: Plan) => Effect.Effect<unknown>
   readonly scope: Scope.Scope
 }
@@ -113,14 +113,14 @@ interface Hands {
 const perform = (
   effect: CoordinatorEffect,
   { lease, outranked, plan, state }: Leading,
-  { planned, scope, tell }: Hands
+  { planned, scope, requestRenewal }: Dependencies
 ): Effect.Effect<unknown> => {
   switch (effect._tag) {
     case "Answer":
       // `renew` sends it.
       return Effect.void
     case "Ask":
-      return Effect.when(tell(effect.to, effect.ask), holds(lease))
+      return Effect.when(requestRenewal(effect.to, effect.ask), holds(lease))
     case "Plan":
       return plan(effect.space, effect.snapshot).pipe(
         Effect.flatMap((made) => planned(state, effect.space, made)),

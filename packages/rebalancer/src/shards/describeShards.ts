@@ -5,6 +5,7 @@ import { shardOfKey } from "../core/shardOfKey.ts"
 import type { CoordinatorState } from "../core/shards/coordinatorState.ts"
 import { describeSpace, listShards, type ShardStanding } from "../core/shards/describeSpace.ts"
 import { explainShard, reasonOf } from "../core/shards/explainShard.ts"
+import type { DirectoryAnswer, DirectoryQuestion } from "./directoryMessages.ts"
 import {
   type ShardArrival,
   type ShardPlace,
@@ -12,8 +13,7 @@ import {
   type ShardSpace,
   ShardsUnknown,
   type ShardWanted
-} from "../shardReports.ts"
-import type { DirectoryAnswer, DirectoryQuestion } from "./directoryMessages.ts"
+} from "./shardReports.ts"
 
 /** The answer as of now. */
 export const describeShards = (

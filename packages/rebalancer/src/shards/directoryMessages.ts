@@ -9,7 +9,7 @@ import {
   ShardSpace,
   ShardsUnknown,
   ShardWanted
-} from "../shardReports.ts"
+} from "./shardReports.ts"
 
 /** A question to the coordinator. */
 export const DirectoryQuestion = Schema.TaggedUnion({

@@ -14,8 +14,8 @@ import type { Answer, Renewal } from "../core/shards/messages.ts"
 import { countDropped } from "./shardMessages.ts"
 import type { ShardWork } from "./shardWork.ts"
 
-/** What a host stands on. */
-export interface HostGround {
+/** What a host needs. */
+export interface HostDependencies {
   readonly work: ShardWork
   /** Brings a renewal to the coordinator; undefined when there is no answer. */
   readonly renew: (to: NodeId, renewal: Renewal) => Effect.Effect<Answer | undefined>
@@ -30,12 +30,15 @@ export interface ShardHost extends CoreDriver<HostEvent, HostEffect> {
 }
 
 /** Takes part until the scope closes; hand the shards over before that. */
-export const hostShards = Effect.fnUntraced(function* (options: HostOptions, { renew, work }: HostGround) {
+export const hostShards = Effect.fnUntraced(function* (
+  options: HostOptions,
+  { renew, work }: HostDependencies
+) {
   const scope = yield* Effect.scope
   const nowMillis = yield* leaseClock
   const state = startHost(options, yield* nowMillis)
   const owned = yield* SubscriptionRef.make<ReadonlyArray<number>>([])
-  const tellOwned = Effect.suspend(() => SubscriptionRef.set(owned, ownedShards(state)))
+  const publishOwned = Effect.suspend(() => SubscriptionRef.set(owned, ownedShards(state)))
 
   const perform = (effect: HostEffect): Effect.Effect<unknown> => {
     switch (effect._tag) {
@@ -51,7 +54,7 @@ export const hostShards = Effect.fnUntraced(function* (options: HostOptions, { r
         const remaining = Effect.map(nowMillis, (now) =>
           Duration.millis(leaseLeftMillis(state, { shard, token, nowMillis: now }))
         )
-        return Effect.andThen(work.start({ shard, token, remaining }), tellOwned)
+        return Effect.andThen(work.start({ shard, token, remaining }), publishOwned)
       }
       case "Stop": {
         const { reason, shard, token } = effect
@@ -61,9 +64,9 @@ export const hostShards = Effect.fnUntraced(function* (options: HostOptions, { r
             : work.handOver(shard, driver.apply({ _tag: "WorkInterrupted", shard, token }))
         ).pipe(
           Effect.andThen(driver.apply({ _tag: "WorkEnded", shard, token })),
-          Effect.andThen(tellOwned),
+          Effect.andThen(publishOwned),
           Effect.forkIn(scope),
-          Effect.andThen(tellOwned)
+          Effect.andThen(publishOwned)
         )
       }
       case "Refused":

@@ -3,10 +3,10 @@ import { checkOptions } from "@coterie/membership/options"
 import { type Duration, Effect, Predicate, Schema } from "effect"
 
 import type { ShardDirectory } from "../ShardDirectory.ts"
-import { DirectoryUnavailable } from "../shardReports.ts"
 import { ShardsOptions } from "../ShardsOptions.ts"
 import type { DirectoryAnswer } from "./directoryMessages.ts"
 import { nodeShards } from "./nodeShards.ts"
+import { DirectoryUnavailable } from "./shardReports.ts"
 import { timingOf } from "./timingOf.ts"
 
 const Options = Schema.Struct({ interval: ShardsOptions.fields.interval })

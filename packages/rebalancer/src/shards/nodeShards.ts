@@ -7,11 +7,11 @@ import { Duration, Effect, RcRef, Schema, Scope } from "effect"
 
 import type { ShardTiming } from "../core/shards/coordinatorState.ts"
 import type { Answer, Ask, Renewal } from "../core/shards/messages.ts"
-import type { DirectoryUnavailable, ShardsUnknown } from "../shardReports.ts"
 import { answerQuestions } from "./answerQuestions.ts"
 import { coordinateShards, type ShardCoordinator } from "./coordinateShards.ts"
 import type { DirectoryAnswer, DirectoryQuestion } from "./directoryMessages.ts"
 import { AnswerMessage, AskMessage, callName, readMessage, RenewalMessage } from "./shardMessages.ts"
+import type { DirectoryUnavailable, ShardsUnknown } from "./shardReports.ts"
 
 /** The shards of one name in this process, as other nodes reach them. */
 export interface LocalSpace {

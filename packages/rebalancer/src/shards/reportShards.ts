@@ -7,9 +7,9 @@ import { Effect, Metric, Option, SubscriptionRef } from "effect"
 import type { HostUsage } from "../core/shards/messages.ts"
 import { Planner } from "../Planner.ts"
 import type { ShardsOptions } from "../ShardsOptions.ts"
-import { makeAskLoads } from "./askLoads.ts"
 import { countCall, emptyMeter, levelAt, readMeter, summarize } from "./core/usageMeter.ts"
 import type { ShardHost } from "./hostShards.ts"
+import { makeMeasureLoads } from "./measureLoads.ts"
 import type { ShardWork } from "./shardWork.ts"
 
 const ownedGauge = Metric.gauge("shards_owned", { description: "Shards that this process owns" })
@@ -62,9 +62,9 @@ const chooseMeasure = Effect.fnUntraced(function* (
   if (load === "count" || host.state.options.capacity === 0) return () => Effect.undefined
   if (!hasOwnPlanner) return yield* measureUsage(options, host, work)
   if (load === "calls") return () => Effect.undefined
-  const askLoads = makeAskLoads(load)
+  const measureLoads = makeMeasureLoads(load)
   return Effect.fnUntraced(function* (owned) {
-    const { dimensions, shards } = yield* askLoads(owned)
+    const { dimensions, shards } = yield* measureLoads(owned)
     const flat = shards.flatMap(({ amounts, shard }) => [shard].concat(amounts))
     return yield* Effect.as(host.apply({ _tag: "Measured", loads: { dimensions, amounts: flat } }), undefined)
   })
@@ -76,8 +76,8 @@ const measureUsage = Effect.fnUntraced(function* (
   work: ShardWork
 ): Effect.fn.Return<Measure> {
   const meter = emptyMeter()
-  const askLoads = typeof load === "function" ? makeAskLoads(load) : undefined
-  if (askLoads === undefined) work.measure((shard, key, millis) => countCall(meter, shard, key, millis))
+  const measureLoads = typeof load === "function" ? makeMeasureLoads(load) : undefined
+  if (measureLoads === undefined) work.measure((shard, key, millis) => countCall(meter, shard, key, millis))
   let before = { millis: yield* monotonicMillis, loop: performance.eventLoopUtilization() }
 
   return Effect.fnUntraced(function* (shards) {
@@ -90,9 +90,9 @@ const measureUsage = Effect.fnUntraced(function* (
     })
     before = now
     return {
-      ...summarize(askLoads === undefined ? calls : yield* askLoads(shards)),
+      ...summarize(measureLoads === undefined ? calls : yield* measureLoads(shards)),
       // A load of the user's, such as memory, need not show in the processor.
-      level: askLoads === undefined ? levelAt(meter.cpu, backpressureCpu) : "busy",
+      level: measureLoads === undefined ? levelAt(meter.cpu, backpressureCpu) : "busy",
       hasRoom: meter.cpu <= backpressureCpu
     }
   })

@@ -6,7 +6,7 @@ import { followPromises } from "../calls/computeTime.ts"
 import { effectHandler } from "../calls/handlers.ts"
 import { describeThrown } from "../calls/values.ts"
 import { type AnswerOptions, ShardLease, ShardLost, type ShardQuestion } from "../ShardLease.ts"
-import { AnswerDesk, makeAnswerDesk } from "./answerDesk.ts"
+import { RequestHandler, makeRequestHandler } from "./requestHandler.ts"
 
 const failuresTotal = Metric.counter("shards_work_failures_total", {
   description: "Times that the work of a shard failed and was started again",
@@ -25,7 +25,7 @@ export const callsFirstShare = 0.5
 /** What a user runs for one shard. */
 export type RunShard<R> = (shard: number) => Effect.Effect<unknown, unknown, R>
 /** What each shard has of its own, for its work. */
-export type ShardOwn = ShardLease | AnswerDesk | Scope.Scope
+export type ShardOwn = ShardLease | RequestHandler | Scope.Scope
 /** What the work needs from outside. */
 export type WorkNeeds<R> = Exclude<R, ShardOwn>
 
@@ -73,7 +73,7 @@ export const makeShardWork = Effect.fnUntraced(function* <R>(
   run: RunShard<R>,
   handOver: Duration.Duration
 ) {
-  const ground: Ground = {
+  const context: WorkContext = {
     name,
     run: provideWork(run, yield* Effect.context<WorkNeeds<R>>()),
     handOver,
@@ -87,7 +87,7 @@ export const makeShardWork = Effect.fnUntraced(function* <R>(
       stopMeasuring?.()
       for (const work of running.values()) {
         work.state.hasEnded = true
-        work.desk.cut()
+        work.requests.cut()
         work.fiber.interruptUnsafe()
       }
     })
@@ -104,23 +104,23 @@ export const makeShardWork = Effect.fnUntraced(function* <R>(
     })
 
   return {
-    start: (grant) => Effect.map(startWork(ground, grant), (work) => void running.set(grant.shard, work)),
+    start: (grant) => Effect.map(startWork(context, grant), (work) => void running.set(grant.shard, work)),
     handOver: (shard, interrupting = Effect.void) =>
       end(shard, (work) => endInOrder(work, handOver, interrupting)),
     cut: (shard) =>
-      end(shard, ({ desk, fiber }) => Effect.andThen(Effect.sync(desk.cut), Fiber.interrupt(fiber))),
+      end(shard, ({ requests, fiber }) => Effect.andThen(Effect.sync(requests.cut), Fiber.interrupt(fiber))),
     deliver: (attempt, onReply) =>
-      running.get(attempt.shard)?.desk.ask(attempt, onReply) ?? refuse(onReply, notMine),
+      running.get(attempt.shard)?.requests.ask(attempt, onReply) ?? refuse(onReply, notMine),
     measure: (onCall) => {
-      ground.onCall = onCall
+      context.onCall = onCall
       stopMeasuring ??= followPromises()
     },
     failing: () => [...running.values()].flatMap(({ state }) => state.failing ?? [])
   } satisfies ShardWork
 })
 
-/** What the work of all shards stands on. */
-interface Ground {
+/** What the work of all shards shares. */
+interface WorkContext {
   readonly name: string
   readonly run: RunShard<ShardOwn>
   readonly handOver: Duration.Duration
@@ -135,7 +135,7 @@ interface WorkState {
 
 interface Running {
   readonly grant: Grant
-  readonly desk: AnswerDesk["Service"]
+  readonly requests: RequestHandler["Service"]
   readonly fiber: Fiber.Fiber<unknown, unknown>
   readonly state: WorkState
 }
@@ -148,43 +148,48 @@ function provideWork<R>(run: RunShard<R | ShardOwn>, services: Context.Context<R
       // The layer has a scope as well: the shard's own goes before it.
       Effect.provide(
         run(shard),
-        Context.merge(services, Context.pick(ShardLease, AnswerDesk, Scope.Scope)(context))
+        Context.merge(services, Context.pick(ShardLease, RequestHandler, Scope.Scope)(context))
       )
     )
 }
 
 /** The fiber belongs to no scope, because closing one would wait for work that never ends. */
-const startWork = Effect.fnUntraced(function* (ground: Ground, grant: Grant) {
-  const { clock, handOver, name, run } = ground
+const startWork = Effect.fnUntraced(function* (context: WorkContext, grant: Grant) {
+  const { clock, handOver, name, run } = context
   const { shard } = grant
   const state: WorkState = { hasEnded: false, failing: undefined }
   const remaining = Effect.suspend(() => (state.hasEnded ? Effect.succeed(Duration.zero) : grant.remaining))
-  const onCall = (key: string, computeMillis: number) => ground.onCall?.(shard, key, computeMillis)
-  const desk = makeAnswerDesk({
+  const onCall = (key: string, computeMillis: number) => context.onCall?.(shard, key, computeMillis)
+  const requests = makeRequestHandler({
     clock,
     isMine: () => hasTimeLeft(remaining),
     abandonedMillis: Duration.toMillis(handOver),
-    meter: () => ground.onCall && onCall
+    meter: () => context.onCall && onCall
   })
   const untilFailure = Effect.suspend(() => run(shard)).pipe(
     // The scope stays open while the shard is owned, so that work may consist of answers alone.
     Effect.andThen(Effect.never),
     Effect.scoped,
-    Effect.provideService(ShardLease, leaseOf(name, { ...grant, remaining }, desk)),
-    Effect.provideService(AnswerDesk, desk),
+    Effect.provideService(ShardLease, leaseOf(name, { ...grant, remaining }, requests)),
+    Effect.provideService(RequestHandler, requests),
     Effect.sandbox,
     Effect.flip
   )
   const fiber = yield* Effect.forkDetach(
-    Effect.forever(runAndPause(untilFailure, { name, shard, desk, state }))
+    Effect.forever(runAndPause(untilFailure, { name, shard, requests, state }))
   )
-  return { grant, desk, fiber, state } satisfies Running
+  return { grant, requests, fiber, state } satisfies Running
 })
 
 /** Runs the work until it fails, reports that, and pauses. */
 const runAndPause = Effect.fnUntraced(function* (
   untilFailure: Effect.Effect<Cause.Cause<unknown>>,
-  { desk, name, shard, state }: { name: string; shard: number; desk: AnswerDesk["Service"]; state: WorkState }
+  {
+    requests,
+    name,
+    shard,
+    state
+  }: { name: string; shard: number; requests: RequestHandler["Service"]; state: WorkState }
 ) {
   const recovering = Effect.delay(
     Effect.sync(() => (state.failing = undefined)),
@@ -201,29 +206,29 @@ const runAndPause = Effect.fnUntraced(function* (
   // After a single failure the pause is short, and callers wait for the next start.
   if (failures > 1) {
     const detail = `the shard's work has failed ${failures} times in a row, last with ${lastError}`
-    desk.refuseWith({ _tag: "NotRun", code: "shardFailing", detail })
+    requests.refuseWith({ _tag: "NotRun", code: "shardFailing", detail })
   }
   const pause = Math.min(pauseMillis.first * 2 ** (failures - 1), pauseMillis.longest)
   // A little off, so that shards do not fail in step.
   yield* Effect.sleep(pause * (yield* Random.nextBetween(0.8, 1.2)))
-  desk.refuseWith(undefined)
+  requests.refuseWith(undefined)
 })
 
 const endInOrder = (
-  { desk, fiber, grant }: Running,
+  { requests, fiber, grant }: Running,
   handOver: Duration.Duration,
   interrupting: Effect.Effect<unknown>
 ) => {
   const outOfTime = Effect.timeoutOption(untilLost(grant.remaining), handOver)
-  const endCalls = Effect.raceFirst(desk.idle, Effect.andThen(outOfTime, Effect.sync(desk.cut)))
-  const endWork = Effect.timeoutOption(desk.idle, Duration.times(handOver, callsFirstShare)).pipe(
+  const endCalls = Effect.raceFirst(requests.idle, Effect.andThen(outOfTime, Effect.sync(requests.cut)))
+  const endWork = Effect.timeoutOption(requests.idle, Duration.times(handOver, callsFirstShare)).pipe(
     Effect.andThen(interrupting),
     Effect.andThen(Fiber.interrupt(fiber))
   )
-  return Effect.andThen(Effect.sync(desk.close), Effect.all([endCalls, endWork], { concurrency: 2 }))
+  return Effect.andThen(Effect.sync(requests.close), Effect.all([endCalls, endWork], { concurrency: 2 }))
 }
 
-const leaseOf = (name: string, { remaining, shard, token }: Grant, desk: AnswerDesk["Service"]) =>
+const leaseOf = (name: string, { remaining, shard, token }: Grant, requests: RequestHandler["Service"]) =>
   ShardLease.of({
     shard,
     token,
@@ -236,7 +241,7 @@ const leaseOf = (name: string, { remaining, shard, token }: Grant, desk: AnswerD
       options?: AnswerOptions
     ) =>
       Effect.contextWith((services: Context.Context<R>) =>
-        desk.offer({ handler: effectHandler(handler, services), schema: options?.schema })
+        requests.offer({ handler: effectHandler(handler, services), schema: options?.schema })
       )
   })
 

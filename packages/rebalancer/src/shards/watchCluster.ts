@@ -11,14 +11,14 @@ export const watchCluster = Effect.gen(function* () {
   const decisions = yield* Effect.serviceOption(Decisions)
 
   return Effect.fnUntraced(function* (apply: (event: CoordinatorEvent) => Effect.Effect<unknown>) {
-    const tellMembers = Effect.flatMap(membership.members, (members) =>
+    const publishMembers = Effect.flatMap(membership.members, (members) =>
       apply({
         _tag: "Members",
         members: members.map(({ id, state }) => ({ node: id, isAlive: state === "alive" }))
       })
     )
     yield* membership.changes.pipe(
-      Stream.runForEach(() => tellMembers),
+      Stream.runForEach(() => publishMembers),
       Effect.forkScoped({ startImmediately: true })
     )
     if (Option.isSome(decisions))
@@ -28,7 +28,7 @@ export const watchCluster = Effect.gen(function* () {
         ),
         Effect.forkScoped({ startImmediately: true })
       )
-    yield* tellMembers
+    yield* publishMembers
     return yield* Effect.never
   })
 })

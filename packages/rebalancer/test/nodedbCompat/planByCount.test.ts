@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { emptyTopology } from "../src/core/topology.ts"
-import { ControlStore, planByCount } from "../src/index.ts"
-import { threeNodes } from "./support/world.ts"
+import { emptyTopology } from "../../src/core/topology.ts"
+import { ControlStore, planByCount } from "../../src/index.ts"
+import { threeNodes } from "../support/world.ts"
 
 describe("an operator's plan by count", () => {
   it.effect("evens out the shards and changes nothing yet", () =>

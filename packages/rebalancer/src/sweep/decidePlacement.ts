@@ -1,6 +1,11 @@
 /** One sweep over any `Placement`: ask the gate, read who owns what, plan. It changes nothing in the cluster. */
 import { Effect } from "effect"
 
+import type { ElectionGate } from "../ElectionGate.ts"
+import type { PlannedMove } from "../MigrationDispatcher.ts"
+import { Placement, PlacementUnavailable } from "../Placement.ts"
+import type { Planner } from "../Planner.ts"
+import type { RebalancerOptions } from "../RebalancerOptions.ts"
 import {
   askGate,
   askPlanner,
@@ -10,12 +15,7 @@ import {
   type SweepOutcome,
   unplannable
 } from "./decideSweep.ts"
-import type { ElectionGate } from "./ElectionGate.ts"
-import type { PlannedMove } from "./MigrationDispatcher.ts"
-import { Placement, PlacementUnavailable } from "./Placement.ts"
-import type { Planner } from "./Planner.ts"
 import { reportPlan } from "./rebalancerMetrics.ts"
-import type { RebalancerOptions } from "./RebalancerOptions.ts"
 
 /** The services that a decision over a placement is made from. */
 export type PlacementInputs = ElectionGate | Placement | Planner

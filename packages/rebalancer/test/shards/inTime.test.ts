@@ -2,8 +2,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { count, finish, makeShardsCluster, until } from "./support/shardProcesses.ts"
-import { makeShardRecord } from "./support/shardRecord.ts"
+import { count, finish, makeShardsCluster, until } from "../support/shardProcesses.ts"
+import { makeShardRecord } from "../support/shardRecord.ts"
 
 const names = ["a", "b", "c"]
 

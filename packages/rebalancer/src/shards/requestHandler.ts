@@ -25,8 +25,8 @@ export interface Offer {
 }
 
 /** The calls to one shard. */
-export class AnswerDesk extends Context.Service<
-  AnswerDesk,
+export class RequestHandler extends Context.Service<
+  RequestHandler,
   {
     readonly ask: Send
     /** Answers with this handler until the scope closes. */
@@ -40,10 +40,10 @@ export class AnswerDesk extends Context.Service<
     /** Returns when no handler runs. */
     readonly idle: Effect.Effect<void>
   }
->()("@coterie/rebalancer/shards/answerDesk") {}
+>()("@coterie/rebalancer/shards/requestHandler") {}
 
-/** What a desk stands on. */
-export interface DeskGround {
+/** What a request handler needs. */
+export interface RequestHandlerOptions {
   readonly clock: Clock.Clock
   /** Asked at the moment when a handler is to start. */
   readonly isMine: () => boolean
@@ -72,8 +72,8 @@ const lost: NoAnswer = {
   detail: "the shard left its owner during the call"
 }
 
-/** An attempt at the desk. */
-interface Visit {
+/** An attempt that waits or runs. */
+interface Call {
   readonly attempt: Attempt
   /** Undefined after the reply, and after the caller gave up. */
   onReply: ((reply: Reply) => void) | undefined
@@ -85,21 +85,21 @@ interface Visit {
   forwarded: Withdraw | undefined
 }
 
-interface Desk extends DeskGround {
+interface State extends RequestHandlerOptions {
   /** Calls that wait for a handler, in order. */
-  readonly waiting: Set<Visit>
+  readonly waiting: Set<Call>
   /** Calls that are being checked or handled. */
-  readonly running: Set<Visit>
+  readonly running: Set<Call>
   readonly isIdle: Latch.Latch
   offer: Offer | undefined
   refusal: NoAnswer | undefined
   isClosed: boolean
 }
 
-/** A desk without a handler. */
-export const makeAnswerDesk = (ground: DeskGround): AnswerDesk["Service"] => {
-  const desk: Desk = {
-    ...ground,
+/** Starts without a handler; `offer` adds one. */
+export const makeRequestHandler = (options: RequestHandlerOptions): RequestHandler["Service"] => {
+  const state: State = {
+    ...options,
     waiting: new Set(),
     running: new Set(),
     isIdle: Latch.makeUnsafe(true),
@@ -108,91 +108,91 @@ export const makeAnswerDesk = (ground: DeskGround): AnswerDesk["Service"] => {
     isClosed: false
   }
   const replyToWaiting = (reply: NoAnswer): void => {
-    for (const visit of desk.waiting) end(desk, visit, reply)
+    for (const call of state.waiting) end(state, call, reply)
   }
   const close = (): void => {
-    desk.isClosed = true
+    state.isClosed = true
     replyToWaiting(notMine)
   }
   return {
-    ask: (attempt, onReply) => ask(desk, attempt, onReply),
+    ask: (attempt, onReply) => ask(state, attempt, onReply),
     offer: (offer) =>
       Effect.acquireRelease(
         Effect.sync(() => {
-          desk.offer = offer
-          admitWaiting(desk)
+          state.offer = offer
+          admitWaiting(state)
         }),
         () =>
           Effect.sync(() => {
-            if (desk.offer === offer) desk.offer = undefined
+            if (state.offer === offer) state.offer = undefined
           })
       ),
     refuseWith: (reply) => {
-      desk.refusal = reply
+      state.refusal = reply
       if (reply !== undefined) replyToWaiting(reply)
     },
     close,
     cut: () => {
       close()
-      for (const visit of desk.running) {
-        end(desk, visit, visit.abort === undefined ? notMine : lost)
-        visit.abort?.()
+      for (const call of state.running) {
+        end(state, call, call.abort === undefined ? notMine : lost)
+        call.abort?.()
       }
     },
-    idle: desk.isIdle.await
+    idle: state.isIdle.await
   }
 }
 
 /** The calls that waited are asked anew through a queue, so that thousands of them take turns with the rest of the process. */
-const admitWaiting = (desk: Desk): void => {
-  if (desk.waiting.size === 0) return
-  const queue = makeCallQueue((attempt, onReply) => ask(desk, attempt, onReply))
-  for (const visit of desk.waiting) {
-    visit.alarm?.clear()
-    visit.forwarded = queue.send(visit.attempt, (reply) => visit.onReply?.(reply))
+const admitWaiting = (state: State): void => {
+  if (state.waiting.size === 0) return
+  const queue = makeCallQueue((attempt, onReply) => ask(state, attempt, onReply))
+  for (const call of state.waiting) {
+    call.alarm?.clear()
+    call.forwarded = queue.send(call.attempt, (reply) => call.onReply?.(reply))
   }
-  desk.waiting.clear()
+  state.waiting.clear()
 }
 
-const ask = (desk: Desk, attempt: Attempt, onReply: (reply: Reply) => void): Withdraw => {
-  if (desk.isClosed) return refuse(onReply, notMine)
-  if (desk.waiting.size + desk.running.size >= callsMax) return refuse(onReply, overloaded)
-  const visit: Visit = { attempt, onReply, alarm: undefined, abort: undefined, forwarded: undefined }
-  if (desk.offer === undefined) wait(desk, visit)
-  else begin(desk, visit, desk.offer)
-  return () => visit.forwarded?.() ?? withdraw(desk, visit)
+const ask = (state: State, attempt: Attempt, onReply: (reply: Reply) => void): Withdraw => {
+  if (state.isClosed) return refuse(onReply, notMine)
+  if (state.waiting.size + state.running.size >= callsMax) return refuse(onReply, overloaded)
+  const call: Call = { attempt, onReply, alarm: undefined, abort: undefined, forwarded: undefined }
+  if (state.offer === undefined) wait(state, call)
+  else begin(state, call, state.offer)
+  return () => call.forwarded?.() ?? withdraw(state, call)
 }
 
-const wait = (desk: Desk, visit: Visit): void => {
-  if (desk.refusal !== undefined) return end(desk, visit, desk.refusal)
-  desk.waiting.add(visit)
-  visit.alarm = makeAlarm(desk.clock, () => end(desk, visit, starting))
-  visit.alarm.setIn(visit.attempt.waitMillis)
+const wait = (state: State, call: Call): void => {
+  if (state.refusal !== undefined) return end(state, call, state.refusal)
+  state.waiting.add(call)
+  call.alarm = makeAlarm(state.clock, () => end(state, call, starting))
+  call.alarm.setIn(call.attempt.waitMillis)
 }
 
-const begin = (desk: Desk, visit: Visit, { handler, schema }: Offer): void => {
-  desk.running.add(visit)
-  desk.isIdle.closeUnsafe()
-  const meter = desk.meter()
+const begin = (state: State, call: Call, { handler, schema }: Offer): void => {
+  state.running.add(call)
+  state.isIdle.closeUnsafe()
+  const meter = state.meter()
   const account = meter && { millis: 0 }
   const finish = (reply: Reply): void => {
-    if (account !== undefined) meter?.(visit.attempt.key, computeMillis(account))
-    end(desk, visit, reply)
+    if (account !== undefined) meter?.(call.attempt.key, computeMillis(account))
+    end(state, call, reply)
   }
   const handle = (checked: Checked): void => {
     if (checked._tag !== "Valid") return finish(checked)
-    if (visit.onReply === undefined || !desk.isMine()) return end(desk, visit, notMine)
-    run(visit, handler, { question: checked.question, account, finish })
+    if (call.onReply === undefined || !state.isMine()) return end(state, call, notMine)
+    run(call, handler, { question: checked.question, account, finish })
   }
   const previous = switchAccount(account)
-  const checked = checkQuestion(visit.attempt.question, schema)
+  const checked = checkQuestion(call.attempt.question, schema)
   if (checked instanceof Promise) void checked.then(handle)
   else handle(checked)
   switchAccount(previous)
 }
 
 const run = (
-  visit: Visit,
+  call: Call,
   handler: Handler,
   {
     account,
@@ -200,10 +200,10 @@ const run = (
     question
   }: { question: unknown; account: Account | undefined; finish: (reply: Reply) => void }
 ): void => {
-  const { from, key } = visit.attempt
+  const { from, key } = call.attempt
   // The handler may cause its own call to be cut or withdrawn before it returns.
-  visit.abort = abortLater
-  visit.abort = handler(
+  call.abort = abortLater
+  call.abort = handler(
     { key, question, from },
     {
       account,
@@ -224,27 +224,27 @@ const answered = (value: unknown): Reply => {
   }
 }
 
-const withdraw = (desk: Desk, visit: Visit): boolean => {
-  visit.onReply = undefined
-  const { abort } = visit
+const withdraw = (state: State, call: Call): boolean => {
+  call.onReply = undefined
+  const { abort } = call
   if (abort === undefined) {
-    end(desk, visit, notMine)
+    end(state, call, notMine)
     return true
   }
-  if (desk.running.has(visit)) {
-    // A handler that ignores its signal for ever must not fill the desk, or hold up every later hand-over.
-    visit.alarm = makeAlarm(desk.clock, () => end(desk, visit, lost))
-    visit.alarm.setIn(desk.abandonedMillis)
+  if (state.running.has(call)) {
+    // A handler that ignores its signal for ever must not use up `callsMax`, or hold up every later hand-over.
+    call.alarm = makeAlarm(state.clock, () => end(state, call, lost))
+    call.alarm.setIn(state.abandonedMillis)
     abort()
   }
   return false
 }
 
-const end = (desk: Desk, visit: Visit, reply: Reply): void => {
-  const { onReply } = visit
-  visit.onReply = undefined
-  visit.alarm?.clear()
-  if (!desk.running.delete(visit)) desk.waiting.delete(visit)
+const end = (state: State, call: Call, reply: Reply): void => {
+  const { onReply } = call
+  call.onReply = undefined
+  call.alarm?.clear()
+  if (!state.running.delete(call)) state.waiting.delete(call)
   onReply?.(reply)
-  if (desk.running.size === 0) desk.isIdle.openUnsafe()
+  if (state.running.size === 0) state.isIdle.openUnsafe()
 }

@@ -1,8 +1,8 @@
 /** The operator's plan: even out the number of shards, whatever their load. */
 import { Effect, Schema } from "effect"
 
-import { ControlStore } from "./ControlStore.ts"
-import { countPlan } from "./core/nodedbCompat/countPlan.ts"
+import { ControlStore } from "../ControlStore.ts"
+import { countPlan } from "../core/nodedbCompat/countPlan.ts"
 
 /** There is no node to put shards on. */
 export class NoActiveNodes extends Schema.TaggedError<NoActiveNodes>()("NoActiveNodes", {

@@ -3,9 +3,9 @@ import { type Election, LeaderNote, type OpenNote } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { Clock, Effect, Stream } from "effect"
 
-import { decide } from "./core/decided.ts"
-import { type PauseLeft, readDecided, readPauseLeft, writeDecided } from "./decidedText.ts"
-import { type Decided, type Decision, DecisionsUnavailable } from "./Decisions.ts"
+import { decide } from "../core/decided.ts"
+import { type Decided, type Decision, DecisionsUnavailable } from "../Decisions.ts"
+import { type PauseLeft, readDecided, readPauseLeft, writeDecided } from "./overridesText.ts"
 
 /** What the leader is asked. */
 export interface DecisionRequest {

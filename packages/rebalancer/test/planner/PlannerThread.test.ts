@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 
-import { planShards } from "../src/core/planner/planShards.ts"
-import { makePlannerThread } from "../src/PlannerThread.ts"
-import { clusterOf, times } from "./support/plans.ts"
+import { planShards } from "../../src/core/planner/planShards.ts"
+import { makePlannerThread } from "../../src/planner/PlannerThread.ts"
+import { clusterOf, times } from "../support/plans.ts"
 
 const snapshot = clusterOf({ a: times(100, 1), b: [], c: [] })
 

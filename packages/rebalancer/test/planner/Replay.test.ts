@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { makeSnapshot, planShards, readReplay, writeReplay } from "../src/index.ts"
+import { makeSnapshot, planShards, readReplay, writeReplay } from "../../src/index.ts"
 
 const snapshot = {
   ...makeSnapshot({

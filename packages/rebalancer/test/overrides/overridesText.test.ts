@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { decide, type Decided, nothingDecided } from "../src/core/decided.ts"
-import { readDecided, writeDecided } from "../src/decidedText.ts"
+import { decide, type Decided, nothingDecided } from "../../src/core/decided.ts"
+import { readDecided, writeDecided } from "../../src/overrides/overridesText.ts"
 
 const pinOf = (shard: number) => ({ _tag: "pin", space: "rooms", shard, node: "n1" }) as const
 

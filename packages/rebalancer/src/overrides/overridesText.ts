@@ -1,8 +1,8 @@
 /** What is decided, as the text of the leader's note: JSON, of which a release keeps what it does not know. */
 import { Clock, Effect, Option, Schema } from "effect"
 
-import { nothingDecided } from "./core/decided.ts"
-import { Decided, DecisionRefused, DecisionsUnavailable } from "./Decisions.ts"
+import { nothingDecided } from "../core/decided.ts"
+import { Decided, DecisionRefused, DecisionsUnavailable } from "../Decisions.ts"
 
 const Document = Schema.fromJsonString(Schema.Record(Schema.String, Schema.Json))
 const decodeDocument = Schema.decodeUnknownEffect(Document)

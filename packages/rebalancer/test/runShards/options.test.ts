@@ -1,6 +1,6 @@
 import { assert, it } from "@effect/vitest"
 
-import { runShards } from "../src/runShards.ts"
+import { runShards } from "../../src/runShards.ts"
 
 it("a misspelt option is refused by name, beside the right ones", async () => {
   const options = { store: "sqlite::memory:", name: "rooms", shards: 4, capacty: 2 }

@@ -1,4 +1,4 @@
-/** This process's part in the shards of one name: it hosts what the coordinator leases to it, and knows where the others are. */
+/** Joins the shards of one name: this process hosts the shards that the coordinator leases to it, and tracks the owners of the others. */
 import { Election } from "@coterie/election"
 import { runName } from "@coterie/election/core/memberRuns"
 import { Clock, Duration, Effect, Random, Stream } from "effect"
@@ -12,8 +12,8 @@ import { reportShards } from "./reportShards.ts"
 import { makeShardWork, type RunShard } from "./shardWork.ts"
 import { timingOf } from "./timingOf.ts"
 
-/** Takes part until the scope closes; without `run` only to know the owners. */
-export const takePart = Effect.fnUntraced(function* <R>(
+/** Joins the shards until the scope closes. Without `run`, this process hosts no shard and only tracks the owners. */
+export const joinShards = Effect.fnUntraced(function* <R>(
   options: ShardsOptions,
   run: RunShard<R> | undefined
 ) {

@@ -1,4 +1,4 @@
-/** Asks the user's `load` function about shards, and survives whatever it does. */
+/** Calls the user's `load` function for each shard, and tolerates errors and invalid results. */
 import { Effect, Result, Schema } from "effect"
 
 import type { MeasureLoad } from "../ShardsOptions.ts"
@@ -20,10 +20,10 @@ const isLoad = (load: unknown): load is Readonly<Record<string, number>> => {
 
 const expected = `load must return at once a number from 0 to 1e18, or an object of up to ${dimensionsMax} such numbers with names of up to ${nameLengthMax} characters`
 
-/** Makes the function that asks. A shard for which `measure` fails has no load; that is logged when it begins. */
-export const makeAskLoads = (measure: MeasureLoad) => {
+/** A shard for which `measure` fails counts as idle. The first of a series of failures is logged. */
+export const makeMeasureLoads = (measure: MeasureLoad) => {
   let wasFailing = false
-  const ask = (shard: number) =>
+  const measureShard = (shard: number) =>
     Result.try(() => {
       const given: unknown = measure(shard)
       const load = isAmount(given) ? { load: given } : given
@@ -33,7 +33,7 @@ export const makeAskLoads = (measure: MeasureLoad) => {
     })
 
   return Effect.fnUntraced(function* (shards: ReadonlyArray<number>): Effect.fn.Return<Measured> {
-    const results = shards.map(ask)
+    const results = shards.map(measureShard)
     const failed = results.find(Result.isFailure)
     if (failed !== undefined && !wasFailing)
       yield* Effect.logWarning("the load function failed, so the shard counts as idle", {

@@ -12,8 +12,8 @@ import {
   type PlannedMove,
   Planner,
   Rebalancer
-} from "../src/index.ts"
-import { samples, withOwnMetrics } from "./support/world.ts"
+} from "../../src/index.ts"
+import { samples, withOwnMetrics } from "../support/world.ts"
 
 const settle = Effect.yieldNow.pipe(Effect.repeat({ times: 20 }))
 

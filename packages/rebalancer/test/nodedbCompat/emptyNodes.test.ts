@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 
-import type { ControlState } from "../src/core/controlState.ts"
-import { removeNode, setNodeState } from "../src/core/topology.ts"
+import type { ControlState } from "../../src/core/controlState.ts"
+import { removeNode, setNodeState } from "../../src/core/topology.ts"
 import {
   activeTopology,
   ControlStore,
@@ -11,9 +11,9 @@ import {
   MigrationDispatcher,
   Rebalancer,
   uniformRouting
-} from "../src/index.ts"
-import { load } from "./support/loads.ts"
-import { makeMembership } from "./support/membership.ts"
+} from "../../src/index.ts"
+import { load } from "../support/loads.ts"
+import { makeMembership } from "../support/membership.ts"
 
 const nodes = ["a", "b", "c", "d", "e"]
 const cluster: ControlState = {

@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Clock, Deferred, Duration, Effect, Fiber, Ref } from "effect"
 import { TestClock } from "effect/testing"
 
-import { Rebalancer } from "../src/index.ts"
-import { balanced, imbalanced, makeWorld, samples, withOwnMetrics } from "./support/world.ts"
+import { Rebalancer } from "../../src/index.ts"
+import { balanced, imbalanced, makeWorld, samples, withOwnMetrics } from "../support/world.ts"
 
 /** A world whose sweeps take as long as the test says, and the start times and triggers of the sweeps so far. */
 const makeTimedWorld = Effect.fnUntraced(function* (interval: Duration.Input, took: Duration.Input = 0) {
