@@ -4,9 +4,9 @@
 import { type Member, Membership, monotonicMillis, type NodeId, PeerCalls } from "@coterie/membership"
 import { Duration, Effect, Layer, Option, Order, Schedule, Schema, Stream, SubscriptionRef } from "effect"
 
-import { hintCall, leadershipCall, noVote, Now } from "./answerFollowers.ts"
-import { explainCall } from "./clusterLeader.ts"
 import { Election, type Leadership, NotLeading, type Quorum } from "./Election.ts"
+import { hintCall, leadershipCall, noVote, Now } from "./follower/answerFollowers.ts"
+import { explainCall } from "./leadership/clusterLeader.ts"
 import { LeadershipExplanation } from "./LeadershipExplanation.ts"
 
 /** What is followed. */

@@ -5,10 +5,10 @@
 import { Heartbeats, NodeId, PeerCalls } from "@coterie/membership"
 import { Effect, FiberSet, Layer, Option, Schema } from "effect"
 
-import { ElectionConfig, rideConfig } from "./configRider.ts"
 import type { LeaseMessage } from "./core/leaseMessages.ts"
-import { countDropped } from "./leaseMetrics.ts"
-import { makeLeaseOutbox } from "./leaseOutbox.ts"
+import { ElectionConfig, rideConfig } from "./leadership/configPiggyback.ts"
+import { countDropped } from "./leasedQuorum/leaseMetrics.ts"
+import { makeLeaseOutbox } from "./leasedQuorum/leaseOutbox.ts"
 import { type LeaseHandlers, LeaseTransport } from "./LeaseTransport.ts"
 
 /** A peer that invents epochs must not push our own past what a number can count. */

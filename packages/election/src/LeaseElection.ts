@@ -17,11 +17,13 @@ import {
   leaseLeftMillis,
   overlapLeftMillis
 } from "./core/leaseContenderState.ts"
-import { countLeader } from "./countLeader.ts"
 import { Election, type Leadership } from "./Election.ts"
-import { makeLeadershipNews } from "./leadershipNews.ts"
-import { leaseElectionLoop } from "./leaseElectionMetrics.ts"
-import { makeLeaseElectionNode } from "./leaseElectionNode.ts"
+import { makeLeadershipNews } from "./leadership/leadershipNews.ts"
+import { handOverAtClose, mustLead, refuseTransfer, uninterrupted } from "./leadership/resign.ts"
+import { makeLeaderWork } from "./leadership/whileLeader.ts"
+import { countLeader } from "./lease/countLeader.ts"
+import { leaseElectionLoop } from "./lease/leaseElectionMetrics.ts"
+import { makeLeaseElectionNode } from "./lease/leaseElectionNode.ts"
 import {
   failOverOf,
   LeaseElectionOptions,
@@ -29,8 +31,6 @@ import {
   timingOf
 } from "./LeaseElectionOptions.ts"
 import { LeaseStore } from "./LeaseStore.ts"
-import { handOverAtClose, mustLead, refuseTransfer, uninterrupted } from "./lettingGo.ts"
-import { makeLeaderWork } from "./whileLeader.ts"
 
 /** Elects whoever holds a lease in a `LeaseStore`; the term is a fencing token. */
 export const LeaseElection = {

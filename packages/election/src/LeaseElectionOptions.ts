@@ -4,7 +4,7 @@ import { duration, Time, withDefault, wrongOption } from "@coterie/membership/op
 import { Duration, Schema } from "effect"
 
 import type { ContenderTiming } from "./core/leaseContenderState.ts"
-import { drift, guardMillisOf, leaseProblem } from "./leaseOptionFields.ts"
+import { drift, guardMillisOf, leaseProblem } from "./lease/leaseOptionFields.ts"
 
 /** Options of `LeaseElection` with their defaults and the rules between them. Nodes of one election may differ in all but `name` and `drift`. */
 export const LeaseElectionOptions = Schema.Struct({

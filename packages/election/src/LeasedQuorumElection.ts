@@ -16,9 +16,11 @@ import { explainLeasedQuorum } from "./core/leasedQuorumReasons.ts"
 import { continuedEpoch, isLeader, leaseLeftMillis, liveMembers } from "./core/leasedQuorumState.ts"
 import { quorumSize } from "./core/quorumSize.ts"
 import { Election, TransferRefused } from "./Election.ts"
-import { keepPolling } from "./keepPolling.ts"
-import { makeLeadershipNews } from "./leadershipNews.ts"
-import { makeLeasedQuorumNode } from "./leasedQuorumNode.ts"
+import { keepPolling } from "./leadership/keepPolling.ts"
+import { makeLeadershipNews } from "./leadership/leadershipNews.ts"
+import { handOverAtClose, mustLead, uninterrupted } from "./leadership/resign.ts"
+import { makeLeaderWork } from "./leadership/whileLeader.ts"
+import { makeLeasedQuorumNode } from "./leasedQuorum/leasedQuorumNode.ts"
 import {
   failOverOf,
   LeasedQuorumOptions,
@@ -27,9 +29,7 @@ import {
   timingOf
 } from "./LeasedQuorumOptions.ts"
 import { LeaseTransport } from "./LeaseTransport.ts"
-import { handOverAtClose, mustLead, uninterrupted } from "./lettingGo.ts"
 import { PromiseStore, type PromiseStoreFailed } from "./PromiseStore.ts"
-import { makeLeaderWork } from "./whileLeader.ts"
 
 /** Elects the smallest live id that a majority lends its votes to; the term is a fencing token. */
 export const LeasedQuorumElection = {

@@ -3,7 +3,7 @@ import { duration, OptionInvalid, Time, wrongOption } from "@coterie/membership/
 import { Duration, Effect, Schema } from "effect"
 
 import type { LeasedQuorumTiming } from "./core/leasedQuorumState.ts"
-import { drift, guardMillisOf, leaseProblem } from "./leaseOptionFields.ts"
+import { drift, guardMillisOf, leaseProblem } from "./lease/leaseOptionFields.ts"
 
 /** Options of `LeasedQuorumElection` with their defaults and the rules between them. */
 export const LeasedQuorumOptions = Schema.Struct({

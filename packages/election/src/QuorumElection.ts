@@ -8,14 +8,14 @@ import { type HeartbeatRider, Heartbeats, monotonicMillisOf, NodeId } from "@cot
 import { checkOptions, duration, withDefault } from "@coterie/membership/options"
 import { Clock, Duration, Effect, Layer, Metric, Option, Schema, Stream, SubscriptionRef } from "effect"
 
-import { watchConfigs } from "./configRider.ts"
 import { electionConfig } from "./core/otherConfigs.ts"
 import * as Core from "./core/quorumElection.ts"
 import { explainQuorum } from "./core/quorumReasons.ts"
 import { Election, type Leadership } from "./Election.ts"
-import { makeElectionReporter } from "./electionMetrics.ts"
-import { mustLead, refuseTransfer, uninterrupted } from "./lettingGo.ts"
-import { makeLeaderWork } from "./whileLeader.ts"
+import { watchConfigs } from "./leadership/configPiggyback.ts"
+import { makeElectionReporter } from "./leadership/electionMetrics.ts"
+import { mustLead, refuseTransfer, uninterrupted } from "./leadership/resign.ts"
+import { makeLeaderWork } from "./leadership/whileLeader.ts"
 
 /** Options of `QuorumElection`; every node of a cluster must use the same. */
 export const QuorumElectionOptions = Schema.Struct({

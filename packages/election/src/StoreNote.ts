@@ -6,8 +6,8 @@ import { nodeOf } from "./core/leaseContenderState.ts"
 import type { LeadershipLost } from "./Election.ts"
 import { LeaderLease } from "./LeaderLease.ts"
 import { LeaderNote, makeOpenNote } from "./LeaderNote.ts"
+import { lookAgain, untilKnown } from "./leadership/untilKnown.ts"
 import { LeaseStore, type LeaseStoreError } from "./LeaseStore.ts"
-import { lookAgain, untilKnown } from "./untilKnown.ts"
 
 /** The leader's note in the store of its lease. */
 export const StoreNote = {

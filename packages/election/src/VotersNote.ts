@@ -11,7 +11,7 @@ import type { NoteQuestion } from "./core/noteVoter.ts"
 import type { LeadershipLost } from "./Election.ts"
 import { LeaderLease } from "./LeaderLease.ts"
 import { LeaderNote, makeOpenNote } from "./LeaderNote.ts"
-import { type NoteFileFailed, openNoteFile, WrittenNote } from "./noteFile.ts"
+import { type NoteFileFailed, openNoteFile, WrittenNote } from "./note/noteFile.ts"
 
 /** The leader's note on the voters' disks. */
 export const VotersNote = {

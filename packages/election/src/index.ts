@@ -31,25 +31,25 @@ export {
   type SentFailure,
   type StepDownWish,
   type TransferWish
-} from "./engine/handOver.ts"
+} from "./engine/transferLeadership.ts"
 export { FilePromiseStore } from "./FilePromiseStore.ts"
-export { campaign } from "./campaign.ts"
-export { watchConfigs } from "./configRider.ts"
+export { campaign } from "./leadership/campaign.ts"
+export { watchConfigs } from "./leadership/configPiggyback.ts"
 export {
   type ClusterLeader,
   type ExplainedLeadership,
   LeaderHandOver,
   makeClusterLeader,
   NoLeader
-} from "./clusterLeader.ts"
-export { combineGroups } from "./combineGroups.ts"
-export { answerFollowers } from "./answerFollowers.ts"
+} from "./leadership/clusterLeader.ts"
+export { combineGroups } from "./engine/combineGroups.ts"
+export { answerFollowers } from "./follower/answerFollowers.ts"
 export { FollowedElection, type FollowOptions } from "./FollowedElection.ts"
-export { FencedOut, fenced, type FencedResource, memoryFence } from "./fenced.ts"
+export { FencedOut, fenced, type FencedResource, memoryFence } from "./fence/fenced.ts"
 export { HeartbeatLeaseTransport } from "./HeartbeatLeaseTransport.ts"
 export { LeaderLease } from "./LeaderLease.ts"
 export { LeaderNote, type OpenNote } from "./LeaderNote.ts"
-export { NoteFileFailed } from "./noteFile.ts"
+export { NoteFileFailed } from "./note/noteFile.ts"
 export { StoreNote } from "./StoreNote.ts"
 export { VotersNote } from "./VotersNote.ts"
 export { LeasedQuorumElection } from "./LeasedQuorumElection.ts"
@@ -91,4 +91,4 @@ export {
   type TransferRecord
 } from "./InMemoryGroups.ts"
 export { QuorumElection, QuorumElectionOptions } from "./QuorumElection.ts"
-export { type LeaderWork, type LeaderWorkOptions, makeLeaderWork } from "./whileLeader.ts"
+export { type LeaderWork, type LeaderWorkOptions, makeLeaderWork } from "./leadership/whileLeader.ts"

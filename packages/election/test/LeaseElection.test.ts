@@ -15,7 +15,6 @@ import {
 } from "effect"
 import { TestClock } from "effect/testing"
 
-import { countLeader } from "../src/countLeader.ts"
 import {
   Election,
   LeaderLease,
@@ -24,6 +23,7 @@ import {
   LeaseStore,
   SuspendClock
 } from "../src/index.ts"
+import { countLeader } from "../src/lease/countLeader.ts"
 import { timingOf } from "../src/LeaseElectionOptions.ts"
 import { type LeaseStoreFault, makeFaultyLeaseStore } from "../src/testing/index.ts"
 import { counted } from "./support/counted.ts"

@@ -1,7 +1,7 @@
 /** Who should lead rather than whom: the smallest live member, willing ones first (R5). */
+import { votes } from "./incarnations.ts"
 import { activeGrant } from "./leaseAcceptor.ts"
 import { type LeasedQuorumState, liveMembers, runTimingOf } from "./leasedQuorumState.ts"
-import { votes } from "./memberRuns.ts"
 import { quorumSize } from "./quorumSize.ts"
 
 /**

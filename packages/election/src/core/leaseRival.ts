@@ -3,6 +3,7 @@
  *
  * A restarted node is told of its own past for a moment, and does nothing else than to wait meanwhile.
  */
+import { hearRun, type MemberRun, sameProcesses } from "./incarnations.ts"
 import { nothing, type Step, validUntil } from "./leaseBid.ts"
 import {
   type Bid,
@@ -15,7 +16,6 @@ import {
 import { stopLeading } from "./leaseHolder.ts"
 import { epochIn, type LeaseAnswer, type LeaseMessage } from "./leaseMessages.ts"
 import { contact } from "./liveness.ts"
-import { hearRun, type MemberRun, sameProcesses } from "./memberRuns.ts"
 
 /**
  * What a peer said of another process with this node's id; it holds until the process that said so answers again, or is silent for long.

@@ -4,6 +4,7 @@
  * A leader holds votes lent for a lease by a quorum of acceptors, counted from before it asked for them; by its own clock it stops before
  * any acceptor may lend its vote elsewhere. The epoch rises with every leader and is the fencing token. Rules R1 to R12.
  */
+import { predecessorLeftMillis, rivalOf, sameRuns, twoRuns, votes } from "./incarnations.ts"
 import { acceptRelease, activeGrant, isOf, reportGrant, reservedFor, startAcceptor } from "./leaseAcceptor.ts"
 import { nothing, persisted, query, type Step, vote } from "./leaseBid.ts"
 import { countCandidateVote, countRefusal, pollCandidate, pollFollower, tryToBid } from "./leaseCandidate.ts"
@@ -28,7 +29,6 @@ import {
 } from "./leaseMessages.ts"
 import { isWilling, preferredTo, successor } from "./leasePreference.ts"
 import { meetRival, noteProcess, toldRival } from "./leaseRival.ts"
-import { predecessorLeftMillis, rivalOf, sameRuns, twoRuns, votes } from "./memberRuns.ts"
 import { hearConfig } from "./otherConfigs.ts"
 
 /** A node that just started, with the promise it had on disk (0 for none). */

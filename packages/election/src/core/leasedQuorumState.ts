@@ -1,8 +1,8 @@
 /** State, events and effects of a leased quorum, and the questions that can be asked of a state. */
+import type { MemberRun, RunTiming } from "./incarnations.ts"
 import { activeGrant, type LeaseAcceptor, type LeaseTiming } from "./leaseAcceptor.ts"
 import type { GrantReport, LeaseMessage } from "./leaseMessages.ts"
 import { type Contact, isLive } from "./liveness.ts"
-import type { MemberRun, RunTiming } from "./memberRuns.ts"
 import { type ConfigNews, electionConfig, type OtherConfigs } from "./otherConfigs.ts"
 import { quorumSize } from "./quorumSize.ts"
 

@@ -15,7 +15,7 @@ import { EtcdOptions } from "./etcd/EtcdOptions.ts"
 import { makeRttRows } from "./etcd/rttRows.ts"
 import { transfer } from "./etcd/transfer.ts"
 import { withGrpc } from "./etcd/withGrpc.ts"
-import { during } from "./handOver.ts"
+import { during } from "./transferLeadership.ts"
 
 export { type EngineHooks } from "./EngineHttp.ts"
 export { EtcdOptions } from "./etcd/EtcdOptions.ts"

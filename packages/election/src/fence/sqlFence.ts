@@ -7,8 +7,8 @@
 import { withDefault } from "@coterie/membership/options"
 import { Context, Effect, Schema } from "effect"
 
-import type { FencedResource } from "../fenced.ts"
 import type { SqlStatement } from "../store/leaseSql.ts"
+import type { FencedResource } from "./fenced.ts"
 
 /** The database did not do what a fenced write asked of it. Nothing was written, unless the connection broke at the very end. */
 export class FenceFailed extends Schema.TaggedError<FenceFailed>()("FenceFailed", {

@@ -10,9 +10,9 @@ import { checkOptions, duration, timeProblem } from "@coterie/membership/options
 import { Duration, Effect, Predicate, Schema, type Scope, Semaphore } from "effect"
 
 import { TimedOut } from "../ConsensusGroups.ts"
-import type { FencedResource } from "../fenced.ts"
 import { createLeaseTable, leaseTable } from "../store/leaseSql.ts"
 import { attempt, numbered, openDatabase } from "../store/sqliteFile.ts"
+import type { FencedResource } from "./fenced.ts"
 import {
   createFence,
   createFenceTable,

@@ -10,7 +10,7 @@ import { Duration, Effect, Exit, Fiber, Schema, Stream } from "effect"
 import type { Leadership, LeadershipLost } from "../Election.ts"
 import { LeaderLease } from "../LeaderLease.ts"
 import { LeadershipExplanation } from "../LeadershipExplanation.ts"
-import { lettingGo } from "./electionLettingGo.ts"
+import { lettingGo } from "./electionResigning.ts"
 import {
   agreement,
   always,

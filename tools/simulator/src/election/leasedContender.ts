@@ -1,4 +1,5 @@
 /** `LeasedQuorumElection`'s core in a simulated world. */
+import { runName } from "@coterie/election/core/incarnations"
 import { startLeasedQuorum, stepLeasedQuorum } from "@coterie/election/core/leasedQuorum"
 import {
   knownLeader,
@@ -8,7 +9,6 @@ import {
   type LeasedQuorumTiming
 } from "@coterie/election/core/leasedQuorumState"
 import type { LeaseMessage } from "@coterie/election/core/leaseMessages"
-import { runName } from "@coterie/election/core/memberRuns"
 
 import type { NodeContext } from "../World.ts"
 import type { Contender } from "./Contender.ts"

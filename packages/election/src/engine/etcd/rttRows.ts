@@ -4,7 +4,7 @@ import { Duration, Effect, Result } from "effect"
 import { type RttRows, Unavailable } from "../../ConsensusGroups.ts"
 import { nextPeerRtt, type PeerRtt, readPeerRecords } from "../../core/etcdPeerRtt.ts"
 import type { EngineHttp } from "../EngineHttp.ts"
-import type { Reason } from "../handOver.ts"
+import type { Reason } from "../transferLeadership.ts"
 import { type Cluster, type Driver, find, originOf, readCluster } from "./driver.ts"
 import type { EtcdReading } from "./replies.ts"
 

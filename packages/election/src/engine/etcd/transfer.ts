@@ -6,7 +6,7 @@ import { Cache, Duration, Effect } from "effect"
 
 import { NotEligible, NotLeader, TimedOut, type TransferOutcome } from "../../ConsensusGroups.ts"
 import { type EtcdFailure, isUncertain } from "../../core/etcdAnswers.ts"
-import { handOver, type Reason, type SentFailure, type TransferWish } from "../handOver.ts"
+import { handOver, type Reason, type SentFailure, type TransferWish } from "../transferLeadership.ts"
 import { type Cluster, type Driver, etcdReason, find, probeMember } from "./driver.ts"
 import type { EtcdOptions } from "./EtcdOptions.ts"
 import { type EtcdReading, hexOf } from "./replies.ts"

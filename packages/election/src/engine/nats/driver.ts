@@ -21,7 +21,7 @@ import {
 } from "../../core/natsAnswers.ts"
 import { encodeRequest, type NatsGroup, type NatsRequest, parseGroup } from "../../core/natsGroups.ts"
 import { failureReason } from "../failureReason.ts"
-import type { Reason } from "../handOver.ts"
+import type { Reason } from "../transferLeadership.ts"
 import type { NatsSilence } from "./connections.ts"
 import type { ServerInfo } from "./greeting.ts"
 import type { NatsClient } from "./NatsClient.ts"

@@ -9,7 +9,7 @@ import {
   type NatsRequest,
   parseGroup
 } from "../../core/natsGroups.ts"
-import type { Reason } from "../handOver.ts"
+import type { Reason } from "../transferLeadership.ts"
 import { answerReason, type Driver, readCluster, reasoned } from "./driver.ts"
 import { decodeConsumerPage, decodeStreamPage, type ListPage } from "./replies.ts"
 

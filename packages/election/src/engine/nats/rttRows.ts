@@ -6,7 +6,7 @@ import { Duration, Effect, Result } from "effect"
 
 import { type RttRows, Unsupported } from "../../ConsensusGroups.ts"
 import { encodeRequest, type NatsRequest } from "../../core/natsGroups.ts"
-import type { Reason } from "../handOver.ts"
+import type { Reason } from "../transferLeadership.ts"
 import { type Driver, readGroup, reasoned } from "./driver.ts"
 import { decodeRoutes, type RoutesReading } from "./replies.ts"
 

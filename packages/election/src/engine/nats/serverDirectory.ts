@@ -3,7 +3,7 @@ import { Duration, Effect } from "effect"
 
 import { Unavailable } from "../../ConsensusGroups.ts"
 import { within } from "../EngineHttp.ts"
-import type { Reason } from "../handOver.ts"
+import type { Reason } from "../transferLeadership.ts"
 import { greet, hostAndPort } from "./greeting.ts"
 import type { NatsOptions } from "./NatsOptions.ts"
 

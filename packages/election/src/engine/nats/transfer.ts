@@ -8,7 +8,13 @@ import { Effect, Result } from "effect"
 import { NotEligible, type TransferOutcome, Unavailable, Unsupported } from "../../ConsensusGroups.ts"
 import { isUncertain, natsFailure, obeysTarget, unfitToLead } from "../../core/natsAnswers.ts"
 import { encodeRequest, type NatsGroup, type NatsRequest } from "../../core/natsGroups.ts"
-import { handOver, type Reason, type SentFailure, type StepDownWish, type TransferWish } from "../handOver.ts"
+import {
+  handOver,
+  type Reason,
+  type SentFailure,
+  type StepDownWish,
+  type TransferWish
+} from "../transferLeadership.ts"
 import {
   answerReason,
   type Driver,

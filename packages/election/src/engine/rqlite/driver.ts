@@ -12,7 +12,7 @@ import {
 import { isDowngrade } from "../../core/isDowngrade.ts"
 import { readFailure, timesNodes, type RqliteAnswer } from "../../core/rqliteAnswers.ts"
 import { failureReason } from "../failureReason.ts"
-import type { Reason } from "../handOver.ts"
+import type { Reason } from "../transferLeadership.ts"
 import type { GroupDirectory } from "./groupDirectory.ts"
 import { decodeNodes, decodeStatus, type NodeReading, type StatusReading } from "./replies.ts"
 import type { RqliteClient, RqliteEndpoint, RqliteRequest } from "./RqliteClient.ts"

@@ -20,7 +20,7 @@ import {
   transferFailure
 } from "../../core/rqliteAnswers.ts"
 import { failureReason } from "../failureReason.ts"
-import { handOver, type Reason, type SentFailure, type TransferWish } from "../handOver.ts"
+import { handOver, type Reason, type SentFailure, type TransferWish } from "../transferLeadership.ts"
 import { type Driver, probeReplica, readStatus } from "./driver.ts"
 import type { StatusReading } from "./replies.ts"
 

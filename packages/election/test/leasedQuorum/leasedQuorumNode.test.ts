@@ -1,12 +1,12 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, FiberSet, Latch, Layer } from "effect"
 
-import { configOf } from "../src/core/leasedQuorumState.ts"
-import type { LeaseMessage } from "../src/core/leaseMessages.ts"
-import { LeaseTransport, PromiseStore } from "../src/index.ts"
-import { makeLeasedQuorumNode } from "../src/leasedQuorumNode.ts"
-import { leasedTiming } from "./core/leasedWorld.ts"
-import { counted } from "./support/counted.ts"
+import { configOf } from "../../src/core/leasedQuorumState.ts"
+import type { LeaseMessage } from "../../src/core/leaseMessages.ts"
+import { LeaseTransport, PromiseStore } from "../../src/index.ts"
+import { makeLeasedQuorumNode } from "../../src/leasedQuorum/leasedQuorumNode.ts"
+import { leasedTiming } from "../core/leasedWorld.ts"
+import { counted } from "../support/counted.ts"
 
 const members = ["a", "b", "c"]
 const bid = (epoch: number): LeaseMessage => ({

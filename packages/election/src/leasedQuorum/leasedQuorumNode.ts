@@ -1,22 +1,22 @@
 /** One node of a leased quorum: feeds its core events one at a time, and does what it says in the order it says. */
 import { Clock, Effect, Random } from "effect"
 
-import { startLeasedQuorum, stepLeasedQuorum } from "./core/leasedQuorum.ts"
+import { runName } from "../core/incarnations.ts"
+import { startLeasedQuorum, stepLeasedQuorum } from "../core/leasedQuorum.ts"
 import {
   knownLeader,
   type LeasedQuorumEffect,
   type LeasedQuorumEvent,
   type LeasedQuorumState,
   type LeasedQuorumTiming
-} from "./core/leasedQuorumState.ts"
-import { restsUntilMillis } from "./core/leaseRest.ts"
-import { runName } from "./core/memberRuns.ts"
-import { driveCore, leaseClock } from "./driveCore.ts"
-import type { Leadership } from "./Election.ts"
-import { makeLeadershipReader } from "./leadershipNews.ts"
+} from "../core/leasedQuorumState.ts"
+import { restsUntilMillis } from "../core/leaseRest.ts"
+import type { Leadership } from "../Election.ts"
+import { driveCore, leaseClock } from "../leadership/driveCore.ts"
+import { makeLeadershipReader } from "../leadership/leadershipNews.ts"
+import { LeaseTransport } from "../LeaseTransport.ts"
+import { PromiseStore, PromiseStoreFailed } from "../PromiseStore.ts"
 import { countMissedEvent, countSaveFailure, reportLease } from "./leaseMetrics.ts"
-import { LeaseTransport } from "./LeaseTransport.ts"
-import { PromiseStore, PromiseStoreFailed } from "./PromiseStore.ts"
 
 /** An event without its time and chance: the node adds them. */
 export type UndatedEvent = LeasedQuorumEvent extends infer Event

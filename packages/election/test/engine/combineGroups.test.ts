@@ -2,12 +2,12 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Fiber, Layer } from "effect"
 import { TestClock } from "effect/testing"
 
-import { combineGroups } from "../src/combineGroups.ts"
-import { abilitiesFor, ConsensusError, ConsensusGroups, Unavailable } from "../src/ConsensusGroups.ts"
-import { InMemoryGroups } from "../src/InMemoryGroups.ts"
-import { consensusGroupsContract, GroupsWorld } from "../src/testing/index.ts"
-import { memoryWorld } from "./support/groupsWorlds.ts"
-import { present } from "./support/present.ts"
+import { abilitiesFor, ConsensusError, ConsensusGroups, Unavailable } from "../../src/ConsensusGroups.ts"
+import { combineGroups } from "../../src/engine/combineGroups.ts"
+import { InMemoryGroups } from "../../src/InMemoryGroups.ts"
+import { consensusGroupsContract, GroupsWorld } from "../../src/testing/index.ts"
+import { memoryWorld } from "../support/groupsWorlds.ts"
+import { present } from "../support/present.ts"
 
 type Groups = ConsensusGroups["Service"]
 

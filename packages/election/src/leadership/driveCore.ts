@@ -6,7 +6,7 @@
 import { makeAlarm } from "@coterie/membership/alarm"
 import { Clock, Effect, Latch, Semaphore } from "effect"
 
-import { leaseTimeReader } from "./SuspendClock.ts"
+import { leaseTimeReader } from "../SuspendClock.ts"
 
 /** The time of leases, by the clock of the layer, whoever asks. */
 export const leaseClock: Effect.Effect<Effect.Effect<number>> = Effect.map(leaseTimeReader, Effect.sync)

@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Clock, Duration, Effect, Fiber, Layer, Ref, Schedule, SubscriptionRef } from "effect"
 import { TestClock } from "effect/testing"
 
-import { campaign, Election, LeaderLease, type Leadership, makeLeaderWork } from "../src/index.ts"
-import { counted } from "./support/counted.ts"
+import { campaign, Election, LeaderLease, type Leadership, makeLeaderWork } from "../../src/index.ts"
+import { counted } from "../support/counted.ts"
 
 /** An election that node a wins whenever it did not just resign; `leadership` is the test's to set. */
 const electionOfA = Effect.gen(function* () {

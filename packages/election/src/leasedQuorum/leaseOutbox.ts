@@ -1,7 +1,7 @@
 /** Lease messages that wait for the next chance to be sent, per peer. */
 import type { NodeId } from "@coterie/membership"
 
-import type { LeaseMessage } from "./core/leaseMessages.ts"
+import type { LeaseMessage } from "../core/leaseMessages.ts"
 
 /** Messages that wait for one peer at most; one that cannot be reached loses the oldest. */
 const waitingMax = 8

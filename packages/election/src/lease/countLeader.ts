@@ -6,7 +6,7 @@
  */
 import { Effect } from "effect"
 
-import type { Holder, LeaseStore } from "./LeaseStore.ts"
+import type { Holder, LeaseStore } from "../LeaseStore.ts"
 
 const leadersNote = "leaders"
 

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Clock, Deferred, Duration, Effect, Fiber, SubscriptionRef } from "effect"
 import { TestClock } from "effect/testing"
 
-import { LeaderLease, type Leadership, LeadershipLost, makeLeaderWork } from "../src/index.ts"
+import { LeaderLease, type Leadership, LeadershipLost, makeLeaderWork } from "../../src/index.ts"
 
 /** Work of node a under a leadership that the test sets. */
 const workOfA = Effect.gen(function* () {

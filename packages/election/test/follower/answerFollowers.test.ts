@@ -4,7 +4,7 @@ import { assert, it } from "@effect/vitest"
 import { Context, Duration, Effect, Layer, PubSub, Stream, SubscriptionRef } from "effect"
 import { TestClock } from "effect/testing"
 
-import { answerFollowers, Election, FollowedElection, type Leadership } from "../src/index.ts"
+import { answerFollowers, Election, FollowedElection, type Leadership } from "../../src/index.ts"
 
 const start = Effect.gen(function* () {
   const net = { questions: 0, hintsToLose: 0, isCut: false }

@@ -2,7 +2,7 @@
 import type { NodeId } from "@coterie/membership"
 import { Effect, PubSub, Stream } from "effect"
 
-import type { Leadership } from "./Election.ts"
+import type { Leadership } from "../Election.ts"
 
 /** Makes a leadership of what a core knows. The term of a node that knows no leader is the last that it knew. */
 export const makeLeadershipReader = () => {

@@ -5,7 +5,7 @@
 import { type Heartbeats, monotonicMillis, type NodeId } from "@coterie/membership"
 import { Effect, Metric, Option, Schema } from "effect"
 
-import { type ConfigNews, disagrees, hearConfig, type HeardConfigs } from "./core/otherConfigs.ts"
+import { type ConfigNews, disagrees, hearConfig, type HeardConfigs } from "../core/otherConfigs.ts"
 
 /** An `electionConfig` as it is sent. */
 export const ElectionConfig = Schema.String.check(Schema.isPattern(/^[0-9a-f]{16}[ -~]{1,48}$/))

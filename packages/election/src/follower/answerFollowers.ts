@@ -3,7 +3,7 @@ import { NodeId, type PeerCalls } from "@coterie/membership"
 import { makeChangeHints } from "@coterie/membership/changeHints"
 import { Effect, Schema, Stream } from "effect"
 
-import type { Election } from "./Election.ts"
+import type { Election } from "../Election.ts"
 
 /** The call by which a follower asks a voter. */
 export const leadershipCall = "leader.now"

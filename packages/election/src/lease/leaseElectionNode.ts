@@ -2,8 +2,8 @@
 import type { NodeId } from "@coterie/membership"
 import { Duration, Effect, Random } from "effect"
 
-import { ProtocolViolation, TimedOut } from "./ConsensusGroups.ts"
-import { startContender, stepContender } from "./core/leaseContender.ts"
+import { ProtocolViolation, TimedOut } from "../ConsensusGroups.ts"
+import { startContender, stepContender } from "../core/leaseContender.ts"
 import {
   confirmedLeader,
   type ContenderEffect,
@@ -14,13 +14,13 @@ import {
   knownLeader,
   type LeaseAnswer,
   type LeaseCall
-} from "./core/leaseContenderState.ts"
-import { driveCore, leaseClock } from "./driveCore.ts"
-import type { Leadership } from "./Election.ts"
-import { makeElectionReporter } from "./electionMetrics.ts"
-import { makeLeadershipReader } from "./leadershipNews.ts"
+} from "../core/leaseContenderState.ts"
+import type { Leadership } from "../Election.ts"
+import { driveCore, leaseClock } from "../leadership/driveCore.ts"
+import { makeElectionReporter } from "../leadership/electionMetrics.ts"
+import { makeLeadershipReader } from "../leadership/leadershipNews.ts"
+import { LeaseStore, LeaseStoreError } from "../LeaseStore.ts"
 import { leaseElectionLoop, makeStoreReporter, warnOfOldStore } from "./leaseElectionMetrics.ts"
-import { LeaseStore, LeaseStoreError } from "./LeaseStore.ts"
 
 /** An event without its time and chance: the node adds them. */
 type BareEvent = ContenderEvent extends infer Event

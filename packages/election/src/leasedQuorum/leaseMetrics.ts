@@ -2,9 +2,9 @@
 import type { NodeId } from "@coterie/membership"
 import { Effect, Metric } from "effect"
 
-import { reportConfigNews } from "./configRider.ts"
-import type { Doubled, LeasedQuorumEffect } from "./core/leasedQuorumState.ts"
-import { makeElectionReporter } from "./electionMetrics.ts"
+import type { Doubled, LeasedQuorumEffect } from "../core/leasedQuorumState.ts"
+import { reportConfigNews } from "../leadership/configPiggyback.ts"
+import { makeElectionReporter } from "../leadership/electionMetrics.ts"
 
 const metrics = {
   saveFailures: Metric.counter("election_promise_failures_total", {

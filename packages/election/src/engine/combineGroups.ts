@@ -7,7 +7,7 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Context, Duration, Effect, Fiber, Layer, Option, type Scope } from "effect"
 
-import { ConsensusError, ConsensusGroups, TimedOut, UnknownGroup } from "./ConsensusGroups.ts"
+import { ConsensusError, ConsensusGroups, TimedOut, UnknownGroup } from "../ConsensusGroups.ts"
 
 type Groups = ConsensusGroups["Service"]
 

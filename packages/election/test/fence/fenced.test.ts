@@ -4,8 +4,8 @@ import { DatabaseSync } from "node:sqlite"
 import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Effect, Fiber, Semaphore } from "effect"
 
-import { FencedOut, fenced, type FencedResource, memoryFence } from "../src/index.ts"
-import { temporaryFolder } from "./support/temporaryFolder.ts"
+import { FencedOut, fenced, type FencedResource, memoryFence } from "../../src/index.ts"
+import { temporaryFolder } from "../support/temporaryFolder.ts"
 
 /** A row of a SQLite file that two processes could share; the token lives beside the data and changes in one transaction with it. */
 const sqliteAccount = (path: string) => {

@@ -11,8 +11,8 @@ import {
   LeasedQuorumElection,
   LeaseTransport,
   PromiseStore
-} from "../src/index.ts"
-import { present } from "./support/present.ts"
+} from "../../src/index.ts"
+import { present } from "../support/present.ts"
 
 const peers = ["a", "b", "c"].map((id) => ({ id, address: id }))
 

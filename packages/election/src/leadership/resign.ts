@@ -2,7 +2,7 @@
 import type { NodeId } from "@coterie/membership"
 import { type Duration, Effect, Exit, Fiber, Scope } from "effect"
 
-import { type Election, type Leadership, NotLeading, TransferRefused } from "./Election.ts"
+import { type Election, type Leadership, NotLeading, TransferRefused } from "../Election.ts"
 
 /** What a strategy says of leadership at the moment of the call. */
 export type LeadershipView = Pick<Election["Service"], "self" | "isLeader" | "leadership">

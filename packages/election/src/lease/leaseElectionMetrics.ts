@@ -2,7 +2,7 @@
 import { makeLoopMetrics } from "@coterie/membership"
 import { Effect } from "effect"
 
-import type { LeaseStoreError } from "./LeaseStore.ts"
+import type { LeaseStoreError } from "../LeaseStore.ts"
 
 /** Calls to the lease store: one iteration each, errors by the reason's name. */
 export const leaseElectionLoop = makeLoopMetrics<LeaseStoreError["reason"]["_tag"]>("lease_election")

@@ -8,7 +8,7 @@ import {
   runName,
   twoRuns,
   votes
-} from "../../src/core/memberRuns.ts"
+} from "../../src/core/incarnations.ts"
 
 const timing = { overMillis: 5200, besideMillis: 2000 }
 

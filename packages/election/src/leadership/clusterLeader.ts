@@ -6,8 +6,8 @@
 import { type CallFailed, NodeId, type PeerCalls } from "@coterie/membership"
 import { Duration, Effect, Option, Schema } from "effect"
 
-import { type Election, NotLeading, TransferRefused } from "./Election.ts"
-import { LeadershipExplanation } from "./LeadershipExplanation.ts"
+import { type Election, NotLeading, TransferRefused } from "../Election.ts"
+import { LeadershipExplanation } from "../LeadershipExplanation.ts"
 
 /** A leader was asked to hand leadership over. */
 export const LeaderHandOver = Schema.Struct({
