@@ -7,11 +7,11 @@
  */
 import { Duration, Effect, Random, Schema, Semaphore } from "effect"
 
+import { HeldKey, KeyChange, KeyChangeFailed, type OwnKeyring } from "./keyring/OwnKeyring.ts"
+import { Claim, makeReservedRing, type ReservedRing } from "./keyring/ReservedRing.ts"
 import type { Membership, MemberState } from "./Membership.ts"
-import { HeldKey, KeyChange, KeyChangeFailed, type OwnKeyring } from "./OwnKeyring.ts"
 import type { CallFailed, PeerCalls } from "./PeerCalls.ts"
-import { Claim, makeReservedRing, type ReservedRing } from "./ReservedRing.ts"
-import { makeSteadyCache } from "./steadyCache.ts"
+import { makeSteadyCache } from "./platform/monotonicCache.ts"
 
 /** What one member says of its ring. */
 export interface MemberRing {

@@ -2,9 +2,9 @@
 import { Duration, Schema } from "effect"
 
 import { heartbeatPeersMax } from "./core/clusterLimits.ts"
-import { Address, ClusterName } from "./HeartbeatMessage.ts"
+import { Address, ClusterName } from "./heartbeat/HeartbeatMessage.ts"
 import { NodeId } from "./Membership.ts"
-import { duration, wrongOption } from "./options.ts"
+import { duration, wrongOption } from "./platform/options.ts"
 
 /** When beats go out and when silence means death, of every kind of heartbeats. */
 export const beatTiming = {

@@ -5,8 +5,8 @@
  */
 import { Context, type Effect, Schema, type Scope } from "effect"
 
-import type { HeartbeatReply, HeartbeatRequest } from "./HeartbeatMessage.ts"
-import type { StreamPort } from "./StreamPort.ts"
+import type { HeartbeatReply, HeartbeatRequest } from "./heartbeat/HeartbeatMessage.ts"
+import type { StreamPort } from "./transport/StreamPort.ts"
 
 const TransportFailure = Schema.Literals([
   "bad_address",

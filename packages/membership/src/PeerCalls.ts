@@ -8,7 +8,7 @@ import type { Duplex } from "node:stream"
 import { Context, type Duration, type Effect, Schema, type Scope } from "effect"
 
 import type { NodeId } from "./Membership.ts"
-import type { StreamPort } from "./StreamPort.ts"
+import type { StreamPort } from "./transport/StreamPort.ts"
 
 /** A call got no answer. */
 export class CallFailed extends Schema.TaggedError<CallFailed>()("CallFailed", {

@@ -23,8 +23,8 @@ import { CircuitBreaker } from "effect/persistence"
 
 import { makeLoopMetrics } from "./LoopMetrics.ts"
 import { Membership, type NodeId } from "./Membership.ts"
-import { checkOptions, duration, timeProblem, withDefault } from "./options.ts"
 import { CallFailed, PeerCalls } from "./PeerCalls.ts"
+import { checkOptions, duration, timeProblem, withDefault } from "./platform/options.ts"
 
 /** What the latest calls to a peer have shown. */
 export type PeerReach = "reachable" | "unreachable"

@@ -3,8 +3,9 @@
  */
 import { Effect, Layer } from "effect"
 
-import { makeChangeFeed } from "./changeFeed.ts"
-import { changeKind } from "./changeKind.ts"
+import { makeChangeFeed } from "./members/changeFeed.ts"
+import { changeKind } from "./members/changeKind.ts"
+import { makeSetMetadata } from "./members/setMetadata.ts"
 import {
   JoinFailed,
   type Member,
@@ -14,8 +15,7 @@ import {
   type Metadata,
   type NodeId
 } from "./Membership.ts"
-import { monotonicMillis } from "./monotonicMillis.ts"
-import { makeSetMetadata } from "./setMetadata.ts"
+import { monotonicMillis } from "./platform/monotonicMillis.ts"
 
 /** Options of `StaticMembership`. */
 export interface StaticMembershipOptions {

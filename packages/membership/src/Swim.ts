@@ -4,8 +4,8 @@ import { Context, type Duration, type Effect, Schema, type Stream } from "effect
 import type { JoinFailure, SwimNews } from "./core/swim/changes.ts"
 import type { SyncRefusal } from "./core/swim/messages.ts"
 import type { RefusalReason } from "./core/swimWire/refusal.ts"
+import type { Keyring } from "./keyring/Keyring.ts"
 import type { MemberState, NodeId } from "./Membership.ts"
-import type { Keyring } from "./swim/Keyring.ts"
 
 /** The member cannot be declared left: only the dead can. */
 export class NotDead extends Schema.TaggedError<NotDead>()("NotDead", {

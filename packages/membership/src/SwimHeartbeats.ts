@@ -7,17 +7,17 @@
 import { Duration, Effect, FiberMap, Layer, Schema } from "effect"
 
 import { votersMax } from "./core/clusterLimits.ts"
-import { heartbeatLoop } from "./heartbeatMetrics.ts"
+import { heartbeatLoop } from "./heartbeat/heartbeatMetrics.ts"
+import { makeRiders } from "./heartbeat/piggybacks.ts"
+import { makeRoundPace } from "./heartbeat/roundPace.ts"
+import { makeToldPayloads } from "./heartbeat/sentPayloads.ts"
+import { answerBeats, makeSwimRound } from "./heartbeat/swimRound.ts"
 import { beatTiming, listedTwice, timingProblem } from "./HeartbeatOptions.ts"
-import { makeRiders } from "./heartbeatRiders.ts"
 import { Heartbeats } from "./Heartbeats.ts"
 import { Membership, NodeId } from "./Membership.ts"
-import { checked } from "./options.ts"
 import { PeerCalls } from "./PeerCalls.ts"
-import { makeRoundPace } from "./roundPace.ts"
+import { checked } from "./platform/options.ts"
 import { Swim } from "./Swim.ts"
-import { answerBeats, makeSwimRound } from "./swimRound.ts"
-import { makeToldPayloads } from "./toldPayloads.ts"
 
 /** Options of `SwimHeartbeats`; equal on all members of the cluster. */
 export const SwimHeartbeatsOptions = Schema.Struct({

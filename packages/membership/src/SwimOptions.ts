@@ -3,7 +3,7 @@ import { Schema } from "effect"
 
 import { seedsMax } from "./core/clusterLimits.ts"
 import { optionProblems, type SwimOptions as SwimSettings, swimProfiles } from "./core/swim/options.ts"
-import { ClusterName } from "./HeartbeatMessage.ts"
+import { ClusterName } from "./heartbeat/HeartbeatMessage.ts"
 import { Metadata, NodeId } from "./Membership.ts"
 
 const Count = Schema.Finite.check(Schema.isInt(), Schema.isGreaterThanOrEqualTo(0))

@@ -5,7 +5,7 @@
  */
 import { Context, type Effect, Schema, type Scope } from "effect"
 
-import type { StreamPort } from "./StreamPort.ts"
+import type { StreamPort } from "./transport/StreamPort.ts"
 
 /** A seed's name could not be turned into addresses. */
 export class SeedUnresolved extends Schema.TaggedError<SeedUnresolved>()("SeedUnresolved", {

@@ -7,13 +7,18 @@
 import { type Duration, Effect, Metric, Schema, type Scope, type Stream } from "effect"
 
 import { decide } from "./core/documentVersion.ts"
-import { type DocumentInvalid, type DocumentTooLarge, makeDocumentCodec, Revision } from "./documentCodec.ts"
-import { makeDocumentCopy, type VersionNotNewer } from "./documentCopy.ts"
-import { makeDocumentPull, pullLoop } from "./documentPull.ts"
+import {
+  type DocumentInvalid,
+  type DocumentTooLarge,
+  makeDocumentCodec,
+  Revision
+} from "./document/documentCodec.ts"
+import { makeDocumentCopy, type VersionNotNewer } from "./document/documentCopy.ts"
+import { makeDocumentPull, pullLoop } from "./document/documentPull.ts"
 import { Heartbeats } from "./Heartbeats.ts"
 import type { NodeId } from "./Membership.ts"
-import { checkOptions, Time, timeProblem } from "./options.ts"
 import { PeerCalls } from "./PeerCalls.ts"
+import { checkOptions, Time, timeProblem } from "./platform/options.ts"
 
 /** One version of a document. */
 export interface Versioned<A> {

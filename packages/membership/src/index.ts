@@ -1,7 +1,14 @@
-export { changeKind } from "./changeKind.ts"
+export { changeKind } from "./members/changeKind.ts"
 export { type ClusterKeyring, makeClusterKeyring, type MemberRing } from "./ClusterKeyring.ts"
-export { type KeptKeyring, KeyringFileFailed, openKeyring, type RingKeys } from "./keyringFile.ts"
-export { HeldKey, KeyChange, KeyChangeFailed, KeyId, makeOwnKeyring, type OwnKeyring } from "./OwnKeyring.ts"
+export { type KeptKeyring, KeyringFileFailed, openKeyring, type RingKeys } from "./keyring/keyringFile.ts"
+export {
+  HeldKey,
+  KeyChange,
+  KeyChangeFailed,
+  KeyId,
+  makeOwnKeyring,
+  type OwnKeyring
+} from "./keyring/OwnKeyring.ts"
 export { HeartbeatMembership } from "./HeartbeatMembership.ts"
 export {
   Beat,
@@ -12,7 +19,7 @@ export {
   protocolVersion,
   type Refusal,
   type RefusalReason
-} from "./HeartbeatMessage.ts"
+} from "./heartbeat/HeartbeatMessage.ts"
 export { HeartbeatOptions, HeartbeatOptionsInvalid, type HeartbeatOptionsInput } from "./HeartbeatOptions.ts"
 export { type HeartbeatRider, Heartbeats } from "./Heartbeats.ts"
 export {
@@ -32,10 +39,10 @@ export {
   MetadataInvalid,
   NodeId
 } from "./Membership.ts"
-export { OptionInvalid } from "./options.ts"
-export { monotonicMillis, monotonicMillisOf } from "./monotonicMillis.ts"
+export { OptionInvalid } from "./platform/options.ts"
+export { monotonicMillis, monotonicMillisOf } from "./platform/monotonicMillis.ts"
 export { CallFailed, PeerCalls, type PeerStreams, type Question } from "./PeerCalls.ts"
-export type { StreamPort, StreamTicket } from "./StreamPort.ts"
+export type { StreamPort, StreamTicket } from "./transport/StreamPort.ts"
 export {
   type FailureMeaning,
   PeerUnreachable,
@@ -49,8 +56,8 @@ export {
   type StaticMembershipOptions,
   type ControlledMembership
 } from "./StaticMembership.ts"
-export { DocumentInvalid, DocumentTooLarge } from "./documentCodec.ts"
-export { VersionNotNewer } from "./documentCopy.ts"
+export { DocumentInvalid, DocumentTooLarge } from "./document/documentCodec.ts"
+export { VersionNotNewer } from "./document/documentCopy.ts"
 export {
   type Divergence,
   type Versioned,
@@ -94,4 +101,4 @@ export {
   KeyringFull,
   KeyUnknown,
   swimKeysMax
-} from "./swim/Keyring.ts"
+} from "./keyring/Keyring.ts"

@@ -3,8 +3,8 @@ import { Context, Effect, Exit, Layer, Redacted, References, Schedule } from "ef
 
 import { makeClusterKeyring } from "../src/ClusterKeyring.ts"
 import { Membership, PeerCalls, Swim, SwimMembership } from "../src/index.ts"
-import type { KeptKeyring } from "../src/keyringFile.ts"
-import { makeOwnKeyring } from "../src/OwnKeyring.ts"
+import type { KeptKeyring } from "../src/keyring/keyringFile.ts"
+import { makeOwnKeyring } from "../src/keyring/OwnKeyring.ts"
 import { makeSwimMemoryNetwork } from "../src/testing/index.ts"
 import { newKey } from "./support/sealing.ts"
 

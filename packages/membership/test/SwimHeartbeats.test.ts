@@ -13,7 +13,7 @@ import {
   SwimMembership,
   VersionedDocument
 } from "../src/index.ts"
-import { openStream } from "../src/swim/streamSeal.ts"
+import { openStream } from "../src/swim/seal/streamSeal.ts"
 import { makeSwimMemoryNetwork, type SwimMemoryNetwork } from "../src/testing/index.ts"
 import { isolated } from "./support/isolated.ts"
 import { metric } from "./support/metric.ts"

@@ -13,9 +13,9 @@ import { encodeRefusal, type RefusalReason } from "../core/swimWire/refusal.ts"
 import { answerParts, type CallPart, type StreamMessage } from "../core/swimWire/streamCodec.ts"
 import { tellingRefusals } from "../Swim.ts"
 import type { SwimStream, SwimStreamHandler } from "../SwimTransport.ts"
-import { type Refused, refusedBody } from "./frameTrust.ts"
+import { type Refused, refusedBody } from "./seal/frameTrust.ts"
+import { answerStream, type StreamEnd } from "./seal/streamSeal.ts"
 import { lingerMillis, type StreamFault, type StreamNet } from "./streamNet.ts"
-import { answerStream, type StreamEnd } from "./streamSeal.ts"
 import { writeInPieces } from "./syncPieces.ts"
 
 /** Most streams from others at a time. */

@@ -3,8 +3,8 @@ import type { Fiber } from "effect"
 
 import type { SyncEntry } from "../core/swim/messages.ts"
 import { pushParts, type StreamMessage } from "../core/swimWire/streamCodec.ts"
+import { openStream } from "./seal/streamSeal.ts"
 import type { StreamNet } from "./streamNet.ts"
-import { openStream } from "./streamSeal.ts"
 import { writeInPieces } from "./syncPieces.ts"
 
 /** A stream in conversation. */

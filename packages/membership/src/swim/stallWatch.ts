@@ -5,8 +5,8 @@
  */
 import type { Clock } from "effect"
 
-import { monotonicMillisOf } from "../monotonicMillis.ts"
-import { makeAlarm, nextBeat } from "./alarm.ts"
+import { makeAlarm, nextBeat } from "../platform/alarm.ts"
+import { monotonicMillisOf } from "../platform/monotonicMillis.ts"
 
 /** The watch looks this often, in ms; it is late when it looks more than this after its time. */
 const watchMillis = 100

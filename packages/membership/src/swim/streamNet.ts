@@ -2,11 +2,11 @@
 import type { Effect, Fiber } from "effect"
 
 import type { SwimEvent, SwimState } from "../core/swim/swimState.ts"
+import type { Alarm } from "../platform/alarm.ts"
 import type { PeerRefused } from "../Swim.ts"
 import type { SwimTransport } from "../SwimTransport.ts"
-import type { Alarm } from "./alarm.ts"
-import type { FrameTrust, Refused } from "./frameTrust.ts"
-import type { SwimCalls } from "./swimCalls.ts"
+import type { SwimCalls } from "./calls/swimCalls.ts"
+import type { FrameTrust, Refused } from "./seal/frameTrust.ts"
 
 /** Why a stream was closed by this node, besides refusals of frames; `unproven`: its opener did not prove itself within 2 s. */
 export type StreamFault = "too_many" | "too_long" | "unproven" | "unexpected"

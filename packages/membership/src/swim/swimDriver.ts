@@ -7,8 +7,8 @@ import { type Clock, Effect, type Fiber } from "effect"
 
 import { nextDeadlineMillis, step } from "../core/swim/swim.ts"
 import type { SwimEffect, SwimEvent, SwimState } from "../core/swim/swimState.ts"
-import { monotonicMillisOf } from "../monotonicMillis.ts"
-import { makeAlarm } from "./alarm.ts"
+import { makeAlarm } from "../platform/alarm.ts"
+import { monotonicMillisOf } from "../platform/monotonicMillis.ts"
 import { type StallWatcher, watchStalls } from "./stallWatch.ts"
 
 /** Runs an effect beside the others. */

@@ -1,10 +1,10 @@
 /** The members as the port shows them, from the core's views and news. */
-import { changeKind } from "../changeKind.ts"
 import type { MemberChanged } from "../core/swim/changes.ts"
 import { explainChange } from "../core/swim/explain.ts"
 import type { MemberRecord } from "../core/swim/memberRecord.ts"
 import type { SwimState } from "../core/swim/swimState.ts"
 import { type MemberView, memberViews } from "../core/swim/view.ts"
+import { changeKind } from "../members/changeKind.ts"
 import type { Member, MembershipChange, Metadata } from "../Membership.ts"
 
 /** The members of one node. */

@@ -4,10 +4,10 @@ import { type Context, Effect, Metric, type Scope, Struct } from "effect"
 import type { SwimState } from "../core/swim/swimState.ts"
 import type { CallRefusal } from "../core/swimWire/callCodec.ts"
 import type { RefusalReason } from "../core/swimWire/refusal.ts"
-import { setMemberCounts } from "../heartbeatMetrics.ts"
+import { setMemberCounts } from "../heartbeat/heartbeatMetrics.ts"
 import { makeLoopMetrics } from "../LoopMetrics.ts"
-import type { FrameTrust } from "./frameTrust.ts"
-import type { CallFailure } from "./outboundCalls.ts"
+import type { CallFailure } from "./calls/outboundCalls.ts"
+import type { FrameTrust } from "./seal/frameTrust.ts"
 import type { StreamFault } from "./streamNet.ts"
 
 /** The four metrics of the protocol's loop; an iteration is a turn that the timer began, and an error a turn that died. */

@@ -5,8 +5,8 @@ import type { SyncEntry } from "../core/swim/messages.ts"
 import { wireLimits } from "../core/swimWire/limits.ts"
 import type { SyncAnswerPart, SyncPushPart } from "../core/swimWire/streamCodec.ts"
 import type { SwimStream } from "../SwimTransport.ts"
+import type { StreamEnd } from "./seal/streamSeal.ts"
 import type { StreamNet } from "./streamNet.ts"
-import type { StreamEnd } from "./streamSeal.ts"
 
 /** What is told, and on which stream. */
 export interface ManyEntries {

@@ -6,9 +6,9 @@
  */
 import { type Duration, Effect, Layer, type Scope } from "effect"
 
-import { messageBytesMax } from "../HeartbeatMessage.ts"
+import { messageBytesMax } from "../heartbeat/HeartbeatMessage.ts"
+import { decodeReply, encodeReply, encodeRequest } from "../heartbeat/messageCodec.ts"
 import { HeartbeatTransport, TransportError } from "../HeartbeatTransport.ts"
-import { decodeReply, encodeReply, encodeRequest } from "../messageCodec.ts"
 import { type Inbox, makeInbox } from "../transport/inbox.ts"
 
 /** A network of addresses; any string is one. */

@@ -3,7 +3,12 @@ import { strict as assert } from "node:assert"
 
 import { Context, Deferred, Effect, Exit, Fiber, Scope } from "effect"
 
-import { type Beat, type HeartbeatReply, messageBytesMax, protocolVersion } from "../HeartbeatMessage.ts"
+import {
+  type Beat,
+  type HeartbeatReply,
+  messageBytesMax,
+  protocolVersion
+} from "../heartbeat/HeartbeatMessage.ts"
 import type { HeartbeatHandler, HeartbeatTransport } from "../HeartbeatTransport.ts"
 import type { ContractCase } from "./ContractCase.ts"
 

@@ -1,8 +1,8 @@
 /** The port through which an existing HTTP server hands over heartbeat requests. */
 import { Context, Effect } from "effect"
 
-import type { HeartbeatReply } from "../HeartbeatMessage.ts"
-import { encodeReply } from "../messageCodec.ts"
+import type { HeartbeatReply } from "../heartbeat/HeartbeatMessage.ts"
+import { encodeReply } from "../heartbeat/messageCodec.ts"
 import type { HttpSeal } from "./httpSeal.ts"
 import type { Inbox } from "./inbox.ts"
 

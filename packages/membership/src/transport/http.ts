@@ -6,7 +6,7 @@
  */
 import { Context, Effect, Layer } from "effect"
 
-import { messageBytesMax } from "../HeartbeatMessage.ts"
+import { messageBytesMax } from "../heartbeat/HeartbeatMessage.ts"
 import { HeartbeatTransport } from "../HeartbeatTransport.ts"
 import { defaultPath, type HttpClientOptions, makeHttpSend } from "./httpClient.ts"
 import { handleThrough, HttpInbox } from "./HttpInbox.ts"
@@ -16,7 +16,7 @@ import { makeInbox } from "./inbox.ts"
 import { sealedBytesMax } from "./sealedText.ts"
 import { makeTlsStreams } from "./tlsStreams.ts"
 
-export { messageBytesMax } from "../HeartbeatMessage.ts"
+export { messageBytesMax } from "../heartbeat/HeartbeatMessage.ts"
 export type { HttpClientOptions } from "./httpClient.ts"
 export { type HttpAnswer, HttpInbox } from "./HttpInbox.ts"
 export { type HttpSeal, type HttpSealOptions, makeHttpSeal } from "./httpSeal.ts"

@@ -5,10 +5,10 @@ import type { ConnectionOptions } from "node:tls"
 
 import { Effect, type Scope } from "effect"
 
-import { type HeartbeatReply, messageBytesMax } from "../HeartbeatMessage.ts"
+import { type HeartbeatReply, messageBytesMax } from "../heartbeat/HeartbeatMessage.ts"
+import { decodeReply, encodeRequest } from "../heartbeat/messageCodec.ts"
 import { type HeartbeatTransport, TransportError } from "../HeartbeatTransport.ts"
-import { makeHttpPool } from "../httpPool.ts"
-import { decodeReply, encodeRequest } from "../messageCodec.ts"
+import { makeHttpPool } from "../platform/httpPool.ts"
 import type { HttpAnswer } from "./HttpInbox.ts"
 import type { HttpSeal } from "./httpSeal.ts"
 import type { SealedQuestion } from "./sealedQuestions.ts"

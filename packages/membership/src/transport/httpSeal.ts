@@ -6,10 +6,16 @@
  */
 import { Effect, type Redacted } from "effect"
 
+import {
+  type KeyInvalid,
+  type Keyring,
+  type KeyringFull,
+  makeKeyring,
+  withoutKeys
+} from "../keyring/Keyring.ts"
 import type { NodeId } from "../Membership.ts"
-import { drawInstance, makeFrameTrust } from "../swim/frameTrust.ts"
-import { type KeyInvalid, type Keyring, type KeyringFull, makeKeyring, withoutKeys } from "../swim/Keyring.ts"
-import { answerStream, openStream } from "../swim/streamSeal.ts"
+import { drawInstance, makeFrameTrust } from "../swim/seal/frameTrust.ts"
+import { answerStream, openStream } from "../swim/seal/streamSeal.ts"
 import type { HttpAnswer } from "./HttpInbox.ts"
 import { askAgain, countUnsealed, makeAsk, type SealedQuestion } from "./sealedQuestions.ts"
 import { isSealed, openText, sealText } from "./sealedText.ts"

@@ -6,7 +6,7 @@ import type { Duplex } from "node:stream"
 
 import { Effect } from "effect"
 
-import { httpFailure } from "../httpPool.ts"
+import { httpFailure } from "../platform/httpPool.ts"
 import type { HttpClientOptions } from "./httpClient.ts"
 
 const protocol = "coterie-stream"

@@ -1,10 +1,10 @@
 /** The receiving end that transports share: text in, reply out, whoever serves in between. */
 import { Effect } from "effect"
 
-import { type HeartbeatReply, messageBytesMax, type Refusal } from "../HeartbeatMessage.ts"
-import { countRefused } from "../heartbeatMetrics.ts"
+import { type HeartbeatReply, messageBytesMax, type Refusal } from "../heartbeat/HeartbeatMessage.ts"
+import { countRefused } from "../heartbeat/heartbeatMetrics.ts"
+import { decodeRequest, refusal } from "../heartbeat/messageCodec.ts"
 import type { HeartbeatHandler } from "../HeartbeatTransport.ts"
-import { decodeRequest, refusal } from "../messageCodec.ts"
 import { makeServing, type Serving } from "./serving.ts"
 
 /** The receiving end of one transport. */

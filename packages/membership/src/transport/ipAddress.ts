@@ -1,7 +1,7 @@
 /** Addresses of the UDP transport: `10.0.0.7:7946` or `[2001:db8::7]:7946`. */
 import { isIP } from "node:net"
 
-import { type HostPort, parseHostPort } from "../hostPort.ts"
+import { type HostPort, parseHostPort } from "../platform/hostPort.ts"
 
 /** Most characters of an address: the largest request has to fit the smallest packet. */
 const addressCharactersMax = 64

@@ -1,9 +1,9 @@
 /** The asking side of sealed heartbeats: what is known of the peers, and what to do with one that opens no seal. */
 import { Effect, Metric, Result } from "effect"
 
-import { decodeReply } from "../messageCodec.ts"
-import { monotonicMillis } from "../monotonicMillis.ts"
-import type { StreamEnd } from "../swim/streamSeal.ts"
+import { decodeReply } from "../heartbeat/messageCodec.ts"
+import { monotonicMillis } from "../platform/monotonicMillis.ts"
+import type { StreamEnd } from "../swim/seal/streamSeal.ts"
 import type { HttpAnswer } from "./HttpInbox.ts"
 import { openText, sealedBytesMax, sealText } from "./sealedText.ts"
 

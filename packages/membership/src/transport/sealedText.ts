@@ -2,7 +2,7 @@
 import { Result } from "effect"
 
 import { callPartsOf } from "../core/swimWire/streamCodec.ts"
-import type { StreamEnd } from "../swim/streamSeal.ts"
+import type { StreamEnd } from "../swim/seal/streamSeal.ts"
 
 /** The most bytes that a text of so many has when it is sealed. */
 export const sealedBytesMax = (bytes: number): number => Math.ceil((bytes * 4) / 3) + 1024

@@ -3,7 +3,7 @@ import { lookup, resolveSrv } from "node:dns/promises"
 
 import { Deferred, Effect, Random } from "effect"
 
-import { formatHostPort, type HostPort, parseHostPort } from "../hostPort.ts"
+import { formatHostPort, type HostPort, parseHostPort } from "../platform/hostPort.ts"
 import { SeedUnresolved } from "../SwimTransport.ts"
 import { parseIpAddress } from "./ipAddress.ts"
 

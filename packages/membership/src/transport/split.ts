@@ -6,10 +6,10 @@
 import { Clock, Effect, type Scope } from "effect"
 
 import { peekLabelHash } from "../core/swimWire/frameHeader.ts"
+import { refusal } from "../heartbeat/messageCodec.ts"
 import type { HeartbeatHandler, HeartbeatTransport } from "../HeartbeatTransport.ts"
-import { refusal } from "../messageCodec.ts"
-import { makeAlarm } from "../swim/alarm.ts"
-import { hashLabel } from "../swim/frameTrust.ts"
+import { makeAlarm } from "../platform/alarm.ts"
+import { hashLabel } from "../swim/seal/frameTrust.ts"
 import type { SwimStream, SwimStreamHandler, SwimTransport, SwimTransportHandler } from "../SwimTransport.ts"
 
 /** How long a stream may take to name its cluster, in ms. */

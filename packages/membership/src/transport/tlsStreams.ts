@@ -5,8 +5,8 @@ import { connect, createServer, type Server, type TLSSocket } from "node:tls"
 
 import { Clock, Effect } from "effect"
 
-import { monotonicMillisOf } from "../monotonicMillis.ts"
-import type { StreamPort, StreamTicket } from "../StreamPort.ts"
+import { monotonicMillisOf } from "../platform/monotonicMillis.ts"
+import type { StreamPort, StreamTicket } from "./StreamPort.ts"
 
 /** The port, and the way in for its listener. */
 export interface TlsStreams {

@@ -16,8 +16,8 @@ import {
 
 import { Clock, Effect, Layer, Metric, Schema, type Scope } from "effect"
 
-import { formatHostPort, isWildcard } from "../hostPort.ts"
-import { makeAlarm } from "../swim/alarm.ts"
+import { makeAlarm } from "../platform/alarm.ts"
+import { formatHostPort, isWildcard } from "../platform/hostPort.ts"
 import {
   type SwimStream,
   type SwimStreamHandler,

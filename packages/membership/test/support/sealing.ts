@@ -4,9 +4,9 @@ import { createHash, randomBytes } from "node:crypto"
 import { Effect, Redacted } from "effect"
 
 import type { PacketBody } from "../../src/core/swimWire/packetCodec.ts"
-import { drawInstance, makeFrameTrust, type SealingOptions } from "../../src/swim/frameTrust.ts"
-import { makeKeyring, type SealingKeyring } from "../../src/swim/Keyring.ts"
-import { makePacketSeal } from "../../src/swim/packetSeal.ts"
+import { makeKeyring, type SealingKeyring } from "../../src/keyring/Keyring.ts"
+import { drawInstance, makeFrameTrust, type SealingOptions } from "../../src/swim/seal/frameTrust.ts"
+import { makePacketSeal } from "../../src/swim/seal/packetSeal.ts"
 
 /** A key that is the same in every run: the SHA-256 of a name. */
 export const keyOf = (name: string) => Redacted.make(createHash("sha256").update(name).digest("base64"))

@@ -3,7 +3,7 @@ import { Clock, Effect, FiberSet } from "effect"
 
 import { swimProfiles } from "../../src/core/swim/options.ts"
 import { startSwim } from "../../src/core/swim/startSwim.ts"
-import { makeAlarm } from "../../src/swim/alarm.ts"
+import { makeAlarm } from "../../src/platform/alarm.ts"
 import type { StreamNet } from "../../src/swim/streamNet.ts"
 import { makeSwimMemoryNetwork } from "../../src/testing/index.ts"
 import { recordOf, sizes } from "../core/swim/swimWorld.ts"

@@ -18,11 +18,11 @@ import { encodeRefusal, refusalReasons } from "../../src/core/swimWire/refusal.t
 import { replayWindowSize } from "../../src/core/swimWire/replayWindow.ts"
 import { encodeStreamMessage, type StreamMessage } from "../../src/core/swimWire/streamCodec.ts"
 import { written } from "../../src/core/swimWire/wireWriter.ts"
-import { type FrameKeys, makeFrameTrust } from "../../src/swim/frameTrust.ts"
-import { makeKeyring } from "../../src/swim/Keyring.ts"
-import { makePacketSeal } from "../../src/swim/packetSeal.ts"
-import { deriveSubkey } from "../../src/swim/seal.ts"
-import { answerStream, openStream } from "../../src/swim/streamSeal.ts"
+import { makeKeyring } from "../../src/keyring/Keyring.ts"
+import { type FrameKeys, makeFrameTrust } from "../../src/swim/seal/frameTrust.ts"
+import { makePacketSeal } from "../../src/swim/seal/packetSeal.ts"
+import { deriveSubkey } from "../../src/swim/seal/seal.ts"
+import { answerStream, openStream } from "../../src/swim/seal/streamSeal.ts"
 
 const protocol = readFileSync(new URL("../../PROTOCOL.md", import.meta.url), "utf8")
 /** Tables are padded. */

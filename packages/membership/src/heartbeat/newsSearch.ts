@@ -1,0 +1,28 @@
+/** Finds the peers for which riders have news. To ask the riders about each of 50 peers in every round costs as much as a beat. */
+import { Effect } from "effect"
+
+import type { NodeId } from "../Membership.ts"
+
+/** Peers that a round tries while there is no news. */
+const sampleSize = 4
+
+/**
+ * Makes a search for each round. `offer` sends a peer its news, and says whether there was any. Most news is for everybody, so the search tries a
+ * few peers in turn. It tries all peers once it finds news, and again in the next round.
+ */
+export const makeNewsSearch = () => {
+  let first = 0
+  let hadNews = false
+  return Effect.fnUntraced(function* (
+    peers: ReadonlyArray<NodeId>,
+    offer: (peer: NodeId) => Effect.Effect<boolean>
+  ) {
+    first = (first + sampleSize) % Math.max(1, peers.length)
+    let hasNews = false
+    for (const [tried, peer] of [...peers.slice(first), ...peers.slice(0, first)].entries()) {
+      if (tried >= sampleSize && !hasNews && !hadNews) break
+      if (yield* offer(peer)) hasNews = true
+    }
+    hadNews = hasNews
+  })
+}

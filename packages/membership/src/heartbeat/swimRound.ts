@@ -1,0 +1,103 @@
+/** One round of beats over SWIM, and the answers to those of others. */
+import { Duration, Effect, FiberMap, Latch, Random, Schema, type Scope } from "effect"
+
+import { beatChance, metPerRound } from "../core/beatChance.ts"
+import type { NodeId } from "../Membership.ts"
+import type { PeerCalls } from "../PeerCalls.ts"
+import type { Swim } from "../Swim.ts"
+import { makeBeatFailures } from "./beatFailures.ts"
+import { RiderPayloads } from "./HeartbeatMessage.ts"
+import { countRefused } from "./heartbeatMetrics.ts"
+import { refusal } from "./messageCodec.ts"
+import type { Payloads, Riders } from "./piggybacks.ts"
+import type { ToldPayloads } from "./sentPayloads.ts"
+
+/** Name of the call that is a beat. */
+const beatCall = "beat"
+
+/** A beat ends before the next round begins, so that a peer that is silent misses none. */
+const deadlineShare = 0.95
+
+/** What a round is made of. */
+export interface SwimRoundParts {
+  readonly self: NodeId
+  readonly configured: ReadonlyArray<NodeId>
+  readonly interval: Duration.Duration
+  readonly swim: Swim["Service"]
+  readonly calls: PeerCalls["Service"]
+  readonly riders: Riders
+  /** Beats that wait for their answers, at most one a peer. */
+  readonly inFlight: FiberMap.FiberMap<NodeId>
+  readonly told: ToldPayloads
+}
+
+/** A round: beats whom some rider has something to say to, without waiting, and lets the riders tick before any answer counts. */
+export const makeSwimRound = (parts: SwimRoundParts): Effect.Effect<void> => {
+  const { calls, configured, inFlight, interval, riders, self, swim, told } = parts
+  const failures = makeBeatFailures(configured)
+  const timeout = Duration.times(interval, deadlineShare)
+  const fromVoter = configured.includes(self)
+
+  const beat = Effect.fnUntraced(
+    function* (peer: NodeId, payload: Payloads, ticked: Latch.Latch) {
+      const reply = yield* decodePayloads(yield* calls.call(peer, { name: beatCall, payload, timeout }))
+      yield* ticked.await
+      yield* riders.onReply(peer, reply, payload)
+      told.note(peer, payload)
+      yield* failures.answered(peer)
+    },
+    (beating, peer) =>
+      beating.pipe(
+        Effect.catch((error) =>
+          failures.failed(
+            peer,
+            error._tag === "CallFailed" ? error : { kind: "unreadable", detail: error.message }
+          )
+        )
+      )
+  )
+
+  return Effect.gen(function* () {
+    const ticked = Latch.makeUnsafe()
+    const guests = (yield* swim.size) - configured.length
+    for (const peer of yield* targets(parts)) {
+      const chance = beatChance({ fromVoter, toVoter: configured.includes(peer), guests })
+      const drawn = yield* Random.next
+      if (drawn >= chance.news) continue
+      if (FiberMap.hasUnsafe(inFlight, peer)) {
+        yield* failures.failed(peer, { kind: "overlap", detail: "the beat before this one has not ended" })
+        continue
+      }
+      const all = yield* riders.request(peer)
+      const payloads = drawn < chance.repeats ? all : told.withoutRepeats(peer, all)
+      if (Object.keys(payloads).length > 0) yield* FiberMap.run(inFlight, peer, beat(peer, payloads, ticked))
+    }
+    yield* riders.onTick
+    yield* ticked.open
+  })
+}
+
+/** The other voters, and some members at random; nobody for a node that is no member. */
+const targets = Effect.fnUntraced(function* ({ configured, self, swim }: SwimRoundParts) {
+  const { phase } = yield* swim.health
+  if (phase !== "member") return []
+  const voters = configured.filter((id) => id !== self)
+  const met = yield* swim.sample(metPerRound, new Set(configured))
+  return [...voters, ...met]
+})
+
+/** Answers the beats of others with what the riders say, until the scope closes. */
+export const answerBeats = (
+  calls: PeerCalls["Service"],
+  riders: Riders,
+  heard: (from: NodeId) => Effect.Effect<void>
+): Effect.Effect<void, never, Scope.Scope> =>
+  calls.answer(beatCall, (from, payload) =>
+    heard(from).pipe(
+      Effect.andThen(decodePayloads(payload)),
+      Effect.flatMap((payloads) => riders.onBeat(from, payloads)),
+      Effect.catch(({ message }) => Effect.as(countRefused(refusal("malformed", message)), null))
+    )
+  )
+
+const decodePayloads = Schema.decodeUnknownEffect(RiderPayloads)
