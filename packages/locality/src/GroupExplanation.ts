@@ -1,8 +1,8 @@
 /** Why a group's leadership is where it is: the numbers, the rule that decided, and what stands in the way of something better. */
 import { Schema } from "effect"
 
-import { LocalityAction, LocalityMode } from "./Decision.ts"
 import { PolicyName } from "./LocalityOptions.ts"
+import { LocalityAction, LocalityMode } from "./PlacementDecision.ts"
 
 /** Why a voter may not be given leadership: it does not answer, goes away, is excluded, is behind, or was not reached lately. */
 export const VoterObstacle = Schema.Literals(["away", "draining", "excluded", "lagging", "failedLately"])

@@ -16,9 +16,16 @@ import {
   type RelayMessage,
   receive
 } from "./core/rowRelay.ts"
-import { countRefusedRows } from "./localityMetrics.ts"
+import {
+  decodeRowAnswer,
+  decodeRowMessage,
+  linksMax,
+  type Part,
+  partsOf,
+  reportOf
+} from "./exchange/rowMessage.ts"
+import { countRefusedRows } from "./reconciler/localityMetrics.ts"
 import { type HeardReport, RowExchange, type RowReport } from "./RowExchange.ts"
-import { decodeRowAnswer, decodeRowMessage, linksMax, type Part, partsOf, reportOf } from "./rowMessage.ts"
 
 /** Rows of the other agents over heartbeats. */
 export const HeartbeatRowExchange = {

@@ -2,7 +2,7 @@
 import { duration, withDefault, wrongOption } from "@coterie/membership/options"
 import { Duration, Schema } from "effect"
 
-import { LocalityMode } from "./Decision.ts"
+import { LocalityMode } from "./PlacementDecision.ts"
 
 const count = (value: number, maximum: number) =>
   withDefault(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum })), value)

@@ -9,7 +9,7 @@ import { type CallFailed, NodeId, PeerCalls } from "@coterie/membership"
 import { checkOptions } from "@coterie/membership/options"
 import { type Duration, Effect, Layer } from "effect"
 
-import { EchoLimits, unlessLate } from "./loopLateness.ts"
+import { EchoLimits, unlessLate } from "./probe/loopLateness.ts"
 import { ProbeFailed, type ProbeTarget, RttProbe } from "./RttProbe.ts"
 
 /** Options of `SwimRttProbe`. */

@@ -18,9 +18,9 @@ import { DatagramSocket } from "effect/socket"
 
 import { decodeEcho, type EchoPacket, encodeEcho, echoBytes, sealBytes } from "./core/echoPacket.ts"
 import { type SourceRates, takeToken } from "./core/sourceRates.ts"
-import { isFresh, type SenderClocks } from "./echo/core/senderClocks.ts"
-import { countEchoDropped, type EchoDrop } from "./localityMetrics.ts"
-import { EchoLimits, unlessLate } from "./loopLateness.ts"
+import { isFresh, type SenderClocks } from "./probe/core/senderClocks.ts"
+import { EchoLimits, unlessLate } from "./probe/loopLateness.ts"
+import { countEchoDropped, type EchoDrop } from "./reconciler/localityMetrics.ts"
 import { ProbeFailed, type ProbeTarget, RttProbe } from "./RttProbe.ts"
 
 /** Options of `UdpEchoProbe`. */

@@ -16,14 +16,14 @@ export {
   LocalityAction,
   LocalityMode,
   StayReason
-} from "./Decision.ts"
+} from "./PlacementDecision.ts"
 export { EngineProbe } from "./EngineProbe.ts"
 export { GroupExplanation, NotDecided, VoterExplanation, VoterObstacle } from "./GroupExplanation.ts"
 export { HeartbeatRowExchange } from "./HeartbeatRowExchange.ts"
 export { LeaderLocality } from "./LeaderLocality.ts"
 export { LocalityOptions, type LocalityOptionsInput, PolicyName } from "./LocalityOptions.ts"
 export { AssumptionInvalid, GroupPlanReport, PlacementReport } from "./LocalityPlan.ts"
-export { freshnessAt, matrixLimits, placementLimits } from "./matrixLimits.ts"
+export { freshnessAt, matrixLimits, placementLimits } from "./reconciler/matrixLimits.ts"
 export { LocalityStance } from "./LocalityStance.ts"
 export { type GroupAttempt, type HeardReport, RowExchange, type RowReport } from "./RowExchange.ts"
 export { ProbeFailed, type ProbeTarget, RttProbe } from "./RttProbe.ts"

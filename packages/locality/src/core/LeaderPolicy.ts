@@ -1,5 +1,5 @@
 /** What a policy sees of one group in one round, and what it may answer. */
-import type { StayReason } from "../Decision.ts"
+import type { StayReason } from "../PlacementDecision.ts"
 
 /** A voter that did not answer, and what was heard instead. */
 export type UnreachableVoter = Extract<StayReason, { readonly _tag: "voterUnreachable" }>["voters"][number]

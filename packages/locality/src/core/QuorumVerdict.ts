@@ -1,5 +1,5 @@
 /** What the policies over a whole matrix answer: every no has a reason with the numbers behind it. */
-import type { StayReason } from "../Decision.ts"
+import type { StayReason } from "../PlacementDecision.ts"
 
 /** A transfer that is wanted. */
 export interface TransferWish {

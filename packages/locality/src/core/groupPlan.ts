@@ -1,6 +1,6 @@
 /** Where leadership would belong, and what an operation would cost, in a world that is supposed: with the reconciler's own policy. */
-import type { StayReason } from "../Decision.ts"
 import type { GroupPlanReport, PlacementReport } from "../LocalityPlan.ts"
+import type { StayReason } from "../PlacementDecision.ts"
 import { type Assumption, suppose } from "./assumptions.ts"
 import { cheapest, scoreNow } from "./cheapest.ts"
 import { candidatesOf, type MatrixPolicy, type MatrixPolicyLimits, type Weigh } from "./matrixPolicy.ts"

@@ -1,5 +1,5 @@
 /** Which links are probed when, and what the measurements are entered as. */
-import type { StayReason } from "../Decision.ts"
+import type { StayReason } from "../PlacementDecision.ts"
 import { placeOf, type Reading } from "./engineReading.ts"
 import { freshnessAt, measuringPlace } from "./groupView.ts"
 import { recordEngineRtt, recordRound } from "./latencyMatrix.ts"

@@ -1,5 +1,5 @@
 /** A decision in the light of who leads now: it may be older than the last change of leadership. */
-import type { Decision, LocalityAction } from "../Decision.ts"
+import type { Decision, LocalityAction } from "../PlacementDecision.ts"
 import type { GroupStatus } from "./engineReading.ts"
 import { whyNotOurs } from "./ownership.ts"
 

@@ -1,8 +1,8 @@
 /**
  * Where leaders sit: the one place that decides about it. An event goes in, the next state and what to do come out.
  *
- * An agent makes passes. In a pass it reads its engine's groups and measures round trips, the policy judges each group (`looks.ts`), and the
- * transfers that follow are carried out one at a time (`handOvers.ts`). Between passes the agent measures what it does not know well yet
+ * An agent makes passes. In a pass it reads its engine's groups and measures round trips, the policy judges each group (`evaluations.ts`), and the
+ * transfers that follow are carried out one at a time (`transfers.ts`). Between passes the agent measures what it does not know well yet
  * (`measuring.ts`), and looks again at groups that wait for something (`passes.ts`). Only the agent beside a group's leader moves it.
  *
  * Where to find a rule:
@@ -10,11 +10,11 @@
  * - Who may lead, what a draining node does, when nothing may move: `matrixPolicy.ts`.
  * - How long a transfer waits: cooldown, budget and back-off of a group in `transferGuards.ts`, the pace of an agent in `attempts.ts`.
  * - When a transfer was not worth it: `payback.ts`. Where a balancer wants leaders: `assigned.ts`.
- * - When a group is looked at again: `nextLook.ts`. When a link is probed: `probeSchedule.ts`.
+ * - When a group is looked at again: `nextEvaluation.ts`. When a link is probed: `probeSchedule.ts`.
  * - What a round trip is: `linkRounds.ts`. Whose word counts: `latencyMatrix.ts`. Links that nobody measured: `missingLinks.ts`.
  */
-import { carryOutNext, confirmed, notConfirmed, transferred } from "./handOvers.ts"
-import { judge, lookFailed, read, startLook } from "./looks.ts"
+import { judge, lookFailed, read, startLook } from "./evaluations.ts"
+import { heedWord, isWord, type Word } from "./inputs.ts"
 import { engineMeasured, probed, probeUrgentLinks } from "./measuring.ts"
 import { begin, end, listed, notListed } from "./passes.ts"
 import {
@@ -26,7 +26,7 @@ import {
 } from "./placementState.ts"
 import { close, reachabilityKey } from "./questions.ts"
 import { hear, isNews } from "./reports.ts"
-import { heedWord, isWord, type Word } from "./word.ts"
+import { carryOutNext, confirmed, notConfirmed, transferred } from "./transfers.ts"
 
 /** One event in, the next state and what to do out. Answers that nobody waits for any more change no decision. */
 export const stepPlacement = (state: PlacementState, event: PlacementEvent): Step => {

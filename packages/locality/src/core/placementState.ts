@@ -3,9 +3,9 @@
  *
  * Groups share their measurements, as links are kept by place, and the agent's pace. Times are monotonic ms of this node.
  */
-import type { Decision, HandOverOutcome, LocalityMode, StayReason } from "../Decision.ts"
 import type { PolicyName } from "../LocalityOptions.ts"
 import type { LocalityStance } from "../LocalityStance.ts"
+import type { Decision, HandOverOutcome, LocalityMode, StayReason } from "../PlacementDecision.ts"
 import type { GroupAttempt, HeardReport, RowReport } from "../RowExchange.ts"
 import type { ProbeTarget } from "../RttProbe.ts"
 import type { GroupStatus, Reachability, Reading } from "./engineReading.ts"

@@ -1,6 +1,6 @@
 /** The policies by name, and their limits for an engine that may lack an ability. */
-import type { StayReason } from "../Decision.ts"
 import type { PolicyName } from "../LocalityOptions.ts"
+import type { StayReason } from "../PlacementDecision.ts"
 import type { GroupAbilities } from "./engineReading.ts"
 import type { MatrixPolicy, MatrixPolicyLimits, Weigh } from "./matrixPolicy.ts"
 import { judgeNearest, onlyCooldown } from "./nearestPeer.ts"

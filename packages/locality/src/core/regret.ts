@@ -1,4 +1,4 @@
-import type { Decision } from "../Decision.ts"
+import type { Decision } from "../PlacementDecision.ts"
 
 /** What an operation would cost less under the best voter, in ms; 0 where that is not known, as scores beyond every distance say. */
 export const regretMillis = ({

@@ -1,5 +1,5 @@
 /** When a group is looked at again before the next pass. */
-import type { StayReason } from "../Decision.ts"
+import type { StayReason } from "../PlacementDecision.ts"
 import type { GuardLimits, GuardState } from "./transferGuards.ts"
 
 /** The least time between two looks at a group, in ms. */

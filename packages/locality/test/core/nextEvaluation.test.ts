@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { lookAgainMillis } from "../../src/core/nextLook.ts"
+import { lookAgainMillis } from "../../src/core/nextEvaluation.ts"
 import { recordAttempt, recordWish, unguarded } from "../../src/core/transferGuards.ts"
 import { patient } from "../support/quorumViews.ts"
 

@@ -2,7 +2,7 @@
 import { makeLoopMetrics } from "@coterie/membership"
 import { Duration, Effect, Metric } from "effect"
 
-import type { Decision, LocalityAction } from "./Decision.ts"
+import type { Decision, LocalityAction } from "../PlacementDecision.ts"
 
 const counter = (name: string, description: string) =>
   Metric.counter(name, { description, incremental: true })

@@ -2,7 +2,7 @@
 import type { ConsensusError } from "@coterie/election"
 import { Duration, Effect, Inspectable } from "effect"
 
-import type { EngineErrorKind, StayReason } from "./Decision.ts"
+import type { EngineErrorKind, StayReason } from "../PlacementDecision.ts"
 
 /** What an engine did instead of answering, in the form that a decision reports. */
 export type EngineError = Extract<StayReason, { readonly _tag: "engineError" }>

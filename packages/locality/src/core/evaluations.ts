@@ -1,10 +1,10 @@
 /** A look at one group: the engine is read, what the decision needs is asked for, and then the policy judges. */
-import type { Decision, LocalityAction, StayReason } from "../Decision.ts"
+import type { Decision, LocalityAction, StayReason } from "../PlacementDecision.ts"
 import { scoreNow } from "./cheapest.ts"
 import { type GroupStatus, leadsHere, type Reading } from "./engineReading.ts"
 import { groupView, newestRow } from "./groupView.ts"
 import { linkQuestions, nameLacking } from "./measuring.ts"
-import { lookAgainMillis } from "./nextLook.ts"
+import { lookAgainMillis } from "./nextEvaluation.ts"
 import {
   groupOf,
   nothing,

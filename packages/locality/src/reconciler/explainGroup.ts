@@ -1,11 +1,11 @@
 /** Puts what a group's newest decision was made from into numbers and one sentence. */
 import { Match } from "effect"
 
-import type { GroupAccount } from "./core/groupAccount.ts"
-import type { LinkEnds } from "./core/QuorumVerdict.ts"
-import type { Decision, HandOverOutcome, LocalityAction, StayReason } from "./Decision.ts"
-import type { GroupExplanation, VoterExplanation } from "./GroupExplanation.ts"
-import type { PolicyName } from "./LocalityOptions.ts"
+import type { GroupAccount } from "../core/groupAccount.ts"
+import type { LinkEnds } from "../core/QuorumVerdict.ts"
+import type { GroupExplanation, VoterExplanation } from "../GroupExplanation.ts"
+import type { PolicyName } from "../LocalityOptions.ts"
+import type { Decision, HandOverOutcome, LocalityAction, StayReason } from "../PlacementDecision.ts"
 
 /** What an explanation is made of. */
 export interface Explainable {

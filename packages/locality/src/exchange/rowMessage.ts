@@ -5,9 +5,9 @@
  */
 import { Schema } from "effect"
 
-import type { LinkEstimate } from "./core/linkRounds.ts"
-import { type WantedLink, wantedMax } from "./core/wantedLinks.ts"
-import type { GroupAttempt, RowReport } from "./RowExchange.ts"
+import type { LinkEstimate } from "../core/linkRounds.ts"
+import { type WantedLink, wantedMax } from "../core/wantedLinks.ts"
+import type { GroupAttempt, RowReport } from "../RowExchange.ts"
 
 /** Links in one part: some 16 kB of the 64 kB that a beat may have. */
 const linksPerPart = 160

@@ -6,21 +6,21 @@
 import { monotonicMillis } from "@coterie/membership"
 import { DateTime, Duration, Effect, Fiber, Metric, Random, Semaphore } from "effect"
 
-import { wakeMillis } from "./core/passes.ts"
-import { stepPlacement } from "./core/placement.ts"
+import { wakeMillis } from "../core/passes.ts"
+import { stepPlacement } from "../core/placement.ts"
 import {
   type PlacementEffect,
   type PlacementQuestion,
   type PlacementState,
   startPlacement
-} from "./core/placementState.ts"
-import type { Decision } from "./Decision.ts"
+} from "../core/placementState.ts"
+import type { LocalityOptions } from "../LocalityOptions.ts"
+import type { Decision } from "../PlacementDecision.ts"
+import { RowExchange } from "../RowExchange.ts"
 import type { DecisionLog } from "./DecisionLog.ts"
 import { droppedTicks, loop } from "./localityMetrics.ts"
-import type { LocalityOptions } from "./LocalityOptions.ts"
 import { placementLimits } from "./matrixLimits.ts"
 import { makeAnswers, type UndatedEvent } from "./placementAnswers.ts"
-import { RowExchange } from "./RowExchange.ts"
 
 /** Answers that may follow from each other in one go: where all come at once, more of them would exhaust the stack. */
 const depthMax = 64

@@ -1,11 +1,11 @@
 /** The options as the cores read them: numbers, in ms. */
 import { Duration } from "effect"
 
-import { freshnessAt as freshnessOf } from "./core/groupView.ts"
-import type { Freshness } from "./core/latencyMatrix.ts"
-import type { MatrixPolicyLimits } from "./core/matrixPolicy.ts"
-import type { PlacementLimits } from "./core/placementState.ts"
-import type { LocalityOptions } from "./LocalityOptions.ts"
+import { freshnessAt as freshnessOf } from "../core/groupView.ts"
+import type { Freshness } from "../core/latencyMatrix.ts"
+import type { MatrixPolicyLimits } from "../core/matrixPolicy.ts"
+import type { PlacementLimits } from "../core/placementState.ts"
+import type { LocalityOptions } from "../LocalityOptions.ts"
 
 /** The limits of a policy. */
 export const matrixLimits = (options: LocalityOptions): MatrixPolicyLimits => ({

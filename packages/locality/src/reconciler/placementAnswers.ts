@@ -13,14 +13,14 @@ import {
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Semaphore } from "effect"
 
-import { askEngine } from "./askEngine.ts"
-import type { PlacementEvent, PlacementQuestion } from "./core/placementState.ts"
-import type { HandOverOutcome } from "./Decision.ts"
+import type { PlacementEvent, PlacementQuestion } from "../core/placementState.ts"
+import type { LocalityOptions } from "../LocalityOptions.ts"
+import type { HandOverOutcome } from "../PlacementDecision.ts"
+import { measureRound } from "../probe/measureRound.ts"
+import { RowExchange } from "../RowExchange.ts"
+import { RttProbe } from "../RttProbe.ts"
+import { askEngine } from "./callEngine.ts"
 import { countEngineRowsFailed, loop } from "./localityMetrics.ts"
-import type { LocalityOptions } from "./LocalityOptions.ts"
-import { measureRound } from "./measureRound.ts"
-import { RowExchange } from "./RowExchange.ts"
-import { RttProbe } from "./RttProbe.ts"
 
 /** An event without its time: the node stamps it. */
 export type UndatedEvent = PlacementEvent extends infer Event

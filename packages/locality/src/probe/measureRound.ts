@@ -1,9 +1,9 @@
 /** One round of probes over a link. */
 import { Duration, Effect } from "effect"
 
-import { roundOf } from "./core/linkRounds.ts"
-import type { LocalityOptions } from "./LocalityOptions.ts"
-import type { ProbeTarget, RttProbe } from "./RttProbe.ts"
+import { roundOf } from "../core/linkRounds.ts"
+import type { LocalityOptions } from "../LocalityOptions.ts"
+import type { ProbeTarget, RttProbe } from "../RttProbe.ts"
 
 /** Probes one replica a few times; what has not come back by the deadline is lost. */
 export const measureRound = Effect.fnUntraced(function* (

@@ -4,10 +4,10 @@
  * The order of a transfer is the point. The group is read again, the target's process must answer, and the policy must still want the transfer;
  * then the attempt is remembered and told to the others; only then is the engine called. So a call that fails or hangs is not repeated at the next pass, and not by the next leader's agent.
  */
-import type { HandOverOutcome, StayReason } from "../Decision.ts"
+import type { HandOverOutcome, StayReason } from "../PlacementDecision.ts"
 import { addAttempt, agentRestMillis } from "./attempts.ts"
+import { conclude, staying } from "./evaluations.ts"
 import { groupView } from "./groupView.ts"
-import { conclude, staying } from "./looks.ts"
 import { whyNoLonger } from "./ownership.ts"
 import { paybackMillis } from "./payback.ts"
 import {

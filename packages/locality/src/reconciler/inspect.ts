@@ -2,16 +2,16 @@
 import type { GroupStatus } from "@coterie/election"
 import { Effect } from "effect"
 
-import { type Assumption, parseAssumption, type PlanNode } from "./core/assumptions.ts"
-import { accountOf } from "./core/groupAccount.ts"
-import { planGroup } from "./core/groupPlan.ts"
-import { asOfNow } from "./core/overtaken.ts"
-import { groupOf, type PlacementState } from "./core/placementState.ts"
-import { policies, policyLimits } from "./core/policies.ts"
-import type { Decision } from "./Decision.ts"
+import { type Assumption, parseAssumption, type PlanNode } from "../core/assumptions.ts"
+import { accountOf } from "../core/groupAccount.ts"
+import { planGroup } from "../core/groupPlan.ts"
+import { asOfNow } from "../core/overtaken.ts"
+import { groupOf, type PlacementState } from "../core/placementState.ts"
+import { policies, policyLimits } from "../core/policies.ts"
+import type { GroupExplanation } from "../GroupExplanation.ts"
+import { AssumptionInvalid, type GroupPlanReport } from "../LocalityPlan.ts"
+import type { Decision } from "../PlacementDecision.ts"
 import { explainGroup } from "./explainGroup.ts"
-import type { GroupExplanation } from "./GroupExplanation.ts"
-import { AssumptionInvalid, type GroupPlanReport } from "./LocalityPlan.ts"
 
 /** Explains the newest decision about a group, as far as it still holds now. */
 export const explain = (

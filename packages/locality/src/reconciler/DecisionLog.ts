@@ -1,8 +1,8 @@
 /** Remembers decisions, hands them to readers, and logs what changed. */
 import { Effect, type LogLevel, Metric, PubSub, Stream } from "effect"
 
-import { regretMillis } from "./core/regret.ts"
-import type { Decision, LocalityAction, StayReason } from "./Decision.ts"
+import { regretMillis } from "../core/regret.ts"
+import type { Decision, LocalityAction, StayReason } from "../PlacementDecision.ts"
 import { countDecision, forgetPeer, regret } from "./localityMetrics.ts"
 
 /** The decisions so far, and their readers. */

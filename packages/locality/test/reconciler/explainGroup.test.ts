@@ -1,12 +1,12 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 
-import { accountOf, type GroupAccount } from "../src/core/groupAccount.ts"
-import { weighLatency } from "../src/core/quorumLatency.ts"
-import { unguarded } from "../src/core/transferGuards.ts"
-import { explainGroup } from "../src/explainGroup.ts"
-import { type Decision, GroupExplanation, type LocalityAction, type StayReason } from "../src/index.ts"
-import { changeVoter, farIds, farRtts, patient, viewOf } from "./support/quorumViews.ts"
+import { accountOf, type GroupAccount } from "../../src/core/groupAccount.ts"
+import { weighLatency } from "../../src/core/quorumLatency.ts"
+import { unguarded } from "../../src/core/transferGuards.ts"
+import { type Decision, GroupExplanation, type LocalityAction, type StayReason } from "../../src/index.ts"
+import { explainGroup } from "../../src/reconciler/explainGroup.ts"
+import { changeVoter, farIds, farRtts, patient, viewOf } from "../support/quorumViews.ts"
 
 const far = viewOf(farIds, farRtts, "far")
 const near = viewOf(farIds, farRtts, "n1")

@@ -5,8 +5,8 @@ import { clearInterval, setInterval } from "node:timers"
 import { duration, timeProblem } from "@coterie/membership/options"
 import { Duration, Effect, Schema } from "effect"
 
-import { countEchoDropped } from "./localityMetrics.ts"
-import type { ProbeFailed } from "./RttProbe.ts"
+import { countEchoDropped } from "../reconciler/localityMetrics.ts"
+import type { ProbeFailed } from "../RttProbe.ts"
 
 /** The times that probes by echo have in common. */
 export const EchoLimits = Schema.Struct({
