@@ -6,7 +6,7 @@
 import type { NodeId } from "@coterie/membership"
 import { Context, type Duration, type Effect, Schema, type Scope, type Stream } from "effect"
 
-import type { LeaderLease } from "./LeaderLease.ts"
+import type { LeaderLease, LeadershipLost } from "./LeaderLease.ts"
 import type { LeadershipExplanation } from "./LeadershipExplanation.ts"
 
 /** What one node believes about leadership at one moment. */
@@ -22,17 +22,6 @@ export interface Quorum {
   readonly alive: number
   readonly needed: number
   readonly present: boolean
-}
-
-/** Leadership ended while work depended on it, or was never held when it was asked for. */
-export class LeadershipLost extends Schema.TaggedError<LeadershipLost>()("LeadershipLost", {
-  node: Schema.String,
-  term: Schema.Int,
-  leader: Schema.UndefinedOr(Schema.String)
-}) {
-  override get message(): string {
-    return `${this.node} no longer leads term ${this.term}; the leader is ${this.leader ?? "unknown"}`
-  }
 }
 
 /** The node asked to do a leader's duty does not lead. */

@@ -4,9 +4,18 @@
  * `whileLeader` provides it. Work is interrupted when its leadership ends, but a process that stood still learns of that late: ask `check`
  * right before an effect that only a leader may have, and give the resource `token` so that it can refuse what comes too late.
  */
-import { Context, type Duration, type Effect } from "effect"
+import { Context, type Duration, type Effect, Schema } from "effect"
 
-import type { LeadershipLost } from "./Election.ts"
+/** Leadership ended while work depended on it, or was never held when it was asked for. */
+export class LeadershipLost extends Schema.TaggedError<LeadershipLost>()("LeadershipLost", {
+  node: Schema.String,
+  term: Schema.Int,
+  leader: Schema.UndefinedOr(Schema.String)
+}) {
+  override get message(): string {
+    return `${this.node} no longer leads term ${this.term}; the leader is ${this.leader ?? "unknown"}`
+  }
+}
 
 /** One leadership of this node, from the moment it was won. */
 export class LeaderLease extends Context.Service<

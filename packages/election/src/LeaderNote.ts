@@ -16,8 +16,7 @@ import {
   SubscriptionRef
 } from "effect"
 
-import { LeadershipLost } from "./Election.ts"
-import { LeaderLease } from "./LeaderLease.ts"
+import { LeaderLease, LeadershipLost } from "./LeaderLease.ts"
 
 /** The note in the hands of one leader. */
 export interface OpenNote {

@@ -8,8 +8,7 @@ import { Deferred, Duration, Effect, Layer, Schema } from "effect"
 
 import { hearVoter, startNoteLeader, writeNote } from "./core/noteLeader.ts"
 import type { NoteQuestion } from "./core/noteVoter.ts"
-import type { LeadershipLost } from "./Election.ts"
-import { LeaderLease } from "./LeaderLease.ts"
+import { LeaderLease, type LeadershipLost } from "./LeaderLease.ts"
 import { LeaderNote, makeOpenNote } from "./LeaderNote.ts"
 import { type NoteFileFailed, openNoteFile, WrittenNote } from "./note/noteFile.ts"
 

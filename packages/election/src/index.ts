@@ -47,7 +47,6 @@ export { answerFollowers } from "./follower/answerFollowers.ts"
 export { FollowedElection, type FollowOptions } from "./FollowedElection.ts"
 export { FencedOut, fenced, type FencedResource, memoryFence } from "./fence/fenced.ts"
 export { HeartbeatLeaseTransport } from "./HeartbeatLeaseTransport.ts"
-export { LeaderLease } from "./LeaderLease.ts"
 export { LeaderNote, type OpenNote } from "./LeaderNote.ts"
 export { NoteFileFailed } from "./note/noteFile.ts"
 export { StoreNote } from "./StoreNote.ts"
@@ -76,14 +75,8 @@ export { type LeaseHandlers, LeaseTransport } from "./LeaseTransport.ts"
 export { PromiseStore, PromiseStoreFailed } from "./PromiseStore.ts"
 export { layerSuspendClock, leaseNowMillis, SuspendClock } from "./SuspendClock.ts"
 export { SqlitePromiseStore } from "./SqlitePromiseStore.ts"
-export {
-  Election,
-  type Leadership,
-  LeadershipLost,
-  NotLeading,
-  type Quorum,
-  TransferRefused
-} from "./Election.ts"
+export { Election, type Leadership, NotLeading, type Quorum, TransferRefused } from "./Election.ts"
+export { LeaderLease, LeadershipLost } from "./LeaderLease.ts"
 export {
   InMemoryGroups,
   type InMemoryGroupsOptions,

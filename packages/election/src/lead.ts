@@ -5,12 +5,12 @@
  */
 import { Cause, Data, Duration, Effect, Exit, Fiber, References, Schema, Stream } from "effect"
 
-import { Election, LeadershipLost } from "./Election.ts"
+import { Election } from "./Election.ts"
 import { checkLeadOptions, electionAt, type LeadOptions } from "./lead/electionAt.ts"
 import { holderAddress, nameTaken } from "./lead/holderAddress.ts"
 import { promiseWork } from "./lead/promiseWork.ts"
 import { untilProcessStops } from "./lead/untilProcessStops.ts"
-import { LeaderLease } from "./LeaderLease.ts"
+import { LeaderLease, LeadershipLost } from "./LeaderLease.ts"
 
 export { type LeadOptions } from "./lead/electionAt.ts"
 

@@ -13,29 +13,17 @@ import {
   makeDocumentCodec,
   Revision
 } from "./document/documentCodec.ts"
-import { makeDocumentCopy, type VersionNotNewer } from "./document/documentCopy.ts"
+import {
+  type Divergence,
+  makeDocumentCopy,
+  type Versioned,
+  type VersionNotNewer
+} from "./document/documentCopy.ts"
 import { makeDocumentPull, pullLoop } from "./document/documentPull.ts"
 import { Heartbeats } from "./Heartbeats.ts"
 import type { NodeId } from "./Membership.ts"
 import { PeerCalls } from "./PeerCalls.ts"
 import { checkOptions, Time, timeProblem } from "./platform/options.ts"
-
-/** One version of a document. */
-export interface Versioned<A> {
-  readonly value: A
-  /** Whole number; a higher one replaces a lower one. */
-  readonly version: number
-  /** SHA-256 of the canonical JSON of the value, in hex. */
-  readonly digest: string
-}
-
-/** A peer holds other content under our version. */
-export interface Divergence {
-  readonly peer: NodeId
-  readonly version: number
-  readonly localDigest: string
-  readonly peerDigest: string
-}
 
 /** A node's copy of a document. */
 export interface VersionedDocument<A> {

@@ -57,13 +57,8 @@ export {
   type ControlledMembership
 } from "./StaticMembership.ts"
 export { DocumentInvalid, DocumentTooLarge } from "./document/documentCodec.ts"
-export { VersionNotNewer } from "./document/documentCopy.ts"
-export {
-  type Divergence,
-  type Versioned,
-  VersionedDocument,
-  type VersionedDocumentOptions
-} from "./VersionedDocument.ts"
+export { VersionedDocument, type VersionedDocumentOptions } from "./VersionedDocument.ts"
+export { type Divergence, type Versioned, VersionNotNewer } from "./document/documentCopy.ts"
 export { type LoopMetrics, makeLoopMetrics } from "./LoopMetrics.ts"
 export {
   AddressInvalid,

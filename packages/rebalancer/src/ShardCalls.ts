@@ -4,7 +4,8 @@ import type { StandardSchemaV1 } from "effect/StandardSchema"
 
 import type { ShardCallFailure } from "./ShardCallFailed.ts"
 import { ShardLease, type ShardQuestion } from "./ShardLease.ts"
-import { type ShardCallOptions, Shards } from "./Shards.ts"
+import { Shards } from "./Shards.ts"
+import type { ShardCallOptions } from "./ShardsService.ts"
 
 /** Both ends of the calls to one kind of shards. `Asked` differs from `Question` when a schema transforms questions. */
 export interface ShardCalls<Question, Answer, Failure = never, Asked = Question> {

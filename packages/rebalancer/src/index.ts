@@ -141,7 +141,8 @@ export {
   ShardWanted
 } from "./shards/shardReports.ts"
 export { ShardLease, ShardLost, type ShardQuestion } from "./ShardLease.ts"
-export { type ShardAccount, type ShardCallOptions, type ShardOwner, Shards } from "./Shards.ts"
+export { Shards } from "./Shards.ts"
+export type { ShardAccount, ShardCallOptions, ShardOwner } from "./ShardsService.ts"
 export { ShardsOptions, type ShardsOptionsInput } from "./ShardsOptions.ts"
 export { ShardsStopped } from "./ShardsStopped.ts"
 export { explainSkip, SkipReason, SweepAction, SweepDecision, SweepTrigger } from "./sweep/SweepDecision.ts"

@@ -1,7 +1,7 @@
 /** An async function as an effect that ends only when the function has. */
 import { Effect, Schema } from "effect"
 
-import { LeadershipLost } from "../Election.ts"
+import { LeadershipLost } from "../LeaderLease.ts"
 
 /** How long a function may take to notice its signal before it is warned of. */
 const patience = "10 seconds"

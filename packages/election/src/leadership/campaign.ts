@@ -1,7 +1,8 @@
 /** A leader's duty as a loop: campaign, lead, and give up a leadership that this node cannot serve (W3, W4). */
 import { Cause, Effect, Metric, Schedule, Schema } from "effect"
 
-import { Election, LeadershipLost } from "../Election.ts"
+import { Election } from "../Election.ts"
+import { LeadershipLost } from "../LeaderLease.ts"
 
 const failures = Metric.counter("election_leader_work_failures_total", {
   description: "Leaderships given up because the leader's work failed",

@@ -8,8 +8,8 @@
 import type { NodeId } from "@coterie/membership"
 import { Duration, Effect, Option, type Scope, Stream, SubscriptionRef } from "effect"
 
-import { type Leadership, LeadershipLost } from "../Election.ts"
-import { LeaderLease } from "../LeaderLease.ts"
+import type { Leadership } from "../Election.ts"
+import { LeaderLease, LeadershipLost } from "../LeaderLease.ts"
 import { lookAgain, untilKnown } from "./untilKnown.ts"
 
 /** Runs the leader's work of one node. */

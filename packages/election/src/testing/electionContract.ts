@@ -7,8 +7,8 @@
 import { broken, type ContractBroken, expect } from "@coterie/membership/testing"
 import { Duration, Effect, Exit, Fiber, Schema, Stream } from "effect"
 
-import type { Leadership, LeadershipLost } from "../Election.ts"
-import { LeaderLease } from "../LeaderLease.ts"
+import type { Leadership } from "../Election.ts"
+import { LeaderLease, type LeadershipLost } from "../LeaderLease.ts"
 import { LeadershipExplanation } from "../LeadershipExplanation.ts"
 import { lettingGo } from "./electionResigning.ts"
 import {

@@ -6,8 +6,24 @@ import { Effect, Metric, Schema } from "effect"
 
 import { makeChangeFeed } from "../members/changeFeed.ts"
 import type { NodeId } from "../Membership.ts"
-import type { Divergence, Versioned } from "../VersionedDocument.ts"
 import type { Sealed } from "./documentCodec.ts"
+
+/** One version of a document. */
+export interface Versioned<A> {
+  readonly value: A
+  /** Whole number; a higher one replaces a lower one. */
+  readonly version: number
+  /** SHA-256 of the canonical JSON of the value, in hex. */
+  readonly digest: string
+}
+
+/** A peer holds other content under our version. */
+export interface Divergence {
+  readonly peer: NodeId
+  readonly version: number
+  readonly localDigest: string
+  readonly peerDigest: string
+}
 
 /** The given version is not higher than the one held; read `current` and decide again. */
 export class VersionNotNewer extends Schema.TaggedError<VersionNotNewer>()("VersionNotNewer", {

@@ -2,14 +2,29 @@
 import type { Effect, Fiber } from "effect"
 
 import type { SwimEvent, SwimState } from "../core/swim/swimState.ts"
+import type { CallMessage } from "../core/swimWire/callCodec.ts"
+import type { Sender } from "../core/swimWire/frameHeader.ts"
 import type { Alarm } from "../platform/alarm.ts"
 import type { PeerRefused } from "../Swim.ts"
 import type { SwimTransport } from "../SwimTransport.ts"
-import type { SwimCalls } from "./calls/swimCalls.ts"
 import type { FrameTrust, Refused } from "./seal/frameTrust.ts"
 
 /** Why a stream was closed by this node, besides refusals of frames; `unproven`: its opener did not prove itself within 2 s. */
 export type StreamFault = "too_many" | "too_long" | "unproven" | "unexpected"
+
+/** Where a message came from. */
+export interface CallSource {
+  readonly from: Sender
+  /** Of the packet; undefined for a stream. */
+  readonly address: string | undefined
+}
+
+/** Receives calls and their answers. */
+export interface CallInlet {
+  readonly hear: (source: CallSource, message: CallMessage) => void
+  /** Maximum size of a message that this member may send over a stream now, in bytes. */
+  readonly bytesMax: (from: string) => number
+}
 
 /** A node as its streams see it. */
 export interface StreamNet {
@@ -18,7 +33,7 @@ export interface StreamNet {
   readonly transport: SwimTransport["Service"]
   readonly turn: (event: SwimEvent) => void
   /** Where calls and their answers go. */
-  readonly calls: () => Pick<SwimCalls, "hear" | "bytesMax">
+  readonly calls: () => CallInlet
   /** An alarm that is not set. */
   readonly alarm: (ring: () => void) => Alarm
   /** Runs an effect in the scope of the node. */

@@ -3,14 +3,9 @@ import { Context, Effect } from "effect"
 
 import type { HeartbeatReply } from "../heartbeat/HeartbeatMessage.ts"
 import { encodeReply } from "../heartbeat/messageCodec.ts"
+import type { HttpAnswer } from "./HttpAnswer.ts"
 import type { HttpSeal } from "./httpSeal.ts"
 import type { Inbox } from "./inbox.ts"
-
-/** Answer to a request, for the server to send as `application/json`. */
-export interface HttpAnswer {
-  readonly status: number
-  readonly body: string
-}
 
 /** Answers heartbeat requests that an HTTP server received by POST. */
 export class HttpInbox extends Context.Service<

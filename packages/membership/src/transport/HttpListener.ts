@@ -5,7 +5,8 @@ import type { Duplex } from "node:stream"
 
 import { Context, Effect, FiberSet, Metric, Schema, type Scope } from "effect"
 
-import { type HttpAnswer, toAnswer } from "./HttpInbox.ts"
+import type { HttpAnswer } from "./HttpAnswer.ts"
+import { toAnswer } from "./HttpInbox.ts"
 import { acceptUpgrade } from "./httpUpgrade.ts"
 import { type Inbox, tooLarge } from "./inbox.ts"
 

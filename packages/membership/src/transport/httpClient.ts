@@ -9,7 +9,7 @@ import { type HeartbeatReply, messageBytesMax } from "../heartbeat/HeartbeatMess
 import { decodeReply, encodeRequest } from "../heartbeat/messageCodec.ts"
 import { type HeartbeatTransport, TransportError } from "../HeartbeatTransport.ts"
 import { makeHttpPool } from "../platform/httpPool.ts"
-import type { HttpAnswer } from "./HttpInbox.ts"
+import type { HttpAnswer } from "./HttpAnswer.ts"
 import type { HttpSeal } from "./httpSeal.ts"
 import type { SealedQuestion } from "./sealedQuestions.ts"
 

@@ -16,7 +16,7 @@ import {
 import type { NodeId } from "../Membership.ts"
 import { drawInstance, makeFrameTrust } from "../swim/seal/frameTrust.ts"
 import { answerStream, openStream } from "../swim/seal/streamSeal.ts"
-import type { HttpAnswer } from "./HttpInbox.ts"
+import type { HttpAnswer } from "./HttpAnswer.ts"
 import { askAgain, countUnsealed, makeAsk, type SealedQuestion } from "./sealedQuestions.ts"
 import { isSealed, openText, sealText } from "./sealedText.ts"
 

@@ -4,7 +4,7 @@ import { Effect, Metric, Result } from "effect"
 import { decodeReply } from "../heartbeat/messageCodec.ts"
 import { monotonicMillis } from "../platform/monotonicMillis.ts"
 import type { StreamEnd } from "../swim/seal/streamSeal.ts"
-import type { HttpAnswer } from "./HttpInbox.ts"
+import type { HttpAnswer } from "./HttpAnswer.ts"
 import { openText, sealedBytesMax, sealText } from "./sealedText.ts"
 
 /** One question of this node. */

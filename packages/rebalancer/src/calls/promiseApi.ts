@@ -5,10 +5,10 @@ import type { StandardSchemaV1 } from "effect/StandardSchema"
 
 import type { ShardCallFailure } from "../ShardCallFailed.ts"
 import { type ShardCall, ShardLease } from "../ShardLease.ts"
-import type { ShardCallOptions } from "../Shards.ts"
 import type { Caller, CallResult } from "../shards/callOwner.ts"
 import { RequestHandler } from "../shards/requestHandler.ts"
 import type { RunShard, ShardOwn } from "../shards/shardWork.ts"
+import type { ShardCallOptions } from "../ShardsService.ts"
 import { promiseHandler } from "./handlers.ts"
 
 /** One ownership of a shard by this process. */

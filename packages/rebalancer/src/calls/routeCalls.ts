@@ -2,7 +2,7 @@
 import { Membership, PeerCalls } from "@coterie/membership"
 import { Effect } from "effect"
 
-import type { ShardOwner } from "../Shards.ts"
+import type { ShardOwner } from "../ShardsService.ts"
 import { notMine, refuse, type Send } from "./Attempt.ts"
 import { usePort } from "./callPort.ts"
 import { makeCallQueue } from "./callQueue.ts"

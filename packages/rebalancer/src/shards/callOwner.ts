@@ -7,7 +7,7 @@ import type { NoAnswer, Reply, Send, Withdraw } from "../calls/Attempt.ts"
 import { decodeThrown, decodeValue, describeThrown, type Encoded, encodeValue } from "../calls/values.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
 import { ShardCallFailed } from "../ShardCallFailed.ts"
-import type { ShardCallOptions, Shards } from "../Shards.ts"
+import type { ShardCallOptions, ShardsService } from "../ShardsService.ts"
 
 /** The way to the owners of some shards. */
 export interface Route {
@@ -120,7 +120,7 @@ export const makeCaller = Effect.fnUntraced(function* (route: Route) {
 })
 
 /** `Shards.call` by a caller. */
-export const effectCall = (caller: Caller): Shards["Service"]["call"] =>
+export const effectCall = (caller: Caller): ShardsService["call"] =>
   Effect.fn("Shards.call")((key, question, options) =>
     Effect.callback<Schema.Json, ShardCallFailed>((resume) =>
       Effect.sync(

@@ -5,8 +5,8 @@ import { Context, Deferred, Effect, Layer, Scope, SubscriptionRef } from "effect
 
 import { routeCalls } from "../calls/routeCalls.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
-import type { ShardAccount, ShardOwner, Shards } from "../Shards.ts"
 import { ShardsOptions, type ShardsOptionsInput } from "../ShardsOptions.ts"
+import type { ShardAccount, ShardOwner, ShardsService } from "../ShardsService.ts"
 import { ShardsStopped } from "../ShardsStopped.ts"
 import { type Caller, effectCall, makeCaller } from "./callOwner.ts"
 import { joinShards } from "./joinShards.ts"
@@ -17,7 +17,7 @@ import type { ExplainedShard } from "./shardReports.ts"
 export class ClusterShards extends Context.Service<
   ClusterShards,
   {
-    readonly shards: Shards["Service"]
+    readonly shards: ShardsService
     readonly caller: Caller
     /** Does now what closing the scope would do first. Between the hand-over and the end of calls it waits for `linger`. */
     readonly leave: (linger: Effect.Effect<void>) => Effect.Effect<void>
@@ -58,7 +58,7 @@ export const makeClusterShards = Effect.fnUntraced(function* <R>({ run, ...input
   yield* Effect.addFinalizer(() => leave(Effect.void))
   const stopped = Effect.andThen(Deferred.await(leaving), Effect.die(new ShardsStopped({ name })))
 
-  const shards: Shards["Service"] = {
+  const shards: ShardsService = {
     name,
     count,
     ownerOf: (key) => Effect.sync(() => ownerOfShard(shardOfKey(key, count))),

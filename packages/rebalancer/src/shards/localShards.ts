@@ -4,8 +4,8 @@ import { Duration, Effect, Schema, SubscriptionRef } from "effect"
 
 import { makeCallQueue } from "../calls/callQueue.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
-import type { Shards } from "../Shards.ts"
 import { spaceOptions } from "../ShardsOptions.ts"
+import type { ShardsService } from "../ShardsService.ts"
 import { effectCall, makeCaller } from "./callOwner.ts"
 import { handOverTime } from "./leaveShards.ts"
 import { makeShardWork, type RunShard } from "./shardWork.ts"
@@ -49,7 +49,7 @@ export const makeLocalShards = Effect.fnUntraced(function* <R>({ run, ...options
   }).pipe(Effect.timeoutOption(handOverTime(handOver)), Effect.andThen(SubscriptionRef.set(owned, [])))
   yield* Effect.addFinalizer(() => drain)
 
-  const service: Shards["Service"] = {
+  const service: ShardsService = {
     name,
     count,
     ownerOf: (key) =>

@@ -2,11 +2,10 @@
 import { checkOptions } from "@coterie/membership/options"
 import { type Duration, Effect, Predicate, Schema } from "effect"
 
-import type { ShardDirectory } from "../ShardDirectory.ts"
 import { ShardsOptions } from "../ShardsOptions.ts"
 import type { DirectoryAnswer } from "./directoryMessages.ts"
 import { nodeShards } from "./nodeShards.ts"
-import { DirectoryUnavailable } from "./shardReports.ts"
+import { DirectoryUnavailable, type ShardSelection, type ShardWanted } from "./shardReports.ts"
 import { timingOf } from "./timingOf.ts"
 
 const Options = Schema.Struct({ interval: ShardsOptions.fields.interval })
@@ -15,25 +14,24 @@ const Options = Schema.Struct({ interval: ShardsOptions.fields.interval })
 export const makeDirectory = Effect.fnUntraced(function* (options: { readonly interval?: Duration.Input }) {
   const { interval } = yield* checkOptions("ShardDirectory", Options, options)
   const node = yield* nodeShards(yield* timingOf({ interval }))
-  const service: ShardDirectory["Service"] = {
+  return {
     spaces: node.describe({ _tag: "Spaces" }).pipe(
       Effect.flatMap(expect("Spaces")),
       Effect.map(({ spaces }) => spaces),
       // All are wanted, so none is unknown.
       Effect.catchTag("ShardsUnknown", (error) => Effect.die(error))
     ),
-    list: (selection) =>
+    list: (selection: ShardSelection) =>
       node.describe({ _tag: "List", selection }).pipe(
         Effect.flatMap(expect("Listed")),
         Effect.map(({ listed }) => listed)
       ),
-    explain: (wanted) =>
+    explain: (wanted: ShardWanted) =>
       node.describe({ _tag: "Explain", wanted }).pipe(
         Effect.flatMap(expect("Explained")),
         Effect.map(({ explanation }) => explanation)
       )
   }
-  return service
 })
 
 const expect =

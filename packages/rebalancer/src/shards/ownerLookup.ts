@@ -3,7 +3,7 @@ import { Membership, type NodeId } from "@coterie/membership"
 import { Effect, Stream } from "effect"
 
 import { ownerOf, type OwnerTable } from "../core/shards/ownerTable.ts"
-import type { ShardOwner } from "../Shards.ts"
+import type { ShardOwner } from "../ShardsService.ts"
 
 /** A lookup that follows the table and the members' addresses until the scope closes. An answer is made once and then read from an array. */
 export const makeOwnerLookup = Effect.fnUntraced(function* (table: OwnerTable) {

@@ -5,10 +5,10 @@ import { Duration, Effect, Exit, Scope, Semaphore } from "effect"
 import { notMine, refuse, type Send } from "../calls/Attempt.ts"
 import { makeCallQueue } from "../calls/callQueue.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
-import type { ShardOwner } from "../Shards.ts"
 import { makeCaller } from "../shards/callOwner.ts"
 import { handOverTime } from "../shards/leaveShards.ts"
 import { makeShardWork, type RunShard, type ShardOwn, type ShardWork } from "../shards/shardWork.ts"
+import type { ShardOwner } from "../ShardsService.ts"
 import { spreadEvenly } from "./core/spreadEvenly.ts"
 
 interface Host {

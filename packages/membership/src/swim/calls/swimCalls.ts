@@ -2,30 +2,18 @@
 import { Effect } from "effect"
 
 import { makeCallAnswers } from "../../calls/callAnswers.ts"
-import type { CallMessage } from "../../core/swimWire/callCodec.ts"
-import type { Sender } from "../../core/swimWire/frameHeader.ts"
 import { wireLimits } from "../../core/swimWire/limits.ts"
 import { PeerCalls } from "../../PeerCalls.ts"
 import type { PacketSeal } from "../seal/packetSeal.ts"
-import type { StreamNet } from "../streamNet.ts"
+import type { CallInlet, StreamNet } from "../streamNet.ts"
 import type { SwimMetrics } from "../swimMetrics.ts"
 import { makeCallPost } from "./callPost.ts"
 import { makeInboundCalls } from "./inboundCalls.ts"
 import { makeOutboundCalls } from "./outboundCalls.ts"
 
-/** Where a message came from. */
-export interface CallSource {
-  readonly from: Sender
-  /** Of the packet; undefined for a stream. */
-  readonly address: string | undefined
-}
-
 /** The calls of one node. */
-export interface SwimCalls {
+export interface SwimCalls extends CallInlet {
   readonly peerCalls: PeerCalls["Service"]
-  readonly hear: (source: CallSource, message: CallMessage) => void
-  /** Most bytes of a message that this member may send over a stream now. */
-  readonly bytesMax: (from: string) => number
 }
 
 /** Room for what a message has besides its payload. */

@@ -4,50 +4,11 @@
  * A copy is named by its row: `shard * copies + k`, and k = 0 leads. Loads are compared as ratios: 1 is a node's fair share of what can be
  * spread, given its capacity.
  */
-import { makeRules, type Rules } from "./rules.ts"
+import type { Layout } from "./layoutModel.ts"
+import { makeRules } from "./rules.ts"
 import { type ClusterSnapshot, mustBeEmptied, type ShardColumns } from "./snapshot.ts"
 
-/** Arrays by shard (S), node (N), dimension (D), copy (R) and tenant (T); only `home`, `guests` and what is counted by node change. */
-export interface Layout {
-  readonly shards: number
-  readonly nodes: number
-  readonly dimensions: number
-  readonly copies: number
-  /** S x R: the node of each copy, -1 for none. */
-  readonly home: Int32Array
-  /** S x R: `home` at the start. */
-  readonly start: Int32Array
-  /** S x D: what the leading copy costs. */
-  readonly lead: Float64Array
-  /** S x D: what every other copy costs. */
-  readonly follow: Float64Array
-  /** S: what it costs to move a copy, 1 and its part of the mean size; undefined where all cost the same. */
-  readonly cost: Float64Array | undefined
-  /** N x D */
-  readonly load: Float64Array
-  /** N: copies; they decide between nodes that are equally loaded. */
-  readonly held: Int32Array
-  /** T x N: copies of each tenant's shards; empty without tenants. */
-  readonly tenantCopies: Int32Array
-  /** N x D: load times this is the ratio. */
-  readonly perShare: Float64Array
-  /** D: a load times this is its part of all that can be spread. */
-  readonly shareOfAll: Float64Array
-  /** D: the smallest `perShare` of an open node, which is the one with the largest capacity. */
-  readonly leastPerShare: Float64Array
-  /** N: 1 where shards may be placed and taken for balance. */
-  readonly open: Uint8Array
-  /** N: 1 where the load of a copy is not a finite number of at least 0, so that nobody knows what the node carries. */
-  readonly unreadable: Uint8Array
-  /** N: 1 where no shard may stay. */
-  readonly closing: Uint8Array
-  /** Rows of copies, grouped by the node that had them at the start: those of node n are `residents[firstResident[n] ..< firstResident[n + 1]]`. */
-  readonly residents: Int32Array
-  readonly firstResident: Int32Array
-  /** Rows that came to each node since; a row that left again is still listed. */
-  readonly guests: ReadonlyArray<Array<number>>
-  readonly rules: Rules
-}
+export type { Layout } from "./layoutModel.ts"
 
 /** Builds the working copy. */
 export const makeLayout = (snapshot: ClusterSnapshot): Layout => {

@@ -1,29 +1,9 @@
 /** Where a copy may be: what no balance is worth breaking. */
-import type { Layout } from "./layout.ts"
+import type { DomainLevel, Layout, Rules } from "./layoutModel.ts"
 import type { ClusterSnapshot } from "./snapshot.ts"
-import { makeTenants, tenantAllows, type Tenants } from "./tenants.ts"
+import { makeTenants, tenantAllows } from "./tenants.ts"
 
-/** The constraints of a snapshot by index. */
-export interface Rules {
-  /** One entry per level of failure domains, widest first. */
-  readonly levels: ReadonlyArray<DomainLevel>
-  /** Node that a pinned shard's leading copy belongs on, by shard. */
-  readonly pins: ReadonlyMap<number, number>
-  /** By shard: 1 where only a repair may move it, since it is pinned, moving already, or moved too recently. */
-  readonly resting: Uint8Array
-  /** N x D: the most load that a node may be given; undefined without limits. */
-  readonly limits: Float64Array | undefined
-  /** Undefined without tenants. */
-  readonly tenants: Tenants | undefined
-}
-
-/** The failure domains of one level, for instance racks. */
-export interface DomainLevel {
-  /** The domain of each node; a node that names none is a domain of its own. */
-  readonly domainOf: Int32Array
-  /** Most copies of a shard in one domain that spread well: copies divided by domains, rounded up. */
-  readonly copiesMax: number
-}
+export type { DomainLevel, Rules } from "./layoutModel.ts"
 
 /** Indexes the constraints. */
 export const makeRules = (snapshot: ClusterSnapshot): Rules => {

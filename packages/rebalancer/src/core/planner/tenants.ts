@@ -1,17 +1,8 @@
 /** What tenants ask of the nodes that hold their shards. */
-import type { Layout } from "./layout.ts"
+import type { Layout, Tenants } from "./layoutModel.ts"
 import type { ClusterSnapshot, SnapshotNode, Tenant } from "./snapshot.ts"
 
-/** The tenants (T) of a snapshot by index. */
-export interface Tenants {
-  /** S: the tenant of each shard, -1 for none. */
-  readonly ofShard: Int32Array
-  /** T x N: 1 where the node has the attributes that the tenant asks for. */
-  readonly suits: Uint8Array
-  /** T */
-  readonly perNodeMax: Float64Array
-  readonly nodesMax: Float64Array
-}
+export type { Tenants } from "./layoutModel.ts"
 
 /** Indexes the tenants; undefined when there are none. */
 export const makeTenants = ({ nodes, shards, tenants = [] }: ClusterSnapshot): Tenants | undefined => {

@@ -1,8 +1,10 @@
 /** State, events and effects of the coordinator: the elected leader, which alone assigns shards, for every space of the cluster. */
-import type { ExplainedPlan, MoveCause, Plan } from "../planner/plan.ts"
+import type { ExplainedPlan, Plan } from "../planner/plan.ts"
 import type { ClusterSnapshot } from "../planner/snapshot.ts"
 import type { Answer, Ask, Renewal } from "./messages.ts"
 import type { Space } from "./space.ts"
+
+export type { PlacementCause } from "./space.ts"
 
 /** Timing that the coordinator gives out. */
 export interface ShardTiming {
@@ -73,9 +75,6 @@ export type CoordinatorEffect =
   | { readonly _tag: "Outranked"; readonly term: number }
   /** Something was dropped, to be counted: a renewal of a host that obeys a higher term; an assignment beyond the last token of a term. */
   | { readonly _tag: "Dropped"; readonly reason: "higherTerm" | "tokensSpent" }
-
-/** Why a shard is where it is: found there by a new coordinator, given out for the first time, or put there for the planner's reason. */
-export type PlacementCause = "found" | "first" | MoveCause
 
 /** The coordinator's memory. Changed in place. Nothing of it outlives the leader: the next one learns it from the hosts. */
 export interface CoordinatorState {

@@ -1,9 +1,9 @@
 /** The figures of a space, as the coordinator knows them: who takes part, who owns which shard, since when and why, and what is to move. */
 import { usageOf } from "../../shards/core/spaceUsage.ts"
-import type { CoordinatorState, PlacementCause } from "./coordinatorState.ts"
+import type { CoordinatorState } from "./coordinatorState.ts"
 import { conditionOf, type HostCondition } from "./hostCondition.ts"
 import type { FailingShard } from "./messages.ts"
-import { ownerOfShard, type Space, type SpaceHost } from "./space.ts"
+import { ownerOfShard, type PlacementCause, type Space, type SpaceHost } from "./space.ts"
 import { loadsForPlan } from "./spaceLoads.ts"
 import { isAtRest } from "./whenToPlan.ts"
 

@@ -1,10 +1,12 @@
 /** What the coordinator knows of one space: its hosts, who owns which shard, and who is to get it next. */
 import type { MoveCause, ShardMove } from "../planner/plan.ts"
 import { type ChangeLog, emptyLog, logChange } from "./changeLog.ts"
-import type { PlacementCause } from "./coordinatorState.ts"
 import { emptyListing, type HostListing, noteListed } from "./hostListing.ts"
 import type { HostReport, Renewal, SpaceSettings } from "./messages.ts"
 import { emptyLoads, type SpaceLoads } from "./spaceLoads.ts"
+
+/** Why a shard is where it is: found there by a new coordinator, given out for the first time, or put there for the planner's reason. */
+export type PlacementCause = "found" | "first" | MoveCause
 
 /** One run of a process that has the space. Changed in place. */
 export interface SpaceHost {
