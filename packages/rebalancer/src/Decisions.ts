@@ -1,7 +1,7 @@
 /**
- * The port to what operators decided: nodes that are drained, shards that are pinned, a pause in which nothing is evened out.
+ * The port to operators' overrides: drained nodes, pinned shards, and a pause in balancing. The package also exports it as `Overrides`.
  *
- * A decision that was confirmed holds until it is taken back, whatever restarts or crashes; one that was not confirmed counts soon or never.
+ * A confirmed decision holds until it is taken back, across restarts and crashes. An unconfirmed decision takes effect soon or never.
  */
 import { NodeId } from "@coterie/membership"
 import {

@@ -13,10 +13,10 @@ import type { DecidedPlan } from "./core/planner/explain.ts"
 import { mustBeEmptied } from "./core/planner/snapshot.ts"
 import { Decisions } from "./Decisions.ts"
 import type { MigrationDispatcher, PlannedMove } from "./MigrationDispatcher.ts"
+import { decideSweep, type SweepInputs } from "./nodedbCompat/decideSweep.ts"
 import { Planner } from "./Planner.ts"
 import { RebalancerOptions, type RebalancerOptionsInput } from "./RebalancerOptions.ts"
 import { decidePlacement, type PlacementInputs } from "./sweep/decidePlacement.ts"
-import { decideSweep, type SweepInputs, type SweepOutcome } from "./sweep/decideSweep.ts"
 import { makeDispatches } from "./sweep/dispatchMoves.ts"
 import { countNoMove, loopMetrics } from "./sweep/rebalancerMetrics.ts"
 import { runSweepLoop } from "./sweep/runSweepLoop.ts"
@@ -26,6 +26,7 @@ import {
   type SweepDecision,
   type SweepTrigger
 } from "./sweep/SweepDecision.ts"
+import type { SweepOutcome } from "./sweep/sweepSteps.ts"
 
 /** The rebalancer and what it decided. */
 export class Rebalancer extends Context.Service<

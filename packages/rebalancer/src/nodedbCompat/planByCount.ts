@@ -1,4 +1,4 @@
-/** The operator's plan: even out the number of shards, whatever their load. */
+/** A plan for operators: give every node the same number of shards, whatever their load. */
 import { Effect, Schema } from "effect"
 
 import { ControlStore } from "../ControlStore.ts"

@@ -1,4 +1,4 @@
-/** The leader's part in decisions: it alone reads and changes the note that holds them, and it ends a pause when its time is up. */
+/** The leader's side of operators' overrides: only the leader reads and changes the note that stores them, and ends a pause that has expired. */
 import { type Election, LeaderNote, type OpenNote } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { Clock, Effect, Stream } from "effect"
@@ -7,9 +7,9 @@ import { decide } from "../core/decided.ts"
 import { type Decided, type Decision, DecisionsUnavailable } from "../Decisions.ts"
 import { type PauseLeft, readDecided, readPauseLeft, writeDecided } from "./overridesText.ts"
 
-/** What the leader is asked. */
+/** A request to the leader. */
 export interface DecisionRequest {
-  /** Null only reads. */
+  /** Null reads the overrides without changing them. */
   readonly decision: Decision | null
   /** How long a pause lasts from now on. Earlier releases send none. */
   readonly forMillis?: number
@@ -22,15 +22,15 @@ export interface DecisionAnswer extends Decided {
 }
 
 /**
- * Opens the note whenever this node leads, until the scope closes; `publish` gets what is decided then, and each change. Returns what answers a
- * request; it fails while this node does not lead.
+ * Opens the note whenever this node leads, until the scope closes. `publish` gets the overrides at that moment and after each change. Returns the
+ * request handler, which fails while this node does not lead.
  */
 export const decideAsLeader = Effect.fnUntraced(function* (
   election: Election["Service"],
   publish: (text: string) => Effect.Effect<void>
 ) {
   const { open } = yield* LeaderNote
-  /** There while this node leads and knows what is decided. */
+  /** Set while this node leads and has read the note. */
   let note: OpenNote | undefined
   let made: ReadonlyArray<{ readonly version: number; readonly atMillis: number }> = []
 
@@ -77,7 +77,7 @@ export const decideAsLeader = Effect.fnUntraced(function* (
   )
 })
 
-/** As many as the record keeps. */
+/** Equal to the length of the record. */
 const agesMax = 20
 
 type Change = (text: string) => Effect.Effect<string, unknown>
@@ -93,7 +93,7 @@ const endPauses = (note: OpenNote, resume: Change): Effect.Effect<void> =>
     Stream.runDrain
   )
 
-/** The note says what is left, so that the next leader goes on from there. A change of leader lengthens a pause by up to one step. */
+/** Stores the remaining time in the note, so that the next leader continues from there. A change of leader extends a pause by up to one step. */
 const countDown = Effect.fnUntraced(function* (
   note: OpenNote,
   { leftMillis, untilMillis }: PauseLeft,
@@ -104,7 +104,7 @@ const countDown = Effect.fnUntraced(function* (
   const left = Effect.map(monotonicMillis, (nowMillis) => Math.ceil(endMillis - nowMillis))
   const step = Effect.fnUntraced(function* (text: string) {
     const decided = yield* readDecided(text)
-    // An operator may have come first.
+    // An operator may have ended or replaced the pause meanwhile.
     if (decided.paused?.untilMillis !== untilMillis) return text
     const pauseLeft = { untilMillis, leftMillis: yield* left }
     return yield* pauseLeft.leftMillis > 0 ? writeDecided(text, decided, pauseLeft) : resume(text)

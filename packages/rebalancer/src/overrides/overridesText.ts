@@ -1,4 +1,4 @@
-/** What is decided, as the text of the leader's note: JSON, of which a release keeps what it does not know. */
+/** Operators' overrides as the JSON text of the leader's note. Keys that this release does not know are preserved. */
 import { Clock, Effect, Option, Schema } from "effect"
 
 import { nothingDecided } from "../core/decided.ts"
@@ -8,12 +8,12 @@ const Document = Schema.fromJsonString(Schema.Record(Schema.String, Schema.Json)
 const decodeDocument = Schema.decodeUnknownEffect(Document)
 const decodeDecided = Schema.decodeUnknownEffect(Decided)
 
-/** Most that a leader's note holds. */
+/** Maximum size of the leader's note. */
 const bytesMax = 32_768
 
 const parse = (text: string) => (text === "" ? Effect.succeed({}) : decodeDocument(text))
 
-/** What is decided in this text; nothing in an empty one. */
+/** Parses the overrides. An empty text has none. */
 export const readDecided = (text: string): Effect.Effect<Decided, DecisionsUnavailable> =>
   parse(text).pipe(
     Effect.flatMap((document) => decodeDecided({ ...nothingDecided, ...document })),
@@ -37,15 +37,17 @@ export const readPauseLeft = Effect.fnUntraced(function* (text: string) {
   if (paused === null) return undefined
   const { untilMillis } = paused
   const noted = Option.getOrUndefined(decodePauseLeft(text))?.pauseLeft
-  // A pause of an earlier release has nothing but its time of day.
+  // A pause set by an earlier release has only its wall-clock end.
   return noted?.untilMillis === untilMillis
     ? noted
     : { untilMillis, leftMillis: untilMillis - (yield* Clock.currentTimeMillis) }
 })
 
 /**
- * The text with this decided instead; keys of later releases stay, and so does what is left of a pause unless it is given. Where it is too long, the record is shortened, so that a decision can always be
- * taken back; fails with `DecisionRefused` when that is not enough.
+ * Writes the overrides into the text. Unknown keys are kept, and so is the remaining time of a pause unless `pauseLeft` is given.
+ *
+ * If the text gets too long, the oldest entries of the record are dropped, so that an override can always be removed. Fails with `DecisionRefused`
+ * when that is not enough.
  */
 export const writeDecided = Effect.fnUntraced(function* (
   text: string,

@@ -1,4 +1,4 @@
-/** Plans in a worker thread, so that whoever asks stays responsive while a large cluster is planned. */
+/** Plans in a worker thread, so that the process stays responsive while a large cluster is planned. */
 import { existsSync } from "node:fs"
 import { Worker } from "node:worker_threads"
 
@@ -37,7 +37,7 @@ export const makePlannerThread = Effect.fnUntraced(function* (settings: Partial<
       catch: (cause) => new PlannerThreadFailed({ cause })
     }).pipe(
       Effect.flatMap((thread) => ask(thread, snapshot)),
-      // A thread that failed, or whose answer nobody waits for, would answer the next question wrongly.
+      // A thread that failed or was interrupted would answer the next snapshot with a stale plan.
       Effect.onError(() => stop),
       Semaphore.withPermit(planning)
     )
@@ -45,7 +45,7 @@ export const makePlannerThread = Effect.fnUntraced(function* (settings: Partial<
 
 const ask = (thread: Worker, snapshot: ClusterSnapshot): Effect.Effect<ExplainedPlan, PlannerThreadFailed> =>
   Effect.callback<ExplainedPlan, PlannerThreadFailed>((resume) => {
-    // Only these two: with its own listeners gone, a worker is never heard again.
+    // Remove only our two listeners: a worker stops delivering messages when its internal ones are gone.
     const stopListening = (): void => {
       thread.off("message", succeed).off("error", fail)
       thread.unref()

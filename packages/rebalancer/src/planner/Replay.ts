@@ -4,7 +4,7 @@ import { Effect, Schema } from "effect"
 import { type ClusterSnapshot, findSnapshotFault } from "../core/planner/snapshot.ts"
 import { SnapshotInvalid } from "../Planner.ts"
 
-/** JSON has no numbers that are not finite: an unreadable load and a limit that there is not are `null`. */
+/** JSON has only finite numbers, so an unreadable load and an absent limit are written as `null`. */
 const Numbers = Schema.Array(Schema.NullOr(Schema.Finite))
 const Strings = Schema.Array(Schema.String)
 const Move = Schema.Struct({

@@ -8,7 +8,7 @@ import { PlannedMove } from "../MigrationDispatcher.ts"
 export const SkipReason = Schema.TaggedUnion({
   /** A group is between leaders; leadership and loads are about to change. */
   electing: { group: Schema.String, detail: Schema.String },
-  /** No load snapshot could be had. */
+  /** The loads could not be read. */
   metricsUnavailable: { detail: Schema.String },
   /** A node's cpu is above the threshold; moving load costs cpu. */
   backpressure: { node: NodeId, cpu: Schema.Finite, threshold: Schema.Finite },
@@ -18,7 +18,7 @@ export const SkipReason = Schema.TaggedUnion({
   tooFewNodes: { nodes: Schema.Int },
   /** The scores of these nodes are not numbers to compare. */
   unscorable: { nodes: Schema.Array(NodeId) },
-  /** Nobody carries load. */
+  /** No node carries load. */
   idle: {},
   /** Scores are no further apart than allowed. */
   balanced: { spread: Schema.Finite, allowed: Schema.Finite },
@@ -33,7 +33,7 @@ export type SkipReason = typeof SkipReason.Type
 /** What a sweep did. */
 export const SweepAction = Schema.TaggedUnion({
   Skipped: { reason: SkipReason },
-  /** The moves were handed to the dispatcher, which nobody waits for. */
+  /** The moves were passed to the dispatcher; the sweep does not wait for them. */
   Dispatched: { moves: Schema.Array(PlannedMove) }
 })
 /** What a sweep did. */
@@ -58,7 +58,7 @@ export const SweepDecision = Schema.Struct({
 /** One sweep: why it started, what it did. */
 export type SweepDecision = typeof SweepDecision.Type
 
-/** Says in one clause for a person why nothing was moved. */
+/** Explains in one clause why nothing moved. */
 export const explainSkip = (reason: SkipReason): string =>
   SkipReason.match(reason, {
     electing: ({ detail, group }) => `group ${group}: ${detail}`,

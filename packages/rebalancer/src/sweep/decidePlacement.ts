@@ -1,4 +1,4 @@
-/** One sweep over any `Placement`: ask the gate, read who owns what, plan. It changes nothing in the cluster. */
+/** Decides one sweep over a `Placement`: check the gate, read who owns what, plan. It changes nothing in the cluster. */
 import { Effect } from "effect"
 
 import type { ElectionGate } from "../ElectionGate.ts"
@@ -6,36 +6,36 @@ import type { PlannedMove } from "../MigrationDispatcher.ts"
 import { Placement, PlacementUnavailable } from "../Placement.ts"
 import type { Planner } from "../Planner.ts"
 import type { RebalancerOptions } from "../RebalancerOptions.ts"
+import { reportPlan } from "./rebalancerMetrics.ts"
 import {
-  askGate,
-  askPlanner,
-  brief,
+  checkGate,
+  runPlanner,
+  truncateDetail,
   countFailure,
   skip,
   type SweepOutcome,
   unplannable
-} from "./decideSweep.ts"
-import { reportPlan } from "./rebalancerMetrics.ts"
+} from "./sweepSteps.ts"
 
 /** The services that a decision over a placement is made from. */
 export type PlacementInputs = ElectionGate | Placement | Planner
 
-/** Decides one sweep, with the moves that are under way as if they were done. The planner limits how much moves at a time. */
+/** Decides one sweep, counting the moves under way as done. The planner limits how much moves at a time. */
 export const decidePlacement = Effect.fn("Rebalancer.decide")(function* (
   options: RebalancerOptions,
   underWay: ReadonlyArray<PlannedMove>
 ): Effect.fn.Return<SweepOutcome, never, PlacementInputs> {
-  const electing = yield* askGate(options)
+  const electing = yield* checkGate(options)
   if (electing !== undefined) return skip(electing)
 
   const read = yield* Effect.result(readPlacement(options))
   if (read._tag === "Failure") {
-    const detail = brief(read.failure.message)
+    const detail = truncateDetail(read.failure.message)
     yield* countFailure("metrics_snapshot", "No placement for this sweep", detail)
     return skip({ _tag: "metricsUnavailable", detail })
   }
   const pending = underWay.map(({ shard, source, target }) => ({ shard, from: source, to: target }))
-  const decided = yield* askPlanner({
+  const decided = yield* runPlanner({
     ...read.success,
     pending: [...(read.success.pending ?? []), ...pending]
   })
@@ -43,7 +43,7 @@ export const decidePlacement = Effect.fn("Rebalancer.decide")(function* (
   yield* reportPlan(decided)
   const moves = decided.plan.moves.flatMap((move): ReadonlyArray<PlannedMove> => {
     const { from, kind, shard, to } = move
-    // The next waves are planned anew, from what this one leads to. A shard that nobody owns has nobody to give it.
+    // Only the first wave starts; later sweeps plan the rest again. A shard without an owner has no source to move from.
     if (from === undefined || ("wave" in move && move.wave !== 0)) return []
     return [{ shard, source: from, target: to, group: shard, kind }]
   })

@@ -1,4 +1,4 @@
-/** Hands moves to the dispatcher without waiting for them: each ends on its own, and a failure is counted when it comes. */
+/** Passes moves to the dispatcher without waiting for them. Each move ends by itself, and a failure is counted when it happens. */
 import { monotonicMillis } from "@coterie/membership"
 import { Cause, Effect, FiberSet, type Scope } from "effect"
 
@@ -6,7 +6,7 @@ import { noteMoves, type RecentMoves } from "../core/recentMoves.ts"
 import { type DispatchFailed, MigrationDispatcher, type PlannedMove } from "../MigrationDispatcher.ts"
 import { countMoves, countRepeatedMoves, loopMetrics, reportPendingMoves } from "./rebalancerMetrics.ts"
 
-/** Moves on their way. */
+/** The moves under way. */
 export interface Dispatches {
   /** Starts moves; one beyond the limit is refused and counted. */
   readonly start: (moves: ReadonlyArray<PlannedMove>) => Effect.Effect<void>
@@ -76,7 +76,7 @@ export const makeDispatches: (
   }
 )
 
-/** One line for each cause: an engine that moves thousands of shards by one command fails them all alike. */
+/** Logs one line per cause: when an engine moves thousands of shards with one command, they all fail for the same reason. */
 const reportFailures = (failures: ReadonlyArray<DispatchFailed>) =>
   Effect.forEach(
     Map.groupBy(failures, ({ detail }) => detail).values(),

@@ -1,4 +1,4 @@
-/** The metrics of the rebalancer: the loop's four, and what became of moves. */
+/** The rebalancer's metrics: the four of its loop, and the outcomes of moves. */
 import { type LoopMetrics, makeLoopMetrics } from "@coterie/membership"
 import { Duration, Effect, Metric } from "effect"
 
@@ -56,7 +56,7 @@ const pendingMoves = Metric.gauge("rebalancer_pending_moves", {
   description: "Dispatched moves that have not ended."
 })
 
-/** Sets the gauges that tell from a plan how evenly load is spread, how evenly it could be, and which shards and nodes need help. */
+/** Sets the gauges from a plan: how even the load is, how even it could be, and which shards and nodes need attention. */
 export const reportPlan: (decided: DecidedPlan) => Effect.Effect<void> = Effect.fnUntraced(function* ({
   plan,
   snapshot

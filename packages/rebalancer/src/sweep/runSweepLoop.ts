@@ -10,7 +10,7 @@ export interface SweepLoop {
   readonly interval: Duration.Duration
   /** Open while a kick waits to be served. */
   readonly kicked: Latch.Latch
-  /** Its end, however it ends, is the end of the loop. */
+  /** The loop stops when this effect ends, whether it succeeds or fails. */
   readonly shutdown: Effect.Effect<unknown, unknown>
   readonly sweep: (trigger: "tick" | "kick") => Effect.Effect<unknown>
 }
@@ -40,7 +40,7 @@ export const runSweepLoop: (loop: SweepLoop) => Effect.Effect<void> = Effect.fnU
           deadlineMillis = nextDeadlineMillis(deadlineMillis, yield* monotonicMillis, intervalMillis)
           return yield* sweep("tick")
         case "Kick":
-          // Taken before the sweep: a kick that comes during it asks for another.
+          // Closed before the sweep, so that a kick during the sweep causes another one.
           kicked.closeUnsafe()
           return yield* sweep("kick")
         case "Wait":

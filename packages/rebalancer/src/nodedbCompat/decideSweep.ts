@@ -1,4 +1,4 @@
-/** One sweep up to its decision: ask the gate, take the loads, hold back under pressure, plan. It changes nothing in the cluster. */
+/** Decides one sweep over a `ControlStore`: check the gate, read the loads, check for back-pressure, plan. It changes nothing in the cluster. */
 import { Membership } from "@coterie/membership"
 import { Effect, Option } from "effect"
 
@@ -6,24 +6,23 @@ import { ControlStore, ControlStoreError, StoreUnavailable } from "../ControlSto
 import { viewControlState } from "../core/controlSnapshot.ts"
 import type { ControlState } from "../core/controlState.ts"
 import { normalizedScore } from "../core/nodedbCompat/load.ts"
-import { type LoadPlan, rankScores } from "../core/nodedbCompat/loadPlan.ts"
+import { rankScores } from "../core/nodedbCompat/loadPlan.ts"
 import { emptyFirst } from "../core/planner/emptyFirst.ts"
-import type { DecidedPlan } from "../core/planner/explain.ts"
-import type { ClusterSnapshot } from "../core/planner/snapshot.ts"
-import { ElectionGate } from "../ElectionGate.ts"
+import type { ElectionGate } from "../ElectionGate.ts"
 import { LoadMetrics, LoadMetricsUnavailable, type LoadRecord } from "../LoadMetrics.ts"
-import { Planner } from "../Planner.ts"
+import type { Planner } from "../Planner.ts"
 import type { RebalancerOptions } from "../RebalancerOptions.ts"
-import { loopMetrics, type RebalancerErrorKind, reportPlanning } from "./rebalancerMetrics.ts"
-import type { SkipReason, SweepAction } from "./SweepDecision.ts"
-
-/** What a sweep decided, and the plan behind it when it came to planning. */
-export interface SweepOutcome {
-  readonly action: SweepAction
-  /** Of a sweep over the control store. */
-  readonly plan?: LoadPlan
-  readonly decided?: DecidedPlan
-}
+import { loopMetrics } from "../sweep/rebalancerMetrics.ts"
+import type { SkipReason } from "../sweep/SweepDecision.ts"
+import {
+  checkGate,
+  runPlanner,
+  truncateDetail,
+  countFailure,
+  skip,
+  type SweepOutcome,
+  unplannable
+} from "../sweep/sweepSteps.ts"
 
 /** The services that a decision is made from. */
 export type SweepInputs = ElectionGate | LoadMetrics | ControlStore
@@ -35,12 +34,12 @@ export type SweepInputs = ElectionGate | LoadMetrics | ControlStore
 export const decideSweep = Effect.fn("Rebalancer.decide")(function* (
   options: RebalancerOptions
 ): Effect.fn.Return<SweepOutcome, never, SweepInputs | Planner> {
-  const electing = yield* askGate(options)
+  const electing = yield* checkGate(options)
   if (electing !== undefined) return skip(electing)
 
-  const records = yield* Effect.result(takeLoads(options))
+  const records = yield* Effect.result(readLoads(options))
   if (records._tag === "Failure") {
-    const detail = brief(records.failure.message)
+    const detail = truncateDetail(records.failure.message)
     yield* countFailure("metrics_snapshot", "No load metrics for this sweep", detail)
     return yield* emptyNodesOr({ _tag: "metricsUnavailable", detail }, options)
   }
@@ -52,7 +51,7 @@ export const decideSweep = Effect.fn("Rebalancer.decide")(function* (
   }
   const control = yield* Effect.result(readControl(options))
   if (control._tag === "Failure") {
-    const detail = brief(control.failure.message)
+    const detail = truncateDetail(control.failure.message)
     yield* countFailure("control_store", "No control state for this sweep", detail)
     return skip({ _tag: "controlStoreUnavailable", detail })
   }
@@ -84,7 +83,7 @@ const planSweep = Effect.fnUntraced(function* (
 ): Effect.fn.Return<SweepOutcome, never, Planner> {
   const scores = new Map(records.map((record) => [record.node, normalizedScore(record, weights)]))
   const { snapshot, toPlannedMoves } = viewControlState(state, { scores, gone: yield* goneMembers })
-  const decided = yield* askPlanner(snapshot)
+  const decided = yield* runPlanner(snapshot)
   if (decided === undefined) return unplannable
   const moves = toPlannedMoves(decided.plan.moves).slice(0, maxMovesTotal)
   const ranked = rankScores([...scores].map(([node, score]) => ({ node, score })))
@@ -96,23 +95,7 @@ const planSweep = Effect.fnUntraced(function* (
   return { ...skip(reason), plan: { _tag: "NoPlan", scores: ranked, reason }, decided }
 })
 
-/** Asks the planner and holds it to the rule of `emptyFirst`; undefined when it cannot plan from this snapshot, which is logged. */
-export const askPlanner = Effect.fnUntraced(function* (
-  snapshot: ClusterSnapshot
-): Effect.fn.Return<DecidedPlan | undefined, never, Planner> {
-  const [took, planned] = yield* Effect.timed(Effect.result((yield* Planner).plan(snapshot)))
-  yield* reportPlanning(took)
-  if (planned._tag === "Success") return { snapshot, plan: emptyFirst(snapshot, planned.success) }
-  yield* countFailure("planner", "No plan for this sweep", brief(planned.failure.message))
-  return undefined
-})
-
-/** The outcome of a sweep whose snapshot the planner refuses. */
-export const unplannable: SweepOutcome = {
-  action: { _tag: "Skipped", reason: { _tag: "nothingToMove", detail: "the planner refuses the snapshot" } }
-}
-
-/** Members that died or left, where a membership is at hand. */
+/** Members that died or left; empty when the program has no `Membership`. */
 const goneMembers = Effect.gen(function* () {
   const membership = yield* Effect.serviceOption(Membership)
   if (Option.isNone(membership)) return new Set<string>()
@@ -122,32 +105,7 @@ const goneMembers = Effect.gen(function* () {
   )
 })
 
-/** The outcome of a sweep that moves nothing. */
-export const skip = (reason: SkipReason): SweepOutcome => ({ action: { _tag: "Skipped", reason } })
-
-/** Counts and logs what kept a sweep from planning. */
-export const countFailure = (kind: RebalancerErrorKind, message: string, detail: string) =>
-  Effect.andThen(loopMetrics.failed(kind), Effect.logWarning(message).pipe(Effect.annotateLogs({ detail })))
-
-/** Decisions are kept and sent: a detail that quotes what a source answered must not be as long as the answer. */
-export const brief = (detail: string): string => (detail.length <= 300 ? detail : `${detail.slice(0, 299)}…`)
-
-/** Whether a group that elects holds the sweep back; a gate that does not answer does. */
-export const askGate = ({ readTimeout }: RebalancerOptions) =>
-  Effect.flatMap(ElectionGate, ({ anyGroupElecting }) =>
-    Effect.timeoutOrElse(anyGroupElecting, {
-      duration: readTimeout,
-      orElse: () => Effect.succeed({ group: "unknown", detail: "the election gate did not answer" })
-    })
-  ).pipe(
-    Effect.map((found) =>
-      found === undefined
-        ? undefined
-        : { _tag: "electing" as const, group: found.group, detail: brief(found.detail) }
-    )
-  )
-
-const takeLoads = ({ readTimeout }: RebalancerOptions) =>
+const readLoads = ({ readTimeout }: RebalancerOptions) =>
   Effect.flatMap(LoadMetrics, ({ snapshot }) =>
     Effect.timeoutOrElse(snapshot, {
       duration: readTimeout,

@@ -1,0 +1,62 @@
+/** The steps that all sweeps share, whatever they read the cluster from: check the election gate, plan, and report a failure. */
+import { Effect } from "effect"
+
+import type { LoadPlan } from "../core/nodedbCompat/loadPlan.ts"
+import { emptyFirst } from "../core/planner/emptyFirst.ts"
+import type { DecidedPlan } from "../core/planner/explain.ts"
+import type { ClusterSnapshot } from "../core/planner/snapshot.ts"
+import { ElectionGate } from "../ElectionGate.ts"
+import { Planner } from "../Planner.ts"
+import type { RebalancerOptions } from "../RebalancerOptions.ts"
+import { loopMetrics, type RebalancerErrorKind, reportPlanning } from "./rebalancerMetrics.ts"
+import type { SkipReason, SweepAction } from "./SweepDecision.ts"
+
+/** What a sweep decided, with its plan if it got as far as planning. */
+export interface SweepOutcome {
+  readonly action: SweepAction
+  /** Only for a sweep over the control store. */
+  readonly plan?: LoadPlan
+  readonly decided?: DecidedPlan
+}
+
+/** Runs the planner and applies `emptyFirst` to its plan. Logs and returns undefined when the planner refuses the snapshot. */
+export const runPlanner = Effect.fnUntraced(function* (
+  snapshot: ClusterSnapshot
+): Effect.fn.Return<DecidedPlan | undefined, never, Planner> {
+  const [took, planned] = yield* Effect.timed(Effect.result((yield* Planner).plan(snapshot)))
+  yield* reportPlanning(took)
+  if (planned._tag === "Success") return { snapshot, plan: emptyFirst(snapshot, planned.success) }
+  yield* countFailure("planner", "No plan for this sweep", truncateDetail(planned.failure.message))
+  return undefined
+})
+
+/** The outcome of a sweep whose snapshot the planner refuses. */
+export const unplannable: SweepOutcome = {
+  action: { _tag: "Skipped", reason: { _tag: "nothingToMove", detail: "the planner refuses the snapshot" } }
+}
+
+/** The outcome of a sweep that moves nothing. */
+export const skip = (reason: SkipReason): SweepOutcome => ({ action: { _tag: "Skipped", reason } })
+
+/** Counts and logs what kept a sweep from planning. */
+export const countFailure = (kind: RebalancerErrorKind, message: string, detail: string) =>
+  Effect.andThen(loopMetrics.failed(kind), Effect.logWarning(message).pipe(Effect.annotateLogs({ detail })))
+
+/** Limits a detail to 300 characters. Decisions are stored and sent, and a detail may quote a long answer from a source. */
+export const truncateDetail = (detail: string): string =>
+  detail.length <= 300 ? detail : `${detail.slice(0, 299)}…`
+
+/** The reason to skip the sweep if a group is electing or the gate times out; otherwise undefined. */
+export const checkGate = ({ readTimeout }: RebalancerOptions) =>
+  Effect.flatMap(ElectionGate, ({ anyGroupElecting }) =>
+    Effect.timeoutOrElse(anyGroupElecting, {
+      duration: readTimeout,
+      orElse: () => Effect.succeed({ group: "unknown", detail: "the election gate did not answer" })
+    })
+  ).pipe(
+    Effect.map((found) =>
+      found === undefined
+        ? undefined
+        : { _tag: "electing" as const, group: found.group, detail: truncateDetail(found.detail) }
+    )
+  )
