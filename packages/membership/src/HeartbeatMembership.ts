@@ -13,9 +13,9 @@ import { makeInbound } from "./heartbeat/heartbeatInbound.ts"
 import { heartbeatLoop } from "./heartbeat/heartbeatMetrics.ts"
 import { makeHeartbeatNode } from "./heartbeat/heartbeatNode.ts"
 import { makeRound } from "./heartbeat/heartbeatRound.ts"
-import { makeRiders } from "./heartbeat/piggybacks.ts"
+import { makePiggybacks } from "./heartbeat/piggybacks.ts"
 import { makeRoundPace } from "./heartbeat/roundPace.ts"
-import { makeToldPayloads } from "./heartbeat/sentPayloads.ts"
+import { makeSentPayloads } from "./heartbeat/sentPayloads.ts"
 import { HeartbeatOptions, type HeartbeatOptionsInput, HeartbeatOptionsInvalid } from "./HeartbeatOptions.ts"
 import { Heartbeats } from "./Heartbeats.ts"
 import { HeartbeatTransport } from "./HeartbeatTransport.ts"
@@ -29,12 +29,12 @@ const build = Effect.fnUntraced(function* (input: HeartbeatOptionsInput) {
   const transport = yield* HeartbeatTransport
   const node = yield* makeHeartbeatNode(options)
   const voters = options.voters?.toSorted() ?? node.configured
-  const riders = makeRiders((peer) => voters.includes(options.self) && voters.includes(peer))
-  const inbound = makeInbound(node, riders)
-  const exchange = makeExchange(node, riders, transport)
+  const piggybacks = makePiggybacks((peer) => voters.includes(options.self) && voters.includes(peer))
+  const inbound = makeInbound(node, piggybacks)
+  const exchange = makeExchange(node, piggybacks, transport)
   const inFlight = yield* FiberSet.make()
-  const told = yield* makeToldPayloads(riders, node.changes)
-  const round = makeRound({ node, riders, exchange, inFlight, told })
+  const sent = yield* makeSentPayloads(piggybacks, node.changes)
+  const round = makeRound({ node, piggybacks, exchange, inFlight, sent })
   const join = makeJoin(exchange)
 
   const pace = makeRoundPace(
@@ -70,7 +70,7 @@ const build = Effect.fnUntraced(function* (input: HeartbeatOptionsInput) {
     beatNow: node
       .apply({ _tag: "News" })
       .pipe(Effect.andThen(round), Effect.andThen(FiberSet.awaitEmpty(inFlight))),
-    ride: riders.ride
+    ride: piggybacks.ride
   })
   const calls = PeerCalls.of({
     addressOf: (peer) => Effect.sync(() => node.addressOf(peer)),

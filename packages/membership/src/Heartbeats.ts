@@ -1,25 +1,25 @@
 /**
- * The port for whatever rides on heartbeats: elections, document versions, later round-trip rows.
+ * The port for data that is piggybacked on heartbeats: elections, document versions, round-trip rows.
  *
- * A rider adds a small payload to each beat and sees each peer's. It runs inside the beat, so it must be
- * quick and may not fail; a payload that it cannot read it counts and ignores.
+ * A piggyback (a "rider" on the wire and in metrics) adds a small payload to each beat and receives each peer's. It runs inside the beat, so it must
+ * be quick and must not fail. It should count and ignore a payload that it cannot read.
  */
 import { Context, type Effect, type Schema, type Scope } from "effect"
 
 import type { NodeId } from "./Membership.ts"
 
-/** What one rider does at each step of a heartbeat exchange. */
-export interface HeartbeatRider {
+/** What one piggyback does at each step of a heartbeat exchange. */
+export interface HeartbeatPiggyback {
   /** Key of its payload in the beat; unique per node, see `PayloadName`. */
   readonly name: string
   /**
-   * Whom it exchanges payloads with: the configured members only, as an election must, or anybody whom beats reach, as documents do. Default
+   * Which peers it exchanges payloads with: only the configured members, as an election must, or any node that beats reach, as documents do. Default
    * `configured`.
    */
   readonly audience?: "configured" | "everybody"
   /** Over SWIM, and over HTTP with a long list, a payload that the peer has answered already is left out of most rounds. Default false. */
   readonly maySkipRepeats?: boolean
-  /** Payload for a beat to `peer`, or undefined for none; over SWIM a beat for which no rider has one is not sent. */
+  /** Payload for a beat to `peer`, or undefined for none; over SWIM a beat for which no piggyback has one is not sent. */
   request(peer: NodeId): Effect.Effect<Schema.Json | undefined>
   /** Runs once a round after the beats were sent and before their answers are awaited. */
   readonly onTick: Effect.Effect<void>
@@ -28,7 +28,7 @@ export interface HeartbeatRider {
    * for us.
    */
   onBeat(from: NodeId, payload: Schema.Json | undefined): Effect.Effect<Schema.Json | undefined>
-  /** `from` answered our beat in time. With `maySkipRepeats` over SWIM, it is called only if the beat or the answer has a payload of this rider. */
+  /** `from` answered our beat in time. With `maySkipRepeats` over SWIM, it is called only if the beat or the answer has a payload of this piggyback. */
   onReply(from: NodeId, payload: Schema.Json | undefined): Effect.Effect<void>
 }
 
@@ -52,7 +52,10 @@ export class Heartbeats extends Context.Service<
      * such as a leader's end. Without it, news waits for the next round.
      */
     readonly beatNow?: Effect.Effect<void>
-    /** Adds a rider until the scope closes. Dies when the name is taken. */
-    ride(rider: HeartbeatRider): Effect.Effect<void, never, Scope.Scope>
+    /** Adds a piggyback until the scope closes. Dies when the name is taken. */
+    ride(rider: HeartbeatPiggyback): Effect.Effect<void, never, Scope.Scope>
   }
 >()("@coterie/membership/Heartbeats") {}
+
+/** @deprecated Renamed to `HeartbeatPiggyback`. */
+export type HeartbeatRider = HeartbeatPiggyback

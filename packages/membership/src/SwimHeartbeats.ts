@@ -1,16 +1,16 @@
 /**
  * `Heartbeats` on top of SWIM: what rides on beats over HTTP rides here on `PeerCalls`, in packets where it fits.
  *
- * SWIM says who is alive; beats carry what riders have to say. Every round the voters beat each other, for elections, and every node beats two
+ * SWIM says who is alive; beats carry what piggybacks have to say. Every round the voters beat each other, for elections, and every node beats two
  * more members at random, which brings documents to everybody in a few rounds, however many there are.
  */
 import { Duration, Effect, FiberMap, Layer, Schema } from "effect"
 
 import { votersMax } from "./core/clusterLimits.ts"
 import { heartbeatLoop } from "./heartbeat/heartbeatMetrics.ts"
-import { makeRiders } from "./heartbeat/piggybacks.ts"
+import { makePiggybacks } from "./heartbeat/piggybacks.ts"
 import { makeRoundPace } from "./heartbeat/roundPace.ts"
-import { makeToldPayloads } from "./heartbeat/sentPayloads.ts"
+import { makeSentPayloads } from "./heartbeat/sentPayloads.ts"
 import { answerBeats, makeSwimRound } from "./heartbeat/swimRound.ts"
 import { beatTiming, listedTwice, timingProblem } from "./HeartbeatOptions.ts"
 import { Heartbeats } from "./Heartbeats.ts"
@@ -54,24 +54,24 @@ const build = Effect.fnUntraced(function* (input: SwimHeartbeatsOptionsInput) {
   const calls = yield* PeerCalls
   const configured = voters.toSorted()
   // A node without a vote takes no part in elections, whoever beats it.
-  const riders = makeRiders((peer) => configured.includes(self) && configured.includes(peer))
+  const piggybacks = makePiggybacks((peer) => configured.includes(self) && configured.includes(peer))
   const inFlight = yield* FiberMap.make<NodeId>()
-  const told = yield* makeToldPayloads(riders, changes)
+  const sent = yield* makeSentPayloads(piggybacks, changes)
   const round = makeSwimRound({
     self,
     configured,
     interval,
     swim: yield* Swim,
     calls,
-    riders,
+    piggybacks,
     inFlight,
-    told
+    sent
   })
 
   const answered = Effect.ignore(FiberMap.awaitEmpty(inFlight))
 
   const pace = makeRoundPace(configured.includes(self) ? configured[0] : undefined, interval)
-  yield* answerBeats(calls, riders, pace.heard)
+  yield* answerBeats(calls, piggybacks, pace.heard)
   // A fixed schedule would have two rounds follow each other after a late timer.
   yield* pace
     .rest(Duration.toMillis(interval))
@@ -88,7 +88,7 @@ const build = Effect.fnUntraced(function* (input: SwimHeartbeatsOptionsInput) {
     deadAfterMillis: Duration.toMillis(deadAfter),
     // Whoever has not answered the last beat yet would be left out.
     beatNow: answered.pipe(Effect.andThen(round), Effect.andThen(answered)),
-    ride: riders.ride
+    ride: piggybacks.ride
   })
 })
 
@@ -96,7 +96,7 @@ const build = Effect.fnUntraced(function* (input: SwimHeartbeatsOptionsInput) {
 export const SwimHeartbeats = {
   /**
    * Starts beating one interval after the layer is built and stops with its scope, or when this node leaves. On a node that is no voter
-   * `configured` is still the voters: documents and rows ride there as everywhere, while riders of elections meet nobody.
+   * `configured` is still the voters: documents and rows ride there as everywhere, while piggybacks of elections meet nobody.
    */
   layer: (
     options: SwimHeartbeatsOptionsInput

@@ -21,7 +21,7 @@ export {
   type RefusalReason
 } from "./heartbeat/HeartbeatMessage.ts"
 export { HeartbeatOptions, HeartbeatOptionsInvalid, type HeartbeatOptionsInput } from "./HeartbeatOptions.ts"
-export { type HeartbeatRider, Heartbeats } from "./Heartbeats.ts"
+export { type HeartbeatPiggyback, type HeartbeatRider, Heartbeats } from "./Heartbeats.ts"
 export {
   type HeartbeatHandler,
   HeartbeatTransport,

@@ -3,7 +3,7 @@ import { Effect, Layer, Schema, type Scope } from "effect"
 import { TestClock } from "effect/testing"
 
 import {
-  type HeartbeatRider,
+  type HeartbeatPiggyback,
   Heartbeats,
   HeartbeatTransport,
   PeerCalls,
@@ -58,7 +58,7 @@ const seenAs = (members: Record<string, TestMember>, id: string) =>
     (views) => [...new Set(views.map((view) => view[id]))]
   )
 
-const rider: HeartbeatRider = {
+const rider: HeartbeatPiggyback = {
   name: "test",
   audience: "everybody",
   request: () => Effect.undefined,

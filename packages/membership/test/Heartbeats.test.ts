@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { TestClock } from "effect/testing"
 
-import type { HeartbeatRider } from "../src/index.ts"
+import type { HeartbeatPiggyback } from "../src/index.ts"
 import { addressOf, startCluster, states } from "./support/cluster.ts"
 import { isolated } from "./support/isolated.ts"
 import { metric } from "./support/metric.ts"
@@ -144,7 +144,7 @@ describe("riders", () => {
   )
 })
 
-const logging = (self: string, log: Array<string>): HeartbeatRider => {
+const logging = (self: string, log: Array<string>): HeartbeatPiggyback => {
   const add = <A>(line: string, answer: A) => Effect.sync(() => (log.push(`${self} ${line}`), answer))
   return {
     name: "log",

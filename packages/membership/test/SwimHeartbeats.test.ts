@@ -4,7 +4,7 @@ import { TestClock } from "effect/testing"
 
 import { callParts } from "../src/core/swimWire/streamCodec.ts"
 import {
-  type HeartbeatRider,
+  type HeartbeatPiggyback,
   Heartbeats,
   Membership,
   PeerCalls,
@@ -50,10 +50,14 @@ const startAll = Effect.fnUntraced(function* <const Id extends string>(
   return members
 })
 
-const ride = (member: Services, rider: HeartbeatRider) => Context.get(member, Heartbeats).ride(rider)
+const ride = (member: Services, rider: HeartbeatPiggyback) => Context.get(member, Heartbeats).ride(rider)
 
 /** Notes what it is called for; says its own name to the peers of `speaks`. */
-const noting = (own: string, log: Array<string>, more: Partial<HeartbeatRider> = {}): HeartbeatRider => ({
+const noting = (
+  own: string,
+  log: Array<string>,
+  more: Partial<HeartbeatPiggyback> = {}
+): HeartbeatPiggyback => ({
   name: "noting",
   request: (peer) => Effect.as(note(log, `${own} asks ${peer}`), own),
   onTick: note(log, `${own} ticks`),

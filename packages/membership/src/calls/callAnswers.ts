@@ -1,4 +1,4 @@
-/** Who answers which calls on one node. */
+/** The handlers of calls on one node, by name. */
 import { Effect, type Schema } from "effect"
 
 import type { NodeId } from "../Membership.ts"

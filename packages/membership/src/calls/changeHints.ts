@@ -1,4 +1,4 @@
-/** Tells members that an answer they got has changed, so that they need not keep asking. */
+/** Notifies members when an answer that they received has changed, so that they need not poll. */
 import { Duration, Effect, Schedule, type Scope } from "effect"
 
 import type { NodeId } from "../Membership.ts"

@@ -29,7 +29,7 @@ export const ClusterName = Schema.String.check(
   })
 )
 
-/** Name of a rider or of a call: 1 to 64 lower-case letters, digits and `._:-`. */
+/** Name of a piggyback or of a call: 1 to 64 lower-case letters, digits and `._:-`. */
 export const PayloadName = Schema.String.check(
   Schema.isPattern(/^[a-z][a-z0-9._:-]{0,63}$/, {
     message: "a payload name is 1 to 64 lower-case letters, digits and ._:- and starts with a letter"
@@ -43,12 +43,12 @@ const envelope = {
   protocol: Schema.Int,
   cluster: ClusterName,
   from: NodeId,
-  /** Random name of this run of the process, which tells a restart from an echo. */
+  /** Random name of this incarnation of the process. It distinguishes a restart from a delayed message. */
   instance: Schema.String.check(Schema.isPattern(/^[0-9a-f]{16}$/)),
   advertise: Schema.optionalKey(Address)
 }
 
-/** What the riders of one node say in a beat, by rider; at most 32. */
+/** What the piggybacks of one node say in a beat, by piggyback; at most 32. */
 export const RiderPayloads = Schema.Record(Schema.String, Schema.Json).check(
   Schema.isMaxProperties(32),
   Schema.makeFilter((riders) => Object.keys(riders).every(isPayloadName) || "a rider has a bad name")
@@ -71,7 +71,7 @@ export type Beat = typeof Beat.Type
 /** The sender leaves on purpose. */
 const Goodbye = Schema.TaggedStruct("Goodbye", envelope)
 
-/** A question to one peer, answered by whoever registered under its name. */
+/** A call to one peer, answered by the handler that is registered under its name. */
 const Call = Schema.TaggedStruct("Call", { ...envelope, name: PayloadName, payload: Schema.Json })
 
 /** Everything a node may be sent. */
@@ -114,5 +114,5 @@ export const HeartbeatReply = Schema.Union([Beat, Farewell, Answer, Refusal])
 /** Everything a node may answer. */
 export type HeartbeatReply = typeof HeartbeatReply.Type
 
-/** Whether a rider or a call may have this name. */
+/** Whether a piggyback or a call may have this name. */
 export const isPayloadName = Schema.is(PayloadName)

@@ -1,17 +1,17 @@
-/** Beats without a usable answer: all are counted, and the first of a kind is told, for it may need an operator. */
+/** Counts beats without a usable answer. The first failure of each kind is logged as a warning, since it may need an operator. */
 import { Effect } from "effect"
 
 import type { NodeId } from "../Membership.ts"
-import type { Useless } from "./heartbeatExchange.ts"
+import type { ExchangeFailure } from "./heartbeatExchange.ts"
 import { heartbeatLoop } from "./heartbeatMetrics.ts"
 
 /** The failures of one node's beats, by the peers that it watches. */
 export interface BeatFailures {
-  readonly failed: (peer: NodeId, failure: Useless) => Effect.Effect<void>
+  readonly failed: (peer: NodeId, failure: ExchangeFailure) => Effect.Effect<void>
   readonly answered: (peer: NodeId) => Effect.Effect<void>
 }
 
-/** No failures yet; of peers beyond the watched ones only the count is kept. */
+/** Starts without failures. Failures of peers that are not watched are only counted. */
 export const makeBeatFailures = (watched: ReadonlyArray<NodeId>): BeatFailures => {
   const kinds = new Map<NodeId, string>()
   return {

@@ -3,10 +3,10 @@ import { Effect } from "effect"
 
 import { JoinFailed, type Membership } from "../Membership.ts"
 import { CallFailed, type PeerCalls } from "../PeerCalls.ts"
-import { type Exchange, stranger, type Useless } from "./heartbeatExchange.ts"
+import { type Exchange, wrongSender, type ExchangeFailure } from "./heartbeatExchange.ts"
 import type { HeartbeatNode } from "./heartbeatNode.ts"
 
-/** Most addresses that a join contacts at once. */
+/** Maximum number of addresses that a join contacts at once. */
 const joinConcurrency = 16
 
 /** Contacts every address once; members that answer are alive, and their addresses learned. */
@@ -23,29 +23,29 @@ export const makeJoin = (exchange: Exchange): Membership["Service"]["join"] =>
     return yield* new JoinFailed({ addresses, detail: detail || "no address was given" })
   })
 
-/** Tells every peer goodbye, each within one interval; a peer that misses it sees this node die instead. */
+/** Says goodbye to every peer, with a timeout of one interval. A peer that misses it sees this node as dead instead. */
 export const makeGoodbyes = (node: HeartbeatNode, exchange: Exchange): Effect.Effect<void> =>
   Effect.suspend(() =>
     Effect.forEach(
       node.configured.flatMap((peer) => node.addressOf(peer) ?? []),
       (address) =>
         Effect.ignore(
-          exchange.ask(address, { _tag: "Goodbye", ...node.envelope() }, { timeout: node.options.interval })
+          exchange.send(address, { _tag: "Goodbye", ...node.envelope() }, { timeout: node.options.interval })
         ),
       { concurrency: "unbounded", discard: true }
     )
   )
 
-/** Asks one peer something. */
+/** Makes a call to one peer. */
 export const makeCall = (node: HeartbeatNode, exchange: Exchange): PeerCalls["Service"]["call"] =>
   Effect.fn("PeerCalls.call")(function* (peer, { name, payload, ...options }) {
-    const fail = ({ kind, detail }: Useless) => new CallFailed({ peer, name, kind, detail })
+    const fail = ({ kind, detail }: ExchangeFailure) => new CallFailed({ peer, name, kind, detail })
     const address = node.addressOf(peer)
     if (address === undefined) return yield* fail({ kind: "no_address", detail: "no address is known" })
     const request = { _tag: "Call", ...node.envelope(), name, payload } as const
-    const reply = yield* Effect.mapError(exchange.ask(address, request, options), fail)
+    const reply = yield* Effect.mapError(exchange.send(address, request, options), fail)
     if (reply._tag === "Refusal") return yield* fail({ kind: "refused", detail: reply.detail })
-    const wrong = stranger(node, reply, peer)
+    const wrong = wrongSender(node, reply, peer)
     if (wrong !== undefined) return yield* fail(wrong)
     if (reply._tag === "Answer") return reply.payload
     return yield* fail({ kind: "unexpected_reply", detail: `a call was answered by a ${reply._tag}` })

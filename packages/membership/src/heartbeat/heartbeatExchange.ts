@@ -1,16 +1,16 @@
-/** One request and its reply: the deadline, and whether the reply is worth anything. */
+/** One request and its reply: applies the deadline, and checks that the reply comes from the expected member. */
 import { Duration, Effect } from "effect"
 
 import { type HeartbeatTransport, type SendOptions, TransportError } from "../HeartbeatTransport.ts"
 import type { NodeId } from "../Membership.ts"
 import { type HeartbeatReply, type HeartbeatRequest, protocolVersion } from "./HeartbeatMessage.ts"
 import type { HeartbeatNode } from "./heartbeatNode.ts"
-import type { Payloads, Riders } from "./piggybacks.ts"
+import type { Payloads, Piggybacks } from "./piggybacks.ts"
 
 type BeatReply = Extract<HeartbeatReply, { _tag: "Beat" }>
 
-/** No reply, or one that proves nothing; `kind` labels the error metric. */
-export interface Useless {
+/** No reply, or a reply that does not count. `kind` labels the error metric. */
+export interface ExchangeFailure {
   readonly kind: string
   readonly detail: string
 }
@@ -18,38 +18,38 @@ export interface Useless {
 /** How one node talks to others. */
 export interface Exchange {
   /** Sends a request and waits for any reply until the deadline. */
-  readonly ask: (
+  readonly send: (
     address: string,
     request: HeartbeatRequest,
     options: SendOptions & { readonly timeout: Duration.Input }
-  ) => Effect.Effect<HeartbeatReply, Useless>
+  ) => Effect.Effect<HeartbeatReply, ExchangeFailure>
   /** Sends a beat and waits one interval for the beat of `expected`, or of any member when undefined. */
   readonly beat: (
     address: string,
     payloads: Payloads,
     expected: NodeId | undefined
-  ) => Effect.Effect<BeatReply, Useless>
-  /** Takes a beat's answer as proof of life of its sender and hands it to the riders. */
-  readonly accept: (reply: BeatReply) => Effect.Effect<void, Useless>
+  ) => Effect.Effect<BeatReply, ExchangeFailure>
+  /** Takes a beat's answer as proof of life of its sender and hands it to the piggybacks. */
+  readonly accept: (reply: BeatReply) => Effect.Effect<void, ExchangeFailure>
 }
 
 /** The exchanges of a node. */
 export const makeExchange = (
   node: HeartbeatNode,
-  riders: Riders,
+  piggybacks: Piggybacks,
   transport: HeartbeatTransport["Service"]
 ): Exchange => {
-  const ask: Exchange["ask"] = (address, request, { timeout, ...limits }) =>
+  const send: Exchange["send"] = (address, request, { timeout, ...limits }) =>
     transport.send(address, request, limits).pipe(
       Effect.timeoutOrElse({ duration: timeout, orElse: () => Effect.fail(timedOut(address, timeout)) }),
       Effect.mapError(({ kind, message }) => ({ kind, detail: message }))
     )
 
   return {
-    ask,
+    send,
     beat: (address, payloads, expected) => {
       const beat = node.beatWith(payloads)
-      return Effect.flatMap(ask(address, beat, { timeout: node.options.interval }), (reply) =>
+      return Effect.flatMap(send(address, beat, { timeout: node.options.interval }), (reply) =>
         proofOfLife(node, reply, expected)
       )
     },
@@ -68,17 +68,17 @@ export const makeExchange = (
       if (ignored !== undefined) {
         return yield* Effect.fail({ kind: ignored.reason, detail: `the reply of ${from} proves nothing` })
       }
-      yield* riders.onReply(from, reply.riders)
+      yield* piggybacks.onReply(from, reply.riders)
     })
   }
 }
 
 /** Why the sender of a reply is not the member that was asked, if so. */
-export const stranger = (
+export const wrongSender = (
   node: HeartbeatNode,
   reply: Exclude<HeartbeatReply, { _tag: "Refusal" }>,
   expected: NodeId | undefined
-): Useless | undefined => {
+): ExchangeFailure | undefined => {
   const { cluster, self } = node.options
   if (reply.protocol !== protocolVersion) {
     return {
@@ -103,9 +103,9 @@ const proofOfLife = (
   node: HeartbeatNode,
   reply: HeartbeatReply,
   expected: NodeId | undefined
-): Effect.Effect<BeatReply, Useless> => {
+): Effect.Effect<BeatReply, ExchangeFailure> => {
   if (reply._tag === "Refusal") return Effect.fail({ kind: `refused_${reply.reason}`, detail: reply.detail })
-  const wrong = stranger(node, reply, expected)
+  const wrong = wrongSender(node, reply, expected)
   if (wrong !== undefined) return Effect.fail(wrong)
   return reply._tag === "Beat"
     ? Effect.succeed(reply)

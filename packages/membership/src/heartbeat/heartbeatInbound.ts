@@ -1,4 +1,4 @@
-/** Answers what other nodes ask: who is admitted, and what a beat, a goodbye and a call do. */
+/** Handles requests from other nodes: checks admission, then applies the beat, goodbye or call. */
 import { Effect } from "effect"
 
 import { makeCallAnswers, nobodyAnswers } from "../calls/callAnswers.ts"
@@ -8,7 +8,7 @@ import { protocolVersion } from "./HeartbeatMessage.ts"
 import { countRefused } from "./heartbeatMetrics.ts"
 import type { HeartbeatNode } from "./heartbeatNode.ts"
 import { protocolMismatch, refusal } from "./messageCodec.ts"
-import type { Riders } from "./piggybacks.ts"
+import type { Piggybacks } from "./piggybacks.ts"
 
 type Of<Tag> = Extract<HeartbeatRequest, { _tag: Tag }>
 
@@ -20,7 +20,7 @@ export interface Inbound {
 }
 
 /** The inbound side of a node; refusals are counted. */
-export const makeInbound = (node: HeartbeatNode, riders: Riders): Inbound => {
+export const makeInbound = (node: HeartbeatNode, piggybacks: Piggybacks): Inbound => {
   const answers = makeCallAnswers()
 
   const beat = Effect.fnUntraced(function* (request: Of<"Beat">) {
@@ -35,7 +35,7 @@ export const makeInbound = (node: HeartbeatNode, riders: Riders): Inbound => {
     if (effects.some(({ _tag }) => _tag === "Ignored")) {
       return refusal("left", `${request.from} said goodbye; a new run may come back`)
     }
-    return node.beatWith(yield* riders.onBeat(request.from, request.riders))
+    return node.beatWith(yield* piggybacks.onBeat(request.from, request.riders))
   })
 
   const goodbye = (request: Of<"Goodbye">) =>

@@ -41,11 +41,11 @@ export const countRefused = (refusal: Refusal): Effect.Effect<void> =>
     Effect.logDebug("heartbeat request refused", { reason: refusal.reason, detail: refusal.detail })
   )
 
-/** Counts a rider that died. */
+/** Counts a piggyback that died. */
 export const countRiderFailure = (rider: string): Effect.Effect<void> =>
   Metric.update(Metric.withAttributes(riderFailures, { rider }), 1)
 
-/** Counts payloads that no rider claimed. */
+/** Counts payloads that no piggyback claimed. */
 export const countUnclaimed = (payloads: number): Effect.Effect<void> =>
   payloads === 0 ? Effect.void : Metric.update(unclaimed, payloads)
 
@@ -62,7 +62,7 @@ export const recordMembers = (view: ReadonlyArray<Pick<Member, "state">>): Effec
     })
   )
 
-/** The same where the counts are known. */
+/** Like `recordMembers`, for callers that already have the counts. */
 export const setMemberCounts = (
   counts: Readonly<Record<MemberState, number>>,
   context: Context.Context<never>

@@ -36,7 +36,7 @@ export interface HeartbeatNode {
   /** The state of each member, in any order. Cheaper than `members`, for counting in every round. */
   states(): ReadonlyArray<Pick<Member, "state">>
   readonly changes: Stream.Stream<MembershipChange>
-  /** Enters a state of its own; `alive` after `left` begins a new run with a new instance name. */
+  /** Changes this node's own state. `alive` after `left` starts a new incarnation with a new instance name. */
   enter(state: "alive" | "left", reason: string): Effect.Effect<void>
   publishMetadata(metadata: Metadata): Effect.Effect<void>
 }

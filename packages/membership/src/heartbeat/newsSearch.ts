@@ -1,4 +1,4 @@
-/** Finds the peers for which riders have news. To ask the riders about each of 50 peers in every round costs as much as a beat. */
+/** Finds the peers for which piggybacks have news. To ask the piggybacks about each of 50 peers in every round costs as much as a beat. */
 import { Effect } from "effect"
 
 import type { NodeId } from "../Membership.ts"

@@ -1,4 +1,4 @@
-/** One round of beats over SWIM, and the answers to those of others. */
+/** One round of beats over SWIM, and the replies to other nodes' beats. */
 import { Duration, Effect, FiberMap, Latch, Random, Schema, type Scope } from "effect"
 
 import { beatChance, metPerRound } from "../core/beatChance.ts"
@@ -9,13 +9,13 @@ import { makeBeatFailures } from "./beatFailures.ts"
 import { RiderPayloads } from "./HeartbeatMessage.ts"
 import { countRefused } from "./heartbeatMetrics.ts"
 import { refusal } from "./messageCodec.ts"
-import type { Payloads, Riders } from "./piggybacks.ts"
-import type { ToldPayloads } from "./sentPayloads.ts"
+import type { Payloads, Piggybacks } from "./piggybacks.ts"
+import type { SentPayloads } from "./sentPayloads.ts"
 
 /** Name of the call that is a beat. */
 const beatCall = "beat"
 
-/** A beat ends before the next round begins, so that a peer that is silent misses none. */
+/** A beat times out before the next round begins, so that a silent peer still gets a beat in every round. */
 const deadlineShare = 0.95
 
 /** What a round is made of. */
@@ -25,15 +25,15 @@ export interface SwimRoundParts {
   readonly interval: Duration.Duration
   readonly swim: Swim["Service"]
   readonly calls: PeerCalls["Service"]
-  readonly riders: Riders
+  readonly piggybacks: Piggybacks
   /** Beats that wait for their answers, at most one a peer. */
   readonly inFlight: FiberMap.FiberMap<NodeId>
-  readonly told: ToldPayloads
+  readonly sent: SentPayloads
 }
 
-/** A round: beats whom some rider has something to say to, without waiting, and lets the riders tick before any answer counts. */
+/** A round: sends a beat to each peer for which a piggyback has a payload, without waiting, and lets the piggybacks tick before any reply counts. */
 export const makeSwimRound = (parts: SwimRoundParts): Effect.Effect<void> => {
-  const { calls, configured, inFlight, interval, riders, self, swim, told } = parts
+  const { calls, configured, inFlight, interval, piggybacks, self, swim, sent } = parts
   const failures = makeBeatFailures(configured)
   const timeout = Duration.times(interval, deadlineShare)
   const fromVoter = configured.includes(self)
@@ -42,8 +42,8 @@ export const makeSwimRound = (parts: SwimRoundParts): Effect.Effect<void> => {
     function* (peer: NodeId, payload: Payloads, ticked: Latch.Latch) {
       const reply = yield* decodePayloads(yield* calls.call(peer, { name: beatCall, payload, timeout }))
       yield* ticked.await
-      yield* riders.onReply(peer, reply, payload)
-      told.note(peer, payload)
+      yield* piggybacks.onReply(peer, reply, payload)
+      sent.note(peer, payload)
       yield* failures.answered(peer)
     },
     (beating, peer) =>
@@ -68,16 +68,16 @@ export const makeSwimRound = (parts: SwimRoundParts): Effect.Effect<void> => {
         yield* failures.failed(peer, { kind: "overlap", detail: "the beat before this one has not ended" })
         continue
       }
-      const all = yield* riders.request(peer)
-      const payloads = drawn < chance.repeats ? all : told.withoutRepeats(peer, all)
+      const all = yield* piggybacks.request(peer)
+      const payloads = drawn < chance.repeats ? all : sent.withoutRepeats(peer, all)
       if (Object.keys(payloads).length > 0) yield* FiberMap.run(inFlight, peer, beat(peer, payloads, ticked))
     }
-    yield* riders.onTick
+    yield* piggybacks.onTick
     yield* ticked.open
   })
 }
 
-/** The other voters, and some members at random; nobody for a node that is no member. */
+/** The other voters, and some random members. Empty while this node is not a member. */
 const targets = Effect.fnUntraced(function* ({ configured, self, swim }: SwimRoundParts) {
   const { phase } = yield* swim.health
   if (phase !== "member") return []
@@ -86,16 +86,16 @@ const targets = Effect.fnUntraced(function* ({ configured, self, swim }: SwimRou
   return [...voters, ...met]
 })
 
-/** Answers the beats of others with what the riders say, until the scope closes. */
+/** Answers the beats of others with what the piggybacks say, until the scope closes. */
 export const answerBeats = (
   calls: PeerCalls["Service"],
-  riders: Riders,
+  piggybacks: Piggybacks,
   heard: (from: NodeId) => Effect.Effect<void>
 ): Effect.Effect<void, never, Scope.Scope> =>
   calls.answer(beatCall, (from, payload) =>
     heard(from).pipe(
       Effect.andThen(decodePayloads(payload)),
-      Effect.flatMap((payloads) => riders.onBeat(from, payloads)),
+      Effect.flatMap((payloads) => piggybacks.onBeat(from, payloads)),
       Effect.catch(({ message }) => Effect.as(countRefused(refusal("malformed", message)), null))
     )
   )

@@ -1,13 +1,13 @@
 /**
- * The keys of a cluster: one seals what this node sends, each opens what others sealed with it.
+ * The keys of a cluster. A node seals with the primary key, and opens with any key in the ring.
  *
- * Rotate without loss in three rounds over all nodes: `install` the new key everywhere, then `use` it everywhere, then `remove` the old one.
+ * To rotate without loss, make three rounds over all nodes: `install` the new key everywhere, `use` it everywhere, then `remove` the old one.
  */
 import { createHash } from "node:crypto"
 
 import { Effect, Redacted, Schema } from "effect"
 
-/** A key in base64 is no key; nothing was changed. */
+/** The text is not a valid key; nothing was changed. */
 export class KeyInvalid extends Schema.TaggedError<KeyInvalid>()("KeyInvalid", {
   /** Which of the keys that were given, counted from 0. */
   index: Schema.Int,
@@ -53,7 +53,7 @@ export interface SwimKey {
   readonly bytes: Uint8Array
 }
 
-/** The keys of one node, by ids of 8 lower-case hexadecimal digits; no key is given away. */
+/** The keys of one node, by ids of 8 lower-case hexadecimal digits. It never reveals a key. */
 export interface Keyring {
   /** Adds a key that opens; returns its id. A key that is there already stays. At most 16. */
   install(key: Redacted.Redacted): Effect.Effect<string, KeyInvalid | KeyringFull>
@@ -73,7 +73,7 @@ export interface SealingKeyring extends Keyring {
   readonly find: (keyId: number) => SwimKey | undefined
 }
 
-/** Most keys of a ring. */
+/** Maximum number of keys in a ring. */
 export const swimKeysMax = 16
 const keyBytes = 32
 

@@ -39,24 +39,24 @@ export class KeyChangeFailed extends Schema.TaggedError<KeyChangeFailed>()("KeyC
 /** The ring of this node. */
 export interface OwnKeyring {
   readonly list: Effect.Effect<ReadonlyArray<HeldKey>>
-  /** Changes the ring and keeps it, and returns the id of the key. A change that cannot be kept is undone. */
+  /** Changes the ring, saves it, and returns the id of the key. A change that cannot be saved is undone. */
   readonly change: (change: KeyChange) => Effect.Effect<string, KeyChangeFailed>
 }
 
-/** A ring and its keys by their ids, for it gives none away. */
+/** A ring, and its keys by id: the ring itself does not reveal them. */
 interface NamedRing {
   readonly ring: Keyring
   readonly keys: Map<string, Redacted.Redacted>
 }
 
-/** The ring of a running node that was started with the keys that are kept. */
+/** The ring of a running node that was started with the saved keys. */
 export const makeOwnKeyring = Effect.fn("OwnKeyring.make")(function* (
   ring: Keyring,
   { keys, save }: KeptKeyring
 ) {
   const turn = Semaphore.makeUnsafe(1)
   const own: NamedRing = { ring, keys: new Map() }
-  // A key that is there already stays, and is named.
+  // Installing a key that the ring holds changes nothing, and returns its id.
   for (const key of keys) yield* Effect.orDie(install(own, key))
   const change = Effect.fn("OwnKeyring.change")(function* (wanted: KeyChange) {
     const { keyId, undo } = yield* Effect.mapError(
@@ -70,14 +70,14 @@ export const makeOwnKeyring = Effect.fn("OwnKeyring.make")(function* (
     yield* Effect.logInfo("the key ring was changed", { event: `keyring.${wanted._tag}`, keyId })
     return keyId
   })
-  // Half a change would be in memory and not on disk.
+  // An interrupted change would be in memory but not on disk.
   return {
     list: ring.list,
     change: (wanted) => Effect.uninterruptible(turn.withPermits(1)(change(wanted)))
   } satisfies OwnKeyring
 })
 
-/** Changes the ring in memory, and says how to undo that. To remove a key that is not held is done already: a change may be asked for again. */
+/** Changes the ring in memory, and returns how to undo that. Removing an absent key succeeds, so that a request can be repeated. */
 const apply = Effect.fnUntraced(function* (own: NamedRing, wanted: KeyChange) {
   const { keys, ring } = own
   const before = yield* ring.list
@@ -85,19 +85,22 @@ const apply = Effect.fnUntraced(function* (own: NamedRing, wanted: KeyChange) {
     case "install": {
       const keyId = yield* install(own, wanted.key)
       const isHeld = before.some((held) => held.keyId === keyId)
-      return { keyId, undo: wayBack(isHeld ? Effect.void : remove(own, keyId)) }
+      return { keyId, undo: infallible(isHeld ? Effect.void : remove(own, keyId)) }
     }
     case "use": {
       yield* ring.use(wanted.keyId)
       const primary = before.filter((held) => held.primary)
-      return { keyId: wanted.keyId, undo: wayBack(Effect.forEach(primary, ({ keyId }) => ring.use(keyId))) }
+      return {
+        keyId: wanted.keyId,
+        undo: infallible(Effect.forEach(primary, ({ keyId }) => ring.use(keyId)))
+      }
     }
     case "remove": {
       const { keyId } = wanted
       if (!before.some((held) => held.keyId === keyId)) return { keyId, undo: Effect.void }
       const key = keyOf(keys, keyId)
       yield* remove(own, keyId)
-      return { keyId, undo: wayBack(install(own, key)) }
+      return { keyId, undo: infallible(install(own, key)) }
     }
   }
 })
@@ -108,8 +111,8 @@ const install = ({ keys, ring }: NamedRing, key: Redacted.Redacted) =>
 const remove = ({ keys, ring }: NamedRing, keyId: string) =>
   Effect.tap(ring.remove(keyId), () => Effect.sync(() => keys.delete(keyId)))
 
-/** It puts back what was just there, so it cannot be refused. */
-const wayBack = <E>(undo: Effect.Effect<unknown, E>): Effect.Effect<unknown> => Effect.orDie(undo)
+/** An undo restores what was just there, so it cannot be refused. */
+const infallible = <E>(undo: Effect.Effect<unknown, E>): Effect.Effect<unknown> => Effect.orDie(undo)
 
 /** All keys of the ring, the primary first. */
 const keysOf = ({ keys, ring }: NamedRing): Effect.Effect<RingKeys> =>

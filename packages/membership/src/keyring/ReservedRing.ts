@@ -1,25 +1,25 @@
 /**
- * The ring of this node as members change it. Who was told what it holds may act on that for some seconds, and nobody else: else one member could
- * remove a key from all rings while another puts it to use, each after a check that it passed.
+ * This node's ring as other members change it. Reading the keys reserves the ring for that command for a few seconds. Otherwise one member could
+ * remove a key from all rings while another makes it primary, each after a successful check.
  */
 import { Duration, Effect, Schema, Semaphore } from "effect"
 
 import { monotonicMillis } from "../platform/monotonicMillis.ts"
 import { type HeldKey, type KeyChange, KeyChangeFailed, type OwnKeyring } from "./OwnKeyring.ts"
 
-/** One command of one member: a number that it drew. */
+/** Identifies one command of one member: a random number. */
 export const Claim = Schema.Int
 
 /** The ring of this node, reserved for one command at a time. */
 export interface ReservedRing {
   readonly list: OwnKeyring["list"]
-  /** The keys, which no other command uses or removes for 5 s or until this one has. Fails while another member's command has that right. */
+  /** Returns the keys, and reserves the ring for 5 s or until this command has changed it. Fails while another member holds the reservation. */
   readonly reserve: (from: string, claim: number) => Effect.Effect<ReadonlyArray<HeldKey>, KeyChangeFailed>
-  /** Changes the ring, and returns the id of the key. Fails where to use or remove a key was not reserved, or too long ago. */
+  /** Changes the ring, and returns the id of the key. `use` and `remove` fail without a current reservation. */
   readonly change: (claim: number, change: KeyChange) => Effect.Effect<string, KeyChangeFailed>
 }
 
-/** Longer than a command takes; where it is too short, the change is refused and can be asked for again. */
+/** Longer than a command takes. If it expires first, the change is refused and can be repeated. */
 const reservation = Duration.seconds(5)
 
 /** The ring of a running node; nothing else may change `own`. */

@@ -1,4 +1,4 @@
-/** The key ring of a node on disk, so that a key that was installed or removed while it ran is so after a restart. */
+/** A node's key ring on disk, so that keys installed or removed at run time stay so after a restart. */
 import { createHash } from "node:crypto"
 import { readFile } from "node:fs/promises"
 
@@ -37,13 +37,13 @@ export type RingKeys = readonly [Redacted.Redacted, ...ReadonlyArray<Redacted.Re
 export interface KeptKeyring {
   /** The keys to start with. */
   readonly keys: RingKeys
-  /** Keeps these keys from now on. Fails with what the system said, in a clause. */
+  /** Saves these keys. Fails with the system's error, as a clause. */
   readonly save: (keys: RingKeys) => Effect.Effect<void, string>
 }
 
 /**
- * The ring in this file, changed by what changed in the configuration since it was written. Fails with `KeyringFileFailed` for a damaged file, or more
- * keys than a ring holds.
+ * Reads the ring from this file, and applies what has changed in the configuration since it was written. Fails with `KeyringFileFailed` if the file
+ * is damaged or there are too many keys.
  */
 export const openKeyring = Effect.fn("openKeyring")(function* (path: string, configured: RingKeys) {
   const named = configured.map(nameKey)

@@ -1,7 +1,4 @@
-/**
- * Fan-out of events to subscribers of any speed: publishing never waits, and a slow subscriber loses its
- * oldest events rather than slowing anybody, which is counted and logged.
- */
+/** Fan-out of events to subscribers of any speed. Publishing never waits: a slow subscriber loses its oldest events, which is counted and logged. */
 import { type Cause, Effect, Metric, Queue, Stream } from "effect"
 
 /** Events kept for a subscriber that does not read: 256. */

@@ -1,7 +1,7 @@
 /** What a change of a member's state is called. */
 import type { MemberState, MembershipChangeKind } from "../Membership.ts"
 
-/** The name of a transition; without one the member itself changed. */
+/** The name of a transition. `updated` when the state is the same and something else changed, such as the labels. */
 export const changeKind = (previous: MemberState | undefined, current: MemberState): MembershipChangeKind => {
   if (current === previous) return "updated"
   switch (current) {

@@ -1,8 +1,8 @@
 /**
- * Timers without fibers, for loops and deadlines that run all the time: one timer for all that share a clock.
+ * Timers without fibers, for loops and deadlines that run all the time. All alarms on one clock share one timer.
  *
- * A node at rest changes its mind three times a second, mostly to a later time; a timer of its own for each would cost more than what it
- * wakes for. Waking too early is harmless, so only an earlier time replaces the timer.
+ * An idle node resets its alarm three times a second, mostly to a later time, and a new timer each time would cost more than the work itself. Waking
+ * too early is harmless, so only an earlier time replaces the timer.
  */
 import { type Clock, Context, Effect, Fiber } from "effect"
 
@@ -13,7 +13,7 @@ import { monotonicMillisOf } from "./monotonicMillis.ts"
 export interface Alarm {
   /** Rings once, at this monotonic time in ms or as soon after it as the process can; infinity is never. Replaces the time before. */
   readonly set: (atMillis: number) => void
-  /** The same, so many ms from now. */
+  /** Like `set`, this many ms from now. */
   readonly setIn: (millis: number) => void
   /** Never rings again unless it is set anew. */
   readonly clear: () => void
@@ -38,7 +38,7 @@ export const nextBeat = (nowMillis: number, periodMillis: number): number =>
 interface Waiting {
   dueMillis: number
   readonly ring: (wokeMillis: number) => void
-  /** The services of whoever made the alarm, so that a defect reaches their logger. */
+  /** The services of the alarm's creator, so that a defect reaches its logger. */
   readonly context: Context.Context<never>
 }
 
@@ -64,7 +64,7 @@ const makeTimer = (clock: Clock.Clock): Timer => {
 
   const wake = (): void => {
     cancel = undefined
-    // What rings sets its alarm anew; the earliest of these is known only afterwards, and until then there is no timer to replace.
+    // Callbacks set their alarms again. The earliest time is known only after all have run, so no timer is set until then.
     wakesAtMillis = -Infinity
     ringDue(all, nowMillis())
     wakesAtMillis = Infinity
@@ -94,7 +94,7 @@ const ringDue = (all: ReadonlySet<Waiting>, nowMillis: number): void => {
   const due: Array<Waiting> = []
   for (const waiting of all) if (waiting.dueMillis <= nowMillis) due.push(waiting)
   for (const waiting of due) {
-    // Another one's ring may have cleared it or put it off.
+    // An earlier callback may have cleared or postponed this alarm.
     if (waiting.dueMillis > nowMillis) continue
     waiting.dueMillis = Infinity
     try {

@@ -1,4 +1,4 @@
-/** The clock of everything that lasts: intervals, deadlines, cooldowns. */
+/** The clock for all durations: intervals, deadlines, cooldowns. */
 import { Clock, Effect } from "effect"
 
 /** Monotonic ms of this process; only differences mean anything. */

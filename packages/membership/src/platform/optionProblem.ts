@@ -25,7 +25,7 @@ const format = SchemaIssue.makeFormatterStandardSchemaV1()
 export const problemOf = (issue: SchemaIssue.Issue, options: unknown): OptionProblem => {
   const [first] = format(issue).issues
   const whole = (first?.path ?? []).map((part) => (typeof part === "object" ? part.key : part))
-  // What is inside a secret has no name that anybody wrote.
+  // The path inside a secret is not one that the user wrote.
   const secret = whole.findIndex((_, end) => Redacted.isRedacted(valueAt(options, whole.slice(0, end))))
   const path = secret === -1 ? whole : whole.slice(0, secret)
   const option = path.map((part) => (typeof part === "number" ? `[${part}]` : `.${String(part)}`)).join("")
@@ -52,7 +52,7 @@ const secretName = /password|secret|token|auth|credentials|keys?$/i
 /** Longest value that is shown, in characters. */
 const shownMax = 60
 
-/** `, not <value>`; empty for what is no help, or may be a secret. */
+/** `, not <value>`; empty when the value would not help or may be a secret. */
 const not = (value: unknown, path: ReadonlyArray<PropertyKey>): string => {
   if (value === undefined || path.some((part) => secretName.test(String(part)))) return ""
   const text = (Duration.isDuration(value) ? inWords(value) : json(value)).replace(/\/\/[^/@\s]*@/g, "//***@")

@@ -23,7 +23,7 @@ const units = new Set(
   "weeks days hours minutes seconds milliseconds microseconds nanoseconds".split(" ")
 ) satisfies ReadonlySet<string>
 
-/** Whether `Duration.fromInput` can be asked: it takes NaN, and an object with a misspelt unit, for a time of zero. */
+/** Whether `Duration.fromInput` reads the input correctly: it treats NaN, and an object with a misspelt unit, as zero. */
 const isLegible = (input: unknown): input is Duration.Input => {
   if (typeof input === "number") return !Number.isNaN(input)
   if (typeof input !== "object" || input === null || Duration.isDuration(input)) return true
@@ -78,7 +78,7 @@ export const timeProblem = (
 export class OptionInvalid extends Schema.TaggedError<OptionInvalid>()("OptionInvalid", {
   /** Whose options they are, such as `LeaseElection`. */
   of: Schema.String,
-  /** Which option, such as `ttl` or `groups[0].url`; empty when it is their sum that is wrong. */
+  /** Which option, such as `ttl` or `groups[0].url`; empty when the combination is wrong. */
   option: Schema.String,
   /** What is wrong, the value, and what would be right. */
   detail: Schema.String

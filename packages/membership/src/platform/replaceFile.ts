@@ -1,4 +1,4 @@
-/** Replaces small files as a whole: whatever happens meanwhile, the old text or the new one is there afterwards. */
+/** Replaces small files atomically: after a crash, the file has either the old text or the new. */
 import { closeSync, fsyncSync, openSync, renameSync, writeSync } from "node:fs"
 import { mkdir, open, rename } from "node:fs/promises"
 import { dirname } from "node:path"
@@ -31,14 +31,14 @@ export const syncFolder = async (folder: string): Promise<void> => {
   }
 }
 
-/** A folder that vanished in a power cut would take the file with it, and nobody would miss it. */
+/** Syncs new folders too: one that vanished in a power cut would silently take the file with it. */
 const makeFolder = async (folder: string): Promise<void> => {
   const topmost = await mkdir(folder, { recursive: true })
   if (topmost === undefined) return
   for (let made = folder; made !== dirname(topmost); made = dirname(made)) await syncFolder(dirname(made))
 }
 
-/** Does the same as `replaceFile` at once, in a folder that is there: for the few ms in which nothing else may happen. */
+/** A synchronous `replaceFile` in an existing folder, for the few ms in which nothing else may run. */
 export const replaceFileSync = (path: string, text: string): void => {
   syncAfter(draftOf(path), "w", (file) => writeSync(file, text))
   renameSync(draftOf(path), path)

@@ -3,7 +3,7 @@ import { strict as assert } from "node:assert"
 
 import { Context, Effect, Exit, Queue } from "effect"
 
-import type { HeartbeatRider, Heartbeats } from "../Heartbeats.ts"
+import type { HeartbeatPiggyback, Heartbeats } from "../Heartbeats.ts"
 import type { ContractCase } from "./ContractCase.ts"
 
 /** Two members, and nobody rides yet. */
@@ -100,7 +100,7 @@ export const heartbeatsContract: ReadonlyArray<ContractCase<HeartbeatsWorld>> = 
 ]
 
 /** A rider that says nothing. */
-const silent: HeartbeatRider = {
+const silent: HeartbeatPiggyback = {
   name: "rider",
   request: () => Effect.undefined,
   onTick: Effect.void,

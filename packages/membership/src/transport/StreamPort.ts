@@ -1,7 +1,7 @@
 /**
- * Lasting TLS streams on the port that a transport has anyway, for traffic that heartbeats and probes must not wait behind.
+ * Long-lived TLS streams on a transport's existing port, for traffic that must not delay heartbeats and probes.
  *
- * A port knows no members. It takes a stream only for a ticket that it was told to expect, and each ticket only once.
+ * A port knows no members. It accepts a stream only with an expected ticket, and each ticket only once.
  */
 import type { Duplex } from "node:stream"
 
@@ -15,7 +15,7 @@ export interface StreamTicket {
   readonly key: Uint8Array
 }
 
-/** The streams of one port. Whoever gets a stream must destroy it, and listen for its errors. */
+/** The streams of one port. The receiver of a stream must listen for its errors and destroy it. */
 export interface StreamPort {
   /** Opens a stream to the port at this address, which expects the ticket. Fails with the reason, in a clause. Sets no deadline. */
   connect(address: string, ticket: StreamTicket): Effect.Effect<Duplex, string>

@@ -15,10 +15,10 @@ export interface CallReceiver {
   readonly address: string
 }
 
-/** Sends a message, or loses it; after `budgetMillis` nobody waits for it any more. */
+/** Sends a message, which may be lost. The receiver stops waiting for it after `budgetMillis`. */
 export type CallPost = (to: CallReceiver, message: CallMessage, budgetMillis: number) => void
 
-/** The post of one node. */
+/** The sender of one node's calls and answers. */
 export const makeCallPost = (net: StreamNet, packets: PacketSeal): CallPost => {
   const { state, transport } = net
   const sizes = packetSizes(packets.overheadBytes(state.self.id))
@@ -28,20 +28,23 @@ export const makeCallPost = (net: StreamNet, packets: PacketSeal): CallPost => {
   return ({ address, id }, message, budgetMillis) => {
     const bytes = sizes.message(message)
     if (bytes > room) return sendByStream(address, message, budgetMillis)
-    const doubt = doubtOf(state, id)
-    const gossip = doubt !== undefined && bytes + sizes.item(doubt) <= room ? [doubt] : []
+    const suspicion = suspicionOf(state, id)
+    const gossip = suspicion !== undefined && bytes + sizes.item(suspicion) <= room ? [suspicion] : []
     const packet = packets.seal(state.self, { message, gossip })
     if (packet !== undefined) transport.send(address, packet)
   }
 }
 
-/** What is held against a member that lives after all: told beside whatever it is told, it refutes at once (the buddy system of Lifeguard). */
-const doubtOf = (state: SwimState, id: string): MemberFact | undefined => {
+/**
+ * Our suspicion of a member, or its supposed death. It is added to any message to that member, which can then refute it at once (the buddy system of
+ * Lifeguard).
+ */
+const suspicionOf = (state: SwimState, id: string): MemberFact | undefined => {
   const view = memberView(state, id)
   return view?.standing === "suspect" || view?.standing === "dead" ? view.fact : undefined
 }
 
-/** Most streams with calls or answers of this node at a time; what they bring may wait in memory for a receiver that is slow. */
+/** Maximum number of open streams with calls or answers of this node. Their data may wait in memory for a slow receiver. */
 const streamsMax = 64
 
 /** Each message has a stream of its own, over which nothing comes back: the receiver closes it when it has everything. */

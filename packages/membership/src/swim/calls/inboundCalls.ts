@@ -1,4 +1,4 @@
-/** Calls of other members: who may ask, how many answers are worked on at a time, and what is said when there is none. */
+/** Handles calls from other members: checks the caller, limits concurrent handlers, and refuses with a reason. */
 import { isUtf8 } from "node:buffer"
 
 import { Effect } from "effect"
@@ -17,13 +17,13 @@ import type { RunFork } from "../swimDriver.ts"
 import type { CallPost, CallReceiver } from "./callPost.ts"
 import { isGone } from "./outboundCalls.ts"
 
-/** Answers that are worked on at a time. */
+/** Maximum number of handlers that run at a time. */
 export const answersMax = 512
 
-/** Of those, the ones of one caller. */
+/** Maximum number of handlers that run for one caller. */
 export const answersPerCallerMax = 64
 
-/** An answer is worked on no longer than this, in ms, whatever the caller says. */
+/** Maximum running time of a handler in ms, whatever budget the caller sends. */
 const budgetMillisMax = 60_000
 
 /** A call as it came in; `address` is where a packet came from. */

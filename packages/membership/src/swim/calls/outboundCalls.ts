@@ -1,4 +1,4 @@
-/** Calls of this node: a bounded number waits for answers, each from the member that was asked and for so long as was said. */
+/** This node's calls. A bounded number wait for answers; each accepts an answer only from the member that it called, and only until its timeout. */
 import { isUtf8 } from "node:buffer"
 
 import { Duration, Effect } from "effect"
@@ -16,7 +16,7 @@ import { CallFailed, type PeerCalls, type Question } from "../../PeerCalls.ts"
 import type { StreamNet } from "../streamNet.ts"
 import type { CallPost } from "./callPost.ts"
 
-/** Most calls of this node that wait at a time. */
+/** Maximum number of this node's calls that wait at a time. */
 export const waitingMax = 1024
 
 /** Bytes of a reply that are read unless the question says otherwise. */
@@ -33,7 +33,7 @@ export type CallFailure =
   | "too_large"
   | "unreadable"
 
-interface Useless {
+interface Failure {
   readonly kind: CallFailure
   readonly detail: string
 }
@@ -41,7 +41,7 @@ interface Useless {
 interface Waiting {
   readonly peer: NodeId
   readonly replyBytesMax: number
-  readonly settle: (answer: Effect.Effect<Uint8Array, Useless>) => void
+  readonly settle: (answer: Effect.Effect<Uint8Array, Failure>) => void
 }
 
 /** What calls need of their node. */
@@ -55,9 +55,9 @@ export interface OutboundCallsParts {
 
 /** The calling side of a node. */
 export interface OutboundCalls extends Pick<PeerCalls["Service"], "addressOf" | "call"> {
-  /** Takes an answer from a member; false when it was not asked, or is not asked any more. */
+  /** Takes an answer from a member. Returns false when no call waits for it. */
   readonly hear: (from: NodeId, answer: Reply | CallRefused) => boolean
-  /** Most bytes of a reply that this member may send now; 0 when none is expected. */
+  /** Maximum size of a reply that this member may send now, in bytes; 0 when none is expected. */
   readonly expectedBytes: (from: NodeId) => number
 }
 
@@ -72,9 +72,9 @@ export const makeOutboundCalls = ({
   const waiting = new Map<number, Waiting>()
 
   const send = (record: MemberRecord, { budgetMillis, name, payload, replyBytesMax }: Prepared) =>
-    Effect.callback<Uint8Array, Useless>((resume) => {
+    Effect.callback<Uint8Array, Failure>((resume) => {
       if (waiting.size >= waitingMax) {
-        return resume(useless("busy", `${waitingMax} calls of this node wait for answers already`))
+        return resume(failure("busy", `${waitingMax} calls of this node wait for answers already`))
       }
       const id = Math.floor(random() * 2 ** 53)
       const forget = (): void => {
@@ -94,9 +94,9 @@ export const makeOutboundCalls = ({
     })
 
   const exchange = Effect.fnUntraced(function* (peer: NodeId, question: Question) {
-    if (isGone(state)) return yield* useless("left", `this node is ${state.phase}`)
+    if (isGone(state)) return yield* failure("left", `this node is ${state.phase}`)
     const record = reachable(state, peer)
-    if (record === undefined) return yield* useless("no_address", "it is no other member with an address")
+    if (record === undefined) return yield* failure("no_address", "it is no other member with an address")
     return yield* parseAnswer(yield* send(record, yield* prepare(question)))
   })
 
@@ -129,33 +129,33 @@ interface Prepared {
   readonly replyBytesMax: number
 }
 
-const useless = (kind: CallFailure, detail: string): Effect.Effect<never, Useless> =>
+const failure = (kind: CallFailure, detail: string): Effect.Effect<never, Failure> =>
   Effect.fail({ kind, detail })
 
 const timedOut = (millis: number) =>
-  useless("timeout", `no answer within ${Duration.format(Duration.millis(millis))}`)
+  failure("timeout", `no answer within ${Duration.format(Duration.millis(millis))}`)
 
 const parseAnswer = (bytes: Uint8Array) =>
   isUtf8(bytes)
     ? decodePayload(Buffer.from(bytes).toString()).pipe(
-        Effect.catch((detail) => useless("unreadable", detail))
+        Effect.catch((detail) => failure("unreadable", detail))
       )
-    : useless("unreadable", "the answer is no UTF-8")
+    : failure("unreadable", "the answer is no UTF-8")
 
 const prepare = Effect.fnUntraced(function* ({
   name,
   payload,
   replyBytesMax = replyBytesDefault,
   timeout
-}: Question): Effect.fn.Return<Prepared, Useless> {
-  if (!isPayloadName(name)) return yield* useless("bad_message", "the name of a call is a PayloadName")
+}: Question): Effect.fn.Return<Prepared, Failure> {
+  if (!isPayloadName(name)) return yield* failure("bad_message", "the name of a call is a PayloadName")
   const text = yield* encodePayload(payload).pipe(
-    Effect.catch(({ message }) => useless("bad_message", `the payload is no JSON: ${message}`))
+    Effect.catch(({ message }) => failure("bad_message", `the payload is no JSON: ${message}`))
   )
   const bytes = Buffer.from(text)
   const most = wireLimits.callBytesMax
   if (bytes.length > most) {
-    return yield* useless("too_large", `the payload has ${bytes.length} bytes; at most ${most} are carried`)
+    return yield* failure("too_large", `the payload has ${bytes.length} bytes; at most ${most} are carried`)
   }
   return {
     name,
@@ -168,21 +168,21 @@ const prepare = Effect.fnUntraced(function* ({
 const readAnswer = (
   answer: Reply | CallRefused,
   replyBytesMax: number
-): Effect.Effect<Uint8Array, Useless> => {
+): Effect.Effect<Uint8Array, Failure> => {
   if (answer._tag === "CallRefused") {
-    return useless(answer.reason === "too_large" ? "too_large" : "refused", answer.detail)
+    return failure(answer.reason === "too_large" ? "too_large" : "refused", answer.detail)
   }
   const { length } = answer.payload
   return length <= replyBytesMax
     ? Effect.succeed(answer.payload)
-    : useless("too_large", `the answer has ${length} bytes; at most ${replyBytesMax} are read`)
+    : failure("too_large", `the answer has ${length} bytes; at most ${replyBytesMax} are read`)
 }
 
-/** Whether this node takes part no more. */
+/** Whether this node has left the cluster, is leaving, or was superseded. */
 export const isGone = ({ phase }: SwimState): boolean =>
   phase === "leaving" || phase === "left" || phase === "superseded"
 
-/** Another member's newest record; also of a dead one, which may live after all, but not of one that left. */
+/** The newest record of another member, unless it has left. A dead member counts, since it may be alive after all. */
 const reachable = (state: SwimState, peer: NodeId): MemberRecord | undefined => {
   const view = peer === state.self.id ? undefined : memberView(state, peer)
   return view?.standing === "left" ? undefined : view?.record

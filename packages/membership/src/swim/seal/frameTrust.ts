@@ -1,4 +1,4 @@
-/** What both packets and streams check before they look at a body, in the order that costs the least when a frame is not for us. */
+/** The checks that packets and streams pass before their body is read, cheapest first. */
 import { createHash, randomBytes } from "node:crypto"
 
 import {
@@ -37,7 +37,7 @@ export interface SealingOptions extends Partial<SenderLimits> {
   readonly keys: FrameKeys
   /** This process, from `drawInstance`: with one instance twice, nonces would repeat. */
   readonly instance: string
-  /** Senders per second for which a subkey is derived in vain or for the first time: 25 us each. Default 1000. */
+  /** Maximum number of subkeys derived per second for new or unauthentic senders; each takes 25 us. Default 1000. */
   readonly unknownPerSecond?: number
 }
 
@@ -66,7 +66,7 @@ export interface FrameTrust {
   ) => (FramePrefix & { readonly key: SwimKey | undefined }) | Refused
   /** The key that seals. */
   readonly primary: () => SwimKey | undefined
-  /** The label before what else must be the same at both ends. */
+  /** The associated data: the cluster's label, then the other parts that must match at both ends. */
   readonly associate: (...parts: ReadonlyArray<Uint8Array>) => Uint8Array
   /** Whether one more unknown sender may cost a derivation in this second. */
   readonly mayDerive: (nowMillis: number) => boolean
@@ -81,7 +81,7 @@ export interface FramePrefix {
 
 const defaults = { sendersMax: 8192, retiredMax: 131_072, unknownPerSecond: 1000 }
 
-/** The trust of one node. */
+/** The keys and checks of one node's frames. */
 export const makeFrameTrust = (options: SealingOptions): FrameTrust => {
   const { instance, label } = options
   const labelHash = hashLabel(label)

@@ -1,4 +1,4 @@
-/** Packets of one node: what the core sends as one sealed datagram, and what arrives as a message of a known sender. */
+/** Seals the core's messages into datagrams, and opens datagrams into messages of a known sender. */
 import type { KeyObject } from "node:crypto"
 
 import {
@@ -32,7 +32,7 @@ export interface OpenedPacket {
   readonly skipped: number
 }
 
-/** Both ways of packets. */
+/** Seals and opens packets. */
 export interface PacketSeal {
   /** Bytes that a frame of this sender adds to a body. */
   readonly overheadBytes: (id: string) => number

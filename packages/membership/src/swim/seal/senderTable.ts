@@ -1,8 +1,8 @@
 /**
- * Senders that proved to hold a key, with what was seen of each. Nobody else takes room here.
+ * Replay protection: the sequence numbers seen from each sender that proved to hold a key. Other senders take no room.
  *
- * The senders heard last keep their subkey and window. Of those before them the highest sequence number stays, below which nothing is ever
- * taken again, so that pushing a sender out opens nothing to replay. Both are bounded.
+ * Recent senders keep their subkey and window. For older ones only the highest sequence number is kept, and nothing below it is accepted, so evicting
+ * a sender allows no replay. Both tables are bounded.
  */
 import type { KeyObject } from "node:crypto"
 
@@ -26,11 +26,11 @@ export interface SenderLimits {
 export interface SenderTable {
   /** The sender, if it is among those heard last. */
   readonly find: (name: string) => KnownSender | undefined
-  /** Whether a number of it is new, as far as is known. */
+  /** Whether the sender's sequence number is new, as far as is known. */
   readonly look: (name: string, seq: number) => "new" | "duplicate" | "stale"
   /** Notes a number of a sender that proved itself. */
   readonly note: (name: string, subkey: KeyObject, seq: number) => void
-  /** Senders of which all is forgotten: their packets could be replayed. */
+  /** Number of senders that were forgotten entirely; their packets could be replayed. */
   readonly forgotten: () => number
 }
 
