@@ -6,7 +6,7 @@ import { Heartbeats, NodeId, PeerCalls } from "@coterie/membership"
 import { Effect, FiberSet, Layer, Option, Schema } from "effect"
 
 import type { LeaseMessage } from "./core/leaseMessages.ts"
-import { ElectionConfig, rideConfig } from "./leadership/configPiggyback.ts"
+import { ElectionConfig, piggybackConfig } from "./leadership/configPiggyback.ts"
 import { countDropped } from "./leasedQuorum/leaseMetrics.ts"
 import { makeLeaseOutbox } from "./leasedQuorum/leaseOutbox.ts"
 import { type LeaseHandlers, LeaseTransport } from "./LeaseTransport.ts"
@@ -112,7 +112,7 @@ const make = Effect.fnUntraced(function* () {
       if (exchange.handlers !== undefined)
         return yield* Effect.die("an election is attached to this transport already")
       exchange.handlers = handlers
-      yield* rideConfig(heartbeats, handlers.config, (from, config) => handlers.onConfig(from, config))
+      yield* piggybackConfig(heartbeats, handlers.config, (from, config) => handlers.onConfig(from, config))
       yield* Effect.addFinalizer(() => Effect.sync(() => (exchange.handlers = undefined)))
     })
   })

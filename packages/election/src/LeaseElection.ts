@@ -19,7 +19,7 @@ import {
 } from "./core/leaseContenderState.ts"
 import { Election, type Leadership } from "./Election.ts"
 import { makeLeadershipNews } from "./leadership/leadershipNews.ts"
-import { handOverAtClose, mustLead, refuseTransfer, uninterrupted } from "./leadership/resign.ts"
+import { stepDownAtClose, mustLead, refuseTransfer, uninterrupted } from "./leadership/resign.ts"
 import { makeLeaderWork } from "./leadership/whileLeader.ts"
 import { countLeader } from "./lease/countLeader.ts"
 import { leaseElectionLoop } from "./lease/leaseElectionMetrics.ts"
@@ -82,7 +82,7 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
     Effect.andThen(until(Effect.map(node.query(isSteppingDown), (is) => !is)))
   )
   yield* Effect.acquireRelease(leaseElectionLoop.running(true), () => leaseElectionLoop.running(false))
-  yield* handOverAtClose(stepDown, {
+  yield* stepDownAtClose(stepDown, {
     scope,
     leadership: view.leadership,
     announce: announceAll,

@@ -18,7 +18,7 @@ import { quorumSize } from "./core/quorumSize.ts"
 import { Election, TransferRefused } from "./Election.ts"
 import { keepPolling } from "./leadership/keepPolling.ts"
 import { makeLeadershipNews } from "./leadership/leadershipNews.ts"
-import { handOverAtClose, mustLead, uninterrupted } from "./leadership/resign.ts"
+import { stepDownAtClose, mustLead, uninterrupted } from "./leadership/resign.ts"
 import { makeLeaderWork } from "./leadership/whileLeader.ts"
 import { makeLeasedQuorumNode } from "./leasedQuorum/leasedQuorumNode.ts"
 import {
@@ -83,7 +83,7 @@ const make = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Ty
       until(node.query(({ role }) => role._tag !== "Holder"))
     )
   const resign = Effect.andThen(mustLead(view), stepDown(undefined))
-  yield* handOverAtClose(resign, { scope, leadership: view.leadership, announce, within: options.lease })
+  yield* stepDownAtClose(resign, { scope, leadership: view.leadership, announce, within: options.lease })
 
   return Election.of({
     ...view,

@@ -4,7 +4,7 @@
  * No votes, no leases, no disk; elected within one heartbeat of a quorum. Each node decides from its own view, so a one-way or partial
  * network fault can have two nodes lead at once, and `term` is local: never use it as a fencing token. The rule is `core/quorumElection`.
  */
-import { type HeartbeatRider, Heartbeats, monotonicMillisOf, NodeId } from "@coterie/membership"
+import { type HeartbeatPiggyback, Heartbeats, monotonicMillisOf, NodeId } from "@coterie/membership"
 import { checkOptions, duration, withDefault } from "@coterie/membership/options"
 import { Clock, Duration, Effect, Layer, Metric, Option, Schema, Stream, SubscriptionRef } from "effect"
 
@@ -176,7 +176,7 @@ const makeNode = Effect.fnUntraced(function* (rules: Core.QuorumRules) {
   }
 })
 
-const riderOf = (node: Node): HeartbeatRider => {
+const riderOf = (node: Node): HeartbeatPiggyback => {
   const payload = Effect.map(node.state, payloadOf)
   return {
     name: "election",

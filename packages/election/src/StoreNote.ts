@@ -5,7 +5,7 @@ import { Effect, Layer } from "effect"
 import { nodeOf } from "./core/leaseContenderState.ts"
 import { LeaderLease, type LeadershipLost } from "./LeaderLease.ts"
 import { LeaderNote, makeOpenNote } from "./LeaderNote.ts"
-import { lookAgain, untilKnown } from "./leadership/untilKnown.ts"
+import { retryDelay, untilKnown } from "./leadership/untilKnown.ts"
 import { LeaseStore, type LeaseStoreError } from "./LeaseStore.ts"
 
 /** The leader's note in the store of its lease. */
@@ -54,7 +54,7 @@ const make = Effect.fnUntraced(function* (name: string) {
         yield* ask(notes.write(name, note, { by, from: known.version, text }))
         known = yield* find
         // Refused: the lease is another's, which the next try finds out.
-        if (known.text !== text) yield* Effect.delay(write(text), lookAgain)
+        if (known.text !== text) yield* Effect.delay(write(text), retryDelay)
       })
     return yield* makeOpenNote(nodeOf(by.holder), known.text, write)
   })

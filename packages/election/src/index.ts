@@ -26,8 +26,10 @@ export {
   Unsupported
 } from "./ConsensusGroups.ts"
 export {
-  type HandOver,
+  type TransferSteps,
   handOver,
+  type HandOver,
+  transferLeadership,
   type SentFailure,
   type StepDownWish,
   type TransferWish

@@ -1,4 +1,4 @@
-import { type HeartbeatRider, Heartbeats, PeerCalls } from "@coterie/membership"
+import { type HeartbeatPiggyback, Heartbeats, PeerCalls } from "@coterie/membership"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, type Schema } from "effect"
 import { TestClock } from "effect/testing"
@@ -28,7 +28,7 @@ const transportOf = Effect.fnUntraced(function* (election: {
   const called: Array<string> = []
   const received: Array<LeaseMessage> = []
   const configs: Array<string> = []
-  const riders = new Map<string, HeartbeatRider>()
+  const riders = new Map<string, HeartbeatPiggyback>()
   const heartbeats = Layer.succeed(Heartbeats, {
     self: "a",
     configured: ["a", "b", "c"],

@@ -1,4 +1,4 @@
-import { type HeartbeatRider, Heartbeats } from "@coterie/membership"
+import { type HeartbeatPiggyback, Heartbeats } from "@coterie/membership"
 import { assert, describe, it } from "@effect/vitest"
 import {
   Context,
@@ -21,7 +21,7 @@ import { Election, LeadershipLost, QuorumElection, QuorumElectionOptions } from 
 
 /** Heartbeats whose every step the test plays by hand. */
 const handDriven = Effect.fnUntraced(function* (self: string, configured: ReadonlyArray<string>) {
-  const riders = new Map<string, HeartbeatRider>()
+  const riders = new Map<string, HeartbeatPiggyback>()
   const heartbeats = Layer.succeed(
     Heartbeats,
     Heartbeats.of({

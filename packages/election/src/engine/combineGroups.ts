@@ -1,8 +1,8 @@
 /**
- * Several engines as one `ConsensusGroups`: the ids of their groups begin with the name of the engine, such as `jobs/stream/ORDERS`.
+ * Several engines as one `ConsensusGroups`. Each group's id starts with its engine's name, as in `jobs/stream/ORDERS`.
  *
- * An engine in trouble hides no other one. While it cannot list its groups, those that it had stay listed and `<name>/*` stands for the rest;
- * its calls then fail at once, so that a hung engine holds up nobody, and are tried again after `rest`, or once a list that was late comes in.
+ * A failing engine does not hide the others. While it cannot list its groups, its last known groups stay listed and `<name>/*` stands for the rest.
+ * Calls to it fail at once, so that a hung engine delays no caller. They are tried again after `rest`, or when a late list arrives.
  */
 import { monotonicMillis } from "@coterie/membership"
 import { Context, Duration, Effect, Fiber, Layer, Option, type Scope } from "effect"
@@ -18,12 +18,12 @@ const rest = Duration.seconds(10)
 /** Names that an error lists at most. */
 const knownShown = 20
 
-/** Stands for the groups of an engine that it does not list. */
+/** Placeholder for the groups of an engine that cannot list them. */
 const unlisted = "*"
 
 /**
- * One service for the engines, by names that nobody changes later; names without a slash, else it is a defect. Its own capabilities are those that
- * every engine has; `engineOf` knows those of each group.
+ * Combines the engines under their names, which must stay the same across restarts. A name with a slash is a defect. `capabilities` are those that
+ * all engines share; `engineOf` gives those of one group.
  */
 export const combineGroups = <E, R>(
   engines: Readonly<Record<string, Layer.Layer<ConsensusGroups, E, R>>>
@@ -122,7 +122,7 @@ const makeEngine = (name: string, groups: Groups, scope: Scope.Scope): Groups =>
       }),
     onFailure: ({ reason }) => failed(reason)
   })
-  // One that is late goes on for a while: an engine that is slow is not one that hangs.
+  // A late listing continues for a while, since the engine may only be slow.
   const list = Effect.forkIn(Effect.timeoutOption(listing, Duration.sum(listTimeout, rest)), scope).pipe(
     Effect.flatMap(Fiber.join),
     Effect.map(Option.getOrElse(() => [...listed, outer(unlisted)])),
@@ -151,7 +151,7 @@ const makeEngine = (name: string, groups: Groups, scope: Scope.Scope): Groups =>
   })
 }
 
-/** The error as it is about the group under the engine's name. */
+/** The error, with the engine's name before the ids of its groups. */
 const renamed = (name: string, { group, operation, reason }: ConsensusError): ConsensusError =>
   new ConsensusError({
     operation,

@@ -1,7 +1,7 @@
 /**
- * A hand-over on any engine: refuse, probe the target, look again, send once, then see who leads.
+ * A leadership transfer on any engine: check, probe the target, check again, send once, then watch who leads.
  *
- * The engine's own answer is never the outcome: engines report success for hand-overs that went elsewhere or nowhere, and failure for some that
+ * The engine's own answer never decides the outcome. Engines report success for transfers that went elsewhere or nowhere, and failure for some that
  * took place.
  */
 import { Clock, Duration, Effect } from "effect"
@@ -13,7 +13,7 @@ import { refusedTransfer } from "./refusedTransfer.ts"
 /** Why a call failed, before it is known which call it was. */
 export type Reason = ConsensusError["reason"]
 
-/** Says during which call of which group it failed. */
+/** Adds the operation and the group to a failure. */
 export const during =
   (operation: ConsensusError["operation"], group: string) =>
   <A>(effect: Effect.Effect<A, Reason>): Effect.Effect<A, ConsensusError> =>
@@ -25,7 +25,7 @@ export interface TransferWish {
   readonly term: number | undefined
 }
 
-/** Anybody else should lead. */
+/** Any other voter should lead. */
 export interface StepDownWish extends Pick<TransferWish, "term"> {
   readonly target: undefined
 }
@@ -37,27 +37,26 @@ export interface SentFailure {
   readonly isUncertain: boolean
 }
 
-/** One group as a hand-over needs it. */
-export interface HandOver<Reading extends { readonly status: GroupStatus }> {
+/** The engine-specific steps of a transfer. */
+export interface TransferSteps<Reading extends { readonly status: GroupStatus }> {
   readonly read: Effect.Effect<Reading, Reason>
-  /** Why the engine itself would not do it well, beside the rules that all engines share. */
+  /** This engine's own reason to refuse, checked after the rules that all engines share. */
   readonly refuse?: (reading: Reading) => Reason | undefined
   /** One application-level round trip to the target; without a target, to any other voter. */
   readonly probe: Effect.Effect<unknown, Reason>
-  /** Sends the transfer; undefined when the engine says that all is well. */
+  /** Sends the transfer. Returns undefined when the engine reports success. */
   readonly send: (reading: Reading) => Effect.Effect<SentFailure | undefined, Reason>
   /** How long to watch who leads afterwards. */
   readonly verifyWindow: (reading: Reading) => Duration.Duration
-  /** Pause between two looks. */
+  /** Time between two checks. */
   readonly verifyInterval: Duration.Duration
 }
 
-/** Hands the group's leadership to the target, or to whom the engine chooses. */
-export const handOver = Effect.fnUntraced(function* <Reading extends { readonly status: GroupStatus }>(
-  group: HandOver<Reading>,
-  wish: TransferWish | StepDownWish
-) {
-  yield* readWilling(group, wish)
+/** Transfers the group's leadership to the target, or to a voter that the engine chooses. */
+export const transferLeadership = Effect.fnUntraced(function* <
+  Reading extends { readonly status: GroupStatus }
+>(group: TransferSteps<Reading>, wish: TransferWish | StepDownWish) {
+  yield* readAndCheck(group, wish)
   const { target } = wish
   yield* group.probe.pipe(
     Effect.mapError((reason) =>
@@ -66,8 +65,8 @@ export const handOver = Effect.fnUntraced(function* <Reading extends { readonly 
         : new NotEligible({ target, detail: reason.message })
     )
   )
-  // Probing took time: somebody else may lead by now.
-  const before = yield* readWilling(group, wish)
+  // Probing took time, so the leader may have changed.
+  const before = yield* readAndCheck(group, wish)
   const sent = yield* group.send(before)
   if (sent !== undefined && !sent.isUncertain) return yield* sent.reason
   const outcome = yield* watch(group, before, target)
@@ -75,9 +74,9 @@ export const handOver = Effect.fnUntraced(function* <Reading extends { readonly 
   return sent === undefined || moved ? outcome : yield* sent.reason
 })
 
-/** The group's reading, if it allows the transfer to be sent. */
-const readWilling = Effect.fnUntraced(function* <Reading extends { readonly status: GroupStatus }>(
-  group: HandOver<Reading>,
+/** Reads the group, and fails unless the transfer may be sent. */
+const readAndCheck = Effect.fnUntraced(function* <Reading extends { readonly status: GroupStatus }>(
+  group: TransferSteps<Reading>,
   { target, term }: TransferWish | StepDownWish
 ) {
   const reading = yield* group.read
@@ -88,9 +87,9 @@ const readWilling = Effect.fnUntraced(function* <Reading extends { readonly stat
   return reason === undefined ? reading : yield* reason
 })
 
-/** Looks who leads until that is certain or the window is over. A look that fails is no news: the node may be busy electing. */
+/** Polls the leader until the outcome is certain or the window ends. A failed read is ignored: the node may be busy electing. */
 const watch = Effect.fnUntraced(function* <Reading extends { readonly status: GroupStatus }>(
-  group: HandOver<Reading>,
+  group: TransferSteps<Reading>,
   before: Reading,
   target: string | undefined
 ) {
@@ -109,3 +108,8 @@ const watch = Effect.fnUntraced(function* <Reading extends { readonly status: Gr
     yield* Effect.sleep(group.verifyInterval)
   }
 })
+
+/** @deprecated Renamed to `transferLeadership`. */
+export const handOver = transferLeadership
+/** @deprecated Renamed to `TransferSteps`. */
+export type HandOver<Reading extends { readonly status: GroupStatus }> = TransferSteps<Reading>

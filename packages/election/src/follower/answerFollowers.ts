@@ -1,4 +1,4 @@
-/** What voters tell the nodes without a vote: who leads when they ask, and a hint to ask again when that has changed. */
+/** How voters serve nodes without a vote: they answer who leads, and send a hint when the leader changes. */
 import { NodeId, type PeerCalls } from "@coterie/membership"
 import { makeChangeHints } from "@coterie/membership/changeHints"
 import { Effect, Schema, Stream } from "effect"
@@ -8,7 +8,7 @@ import type { Election } from "../Election.ts"
 /** The call by which a follower asks a voter. */
 export const leadershipCall = "leader.now"
 
-/** The call by which a voter has a follower ask again. */
+/** The call by which a voter makes a follower ask again. */
 export const hintCall = "leader.changed"
 
 /** What a voter knows of leadership. */
@@ -22,7 +22,7 @@ export const Now = Schema.Struct({
 /** What a voter knows of leadership. */
 export type Now = typeof Now.Type
 
-/** The answer of a node that follows too. */
+/** The answer of a node that has no vote either. */
 export const noVote = "noVote"
 
 /** Tells followers who leads, or that this node follows too, until the scope closes. */

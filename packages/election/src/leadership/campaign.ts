@@ -1,4 +1,4 @@
-/** A leader's duty as a loop: campaign, lead, and give up a leadership that this node cannot serve (W3, W4). */
+/** Runs a leader's work in a loop: wait for leadership, run the work, and resign when the work fails. */
 import { Cause, Effect, Metric, Schedule, Schema } from "effect"
 
 import { Election } from "../Election.ts"
@@ -12,7 +12,7 @@ const failures = Metric.counter("election_leader_work_failures_total", {
 /** Work that ran for this long was healthy: its failure does not count with earlier ones. */
 const healthyMillis = 60_000
 
-/** A second, doubling to a minute, each a little off so that nodes do not fail in step. */
+/** One second, doubling up to a minute, with jitter so that nodes do not retry at the same time. */
 const backOffAfter = (failuresInARow: () => number) =>
   Schedule.forever.pipe(
     Schedule.modifyDelay(() => Effect.sync(() => Math.min(60_000, 1000 * 2 ** (failuresInARow() - 1)))),
@@ -20,9 +20,11 @@ const backOffAfter = (failuresInARow: () => number) =>
   )
 
 /**
- * Runs the effect whenever this node leads, until it succeeds. Lost leadership means a new campaign at once. A failure of the effect is logged
- * and counted, leadership is resigned so that another member can serve, and the next campaign waits: 1 s, doubling to 1 min with jitter
- * and from 1 s again after a run of a minute, unless `backOff` says otherwise; when that ends, the last failure is the result. A defect resigns too, and is not tried again.
+ * Runs the effect whenever this node leads, until it succeeds. After a lost leadership it campaigns again at once.
+ *
+ * When the effect fails, the failure is logged and counted, and the node resigns so that another member can lead. The next campaign waits 1 s,
+ * doubling up to 1 min with jitter; a run of a minute resets the wait. `backOff` replaces this schedule; when it ends, the last failure is the
+ * result. After a defect the node resigns and does not try again.
  */
 export const campaign = Effect.fn("campaign")(function* <A, E, R>(
   effect: Effect.Effect<A, E, R>,

@@ -1,7 +1,7 @@
 /**
- * The agents' leadership as it can be asked for at any node: whoever leads answers, over a call between peers.
+ * Transfers and explains the agents' leadership from any node, by forwarding the request to the leader.
  *
- * Only the leader can let go, and only it knows who lends it a vote and how long it leads without another.
+ * Only the leader can step down, and only the leader knows who votes for it and how long its lease lasts.
  */
 import { type CallFailed, NodeId, type PeerCalls } from "@coterie/membership"
 import { Duration, Effect, Option, Schema } from "effect"
@@ -13,15 +13,15 @@ import { LeadershipExplanation } from "../LeadershipExplanation.ts"
 export const LeaderHandOver = Schema.Struct({
   from: NodeId,
   to: NodeId,
-  /** The term that ends; whoever leads next does so in a later one. */
+  /** The term that ends. The next leader has a later one. */
   term: Schema.Int,
-  /** The old leader has let go; false while its work still stops, after which it does. */
+  /** Whether the old leader has released its lease. False while its work is still stopping; it releases the lease after that. */
   released: Schema.Boolean
 })
 /** A leader was asked to hand leadership over. */
 export type LeaderHandOver = typeof LeaderHandOver.Type
 
-/** Nobody is known to lead, or whoever led has just stopped; worth asking again soon. */
+/** No leader is known, or the leader has just stepped down. Try again soon. */
 export class NoLeader extends Schema.TaggedError<NoLeader>()("NoLeader", { detail: Schema.String }) {
   override get message(): string {
     return this.detail
@@ -31,19 +31,20 @@ export class NoLeader extends Schema.TaggedError<NoLeader>()("NoLeader", { detai
 /** An explanation, and who gave it. */
 export interface ExplainedLeadership {
   readonly servedBy: NodeId
-  /** Why the leader itself did not answer, when another node leads and this one had to. */
+  /** Why the leader did not answer. Set only when this node answered in its place. */
   readonly leaderSilence?: string
   readonly explanation: LeadershipExplanation
 }
 
-/** The agents' leadership, asked for at any node. */
+/** Requests about the agents' leadership, which any node accepts. */
 export interface ClusterLeader {
   /**
-   * Has the leader hand leadership to a member; answers when the leader has let go, or after 3 s while its work still stops. Fails with
-   * `TransferRefused` when it goes on leading, and with `NoLeader`, also when the leader did not answer: then the outcome is unknown.
+   * Makes the leader transfer leadership to a member. Returns when the leader has stepped down, or after 3 s if its work is still stopping. Fails
+   * with `TransferRefused` when the leader keeps leading. Fails with `NoLeader` when there is none or it did not answer; in the latter case the
+   * outcome is unknown.
    */
   transfer(to: NodeId): Effect.Effect<LeaderHandOver, NoLeader | TransferRefused>
-  /** Why the leader leads, in its own words when it answers; else as this node sees it. */
+  /** Why the leader leads: the leader's own explanation, or this node's view when the leader does not answer. */
   readonly explain: Effect.Effect<ExplainedLeadership>
 }
 
@@ -56,12 +57,12 @@ const transferCall = "leader.transfer"
 /** Name of the call that asks a node for its explanation. */
 export const explainCall = "leader.explain"
 const Wanted = Schema.toCodecJson(Schema.Struct({ to: NodeId }))
-const Handed = Schema.toCodecJson(
+const Transferred = Schema.toCodecJson(
   Schema.Result(LeaderHandOver, Schema.Union([NotLeading, TransferRefused, NoLeader]))
 )
 const Explained = Schema.toCodecJson(LeadershipExplanation)
 
-/** Answers the peers until the scope closes; without a vote it explains nothing to them, as it would have to ask them. */
+/** Serves peers until the scope closes. A node without a vote serves no explanations, as it would have to ask a voter itself. */
 export const makeClusterLeader = Effect.fnUntraced(function* (
   election: Election["Service"],
   calls: PeerCalls["Service"],
@@ -69,11 +70,11 @@ export const makeClusterLeader = Effect.fnUntraced(function* (
 ) {
   const { self } = election
 
-  const handOver = handOverHere(election)
-  yield* answerHandOvers(election, calls, handOver)
+  const transfer = transferHere(election)
+  yield* answerTransfers(election, calls, transfer)
   if (votes) yield* answerExplanations(election, calls)
 
-  const askToHandOver = (leader: NodeId, to: NodeId) =>
+  const requestTransfer = (leader: NodeId, to: NodeId) =>
     calls
       .call(leader, {
         name: transferCall,
@@ -81,7 +82,7 @@ export const makeClusterLeader = Effect.fnUntraced(function* (
         timeout: Duration.sum(releaseTimeout, answerTimeout)
       })
       .pipe(
-        Effect.flatMap(Schema.decodeUnknownEffect(Handed)),
+        Effect.flatMap(Schema.decodeUnknownEffect(Transferred)),
         Effect.mapError((error) => unanswered(leader, error)),
         Effect.flatMap(Effect.fromResult)
       )
@@ -96,7 +97,7 @@ export const makeClusterLeader = Effect.fnUntraced(function* (
       function* (to) {
         const { leader } = yield* election.leadership
         if (leader === undefined) return yield* new NoLeader({ detail: `${self} knows of no leader` })
-        return yield* leader === self ? handOver(to) : askToHandOver(leader, to)
+        return yield* leader === self ? transfer(to) : requestTransfer(leader, to)
       },
       Effect.catchTag("NotLeading", ({ message }) => Effect.fail(new NoLeader({ detail: message })))
     ),
@@ -114,8 +115,8 @@ export const makeClusterLeader = Effect.fnUntraced(function* (
   } satisfies ClusterLeader
 })
 
-/** Hands over as the leader; fails on every other node. */
-const handOverHere = (election: Election["Service"]) =>
+/** Transfers leadership if this node leads; fails otherwise. */
+const transferHere = (election: Election["Service"]) =>
   Effect.fnUntraced(function* (to: NodeId) {
     const { term } = yield* election.leadership
     const released = Option.isSome(yield* Effect.timeoutOption(election.transfer(to), releaseTimeout))
@@ -123,19 +124,19 @@ const handOverHere = (election: Election["Service"]) =>
     return { from: election.self, to, term, released } satisfies LeaderHandOver
   })
 
-const answerHandOvers = (
+const answerTransfers = (
   { self }: Election["Service"],
   calls: PeerCalls["Service"],
-  handOver: ReturnType<typeof handOverHere>
+  transfer: ReturnType<typeof transferHere>
 ) =>
   calls.answer(transferCall, (_, payload) =>
     Schema.decodeEffect(Wanted)(payload).pipe(
       Effect.mapError(
         () => new NoLeader({ detail: `${self} did not understand whom to hand leadership to` })
       ),
-      Effect.flatMap(({ to }) => handOver(to)),
+      Effect.flatMap(({ to }) => transfer(to)),
       Effect.result,
-      Effect.flatMap(Schema.encodeEffect(Handed)),
+      Effect.flatMap(Schema.encodeEffect(Transferred)),
       Effect.orDie
     )
   )

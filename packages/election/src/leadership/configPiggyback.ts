@@ -1,7 +1,4 @@
-/**
- * Tells every node what this node's election has configured, and hears it of them, so that lists of voters that differ do not go unnoticed
- * even where no voter of the one is in the other.
- */
+/** Exchanges each node's election settings on heartbeats, so that differing lists of voters are noticed even when they have no voter in common. */
 import { type Heartbeats, monotonicMillis, type NodeId } from "@coterie/membership"
 import { Effect, Metric, Option, Schema } from "effect"
 
@@ -21,24 +18,24 @@ const metrics = {
   })
 }
 
-/** A node that is no peer of ours is told again after this time; whoever changes its list restarts, and says so itself. */
-const tellAgainMillis = 600_000
-/** Nodes of which it is remembered when they were told. */
-const toldMax = 4096
+/** How often a node outside our list gets our settings again. A node whose list changes restarts, and then sends its own settings. */
+const resendMillis = 600_000
+/** Maximum number of nodes for which we remember when we sent our settings. */
+const sentMax = 4096
 
-/** Rides on the heartbeats until the scope closes: tells `config` to all, and hands `hear` what they have. */
-export const rideConfig = Effect.fnUntraced(function* (
+/** Piggybacks `config` on all heartbeats until the scope closes, and passes the other nodes' settings to `onConfig`. */
+export const piggybackConfig = Effect.fnUntraced(function* (
   heartbeats: Heartbeats["Service"],
   config: string,
-  hear: (from: NodeId, config: string) => Effect.Effect<void>
+  onConfig: (from: NodeId, config: string) => Effect.Effect<void>
 ) {
   yield* Metric.update(metrics.others, 0)
-  const told = new Map<NodeId, number>()
+  const sentAtMillis = new Map<NodeId, number>()
   const peers = new Set(heartbeats.configured)
 
-  const take = Effect.fnUntraced(function* (from: NodeId, payload: Schema.Json) {
+  const receive = Effect.fnUntraced(function* (from: NodeId, payload: Schema.Json) {
     const theirs = decodeConfig(payload)
-    if (Option.isSome(theirs)) return yield* hear(from, theirs.value)
+    if (Option.isSome(theirs)) return yield* onConfig(from, theirs.value)
     yield* Metric.update(metrics.unreadable, 1)
     yield* Effect.logDebug("what a node said of its election could not be read", { from })
   })
@@ -48,25 +45,25 @@ export const rideConfig = Effect.fnUntraced(function* (
     audience: "everybody",
     maySkipRepeats: true,
     request: Effect.fnUntraced(function* (peer) {
-      const isTold = (yield* monotonicMillis) - (told.get(peer) ?? -Infinity) < tellAgainMillis
-      return isTold && !peers.has(peer) ? undefined : config
+      const isFresh = (yield* monotonicMillis) - (sentAtMillis.get(peer) ?? -Infinity) < resendMillis
+      return isFresh && !peers.has(peer) ? undefined : config
     }),
     onTick: Effect.void,
     onBeat: (from, payload) =>
-      payload === undefined ? Effect.undefined : Effect.as(take(from, payload), config),
+      payload === undefined ? Effect.undefined : Effect.as(receive(from, payload), config),
     onReply: Effect.fnUntraced(function* (from, payload) {
       if (payload === undefined) return
-      if (told.size >= toldMax) told.clear()
-      told.set(from, yield* monotonicMillis)
-      yield* take(from, payload)
+      if (sentAtMillis.size >= sentMax) sentAtMillis.clear()
+      sentAtMillis.set(from, yield* monotonicMillis)
+      yield* receive(from, payload)
     })
   })
 })
 
-/** Rides likewise for an election whose core looks at no configurations: warns of what differs, and returns what was heard. */
+/** `piggybackConfig` for an election whose core ignores other nodes' settings: warns about differences, and returns the settings received. */
 export const watchConfigs = Effect.fnUntraced(function* (heartbeats: Heartbeats["Service"], own: string) {
   let heard: HeardConfigs = { own, voters: heartbeats.configured, others: new Map() }
-  yield* rideConfig(heartbeats, own, (from, config) =>
+  yield* piggybackConfig(heartbeats, own, (from, config) =>
     Effect.flatMap(monotonicMillis, (nowMillis) => {
       const [others, news] = hearConfig(heard, from, config, nowMillis)
       heard = { ...heard, others }
@@ -76,7 +73,7 @@ export const watchConfigs = Effect.fnUntraced(function* (heartbeats: Heartbeats[
   return () => heard
 }, Effect.map(Effect.sync))
 
-/** Warns of a node that has another configuration, and tells when it has ours. */
+/** Warns about a node whose settings differ from ours, and logs when they agree again. */
 export const reportConfigNews = Effect.fnUntraced(function* ({ count, from, other, own }: ConfigNews) {
   yield* Metric.update(metrics.others, count)
   if (other === undefined) return yield* Effect.logInfo("a node's election is configured as ours", { from })

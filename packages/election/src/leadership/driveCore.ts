@@ -1,31 +1,31 @@
 /**
- * Gives a pure core its events one at a time, with the time of each, does what it says in that order, and wakes it when it is due.
+ * Drives a pure core: passes it one event at a time with the current time, performs its effects in order, and wakes it at its deadline.
  *
- * The time is that of leases: it goes on while the machine is suspended.
+ * The time comes from the lease clock, which keeps running while the machine is suspended.
  */
 import { makeAlarm } from "@coterie/membership/alarm"
 import { Clock, Effect, Latch, Semaphore } from "effect"
 
 import { leaseTimeReader } from "../SuspendClock.ts"
 
-/** The time of leases, by the clock of the layer, whoever asks. */
+/** Reads the lease clock. It uses the `Clock` of the layer that made it, not that of the caller. */
 export const leaseClock: Effect.Effect<Effect.Effect<number>> = Effect.map(leaseTimeReader, Effect.sync)
 
-/** A core and the hands that it has. */
+/** A pure core, and the functions that connect it to the outside. */
 export interface Core<Event, Act> {
   readonly nowMillis: Effect.Effect<number>
-  /** Applies an event and says what to do; whatever must be safe before that is safe then. */
+  /** Applies an event and returns the effects to perform. State that must be durable first is saved before this returns. */
   readonly step: (event: Event, nowMillis: number) => ReadonlyArray<Act> | Effect.Effect<ReadonlyArray<Act>>
-  /** When the core wants `tick`, or infinity; it is asked again after every step. */
+  /** When the core wants `tick`, or infinity. Called again after every step. */
   readonly deadlineMillis: (nowMillis: number) => number
   readonly tick: Event
-  /** Does one thing, without waiting for anybody. */
+  /** Performs one effect without waiting for another node. */
   readonly perform: (act: Act) => Effect.Effect<unknown>
-  /** Runs after everything that a step wanted. */
+  /** Runs after all effects of a step. */
   readonly settled?: Effect.Effect<void>
 }
 
-/** A core in motion. */
+/** A running core. */
 export interface CoreDriver<Event, Act> {
   /** Applies an event, and returns what was done. */
   readonly apply: (event: Event) => Effect.Effect<ReadonlyArray<Act>>

@@ -1,4 +1,4 @@
-/** What elections of every strategy report, each under its own name, so that those of one process do not write over each other. */
+/** Metrics and logs that all strategies share. Each election is labelled with its name, so several can run in one process. */
 import type { NodeId } from "@coterie/membership"
 import { Effect, Metric } from "effect"
 
@@ -22,7 +22,7 @@ export type OwnLeadership =
   | { readonly _tag: "Lead"; readonly epoch: number }
   | { readonly _tag: "Lost"; readonly epoch: number; readonly reason: string }
 
-/** Reports of the election of this name: the attribute `election`. */
+/** Reports for one election; its name becomes the attribute `election`. */
 export const makeElectionReporter = (election: string) => {
   const set = (metric: "isLeader" | "term" | "quorum", value: number): Effect.Effect<void> =>
     Metric.update(Metric.withAttributes(metrics[metric], { election }), value)
@@ -31,7 +31,7 @@ export const makeElectionReporter = (election: string) => {
   return {
     set,
     changed,
-    /** Reports that this node leads, or leads no more. */
+    /** Reports that this node won or lost leadership. */
     own: Effect.fnUntraced(function* (self: NodeId, news: OwnLeadership) {
       const leads = news._tag === "Lead"
       const cause = news._tag === "Lead" ? "elected" : news.reason

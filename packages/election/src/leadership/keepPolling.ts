@@ -8,7 +8,7 @@ import { leaseTimeReader } from "../SuspendClock.ts"
 /** What is polled. */
 export interface Polled {
   readonly poll: Effect.Effect<void>
-  /** No poll is needed before this moment, in the time of leases. */
+  /** No poll is needed before this time, by the lease clock. */
   readonly restsUntilMillis: () => number
 }
 
@@ -20,15 +20,15 @@ export const keepPolling = Effect.fnUntraced(function* (node: Polled, interval: 
 
   // One long timer would not do: timers stand still while the machine is suspended, and a lease does not.
   const rest = Effect.callback<void>((resume) => {
-    const look = (nowMillis: number): void => {
+    const check = (nowMillis: number): void => {
       if (leaseNow() < node.restsUntilMillis()) alarm.set(nextBeat(nowMillis, intervalMillis))
       else {
         alarm.clear()
         resume(Effect.void)
       }
     }
-    const alarm = makeAlarm(clock, look)
-    look(monotonicMillisOf(clock))
+    const alarm = makeAlarm(clock, check)
+    check(monotonicMillisOf(clock))
     return Effect.sync(alarm.clear)
   })
   return yield* rest.pipe(Effect.andThen(node.poll), Effect.delay(interval), Effect.forever)

@@ -1,10 +1,10 @@
-/** How a node that holds votes or a lease says who leads: the term never falls, and every change is told once. */
+/** Publishes who leads, for the elections by lease. The term never falls, and each change is published once. */
 import type { NodeId } from "@coterie/membership"
 import { Effect, PubSub, Stream } from "effect"
 
 import type { Leadership } from "../Election.ts"
 
-/** Makes a leadership of what a core knows. The term of a node that knows no leader is the last that it knew. */
+/** Turns a core's view into a `Leadership`. A node that knows no leader keeps the last term that it knew. */
 export const makeLeadershipReader = () => {
   let term = 0
   return (known: { readonly holder: NodeId; readonly epoch: number } | undefined): Leadership => {
@@ -13,17 +13,17 @@ export const makeLeadershipReader = () => {
   }
 }
 
-/** What one node tells of leadership; a slow listener hears the latest only. */
+/** One node's stream of leadership changes. A slow subscriber gets only the latest. */
 export const makeLeadershipNews = Effect.gen(function* () {
   const latest = yield* PubSub.sliding<Leadership>({ capacity: 1, replay: 1 })
   const events = yield* PubSub.sliding<undefined>({ capacity: 1, replay: 1 })
-  let told: Leadership | undefined
+  let published: Leadership | undefined
   return {
     /** Takes the leadership after every event, changed or not. */
     announce: (leadership: Leadership): Effect.Effect<void> =>
       Effect.suspend(() => {
-        const isNews = told === undefined || !isSame(told, leadership)
-        told = leadership
+        const isNews = published === undefined || !isSame(published, leadership)
+        published = leadership
         const happened = PubSub.publish(events, undefined)
         return isNews ? Effect.andThen(PubSub.publish(latest, leadership), happened) : happened
       }),

@@ -1,10 +1,10 @@
-/** What `resign` and `transfer` have in common, whatever the strategy: only a leader lets go, and it does so to the end. */
+/** What `resign` and `transfer` share across strategies: only the leader can step down, and stepping down cannot be interrupted. */
 import type { NodeId } from "@coterie/membership"
 import { type Duration, Effect, Exit, Fiber, Scope } from "effect"
 
 import { type Election, type Leadership, NotLeading, TransferRefused } from "../Election.ts"
 
-/** What a strategy says of leadership at the moment of the call. */
+/** A strategy's view of leadership at the moment of the call. */
 export type LeadershipView = Pick<Election["Service"], "self" | "isLeader" | "leadership">
 
 /** Fails with `NotLeading` unless this node leads. */
@@ -14,17 +14,17 @@ export const mustLead = ({ isLeader, leadership, self }: LeadershipView): Effect
     return yield* new NotLeading({ node: self, leader: (yield* leadership).leader })
   })
 
-/** Lets go in a fiber of the election's own: work that calls it is itself interrupted, and must not take the hand-over with it. */
+/** Resigns in a fiber of the election's scope. Resigning interrupts the leader's work, which may be the caller, and must finish anyway. */
 export const uninterrupted =
   (scope: Scope.Scope) =>
-  <A, E>(letGo: Effect.Effect<A, E>): Effect.Effect<A, E> =>
-    Effect.flatMap(Effect.forkIn(letGo, scope), Fiber.join)
+  <A, E>(resign: Effect.Effect<A, E>): Effect.Effect<A, E> =>
+    Effect.flatMap(Effect.forkIn(resign, scope), Fiber.join)
 
 /**
- * When the election closes, steps down while the node in `scope` still renews, `within` this time at most; then stops the node and says that
- * nobody leads, so that work ends.
+ * When the election closes: steps down while the node in `scope` still renews its lease, waiting at most `within`. Then stops the node and announces
+ * that no node leads, which ends the leader's work.
  */
-export const handOverAtClose = (
+export const stepDownAtClose = (
   stepDown: Effect.Effect<void, NotLeading>,
   {
     announce,

@@ -10,7 +10,7 @@ import { Duration, Effect, Option, type Scope, Stream, SubscriptionRef } from "e
 
 import type { Leadership } from "../Election.ts"
 import { LeaderLease, LeadershipLost } from "../LeaderLease.ts"
-import { lookAgain, untilKnown } from "./untilKnown.ts"
+import { retryDelay, untilKnown } from "./untilKnown.ts"
 
 /** Runs the leader's work of one node. */
 export interface LeaderWork {
@@ -56,21 +56,21 @@ export const makeLeaderWork = Effect.fnUntraced(function* (
     releasing ? { ...leadership, leader: undefined } : leadership
   )
 
-  /** A leadership that was announced but ended unannounced is looked at again: it must not start work over and over. */
+  /** Waits for leadership. If a leadership has expired without an announcement, it pauses and checks again, so that work does not restart in a loop. */
   const won: Effect.Effect<number> = Effect.gen(function* () {
     const { term } = yield* first(granted, ({ leader }) => leader === self)
-    return Duration.isPositive(yield* remaining(term)) ? term : yield* Effect.delay(won, lookAgain)
+    return Duration.isPositive(yield* remaining(term)) ? term : yield* Effect.delay(won, retryDelay)
   })
 
   const whileLeader = Effect.fn("Election.whileLeader")(function* <A, E, R>(effect: Effect.Effect<A, E, R>) {
     const term = yield* won
     const lease = yield* leaseOf(term)
     const lost = Effect.flatMap(
-      // A later term of our own also ends this one: in between somebody else may have led.
+      // A later term of our own also ends this one: another node may have led in between.
       first(granted, (now) => now.leader !== self || now.term !== term),
       ({ leader }) => Effect.fail(new LeadershipLost({ node: self, term, leader }))
     )
-    // A release that began since the leadership was won does not wait for work that it has not seen.
+    // A release that began after leadership was won would not wait for this work, so the work must not start.
     const unlessReleasing = Effect.flatMap(SubscriptionRef.get(releasing), (isReleasing) =>
       isReleasing ? Effect.fail(new LeadershipLost({ node: self, term, leader: undefined })) : Effect.void
     )
@@ -96,7 +96,7 @@ export const makeLeaderWork = Effect.fnUntraced(function* (
   return { whileLeader, afterWork } satisfies LeaderWork
 })
 
-/** What work may ask of this node's leadership of a term. */
+/** Builds the `LeaderLease` of a term. */
 const makeLeaseOf = (
   self: NodeId,
   {
@@ -127,7 +127,7 @@ const makeLeaseOf = (
     })
   })
 
-/** W1: fails when the lease runs out, even while the strategy itself is stuck, say on a disk that stalls. */
+/** Fails when the lease expires, even if the strategy itself is stuck, for example on a stalled disk. */
 const untilDeadline = (lease: LeaderLease["Service"]): Effect.Effect<never, LeadershipLost> =>
   lease.check.pipe(
     Effect.andThen(lease.remaining),
@@ -135,7 +135,7 @@ const untilDeadline = (lease: LeaderLease["Service"]): Effect.Effect<never, Lead
     Effect.forever
   )
 
-/** Waits for the first matching element; a source that ends without one is waited for without end, as its owner is shutting down. */
+/** Waits for the first matching element. If the source ends without one, its owner is shutting down, so this waits for ever. */
 const first = <A>(source: Stream.Stream<A>, matches: (value: A) => boolean): Effect.Effect<A> =>
   source.pipe(
     Stream.filter(matches),

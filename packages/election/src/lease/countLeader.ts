@@ -23,6 +23,6 @@ export const countLeader = (
     // Earlier releases wrote their name here.
     const drawn = Math.max(from, /^\d{1,15}$/.test(text) ? Number(text) : 0, floor) + 1
     return (yield* notes.write(name, leadersNote, { by, from, text: String(drawn) })) ? drawn : undefined
-    // The renewals report trouble with the store.
+    // Renewals already report problems with the store.
   }).pipe(Effect.catch(() => Effect.undefined))
 }

@@ -1,4 +1,4 @@
-/** What a lease election reports of its store. */
+/** Metrics and logs about the store of a lease election. */
 import { makeLoopMetrics } from "@coterie/membership"
 import { Effect } from "effect"
 
@@ -7,14 +7,14 @@ import type { LeaseStoreError } from "../LeaseStore.ts"
 /** Calls to the lease store: one iteration each, errors by the reason's name. */
 export const leaseElectionLoop = makeLoopMetrics<LeaseStoreError["reason"]["_tag"]>("lease_election")
 
-/** Counts the calls that failed, and tells when trouble with the store begins, becomes another, or ends: not at every call. */
+/** Counts failed calls. Logs only when a problem with the store begins, changes or ends. */
 export const makeStoreReporter = () => {
-  let trouble: LeaseStoreError["reason"]["_tag"] | undefined
+  let problem: LeaseStoreError["reason"]["_tag"] | undefined
   return Effect.fnUntraced(function* (error: LeaseStoreError | undefined) {
-    const before = trouble
-    trouble = error?.reason._tag
+    const before = problem
+    problem = error?.reason._tag
     if (error !== undefined) yield* leaseElectionLoop.failed(error.reason._tag)
-    if (trouble === before) return
+    if (problem === before) return
     yield* error === undefined
       ? Effect.logInfo("the lease store answers again")
       : Effect.logWarning("the lease store does not do its calls, and without it nobody leads", {

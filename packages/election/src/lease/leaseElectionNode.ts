@@ -1,4 +1,4 @@
-/** One node of a lease election: feeds its core events one at a time, asks the store what it says, and wakes it when it is due. */
+/** One node of a lease election: drives the core, and makes the calls to the store that the core requests. */
 import type { NodeId } from "@coterie/membership"
 import { Duration, Effect, Random } from "effect"
 
@@ -22,7 +22,7 @@ import { makeLeadershipReader } from "../leadership/leadershipNews.ts"
 import { LeaseStore, LeaseStoreError } from "../LeaseStore.ts"
 import { leaseElectionLoop, makeStoreReporter, warnOfOldStore } from "./leaseElectionMetrics.ts"
 
-/** An event without its time and chance: the node adds them. */
+/** An event without its time and random number, which the node adds. */
 type BareEvent = ContenderEvent extends infer Event
   ? Event extends unknown
     ? Omit<Event, "nowMillis" | "random">
@@ -32,7 +32,7 @@ type BareEvent = ContenderEvent extends infer Event
 /** Who contends for which lease. */
 export interface LeaseContender {
   readonly self: NodeId
-  /** What the store knows this run of the node by. */
+  /** The name of this incarnation of the node in the store. */
   readonly holder: string
   readonly name: string
   readonly timing: ContenderTiming
@@ -88,7 +88,7 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
         state = next
         return effects
       }),
-    // Timers stand still while the machine sleeps: a look at every poll notices that a lease ended meanwhile.
+    // Timers stop while the machine is suspended. Checking at every poll notices a lease that expired meanwhile.
     deadlineMillis: (now) => {
       const due = dueAtMillis(state, now)
       return due === undefined ? Infinity : Math.min(now + timing.pollMillis, due)
@@ -108,12 +108,12 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
     apply,
     leadership,
     /** Answers a question about the state of this moment. */
-    query: <A>(ask: (state: ContenderState, nowMillis: number) => A): Effect.Effect<A> =>
-      Effect.map(nowMillis, (millis) => ask(state, millis))
+    query: <A>(request: (state: ContenderState, nowMillis: number) => A): Effect.Effect<A> =>
+      Effect.map(nowMillis, (millis) => request(state, millis))
   }
 })
 
-/** Asks the store what the core wants to know, within a third of the time to live, so that a failed renewal can be tried again. */
+/** Calls the store for the core. A call times out after a third of the time to live, so that a failed renewal can be retried. */
 const makeCaller = Effect.fnUntraced(function* (mine: {
   readonly name: string
   readonly holder: string
@@ -124,7 +124,7 @@ const makeCaller = Effect.fnUntraced(function* (mine: {
   const timeoutMillis = ttlMillis / 3
   const reportStore = makeStoreReporter()
 
-  const ask = (call: LeaseCall): Effect.Effect<LeaseAnswer, LeaseStoreError> => {
+  const request = (call: LeaseCall): Effect.Effect<LeaseAnswer, LeaseStoreError> => {
     switch (call._tag) {
       case "Read":
         return Effect.map(store.read(name), (lease) => ({ _tag: "Found", lease }))
@@ -144,12 +144,12 @@ const makeCaller = Effect.fnUntraced(function* (mine: {
     Effect.fail(new LeaseStoreError({ store: store.system, operation: operations[call._tag], reason }))
 
   return (call: LeaseCall): Effect.Effect<LeaseAnswer> =>
-    Effect.suspend(() => ask(call)).pipe(
+    Effect.suspend(() => request(call)).pipe(
       Effect.timeoutOrElse({
         duration: Duration.millis(timeoutMillis),
         orElse: () => failed(call, new TimedOut({ afterMillis: timeoutMillis }))
       }),
-      // A call without an answer would be the node's last.
+      // The core makes no further call until this one is answered, so a defect must become an answer too.
       Effect.catchDefect((defect) =>
         Effect.andThen(
           Effect.logError("a call to the lease store died", { store: store.system, defect }),
@@ -167,7 +167,7 @@ const makeCaller = Effect.fnUntraced(function* (mine: {
     )
 })
 
-/** An explanation is read by people. */
+/** Keeps explanations short enough to read. */
 const detailLengthMax = 300
 
 const operations = { Read: "read", TakeOver: "takeOver", Renew: "renew", Release: "release" } as const

@@ -37,7 +37,7 @@ const reportDoubled = ({ elder, id, younger }: Doubled): Effect.Effect<void> =>
 
 const reporter = makeElectionReporter("leasedQuorum")
 
-/** Reports what became of this node's own leadership. */
+/** Reports the effects of the core that operators should see. */
 export const reportLease = (self: NodeId, effect: LeasedQuorumEffect): Effect.Effect<void> => {
   switch (effect._tag) {
     case "Lead":
@@ -63,7 +63,7 @@ export const countSaveFailure = (cause: unknown): Effect.Effect<void> =>
     Effect.logError("the promised epoch could not be saved, so this node does not vote", cause)
   )
 
-/** Counts a message that was not sent or not taken in. `epoch`: it speaks of one that no election can have come to. */
+/** Counts a message that was not sent or not accepted. `epoch` means that its epoch is implausibly high. */
 export const countDropped = (
   reason: "unreadable" | "unreachable" | "outbox_full" | "epoch",
   detail: Readonly<Record<string, unknown>>

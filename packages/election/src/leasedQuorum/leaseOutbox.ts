@@ -3,14 +3,14 @@ import type { NodeId } from "@coterie/membership"
 
 import type { LeaseMessage } from "../core/leaseMessages.ts"
 
-/** Messages that wait for one peer at most; one that cannot be reached loses the oldest. */
+/** Maximum number of messages that wait for one peer. Beyond it, the oldest is dropped. */
 const waitingMax = 8
 
 /** An empty outbox. */
 export const makeLeaseOutbox = () => {
   const waiting = new Map<NodeId, ReadonlyArray<LeaseMessage>>()
   return {
-    /** Adds a message; false when the oldest had to go for it. */
+    /** Adds a message. Returns false when the oldest was dropped to make room. */
     put: (to: NodeId, message: LeaseMessage): boolean => {
       const before = waiting.get(to) ?? []
       waiting.set(to, [...before.slice(-(waitingMax - 1)), message])

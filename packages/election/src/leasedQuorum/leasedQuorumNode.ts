@@ -1,4 +1,4 @@
-/** One node of a leased quorum: feeds its core events one at a time, and does what it says in the order it says. */
+/** One node of a leased quorum: drives the core, saves its promises and sends its messages. */
 import { Clock, Effect, Random } from "effect"
 
 import { runName } from "../core/incarnations.ts"
@@ -18,7 +18,7 @@ import { LeaseTransport } from "../LeaseTransport.ts"
 import { PromiseStore, PromiseStoreFailed } from "../PromiseStore.ts"
 import { countMissedEvent, countSaveFailure, reportLease } from "./leaseMetrics.ts"
 
-/** An event without its time and chance: the node adds them. */
+/** An event without its time and random number, which the node adds. */
 export type UndatedEvent = LeasedQuorumEvent extends infer Event
   ? Event extends unknown
     ? Omit<Event, "nowMillis" | "random">
@@ -58,7 +58,7 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (
   const leadership = Effect.map(nowMillis, (millis) => leadershipOf(knownLeader(state, millis)))
   const announce = Effect.flatMap(leadership, (now) => owner.announce(now))
 
-  /** The state counts only once its promise is safe; a step that cannot be saved did not happen. */
+  /** The new state takes effect only after its promise is on disk. A step whose promise cannot be saved is discarded. */
   const take = Effect.fnUntraced(function* (event: UndatedEvent, nowMillis: number) {
     const moment =
       event._tag === "Poll" ? { ...event, nowMillis, random: yield* Random.next } : { ...event, nowMillis }
@@ -89,13 +89,13 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (
     settled: announce
   })
   const apply = (event: UndatedEvent): Effect.Effect<void> => Effect.asVoid(driver.apply(event))
-  const unlessCrowded = makeCrowd()
+  const unlessOverloaded = makeAdmission()
 
   yield* announce
   return {
     apply,
-    /** An event from outside; lost, as a message may be, when too many wait. */
-    offer: (event: UndatedEvent): Effect.Effect<void> => unlessCrowded(apply(event)),
+    /** Applies an event from the network. It is dropped, as any message may be, when too many are waiting. */
+    offer: (event: UndatedEvent): Effect.Effect<void> => unlessOverloaded(apply(event)),
     poll: apply({ _tag: "Poll" }),
     restsUntilMillis: () => restEndMillis,
     /** Answers a question about the state of this moment. */
@@ -105,7 +105,7 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (
   }
 })
 
-/** A store that dies has saved nothing, and must not take the node's only poll with it. */
+/** Turns a defect of the store into a failed save, so that it does not end the node's polling. */
 const saveIn = (store: PromiseStore["Service"], promised: number) =>
   Effect.suspend(() => store.save(promised)).pipe(
     Effect.catchDefect((cause) =>
@@ -113,8 +113,8 @@ const saveIn = (store: PromiseStore["Service"], promised: number) =>
     )
   )
 
-/** Counts what comes from outside, and loses it when too many wait already. */
-const makeCrowd = () => {
+/** Limits the number of waiting events from the network, and drops the excess. */
+const makeAdmission = () => {
   let waiting = 0
   return (effect: Effect.Effect<void>): Effect.Effect<void> =>
     Effect.suspend(() => {

@@ -1,4 +1,4 @@
-/** What a voter keeps of the leader's note, in a small file that is replaced as a whole. */
+/** A voter's copy of the leader's note (a replicated register), in a small file that is replaced atomically. */
 import { readFile } from "node:fs/promises"
 
 import { replaceFile } from "@coterie/membership/replaceFile"
@@ -23,18 +23,18 @@ export class NoteFileFailed extends Schema.TaggedError<NoteFileFailed>()("NoteFi
 }
 
 const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))
-/** A note as voters tell of it. */
+/** A note as voters send it. */
 export const WrittenNote = Schema.Struct({ term: Count, number: Count, text: Schema.String })
 const Content = Schema.fromJsonString(Schema.Struct({ promised: Count, ...WrittenNote.fields }))
 const decode = Schema.decodeUnknownSync(Content)
 
 /** The voter of this node. */
 export interface NoteVoter {
-  /** Answers a leader once what it must keep is safe. */
+  /** Answers a leader, after any change has reached the disk. */
   answer(question: NoteQuestion): Effect.Effect<NoteAnswer, NoteFileFailed>
 }
 
-/** Opens the file, which need not be there. Fails when it is damaged: what it held may be the only copy left. */
+/** Opens the file, which need not exist. Fails when it is damaged, since it may have held the only remaining copy. */
 export const openNoteFile = Effect.fnUntraced(function* (path: string) {
   const attempt = <A>(run: () => Promise<A>) =>
     Effect.tryPromise({ try: run, catch: (cause) => new NoteFileFailed({ path, cause }) })

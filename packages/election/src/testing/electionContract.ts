@@ -10,7 +10,7 @@ import { Duration, Effect, Exit, Fiber, Schema, Stream } from "effect"
 import type { Leadership } from "../Election.ts"
 import { LeaderLease, type LeadershipLost } from "../LeaderLease.ts"
 import { LeadershipExplanation } from "../LeadershipExplanation.ts"
-import { lettingGo } from "./electionResigning.ts"
+import { resigning } from "./electionResigning.ts"
 import {
   agreement,
   always,
@@ -373,7 +373,7 @@ const safety: ReadonlyArray<ElectionContractCase> = [
 export const electionContract: ReadonlyArray<ElectionContractCase> = [
   ...whoLeads,
   ...work,
-  ...lettingGo,
+  ...resigning,
   ...explanations,
   ...safety
 ]

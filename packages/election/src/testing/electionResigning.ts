@@ -1,4 +1,4 @@
-/** What the election contract asks of a leader that lets go: of `resign` and `transfer`. */
+/** The part of the election contract about `resign` and `transfer`. */
 import { broken, expect } from "@coterie/membership/testing"
 import { Duration, Effect, Fiber } from "effect"
 
@@ -174,4 +174,4 @@ const refused = (node: Node, to: string) =>
   Effect.mapError(Effect.flip(node.transfer(to)), () => broken("a refusal", "a transfer"))
 
 /** The promises about letting go of leadership. */
-export const lettingGo: ReadonlyArray<ElectionContractCase> = [...resignation, ...transfers, ...stops]
+export const resigning: ReadonlyArray<ElectionContractCase> = [...resignation, ...transfers, ...stops]

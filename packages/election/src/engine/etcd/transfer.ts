@@ -6,7 +6,12 @@ import { Cache, Duration, Effect } from "effect"
 
 import { NotEligible, NotLeader, TimedOut, type TransferOutcome } from "../../ConsensusGroups.ts"
 import { type EtcdFailure, isUncertain } from "../../core/etcdAnswers.ts"
-import { handOver, type Reason, type SentFailure, type TransferWish } from "../transferLeadership.ts"
+import {
+  transferLeadership,
+  type Reason,
+  type SentFailure,
+  type TransferWish
+} from "../transferLeadership.ts"
 import { type Cluster, type Driver, etcdReason, find, probeMember } from "./driver.ts"
 import type { EtcdOptions } from "./EtcdOptions.ts"
 import { type EtcdReading, hexOf } from "./replies.ts"
@@ -21,7 +26,7 @@ export const transfer = (
     const cluster = yield* find(driver.clusters, group)
     const read = Cache.refresh(driver.readings, group)
     const target = replicaOf(yield* read, wish.target)
-    return yield* handOver(
+    return yield* transferLeadership(
       {
         read,
         probe: probeMember(driver, group, target),

@@ -9,7 +9,7 @@ import { NotEligible, type TransferOutcome, Unavailable, Unsupported } from "../
 import { isUncertain, natsFailure, obeysTarget, unfitToLead } from "../../core/natsAnswers.ts"
 import { encodeRequest, type NatsGroup, type NatsRequest } from "../../core/natsGroups.ts"
 import {
-  handOver,
+  transferLeadership,
   type Reason,
   type SentFailure,
   type StepDownWish,
@@ -33,7 +33,7 @@ export const transfer = (
   wish: TransferWish | StepDownWish
 ): Effect.Effect<TransferOutcome, Reason> =>
   Effect.flatMap(groupOf(driver, name), (group) =>
-    handOver(
+    transferLeadership(
       {
         read: readGroup(driver, name),
         refuse: (reading) => refuse(reading, wish.target),

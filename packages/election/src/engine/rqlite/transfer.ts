@@ -20,7 +20,12 @@ import {
   transferFailure
 } from "../../core/rqliteAnswers.ts"
 import { failureReason } from "../failureReason.ts"
-import { handOver, type Reason, type SentFailure, type TransferWish } from "../transferLeadership.ts"
+import {
+  transferLeadership,
+  type Reason,
+  type SentFailure,
+  type TransferWish
+} from "../transferLeadership.ts"
 import { type Driver, probeReplica, readStatus } from "./driver.ts"
 import type { StatusReading } from "./replies.ts"
 
@@ -31,7 +36,7 @@ export const transfer = (
   wish: TransferWish
 ): Effect.Effect<TransferOutcome, Reason> => {
   const { verifyInterval, verifyWindow } = driver.options
-  return handOver(
+  return transferLeadership(
     {
       read: readStatus(driver, group),
       refuse: ({ version }) =>
