@@ -122,7 +122,7 @@ const messageOf = (
   }
 }
 
-/** Agents of which something is kept: as many as HTTP heartbeats connect. */
+/** Maximum number of agents we keep data about. Equal to the limit of HTTP heartbeats. */
 const agentsMax = 128
 
 /** Keeps what is newest of an agent, and forgets the agent that was kept longest ago where there are too many. */

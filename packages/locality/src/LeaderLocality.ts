@@ -15,7 +15,7 @@ import type { GroupExplanation, NotDecided } from "./GroupExplanation.ts"
 import { LocalityOptions, type LocalityOptionsInput } from "./LocalityOptions.ts"
 import type { AssumptionInvalid, GroupPlanReport } from "./LocalityPlan.ts"
 import type { LocalityStance } from "./LocalityStance.ts"
-import type { Decision } from "./PlacementDecision.ts"
+import type { PlacementDecision } from "./PlacementDecision.ts"
 import { makeReconciler } from "./reconciler/reconcile.ts"
 import type { RttProbe } from "./RttProbe.ts"
 
@@ -26,11 +26,11 @@ export class LeaderLocality extends Context.Service<
     /** The options in force, every default filled in. */
     readonly options: LocalityOptions
     /** Decisions from now on; a reader that is slower than `options.history` decisions loses the oldest and never blocks a pass. */
-    readonly decisions: Stream.Stream<Decision>
+    readonly decisions: Stream.Stream<PlacementDecision>
     /** The last `options.history` decisions, newest last. */
-    readonly recent: Effect.Effect<ReadonlyArray<Decision>>
+    readonly recent: Effect.Effect<ReadonlyArray<PlacementDecision>>
     /** The newest decision about each group that the engine still has. */
-    readonly latest: Effect.Effect<ReadonlyMap<string, Decision>>
+    readonly latest: Effect.Effect<ReadonlyMap<string, PlacementDecision>>
     /** The row in ms that each group's newest decision saw: by group, then by voter; empty where nothing was measured. */
     readonly rows: Effect.Effect<ReadonlyMap<string, ReadonlyMap<string, number>>>
     /** Every row that this node knows, measured or heard, by place: a replica's address, or its id where it has none. Empty under `nearestPeer`. */
@@ -57,19 +57,19 @@ export class LeaderLocality extends Context.Service<
      * Makes one pass now and returns a decision for each group. Waits for a pass that is under way; the pass goes on when the caller is
      * interrupted. Empty when the engine cannot list its groups (counted in `locality_loop_errors_total`).
      */
-    readonly evaluateNow: Effect.Effect<ReadonlyArray<Decision>>
+    readonly evaluateNow: Effect.Effect<ReadonlyArray<PlacementDecision>>
     /** Changes what is asked of this agent, at once: a transfer that has not begun is judged again. Peers learn of `draining` over `RowExchange`. */
     setStance(stance: LocalityStance): Effect.Effect<void>
     /**
      * Says from which replica each group should be led, for instance so that no node leads too many. It replaces what was said before; groups that are
      * left out go where they are fastest. With `quorumLatency` a leader goes there as soon as the guards allow, while a write costs at most
-     * `maxDetour` more than at the group's best place; other policies ignore it. Groups in `kept` are an operator's pins: every policy leads them
+     * `maxDetour` more than at the group's best place; other policies ignore it. Groups in `pinned` are an operator's pins: every policy leads them
      * from there, whatever a write costs.
      */
     wantLeaders?(
       wanted: ReadonlyMap<string, string>,
       maxDetour: Duration.Input,
-      kept?: ReadonlySet<string>
+      pinned?: ReadonlySet<string>
     ): Effect.Effect<void>
     /** Forgets the group's attempts, back-offs and cooldown on this node, and so ends `frozen`. */
     forgetAttempts(group: string): Effect.Effect<void>

@@ -62,13 +62,13 @@ export const StayReason = Schema.TaggedUnion({
   notLeader: { leader: Schema.optional(Schema.String) },
   /** The engine is between leaders, or a transfer is under way. */
   electing: {},
-  /** Leadership or its term changed just now: between measuring and acting, or so lately that the wish must wait. */
+  /** The leader or its term changed between measuring and acting, or too recently for a transfer. */
   settling: {
     target: Schema.optional(Schema.String),
     gainMillis: Schema.optional(Schema.Finite),
     remainingMillis: Schema.optional(Schema.Finite)
   },
-  /** There is nobody to hand leadership to. */
+  /** There is no other voter. */
   singleVoter: {},
   /** A voter did not answer the engine or no probe of the round; nothing is moved while one is away. */
   voterUnreachable: { voters: Schema.Array(Schema.Struct({ id: Schema.String, detail: Schema.String })) },
@@ -82,7 +82,7 @@ export const StayReason = Schema.TaggedUnion({
   cooldown: waiting,
   /** The agent is told to do nothing. */
   paused: {},
-  /** One more lost voter would stop the group, so nothing is moved for its own sake. */
+  /** One more lost voter would stop the group, so no voluntary transfer is made. */
   noSpare: { alive: Schema.Int, needed: Schema.Int },
   /** No other voter may lead. */
   noTarget: { detail: Schema.String },
@@ -149,7 +149,7 @@ export const LocalityAction = Schema.TaggedUnion({
 export type LocalityAction = typeof LocalityAction.Type
 
 /** One decision: what was seen, what was done, why. */
-export const Decision = Schema.Struct({
+export const PlacementDecision = Schema.Struct({
   group: Schema.String,
   /** The local engine node; absent when the engine could not be read. */
   self: Schema.optional(Schema.String),
@@ -168,4 +168,9 @@ export const Decision = Schema.Struct({
   action: LocalityAction
 })
 /** One decision: what was seen, what was done, why. */
-export type Decision = typeof Decision.Type
+export type PlacementDecision = typeof PlacementDecision.Type
+
+/** @deprecated Renamed to `PlacementDecision`. */
+export const Decision = PlacementDecision
+/** @deprecated Renamed to `PlacementDecision`. */
+export type Decision = PlacementDecision

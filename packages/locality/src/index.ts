@@ -11,6 +11,7 @@ export { staticPreference } from "./core/staticPreference.ts"
 export { type GuardState, type TransferAttempt, unguarded } from "./core/transferGuards.ts"
 export {
   Decision,
+  PlacementDecision,
   EngineErrorKind,
   HandOverOutcome,
   LocalityAction,

@@ -1,4 +1,4 @@
-import { HeartbeatMembership, type HeartbeatRider, Heartbeats } from "@coterie/membership"
+import { HeartbeatMembership, type HeartbeatPiggyback, Heartbeats } from "@coterie/membership"
 import { makeMemoryNetwork, makeSwimMemoryNetwork } from "@coterie/membership/testing"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Logger, Metric, type Schema, Scope } from "effect"
@@ -203,7 +203,7 @@ describe("HeartbeatRowExchange over SWIM", () => {
 
   it.effect("keeps the reports of 128 agents, those heard last", () =>
     Effect.gen(function* () {
-      let rider: HeartbeatRider | undefined
+      let rider: HeartbeatPiggyback | undefined
       const heartbeats = Heartbeats.of({
         self: "a",
         configured: ["a"],

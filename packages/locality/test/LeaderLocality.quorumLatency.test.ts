@@ -5,7 +5,7 @@ import { TestClock } from "effect/testing"
 
 import type { LinkEstimate } from "../src/core/linkRounds.ts"
 import {
-  Decision,
+  PlacementDecision,
   type HeardReport,
   type LocalityOptionsInput,
   quorumLatency,
@@ -351,7 +351,7 @@ describe("LeaderLocality with quorumLatency: agents that share their rows", () =
           target: "n1",
           gainMillis: 236
         })
-        const codec = Schema.fromJsonString(Decision)
+        const codec = Schema.fromJsonString(PlacementDecision)
         for (const decision of yield* fleet.at("far").recent) {
           const text = yield* Schema.encodeEffect(codec)(decision)
           assert.deepStrictEqual(

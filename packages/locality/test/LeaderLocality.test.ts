@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Exit, Fiber, Layer, Logger, Schema, Scope, Stream } from "effect"
 import { TestClock } from "effect/testing"
 
-import { Decision, LeaderLocality, ProbeFailed } from "../src/index.ts"
+import { PlacementDecision, LeaderLocality, ProbeFailed } from "../src/index.ts"
 import { agent, evaluate, evaluateOne, metric, outcomeOf, reasonOf } from "./support/agent.ts"
 
 const locality = <A>(use: (service: LeaderLocality["Service"]) => Effect.Effect<A>) =>
@@ -261,7 +261,7 @@ describe("LeaderLocality: what readers see", () => {
 
   it.effect("decisions pass through JSON unchanged", () =>
     Effect.gen(function* () {
-      const codec = Schema.fromJsonString(Decision)
+      const codec = Schema.fromJsonString(PlacementDecision)
       const moved = yield* evaluateOne
       const follows = yield* evaluateOne
       for (const decision of [moved, follows]) {

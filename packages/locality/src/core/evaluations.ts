@@ -1,5 +1,5 @@
-/** A look at one group: the engine is read, what the decision needs is asked for, and then the policy judges. */
-import type { Decision, LocalityAction, StayReason } from "../PlacementDecision.ts"
+/** One evaluation of a group (a `Look` in the state): read the engine, request what else the decision needs, then run the policy. */
+import type { PlacementDecision, LocalityAction, StayReason } from "../PlacementDecision.ts"
 import { scoreNow } from "./cheapest.ts"
 import { type GroupStatus, leadsHere, type Reading } from "./engineReading.ts"
 import { groupView, newestRow } from "./groupView.ts"
@@ -48,7 +48,7 @@ export const read = (state: PlacementState, reading: Reading, nowMillis: number)
   return ask(known, known.pass, { group, look, questions })
 }
 
-/** Only the leader's engine node is asked who answers: the question makes it ask every other one. */
+/** Only the leader's engine node is asked which replicas answer, since that makes it contact all of them. */
 const leaderQuestions = (reading: Reading): ReadonlyArray<Question> => {
   const { group } = reading.status
   const reachability: Question = { key: reachabilityKey(group), effect: { _tag: "Reach", group } }
@@ -57,7 +57,7 @@ const leaderQuestions = (reading: Reading): ReadonlyArray<Question> => {
     : [reachability]
 }
 
-/** Has the policy judge the group, now that everything is in: a wish waits until all groups were looked at, anything else is decided. */
+/** Runs the policy once all answers are in. A wanted transfer waits until all groups are evaluated; any other verdict is final at once. */
 export const judge = (state: PlacementState, group: string, nowMillis: number): Step => {
   const { guards, reading } = groupOf(state, group)
   const { pass } = state
@@ -97,7 +97,7 @@ export const presumedScores = (
   state: PlacementState,
   status: GroupStatus,
   nowMillis: number
-): Decision["scores"] => {
+): PlacementDecision["scores"] => {
   const { policy, rho } = state.limits
   const { reading } = groupOf(state, status.group)
   if (reading === undefined || policies[policy].weigh === undefined) return undefined
@@ -115,7 +115,7 @@ const endLook = (state: PlacementState, group: string): PlacementState =>
         pass: { ...state.pass, looks: new Map([...state.pass.looks].filter(([other]) => other !== group)) }
       }
 
-/** The engine did not answer: that is the decision. */
+/** Records as the decision that the engine did not answer. */
 export const lookFailed = (
   state: PlacementState,
   { group, nowMillis, reason }: Extract<PlacementEvent, { readonly _tag: "LookFailed" }>
@@ -126,7 +126,7 @@ export const lookFailed = (
   return conclude({ ...endLook(state, group), open }, { group, sight }, { _tag: "Stay", reason }, nowMillis)
 }
 
-/** Decides about a group: remembers by which rule, and when to look again. */
+/** Records the decision about a group, its rule, and when to evaluate the group again. */
 export const conclude = (
   state: PlacementState,
   { group, sight }: { readonly group: string; readonly sight: Sight },
@@ -139,7 +139,7 @@ export const conclude = (
   const waited = { nowMillis, sinceMillis }
   const [lacking, named] =
     action._tag === "Stay" ? nameLacking(state, group, action.reason, waited) : [[], undefined]
-  const decision: Omit<Decision, "at"> = {
+  const decision: Omit<PlacementDecision, "at"> = {
     group,
     ...sight,
     mode: state.limits.mode,

@@ -1,4 +1,4 @@
-/** What an agent is told between its looks: by operators, by a balancer, and by whoever has just read the engine. */
+/** Inputs that reach an agent between evaluations: from operators, from a balancer, or from a fresh reading of the engine. */
 import {
   groupOf,
   nothing,
@@ -12,15 +12,15 @@ import { forgive } from "./transferGuards.ts"
 
 type Happened<Tag extends PlacementEvent["_tag"]> = Extract<PlacementEvent, { readonly _tag: Tag }>
 
-/** What somebody says. */
-export type Word = Happened<"Seen" | "Told" | "Assigned" | "Forgiven">
+/** An input from outside the evaluation loop. */
+export type PlacementInput = Happened<"Seen" | "Told" | "Assigned" | "Forgiven">
 
-/** Whether the event is what somebody says. */
-export const isWord = (event: PlacementEvent): event is Word =>
+/** Whether the event is such an input. */
+export const isInput = (event: PlacementEvent): event is PlacementInput =>
   event._tag === "Seen" || event._tag === "Told" || event._tag === "Assigned" || event._tag === "Forgiven"
 
-/** Takes it in. */
-export const heedWord = (state: PlacementState, event: Word): Step => {
+/** Applies an input. */
+export const applyInput = (state: PlacementState, event: PlacementInput): Step => {
   switch (event._tag) {
     case "Seen":
       return [seen(state, event), nothing]
@@ -33,7 +33,7 @@ export const heedWord = (state: PlacementState, event: Word): Step => {
   }
 }
 
-/** Leadership that changed since the last look is looked at soon, not with the next pass. */
+/** A group whose leader changed since its last evaluation is evaluated soon, without waiting for the next pass. */
 const seen = (state: PlacementState, { nowMillis, status }: Happened<"Seen">): PlacementState => {
   const { reading } = groupOf(state, status.group)
   if (reading === undefined) return state
@@ -42,7 +42,7 @@ const seen = (state: PlacementState, { nowMillis, status }: Happened<"Seen">): P
   return withGroup(state, status.group, { reading: { ...reading, status }, lookAgainMillis: nowMillis })
 }
 
-/** Groups that are wanted elsewhere than before are looked at soon. */
+/** A group whose assigned leader changed is evaluated soon. */
 const assigned = (
   state: PlacementState,
   { kept, maxDetourMillis, nowMillis, wanted }: Happened<"Assigned">
@@ -64,3 +64,10 @@ const forgiven = (state: PlacementState, { group, nowMillis }: Happened<"Forgive
     group,
     { guards: forgive(groupOf(state, group).guards, nowMillis) }
   )
+
+/** @deprecated Renamed to `PlacementInput`. */
+export type Word = PlacementInput
+/** @deprecated Renamed to `isInput`. */
+export const isWord = isInput
+/** @deprecated Renamed to `applyInput`. */
+export const heedWord = applyInput

@@ -1,15 +1,15 @@
-/** When a group is looked at again before the next pass. */
+/** When a group is evaluated again before the next pass. */
 import type { StayReason } from "../PlacementDecision.ts"
 import type { GuardLimits, GuardState } from "./transferGuards.ts"
 
-/** The least time between two looks at a group, in ms. */
+/** Minimum time between two evaluations of a group, in ms. */
 const pauseMillisMin = 5000
-/** Time between two looks at a group that an agent which has just started cannot tell much of for noise, in ms. */
+/** Time between evaluations right after the agent's start, while measurements are still noisy, in ms. */
 const noisyPauseMillis = 10_000
 
 /**
- * The next look at a group, Infinity for with the next pass: when what it waits for may be over. A wish is judged evenly over the time for which
- * it must hold, and an engine in trouble is asked again after as long as the trouble has lasted.
+ * The time of a group's next evaluation: when what it waits for may be over, or Infinity for the next pass. A wanted transfer is evaluated at even
+ * intervals over the time for which it must persist. A failing engine is tried again after as long as it has been failing.
  */
 export const lookAgainMillis = (
   reason: StayReason | undefined,
@@ -35,7 +35,7 @@ export const lookAgainMillis = (
   return nowMillis + Math.max(pauseMillisMin, pauseMillis)
 }
 
-/** Until the wish should be judged again, so that it is judged often enough by the time that it has held for long enough. */
+/** Time until a wanted transfer is evaluated again, so that it has enough evaluations when it has persisted long enough. */
 const judgingPause = ({ wish }: GuardState, { persistenceMillis, persistenceRounds }: GuardLimits): number =>
   wish === undefined || wish.evaluations >= persistenceRounds
     ? Number.POSITIVE_INFINITY

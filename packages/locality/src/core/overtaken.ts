@@ -1,10 +1,10 @@
 /** A decision in the light of who leads now: it may be older than the last change of leadership. */
-import type { Decision, LocalityAction } from "../PlacementDecision.ts"
+import type { PlacementDecision, LocalityAction } from "../PlacementDecision.ts"
 import type { GroupStatus } from "./engineReading.ts"
 import { whyNotOurs } from "./ownership.ts"
 
 /** The decision if its leader still leads, or leads because of it; else what holds until the group is looked at again. */
-export const asOfNow = (decision: Decision, status: GroupStatus): Decision => {
+export const asOfNow = (decision: PlacementDecision, status: GroupStatus): PlacementDecision => {
   const { leader, self, term } = status
   if (decision.leader === leader && decision.term === term) return decision
   if (decision.action._tag === "Transfer" && leaderAfter(decision.leader, decision.action) === leader)

@@ -14,7 +14,7 @@
  * - What a round trip is: `linkRounds.ts`. Whose word counts: `latencyMatrix.ts`. Links that nobody measured: `missingLinks.ts`.
  */
 import { judge, lookFailed, read, startLook } from "./evaluations.ts"
-import { heedWord, isWord, type Word } from "./inputs.ts"
+import { applyInput, isInput, type PlacementInput } from "./inputs.ts"
 import { engineMeasured, probed, probeUrgentLinks } from "./measuring.ts"
 import { begin, end, listed, notListed } from "./passes.ts"
 import {
@@ -30,7 +30,7 @@ import { carryOutNext, confirmed, notConfirmed, transferred } from "./transfers.
 
 /** One event in, the next state and what to do out. Answers that nobody waits for any more change no decision. */
 export const stepPlacement = (state: PlacementState, event: PlacementEvent): Step => {
-  let [next, effects] = isWord(event) ? heedWord(state, event) : react(state, event)
+  let [next, effects] = isInput(event) ? applyInput(state, event) : react(state, event)
   const all: Array<PlacementEffect> = [...effects]
   for (let step = goOn(next, event.nowMillis); step !== undefined; step = goOn(next, event.nowMillis)) {
     ;[next, effects] = step
@@ -40,7 +40,7 @@ export const stepPlacement = (state: PlacementState, event: PlacementEvent): Ste
 }
 
 /** Takes in what time and answers bring. */
-const react = (state: PlacementState, event: Exclude<PlacementEvent, Word>): Step => {
+const react = (state: PlacementState, event: Exclude<PlacementEvent, PlacementInput>): Step => {
   switch (event._tag) {
     case "Woke":
       return wake(state, event)

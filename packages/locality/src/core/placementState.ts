@@ -5,7 +5,7 @@
  */
 import type { PolicyName } from "../LocalityOptions.ts"
 import type { LocalityStance } from "../LocalityStance.ts"
-import type { Decision, HandOverOutcome, LocalityMode, StayReason } from "../PlacementDecision.ts"
+import type { PlacementDecision, HandOverOutcome, LocalityMode, StayReason } from "../PlacementDecision.ts"
 import type { GroupAttempt, HeardReport, RowReport } from "../RowExchange.ts"
 import type { ProbeTarget } from "../RttProbe.ts"
 import type { GroupStatus, Reachability, Reading } from "./engineReading.ts"
@@ -62,7 +62,7 @@ export const unknownGroup: GroupState = {
 }
 
 /** What a decision is reported with. */
-export type Sight = Pick<Decision, "self" | "leader" | "term" | "row" | "scores">
+export type Sight = Pick<PlacementDecision, "self" | "leader" | "term" | "row" | "scores">
 
 /** A look at one group that is under way. */
 export interface Look {
@@ -241,7 +241,7 @@ export type PlacementEffect =
   | PlacementQuestion
   /** Tell the other agents. */
   | { readonly _tag: "Publish"; readonly report: RowReport }
-  | { readonly _tag: "Decide"; readonly decision: Omit<Decision, "at"> }
+  | { readonly _tag: "Decide"; readonly decision: Omit<PlacementDecision, "at"> }
   | {
       readonly _tag: "EndPass"
       readonly startedMillis: number

@@ -1,8 +1,9 @@
 /**
- * Transfers: evacuations first, then what gains most, one at a time.
+ * Carries out transfers one at a time: evacuations first, then the largest gain.
  *
- * The order of a transfer is the point. The group is read again, the target's process must answer, and the policy must still want the transfer;
- * then the attempt is remembered and told to the others; only then is the engine called. So a call that fails or hangs is not repeated at the next pass, and not by the next leader's agent.
+ * The order of steps matters. The group is read again, the target's process must answer, and the policy must still want the transfer. Then the
+ * attempt is recorded and published, and only then is the engine called. So neither the next pass nor the next leader's agent repeats a call that
+ * failed or hung.
  */
 import type { HandOverOutcome, StayReason } from "../PlacementDecision.ts"
 import { addAttempt, agentRestMillis } from "./attempts.ts"
@@ -28,7 +29,7 @@ import { type GuardState, recordAttempt, recordEnd } from "./transferGuards.ts"
 
 type Happened<Tag extends PlacementEvent["_tag"]> = Extract<PlacementEvent, { readonly _tag: Tag }>
 
-/** Takes the most urgent wish: has it confirmed, or decides why it must wait. */
+/** Takes the most urgent wanted transfer, and either has it confirmed or records why it must wait. */
 export const carryOutNext = (state: PlacementState, pass: Pass, nowMillis: number): Step => {
   const [wish, ...wishes] = pass.wishes.toSorted((a, b) => urgency(b) - urgency(a))
   if (wish === undefined) return [state, nothing]
@@ -45,7 +46,7 @@ export const carryOutNext = (state: PlacementState, pass: Pass, nowMillis: numbe
 const urgency = ({ verdict: { evacuation, gainMillis } }: Wish): number =>
   evacuation ? Number.POSITIVE_INFINITY : gainMillis
 
-/** What the policy says of a wish now. Wishes wait for each other, and meanwhile operators may pause, undrain or pin, and nodes may go away. */
+/** Asks the policy again. Transfers queue up, and meanwhile operators may pause, undrain or pin, and nodes may fail. */
 const judgeAgain = (
   state: PlacementState,
   pass: Pass,
@@ -71,7 +72,7 @@ const whyNotNow = (
   const { beat, limits } = state
   if (limits.mode === "advise") return { _tag: "advised", target, gainMillis }
   if (limits.policy === "nearestPeer") {
-    // It has no other patience than its interval.
+    // This policy waits only for its interval.
     const remainingMillis = beat.atMillis - nowMillis
     return isEarly ? { _tag: "settling", target, gainMillis, remainingMillis } : undefined
   }
@@ -183,7 +184,7 @@ export const transferred = (
   )
 }
 
-/** The transfer's duration stands for the gap in writes, which it covers. Undefined where leadership moves for another end than speed. */
+/** Uses the transfer's duration as an upper bound of the gap in writes. Undefined when leadership moved for another reason than speed. */
 const paybackOf = (
   { limits }: PlacementState,
   { verdict: { evacuation, gainMillis, isAssigned } }: Wish,
@@ -202,7 +203,7 @@ const noteCostly = (state: PlacementState, group: string, nowMillis: number): Pl
   return withGuards({ ...state, ownAttempts }, group, (guards) => recordAttempt(guards, attempt, nowMillis))
 }
 
-/** Who leads is known from the transfer: no answer names the old leader until the next look. */
+/** Records the new leader at once, so that no answer names the old one until the next evaluation. */
 const withLeader = (
   state: PlacementState,
   group: string,

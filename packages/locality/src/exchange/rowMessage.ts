@@ -1,7 +1,7 @@
 /**
- * Reports between agents as JSON: parts of at most `linksPerPart` links, short enough to ride on a heartbeat.
+ * Reports between agents as JSON, in parts of at most `linksPerPart` links so that each fits on a heartbeat.
  *
- * Ages travel instead of times, so clocks need not agree; the way of the message itself, some ms, is neglected.
+ * Messages carry ages instead of times, so clocks need not agree. The few ms that a message travels are ignored.
  */
 import { Schema } from "effect"
 
@@ -40,7 +40,7 @@ const Attempt = Schema.Struct({
   to: Name,
   term: Schema.NullOr(Count),
   voluntary: Schema.Boolean,
-  /** Left out for no, and by agents before this was. */
+  /** Absent means false. Earlier releases never send it. */
   costly: Schema.optionalKey(Schema.Boolean),
   age: Millis
 })
@@ -51,7 +51,7 @@ const Part = Schema.Struct({
   links: Schema.Array(Link).check(Schema.isMaxLength(linksPerPart)),
   draining: Schema.Boolean,
   attempts: Schema.Array(Attempt).check(Schema.isMaxLength(attemptsMax)),
-  /** Left out for none, and by agents before this was. */
+  /** Absent means none. Earlier releases never send it. */
   wanted: Schema.optionalKey(Schema.Array(Wanted).check(Schema.isMaxLength(wantedMax)))
 })
 /** One part of a report; the attempts and the wanted links are in the first. */

@@ -1,4 +1,4 @@
-/** How late this process's event loop was: a round trip that was timed meanwhile says more about the process than about the network. */
+/** Measures the lag of the event loop. A round trip timed during a lag says more about the process than about the network. */
 import { performance } from "node:perf_hooks"
 import { clearInterval, setInterval } from "node:timers"
 
@@ -31,8 +31,8 @@ export const unlessLate = Effect.fnUntraced(function* <E, R>(
 })
 
 /**
- * Runs the effect, and says how many ms the event loop was late at most meanwhile. Node's own histogram of the loop's delay begins to count at
- * its first tick, so it misses what happens right at the start.
+ * Runs the effect, and returns the event loop's largest lag meanwhile, in ms. Node's own histogram starts counting at its first tick, so it misses a
+ * lag right at the start.
  */
 const withLateness = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<readonly [A, number], E, R> =>
   Effect.acquireUseRelease(

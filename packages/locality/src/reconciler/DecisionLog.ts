@@ -2,7 +2,7 @@
 import { Effect, type LogLevel, Metric, PubSub, Stream } from "effect"
 
 import { regretMillis } from "../core/regret.ts"
-import type { Decision, LocalityAction, StayReason } from "../PlacementDecision.ts"
+import type { PlacementDecision, LocalityAction, StayReason } from "../PlacementDecision.ts"
 import { countDecision, forgetPeer, regret } from "./localityMetrics.ts"
 
 /** The decisions so far, and their readers. */
@@ -10,13 +10,13 @@ export type DecisionLog = Effect.Success<ReturnType<typeof makeDecisionLog>>
 
 /** Makes a log that keeps the last `capacity` decisions; its readers end with the scope. */
 export const makeDecisionLog = Effect.fnUntraced(function* (capacity: number) {
-  const published = yield* Effect.acquireRelease(PubSub.sliding<Decision>(capacity), PubSub.shutdown)
-  const recent: Array<Decision> = []
-  const latest = new Map<string, Decision>()
+  const published = yield* Effect.acquireRelease(PubSub.sliding<PlacementDecision>(capacity), PubSub.shutdown)
+  const recent: Array<PlacementDecision> = []
+  const latest = new Map<string, PlacementDecision>()
   let measuredPeers: ReadonlySet<string> = new Set()
 
-  /** Counts and publishes always, logs only when the group's last decision was another one. */
-  const record = Effect.fnUntraced(function* (decision: Decision) {
+  /** Counts and publishes every decision. Logs it only when it differs from the group's previous one. */
+  const record = Effect.fnUntraced(function* (decision: PlacementDecision) {
     const previous = latest.get(decision.group)
     latest.set(decision.group, decision)
     recent.push(decision)
@@ -40,12 +40,12 @@ export const makeDecisionLog = Effect.fnUntraced(function* (capacity: number) {
     record,
     retain,
     stream: Stream.fromPubSub(published),
-    recent: Effect.sync((): ReadonlyArray<Decision> => [...recent]),
-    latest: Effect.sync((): ReadonlyMap<string, Decision> => new Map(latest))
+    recent: Effect.sync((): ReadonlyArray<PlacementDecision> => [...recent]),
+    latest: Effect.sync((): ReadonlyMap<string, PlacementDecision> => new Map(latest))
   }
 })
 
-/** A transfer always is; staying only for another reason, target or kind of failure than before. */
+/** Whether a decision is worth logging: every transfer, and a stay whose reason, target or kind of failure has changed. */
 const isNews = (previous: LocalityAction | undefined, next: LocalityAction): boolean =>
   next._tag === "Transfer" || previous?._tag !== "Stay" || sameness(previous.reason) !== sameness(next.reason)
 
@@ -56,7 +56,7 @@ const sameness = (reason: StayReason): string =>
     "kind" in reason ? reason.kind : undefined
   ])
 
-const logDecision = ({ group, leader, term, mode, policy, action }: Decision): Effect.Effect<void> =>
+const logDecision = ({ group, leader, term, mode, policy, action }: PlacementDecision): Effect.Effect<void> =>
   Effect.logWithLevel(levelOf(action))(
     action._tag === "Transfer" ? "leadership transfer" : "leadership stays",
     { group, leader, term, mode, policy, ...(action._tag === "Stay" ? action.reason : action) }

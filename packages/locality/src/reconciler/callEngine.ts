@@ -8,10 +8,10 @@ import type { EngineErrorKind, StayReason } from "../PlacementDecision.ts"
 export type EngineError = Extract<StayReason, { readonly _tag: "engineError" }>
 
 /**
- * Makes the call and turns an error, a defect of the driver and silence beyond the deadline into an `EngineError`. What depends on the
- * answer's shape belongs into the call, so that an answer of the wrong shape is such a defect too.
+ * Makes the call, and turns an error, a defect of the driver or a timeout into an `EngineError`. Read the answer's fields inside `call`, so that an
+ * answer of the wrong shape counts as such a defect.
  */
-export const askEngine = <A>(
+export const callEngine = <A>(
   operation: string,
   deadline: Duration.Duration,
   call: () => Effect.Effect<A, ConsensusError>

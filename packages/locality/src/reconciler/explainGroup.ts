@@ -1,15 +1,15 @@
-/** Puts what a group's newest decision was made from into numbers and one sentence. */
+/** Explains a group's newest decision with its numbers and one sentence. */
 import { Match } from "effect"
 
 import type { GroupAccount } from "../core/groupAccount.ts"
 import type { LinkEnds } from "../core/QuorumVerdict.ts"
 import type { GroupExplanation, VoterExplanation } from "../GroupExplanation.ts"
 import type { PolicyName } from "../LocalityOptions.ts"
-import type { Decision, HandOverOutcome, LocalityAction, StayReason } from "../PlacementDecision.ts"
+import type { PlacementDecision, HandOverOutcome, LocalityAction, StayReason } from "../PlacementDecision.ts"
 
 /** What an explanation is made of. */
 export interface Explainable {
-  readonly decision: Decision
+  readonly decision: PlacementDecision
   readonly policy: PolicyName
   /** Undefined where this node does not lead, or its policy needs no matrix. */
   readonly account: GroupAccount | undefined
@@ -53,11 +53,14 @@ export const explainGroup = ({
   }
 }
 
-/** Verdicts stand for what nothing bounds with 1e9, explanations leave it out. */
+/** Verdicts use 1e9 for an unbounded score; explanations leave it out. */
 const known = (millis: number | undefined): number | undefined =>
   millis === undefined || !(Math.abs(millis) < 1e9) ? undefined : millis
 
-const votersOf = ({ row }: Decision, account: GroupAccount | undefined): ReadonlyArray<VoterExplanation> =>
+const votersOf = (
+  { row }: PlacementDecision,
+  account: GroupAccount | undefined
+): ReadonlyArray<VoterExplanation> =>
   (
     account?.voters.map(
       ({ clientMillis, commitMillis, id, obstacle, penaltyMillis, scoreMillis }): VoterExplanation => ({
@@ -93,7 +96,7 @@ interface Prospect {
 }
 
 const summarize = (action: LocalityAction, prospect: Prospect): string => {
-  // A transfer that serves another end than speed may cost something.
+  // A transfer for another reason than speed may make writes slower.
   const gains = (millis: number, ending = "") =>
     millis < 0
       ? `cost${ending} ${shown(-millis)} ms more per ${prospect.unit}`
@@ -160,7 +163,7 @@ const causeOf = Match.typeTags<StayReason, string>()({
   engineError: ({ detail, operation }) => `${operation} failed: ${detail}`
 })
 
-/** Links that no agent can measure say what would help. */
+/** Lists links, with advice for those that no agent can measure. */
 const listed = (links: ReadonlyArray<LinkEnds>): string =>
   links
     .map(({ from, noAgent, to }) =>

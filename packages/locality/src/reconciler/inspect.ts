@@ -1,4 +1,4 @@
-/** Answers to whoever asks why, and what if; they change nothing. */
+/** Read-only queries: why a leader is where it is, and where it would be under assumptions. */
 import type { GroupStatus } from "@coterie/election"
 import { Effect } from "effect"
 
@@ -10,13 +10,13 @@ import { groupOf, type PlacementState } from "../core/placementState.ts"
 import { policies, policyLimits } from "../core/policies.ts"
 import type { GroupExplanation } from "../GroupExplanation.ts"
 import { AssumptionInvalid, type GroupPlanReport } from "../LocalityPlan.ts"
-import type { Decision } from "../PlacementDecision.ts"
+import type { PlacementDecision } from "../PlacementDecision.ts"
 import { explainGroup } from "./explainGroup.ts"
 
 /** Explains the newest decision about a group, as far as it still holds now. */
 export const explain = (
   state: PlacementState,
-  made: Decision,
+  made: PlacementDecision,
   { nowMillis, status }: { readonly nowMillis: number; readonly status: GroupStatus | undefined }
 ): GroupExplanation => {
   const { decided, guards, reading, view } = groupOf(state, made.group)

@@ -2,7 +2,7 @@
 import { makeLoopMetrics } from "@coterie/membership"
 import { Duration, Effect, Metric } from "effect"
 
-import type { Decision, LocalityAction } from "../PlacementDecision.ts"
+import type { PlacementDecision, LocalityAction } from "../PlacementDecision.ts"
 
 const counter = (name: string, description: string) =>
   Metric.counter(name, { description, incremental: true })
@@ -40,7 +40,7 @@ export const regret = Metric.gauge("locality_regret_seconds", {
 export const countRefusedRows = (reason: "unreadable" | "too_many_links"): Effect.Effect<void> =>
   Metric.update(Metric.withAttributes(refusedRows, { reason }), 1)
 
-/** Why an echo is dropped: bytes that are none, a wrong seal, an old one, one too many, an answer that nobody waits for, cannot be sent, or is no measure. */
+/** Why an echo is dropped: not an echo, wrong seal, too old, above the rate limit, an unexpected answer, sending failed, or our event loop was late. */
 export type EchoDrop = "malformed" | "forged" | "stale" | "rate" | "unexpected" | "unsent" | "late"
 
 /** Counts an echo that was dropped. */
@@ -52,7 +52,7 @@ export const countEngineRowsFailed = (kind: string): Effect.Effect<void> =>
   Metric.update(Metric.withAttributes(engineRowsFailed, { kind }), 1)
 
 /** Counts a decision, and what it says about transfers, errors and round trips. */
-export const countDecision = Effect.fnUntraced(function* ({ action, row }: Decision) {
+export const countDecision = Effect.fnUntraced(function* ({ action, row }: PlacementDecision) {
   yield* Metric.update(
     Metric.withAttributes(decisions, { action: action._tag.toLowerCase(), reason: reasonLabel(action) }),
     1

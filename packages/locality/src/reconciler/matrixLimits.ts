@@ -25,7 +25,7 @@ export const matrixLimits = (options: LocalityOptions): MatrixPolicyLimits => ({
   rttThresholdMillis: Duration.toMillis(options.rttThreshold)
 })
 
-/** The limits of the whole core, also for whoever runs it elsewhere, such as a simulation. */
+/** The limits of the whole core. Exported for programs that run the core themselves, such as a simulation. */
 export const placementLimits = (options: LocalityOptions): PlacementLimits => ({
   ...matrixLimits(options),
   policy: options.policy,
@@ -37,6 +37,6 @@ export const placementLimits = (options: LocalityOptions): PlacementLimits => ({
   groupsAtOnce: options.groupConcurrency
 })
 
-/** When a measurement counts. */
+/** How recent a measurement must be to count. */
 export const freshnessAt = (options: LocalityOptions, nowMillis: number): Freshness =>
   freshnessOf(placementLimits(options), nowMillis)

@@ -1,7 +1,7 @@
 /**
- * Finds out what the core asks: reads the engine, probes replicas, and has leadership handed over.
+ * Carries out the core's requests: reads the engine, probes replicas, and transfers leadership.
  *
- * Answers are copied field by field, so that one of the wrong shape fails here, as an error of the engine.
+ * Answers are copied field by field, so that an answer of the wrong shape fails here, as an error of the engine.
  */
 import {
   abilitiesFor,
@@ -19,7 +19,7 @@ import type { HandOverOutcome } from "../PlacementDecision.ts"
 import { measureRound } from "../probe/measureRound.ts"
 import { RowExchange } from "../RowExchange.ts"
 import { RttProbe } from "../RttProbe.ts"
-import { askEngine } from "./callEngine.ts"
+import { callEngine } from "./callEngine.ts"
 import { countEngineRowsFailed, loop } from "./localityMetrics.ts"
 
 /** An event without its time: the node stamps it. */
@@ -69,7 +69,7 @@ export const makeAnswers = Effect.fnUntraced(function* (options: LocalityOptions
 })
 
 const list = ({ groups, options }: Sources): Effect.Effect<UndatedEvent> =>
-  askEngine("list", options.evaluationTimeout, () =>
+  callEngine("list", options.evaluationTimeout, () =>
     Effect.map(groups.list, (listed): UndatedEvent => ({ _tag: "Listed", groups: [...listed] }))
   ).pipe(
     Effect.tapError(({ kind }) => loop.failed(kind)),
@@ -82,7 +82,7 @@ const list = ({ groups, options }: Sources): Effect.Effect<UndatedEvent> =>
   )
 
 const statusOf = ({ groups, options }: Sources, group: string) =>
-  askEngine("status", options.evaluationTimeout, () => Effect.map(groups.status(group), copyStatus))
+  callEngine("status", options.evaluationTimeout, () => Effect.map(groups.status(group), copyStatus))
 
 const read = (sources: Sources, group: string): Effect.Effect<UndatedEvent> =>
   Effect.match(statusOf(sources, group), {
@@ -99,7 +99,7 @@ const read = (sources: Sources, group: string): Effect.Effect<UndatedEvent> =>
   })
 
 const reachabilityOf = ({ groups, options }: Sources, group: string) =>
-  askEngine("reachability", options.evaluationTimeout, () =>
+  callEngine("reachability", options.evaluationTimeout, () =>
     Effect.map(groups.reachability(group), (all) => new Map(all.entries()))
   )
 
@@ -111,10 +111,10 @@ const reach = (sources: Sources, group: string): Effect.Effect<UndatedEvent> =>
     })
   )
 
-/** The agents' own measurements may do without. */
+/** A failure is only counted: the agents' own measurements may be enough. */
 const readRtts = ({ groups, options }: Sources, group: string): Effect.Effect<UndatedEvent> => {
   const { rttRows } = abilitiesFor(groups, group)
-  return askEngine("rttRows", Duration.times(options.evaluationTimeout, rttRowsShare), () =>
+  return callEngine("rttRows", Duration.times(options.evaluationTimeout, rttRowsShare), () =>
     Effect.map(rttRows?.(group) ?? Effect.succeed(new Map<string, never>()), (rows) =>
       [...rows].flatMap(([from, row]) =>
         [...row].map(([to, rtt]) => ({ from, to, millis: Duration.toMillis(rtt) }))
@@ -131,7 +131,7 @@ const readRtts = ({ groups, options }: Sources, group: string): Effect.Effect<Un
   )
 }
 
-/** The share of a look's time after which it goes on without the engine's own round trips. */
+/** The share of `evaluationTimeout` after which an evaluation goes on without the engine's own round trips. */
 const rttRowsShare = 1 / 3
 
 const measure = (
@@ -139,7 +139,7 @@ const measure = (
   { link, target }: Question<"Probe">
 ): Effect.Effect<UndatedEvent> =>
   // A probe may break like an engine's driver.
-  askEngine("probe", options.evaluationTimeout, () => measureRound(probe, target, options)).pipe(
+  callEngine("probe", options.evaluationTimeout, () => measureRound(probe, target, options)).pipe(
     probing.withPermits(1),
     Effect.catch(({ detail, kind }) =>
       Effect.as(loop.failed(kind), { bestMillis: undefined, sent: 1, lost: 1, detail })
@@ -151,7 +151,7 @@ const measure = (
 
 const confirm = (sources: Sources, { group, target }: Question<"Confirm">): Effect.Effect<UndatedEvent> =>
   Effect.gen(function* () {
-    const probing = askEngine("probe", sources.options.evaluationTimeout, () =>
+    const probing = callEngine("probe", sources.options.evaluationTimeout, () =>
       sources.groups.probe(group, target)
     )
     const silence = yield* Effect.match(probing, {
@@ -159,7 +159,7 @@ const confirm = (sources: Sources, { group, target }: Question<"Confirm">): Effe
       onSuccess: () => undefined
     })
     const reachability = yield* reachabilityOf(sources, group)
-    // Last, as the questions before may wait for a node that is away.
+    // Read last, since the calls before it may wait for a node that is down.
     const status = yield* statusOf(sources, group)
     const heard = yield* sources.exchange.heard
     return { _tag: "Confirmed", group, status, silence, reachability, heard } satisfies UndatedEvent
@@ -171,7 +171,7 @@ const transfer = Effect.fn("LeaderLocality.transfer")(function* (
 ) {
   yield* Effect.logInfo("handing leadership over", { group, from, target, gainMillis })
   const { stepDown } = abilitiesFor(groups, group)
-  const outcome = yield* askEngine("transfer", options.transferTimeout, () =>
+  const outcome = yield* callEngine("transfer", options.transferTimeout, () =>
     Effect.map(
       untargeted && stepDown !== undefined
         ? stepDown(group, { term, deadline: options.transferTimeout })

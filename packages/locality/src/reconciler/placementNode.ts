@@ -1,7 +1,7 @@
 /**
- * One agent of leader locality: feeds its core events one at a time, does what it says in the order it says, and brings the answers back.
+ * Drives the placement core: passes it one event at a time, performs its effects in order, and feeds the answers back.
  *
- * It has turns of its own, not those of `driveCore`, because whoever asks for a pass waits for all the answers that follow from it.
+ * It does not use `driveCore`, because a caller that requests a pass waits for all the answers that follow from it.
  */
 import { monotonicMillis } from "@coterie/membership"
 import { DateTime, Duration, Effect, Fiber, Metric, Random, Semaphore } from "effect"
@@ -15,14 +15,14 @@ import {
   startPlacement
 } from "../core/placementState.ts"
 import type { LocalityOptions } from "../LocalityOptions.ts"
-import type { Decision } from "../PlacementDecision.ts"
+import type { PlacementDecision } from "../PlacementDecision.ts"
 import { RowExchange } from "../RowExchange.ts"
 import type { DecisionLog } from "./DecisionLog.ts"
 import { droppedTicks, loop } from "./localityMetrics.ts"
 import { placementLimits } from "./matrixLimits.ts"
 import { makeAnswers, type UndatedEvent } from "./placementAnswers.ts"
 
-/** Answers that may follow from each other in one go: where all come at once, more of them would exhaust the stack. */
+/** Maximum length of a chain of answers before yielding. A longer synchronous chain would exhaust the stack. */
 const depthMax = 64
 
 /** An agent that starts now and ends with the scope. */
@@ -37,8 +37,8 @@ export const makePlacementNode = Effect.fnUntraced(function* (options: LocalityO
   const reports = makeReports(log)
 
   /** Ends when everything that follows from the event is done, the answers to questions included. */
-  const tell = (event: UndatedEvent, depth = 1): Effect.Effect<void> =>
-    Effect.flatMap(take(event), (questions) =>
+  const apply = (event: UndatedEvent, depth = 1): Effect.Effect<void> =>
+    Effect.flatMap(step(event), (questions) =>
       Effect.forEach(questions, (question) => bringAnswer(question, depth), {
         concurrency: "unbounded",
         discard: true
@@ -48,11 +48,11 @@ export const makePlacementNode = Effect.fnUntraced(function* (options: LocalityO
   const bringAnswer = (question: PlacementQuestion, depth: number): Effect.Effect<void> =>
     Effect.flatMap(answer(question), (event) =>
       depth % depthMax === 0
-        ? Effect.andThen(Effect.yieldNow, tell(event, depth + 1))
-        : tell(event, depth + 1)
+        ? Effect.andThen(Effect.yieldNow, apply(event, depth + 1))
+        : apply(event, depth + 1)
     )
 
-  const take = (event: UndatedEvent): Effect.Effect<ReadonlyArray<PlacementQuestion>> =>
+  const step = (event: UndatedEvent): Effect.Effect<ReadonlyArray<PlacementQuestion>> =>
     Effect.gen(function* () {
       const [next, effects] = stepPlacement(state, { ...event, nowMillis: yield* monotonicMillis })
       state = next
@@ -70,15 +70,15 @@ export const makePlacementNode = Effect.fnUntraced(function* (options: LocalityO
   const wake = (asked: boolean) =>
     Effect.gen(function* () {
       reports.begin()
-      yield* tell({ _tag: "Woke", asked, random: yield* Random.next, heard: yield* exchange.heard })
+      yield* apply({ _tag: "Woke", asked, random: yield* Random.next, heard: yield* exchange.heard })
       return [...state.groups.keys()].flatMap((group) => reports.decisions.get(group) ?? [])
     }).pipe(Effect.tapDefect(dropPass), passTurn.withPermits(1))
 
-  /** The answers to a pass that died never come, and no other pass begins while one is under way. */
+  /** Forgets a pass that died. Its answers never come, and no other pass could begin while it counts as running. */
   const dropPass = () => Effect.sync(() => void (state = { ...state, pass: undefined, open: new Set() }))
 
   const watch = Effect.gen(function* () {
-    // Asked after a pass that may be under way, as its end says when to wake up next.
+    // Read after any running pass, since the end of a pass sets the next time.
     const nextMillis = yield* passTurn.withPermits(1)(Effect.sync(() => wakeMillis(state)))
     yield* Effect.sleep(Math.max(0, Math.ceil(nextMillis - (yield* monotonicMillis))))
     yield* wake(false)
@@ -86,7 +86,7 @@ export const makePlacementNode = Effect.fnUntraced(function* (options: LocalityO
   yield* loop.register
   yield* Effect.forkScoped(loop.whileRunning(Effect.forever(watch)))
   return {
-    tell,
+    apply,
     /** The state of this moment. */
     state: Effect.sync((): PlacementState => state),
     /** In the layer's scope: a caller that gives up must not leave a transfer half observed. */
@@ -96,13 +96,13 @@ export const makePlacementNode = Effect.fnUntraced(function* (options: LocalityO
 
 /** Reports what the core decides, and keeps the decisions of the newest pass. */
 const makeReports = (log: DecisionLog) => {
-  const decisions = new Map<string, Decision>()
+  const decisions = new Map<string, PlacementDecision>()
   return {
     decisions,
     begin: () => {
       decisions.clear()
     },
-    decide: Effect.fnUntraced(function* (undated: Omit<Decision, "at">) {
+    decide: Effect.fnUntraced(function* (undated: Omit<PlacementDecision, "at">) {
       const decision = { ...undated, at: DateTime.formatIso(yield* DateTime.now) }
       decisions.set(decision.group, decision)
       yield* log.record(decision)

@@ -1,4 +1,4 @@
-/** Leader locality at work: one agent, the log of its decisions, and answers to whoever asks. */
+/** The `LeaderLocality` service: the placement core, the log of its decisions, and queries about them. */
 import { ConsensusGroups, type GroupStatus } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Option } from "effect"
@@ -10,8 +10,8 @@ import { policies } from "../core/policies.ts"
 import { NotDecided } from "../GroupExplanation.ts"
 import type { LocalityOptions } from "../LocalityOptions.ts"
 import type { LocalityStance } from "../LocalityStance.ts"
-import type { Decision } from "../PlacementDecision.ts"
-import { askEngine } from "./callEngine.ts"
+import type { PlacementDecision } from "../PlacementDecision.ts"
+import { callEngine } from "./callEngine.ts"
 import { makeDecisionLog } from "./DecisionLog.ts"
 import { explain, plan } from "./inspect.ts"
 import { makePlacementNode } from "./placementNode.ts"
@@ -20,7 +20,7 @@ import { makePlacementNode } from "./placementNode.ts"
 export const makeReconciler = Effect.fnUntraced(function* (options: LocalityOptions) {
   const groups = yield* ConsensusGroups
   const log = yield* makeDecisionLog(options.history)
-  const { evaluateNow, state, tell } = yield* makePlacementNode(options, log)
+  const { evaluateNow, state, apply } = yield* makePlacementNode(options, log)
   return {
     options,
     decisions: log.stream,
@@ -38,8 +38,8 @@ export const makeReconciler = Effect.fnUntraced(function* (options: LocalityOpti
         return yield* notDecided(group, latest, yield* state, yield* monotonicMillis)
       // Leadership may have moved since: the answer names who leads now.
       const status = yield* Effect.option(
-        askEngine("status", statusTimeout, () =>
-          Effect.tap(groups.status(group), (now) => tell({ _tag: "Seen", status: now }))
+        callEngine("status", statusTimeout, () =>
+          Effect.tap(groups.status(group), (now) => apply({ _tag: "Seen", status: now }))
         )
       )
       const seen = { nowMillis: yield* monotonicMillis, status: Option.getOrUndefined(status) }
@@ -50,23 +50,25 @@ export const makeReconciler = Effect.fnUntraced(function* (options: LocalityOpti
         Effect.withSpan("LeaderLocality.plan")
       ),
     evaluateNow,
-    setStance: (stance: LocalityStance) => tell({ _tag: "Told", stance }),
+    setStance: (stance: LocalityStance) => apply({ _tag: "Told", stance }),
     wantLeaders: (
       wanted: ReadonlyMap<string, string>,
       maxDetour: Duration.Input,
-      kept?: ReadonlySet<string>
-    ) => tell({ _tag: "Assigned", wanted, maxDetourMillis: Duration.toMillis(maxDetour), kept }),
-    forgetAttempts: (group: string) => tell({ _tag: "Forgiven", group })
+      pinned?: ReadonlySet<string>
+    ) => apply({ _tag: "Assigned", wanted, maxDetourMillis: Duration.toMillis(maxDetour), kept: pinned }),
+    forgetAttempts: (group: string) => apply({ _tag: "Forgiven", group })
   }
 })
 
-/** An answer goes on without an engine that hangs. */
+/** An explanation does not wait longer than this for a hung engine. */
 const statusTimeout = Duration.seconds(2)
 
-const rowsOf = (latest: ReadonlyMap<string, Decision>): ReadonlyMap<string, ReadonlyMap<string, number>> =>
+const rowsOf = (
+  latest: ReadonlyMap<string, PlacementDecision>
+): ReadonlyMap<string, ReadonlyMap<string, number>> =>
   new Map([...latest].map(([group, { row }]) => [group, new Map(Object.entries(row))]))
 
-/** Under `nearestPeer` a view knows too little for questions of what would be if. */
+/** Under `nearestPeer` there are no views: it measures too little for what-if questions. */
 const viewsOf = ({ groups, limits }: PlacementState) =>
   new Map(
     [...groups].flatMap(([group, { view }]) =>
@@ -79,7 +81,7 @@ const knownShown = 20
 
 const notDecided = (
   group: string,
-  latest: ReadonlyMap<string, Decision>,
+  latest: ReadonlyMap<string, PlacementDecision>,
   { listAgainMillis, listTrouble }: PlacementState,
   nowMillis: number
 ): NotDecided =>

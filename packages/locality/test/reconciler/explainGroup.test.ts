@@ -4,7 +4,12 @@ import { Effect, Schema } from "effect"
 import { accountOf, type GroupAccount } from "../../src/core/groupAccount.ts"
 import { weighLatency } from "../../src/core/quorumLatency.ts"
 import { unguarded } from "../../src/core/transferGuards.ts"
-import { type Decision, GroupExplanation, type LocalityAction, type StayReason } from "../../src/index.ts"
+import {
+  type PlacementDecision,
+  GroupExplanation,
+  type LocalityAction,
+  type StayReason
+} from "../../src/index.ts"
 import { explainGroup } from "../../src/reconciler/explainGroup.ts"
 import { changeVoter, farIds, farRtts, patient, viewOf } from "../support/quorumViews.ts"
 
@@ -14,7 +19,7 @@ const near = viewOf(farIds, farRtts, "n1")
 const stock = (view = far): GroupAccount => accountOf(weighLatency, unguarded, view, patient)
 
 const explained = (action: LocalityAction, account: GroupAccount | null = stock(), agoMillis = 0) => {
-  const decision: Decision = {
+  const decision: PlacementDecision = {
     group: "db",
     self: "far",
     leader: "far",

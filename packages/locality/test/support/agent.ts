@@ -2,7 +2,7 @@ import { ConsensusGroups, InMemoryGroups, type InMemoryGroupsOptions } from "@co
 import { Effect, Layer, Metric, Random } from "effect"
 
 import {
-  type Decision,
+  type PlacementDecision,
   EngineProbe,
   type HandOverOutcome,
   LeaderLocality,
@@ -83,11 +83,11 @@ export const evaluateOne = Effect.flatMap(evaluate, (decisions) => {
 })
 
 /** The reason of a decision to stay. */
-export const reasonOf = ({ action }: Decision): StayReason | undefined =>
+export const reasonOf = ({ action }: PlacementDecision): StayReason | undefined =>
   action._tag === "Stay" ? action.reason : undefined
 
 /** The outcome of a decision to transfer. */
-export const outcomeOf = ({ action }: Decision): HandOverOutcome | undefined =>
+export const outcomeOf = ({ action }: PlacementDecision): HandOverOutcome | undefined =>
   action._tag === "Transfer" ? action.outcome : undefined
 
 /** The value of a counter or gauge whose attributes include these; undefined when there is none. */

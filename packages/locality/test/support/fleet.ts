@@ -4,7 +4,7 @@ import { makeMemoryNetwork, type MemoryNetwork } from "@coterie/membership/testi
 import { Context, Duration, Effect, Exit, Layer, Metric, Scope } from "effect"
 
 import {
-  type Decision,
+  type PlacementDecision,
   EngineProbe,
   HeartbeatRowExchange,
   LeaderLocality,
@@ -27,7 +27,7 @@ export interface Fleet {
   /** Ends the agent of a node and starts another one. */
   readonly restart: (node: NodeId) => Effect.Effect<void>
   /** Every decision of the agents that run, by node. */
-  readonly transfers: Effect.Effect<ReadonlyArray<Decision>>
+  readonly transfers: Effect.Effect<ReadonlyArray<PlacementDecision>>
 }
 
 /** Starts an agent beside each node; they end with the scope. */
@@ -39,7 +39,7 @@ export const startFleet = Effect.fnUntraced(function* (
   const network = yield* makeMemoryNetwork
   const scope = yield* Effect.scope
   const agents = new Map<NodeId, { readonly locality: Locality; readonly scope: Scope.Closeable }>()
-  const history: Array<Decision> = []
+  const history: Array<PlacementDecision> = []
 
   const agent = (self: NodeId) =>
     LeaderLocality.layer({ mode: "act", policy: "quorumLatency", probesPerRound: 1, ...options }).pipe(

@@ -1,4 +1,4 @@
-/** Tells new requests for an echo from recorded ones, also where the sender's clock differs from ours. */
+/** Distinguishes new echo requests from replayed ones, even when the sender's clock differs from ours. */
 import { type EchoPacket, isRecent } from "../../core/echoPacket.ts"
 
 /** The last request of each sender: its time, and how far that was ahead of our clock, in ms. The sender that asked longest ago comes first. */
