@@ -87,6 +87,9 @@ const sources = {
   resolve: { conditionNames: ["@coterie/source", "node", "import", "default"] }
 } satisfies InputOptions
 
+/** What only daemons import: the agent, the layers of its features, and the demo. */
+const ofDaemons = /\/runAgent\.ts$|^\.\/(dev|node|layer|\w+Layer)\.ts$/
+
 /** Writes the script of short commands. It leaves out the daemons, which `launch` never starts from it. */
 const commandsScript: Plugin = {
   name: "bundle short commands as one script",
@@ -94,7 +97,7 @@ const commandsScript: Plugin = {
     await build({
       ...sources,
       input: join(import.meta.dirname, "src/main.ts"),
-      external: [/\/runAgent\.ts$/, /^\.\/(dev|node)\.ts$/],
+      external: (id, importer = "") => importer.includes("node-agent") && ofDaemons.test(id),
       plugins: [builtins(seldomUsed), lateHttps],
       // Effect reads `import.meta.env`, which Node has in no format.
       checks: { emptyImportMeta: false },

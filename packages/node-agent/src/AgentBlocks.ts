@@ -1,4 +1,4 @@
-/** The port to the blocks that run in this process; the API reads them, and so can a program that embeds the agent. */
+/** The services of the built-in features in one record, for programs that embed `Agent.layer`. Nothing in the agent reads it. */
 import type { ClusterLeader, ConsensusGroups, Election } from "@coterie/election"
 import type { LeaderLocality } from "@coterie/locality"
 import type { ClusterKeyring, Membership, Reachability, Swim } from "@coterie/membership"
@@ -6,11 +6,12 @@ import type { Decisions, Rebalancer, ShardDirectory } from "@coterie/rebalancer"
 import { Context, type Effect } from "effect"
 
 import type { AgentConfig } from "./AgentConfig.ts"
-import type { DrainPaces } from "./features/drain/watchDrains.ts"
+import type { BuiltInEvent } from "./compat/AgentApi.ts"
+import type { Workloads } from "./features/drain/Workloads.ts"
 import type { LeaderHistory } from "./features/groups/history/LeaderHistory.ts"
 import type { StoreWatch } from "./features/groups/observe/GroupObserver.ts"
 import type { SlotBalance } from "./features/slots/SlotBalance.ts"
-import type { EventLog } from "./runtime/events/EventLog.ts"
+import type { Events } from "./runtime/events/EventLog.ts"
 
 /** The running blocks of one node; one that is off is undefined. */
 export class AgentBlocks extends Context.Service<
@@ -41,10 +42,10 @@ export class AgentBlocks extends Context.Service<
     /** The slots of a Valkey Cluster; there with a backend of that kind. */
     readonly balance?: SlotBalance | undefined
     /** How fast drained nodes empty. */
-    readonly drains?: DrainPaces
+    readonly drains?: { readonly note: Workloads["Service"]["eta"] }
     /** Where the shards of users' processes are; there with an election that gives fencing tokens. */
     readonly shards?: ShardDirectory["Service"] | undefined
     /** What happened here. */
-    readonly events: EventLog
+    readonly events: Events<typeof BuiltInEvent.Type>
   }
 >()("@coterie/node-agent/AgentBlocks") {}

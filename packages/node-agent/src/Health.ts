@@ -46,6 +46,8 @@ const Options = Schema.Struct({ readinessDelay: Time })
 export interface DrainActions {
   readonly begin: Effect.Effect<void>
   readonly cancel: Effect.Effect<void>
+  /** Runs before the agent stops, once load balancers have had their time. It must end within its own deadline. */
+  readonly finish?: Effect.Effect<void>
 }
 
 /** The state of this process. */
@@ -74,8 +76,10 @@ export class Health extends Context.Service<
     readonly cancelDrain: Effect.Effect<void>
     /** Drains this node for as long as operators have decided so, whatever `drain` and `cancelDrain` are asked for. */
     followDecision?(drained: boolean): Effect.Effect<void>
-    /** Has a drain do more than to turn readiness; the agent says here what its parts do. */
+    /** Registers what a drain does besides turning readiness off. If this node is draining already, `begin` runs at once. */
     onDrain?(actions: DrainActions): Effect.Effect<void>
+    /** Waits for the rest of `readinessDelay`, and then for each `finish` of `onDrain`. */
+    readonly finishDrain?: Effect.Effect<void>
     /** Announces the end: answers that would go on for ever end now. */
     readonly stop: Effect.Effect<void>
     /** Waits until `stop`. */
@@ -162,7 +166,7 @@ const makeDrain = (
   readinessDelay: Duration.Duration
 ): Pick<
   Required<Health["Service"]>,
-  "cancelDrain" | "drain" | "drainState" | "followDecision" | "onDrain"
+  "cancelDrain" | "drain" | "drainState" | "finishDrain" | "followDecision" | "onDrain"
 > => {
   const drainActions: Array<DrainActions> = []
   const wanted = { here: false, byDecision: false }
@@ -188,7 +192,16 @@ const makeDrain = (
     drain: want({ here: true }),
     cancelDrain: Effect.asVoid(want({ here: false })),
     followDecision: (drained) => Effect.asVoid(want({ byDecision: drained })),
-    onDrain: (actions) => Effect.sync(() => void drainActions.push(actions))
+    onDrain: (actions) =>
+      Effect.suspend(() => {
+        drainActions.push(actions)
+        return drainedSince === undefined ? Effect.void : actions.begin
+      }),
+    finishDrain: Effect.gen(function* () {
+      const now = yield* nowMillis
+      yield* Effect.sleep(Duration.subtract(readinessDelay, Duration.millis(now - (drainedSince ?? now))))
+      for (const { finish } of drainActions) yield* finish ?? Effect.void
+    })
   }
 }
 

@@ -1,10 +1,9 @@
-export { Agent } from "./compat/Agent.ts"
+export { Agent, type AgentParts } from "./compat/Agent.ts"
 export { AgentBlocks } from "./AgentBlocks.ts"
-export { AgentConfig } from "./AgentConfig.ts"
+export { AgentConfig, configFrom, loadConfig, type LoadedAgentConfig as LoadedConfig } from "./AgentConfig.ts"
 export { AgentFailed } from "./AgentFailed.ts"
 export { AgentApi } from "./compat/AgentApi.ts"
 export { ApiServer } from "./api/ApiServer.ts"
-export type { AgentParts } from "./runtime/startAgent.ts"
 export { ConfigInvalid } from "./config/ConfigInvalid.ts"
 export {
   type ClusterLeader,
@@ -12,7 +11,6 @@ export {
   LeaderHandOver as HandOver,
   NoLeader
 } from "@coterie/election"
-export { configFrom, loadConfig, type LoadedConfig } from "./config/loadConfig.ts"
 export { drain } from "./runtime/drain.ts"
 export type { Ground } from "./runtime/cluster/startCluster.ts"
 export { type DrainActions, type DrainState, Health, type StartupPhase } from "./Health.ts"

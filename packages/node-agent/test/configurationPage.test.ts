@@ -5,8 +5,7 @@ import { fileURLToPath } from "node:url"
 import { expect, it } from "@effect/vitest"
 import { Effect, Schema, SchemaAST } from "effect"
 
-import { AgentConfig } from "../src/AgentConfig.ts"
-import { configFrom } from "../src/config/loadConfig.ts"
+import { AgentConfig, configFrom } from "../src/AgentConfig.ts"
 
 const page = fileURLToPath(new URL("../../../docs/configuration.md", import.meta.url))
 const begin = "<!-- The tables below are written from the schema. -->\n"

@@ -4,8 +4,8 @@ import { Effect } from "effect"
 import type { Command } from "effect/cli"
 import { OpenApi } from "effect/http-api"
 
-import { coterie } from "../src/cli/commandLine.ts"
 import { AgentApi } from "../src/index.ts"
+import { coterie } from "../src/main.ts"
 import { withAgent } from "./api/withAgent.ts"
 import { runCommand } from "./cli/localityFleet.ts"
 

@@ -1,9 +1,8 @@
 import { makeSwimMemoryNetwork } from "@coterie/membership/testing"
 import { Effect, Exit, Layer, Schedule, Scope } from "effect"
 
-import { Agent } from "../src/compat/Agent.ts"
-import { configFrom } from "../src/config/loadConfig.ts"
-import type { AgentParts } from "../src/runtime/startAgent.ts"
+import { configFrom } from "../src/AgentConfig.ts"
+import { type AgentParts, layerWithBlocks } from "../src/compat/Agent.ts"
 import { temporaryFolder } from "./temporaryFolder.ts"
 
 type Blocks = Required<Pick<Parameters<typeof configFrom>[0], "election" | "membership">>
@@ -26,7 +25,7 @@ export const makeSwimFleet = Effect.gen(function* () {
       election
     })
     const swimTransport = network.layer(`127.0.0.1:${id.slice(1)}`)
-    return yield* Layer.build(Agent.layerWith({ config, swimTransport, ...parts }))
+    return yield* Layer.build(layerWithBlocks({ config, swimTransport, ...parts }))
   })
 })
 

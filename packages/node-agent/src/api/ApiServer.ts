@@ -3,7 +3,6 @@ import { createServer, type Server } from "node:http"
 import { createServer as createTlsServer } from "node:https"
 
 import { formatHostPort, type HostPort } from "@coterie/membership/hostPort"
-import { shardsHandlers } from "@coterie/rebalancer/api/shardsHandlers"
 import { NodeHttpServer } from "@effect/platform-node"
 import { ByteSize, Context, Duration, Effect, Layer, Metric } from "effect"
 import {
@@ -13,27 +12,17 @@ import {
   type HttpServerError,
   ProblemDetails
 } from "effect/http"
-import { HttpApiBuilder, HttpApiMiddleware } from "effect/http-api"
 import { PrometheusMetrics } from "effect/observability"
 
-import type { AgentBlocks } from "../AgentBlocks.ts"
-import type { AgentConfig } from "../AgentConfig.ts"
 import { AgentFailed } from "../AgentFailed.ts"
-import { AgentApi } from "../compat/AgentApi.ts"
-import { steeringHandlers } from "../features/drain/handlers.ts"
-import { leaderAliases, stateHandlers } from "../features/groups/handlers.ts"
-import { keyringHandlers } from "../features/keyring/layer.ts"
-import { localityHandlers } from "../features/locality/handlers.ts"
-import { memberHandlers } from "../features/members/layer.ts"
-import { balanceHandlers } from "../features/slots/handlers.ts"
+import type { RuntimeConfig } from "../config/runtimeConfig.ts"
 import { Health } from "../Health.ts"
-import { leadershipHandlers } from "../runtime/election/handlers.ts"
-import { eventHandlers } from "../runtime/events/handlers.ts"
-import { healthHandlers, probeAliases } from "../runtime/health/handlers.ts"
+import type { PeerNetwork } from "../runtime/cluster/PeerNetwork.ts"
 import { followFiles } from "./followFiles.ts"
 import { forwardedRequests } from "./forward.ts"
 import { guardRoutes } from "./guardRoutes.ts"
-import { shardDirectory } from "./shardDirectory.ts"
+import { mountGroups, secretRoutesIn } from "./mountRoutes.ts"
+import { Routes } from "./Routes.ts"
 import { useCertificate } from "./useCertificate.ts"
 
 /** Most connections at once; further ones are closed at once. */
@@ -65,10 +54,12 @@ export class ApiServer extends Context.Service<
   }
 >()("@coterie/node-agent/api/ApiServer") {
   /** Serves the API on `api.ops` until the scope closes. Fails with `AgentFailed` when the port cannot be opened. */
-  static readonly layer = (config: AgentConfig): Layer.Layer<ApiServer, AgentFailed, AgentBlocks | Health> =>
+  static readonly layer = (
+    config: RuntimeConfig
+  ): Layer.Layer<ApiServer, AgentFailed, Health | PeerNetwork | Routes> =>
     Layer.effect(ApiServer, announce(config.api.tls !== undefined)).pipe(
       Layer.provide(
-        HttpRouter.serve(Layer.provide(routes, guardRoutes(config)), {
+        HttpRouter.serve(Layer.unwrap(guardedRoutes(config)), {
           disableListenLog: true,
           disableLogger: true
         })
@@ -87,7 +78,7 @@ const announce = Effect.fnUntraced(function* (isEncrypted: boolean) {
   return { url: isEncrypted ? url.replace(/^http:/, "https:") : url }
 })
 
-const listener = ({ ops, tls }: AgentConfig["api"]) => {
+const listener = ({ ops, tls }: RuntimeConfig["api"]) => {
   if (tls === undefined) return serveOn(createServer(limits), ops)
   const server = createTlsServer(limits)
   const followed = followFiles({
@@ -156,25 +147,14 @@ const unknownPaths = HttpRouter.addAll(
   )
 )
 
-const routes = Layer.mergeAll(
-  HttpApiBuilder.layer(AgentApi, { openapiPath: "/openapi.json" }).pipe(
-    Layer.provide([
-      healthHandlers,
-      stateHandlers,
-      leadershipHandlers,
-      localityHandlers,
-      balanceHandlers,
-      eventHandlers,
-      keyringHandlers,
-      memberHandlers,
-      steeringHandlers,
-      Layer.provide(shardsHandlers, shardDirectory)
-    ]),
-    Layer.provide(HttpApiMiddleware.layerProblemDetails({ includeDetails: true }))
-  ),
-  probeAliases,
-  leaderAliases,
-  forwardedRequests,
-  PrometheusMetrics.layerHttp({ prefix: "coterie" }),
-  unknownPaths
-)
+const guardedRoutes = Effect.fnUntraced(function* (config: RuntimeConfig) {
+  const routes = yield* Routes
+  const groups = yield* routes.groups
+  return Layer.mergeAll(
+    mountGroups(groups),
+    HttpRouter.addAll(yield* routes.plain),
+    forwardedRequests(config),
+    PrometheusMetrics.layerHttp({ prefix: "coterie" }),
+    unknownPaths
+  ).pipe(Layer.provide(guardRoutes(config, secretRoutesIn(groups))))
+})

@@ -14,8 +14,10 @@ import {
   ProblemDetails
 } from "effect/http"
 
-import { AgentBlocks } from "../AgentBlocks.ts"
 import { arePeersProven } from "../config/peerTrust.ts"
+import type { RuntimeConfig } from "../config/runtimeConfig.ts"
+import { PeerNetwork } from "../runtime/cluster/PeerNetwork.ts"
+import { CurrentConfig } from "../runtime/CurrentConfig.ts"
 import { Caller } from "./Caller.ts"
 
 const requestCall = "api.request"
@@ -39,8 +41,6 @@ const answerTimeout = Duration.seconds(30)
 const readTimeout = Duration.seconds(6)
 const answerBytesMax = 1_048_576
 
-type Blocks = Pick<AgentBlocks["Service"], "config" | "reachability">
-
 /** Why another node's agent did not answer. */
 interface NotAnswered {
   readonly status: 403 | 503
@@ -57,14 +57,10 @@ interface Question {
 }
 
 /** Puts a request to another node's agent, in the name of who asks here. */
-const putTo = Effect.fnUntraced(function* (
-  { reachability }: Blocks,
-  node: string,
-  { timeout, ...question }: Question
-) {
+const putTo = Effect.fnUntraced(function* (node: string, { timeout, ...question }: Question) {
   const { reason, who } = yield* Caller
   const payload = { ...question, who, ...(reason === undefined ? {} : { reason }) }
-  return yield* reachability.calls
+  return yield* (yield* PeerNetwork).calls
     .call(node, { name: requestCall, payload, timeout, replyBytesMax: answerBytesMax })
     .pipe(
       Effect.flatMap(decodeAnswered),
@@ -76,8 +72,8 @@ const putTo = Effect.fnUntraced(function* (
  * Has another node's agent answer the request that is being answered here, and gives its answer. So the same path must mean the same on every
  * node. Where that is impossible the answer is a problem that says why.
  */
-export const forwardTo = Effect.fnUntraced(function* (blocks: Blocks, node: string) {
-  const { config } = blocks
+export const forwardTo = Effect.fnUntraced(function* (node: string) {
+  const config = yield* CurrentConfig
   const { via } = yield* Caller
   if (via !== undefined)
     return askAgain(
@@ -93,7 +89,7 @@ export const forwardTo = Effect.fnUntraced(function* (blocks: Blocks, node: stri
       detail: `this is for ${node}, and agents without keys take no orders from each other; run the command there, or set membership.keys_file on all nodes`
     })
   const request = yield* HttpServerRequest.HttpServerRequest
-  return yield* putTo(blocks, node, {
+  return yield* putTo(node, {
     method: request.method === "HEAD" ? "GET" : request.method,
     url: request.url,
     type: request.headers["content-type"] ?? "",
@@ -104,7 +100,9 @@ export const forwardTo = Effect.fnUntraced(function* (blocks: Blocks, node: stri
     Effect.map(({ body, status, type }) => {
       const headers = { "cache-control": "no-store" }
       const response = HttpServerResponse.text(body, { status, contentType: type, headers })
-      return status === 503 && body.includes(`"${movedOn}"`) ? askAgain(response) : response
+      return status === 503 && Option.exists(decodeType(body), (problem) => problem.type === movedOn)
+        ? askAgain(response)
+        : response
     }),
     Effect.catch((error) => Effect.succeed(problem(error)))
   )
@@ -112,12 +110,11 @@ export const forwardTo = Effect.fnUntraced(function* (blocks: Blocks, node: stri
 
 /** What another node's agent answers to a GET of this path; fails with a sentence that says why it does not. */
 export const askFor = Effect.fnUntraced(function* <A>(
-  blocks: Blocks,
   node: string,
   { schema, url }: { readonly schema: Schema.Decoder<A>; readonly url: string }
 ) {
   const { body, status } = yield* Effect.mapError(
-    putTo(blocks, node, { method: "GET", url, type: "", body: "", timeout: readTimeout }),
+    putTo(node, { method: "GET", url, type: "", body: "", timeout: readTimeout }),
     ({ detail }) => detail
   )
   return yield* status === 200
@@ -154,39 +151,41 @@ const askAgain = HttpServerResponse.setHeader("retry-after", "1")
 export const mayAskAgain = ({ headers }: HttpServerResponse.HttpServerResponse): boolean =>
   headers["retry-after"] !== undefined
 
+const decodeType = Schema.decodeOption(Schema.fromJsonString(Schema.Struct({ type: Schema.String })))
 const decodeDetail = Schema.decodeOption(Schema.fromJsonString(Schema.Struct({ detail: Schema.String })))
 const readDetail = (body: string): string =>
   Option.match(decodeDetail(body), { onNone: () => body, onSome: ({ detail }) => detail })
 
 /** Answers what other agents hand on, by the routes of this one, until the scope closes. */
-export const forwardedRequests = HttpRouter.use(
-  Effect.fnUntraced(function* (router) {
-    const { config, reachability } = yield* AgentBlocks
-    if (!arePeersProven(config)) return
-    const services = yield* Effect.context()
-    // When a request comes, all routes are there.
-    const routes = Effect.suspend(() => router.asHttpEffect())
-    const answer = Effect.fnUntraced(function* (via: string, payload: Schema.Json) {
-      const { body, method, reason, type, url, who } = yield* Effect.orDie(decodeForwarded(payload))
-      // No web `Request`: its first use loads Node's copy of undici, which stays in memory.
-      const asked = HttpClientRequest.make(method)(new URL(url, "http://127.0.0.1"))
-      const request = HttpServerRequest.fromClientRequest(
-        method === "GET" ? asked : HttpClientRequest.bodyText(asked, body, type)
-      )
-      const answered = yield* Deferred.make<HttpServerResponse.HttpServerResponse>()
-      yield* HttpEffect.toHandled(routes, (_, response) => Deferred.succeed(answered, response)).pipe(
-        Effect.provideService(HttpServerRequest.HttpServerRequest, request),
-        Effect.provideContext(Context.add(services, Caller, { who, reason, via })),
-        // A change that has begun goes on when the other agent stops waiting.
-        Effect.forkDetach
-      )
-      const response = HttpServerResponse.toClientResponse(yield* Deferred.await(answered))
-      return {
-        status: response.status,
-        type: response.headers["content-type"] ?? "",
-        body: yield* Effect.orDie(response.text)
-      }
+export const forwardedRequests = (config: RuntimeConfig) =>
+  HttpRouter.use(
+    Effect.fnUntraced(function* (router) {
+      const { calls } = yield* PeerNetwork
+      if (!arePeersProven(config)) return
+      const services = yield* Effect.context()
+      // When a request comes, all routes are there.
+      const routes = Effect.suspend(() => router.asHttpEffect())
+      const answer = Effect.fnUntraced(function* (via: string, payload: Schema.Json) {
+        const { body, method, reason, type, url, who } = yield* Effect.orDie(decodeForwarded(payload))
+        // No web `Request`: its first use loads Node's copy of undici, which stays in memory.
+        const asked = HttpClientRequest.make(method)(new URL(url, "http://127.0.0.1"))
+        const request = HttpServerRequest.fromClientRequest(
+          method === "GET" ? asked : HttpClientRequest.bodyText(asked, body, type)
+        )
+        const answered = yield* Deferred.make<HttpServerResponse.HttpServerResponse>()
+        yield* HttpEffect.toHandled(routes, (_, response) => Deferred.succeed(answered, response)).pipe(
+          Effect.provideService(HttpServerRequest.HttpServerRequest, request),
+          Effect.provideContext(Context.add(services, Caller, { who, reason, via })),
+          // A change that has begun goes on when the other agent stops waiting.
+          Effect.forkDetach
+        )
+        const response = HttpServerResponse.toClientResponse(yield* Deferred.await(answered))
+        return {
+          status: response.status,
+          type: response.headers["content-type"] ?? "",
+          body: yield* Effect.orDie(response.text)
+        }
+      })
+      yield* calls.answer(requestCall, answer)
     })
-    yield* reachability.calls.answer(requestCall, answer)
-  })
-)
+  )

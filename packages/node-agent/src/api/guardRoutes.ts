@@ -8,22 +8,23 @@ import {
   ProblemDetails
 } from "effect/http"
 
-import type { AgentConfig } from "../AgentConfig.ts"
 import { type ApiTokens, parseTokens } from "../config/apiTokens.ts"
+import type { RuntimeConfig } from "../config/runtimeConfig.ts"
 import { Caller } from "./Caller.ts"
-import { changesKeys, isReading, type Refusal, refusalOf } from "./core/access.ts"
+import { isReading, type Refusal, refusalOf } from "./core/access.ts"
 import { followFiles } from "./followFiles.ts"
 import { MutationRefused } from "./problems.ts"
 import { readAsking } from "./readCaller.ts"
 
 /** Guards every route that it is provided to. Fails with `AgentFailed` when the tokens cannot be read. */
-export const guardRoutes = ({ api }: AgentConfig) =>
+export const guardRoutes = ({ api }: RuntimeConfig, secretRoutes: ReadonlySet<string>) =>
   HttpRouter.middleware(
     Effect.gen(function* () {
       const tokens = yield* followTokens(api.tokens_file)
       const rules = {
         allowRemoteChanges: api.allowRemoteChanges || api.allowRemoteDrain,
-        hasTokens: api.tokens_file !== undefined
+        hasTokens: api.tokens_file !== undefined,
+        secretRoutes
       }
       return (handler) =>
         Effect.gen(function* () {
@@ -31,10 +32,12 @@ export const guardRoutes = ({ api }: AgentConfig) =>
           const { route } = yield* HttpRouter.RouteContext
           const given = yield* Caller
           // What another agent hands on was allowed there.
-          if (given.via !== undefined) return yield* audited(handler, given, route.path)
+          if (given.via !== undefined) return yield* audited(handler, given, secretRoutes.has(route.path))
           const { asking, caller } = readAsking(request, route.path, tokens())
           const refusal = refusalOf(asking, rules)
-          return yield* refusal === undefined ? audited(handler, caller, route.path) : refuse(refusal)
+          return yield* refusal === undefined
+            ? audited(handler, caller, secretRoutes.has(route.path))
+            : refuse(refusal)
         })
     })
   ).layer
@@ -72,7 +75,7 @@ const refuse = Effect.fnUntraced(function* ({ detail, reason }: Refusal) {
 const audited = Effect.fnUntraced(function* <E, R>(
   handler: Effect.Effect<HttpServerResponse.HttpServerResponse, E, R>,
   caller: Caller,
-  route: string
+  isSecret: boolean
 ) {
   const request = yield* HttpServerRequest.HttpServerRequest
   const { method, url } = request
@@ -89,7 +92,7 @@ const audited = Effect.fnUntraced(function* <E, R>(
         ...(via === undefined ? {} : { via }),
         ...(reason === undefined ? {} : { reason }),
         change: `${method} ${url}`,
-        ...(changesKeys({ method, route }) ? {} : wantedIn(body)),
+        ...(isSecret ? {} : wantedIn(body)),
         // Absent when the caller left, or the handler died.
         ...(Exit.isSuccess(exit) ? { status: exit.value.status } : {})
       })

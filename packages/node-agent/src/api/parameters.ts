@@ -20,3 +20,6 @@ const assumptionText = Schema.String.check(Schema.isMaxLength(256))
 export const assumptions = Schema.optionalKey(
   Schema.Union([assumptionText, Schema.Array(assumptionText).check(Schema.isMaxLength(32))])
 )
+
+/** The number of a shard or a slot in a path. */
+export const Index = Schema.FiniteFromString.pipe(Schema.decodeTo(Schema.Natural))

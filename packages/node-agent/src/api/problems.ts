@@ -51,20 +51,6 @@ export class AssumptionUnreadable extends HttpApiError.Problem<AssumptionUnreada
   { text: Schema.String, part: Schema.String, at: Schema.Int, expected: Schema.String }
 ) {}
 
-/** The change would lock a member out; nothing was changed. */
-export class KeyChangeRefused extends HttpApiError.Problem<KeyChangeRefused>()("KeyChangeRefused", {
-  type: "urn:coterie:key-change-refused",
-  status: 409,
-  title: "The keys cannot be changed so"
-}) {}
-
-/** The member is not dead, so it cannot be declared left; `state` is what it is. */
-export class MemberNotDead extends HttpApiError.Problem<MemberNotDead>()(
-  "MemberNotDead",
-  { type: "urn:coterie:member-not-dead", status: 409, title: "Only a dead member can be declared left" },
-  { state: Schema.Literals(["alive", "suspect"]) }
-) {}
-
 /** The plan for the slots cannot be carried out now; nothing was changed. */
 export class BalanceRefused extends HttpApiError.Problem<BalanceRefused>()("BalanceRefused", {
   type: "urn:coterie:balance-refused",
@@ -72,9 +58,6 @@ export class BalanceRefused extends HttpApiError.Problem<BalanceRefused>()("Bala
   title: "Slots cannot be moved now"
 }) {}
 
-/** As many readers follow as this node serves. */
-export class TooManyReaders extends HttpApiError.Problem<TooManyReaders>()("TooManyReaders", {
-  type: "urn:coterie:too-many-readers",
-  status: 503,
-  title: "Too many readers"
-}) {}
+/** Nobody leads, or the leader does not answer; who has to be started, the status of any agent says. */
+export const leaderUnavailable = ({ detail }: { readonly detail: string }): LeaderUnavailable =>
+  new LeaderUnavailable({ detail: `${detail}; coterie status says what to start, then ask again` })

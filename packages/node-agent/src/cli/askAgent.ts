@@ -1,5 +1,5 @@
 /** How commands ask a running agent, and what they say when that fails. */
-import { Duration, Effect, Option, Schema } from "effect"
+import { Duration, Effect, Option, Predicate, Schema } from "effect"
 import { HttpClientError } from "effect/http"
 import { HttpApi, HttpApiClient, type HttpApiGroup, HttpApiMiddleware } from "effect/http-api"
 
@@ -64,20 +64,13 @@ const problemOf = (error: object) => {
 
 const unreachable = (detail: string) => new CliFailure({ code: exitCode.unreachable, detail })
 
-/** How a command ends after a problem that the API declares. */
-const codes: Readonly<Record<string, number>> = {
-  AssumptionUnreadable: exitCode.usage,
-  BalanceRefused: exitCode.refused,
-  CoordinatorUnavailable: exitCode.unreachable,
-  EngineUnavailable: exitCode.unreachable,
-  KeyChangeRefused: exitCode.refused,
-  LeaderUnavailable: exitCode.unreachable,
-  MemberNotDead: exitCode.refused,
-  MutationRefused: exitCode.refused,
-  NoSuchShards: exitCode.refused,
-  TargetUnfit: exitCode.refused,
-  TooManyReaders: exitCode.unreachable,
-  TransferConflict: exitCode.refused
+/** The exit code for a problem that the API declares, by its HTTP status. */
+const exitCodeOf = (problem: { readonly _tag: string }): number => {
+  const status = Predicate.hasProperty(problem, "status") ? Number(problem.status) : 500
+  // A part that is switched off, or an unknown name, has always ended with 1.
+  if (problem._tag === "NotThere" || status === 500) return exitCode.internal
+  if (status === 400) return exitCode.usage
+  return status < 500 ? exitCode.refused : exitCode.unreachable
 }
 
 const explain = (
@@ -90,7 +83,7 @@ const explain = (
     return unreachable(
       `${endpoint} answered something that is not this version's API; is it a Coterie agent? A program with runShards answers only shards and shard`
     )
-  return new CliFailure({ code: codes[error._tag] ?? exitCode.internal, detail: error.message })
+  return new CliFailure({ code: exitCodeOf(error), detail: error.message })
 }
 
 const explainSilence = (endpoint: string, code: string): string => {

@@ -1,50 +1,53 @@
-/**
- * The commands of `coterie` and their flags.
- *
- * What a command does is imported when it runs, so that help and mistakes are answered at once.
- */
 import { Command } from "effect/cli"
 
-import { devCommand } from "../dev/command.ts"
-import { drain, leader, pause, resume, undrain } from "../features/drain/commands.ts"
-import { decisions, groups, history, status, store } from "../features/groups/commands.ts"
-import { locality, rebalance, rtt, why } from "../features/locality/commands.ts"
-import { events, members } from "../features/members/commands.ts"
-import { shard, shards } from "../features/shards/commands.ts"
-import { agent, config } from "./commands.ts"
-import { pin, unpin } from "./commands/pins.ts"
+import type { Feature } from "../Feature.ts"
+import { leaderCommand, whyCommand, whyLeaderCommand } from "../runtime/election/commands.ts"
+import { eventsCommand } from "../runtime/events/commands.ts"
+import { statusCommand } from "../runtime/status/commands.ts"
+import { agentCommand, configCommand } from "./commands.ts"
 import { globalOptions } from "./options.ts"
-import { keyring, token } from "./tokenCommand.ts"
+import type { StopSignal } from "./StopSignal.ts"
+import { token } from "./tokenCommand.ts"
 
-/** The command line. */
-export const coterie = Command.make("coterie").pipe(
-  Command.withDescription("Keeps the leadership of a replicated store well placed, and shows why"),
-  Command.withSubcommands([
-    agent,
-    devCommand,
-    status,
-    store,
-    history,
-    members,
-    shards,
-    shard,
-    events,
-    leader,
-    drain,
-    undrain,
-    pin,
-    unpin,
-    pause,
-    resume,
-    groups,
-    decisions,
-    why,
-    rtt,
-    locality,
-    rebalance,
-    keyring,
-    token,
-    config
-  ]),
-  Command.withGlobalFlags(globalOptions)
-)
+/** The root command for these features. */
+export const commandLine = (features: ReadonlyArray<Feature>) => {
+  const first = [
+    agentCommand(features),
+    statusCommand(features),
+    eventsCommand(features),
+    leaderCommand,
+    whyCommand
+  ]
+  const all: ReadonlyArray<Feature> = [
+    { name: "runtime", commands: first, subcommands: { why: [whyLeaderCommand] } },
+    ...features,
+    { name: "runtime", commands: [token, configCommand(features)] }
+  ]
+  const byName = new Map(
+    all.flatMap(({ commands = [] }) => commands).map((command) => [command.name, command])
+  )
+  const commands = [...byName.values()].map((command) =>
+    withChildren(
+      command,
+      all.flatMap(({ subcommands }) => subcommands?.[command.name] ?? [])
+    )
+  )
+  return Command.make("coterie").pipe(
+    Command.withDescription("Keeps the leadership of a replicated store well placed, and shows why"),
+    Command.withSubcommands(commands),
+    Command.withGlobalFlags(globalOptions)
+  )
+}
+
+/** A command as the root sees it: it may fail in any way, and needs what `runMain` provides. */
+type Runnable = Command.Command<string, never, object, unknown, StopSignal>
+
+const withChildren = (
+  command: Command.Command.Any,
+  children: ReadonlyArray<Command.Command.Any>
+): Runnable => {
+  const own = command.subcommands.flatMap(({ commands }) => commands)
+  // oxlint-disable typescript/no-unsafe-type-assertion -- `Command.Any` is a command without its type arguments
+  if (children.length === 0) return command as Runnable
+  return Command.withSubcommands(command as Runnable, [...own, ...children] as Array<Runnable>)
+}

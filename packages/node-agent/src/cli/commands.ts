@@ -3,6 +3,7 @@ import { Effect, Option } from "effect"
 import { Command, Flag } from "effect/cli"
 
 import type { ConfigSources } from "../config/loadConfig.ts"
+import type { Feature } from "../Feature.ts"
 import { environment } from "./environment.ts"
 import { keepMemorySmall } from "./keepMemorySmall.ts"
 
@@ -24,21 +25,23 @@ const loadAgent = () => {
 }
 
 /** `coterie agent` */
-export const agent = Command.make("agent", { config: file }, (flags) =>
-  Effect.flatMap(Effect.promise(loadAgent), ({ runAgent }) => runAgent(sources(flags)))
-).pipe(Command.withDescription("Run an agent until SIGTERM or SIGINT, then drain and stop"))
+export const agentCommand = (features: ReadonlyArray<Feature>) =>
+  Command.make("agent", { config: file }, (flags) =>
+    Effect.flatMap(Effect.promise(loadAgent), ({ runAgent }) => runAgent(features, sources(flags)))
+  ).pipe(Command.withDescription("Run an agent until SIGTERM or SIGINT, then drain and stop"))
 
 const configCommands = Effect.promise(() => import("./configCommands.ts"))
 
 /** `coterie config` */
-export const config = Command.make("config").pipe(
-  Command.withDescription("Check a configuration, or show every value"),
-  Command.withSubcommands([
-    Command.make("check", { config: file }, (flags) =>
-      Effect.flatMap(configCommands, ({ checkConfig }) => checkConfig(sources(flags)))
-    ).pipe(Command.withDescription("List everything that is wrong; exit code 9 when something is")),
-    Command.make("show", { config: file }, (flags) =>
-      Effect.flatMap(configCommands, ({ showConfig }) => showConfig(sources(flags)))
-    ).pipe(Command.withDescription("Print every value and where it comes from; secrets are ***"))
-  ])
-)
+export const configCommand = (features: ReadonlyArray<Feature>) =>
+  Command.make("config").pipe(
+    Command.withDescription("Check a configuration, or show every value"),
+    Command.withSubcommands([
+      Command.make("check", { config: file }, (flags) =>
+        Effect.flatMap(configCommands, ({ checkConfig }) => checkConfig(features, sources(flags)))
+      ).pipe(Command.withDescription("List everything that is wrong; exit code 9 when something is")),
+      Command.make("show", { config: file }, (flags) =>
+        Effect.flatMap(configCommands, ({ showConfig }) => showConfig(features, sources(flags)))
+      ).pipe(Command.withDescription("Print every value and where it comes from; secrets are ***"))
+    ])
+  )

@@ -1,10 +1,13 @@
 /** Commands about configuration files; they contact nobody. */
 import { Effect, Schema } from "effect"
 
+import { configSchema } from "../config/configSchema.ts"
 import { describeConfig } from "../config/describeConfig.ts"
-import { type ConfigSources, type LoadedConfig, loadConfig } from "../config/loadConfig.ts"
+import { type ConfigSources, type LoadedConfig, readConfig } from "../config/loadConfig.ts"
+import type { RuntimeConfig } from "../config/runtimeConfig.ts"
 import { secretFileNotices } from "../config/secretFileNotices.ts"
 import { manyVotersNotice, noVoteNotice } from "../config/voters.ts"
+import type { Feature } from "../Feature.ts"
 import { CliFailure, exitCode } from "./exit.ts"
 import { Json } from "./options.ts"
 import { note, printReport } from "./output.ts"
@@ -24,9 +27,13 @@ const ConfigReport = Schema.Struct({
 })
 
 /** `coterie config check`: lists everything that is wrong and ends with exit code 9, or says that nothing is. */
-export const checkConfig = Effect.fnUntraced(function* (sources: ConfigSources) {
-  const { notices, problems } = yield* loadConfig(sources).pipe(
-    Effect.flatMap(noticesOf),
+export const checkConfig = Effect.fnUntraced(function* (
+  features: ReadonlyArray<Feature>,
+  sources: ConfigSources
+) {
+  const schema = configSchema(features)
+  const { notices, problems } = yield* readConfig(schema, sources).pipe(
+    Effect.flatMap((loaded) => noticesOf(schema, loaded)),
     Effect.map((notices) => ({ problems: [], notices })),
     Effect.catch((error) => Effect.succeed({ problems: error.problems, notices: [] }))
   )
@@ -38,15 +45,24 @@ export const checkConfig = Effect.fnUntraced(function* (sources: ConfigSources) 
   if (!ok) return yield* configFailure(problems)
 })
 
-const noticesOf = Effect.fnUntraced(function* (loaded: LoadedConfig) {
+const noticesOf = Effect.fnUntraced(function* (
+  schema: Schema.Codec<RuntimeConfig, unknown>,
+  loaded: LoadedConfig<RuntimeConfig>
+) {
   const onVoters = [noVoteNotice(loaded.config), manyVotersNotice(loaded.config)]
-  return [...onVoters.filter((notice) => notice !== undefined), ...(yield* secretFileNotices(loaded))]
+  return [...onVoters.filter((notice) => notice !== undefined), ...(yield* secretFileNotices(schema, loaded))]
 })
 
 /** `coterie config show`: every value and where it was written, secrets as `***`. */
-export const showConfig = Effect.fnUntraced(function* (sources: ConfigSources) {
-  const loaded = yield* loadConfig(sources).pipe(Effect.catch(({ problems }) => configFailure(problems)))
-  const described = describeConfig(loaded)
+export const showConfig = Effect.fnUntraced(function* (
+  features: ReadonlyArray<Feature>,
+  sources: ConfigSources
+) {
+  const schema = configSchema(features)
+  const loaded = yield* readConfig(schema, sources).pipe(
+    Effect.catch(({ problems }) => configFailure(problems))
+  )
+  const described = describeConfig(schema, loaded)
   const values = yield* Effect.orDie(
     Effect.forEach(described, ({ value, ...rest }) =>
       Effect.map(Schema.decodeUnknownEffect(Schema.Json)(value), (json) => ({ ...rest, value: json }))

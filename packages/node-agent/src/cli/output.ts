@@ -35,13 +35,9 @@ export const printReport = Effect.fnUntraced(function* <A, I>(
 })
 
 /** One of many reports as JSON on a line of its own, which names its shape like all others. */
-export const jsonLine = <A, I extends object>(
-  shape: string,
-  schema: Schema.Codec<A, I>,
-  report: A
-): Effect.Effect<string> =>
+export const jsonLine = <A, I>(shape: string, schema: Schema.Codec<A, I>, report: A): Effect.Effect<string> =>
   Effect.map(Effect.orDie(Schema.encodeEffect(schema)(report)), (encoded) =>
-    JSON.stringify({ schema: shape, ...encoded })
+    JSON.stringify(Object.assign({ schema: shape }, encoded))
   )
 
 /** Tells the person at the terminal something that is no data. */

@@ -43,7 +43,7 @@ export const showing = <Module, A, E, R>(
 const limitDefault = 100
 
 /** How many of the latest to show. */
-export const limit = (of: string) =>
+export const limitFlag = (of: string) =>
   Flag.Int("limit").pipe(
     Flag.withAlias("n"),
     Flag.withDescription(`Maximum number of ${of}, 1 to 1000 (default ${limitDefault})`),

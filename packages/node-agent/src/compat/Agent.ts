@@ -1,33 +1,86 @@
-/**
- * The agent: the blocks that a configuration enables, assembled, and their API.
- *
- * A block that is off is absent, not idle: the API answers without it, and nothing of it runs.
- */
-import { Layer } from "effect"
+import { LeaderLocality } from "@coterie/locality"
+import { Membership, Reachability } from "@coterie/membership"
+import { Rebalancer, ShardDirectory } from "@coterie/rebalancer"
+import { Context, Effect, Layer, Option } from "effect"
 
 import { AgentBlocks } from "../AgentBlocks.ts"
 import type { AgentConfig } from "../AgentConfig.ts"
 import type { AgentFailed } from "../AgentFailed.ts"
 import { ApiServer } from "../api/ApiServer.ts"
-import { withMode } from "../config/membershipSchema.ts"
+import { Routes } from "../api/Routes.ts"
+import { builtInFeatures } from "../features/builtIn.ts"
+import { Overrides } from "../features/drain/Overrides.ts"
+import { Workloads } from "../features/drain/Workloads.ts"
+import type { GroupsParts } from "../features/groups/feature.ts"
+import { Groups } from "../features/groups/Groups.ts"
+import { Keyring } from "../features/keyring/Keyring.ts"
+import type { LocalityParts } from "../features/locality/config.ts"
+import type { RebalancerParts } from "../features/rebalancer/feature.ts"
+import { Slots } from "../features/slots/Slots.ts"
 import { Health } from "../Health.ts"
-import { processMetrics } from "../runtime/processMetrics.ts"
-import { type AgentParts, assembleBlocks } from "../runtime/startAgent.ts"
-import { watchLoops } from "../runtime/watchLoops.ts"
+import { makeAgent } from "../makeAgent.ts"
+import { PeerNetwork } from "../runtime/cluster/PeerNetwork.ts"
+import type { GivenTransports } from "../runtime/cluster/startCluster.ts"
+import { CurrentConfig } from "../runtime/CurrentConfig.ts"
+import { AgentElection } from "../runtime/election/AgentElection.ts"
+import { EventLog } from "../runtime/events/EventLog.ts"
 
-/** An agent of one node. Closing its scope says goodbye to the peers, without a drain before. */
+/** Parts that replace what the configuration would choose: a program that embeds the agent may give its own engine, network or probe. */
+export interface AgentParts extends GivenTransports, GroupsParts, LocalityParts, RebalancerParts {
+  readonly config: AgentConfig
+}
+
+/** What `Agent.layer` provides. `Routes` and `PeerNetwork` are there for a further `ApiServer.layer`. */
+type Provided = AgentBlocks | ApiServer | Health | PeerNetwork | Routes
+
+/** An agent of one node. Closing its scope leaves the cluster, without a drain before. */
 export const Agent = {
   /** An agent made of what its configuration names. Fails with `AgentFailed`, which names the key to change. */
-  layer: (config: AgentConfig): Layer.Layer<AgentBlocks | ApiServer | Health, AgentFailed> =>
-    Agent.layerWith({ config }),
+  layer: (config: AgentConfig): Layer.Layer<Provided, AgentFailed> => Agent.layerWith({ config }),
 
   /** An agent with some parts given in code, such as an engine of the embedding program. */
-  layerWith: (parts: AgentParts): Layer.Layer<AgentBlocks | ApiServer | Health, AgentFailed> => {
-    const config = { ...parts.config, membership: withMode(parts.config.membership) }
-    return Layer.merge(ApiServer.layer(config), processMetrics(config)).pipe(
-      Layer.provideMerge(Layer.effect(AgentBlocks, assembleBlocks({ ...parts, config }))),
-      watchLoops,
-      Layer.provideMerge(Health.layer(config.drain.readinessDelay))
+  layerWith: (parts: AgentParts): Layer.Layer<Provided, AgentFailed> =>
+    Layer.effectContext(
+      // No other service is passed on: it would hide one that the program provides itself, such as its own `Membership`.
+      Effect.map(
+        Layer.build(layerWithBlocks(parts)),
+        Context.pick(AgentBlocks, ApiServer, Health, PeerNetwork, Routes)
+      )
     )
-  }
 } as const
+
+/** Every service of the agent, and `AgentBlocks`. */
+export const layerWithBlocks = ({ config, ...parts }: AgentParts) =>
+  Layer.provideMerge(
+    Layer.effect(AgentBlocks, blocksOf(config)),
+    makeAgent(builtInFeatures).layer(config, parts)
+  )
+
+const ifRunning = <Id, Service>(key: Context.Key<Id, Service>) =>
+  Effect.map(Effect.serviceOption(key), Option.getOrUndefined)
+
+const blocksOf = Effect.fnUntraced(function* (config: AgentConfig) {
+  const { clusterLeader, election, leaderlessMillis } = yield* AgentElection
+  const { engine, history, observer } = yield* Groups
+  return {
+    config: { ...config, membership: (yield* CurrentConfig).membership },
+    membership: yield* Membership,
+    swim: (yield* PeerNetwork).swim,
+    reachability: yield* Reachability,
+    keyring: yield* ifRunning(Keyring),
+    election,
+    clusterLeader,
+    leaderlessMillis,
+    decisions: (yield* Overrides).decisions,
+    consensusGroups: engine,
+    store: observer,
+    history,
+    locality: yield* ifRunning(LeaderLocality),
+    rebalancer: yield* ifRunning(Rebalancer),
+    balance: yield* ifRunning(Slots),
+    drains: { note: (yield* Workloads).eta },
+    shards: yield* ifRunning(ShardDirectory),
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the built-in features record no other kinds
+    events: (yield* EventLog) as AgentBlocks["Service"]["events"]
+  } satisfies AgentBlocks["Service"]
+})

@@ -1,31 +1,58 @@
-/**
- * The operators' API as a contract: the server, the CLI's typed client and `/openapi.json` come from it.
- */
 import { ShardsGroup } from "@coterie/rebalancer/api/ShardsApi"
-import { HttpApi, HttpApiMiddleware, OpenApi } from "effect/http-api"
+/** The routes of the built-in features as one typed contract, for users' clients. The agent itself serves what its features add to `Routes`. */
+import { Schema } from "effect"
 
-import { declareBearer } from "../api/declareBearer.ts"
+import { apiOf, joinGroups } from "../api/apiOf.ts"
 import { SteeringGroup } from "../features/drain/api.ts"
-import { StateGroup } from "../features/groups/api.ts"
+import { overridesStatus } from "../features/drain/status.ts"
+import { GroupPinsApi, GroupsApi, GroupTransferApi } from "../features/groups/api.ts"
+import { backendStatus } from "../features/groups/status.ts"
 import { KeyringGroup } from "../features/keyring/api.ts"
-import { LocalityGroup } from "../features/locality/api.ts"
-import { MembersGroup } from "../features/members/api.ts"
-import { BalanceGroup } from "../features/slots/api.ts"
-import { LeadershipGroup } from "../runtime/election/api.ts"
-import { EventsGroup } from "../runtime/events/api.ts"
+import { DecisionsApi, LocalityGroup } from "../features/locality/api.ts"
+import { LocalityEvent } from "../features/locality/events.ts"
+import { localityStatus } from "../features/locality/status.ts"
+import { MemberListApi, MembersGroup } from "../features/members/api.ts"
+import { rebalancerStatus } from "../features/rebalancer/status.ts"
+import { ShardPinsApi } from "../features/shards/api.ts"
+import { BalanceGroup, SlotPinsApi, ValkeyStoreApi } from "../features/slots/api.ts"
+import { valkeyStatus } from "../features/slots/status.ts"
+import { LeaderApi, LeadershipGroup } from "../runtime/election/api.ts"
+import { AgentEvent } from "../runtime/events/AgentEvent.ts"
+import { eventsApi } from "../runtime/events/api.ts"
 import { HealthGroup } from "../runtime/health/api.ts"
+import { statusApi } from "../runtime/status/api.ts"
+import { StatusReport } from "../runtime/status/responses.ts"
+
+/** `/v1/status` with the fields of the built-in features. */
+export const BuiltInStatus = Schema.Struct({
+  ...StatusReport.fields,
+  decided: Schema.optional(overridesStatus.schema),
+  backend: Schema.optional(backendStatus.schema),
+  locality: Schema.optional(localityStatus.schema),
+  rebalancer: Schema.optional(rebalancerStatus.schema),
+  valkey: Schema.optional(valkeyStatus.schema)
+})
+
+const { leader, member, notice } = AgentEvent.cases
+
+/** An event of the runtime or of a built-in feature. */
+export const BuiltInEvent = Schema.Union([member, notice, leader, LocalityEvent])
+
+const ofRuntime = joinGroups(statusApi(BuiltInStatus), LeaderApi)
+const ofGroups = joinGroups(joinGroups(ofRuntime, MemberListApi), GroupsApi)
+const state = joinGroups(joinGroups(ofGroups, DecisionsApi), ValkeyStoreApi)
+const steering = joinGroups(joinGroups(joinGroups(SteeringGroup, GroupPinsApi), SlotPinsApi), ShardPinsApi)
 
 /** The operators' API. */
-export const AgentApi = HttpApi.make("coterie")
-  .add(HealthGroup)
-  .add(StateGroup)
-  .add(MembersGroup)
-  .add(LeadershipGroup)
-  .add(LocalityGroup)
-  .add(BalanceGroup)
-  .add(EventsGroup)
-  .add(KeyringGroup)
-  .add(SteeringGroup)
-  .add(ShardsGroup)
-  .middleware(HttpApiMiddleware.ProblemDetails)
-  .annotateMerge(OpenApi.annotations({ title: "Coterie agent", version: "1", transform: declareBearer }))
+export const AgentApi = apiOf(
+  HealthGroup,
+  state,
+  MembersGroup,
+  joinGroups(LeadershipGroup, GroupTransferApi),
+  LocalityGroup,
+  BalanceGroup,
+  eventsApi(BuiltInEvent),
+  KeyringGroup,
+  steering,
+  ShardsGroup
+)

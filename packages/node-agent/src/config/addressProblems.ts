@@ -2,10 +2,10 @@
 import { formatHostPort, isWildcard } from "@coterie/membership/hostPort"
 import type { Schema } from "effect"
 
-import type { AgentConfig } from "../AgentConfig.ts"
+import type { RuntimeConfig } from "./runtimeConfig.ts"
 
 /** What is wrong with the addresses of the peers, compared with each other and with this node's own. */
-export const addressProblems = (config: AgentConfig): ReadonlyArray<Schema.FilterIssue> => {
+export const addressProblems = (config: RuntimeConfig): ReadonlyArray<Schema.FilterIssue> => {
   const { membership, node } = config
   const own = ownPlace(config)
   const idAt = new Map<string, string>()
@@ -32,7 +32,7 @@ export const addressProblems = (config: AgentConfig): ReadonlyArray<Schema.Filte
   })
 }
 
-const ownPlace = ({ node, peer: { listen } }: AgentConfig): string | undefined => {
+const ownPlace = ({ node, peer: { listen } }: RuntimeConfig): string | undefined => {
   if (node.advertise !== undefined) return placeOf(node.advertise)
   return listen.port === 0 || isWildcard(listen.host) ? undefined : placeOf(formatHostPort(listen))
 }

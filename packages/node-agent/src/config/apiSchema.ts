@@ -2,14 +2,23 @@
 import { isLoopback } from "@coterie/membership/hostPort"
 import { Schema } from "effect"
 
-import { FilePath, HostPort, optional, required, section, Switch, withDefault } from "./configValues.ts"
+import {
+  FilePath,
+  HostPort,
+  optional,
+  PemFile,
+  required,
+  section,
+  Switch,
+  withDefault
+} from "./configValues.ts"
 
 const fields = {
   ops: withDefault(HostPort, "127.0.0.1:7480", "Address of the HTTP API: probes, state, metrics."),
   tls: optional(
     section({
-      cert: required(FilePath, "PEM file of the certificate, with those that link it to its authority."),
-      key: required(FilePath, "PEM file of its key.")
+      cert: required(PemFile, "PEM file of the certificate, with those that link it to its authority."),
+      key: required(PemFile, "PEM file of its key.")
     }),
     "Serve HTTPS. The files are read again when they change."
   ),

@@ -1,32 +1,12 @@
 /** The rules for the keys of one engine that go together. */
 import type { Schema } from "effect"
 
-import type { Login } from "./backendSchema.ts"
+import type { Login } from "./engineKeys.ts"
 
 type Problems = ReadonlyArray<Schema.FilterIssue>
 
-const sources = ["url", "groups", "dataFolder"] as const
-
-interface Engine extends Login {
-  readonly kind: string
-  readonly url?: unknown
-  readonly groups?: unknown
-  readonly dataFolder?: unknown
-}
-
-/** What is wrong with an engine whose keys are right one by one. */
-export const engineProblems = (engine: Engine): Problems =>
-  engine.kind === "none" ? [] : [...sourceProblems(engine), ...loginProblems(engine)]
-
-const sourceProblems = (engine: Engine): Problems => {
-  const named = sources.filter((source) => engine[source] !== undefined)
-  if (named.length === 0)
-    return [`needs ${engine.kind === "rqlite" ? "one of url, groups or dataFolder" : "url or groups"}`]
-  return named.slice(1).map((source) => ({ path: [source], issue: `cannot be combined with ${named[0]}` }))
-}
-
-/** What is wrong with a way to log in. */
-const loginProblems = (login: Login & { readonly kind?: string }): Problems => {
+/** What is wrong with a login. */
+export const loginProblems = (login: Login, { isUserOptional = false } = {}): Problems => {
   const { credentials_file, password, password_file, token, token_file, username } = login
   const hasPassword = (password ?? password_file) !== undefined
   const ways = [
@@ -41,8 +21,7 @@ const loginProblems = (login: Login & { readonly kind?: string }): Problems => {
         ? [{ path: [secret], issue: `cannot be combined with ${secret}_file; keep the file` }]
         : []
     ),
-    // Valkey's `requirepass` is a password without a user.
-    ...(hasPassword && username === undefined && login.kind !== "valkey"
+    ...(hasPassword && username === undefined && !isUserOptional
       ? [{ path: ["username"], issue: "is required with a password" }]
       : []),
     ...(!hasPassword && username !== undefined
@@ -50,9 +29,3 @@ const loginProblems = (login: Login & { readonly kind?: string }): Problems => {
       : [])
   ]
 }
-
-/** What is wrong with the login of a system account, which must not be empty. */
-export const systemProblems = (login: Login): Problems =>
-  Object.keys(login).length === 0
-    ? ["needs username and password_file, token_file or credentials_file"]
-    : loginProblems(login)

@@ -2,7 +2,6 @@
 import { Time } from "@coterie/membership/options"
 import { type Duration, Option, Schema } from "effect"
 
-import type { AgentConfig } from "../AgentConfig.ts"
 import { formatDuration } from "./configValues.ts"
 import { isDurationAt } from "./schemaKeys.ts"
 import type { Path } from "./SourceTree.ts"
@@ -22,18 +21,20 @@ type WithTimes<Written, Value> = Value extends Duration.Duration
       : Written
 
 /** A configuration as code gives it. */
-export type ConfigInput = WithTimes<(typeof AgentConfig)["Encoded"], AgentConfig>
+export type ConfigInput<S extends Schema.Top> = WithTimes<S["Encoded"], S["Type"]>
 
 /** The same configuration with its times as text. */
-export const asWritten = (input: ConfigInput): Readonly<Record<string, unknown>> =>
-  Object.fromEntries(Object.entries(input).map(([key, value]) => [key, write(value, [key])]))
+export const asWritten = (schema: Schema.Top, input: object): Readonly<Record<string, unknown>> =>
+  Object.fromEntries(Object.entries(input).map(([key, value]) => [key, write(schema, value, [key])]))
 
 const readTime = Schema.decodeUnknownOption(Schema.toType(Time))
 
-const write = (value: unknown, path: Path): unknown => {
-  if (isDurationAt(path))
+const write = (schema: Schema.Top, value: unknown, path: Path): unknown => {
+  if (isDurationAt(schema, path))
     return Option.match(readTime(value), { onNone: () => value, onSome: formatDuration })
-  if (Array.isArray(value)) return value.map((item: unknown, index) => write(item, [...path, index]))
+  if (Array.isArray(value)) return value.map((item: unknown, index) => write(schema, item, [...path, index]))
   if (typeof value !== "object" || value === null) return value
-  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, write(inner, [...path, key])]))
+  return Object.fromEntries(
+    Object.entries(value).map(([key, inner]) => [key, write(schema, inner, [...path, key])])
+  )
 }

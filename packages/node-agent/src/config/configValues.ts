@@ -157,7 +157,7 @@ export const SwimSeed = url(
 const isDialable = (text: string): boolean => parseHostPort(text) !== undefined
 
 /** The address of an engine's node, as in the example. */
-const engineUrl = (example: string, isRight: (text: string) => boolean) =>
+export const engineUrl = (example: string, isRight: (text: string) => boolean) =>
   url(`an address such as ${example}, without path, user name or password`, isRight)
 
 const isOrigin = (text: string): boolean =>
@@ -166,32 +166,29 @@ const isOrigin = (text: string): boolean =>
 /** The origin of an engine's HTTP API: scheme, host and port. */
 export const httpOrigin = (example: string) => engineUrl(example, isOrigin)
 
-/** The address of a NATS server. */
-export const NatsUrl = engineUrl(
-  "nats://127.0.0.1:4222",
-  (text) => /^(nats|tls):\/\/[^/@?#\s]+\/?$/.test(text) && URL.canParse(text)
-)
+/** `content` tells `namedFiles.ts` what to check. */
+const pathOf = (content: "any" | "pem") =>
+  Schema.String.annotate({ message: "expected a path", content }).check(
+    Schema.isPattern(/^[^\0]+$/, { message: "expected a path" })
+  )
 
-/** The address of a server of a Valkey or Redis Cluster. */
-export const ValkeyUrl = engineUrl(
-  "valkey://127.0.0.1:6379",
-  (text) => /^(valkeys?|rediss?):\/\/[^/@?#\s]+\/?$/.test(text) && URL.canParse(text)
-).check(
-  Schema.isPattern(/:\d{1,5}\/?$/, {
-    message: "expected an address with a port, such as valkey://127.0.0.1:6379"
-  })
-)
+/** The path of a file or folder, relative to the configuration file. A key `x_file` beside a `Secret` named `x` is read into `x`. */
+export const FilePath = pathOf("any")
 
-/** The path of a file or folder. */
-export const FilePath = matching(/^[^\0]+$/, "a path")
+/** The path of a file with certificates, keys or credentials. */
+export const PemFile = pathOf("pem")
 
-/** A secret; encodes to `***`, so that no dump of a configuration holds it. */
-export const Secret = Schema.String.annotate({ message: "expected text" }).pipe(
-  Schema.decodeTo(Schema.Redacted(Schema.String), {
-    decode: SchemaGetter.transform((text: string) => Redacted.make(text)),
-    encode: SchemaGetter.transform(() => "***")
-  })
-)
+/** A secret of at least this length. It encodes to `***`, so that no dump of a configuration holds it. */
+export const secretOf = (lengthMin: number) =>
+  Schema.String.annotate({ message: "expected text", lengthMin }).pipe(
+    Schema.decodeTo(Schema.Redacted(Schema.String), {
+      decode: SchemaGetter.transform((text: string) => Redacted.make(text)),
+      encode: SchemaGetter.transform(() => "***")
+    })
+  )
+
+/** A secret. It encodes to `***`, so that no dump of a configuration holds it. */
+export const Secret = secretOf(0)
 
 /** One of a few words. */
 export const oneOf = <const Words extends ReadonlyArray<string>>(...words: Words) =>
@@ -238,3 +235,9 @@ export const once = <Entry>(nameOf: (entry: Entry) => string, ...key: ReadonlyAr
       names.indexOf(name) < index ? [{ path: [index, ...key], issue: `"${name}" is listed twice` }] : []
     )
   })
+
+/** An issue with the key at this path. */
+export const issueAt = (path: ReadonlyArray<string | number>, issue: string): Schema.FilterIssue => ({
+  path,
+  issue
+})

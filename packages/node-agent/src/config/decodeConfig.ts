@@ -3,42 +3,42 @@
  */
 import { Result, Schema, SchemaIssue } from "effect"
 
-import { AgentConfig } from "../AgentConfig.ts"
 import { unknownKey } from "./configValues.ts"
 import { nearestKey } from "./schemaKeys.ts"
 import { type ConfigProblem, originOf, type Path, pathKey, type SourceTree } from "./SourceTree.ts"
 
-const decodeAgentConfig = Schema.decodeUnknownResult(AgentConfig, {
-  errors: "all",
-  onExcessProperty: "error"
-})
-
 const formatIssue = SchemaIssue.makeFormatterStandardSchemaV1()
 
 /** The configuration, or everything that is wrong with it in the order of the schema, one problem per key. */
-export const decodeConfig = (tree: SourceTree): Result.Result<AgentConfig, ReadonlyArray<ConfigProblem>> =>
-  Result.mapError(decodeAgentConfig(tree.value), ({ issue }) => {
-    const seen = new Set<string>()
-    return formatIssue(issue).issues.flatMap(({ message, path: at = [] }) => {
-      const path = at.map((segment) => (typeof segment === "object" ? segment.key : segment))
-      if (seen.has(pathKey(path))) return []
-      seen.add(pathKey(path))
-      if (!message.startsWith(unknownKey))
+export const decodeConfig = <Config>(
+  schema: Schema.Codec<Config, unknown>,
+  tree: SourceTree
+): Result.Result<Config, ReadonlyArray<ConfigProblem>> =>
+  Result.mapError(
+    Schema.decodeResult(schema)(tree.value, { errors: "all", onExcessProperty: "error" }),
+    ({ issue }) => {
+      const seen = new Set<string>()
+      return formatIssue(issue).issues.flatMap(({ message, path: at = [] }) => {
+        const path = at.map((segment) => (typeof segment === "object" ? segment.key : segment))
+        if (seen.has(pathKey(path))) return []
+        seen.add(pathKey(path))
+        if (!message.startsWith(unknownKey))
+          return [
+            { origin: originOf(tree.origins, path), path, message: `${message}${got(tree, path, message)}` }
+          ]
+        const meant = nearestKey(String(path.at(-1)), message.slice(unknownKey.length).split(", "))
+        // A key that is misspelt is not missing as well.
+        if (meant !== undefined) seen.add(pathKey([...path.slice(0, -1), meant]))
         return [
-          { origin: originOf(tree.origins, path), path, message: `${message}${got(tree, path, message)}` }
+          {
+            origin: tree.keys.get(pathKey(path)) ?? originOf(tree.origins, path),
+            path,
+            message: meant === undefined ? message : `unknown key; did you mean ${meant}?`
+          }
         ]
-      const meant = nearestKey(String(path.at(-1)), message.slice(unknownKey.length).split(", "))
-      // A key that is misspelt is not missing as well.
-      if (meant !== undefined) seen.add(pathKey([...path.slice(0, -1), meant]))
-      return [
-        {
-          origin: tree.keys.get(pathKey(path)) ?? originOf(tree.origins, path),
-          path,
-          message: meant === undefined ? message : `unknown key; did you mean ${meant}?`
-        }
-      ]
-    })
-  })
+      })
+    }
+  )
 
 const secretName = /password|secret|token|keys?$/i
 

@@ -3,7 +3,6 @@
  */
 import { Schema } from "effect"
 
-import { AgentConfig } from "../AgentConfig.ts"
 import type { LoadedConfig } from "./loadConfig.ts"
 import { formatOrigin, originOf, type Origin, type Path, pathKey } from "./SourceTree.ts"
 
@@ -17,12 +16,13 @@ export interface DescribedValue {
   readonly origin: string
 }
 
-/** Unchecked: a secret that was read from its file now stands beside the file's name, which nobody may write. */
-const encode = Schema.encodeSync(AgentConfig, { disableChecks: true })
-
 /** Every value in the order of the schema; keys that are not set and have no default are left out. */
-export const describeConfig = ({ config, origins }: LoadedConfig): ReadonlyArray<DescribedValue> =>
-  leaves(encode(config), []).map(({ path, value }) => {
+export const describeConfig = <Config>(
+  schema: Schema.Codec<Config, unknown>,
+  { config, origins }: LoadedConfig<Config>
+): ReadonlyArray<DescribedValue> =>
+  // Unchecked: a secret that was read from its file now stands beside the file's name, which the rules forbid.
+  leaves(Schema.encodeSync(schema, { disableChecks: true })(config), []).map(({ path, value }) => {
     const origin = ownOrigin(origins, path)
     return {
       path: path.map(String).join("."),

@@ -1,3 +1,5 @@
+import type { Schema } from "effect"
+
 /**
  * Environment variables that override the file: `COTERIE_MEMBERSHIP__DEAD_AFTER=8s` sets `membership.deadAfter`.
  *
@@ -13,39 +15,45 @@ const prefix = "COTERIE_"
 
 /** Writes the variables over the tree; a variable that names no key is a problem. */
 export const overrideFromEnvironment = (
+  schema: Schema.Top,
   tree: SourceTree,
   environment: Readonly<Record<string, string | undefined>>
 ): ReadonlyArray<ConfigProblem> =>
   Object.entries(environment)
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    .flatMap(([variable, text]) => (text === undefined ? [] : override(tree, variable, text)))
+    .flatMap(([variable, text]) => (text === undefined ? [] : override(schema, tree, variable, text)))
 
-const override = (tree: SourceTree, variable: string, text: string): ReadonlyArray<ConfigProblem> => {
+const override = (
+  schema: Schema.Top,
+  tree: SourceTree,
+  variable: string,
+  text: string
+): ReadonlyArray<ConfigProblem> => {
   if (!variable.startsWith(prefix)) return []
   const segments = variable.slice(prefix.length).split("__")
   const origin: Origin = { _tag: "Environment", variable }
   const path: Array<string> = []
   for (const segment of segments) {
-    const found = keyFor(path, segment)
+    const found = keyFor(schema, path, segment)
     if (found === undefined)
-      return segments.length === 1 ? [] : [{ origin, path: [], message: unknownKey(path, segment) }]
+      return segments.length === 1 ? [] : [{ origin, path: [], message: unknownKey(schema, path, segment) }]
     path.push(found)
   }
-  if (segments.length === 1 && shapeAt(path) !== "text" && shapeAt(path) !== "list") return []
-  const { problems, value } = parseValue(text, path, origin)
+  if (segments.length === 1 && shapeAt(schema, path) !== "text" && shapeAt(schema, path) !== "list") return []
+  const { problems, value } = parseValue(schema, text, path, origin)
   if (problems.length === 0) assign(tree, path, value, origin)
   return problems
 }
 
 const normalise = (word: string): string => word.toLowerCase().replaceAll("_", "")
 
-const keyFor = (path: Path, segment: string): string | undefined =>
-  shapeAt(path) === "open" && segment !== ""
+const keyFor = (schema: Schema.Top, path: Path, segment: string): string | undefined =>
+  shapeAt(schema, path) === "open" && segment !== ""
     ? segment.toLowerCase()
-    : keysAt(path).find((key) => normalise(key) === normalise(segment))
+    : keysAt(schema, path).find((key) => normalise(key) === normalise(segment))
 
-const unknownKey = (path: Path, segment: string): string => {
-  const known = keysAt(path)
+const unknownKey = (schema: Schema.Top, path: Path, segment: string): string => {
+  const known = keysAt(schema, path)
   const where = path.length === 0 ? "the configuration" : path.map(String).join(".")
   if (known.length === 0) return `names no key: ${where} has none`
   const meant = nearestKey(normalise(segment), known)
@@ -57,11 +65,12 @@ const unknownKey = (path: Path, segment: string): string => {
 }
 
 const parseValue = (
+  schema: Schema.Top,
   text: string,
   path: Path,
   origin: Origin
 ): { readonly value: unknown; readonly problems: ReadonlyArray<ConfigProblem> } => {
-  switch (shapeAt(path)) {
+  switch (shapeAt(schema, path)) {
     case "switch":
       return { value: text === "true" ? true : text === "false" ? false : text, problems: [] }
     case "list":
@@ -70,7 +79,7 @@ const parseValue = (
       const { problems, tree } = readYaml(
         `value: ${text}`,
         () => origin,
-        ([, ...inner]) => shapeAt([...path, ...inner])
+        ([, ...inner]) => shapeAt(schema, [...path, ...inner])
       )
       return {
         value: tree.value["value"] ?? text,

@@ -1,8 +1,8 @@
 /** What a configuration opens to whoever reaches a port: it may be meant, and is said at each start. */
 import { formatHostPort, isLoopback } from "@coterie/membership/hostPort"
 
-import type { AgentConfig } from "../AgentConfig.ts"
 import { arePeersProven } from "./peerTrust.ts"
+import type { RuntimeConfig } from "./runtimeConfig.ts"
 
 /** A warning, and its word for scripts. */
 export interface InsecureNotice {
@@ -11,12 +11,12 @@ export interface InsecureNotice {
 }
 
 /** A sentence for each thing that is open. */
-export const insecureNotices = (config: AgentConfig): ReadonlyArray<InsecureNotice> => [
+export const insecureNotices = (config: RuntimeConfig): ReadonlyArray<InsecureNotice> => [
   ...apiNotices(config.api).map((notice) => ({ event: "insecure.api", notice }) as const),
   ...peerNotices(config).map((notice) => ({ event: "insecure.peer", notice }) as const)
 ]
 
-const apiNotices = (api: AgentConfig["api"]): ReadonlyArray<string> => {
+const apiNotices = (api: RuntimeConfig["api"]): ReadonlyArray<string> => {
   const where = formatHostPort(api.ops)
   const isOpen = !isLoopback(api.ops.host)
   return [
@@ -41,7 +41,7 @@ const apiNotices = (api: AgentConfig["api"]): ReadonlyArray<string> => {
   ]
 }
 
-const peerNotices = (config: AgentConfig): ReadonlyArray<string> => {
+const peerNotices = (config: RuntimeConfig): ReadonlyArray<string> => {
   if (isLoopback(config.peer.listen.host) || arePeersProven(config)) return []
   return [
     "peers are trusted without keys; keep peer.listen on a network that only they reach" +

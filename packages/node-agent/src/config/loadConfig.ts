@@ -5,23 +5,24 @@
  */
 import { dirname } from "node:path"
 
-import { Effect, Result } from "effect"
+import { Effect, Result, type Schema } from "effect"
 
-import type { AgentConfig } from "../AgentConfig.ts"
-import { asWritten, type ConfigInput } from "./configInput.ts"
+import { asWritten } from "./configInput.ts"
 import { ConfigInvalid, invalid } from "./ConfigInvalid.ts"
 import { decodeConfig } from "./decodeConfig.ts"
 import { overrideFromEnvironment } from "./environment.ts"
-import { locateFiles, locatePaths, readSecrets } from "./namedFiles.ts"
+import { readNamedFiles } from "./namedFiles.ts"
 import { readBounded } from "./readBounded.ts"
+import type { RuntimeConfig } from "./runtimeConfig.ts"
+import { shapeAt } from "./schemaKeys.ts"
 import type { ConfigProblem, Origin, SourceTree } from "./SourceTree.ts"
 import { readYaml } from "./yamlDocument.ts"
 
 const fileBytesMax = 256 * 1024
 
 /** A right configuration, and where each value of it was written. */
-export interface LoadedConfig {
-  readonly config: AgentConfig
+export interface LoadedConfig<Config> {
+  readonly config: Config
   /** By `pathKey`; a value without an entry is a default. */
   readonly origins: ReadonlyMap<string, Origin>
 }
@@ -34,11 +35,15 @@ export interface ConfigSources {
 }
 
 /** Reads and checks a configuration. Fails with `ConfigInvalid`. */
-export const loadConfig = Effect.fn("loadConfig")(function* ({ environment, file }: ConfigSources) {
-  const { problems, tree } = file === undefined ? { tree: emptyTree(), problems: [] } : yield* readFile(file)
-  const overrides = overrideFromEnvironment(tree, environment)
+export const readConfig = Effect.fn("loadConfig")(function* <Config extends RuntimeConfig>(
+  schema: Schema.Codec<Config, unknown>,
+  { environment, file }: ConfigSources
+) {
+  const { problems, tree } =
+    file === undefined ? { tree: emptyTree(), problems: [] } : yield* readFile(schema, file)
+  const overrides = overrideFromEnvironment(schema, tree, environment)
   // A file that cannot be read says nothing about its keys: only its own problems help.
-  const decoded = problems.length === 0 ? decodeConfig(tree) : Result.fail([])
+  const decoded = problems.length === 0 ? decodeConfig(schema, tree) : Result.fail([])
   if (Result.isFailure(decoded) || overrides.length > 0)
     return yield* invalid([
       ...(file === undefined && tree.value["cluster"] === undefined ? [noFile] : []),
@@ -46,17 +51,23 @@ export const loadConfig = Effect.fn("loadConfig")(function* ({ environment, file
       ...overrides,
       ...(Result.isFailure(decoded) ? decoded.failure : [])
     ])
-  const located = resolvePaths(decoded.success, file === undefined ? "." : dirname(file))
-  const config = yield* readSecrets(located, tree.origins)
-  return { config, origins: tree.origins } satisfies LoadedConfig
+  const { origins } = tree
+  const config = yield* readNamedFiles(decoded.success, {
+    schema,
+    origins,
+    folder: file === undefined ? "." : dirname(file)
+  })
+  return { config, origins } satisfies LoadedConfig<Config>
 })
 
-/**
- * Checks a configuration that code gives, written as in YAML, where a time may also be any `Duration.Input`; defaults are filled in. Fails with
- * `ConfigInvalid`.
- */
-export const configFrom = (input: ConfigInput): Effect.Effect<AgentConfig, ConfigInvalid> =>
-  Effect.fromResult(decodeConfig({ ...emptyTree(), value: asWritten(input) })).pipe(Effect.catch(invalid))
+/** Checks a configuration that is given in code. Fails with `ConfigInvalid`. */
+export const configFromCode = <Config>(
+  schema: Schema.Codec<Config, unknown>,
+  input: object
+): Effect.Effect<Config, ConfigInvalid> =>
+  Effect.fromResult(decodeConfig(schema, { ...emptyTree(), value: asWritten(schema, input) })).pipe(
+    Effect.catch(invalid)
+  )
 
 /** Comes first where even the one key that is required is missing: the file was forgotten. */
 const noFile: ConfigProblem = {
@@ -67,13 +78,13 @@ const noFile: ConfigProblem = {
 
 const emptyTree = (): SourceTree => ({ value: {}, keys: new Map(), origins: new Map() })
 
-const readFile = Effect.fnUntraced(function* (file: string) {
+const readFile = Effect.fnUntraced(function* (schema: Schema.Top, file: string) {
   const text = yield* readBounded(file, fileBytesMax).pipe(
     Effect.mapError((detail) => new ConfigInvalid({ problems: [`${file}: ${detail}`] }))
   )
-  return readYaml(text, (line, column) => ({ _tag: "File", file, line, column }))
+  return readYaml(
+    text,
+    (line, column) => ({ _tag: "File", file, line, column }),
+    (path) => shapeAt(schema, path)
+  )
 })
-
-/** Paths in a file are relative to its folder, so that it can be checked from anywhere. */
-const resolvePaths = (config: AgentConfig, folder: string): AgentConfig =>
-  locateFiles({ ...config, node: locatePaths(config.node, ["stateFolder"], folder) }, folder)

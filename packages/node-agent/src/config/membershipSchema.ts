@@ -92,11 +92,11 @@ const likelyMode = (written: unknown): "heartbeat" | "swim" | undefined => {
 }
 
 /** The section with its mode: code that was written for earlier releases may build one without. */
-export const withMode = (section: typeof Membership.Type): typeof Membership.Type =>
+export const withMode = (section: typeof MembershipSection.Type): typeof MembershipSection.Type =>
   Object.assign({ mode: likelyMode(section) ?? "swim" }, section)
 
 /** Who is in the cluster, and who is alive. */
-export const Membership = sectionBy({
+export const MembershipSection = sectionBy({
   tag: "mode",
   description:
     "How agents find each other. `heartbeat`: the peers in the list watch each other over HTTP. `swim`: random probes and gossip, for any number of nodes. `static`: the peers in the list count as alive. Default: `swim` if `seeds`, keys or `plaintext` are set and no peer has a URL, otherwise `heartbeat`. Required with more than nine peers that have URLs.",

@@ -2,76 +2,79 @@
 import { resolve } from "node:path"
 
 import { swimKeysMax } from "@coterie/membership"
-import { Effect, FileSystem, Redacted, Result } from "effect"
+import { Effect, FileSystem, Predicate, Redacted, Result, type Schema } from "effect"
 
-import type { AgentConfig } from "../AgentConfig.ts"
 import { parseTokens } from "./apiTokens.ts"
-import type { Engine, Login } from "./backendSchema.ts"
-import { invalid } from "./ConfigInvalid.ts"
+import { type ConfigInvalid, invalid } from "./ConfigInvalid.ts"
 import { lineBreak } from "./decodeText.ts"
-import { isShortProbeKey, shortProbeKey } from "./probeKey.ts"
 import { readArmoured } from "./readArmoured.ts"
 import { readSecret } from "./readSecret.ts"
-import { originOf, type Origin, type Path, pathKey } from "./SourceTree.ts"
+import type { RuntimeConfig } from "./runtimeConfig.ts"
+import { fileContentAt, secretLengthAt } from "./schemaKeys.ts"
+import { type Origin, originOf, type Path, pathKey } from "./SourceTree.ts"
 import { isSwimKey, noSwimKey } from "./swimKey.ts"
-
-/** The section with its paths as seen from the folder. */
-export const locatePaths = <Section extends object>(
-  section: Section,
-  keys: ReadonlyArray<keyof Section>,
-  folder: string
-): Section => {
-  const paths = keys.flatMap((key) => {
-    const path = section[key]
-    return typeof path === "string" ? [[key, resolve(folder, path)] as const] : []
-  })
-  return { ...section, ...Object.fromEntries(paths) }
-}
-
-/** The configuration with these paths as seen from the folder. */
-export const locateFiles = (config: AgentConfig, folder: string): AgentConfig => ({
-  ...config,
-  membership: locatePaths(config.membership, ["keys_file"], folder),
-  api: {
-    ...locatePaths(config.api, ["tokens_file"], folder),
-    ...(config.api.tls === undefined ? {} : { tls: locatePaths(config.api.tls, ["cert", "key"], folder) })
-  },
-  locality: locatePaths(config.locality, ["probeKey_file"], folder),
-  backend: locateEngine(config.backend, folder),
-  backends: config.backends.map((engine) => locateEngine(engine, folder))
-})
-
-const loginFiles = ["password_file", "token_file", "credentials_file"] as const
-
-const locateEngine = <E extends Engine>(engine: E, folder: string): E => {
-  const { system, tls } = engine
-  return {
-    ...locatePaths<Engine & E>(engine, ["dataFolder", ...loginFiles], folder),
-    ...(system === undefined ? {} : { system: locatePaths(system, loginFiles, folder) }),
-    ...(tls === undefined ? {} : { tls: locatePaths(tls, ["ca", "cert", "key"], folder) })
-  }
-}
 
 type Origins = ReadonlyMap<string, Origin>
 
-/** The configuration with the passwords and tokens that its files hold. Fails with `ConfigInvalid`. */
-export const readSecrets = Effect.fnUntraced(function* (config: AgentConfig, origins: Origins) {
-  const backends = yield* Effect.forEach(config.backends, (engine, index) =>
-    readEngine(engine, ["backends", index], origins)
-  )
-  yield* checkTokens(config.api.tokens_file, origins)
-  for (const part of ["cert", "key"] as const)
-    yield* checkArmoured(config.api.tls?.[part], ["api", "tls", part], origins)
-  return {
-    ...config,
-    membership: yield* readSwimKeys(config.membership, origins),
-    locality: yield* readProbeKey(config.locality, origins),
-    backend: yield* readEngine(config.backend, ["backend"], origins),
-    backends
-  } satisfies AgentConfig
+/** What the paths of a configuration are read against. */
+interface Source {
+  readonly schema: Schema.Top
+  readonly origins: Origins
+  /** The folder of the configuration file. */
+  readonly folder: string
+}
+
+/** The configuration with absolute paths, and with the secrets that its files hold. Fails with `ConfigInvalid`. */
+export const readNamedFiles = Effect.fnUntraced(function* <Config extends RuntimeConfig>(
+  written: Config,
+  source: Source
+) {
+  const config: Config = Object.assign({}, written, yield* readValue(written, [], source))
+  yield* checkTokens(config.api.tokens_file, source.origins)
+  return { ...config, membership: yield* readSwimKeys(config.membership, source.origins) }
 })
 
-const readSwimKeys = Effect.fnUntraced(function* (membership: AgentConfig["membership"], origins: Origins) {
+type Read<A> = Effect.Effect<A, ConfigInvalid, FileSystem.FileSystem>
+
+const readValue = (value: unknown, path: Path, source: Source): Read<unknown> => {
+  if (Redacted.isRedacted(value)) return Effect.as(refuseSharedSecret(path, source.origins), value)
+  if (Array.isArray(value))
+    return Effect.forEach(value, (item: unknown, index) =>
+      Redacted.isRedacted(item) ? Effect.succeed(item) : readValue(item, [...path, index], source)
+    )
+  if (!Predicate.isObject(value) || Object.getPrototypeOf(value) !== Object.prototype)
+    return Effect.succeed(value)
+  return Effect.map(
+    Effect.forEach(Object.entries(value), ([key, inner]) => readKey(inner, [...path, key], source)),
+    (entries) => Object.fromEntries(entries.flat())
+  )
+}
+
+/** The entry of one key, and after it the secret that its file holds. */
+const readKey = Effect.fnUntraced(function* (
+  value: unknown,
+  path: Path,
+  source: Source
+): Effect.fn.Return<ReadonlyArray<readonly [string, unknown]>, ConfigInvalid, FileSystem.FileSystem> {
+  const { folder, origins, schema } = source
+  const key = String(path.at(-1))
+  const content = fileContentAt(schema, path)
+  if (content === undefined || typeof value !== "string")
+    return [[key, yield* readValue(value, path, source)]]
+  const file = resolve(folder, value)
+  const refuse = (detail: string) => refuseFile(file, detail, path, origins)
+  if (content === "pem") yield* Effect.catch(readArmoured(file), refuse)
+  const lengthMin = secretLengthAt(schema, path)
+  if (lengthMin === undefined) return [[key, file]]
+  const secret = yield* secretIn(file, path, origins)
+  if (Redacted.value(secret).length < lengthMin) return yield* refuse(`needs ${lengthMin} characters or more`)
+  return [
+    [key, file],
+    [key.replace(/_file$/, ""), secret]
+  ]
+})
+
+const readSwimKeys = Effect.fnUntraced(function* (membership: RuntimeConfig["membership"], origins: Origins) {
   yield* refuseSharedSecret(["membership", "keys"], origins)
   const file = membership.keys_file
   if (file === undefined) return membership
@@ -96,51 +99,11 @@ const checkTokens = Effect.fnUntraced(function* (file: string | undefined, origi
   if (Result.isFailure(tokens)) return yield* refuseFile(file, tokens.failure, path, origins)
 })
 
-const readProbeKey = Effect.fnUntraced(function* (locality: AgentConfig["locality"], origins: Origins) {
-  yield* refuseSharedSecret(["locality", "probeKey"], origins)
-  const file = locality.probeKey_file
-  if (file === undefined) return locality
-  const path = ["locality", "probeKey_file"]
-  const probeKey = yield* secretIn(file, path, origins)
-  if (!isShortProbeKey(probeKey)) return { ...locality, probeKey }
-  return yield* refuseFile(file, shortProbeKey, path, origins)
-})
-
-const readEngine = Effect.fnUntraced(function* <E extends Engine>(engine: E, path: Path, origins: Origins) {
-  const { system, tls } = engine
-  for (const part of ["ca", "cert", "key"] as const)
-    yield* checkArmoured(tls?.[part], [...path, "tls", part], origins)
-  return {
-    ...engine,
-    ...(yield* readLogin(engine, path, origins)),
-    ...(system === undefined
-      ? {}
-      : { system: { ...system, ...(yield* readLogin(system, [...path, "system"], origins)) } })
-  }
-})
-
-/** The secrets that are in files; the driver itself reads credentials. */
-const readLogin = Effect.fnUntraced(function* (login: Login, path: Path, origins: Origins) {
-  yield* checkArmoured(login.credentials_file, [...path, "credentials_file"], origins)
-  const secrets: { password?: Redacted.Redacted; token?: Redacted.Redacted } = {}
-  for (const key of ["password", "token"] as const) {
-    yield* refuseSharedSecret([...path, key], origins)
-    const file = login[`${key}_file`]
-    if (file !== undefined) secrets[key] = yield* secretIn(file, [...path, `${key}_file`], origins)
-  }
-  return secrets
-})
-
 const secretIn = (file: string, path: Path, origins: Origins) =>
   readSecret(file).pipe(
     Effect.map((secret) => Redacted.make(secret)),
     Effect.catch((detail) => refuseFile(file, detail, path, origins))
   )
-
-const checkArmoured = (file: string | undefined, path: Path, origins: Origins) =>
-  file === undefined
-    ? Effect.void
-    : readArmoured(file).pipe(Effect.catch((detail) => refuseFile(file, detail, path, origins)))
 
 const refuseFile = (file: string, detail: string, path: Path, origins: Origins) =>
   invalid([{ origin: originOf(origins, path), path, message: `${file} ${detail}` }])

@@ -3,13 +3,13 @@ import { isIP } from "node:net"
 
 import { parseHostPort } from "@coterie/membership/hostPort"
 
-import type { AgentConfig } from "../AgentConfig.ts"
+import type { RuntimeConfig } from "./runtimeConfig.ts"
 
 /**
  * `node.advertise`, or this node's own entry among the peers, with SWIM only when that is an IP address; undefined when neither is given, and the
  * listener's address must do.
  */
-export const ownAddress = (config: Pick<AgentConfig, "membership" | "node">): string | undefined => {
+export const ownAddress = (config: Pick<RuntimeConfig, "membership" | "node">): string | undefined => {
   const { membership, node } = config
   const listed = membership.peers.find(({ id }) => id === node.id)?.address
   const usable = listed === undefined || config.membership.mode !== "swim" || isIpAddress(listed)

@@ -3,11 +3,8 @@
  */
 import { Schema, SchemaAST } from "effect"
 
-import { AgentConfig } from "../AgentConfig.ts"
 import { isDurationText } from "./configValues.ts"
 import type { Path } from "./SourceTree.ts"
-
-const root = Schema.toEncoded(AgentConfig).ast
 
 /** Where the keys depend on one of them, every case with all that it takes. */
 const casesOf = (ast: SchemaAST.AST): ReadonlyArray<SchemaAST.AST> =>
@@ -24,27 +21,30 @@ const child = (ast: SchemaAST.AST, segment: PropertyKey): SchemaAST.AST | undefi
   return propertiesOf(ast).find(({ name }) => name === segment)?.type ?? open
 }
 
-const schemaAt = (path: Path): SchemaAST.AST | undefined => {
-  let ast: SchemaAST.AST | undefined = root
+const schemaAt = (schema: Schema.Top, path: Path): SchemaAST.AST | undefined => {
+  let ast: SchemaAST.AST | undefined = Schema.toEncoded(schema).ast
   for (const segment of path) ast = ast && child(ast, segment)
   return ast
 }
 
 /** The keys allowed below the path; empty where any or none is. */
-export const keysAt = (path: Path): ReadonlyArray<string> => {
-  const ast = schemaAt(path)
+export const keysAt = (schema: Schema.Top, path: Path): ReadonlyArray<string> => {
+  const ast = schemaAt(schema, path)
   return ast === undefined ? [] : [...new Set(propertiesOf(ast).map(({ name }) => String(name)))]
 }
 
 /** Whether the value at the path is a length of time. */
-export const isDurationAt = (path: Path): boolean => {
-  const ast = schemaAt(path)
+export const isDurationAt = (schema: Schema.Top, path: Path): boolean => {
+  const ast = schemaAt(schema, path)
   return ast !== undefined && isDurationText(ast)
 }
 
 /** The shape of the value at the path: `open` is a section of free keys. */
-export const shapeAt = (path: Path): "text" | "switch" | "list" | "section" | "open" | undefined => {
-  const ast = schemaAt(path)
+export const shapeAt = (
+  schema: Schema.Top,
+  path: Path
+): "text" | "switch" | "list" | "section" | "open" | undefined => {
+  const ast = schemaAt(schema, path)
   if (ast === undefined) return undefined
   if (SchemaAST.isBoolean(ast)) return "switch"
   if (SchemaAST.isArrays(ast)) return "list"
@@ -73,4 +73,15 @@ const editDistance = (from: string, to: string): number => {
     row = next
   }
   return row[to.length] ?? 0
+}
+
+/** What the file at the path must hold; undefined unless the value is a `FilePath` or a `PemFile`. */
+export const fileContentAt = (schema: Schema.Top, path: Path): unknown =>
+  schemaAt(schema, path)?.annotations?.["content"]
+
+/** The minimum length of the secret that the file at this path holds; undefined unless the key is `x_file` beside a `Secret` named `x`. */
+export const secretLengthAt = (schema: Schema.Top, path: Path): number | undefined => {
+  const [, secret] = /^(.+)_file$/.exec(String(path.at(-1))) ?? []
+  const lengthMin = secret && schemaAt(schema, [...path.slice(0, -1), secret])?.annotations?.["lengthMin"]
+  return typeof lengthMin === "number" ? lengthMin : undefined
 }

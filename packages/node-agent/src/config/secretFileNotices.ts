@@ -1,22 +1,26 @@
 /** What may not be meant of the files with secrets: who can read them, and what else is in them. */
-import { Effect, FileSystem } from "effect"
+import { Effect, FileSystem, type Schema } from "effect"
 
 import { describeConfig } from "./describeConfig.ts"
 import type { LoadedConfig } from "./loadConfig.ts"
 import { readSecret } from "./readSecret.ts"
+import { secretLengthAt } from "./schemaKeys.ts"
 
 /** Keys that name a file with a secret. */
 const secretFile = /_file$|\.tls\.key$/
 
-/** Keys that name a file whose whole text is the secret. */
-const wholeFile = /(password|token|probeKey)_file$/
-
 /** What an operator should know of them, a line for each; it may be meant, so it is no mistake. */
-export const secretFileNotices = Effect.fnUntraced(function* (loaded: LoadedConfig) {
+export const secretFileNotices = Effect.fnUntraced(function* <Config>(
+  schema: Schema.Codec<Config, unknown>,
+  loaded: LoadedConfig<Config>
+) {
   const notices = yield* Effect.forEach(
-    describeConfig(loaded).filter(({ path }) => secretFile.test(path)),
+    describeConfig(schema, loaded).filter(({ path }) => secretFile.test(path)),
     ({ path, value }) =>
-      Effect.all([sharedWith(String(value)), wholeFile.test(path) ? strangeIn(String(value)) : nothing]).pipe(
+      Effect.all([
+        sharedWith(String(value)),
+        secretLengthAt(schema, path.split(".")) !== undefined ? strangeIn(String(value)) : nothing
+      ]).pipe(
         Effect.map((found) => found.flat().map((notice) => `${path}: ${notice}`)),
         // Whoever uses the file says why it cannot be read.
         Effect.orElseSucceed(() => [])

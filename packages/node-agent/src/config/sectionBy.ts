@@ -17,13 +17,14 @@ type Readable<Case, All> = { readonly [Key in keyof Case]: Exclude<ValueOf<All, 
   readonly [Key in Exclude<KeyOf<All>, keyof Case>]?: Exclude<ValueOf<All, Key>, undefined>
 }
 
-type Decoded<Tag extends string, Shared extends Fields, All extends Cases> = {
+/** A section as code reads it. */
+export type Decoded<Tag extends string, Shared extends Fields, All extends Cases> = {
   [Name in keyof All]: { readonly [Key in Tag]: Name } & Schema.Struct.Type<Shared> &
     Readable<Schema.Struct.Type<All[Name]>, TypeOf<All>>
 }[keyof All]
 
 /** Code may write any key: whether the section takes it is checked when it is decoded. */
-type Written<Shared extends Fields, All extends Cases> = Schema.Struct.Encoded<Shared> & {
+export type Written<Shared extends Fields, All extends Cases> = Schema.Struct.Encoded<Shared> & {
   readonly [Key in KeyOf<EncodedOf<All>>]?: ValueOf<EncodedOf<All>, Key>
 }
 

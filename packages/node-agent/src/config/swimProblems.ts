@@ -5,20 +5,20 @@ import { seedsMax, votersMax } from "@coterie/membership/core/clusterLimits"
 import { formatHostPort, isLoopback, isWildcard, parseHostPort } from "@coterie/membership/hostPort"
 import type { Schema } from "effect"
 
-import type { AgentConfig } from "../AgentConfig.ts"
 import { isIpAddress, ownAddress } from "./ownAddress.ts"
+import type { RuntimeConfig } from "./runtimeConfig.ts"
 import { seedsOf } from "./swimSeeds.ts"
 import { votersOf } from "./voters.ts"
 
 type Problems = ReadonlyArray<Schema.FilterIssue>
 
 /** What is wrong with the rest of the configuration where membership is by SWIM. */
-export const swimProblems = (config: AgentConfig): Problems =>
+export const swimProblems = (config: RuntimeConfig): Problems =>
   config.membership.mode === "swim" ? [...seeds(config), ...voters(config), ...addresses(config)] : []
 
 const at = (key: string, issue: string) => ({ path: ["membership", key], issue })
 
-const seeds = (config: AgentConfig): Problems => {
+const seeds = (config: RuntimeConfig): Problems => {
   const count = seedsOf(config).length
   if (count > seedsMax)
     return [at("seeds", `has more than ${seedsMax} entries with the addresses of the peers; a few suffice`)]
@@ -32,7 +32,7 @@ const seeds = (config: AgentConfig): Problems => {
     : []
 }
 
-const voters = (config: AgentConfig): Problems => {
+const voters = (config: RuntimeConfig): Problems => {
   const { election, membership } = config
   if (election.voters !== undefined) return []
   if (membership.peers.length > votersMax)
@@ -53,7 +53,7 @@ const voters = (config: AgentConfig): Problems => {
     : []
 }
 
-const addresses = (config: AgentConfig): Problems => {
+const addresses = (config: RuntimeConfig): Problems => {
   const { node, peer } = config
   const own = ownAddress(config)
   const listen = formatHostPort(peer.listen)

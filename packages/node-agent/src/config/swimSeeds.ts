@@ -1,11 +1,11 @@
 /** Where an agent finds its SWIM cluster. */
-import type { AgentConfig } from "../AgentConfig.ts"
+import type { RuntimeConfig } from "./runtimeConfig.ts"
 
 /** `membership.seeds` and the addresses of the peers, each once, without this node's own. */
 export const seedsOf = ({
   membership,
   node
-}: Pick<AgentConfig, "membership" | "node">): ReadonlyArray<string> => [
+}: Pick<RuntimeConfig, "membership" | "node">): ReadonlyArray<string> => [
   ...new Set([
     ...(membership.seeds ?? []),
     ...membership.peers.flatMap(({ address, id }) =>

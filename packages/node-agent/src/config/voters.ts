@@ -1,9 +1,9 @@
 /** Who votes in the election among the agents. */
 import { meshPeersMax } from "@coterie/membership/core/clusterLimits"
 
-import type { AgentConfig } from "../AgentConfig.ts"
+import type { RuntimeConfig } from "./runtimeConfig.ts"
 
-type Configured = Pick<AgentConfig, "election" | "membership" | "node">
+type Configured = Pick<RuntimeConfig, "election" | "membership" | "node">
 
 /** The voters' ids: `election.voters`; without it the peers with SWIM, otherwise this node and its peers. */
 export const votersOf = (config: Configured): ReadonlyArray<string> => {

@@ -16,7 +16,7 @@ import {
   type Scalar
 } from "yaml"
 
-import { shapeAt } from "./schemaKeys.ts"
+import type { shapeAt } from "./schemaKeys.ts"
 import { type ConfigProblem, type Origin, type Path, pathKey, type SourceTree } from "./SourceTree.ts"
 import { strayAround, type StrayCharacter, strayIn } from "./strayCharacters.ts"
 import { syntaxProblems } from "./syntaxProblems.ts"
@@ -27,7 +27,7 @@ const tooDeep = "is nested too deeply"
 
 interface Reading {
   readonly position: (offset: number) => Origin
-  readonly shapeOf: typeof shapeAt
+  readonly shapeOf: (path: Path) => ReturnType<typeof shapeAt>
   readonly tree: SourceTree
   readonly problems: Array<ConfigProblem>
   /** The first stray character: who mends that one, mends the others in the same way. */
@@ -35,11 +35,11 @@ interface Reading {
   values: number
 }
 
-/** Reads a text; problems are in its order. `shapeOf` tells what belongs at a path of it, by default that of a whole configuration. */
+/** Reads a text; problems are in its order. `shapeOf` tells what belongs at a path of it. */
 export const readYaml = (
   source: string,
   position: (line: number, column: number) => Origin,
-  shapeOf = shapeAt
+  shapeOf: Reading["shapeOf"]
 ): { readonly tree: SourceTree; readonly problems: ReadonlyArray<ConfigProblem> } => {
   // YAML knows the line ends of old Macs, and its parser does not.
   const text = source.replace(/\r(?!\n)/g, "\n")

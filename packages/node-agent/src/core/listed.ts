@@ -20,3 +20,6 @@ export const fewOf = (names: ReadonlyArray<string>): string =>
   names.length <= shownMax
     ? listed(names)
     : `${names.slice(0, shownMax - 1).join(", ")} and ${names.length - shownMax + 1} more`
+
+/** "1 group", "2 groups". */
+export const plural = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`

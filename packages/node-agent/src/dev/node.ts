@@ -1,9 +1,11 @@
-/** One node of the demo: a real agent and a voter of the embedded group, told what to do on its standard input. */
+import { LeaderLocality } from "@coterie/locality"
+import { Membership } from "@coterie/membership"
 import { type Cause, Context, Deferred, Duration, Effect, Layer, Queue, Stdio, Stream } from "effect"
 
-import { AgentBlocks } from "../AgentBlocks.ts"
 import { ApiServer } from "../api/ApiServer.ts"
-import { Agent } from "../compat/Agent.ts"
+import { builtInFeatures } from "../features/builtIn.ts"
+import { makeAgent } from "../makeAgent.ts"
+import { AgentElection } from "../runtime/election/AgentElection.ts"
 import { layerEmbeddedConsensusGroups } from "./embeddedConsensusGroups.ts"
 import { EmbeddedGroup } from "./EmbeddedGroup.ts"
 import {
@@ -57,8 +59,7 @@ const start = Effect.fnUntraced(function* (
 ) {
   const config = yield* agentConfig(command)
   const context = yield* Layer.build(
-    Agent.layerWith({
-      config,
+    makeAgent(builtInFeatures).layer(config, {
       localityOptions,
       ...delayedTransports(command, config),
       consensusGroups: layerEmbeddedConsensusGroups((id) => peerAddress(command, id)).pipe(
@@ -68,19 +69,15 @@ const start = Effect.fnUntraced(function* (
       )
     })
   )
-  const blocks = Context.get(context, AgentBlocks)
+  const locality = Context.getOrUndefined(context, LeaderLocality)
   const group = yield* Deferred.await(ready)
   if (command.bootstrapLeader !== undefined) yield* group.begin(command.bootstrapLeader)
   yield* report({ _tag: "Started", opsUrl: Context.get(context, ApiServer).url })
-  yield* Effect.flatMap(statusOf(blocks, group), (status) => report({ _tag: "Status", status })).pipe(
-    Effect.andThen(Effect.sleep(statusInterval)),
-    Effect.forever,
-    Effect.forkScoped
-  )
-  if (blocks.locality !== undefined) {
-    const decided = Stream.runForEach(blocks.locality.decisions, (decision) =>
-      report({ _tag: "Decided", decision })
-    )
+  yield* Effect.flatMap(Effect.provideContext(statusOf(group), context), (status) =>
+    report({ _tag: "Status", status })
+  ).pipe(Effect.andThen(Effect.sleep(statusInterval)), Effect.forever, Effect.forkScoped)
+  if (locality !== undefined) {
+    const decided = Stream.runForEach(locality.decisions, (decision) => report({ _tag: "Decided", decision }))
     yield* Effect.forkScoped(decided)
   }
 })
@@ -104,10 +101,9 @@ const write = Effect.fnUntraced(function* (
   })
 })
 
-const statusOf = Effect.fnUntraced(function* (
-  { election, membership }: AgentBlocks["Service"],
-  group: Group
-) {
+const statusOf = Effect.fnUntraced(function* (group: Group) {
+  const { election } = yield* AgentElection
+  const membership = yield* Membership
   const { leader, term } = yield* group.election.leadership
   const members = yield* membership.members
   const master = election === undefined ? undefined : (yield* election.leadership).leader

@@ -1,35 +1,29 @@
 /** How a node withdraws: first it is no longer ready, while everything still works; then it may stop. */
 import type { Election } from "@coterie/election"
+import type { Membership } from "@coterie/membership"
 import { Duration, Effect, Latch, Schedule } from "effect"
 
-import { AgentBlocks } from "../AgentBlocks.ts"
+import type { RuntimeConfig } from "../config/runtimeConfig.ts"
 import { hasVote } from "../config/voters.ts"
-import { type Evacuation, finishEvacuation } from "../features/locality/evacuation.ts"
 import { type DrainActions, Health } from "../Health.ts"
 import { drainingLabel, isDraining, setLabel } from "./cluster/memberLabels.ts"
 
-/**
- * What a drain does besides turning readiness to 503: the other members are told, and the engine's leadership is handed over. The agents' own is
- * given up by `withholdLeadership`.
- */
-export const drainActions = (neighbours: Neighbours, evacuation: Evacuation): DrainActions => ({
-  begin: Effect.gen(function* () {
-    yield* Effect.logInfo("drain began", { event: "drain.began" })
-    yield* tellOthers(neighbours, true)
-    yield* evacuation.drain(true)
-  }),
-  cancel: Effect.gen(function* () {
-    yield* tellOthers(neighbours, false)
-    yield* evacuation.drain(false)
-    yield* Effect.logInfo("drain cancelled", { event: "drain.cancelled" })
-  })
+/** Tells the other members of a drain by a label, so that none of them hands leadership to this node. */
+export const announceDrain = (membership: Membership["Service"]): DrainActions => ({
+  begin: Effect.andThen(
+    Effect.logInfo("drain began", { event: "drain.began" }),
+    setLabel(membership, drainingLabel, "yes")
+  ),
+  cancel: Effect.andThen(
+    setLabel(membership, drainingLabel, undefined),
+    Effect.logInfo("drain cancelled", { event: "drain.cancelled" })
+  )
 })
 
-type Neighbours = Pick<AgentBlocks["Service"], "config" | "membership">
-
-/** So that nobody hands leadership to a node that withdraws. */
-const tellOthers = ({ membership }: Neighbours, isDraining: boolean) =>
-  setLabel(membership, drainingLabel, isDraining ? "yes" : undefined)
+interface Neighbours {
+  readonly config: RuntimeConfig
+  readonly membership: Membership["Service"]
+}
 
 /** Nobody is left to lead when all others withdraw too: then a resignation would only be followed by the next. */
 const giveUpLeadership = Effect.fnUntraced(function* (
@@ -82,23 +76,13 @@ export const withholdLeadership = Effect.fnUntraced(function* (
   yield* Effect.repeat(Effect.andThen(look, sleepWhileServing), Schedule.spaced(interval))
 })
 
-/** Kept of `drain.deadline` for the stop itself. */
-const stopTime = Duration.seconds(5)
-
 /**
  * Drains an agent, so that it may stop: readiness turns 503, the other members are told, and leadership is handed over, the engine's and the
  * agents'. Returns when load balancers had `drain.readinessDelay` to look away; a drain that began earlier counts.
  */
 export const drain = Effect.gen(function* () {
   const health = yield* Health
-  const { config, locality } = yield* AgentBlocks
   yield* health.drain
-  const state = yield* health.drainState
-  const elapsed = state._tag === "Serving" ? Duration.zero : state.elapsed
-  const { deadline, readinessDelay } = config.drain
-  yield* Effect.sleep(Duration.subtract(readinessDelay, elapsed))
-  if (locality !== undefined) {
-    yield* finishEvacuation(locality, Duration.subtract(deadline, Duration.sum(readinessDelay, stopTime)))
-  }
+  yield* health.finishDrain ?? Effect.void
   yield* Effect.logInfo("drain done", { event: "drain.done" })
 })

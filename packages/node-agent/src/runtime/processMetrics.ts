@@ -1,7 +1,7 @@
 /** What this process says about itself in its metrics. */
 import { DateTime, Effect, Layer, Metric } from "effect"
 
-import type { AgentConfig } from "../AgentConfig.ts"
+import type { RuntimeConfig } from "../config/runtimeConfig.ts"
 import { version } from "../version.ts"
 
 const info = Metric.gauge("info", { description: "1; the labels say which agent this is" })
@@ -9,7 +9,7 @@ const up = Metric.gauge("up", { description: "1 while the agent runs" })
 const startTime = Metric.gauge("start_time_seconds", { description: "When the agent started, in Unix time" })
 
 /** `info`, `up` and `start_time_seconds`, for as long as the scope is open. */
-export const processMetrics = ({ cluster, node }: AgentConfig): Layer.Layer<never> => {
+export const processMetrics = ({ cluster, node }: RuntimeConfig): Layer.Layer<never> => {
   const labels = {
     cluster,
     node: node.id,

@@ -1,34 +1,43 @@
 /** `coterie agent`: runs until it is asked to stop, then drains and ends with exit code 0. */
 import { Context, Duration, Effect, Exit, Layer, Result, Scope } from "effect"
 
-import { AgentBlocks } from "../AgentBlocks.ts"
-import type { AgentConfig } from "../AgentConfig.ts"
 import { ApiServer } from "../api/ApiServer.ts"
 import { configFailure } from "../cli/configCommands.ts"
 import { CliFailure, exitCode } from "../cli/exit.ts"
 import { StopSignal } from "../cli/StopSignal.ts"
-import { Agent } from "../compat/Agent.ts"
+import { configSchema } from "../config/configSchema.ts"
 import { insecureNotices } from "../config/insecureNotices.ts"
-import { type ConfigSources, loadConfig } from "../config/loadConfig.ts"
+import { type ConfigSources, readConfig } from "../config/loadConfig.ts"
+import type { RuntimeConfig } from "../config/runtimeConfig.ts"
 import { hasVote } from "../config/voters.ts"
+import type { Feature } from "../Feature.ts"
 import { Health } from "../Health.ts"
 import { version } from "../version.ts"
 import { awaitBreakdown } from "./awaitBreakdown.ts"
+import { CurrentConfig } from "./CurrentConfig.ts"
 import { drain } from "./drain.ts"
+import { AgentElection } from "./election/AgentElection.ts"
 import { jsonLogs } from "./logging/jsonLogs.ts"
+import { agentLayer } from "./startAgent.ts"
+import { Status } from "./status/Status.ts"
 
 /** Runs an agent. Fails with exit code 9 for a wrong configuration, and with 1 when it cannot start or loses one of its loops. */
-export const runAgent = Effect.fnUntraced(function* (sources: ConfigSources) {
-  const { config } = yield* loadConfig(sources).pipe(Effect.catch(({ problems }) => configFailure(problems)))
+export const runAgent = Effect.fnUntraced(function* (
+  features: ReadonlyArray<Feature>,
+  sources: ConfigSources
+) {
+  const { config } = yield* readConfig(configSchema(features), sources).pipe(
+    Effect.catch(({ problems }) => configFailure(problems))
+  )
   // The daemon exports no traces.
-  yield* run(config).pipe(Effect.provide(jsonLogs(config)), Effect.withTracerEnabled(false))
+  yield* run(features, config).pipe(Effect.provide(jsonLogs(config)), Effect.withTracerEnabled(false))
 })
 
-const run = Effect.fnUntraced(function* (config: AgentConfig) {
+const run = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, config: RuntimeConfig) {
   const stop = yield* StopSignal
   const stopAsked = yield* stop.claim
   const scope = yield* Scope.make()
-  const agent = yield* Layer.buildWithScope(Agent.layer(config), scope).pipe(
+  const agent = yield* Layer.buildWithScope(agentLayer(features, config, {}), scope).pipe(
     Effect.mapError((error) => new CliFailure({ code: exitCode.internal, detail: error.message }))
   )
   yield* sayStarted.pipe(Effect.provide(agent))
@@ -53,7 +62,8 @@ const run = Effect.fnUntraced(function* (config: AgentConfig) {
 })
 
 const sayStarted = Effect.gen(function* () {
-  const { config, consensusGroups, election, locality, rebalancer } = yield* AgentBlocks
+  const config = yield* CurrentConfig
+  const { election } = yield* AgentElection
   const { url } = yield* ApiServer
   yield* Effect.logInfo("started", {
     event: "agent.started",
@@ -63,9 +73,7 @@ const sayStarted = Effect.gen(function* () {
     peers: config.membership.peers.length,
     election: election === undefined ? "none" : config.election.strategy,
     votes: election !== undefined && hasVote(config),
-    backend: consensusGroups?.engine ?? "none",
-    locality: locality?.options.mode ?? "off",
-    rebalancer: rebalancer === undefined ? "off" : "on"
+    ...(yield* (yield* Status).startFields)
   })
   yield* Effect.forEach(insecureNotices(config), ({ event, notice }) => Effect.logWarning(notice, { event }))
 })

@@ -6,14 +6,14 @@ import { resolve } from "node:path"
 import { Config, Effect } from "effect"
 import { UserDirectories } from "effect/persistence"
 
-import type { AgentConfig } from "../AgentConfig.ts"
 import { AgentFailed } from "../AgentFailed.ts"
+import type { RuntimeConfig } from "../config/runtimeConfig.ts"
 
 /**
  * This node's own folder below `node.stateFolder`, made when it is missing, for this user only. Fails with `AgentFailed` when it cannot be made
  * or written: whoever finds that out later has joined an election already.
  */
-export const openStateFolder = Effect.fn("openStateFolder")(function* ({ cluster, node }: AgentConfig) {
+export const openStateFolder = Effect.fn("openStateFolder")(function* ({ cluster, node }: RuntimeConfig) {
   const folder = resolve(node.stateFolder ?? (yield* defaultFolder), cluster, fileName(node.id))
   yield* attempt(`cannot make ${folder}`, () => mkdir(folder, { recursive: true, mode: 0o700 }))
   yield* attempt(`cannot write into ${folder}`, () =>

@@ -4,8 +4,8 @@ import { FetchHttpClient, HttpClient, HttpClientRequest } from "effect/http"
 import { HttpApiClient } from "effect/http-api"
 
 import { AgentBlocks } from "../../src/AgentBlocks.ts"
-import type { MembersReport } from "../../src/api/responses.ts"
 import { AgentApi } from "../../src/compat/AgentApi.ts"
+import type { MembersReport } from "../../src/features/members/responses.ts"
 import { version } from "../../src/version.ts"
 import { withAgent } from "./withAgent.ts"
 

@@ -7,6 +7,8 @@ import { Caller } from "../../src/api/Caller.ts"
 import { forwardTo } from "../../src/api/forward.ts"
 import { newSwimKey } from "../../src/config/swimKey.ts"
 import { Health } from "../../src/Health.ts"
+import type { PeerNetwork } from "../../src/runtime/cluster/PeerNetwork.ts"
+import type { CurrentConfig } from "../../src/runtime/CurrentConfig.ts"
 import { eventually, makeSwimFleet } from "../swimFleet.ts"
 
 /** Two agents that know each other. */
@@ -22,17 +24,18 @@ const pair = Effect.fnUntraced(function* (
   const [n1, n2] = [yield* agent("n1"), yield* agent("n2")]
   const { membership } = Context.get(n1, AgentBlocks)
   yield* eventually(membership.members, (members) => members.length === 2)
-  return { n1: Context.get(n1, AgentBlocks), n2 }
+  return { n1, n2 }
 })
 
 /** What n1 answers after it had `node` answer this request. */
 const forwarded = (
-  n1: AgentBlocks["Service"],
+  n1: Context.Context<CurrentConfig | PeerNetwork>,
   node: string,
   path: string,
   caller: Caller = { who: "alice@127.0.0.1" }
 ) =>
-  forwardTo(n1, node).pipe(
+  forwardTo(node).pipe(
+    Effect.provideContext(n1),
     Effect.provideService(
       HttpServerRequest.HttpServerRequest,
       HttpServerRequest.fromWeb(new Request(`http://n1${path}`, { method: "POST", body: "" }))

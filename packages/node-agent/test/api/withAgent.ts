@@ -3,9 +3,9 @@ import { InMemoryGroups } from "@coterie/election"
 import { Effect, Layer, Logger, References, Schedule } from "effect"
 
 import { AgentBlocks } from "../../src/AgentBlocks.ts"
+import { configFrom } from "../../src/AgentConfig.ts"
 import { ApiServer } from "../../src/api/ApiServer.ts"
 import { Agent } from "../../src/compat/Agent.ts"
-import { configFrom } from "../../src/config/loadConfig.ts"
 import { temporaryFolder } from "../temporaryFolder.ts"
 
 /** An engine whose local node leads one of two groups. */

@@ -2,27 +2,25 @@
 import { describe, expect, it } from "@effect/vitest"
 
 import { plain } from "../../src/cli/output.ts"
-import {
-  describeDecision,
-  describeDecisions,
-  describeGroups,
-  describeMembers,
-  describeMembersWide,
-  describeStatus
-} from "../../src/features/groups/cli/describeGroups.ts"
+import { builtInFeatures } from "../../src/features/builtIn.ts"
+import { describeGroups } from "../../src/features/groups/cli/describeGroups.ts"
+import { describeGroupTransfer } from "../../src/features/groups/cli/transferGroup.ts"
 import { describeKeyring, describeKeyringChange } from "../../src/features/keyring/cli/describeKeyring.ts"
+import { describeDecision, describeDecisions } from "../../src/features/locality/cli/decisions.ts"
+import { describeMembers, describeMembersWide } from "../../src/features/members/cli/members.ts"
 import {
   describeExplanation,
-  describeGroupTransfer,
   describeLeader,
   describeTransfer
 } from "../../src/runtime/election/describeLeadership.ts"
-import { describeEvent } from "../../src/runtime/events/describeEvent.ts"
+import { describeStatus } from "../../src/runtime/status/showStatus.ts"
+import { statusFieldsOf } from "../../src/runtime/status/StatusField.ts"
+import { eventLine } from "../builtIn.ts"
 import { membershipAsJson, membershipReports, streamedEvents } from "./membershipReports.ts"
 import { asJson, reports } from "./reports.ts"
 
 const tables = {
-  status: describeStatus(reports.status, plain),
+  status: describeStatus(statusFieldsOf(builtInFeatures), reports.status, plain),
   members: describeMembers(reports.members, plain),
   leader: describeLeader(reports.leader),
   nobody: describeLeader(reports.nobody),
@@ -35,7 +33,7 @@ const tables = {
   "members-wide": describeMembersWide(membershipReports["members-wide"], plain),
   keyring: describeKeyring(membershipReports.keyring, plain),
   "keyring-change": describeKeyringChange(membershipReports["keyring-change"], plain),
-  events: streamedEvents.map(describeEvent)
+  events: streamedEvents.map(eventLine)
 }
 
 describe("what people read", () => {

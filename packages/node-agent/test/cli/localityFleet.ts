@@ -8,12 +8,12 @@ import { Command } from "effect/cli"
 import { TestClock } from "effect/testing"
 
 import { AgentBlocks } from "../../src/AgentBlocks.ts"
+import { configFrom } from "../../src/AgentConfig.ts"
 import { ApiServer } from "../../src/api/ApiServer.ts"
-import { coterie } from "../../src/cli/commandLine.ts"
 import { StopSignal } from "../../src/cli/StopSignal.ts"
-import { Agent } from "../../src/compat/Agent.ts"
-import { configFrom } from "../../src/config/loadConfig.ts"
-import type { AgentParts } from "../../src/runtime/startAgent.ts"
+import { type AgentParts, layerWithBlocks } from "../../src/compat/Agent.ts"
+import type { Runtime } from "../../src/Feature.ts"
+import { coterie } from "../../src/main.ts"
 
 type Groups = ConsensusGroups["Service"]
 type Config = Parameters<typeof configFrom>[0]
@@ -56,6 +56,7 @@ export interface Ran {
 export interface Fleet {
   readonly world: InMemoryGroups["Service"]
   readonly blocks: (node: string) => AgentBlocks["Service"]
+  readonly services: (node: string) => Context.Context<AgentBlocks | ApiServer | Runtime>
   readonly url: (node: string) => string
   readonly stop: (node: string) => Effect.Effect<void>
   /** Lets so many looks of every agent pass. */
@@ -83,7 +84,10 @@ export const startFleet = Effect.fnUntraced(
     const fleetScope = yield* Effect.scope
     const agents = new Map<
       string,
-      { readonly context: Context.Context<AgentBlocks | ApiServer>; readonly scope: Scope.Closeable }
+      {
+        readonly context: Context.Context<AgentBlocks | ApiServer | Runtime>
+        readonly scope: Scope.Closeable
+      }
     >()
     for (const node of nodes) {
       const config = yield* configFrom({
@@ -116,7 +120,7 @@ export const startFleet = Effect.fnUntraced(
       }
       const scope = yield* Scope.fork(fleetScope)
       const context = yield* Layer.buildWithScope(
-        Agent.layerWith(parts).pipe(Layer.provide(Layer.succeed(Metric.MetricRegistry, new Map()))),
+        layerWithBlocks(parts).pipe(Layer.provide(Layer.succeed(Metric.MetricRegistry, new Map()))),
         scope
       )
       agents.set(node, { context, scope })
@@ -129,6 +133,7 @@ export const startFleet = Effect.fnUntraced(
     return {
       world,
       blocks: (node) => Context.get(at(node).context, AgentBlocks),
+      services: (node) => at(node).context,
       url: (node) => Context.get(at(node).context, ApiServer).url,
       stop: (node) => Scope.close(at(node).scope, Exit.void),
       looks: (count) => Effect.replicateEffect(TestClock.adjust(interval), count, { discard: true }),

@@ -1,9 +1,9 @@
 /** Samples of what the API tells about members on SWIM, their keys, and events. */
 import { Schema } from "effect"
 
-import { EventsReport, MembersReport } from "../../src/api/responses.ts"
 import { KeyringChangeReport, KeyringReport } from "../../src/features/keyring/responses.ts"
-import { StreamedEvent } from "../../src/runtime/events/api.ts"
+import { MembersReport } from "../../src/features/members/responses.ts"
+import { EventsReport, StreamedEvent } from "../builtIn.ts"
 import { decisions } from "./reports.ts"
 
 const at = "2026-01-02T03:04:05.678Z"

@@ -2,16 +2,11 @@
 import { Decision } from "@coterie/locality"
 import { Schema } from "effect"
 
-import {
-  DecisionsReport,
-  ExplainLeaderReport,
-  GroupsReport,
-  GroupTransferReport,
-  LeaderReport,
-  MembersReport,
-  StatusReport,
-  TransferReport
-} from "../../src/api/responses.ts"
+import { GroupsReport, GroupTransferReport } from "../../src/features/groups/responses.ts"
+import { DecisionsReport } from "../../src/features/locality/responses.ts"
+import { MembersReport } from "../../src/features/members/responses.ts"
+import { ExplainLeaderReport, LeaderReport, TransferReport } from "../../src/runtime/election/responses.ts"
+import { StatusReport } from "../builtIn.ts"
 
 const at = "2026-01-02T03:04:05.678Z"
 const seen = {

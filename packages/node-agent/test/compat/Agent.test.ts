@@ -12,10 +12,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Exit, Layer, References, Schedule, Scope } from "effect"
 
 import { AgentBlocks } from "../../src/AgentBlocks.ts"
-import { Agent } from "../../src/compat/Agent.ts"
-import { configFrom } from "../../src/config/loadConfig.ts"
+import { configFrom } from "../../src/AgentConfig.ts"
+import { Agent, type AgentParts } from "../../src/compat/Agent.ts"
 import { newSwimKey } from "../../src/config/swimKey.ts"
-import type { AgentParts } from "../../src/runtime/startAgent.ts"
 import { freePorts } from "../e2e/AgentProcess.ts"
 import { temporaryFolder } from "../temporaryFolder.ts"
 

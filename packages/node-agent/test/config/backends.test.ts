@@ -2,9 +2,10 @@ import { NodeServices } from "@effect/platform-node"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem, Redacted } from "effect"
 
+import { AgentConfig, loadConfig } from "../../src/AgentConfig.ts"
 import { describeConfig } from "../../src/config/describeConfig.ts"
-import { loadConfig } from "../../src/config/loadConfig.ts"
-import { valkeyEngine, valkeyOptions } from "../../src/features/slots/valkeyOptions.ts"
+import { valkeyEngine } from "../../src/features/slots/config.ts"
+import { valkeyOptions } from "../../src/features/slots/valkeyOptions.ts"
 import { load, problemsOf } from "./problems.ts"
 
 const etcd = "name: meta, kind: etcd, url: http://127.0.0.1:2379"
@@ -243,7 +244,7 @@ describe("several engines", () => {
       assert.strictEqual(Redacted.value(jobs?.token ?? Redacted.make("")), "hunter2")
       assert.strictEqual(jobs?.system?.credentials_file, `${folder}/sys.creds`)
       assert.strictEqual(jobs?.tls?.ca, `${folder}/ca.pem`)
-      assert.notInclude(JSON.stringify(describeConfig(loaded)), "hunter2")
+      assert.notInclude(JSON.stringify(describeConfig(AgentConfig, loaded)), "hunter2")
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
   )
 

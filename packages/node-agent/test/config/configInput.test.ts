@@ -1,8 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 
-import type { AgentConfig } from "../../src/AgentConfig.ts"
-import { configFrom } from "../../src/config/loadConfig.ts"
+import { type AgentConfig, configFrom } from "../../src/AgentConfig.ts"
 
 describe("a configuration in code", () => {
   it.effect.each([

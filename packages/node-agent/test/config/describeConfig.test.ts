@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
+import { AgentConfig } from "../../src/AgentConfig.ts"
 import { describeConfig } from "../../src/config/describeConfig.ts"
 import { load } from "./problems.ts"
 
@@ -20,7 +21,7 @@ describe("describeConfig", () => {
         COTERIE_NODE__TAGS__DISK: "nvme",
         COTERIE_BACKEND__USERNAME: "agent"
       })
-      const lines = describeConfig(loaded).map(
+      const lines = describeConfig(AgentConfig, loaded).map(
         ({ origin, path, value }) =>
           `${path} = ${JSON.stringify(value)} (${origin.replace(/^.*coterie.yaml/, "$")})`
       )

@@ -2,7 +2,7 @@
 import { NodeServices } from "@effect/platform-node"
 import { Effect, FileSystem } from "effect"
 
-import { loadConfig } from "../../src/config/loadConfig.ts"
+import { loadConfig } from "../../src/AgentConfig.ts"
 
 /** Writes the text to a private file and loads it; `$` stands for the file's path in what comes back. */
 export const load = (

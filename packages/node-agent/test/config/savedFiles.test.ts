@@ -3,8 +3,8 @@ import { NodeServices } from "@effect/platform-node"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem, Redacted } from "effect"
 
+import { AgentConfig, loadConfig } from "../../src/AgentConfig.ts"
 import { describeConfig } from "../../src/config/describeConfig.ts"
-import { loadConfig } from "../../src/config/loadConfig.ts"
 import { secretFileNotices } from "../../src/config/secretFileNotices.ts"
 import { newSwimKey } from "../../src/config/swimKey.ts"
 import { load, problemsOf } from "./problems.ts"
@@ -28,7 +28,9 @@ const utf16 = (text: string, isBigEndian = false): Uint8Array => {
 }
 
 const values = (text: string | Uint8Array) =>
-  Effect.map(load(text), (loaded) => describeConfig(loaded).map(({ path, value }) => [path, value]))
+  Effect.map(load(text), (loaded) =>
+    describeConfig(AgentConfig, loaded).map(({ path, value }) => [path, value])
+  )
 
 describe("a configuration reads the same", () => {
   const ways: Readonly<Record<string, string | Uint8Array>> = {
@@ -142,7 +144,7 @@ const withFiles = (text: string, written: Readonly<Record<string, string | Uint8
       yield* files.chmod(`${folder}/${name}`, 0o600)
     }
     const loaded = yield* loadConfig({ file: `${folder}/coterie.yaml`, environment: {} })
-    const notices = yield* secretFileNotices(loaded)
+    const notices = yield* secretFileNotices(AgentConfig, loaded)
     return { config: loaded.config, notices: notices.map((notice) => notice.replaceAll(folder, "~")) }
   }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
 

@@ -2,8 +2,8 @@ import { NodeServices } from "@effect/platform-node"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem, Redacted } from "effect"
 
+import { AgentConfig, loadConfig } from "../../src/AgentConfig.ts"
 import { describeConfig } from "../../src/config/describeConfig.ts"
-import { loadConfig } from "../../src/config/loadConfig.ts"
 import { secretFileNotices } from "../../src/config/secretFileNotices.ts"
 import { newSwimKey } from "../../src/config/swimKey.ts"
 import { load, problemsOf } from "./problems.ts"
@@ -161,7 +161,7 @@ describe("the mode of membership", () => {
   for (const [name, [text, mode]] of Object.entries(modes))
     it.effect(name, () =>
       Effect.gen(function* () {
-        const described = describeConfig(yield* load(`cluster: prod\n${text}\n`))
+        const described = describeConfig(AgentConfig, yield* load(`cluster: prod\n${text}\n`))
         assert.strictEqual(described.find(({ path }) => path === "membership.mode")?.value, mode)
       })
     )
@@ -189,7 +189,9 @@ describe("the file of keys", () => {
       const [first, second] = [newSwimKey(), newSwimKey()]
       const loaded = yield* withKeysFile(`${first}\n${second}\n`)
       assert.deepStrictEqual((loaded.config.membership.keys ?? []).map(Redacted.value), [first, second])
-      const shown = describeConfig(loaded).filter(({ path }) => path.startsWith("membership.keys."))
+      const shown = describeConfig(AgentConfig, loaded).filter(({ path }) =>
+        path.startsWith("membership.keys.")
+      )
       assert.deepStrictEqual(
         shown.map(({ value }) => value),
         ["***", "***"]
@@ -207,9 +209,9 @@ describe("the file of keys", () => {
         `cluster: prod\nnode: { id: a }\nmembership: { keys_file: ${keysFile}, peers: [{ id: a }] }\n`
       )
       yield* files.chmod(keysFile, 0o600)
-      assert.deepStrictEqual(yield* secretFileNotices(loaded), [])
+      assert.deepStrictEqual(yield* secretFileNotices(AgentConfig, loaded), [])
       yield* files.chmod(keysFile, 0o644)
-      assert.deepStrictEqual(yield* secretFileNotices(loaded), [
+      assert.deepStrictEqual(yield* secretFileNotices(AgentConfig, loaded), [
         `membership.keys_file: other users may read ${keysFile}; chmod 600 it`
       ])
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))

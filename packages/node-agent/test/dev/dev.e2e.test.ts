@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import type { StatusReport } from "../../src/api/responses.ts"
 import type { DemoReport } from "../../src/dev/core/demoReport.ts"
+import type { StatusReport } from "../builtIn.ts"
 import { eventually } from "../e2e/AgentProcess.ts"
 import { answers, DevProcess, until } from "./DevProcess.ts"
 

@@ -1,7 +1,7 @@
 /** Real agents that know each other. */
 import { assert } from "@effect/vitest"
 
-import { LeaderReport } from "../../src/api/responses.ts"
+import { LeaderReport } from "../../src/runtime/election/responses.ts"
 import { agentConfig, eventually, freePorts, type RunningAgent, startAgent } from "./AgentProcess.ts"
 
 /** Starts agents of one cluster; `settings` are the other sections of their configuration, without `peers` of `membership`. */

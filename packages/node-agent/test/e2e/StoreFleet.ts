@@ -5,8 +5,8 @@ import { join } from "node:path"
 
 import type { EngineNode } from "@coterie/tools-engines"
 
-import { StatusReport } from "../../src/api/responses.ts"
 import { newSwimKey } from "../../src/config/swimKey.ts"
+import { StatusReport } from "../builtIn.ts"
 import { freePorts, type RunningAgent, startAgent } from "./AgentProcess.ts"
 import { lifetimeNow } from "./lifetime.ts"
 

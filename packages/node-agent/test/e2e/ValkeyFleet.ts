@@ -13,9 +13,9 @@ import {
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { StatusReport } from "../../src/api/responses.ts"
+import { StatusReport } from "../builtIn.ts"
 import { newSwimKey } from "../../src/config/swimKey.ts"
-import { StoreReport } from "../../src/features/groups/responses.ts"
+import { ValkeyStoreReport } from "../../src/features/groups/responses.ts"
 import { agreedLeader } from "./AgentCluster.ts"
 import {
   agentConfig,
@@ -85,7 +85,7 @@ rebalancer: { mode: ${mode}, interval: 2s }`
     coterie: (...args: ReadonlyArray<string>) =>
       Effect.promise(() => run([...args, "--endpoint", agent(id).url])),
     status: () => agent(id).read(StatusReport, "/v1/status"),
-    shards: async () => (await agent(id).read(StoreReport, "/v1/store")).valkey?.shards ?? []
+    shards: async () => (await agent(id).read(ValkeyStoreReport, "/v1/store")).valkey?.shards ?? []
   })
   yield* until(at("n1").shards, (shards) => {
     const rows = shards.flatMap((shard) => shard.servers)

@@ -9,9 +9,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Option, Schedule } from "effect"
 import { Cluster } from "ioredis"
 
-import { StatusReport } from "../../src/api/responses.ts"
 import { NodeDrainReport } from "../../src/features/drain/responses.ts"
 import { BalanceReport } from "../../src/features/slots/responses.ts"
+import { StatusReport } from "../builtIn.ts"
 import { agentConfig, run, startAgent } from "./AgentProcess.ts"
 
 const { available } = requireEngine("valkey", "the agent beside a Valkey Cluster")

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { HealthReport, MembersReport } from "../../src/api/responses.ts"
+import { MembersReport } from "../../src/features/members/responses.ts"
+import { HealthReport } from "../../src/runtime/health/responses.ts"
 import { agreedLeader, startCluster } from "./AgentCluster.ts"
 import { agentConfig, eventually, freePorts, run, type RunningAgent, startAgent } from "./AgentProcess.ts"
 

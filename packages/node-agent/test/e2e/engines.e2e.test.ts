@@ -3,7 +3,7 @@ import { requireEngine, startEtcdCluster, startNatsCluster } from "@coterie/tool
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { GroupsReport } from "../../src/api/responses.ts"
+import { GroupsReport } from "../../src/features/groups/responses.ts"
 import { ExplainGroupReport } from "../../src/features/locality/responses.ts"
 import { agentConfig, eventually, run, startAgent } from "./AgentProcess.ts"
 import { createStream } from "./createStream.ts"

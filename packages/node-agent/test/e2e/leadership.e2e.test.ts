@@ -1,7 +1,8 @@
 /** Three agents whose leases no test waits for; they run from the first case to the last. */
 import { assert, beforeAll, beforeEach, describe, it } from "@effect/vitest"
 
-import { ExplainLeaderReport, LeaderReport, MembersReport } from "../../src/api/responses.ts"
+import { MembersReport } from "../../src/features/members/responses.ts"
+import { ExplainLeaderReport, LeaderReport } from "../../src/runtime/election/responses.ts"
 import { agreedLeader, makeLead, startCluster } from "./AgentCluster.ts"
 import { eventually, run, type RunningAgent } from "./AgentProcess.ts"
 

@@ -10,8 +10,8 @@ import {
 import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
 
-import { EventsReport } from "../../src/api/responses.ts"
 import { StoreReport } from "../../src/features/groups/responses.ts"
+import { EventsReport } from "../builtIn.ts"
 import { eventually, freePorts, run, type RunningAgent } from "./AgentProcess.ts"
 import { createStream } from "./createStream.ts"
 import { startStoreFleet, type StoreFleet } from "./StoreFleet.ts"

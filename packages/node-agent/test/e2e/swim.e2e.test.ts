@@ -4,9 +4,9 @@ import { join } from "node:path"
 
 import { assert, beforeAll, describe, it } from "@effect/vitest"
 
-import { MembersReport } from "../../src/api/responses.ts"
 import type { NodeDrainReport, SteeringReport } from "../../src/features/drain/responses.ts"
 import type { KeyringChangeReport, KeyringReport } from "../../src/features/keyring/responses.ts"
+import { MembersReport } from "../../src/features/members/responses.ts"
 import { agreedLeader } from "./AgentCluster.ts"
 import { configFile, eventually, run, type RunningAgent, start } from "./AgentProcess.ts"
 import { startSwimCluster, type SwimCluster } from "./SwimCluster.ts"

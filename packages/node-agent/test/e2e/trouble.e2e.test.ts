@@ -3,7 +3,9 @@ import { connect } from "node:net"
 
 import { assert, describe, it, onTestFinished } from "@effect/vitest"
 
-import { DecisionsReport, GroupsReport, StatusReport } from "../../src/api/responses.ts"
+import { GroupsReport } from "../../src/features/groups/responses.ts"
+import { DecisionsReport } from "../../src/features/locality/responses.ts"
+import { StatusReport } from "../builtIn.ts"
 import { agentConfig, configFile, eventually, freePorts, run, startAgent } from "./AgentProcess.ts"
 
 const listen = async (answer: RequestListener): Promise<number> => {

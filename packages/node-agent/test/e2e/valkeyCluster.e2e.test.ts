@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { NodeDrainReport } from "../../src/features/drain/responses.ts"
-import type { ValkeyShardReport } from "../../src/features/groups/responses.ts"
+import type { ValkeyShardReport } from "../../src/features/slots/responses.ts"
 import { agreedLeader, makeLead } from "./AgentCluster.ts"
 import { addressOf, makes, startFleet, until } from "./ValkeyFleet.ts"
 

@@ -4,8 +4,8 @@ import { join } from "node:path"
 import { assert, describe, it } from "@effect/vitest"
 import { ConfigProvider, Effect, Layer, References } from "effect"
 
+import { configFrom } from "../../src/AgentConfig.ts"
 import { Agent } from "../../src/compat/Agent.ts"
-import { configFrom } from "../../src/config/loadConfig.ts"
 import { openStateFolder } from "../../src/runtime/stateFolder.ts"
 import { temporaryFolder } from "../temporaryFolder.ts"
 

@@ -31,6 +31,8 @@ export interface AccessRules {
   readonly allowRemoteChanges: boolean
   /** Callers on other machines need a token. */
   readonly hasTokens: boolean
+  /** Routes whose changes carry secrets, such as the cluster's keys. */
+  readonly secretRoutes: ReadonlySet<string>
 }
 
 /** `unauthorized`: another token may help. `forbidden`: this caller may not. */
@@ -41,10 +43,6 @@ export interface Refusal {
 
 /** Whether the request only reads. Every other method changes something. */
 export const isReading = (method: string): boolean => ["GET", "HEAD", "OPTIONS"].includes(method)
-
-/** Whether the request changes the cluster's keys, one of which may be in its body. */
-export const changesKeys = ({ method, route }: Pick<Asking, "method" | "route">): boolean =>
-  !isReading(method) && route.startsWith("/v1/keyring/")
 
 /** These answer with a status and the names of checks, to orchestrators that can send no token. */
 const forEverybody = /^\/(health\/(live|startup|ready)|livez|liveness|startupz|healthz|readyz|readiness)$/
@@ -70,19 +68,20 @@ export const refusalOf = (asking: Asking, rules: AccessRules): Refusal | undefin
     )
   if (roles.indexOf(asking.token) < roles.indexOf(needed))
     return forbidden(`this needs a token with the role ${needed}; this one has the role ${asking.token}`)
-  return changesKeys(asking) && !asking.isLocal && !asking.isEncrypted
+  return changesSecrets(asking, rules) && !asking.isLocal && !asking.isEncrypted
     ? forbidden(
         "keys cross the network only with TLS; set api.tls, or run the command on the node's own machine"
       )
     : undefined
 }
 
-const withoutToken = (asking: Asking, needed: Role, { allowRemoteChanges, hasTokens }: AccessRules) => {
+const withoutToken = (asking: Asking, needed: Role, rules: AccessRules) => {
+  const { allowRemoteChanges, hasTokens } = rules
   if (needed !== "operator")
     return asking.isLocal || !hasTokens
       ? undefined
       : unauthorized(`from ${asking.from} this needs a token with the role ${needed}`)
-  const staysHere = changesKeys(asking)
+  const staysHere = changesSecrets(asking, rules)
   if (allowRemoteChanges && !staysHere) return undefined
   const orElse = hasTokens ? ", or send a token with the role operator" : orElseOpen(staysHere)
   // A page that had its own name point here (DNS rebinding) is known by that name.
@@ -100,3 +99,6 @@ const orElseOpen = (staysHere: boolean): string =>
 
 const forbidden = (detail: string): Refusal => ({ reason: "forbidden", detail })
 const unauthorized = (detail: string): Refusal => ({ reason: "unauthorized", detail })
+
+const changesSecrets = ({ method, route }: Asking, { secretRoutes }: AccessRules): boolean =>
+  !isReading(method) && secretRoutes.has(route)

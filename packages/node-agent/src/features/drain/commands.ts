@@ -1,53 +1,8 @@
-/** Commands that change who leads and which node has work. */
-import { Option } from "effect"
+/** Commands that drain nodes, pause moves, and pin work. */
 import { Argument, Command, Flag } from "effect/cli"
 
-import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { asking } from "../../cli/runCommand.ts"
 import { durationBetween } from "../../config/configValues.ts"
-
-/** `coterie leader` */
-export const leader = Command.make(
-  "leader",
-  {
-    group: Argument.String("group").pipe(
-      Argument.withDescription("A group of the engine; without it, the agents' own leader"),
-      Argument.optional
-    ),
-    transfer: Flag.String("transfer").pipe(
-      Flag.withMetavar("NODE"),
-      Flag.withDescription("Hand leadership to this node; of a group, to the replica beside it"),
-      Flag.optional
-    ),
-    stay: Flag.Boolean("stay").pipe(
-      Flag.withDescription("With GROUP --transfer: keep it there until the next hand-over by hand"),
-      Flag.withDefault(false),
-      Flag.withoutNegation
-    ),
-    wait: Flag.Boolean("wait").pipe(
-      Flag.withDescription(
-        "With --transfer: return when the next leader is seen, for --timeout at most; exit code 7 when it is another, 6 when nobody is"
-      ),
-      Flag.withDefault(false),
-      Flag.withoutNegation
-    )
-  },
-  ({ group, stay, transfer, wait }) => {
-    if (stay && (Option.isNone(transfer) || Option.isNone(group)))
-      return new CliFailure({ code: exitCode.usage, detail: "--stay belongs to GROUP --transfer NODE" })
-    if (Option.isSome(transfer))
-      return asking(
-        () => import("../../runtime/election/transferLeader.ts"),
-        ({ moveLeadership }) => moveLeadership({ group, to: transfer.value, wait, stay })
-      )
-    return wait
-      ? new CliFailure({ code: exitCode.usage, detail: "--wait belongs to --transfer NODE" })
-      : asking(
-          () => import("../groups/cli/groups.ts"),
-          ({ showLeader }) => showLeader(group)
-        )
-  }
-).pipe(Command.withDescription("Who leads the agents or a group; or hand leadership over"))
 
 const steering = () => import("./cli/drain.ts")
 const node = Argument.String("node").pipe(
@@ -55,7 +10,7 @@ const node = Argument.String("node").pipe(
 )
 
 /** `coterie drain` */
-export const drain = Command.make(
+export const drainCommand = Command.make(
   "drain",
   {
     node: Argument.optional(node),
@@ -80,14 +35,14 @@ export const drain = Command.make(
 )
 
 /** `coterie undrain` */
-export const undrain = Command.make("undrain", { node }, (wanted) =>
+export const undrainCommand = Command.make("undrain", { node }, (wanted) =>
   asking(steering, ({ undrainNode }) => undrainNode(wanted.node))
 ).pipe(Command.withDescription("Let a node have work again"))
 
 const pauseDefault = "2h"
 
 /** `coterie pause` */
-export const pause = Command.make(
+export const pauseCommand = Command.make(
   "pause",
   {
     for: Flag.String("for").pipe(
@@ -101,6 +56,28 @@ export const pause = Command.make(
 ).pipe(Command.withDescription("Have the agents of the whole cluster move nothing by themselves for a while"))
 
 /** `coterie resume` */
-export const resume = Command.make("resume", {}, () =>
+export const resumeCommand = Command.make("resume", {}, () =>
   asking(steering, ({ resumeMoves }) => resumeMoves)
 ).pipe(Command.withDescription("End the pause"))
+
+/** The node to which something is pinned. */
+export const memberArgument = Argument.String("node").pipe(
+  Argument.withDescription("Id of a member, as coterie members shows it")
+)
+
+/** `coterie pin` */
+export const pinCommand = Command.make("pin", {}, () =>
+  asking(
+    () => import("./cli/pins.ts"),
+    ({ showPins }) => showPins
+  )
+).pipe(
+  Command.withDescription(
+    "Keep a leader, a shard or a slot on a node; without a subcommand, show what is pinned"
+  )
+)
+
+/** `coterie unpin`. Features add the subcommands of both `pin` and `unpin`. */
+export const unpinCommand = Command.make("unpin").pipe(
+  Command.withDescription("Let a leader, a shard or a slot go where it is best")
+)

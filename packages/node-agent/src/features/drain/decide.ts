@@ -1,20 +1,24 @@
+import { Membership } from "@coterie/membership"
 /** Decides about the whole cluster in the name of who asks. */
-import type { Decision } from "@coterie/rebalancer"
-import { Effect } from "effect"
+import type { Decided, Decision } from "@coterie/rebalancer"
+import { DateTime, Effect } from "effect"
 
-import type { AgentBlocks } from "../../AgentBlocks.ts"
 import { Caller } from "../../api/Caller.ts"
-import { LeaderUnavailable, MutationRefused } from "../../api/problems.ts"
-import { whyNoDecisions } from "./overrides.ts"
-
-type Blocks = Pick<AgentBlocks["Service"], "config" | "decisions">
+import { jsonAnswer } from "../../api/jsonAnswer.ts"
+import { leaderUnavailable, MutationRefused, NotThere } from "../../api/problems.ts"
+import { asOf } from "../../api/responses.ts"
+import { listed } from "../../core/listed.ts"
+import { nameOfPin } from "./core/pins.ts"
+import { describeDecision } from "./describeOverride.ts"
+import { Overrides } from "./Overrides.ts"
+import type { SteeringReport } from "./responses.ts"
 
 /** A decision without who asks for it and why. */
 type Wanted = Decision extends infer D ? (D extends Decision ? Omit<D, "by" | "reason"> : never) : never
 
 /** What is decided then; it is confirmed. */
-export const decide = Effect.fnUntraced(function* (blocks: Blocks, wanted: Wanted) {
-  const decisions = yield* decisionsOf(blocks, (detail) => new MutationRefused({ detail }))
+export const decide = Effect.fnUntraced(function* (wanted: Wanted) {
+  const decisions = yield* changeableDecisions
   const { reason, who } = yield* Caller
   const asked = {
     by: who.slice(0, 128),
@@ -23,20 +27,42 @@ export const decide = Effect.fnUntraced(function* (blocks: Blocks, wanted: Wante
   return yield* decisions.decide({ ...wanted, ...asked }).pipe(
     Effect.catchTags({
       DecisionRefused: ({ detail }) => Effect.fail(new MutationRefused({ detail })),
-      DecisionsUnavailable: (error) => Effect.fail(unavailable(error))
+      DecisionsUnavailable: (error) => Effect.fail(leaderUnavailable(error))
     })
   )
 })
 
-/** Nobody leads, or the leader does not answer; who has to be started, the status of any agent says. */
-export const unavailable = ({ detail }: { readonly detail: string }): LeaderUnavailable =>
-  new LeaderUnavailable({ detail: `${detail}; coterie status says what to start, then ask again` })
+const changeableDecisions = Overrides.use(({ required }) =>
+  Effect.mapError(required, (detail) => new MutationRefused({ detail }))
+)
 
-/** The decisions; fails with the reason why there are none here. */
-export const decisionsOf = <E>(
-  { config, decisions }: Blocks,
-  refuse: (detail: string) => E
-): Effect.Effect<NonNullable<Blocks["decisions"]>, E> =>
-  decisions === undefined
-    ? Effect.fail(refuse(whyNoDecisions(config) ?? "this agent takes part in no election"))
-    : Effect.succeed(decisions)
+/** Decides, and answers the request with all overrides. */
+export const override = (wanted: Wanted) => Effect.flatMap(decide(wanted), overridesAnswer)
+
+/** Removes a pin, and answers like `override`. Fails with `NotThere` if there is no such pin. */
+export const unpin = Effect.fnUntraced(function* (place: { readonly space: string; readonly shard: number }) {
+  const { pins } = yield* Effect.mapError((yield* changeableDecisions).read, leaderUnavailable)
+  if (pins.some(({ shard, space }) => space === place.space && shard === place.shard))
+    return yield* override({ _tag: "unpin", ...place })
+  const others = pins.length === 0 ? "nothing is" : `pinned are ${listed(pins.map(nameOfPin))}`
+  return yield* new NotThere({ detail: `${nameOfPin(place)} is not pinned; ${others}` })
+})
+
+/** The overrides as an answer of the API. */
+export const overridesAnswer = Effect.fnUntraced(function* (decided: Decided) {
+  const { drained, paused, pins, record } = decided
+  return jsonAnswer({
+    schema: "steering/v1",
+    node: (yield* Membership).self,
+    asOf: yield* asOf,
+    drained,
+    pins,
+    ...(paused === null ? {} : { pausedUntil: timeOf(paused.untilMillis) }),
+    record: record.map(({ atMillis, decision }) => ({
+      at: timeOf(atMillis),
+      decision: describeDecision(decision)
+    }))
+  } satisfies SteeringReport)
+})
+
+const timeOf = (millis: number): string => DateTime.formatIso(DateTime.makeUnsafe(millis))

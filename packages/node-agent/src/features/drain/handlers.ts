@@ -1,177 +1,138 @@
-/** Drains, pins and pauses of the whole cluster, the same from any node. */
-import type { Member } from "@coterie/membership"
+import { type Member, Membership } from "@coterie/membership"
 import type { Decided } from "@coterie/rebalancer"
-import { Clock, DateTime, Effect } from "effect"
-import { HttpApiBuilder } from "effect/http-api"
+import { Clock, Effect } from "effect"
 
-import { AgentBlocks } from "../../AgentBlocks.ts"
 import { forwardTo } from "../../api/forward.ts"
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
-import { BalanceRefused, NotThere } from "../../api/problems.ts"
-import { AgentApi } from "../../compat/AgentApi.ts"
+import { BalanceRefused, leaderUnavailable, NotThere } from "../../api/problems.ts"
+import { asOf } from "../../api/responses.ts"
+import { serve } from "../../api/Routes.ts"
 import { arePeersProven } from "../../config/peerTrust.ts"
 import { listed } from "../../core/listed.ts"
 import { Health } from "../../Health.ts"
 import { isDraining, versionLabel } from "../../runtime/cluster/memberLabels.ts"
-import { asOf } from "../groups/groupReports.ts"
-import { isPinned, mayPin } from "../shards/checkPin.ts"
-import { serversNamed } from "../slots/core/serverNames.ts"
-import { drainOutlook, slotPin, undrainOutlook } from "../slots/slotOverrides.ts"
-import { pinOf, pinOfSlot } from "./core/pins.ts"
-import { decide, decisionsOf, unavailable } from "./decide.ts"
-import { describeDecision } from "./describeOverride.ts"
-import { decidedAsHeard, decidedNow, drainedAsHeard } from "./Drains.ts"
-import { holdingsOf } from "./leadershipWorkload.ts"
-import type { NodeDrainReport, SteeringReport } from "./responses.ts"
+import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
+import { SteeringGroup } from "./api.ts"
+import { decide, override, overridesAnswer } from "./decide.ts"
+import { Overrides } from "./Overrides.ts"
+import type { NodeDrainReport } from "./responses.ts"
+import { type DrainOutlook, Workloads } from "./Workloads.ts"
 
-type Blocks = AgentBlocks["Service"]
+/** Serves the routes of `api.ts`. */
+export const serveOverrides = serve(SteeringGroup, {
+  steering: Effect.fnUntraced(function* () {
+    const decisions = yield* Effect.mapError(
+      (yield* Overrides).required,
+      (detail) => new NotThere({ detail })
+    )
+    return yield* overridesAnswer(yield* Effect.mapError(decisions.read, leaderUnavailable))
+  }),
+  nodeDrain: Effect.fnUntraced(function* ({ params: { id } }) {
+    const config = yield* CurrentConfig
+    const member = yield* findNode(id)
+    // The node's own agent knows best what stays there, and why.
+    if (id !== config.node.id && hasLivingAgent(member) && arePeersProven(config)) return yield* forwardTo(id)
+    return jsonAnswer(yield* drainReport(id, yield* overridesForDrain))
+  }),
+  drainNode: Effect.fnUntraced(function* ({ params: { id } }) {
+    yield* findNode(id)
+    const decided = (yield* isLocalOnly(id))
+      ? yield* Effect.andThen((yield* Health).drain, overridesForDrain)
+      : yield* orderDrain(id)
+    return jsonAnswer(yield* drainReport(id, decided), 202)
+  }),
+  undrainNode: Effect.fnUntraced(function* ({ params: { id } }) {
+    if (id === (yield* Membership).self) yield* (yield* Health).cancelDrain
+    const decided = (yield* isLocalOnly(id))
+      ? yield* overridesForDrain
+      : yield* decide({ _tag: "undrain", node: id })
+    const report = yield* drainReport(id, decided)
+    const notes = yield* Effect.forEach(
+      yield* (yield* Workloads).sources,
+      (source) => source.undrainNotes?.(id) ?? Effect.undefined
+    )
+    return jsonAnswer({ ...report, notes: joinNotes(notes) } satisfies NodeDrainReport)
+  }),
+  pause: ({ payload: { forMs } }) =>
+    Effect.flatMap(Clock.currentTimeMillis, (now) => override({ _tag: "pause", untilMillis: now + forMs })),
+  resume: () => override({ _tag: "resume" })
+})
 
-/** Answers the group `steering` of the API. */
-export const steeringHandlers = HttpApiBuilder.group(AgentApi, "steering", (handlers) =>
-  Effect.gen(function* () {
-    const blocks = yield* AgentBlocks
-    const health = yield* Health
-    const { self } = blocks.membership
-    const steered = (decision: Parameters<typeof decide>[1]) =>
-      Effect.flatMap(decide(blocks, decision), (decided) => steeringReport(blocks, decided))
+/** Where the agents keep no overrides, an agent can still drain its own node, until it restarts. */
+const isLocalOnly = Effect.fnUntraced(function* (node: string) {
+  return node === (yield* Membership).self && (yield* Overrides).decisions === undefined
+})
 
-    return handlers.handleAll({
-      steering: () =>
-        Effect.gen(function* () {
-          const decisions = yield* decisionsOf(blocks, (detail) => new NotThere({ detail }))
-          return yield* steeringReport(blocks, yield* Effect.mapError(decisions.read, unavailable))
-        }),
-      nodeDrain: Effect.fnUntraced(function* ({ params: { id } }) {
-        const member = yield* memberOf(blocks, id)
-        // Its own agent knows best what stays, and why.
-        if (id !== self && hasLivingAgent(member) && arePeersProven(blocks.config))
-          return yield* forwardTo(blocks, id)
-        return jsonAnswer(yield* drainReport(blocks, id))
-      }),
-      drainNode: Effect.fnUntraced(function* ({ params: { id } }) {
-        yield* memberOf(blocks, id)
-        // A node can always be drained by its own agent, though not over restarts.
-        const isLocal = id === self && blocks.decisions === undefined
-        const decided = isLocal ? undefined : yield* orderDrain(blocks, id)
-        if (isLocal) yield* health.drain
-        return jsonAnswer(yield* drainReport(blocks, id, decided), 202)
-      }),
-      undrainNode: Effect.fnUntraced(function* ({ params: { id } }) {
-        if (id === self) yield* health.cancelDrain
-        const isLocal = id === self && blocks.decisions === undefined
-        const decided = isLocal ? undefined : yield* decide(blocks, { _tag: "undrain", node: id })
-        const report = yield* drainReport(blocks, id, decided)
-        return jsonAnswer({ ...report, notes: yield* undrainOutlook(blocks, id) } satisfies NodeDrainReport)
-      }),
-      pause: ({ payload: { forMs } }) =>
-        Effect.flatMap(Clock.currentTimeMillis, (now) =>
-          steered({ _tag: "pause", untilMillis: now + forMs })
-        ),
-      resume: () => steered({ _tag: "resume" }),
-      pinShard: Effect.fnUntraced(function* ({ params, payload: { node } }) {
-        yield* mayPin(blocks, { ...params, node })
-        return yield* steered({ _tag: "pin", ...params, node })
-      }),
-      unpinShard: Effect.fnUntraced(function* ({ params }) {
-        yield* isPinned(blocks, params)
-        return yield* steered({ _tag: "unpin", ...params })
-      }),
-      pinSlot: ({ params: { slot }, payload: { node } }) =>
-        Effect.flatMap(slotPin(blocks, slot, node), (pin) => steered({ _tag: "pin", ...pin })),
-      unpinSlot: Effect.fnUntraced(function* ({ params: { slot } }) {
-        yield* isPinned(blocks, pinOfSlot(slot))
-        return yield* steered({ _tag: "unpin", ...pinOfSlot(slot) })
-      }),
-      unpinGroup: Effect.fnUntraced(function* ({ params: { group } }) {
-        yield* isPinned(blocks, pinOf(group))
-        return yield* steered({ _tag: "unpin", ...pinOf(group) })
-      })
-    })
-  })
-)
-
-/** Fails with `BalanceRefused` when the node's slots cannot leave. */
-const orderDrain = Effect.fnUntraced(function* (blocks: Blocks, node: string) {
-  const { refusal, servers } = yield* drainOutlook(blocks, yield* drainsAt(blocks), node)
+/** Fails with `BalanceRefused` when the node's work cannot leave. */
+const orderDrain = Effect.fnUntraced(function* (node: string) {
+  const { refusal, servers } = yield* outlookOf(node, yield* overridesForDrain)
   if (refusal !== undefined)
     return yield* new BalanceRefused({ detail: `${node} cannot be drained: ${refusal}` })
-  const decided = yield* decide(blocks, {
-    _tag: "drain",
-    node,
-    ...(servers === undefined ? {} : { servers })
-  })
-  // The operator may have mended what made this drain fail, and repeats it.
-  yield* blocks.balance?.retry ?? Effect.void
+  const decided = yield* decide({ _tag: "drain", node, ...(servers === undefined ? {} : { servers }) })
+  for (const { afterDrain } of yield* (yield* Workloads).sources) yield* afterDrain ?? Effect.void
   return decided
 })
 
-/** Which slots a drain covers may have been decided a moment ago, at another agent. */
-const drainsAt = (blocks: Blocks) =>
-  blocks.balance === undefined ? decidedAsHeard(blocks) : decidedNow(blocks)
+/** An outlook depends on other drains, which another agent may have ordered a moment ago. Only then is the leader asked. */
+const overridesForDrain = Effect.gen(function* () {
+  const overrides = yield* Overrides
+  const hasOutlook = (yield* (yield* Workloads).sources).some((source) => "outlook" in source)
+  return yield* hasOutlook ? overrides.latest() : overrides.current
+})
 
-/** The member; undefined for a server of the Valkey Cluster, which can be drained by its address. */
-const memberOf = Effect.fnUntraced(function* (blocks: Blocks, id: string) {
-  const { balance, membership } = blocks
-  const members = yield* membership.members
+const outlookOf = Effect.fnUntraced(function* (node: string, decided: Decided) {
+  const all = yield* Effect.forEach(
+    yield* (yield* Workloads).sources,
+    (source) => source.outlook?.(node, decided) ?? Effect.succeed<DrainOutlook>({})
+  )
+  return {
+    refusal: all.find(({ refusal }) => refusal !== undefined)?.refusal,
+    servers: all.find(({ servers }) => servers !== undefined)?.servers,
+    notes: joinNotes(all.map(({ notes }) => notes))
+  }
+})
+
+const joinNotes = (all: ReadonlyArray<ReadonlyArray<string> | undefined>) =>
+  all.some((notes) => notes !== undefined) ? all.flatMap((notes) => notes ?? []) : undefined
+
+/** The member of this name; undefined for another name that can be drained. Fails with `NotThere` for any other. */
+const findNode = Effect.fnUntraced(function* (id: string) {
+  const members = yield* (yield* Membership).members
   const member = members.find((known) => known.id === id)
   if (member !== undefined) return member
-  // A primary that has given its last slot away may be one no more, and a member may be forgotten.
-  if ((yield* drainedAsHeard(blocks)).includes(id)) return undefined
-  const shards =
-    balance === undefined
-      ? []
-      : yield* Effect.mapError(
-          balance.shards,
-          ({ message }) => new NotThere({ detail: `${id} is no member, and ${message}` })
-        )
-  if (serversNamed({ shards, members }, id).length > 0) return undefined
-  const servers = balance === undefined ? "" : ", and coterie store lists the addresses of the servers"
-  const names = members.map((known) => known.id).toSorted()
-  return yield* new NotThere({ detail: `${id} is no member; there are ${listed(names)}${servers}` })
+  // A drained node may be gone by now, and must still be found to undrain it.
+  if ((yield* (yield* Overrides).current).drained.includes(id)) return undefined
+  const others = (yield* (yield* Workloads).sources).flatMap(({ otherNodes }) => otherNodes ?? [])
+  for (const nodes of others) if (yield* nodes.has(id)) return undefined
+  const known = [
+    `there are ${listed(members.map((other) => other.id).toSorted())}`,
+    ...others.map(({ hint }) => hint)
+  ]
+  return yield* new NotThere({ detail: `${id} is no member; ${known.join(", and ")}` })
 })
 
 const hasLivingAgent = (member: Member | undefined): member is Member =>
   member?.state === "alive" && member.metadata[versionLabel] !== undefined
 
-/** With `decided` as of now, or as this node has heard. */
-const drainReport = Effect.fnUntraced(function* (blocks: Blocks, id: string, decided?: Decided) {
-  const { config, membership } = blocks
-  const drains = decided ?? (yield* drainsAt(blocks))
-  const member = (yield* membership.members).find((known) => known.id === id)
-  const [holds, { notes, refusal }] = yield* Effect.all(
-    [holdingsOf(blocks, drains, id), drainOutlook(blocks, drains, id)],
-    { concurrency: 2 }
-  )
-  const isDrained = drains.drained.includes(id)
+const drainReport = Effect.fnUntraced(function* (id: string, decided: Decided) {
+  const { members, self } = yield* Membership
+  const workloads = yield* Workloads
+  const member = (yield* members).find((known) => known.id === id)
+  const [holds, { notes, refusal }] = yield* Effect.all([workloads.on(id, decided), outlookOf(id, decided)], {
+    concurrency: 2
+  })
+  const isDrained = decided.drained.includes(id)
   return {
     schema: "node-drain/v1",
-    node: config.node.id,
+    node: self,
     asOf: yield* asOf,
     member: id,
     decided: isDrained,
-    // Only agents say so themselves.
+    // Only an agent announces its drain.
     draining: hasLivingAgent(member) ? isDraining(member) : isDrained,
     holds,
-    etaMs: isDrained ? yield* blocks.drains?.note(id, holds) ?? Effect.undefined : undefined,
+    etaMs: isDrained ? yield* workloads.eta(id, holds) : undefined,
     refusal,
     notes
   } satisfies NodeDrainReport
 })
-
-const steeringReport = Effect.fnUntraced(function* ({ config }: Blocks, decided: Decided) {
-  const { drained, paused, pins, record } = decided
-  return jsonAnswer({
-    schema: "steering/v1",
-    node: config.node.id,
-    asOf: yield* asOf,
-    drained,
-    pins,
-    ...(paused === null ? {} : { pausedUntil: timeOf(paused.untilMillis) }),
-    record: record.map(({ atMillis, decision }) => ({
-      at: timeOf(atMillis),
-      decision: describeDecision(decision)
-    }))
-  } satisfies SteeringReport)
-})
-
-const timeOf = (millis: number): string => DateTime.formatIso(DateTime.makeUnsafe(millis))

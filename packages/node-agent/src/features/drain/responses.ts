@@ -4,7 +4,9 @@ import { Schema } from "effect"
 /** Work that sits on a node. */
 const Holding = Schema.Struct({
   /** `leadership`: of the agents; `group`: the lead of an engine's group. */
-  kind: Schema.Literals(["leadership", "group", "slots", "shards"]),
+  kind: Schema.String.annotate({
+    description: "leadership, group, slots, shards, or a kind that another feature adds"
+  }),
   /** Its name; how many slots; how many shards of which name. */
   name: Schema.String,
   /** How many slots or shards; absent for what is one, and for slots that cannot be counted now. */

@@ -1,64 +1,91 @@
-/** Commands that show the store and the agents as they are. */
+import { Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 
-import { asking, limit, showing, watch } from "../../cli/runCommand.ts"
+import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { asking, limitFlag, showing, watch } from "../../cli/runCommand.ts"
+import { leaderFlags, runLeader } from "../../runtime/election/commands.ts"
+import { memberArgument } from "../drain/commands.ts"
 
 const queries = () => import("./cli/groups.ts")
 const storeModule = () => import("./cli/store.ts")
 
-/** `coterie status` */
-export const status = Command.make(
-  "status",
-  {
-    failOn: Flag.Literals("fail-on", ["degraded"]).pipe(
-      Flag.withDescription("Exit code 4 unless the status is ok"),
-      Flag.optional
-    ),
-    watch
-  },
-  ({ failOn, watch }) => showing(watch, queries, ({ showStatus }) => showStatus(failOn))
-).pipe(Command.withDescription("The agent at a glance, and every trouble with what to do"))
-
 /** `coterie store` */
-export const store = Command.make("store", { watch }, ({ watch }) =>
+export const storeCommand = Command.make("store", { watch }, ({ watch }) =>
   showing(watch, storeModule, ({ showStore }) => showStore)
 ).pipe(
   Command.withDescription(
-    "Every replica of the store: its role, whether it answers, its log position, what a write would cost with it as leader; of a Valkey Cluster its slots, memory and zone"
+    "Every replica of the store: its role, whether it answers, its log position, what a write would cost with it as leader"
   )
 )
 
 /** `coterie groups` */
-export const groups = Command.make("groups", { watch }, ({ watch }) =>
+export const groupsCommand = Command.make("groups", { watch }, ({ watch }) =>
   showing(watch, queries, ({ showGroups }) => showGroups)
 ).pipe(Command.withDescription("Every group of the engine, its leader, and why the leader sits there"))
 
 /** `coterie history` */
-export const history = Command.make(
+export const historyCommand = Command.make(
   "history",
   {
     group: Argument.String("group").pipe(
       Argument.withDescription("A group of the engine; without it, all groups and the agents"),
       Argument.optional
     ),
-    limit: limit("changes")
+    limit: limitFlag("changes")
   },
   (wanted) => asking(storeModule, ({ showHistory }) => showHistory(wanted))
 ).pipe(
   Command.withDescription("Who led the store and the agents before, why that changed, and who asked for it")
 )
 
-/** `coterie decisions` */
-export const decisions = Command.make(
-  "decisions",
+/** `coterie leader`, for a group too. */
+export const groupLeaderCommand = Command.make(
+  "leader",
   {
-    limit: limit("decisions"),
-    follow: Flag.Boolean("follow").pipe(
-      Flag.withAlias("f"),
-      Flag.withDescription("Keep printing decisions as they are made"),
+    group: Argument.String("group").pipe(
+      Argument.withDescription("A group of the engine; without it, the agents' own leader"),
+      Argument.optional
+    ),
+    transfer: leaderFlags.transfer,
+    stay: Flag.Boolean("stay").pipe(
+      Flag.withDescription("With GROUP --transfer: keep it there until the next hand-over by hand"),
       Flag.withDefault(false),
       Flag.withoutNegation
-    )
+    ),
+    wait: leaderFlags.wait
   },
-  (flags) => asking(queries, ({ showDecisions }) => showDecisions(flags))
-).pipe(Command.withDescription("The latest decisions about leaders, newest last"))
+  ({ group, stay, transfer, wait }) => {
+    if (Option.isSome(group) && Option.isSome(transfer))
+      return asking(
+        () => import("./cli/transferGroup.ts"),
+        ({ moveGroup }) => moveGroup({ group: group.value, to: transfer.value, stay })
+      )
+    return stay
+      ? new CliFailure({ code: exitCode.usage, detail: "--stay belongs to GROUP --transfer NODE" })
+      : runLeader({ transfer, wait }, group)
+  }
+).pipe(Command.withDescription("Who leads the agents or a group; or hand leadership over"))
+
+const group = Argument.String("group").pipe(
+  Argument.withDescription("A group of the engine, as coterie groups shows it")
+)
+
+/** `coterie pin group` */
+export const pinGroupCommand = Command.make("group", { group, node: memberArgument }, ({ group, node }) =>
+  asking(
+    () => import("./cli/transferGroup.ts"),
+    ({ moveGroup }) => moveGroup({ group, to: node, stay: true })
+  )
+).pipe(
+  Command.withDescription(
+    "Hand a group's leadership to the replica beside a node, and keep it there; the same as leader GROUP --transfer NODE --stay"
+  )
+)
+
+/** `coterie unpin group` */
+export const unpinGroupCommand = Command.make("group", { group }, ({ group }) =>
+  asking(
+    () => import("./cli/transferGroup.ts"),
+    ({ unpinGroup }) => unpinGroup(group)
+  )
+).pipe(Command.withDescription("Let a group be led from where it is best"))

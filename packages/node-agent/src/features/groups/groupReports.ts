@@ -1,133 +1,27 @@
-/** What this node knows, in the shapes of the API. */
-import { ConsensusError } from "@coterie/election"
+/** The groups and their leaders, in the shapes of the API. */
+import { ConsensusError, type ConsensusGroups } from "@coterie/election"
 import type { Decision } from "@coterie/locality"
 import { asOfNow } from "@coterie/locality/core/overtaken"
-import { monotonicMillis, type Swim } from "@coterie/membership"
-import { DateTime, Duration, Effect, Result } from "effect"
+import { Membership } from "@coterie/membership"
+import { Effect, Result } from "effect"
 
-import { AgentBlocks } from "../../AgentBlocks.ts"
 import { EngineUnavailable, NotThere } from "../../api/problems.ts"
-import type {
-  DecisionsReport,
-  GroupReport,
-  GroupsReport,
-  LeaderReport,
-  MembersReport
-} from "../../api/responses.ts"
-import { drainingLabel, versionLabel } from "../../runtime/cluster/memberLabels.ts"
-import { quorumNow } from "../../runtime/election/quorumNow.ts"
-import type { EventLog } from "../../runtime/events/EventLog.ts"
-import { serverLabel } from "../slots/core/serverNames.ts"
+import { asOf } from "../../api/responses.ts"
+import type { LeaderReport } from "../../runtime/election/responses.ts"
+import { Groups } from "./Groups.ts"
+import type { LeaderPlacer } from "./LeaderPlacer.ts"
 import { engineTimeout, type GroupReading, readGroups, silence } from "./readGroups.ts"
-
-/** Now, as reports write it. */
-export const asOf = Effect.map(DateTime.now, DateTime.formatIso)
-
-/** Every member as this node sees it. */
-export const membersReport = Effect.gen(function* () {
-  const { config, election, events, membership, reachability, swim } = yield* AgentBlocks
-  const leader = election === undefined ? undefined : (yield* election.leadership).leader
-  const now = yield* monotonicMillis
-  const reasons = swim === undefined ? yield* toldReasons(events) : undefined
-  const members = yield* Effect.forEach(
-    yield* membership.members,
-    Effect.fnUntraced(function* ({ address, id, metadata, sinceMillis, state }) {
-      const {
-        zone,
-        [versionLabel]: version,
-        [drainingLabel]: draining,
-        [serverLabel]: _server,
-        ...tags
-      } = metadata
-      const self = id === membership.self
-      const sinceMs = Math.max(0, Math.round(now - sinceMillis))
-      const reach = yield* reachability.reach(id)
-      const seen = {
-        id,
-        self,
-        state,
-        sinceMs,
-        leader: id === leader,
-        zone,
-        address,
-        tags,
-        version,
-        reach,
-        draining: draining !== undefined
-      }
-      return {
-        ...seen,
-        ...(swim === undefined ? { reason: reasons?.get(id) } : yield* swimStanding(swim, id))
-      }
-    })
-  )
-  return { schema: "members/v1", node: config.node.id, asOf: yield* asOf, members } satisfies MembersReport
-})
-
-/** Events among which the last change of each member is looked for. */
-const eventsLookedAt = 1000
-
-/** Why each member is in its state, as the events tell it. */
-const toldReasons = ({ recent }: EventLog) =>
-  Effect.map(
-    recent({ limit: eventsLookedAt }),
-    (events) =>
-      new Map(
-        events.flatMap((event) =>
-          event._tag === "member" && event.from !== event.to ? [[event.member, event.reason]] : []
-        )
-      )
-  )
-
-/** What SWIM knows of a member besides. */
-const swimStanding = Effect.fnUntraced(function* (swim: Swim["Service"], id: string) {
-  const trip = yield* swim.rtt(id)
-  const { generation, incarnation, reason, suspicion } = (yield* swim.explain(id)) ?? {}
-  return {
-    generation,
-    incarnation,
-    rttMs: trip && Math.round(Duration.toMillis(trip.rtt) * 1000) / 1000,
-    reason,
-    suspicion: suspicion && {
-      by: suspicion.accuser,
-      confirmedBy: suspicion.confirmedBy,
-      leftMs: Math.round(suspicion.leftMillis)
-    }
-  }
-})
-
-/** Who leads the agents. Fails with `NotThere` when they elect nobody. */
-export const ownLeaderReport = Effect.gen(function* () {
-  const blocks = yield* AgentBlocks
-  const { election } = blocks
-  if (election === undefined)
-    return yield* new NotThere({
-      detail:
-        "this agent takes part in no election (election.strategy: none); name a group of the engine: coterie leader GROUP, or ?group="
-    })
-  const { leader, term } = yield* election.leadership
-  const isLeader = yield* election.isLeader
-  const quorum = yield* quorumNow(election, blocks)
-  return {
-    schema: "leader/v1",
-    self: election.self,
-    leader,
-    isLeader,
-    term,
-    quorum
-  } satisfies LeaderReport
-})
+import type { GroupReport, GroupsReport } from "./responses.ts"
 
 /**
  * Who leads a group of the engine, by the engine node beside this agent; where that one does not tell, as the other agents see it. Fails with
  * `NotThere` for an unknown group, with `EngineUnavailable` when nobody can tell.
  */
 export const groupLeaderReport = Effect.fnUntraced(function* (group: string) {
-  const blocks = yield* AgentBlocks
-  return yield* leaderBeside(blocks, group).pipe(
+  return yield* leaderBeside(group).pipe(
     Effect.catch((failure) =>
       Effect.filterOrFail(
-        leaderHeard(blocks, group),
+        leaderHeard(group),
         (report) => report !== undefined,
         () => failure
       )
@@ -135,27 +29,22 @@ export const groupLeaderReport = Effect.fnUntraced(function* (group: string) {
   )
 })
 
-const leaderHeard = Effect.fnUntraced(function* (
-  { config, store }: Pick<AgentBlocks["Service"], "config" | "store">,
-  group: string
-) {
-  const situation = yield* store?.situation ?? Effect.undefined
-  const { leader, term } = situation?.groups.find((known) => known.group === group) ?? {}
+const leaderHeard = Effect.fnUntraced(function* (group: string) {
+  const situation = yield* (yield* Groups).observer.situation
+  const { leader, term } = situation.groups.find((known) => known.group === group) ?? {}
   if (leader === undefined) return undefined
   return {
     schema: "leader/v1",
     group,
-    self: config.node.id,
+    self: (yield* Membership).self,
     leader,
     term,
     isLeader: false
   } satisfies LeaderReport
 })
 
-const leaderBeside = Effect.fnUntraced(function* (
-  { consensusGroups }: Pick<AgentBlocks["Service"], "consensusGroups">,
-  group: string
-) {
+const leaderBeside = Effect.fnUntraced(function* (group: string) {
+  const { engine: consensusGroups } = yield* Groups
   if (consensusGroups === undefined)
     return yield* new NotThere({
       detail: `no agent looks after an engine with a group ${group}; coterie groups lists them`
@@ -183,17 +72,20 @@ const leaderBeside = Effect.fnUntraced(function* (
 })
 
 /** Every group of the engine, read from the local engine node. */
-export const groupsReport = Effect.gen(function* () {
-  const { config, consensusGroups, locality } = yield* AgentBlocks
-  const head = { schema: "groups/v1", node: config.node.id, asOf: yield* asOf } as const
+export const groupsReport = Effect.fnUntraced(function* (
+  node: string,
+  consensusGroups: ConsensusGroups["Service"] | undefined,
+  placer: Effect.Effect<LeaderPlacer | undefined>
+) {
+  const head = { schema: "groups/v1", node, asOf: yield* asOf } as const
   if (consensusGroups === undefined) return { ...head, groups: [] } satisfies GroupsReport
   const { engine } = consensusGroups
-  const latest: ReadonlyMap<string, Decision> = locality === undefined ? new Map() : yield* locality.latest
+  const latest = yield* (yield* placer)?.latest ?? Effect.undefined
   return yield* Effect.match(readGroups(consensusGroups), {
     onSuccess: (readings): GroupsReport => ({
       ...head,
       engine,
-      groups: readings.map((reading) => groupReport(reading, latest.get(reading.group)))
+      groups: readings.map((reading) => groupReport(reading, latest?.get(reading.group)))
     }),
     onFailure: ({ detail }): GroupsReport => ({ ...head, engine, groups: [], error: detail })
   })
@@ -216,10 +108,3 @@ const groupReport = ({ group, status }: GroupReading, latest: Decision | undefin
     decision
   }
 }
-
-/** The latest decisions, newest last. */
-export const decisionsReport = Effect.fnUntraced(function* (limit: number) {
-  const { config, locality } = yield* AgentBlocks
-  const decisions = locality === undefined ? [] : (yield* locality.recent).slice(-limit)
-  return { schema: "decisions/v1", node: config.node.id, decisions } satisfies DecisionsReport
-})

@@ -1,88 +1,85 @@
-/** What this node knows and decided, and the others with it. */
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
-import { Context, Duration, Effect, Schema } from "effect"
-import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
-import { HttpApiBuilder } from "effect/http-api"
+/** Serves the routes about groups, and adds groups to the runtime's routes about leaders. */
+import { Context, Duration, Effect } from "effect"
 
-import { AgentBlocks } from "../../AgentBlocks.ts"
 import { Caller } from "../../api/Caller.ts"
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
-import { GroupsReport, type LeaderReport } from "../../api/responses.ts"
-import { AgentApi } from "../../compat/AgentApi.ts"
-import type { Health } from "../../Health.ts"
-import { statusReport } from "../../runtime/status/handlers.ts"
-import { decisionEvents, decisionsOfAll } from "../locality/decisionStream.ts"
-import { groupLeaderReport, groupsReport, membersReport, ownLeaderReport } from "./groupReports.ts"
+import { serve } from "../../api/Routes.ts"
+import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
+import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
+import { AgentElection } from "../../runtime/election/AgentElection.ts"
+import {
+  serveLeader,
+  serveLeadership,
+  targetIsDraining,
+  transferLeader
+} from "../../runtime/election/handlers.ts"
+import { pinOf } from "../drain/core/pins.ts"
+import { unpin } from "../drain/decide.ts"
+import { GroupPinsApi, GroupsApi, GroupTransferApi } from "./api.ts"
+import type { Neighbour } from "./core/target.ts"
+import { groupLeaderReport } from "./groupReports.ts"
+import { Groups } from "./Groups.ts"
 import { mergeGroups, withVerdict } from "./mergedReports.ts"
 import { othersAnswers } from "./peerAnswers.ts"
-import { situationOf } from "./problems.ts"
-import { historyReport, storeReport } from "./storeReport.ts"
+import { GroupsReport } from "./responses.ts"
+import { historyReport, noEngine, storeReport } from "./storeReport.ts"
+import { noteHandOver } from "./transfer/noteTransfer.ts"
+import { transferGroup } from "./transfer/transferGroup.ts"
+import { whoDrains } from "./transfer/whoDrains.ts"
 
-const limitDefault = 100
+/** Other agents are asked for their groups at most this often, however many ask here. */
+const mergedMaxAge = Duration.seconds(1)
 
-/** The engine is read at most this often for answers, however many ask. */
-const groupsMaxAge = Duration.seconds(1)
-
-/** Answers the group `state` of the API. */
-export const stateHandlers = HttpApiBuilder.group(AgentApi, "state", (handlers) =>
-  Effect.gen(function* () {
-    const blocks = yield* Effect.context<AgentBlocks | Health>()
-    const { get: groups } = yield* makeSteadyCache(groupsReport, groupsMaxAge)
-    const others = othersAnswers(Context.get(blocks, AgentBlocks), {
-      schema: GroupsReport,
-      url: "/v1/groups"
-    })
-    const { get: groupsOfAll } = yield* makeSteadyCache(
-      Effect.zipWith(
-        Effect.zipWith(groups, others, mergeGroups, { concurrent: true }),
-        situationOf(Context.get(blocks, AgentBlocks)),
-        (report, situation) => withVerdict(report, situation.groups),
-        { concurrent: true }
-      ),
-      groupsMaxAge
-    )
-    const answer = <E>(report: Effect.Effect<object, E, AgentBlocks | Health>) =>
-      Effect.map(Effect.provideContext(report, blocks), (found) => jsonAnswer(found))
-    return handlers.handleAll({
-      leader: ({ query }) => Effect.provideContext(leader(query.group), blocks),
-      status: () => answer(statusReport(groups)),
-      store: () => answer(storeReport),
-      history: ({ query }) =>
-        answer(historyReport({ group: query.group, limit: query.limit ?? limitDefault })),
-      members: () => answer(membersReport),
-      groups: () => Effect.flatMap(Caller, ({ via }) => answer(via === undefined ? groupsOfAll : groups)),
-      decisions: ({ query: { limit = limitDefault } }) => answer(decisionsOfAll(limit)),
-      followDecisions: ({ query }) =>
-        Effect.provideContext(decisionEvents(query.limit ?? limitDefault), blocks)
-    })
-  })
-)
-
-/** The paths under which load balancers look for the leader, and OPTIONS, which some of them send; HEAD follows GET. */
-export const leaderAliases = HttpRouter.use(
-  Effect.fnUntraced(function* (router) {
-    const blocks = yield* Effect.context<AgentBlocks | Health>()
-    const probe = Effect.gen(function* () {
-      const { group } = yield* HttpServerRequest.schemaSearchParams(
-        Schema.Struct({ group: Schema.optional(Schema.String) })
-      )
-      return yield* Effect.provideContext(leader(group), blocks)
-    })
-    yield* router.add("OPTIONS", "/leader", probe)
-    for (const path of ["/primary", "/read-write"] as const) {
-      yield* router.add("GET", path, probe)
-      yield* router.add("OPTIONS", path, probe)
-    }
-  })
-)
-
-const leader = (group: string | undefined) =>
-  Effect.map(group === undefined ? ownLeaderReport : groupLeaderReport(group), (report: LeaderReport) =>
-    HttpServerResponse.jsonUnsafe(report, {
-      status: report.isLeader ? 200 : 503,
-      headers: {
-        "cache-control": "no-store",
-        ...(report.leader === undefined ? {} : { "x-leader-id": report.leader })
-      }
-    })
+/** Serves the routes of `api.ts`. */
+export const serveGroups = Effect.gen(function* () {
+  const { observer, report } = yield* Groups
+  const others = othersAnswers({ schema: GroupsReport, url: "/v1/groups" })
+  const merge = Effect.zipWith(
+    Effect.zipWith(report, others, mergeGroups, { concurrent: true }),
+    observer.situation,
+    (merged, view) => withVerdict(merged, view.groups),
+    { concurrent: true }
   )
+  const { get: ofAllAgents } = yield* makeSteadyCache(
+    Effect.provideContext(
+      merge,
+      Context.pick(
+        CurrentConfig,
+        Groups,
+        PeerNetwork
+      )(yield* Effect.context<CurrentConfig | Groups | PeerNetwork>())
+    ),
+    mergedMaxAge
+  )
+  yield* serve(GroupsApi, {
+    store: () =>
+      Effect.flatMap(storeReport, (found) =>
+        found === undefined ? noEngine : Effect.succeed(jsonAnswer(found))
+      ),
+    history: ({ query: { group, limit = 100 } }) =>
+      Effect.map(historyReport({ group, limit }), (found) => jsonAnswer(found)),
+    groups: Effect.fnUntraced(function* () {
+      return jsonAnswer(yield* (yield* Caller).via === undefined ? ofAllAgents : report)
+    })
+  })
+  yield* serve(GroupTransferApi, {
+    transferGroup: ({ params, payload }) => transferGroup({ ...params, ...payload })
+  })
+  yield* serve(GroupPinsApi, { unpinGroup: ({ params: { group } }) => unpin(pinOf(group)) })
+  yield* serveLeader(groupLeaderReport)
+  yield* serveLeadership(transferWithCause)
+})
+
+/** Transfers the agents' leadership so that the history names who asked. It may follow a drain or an undrain at once. */
+const transferWithCause = Effect.fnUntraced(function* (to: string) {
+  const isTargetDraining = (members: ReadonlyArray<Neighbour>) =>
+    members.some(({ id, isDraining }) => id === to && isDraining)
+  const hasElection = (yield* AgentElection).election !== undefined
+  if (hasElection && isTargetDraining(yield* whoDrains(isTargetDraining))) return yield* targetIsDraining(to)
+  const { end } = yield* noteHandOver({ to })
+  return yield* transferLeader(to).pipe(
+    Effect.tap(({ term }) => end({ fromTerm: term })),
+    Effect.tapError(() => end(undefined))
+  )
+})

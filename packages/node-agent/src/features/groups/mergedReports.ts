@@ -1,9 +1,9 @@
 /** One answer out of what several agents know; of each thing the agent tells that decides about it. */
-import type { DecisionsReport, GroupReport, GroupsReport, ToldDecision } from "../../api/responses.ts"
-import type { LocalityPlanReport } from "../locality/responses.ts"
+import type { ToldDecision } from "../locality/responses.ts"
 import { isQuorumLost, judgeGroups } from "./core/groupDiagnosis.ts"
 import type { GroupView } from "./core/groupView.ts"
 import type { OthersAnswers } from "./peerAnswers.ts"
+import type { GroupReport, GroupsReport } from "./responses.ts"
 
 /** Every group once, as the agent beside its leader tells of it. */
 export const mergeGroups = (
@@ -58,36 +58,6 @@ const rank = ({ decision, error, leader, self, term = 0 }: GroupReport): Readonl
   decision === undefined || leavesItToOthers(decision) ? 0 : 1
 ]
 
-/** The latest `limit` decisions of all, oldest first. */
-export const mergeDecisions = (
-  own: DecisionsReport,
-  { answers, missing }: OthersAnswers<DecisionsReport>,
-  limit: number
-): DecisionsReport => {
-  const all = [own, ...answers].flatMap(({ decisions, node }) =>
-    decisions.map((decision) => ({ ...decision, node }))
-  )
-  return {
-    ...own,
-    decisions: (answers.length === 0 ? all : all.filter((decision) => !leavesItToOthers(decision)))
-      .toSorted((a, b) => (a.at < b.at ? -1 : a.at > b.at ? 1 : 0))
-      .slice(-limit),
-    ...(missing === undefined ? {} : { missing })
-  }
-}
-
 /** The agent says only that another one decides: where that one is heard too, it says nothing. */
 export const leavesItToOthers = ({ action }: Pick<ToldDecision, "action">): boolean =>
   action._tag === "Stay" && action.reason._tag === "notLeader" && action.reason.leader !== undefined
-
-/** Each group once; every agent tells of those that it decides about. */
-export const mergePlans = (
-  own: LocalityPlanReport,
-  { answers, missing }: OthersAnswers<LocalityPlanReport>
-): LocalityPlanReport => ({
-  ...own,
-  groups: [
-    ...new Map([...answers, own].flatMap(({ groups }) => groups.map((plan) => [plan.group, plan]))).values()
-  ].toSorted((a, b) => (a.group < b.group ? -1 : 1)),
-  ...(missing === undefined ? {} : { missing })
-})

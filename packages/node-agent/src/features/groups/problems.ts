@@ -1,77 +1,71 @@
-/** What is wrong around this agent: one sentence for each trouble, with what to do. `coterie status`, events and logs tell the same. */
-import type { Election } from "@coterie/election"
-import { monotonicMillis } from "@coterie/membership"
-import { Duration, Effect, Stream } from "effect"
+import { Membership } from "@coterie/membership"
+/** What is wrong with the groups and their agents: one sentence for each problem, with its remedy. */
+import { Duration, Effect, Option } from "effect"
 
-import type { AgentBlocks } from "../../AgentBlocks.ts"
-import { hasVote } from "../../config/voters.ts"
-import { quorumNow } from "../../runtime/election/quorumNow.ts"
+import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
+import type { AgentElection } from "../../runtime/election/AgentElection.ts"
+import { missingLeader } from "../../runtime/election/missingLeader.ts"
+import type { EventLog } from "../../runtime/events/EventLog.ts"
 import type { Verdict } from "../../runtime/status/core/problemChanges.ts"
-import { type ClusterHealth, clusterHealth } from "../slots/clusterHealth.ts"
-import { judge, type NoLeader, type Situation } from "./core/diagnosis.ts"
-import { electionMillis } from "./core/watchPace.ts"
+import type { ProblemSource } from "../../runtime/status/Status.ts"
+import { judge, type Situation } from "./core/diagnosis.ts"
+import { hasTrouble } from "./core/replicaHealth.ts"
+import { countEarlyLooks, restAfterLook } from "./core/watchPace.ts"
+import { Groups } from "./Groups.ts"
+import { groupLeaderRecorder } from "./history/recordLeaders.ts"
+import { reportStore } from "./observe/groupMetrics.ts"
+import type { GroupsReport } from "./responses.ts"
+import { asOfSights } from "./storeReport.ts"
 
-type Blocks = AgentBlocks["Service"]
+/** The source of these problems. */
+export const groupProblems = Effect.map(
+  Effect.context<AgentElection | CurrentConfig | EventLog | Groups | Membership>(),
+  (services): ProblemSource => ({
+    read: Effect.provideContext(findProblems, services),
+    watch: (report) => Effect.provideContext(watchGroups(report), services)
+  })
+)
 
-/** The troubles, the worst first; empty when all is well. */
-export const findTroubles = Effect.fn("findTroubles")(function* (blocks: Blocks) {
-  const { troubles } = yield* verdictOn(blocks, yield* situationOf(blocks), yield* clusterHealth(blocks))
-  return troubles.map(({ sentence }) => sentence)
+const findProblems = Effect.gen(function* () {
+  const { observer, report } = yield* Groups
+  const [groups, cached] = yield* Effect.all([report, observer.situation], { concurrency: 2 })
+  // The cached view may be from just before the engine failed. The diagnosis must not miss a failure that the same status shows.
+  const isOutdated = hasFailed(groups) && cached.sights.slice(0, 1).every((own) => !hasTrouble(own))
+  const view = isOutdated ? yield* observer.lookAgain : cached
+  const { troubles } = yield* diagnoseCluster(view)
+  return { problems: troubles.map(({ sentence }) => sentence), asOf: yield* asOfSights(view.sights) }
 })
 
-/** What the agents see of the store. */
-export const situationOf = ({ store }: Pick<Blocks, "store">): Effect.Effect<Situation> =>
-  store?.situation ?? Effect.succeed({ sights: [], groups: [], gone: [] })
+const hasFailed = ({ error, groups }: GroupsReport): boolean =>
+  error !== undefined || groups.some((group) => group.error !== undefined)
 
-/** The verdict, if the store is in this situation and the Valkey Cluster in this health. */
-export const verdictOn = Effect.fnUntraced(function* (
-  blocks: Blocks,
-  situation: Situation,
-  valkey: ClusterHealth | undefined
-) {
-  // That no slots move during an outage would only repeat it.
-  const slots = valkey?.hasOutage === true ? undefined : yield* blocks.balance?.trouble ?? Effect.undefined
-  const { faults, troubles } = judge(situation, yield* noLeader(blocks, situation))
-  const ofSlots = [...(valkey?.problems ?? []), ...(slots === undefined ? [] : [slots])].map((sentence) => ({
-    sentence: `valkey: ${sentence}`,
-    faults: []
-  }))
-  return { faults, troubles: [...troubles, ...ofSlots] } satisfies Verdict
-})
-
-/** Follows the election until the scope closes. `leaderlessMillis` tells for how many ms this node has known no leader. */
-export const timeLeaderless = Effect.fnUntraced(function* (election: Election["Service"] | undefined) {
-  let sinceMillis: number | undefined
-  yield* Stream.runForEach(election?.changes ?? Stream.empty, ({ leader }) =>
-    Effect.map(monotonicMillis, (nowMillis) => {
-      sinceMillis = leader === undefined ? (sinceMillis ?? nowMillis) : undefined
-    })
-  ).pipe(Effect.forkScoped({ startImmediately: true }))
-  return {
-    leaderlessMillis: Effect.map(monotonicMillis, (nowMillis) => nowMillis - (sinceMillis ?? nowMillis))
-  }
-})
-
-const isElectionOverdue = ({ config, leaderlessMillis = Effect.succeed(0) }: Blocks) =>
-  Effect.map(
-    leaderlessMillis,
-    (millis) =>
-      millis >
-      electionMillis({
-        leaseMillis: Duration.toMillis(config.election.lease),
-        heartbeatMillis: Duration.toMillis(config.membership.interval)
-      })
+const diagnoseCluster = Effect.fnUntraced(function* (view: Situation) {
+  const { self } = yield* Membership
+  // An agent that is rejected, or votes under a wrong name, has no leader for that reason alone.
+  const isRejected = view.sights.some(({ outsiders = [] }) =>
+    outsiders.some(({ id, instead }) => id === self || instead === self)
   )
+  return judge(view, isRejected ? undefined : yield* missingLeader(view.gone))
+})
 
-const noLeader = Effect.fnUntraced(function* (blocks: Blocks, { gone, sights }: Situation) {
-  const { config, election, membership } = blocks
-  // Who is not let in, or votes under another name, has no majority for that reason.
-  const isOutside = sights.some(({ outsiders = [] }) =>
-    outsiders.some(({ id, instead }) => id === membership.self || instead === membership.self)
-  )
-  if (election === undefined || isOutside) return undefined
-  const quorum = yield* quorumNow(election, blocks)
-  if (quorum.present && !(yield* isElectionOverdue(blocks))) return undefined
-  const missing = gone.map(({ id }) => id).filter((id) => hasVote(config, id))
-  return { alive: quorum.alive, needed: quorum.needed, missing } satisfies NoLeader
+/** Diagnoses after each piece of news, at the pace of `core/watchPace.ts`. The same view tells who leads each group. */
+const watchGroups = Effect.fnUntraced(function* (report: (diagnosis: Verdict) => Effect.Effect<boolean>) {
+  const { observer } = yield* Groups
+  const { members } = yield* Membership
+  const heartbeatMillis = Duration.toMillis((yield* CurrentConfig).membership.interval)
+  const recordLeaders = yield* groupLeaderRecorder
+  let hasNewTrouble = false
+  let earlyLooks = 0
+  const round = Effect.gen(function* () {
+    // A cached observation cannot confirm a problem: the hint that ends the problem may be on its way.
+    const view = yield* hasNewTrouble ? observer.fresh : observer.known
+    hasNewTrouble = yield* report(yield* diagnoseCluster(view))
+    yield* reportStore(view.sights[0], view.groups)
+    yield* recordLeaders(view)
+    const size = { heartbeatMillis, groups: view.groups.length, agents: (yield* members).length }
+    const { leastMillis, mostMillis } = restAfterLook(size, { earlyLooks, hasNewTrouble })
+    const news = yield* Effect.timeoutOption(Effect.delay(observer.nextNews, leastMillis), mostMillis)
+    earlyLooks = countEarlyLooks(size, earlyLooks, Option.isSome(news) ? leastMillis : mostMillis)
+  })
+  return yield* Effect.forever(round)
 })

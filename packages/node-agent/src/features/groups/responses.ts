@@ -1,6 +1,8 @@
 /** What the API answers about the whole store; see `responses.ts` for the conventions. */
+import { Decision } from "@coterie/locality"
 import { Schema } from "effect"
 
+import { missing } from "../../api/responses.ts"
 import { LeaderChange } from "./history/LeaderChange.ts"
 
 /** One replica of a group. */
@@ -28,46 +30,6 @@ export const StoreReplica = Schema.Struct({
 /** One replica of a group. */
 export type StoreReplica = typeof StoreReplica.Type
 
-/** One server of a Valkey Cluster. What it says about itself is absent when it does not answer. */
-const ValkeyServerReport = Schema.Struct({
-  /** Its node id. */
-  id: Schema.String,
-  address: Schema.String,
-  role: Schema.Literals(["primary", "replica"]),
-  answers: Schema.Boolean,
-  /** Why it does not answer, or what it refused. */
-  detail: Schema.optional(Schema.String),
-  /** Whether a replica follows its primary now. */
-  replicating: Schema.optional(Schema.Boolean),
-  keys: Schema.optional(Schema.Finite),
-  usedBytes: Schema.optional(Schema.Finite),
-  /** `maxmemory`; absent without a limit. */
-  maxBytes: Schema.optional(Schema.Finite),
-  /** Its `availability-zone`, or else the zone of its agent. */
-  zone: Schema.optional(Schema.String),
-  version: Schema.optional(Schema.String),
-  /** Living agents whose `backend.url` leads to it. */
-  agents: Schema.Array(Schema.String),
-  /** True when operators drained it. */
-  draining: Schema.optional(Schema.Boolean)
-})
-/** One server of a Valkey Cluster. */
-export type ValkeyServerReport = typeof ValkeyServerReport.Type
-
-/** A primary of a Valkey Cluster with its replicas. */
-const ValkeyShardReport = Schema.Struct({
-  id: Schema.String,
-  /** How many slots it owns, and which. */
-  slots: Schema.Natural,
-  ranges: Schema.Array(Schema.Struct({ first: Schema.Natural, last: Schema.Natural })),
-  /** True when a drain empties it. */
-  draining: Schema.optional(Schema.Boolean),
-  /** The primary first. */
-  servers: Schema.Array(ValkeyServerReport)
-})
-/** A primary of a Valkey Cluster with its replicas. */
-export type ValkeyShardReport = typeof ValkeyShardReport.Type
-
 /** The store as all agents together see it, the same at every node. */
 export const StoreReport = Schema.Struct({
   schema: Schema.Literal("store/v1"),
@@ -85,14 +47,6 @@ export const StoreReport = Schema.Struct({
       needed: Schema.Natural,
       replicas: Schema.Array(StoreReplica)
     })
-  ),
-  /** The Valkey Cluster, as the answering agent sees it; problems and notes are those of `status`. */
-  valkey: Schema.optional(
-    Schema.Struct({
-      shards: Schema.Array(ValkeyShardReport),
-      problems: Schema.Array(Schema.String),
-      notes: Schema.Array(Schema.String)
-    })
   )
 })
 /** The store as all agents together see it. */
@@ -108,3 +62,68 @@ export const HistoryReport = Schema.Struct({
 })
 /** Who led before, and why that changed. */
 export type HistoryReport = typeof HistoryReport.Type
+
+/** Who leads a group of the engine after a hand-over was asked for. */
+export const GroupTransferReport = Schema.Struct({
+  schema: Schema.Literal("group-transfer/v1"),
+  node: Schema.String,
+  group: Schema.String,
+  to: Schema.String,
+  /** `unknown`: nobody was seen to lead before the engine's deadline. */
+  outcome: Schema.Literals(["moved", "movedElsewhere", "unchanged", "unknown"]),
+  leader: Schema.optional(Schema.String),
+  term: Schema.optional(Schema.Finite),
+  /** The agents keep it there until the next hand-over by hand. */
+  stays: Schema.optional(Schema.Boolean),
+  /** Who takes over again, as the agents prefer that place, and how soon at the earliest. */
+  next: Schema.optional(Schema.Struct({ leader: Schema.String, inMs: Schema.Finite }))
+})
+/** Who leads a group of the engine after a hand-over was asked for. */
+export type GroupTransferReport = typeof GroupTransferReport.Type
+
+/** A replica of a group. */
+const ReplicaReport = Schema.Struct({
+  id: Schema.String,
+  address: Schema.String,
+  /** Round trip from the leader, when this agent sits beside it and measured lately. */
+  rttMs: Schema.optional(Schema.Finite)
+})
+
+/** One group of the engine as the engine node beside an agent reports it. */
+export const GroupReport = Schema.Struct({
+  group: Schema.String,
+  /** The replica beside the node that answers. */
+  self: Schema.optional(Schema.String),
+  leader: Schema.optional(Schema.String),
+  term: Schema.optional(Schema.Finite),
+  electing: Schema.Boolean,
+  voters: Schema.Array(ReplicaReport),
+  nonVoters: Schema.Array(ReplicaReport),
+  /** True when fewer voters answer than the group needs. */
+  quorumLost: Schema.optional(Schema.Boolean),
+  /** The newest decision about the group's leader; after a change of leaders, what holds until the next one. */
+  decision: Schema.optional(Decision),
+  /** The node whose agent tells all this: the one beside the leader, where that can be heard. */
+  node: Schema.optional(Schema.String),
+  /** Why the group could not be read; nothing else is known then. */
+  error: Schema.optional(Schema.String)
+})
+/** One group of the engine. */
+export type GroupReport = typeof GroupReport.Type
+
+/** Every group of the engine. */
+export const GroupsReport = Schema.Struct({
+  schema: Schema.Literal("groups/v1"),
+  node: Schema.String,
+  asOf: Schema.String,
+  /** Absent when the agent looks after no engine. */
+  engine: Schema.optional(Schema.String),
+  groups: Schema.Array(GroupReport),
+  /** Why the groups could not be listed. */
+  error: Schema.optional(Schema.String),
+  /** What is wrong with the groups, as in `status`. */
+  problems: Schema.optional(Schema.Array(Schema.String)),
+  missing
+})
+/** Every group of the engine. */
+export type GroupsReport = typeof GroupsReport.Type

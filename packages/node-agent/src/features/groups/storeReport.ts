@@ -1,70 +1,37 @@
 /** The whole store in the shape of the API. */
-import { monotonicMillis } from "@coterie/membership"
+import { Membership, monotonicMillis } from "@coterie/membership"
 import { DateTime, Effect } from "effect"
 
-import { AgentBlocks } from "../../AgentBlocks.ts"
 import { NotThere } from "../../api/problems.ts"
-import { isDraining } from "../../runtime/cluster/memberLabels.ts"
-import { drainedAsHeard } from "../drain/Drains.ts"
-import { clusterHealth } from "../slots/clusterHealth.ts"
-import { serverLabel } from "../slots/core/serverNames.ts"
-import { shardReport } from "../slots/valkeyReport.ts"
+import { Overrides } from "../drain/Overrides.ts"
 import { countVoters } from "./core/groupDiagnosis.ts"
 import type { GroupView, ReplicaView } from "./core/groupView.ts"
-import { besideOf } from "./core/planNodes.ts"
+import { nodesOfReplica } from "./core/planNodes.ts"
 import { isBlank } from "./core/watchPace.ts"
+import { Groups } from "./Groups.ts"
 import type { AgentSight } from "./observe/Observation.ts"
 import type { HistoryReport, StoreReplica, StoreReport } from "./responses.ts"
 
-/** Every group and replica. Fails with `NotThere` when this agent looks after no engine and no other does. */
+/** Every group and replica; undefined when no agent has an engine with groups. */
 export const storeReport = Effect.gen(function* () {
-  const blocks = yield* AgentBlocks
-  const { config, store } = blocks
-  const valkey = yield* clusterHealth(blocks)
-  const { groups, sights } = yield* store?.situation ?? Effect.succeed({ groups: [], sights: [] })
-  if (valkey === undefined && groups.length === 0 && sights.every(({ trouble }) => trouble === undefined))
-    return yield* noEngine
-  const drains = yield* drainingReplicas
+  const { members, self } = yield* Membership
+  const { groups, sights } = yield* (yield* Groups).observer.situation
+  if (groups.length === 0 && sights.every(({ trouble }) => trouble === undefined)) return undefined
+  const draining = yield* (yield* Overrides).drainingNodes
+  const nodesOf = nodesOfReplica(yield* members)
+  const drains = (replica: ReplicaView) => nodesOf(replica).some((node) => draining.has(node))
   return {
     schema: "store/v1",
-    node: config.node.id,
+    node: self,
     asOf: yield* asOfSights(sights),
-    groups: groups.map((view) => groupReport(view, drains)),
-    valkey: valkey && {
-      shards: valkey.table.map(shardReport),
-      problems: valkey.problems,
-      notes: valkey.notes
-    }
+    groups: groups.map((view) => groupReport(view, drains))
   } satisfies StoreReport
 })
 
-const noEngine = Effect.gen(function* () {
-  const { membership } = yield* AgentBlocks
-  const other = (yield* membership.members).find(
-    ({ metadata, state }) => state === "alive" && serverLabel in metadata
-  )
-  return yield* new NotThere({
-    detail:
-      other === undefined
-        ? "no agent looks after an engine; set backend.kind"
-        : `${membership.self} has no backend; ask an agent of the Valkey Cluster, such as ${other.id}`
-  })
-})
-
-/** Tells whether a replica's node drains: as its agent says, or as operators decided, which also holds while the agent is gone. */
-const drainingReplicas = Effect.gen(function* () {
-  const blocks = yield* AgentBlocks
-  const members = yield* blocks.membership.members
-  const nodes = new Set([
-    ...(yield* drainedAsHeard(blocks)),
-    ...members.filter((member) => member.state === "alive" && isDraining(member)).map(({ id }) => id)
-  ])
-  const beside = besideOf(members)
-  return (replica: ReplicaView): boolean =>
-    (replica.agents.length > 0 ? replica.agents : [beside(replica)?.id ?? replica.id]).some((id) =>
-      nodes.has(id)
-    )
-})
+/** The answer when there is no report. */
+export const noEngine = Effect.fail(
+  new NotThere({ detail: "no agent looks after an engine; set backend.kind" })
+)
 
 const groupReport = (
   view: GroupView,
@@ -96,14 +63,12 @@ export const historyReport = Effect.fnUntraced(function* ({
   readonly group: string | undefined
   readonly limit: number
 }) {
-  const { config, history } = yield* AgentBlocks
-  const known = (yield* history?.all ?? Effect.succeed([])).filter(
-    (change) => group === undefined || change.group === group
-  )
+  const { history } = yield* Groups
+  const known = (yield* history.all).filter((change) => group === undefined || change.group === group)
   const changes = yield* Effect.forEach(known.slice(-limit), ({ atMillis, ...change }) =>
     Effect.map(wallTime(atMillis), (at) => ({ at, ...change }))
   )
-  return { schema: "history/v1", node: config.node.id, changes } satisfies HistoryReport
+  return { schema: "history/v1", node: (yield* Membership).self, changes } satisfies HistoryReport
 })
 
 /** When the earliest agent that adds to the answer began to look. */

@@ -3,9 +3,10 @@ import { KeyChange, KeyId } from "@coterie/membership"
 import { Schema, Struct } from "effect"
 import { HttpApiEndpoint, HttpApiGroup, OpenApi } from "effect/http-api"
 
+import { CarriesSecrets } from "../../api/apiOf.ts"
 import { describe } from "../../api/parameters.ts"
-import { KeyChangeRefused, MutationRefused, NotThere } from "../../api/problems.ts"
-import { KeyringChangeReport, KeyringReport } from "./responses.ts"
+import { MutationRefused, NotThere } from "../../api/problems.ts"
+import { KeyChangeRefused, KeyringChangeReport, KeyringReport } from "./responses.ts"
 
 const { install } = KeyChange.cases
 /** A key to use or remove; `force` passes over dead members. */
@@ -42,4 +43,5 @@ export const KeyringGroup = HttpApiGroup.make("keyring")
       )
     )
   )
+  .annotate(CarriesSecrets, true)
   .annotateMerge(OpenApi.annotations({ description: "The keys of the members." }))

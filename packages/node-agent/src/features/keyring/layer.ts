@@ -1,59 +1,72 @@
-/** The keys of all members. */
-import type { KeyChange, MemberRing } from "@coterie/membership"
-import { Effect } from "effect"
-import { HttpApiBuilder } from "effect/http-api"
+/** Starts the feature `keyring`. */
+import {
+  type ClusterKeyring,
+  type KeyChange,
+  makeClusterKeyring,
+  type MemberRing,
+  Membership
+} from "@coterie/membership"
+import { Context, Effect, Layer } from "effect"
 
-import { AgentBlocks } from "../../AgentBlocks.ts"
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
-import { KeyChangeRefused, NotThere } from "../../api/problems.ts"
-import { AgentApi } from "../../compat/AgentApi.ts"
-import { asOf } from "../groups/groupReports.ts"
-import type { KeyringChangeReport, KeyringReport } from "./responses.ts"
+import { asOf } from "../../api/responses.ts"
+import { serve, serveNotThere } from "../../api/Routes.ts"
+import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
+import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
+import { KeyringGroup } from "./api.ts"
+import { Keyring } from "./Keyring.ts"
+import { KeyChangeRefused, type KeyringChangeReport, type KeyringReport } from "./responses.ts"
 
-/** Answers the group `keyring` of the API. */
-export const keyringHandlers = HttpApiBuilder.group(AgentApi, "keyring", (handlers) =>
-  Effect.gen(function* () {
-    const { config, keyring } = yield* AgentBlocks
-    const running =
-      keyring === undefined
-        ? new NotThere({
-            detail:
-              config.membership.keys === undefined
-                ? "this agent has no keys; set membership.keys_file"
-                : "keys are changed when every node seals; take membership.plaintext out on all nodes"
-          })
-        : Effect.succeed(keyring)
-    const change = Effect.fnUntraced(function* (wanted: KeyChange, force?: boolean) {
-      const { keyId, rings } = yield* Effect.mapError(
-        (yield* running).change(wanted, force),
-        ({ detail }) => new KeyChangeRefused({ detail })
-      )
-      const report = {
-        schema: "keyring-change/v1",
-        action: wanted._tag,
-        keyId,
-        ...(yield* reportOf(rings))
-      } as const
-      return jsonAnswer(report satisfies KeyringChangeReport)
+/** Provides `Keyring` and serves its routes; they answer 404 while this agent has no keys to change. */
+export const keyringLayer = (config: RuntimeConfig) =>
+  Layer.effectContext(
+    Effect.gen(function* () {
+      const { calls, keyring: own } = yield* PeerNetwork
+      if (own === undefined)
+        return yield* Effect.as(serveNotThere(KeyringGroup, whyOff(config)), Context.empty())
+      const keyring = yield* makeClusterKeyring(own, yield* Membership, calls)
+      yield* serveKeyring(keyring, config.node.id)
+      const provided: Context.Context<never> = Context.make(Keyring, keyring)
+      return provided
     })
+  )
 
-    const reportOf = (rings: ReadonlyArray<MemberRing>) =>
-      Effect.map(asOf, (now) => ({
-        node: config.node.id,
-        asOf: now,
-        complete: rings.every(({ detail, state }) => detail === undefined || state === "dead"),
-        rings
-      }))
+const whyOff = ({ membership }: RuntimeConfig): string =>
+  membership.keys === undefined
+    ? "this agent has no keys; set membership.keys_file"
+    : "keys are changed when every node seals; take membership.plaintext out on all nodes"
 
-    return handlers.handleAll({
-      keyring: Effect.fnUntraced(function* () {
-        const rings = yield* (yield* running).list
-        const report = { schema: "keyring/v1", ...(yield* reportOf(rings)) } as const
-        return jsonAnswer(report satisfies KeyringReport)
-      }),
-      installKey: ({ payload }) => change({ _tag: "install", ...payload }),
-      useKey: ({ payload: { force, keyId } }) => change({ _tag: "use", keyId }, force),
-      removeKey: ({ payload: { force, keyId } }) => change({ _tag: "remove", keyId }, force)
-    })
+const serveKeyring = Effect.fnUntraced(function* (keyring: ClusterKeyring, node: string) {
+  const change = Effect.fnUntraced(function* (wanted: KeyChange, force?: boolean) {
+    const { keyId, rings } = yield* Effect.mapError(
+      keyring.change(wanted, force),
+      ({ detail }) => new KeyChangeRefused({ detail })
+    )
+    const report = {
+      schema: "keyring-change/v1",
+      action: wanted._tag,
+      keyId,
+      ...(yield* reportOf(rings))
+    } as const
+    return jsonAnswer(report satisfies KeyringChangeReport)
   })
-)
+
+  const reportOf = (rings: ReadonlyArray<MemberRing>) =>
+    Effect.map(asOf, (now) => ({
+      node,
+      asOf: now,
+      complete: rings.every(({ detail, state }) => detail === undefined || state === "dead"),
+      rings
+    }))
+
+  yield* serve(KeyringGroup, {
+    keyring: Effect.fnUntraced(function* () {
+      const rings = yield* keyring.list
+      const report = { schema: "keyring/v1", ...(yield* reportOf(rings)) } as const
+      return jsonAnswer(report satisfies KeyringReport)
+    }),
+    installKey: ({ payload }) => change({ _tag: "install", ...payload }),
+    useKey: ({ payload: { force, keyId } }) => change({ _tag: "use", keyId }, force),
+    removeKey: ({ payload: { force, keyId } }) => change({ _tag: "remove", keyId }, force)
+  })
+})

@@ -1,6 +1,7 @@
 /** What the API answers about keys; see `responses.ts` for the conventions. Keys themselves are in no answer. */
 import { HeldKey, MemberState } from "@coterie/membership"
 import { Schema } from "effect"
+import { HttpApiError } from "effect/http-api"
 
 /** The ring of one member. */
 const RingReport = Schema.Struct({
@@ -36,3 +37,10 @@ export const KeyringChangeReport = Schema.Struct({
 })
 /** What became of a change of all rings. */
 export type KeyringChangeReport = typeof KeyringChangeReport.Type
+
+/** The change would lock a member out; nothing was changed. */
+export class KeyChangeRefused extends HttpApiError.Problem<KeyChangeRefused>()("KeyChangeRefused", {
+  type: "urn:coterie:key-change-refused",
+  status: 409,
+  title: "The keys cannot be changed so"
+}) {}

@@ -1,9 +1,15 @@
 /** Routes about the best place of leaders. */
-import { HttpApiEndpoint, HttpApiGroup, OpenApi } from "effect/http-api"
+import { HttpApiEndpoint, HttpApiGroup, HttpApiSchema, OpenApi } from "effect/http-api"
 
-import { assumptions, describe, GroupId } from "../../api/parameters.ts"
+import { assumptions, describe, GroupId, limit } from "../../api/parameters.ts"
 import { AssumptionUnreadable, NotThere } from "../../api/problems.ts"
-import { ExplainGroupReport, LocalityPlanReport, RttReport } from "./responses.ts"
+import {
+  DecisionsReport,
+  ExplainGroupReport,
+  LocalityPlanReport,
+  RttReport,
+  ToldDecision
+} from "./responses.ts"
 
 /** Why leaders sit where they do, and what if. */
 export const LocalityGroup = HttpApiGroup.make("locality")
@@ -31,3 +37,15 @@ export const LocalityGroup = HttpApiGroup.make("locality")
     )
   )
   .annotateMerge(OpenApi.annotations({ description: "Why leaders sit where they do, and what if." }))
+
+/** The decisions about where leaders sit. */
+export const DecisionsApi = HttpApiGroup.make("state").add(
+  HttpApiEndpoint.get("decisions", "/v1/decisions", {
+    query: { limit },
+    success: DecisionsReport
+  }).annotateMerge(describe("The latest decisions of all agents about where leaders sit, newest last.")),
+  HttpApiEndpoint.get("followDecisions", "/v1/decisions/stream", {
+    query: { limit },
+    success: HttpApiSchema.StreamSse({ data: ToldDecision })
+  }).annotateMerge(describe("The same as server-sent events: first the latest, then each as it is made."))
+)

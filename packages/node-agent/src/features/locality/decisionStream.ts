@@ -1,25 +1,29 @@
+import type { LeaderLocality } from "@coterie/locality"
 /** Decisions about leaders as they are made: those of this agent at once, those of the others when they are asked again. */
-import { Duration, Effect, Schedule, Schema, Stream } from "effect"
+import { Context, Duration, Effect, Schedule, Schema, Scope, Stream } from "effect"
 
-import { AgentBlocks } from "../../AgentBlocks.ts"
 import { eventStream } from "../../api/eventStream.ts"
-import { DecisionsReport, ToldDecision } from "../../api/responses.ts"
 import { Health } from "../../Health.ts"
-import { decisionsReport } from "../groups/groupReports.ts"
-import { leavesItToOthers, mergeDecisions } from "../groups/mergedReports.ts"
+import type { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
+import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
+import type { Groups } from "../groups/Groups.ts"
+import { leavesItToOthers } from "../groups/mergedReports.ts"
 import { othersAnswers } from "../groups/peerAnswers.ts"
+import { mergeDecisions } from "./mergedReports.ts"
+import { decisionsReport, ownLocality } from "./reports.ts"
+import { DecisionsReport, ToldDecision } from "./responses.ts"
 
 /** How often the other agents are asked. */
 const askInterval = Duration.seconds(2)
 /** How many of its latest decisions an agent is asked for; all that it keeps where these are all new. */
 const askedFor = { usually: 100, atMost: 1000 } as const
 
-const askOthers = (blocks: AgentBlocks["Service"], limit: number) =>
-  othersAnswers(blocks, { schema: DecisionsReport, url: `/v1/decisions?limit=${limit}` })
+const askOthers = (limit: number) =>
+  othersAnswers({ schema: DecisionsReport, url: `/v1/decisions?limit=${limit}` })
 
 /** The latest decisions of all agents; of this one alone where another agent asks. */
 export const decisionsOfAll = Effect.fnUntraced(function* (limit: number) {
-  const others = yield* askOthers(yield* AgentBlocks, limit)
+  const others = yield* askOthers(limit)
   return mergeDecisions(yield* decisionsReport(limit), others, limit)
 })
 
@@ -27,15 +31,17 @@ const encode = Schema.encodeEffect(Schema.fromJsonString(ToldDecision))
 
 /** Server-sent events: the latest decisions, then each new one, until the client or the agent ends it. */
 export const decisionEvents = Effect.fnUntraced(function* (limit: number) {
-  const blocks = yield* AgentBlocks
+  // The stream runs after the handler has returned, so it takes the services along.
+  const services = yield* Effect.context<CurrentConfig | Groups | PeerNetwork>()
+  const locality = yield* ownLocality
   const health = yield* Health
   const decisions = Stream.unwrap(
     Effect.gen(function* () {
       // Listening starts before the past is read, so that no decision falls between; one that is in both comes once.
-      const live = yield* ownDecisions(blocks)
-      const past = yield* Effect.provideService(decisionsOfAll(limit), AgentBlocks, blocks)
+      const live = yield* ownDecisions(locality)
+      const past = yield* decisionsOfAll(limit)
       const told = new Set(past.decisions.map(keyOf))
-      const others = yield* newsOfOthers(blocks)
+      const others = yield* newsOfOthers()
       return Stream.concat(
         Stream.fromIterable(past.decisions),
         Stream.merge(live, others).pipe(Stream.filter((decision) => !told.has(keyOf(decision))))
@@ -45,10 +51,11 @@ export const decisionEvents = Effect.fnUntraced(function* (limit: number) {
   const events = Stream.mapEffect(decisions, (decision) =>
     Effect.map(Effect.orDie(encode(decision)), (data) => `data: ${data}\n\n`)
   )
-  return eventStream(events, health.stopping)
+  return eventStream(Stream.provideContext(events, Context.omit(Scope.Scope)(services)), health.stopping)
 })
 
-const ownDecisions = Effect.fnUntraced(function* ({ config, locality }: AgentBlocks["Service"]) {
+const ownDecisions = Effect.fnUntraced(function* (locality: LeaderLocality["Service"] | undefined) {
+  const config = yield* CurrentConfig
   if (locality === undefined) return Stream.never
   const live = yield* Stream.toQueue(locality.decisions, { capacity: locality.options.history })
   return Stream.map(Stream.fromQueue(live), (decision): ToldDecision => ({
@@ -58,9 +65,9 @@ const ownDecisions = Effect.fnUntraced(function* ({ config, locality }: AgentBlo
 })
 
 /** What the other agents decide from now on. */
-const newsOfOthers = Effect.fnUntraced(function* (blocks: AgentBlocks["Service"]) {
+const newsOfOthers = Effect.fnUntraced(function* () {
   const look = (limit: number) =>
-    Effect.map(askOthers(blocks, limit), ({ answers }) =>
+    Effect.map(askOthers(limit), ({ answers }) =>
       answers.flatMap(({ decisions, node }) => decisions.map((decision) => ({ ...decision, node })))
     )
   let known = new Set((yield* look(askedFor.atMost)).map(keyOf))

@@ -1,46 +1,44 @@
-/** The engine's leadership beside this node: it leaves and stays away while the node drains, and nothing moves while operators pause. */
+/** Moves leaders away while this node is draining, and moves none for speed while operators pause. */
 import type { LeaderLocality, LocalityStance } from "@coterie/locality"
-import { type Duration, Effect } from "effect"
+import { Duration, Effect, Stream } from "effect"
+
+import { type RuntimeConfig, stopTime } from "../../config/runtimeConfig.ts"
+import { Health } from "../../Health.ts"
+import { Overrides } from "../drain/Overrides.ts"
 
 type Locality = LeaderLocality["Service"]
 
-/** What is asked of the agent about its engine's leadership. */
-export interface Evacuation {
-  /** Begins to hand over what is led here, and takes nothing, until that is over; with mode `advise` nothing is handed over. */
-  drain(draining: boolean): Effect.Effect<void>
-  /** Moves nothing to save time; a drain goes on. */
-  pause(paused: boolean): Effect.Effect<void>
-}
-
-/** Nothing happens without locality. */
-export const makeEvacuation = (locality: Locality | undefined): Evacuation => {
-  const asked = { draining: false, paused: false }
+/** Follows this node's drain and the cluster's pause until the scope closes. In mode `advise` no leader moves. */
+export const followDrainsAndPauses = Effect.fnUntraced(function* (
+  locality: Locality,
+  { drain }: RuntimeConfig
+) {
+  const wanted = { draining: false, paused: false }
   const stance = (): LocalityStance => {
-    if (asked.draining) return "draining"
-    return asked.paused ? "paused" : "normal"
+    if (wanted.draining) return "draining"
+    return wanted.paused ? "paused" : "normal"
   }
-  const ask = (change: Partial<typeof asked>) =>
+  const want = (change: Partial<typeof wanted>) =>
     Effect.suspend(() => {
       const before = stance()
-      Object.assign(asked, change)
-      return locality === undefined || stance() === before ? Effect.void : locality.setStance(stance())
+      Object.assign(wanted, change)
+      return stance() === before ? Effect.void : locality.setStance(stance())
     })
-  return {
-    drain: (draining) =>
-      Effect.andThen(
-        ask({ draining }),
-        draining && locality !== undefined && handsOver(locality)
-          ? Effect.asVoid(Effect.forkDetach(locality.evaluateNow))
-          : Effect.void
-      ),
-    pause: (paused) => ask({ paused })
-  }
-}
+  const evacuate = handsOver(locality) ? Effect.asVoid(locality.evaluateNow) : Effect.void
+  const timeLeft = Duration.subtract(drain.deadline, Duration.sum(drain.readinessDelay, stopTime))
+  yield* (
+    (yield* Health).onDrain?.({
+      begin: Effect.asVoid(Effect.andThen(want({ draining: true }), Effect.forkDetach(evacuate))),
+      cancel: want({ draining: false }),
+      // Once more, because some groups may not have moved at the first attempt.
+      finish: Effect.asVoid(Effect.timeoutOption(evacuate, timeLeft))
+    }) ?? Effect.void
+  )
+  yield* Effect.forkScoped(
+    Stream.runForEach((yield* Overrides).changes, ({ paused }) => want({ paused: paused !== null }))
+  )
+})
 
-/** Waits until every group has been looked at again, as some may not have moved at first. */
-export const finishEvacuation = (locality: Locality, timeout: Duration.Duration): Effect.Effect<void> =>
-  handsOver(locality) ? Effect.asVoid(Effect.timeoutOption(locality.evaluateNow, timeout)) : Effect.void
-
-/** Whether a drain hands leadership over; `nearestPeer` does not know of drains. */
+/** Whether a drain moves leaders away; `nearestPeer` does not know of drains. */
 export const handsOver = ({ options }: Locality): boolean =>
   options.mode === "act" && options.policy !== "nearestPeer"

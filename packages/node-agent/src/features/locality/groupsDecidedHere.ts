@@ -6,11 +6,11 @@ import {
   type StepDown,
   type TransferOutcome
 } from "@coterie/election"
-import type { Decisions } from "@coterie/rebalancer"
-import { Effect, Option, Stream } from "effect"
+import { Effect } from "effect"
 
 import type { Health } from "../../Health.ts"
 import { keptLeaders } from "../drain/core/pins.ts"
+import type { Overrides } from "../drain/Overrides.ts"
 import type { HandOver, LeaderCause } from "../groups/history/LeaderChange.ts"
 import type { StoreWatch } from "../groups/observe/GroupObserver.ts"
 import { endingOf } from "../groups/transfer/recentTransfers.ts"
@@ -26,14 +26,11 @@ export interface Decider {
 }
 
 /** Why this agent hands a group over by itself: its node is draining, the group returns to its pin, or the place is better. */
-export const handOverCause = (
-  health: Health["Service"],
-  decisions: Decisions["Service"] | undefined
-): Decider["cause"] =>
+export const handOverCause = (health: Health["Service"], overrides: Overrides["Service"]): Decider["cause"] =>
   Effect.fnUntraced(function* ({ group = "", to }) {
     if ((yield* health.drainState)._tag !== "Serving") return { kind: "drain" }
-    const decided = Option.getOrUndefined(yield* Stream.runHead(decisions?.changes ?? Stream.empty))
-    const isPinned = to !== undefined && keptLeaders(decided?.pins ?? []).get(group) === to
+    const { pins } = yield* overrides.current
+    const isPinned = to !== undefined && keptLeaders(pins).get(group) === to
     // Earlier releases print the reason of a kind that they don't know.
     return isPinned ? { kind: "pin", reason: `an operator pinned it to ${to}` } : { kind: "locality" }
   })

@@ -1,81 +1,74 @@
-/** Why leaders sit where they do, and what if. */
-import { makeSteadyCache } from "@coterie/membership/steadyCache"
-import { Context, Duration, Effect } from "effect"
-import { HttpApiBuilder } from "effect/http-api"
+import { Membership } from "@coterie/membership"
+/** Serves the routes that explain where leaders sit. */
+import { Effect } from "effect"
 
-import { AgentBlocks } from "../../AgentBlocks.ts"
 import { Caller } from "../../api/Caller.ts"
 import { forwardTo } from "../../api/forward.ts"
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
 import { listOf } from "../../api/listOf.ts"
-import { AgentApi } from "../../compat/AgentApi.ts"
+import { serve } from "../../api/Routes.ts"
 import { arePeersProven } from "../../config/peerTrust.ts"
-import { groupsReport } from "../groups/groupReports.ts"
-import { mergePlans } from "../groups/mergedReports.ts"
+import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
+import { Groups } from "../groups/Groups.ts"
 import { othersAnswers } from "../groups/peerAnswers.ts"
-import { explainGroupReport, localityPlanReport, rttReport } from "./reports.ts"
+import { DecisionsApi, LocalityGroup } from "./api.ts"
+import { decisionEvents, decisionsOfAll } from "./decisionStream.ts"
+import { mergePlans } from "./mergedReports.ts"
+import { explainGroupReport, localityPlanReport, ownLocality, rttReport } from "./reports.ts"
 import { LocalityPlanReport } from "./responses.ts"
 
-/** The engine is read at most this often for answers, however many ask. */
-const groupsMaxAge = Duration.seconds(1)
-
-/** Answers the group `locality` of the API. */
-export const localityHandlers = HttpApiBuilder.group(AgentApi, "locality", (handlers) =>
-  Effect.gen(function* () {
-    const blocks = yield* Effect.context<AgentBlocks>()
-    const { get: groups } = yield* makeSteadyCache(groupsReport, groupsMaxAge)
-    const agent = Context.get(blocks, AgentBlocks)
-    const answer = <E>(report: Effect.Effect<object, E, AgentBlocks>) =>
-      Effect.map(Effect.provideContext(report, blocks), (found) => jsonAnswer(found))
-    return handlers.handleAll({
-      explainGroup: Effect.fnUntraced(function* ({ query: { group } }) {
-        const told = yield* explainedBesideLeader(agent, group)
-        return told ?? (yield* answer(explainGroupReport(group)))
-      }),
-      rtt: Effect.fnUntraced(function* () {
-        const watching = yield* watchingInstead(agent)
-        return yield* watching === undefined
-          ? answer(Effect.flatMap(groups, rttReport))
-          : forwardTo(agent, watching)
-      }),
-      plan: Effect.fnUntraced(function* ({ query, request: { url } }) {
-        const question = { schema: LocalityPlanReport, url }
-        const watching = yield* watchingInstead(agent)
-        if (watching !== undefined) {
-          const others = yield* othersAnswers(agent, question)
-          const [first] = others.answers
-          // Without one, why they cannot plan, such as an assumption that cannot be read.
-          return first === undefined
-            ? yield* forwardTo(agent, watching)
-            : jsonAnswer({ ...mergePlans(first, others), node: agent.config.node.id })
-        }
-        return yield* answer(
-          Effect.gen(function* () {
-            const own = yield* localityPlanReport(listOf(query.if), yield* groups)
-            return mergePlans(own, yield* othersAnswers(agent, question))
-          })
+/** Serves the routes of `api.ts`. */
+export const serveLocality = Effect.gen(function* () {
+  const { report: groups } = yield* Groups
+  const { self } = yield* Membership
+  yield* serve(LocalityGroup, {
+    explainGroup: Effect.fnUntraced(function* ({ query: { group } }) {
+      return (yield* explainedBesideLeader(group)) ?? jsonAnswer(yield* explainGroupReport(group))
+    }),
+    rtt: Effect.fnUntraced(function* () {
+      const other = yield* placingAgent
+      return other === undefined ? jsonAnswer(yield* rttReport(yield* groups)) : yield* forwardTo(other)
+    }),
+    plan: Effect.fnUntraced(function* ({ query, request: { url } }) {
+      const askOthers = othersAnswers({ schema: LocalityPlanReport, url })
+      const other = yield* placingAgent
+      if (other === undefined)
+        return jsonAnswer(
+          mergePlans(yield* localityPlanReport(listOf(query.if), yield* groups), yield* askOthers)
         )
-      })
+      const others = yield* askOthers
+      const [first] = others.answers
+      // Without any plan, the other agent's own answer says why, such as an assumption that cannot be read.
+      return first === undefined
+        ? yield* forwardTo(other)
+        : jsonAnswer({ ...mergePlans(first, others), node: self })
     })
   })
-)
+  yield* serve(DecisionsApi, {
+    decisions: ({ query: { limit = 100 } }) =>
+      Effect.map(decisionsOfAll(limit), (report) => jsonAnswer(report)),
+    followDecisions: ({ query: { limit = 100 } }) => decisionEvents(limit)
+  })
+})
 
-/** What the agent beside the group's leader says, which decides and has the numbers; undefined where that is this one, or it does not tell. */
-const explainedBesideLeader = Effect.fnUntraced(function* (blocks: AgentBlocks["Service"], group: string) {
-  const { via } = yield* Caller
-  if (via !== undefined || !arePeersProven(blocks.config) || blocks.store === undefined) return undefined
-  const view = (yield* blocks.store.situation).groups.find((known) => known.group === group)
+/** A request is forwarded at most once, and only between agents with keys. */
+const mayForward = Effect.gen(function* () {
+  return (yield* Caller).via === undefined && arePeersProven(yield* CurrentConfig)
+})
+
+/** The answer of the agent beside the group's leader, which decides and has the figures; undefined if that is this agent, or it fails. */
+const explainedBesideLeader = Effect.fnUntraced(function* (group: string) {
+  if (!(yield* mayForward)) return undefined
+  const view = (yield* (yield* Groups).observer.situation).groups.find((known) => known.group === group)
   const agents = view?.replicas.find(({ role }) => role === "leader")?.agents ?? []
   const [agent] = agents
-  if (agent === undefined || agents.includes(blocks.config.node.id)) return undefined
-  const response = yield* forwardTo(blocks, agent)
+  if (agent === undefined || agents.includes((yield* Membership).self)) return undefined
+  const response = yield* forwardTo(agent)
   return response.status === 200 ? response : undefined
 })
 
-/** Another agent that watches where leaders sit, when this one does not. */
-const watchingInstead = Effect.fnUntraced(function* ({ config, locality, store }: AgentBlocks["Service"]) {
-  const { via } = yield* Caller
-  if (locality !== undefined || via !== undefined || !arePeersProven(config) || store === undefined)
-    return undefined
-  return (yield* store.situation).sights.find(({ placesLeaders }) => placesLeaders)?.agent
+/** Another agent that places leaders, if this one does not. */
+const placingAgent = Effect.gen(function* () {
+  if ((yield* ownLocality) !== undefined || !(yield* mayForward)) return undefined
+  return (yield* (yield* Groups).observer.situation).sights.find(({ placesLeaders }) => placesLeaders)?.agent
 })

@@ -1,32 +1,36 @@
 /** Where leaders sit, in the shapes of the API: why, how far from each other their places are, and what if. */
-import { freshnessAt, type GroupExplanation } from "@coterie/locality"
-import { monotonicMillis } from "@coterie/membership"
+import { freshnessAt, type GroupExplanation, LeaderLocality } from "@coterie/locality"
+import { Membership, monotonicMillis } from "@coterie/membership"
 import { Effect, Option } from "effect"
 
-import { AgentBlocks } from "../../AgentBlocks.ts"
 import { AssumptionUnreadable, NotThere } from "../../api/problems.ts"
-import type { GroupsReport } from "../../api/responses.ts"
+import { asOf } from "../../api/responses.ts"
+import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import { explainLostQuorum, isQuorumLost, judgeGroups } from "../groups/core/groupDiagnosis.ts"
 import type { GroupView } from "../groups/core/groupView.ts"
 import { besideOf, planNodes } from "../groups/core/planNodes.ts"
-import { asOf } from "../groups/groupReports.ts"
-import { situationOf } from "../groups/problems.ts"
+import { Groups } from "../groups/Groups.ts"
 import { engineTimeout } from "../groups/readGroups.ts"
+import type { GroupsReport } from "../groups/responses.ts"
 import { currentPlans } from "./currentPlans.ts"
-import type { ExplainGroupReport, LocalityPlanReport, RttReport } from "./responses.ts"
+import type { DecisionsReport, ExplainGroupReport, LocalityPlanReport, RttReport } from "./responses.ts"
 import { placesIn, rttLinks } from "./rttLinks.ts"
 
-const runningLocality = Effect.gen(function* () {
-  const { locality } = yield* AgentBlocks
-  return locality === undefined
-    ? yield* new NotThere({
-        detail: "this agent does not watch where leaders sit; set backend, and locality.enabled: true"
-      })
-    : locality
-})
+/** This agent's own locality; undefined if it places no leaders. */
+export const ownLocality = Effect.map(Effect.serviceOption(LeaderLocality), Option.getOrUndefined)
+
+const runningLocality = Effect.flatMap(ownLocality, (locality) =>
+  locality === undefined
+    ? Effect.fail(
+        new NotThere({
+          detail: "this agent does not watch where leaders sit; set backend, and locality.enabled: true"
+        })
+      )
+    : Effect.succeed(locality)
+)
 
 const head = Effect.gen(function* () {
-  const { config } = yield* AgentBlocks
+  const config = yield* CurrentConfig
   return { node: config.node.id, asOf: yield* asOf }
 })
 
@@ -38,7 +42,7 @@ export const explainGroupReport = Effect.fnUntraced(function* (group: string) {
     ({ message }) => new NotThere({ detail: message })
   )
   const since = yield* leaderSince(explanation)
-  const seen = (yield* situationOf(yield* AgentBlocks)).groups.filter((view) => view.group === group)
+  const seen = (yield* (yield* Groups).observer.situation).groups.filter((view) => view.group === group)
   const stopped = seen.find(isQuorumLost)
   return {
     schema: "explain-group/v1",
@@ -64,7 +68,7 @@ const withoutQuorum = (explanation: GroupExplanation, view: GroupView): GroupExp
 
 /** Who leads the group now, unless the explanation says so, or the engine does not. */
 const leaderSince = Effect.fnUntraced(function* (explanation: GroupExplanation) {
-  const { consensusGroups } = yield* AgentBlocks
+  const { engine: consensusGroups } = yield* Groups
   if (consensusGroups === undefined) return undefined
   const now = yield* Effect.option(Effect.timeout(consensusGroups.status(explanation.group), engineTimeout))
   return Option.isNone(now) || now.value.leader === explanation.leader
@@ -98,7 +102,7 @@ export const localityPlanReport = Effect.fnUntraced(function* (
 ) {
   const locality = yield* runningLocality
   const nodes = planNodes(yield* knownMembers, replicasIn(groups))
-  const seen = (yield* situationOf(yield* AgentBlocks)).groups
+  const seen = (yield* (yield* Groups).observer.situation).groups
   const plan = yield* Effect.mapError(
     currentPlans(locality, { assumptions, nodes }, seen),
     ({ at, expected, message, part, text }) =>
@@ -115,7 +119,7 @@ export const localityPlanReport = Effect.fnUntraced(function* (
 })
 
 const knownMembers = Effect.gen(function* () {
-  const { membership } = yield* AgentBlocks
+  const membership = yield* Membership
   return (yield* membership.members).map(({ address, id, metadata }) => ({
     id,
     address,
@@ -128,3 +132,11 @@ const replicasIn = ({ groups }: GroupsReport) =>
 
 const distinct = (replicas: ReadonlyArray<{ readonly id: string }>): ReadonlyArray<string> =>
   [...new Set(replicas.map(({ id }) => id))].toSorted()
+
+/** The latest decisions, newest last. */
+export const decisionsReport = Effect.fnUntraced(function* (limit: number) {
+  const config = yield* CurrentConfig
+  const locality = yield* ownLocality
+  const decisions = locality === undefined ? [] : (yield* locality.recent).slice(-limit)
+  return { schema: "decisions/v1", node: config.node.id, decisions } satisfies DecisionsReport
+})

@@ -1,4 +1,5 @@
 /** What the API answers about where leaders sit: why, how far, and what if; see `responses.ts` for the conventions. */
+import { Decision } from "@coterie/locality"
 import { GroupExplanation, GroupPlanReport } from "@coterie/locality"
 import { Schema } from "effect"
 
@@ -89,3 +90,18 @@ export const LocalityPlanReport = Schema.Struct({
 })
 /** What would be if. */
 export type LocalityPlanReport = typeof LocalityPlanReport.Type
+
+/** A decision about where a leader sits, and the node whose agent made it. */
+export const ToldDecision = Schema.Struct({ ...Decision.fields, node: Schema.optional(Schema.String) })
+/** A decision about where a leader sits, and the node whose agent made it. */
+export type ToldDecision = typeof ToldDecision.Type
+
+/** The latest decisions about where leaders sit, newest last. */
+export const DecisionsReport = Schema.Struct({
+  schema: Schema.Literal("decisions/v1"),
+  node: Schema.String,
+  decisions: Schema.Array(ToldDecision),
+  missing
+})
+/** The latest decisions. */
+export type DecisionsReport = typeof DecisionsReport.Type

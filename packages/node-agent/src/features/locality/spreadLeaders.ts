@@ -8,16 +8,16 @@ import type { PeerCalls } from "@coterie/membership"
 import { type Decisions, makeLeaderPlanner } from "@coterie/rebalancer"
 import { Duration, Effect, Schedule, Schema, Stream } from "effect"
 
-import type { AgentConfig } from "../../AgentConfig.ts"
 import { keptLeaders } from "../drain/core/pins.ts"
 import type { StoreWatch } from "../groups/observe/GroupObserver.ts"
+import type { LocalityConfig } from "./config.ts"
 import { leaderReading, type LogEnds } from "./leaderReading.ts"
 import { makeWantedLeaders } from "./wantedLeaders.ts"
 
 /** What the plan rests on, and who carries it out. */
 export interface Surroundings {
   readonly calls: PeerCalls["Service"]
-  readonly config: Pick<AgentConfig, "locality">
+  readonly config: Pick<LocalityConfig, "locality">
   readonly decisions: Decisions["Service"] | undefined
   readonly election: Election["Service"] | undefined
   readonly locality: LeaderLocality["Service"] | undefined

@@ -5,15 +5,15 @@ import { formatHostPort } from "@coterie/membership/hostPort"
 import { NodeDatagramSocket } from "@effect/platform-node"
 import { Effect, Layer } from "effect"
 
-import type { AgentConfig } from "../../AgentConfig.ts"
 import { AgentFailed } from "../../AgentFailed.ts"
 import { besideOf } from "../groups/core/planNodes.ts"
+import type { LocalityConfig } from "./config.ts"
 
 /** Measures and answers until its scope closes. Fails with `AgentFailed` when the port is taken, or a file with the key was not read. */
 export const udpEcho = ({
   locality: { probeKey },
   peer: { listen }
-}: Pick<AgentConfig, "locality" | "peer">): Layer.Layer<RttProbe, AgentFailed, Membership> =>
+}: Pick<LocalityConfig, "locality" | "peer">): Layer.Layer<RttProbe, AgentFailed, Membership> =>
   Layer.unwrap(
     Effect.gen(function* () {
       const { members } = yield* Membership

@@ -3,8 +3,8 @@ import { NodeId } from "@coterie/membership"
 import { HttpApiEndpoint, HttpApiGroup, OpenApi } from "effect/http-api"
 
 import { describe } from "../../api/parameters.ts"
-import { MemberNotDead, MutationRefused, NotThere } from "../../api/problems.ts"
-import { ForceLeaveReport } from "../../api/responses.ts"
+import { MutationRefused, NotThere } from "../../api/problems.ts"
+import { ForceLeaveReport, MemberNotDead, MembersReport } from "./responses.ts"
 
 /** Who is in the cluster. */
 export const MembersGroup = HttpApiGroup.make("members")
@@ -20,3 +20,10 @@ export const MembersGroup = HttpApiGroup.make("members")
     )
   )
   .annotateMerge(OpenApi.annotations({ description: "Who is in the cluster." }))
+
+/** The list of members. */
+export const MemberListApi = HttpApiGroup.make("state").add(
+  HttpApiEndpoint.get("members", "/v1/members", { success: MembersReport }).annotateMerge(
+    describe("Every member as this node sees it.")
+  )
+)

@@ -2,10 +2,9 @@
 import { Argument, Command, Flag } from "effect/cli"
 
 import { asking, showing, watch } from "../../cli/runCommand.ts"
-import { durationBetween } from "../../config/configValues.ts"
 
 /** `coterie members` */
-export const members = Command.make(
+export const membersCommand = Command.make(
   "members",
   {
     wide: Flag.Boolean("wide").pipe(
@@ -18,7 +17,7 @@ export const members = Command.make(
   ({ watch, wide }) =>
     showing(
       watch,
-      () => import("../groups/cli/groups.ts"),
+      () => import("./cli/members.ts"),
       ({ showMembers }) => showMembers(wide)
     )
 ).pipe(
@@ -42,32 +41,4 @@ export const members = Command.make(
       )
     )
   ])
-)
-
-/** `coterie events` */
-export const events = Command.make(
-  "events",
-  {
-    follow: Flag.Boolean("follow").pipe(
-      Flag.withAlias("f"),
-      Flag.withDescription("Keep printing events as they happen"),
-      Flag.withDefault(false),
-      Flag.withoutNegation
-    ),
-    since: Flag.String("since").pipe(
-      Flag.withMetavar("DURATION"),
-      Flag.withDescription("Events of the last 10m or 2h, instead of the last 100"),
-      Flag.withSchema(durationBetween("1ms", "365d")),
-      Flag.optional
-    )
-  },
-  (wanted) =>
-    asking(
-      () => import("../../runtime/events/showEvents.ts"),
-      ({ showEvents }) => showEvents(wanted)
-    )
-).pipe(
-  Command.withDescription(
-    "What happened here: members, leaders, hand-overs; with --json a JSON object a line"
-  )
 )

@@ -1,30 +1,32 @@
-/** Who is in the cluster, as far as an operator decides it. */
-import type { NodeId } from "@coterie/membership"
-import { Effect, Result } from "effect"
-import { HttpApiBuilder } from "effect/http-api"
+/** Starts the feature `members`. */
+import { Membership, type NodeId } from "@coterie/membership"
+import { Effect, Layer, Result } from "effect"
 
-import { AgentBlocks } from "../../AgentBlocks.ts"
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
-import { MemberNotDead, NotThere } from "../../api/problems.ts"
-import type { ForceLeaveReport } from "../../api/responses.ts"
-import { AgentApi } from "../../compat/AgentApi.ts"
+import { NotThere } from "../../api/problems.ts"
+import { serve } from "../../api/Routes.ts"
+import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
+import { MemberListApi, MembersGroup } from "./api.ts"
+import { membersReport } from "./membersReport.ts"
+import { type ForceLeaveReport, MemberNotDead } from "./responses.ts"
 
-/** Answers the group `members` of the API. */
-export const memberHandlers = HttpApiBuilder.group(AgentApi, "members", (handlers) =>
+/** Serves the routes of `api.ts`. */
+export const membersLayer = Layer.effectDiscard(
   Effect.gen(function* () {
-    const blocks = yield* AgentBlocks
-    return handlers.handleAll({
+    const { self: node } = yield* Membership
+    yield* serve(MemberListApi, { members: () => Effect.map(membersReport, (report) => jsonAnswer(report)) })
+    yield* serve(MembersGroup, {
       forceLeave: ({ params: { id } }) =>
-        Effect.map(forceLeave(blocks, id), (was) => {
-          const { id: node } = blocks.config.node
-          return jsonAnswer({ schema: "force-leave/v1", node, member: id, was } satisfies ForceLeaveReport)
-        })
+        Effect.map(forceLeave(id), (was) =>
+          jsonAnswer({ schema: "force-leave/v1", node, member: id, was } satisfies ForceLeaveReport)
+        )
     })
   })
 )
 
 /** Says what the member was; one that has left may be asked for again. */
-const forceLeave = Effect.fnUntraced(function* ({ config, swim }: AgentBlocks["Service"], id: NodeId) {
+const forceLeave = Effect.fnUntraced(function* (id: NodeId) {
+  const { swim } = yield* PeerNetwork
   if (swim === undefined)
     return yield* new NotThere({
       detail: "without SWIM the members are those of membership.peers: take the node out there, on all others"
@@ -42,7 +44,10 @@ const forceLeave = Effect.fnUntraced(function* ({ config, swim }: AgentBlocks["S
       return yield* new NotThere({ detail: `${id} is no member that this node knows; see coterie members` })
     case "alive":
     case "suspect":
-      return yield* new MemberNotDead({ detail: `${message}; ${remedy(id === config.node.id)}`, state })
+      return yield* new MemberNotDead({
+        detail: `${message}; ${remedy(id === (yield* Membership).self)}`,
+        state
+      })
   }
 })
 

@@ -2,11 +2,12 @@
 import { Argument, Command, Flag } from "effect/cli"
 
 import { asking, showing, watch } from "../../cli/runCommand.ts"
+import { memberArgument } from "../drain/commands.ts"
 
 const shardsModule = () => import("./cli/shards.ts")
 
 /** `coterie shards` */
-export const shards = Command.make(
+export const shardsCommand = Command.make(
   "shards",
   {
     name: Argument.String("name").pipe(
@@ -24,7 +25,7 @@ export const shards = Command.make(
 ).pipe(Command.withDescription("Which process runs which shards, since when and why"))
 
 /** Names one shard. */
-export const oneShard = {
+const oneShard = {
   key: Argument.String("key").pipe(Argument.withDescription("A key such as room-17")),
   isNumber: Flag.Boolean("number").pipe(
     Flag.withDescription("KEY is the number of a shard"),
@@ -39,6 +40,25 @@ export const oneShard = {
 }
 
 /** `coterie shard` */
-export const shard = Command.make("shard", oneShard, (wanted) =>
+export const shardCommand = Command.make("shard", oneShard, (wanted) =>
   asking(shardsModule, ({ showShard }) => showShard(wanted))
 ).pipe(Command.withDescription("Who owns the shard of a key, since when and why, and where it goes next"))
+
+/** `coterie pin shard` */
+export const pinShardCommand = Command.make(
+  "shard",
+  { ...oneShard, node: memberArgument },
+  ({ node, ...wanted }) =>
+    asking(
+      () => import("./cli/pins.ts"),
+      ({ pinShard }) => pinShard(wanted, node)
+    )
+).pipe(Command.withDescription("Have the shard of a key go to a node, and keep it there"))
+
+/** `coterie unpin shard` */
+export const unpinShardCommand = Command.make("shard", oneShard, (wanted) =>
+  asking(
+    () => import("./cli/pins.ts"),
+    ({ unpinShard }) => unpinShard(wanted)
+  )
+).pipe(Command.withDescription("Let the shard of a key go where it is best"))

@@ -1,28 +1,80 @@
-/** The agents coordinate the shards of users' processes that follow their election, and know where each shard is. */
 import { Election } from "@coterie/election"
-import { Membership, PeerCalls } from "@coterie/membership"
-import { Decisions, ShardDirectory } from "@coterie/rebalancer"
+import { PeerCalls } from "@coterie/membership"
+import { Decisions, DirectoryUnavailable, ShardDirectory } from "@coterie/rebalancer"
+import { ShardsGroup } from "@coterie/rebalancer/api/ShardsApi"
+/** Starts the feature `shards`. */
+import { shardsHandlers } from "@coterie/rebalancer/api/shardsHandlers"
 import { Context, Effect, Layer } from "effect"
+import { HttpApiMiddleware } from "effect/http-api"
 
-import type { AgentBlocks } from "../../AgentBlocks.ts"
+import { Routes, serve } from "../../api/Routes.ts"
+import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
+import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
+import { AgentElection } from "../../runtime/election/AgentElection.ts"
+import { override, unpin } from "../drain/decide.ts"
+import { Overrides } from "../drain/Overrides.ts"
+import type { Holding } from "../drain/responses.ts"
+import { Workloads } from "../drain/Workloads.ts"
+import { ShardPinsApi } from "./api.ts"
+import { mayPin } from "./checkPin.ts"
 
-type Blocks = Pick<
-  AgentBlocks["Service"],
-  "config" | "decisions" | "election" | "membership" | "reachability"
->
+/** Provides `ShardDirectory` if the election gives fencing tokens, and serves the routes in any case. */
+export const shardsLayer = (config: RuntimeConfig) =>
+  Layer.effectContext(
+    Effect.gen(function* () {
+      const directory = yield* openDirectory(config)
+      const handlers = Layer.provide(shardsHandlers, [
+        Layer.succeed(ShardDirectory, directory ?? noDirectory),
+        HttpApiMiddleware.layerProblemDetails({ includeDetails: true })
+      ])
+      yield* (yield* Routes).add({ group: ShardsGroup, handlers })
+      yield* serve(ShardPinsApi, {
+        pinShard: ({ params, payload: { node } }) =>
+          Effect.andThen(mayPin(directory, { ...params, node }), override({ _tag: "pin", ...params, node })),
+        unpinShard: ({ params }) => unpin(params)
+      })
+      yield* (yield* Workloads).register({
+        kind: "shards",
+        isCounted: true,
+        on: (node) => shardsOn(directory ?? noDirectory, node)
+      })
+      const provided: Context.Context<never> =
+        directory === undefined ? Context.empty() : Context.make(ShardDirectory, directory)
+      return provided
+    })
+  )
 
-/** Takes part until the scope closes; undefined without an election that gives fencing tokens. */
-export const agentShards = ({ config, decisions, election, membership, reachability }: Blocks) =>
-  election?.termsFence === true
-    ? ShardDirectory.layer({ interval: config.membership.interval }).pipe(
-        Layer.provide(decisions === undefined ? Layer.empty : Layer.succeed(Decisions, decisions)),
-        Layer.provide([
-          Layer.succeed(Election, election),
-          Layer.succeed(Membership, membership),
-          // The same calls as a program has that embeds the agent: its own shards then share what this node says.
-          Layer.succeed(PeerCalls, reachability.calls)
-        ]),
-        Layer.build,
-        Effect.map(Context.get(ShardDirectory))
-      )
-    : Effect.undefined
+const openDirectory = Effect.fnUntraced(function* (config: RuntimeConfig) {
+  const { election } = yield* AgentElection
+  if (election?.termsFence !== true) return undefined
+  const { decisions } = yield* Overrides
+  const layer = ShardDirectory.layer({ interval: config.membership.interval }).pipe(
+    Layer.provide([
+      decisions === undefined ? Layer.empty : Layer.succeed(Decisions, decisions),
+      Layer.succeed(Election, election),
+      // The same calls as a program that embeds the agent has, so that its own shards share this node's reports.
+      Layer.succeed(PeerCalls, (yield* PeerNetwork).calls)
+    ])
+  )
+  return Context.get(yield* Layer.build(layer), ShardDirectory)
+})
+
+const absent = Effect.fail(
+  new DirectoryUnavailable({
+    detail:
+      "the agents coordinate shards only with an election that gives fencing tokens; set election.strategy to leased"
+  })
+)
+
+const noDirectory: ShardDirectory["Service"] = { spaces: absent, list: () => absent, explain: () => absent }
+
+/** The shards that a member's own process runs, by name. */
+const shardsOn = Effect.fnUntraced(function* (directory: ShardDirectory["Service"], member: string) {
+  const spaces = yield* Effect.orElseSucceed(directory.spaces, () => [])
+  return spaces.flatMap(({ name, processes }): ReadonlyArray<Holding> => {
+    const count = processes
+      .filter(({ node }) => node === member)
+      .reduce((sum, process) => sum + process.shards, 0)
+    return count === 0 ? [] : [{ kind: "shards", name: `${count} of ${name}`, count }]
+  })
+})

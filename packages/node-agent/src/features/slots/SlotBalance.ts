@@ -1,24 +1,25 @@
 /** The port to the Valkey Cluster beside an agent: what its slots carry, where they should be, and how to bring them there. */
 import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
-import type { ClusterSnapshot, Decisions, ExplainedPlan, PlacementUnavailable } from "@coterie/rebalancer"
+import type { ClusterSnapshot, ExplainedPlan, PlacementUnavailable } from "@coterie/rebalancer"
 import type { ClusterUnreachable, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { Data, type Effect } from "effect"
 
-import type { AgentConfig } from "../../AgentConfig.ts"
 import type { EventLog } from "../../runtime/events/EventLog.ts"
+import type { Overrides } from "../drain/Overrides.ts"
+import type { SlotsConfig } from "./config.ts"
 import type { UnreadableEdit } from "./core/clusterEdit.ts"
 import type { Premises } from "./core/premises.ts"
 import type { ServerWatch } from "./watchServers.ts"
 
 /** What the balance needs from the agent. */
 export interface BalanceSurroundings {
-  readonly config: AgentConfig
+  readonly config: SlotsConfig
   readonly calls: PeerCalls["Service"]
-  readonly events: EventLog
+  readonly events: EventLog["Service"]
   readonly election: Election["Service"] | undefined
   readonly membership: Membership["Service"]
-  readonly decisions: Decisions["Service"] | undefined
+  readonly overrides: Overrides["Service"]
 }
 
 /** A plan for the slots, with the snapshot behind it. Nodes go by the addresses of their primaries. */

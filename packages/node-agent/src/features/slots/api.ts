@@ -1,8 +1,9 @@
+import { NodeId } from "@coterie/membership"
 /** Routes about the slots of a Valkey Cluster. */
 import { Schema } from "effect"
 import { HttpApiEndpoint, HttpApiGroup, HttpApiSchema, OpenApi } from "effect/http-api"
 
-import { assumptions, describe } from "../../api/parameters.ts"
+import { assumptions, describe, Index } from "../../api/parameters.ts"
 import {
   AssumptionUnreadable,
   BalanceRefused,
@@ -10,7 +11,10 @@ import {
   MutationRefused,
   NotThere
 } from "../../api/problems.ts"
-import { BalanceReport, BalanceRunReport, ExplainBalanceReport } from "./responses.ts"
+import { steeringRefusals } from "../drain/api.ts"
+import { SteeringReport } from "../drain/responses.ts"
+import { GroupsApi } from "../groups/api.ts"
+import { BalanceReport, BalanceRunReport, ExplainBalanceReport, ValkeyStoreReport } from "./responses.ts"
 
 const planFailures = [NotThere, EngineUnavailable, AssumptionUnreadable] as const
 
@@ -51,3 +55,30 @@ export const BalanceGroup = HttpApiGroup.make("balance")
     }).annotateMerge(describe("Stops the run; slots that are on their way arrive."))
   )
   .annotateMerge(OpenApi.annotations({ description: "Which node of a Valkey Cluster carries which slots." }))
+
+const slot = { slot: Index }
+const slotPinPath = "/v1/slots/:slot/pin"
+
+/** Pins of slots. */
+export const SlotPinsApi = HttpApiGroup.make("steering").add(
+  HttpApiEndpoint.post("pinSlot", slotPinPath, {
+    params: slot,
+    payload: Schema.Struct({ node: Schema.optionalKey(NodeId) }),
+    success: SteeringReport,
+    error: [...steeringRefusals, BalanceRefused, EngineUnavailable]
+  }).annotateMerge(
+    describe("Keep a slot of the Valkey Cluster on the shard of a node; without a node, where it is.")
+  ),
+  HttpApiEndpoint.delete("unpinSlot", slotPinPath, {
+    params: slot,
+    success: SteeringReport,
+    error: steeringRefusals
+  }).annotateMerge(describe("Let a slot move again."))
+)
+
+/** Replaces `/v1/store` of the feature `groups`. */
+export const ValkeyStoreApi = HttpApiGroup.make("state").add(
+  HttpApiEndpoint.get("store", "/v1/store", { success: ValkeyStoreReport, error: NotThere }).annotateMerge(
+    GroupsApi.endpoints.store.annotations
+  )
+)

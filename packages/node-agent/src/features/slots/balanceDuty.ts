@@ -29,14 +29,14 @@ export interface DutyParts {
 /** Runs until it is interrupted. */
 export const balanceDuty = (parts: DutyParts, surroundings: BalanceSurroundings): Effect.Effect<void> => {
   const { mover, plan, problems } = parts
-  const { config, decisions } = surroundings
+  const { config, overrides } = surroundings
   const { interval, mode } = config.rebalancer
   const advise = Effect.match(plan, {
     onFailure: ({ message }) => problems.notePlanning(message),
     onSuccess: () => problems.notePlanning(undefined)
   }).pipe(Effect.repeat(Schedule.spaced(interval)), Effect.asVoid)
   const act = moveSlots({
-    decisions,
+    decisions: overrides.decisions,
     interval,
     ports: portsOf(parts, surroundings),
     watch: ({ action }) => problems.notePlanning(problemIn(action)),

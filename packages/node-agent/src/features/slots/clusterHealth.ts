@@ -1,11 +1,12 @@
+import { Membership } from "@coterie/membership"
 /** The Valkey Cluster as `store` shows it and `status` judges it. */
 import { Effect } from "effect"
 
-import type { AgentBlocks } from "../../AgentBlocks.ts"
-import { decidedAsHeard } from "../drain/Drains.ts"
+import { Overrides } from "../drain/Overrides.ts"
 import { clusterFindings } from "./core/clusterFindings.ts"
 import { clusterTable, type ShardRow } from "./core/clusterTable.ts"
 import { lostPins } from "./core/slotPins.ts"
+import { Slots } from "./Slots.ts"
 
 /** The shards, which are empty when no server answers, and what is wrong with them. */
 export interface ClusterHealth {
@@ -16,12 +17,11 @@ export interface ClusterHealth {
   readonly hasOutage: boolean
 }
 
-/** Undefined unless this agent has a Valkey Cluster. `survey` says how old the servers' answers may be. */
+/** `survey` says how old the servers' answers may be. */
 export const clusterHealth = Effect.fnUntraced(function* (
-  blocks: AgentBlocks["Service"],
   survey: "survey" | "recentSurvey" = "survey"
-): Effect.fn.Return<ClusterHealth | undefined> {
-  const servers = blocks.balance?.servers
+): Effect.fn.Return<ClusterHealth | undefined, never, Membership | Overrides | Slots> {
+  const { servers } = yield* Slots
   if (servers === undefined) return undefined
   const found = yield* Effect.result(servers[survey])
   if (found._tag === "Failure") {
@@ -29,8 +29,8 @@ export const clusterHealth = Effect.fnUntraced(function* (
     return { table: [], problems: [sentence], notes: [], hasOutage: true }
   }
   const { answers, shards } = found.success
-  const decided = yield* decidedAsHeard(blocks)
-  const table = clusterTable({ shards, members: yield* blocks.membership.members }, decided, answers)
+  const decided = yield* (yield* Overrides).current
+  const table = clusterTable({ shards, members: yield* (yield* Membership).members }, decided, answers)
   const findings = clusterFindings(table)
   const pins = lostPins(shards, decided.pins).map(
     ({ node, shard }) =>
@@ -43,3 +43,16 @@ export const clusterHealth = Effect.fnUntraced(function* (
     hasOutage: findings.some(({ level }) => level === "outage")
   }
 })
+
+/** The problems and notes of the cluster and of its moves, for the status. */
+export const slotFindings = Effect.fnUntraced(function* (survey: "survey" | "recentSurvey") {
+  const { hasOutage = false, notes = [], problems = [] } = (yield* clusterHealth(survey)) ?? {}
+  // That no slots move during an outage would only repeat it.
+  const moves = hasOutage ? undefined : yield* (yield* Slots).trouble
+  return {
+    problems: [...problems, ...(moves === undefined ? [] : [moves])].map(aboutValkey),
+    notes: notes.map(aboutValkey)
+  }
+})
+
+const aboutValkey = (sentence: string): string => `valkey: ${sentence}`

@@ -1,11 +1,16 @@
-/** The slots of a Valkey Cluster: the plan, why, and carrying it out. */
+import { Membership } from "@coterie/membership"
+/** Serves the routes about slots, and adds the Valkey Cluster to `/v1/store`. */
 import { Effect } from "effect"
-import { HttpApiBuilder } from "effect/http-api"
 
-import { AgentBlocks } from "../../AgentBlocks.ts"
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
 import { listOf } from "../../api/listOf.ts"
-import { AgentApi } from "../../compat/AgentApi.ts"
+import { asOf } from "../../api/responses.ts"
+import { serve } from "../../api/Routes.ts"
+import { pinOfSlot } from "../drain/core/pins.ts"
+import { override, unpin } from "../drain/decide.ts"
+import { storeReport } from "../groups/storeReport.ts"
+import { BalanceGroup, SlotPinsApi, ValkeyStoreApi } from "./api.ts"
+import { clusterHealth } from "./clusterHealth.ts"
 import {
   applyBalance,
   balanceReport,
@@ -14,26 +19,46 @@ import {
   explainSlotReport,
   stopBalance
 } from "./reports.ts"
-import { pinNotes, primaryNamed } from "./slotOverrides.ts"
+import type { ValkeyStoreReport } from "./responses.ts"
+import { pinNotes, primaryNamed, slotPin } from "./slotOverrides.ts"
+import { shardReport } from "./valkeyReport.ts"
 
-/** Answers the group `balance` of the API. */
-export const balanceHandlers = HttpApiBuilder.group(AgentApi, "balance", (handlers) =>
-  Effect.gen(function* () {
-    const blocks = yield* AgentBlocks
-    const answer = <E>(report: Effect.Effect<object, E, AgentBlocks>, status = 200) =>
-      Effect.map(Effect.provideService(report, AgentBlocks, blocks), (found) => jsonAnswer(found, status))
-    return handlers.handleAll({
-      balance: ({ query }) => answer(balanceReport(listOf(query.if))),
-      explainSlot: ({ query }) => answer(explainPinnedSlot(query.slot)),
-      explainNode: ({ query }) => answer(Effect.flatMap(primaryNamed(blocks, query.node), explainNodeReport)),
-      balanceRun: () => answer(balanceRunReport),
-      applyBalance: ({ payload }) => answer(applyBalance(payload.plan), 202),
-      stopBalance: () => answer(stopBalance)
+const answer = <E, R>(report: Effect.Effect<object, E, R>, status = 200) =>
+  Effect.map(report, (found) => jsonAnswer(found, status))
+
+/** Serves the routes of `api.ts`. */
+export const serveSlots = Effect.gen(function* () {
+  yield* serve(BalanceGroup, {
+    balance: ({ query }) => answer(balanceReport(listOf(query.if))),
+    explainSlot: Effect.fnUntraced(function* ({ query: { slot } }) {
+      const report = yield* explainSlotReport(slot)
+      return jsonAnswer({ ...report, sentences: [...report.sentences, ...(yield* pinNotes(slot))] })
+    }),
+    explainNode: ({ query }) => answer(Effect.flatMap(primaryNamed(query.node), explainNodeReport)),
+    balanceRun: () => answer(balanceRunReport),
+    applyBalance: ({ payload }) => answer(applyBalance(payload.plan), 202),
+    stopBalance: () => answer(stopBalance)
+  })
+  yield* serve(SlotPinsApi, {
+    pinSlot: ({ params: { slot }, payload: { node } }) =>
+      Effect.flatMap(slotPin(slot, node), (pin) => override({ _tag: "pin", ...pin })),
+    unpinSlot: ({ params: { slot } }) => unpin(pinOfSlot(slot))
+  })
+  yield* serve(ValkeyStoreApi, {
+    store: Effect.fnUntraced(function* () {
+      const health = yield* clusterHealth()
+      const valkey = health && {
+        shards: health.table.map(shardReport),
+        problems: health.problems,
+        notes: health.notes
+      }
+      const empty = {
+        schema: "store/v1",
+        node: (yield* Membership).self,
+        asOf: yield* asOf,
+        groups: []
+      } as const
+      return jsonAnswer({ ...((yield* storeReport) ?? empty), valkey } satisfies ValkeyStoreReport)
     })
   })
-)
-
-const explainPinnedSlot = Effect.fnUntraced(function* (slot: number) {
-  const report = yield* explainSlotReport(slot)
-  return { ...report, sentences: [...report.sentences, ...(yield* pinNotes(yield* AgentBlocks, slot))] }
 })

@@ -1,12 +1,12 @@
 /** Builds the balance of a Valkey Cluster: the engine, its plans, the runs that operators start, and the duty of the elected node. */
-import { campaign, Election } from "@coterie/election"
 import { ElectionGate, Placement } from "@coterie/rebalancer"
 import { layerValkey, SlotMover, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { Context, Effect, Layer } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
-import type { EngineAt } from "../../config/backendSchema.ts"
+import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { balanceDuty } from "./balanceDuty.ts"
+import type { ValkeyEngine } from "./config.ts"
 import { noteMigrations } from "./migrationNotice.ts"
 import { type OrderedPlacement, orderedPlacement } from "./orderedPlacement.ts"
 import { type BalanceSurroundings, RunRefused, type SlotBalance } from "./SlotBalance.ts"
@@ -19,10 +19,10 @@ import { watchServers } from "./watchServers.ts"
 
 /** Starts the balance; it stops with the scope. Fails with `AgentFailed` for options that cannot be used. */
 export const makeSlotBalance = Effect.fnUntraced(function* (
-  engine: EngineAt<"valkey">,
+  engine: ValkeyEngine,
   surroundings: BalanceSurroundings
 ) {
-  const { config, election, events } = surroundings
+  const { config, events } = surroundings
   const options = yield* valkeyOptions(engine, config.rebalancer)
   const engineParts = yield* Effect.mapError(
     Layer.build(layerValkey(options)),
@@ -41,9 +41,7 @@ export const makeSlotBalance = Effect.fnUntraced(function* (
   const planAtRest = Effect.flatMap(runs.run, (run) => (run?.state === "running" ? Effect.void : plan))
   const gate = Context.get(engineParts, ElectionGate)
   const duty = balanceDuty({ gate, mover, placement, problems, plan: planAtRest }, surroundings)
-  yield* Effect.forkScoped(
-    election === undefined ? duty : Effect.provideService(campaign(duty), Election, election)
-  )
+  yield* (yield* AgentElection).whileLeading(duty)
 
   return {
     mode: config.rebalancer.mode,
@@ -56,7 +54,11 @@ export const makeSlotBalance = Effect.fnUntraced(function* (
     ),
     retry: problems.retry,
     drainRefusal: Effect.fnUntraced(function* (shard: string) {
-      const { draining } = yield* slotIntent(surroundings, yield* cluster.shards)
+      const { members } = surroundings.membership
+      const { draining } = slotIntent(
+        { shards: yield* cluster.shards, members: yield* members },
+        yield* surroundings.overrides.current
+      )
       return yield* mover.drainRefusal(new Set([...draining, shard]))
     }),
     latest,

@@ -9,7 +9,7 @@ import { shortenSlots } from "./core/shortenSlots.ts"
 /** Records what happens while slots move, until it is interrupted. */
 export const noteMigrations = (
   migrations: ValkeyCluster["Service"]["events"],
-  events: EventLog
+  events: EventLog["Service"]
 ): Effect.Effect<void> =>
   Stream.runForEach(migrations, (event) => {
     const notice = noticeOf(event)

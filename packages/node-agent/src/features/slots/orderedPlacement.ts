@@ -2,11 +2,11 @@
 import {
   type ClusterSnapshot,
   type Placement,
-  type PlannedMove,
-  PlacementUnavailable
+  PlacementUnavailable,
+  type PlannedMove
 } from "@coterie/rebalancer"
 import type { ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
-import { Effect, Stream } from "effect"
+import { Effect } from "effect"
 
 import { type Premises, stillWanted, withPremises } from "./core/premises.ts"
 import type { BalanceSurroundings } from "./SlotBalance.ts"
@@ -30,17 +30,12 @@ const leaderTimeout = "500 millis"
 export const orderedPlacement = (
   placement: Placement["Service"],
   cluster: ValkeyCluster["Service"],
-  { decisions, membership }: Pick<BalanceSurroundings, "decisions" | "membership">
+  { membership, overrides }: Pick<BalanceSurroundings, "membership" | "overrides">
 ): OrderedPlacement => {
-  const freshest = decisions && {
-    ...decisions,
-    changes: Stream.fromEffect(Effect.timeout(decisions.read, leaderTimeout)).pipe(
-      Stream.catchCause(() => decisions.changes)
-    )
-  }
   const premises = Effect.gen(function* () {
     const shards = yield* cluster.shards
-    const intent = yield* slotIntent({ decisions: freshest, membership }, shards)
+    const decided = yield* overrides.latest(leaderTimeout)
+    const intent = slotIntent({ shards, members: yield* membership.members }, decided)
     const serving = shards.filter(({ primary, slots }) => slots > 0 || primary !== undefined)
     return { ...intent, shards: new Set(serving.map(({ id }) => id)) } satisfies Premises
   })

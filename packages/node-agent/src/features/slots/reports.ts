@@ -9,23 +9,18 @@ import {
 import { formatSlots } from "@coterie/rebalancer/engine/valkey"
 import { Effect } from "effect"
 
-import { AgentBlocks } from "../../AgentBlocks.ts"
 import { AssumptionUnreadable, BalanceRefused, EngineUnavailable, NotThere } from "../../api/problems.ts"
-import { slotDrains } from "../drain/watchDrains.ts"
-import { asOf } from "../groups/groupReports.ts"
+import { asOf } from "../../api/responses.ts"
+import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
+import { Overrides } from "../drain/Overrides.ts"
+import { Workloads } from "../drain/Workloads.ts"
 import { explainFullPrimaries } from "./core/fullPrimaries.ts"
 import type { BalanceReport, BalanceRunReport, ExplainBalanceReport } from "./responses.ts"
 import type { EditRefused, SlotRun } from "./SlotBalance.ts"
-
-const runningBalance = Effect.gen(function* () {
-  const { balance } = yield* AgentBlocks
-  return (
-    balance ?? (yield* new NotThere({ detail: "this agent balances no slots; set backend.kind: valkey" }))
-  )
-})
+import { Slots } from "./Slots.ts"
 
 const head = Effect.gen(function* () {
-  const { config } = yield* AgentBlocks
+  const config = yield* CurrentConfig
   return { node: config.node.id, asOf: yield* asOf }
 })
 
@@ -42,7 +37,7 @@ const unreadable = ({ expected, text }: EditRefused) =>
 
 /** The plan for now, or for the cluster that the assumptions describe. */
 export const balanceReport = Effect.fnUntraced(function* (assumptions: ReadonlyArray<string>) {
-  const balance = yield* runningBalance
+  const balance = yield* Slots
   const isReal = assumptions.length === 0
   const decided = yield* (isReal ? balance.plan : balance.whatIf(assumptions)).pipe(
     Effect.mapError((error) => (error._tag === "EditRefused" ? unreadable(error) : unavailable(error)))
@@ -68,7 +63,7 @@ export const balanceReport = Effect.fnUntraced(function* (assumptions: ReadonlyA
       ...explainFullPrimaries(decided.snapshot, plan),
       ...(stuck === undefined || stuck === obstacle ? [] : [stuck])
     ],
-    drains: isReal ? yield* slotDrains(yield* AgentBlocks) : [],
+    drains: isReal ? yield* slotDrains : [],
     obstacle,
     commands: isReal ? yield* balance.commands(decided) : []
   } satisfies BalanceReport
@@ -85,7 +80,7 @@ const byWay = (moves: ReadonlyArray<PlannedShardMove>): BalanceReport["moves"] =
     }))
     .toSorted((a, b) => b.count - a.count)
 
-const recentPlan = Effect.flatMap(runningBalance, ({ recent }) => Effect.mapError(recent, unavailable))
+const recentPlan = Effect.flatMap(Slots, ({ recent }) => Effect.mapError(recent, unavailable))
 
 /** Why a slot is where it is. */
 export const explainSlotReport = Effect.fnUntraced(function* (slot: number) {
@@ -112,13 +107,13 @@ const explanation = (subject: string, sentences: ReadonlyArray<string>) =>
 
 /** How far the last run is. */
 export const balanceRunReport = Effect.gen(function* () {
-  const balance = yield* runningBalance
+  const balance = yield* Slots
   return yield* reportRun(yield* balance.run)
 })
 
 /** Begins a run. */
 export const applyBalance = Effect.fnUntraced(function* (plan: string) {
-  const balance = yield* runningBalance
+  const balance = yield* Slots
   const run = yield* Effect.mapError(balance.apply(plan), ({ detail }) => new BalanceRefused({ detail }))
   yield* Effect.logInfo("an operator had slots moved", { event: "balance.apply", slots: run.slots })
   return yield* reportRun(run)
@@ -126,12 +121,12 @@ export const applyBalance = Effect.fnUntraced(function* (plan: string) {
 
 /** Stops the run. */
 export const stopBalance = Effect.gen(function* () {
-  const balance = yield* runningBalance
+  const balance = yield* Slots
   return yield* reportRun(yield* balance.stop)
 })
 
 const reportRun = (run: SlotRun | undefined) =>
-  Effect.map(AgentBlocks, ({ config }) => {
+  Effect.map(CurrentConfig, (config) => {
     const { etaMillis, ...shown } = run ?? { state: "none" as const, slots: 0, moved: 0, failures: [] }
     return {
       schema: "balance-run/v1",
@@ -140,3 +135,21 @@ const reportRun = (run: SlotRun | undefined) =>
       etaMs: etaMillis
     } satisfies BalanceRunReport
   })
+
+/** The drained nodes that still have slots of a Valkey Cluster. */
+const slotDrains = Effect.gen(function* () {
+  const workloads = yield* Workloads
+  const decided = yield* (yield* Overrides).current
+  const drains = yield* Effect.forEach(
+    decided.drained,
+    Effect.fnUntraced(function* (node) {
+      const left = yield* workloads.on(node, decided)
+      return {
+        node,
+        slots: workloads.count(left)?.get("slots") ?? 0,
+        etaMs: yield* workloads.eta(node, left)
+      }
+    })
+  )
+  return drains.filter(({ slots }) => slots > 0)
+})

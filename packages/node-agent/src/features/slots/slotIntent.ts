@@ -1,10 +1,9 @@
-/** What operators want of the slots now, from this node's copy of their decisions. */
-import type { ValkeyShard } from "@coterie/rebalancer/engine/valkey"
-import { Effect, Option, Stream } from "effect"
+import type { Decided } from "@coterie/rebalancer"
 
+/** What operators want of the slots now, from this node's copy of their decisions. */
 import { drainingShards } from "./core/shardDrains.ts"
 import { pinnedSlots } from "./core/slotPins.ts"
-import type { BalanceSurroundings } from "./SlotBalance.ts"
+import type { Topology } from "./core/topology.ts"
 
 /** What operators want of the slots. Shards go by `ValkeyShard.id`. */
 export interface SlotIntent {
@@ -16,14 +15,9 @@ export interface SlotIntent {
   readonly isPaused: boolean
 }
 
-/** Asks no other process, so it can be called before every job. */
-export const slotIntent = Effect.fnUntraced(function* (
-  { decisions, membership }: Pick<BalanceSurroundings, "decisions" | "membership">,
-  shards: ReadonlyArray<ValkeyShard>
-): Effect.fn.Return<SlotIntent> {
-  const decided = Option.getOrUndefined(yield* Stream.runHead(decisions?.changes ?? Stream.empty))
-  if (decided === undefined) return { draining: new Set(), pins: new Map(), isPaused: false }
-  const draining = drainingShards({ shards, members: yield* membership.members }, decided)
-  const pins = [...pinnedSlots(shards, decided.pins)].filter(([, shard]) => !draining.has(shard))
+/** The overrides in terms of the cluster's shards. */
+export const slotIntent = (topology: Topology, decided: Decided): SlotIntent => {
+  const draining = drainingShards(topology, decided)
+  const pins = [...pinnedSlots(topology.shards, decided.pins)].filter(([, shard]) => !draining.has(shard))
   return { draining, pins: new Map(pins), isPaused: decided.paused !== null }
-})
+}

@@ -35,7 +35,7 @@ export const makeSlotProblems = Effect.fnUntraced(function* (
   mover: SlotMover["Service"],
   surroundings: BalanceSurroundings
 ) {
-  const { calls, decisions } = surroundings
+  const { calls, overrides } = surroundings
   const retried = yield* PubSub.sliding<void>(1)
   const found: Partial<Record<"planning" | "openSlots" | "unmetOrder", string | undefined>> = {}
   const own = Effect.map(mover.problem, (moving): MoveProblem | undefined => {
@@ -49,7 +49,7 @@ export const makeSlotProblems = Effect.fnUntraced(function* (
   })
   yield* calls.answer(problemCall, () => Effect.map(own, (problem) => (problem ? { ...problem } : null)))
   yield* calls.answer(retryCall, () => Effect.as(retryHere, null))
-  yield* (decisions?.changes ?? Stream.empty).pipe(
+  yield* overrides.changes.pipe(
     Stream.changesWith((one, other) => one.version === other.version),
     Stream.runForEach(() => retryHere),
     Effect.forkScoped

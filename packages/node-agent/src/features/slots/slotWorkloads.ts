@@ -1,52 +1,57 @@
+import { Membership } from "@coterie/membership"
 /** The slots that sit on a node, and why they stay there though it is drained. */
 import { Effect } from "effect"
 
-import type { AgentBlocks } from "../../AgentBlocks.ts"
+import { serverLabel } from "../../runtime/cluster/core/labels.ts"
+import { AgentElection } from "../../runtime/election/AgentElection.ts"
+import { Overrides } from "../drain/Overrides.ts"
 import type { Holding } from "../drain/responses.ts"
-import { serverLabel, serversNamed } from "./core/serverNames.ts"
+import { serversNamed } from "./core/serverNames.ts"
 import { type Drains, recordedServers, shardsDrainedBy, shardsTakenOver } from "./core/shardDrains.ts"
 import type { Shard } from "./core/topology.ts"
+import { unknownSlots } from "./core/unknownSlots.ts"
 import type { SlotBalance } from "./SlotBalance.ts"
-
-type Blocks = AgentBlocks["Service"]
+import { Slots } from "./Slots.ts"
 
 /** Where this agent cannot tell, the result is a holding without a count, so that nobody takes the node for empty. */
 export const slotHoldings = Effect.fnUntraced(function* (
-  blocks: Blocks,
   drains: Drains,
   name: string
-): Effect.fn.Return<ReadonlyArray<Holding>> {
-  const { balance, membership } = blocks
+): Effect.fn.Return<ReadonlyArray<Holding>, never, AgentElection | Membership | Overrides | Slots> {
+  const balance = yield* Slots
+  const membership = yield* Membership
   const members = yield* membership.members
   const server = members.find(({ id }) => id === name)?.metadata[serverLabel]
-  if (balance === undefined)
-    return server === undefined
-      ? []
-      : unknown(`${membership.self} has no Valkey backend; ask ${name}'s agent`)
+    ? []
+    : unknownSlots(`${membership.self} has no Valkey backend; ask ${name}'s agent`)
   const shards = yield* Effect.result(balance.shards)
-  if (shards._tag === "Failure") return unknown(shards.failure.message)
+  if (shards._tag === "Failure") return unknownSlots(shards.failure.message)
   const topology = { shards: shards.success, members }
   const isListed = serversNamed(topology, name).length > 0
   if (!isListed && topology.shards.every(({ slots }) => slots === 0))
-    return unknown(`the server of ${membership.self} belongs to no cluster with slots; ask another agent`)
+    return unknownSlots(
+      `the server of ${membership.self} belongs to no cluster with slots; ask another agent`
+    )
   if (!isListed && server !== undefined && recordedServers(drains, name) === undefined)
-    return unknown(
+    return unknownSlots(
       `the cluster does not list the server of ${name} (${server}); start it, or correct backend.url`
     )
   const emptied = shardsDrainedBy(topology, drains, name).filter(({ slots }) => slots > 0)
   const takenOver = shardsTakenOver(topology, drains, name)
   const stays = `${name} became a primary after it was drained; coterie drain ${name} moves its slots`
   return [
-    ...(emptied.length === 0 ? [] : [{ ...holding(emptied), ...(yield* hindrance(blocks, balance)) }]),
+    ...(emptied.length === 0 ? [] : [{ ...holding(emptied), ...(yield* hindrance(balance)) }]),
     ...(takenOver.length === 0 ? [] : [{ ...holding(takenOver), stays }])
   ]
 })
 
 /** What keeps drained slots where they are: for good, or for now. */
 const hindrance = Effect.fnUntraced(function* (
-  { decisions, election, membership }: Blocks,
   balance: SlotBalance
-): Effect.fn.Return<Pick<Holding, "stays" | "waitsFor">> {
+): Effect.fn.Return<Pick<Holding, "stays" | "waitsFor">, never, AgentElection | Membership | Overrides> {
+  const { decisions } = yield* Overrides
+  const { election } = yield* AgentElection
+  const membership = yield* Membership
   if (decisions === undefined || election === undefined)
     return {
       stays: "slots leave a drained node only if the agents keep decisions; coterie drain says why they don't"
@@ -70,7 +75,3 @@ const holding = (shards: ReadonlyArray<Shard>): Holding => {
   const count = shards.reduce((sum, { slots }) => sum + slots, 0)
   return { kind: "slots", name: String(count), count }
 }
-
-const unknown = (stays: string): ReadonlyArray<Holding> => [
-  { kind: "slots", name: "an unknown number of", stays }
-]

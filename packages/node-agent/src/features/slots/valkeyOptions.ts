@@ -1,21 +1,15 @@
 /** The options of the Valkey engine, out of the agent's configuration. */
 import { Duration, Effect } from "effect"
 
-import type { AgentConfig } from "../../AgentConfig.ts"
-import { type Engine, type EngineAt, enginesOf } from "../../config/backendSchema.ts"
-import { readTls, userOf } from "../groups/engineGroups.ts"
-
-/** The Valkey Cluster that `backend` or `backends` name; undefined when there is none. */
-export const valkeyEngine = (
-  config: Pick<AgentConfig, "backend" | "backends">
-): EngineAt<"valkey"> | undefined =>
-  enginesOf(config).flatMap(({ engine, path }) => (engine.kind === "valkey" ? [{ engine, path }] : []))[0]
+import type { Login } from "../../config/engineKeys.ts"
+import { readTls, userOf } from "../../runtime/engines/credentials.ts"
+import type { SlotsConfig, ValkeyEngine } from "./config.ts"
 
 const isSecure = (url: string): boolean => /^(valkeys|rediss):/.test(url)
 
 /** Fails with `AgentFailed` when a file cannot be read. */
 export const valkeyOptions = Effect.fnUntraced(function* (
-  { engine, path }: EngineAt<"valkey">,
+  { engine, path }: ValkeyEngine,
   {
     acceptEvictions,
     backpressureCpu,
@@ -23,7 +17,7 @@ export const valkeyOptions = Effect.fnUntraced(function* (
     memoryReserve,
     mode,
     pauseMax
-  }: AgentConfig["rebalancer"]
+  }: SlotsConfig["rebalancer"]
 ) {
   const key = path.join(".")
   const urls = [engine.url, ...(engine.servers ?? [])]
@@ -45,5 +39,5 @@ export const valkeyOptions = Effect.fnUntraced(function* (
 const addressIn = (url: string): string => url.replace(/^\w+:\/\//, "").replace(/\/$/, "")
 
 /** A server with `requirepass` has a password and no user. */
-const loginOf = ({ password }: Engine, login: Effect.Success<ReturnType<typeof userOf>>) =>
+const loginOf = ({ password }: Login, login: Effect.Success<ReturnType<typeof userOf>>) =>
   login ?? (password === undefined ? {} : { password })

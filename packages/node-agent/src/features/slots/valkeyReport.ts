@@ -1,7 +1,7 @@
 /** A Valkey Cluster in the shapes of the API. */
-import type { StatusReport } from "../../api/responses.ts"
-import type { ValkeyServerReport, ValkeyShardReport } from "../groups/responses.ts"
 import { rowsOf, type ServerRow, type ShardRow } from "./core/clusterTable.ts"
+import type { ValkeyServerReport, ValkeyShardReport } from "./responses.ts"
+import type { valkeyStatus } from "./status.ts"
 
 /** One shard of `store`. */
 export const shardReport = (shard: ShardRow): ValkeyShardReport => ({
@@ -32,7 +32,9 @@ const serverReport = (server: ServerRow, isPrimary: boolean): ValkeyServerReport
 }
 
 /** The cluster at a glance; undefined when no server answers. */
-export const valkeySummary = (table: ReadonlyArray<ShardRow>): StatusReport["valkey"] => {
+export const valkeySummary = (
+  table: ReadonlyArray<ShardRow>
+): typeof valkeyStatus.schema.Type | undefined => {
   if (table.length === 0) return undefined
   const servers = table.flatMap(rowsOf)
   const primaries = table.flatMap(({ primary }) => primary ?? [])

@@ -8,10 +8,10 @@ import {
 } from "@coterie/rebalancer/engine/valkey"
 import { Context, Duration, Effect, Schedule, type Scope } from "effect"
 
+import { serverLabel } from "../../runtime/cluster/core/labels.ts"
 import { setLabel } from "../../runtime/cluster/memberLabels.ts"
 import type { Answer, Answers } from "./core/clusterTable.ts"
 import { type Client, clientFor } from "./core/serverCommands.ts"
-import { serverLabel } from "./core/serverNames.ts"
 import { serversIn } from "./core/topology.ts"
 import type { BalanceSurroundings } from "./SlotBalance.ts"
 

@@ -2,7 +2,7 @@
 import type { Heartbeats, Swim } from "@coterie/membership"
 import { Duration, Effect } from "effect"
 
-import type { AgentConfig } from "../../AgentConfig.ts"
+import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import type { Health } from "../../Health.ts"
 import { notJoined, watchJoin } from "./core/startupJoin.ts"
 
@@ -14,7 +14,7 @@ const roundsMin = 2
  * cluster, or for `deadAfter` nobody answered at all.
  */
 export const completeJoin = Effect.fnUntraced(function* (
-  { membership: { deadAfter, interval } }: AgentConfig,
+  { membership: { deadAfter, interval } }: RuntimeConfig,
   {
     health,
     heartbeats,

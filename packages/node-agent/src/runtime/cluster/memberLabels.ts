@@ -3,9 +3,9 @@ import type { Member, Membership, Metadata } from "@coterie/membership"
 import { labelsMax } from "@coterie/membership/core/clusterLimits"
 import { Effect, Semaphore } from "effect"
 
-import type { AgentConfig } from "../../AgentConfig.ts"
-import { serverLabel } from "../../features/slots/core/serverNames.ts"
+import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { version } from "../../version.ts"
+import { serverLabel } from "./core/labels.ts"
 
 /** The label that names the version of the agent. */
 export const versionLabel = "coterie/version"
@@ -17,7 +17,7 @@ export const drainingLabel = "coterie/draining"
 export const tagsMax = labelsMax - 3
 
 /** The labels of a node: its tags, its zone, and the version of its agent. */
-export const memberLabels = ({ node: { tags, zone } }: Pick<AgentConfig, "node">): Metadata => ({
+export const memberLabels = ({ node: { tags, zone } }: Pick<RuntimeConfig, "node">): Metadata => ({
   ...tags,
   ...(zone === undefined ? {} : { zone }),
   [versionLabel]: version

@@ -4,12 +4,12 @@ import { join } from "node:path"
 import { openKeyring } from "@coterie/membership"
 import { Effect } from "effect"
 
-import type { AgentConfig } from "../../AgentConfig.ts"
 import { AgentFailed } from "../../AgentFailed.ts"
+import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 
 /** Reads them out of the node's own folder; undefined without keys. */
 export const openKeys = Effect.fnUntraced(function* (
-  { membership: { keys, keys_file } }: AgentConfig,
+  { membership: { keys, keys_file } }: RuntimeConfig,
   folder: string
 ) {
   const [first, ...others] = keys ?? []

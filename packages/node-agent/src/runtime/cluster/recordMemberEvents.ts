@@ -1,21 +1,18 @@
 /** Writes down what the blocks of an agent tell of themselves. */
-import type { Leadership } from "@coterie/election"
-import type { Decision, LocalityAction } from "@coterie/locality"
-import type { Member, PeerRefusal, SwimNotice } from "@coterie/membership"
+import type { Member, Membership, PeerRefusal, Swim, SwimNotice } from "@coterie/membership"
 import { Effect, Stream } from "effect"
 
-import type { AgentBlocks } from "../../AgentBlocks.ts"
-import { causeOf } from "../../features/groups/core/leaderChanges.ts"
 import type { EventLog } from "../events/EventLog.ts"
 import { isMemberNews, nothingSaid, type Said } from "./core/memberEvents.ts"
 import { isDraining, versionLabel } from "./memberLabels.ts"
 
-type Blocks = AgentBlocks["Service"]
-
 /** Records changes of members and notices of SWIM until the scope closes. */
 export const watchMembers = Effect.fnUntraced(function* (
-  { record }: EventLog,
-  { membership, swim }: Pick<Blocks, "membership" | "swim">
+  { record }: EventLog["Service"],
+  {
+    membership,
+    swim
+  }: { readonly membership: Membership["Service"]; readonly swim: Swim["Service"] | undefined }
 ) {
   const said = new Map((yield* membership.members).map((member) => [member.id, saidBy(member)]))
   yield* watch(
@@ -48,73 +45,6 @@ const saidBy = (member: Member): Said => ({
   isIntroduced: member.metadata[versionLabel] !== undefined,
   drains: isDraining(member)
 })
-
-/** Records changes of the agents' leader and hand-overs of the engine's until the scope closes. */
-export const watchLeaders = Effect.fnUntraced(function* (
-  { record }: EventLog,
-  blocks: Pick<Blocks, "election" | "history" | "locality" | "membership" | "store">
-) {
-  const { election, locality } = blocks
-  if (election !== undefined) {
-    const remember = rememberLeaders(blocks)
-    let leader: string | undefined
-    yield* watch(election.changes, (now) => {
-      if (now.leader === leader) return remember(now)
-      leader = now.leader
-      return Effect.andThen(record({ _tag: "leader", leader, term: now.term }), remember(now))
-    })
-  }
-  if (locality !== undefined)
-    yield* watch(locality.decisions, (decision) =>
-      decision.action._tag === "Transfer"
-        ? Effect.andThen(record({ _tag: "locality", decision }), rememberHandOver(blocks, decision))
-        : Effect.void
-    )
-})
-
-/** Writes into the history who leads a group after a hand-over by this agent, with the time of the hand-over. */
-const rememberHandOver = Effect.fnUntraced(function* (
-  { history, store }: Pick<Blocks, "history" | "store">,
-  { action, group, leader: from }: Decision
-) {
-  const next = action._tag === "Transfer" ? leaderAfter(action) : undefined
-  if (history === undefined || next === undefined) return
-  const cause = causeOf({ group, ...next }, yield* store?.ownHandOvers ?? Effect.succeed([]))
-  yield* history.record([
-    { group, ...(from === undefined ? {} : { from }), ...next, ...(cause && { cause }) }
-  ])
-})
-
-const leaderAfter = ({ outcome, target }: Extract<LocalityAction, { readonly _tag: "Transfer" }>) => {
-  if (outcome._tag !== "moved" && outcome._tag !== "movedElsewhere") return undefined
-  const { term } = outcome
-  return {
-    to: outcome._tag === "moved" ? target : outcome.leader,
-    ...(term === undefined ? {} : { term })
-  }
-}
-
-/** Writes the agents' leaders into the history, with the cause as far as it is known here. */
-const rememberLeaders = ({
-  history,
-  membership,
-  store
-}: Pick<Blocks, "history" | "membership" | "store">) => {
-  let from: string | undefined
-  let lastTerm: number | undefined
-  return Effect.fnUntraced(function* ({ leader: to, term }: Leadership) {
-    if (history === undefined || to === undefined) return
-    const fromTerm = lastTerm
-    lastTerm = term
-    if (to === from) return
-    const before = (yield* membership.members).find(({ id }) => id === from)
-    const cause =
-      causeOf({ to, term, fromTerm }, yield* store?.handOvers ?? Effect.succeed([])) ??
-      (before !== undefined && isDraining(before) ? { kind: "drain" } : undefined)
-    yield* history.record([{ ...(from === undefined ? {} : { from }), to, term, ...(cause && { cause }) }])
-    from = to
-  })
-}
 
 const watch = <A>(stream: Stream.Stream<A>, note: (told: A) => Effect.Effect<void>) =>
   Effect.forkScoped(Stream.runForEach(stream, note), { startImmediately: true })

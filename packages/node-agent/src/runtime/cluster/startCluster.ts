@@ -14,10 +14,10 @@ import {
 import { HttpListener, type HttpSeal, HttpTransport, makeHttpSeal } from "@coterie/membership/transport/http"
 import { Context, Effect, Layer } from "effect"
 
-import type { AgentConfig } from "../../AgentConfig.ts"
 import { AgentFailed } from "../../AgentFailed.ts"
 import { ownAddress } from "../../config/ownAddress.ts"
 import { arePeersProven } from "../../config/peerTrust.ts"
+import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { manyVotersNotice } from "../../config/voters.ts"
 import { openStateFolder } from "../stateFolder.ts"
 import { openKeys } from "./openKeys.ts"
@@ -42,13 +42,13 @@ export interface BuiltGround {
 }
 
 /** Starts it; with a transport given, nothing listens on `peer.listen`. */
-export const buildGround = (config: AgentConfig, given: GivenTransports) =>
+export const buildGround = (config: RuntimeConfig, given: GivenTransports) =>
   Effect.mapError(build(config, given), (error) =>
     error instanceof AgentFailed ? error : new AgentFailed({ key: "membership", detail: error.message })
   )
 
 const build = Effect.fnUntraced(function* (
-  config: AgentConfig,
+  config: RuntimeConfig,
   { heartbeatTransport, swimTransport }: GivenTransports
 ) {
   switch (config.membership.mode) {
@@ -69,7 +69,7 @@ const build = Effect.fnUntraced(function* (
 })
 
 /** The seal of heartbeats, and the ring behind it; undefined without keys. */
-const sealWithKeys = Effect.fnUntraced(function* (config: AgentConfig) {
+const sealWithKeys = Effect.fnUntraced(function* (config: RuntimeConfig) {
   const { cluster, membership, node } = config
   if (membership.keys === undefined && membership.keys_file === undefined) return undefined
   const kept = yield* openKeys(config, yield* openStateFolder(config))
@@ -81,7 +81,7 @@ const sealWithKeys = Effect.fnUntraced(function* (config: AgentConfig) {
 })
 
 /** A fixed membership, over heartbeats that are exchanged with nobody; a call to a peer fails, as no address is known. */
-const alone = ({ cluster, membership, node }: AgentConfig) =>
+const alone = ({ cluster, membership, node }: RuntimeConfig) =>
   StaticMembership.layer({
     self: node.id,
     members: membership.peers.filter(({ id }) => id !== node.id)
@@ -99,7 +99,7 @@ const alone = ({ cluster, membership, node }: AgentConfig) =>
   )
 
 const buildHeartbeats = Effect.fnUntraced(function* (
-  config: AgentConfig,
+  config: RuntimeConfig,
   given: Layer.Layer<HeartbeatTransport, AgentFailed> | undefined,
   seal: HttpSeal | undefined
 ) {
@@ -124,7 +124,7 @@ const buildHeartbeats = Effect.fnUntraced(function* (
   }).pipe(Layer.provide(Layer.succeedContext(transport)), Layer.build)
 })
 
-const openPeerListener = (config: AgentConfig, seal: HttpSeal | undefined) =>
+const openPeerListener = (config: RuntimeConfig, seal: HttpSeal | undefined) =>
   Layer.build(HttpTransport.layerListening({ listen: config.peer.listen, seal })).pipe(
     Effect.map((transport) => ({ transport, address: Context.get(transport, HttpListener).address })),
     Effect.mapError((error) => new AgentFailed({ key: "peer.listen", detail: error.message }))

@@ -14,9 +14,9 @@ import {
 import { UdpTransport } from "@coterie/membership/transport/udp"
 import { Context, Effect, Layer } from "effect"
 
-import type { AgentConfig } from "../../AgentConfig.ts"
 import { AgentFailed } from "../../AgentFailed.ts"
 import { ownAddress } from "../../config/ownAddress.ts"
+import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { seedsOf } from "../../config/swimSeeds.ts"
 import { votersOf } from "../../config/voters.ts"
 import { openStateFolder } from "../stateFolder.ts"
@@ -25,7 +25,7 @@ import { openKeys } from "./openKeys.ts"
 
 /** Starts SWIM; with a transport given, nothing is opened on `peer.listen`. */
 export const buildSwim = Effect.fnUntraced(function* (
-  config: AgentConfig,
+  config: RuntimeConfig,
   given: Layer.Layer<SwimTransport, AgentFailed> | undefined
 ) {
   const { cluster, membership, node } = config
@@ -59,7 +59,7 @@ export const buildSwim = Effect.fnUntraced(function* (
   return { services, swim, keyring }
 })
 
-const openTransport = (config: AgentConfig) =>
+const openTransport = (config: RuntimeConfig) =>
   UdpTransport.layer({ ...config.peer.listen, advertise: ownAddress(config) }).pipe(
     Layer.catchTag("UdpTransportFailed", ({ message }) =>
       Layer.effectContext(new AgentFailed({ key: "peer.listen", detail: message }))

@@ -11,15 +11,14 @@ import {
   TargetUnfit,
   TransferConflict
 } from "../../api/problems.ts"
-import { ExplainLeaderReport, GroupTransferReport, TransferReport } from "../../api/responses.ts"
+import { ExplainLeaderReport, LeaderReport, TransferReport } from "./responses.ts"
 
 /** Who is to lead. */
-const Target = Schema.Struct({
+export const Target = Schema.Struct({
   to: Schema.String.check(Schema.isMinLength(1), Schema.isMaxLength(128))
 })
-/** Who is to lead a group, and whether the agents keep it there. */
-const GroupTarget = Schema.Struct({ ...Target.fields, stay: Schema.optionalKey(Schema.Boolean) })
-const transferRefusals = [MutationRefused, NotThere, TransferConflict, TargetUnfit] as const
+/** What every transfer may fail with. */
+export const transferRefusals = [MutationRefused, NotThere, TransferConflict, TargetUnfit] as const
 
 /** Why somebody leads, and who should. */
 export const LeadershipGroup = HttpApiGroup.make("leadership")
@@ -38,16 +37,19 @@ export const LeadershipGroup = HttpApiGroup.make("leadership")
       describe(
         "Has the agents' leader, wherever it is, hand leadership to a node; 202 when it has let go or is about to, /leader then tells who leads."
       )
-    ),
-    HttpApiEndpoint.post("transferGroup", "/v1/groups/:group/transfer", {
-      params: { group: GroupId },
-      payload: GroupTarget,
-      success: GroupTransferReport.pipe(HttpApiSchema.status(202)),
-      error: [...transferRefusals, EngineUnavailable, LeaderUnavailable]
-    }).annotateMerge(
-      describe(
-        "Has the agent beside the group's leader, wherever it is, hand leadership to a voter, or to the one beside a node; the answer says who leads after it."
-      )
     )
   )
   .annotateMerge(OpenApi.annotations({ description: "Why somebody leads, and who should." }))
+
+/** The probe for the leader. `?group=` is answered by a feature that knows the engine's groups. */
+export const LeaderApi = HttpApiGroup.make("state").add(
+  HttpApiEndpoint.get("leader", "/leader", {
+    query: { group: Schema.optionalKey(GroupId) },
+    success: [LeaderReport, LeaderReport.pipe(HttpApiSchema.status(503))],
+    error: [NotThere, EngineUnavailable]
+  }).annotateMerge(
+    describe(
+      "200 while this node leads: the agents, or with ?group= that group of the engine, whose local node is asked; else 503."
+    )
+  )
+)

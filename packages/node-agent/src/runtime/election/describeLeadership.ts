@@ -1,14 +1,9 @@
 /** Who leads, why, and who is to lead, as lines for people. */
 import type { LeadershipExplanation, LeadershipRule, MemberStanding } from "@coterie/election"
 
-import type {
-  ExplainLeaderReport,
-  GroupTransferReport,
-  LeaderReport,
-  TransferReport
-} from "../../api/responses.ts"
 import type { Paint } from "../../cli/output.ts"
 import { fieldLines, shortDuration, tableLines } from "../../cli/table.ts"
+import type { ExplainLeaderReport, LeaderReport, TransferReport } from "./responses.ts"
 
 const none = "-"
 
@@ -40,21 +35,6 @@ export const describeTransfer = ({ from, released, term, to }: TransferReport): 
   released
     ? `${from} has let go of term ${term}; ${to} is next`
     : `${from} lets go of term ${term} when its work has stopped; ${to} is next`
-]
-
-/** Who leads a group after a hand-over. */
-export const describeGroupTransfer = ({
-  group,
-  leader = "nobody",
-  next,
-  stays,
-  term
-}: GroupTransferReport): ReadonlyArray<string> => [
-  ...fieldLines({ group, leader, term: term === undefined ? undefined : String(term) }),
-  ...(stays === true ? [`${leader} keeps it until the next hand-over by hand`] : []),
-  ...(next === undefined
-    ? []
-    : [`${next.leader} takes over again in ${shortDuration(next.inMs)}; --stay keeps ${leader}`])
 ]
 
 /** Why the leader leads; below it every member, its vote, and why it does not lead. */

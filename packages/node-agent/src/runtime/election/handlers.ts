@@ -1,73 +1,112 @@
 /** Why somebody leads, and who should. */
 import type { TransferRefused } from "@coterie/election"
-import { Effect } from "effect"
-import { HttpApiBuilder } from "effect/http-api"
+import { Membership } from "@coterie/membership"
+import { Effect, Schema } from "effect"
+import { HttpServerRequest, HttpServerResponse } from "effect/http"
 
-import { AgentBlocks } from "../../AgentBlocks.ts"
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
-import { NotThere, TargetUnfit, TransferConflict } from "../../api/problems.ts"
-import type { ExplainLeaderReport, TransferReport } from "../../api/responses.ts"
-import { AgentApi } from "../../compat/AgentApi.ts"
+import {
+  type EngineUnavailable,
+  type LeaderUnavailable,
+  leaderUnavailable,
+  NotThere,
+  TargetUnfit,
+  TransferConflict
+} from "../../api/problems.ts"
+import { asOf } from "../../api/responses.ts"
+import { serve, servePlain } from "../../api/Routes.ts"
 import { noVoteNotice } from "../../config/voters.ts"
-import { unavailable } from "../../features/drain/decide.ts"
-import { whoDrains } from "../../features/drain/Drains.ts"
-import type { Neighbour } from "../../features/groups/core/target.ts"
-import { asOf } from "../../features/groups/groupReports.ts"
-import { noteHandOver } from "../../features/groups/transfer/noteTransfer.ts"
-import { transferGroup } from "../../features/groups/transfer/transferGroup.ts"
+import { isDraining } from "../cluster/memberLabels.ts"
+import { CurrentConfig } from "../CurrentConfig.ts"
+import { AgentElection } from "./AgentElection.ts"
+import { LeaderApi, LeadershipGroup } from "./api.ts"
+import { quorumNow } from "./quorumNow.ts"
+import type { ExplainLeaderReport, LeaderReport, TransferReport } from "./responses.ts"
 
-/** Answers the group `leadership` of the API. */
-export const leadershipHandlers = HttpApiBuilder.group(AgentApi, "leadership", (handlers) =>
-  Effect.gen(function* () {
-    const blocks = yield* AgentBlocks
-    return handlers.handleAll({
-      explainLeader: () => Effect.map(explainLeader(blocks), (report) => jsonAnswer(report)),
-      transferLeader: ({ payload }) =>
-        Effect.map(transferLeader(blocks, payload.to), (report) => jsonAnswer(report, 202)),
-      transferGroup: ({ params, payload }) => transferGroup(blocks, { ...params, ...payload })
-    })
+/** Serves the routes about the agents' leader. */
+export const serveElection = Effect.gen(function* () {
+  yield* serveLeader((group) =>
+    Effect.fail(new NotThere({ detail: `this agent knows no groups, so no group ${group}` }))
+  )
+  yield* serveLeadership(transferLeader)
+})
+
+/** Serves `/leader`, also under the paths that load balancers try, and to OPTIONS, which some of them send. */
+export const serveLeader = Effect.fnUntraced(function* <R>(
+  ofGroup: (group: string) => Effect.Effect<LeaderReport, EngineUnavailable | NotThere, R>
+) {
+  const services = yield* Effect.context<AgentElection | CurrentConfig | Membership | R>()
+  const probe = ({ group }: { readonly group?: string | undefined }) =>
+    Effect.gen(function* () {
+      const report: LeaderReport = group === undefined ? yield* ownLeaderReport : yield* ofGroup(group)
+      return HttpServerResponse.jsonUnsafe(report, {
+        status: report.isLeader ? 200 : 503,
+        headers: {
+          "cache-control": "no-store",
+          ...(report.leader === undefined ? {} : { "x-leader-id": report.leader })
+        }
+      })
+    }).pipe(Effect.provideContext(services))
+  yield* serve(LeaderApi, { leader: ({ query }) => probe(query) })
+  const alias = Effect.flatMap(
+    HttpServerRequest.schemaSearchParams(Schema.Struct({ group: Schema.optional(Schema.String) })),
+    probe
+  )
+  yield* servePlain("OPTIONS", "/leader", alias)
+  for (const path of ["/primary", "/read-write"] as const) {
+    yield* servePlain("GET", path, alias)
+    yield* servePlain("OPTIONS", path, alias)
+  }
+})
+
+/** Serves the explanation of the agents' leadership, and its transfer by this function. */
+export const serveLeadership = <R>(
+  transfer: (
+    to: string
+  ) => Effect.Effect<TransferReport, LeaderUnavailable | NotThere | TargetUnfit | TransferConflict, R>
+) =>
+  serve(LeadershipGroup, {
+    explainLeader: () => Effect.map(explainLeader, (report) => jsonAnswer(report)),
+    transferLeader: ({ payload }) => Effect.map(transfer(payload.to), (report) => jsonAnswer(report, 202))
   })
-)
 
-type Blocks = AgentBlocks["Service"]
-
-const electionOf = ({ clusterLeader }: Blocks) =>
+const clusterLeader = AgentElection.use(({ clusterLeader }) =>
   clusterLeader === undefined
     ? Effect.fail(new NotThere({ detail: "this agent takes part in no election; set election.strategy" }))
     : Effect.succeed(clusterLeader)
+)
 
-const explainLeader = Effect.fnUntraced(function* (blocks: Blocks) {
-  const explained = yield* (yield* electionOf(blocks)).explain
-  const noVote = noVoteNotice(blocks.config)
+const explainLeader = Effect.gen(function* () {
+  const config = yield* CurrentConfig
+  const explained = yield* (yield* clusterLeader).explain
+  const noVote = noVoteNotice(config)
   return {
     schema: "explain-leader/v1",
-    node: blocks.config.node.id,
+    node: config.node.id,
     asOf: yield* asOf,
     ...(noVote === undefined ? {} : { noVote }),
     ...explained
   } satisfies ExplainLeaderReport
 })
 
-const transferLeader = Effect.fnUntraced(function* (blocks: Blocks, to: string) {
-  const election = yield* electionOf(blocks)
-  const drains = (members: ReadonlyArray<Neighbour>) =>
-    members.some(({ id, isDraining }) => id === to && isDraining)
-  if (drains(yield* whoDrains(blocks, drains)))
-    return yield* new TargetUnfit({
-      detail: `${to} drains and would hand leadership on`,
-      reason: "draining"
-    })
-  const { end } = yield* noteHandOver(blocks, { to })
-  const handOver = yield* election.transfer(to).pipe(
-    Effect.tap(({ term }) => end({ fromTerm: term })),
-    Effect.tapError(() => end(undefined)),
+/** Has the leader transfer the agents' leadership, unless the target says that it is draining. */
+export const transferLeader = Effect.fnUntraced(function* (to: string) {
+  const leader = yield* clusterLeader
+  const { members, self } = yield* Membership
+  if ((yield* members).some((member) => member.id === to && isDraining(member)))
+    return yield* targetIsDraining(to)
+  const handOver = yield* leader.transfer(to).pipe(
     Effect.catchTags({
-      NoLeader: (error) => Effect.fail(unavailable(error)),
+      NoLeader: (error) => Effect.fail(leaderUnavailable(error)),
       TransferRefused: (refused) => Effect.fail(refusal(refused))
     })
   )
-  return { schema: "transfer/v1", node: blocks.config.node.id, ...handOver } satisfies TransferReport
+  return { schema: "transfer/v1", node: self, ...handOver } satisfies TransferReport
 })
+
+/** The refusal of a transfer to a draining node. */
+export const targetIsDraining = (to: string): TargetUnfit =>
+  new TargetUnfit({ detail: `${to} drains and would hand leadership on`, reason: "draining" })
 
 const refusal = ({ message: detail, reason }: TransferRefused) => {
   switch (reason) {
@@ -82,3 +121,24 @@ const refusal = ({ message: detail, reason }: TransferRefused) => {
       return new TargetUnfit({ detail, reason })
   }
 }
+
+/** Who leads the agents. Fails with `NotThere` when they elect nobody. */
+const ownLeaderReport = Effect.gen(function* () {
+  const { election } = yield* AgentElection
+  if (election === undefined)
+    return yield* new NotThere({
+      detail:
+        "this agent takes part in no election (election.strategy: none); name a group of the engine: coterie leader GROUP, or ?group="
+    })
+  const { leader, term } = yield* election.leadership
+  const isLeader = yield* election.isLeader
+  const quorum = yield* quorumNow(election, { config: yield* CurrentConfig, membership: yield* Membership })
+  return {
+    schema: "leader/v1",
+    self: election.self,
+    leader,
+    isLeader,
+    term,
+    quorum
+  } satisfies LeaderReport
+})

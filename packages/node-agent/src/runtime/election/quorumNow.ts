@@ -1,8 +1,9 @@
 /** Whether the agents can have a leader, in line with what this node says of its members. */
-import type { Quorum } from "@coterie/election"
+import type { Election, Quorum } from "@coterie/election"
+import type { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
-import type { AgentBlocks } from "../../AgentBlocks.ts"
+import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { votersOf } from "../../config/voters.ts"
 
 /**
@@ -10,8 +11,8 @@ import { votersOf } from "../../config/voters.ts"
  * have heard of it a moment ago.
  */
 export const quorumNow = Effect.fnUntraced(function* (
-  election: NonNullable<AgentBlocks["Service"]["election"]>,
-  { config, membership }: Pick<AgentBlocks["Service"], "config" | "membership">
+  election: Election["Service"],
+  { config, membership }: { readonly config: RuntimeConfig; readonly membership: Membership["Service"] }
 ) {
   const { alive, needed, present } = yield* election.quorum
   const voters = votersOf(config)

@@ -1,14 +1,30 @@
 /** `coterie why`: commands that explain. */
-import { Effect } from "effect"
+import { Effect, Option } from "effect"
 
-import { ExplainLeaderReport } from "../../api/responses.ts"
 import { ask } from "../../cli/askAgent.ts"
+import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { printReport } from "../../cli/output.ts"
-import { LeadershipGroup } from "./api.ts"
-import { describeExplanation } from "./describeLeadership.ts"
+import { LeaderApi, LeadershipGroup } from "./api.ts"
+import { describeExplanation, describeLeader } from "./describeLeadership.ts"
+import { ExplainLeaderReport, LeaderReport } from "./responses.ts"
 
 /** `coterie why leader`. */
 export const whyLeader = Effect.gen(function* () {
   const report = yield* ask(LeadershipGroup, (agent) => agent.leadership.explainLeader())
   yield* printReport(ExplainLeaderReport, report, (paint) => describeExplanation(report, paint))
+})
+
+/** `coterie leader`: fails with exit code 3 when nobody leads. */
+export const showLeader = Effect.fnUntraced(function* (group: Option.Option<string>) {
+  const query = Option.isSome(group) ? { group: group.value } : {}
+  const leader = yield* ask(LeaderApi, (agent) => agent.state.leader({ query }))
+  yield* printReport(LeaderReport, leader, () => describeLeader(leader))
+  if (leader.leader === undefined)
+    return yield* new CliFailure({
+      code: exitCode.unreachable,
+      detail:
+        leader.group === undefined
+          ? "nobody leads the agents; coterie why leader says why"
+          : `nobody leads group ${leader.group}; coterie status says why`
+    })
 })

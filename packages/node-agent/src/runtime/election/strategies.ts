@@ -2,42 +2,46 @@
 import { join } from "node:path"
 
 import {
-  type Election,
   FilePromiseStore,
   FollowedElection,
   HeartbeatLeaseTransport,
   layerSuspendClock,
   LeasedQuorumElection,
+  type NoteFileFailed,
   type PromiseStoreFailed,
   QuorumElection,
+  VotersNote,
   watchConfigs
 } from "@coterie/election"
 import { configOf } from "@coterie/election/core/leasedQuorumState"
 import { electionConfig } from "@coterie/election/core/otherConfigs"
-import { Heartbeats, type Membership, type PeerCalls } from "@coterie/membership"
+import { Heartbeats } from "@coterie/membership"
 import { Duration, Effect, Layer } from "effect"
 
-import type { AgentConfig } from "../../AgentConfig.ts"
 import { AgentFailed } from "../../AgentFailed.ts"
+import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { hasVote, votersOf } from "../../config/voters.ts"
 import { openStateFolder } from "../stateFolder.ts"
+import type { ElectionStrategy } from "./AgentElection.ts"
 
-/** The election, or undefined when there is to be none; a node without a vote follows it. */
-export const agentElection = (
-  config: AgentConfig
-): Layer.Layer<Election, AgentFailed, Heartbeats | Membership | PeerCalls> | undefined => {
-  if (config.election.strategy !== "none" && !hasVote(config)) return followed(config)
-  switch (config.election.strategy) {
-    case "leased":
-      return leased(config)
-    case "quorum":
-      return QuorumElection.layer({ masterCooldown: config.election.cooldown })
-    case "none":
-      return undefined
+/** The strategies that every agent has. With both, a node without a vote follows the election. */
+export const builtInStrategies: Readonly<Record<string, ElectionStrategy>> = {
+  leased: {
+    layer: (config) => (hasVote(config) ? leased(config) : followed(config)),
+    note: (config) =>
+      Layer.unwrap(
+        Effect.map(openStateFolder(config), (folder) =>
+          VotersNote.layer({ file: join(folder, "decisions.json") })
+        )
+      ).pipe(Layer.catchTag("NoteFileFailed", (failure) => Layer.effectContext(damagedNote(failure))))
+  },
+  quorum: {
+    layer: (config) =>
+      hasVote(config) ? QuorumElection.layer({ masterCooldown: config.election.cooldown }) : followed(config)
   }
 }
 
-const followed = (config: AgentConfig) => {
+const followed = (config: RuntimeConfig) => {
   const { election, membership } = config
   const voters = votersOf(config)
   const termsFence = election.strategy === "leased"
@@ -56,7 +60,7 @@ const followed = (config: AgentConfig) => {
   )
 }
 
-const leased = (config: AgentConfig) => {
+const leased = (config: RuntimeConfig) => {
   const { cooldown, lease } = config.election
   return LeasedQuorumElection.layer({
     cooldown,
@@ -78,4 +82,10 @@ const damaged = ({ message }: PromiseStoreFailed) =>
   new AgentFailed({
     key: "node.stateFolder",
     detail: `${message}; restore the file, or write {"promised": N} into it, N not below the highest term that any other node shows`
+  })
+
+const damagedNote = ({ message, path }: NoteFileFailed) =>
+  new AgentFailed({
+    key: "node.stateFolder",
+    detail: `${message}; put a copy of the file from the agent that leads in place of ${path}`
   })

@@ -1,9 +1,9 @@
 /** What happened at a node, as the API and `coterie events` tell it. */
-import { Decision } from "@coterie/locality"
 import { MemberState } from "@coterie/membership"
-import { Schema } from "effect"
+import { Effect, Schema } from "effect"
 
-const head = {
+/** The fields of every event. */
+export const eventHead = {
   /** Rises by one from event to event; a node that was restarted goes on with higher numbers. */
   id: Schema.Int,
   /** Wall time of the node, RFC 3339 UTC. */
@@ -14,7 +14,7 @@ const head = {
 export const AgentEvent = Schema.TaggedUnion({
   /** A member is seen in another state, or is another process or says something else of itself; `from` is absent for one that is new. */
   member: {
-    ...head,
+    ...eventHead,
     change: Schema.Literals(["joined", "updated", "restarted", "suspected", "recovered", "failed", "left"]),
     member: Schema.String,
     from: Schema.optional(MemberState),
@@ -23,7 +23,7 @@ export const AgentEvent = Schema.TaggedUnion({
   },
   /** Something about this node itself, its network or what an operator had it do, by a word for scripts and a clause for people. */
   notice: {
-    ...head,
+    ...eventHead,
     notice: Schema.String,
     reason: Schema.String,
     /** Whom it is about, where that is another node that gave its name; of one that is not let in it is a claim. */
@@ -32,21 +32,37 @@ export const AgentEvent = Schema.TaggedUnion({
     address: Schema.optional(Schema.String)
   },
   /** The agents have another leader, or none. */
-  leader: { ...head, leader: Schema.optional(Schema.String), term: Schema.Finite },
-  /** A group's leadership was asked to move. */
-  locality: { ...head, decision: Decision }
+  leader: { ...eventHead, leader: Schema.optional(Schema.String), term: Schema.Finite }
 })
 /** One event. */
 export type AgentEvent = typeof AgentEvent.Type
-
-/** An event before it has a number and a time. */
-export type Happening = AgentEvent extends infer E
-  ? E extends AgentEvent
-    ? Omit<E, "id" | "at">
-    : never
-  : never
 
 /** In a stream of events: some are not kept any more, between `after`, the last that the reader had, and `next`. */
 export const EventGap = Schema.TaggedStruct("gap", { after: Schema.Int, next: Schema.Int })
 /** A gap in a stream of events. */
 export type EventGap = typeof EventGap.Type
+
+/** An event of the runtime or of a feature. */
+export interface AnyEvent extends Schema.Struct.Type<typeof eventHead> {
+  readonly _tag: string
+}
+
+/** An event before it has a number and a time. */
+export type Happening<Event = AgentEvent> = Event extends unknown ? Omit<Event, "id" | "at"> : never
+
+/** A feature's own kind of event. */
+export interface EventKind<Event extends AnyEvent = AnyEvent> {
+  readonly schema: Schema.Codec<Event, unknown>
+  /** The cells of its line in `coterie events`, after the time and the tag. */
+  describe(event: Event): ReadonlyArray<string>
+}
+
+/** Loads the kinds of event of all features. */
+export const eventKindsOf = (
+  features: ReadonlyArray<{ readonly events?: () => Promise<ReadonlyArray<EventKind>> }>
+): Effect.Effect<ReadonlyArray<EventKind>> =>
+  Effect.promise(async () => (await Promise.all(features.flatMap(({ events }) => events?.() ?? []))).flat())
+
+/** The schema of the runtime's events and of these kinds. */
+export const eventSchema = (kinds: ReadonlyArray<EventKind>): Schema.Codec<AnyEvent, unknown> =>
+  Schema.Union([...Object.values(AgentEvent.cases), ...kinds.map(({ schema }) => schema)])

@@ -1,9 +1,9 @@
 /**
  * The newest events of this node. Readers hold a number, not a queue: one that is slow finds a gap, and costs no memory.
  */
-import { Clock, DateTime, Deferred, Effect, Metric, Option, Stream } from "effect"
+import { Clock, Context, DateTime, Deferred, Effect, Metric, Option, Stream } from "effect"
 
-import type { AgentEvent, EventGap, Happening } from "./AgentEvent.ts"
+import type { AnyEvent, EventGap, Happening } from "./AgentEvent.ts"
 import { append, eventsAfter, makeEventRing, oldestId } from "./core/eventRing.ts"
 
 /** Which of the events that are kept. */
@@ -15,16 +15,21 @@ export interface EventSelection {
 }
 
 /** The events of a node. */
-export interface EventLog {
+export interface Events<Event> {
   /** Gives the event its number and time, and tells those who follow. */
-  readonly record: (happening: Happening) => Effect.Effect<void>
+  readonly record: (happening: Happening | Happening<Event>) => Effect.Effect<void>
   /** Events that happened, oldest first. */
-  readonly recent: (selection: EventSelection) => Effect.Effect<ReadonlyArray<AgentEvent>>
+  readonly recent: (selection: EventSelection) => Effect.Effect<ReadonlyArray<Event>>
   /** The number after which a stream brings these events and all later ones. */
   readonly cursor: (selection: EventSelection) => Effect.Effect<number>
   /** Every event after that number, without end, and a gap where some are lost. */
-  readonly follow: (afterId: number) => Stream.Stream<AgentEvent | EventGap>
+  readonly follow: (afterId: number) => Stream.Stream<Event | EventGap>
 }
+
+/** The event log of this node. */
+export class EventLog extends Context.Service<EventLog, Events<AnyEvent>>()(
+  "@coterie/node-agent/runtime/events/EventLog"
+) {}
 
 /** Events that are kept. */
 const capacity = 10_000
@@ -38,10 +43,10 @@ const gaps = Metric.counter("event_gaps_total", {
 
 /** A log without events; the first number is the wall time in ms, so that numbers rise over restarts. */
 export const makeEventLog = Effect.gen(function* () {
-  const ring = makeEventRing<AgentEvent>(yield* Clock.currentTimeMillis, capacity)
+  const ring = makeEventRing<AnyEvent>(yield* Clock.currentTimeMillis, capacity)
   let news = Deferred.makeUnsafe<void>()
 
-  const record = Effect.fnUntraced(function* (happening: Happening) {
+  const record = Effect.fnUntraced(function* (happening: Happening<AnyEvent>) {
     append(ring, { ...happening, id: ring.nextId, at: DateTime.formatIso(yield* DateTime.now) })
     const told = news
     news = Deferred.makeUnsafe()
@@ -68,6 +73,6 @@ export const makeEventLog = Effect.gen(function* () {
     record,
     recent,
     cursor: (selection) => Effect.map(recent(selection), ([first]) => (first?.id ?? ring.nextId) - 1),
-    follow: (afterId) => Stream.paginate<number, AgentEvent | EventGap>(afterId, next)
-  } satisfies EventLog
+    follow: (afterId) => Stream.paginate<number, AnyEvent | EventGap>(afterId, next)
+  } satisfies EventLog["Service"]
 })

@@ -1,20 +1,21 @@
 /** What happened, as a line for people. */
+import { Schema } from "effect"
+
 import { printable } from "../../cli/table.ts"
-import { describeAction } from "../../features/groups/cli/describeAction.ts"
-import type { StreamedEvent } from "./api.ts"
+import { AgentEvent, type AnyEvent, type EventGap, type EventKind } from "./AgentEvent.ts"
 
 /** One event: when, of what kind, whom it concerns, what happened and why. */
-export const describeEvent = (event: StreamedEvent): string => {
-  const cells =
-    event._tag === "gap"
-      ? ["gap", "some events are not kept any more"]
-      : [event.at, event._tag.padEnd(8), ...describeHappening(event)]
-  return printable(cells.join("  "))
+export const describeEvent = (kinds: ReadonlyArray<EventKind>, event: AnyEvent | EventGap): string => {
+  if (!("id" in event)) return "gap  some events are not kept any more"
+  const cells = isAgentEvent(event)
+    ? describeHappening(event)
+    : (kinds.find(({ schema }) => Schema.is(schema)(event))?.describe(event) ?? [])
+  return printable([event.at, event._tag.padEnd(8), ...cells].join("  "))
 }
 
-const describeHappening = (
-  event: Exclude<StreamedEvent, { readonly _tag: "gap" }>
-): ReadonlyArray<string> => {
+const isAgentEvent = Schema.is(AgentEvent)
+
+const describeHappening = (event: AgentEvent): ReadonlyArray<string> => {
   switch (event._tag) {
     case "member": {
       const { change, from, member, reason, to } = event
@@ -26,7 +27,5 @@ const describeHappening = (
       return event.leader === undefined
         ? ["nobody", `leads since term ${event.term} ended`]
         : [event.leader, `leads in term ${event.term}`]
-    case "locality":
-      return [event.decision.group, describeAction(event.decision.action)]
   }
 }

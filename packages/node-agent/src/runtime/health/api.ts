@@ -3,7 +3,7 @@ import { HttpApiEndpoint, HttpApiGroup, HttpApiSchema, OpenApi } from "effect/ht
 
 import { describe } from "../../api/parameters.ts"
 import { MutationRefused } from "../../api/problems.ts"
-import { DrainReport, HealthReport } from "../../api/responses.ts"
+import { DrainReport, HealthReport } from "./responses.ts"
 
 /** A probe answers 200 or 503 with the same body. */
 const probeAnswers = [HealthReport, HealthReport.pipe(HttpApiSchema.status(503))] as const

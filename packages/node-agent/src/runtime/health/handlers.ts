@@ -1,16 +1,16 @@
+import { Membership } from "@coterie/membership"
 /**
  * Probes and drain.
  *
  * A probe answers from memory; its status code is the answer, the body says why.
  */
 import { Duration, Effect } from "effect"
-import { HttpRouter, HttpServerResponse } from "effect/http"
-import { HttpApiBuilder } from "effect/http-api"
+import { HttpServerResponse } from "effect/http"
 
-import { AgentBlocks } from "../../AgentBlocks.ts"
-import type { Check, DrainReport, HealthReport } from "../../api/responses.ts"
-import { AgentApi } from "../../compat/AgentApi.ts"
+import { serve, servePlain } from "../../api/Routes.ts"
 import { type DrainState, Health } from "../../Health.ts"
+import { HealthGroup } from "./api.ts"
+import type { Check, DrainReport, HealthReport } from "./responses.ts"
 
 const answer = (report: HealthReport) =>
   HttpServerResponse.jsonUnsafe(report, {
@@ -26,7 +26,7 @@ const failedUnless = (checks: ReadonlyArray<Check>): HealthReport => ({
 /** The probes of this node. */
 const makeProbes = Effect.gen(function* () {
   const health = yield* Health
-  const { membership } = yield* AgentBlocks
+  const membership = yield* Membership
   const startup = Effect.map(health.startup, (phase): HealthReport => {
     const checks = [{ name: "startup", ok: phase === undefined }]
     return phase === undefined ? { status: "ok", checks } : { status: "starting", phase, checks }
@@ -69,43 +69,29 @@ const aliases = {
   ready: ["/healthz", "/readyz", "/readiness"]
 } as const
 
-/** Answers the same probes under their other names, and to OPTIONS, which some load balancers send; HEAD follows GET. */
-export const probeAliases = HttpRouter.use(
-  Effect.fnUntraced(function* (router) {
-    const probes = yield* makeProbes
-    const health = yield* Health
-    const drainState = Effect.map(health.drainState, (state) =>
-      HttpServerResponse.jsonUnsafe(drainReport(state))
-    )
-    yield* router.add("OPTIONS", "/health/drain", drainState)
-    for (const name of ["live", "startup", "ready"] as const) {
-      yield* router.add("OPTIONS", `/health/${name}`, probes[name])
-      for (const path of aliases[name]) {
-        yield* router.add("GET", path, probes[name])
-        yield* router.add("OPTIONS", path, probes[name])
-      }
+/** Serves the probes and the drain of this node. Probes also answer under their other names, and to OPTIONS, which some load balancers send. */
+export const serveHealth = Effect.gen(function* () {
+  const probes = yield* makeProbes
+  const health = yield* Health
+  const drainState = Effect.map(health.drainState, drainReport)
+  yield* serve(HealthGroup, {
+    live: () => probes.live,
+    startup: () => probes.startup,
+    ready: () => probes.ready,
+    drainState: () => drainState,
+    drain: () => Effect.andThen(health.drain, drainState),
+    cancelDrain: () => Effect.andThen(health.cancelDrain, drainState)
+  })
+  yield* servePlain(
+    "OPTIONS",
+    "/health/drain",
+    Effect.map(drainState, (report) => HttpServerResponse.jsonUnsafe(report))
+  )
+  for (const name of ["live", "startup", "ready"] as const) {
+    yield* servePlain("OPTIONS", `/health/${name}`, probes[name])
+    for (const path of aliases[name]) {
+      yield* servePlain("GET", path, probes[name])
+      yield* servePlain("OPTIONS", path, probes[name])
     }
-  })
-)
-
-/** Answers the group `health` of the API. */
-export const healthHandlers = HttpApiBuilder.group(AgentApi, "health", (handlers) =>
-  Effect.gen(function* () {
-    const probes = yield* makeProbes
-    const health = yield* Health
-    return handlers.handleAll({
-      live: () => probes.live,
-      startup: () => probes.startup,
-      ready: () => probes.ready,
-      drainState: () => Effect.map(health.drainState, drainReport),
-      drain: Effect.fnUntraced(function* () {
-        yield* health.drain
-        return drainReport(yield* health.drainState)
-      }),
-      cancelDrain: Effect.fnUntraced(function* () {
-        yield* health.cancelDrain
-        return drainReport(yield* health.drainState)
-      })
-    })
-  })
-)
+  }
+})

@@ -7,10 +7,10 @@
 import { write } from "node:fs"
 import { promisify } from "node:util"
 
-import { Cause, Effect, Layer, type LogLevel, Logger, Metric, References } from "effect"
+import { Cause, Effect, Layer, Logger, type LogLevel, Metric, References } from "effect"
 import { type DestinationStream, type Level, type Logger as Pino, pino, stdTimeFunctions } from "pino"
 
-import type { AgentConfig } from "../../AgentConfig.ts"
+import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { type LineKind, type LogQueueOptions, makeLogQueue } from "./logQueue.ts"
 
 const standardError = 2
@@ -40,7 +40,7 @@ const droppedLines = Metric.counter("log_dropped_lines_total", {
 const flushMillis = 1000
 
 /** Replaces all other loggers; lines below `telemetry.log.level` are not even made. Logging never waits and never fails: lost lines are counted. */
-export const jsonLogs = (config: AgentConfig, output?: DestinationStream): Layer.Layer<never> => {
+export const jsonLogs = (config: RuntimeConfig, output?: DestinationStream): Layer.Layer<never> => {
   const logger = Effect.gen(function* () {
     const context = yield* Effect.context()
     const dropped = {
@@ -79,9 +79,9 @@ const openStandardError = (): LogQueueOptions["write"] => {
   return async (bytes) => (await writeTo(standardError, bytes)).bytesWritten
 }
 
-const identity = ({ cluster, node }: AgentConfig) => ({ cluster, node: node.id })
+const identity = ({ cluster, node }: RuntimeConfig) => ({ cluster, node: node.id })
 
-const makePino = ({ telemetry }: AgentConfig, output: DestinationStream): Pino =>
+const makePino = ({ telemetry }: RuntimeConfig, output: DestinationStream): Pino =>
   pino(
     {
       level: telemetry.log.level,
@@ -94,7 +94,7 @@ const makePino = ({ telemetry }: AgentConfig, output: DestinationStream): Pino =
     output
   )
 
-const makeLogger = (config: AgentConfig, log: Pino, onDrop: (kind: LineKind) => void) =>
+const makeLogger = (config: RuntimeConfig, log: Pino, onDrop: (kind: LineKind) => void) =>
   Logger.make<unknown, void>(({ cause, fiber, logLevel, message }) => {
     const fields: Record<string, unknown> = {
       ...identity(config),

@@ -16,9 +16,10 @@ const local: Asking = {
 const remote = { ...local, from: "10.0.0.9", isLocal: false, host: "10.0.0.1" }
 const reading = { method: "GET", route: "/v1/status" }
 
-const closed: AccessRules = { allowRemoteChanges: false, hasTokens: false }
-const open: AccessRules = { allowRemoteChanges: true, hasTokens: false }
-const withTokens: AccessRules = { allowRemoteChanges: false, hasTokens: true }
+const secretRoutes = new Set(["/v1/keyring/install", "/v1/keyring/use", "/v1/keyring/remove"])
+const closed: AccessRules = { allowRemoteChanges: false, hasTokens: false, secretRoutes }
+const open: AccessRules = { allowRemoteChanges: true, hasTokens: false, secretRoutes }
+const withTokens: AccessRules = { allowRemoteChanges: false, hasTokens: true, secretRoutes }
 const all = [closed, open, withTokens]
 
 const reasonOf = (asking: Asking, rules: AccessRules) => refusalOf(asking, rules)?.reason

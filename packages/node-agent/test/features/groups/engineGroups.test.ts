@@ -2,14 +2,17 @@ import { ConsensusGroups } from "@coterie/election"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"
 
-import { configFrom } from "../../../src/config/loadConfig.ts"
+import { configFrom } from "../../../src/AgentConfig.ts"
 import { engineGroups } from "../../../src/features/groups/engineGroups.ts"
+import { groups as groupsFeature } from "../../../src/features/groups/feature.ts"
+
+const kinds = groupsFeature.engines ?? {}
 
 type Input = Parameters<typeof configFrom>[0]
 
 const groupsOf = (input: Omit<Input, "cluster">) =>
   Effect.gen(function* () {
-    const layer = engineGroups(yield* configFrom({ cluster: "test", ...input }))
+    const layer = engineGroups(yield* configFrom({ cluster: "test", ...input }), kinds)
     assert.isDefined(layer)
     return Context.get(yield* Layer.build(layer), ConsensusGroups)
   })
@@ -19,7 +22,7 @@ const nats = { name: "jobs", kind: "nats", url: "nats://127.0.0.1:1" } as const
 
 describe("engineGroups", () => {
   it.live("without an engine there are none", () =>
-    Effect.map(configFrom({ cluster: "test" }), (config) => assert.isUndefined(engineGroups(config)))
+    Effect.map(configFrom({ cluster: "test" }), (config) => assert.isUndefined(engineGroups(config, kinds)))
   )
 
   it.live("one engine keeps the ids of its groups, however it is written", () =>

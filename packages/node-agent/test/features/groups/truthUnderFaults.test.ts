@@ -1,13 +1,14 @@
 /** Commands tell how the store is now, also between two looks of locality. */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber, Stream } from "effect"
+import { Context, Effect, Fiber, Stream } from "effect"
 import { TestClock } from "effect/testing"
 
-import { AgentBlocks } from "../../../src/AgentBlocks.ts"
-import { groupsReport } from "../../../src/features/groups/groupReports.ts"
-import { findTroubles, situationOf, timeLeaderless } from "../../../src/features/groups/problems.ts"
-import { Health } from "../../../src/Health.ts"
+import { Groups } from "../../../src/features/groups/Groups.ts"
+import { groupProblems } from "../../../src/features/groups/problems.ts"
+import { AgentElection } from "../../../src/runtime/election/AgentElection.ts"
+import { timeLeaderless } from "../../../src/runtime/election/missingLeader.ts"
 import { statusReport } from "../../../src/runtime/status/handlers.ts"
+import { findTroubles } from "../../builtIn.ts"
 import { runCommand, startFleet } from "../../cli/localityFleet.ts"
 
 const measured = Effect.tap(startFleet({ options: { minRounds: 1 } }), ({ looks }) => looks(2))
@@ -50,14 +51,10 @@ describe("right after a fault", () => {
 
   it.effect("status names the hung engine, though a kept look says that all is well", () =>
     Effect.gen(function* () {
-      const { blocks, world } = yield* measured
-      yield* situationOf(blocks("far"))
+      const { services, world } = yield* measured
+      yield* Context.getUnsafe(services("far"), Groups).observer.situation
       yield* world.hang("far")
-      const asking = yield* statusReport(groupsReport).pipe(
-        Effect.provideService(AgentBlocks, blocks("far")),
-        Effect.provide(Health.layer(0)),
-        Effect.forkChild
-      )
+      const asking = yield* statusReport.pipe(Effect.provideContext(services("far")), Effect.forkChild)
       yield* TestClock.adjust("9 seconds")
       assert.match((yield* Fiber.join(asking)).problems.join(), /far does not answer/)
     })
@@ -74,14 +71,20 @@ describe("agents that have a majority and no leader", () => {
         ...(blocks.election ?? assert.fail("no election")),
         changes: Stream.succeed({ leader: undefined, term: 0 })
       }
-      const troubles = findTroubles({ ...blocks, ...(yield* timeLeaderless(stuck)) })
+      const services = fleet.services("far")
+      const leaderless = { ...Context.get(services, AgentElection), ...(yield* timeLeaderless(stuck)) }
+      const source = yield* groupProblems.pipe(
+        Effect.provideService(AgentElection, leaderless),
+        Effect.provideContext(services)
+      )
+      const troubles = Effect.map(source.read, ({ problems }) => problems)
       yield* moment
       assert.deepStrictEqual(yield* troubles, [])
       yield* fleet.looks(1)
       assert.deepStrictEqual(yield* troubles, [
         "the agents have no leader, though enough of them answer: run coterie why leader, which says what each voter waits for"
       ])
-      assert.deepStrictEqual(yield* findTroubles(blocks), [])
+      assert.deepStrictEqual(yield* findTroubles(services), [])
     })
   )
 })

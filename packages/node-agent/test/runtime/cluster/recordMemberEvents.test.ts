@@ -5,8 +5,8 @@ import { TestClock } from "effect/testing"
 
 import { drainingLabel, versionLabel } from "../../../src/runtime/cluster/memberLabels.ts"
 import { watchMembers } from "../../../src/runtime/cluster/recordMemberEvents.ts"
-import { describeEvent } from "../../../src/runtime/events/describeEvent.ts"
 import { makeEventLog } from "../../../src/runtime/events/EventLog.ts"
+import { eventLine } from "../../builtIn.ts"
 
 const serving = { [versionLabel]: "1.0.0" }
 const draining = { ...serving, [drainingLabel]: "yes" }
@@ -25,7 +25,7 @@ const eventsAfter = Effect.fnUntraced(function* (...steps: ReadonlyArray<Step>) 
   const log = yield* makeEventLog
   yield* watchMembers(log, { membership: membership as unknown as Membership["Service"], swim: undefined })
   yield* TestClock.adjust(1)
-  return (yield* log.recent({ limit: 100 })).map((event) => describeEvent(event).split(/ {2,}/).at(-1))
+  return (yield* log.recent({ limit: 100 })).map((event) => eventLine(event).split(/ {2,}/).at(-1))
 })
 
 describe("events of members", () => {

@@ -3,7 +3,8 @@ import { Context, Effect, Logger } from "effect"
 
 import { AgentBlocks } from "../../../src/AgentBlocks.ts"
 import { newSwimKey } from "../../../src/config/swimKey.ts"
-import { findTroubles } from "../../../src/features/groups/problems.ts"
+import type { Status } from "../../../src/runtime/status/Status.ts"
+import { findTroubles } from "../../builtIn.ts"
 import { eventually, makeSwimFleet } from "../../swimFleet.ts"
 
 /** Starts agents that have one key each. */
@@ -21,7 +22,7 @@ const noticesAt = (agent: Context.Context<AgentBlocks>, kind: string) =>
     (found) => found.length > 0
   )
 
-const troublesAt = (agent: Context.Context<AgentBlocks>) => findTroubles(Context.get(agent, AgentBlocks))
+const troublesAt = (agent: Context.Context<Status>) => findTroubles(agent)
 
 describe("a node that is not let in", () => {
   it.live("is told of where it was refused, and tells itself why it cannot join", () =>

@@ -3,11 +3,11 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, References } from "effect"
 
 import { AgentBlocks } from "../../../src/AgentBlocks.ts"
+import { configFrom } from "../../../src/AgentConfig.ts"
 import { ApiServer } from "../../../src/api/ApiServer.ts"
-import { Agent } from "../../../src/compat/Agent.ts"
-import { configFrom } from "../../../src/config/loadConfig.ts"
+import { layerWithBlocks } from "../../../src/compat/Agent.ts"
 import { newSwimKey } from "../../../src/config/swimKey.ts"
-import { findTroubles } from "../../../src/features/groups/problems.ts"
+import { findTroubles } from "../../builtIn.ts"
 import { eventually } from "../../swimFleet.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 
@@ -43,8 +43,8 @@ const startPair = Effect.fnUntraced(function* (trusts: Readonly<Record<(typeof i
       },
       election: { strategy: "none" }
     })
-    const services = yield* Layer.build(Agent.layer(config))
-    return { ...Context.get(services, AgentBlocks), url: Context.get(services, ApiServer).url }
+    const services = yield* Layer.build(layerWithBlocks({ config }))
+    return { ...Context.get(services, AgentBlocks), services, url: Context.get(services, ApiServer).url }
   })
   return { n1: yield* start("n1"), n2: yield* start("n2"), peers }
 })
@@ -84,7 +84,7 @@ describe("agents on heartbeats with keys", () => {
       const keys = [newSwimKey()]
       const { n1, n2, peers } = yield* startPair({ n1: { keys }, n2: {} })
       yield* eventually(statesOf(n1), (states) => states === "alive dead")
-      yield* eventually(findTroubles(n1), ([trouble = ""]) =>
+      yield* eventually(findTroubles(n1.services), ([trouble = ""]) =>
         trouble.startsWith("agent n2 lives, and refuses what this one says: give both a key in common")
       )
       const goodbye = { _tag: "Goodbye", protocol: 1, cluster: "test", from: "n2", instance: "0".repeat(16) }
@@ -119,7 +119,7 @@ describe("agents on heartbeats with keys", () => {
     Effect.gen(function* () {
       const keys = [newSwimKey()]
       const { n2 } = yield* startPair({ n1: { keys }, n2: { keys, listsItself, name: "N2" } })
-      yield* eventually(findTroubles(n2), (troubles) => troubles.join() === says)
+      yield* eventually(findTroubles(n2.services), (troubles) => troubles.join() === says)
     }).pipe(Effect.scoped, quiet)
   )
 

@@ -3,8 +3,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Logger } from "effect"
 
 import { AgentBlocks } from "../../../src/AgentBlocks.ts"
+import { configFrom } from "../../../src/AgentConfig.ts"
 import { Agent } from "../../../src/compat/Agent.ts"
-import { configFrom } from "../../../src/config/loadConfig.ts"
 import { eventually, makeSwimFleet } from "../../swimFleet.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 

@@ -48,10 +48,10 @@ export const describeHoldings = (holds: ReadonlyArray<Holding>): string =>
           return "the agents' leadership"
         case "group":
           return `group ${name}`
-        case "slots":
-          return `${name} slots`
         case "shards":
           return `shards (${name})`
+        default:
+          return `${name} ${kind}`
       }
     })
   )

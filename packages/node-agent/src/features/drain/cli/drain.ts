@@ -1,5 +1,6 @@
 /** `coterie drain`, `undrain`, `pause` and `resume`: decisions about the whole cluster, from any node. */
 import { Duration, Effect, Option } from "effect"
+import type { HttpApiGroup } from "effect/http-api"
 
 import { type Agent, ask as askAgent } from "../../../cli/askAgent.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
@@ -14,11 +15,16 @@ import { awaitEmpty, describeHoldings } from "./awaitEmpty.ts"
 const deciding = Duration.seconds(15)
 
 /** Asks about what operators decide; what is not there is refused. */
-export const askSteering = <A, E extends { readonly _tag: string; readonly message: string }>(
-  question: (agent: Agent<typeof SteeringGroup>) => Effect.Effect<A, E>
+export const askSteering = <
+  Group extends HttpApiGroup.Constraint,
+  A,
+  E extends { readonly _tag: string; readonly message: string }
+>(
+  routes: Group,
+  question: (agent: Agent<Group>) => Effect.Effect<A, E>
 ) =>
   askAgent(
-    SteeringGroup,
+    routes,
     (agent) =>
       Effect.mapError(question(agent), (error) =>
         error._tag === "NotThere" ? new CliFailure({ code: exitCode.refused, detail: error.message }) : error
@@ -38,7 +44,7 @@ export const drainNode = Effect.fnUntraced(function* ({ dryRun, node, wait }: Dr
   if (Option.isNone(node)) return yield* showSteering
   const id = yield* nodeId(node.value)
   const params = { id }
-  const look = askSteering((agent) => agent.steering.nodeDrain({ params }))
+  const look = askSteering(SteeringGroup, (agent) => agent.steering.nodeDrain({ params }))
   if (dryRun) {
     const report = yield* look
     const { holds, notes = [], refusal } = report
@@ -51,11 +57,11 @@ export const drainNode = Effect.fnUntraced(function* ({ dryRun, node, wait }: Dr
     if (refusal === undefined) return
     return yield* new CliFailure({ code: exitCode.refused, detail: `${id} cannot be drained: ${refusal}` })
   }
-  const begun = yield* askSteering((agent) => agent.steering.drainNode({ params }))
-  // While slots are there, the notes say what will happen. That is of no use after the wait.
-  if (wait && hasSlots(begun)) yield* Effect.forEach(begun.notes ?? [], note)
+  const begun = yield* askSteering(SteeringGroup, (agent) => agent.steering.drainNode({ params }))
+  // While work is still there, the notes say what will happen. That is of no use after the wait.
+  if (wait && hasCounted(begun)) yield* Effect.forEach(begun.notes ?? [], note)
   const report = wait ? yield* awaitEmpty(look) : begun
-  const notes = wait && hasSlots(report) ? [] : (report.notes ?? [])
+  const notes = wait && hasCounted(report) ? [] : (report.notes ?? [])
   yield* printReport(NodeDrainReport, report, () => [...describeDrain(report), ...notes])
   if (wait && report.holds.length > 0)
     return yield* new CliFailure({
@@ -67,7 +73,7 @@ export const drainNode = Effect.fnUntraced(function* ({ dryRun, node, wait }: Dr
 /** Lets a node have work again. */
 export const undrainNode = Effect.fnUntraced(function* (node: string) {
   const params = { id: yield* nodeId(node) }
-  const report = yield* askSteering((agent) => agent.steering.undrainNode({ params }))
+  const report = yield* askSteering(SteeringGroup, (agent) => agent.steering.undrainNode({ params }))
   yield* printReport(NodeDrainReport, report, () => [
     `${params.id} takes work again`,
     ...(report.notes ?? [])
@@ -77,7 +83,7 @@ export const undrainNode = Effect.fnUntraced(function* (node: string) {
 /** Has nothing move by itself for a while. */
 export const pauseMoves = Effect.fnUntraced(function* (duration: Duration.Duration) {
   const payload = { forMs: Duration.toMillis(duration) }
-  const report = yield* askSteering((agent) => agent.steering.pause({ payload }))
+  const report = yield* askSteering(SteeringGroup, (agent) => agent.steering.pause({ payload }))
   yield* printReport(SteeringReport, report, () => [
     `${describePause(report)}; coterie resume ends the pause`
   ])
@@ -85,7 +91,7 @@ export const pauseMoves = Effect.fnUntraced(function* (duration: Duration.Durati
 
 /** Ends the pause. */
 export const resumeMoves = Effect.gen(function* () {
-  const report = yield* askSteering((agent) => agent.steering.resume())
+  const report = yield* askSteering(SteeringGroup, (agent) => agent.steering.resume())
   yield* printReport(SteeringReport, report, () => ["the agents move leaders, slots and shards again"])
 })
 
@@ -94,7 +100,7 @@ export const describePin = (pin: SteeringReport["pins"][number]): string =>
   `${nameOfPin(pin)} is pinned to ${pin.node}`
 
 const showSteering = Effect.gen(function* () {
-  const report = yield* askSteering((agent) => agent.steering.steering())
+  const report = yield* askSteering(SteeringGroup, (agent) => agent.steering.steering())
   yield* printReport(SteeringReport, report, ({ weak }) => {
     const { drained, pins, record } = report
     return [
@@ -106,7 +112,7 @@ const showSteering = Effect.gen(function* () {
   })
 })
 
-const hasSlots = ({ holds }: NodeDrainReport): boolean => holds.some(({ kind }) => kind === "slots")
+const hasCounted = ({ holds }: NodeDrainReport): boolean => holds.some(({ count }) => count !== undefined)
 
 const describeDrain = ({ decided, draining, holds, member }: NodeDrainReport): ReadonlyArray<string> => [
   decided

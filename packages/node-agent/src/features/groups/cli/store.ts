@@ -2,24 +2,16 @@
 import { Effect, Option } from "effect"
 
 import { ask } from "../../../cli/askAgent.ts"
-import { noteLines, problemLines } from "../../../cli/describeProblems.ts"
-import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note, type Paint, printReport } from "../../../cli/output.ts"
 import { shortMillis, tableLines } from "../../../cli/table.ts"
-import { describeShards } from "../../slots/cli/describeValkey.ts"
-import { StateGroup } from "../api.ts"
+import { GroupsApi } from "../api.ts"
 import { explainCause } from "../core/leaderChanges.ts"
 import { HistoryReport, type StoreReplica, StoreReport } from "../responses.ts"
 
-/** Prints every replica of every group, and every server of a Valkey Cluster. */
+/** Prints every replica of every group. */
 export const showStore = Effect.gen(function* () {
-  const report = yield* ask(StateGroup, (agent) => agent.state.store())
-  yield* printReport(StoreReport, report, (paint) => describeStore(report, paint))
-  if (report.groups.length === 0 && report.valkey?.shards.length === 0)
-    return yield* new CliFailure({
-      code: exitCode.unreachable,
-      detail: "no server of the Valkey Cluster answers"
-    })
+  const report = yield* ask(GroupsApi, (agent) => agent.state.store())
+  yield* printReport(StoreReport, report, (paint) => describeReplicas(report.groups, paint))
 })
 
 /** Prints every change of leaders. */
@@ -28,7 +20,7 @@ export const showHistory = Effect.fnUntraced(function* (wanted: {
   readonly limit: number
 }) {
   const query = { limit: wanted.limit, ...(Option.isSome(wanted.group) ? { group: wanted.group.value } : {}) }
-  const report = yield* ask(StateGroup, (agent) => agent.state.history({ query }))
+  const report = yield* ask(GroupsApi, (agent) => agent.state.history({ query }))
   yield* printReport(HistoryReport, report, (paint) => describeHistory(report, paint))
   if (report.changes.length === 0)
     yield* note(
@@ -54,18 +46,8 @@ export const describeHistory = ({ changes }: HistoryReport, paint: Paint): Reado
     ])
   )
 
-/** One line for each replica and each server. */
-export const describeStore = ({ groups, valkey }: StoreReport, paint: Paint): ReadonlyArray<string> =>
-  valkey === undefined
-    ? describeGroups(groups, paint)
-    : [
-        ...(groups.length === 0 ? [] : [...describeGroups(groups, paint), ""]),
-        ...(valkey.shards.length === 0 ? [] : describeShards(valkey.shards, paint)),
-        ...problemLines(valkey.problems, paint),
-        ...noteLines(valkey.notes, paint)
-      ]
-
-const describeGroups = (groups: StoreReport["groups"], paint: Paint): ReadonlyArray<string> =>
+/** One line for each replica. */
+export const describeReplicas = (groups: StoreReport["groups"], paint: Paint): ReadonlyArray<string> =>
   tableLines(
     ["GROUP", "REPLICA", "ROLE", "ANSWERS", "POSITION", "LAG", "WRITE", "VERSION", "AGENT"].map(paint.strong),
     groups.flatMap(({ group, replicas }) =>

@@ -1,5 +1,6 @@
 /** What is wrong with the store and its agents: one sentence for each trouble, with what to do. */
-import { listed, someOf } from "../../../core/listed.ts"
+import { listed } from "../../../core/listed.ts"
+import { leaderless, type NoLeader } from "../../../runtime/election/core/leaderless.ts"
 import { fault, type Trouble, type Verdict } from "../../../runtime/status/core/problemChanges.ts"
 import type { AgentSight } from "../observe/Observation.ts"
 import { type Doubled, doubledIn } from "./colocation.ts"
@@ -31,15 +32,6 @@ export interface Situation {
   readonly gone: ReadonlyArray<GoneAgent>
 }
 
-/** The agents have no leader: for want of a majority, or for longer than an election takes. */
-export interface NoLeader {
-  /** Voters that answer, and how many a majority takes. */
-  readonly alive: number
-  readonly needed: number
-  /** Voters that are gone. */
-  readonly missing: ReadonlyArray<string>
-}
-
 /** The troubles, and the faults behind them. */
 export const judge = (situation: Situation, noLeader?: NoLeader): Verdict => {
   const { gone, groups, sights } = situation
@@ -65,7 +57,10 @@ export const judge = (situation: Situation, noLeader?: NoLeader): Verdict => {
   const troubles = [
     ...groupTroubles(groups),
     ...[...outsiders].flatMap(([id, detail]) => about([detail], fault("goneAgent", id))),
-    ...about(noLeader === undefined ? [] : leaderless(noLeader, gone), fault("noAgentLeader")),
+    ...about(
+      noLeader === undefined ? [] : leaderless(noLeader, gone.filter(isRunning)),
+      fault("noAgentLeader")
+    ),
     ...sights.flatMap((sight) => about(unreadable(sight, placeOf), fault("unreadEngine", sight.agent))),
     ...about([...strangers(groups), ...doubledIn(sights).map(doubled)]),
     ...unexplained.flatMap((agent) =>
@@ -95,22 +90,7 @@ const agentFaults = (
   ...sights.filter(hasTrouble).map(({ agent }) => fault("unreadEngine", agent))
 ]
 
-const leaderless = (
-  { alive, missing, needed }: NoLeader,
-  gone: ReadonlyArray<GoneAgent>
-): ReadonlyArray<string> => {
-  const inquire = "run coterie why leader, which says what each voter waits for"
-  if (alive >= needed) return [`the agents have no leader, though enough of them answer: ${inquire}`]
-  // A voter that runs needs no start, and its own sentence has the remedy.
-  const running = gone.filter(({ instead, refuses }) => refuses === true || instead !== undefined)
-  const stopped = missing.filter((voter) => running.every(({ id }) => id !== voter))
-  const count = needed - alive - (missing.length - stopped.length)
-  if (count <= 0) return []
-  const remedy = stopped.length === 0 ? inquire : `start ${someOf(stopped, count)}`
-  return [
-    `the agents have no leader, as ${alive} of them ${alive === 1 ? "answers" : "answer"} and ${needed} are needed: ${remedy}`
-  ]
-}
+const isRunning = ({ instead, refuses }: GoneAgent): boolean => refuses === true || instead !== undefined
 
 const isSilent = ({ answers }: ReplicaView): boolean => answers === false
 

@@ -48,3 +48,14 @@ export const besideOf = <M extends Located>(
     return others.length === 0 ? only : undefined
   }
 }
+
+/** The nodes that a replica belongs to, so that a drain of any of them covers it: its own name, and its living agents or else the member beside it. */
+export const nodesOfReplica = (
+  members: ReadonlyArray<Located>
+): ((replica: Located & { readonly agents: ReadonlyArray<string> }) => ReadonlyArray<string>) => {
+  const beside = besideOf(members)
+  return (replica) => [
+    replica.id,
+    ...(replica.agents.length > 0 ? replica.agents : [beside(replica)?.id ?? replica.id])
+  ]
+}

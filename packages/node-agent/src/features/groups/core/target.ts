@@ -1,7 +1,7 @@
 /** Which replica an operator means who names a node, and whether it may lead. */
 import { listed } from "../../../core/listed.ts"
 import type { GroupView, ReplicaView } from "./groupView.ts"
-import { besideOf } from "./planNodes.ts"
+import { nodesOfReplica } from "./planNodes.ts"
 
 /** A member, as far as it matters here. */
 export interface Neighbour {
@@ -29,13 +29,11 @@ export const findTarget = (
   name: string,
   members: ReadonlyArray<Neighbour>
 ): Fit | Unfit => {
-  const beside = besideOf(members)
-  const agentsOf = (replica: ReplicaView): ReadonlyArray<string> =>
-    replica.agents.length > 0 ? replica.agents : [beside(replica)?.id ?? ""]
+  const nodesOf = nodesOfReplica(members)
   const found =
-    replicas.find(({ id }) => id === name) ?? replicas.find((replica) => agentsOf(replica).includes(name))
+    replicas.find(({ id }) => id === name) ?? replicas.find((replica) => nodesOf(replica).includes(name))
   const drains = (replica: ReplicaView) =>
-    members.find(({ id, isDraining }) => isDraining && agentsOf(replica).includes(id))
+    members.find(({ id, isDraining }) => isDraining && nodesOf(replica).includes(id))
 
   const others = replicas.filter(
     (replica) =>

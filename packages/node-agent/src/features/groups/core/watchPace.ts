@@ -25,12 +25,6 @@ export const readingRestMillis = ({ groups, heartbeatMillis }: Omit<StoreSize, "
 const confirmMillis = ({ groups, heartbeatMillis }: StoreSize): number =>
   Math.max(2 * heartbeatMillis, groups * restMillisPerGroup)
 
-/** The agents' election may take this long: votes on loan expire, and then a bid needs a few heartbeats. */
-export const electionMillis = (times: {
-  readonly leaseMillis: number
-  readonly heartbeatMillis: number
-}): number => times.leaseMillis + 3 * times.heartbeatMillis
-
 /** The rest after a look. News ends it once `leastMillis` have passed. */
 export interface Rest {
   readonly leastMillis: number

@@ -49,6 +49,8 @@ export interface StoreNews {
   readonly known: Effect.Effect<Situation>
   /** Waits until a sight or a member has changed since it last returned. */
   readonly nextNews: Effect.Effect<void>
+  /** Drops the cached view, so that the next one reads the local engine node again. */
+  readonly forget: Effect.Effect<void>
 }
 
 /** What an agent looks at, and whom it asks. */
@@ -103,6 +105,7 @@ export const makeStoreWatch = Effect.fnUntraced(function* (options: StoreWatchOp
   return {
     situation,
     lookAgain: forgetOwn.pipe(Effect.andThen(forget), Effect.andThen(situation)),
+    forget: Effect.andThen(forgetOwn, forget),
     fresh: situationWith(fresh),
     known: situationWith(known),
     nextNews,

@@ -6,6 +6,7 @@ import { Duration, Effect, Option, Result } from "effect"
 
 import type { Seated } from "../core/colocation.ts"
 import { ownReplica, replicaKey } from "../core/replicaHealth.ts"
+import type { LeaderPlacer } from "../LeaderPlacer.ts"
 import { readGroups } from "../readGroups.ts"
 import type { AgentSight, EngineTrouble, GroupSight } from "./Observation.ts"
 
@@ -14,23 +15,18 @@ export interface OwnSightOptions {
   readonly membership: Membership["Service"]
   /** The engine beside this agent; undefined when it looks after none. */
   readonly groups: ConsensusGroups["Service"] | undefined
-  /** This agent decides where leaders sit, or would with `mode: act`. */
-  readonly placesLeaders: boolean
-  /** The newest decision about each group. */
-  readonly decisions: Effect.Effect<ReadonlyMap<string, Decision>>
-  /** Expected ms of a write with each voter as leader, from the round trips known now. */
-  readonly scores?: (status: GroupStatus) => Effect.Effect<GroupSight["costs"]>
+  readonly placer: Effect.Effect<LeaderPlacer | undefined>
 }
 
 /** A look that remembers the one before. */
 export const makeOwnSight = (options: OwnSightOptions) => {
-  const { decisions, groups: engine, membership, placesLeaders, scores } = options
+  const { groups: engine, membership } = options
   /** A new leader's agent decides with its next pass only, but it has the round trips already. */
-  const costsOf = (status: GroupStatus, decision: Decision | undefined) => {
+  const costsOf = (placer: LeaderPlacer | undefined, status: GroupStatus, decision: Decision | undefined) => {
     if (status.leader !== status.self) return Effect.undefined
     return decision?.scores !== undefined && decision.leader === status.leader
       ? Effect.succeed(decision.scores)
-      : (scores?.(status) ?? Effect.undefined)
+      : (placer?.scores(status) ?? Effect.undefined)
   }
   let known: ReadonlyMap<string, GroupSight> = new Map()
   const remembered = (group: string, trouble: EngineTrouble): GroupSight => ({
@@ -40,17 +36,20 @@ export const makeOwnSight = (options: OwnSightOptions) => {
 
   return Effect.gen(function* () {
     const seenAtMillis = yield* monotonicMillis
-    const head = { ...(yield* seatedSelf(membership)), placesLeaders, seenAtMillis }
+    const placer = yield* options.placer
+    const head = { ...(yield* seatedSelf(membership)), placesLeaders: placer !== undefined, seenAtMillis }
     if (engine === undefined) return { ...head, groups: [] } satisfies AgentSight
     const read = yield* Effect.result(readGroups(engine))
     if (Result.isFailure(read)) {
       const groups = [...known.keys()].map((group) => remembered(group, read.failure))
       return { ...head, trouble: read.failure, groups: yield* markAwake(engine, groups) } satisfies AgentSight
     }
-    const latest = yield* decisions
+    const latest = yield* placer?.latest ?? Effect.undefined
     const groups = yield* Effect.forEach(read.success, ({ group, status }) =>
       Result.isSuccess(status)
-        ? Effect.map(costsOf(status.success, latest.get(group)), (costs) => groupSight(status.success, costs))
+        ? Effect.map(costsOf(placer, status.success, latest?.get(group)), (costs) =>
+            groupSight(status.success, costs)
+          )
         : Effect.succeed(remembered(group, status.failure))
     )
     known = new Map(groups.map(({ trouble: _trouble, ...sight }) => [sight.group, sight]))

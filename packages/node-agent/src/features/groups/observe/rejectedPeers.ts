@@ -1,13 +1,20 @@
 /** Agents that should be members and are not, as this one sees it: they are not let in, or have another name than the others expect. */
-import type { Member } from "@coterie/membership"
+import type { Member, Membership, Swim } from "@coterie/membership"
 import { Effect } from "effect"
 
-import type { AgentBlocks } from "../../../AgentBlocks.ts"
+import type { RuntimeConfig } from "../../../config/runtimeConfig.ts"
 import { hostOf } from "../../../core/hostOf.ts"
+import { AgentEvent } from "../../../runtime/events/AgentEvent.ts"
+import type { EventLog } from "../../../runtime/events/EventLog.ts"
 import type { Outsider } from "./Observation.ts"
 
 /** What tells of them. */
-export type Witnesses = Pick<AgentBlocks["Service"], "config" | "events" | "membership" | "swim">
+export interface Witnesses {
+  readonly config: RuntimeConfig
+  readonly events: EventLog["Service"]
+  readonly membership: Membership["Service"]
+  readonly swim: Swim["Service"] | undefined
+}
 
 /** Refusals are told once a minute; an older one is over. */
 const refusalMaxAgeMillis = 90_000
@@ -19,7 +26,7 @@ export const findOutsiders = Effect.fnUntraced(function* ({ config, events, memb
   // Heartbeats admit listed peers only, so only this node can be a member under a wrong name.
   if (swim === undefined) return misnamed(config.membership.peers, yield* livingIn(membership))
   const recent = yield* events.recent({ limit: eventsLookedAt, maxAgeMillis: refusalMaxAgeMillis })
-  const notices = recent.filter((event) => event._tag === "notice")
+  const notices = recent.filter(AgentEvent.guards.notice)
   const refusal = notices.findLast(({ notice }) => notice === "JoinFailed")
   const { lastJoin } = yield* swim.health
   const isRefused = lastJoin === "refused" || lastJoin === "name_conflict"

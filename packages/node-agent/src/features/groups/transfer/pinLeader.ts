@@ -1,17 +1,15 @@
 /** Has the agents keep a group's leader where an operator put it, or no longer. */
-import { Effect, Option, Stream } from "effect"
+import { Effect } from "effect"
 
-import type { AgentBlocks } from "../../../AgentBlocks.ts"
 import { MutationRefused } from "../../../api/problems.ts"
 import { keptNameMax, pinOf } from "../../drain/core/pins.ts"
-import { decide, decisionsOf } from "../../drain/decide.ts"
-
-type Blocks = Pick<AgentBlocks["Service"], "config" | "decisions">
+import { decide } from "../../drain/decide.ts"
+import { Overrides } from "../../drain/Overrides.ts"
 
 /** Fails with `MutationRefused` where a leader cannot be kept. */
-export const mayKeepLeader = Effect.fnUntraced(function* (blocks: Blocks, group: string) {
-  yield* decisionsOf(
-    blocks,
+export const mayKeepLeader = Effect.fnUntraced(function* (group: string) {
+  yield* Effect.mapError(
+    (yield* Overrides).required,
     (detail) => new MutationRefused({ detail: `the leader cannot be kept: ${detail}` })
   )
   if (group.length > keptNameMax)
@@ -21,14 +19,9 @@ export const mayKeepLeader = Effect.fnUntraced(function* (blocks: Blocks, group:
 })
 
 /** Keeps the group with this replica; without one, wherever it is best. */
-export const keepLeader = Effect.fnUntraced(function* (
-  blocks: Blocks,
-  group: string,
-  replica: string | undefined
-) {
+export const keepLeader = Effect.fnUntraced(function* (group: string, replica: string | undefined) {
   const pin = pinOf(group)
-  if (replica !== undefined) return void (yield* decide(blocks, { _tag: "pin", ...pin, node: replica }))
-  const heard = yield* Stream.runHead(blocks.decisions?.changes ?? Stream.empty)
-  const isKept = Option.exists(heard, ({ pins }) => pins.some(({ space }) => space === pin.space))
-  if (isKept) yield* decide(blocks, { _tag: "unpin", ...pin })
+  if (replica !== undefined) return void (yield* decide({ _tag: "pin", ...pin, node: replica }))
+  const isKept = (yield* (yield* Overrides).current).pins.some(({ space }) => space === pin.space)
+  if (isKept) yield* decide({ _tag: "unpin", ...pin })
 })

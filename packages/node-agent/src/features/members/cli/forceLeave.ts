@@ -1,12 +1,12 @@
 /** `coterie members force-leave`: a dead member is not waited for any more. */
 import { Effect } from "effect"
 
-import { ForceLeaveReport } from "../../../api/responses.ts"
 import { ask } from "../../../cli/askAgent.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { nodeId } from "../../../cli/nodeId.ts"
 import { printReport } from "../../../cli/output.ts"
 import { MembersGroup } from "../api.ts"
+import { ForceLeaveReport } from "../responses.ts"
 
 /** Has a dead member declared left. */
 export const forceLeave = Effect.fnUntraced(function* (node: string) {

@@ -1,9 +1,8 @@
 /** A Valkey Cluster as lines for people. */
-import type { StatusReport } from "../../../api/responses.ts"
 import type { Paint } from "../../../cli/output.ts"
 import { tableLines } from "../../../cli/table.ts"
-import { fewOf } from "../../../core/listed.ts"
-import type { ValkeyServerReport, ValkeyShardReport } from "../../groups/responses.ts"
+import { shortBytes } from "../core/shortBytes.ts"
+import type { ValkeyServerReport, ValkeyShardReport } from "../responses.ts"
 
 const none = "-"
 
@@ -21,19 +20,6 @@ export const describeShards = (
       ])
     )
   )
-
-/** Such as "3 primaries, 3 replicas, 16384 slots, 1.2GiB on the primaries, zones a and b". */
-export const describeSummary = (summary: NonNullable<StatusReport["valkey"]>): string => {
-  const { down, primaries, replicas, slots, usedBytes, zones } = summary
-  return [
-    primaries === 1 ? "1 primary" : `${primaries} primaries`,
-    replicas === 1 ? "1 replica" : `${replicas} replicas`,
-    ...(down === 0 ? [] : [`${down} down`]),
-    `${slots} slots`,
-    `${shortBytes(usedBytes)} on the primaries`,
-    ...(zones.length === 0 ? [] : [`${zones.length === 1 ? "zone" : "zones"} ${fewOf(zones)}`])
-  ].join(", ")
-}
 
 const describeSlots = ({ ranges, slots }: ValkeyShardReport): string => {
   const [only, second] = ranges
@@ -61,11 +47,4 @@ const describeMemory = ({ maxBytes, usedBytes }: ValkeyServerReport): string => 
   return maxBytes === undefined
     ? shortBytes(usedBytes)
     : `${shortBytes(usedBytes)} of ${shortBytes(maxBytes)}`
-}
-
-const units = ["B", "KiB", "MiB", "GiB", "TiB"]
-
-const shortBytes = (bytes: number): string => {
-  const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10))
-  return `${Number((bytes / 1024 ** power).toFixed(1))}${units[power]}`
 }

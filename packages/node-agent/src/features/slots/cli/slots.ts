@@ -8,6 +8,7 @@ import { printable } from "../../../cli/table.ts"
 import { askSteering, describePin } from "../../drain/cli/drain.ts"
 import { slotOfPin } from "../../drain/core/pins.ts"
 import { SteeringReport } from "../../drain/responses.ts"
+import { SlotPinsApi } from "../api.ts"
 import { keySlot, slotCount } from "../core/keySlot.ts"
 import { whyPlaced } from "./rebalance.ts"
 
@@ -25,7 +26,9 @@ export const whySlot = (wanted: WantedSlot) => Effect.flatMap(findSlot(wanted), 
 export const pinSlot = Effect.fnUntraced(function* (wanted: WantedSlot, name: Option.Option<string>) {
   const slot = yield* findSlot(wanted)
   const payload = Option.isSome(name) ? { node: yield* nodeId(name.value) } : {}
-  const report = yield* askSteering((agent) => agent.steering.pinSlot({ params: { slot }, payload }))
+  const report = yield* askSteering(SlotPinsApi, (agent) =>
+    agent.steering.pinSlot({ params: { slot }, payload })
+  )
   yield* printReport(SteeringReport, report, () =>
     report.pins
       .filter((pin) => slotOfPin(pin) === slot)
@@ -40,7 +43,7 @@ export const pinSlot = Effect.fnUntraced(function* (wanted: WantedSlot, name: Op
 /** Lets a slot move again. */
 export const unpinSlot = Effect.fnUntraced(function* (wanted: WantedSlot) {
   const slot = yield* findSlot(wanted)
-  const report = yield* askSteering((agent) => agent.steering.unpinSlot({ params: { slot } }))
+  const report = yield* askSteering(SlotPinsApi, (agent) => agent.steering.unpinSlot({ params: { slot } }))
   yield* printReport(SteeringReport, report, () => [`unpinned slot ${slot}; it may move again`])
 })
 

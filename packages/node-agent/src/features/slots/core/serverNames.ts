@@ -1,9 +1,7 @@
+import { serverLabel } from "../../../runtime/cluster/core/labels.ts"
 /** Which server of a Valkey Cluster a name means: that of an agent, or an address. */
 import { besideOf } from "../../groups/core/planNodes.ts"
 import { type PlacedServer, serversIn, type Topology } from "./topology.ts"
-
-/** The label in which an agent names the node id of the server at its `backend.url`. Until that server has answered, it holds the address. */
-export const serverLabel = "coterie/server"
 
 /**
  * The servers that a name means: the server of that agent, or the server with that address. An agent of an earlier release does not name

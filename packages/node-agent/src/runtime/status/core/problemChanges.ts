@@ -70,3 +70,9 @@ export const noteVerdict = (
     }
   ]
 }
+
+/** A diagnosis of plain sentences: each problem lasts as long as its sentence. */
+export const diagnosisOf = (sentences: ReadonlyArray<string>): Verdict => ({
+  troubles: sentences.map((sentence) => ({ sentence, faults: [] })),
+  faults: new Set()
+})

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { judge, type NoLeader, type Situation } from "../../../../src/features/groups/core/diagnosis.ts"
+import { judge, type Situation } from "../../../../src/features/groups/core/diagnosis.ts"
+import type { NoLeader } from "../../../../src/runtime/election/core/leaderless.ts"
 import { blind, gone, replica, sight, situation } from "./observations.ts"
 
 const all = [sight("n1"), sight("n2"), sight("n3")]

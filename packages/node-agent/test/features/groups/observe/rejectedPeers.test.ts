@@ -1,19 +1,16 @@
 /** Agents that are not members although they should be: all others say the same of them. */
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Exit, References, Scope } from "effect"
+import { type Context, Effect, Exit, References, Scope } from "effect"
 
-import { AgentBlocks } from "../../../../src/AgentBlocks.ts"
 import { newSwimKey } from "../../../../src/config/swimKey.ts"
-import { findTroubles } from "../../../../src/features/groups/problems.ts"
+import type { Status } from "../../../../src/runtime/status/Status.ts"
+import { findTroubles } from "../../../builtIn.ts"
 import { eventually, makeSwimFleet } from "../../../swimFleet.ts"
 
 /** Waits until each names exactly these troubles. */
-const say = (all: ReadonlyArray<Context.Context<AgentBlocks>>, ...sentences: ReadonlyArray<string>) =>
+const say = (all: ReadonlyArray<Context.Context<Status>>, ...sentences: ReadonlyArray<string>) =>
   Effect.forEach(all, (one) =>
-    eventually(
-      findTroubles(Context.get(one, AgentBlocks)),
-      (troubles) => JSON.stringify(troubles) === JSON.stringify(sentences)
-    )
+    eventually(findTroubles(one), (troubles) => JSON.stringify(troubles) === JSON.stringify(sentences))
   )
 
 describe("an agent whose name differs from the listed one by its case", () => {

@@ -6,8 +6,10 @@ import { assert, it } from "@effect/vitest"
 import { Context, Effect, Exit, Fiber, Layer, Metric, Random, References, Scope } from "effect"
 import { TestClock } from "effect/testing"
 
-import { findTroubles } from "../../../../src/features/groups/problems.ts"
-import { Agent, AgentBlocks, configFrom } from "../../../../src/index.ts"
+import { layerWithBlocks } from "../../../../src/compat/Agent.ts"
+import { AgentBlocks, configFrom } from "../../../../src/index.ts"
+import type { Status } from "../../../../src/runtime/status/Status.ts"
+import { findTroubles } from "../../../builtIn.ts"
 import { temporaryFolder } from "../../../temporaryFolder.ts"
 
 const voters = ["n1", "n2", "n3"]
@@ -32,7 +34,7 @@ const startFleet = Effect.gen(function* () {
   const world = Context.get(yield* Layer.build(groups), InMemoryGroups)
   const scope = yield* fleetScope
   const sent = { packetsOfLeader: 0 }
-  const agents: Array<AgentBlocks["Service"]> = []
+  const agents: Array<AgentBlocks["Service"] & { readonly services: Context.Context<Status> }> = []
   for (const id of ids) {
     const config = yield* configFrom({
       cluster: "test",
@@ -51,12 +53,13 @@ const startFleet = Effect.gen(function* () {
         }
       })
     )
-    const agent = Agent.layerWith({
+    const agent = layerWithBlocks({
       config,
       swimTransport: Layer.effect(SwimTransport, counting),
       ...(voters.includes(id) ? { consensusGroups: Layer.succeed(ConsensusGroups, world.at(id)) } : {})
     }).pipe(Layer.provide(Layer.succeed(Metric.MetricRegistry, new Map())))
-    agents.push(Context.get(yield* Layer.buildWithScope(agent, yield* Scope.fork(scope)), AgentBlocks))
+    const services = yield* Layer.buildWithScope(agent, yield* Scope.fork(scope))
+    agents.push({ ...Context.get(services, AgentBlocks), services })
   }
   const allTold = Effect.fnUntraced(function* (text: string) {
     for (const { events, membership } of agents) {
@@ -82,7 +85,12 @@ it.effect(
       )
 
       yield* world.kill("n3")
-      const asked = yield* Effect.forkChild(Effect.delay(Effect.forEach(agents, findTroubles), "1100 millis"))
+      const asked = yield* Effect.forkChild(
+        Effect.delay(
+          Effect.forEach(agents, ({ services }) => findTroubles(services)),
+          "1100 millis"
+        )
+      )
       yield* pass(10)
       for (const troubles of yield* Fiber.join(asked)) assert.match(troubles.join(), /n3 does not answer/)
       yield* allTold("n3 does not answer")

@@ -1,0 +1,92 @@
+import type { Reachability } from "@coterie/membership"
+import type { Layer, Schema } from "effect"
+import type { Command } from "effect/cli"
+
+import type { AgentFailed } from "./AgentFailed.ts"
+import type { Routes } from "./api/Routes.ts"
+/** The seam between the agent's runtime and everything that plugs into it. docs/custom-agents.md shows how to write a feature. */
+import type { ConfigWith, RuntimeConfig, Sections } from "./config/runtimeConfig.ts"
+import type { Health } from "./Health.ts"
+import type { PeerNetwork } from "./runtime/cluster/PeerNetwork.ts"
+import type { Ground } from "./runtime/cluster/startCluster.ts"
+import type { CurrentConfig } from "./runtime/CurrentConfig.ts"
+import type { AgentElection, ElectionStrategy } from "./runtime/election/AgentElection.ts"
+import type { EngineKind, Engines } from "./runtime/engines/Engines.ts"
+import type { EventKind } from "./runtime/events/AgentEvent.ts"
+import type { EventLog } from "./runtime/events/EventLog.ts"
+import type { Status } from "./runtime/status/Status.ts"
+import type { StatusField } from "./runtime/status/StatusField.ts"
+
+/** What a feature brings. Every part but the name is optional. */
+export interface Feature {
+  readonly name: string
+  /** Its keys in coterie.yaml, by section. */
+  readonly config?: Sections
+  /** Rules that relate several keys. They run once each key is valid by itself. */
+  check?(config: RuntimeConfig): ReadonlyArray<Schema.FilterIssue>
+  /** Further values of `backend.kind`. */
+  readonly engines?: Readonly<Record<string, EngineKind>>
+  /** Further values of `election.strategy`. */
+  readonly elections?: Readonly<Record<string, ElectionStrategy>>
+  /** A command replaces an earlier one of the same name. */
+  readonly commands?: ReadonlyArray<Command.Command.Any>
+  /** Subcommands of commands that several features share, such as `why`. */
+  readonly subcommands?: Readonly<Record<string, ReadonlyArray<Command.Command.Any>>>
+  /** Its fields of `/v1/status`, each with its line in `coterie status`. */
+  readonly status?: ReadonlyArray<StatusField>
+  /** Loads its own kinds of event. Most features record a `notice` and need none. */
+  readonly events?: () => Promise<ReadonlyArray<EventKind>>
+  /** What runs in the agent. Import the code here, so that commands and agents that don't need it never load it. */
+  layer?(config: RuntimeConfig, parts: object): FeatureLayer<never, unknown>
+}
+
+/** The services that the runtime gives to every feature. */
+export type Runtime =
+  | AgentElection
+  | CurrentConfig
+  | Engines
+  | EventLog
+  | Ground
+  | Health
+  | PeerNetwork
+  | Reachability
+  | Routes
+  | Status
+
+type FeatureLayer<Provides, Needs> =
+  | Layer.Layer<Provides, AgentFailed, Needs>
+  | Promise<Layer.Layer<Provides, AgentFailed, Needs>>
+
+/** A feature whose keys and services are known to the type checker. */
+export interface TypedFeature<
+  Keys extends Sections,
+  Kinds,
+  Strategy extends string,
+  Provides,
+  Needs,
+  Parts
+> extends Omit<Feature, "check" | "config" | "elections" | "engines" | "layer"> {
+  readonly config?: Keys
+  check?(config: ConfigWith<NoInfer<Keys>>): ReadonlyArray<Schema.FilterIssue>
+  readonly engines?: Kinds
+  readonly elections?: Readonly<Record<Strategy, ElectionStrategy<ConfigWith<NoInfer<Keys>>>>>
+  layer?(config: ConfigWith<NoInfer<Keys>>, parts: Parts): FeatureLayer<Provides, Needs>
+}
+
+/** Declares a feature. Its functions get the configuration with its own keys typed. */
+export const defineFeature = <
+  Keys extends Sections = Record<never, never>,
+  Kinds extends Readonly<Record<string, EngineKind>> = Record<never, never>,
+  Strategy extends string = never,
+  Provides = never,
+  Needs = never,
+  Parts extends object = object
+>(
+  feature: TypedFeature<Keys, Kinds, Strategy, Provides, Needs, Parts>
+): TypedFeature<Keys, Kinds, Strategy, Provides, Needs, Parts> => feature
+
+/** The type arguments of a feature, by name; distributes over a union. */
+export type TypesOf<F> =
+  F extends TypedFeature<infer Keys, infer Kinds, infer Strategy, infer Provides, infer Needs, infer Parts>
+    ? { keys: Keys; kinds: Kinds; strategy: Strategy; provides: Provides; needs: Needs; parts: Parts }
+    : never

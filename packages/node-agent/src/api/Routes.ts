@@ -1,0 +1,96 @@
+/** The routes of the operators' API. The runtime and the features add theirs while the agent starts; all are served behind one guard. */
+import { Context, Effect, type Layer, Record } from "effect"
+import { HttpRouter, type HttpServerResponse } from "effect/http"
+import type { HttpApiEndpoint, HttpApiGroup } from "effect/http-api"
+
+import { NotThere } from "./problems.ts"
+
+type AnyHandler = (request: never) => Effect.Effect<unknown, unknown, unknown>
+
+/** A handler for each endpoint of a group. */
+export type HandlersOf<Group extends HttpApiGroup.Constraint> = {
+  readonly [Name in keyof Group["endpoints"]]: HttpApiEndpoint.Handler<
+    Group["endpoints"][Name],
+    never,
+    unknown
+  >
+}
+
+/** Endpoints with their handlers, by endpoint or as a layer of `HttpApiBuilder.group`. */
+export interface ServedGroup {
+  readonly group: HttpApiGroup.Constraint
+  readonly handlers: Readonly<Record<string, AnyHandler>> | Layer.Layer<never>
+}
+
+/** A route that `/openapi.json` does not list. */
+export type PlainRoute = HttpRouter.Route<unknown>
+
+/** What has been added so far. A later endpoint replaces an earlier one of the same group and name, a plain route one of the same method and path. */
+export class Routes extends Context.Service<
+  Routes,
+  {
+    add(served: ServedGroup): Effect.Effect<void>
+    addPlain(route: PlainRoute): Effect.Effect<void>
+    readonly groups: Effect.Effect<ReadonlyArray<ServedGroup>>
+    readonly plain: Effect.Effect<ReadonlyArray<PlainRoute>>
+  }
+>()("@coterie/node-agent/api/Routes") {}
+
+/** No routes yet. */
+export const makeRoutes = (): Routes["Service"] => {
+  const groups: Array<ServedGroup> = []
+  const plain = new Map<string, PlainRoute>()
+  return {
+    add: (served) => Effect.sync(() => void groups.push(served)),
+    addPlain: (route) => Effect.sync(() => void plain.set(`${route.method} ${route.path}`, route)),
+    groups: Effect.succeed(groups),
+    plain: Effect.sync(() => [...plain.values()])
+  }
+}
+
+/** Serves the endpoints of a group. The handlers may use every service that the caller has. */
+export function serve<Group extends HttpApiGroup.Constraint, const Handlers extends HandlersOf<Group>>(
+  group: Group,
+  handlers: Handlers
+): Effect.Effect<
+  void,
+  never,
+  Routes | Exclude<Effect.Services<ReturnType<Handlers[keyof Handlers]>>, HttpRouter.Provided>
+>
+export function serve(group: HttpApiGroup.Constraint, handlers: Readonly<Record<string, AnyHandler>>) {
+  return Effect.gen(function* () {
+    const provide = yield* provideCallersServices<unknown>()
+    const provided = Record.map(handlers, (handler) => (request: never) => provide(handler(request)))
+    yield* (yield* Routes).add({ group, handlers: provided })
+  })
+}
+
+/** Answers every endpoint of a group with 404 and this sentence: for a feature that is switched off. */
+export const serveNotThere = (group: HttpApiGroup.Constraint, detail: string) =>
+  Routes.use((routes) =>
+    routes.add({
+      group,
+      handlers: Record.map(group.endpoints, () => () => Effect.fail(new NotThere({ detail })))
+    })
+  )
+
+/** Serves a route that `/openapi.json` does not list, such as an alias or a page. */
+export const servePlain = Effect.fnUntraced(function* <E, R>(
+  method: "GET" | "OPTIONS" | "POST",
+  path: `/${string}`,
+  respond: Effect.Effect<HttpServerResponse.HttpServerResponse, E, R | HttpRouter.Provided>
+) {
+  const provide = yield* provideCallersServices<Exclude<R, HttpRouter.Provided>>()
+  yield* (yield* Routes).addPlain(HttpRouter.route(method, path, provide(respond)))
+})
+
+/** Captures the services of the start. Those of a request, such as its scope and its caller, win over them. */
+const provideCallersServices = <Services>() =>
+  Effect.map(
+    Effect.context<Services>(),
+    (services) =>
+      <A, E>(effect: Effect.Effect<A, E, unknown>): Effect.Effect<A, E> =>
+        Effect.updateContext(effect, (request: Context.Context<never>) =>
+          Context.makeUnsafe(Context.merge(services, request).mapUnsafe)
+        )
+  )

@@ -1,0 +1,16 @@
+import { Effect } from "effect"
+/** How a user's command asks the agent. */
+import type { HttpApiGroup } from "effect/http-api"
+
+import { ask } from "./askAgent.ts"
+import { httpClient } from "./httpClient.ts"
+
+/** Asks the agent that `--endpoint` names, with the caller's token and `--timeout`. A failure ends the command with a sentence and its exit code. */
+export const askAgent = <
+  Group extends HttpApiGroup.Constraint,
+  A,
+  E extends { readonly _tag: string; readonly message: string }
+>(
+  routes: Group,
+  question: Parameters<typeof ask<Group, A, E>>[1]
+) => Effect.provide(ask(routes, question), httpClient)

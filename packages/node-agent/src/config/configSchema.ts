@@ -1,0 +1,79 @@
+/** Builds the schema of an agent's configuration from the runtime's keys and those of its features. Files, variables and code all decode through it. */
+import { Record, Schema, type Types } from "effect"
+
+import type { Feature, TypesOf } from "../Feature.ts"
+import { tableOf } from "../featureTable.ts"
+import { backendKeys } from "./backendSchema.ts"
+import { section, withDefault } from "./configValues.ts"
+import { crossFieldProblems } from "./crossFieldProblems.ts"
+import { clusterKeys, electionKeys, processKeys, type RuntimeConfig, strategyKey } from "./runtimeConfig.ts"
+
+type Defaulted<S extends Schema.Top> = ReturnType<typeof withDefault<S>>
+
+type Merged<Union> = Types.UnionToIntersection<Union>
+
+type SectionsOf<F> = Merged<TypesOf<F>["keys"]> & {
+  readonly election: typeof electionKeys & {
+    readonly strategy: Defaulted<
+      Schema.Literals<ReadonlyArray<"leased" | "quorum" | "none" | TypesOf<F>["strategy"]>>
+    >
+  }
+}
+
+type KeysByKind<Kinds> = {
+  readonly [Kind in keyof Kinds]: Kinds[Kind] extends {
+    readonly keys: infer Keys extends Schema.Struct.Fields
+  }
+    ? Keys
+    : never
+}
+
+type SchemasOf<All> = {
+  readonly [Name in keyof All]: Defaulted<Schema.Struct<Extract<All[Name], Schema.Struct.Fields>>>
+}
+
+/** The schema of the configuration of an agent with the features `F`. */
+export type ConfigSchema<F> = Schema.Struct<
+  typeof clusterKeys &
+    SchemasOf<SectionsOf<F>> &
+    ReturnType<typeof backendKeys<KeysByKind<Merged<TypesOf<F>["kinds"]>>>> &
+    typeof processKeys
+>
+
+/** The configuration of an agent with the features `F`. */
+export type ConfigOf<F> = ConfigSchema<F>["Type"]
+
+/** Throws if two features claim the same key, kind of engine or strategy. */
+export function configSchema<const List extends readonly [Feature, ...Array<Feature>]>(
+  features: List
+): ConfigSchema<List[number]>
+export function configSchema(features: ReadonlyArray<Feature>): Schema.Codec<RuntimeConfig, unknown>
+export function configSchema(features: ReadonlyArray<Feature>): Schema.Top {
+  const engines = tableOf(features, "backend.kind", (feature) => feature.engines)
+  const strategies = Object.keys(tableOf(features, "election.strategy", (feature) => feature.elections))
+  const backends = backendKeys(
+    Record.map(engines, ({ keys }) => keys),
+    (engine) => engines[engine.kind]?.check?.(engine) ?? []
+  )
+  const reserved = { ...clusterKeys, ...backends, ...processKeys }
+  const election = { strategy: strategyKey(strategies), ...electionKeys }
+  const owners = [{ name: "the runtime", config: { election } }, ...features]
+  const names = new Set(owners.flatMap(({ config = {} }) => Object.keys(config)))
+  const sections = [...names].map((name) => {
+    if (name in reserved) throw new Error(`the section ${name} belongs to the runtime; choose another name`)
+    const keys = tableOf<Schema.Struct.Fields[string]>(owners, name, ({ config }) => config?.[name])
+    return [name, withDefault(section(keys), {}, `The keys of \`${name}\`.`)] as const
+  })
+  const check = (config: RuntimeConfig) => [
+    ...crossFieldProblems(config),
+    ...features.flatMap((feature) => feature.check?.(config) ?? [])
+  ]
+  const schema: Schema.Top = section({
+    ...clusterKeys,
+    ...Object.fromEntries(sections),
+    ...backends,
+    ...processKeys
+  })
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the keys are data here; `ConfigSchema` has their types
+  return (schema as Schema.Codec<RuntimeConfig, unknown>).check(Schema.makeFilter(check))
+}

@@ -1,0 +1,174 @@
+/** The keys that every agent has, whatever its features. */
+import { hostname } from "node:os"
+
+import { votersMax } from "@coterie/membership/core/clusterLimits"
+import { Duration, Effect, Schema } from "effect"
+
+import { tagsMax } from "../runtime/cluster/memberLabels.ts"
+import { Api } from "./apiSchema.ts"
+import type { Engine } from "./backendSchema.ts"
+import {
+  durationBetween,
+  FilePath,
+  formatDuration,
+  HostPort,
+  identifier,
+  listOf,
+  matching,
+  name,
+  oneOf,
+  optional,
+  PeerAddress,
+  required,
+  section,
+  withDefault
+} from "./configValues.ts"
+import { MembershipSection } from "./membershipSchema.ts"
+
+/** The bounds of `Metadata` in @coterie/membership, less the labels of the agent itself. */
+const badLabels = (labels: Readonly<Record<string, string>>): Schema.FilterOutput => {
+  const keys = Object.keys(labels)
+  if (keys.length > tagsMax) return `expected at most ${tagsMax} labels`
+  return keys
+    .filter((key) => !/^[A-Za-z][\w.:/-]{0,63}$/.test(key))
+    .map((key) => ({
+      path: [key],
+      issue: "expected a label of 1 to 64 ASCII letters, digits and _.:/-, starting with a letter"
+    }))
+}
+
+const Node = section({
+  id: name(128).pipe(
+    Schema.withDecodingDefaultKey(Effect.sync(hostname)),
+    Schema.annotateKey({
+      description: "Unique id of this node. Keep it over restarts. Default: the machine's host name."
+    })
+  ),
+  zone: optional(name(64), "Failure domain of this node. The other members see it as the label `zone`."),
+  advertise: optional(
+    PeerAddress,
+    "Address at which peers reach `peer.listen`: a URL, or an IP address and port with SWIM. Default: this node's entry in `membership.peers`, otherwise `peer.listen`."
+  ),
+  tags: withDefault(
+    Schema.Record(
+      Schema.String,
+      matching(/^.{0,256}$/s, "text of at most 256 characters").check(
+        Schema.isPattern(/^.*$/, { message: "expected text without line breaks" })
+      )
+    ).check(Schema.makeFilter(badLabels)),
+    {},
+    `Labels that the other members see: at most ${tagsMax}.`
+  ),
+  stateFolder: optional(
+    FilePath,
+    "Folder for what must survive a restart, with a subfolder for each cluster and node. Default: `$STATE_DIRECTORY` of systemd, otherwise the user's state folder."
+  )
+})
+
+/** The key `election.strategy`, with these further strategies. */
+export const strategyKey = (further: ReadonlyArray<string>) =>
+  withDefault(
+    oneOf("leased", "quorum", ...further, "none"),
+    "leased",
+    "How the agents elect. `leased`: never two leaders, and the term is a fencing token. `quorum`: the smallest living id leads, without votes or disk, but a network fault can make two lead. `none`: no election."
+  )
+
+/** The other keys of `election`. */
+export const electionKeys = {
+  voters: optional(
+    listOf(name(128), votersMax).check(Schema.isMinLength(1, { message: "expected at least one id" })),
+    "Ids of the nodes that vote; only they can lead. The same list on every node. Default: with SWIM the nodes in `membership.peers`, otherwise all nodes."
+  ),
+  lease: withDefault(
+    durationBetween("500ms", "10m"),
+    "4s",
+    "`leased`: how long a vote is lent, and so how long nobody leads after a leader crashed. Use the same on every node."
+  ),
+  cooldown: withDefault(
+    durationBetween("0s", "1d"),
+    "2m",
+    "How long a node with a smaller id must be alive before it replaces a living leader. A leader that resigned also stands back for this time."
+  )
+}
+
+/** Time that the stop itself may take after the delay: open requests, and a goodbye to the peers. */
+export const stopTime = Duration.seconds(5)
+
+const Drain = section({
+  readinessDelay: withDefault(
+    durationBetween("0s", "5m"),
+    "5s",
+    "How long readiness answers 503 while everything still works, so that load balancers notice."
+  ),
+  deadline: withDefault(
+    durationBetween("0s", "10m"),
+    "25s",
+    "Maximum duration of a stop, including `readinessDelay`."
+  )
+}).check(
+  Schema.makeFilter(({ deadline, readinessDelay }) =>
+    Duration.isLessThan(deadline, Duration.sum(readinessDelay, stopTime))
+      ? {
+          path: ["deadline"],
+          issue: `must be at least ${formatDuration(stopTime)} longer than drain.readinessDelay (${formatDuration(readinessDelay)})`
+        }
+      : undefined
+  )
+)
+
+const Telemetry = section({
+  log: withDefault(
+    section({
+      level: withDefault(
+        oneOf("trace", "debug", "info", "warn", "error"),
+        "info",
+        "Lowest level that is logged. Logs are JSON lines on the standard error output."
+      )
+    }),
+    {},
+    "Logs."
+  )
+})
+
+/** The sections that describe the cluster and this node's place in it. */
+export const clusterKeys = {
+  cluster: required(
+    identifier(64),
+    "Name of the cluster: 1 to 64 ASCII letters, digits and ._-, first a letter or digit. Nodes of different clusters refuse each other."
+  ),
+  node: withDefault(Node, {}, "Who this node is."),
+  peer: withDefault(
+    section({
+      listen: withDefault(
+        HostPort,
+        "127.0.0.1:7481",
+        "Address for messages of peers: TCP; with SWIM both UDP and TCP, and an IP address."
+      )
+    }),
+    {},
+    "The listener for peers."
+  ),
+  membership: withDefault(MembershipSection, {}, "Who is in the cluster, and who is alive.")
+}
+
+/** The sections that describe this process. */
+export const processKeys = {
+  api: withDefault(Api, {}, "The listener for operators."),
+  drain: withDefault(Drain, {}, "How this node stops."),
+  telemetry: withDefault(Telemetry, {}, "What this node says about itself.")
+}
+
+/** The runtime's part of a configuration, defaults filled in. */
+export interface RuntimeConfig extends Schema.Struct.Type<typeof clusterKeys & typeof processKeys> {
+  readonly election: Schema.Struct.Type<typeof electionKeys> & { readonly strategy: string }
+  readonly backend: Engine
+  readonly backends: ReadonlyArray<Engine>
+}
+
+/** Keys by section. */
+export type Sections = Readonly<Record<string, Schema.Struct.Fields>>
+
+/** The runtime's configuration with the values of these further keys. */
+export type ConfigWith<Keys extends Sections> = RuntimeConfig & {
+  readonly [Name in keyof Keys]: Schema.Struct.Type<Keys[Name]>
+}

@@ -1,0 +1,18 @@
+/** Tables to which several features add. */
+import type { Feature } from "./Feature.ts"
+
+/** The entries of all features in one table. Throws if two features give different entries under one name. */
+export const tableOf = <Entry>(
+  features: ReadonlyArray<Feature>,
+  table: string,
+  entriesOf: (feature: Feature) => Readonly<Record<string, Entry>> | undefined
+): Readonly<Record<string, Entry>> => {
+  const entries = new Map<string, Entry>()
+  for (const feature of features)
+    for (const [name, entry] of Object.entries(entriesOf(feature) ?? {})) {
+      if (entries.has(name) && entries.get(name) !== entry)
+        throw new Error(`the feature ${feature.name} adds "${name}" to ${table}, which has it already`)
+      entries.set(name, entry)
+    }
+  return Object.fromEntries(entries)
+}

@@ -1,0 +1,90 @@
+import { monotonicMillis } from "@coterie/membership"
+/** What sits on a node and leaves with a drain. Each feature registers its own kind of workload. */
+import type { Decided } from "@coterie/rebalancer"
+import { Context, Effect } from "effect"
+
+import type { NotThere } from "../../api/problems.ts"
+import { etaMillis, notePace, type Pace } from "../../core/pace.ts"
+import type { Holding } from "./responses.ts"
+
+/** What a drain would lead to. */
+export interface DrainOutlook {
+  /** Why the drain is refused, and what to do. */
+  readonly refusal?: string | undefined
+  /** What the operator should know, one sentence each. */
+  readonly notes?: ReadonlyArray<string> | undefined
+  /** Ids of an engine's servers at which the drain goes on after a fail-over. */
+  readonly servers?: ReadonlyArray<string> | undefined
+}
+
+/** One kind of workload. */
+export interface WorkloadSource {
+  /** The `kind` of its workloads in the API and in metrics. */
+  readonly kind: string
+  /** Whether its workloads have a `count`. One without a count is then of unknown size. */
+  readonly isCounted?: boolean
+  /** What sits on the node now. A drain is complete when no source returns anything. */
+  on(node: string, decided: Decided): Effect.Effect<ReadonlyArray<Holding>>
+  /** Asked before a drain, which it may refuse, and for each report on one. */
+  outlook?(node: string, decided: Decided): Effect.Effect<DrainOutlook>
+  /** Runs after each request to drain, also a repeated one. */
+  readonly afterDrain?: Effect.Effect<void>
+  /** What the operator should know after an undrain. */
+  undrainNotes?(node: string): Effect.Effect<ReadonlyArray<string> | undefined>
+  /** Names that can be drained though they are not members; `hint` says where they are listed. */
+  readonly otherNodes?: { readonly hint: string; has(name: string): Effect.Effect<boolean, NotThere> }
+}
+
+/** What drains wait for. */
+export class Workloads extends Context.Service<
+  Workloads,
+  {
+    register(source: WorkloadSource): Effect.Effect<void>
+    readonly sources: Effect.Effect<ReadonlyArray<WorkloadSource>>
+    /** The workloads of all sources on a node. */
+    on(node: string, decided: Decided): Effect.Effect<ReadonlyArray<Holding>>
+    /** How much there is of each kind; undefined if something cannot be counted now. */
+    count(workloads: ReadonlyArray<Holding>): ReadonlyMap<string, number> | undefined
+    /** Notes what is left on a drained node. Returns the ms until it is empty at the pace so far; undefined until something has left. */
+    readonly eta: (node: string, workloads: ReadonlyArray<Holding>) => Effect.Effect<number | undefined>
+  }
+>()("@coterie/node-agent/features/drain/Workloads") {}
+
+/** No source is registered yet. */
+export const makeWorkloads = (): Workloads["Service"] => {
+  const sources: Array<WorkloadSource> = []
+  const paces = new Map<string, ReadonlyMap<string, Pace>>()
+  const count = (workloads: ReadonlyArray<Holding>) => {
+    const counts = new Map<string, number>()
+    for (const { count, kind } of workloads) {
+      if (count === undefined && sources.some((source) => source.kind === kind && source.isCounted === true))
+        return undefined
+      counts.set(kind, (counts.get(kind) ?? 0) + (count ?? 1))
+    }
+    return counts
+  }
+  return {
+    register: (source) => Effect.sync(() => void sources.push(source)),
+    sources: Effect.succeed(sources),
+    on: (node, decided) =>
+      Effect.map(
+        Effect.forEach(sources, (source) => source.on(node, decided)),
+        (found) => found.flat()
+      ),
+    count,
+    eta: (node, workloads) =>
+      Effect.map(monotonicMillis, (now) => {
+        const counts = count(workloads)
+        if (counts === undefined) return undefined
+        const before = paces.get(node) ?? new Map<string, Pace>()
+        const kinds = new Set([...before.keys(), ...counts.keys()])
+        const after = new Map(
+          [...kinds].map((kind) => [kind, notePace(before.get(kind), counts.get(kind) ?? 0, now)])
+        )
+        paces.set(node, after)
+        const etas = [...after.values()].flatMap((pace) => etaMillis(pace, now) ?? [])
+        const isKnown = counts.size === 0 || etas.some((eta) => eta > 0)
+        return isKnown ? Math.max(0, ...etas) : undefined
+      })
+  }
+}

@@ -1,0 +1,57 @@
+/** What this node does about the overrides. */
+import { existsSync } from "node:fs"
+import { rm } from "node:fs/promises"
+import { join } from "node:path"
+
+import { replaceFile } from "@coterie/membership/replaceFile"
+import { Effect, Stream } from "effect"
+
+import { Health } from "../../Health.ts"
+import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
+import { EventLog } from "../../runtime/events/EventLog.ts"
+import { openStateFolder } from "../../runtime/stateFolder.ts"
+import { describeDecision } from "./describeOverride.ts"
+import { Overrides } from "./Overrides.ts"
+
+/** Drains this node while operators want it, and records each override as an event, until the scope closes. */
+export const followOverrides = Effect.gen(function* () {
+  const { decisions } = yield* Overrides
+  if (decisions === undefined) return
+  const config = yield* CurrentConfig
+  const events = yield* EventLog
+  const health = yield* Health
+  const followDecision = (drained: boolean) => health.followDecision?.(drained) ?? Effect.void
+  const { isThere, keep } = drainMark(yield* openStateFolder(config))
+  if (isThere) yield* followDecision(true)
+  yield* decisions.changes.pipe(
+    // Until this node has heard from the others, it goes on as before its restart.
+    Stream.filter(({ version }) => version > 0),
+    Stream.runForEach(
+      Effect.fnUntraced(function* ({ drained }) {
+        const isDrained = drained.includes(config.node.id)
+        if (!isDrained) yield* followDecision(false)
+        yield* keep(isDrained)
+        if (isDrained) yield* followDecision(true)
+      })
+    ),
+    Effect.forkScoped
+  )
+  yield* Effect.forkScoped(
+    Stream.runForEach(decisions.decisionsMade ?? Stream.empty, (decision) =>
+      events.record({ _tag: "notice", notice: "Decision", reason: describeDecision(decision) })
+    )
+  )
+})
+
+/** An empty file that is there while this node is drained, so that a restart takes no work before it has heard from the others. */
+const drainMark = (folder: string) => {
+  const path = join(folder, "drained")
+  return {
+    isThere: existsSync(path),
+    keep: (drained: boolean) =>
+      Effect.ignore(
+        Effect.tryPromise(() => (drained ? replaceFile(path, "") : rm(path, { force: true }))),
+        { log: "Warn" }
+      )
+  }
+}

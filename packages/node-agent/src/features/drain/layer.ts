@@ -1,0 +1,28 @@
+import type { Decided } from "@coterie/rebalancer"
+/** Starts the feature `drain`. */
+import { DateTime, Effect, Layer } from "effect"
+
+import { Status } from "../../runtime/status/Status.ts"
+import { followOverrides } from "./followOverrides.ts"
+import { serveOverrides } from "./handlers.ts"
+import { leadershipWorkload } from "./leadershipWorkload.ts"
+import { makeOverrides, Overrides } from "./Overrides.ts"
+import { overridesStatus } from "./status.ts"
+import { watchDrains } from "./watchDrains.ts"
+import { makeWorkloads, Workloads } from "./Workloads.ts"
+
+/** Provides `Overrides` and `Workloads`, makes this node follow the overrides, and serves their routes. */
+export const drainLayer = Layer.effectDiscard(
+  Effect.gen(function* () {
+    yield* (yield* Workloads).register(yield* leadershipWorkload)
+    yield* (yield* Status).show(overridesStatus, Effect.map((yield* Overrides).current, summarize))
+    yield* followOverrides
+    yield* watchDrains
+    yield* serveOverrides
+  })
+).pipe(Layer.provideMerge([Layer.effect(Overrides, makeOverrides), Layer.sync(Workloads, makeWorkloads)]))
+
+const summarize = ({ drained, paused }: Decided) => {
+  if (paused === null) return drained.length === 0 ? undefined : { drained }
+  return { drained, pausedUntil: DateTime.formatIso(DateTime.makeUnsafe(paused.untilMillis)) }
+}

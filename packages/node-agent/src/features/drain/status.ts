@@ -1,0 +1,20 @@
+import { Schema } from "effect"
+
+import { listed } from "../../core/listed.ts"
+/** The overrides in the status. */
+import { statusField } from "../../runtime/status/StatusField.ts"
+
+/** What operators overrode, as far as this node has heard; absent while no node is drained and nothing is paused. */
+export const overridesStatus = statusField({
+  name: "decided",
+  label: "operators",
+  schema: Schema.Struct({
+    drained: Schema.Array(Schema.String),
+    pausedUntil: Schema.optional(Schema.String)
+  }),
+  line: ({ drained, pausedUntil }) =>
+    [
+      ...(drained.length === 0 ? [] : [`${listed(drained)} drained`]),
+      ...(pausedUntil === undefined ? [] : [`nothing moves by itself until ${pausedUntil}`])
+    ].join("; ")
+})

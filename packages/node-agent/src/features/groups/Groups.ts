@@ -1,0 +1,25 @@
+import type { ConsensusGroups } from "@coterie/election"
+/** The engine's groups, as other features use them. */
+import { Context, type Effect } from "effect"
+
+import type { LeaderHistory } from "./history/LeaderHistory.ts"
+import type { LeaderPlacer } from "./LeaderPlacer.ts"
+import type { StoreNews, StoreWatch } from "./observe/GroupObserver.ts"
+import type { GroupsReport } from "./responses.ts"
+
+/** The groups of the engine beside this agent, and of those beside the others. */
+export class Groups extends Context.Service<
+  Groups,
+  {
+    /** The driver; undefined when this agent has no engine with groups. */
+    readonly engine: ConsensusGroups["Service"] | undefined
+    /** What all agents observe together. */
+    readonly observer: StoreWatch & StoreNews
+    readonly history: LeaderHistory
+    /** The groups as the local engine node reports them; at most 1 s old. */
+    readonly report: Effect.Effect<GroupsReport>
+    /** Undefined unless a feature of this agent places leaders. */
+    readonly placer: Effect.Effect<LeaderPlacer | undefined>
+    setPlacer(placer: LeaderPlacer): Effect.Effect<void>
+  }
+>()("@coterie/node-agent/features/groups/Groups") {}

@@ -1,0 +1,34 @@
+import type { ConsensusGroups } from "@coterie/election"
+/** The consensus groups of an engine: who leads each, who led before, what is wrong with them, and transfers by hand. */
+import type { Layer } from "effect"
+
+import type { AgentFailed } from "../../AgentFailed.ts"
+import { defineFeature } from "../../Feature.ts"
+import type { Ground } from "../../runtime/cluster/startCluster.ts"
+import {
+  groupLeaderCommand,
+  groupsCommand,
+  historyCommand,
+  pinGroupCommand,
+  storeCommand,
+  unpinGroupCommand
+} from "./commands.ts"
+import { etcd, nats, rqlite } from "./engines.ts"
+import { backendStatus } from "./status.ts"
+
+/** What a program may give in code. */
+export interface GroupsParts {
+  /** The groups of the engines, instead of `backend` and `backends`. */
+  readonly consensusGroups?: Layer.Layer<ConsensusGroups, AgentFailed, Ground>
+}
+
+/** The engines rqlite, etcd and NATS, and `coterie store`, `groups` and `history`. Needs `drain`; provides `Groups`. */
+export const groups = defineFeature({
+  name: "groups",
+  engines: { rqlite, etcd, nats },
+  commands: [storeCommand, groupsCommand, historyCommand, groupLeaderCommand],
+  subcommands: { pin: [pinGroupCommand], unpin: [unpinGroupCommand] },
+  status: [backendStatus],
+  layer: async (config, parts: GroupsParts) =>
+    (await import("./layer.ts")).groupsLayer(config, parts.consensusGroups)
+})

@@ -1,0 +1,30 @@
+import { Membership } from "@coterie/membership"
+/** The groups that are led from a node, which a drain waits for. */
+import { Effect } from "effect"
+
+import type { Holding } from "../drain/responses.ts"
+import type { WorkloadSource } from "../drain/Workloads.ts"
+import { nodesOfReplica } from "./core/planNodes.ts"
+import { Groups } from "./Groups.ts"
+
+const byHand =
+  "this agent hands nothing over (locality.mode, locality.policy): coterie leader GROUP --transfer NODE does"
+
+/** Only for its own node can an agent say that it moves no leaders. */
+export const groupWorkloads = Effect.gen(function* () {
+  const { observer, placer } = yield* Groups
+  const { members, self } = yield* Membership
+  const kind = "group"
+  const on = Effect.fnUntraced(function* (node: string) {
+    const nodesOf = nodesOfReplica(yield* members)
+    const staysHere = node === self && (yield* placer)?.evacuates === false
+    return (yield* observer.situation).groups.flatMap(({ group, replicas }): ReadonlyArray<Holding> => {
+      const leader = replicas.find(({ role }) => role === "leader")
+      if (leader === undefined || !nodesOf(leader).includes(node)) return []
+      if (leader.agents.length === 0)
+        return [{ kind, name: group, stays: `nobody moves what ${leader.id} leads: start its agent` }]
+      return [{ kind, name: group, ...(staysHere ? { stays: byHand } : {}) }]
+    })
+  })
+  return { kind, on } satisfies WorkloadSource
+})

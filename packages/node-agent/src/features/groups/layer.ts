@@ -1,0 +1,96 @@
+import { join } from "node:path"
+
+import { ConsensusGroups } from "@coterie/election"
+import { Membership, PeerCalls } from "@coterie/membership"
+import { makeSteadyCache } from "@coterie/membership/steadyCache"
+import { Context, Duration, Effect, Layer, Ref } from "effect"
+
+import type { AgentFailed } from "../../AgentFailed.ts"
+import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
+import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
+import type { Ground } from "../../runtime/cluster/startCluster.ts"
+import { Engines } from "../../runtime/engines/Engines.ts"
+import { EventLog } from "../../runtime/events/EventLog.ts"
+import { openStateFolder } from "../../runtime/stateFolder.ts"
+import { Status } from "../../runtime/status/Status.ts"
+import { Workloads } from "../drain/Workloads.ts"
+import { engineGroups } from "./engineGroups.ts"
+import { groupsReport } from "./groupReports.ts"
+import { Groups } from "./Groups.ts"
+import { groupWorkloads } from "./groupWorkloads.ts"
+import { serveGroups } from "./handlers.ts"
+import { openHistoryFile } from "./history/historyFile.ts"
+import { makeLeaderHistory } from "./history/LeaderHistory.ts"
+import { recordAgentLeaders } from "./history/recordLeaders.ts"
+import type { LeaderPlacer } from "./LeaderPlacer.ts"
+import { makeStoreWatch } from "./observe/GroupObserver.ts"
+import { findOutsiders } from "./observe/rejectedPeers.ts"
+import { groupProblems } from "./problems.ts"
+import type { GroupsReport } from "./responses.ts"
+import { backendStatus } from "./status.ts"
+
+/** The engine is read at most this often for reports, however many ask. */
+const reportMaxAge = Duration.seconds(1)
+
+/** Provides `Groups`, reports on them, and serves their routes. `given` replaces the drivers of `backend`. */
+export const groupsLayer = (
+  config: RuntimeConfig,
+  given: Layer.Layer<ConsensusGroups, AgentFailed, Ground> | undefined
+) =>
+  Layer.effectDiscard(
+    Effect.gen(function* () {
+      const { engine, report } = yield* Groups
+      const status = yield* Status
+      yield* status.show(backendStatus, Effect.map(report, backendReport))
+      // Replaces the runtime's own source: what became of an agent and of its replica is one diagnosis.
+      yield* status.reportProblems("agents", yield* groupProblems)
+      yield* status.logAtStart({ backend: engine?.engine ?? "none" })
+      yield* (yield* Workloads).register(yield* groupWorkloads)
+      yield* recordAgentLeaders
+      yield* serveGroups
+    })
+  ).pipe(Layer.provideMerge(Layer.effect(Groups, makeGroups(config, given))))
+
+const makeGroups = Effect.fnUntraced(function* (
+  config: RuntimeConfig,
+  given: Layer.Layer<ConsensusGroups, AgentFailed, Ground> | undefined
+) {
+  const membership = yield* Membership
+  const { calls, swim } = yield* PeerNetwork
+  const driver = given ?? engineGroups(config, yield* Engines)
+  const engine = driver && Context.get(yield* Layer.build(driver), ConsensusGroups)
+  const history = yield* makeLeaderHistory(calls, membership, yield* historyFile(config))
+  const placerRef = yield* Ref.make<LeaderPlacer | undefined>(undefined)
+  const placer = Ref.get(placerRef)
+  const observer = yield* makeStoreWatch({
+    membership,
+    calls,
+    allCalls: yield* PeerCalls,
+    outsiders: findOutsiders({ config, events: yield* EventLog, membership, swim }),
+    heartbeat: config.membership.interval,
+    groups: engine,
+    placer
+  })
+  const { get: report } = yield* makeSteadyCache(groupsReport(membership.self, engine, placer), reportMaxAge)
+  const setPlacer = (next: LeaderPlacer) => Effect.andThen(Ref.set(placerRef, next), observer.forget)
+  return Groups.of({ engine, observer, history, report, placer, setPlacer })
+})
+
+/** Undefined where this agent keeps nothing on disk. */
+const historyFile = (config: RuntimeConfig) =>
+  config.node.stateFolder !== undefined ||
+  config.election.strategy === "leased" ||
+  config.membership.mode === "swim"
+    ? Effect.flatMap(openStateFolder(config), (folder) => openHistoryFile(join(folder, "leaders.json")))
+    : Effect.undefined
+
+const backendReport = ({ engine, groups }: GroupsReport) =>
+  engine === undefined
+    ? undefined
+    : {
+        engine,
+        groups: groups.length,
+        ledHere: groups.filter(({ leader, self }) => leader !== undefined && leader === self).length,
+        leaderless: groups.filter(({ error, leader }) => error === undefined && leader === undefined).length,
+        unreadable: groups.filter(({ error }) => error !== undefined).length
+      }

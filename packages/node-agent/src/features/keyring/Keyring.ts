@@ -1,0 +1,8 @@
+import type { ClusterKeyring } from "@coterie/membership"
+/** The keys of all members. */
+import { Context } from "effect"
+
+/** Lists and changes the keys everywhere. Provided only while all traffic between peers is sealed. */
+export class Keyring extends Context.Service<Keyring, ClusterKeyring>()(
+  "@coterie/node-agent/features/keyring/Keyring"
+) {}

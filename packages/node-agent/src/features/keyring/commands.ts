@@ -1,0 +1,47 @@
+import { KeyId } from "@coterie/membership"
+import { Effect } from "effect"
+/** Commands for the members' keys. */
+import { Argument, Command, Flag } from "effect/cli"
+
+import { asking } from "../../cli/runCommand.ts"
+
+const keyringModule = () => import("./cli/keyring.ts")
+const keyId = Argument.String("key-id").pipe(
+  Argument.withDescription("Id of a key, as coterie keyring list shows it"),
+  Argument.withSchema(KeyId)
+)
+const force = Flag.Boolean("force").pipe(
+  Flag.withDescription(
+    "Change the keys although members are dead; a member that returns without the right key is cut off"
+  ),
+  Flag.withDefault(false),
+  Flag.withoutNegation
+)
+
+/** `coterie keyring` */
+export const keyringCommand = Command.make("keyring").pipe(
+  Command.withDescription("The keys of all members; to rotate: generate, install, use, remove"),
+  Command.withSubcommands([
+    Command.make("generate", {}, () =>
+      Effect.flatMap(Effect.promise(keyringModule), ({ generateKey }) => generateKey)
+    ).pipe(Command.withDescription("Print a new key; no agent is asked")),
+    Command.make("list", {}, () => asking(keyringModule, ({ listKeys }) => listKeys)).pipe(
+      Command.withDescription("Ids of the keys that the members hold, and which one they seal with")
+    ),
+    Command.make(
+      "install",
+      {
+        file: Argument.String("file").pipe(
+          Argument.withDescription("File with the key, or - for the standard input")
+        )
+      },
+      ({ file }) => asking(keyringModule, ({ installKey }) => installKey(file))
+    ).pipe(Command.withDescription("Give every member a key; exit code 6 unless each living one has it")),
+    Command.make("use", { keyId, force }, (wanted) =>
+      asking(keyringModule, ({ useKey }) => useKey(wanted))
+    ).pipe(Command.withDescription("Have every member seal with a key; refused unless each holds it")),
+    Command.make("remove", { keyId, force }, (wanted) =>
+      asking(keyringModule, ({ removeKey }) => removeKey(wanted))
+    ).pipe(Command.withDescription("Have every member forget a key; refused while one seals with it"))
+  ])
+)

@@ -1,0 +1,10 @@
+/** Rotation of the cluster's keys. */
+import { defineFeature } from "../../Feature.ts"
+import { keyringCommand } from "./commands.ts"
+
+/** `coterie keyring` and its routes. */
+export const keyring = defineFeature({
+  name: "keyring",
+  commands: [keyringCommand],
+  layer: async (config) => (await import("./layer.ts")).keyringLayer(config)
+})

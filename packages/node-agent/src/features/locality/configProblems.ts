@@ -1,0 +1,114 @@
+import { Redacted, type Schema } from "effect"
+
+import { issueAt } from "../../config/configValues.ts"
+/** The rules that relate the keys of `locality` to each other and to other sections. */
+import { type LocalityConfig, probeKeyLengthMin } from "./config.ts"
+
+type Rule = (config: LocalityConfig) => ReadonlyArray<Schema.FilterIssue>
+
+const spreading: Rule = ({ election, locality: { maxDetour, policy } }) => {
+  if (maxDetour === undefined) return []
+  if (policy !== "quorumLatency")
+    return [issueAt(["locality", "maxDetour"], `is not used by policy "${policy}"; drop one of the two`)]
+  return election.strategy === "none"
+    ? [
+        issueAt(
+          ["locality", "maxDetour"],
+          'needs an elected agent, which plans; choose another election.strategy than "none"'
+        )
+      ]
+    : []
+}
+
+const locality: Rule = ({ backend, backends, locality, membership, node }) => {
+  if (!locality.enabled) return []
+  const { policy, preference, probe } = locality
+  const engines = [backend, ...backends].filter(({ kind }) => kind !== "none")
+  return [
+    // Rows travel on heartbeats; without those of the others, the distances between them stay unknown.
+    ...(engines.length > 0 &&
+    policy === "quorumLatency" &&
+    membership.mode === "static" &&
+    membership.peers.some(({ id }) => id !== node.id)
+      ? [
+          issueAt(
+            ["locality", "policy"],
+            'cannot be "quorumLatency" while membership.mode is "static": the agents tell each other what they measured in heartbeats; choose "nearestPeer"'
+          )
+        ]
+      : []),
+    ...(policy === "staticPreference" && preference.length === 0
+      ? [issueAt(["locality", "preference"], 'is required with policy "staticPreference"')]
+      : []),
+    ...(policy !== "staticPreference" && preference.length > 0
+      ? [
+          issueAt(
+            ["locality", "preference"],
+            `is not used by policy "${policy}"; set policy: staticPreference`
+          )
+        ]
+      : []),
+    ...preference.flatMap((id, index) =>
+      preference.indexOf(id) < index
+        ? [issueAt(["locality", "preference", index], `"${id}" is listed twice`)]
+        : []
+    ),
+    ...(probe === "tcp" && engines.some(({ kind }) => kind === "nats")
+      ? [
+          issueAt(
+            ["locality", "probe"],
+            'cannot be "tcp" with nats, which does not say where its servers replicate'
+          )
+        ]
+      : [])
+  ]
+}
+
+/** Echoes over UDP need a key, and a port that the peers know. */
+const echoes: Rule = ({ locality: { enabled, probe, probeKey, probeKey_file }, membership, peer }) => {
+  const isSwim = membership.mode === "swim"
+  const given = [
+    ...(probeKey === undefined ? [] : ["probeKey"]),
+    ...(probeKey_file === undefined ? [] : ["probeKey_file"])
+  ]
+  if (!enabled) return []
+  if (probe === "udp" && isSwim)
+    return [
+      issueAt(
+        ["locality", "probe"],
+        'cannot be "udp" with SWIM, which has that port; "swim" measures over it, and needs no key'
+      )
+    ]
+  if (probe === "swim" && !isSwim)
+    return [issueAt(["locality", "probe"], 'cannot be "swim" without SWIM; set membership.mode: swim')]
+  if (probe !== "udp")
+    return given.map((key) => issueAt(["locality", key], `is not used by probe "${probe}"; set probe: udp`))
+  return [
+    ...(given.length === 0
+      ? [
+          issueAt(
+            ["locality", "probeKey_file"],
+            'is required with probe "udp": the agents seal echoes with it'
+          )
+        ]
+      : []),
+    ...(given.length === 2
+      ? [issueAt(["locality", "probeKey"], "cannot be combined with probeKey_file; keep the file")]
+      : []),
+    ...(probeKey !== undefined && Redacted.value(probeKey).length < probeKeyLengthMin
+      ? [issueAt(["locality", "probeKey"], `needs ${probeKeyLengthMin} characters or more`)]
+      : []),
+    ...(peer.listen.port === 0
+      ? [
+          issueAt(
+            ["peer", "listen"],
+            'needs a port other than 0 with locality.probe "udp": echoes go there too'
+          )
+        ]
+      : [])
+  ]
+}
+
+/** What is wrong with keys that are valid one by one. */
+export const localityProblems: Rule = (config) =>
+  [spreading, locality, echoes].flatMap((rule) => rule(config))

@@ -1,0 +1,18 @@
+/** Places the leader of each group where its quorum answers soonest. */
+import { defineFeature } from "../../Feature.ts"
+import { decisionsCommand, localityCommand, rttCommand, whyGroupCommand } from "./commands.ts"
+import { type LocalityParts, localitySections } from "./config.ts"
+import { localityProblems } from "./configProblems.ts"
+import { localityStatus } from "./status.ts"
+
+/** `coterie decisions`, `rtt`, `locality` and `why group`, and the section `locality`. Needs `drain` and `groups`. */
+export const locality = defineFeature({
+  name: "locality",
+  config: localitySections,
+  check: localityProblems,
+  commands: [decisionsCommand, rttCommand, localityCommand],
+  subcommands: { why: [whyGroupCommand] },
+  status: [localityStatus],
+  events: async () => [(await import("./events.ts")).localityEvents],
+  layer: async (config, parts: LocalityParts) => (await import("./layer.ts")).localityLayer(config, parts)
+})

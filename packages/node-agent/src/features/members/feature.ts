@@ -1,0 +1,10 @@
+/** The list of members, and `force-leave`. */
+import { defineFeature } from "../../Feature.ts"
+import { membersCommand } from "./commands.ts"
+
+/** `coterie members` and its routes. */
+export const members = defineFeature({
+  name: "members",
+  commands: [membersCommand],
+  layer: async () => (await import("./layer.ts")).membersLayer
+})

@@ -1,0 +1,11 @@
+/** Coordinates the shards of users' processes that follow the agents' election, and knows where each shard is. */
+import { defineFeature } from "../../Feature.ts"
+import { pinShardCommand, shardCommand, shardsCommand, unpinShardCommand } from "./commands.ts"
+
+/** `coterie shards`, `shard` and `pin shard`. Needs `drain`. */
+export const shards = defineFeature({
+  name: "shards",
+  commands: [shardsCommand, shardCommand],
+  subcommands: { pin: [pinShardCommand], unpin: [unpinShardCommand] },
+  layer: async (config) => (await import("./layer.ts")).shardsLayer(config)
+})

@@ -1,0 +1,100 @@
+/** Commands about the slots of a Valkey Cluster. */
+import { Argument, Command, Flag } from "effect/cli"
+
+import { asking, showing, watch } from "../../cli/runCommand.ts"
+import { storeCommand } from "../groups/commands.ts"
+
+const rebalanceModule = () => import("./cli/rebalance.ts")
+
+/** `coterie rebalance` */
+export const rebalanceCommand = Command.make(
+  "rebalance",
+  {
+    assumptions: Flag.String("if").pipe(
+      Flag.withMetavar("ASSUMPTION"),
+      Flag.withDescription('Such as "add 2 nodes", "drain NODE" or "lose NODE"; may be repeated'),
+      Flag.atLeast(0)
+    ),
+    commands: Flag.Boolean("commands").pipe(
+      Flag.withDescription("Print only the command lines that move the slots by hand"),
+      Flag.withDefault(false),
+      Flag.withoutNegation
+    )
+  },
+  ({ assumptions, commands }) =>
+    asking(rebalanceModule, ({ showBalance }) => showBalance(assumptions, commands))
+).pipe(
+  Command.withDescription("Measure a Valkey Cluster and print which slots should move, and what that gains"),
+  Command.withSubcommands([
+    Command.make("apply", {}, () => asking(rebalanceModule, ({ applyBalance }) => applyBalance)).pipe(
+      Command.withDescription("Move them; Ctrl-C stops, and the next call goes on from there")
+    )
+  ])
+)
+
+/** Names one slot of a Valkey Cluster. */
+const oneSlot = {
+  slot: Argument.String("slot").pipe(
+    Argument.withDescription("A slot of the Valkey Cluster, 0 to 16383, or a key such as {user:17}:cart")
+  ),
+  isKey: Flag.Boolean("key").pipe(
+    Flag.withDescription("SLOT is a key, though it is a number"),
+    Flag.withDefault(false),
+    Flag.withoutNegation
+  )
+}
+
+const server = Argument.String("node").pipe(
+  Argument.withDescription("Id of a member, or address of a server; without it, the slot stays where it is"),
+  Argument.optional
+)
+
+/** `coterie why shard` */
+export const whySlotCommand = Command.make("shard", oneSlot, (wanted) =>
+  asking(
+    () => import("./cli/slots.ts"),
+    ({ whySlot }) => whySlot(wanted)
+  )
+).pipe(
+  Command.withDescription("Why a slot, or the slot of a key, is where it is, and where else it could be")
+)
+
+/** `coterie why node` */
+export const whyNodeCommand = Command.make(
+  "node",
+  {
+    node: Argument.String("node").pipe(
+      Argument.withDescription("Address of a server of the Valkey Cluster, or id of its agent")
+    )
+  },
+  ({ node }) =>
+    asking(
+      () => import("./cli/rebalance.ts"),
+      ({ whyPlaced }) => whyPlaced({ node })
+    )
+).pipe(Command.withDescription("Why a primary carries what it carries, and what would help"))
+
+/** `coterie pin slot` */
+export const pinSlotCommand = Command.make("slot", { ...oneSlot, node: server }, ({ node, ...wanted }) =>
+  asking(
+    () => import("./cli/slots.ts"),
+    ({ pinSlot }) => pinSlot(wanted, node)
+  )
+).pipe(Command.withDescription("Keep a slot of the Valkey Cluster on a node's shard, also over fail-overs"))
+
+/** `coterie unpin slot` */
+export const unpinSlotCommand = Command.make("slot", oneSlot, (wanted) =>
+  asking(
+    () => import("./cli/slots.ts"),
+    ({ unpinSlot }) => unpinSlot(wanted)
+  )
+).pipe(Command.withDescription("Let a slot move again"))
+
+/** `coterie store`, with the servers of a Valkey Cluster. */
+export const valkeyStoreCommand = Command.make("store", { watch }, ({ watch }) =>
+  showing(
+    watch,
+    () => import("./cli/store.ts"),
+    ({ showValkeyStore }) => showValkeyStore
+  )
+).pipe(Command.withDescription(`${storeCommand.description}; of a Valkey Cluster its slots, memory and zone`))

@@ -1,0 +1,91 @@
+import { Schema } from "effect"
+
+import { loginProblems } from "../../config/backendProblems.ts"
+import { type EngineAt, enginesOf } from "../../config/backendSchema.ts"
+import {
+  durationBetween,
+  engineUrl,
+  issueAt,
+  oneOf,
+  optional,
+  percentUpTo,
+  Switch,
+  withDefault
+} from "../../config/configValues.ts"
+import { clusteredKeys, tlsKeys, userKeys } from "../../config/engineKeys.ts"
+import type { ConfigWith, RuntimeConfig } from "../../config/runtimeConfig.ts"
+import { defineEngine } from "../../runtime/engines/Engines.ts"
+/** The keys of a Valkey backend, and those of `rebalancer` that concern slots. */
+import { rebalancerKeys } from "../rebalancer/config.ts"
+
+const keys = {
+  interval: rebalancerKeys.interval,
+  mode: withDefault(
+    oneOf("advise", "act"),
+    "advise",
+    "Valkey Cluster: `advise` plans which slots should move, `act` moves them. The elected agent does it."
+  ),
+  pauseMax: withDefault(
+    durationBetween("10ms", "10s"),
+    "150ms",
+    "Valkey Cluster: how long clients of a node may wait because slots move."
+  ),
+  memoryReserve: withDefault(
+    percentUpTo(90),
+    "10%",
+    "Valkey Cluster: the part of a primary's `maxmemory` that no move may fill."
+  ),
+  acceptEvictions: withDefault(
+    Switch,
+    false,
+    "Valkey Cluster: for caches that always run at `maxmemory`. A primary with an eviction policy takes slots without having room, and evicts keys for them."
+  ),
+  backpressureCpu: withDefault(
+    percentUpTo(100),
+    "80%",
+    "Valkey Cluster: no slots move to a primary whose main thread is busier than this."
+  ),
+  enableSlotStats: optional(
+    Switch,
+    "Valkey Cluster: switch load statistics by slot on, on every server where they are off; the default is true with `mode: act`."
+  )
+}
+
+/** The keys of `rebalancer` that concern slots. */
+export const slotsSections = { rebalancer: keys }
+
+/** A configuration with these keys. */
+export type SlotsConfig = ConfigWith<typeof slotsSections>
+
+/** The address of a server of a Valkey or Redis Cluster. */
+const ValkeyUrl = engineUrl(
+  "valkey://127.0.0.1:6379",
+  (text) => /^(valkeys?|rediss?):\/\/[^/@?#\s]+\/?$/.test(text) && URL.canParse(text)
+).check(
+  Schema.isPattern(/:\d{1,5}\/?$/, {
+    message: "expected an address with a port, such as valkey://127.0.0.1:6379"
+  })
+)
+
+/** `backend.kind: valkey` */
+export const valkey = defineEngine({
+  keys: { ...clusteredKeys(ValkeyUrl), ...userKeys, ...tlsKeys },
+  // `requirepass` is a password without a user.
+  check: (engine) => loginProblems(engine, { isUserOptional: true })
+})
+
+/** A configured Valkey Cluster. */
+export type ValkeyEngine = EngineAt<Schema.Struct.Type<typeof valkey.keys>>
+
+const valkeyEngines = (config: Pick<RuntimeConfig, "backend" | "backends">) =>
+  enginesOf(config).filter((at): at is ValkeyEngine => at.engine.kind === "valkey")
+
+/** The Valkey Cluster that `backend` or `backends` name; undefined when there is none. */
+export const valkeyEngine = (config: Pick<RuntimeConfig, "backend" | "backends">): ValkeyEngine | undefined =>
+  valkeyEngines(config)[0]
+
+/** Refuses a second Valkey Cluster. */
+export const oneValkey = (config: RuntimeConfig): ReadonlyArray<Schema.FilterIssue> =>
+  valkeyEngines(config)
+    .slice(1)
+    .map(({ path }) => issueAt(path, "is a second Valkey Cluster; an agent balances one"))

@@ -1,0 +1,38 @@
+import type { Layer } from "effect"
+
+import type { AgentFailed } from "../../AgentFailed.ts"
+/** Balances the slots of a Valkey or Redis Cluster. */
+import { defineFeature, type Runtime } from "../../Feature.ts"
+import type { Overrides } from "../drain/Overrides.ts"
+import type { Workloads } from "../drain/Workloads.ts"
+import type { Groups } from "../groups/Groups.ts"
+import { rebalancerStatus } from "../rebalancer/status.ts"
+import {
+  pinSlotCommand,
+  rebalanceCommand,
+  unpinSlotCommand,
+  valkeyStoreCommand,
+  whyNodeCommand,
+  whySlotCommand
+} from "./commands.ts"
+import { oneValkey, slotsSections, valkey, valkeyEngine } from "./config.ts"
+import { valkeyStatus } from "./status.ts"
+
+/** The engine `valkey`, and `coterie rebalance`, `why shard`, `why node` and `pin slot`. Needs `drain` and `groups`. */
+export const slots = defineFeature({
+  name: "slots",
+  config: slotsSections,
+  check: oneValkey,
+  engines: { valkey },
+  commands: [rebalanceCommand, valkeyStoreCommand],
+  subcommands: { why: [whySlotCommand, whyNodeCommand], pin: [pinSlotCommand], unpin: [unpinSlotCommand] },
+  status: [valkeyStatus, rebalancerStatus],
+  layer: async (
+    config
+  ): Promise<Layer.Layer<never, AgentFailed, Groups | Overrides | Runtime | Workloads>> => {
+    const engine = valkeyEngine(config)
+    return engine === undefined
+      ? (await import("./offLayer.ts")).offLayer
+      : (await import("./layer.ts")).slotsLayer(engine, config)
+  }
+})

@@ -1,0 +1,94 @@
+import { Membership } from "@coterie/membership"
+import { Duration, Effect, Layer } from "effect"
+
+import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
+import { AgentElection } from "../../runtime/election/AgentElection.ts"
+import { EventLog } from "../../runtime/events/EventLog.ts"
+import { diagnosisOf } from "../../runtime/status/core/problemChanges.ts"
+import { Status } from "../../runtime/status/Status.ts"
+import { Overrides } from "../drain/Overrides.ts"
+import { Workloads } from "../drain/Workloads.ts"
+import { rebalancerStatus } from "../rebalancer/status.ts"
+import { clusterHealth, slotFindings } from "./clusterHealth.ts"
+import type { SlotsConfig, ValkeyEngine } from "./config.ts"
+import { serveSlots } from "./handlers.ts"
+import { makeSlotBalance } from "./makeSlotBalance.ts"
+import { recordDrains } from "./recordDrains.ts"
+import { drainOutlook, isServer, undrainOutlook } from "./slotOverrides.ts"
+import { Slots } from "./Slots.ts"
+import { slotHoldings } from "./slotWorkloads.ts"
+import { valkeyStatus } from "./status.ts"
+import { valkeySummary } from "./valkeyReport.ts"
+
+/** Provides `Slots`, reports on them, and serves their routes. */
+export const slotsLayer = (engine: ValkeyEngine, config: SlotsConfig) =>
+  Layer.effectDiscard(
+    Effect.gen(function* () {
+      yield* reportSlots(config)
+      yield* registerWorkloads
+      yield* recordDrains
+      yield* serveSlots
+    })
+  ).pipe(Layer.provideMerge(Layer.effect(Slots, startBalance(engine, config))))
+
+const startBalance = Effect.fnUntraced(function* (engine: ValkeyEngine, config: SlotsConfig) {
+  return yield* makeSlotBalance(engine, {
+    config,
+    calls: (yield* PeerNetwork).calls,
+    events: yield* EventLog,
+    election: (yield* AgentElection).election,
+    membership: yield* Membership,
+    overrides: yield* Overrides
+  })
+})
+
+const captureServices = Effect.map(
+  Effect.context<AgentElection | Membership | Overrides | Slots>(),
+  (services) =>
+    <A, E>(effect: Effect.Effect<A, E, AgentElection | Membership | Overrides | Slots>) =>
+      Effect.provideContext(effect, services)
+)
+
+const reportSlots = Effect.fnUntraced(function* ({ membership, rebalancer }: SlotsConfig) {
+  const { latest, mode } = yield* Slots
+  const status = yield* Status
+  const provide = yield* captureServices
+  const intervalMs = Duration.toMillis(rebalancer.interval)
+  yield* status.show(
+    rebalancerStatus,
+    Effect.map(latest, (last) => ({ intervalMs, mode, wanted: last?.plan.moves.length }))
+  )
+  yield* status.show(
+    valkeyStatus,
+    provide(Effect.map(clusterHealth(), (health) => health && valkeySummary(health.table)))
+  )
+  yield* status.reportProblems("slots", {
+    read: provide(slotFindings("survey")),
+    watch: (report) => {
+      let isUnconfirmed = false
+      return Effect.gen(function* () {
+        // A survey asks every server, so an older one is used, except to confirm a new problem.
+        const { problems } = yield* provide(slotFindings(isUnconfirmed ? "survey" : "recentSurvey"))
+        isUnconfirmed = yield* report(diagnosisOf(problems))
+        yield* Effect.sleep(Duration.times(membership.interval, 2))
+      }).pipe(Effect.forever)
+    }
+  })
+})
+
+const registerWorkloads = Effect.gen(function* () {
+  const provide = yield* captureServices
+  yield* (yield* Workloads).register({
+    kind: "slots",
+    isCounted: true,
+    on: (node, decided) => provide(slotHoldings(decided, node)),
+    outlook: (node, decided) => provide(drainOutlook(decided, node)),
+    // The operator may have fixed what made this drain fail, and repeats it.
+    afterDrain: (yield* Slots).retry ?? Effect.void,
+    undrainNotes: (node) => provide(undrainOutlook(node)),
+    otherNodes: {
+      hint: "coterie store lists the addresses of the servers",
+      has: (name) => provide(isServer(name))
+    }
+  })
+})

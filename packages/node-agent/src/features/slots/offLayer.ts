@@ -1,0 +1,47 @@
+import { Membership } from "@coterie/membership"
+/** What an agent without a Valkey backend says about slots. */
+import { Effect, Layer } from "effect"
+
+import { jsonAnswer } from "../../api/jsonAnswer.ts"
+import { NotThere } from "../../api/problems.ts"
+import { serve, serveNotThere } from "../../api/Routes.ts"
+import { serverLabel } from "../../runtime/cluster/core/labels.ts"
+import { pinOfSlot } from "../drain/core/pins.ts"
+import { unpin } from "../drain/decide.ts"
+import { Workloads } from "../drain/Workloads.ts"
+import { noEngine, storeReport } from "../groups/storeReport.ts"
+import { BalanceGroup, SlotPinsApi, ValkeyStoreApi } from "./api.ts"
+import { unknownSlots } from "./core/unknownSlots.ts"
+
+const detail = "this agent balances no slots; set backend.kind: valkey"
+
+/** Answers the routes with 404, and points to the agents that do have a Valkey backend. */
+export const offLayer = Layer.effectDiscard(
+  Effect.gen(function* () {
+    const { members, self } = yield* Membership
+    yield* serveNotThere(BalanceGroup, detail)
+    yield* serve(SlotPinsApi, {
+      pinSlot: () => Effect.fail(new NotThere({ detail })),
+      unpinSlot: ({ params: { slot } }) => unpin(pinOfSlot(slot))
+    })
+    yield* serve(ValkeyStoreApi, {
+      store: Effect.fnUntraced(function* () {
+        const report = yield* storeReport
+        if (report !== undefined) return jsonAnswer(report)
+        const other = (yield* members).find(
+          ({ metadata, state }) => state === "alive" && serverLabel in metadata
+        )
+        if (other === undefined) return yield* noEngine
+        return yield* new NotThere({
+          detail: `${self} has no backend; ask an agent of the Valkey Cluster, such as ${other.id}`
+        })
+      })
+    })
+    // A node with a Valkey server must not be taken for empty.
+    const on = Effect.fnUntraced(function* (node: string) {
+      const hasServer = (yield* members).some(({ id, metadata }) => id === node && serverLabel in metadata)
+      return hasServer ? unknownSlots(`${self} has no Valkey backend; ask ${node}'s agent`) : []
+    })
+    yield* (yield* Workloads).register({ kind: "slots", isCounted: true, on })
+  })
+)

@@ -1,0 +1,50 @@
+import type { Effect, FileSystem, Layer, Types } from "effect"
+
+import type { AgentFailed } from "./AgentFailed.ts"
+import type { ApiServer } from "./api/ApiServer.ts"
+import { commandLine } from "./cli/commandLine.ts"
+import { runMain } from "./cli/runMain.ts"
+import type { ConfigInput } from "./config/configInput.ts"
+import type { ConfigInvalid } from "./config/ConfigInvalid.ts"
+import { type ConfigOf, type ConfigSchema, configSchema } from "./config/configSchema.ts"
+import { configFromCode, type ConfigSources, type LoadedConfig, readConfig } from "./config/loadConfig.ts"
+import type { RuntimeConfig } from "./config/runtimeConfig.ts"
+import type { Feature, Runtime, TypesOf } from "./Feature.ts"
+import type { GivenTransports } from "./runtime/cluster/startCluster.ts"
+import { agentLayer } from "./runtime/startAgent.ts"
+
+/** An agent made of the features `F`. */
+export interface CustomAgent<F> {
+  /** Checks a configuration that is given in code. Fails with `ConfigInvalid`. */
+  configFrom(input: ConfigInput<ConfigSchema<F>>): Effect.Effect<ConfigOf<F>, ConfigInvalid>
+  /** Reads a configuration from a file and the environment. Fails with `ConfigInvalid`. */
+  loadConfig(
+    sources: ConfigSources
+  ): Effect.Effect<LoadedConfig<ConfigOf<F>>, ConfigInvalid, FileSystem.FileSystem>
+  /** The running agent. `parts` replace what the configuration would choose. Fails with `AgentFailed`, which names the key to change. */
+  layer(
+    config: ConfigOf<F>,
+    parts?: GivenTransports & Types.UnionToIntersection<TypesOf<F>["parts"]>
+  ): Layer.Layer<ApiServer | Runtime | TypesOf<F>["provides"], AgentFailed>
+  /** Runs the command line, whose `agent` command is the daemon, and ends the process. */
+  main(): void
+}
+
+/** The services that a feature of the list needs and no earlier one provides. */
+type Unmet<List, Provided = Runtime> = List extends readonly [infer First, ...infer Rest]
+  ? Exclude<TypesOf<First>["needs"], Provided> | Unmet<Rest, Provided | TypesOf<First>["provides"]>
+  : never
+
+/** An agent with these features. They start in this order, and each may use the services of those before it. A missing service is a type error. */
+export function makeAgent<const List extends ReadonlyArray<Feature>>(
+  features: List & ([Unmet<List>] extends [never] ? unknown : { readonly missingService: Unmet<List> })
+): CustomAgent<List[number]>
+export function makeAgent(features: ReadonlyArray<Feature>): object {
+  const schema = configSchema(features)
+  return {
+    configFrom: (input: object) => configFromCode(schema, input),
+    loadConfig: (sources: ConfigSources) => readConfig(schema, sources),
+    layer: (config: RuntimeConfig, parts: GivenTransports = {}) => agentLayer(features, config, parts),
+    main: () => runMain(commandLine(features))
+  }
+}

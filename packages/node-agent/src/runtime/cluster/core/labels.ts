@@ -1,0 +1,4 @@
+/** Labels that agents give themselves. */
+
+/** The label in which an agent names the node id of the server at its `backend.url`. Until that server has answered, it holds the address. */
+export const serverLabel = "coterie/server"

@@ -1,0 +1,63 @@
+import { answerFollowers, campaign, Election, makeClusterLeader } from "@coterie/election"
+import { Membership } from "@coterie/membership"
+import { Context, Effect, Layer, Stream } from "effect"
+
+import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
+import { hasVote, noVoteNotice } from "../../config/voters.ts"
+import { PeerNetwork } from "../cluster/PeerNetwork.ts"
+import { withholdLeadership } from "../drain.ts"
+import { EventLog } from "../events/EventLog.ts"
+import { AgentElection, type ElectionStrategy } from "./AgentElection.ts"
+import { timeLeaderless } from "./missingLeader.ts"
+import { builtInStrategies } from "./strategies.ts"
+
+/** `strategies` are those of the features. */
+export const electionLayer = (
+  config: RuntimeConfig,
+  strategies: Readonly<Record<string, ElectionStrategy>>
+) =>
+  Layer.effect(
+    AgentElection,
+    Effect.suspend(() => {
+      const strategy = { ...builtInStrategies, ...strategies }[config.election.strategy]
+      return strategy === undefined ? Effect.succeed(noElection) : startElection(config, strategy)
+    })
+  )
+
+const noElection: AgentElection["Service"] = {
+  election: undefined,
+  clusterLeader: undefined,
+  leaderlessMillis: Effect.succeed(0),
+  note: undefined,
+  whileLeading: (duty) => Effect.asVoid(Effect.forkScoped(duty))
+}
+
+const startElection = Effect.fnUntraced(function* (config: RuntimeConfig, strategy: ElectionStrategy) {
+  const notice = noVoteNotice(config)
+  if (notice !== undefined) yield* Effect.logWarning(notice, { event: "election.no_vote" })
+  const election = Context.get(yield* Layer.build(strategy.layer(config)), Election)
+  const { calls } = yield* PeerNetwork
+  yield* Effect.forkScoped(withholdLeadership(election, { config, membership: yield* Membership }))
+  const clusterLeader = yield* makeClusterLeader(election, calls, hasVote(config))
+  yield* answerFollowers(election, calls, hasVote(config))
+  yield* recordLeaderEvents(election)
+  const service: AgentElection["Service"] = {
+    election,
+    clusterLeader,
+    ...(yield* timeLeaderless(election)),
+    note: strategy.note?.(config).pipe(Layer.provide(Layer.succeed(Election, election))),
+    whileLeading: (duty) =>
+      campaign(duty).pipe(Effect.provideService(Election, election), Effect.forkScoped, Effect.asVoid)
+  }
+  return service
+})
+
+const recordLeaderEvents = Effect.fnUntraced(function* (election: Election["Service"]) {
+  const events = yield* EventLog
+  let known: string | undefined
+  yield* Stream.runForEach(election.changes, ({ leader, term }) => {
+    if (leader === known) return Effect.void
+    known = leader
+    return events.record({ _tag: "leader", leader, term })
+  }).pipe(Effect.forkScoped({ startImmediately: true }))
+})

@@ -1,0 +1,40 @@
+import type { Election } from "@coterie/election"
+import { Membership, monotonicMillis } from "@coterie/membership"
+import { Duration, Effect, Stream } from "effect"
+
+import { hasVote } from "../../config/voters.ts"
+import { CurrentConfig } from "../CurrentConfig.ts"
+import { AgentElection } from "./AgentElection.ts"
+import { electionMillis, type NoLeader } from "./core/leaderless.ts"
+import { quorumNow } from "./quorumNow.ts"
+
+/** Follows the election until the scope closes. `leaderlessMillis` tells for how many ms this node has known no leader. */
+export const timeLeaderless = Effect.fnUntraced(function* (election: Election["Service"]) {
+  let sinceMillis: number | undefined
+  yield* Stream.runForEach(election.changes, ({ leader }) =>
+    Effect.map(monotonicMillis, (nowMillis) => {
+      sinceMillis = leader === undefined ? (sinceMillis ?? nowMillis) : undefined
+    })
+  ).pipe(Effect.forkScoped({ startImmediately: true }))
+  return {
+    leaderlessMillis: Effect.map(monotonicMillis, (nowMillis) => nowMillis - (sinceMillis ?? nowMillis))
+  }
+})
+
+/** Undefined while the agents have a leader, are still within the time of an election, or elect none. */
+export const missingLeader = Effect.fnUntraced(function* (gone: ReadonlyArray<{ readonly id: string }>) {
+  const config = yield* CurrentConfig
+  const { election, leaderlessMillis } = yield* AgentElection
+  if (election === undefined) return undefined
+  const { alive, needed, present } = yield* quorumNow(election, { config, membership: yield* Membership })
+  const patienceMillis = electionMillis({
+    leaseMillis: Duration.toMillis(config.election.lease),
+    heartbeatMillis: Duration.toMillis(config.membership.interval)
+  })
+  if (present && (yield* leaderlessMillis) <= patienceMillis) return undefined
+  return {
+    alive,
+    needed,
+    missing: gone.map(({ id }) => id).filter((id) => hasVote(config, id))
+  } satisfies NoLeader
+})

@@ -1,0 +1,53 @@
+import { LeaderHandOver, LeadershipExplanation } from "@coterie/election"
+/** What the API answers about the agents' leader; `api/responses.ts` has the conventions. */
+import { Schema } from "effect"
+
+/** Members that this node sees alive, and how many a majority takes. */
+export const QuorumReport = Schema.Struct({
+  alive: Schema.Natural,
+  needed: Schema.Natural,
+  present: Schema.Boolean
+})
+
+/** Who leads: the agents themselves, or a group of the engine. */
+export const LeaderReport = Schema.Struct({
+  schema: Schema.Literal("leader/v1"),
+  /** The engine's group; absent for the agents' own leader. */
+  group: Schema.optional(Schema.String),
+  /** This node, by the id that the leader's would be compared with. */
+  self: Schema.String,
+  leader: Schema.optional(Schema.String),
+  isLeader: Schema.Boolean,
+  /** A fencing token for the agents' own leader with `election.strategy: leased`; with `quorum` it is local to this node. */
+  term: Schema.optional(Schema.Finite),
+  quorum: Schema.optional(QuorumReport)
+})
+/** Who leads. */
+export type LeaderReport = typeof LeaderReport.Type
+
+/** The agents' leader was asked to hand leadership over. */
+export const TransferReport = Schema.Struct({
+  schema: Schema.Literal("transfer/v1"),
+  /** The node that answers. */
+  node: Schema.String,
+  ...LeaderHandOver.fields
+})
+/** The agents' leader was asked to hand leadership over. */
+export type TransferReport = typeof TransferReport.Type
+
+/** Why the agents' leader leads, and nobody else. */
+export const ExplainLeaderReport = Schema.Struct({
+  schema: Schema.Literal("explain-leader/v1"),
+  /** The node that was asked. */
+  node: Schema.String,
+  asOf: Schema.String,
+  /** The node that explains: the leader, or the one that was asked. */
+  servedBy: Schema.String,
+  /** Why the leader does not explain itself, when another node had to: votes and lease are then not exact. */
+  leaderSilence: Schema.optional(Schema.String),
+  /** That the node that was asked has no vote of its own, and how it would get one. */
+  noVote: Schema.optional(Schema.String),
+  explanation: LeadershipExplanation
+})
+/** Why the agents' leader leads, and nobody else. */
+export type ExplainLeaderReport = typeof ExplainLeaderReport.Type

@@ -1,0 +1,35 @@
+import { Command, Flag } from "effect/cli"
+
+import { asking } from "../../cli/runCommand.ts"
+import { durationBetween } from "../../config/configValues.ts"
+/** The command that shows events. */
+import type { Feature } from "../../Feature.ts"
+
+/** `coterie events` */
+export const eventsCommand = (features: ReadonlyArray<Feature>) =>
+  Command.make(
+    "events",
+    {
+      follow: Flag.Boolean("follow").pipe(
+        Flag.withAlias("f"),
+        Flag.withDescription("Keep printing events as they happen"),
+        Flag.withDefault(false),
+        Flag.withoutNegation
+      ),
+      since: Flag.String("since").pipe(
+        Flag.withMetavar("DURATION"),
+        Flag.withDescription("Events of the last 10m or 2h, instead of the last 100"),
+        Flag.withSchema(durationBetween("1ms", "365d")),
+        Flag.optional
+      )
+    },
+    (wanted) =>
+      asking(
+        () => import("./showEvents.ts"),
+        ({ showEvents }) => showEvents(features, wanted)
+      )
+  ).pipe(
+    Command.withDescription(
+      "What happened here: members, leaders, hand-overs; with --json a JSON object a line"
+    )
+  )

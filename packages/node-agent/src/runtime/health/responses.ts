@@ -1,0 +1,28 @@
+/** What the probes answer; `api/responses.ts` has the conventions. */
+import { Schema } from "effect"
+
+/** One thing that was checked. */
+export const Check = Schema.Struct({ name: Schema.String, ok: Schema.Boolean })
+/** One thing that was checked. */
+export type Check = typeof Check.Type
+
+/** Answer of every probe; load balancers read its HTTP status, people its checks. It names no peer, for it needs no authorisation. */
+export const HealthReport = Schema.Struct({
+  status: Schema.Literals(["ok", "starting", "draining", "failed"]),
+  /** Startup phase that is under way; absent when startup is done. */
+  phase: Schema.optional(Schema.String),
+  checks: Schema.Array(Check)
+})
+/** Answer of every probe. */
+export type HealthReport = typeof HealthReport.Type
+
+/** How far this node has withdrawn. */
+export const DrainReport = Schema.Struct({
+  schema: Schema.Literal("drain/v1"),
+  /** `draining`: not ready, and load balancers are still looking away; `drained`: they had `drain.readinessDelay` to do so. */
+  state: Schema.Literals(["serving", "draining", "drained"]),
+  /** Time since the drain began. */
+  elapsedMs: Schema.optional(Schema.Finite)
+})
+/** How far this node has withdrawn. */
+export type DrainReport = typeof DrainReport.Type

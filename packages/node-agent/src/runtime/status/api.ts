@@ -1,0 +1,24 @@
+/** The route of the status. */
+import { Schema } from "effect"
+import { HttpApiEndpoint, HttpApiGroup, OpenApi } from "effect/http-api"
+
+import { describe } from "../../api/parameters.ts"
+import { StatusReport } from "./responses.ts"
+import type { StatusField } from "./StatusField.ts"
+
+/** `/v1/status`, with the schema that the agent's features make of it. */
+export const statusApi = <Report extends Schema.Codec<StatusReport, unknown>>(report: Report) =>
+  HttpApiGroup.make("state")
+    .add(
+      HttpApiEndpoint.get("status", "/v1/status", { success: report }).annotateMerge(
+        describe("The agent at a glance.")
+      )
+    )
+    .annotateMerge(OpenApi.annotations({ description: "What this node knows and decided." }))
+
+/** The schema of the status with these fields of features. */
+export const statusSchema = (fields: ReadonlyArray<StatusField>): Schema.Codec<StatusReport, unknown> =>
+  Schema.Struct({
+    ...StatusReport.fields,
+    ...Object.fromEntries(fields.map(({ name, schema }) => [name, Schema.optional(schema)] as const))
+  })

@@ -1,0 +1,38 @@
+/** What `/v1/status` answers; `api/responses.ts` has the conventions. */
+import { Schema } from "effect"
+
+import { QuorumReport } from "../election/responses.ts"
+
+/** The runtime's fields of the status. */
+export const StatusReport = Schema.Struct({
+  schema: Schema.Literal("status/v1"),
+  /** `degraded` when `problems` has a line; `starting` and `draining` come before that. */
+  status: Schema.Literals(["ok", "starting", "draining", "degraded", "failed"]),
+  cluster: Schema.String,
+  node: Schema.String,
+  version: Schema.String,
+  asOf: Schema.String,
+  uptimeMs: Schema.Finite,
+  /** What is wrong, one sentence each. */
+  problems: Schema.Array(Schema.String),
+  /** What is worth knowing though nothing is wrong, one sentence each. */
+  notes: Schema.optional(Schema.Array(Schema.String)),
+  membership: Schema.Struct({
+    mode: Schema.String,
+    alive: Schema.Natural,
+    suspect: Schema.Natural,
+    dead: Schema.Natural,
+    left: Schema.Natural
+  }),
+  election: Schema.optional(
+    Schema.Struct({
+      strategy: Schema.String,
+      leader: Schema.optional(Schema.String),
+      isLeader: Schema.Boolean,
+      term: Schema.Finite,
+      quorum: QuorumReport
+    })
+  )
+})
+/** The agent at a glance. */
+export type StatusReport = typeof StatusReport.Type

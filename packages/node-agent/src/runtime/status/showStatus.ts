@@ -1,0 +1,55 @@
+/** `coterie status`. */
+import { Effect, Option } from "effect"
+
+import { ask } from "../../cli/askAgent.ts"
+import { noteLines, problemLines } from "../../cli/describeProblems.ts"
+import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { type Paint, printReport } from "../../cli/output.ts"
+import { fieldLines, shortDuration } from "../../cli/table.ts"
+import { describeQuorum, leaderName } from "../election/describeLeadership.ts"
+import { statusApi, statusSchema } from "./api.ts"
+import type { StatusReport } from "./responses.ts"
+import type { StatusField } from "./StatusField.ts"
+
+/** `coterie status`: fails with exit code 4 when `failOn` is given and the agent is not well. */
+export const showStatus = Effect.fnUntraced(function* (
+  fields: ReadonlyArray<StatusField>,
+  failOn: Option.Option<"degraded">
+) {
+  const schema = statusSchema(fields)
+  const status = yield* ask(statusApi(schema), (agent) => agent.state.status())
+  yield* printReport(schema, status, (paint) => describeStatus(fields, status, paint))
+  if (Option.isSome(failOn) && status.status !== "ok")
+    return yield* new CliFailure({ code: exitCode.degraded, detail: `the agent is ${status.status}` })
+})
+
+/** The agent at a glance, and below it what is wrong. */
+export const describeStatus = (
+  fields: ReadonlyArray<StatusField>,
+  report: StatusReport,
+  paint: Paint
+): ReadonlyArray<string> => {
+  const { election, membership } = report
+  const counts = (["alive", "suspect", "dead", "left"] as const)
+    .filter((state) => state === "alive" || membership[state] > 0)
+    .map((state) => `${membership[state]} ${state}`)
+  return [
+    ...fieldLines({
+      status: report.status === "ok" ? paint.good("ok") : paint.bad(report.status),
+      node: `${report.node} of cluster ${report.cluster}`,
+      agent: `${report.version}, up ${shortDuration(report.uptimeMs)}`,
+      members: counts.join(", "),
+      leader:
+        election &&
+        `${leaderName(election.leader, election.isLeader)}, term ${election.term}, quorum ${describeQuorum(election.quorum)}`,
+      ...Object.fromEntries(
+        fields.map((field) => {
+          const value: unknown = Reflect.get(report, field.name)
+          return [field.label ?? field.name, value === undefined ? undefined : field.line(value)]
+        })
+      )
+    }),
+    ...problemLines(report.problems, paint),
+    ...noteLines(report.notes, paint)
+  ]
+}

@@ -1,0 +1,155 @@
+/** Agents that users compose: their own keys, routes, problems, engines and election strategies. */
+import { writeFile } from "node:fs/promises"
+import { join } from "node:path"
+
+import { InMemoryGroups, QuorumElection } from "@coterie/election"
+import { NodeServices } from "@effect/platform-node"
+import { assert, describe, it } from "@effect/vitest"
+import { Context, Effect, Layer, Redacted, References, Schema } from "effect"
+import { HttpServerResponse } from "effect/http"
+
+import {
+  AgentElection,
+  ApiServer,
+  defineEngine,
+  defineFeature,
+  EventLog,
+  FilePath,
+  makeAgent,
+  optional,
+  required,
+  Secret,
+  servePlain,
+  Status
+} from "../src/compose.ts"
+import { drain } from "../src/features/drain/feature.ts"
+import { Workloads } from "../src/features/drain/Workloads.ts"
+import { groups } from "../src/features/groups/feature.ts"
+import { eventually } from "./swimFleet.ts"
+import { temporaryFolder } from "./temporaryFolder.ts"
+
+const listeners = {
+  cluster: "test",
+  node: { id: "n1" },
+  api: { ops: "127.0.0.1:0" },
+  peer: { listen: "127.0.0.1:0" },
+  membership: { interval: "20ms" }
+}
+const alone = { ...listeners, election: { strategy: "none" } } as const
+
+const request = (agent: Context.Context<ApiServer>, path: string, init?: RequestInit) =>
+  Effect.promise(async () => {
+    const response = await fetch(`${Context.get(agent, ApiServer).url}${path}`, init)
+    return { status: response.status, text: await response.text() }
+  })
+
+const quiet = Effect.provideService(References.MinimumLogLevel, "None")
+
+describe("a feature", () => {
+  it.live("has its secret read from a file beside the configuration, and its keys checked", () =>
+    Effect.gen(function* () {
+      const mail = defineFeature({
+        name: "mail",
+        config: {
+          mail: { password: optional(Secret, "Password."), password_file: optional(FilePath, "Its file.") }
+        }
+      })
+      const { loadConfig } = makeAgent([mail])
+      const file = join(yield* temporaryFolder, "coterie.yaml")
+      yield* Effect.promise(() =>
+        Promise.all([
+          writeFile(file, "cluster: x\nmail: { password_file: secret }"),
+          writeFile(join(file, "../secret"), "hunter2\n")
+        ])
+      )
+      const { config } = yield* loadConfig({ file, environment: {} })
+      assert.strictEqual(config.mail.password && Redacted.value(config.mail.password), "hunter2")
+      const environment = { COTERIE_MAIL__PASWORD: "x", COTERIE_LOCALITY__MODE: "act" }
+      const { problems } = yield* Effect.flip(loadConfig({ file, environment }))
+      assert.match(problems.join("\n"), /LOCALITY__MODE +names no key[^]*did you mean mail.password\?/)
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+  )
+
+  it("cannot take a key or a section that is taken", () => {
+    const claiming = (section: string, key: string) =>
+      defineFeature({ name: "mine", config: { [section]: { [key]: optional(Schema.String, "Mine.") } } })
+    assert.throws(
+      () => makeAgent([claiming("election", "lease")]),
+      'the feature mine adds "lease" to election'
+    )
+    assert.throws(() => makeAgent([claiming("api", "hosts")]), "the section api belongs to the runtime")
+  })
+
+  it.live("has its problems shown in the status and in the events, and its routes guarded", () =>
+    Effect.gen(function* () {
+      const disk = defineFeature({
+        name: "disk",
+        layer: () =>
+          Layer.effectDiscard(
+            Effect.gen(function* () {
+              yield* (yield* Status).reportProblems("disk", {
+                read: Effect.succeed({ problems: ["the disk is full"] })
+              })
+              yield* servePlain("POST", "/clean", Effect.succeed(HttpServerResponse.text("clean")))
+            })
+          )
+      })
+      const custom = makeAgent([disk])
+      const agent = yield* Layer.build(custom.layer(yield* custom.configFrom(alone)))
+      yield* eventually(request(agent, "/v1/status"), ({ text }) =>
+        /"degraded".*\["the disk is full"\]/.test(text)
+      )
+      yield* eventually(Context.get(agent, EventLog).recent({ limit: 10 }), (events) =>
+        JSON.stringify(events).includes('"TroubleBegan","reason":"the disk is full"')
+      )
+      assert.strictEqual((yield* request(agent, "/clean", { method: "POST" })).text, "clean")
+      assert.strictEqual(
+        (yield* request(agent, "/clean", { method: "POST", headers: { origin: "http://page.example" } }))
+          .status,
+        403
+      )
+      assert.strictEqual((yield* request(agent, "/v1/groups")).status, 404)
+      assert.strictEqual((yield* request(agent, "/leader?group=orders")).status, 404)
+    }).pipe(Effect.scoped, quiet)
+  )
+
+  it.live("adds an engine, an election strategy, and a workload that a drain waits for", () =>
+    Effect.gen(function* () {
+      const memory = defineEngine({
+        keys: { group: required(Schema.String, "Name of the only group.") },
+        groups: ({ group }) =>
+          Layer.provide(
+            InMemoryGroups.layerNode("r1"),
+            InMemoryGroups.layer({ groups: { [group]: { leader: "r1", voters: ["r1"] } } })
+          )
+      })
+      const mine = defineFeature({
+        name: "mine",
+        engines: { memory },
+        elections: { smallest: { layer: () => QuorumElection.layer({}) } },
+        layer: () =>
+          Layer.effectDiscard(
+            Workloads.use(({ register }) =>
+              register({ kind: "jobs", on: () => Effect.succeed([{ kind: "jobs", name: "7", count: 7 }]) })
+            )
+          )
+      })
+      const custom = makeAgent([drain, groups, mine])
+      const config = yield* custom.configFrom({
+        ...listeners,
+        election: { strategy: "smallest" },
+        backend: { kind: "memory", group: "orders" }
+      })
+      const agent = yield* Layer.build(custom.layer(config))
+      yield* eventually(
+        Context.get(agent, AgentElection).election?.isLeader ?? Effect.succeed(false),
+        Boolean
+      )
+      assert.strictEqual((yield* request(agent, "/leader?group=orders")).status, 200)
+      assert.include(
+        (yield* request(agent, "/v1/members/n1/drain")).text,
+        '{"kind":"jobs","name":"7","count":7}'
+      )
+    }).pipe(Effect.scoped, quiet)
+  )
+})
