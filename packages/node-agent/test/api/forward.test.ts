@@ -7,7 +7,7 @@ import { Caller } from "../../src/api/Caller.ts"
 import { forwardTo } from "../../src/api/forward.ts"
 import { newSwimKey } from "../../src/config/swimKey.ts"
 import { Health } from "../../src/Health.ts"
-import type { PeerNetwork } from "../../src/runtime/cluster/PeerNetwork.ts"
+import { PeerNetwork } from "../../src/runtime/cluster/PeerNetwork.ts"
 import type { CurrentConfig } from "../../src/runtime/CurrentConfig.ts"
 import { eventually, makeSwimFleet } from "../swimFleet.ts"
 
@@ -71,7 +71,11 @@ describe("a request for another node", () => {
       assert.include(text, "membership.keys_file")
       // Nor does n2 listen to one that asks all the same.
       const asked = yield* Effect.flip(
-        n1.reachability.calls.call("n2", { name: "api.request", payload: {}, timeout: "1 second" })
+        Context.get(n1, PeerNetwork).calls.call("n2", {
+          name: "api.request",
+          payload: {},
+          timeout: "1 second"
+        })
       )
       assert.strictEqual(asked.kind, "refused")
       assert.strictEqual((yield* Context.get(n2, Health).drainState)._tag, "Serving")

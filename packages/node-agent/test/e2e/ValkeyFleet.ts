@@ -13,9 +13,9 @@ import {
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { StatusReport } from "../builtIn.ts"
 import { newSwimKey } from "../../src/config/swimKey.ts"
-import { ValkeyStoreReport } from "../../src/features/groups/responses.ts"
+import { ValkeyStoreReport } from "../../src/features/slots/responses.ts"
+import { StatusReport } from "../builtIn.ts"
 import { agreedLeader } from "./AgentCluster.ts"
 import {
   agentConfig,
