@@ -1,8 +1,8 @@
+/** The configuration of an agent with all built-in features. */
 import type { Effect, FileSystem } from "effect"
 
 import type { ConfigInput } from "./config/configInput.ts"
 import type { ConfigInvalid } from "./config/ConfigInvalid.ts"
-/** The configuration of an agent with all built-in features. */
 import { type ConfigSchema, configSchema } from "./config/configSchema.ts"
 import { configFromCode, type ConfigSources, type LoadedConfig, readConfig } from "./config/loadConfig.ts"
 import { builtInFeatures } from "./features/builtIn.ts"

@@ -1,10 +1,10 @@
+/** The seam between the agent's runtime and everything that plugs into it. docs/custom-agents.md shows how to write a feature. */
 import type { Reachability } from "@coterie/membership"
 import type { Layer, Schema } from "effect"
 import type { Command } from "effect/cli"
 
 import type { AgentFailed } from "./AgentFailed.ts"
 import type { Routes } from "./api/Routes.ts"
-/** The seam between the agent's runtime and everything that plugs into it. docs/custom-agents.md shows how to write a feature. */
 import type { ConfigWith, RuntimeConfig, Sections } from "./config/runtimeConfig.ts"
 import type { Health } from "./Health.ts"
 import type { PeerNetwork } from "./runtime/cluster/PeerNetwork.ts"

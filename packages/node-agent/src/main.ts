@@ -1,5 +1,5 @@
-import { commandLine } from "./cli/commandLine.ts"
 /** The `coterie` program. */
+import { commandLine } from "./cli/commandLine.ts"
 import { runMain } from "./cli/runMain.ts"
 import { devCommand } from "./dev/command.ts"
 import { builtInFeatures } from "./features/builtIn.ts"

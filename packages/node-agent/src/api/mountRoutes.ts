@@ -1,8 +1,8 @@
+/** Turns what was added to `Routes` into routes of the HTTP router. */
 import { Context, Layer } from "effect"
 import { type HttpApi, HttpApiBuilder, type HttpApiGroup, HttpApiMiddleware } from "effect/http-api"
 
 import { apiOf, CarriesSecrets, joinGroups } from "./apiOf.ts"
-/** Turns what was added to `Routes` into routes of the HTTP router. */
 import type { ServedGroup } from "./Routes.ts"
 
 // oxlint-disable typescript/no-unsafe-type-assertion -- `serve` has checked each handler against its endpoint; here the groups are data

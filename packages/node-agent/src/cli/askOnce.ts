@@ -1,5 +1,5 @@
-import { Effect } from "effect"
 /** How a user's command asks the agent. */
+import { Effect } from "effect"
 import type { HttpApiGroup } from "effect/http-api"
 
 import { ask } from "./askAgent.ts"

@@ -1,6 +1,6 @@
+/** Keys that several kinds of engine share. */
 import { Schema } from "effect"
 
-/** Keys that several kinds of engine share. */
 import {
   FilePath,
   listOf,

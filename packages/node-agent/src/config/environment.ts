@@ -1,5 +1,3 @@
-import type { Schema } from "effect"
-
 /**
  * Environment variables that override the file: `COTERIE_MEMBERSHIP__DEAD_AFTER=8s` sets `membership.deadAfter`.
  *
@@ -7,6 +5,8 @@ import type { Schema } from "effect"
  * Variables without two underscores are ours only when they name a key at the top; others are left alone, because
  * Kubernetes sets COTERIE_PORT and the like for a service of our name.
  */
+import type { Schema } from "effect"
+
 import { keysAt, nearestKey, shapeAt } from "./schemaKeys.ts"
 import { type ConfigProblem, type Origin, type Path, pathKey, type SourceTree } from "./SourceTree.ts"
 import { readYaml } from "./yamlDocument.ts"

@@ -1,3 +1,4 @@
+/** Starts the runtime, then each feature in its order, then the API. The agent stops in the reverse order. */
 import { Heartbeats } from "@coterie/membership"
 import { Context, Effect, Layer } from "effect"
 
@@ -6,7 +7,6 @@ import { ApiServer } from "../api/ApiServer.ts"
 import { makeRoutes, Routes } from "../api/Routes.ts"
 import { withMode } from "../config/membershipSchema.ts"
 import type { RuntimeConfig } from "../config/runtimeConfig.ts"
-/** Starts the runtime, then each feature in its order, then the API. The agent stops in the reverse order. */
 import type { Feature, Runtime } from "../Feature.ts"
 import { tableOf } from "../featureTable.ts"
 import { Health } from "../Health.ts"

@@ -1,5 +1,5 @@
-import { monotonicMillis } from "@coterie/membership"
 /** What sits on a node and leaves with a drain. Each feature registers its own kind of workload. */
+import { monotonicMillis } from "@coterie/membership"
 import type { Decided } from "@coterie/rebalancer"
 import { Context, Effect } from "effect"
 

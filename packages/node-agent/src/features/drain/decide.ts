@@ -1,5 +1,5 @@
-import { Membership } from "@coterie/membership"
 /** Decides about the whole cluster in the name of who asks. */
+import { Membership } from "@coterie/membership"
 import type { Decided, Decision } from "@coterie/rebalancer"
 import { DateTime, Effect } from "effect"
 

@@ -1,5 +1,5 @@
-import type { Decided } from "@coterie/rebalancer"
 /** Starts the feature `drain`. */
+import type { Decided } from "@coterie/rebalancer"
 import { DateTime, Effect, Layer } from "effect"
 
 import { Status } from "../../runtime/status/Status.ts"

@@ -1,5 +1,5 @@
-import type { ConsensusGroups } from "@coterie/election"
 /** The engine's groups, as other features use them. */
+import type { ConsensusGroups } from "@coterie/election"
 import { Context, type Effect } from "effect"
 
 import type { LeaderHistory } from "./history/LeaderHistory.ts"

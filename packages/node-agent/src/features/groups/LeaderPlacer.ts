@@ -1,5 +1,5 @@
-import type { GroupStatus } from "@coterie/election"
 /** What the reports on groups need to know from the feature that places their leaders. */
+import type { GroupStatus } from "@coterie/election"
 import type { Decision } from "@coterie/locality"
 import type { Effect } from "effect"
 

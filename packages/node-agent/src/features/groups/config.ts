@@ -1,7 +1,7 @@
+/** The keys of rqlite, etcd and NATS in `backend`. */
 import { Schema } from "effect"
 
 import { loginProblems } from "../../config/backendProblems.ts"
-/** The keys of rqlite, etcd and NATS in `backend`. */
 import {
   engineUrl,
   FilePath,

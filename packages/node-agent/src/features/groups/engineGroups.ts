@@ -1,9 +1,9 @@
+/** The drivers of the engines that `backend` or `backends` name. */
 import { combineGroups, type ConsensusGroups } from "@coterie/election"
 import type { Layer } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
 import { enginesOf } from "../../config/backendSchema.ts"
-/** The drivers of the engines that `backend` or `backends` name. */
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import type { Ground } from "../../runtime/cluster/startCluster.ts"
 import type { Engines } from "../../runtime/engines/Engines.ts"

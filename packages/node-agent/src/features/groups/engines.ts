@@ -1,7 +1,7 @@
+/** The engines rqlite, etcd and NATS JetStream: their keys, and which driver each loads. */
 import { Effect, Layer, type Schema } from "effect"
 
 import { loginProblems } from "../../config/backendProblems.ts"
-/** The engines rqlite, etcd and NATS JetStream: their keys, and which driver each loads. */
 import type { Login } from "../../config/engineKeys.ts"
 import { defineEngine } from "../../runtime/engines/Engines.ts"
 import { etcdKeys, natsKeys, rqliteKeys } from "./config.ts"

@@ -1,5 +1,5 @@
-import type { ConsensusGroups } from "@coterie/election"
 /** The consensus groups of an engine: who leads each, who led before, what is wrong with them, and transfers by hand. */
+import type { ConsensusGroups } from "@coterie/election"
 import type { Layer } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"

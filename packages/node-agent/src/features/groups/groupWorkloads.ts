@@ -1,5 +1,5 @@
-import { Membership } from "@coterie/membership"
 /** The groups that are led from a node, which a drain waits for. */
+import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import type { Holding } from "../drain/responses.ts"

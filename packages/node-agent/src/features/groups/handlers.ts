@@ -1,5 +1,5 @@
-import { makeSteadyCache } from "@coterie/membership/steadyCache"
 /** Serves the routes about groups, and adds groups to the runtime's routes about leaders. */
+import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Context, Duration, Effect } from "effect"
 
 import { Caller } from "../../api/Caller.ts"

@@ -1,5 +1,5 @@
-import { Membership } from "@coterie/membership"
 /** What is wrong with the groups and their agents: one sentence for each problem, with its remedy. */
+import { Membership } from "@coterie/membership"
 import { Duration, Effect, Option } from "effect"
 
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"

@@ -1,5 +1,5 @@
-import type { ClusterKeyring } from "@coterie/membership"
 /** The keys of all members. */
+import type { ClusterKeyring } from "@coterie/membership"
 import { Context } from "effect"
 
 /** Lists and changes the keys everywhere. Provided only while all traffic between peers is sealed. */

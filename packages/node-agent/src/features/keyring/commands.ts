@@ -1,6 +1,6 @@
+/** Commands for the members' keys. */
 import { KeyId } from "@coterie/membership"
 import { Effect } from "effect"
-/** Commands for the members' keys. */
 import { Argument, Command, Flag } from "effect/cli"
 
 import { asking } from "../../cli/runCommand.ts"

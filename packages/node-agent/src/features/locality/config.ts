@@ -1,9 +1,9 @@
+/** The keys of `locality`. */
 import type { ConsensusGroups } from "@coterie/election"
 import type { LocalityOptionsInput, RttProbe } from "@coterie/locality"
 import type { Layer } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
-/** The keys of `locality`. */
 import {
   durationBetween,
   FilePath,

@@ -1,7 +1,7 @@
+/** The rules that relate the keys of `locality` to each other and to other sections. */
 import { Redacted, type Schema } from "effect"
 
 import { issueAt } from "../../config/configValues.ts"
-/** The rules that relate the keys of `locality` to each other and to other sections. */
 import { type LocalityConfig, probeKeyLengthMin } from "./config.ts"
 
 type Rule = (config: LocalityConfig) => ReadonlyArray<Schema.FilterIssue>

@@ -1,5 +1,5 @@
-import type { LeaderLocality } from "@coterie/locality"
 /** Decisions about leaders as they are made: those of this agent at once, those of the others when they are asked again. */
+import type { LeaderLocality } from "@coterie/locality"
 import { Context, Duration, Effect, Schedule, Schema, Scope, Stream } from "effect"
 
 import { eventStream } from "../../api/eventStream.ts"

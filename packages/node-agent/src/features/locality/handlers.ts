@@ -1,5 +1,5 @@
-import { Membership } from "@coterie/membership"
 /** Serves the routes that explain where leaders sit. */
+import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import { Caller } from "../../api/Caller.ts"

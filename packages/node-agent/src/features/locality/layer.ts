@@ -1,8 +1,8 @@
+/** Starts the feature `locality`. An agent that places no leaders itself still serves the routes, with the answers of the agents that do. */
 import { Effect, Layer } from "effect"
 
 import { Status } from "../../runtime/status/Status.ts"
 import { Groups } from "../groups/Groups.ts"
-/** Starts the feature `locality`. An agent that places no leaders itself still serves the routes, with the answers of the agents that do. */
 import type { LocalityConfig, LocalityParts } from "./config.ts"
 import { serveLocality } from "./handlers.ts"
 

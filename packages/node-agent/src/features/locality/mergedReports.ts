@@ -1,6 +1,6 @@
+/** Merges the decisions and plans of several agents into one answer. */
 import { leavesItToOthers } from "../groups/mergedReports.ts"
 import type { OthersAnswers } from "../groups/peerAnswers.ts"
-/** Merges the decisions and plans of several agents into one answer. */
 import type { DecisionsReport, LocalityPlanReport } from "./responses.ts"
 
 /** The latest `limit` decisions of all, oldest first. */

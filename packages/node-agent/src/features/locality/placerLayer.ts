@@ -1,3 +1,4 @@
+/** Runs `LeaderLocality` over the groups that this agent decides about. */
 import { ConsensusGroups } from "@coterie/election"
 import { EngineProbe, LeaderLocality, TcpConnectProbe } from "@coterie/locality"
 import { Context, Duration, Effect, Layer, Stream } from "effect"
@@ -9,7 +10,6 @@ import { EventLog } from "../../runtime/events/EventLog.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { Groups } from "../groups/Groups.ts"
-/** Runs `LeaderLocality` over the groups that this agent decides about. */
 import type { LocalityConfig, LocalityParts } from "./config.ts"
 import { drainedPlaces } from "./drainedPlaces.ts"
 import { followDrainsAndPauses, handsOver } from "./evacuation.ts"

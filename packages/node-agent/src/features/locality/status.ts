@@ -1,8 +1,8 @@
+/** Locality in the status. */
 import { Schema } from "effect"
 
 import { shortDuration } from "../../cli/table.ts"
 import { plural } from "../../core/listed.ts"
-/** Locality in the status. */
 import { statusField } from "../../runtime/status/StatusField.ts"
 
 /** How this agent places leaders, and how many decisions it keeps. */

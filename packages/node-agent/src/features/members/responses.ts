@@ -1,5 +1,5 @@
-import { MemberState } from "@coterie/membership"
 /** What the API answers about members; `api/responses.ts` has the conventions. */
+import { MemberState } from "@coterie/membership"
 import { Schema } from "effect"
 import { HttpApiError } from "effect/http-api"
 

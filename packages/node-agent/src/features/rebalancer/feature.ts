@@ -1,5 +1,5 @@
-import type { ControlStore, LoadMetrics, MigrationDispatcher } from "@coterie/rebalancer"
 /** Runs `Rebalancer` on the elected agent, over a control store, load metrics and a dispatcher that a program gives in code. */
+import type { ControlStore, LoadMetrics, MigrationDispatcher } from "@coterie/rebalancer"
 import { Layer } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"

@@ -1,3 +1,4 @@
+/** Starts the feature `rebalancer`. */
 import { ConsensusGroups } from "@coterie/election"
 import {
   type ControlStore,
@@ -8,7 +9,6 @@ import {
   type MigrationDispatcher,
   Rebalancer
 } from "@coterie/rebalancer"
-/** Starts the feature `rebalancer`. */
 import { Context, Duration, Effect, Layer } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"

@@ -1,8 +1,8 @@
+/** The rebalancer in the status. */
 import { Schema } from "effect"
 
 import { shortDuration } from "../../cli/table.ts"
 import { plural } from "../../core/listed.ts"
-/** The rebalancer in the status. */
 import { statusField } from "../../runtime/status/StatusField.ts"
 
 /** How often it runs. With a Valkey Cluster also its mode, and how many slots the last plan of this node would move. */

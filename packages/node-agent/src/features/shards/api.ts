@@ -1,5 +1,5 @@
-import { NodeId } from "@coterie/membership"
 /** Routes that pin shards. Those that show them come from `@coterie/rebalancer`. */
+import { NodeId } from "@coterie/membership"
 import { Schema } from "effect"
 import { HttpApiEndpoint, HttpApiGroup } from "effect/http-api"
 

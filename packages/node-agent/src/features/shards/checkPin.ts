@@ -1,5 +1,5 @@
-import type { ShardDirectory } from "@coterie/rebalancer"
 /** Refuses pins that would mean nothing, so that a wrong name is told at once. */
+import type { ShardDirectory } from "@coterie/rebalancer"
 import { Effect } from "effect"
 
 import { leaderUnavailable, NotThere } from "../../api/problems.ts"

@@ -1,8 +1,8 @@
+/** Starts the feature `shards`. */
 import { Election } from "@coterie/election"
 import { PeerCalls } from "@coterie/membership"
 import { Decisions, DirectoryUnavailable, ShardDirectory } from "@coterie/rebalancer"
 import { ShardsGroup } from "@coterie/rebalancer/api/ShardsApi"
-/** Starts the feature `shards`. */
 import { shardsHandlers } from "@coterie/rebalancer/api/shardsHandlers"
 import { Context, Effect, Layer } from "effect"
 import { HttpApiMiddleware } from "effect/http-api"

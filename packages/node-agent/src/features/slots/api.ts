@@ -1,5 +1,5 @@
-import { NodeId } from "@coterie/membership"
 /** Routes about the slots of a Valkey Cluster. */
+import { NodeId } from "@coterie/membership"
 import { Schema } from "effect"
 import { HttpApiEndpoint, HttpApiGroup, HttpApiSchema, OpenApi } from "effect/http-api"
 

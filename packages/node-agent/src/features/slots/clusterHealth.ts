@@ -1,5 +1,5 @@
-import { Membership } from "@coterie/membership"
 /** The Valkey Cluster as `store` shows it and `status` judges it. */
+import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import { Overrides } from "../drain/Overrides.ts"

@@ -1,3 +1,4 @@
+/** The keys of a Valkey backend, and those of `rebalancer` that concern slots. */
 import { Schema } from "effect"
 
 import { loginProblems } from "../../config/backendProblems.ts"
@@ -15,7 +16,6 @@ import {
 import { clusteredKeys, tlsKeys, userKeys } from "../../config/engineKeys.ts"
 import type { ConfigWith, RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { defineEngine } from "../../runtime/engines/Engines.ts"
-/** The keys of a Valkey backend, and those of `rebalancer` that concern slots. */
 import { rebalancerKeys } from "../rebalancer/config.ts"
 
 const keys = {

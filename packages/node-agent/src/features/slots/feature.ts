@@ -1,7 +1,7 @@
+/** Balances the slots of a Valkey or Redis Cluster. */
 import type { Layer } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
-/** Balances the slots of a Valkey or Redis Cluster. */
 import { defineFeature, type Runtime } from "../../Feature.ts"
 import type { Overrides } from "../drain/Overrides.ts"
 import type { Workloads } from "../drain/Workloads.ts"

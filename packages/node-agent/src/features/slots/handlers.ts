@@ -1,5 +1,5 @@
-import { Membership } from "@coterie/membership"
 /** Serves the routes about slots, and adds the Valkey Cluster to `/v1/store`. */
+import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import { jsonAnswer } from "../../api/jsonAnswer.ts"

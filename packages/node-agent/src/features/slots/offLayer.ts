@@ -1,5 +1,5 @@
-import { Membership } from "@coterie/membership"
 /** What an agent without a Valkey backend says about slots. */
+import { Membership } from "@coterie/membership"
 import { Effect, Layer } from "effect"
 
 import { jsonAnswer } from "../../api/jsonAnswer.ts"

@@ -1,5 +1,5 @@
-import { Membership } from "@coterie/membership"
 /** Keeps the servers that each drain covers up to date among the overrides; `core/shardDrains.ts` says why. */
+import { Membership } from "@coterie/membership"
 import { Effect, Schedule, Stream } from "effect"
 
 import { AgentElection } from "../../runtime/election/AgentElection.ts"

@@ -1,6 +1,6 @@
+/** What operators want of the slots now, from this node's copy of their decisions. */
 import type { Decided } from "@coterie/rebalancer"
 
-/** What operators want of the slots now, from this node's copy of their decisions. */
 import { drainingShards } from "./core/shardDrains.ts"
 import { pinnedSlots } from "./core/slotPins.ts"
 import type { Topology } from "./core/topology.ts"

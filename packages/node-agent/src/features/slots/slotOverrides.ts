@@ -1,5 +1,5 @@
-import { Membership } from "@coterie/membership"
 /** Drains and pins, as far as they concern the slots of a Valkey Cluster. */
+import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import { BalanceRefused, EngineUnavailable, NotThere } from "../../api/problems.ts"

@@ -1,5 +1,5 @@
-import { Membership } from "@coterie/membership"
 /** The slots that sit on a node, and why they stay there though it is drained. */
+import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import { serverLabel } from "../../runtime/cluster/core/labels.ts"

@@ -1,5 +1,5 @@
-import type { OwnKeyring, PeerCalls, Swim } from "@coterie/membership"
 /** How this agent reaches its peers. */
+import type { OwnKeyring, PeerCalls, Swim } from "@coterie/membership"
 import { Context } from "effect"
 
 /** Calls to other agents, and what only some modes of membership have. */

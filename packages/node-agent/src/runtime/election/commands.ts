@@ -1,5 +1,5 @@
-import { Effect, Option } from "effect"
 /** Commands about the agents' leader. */
+import { Effect, Option } from "effect"
 import { Command, Flag } from "effect/cli"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"

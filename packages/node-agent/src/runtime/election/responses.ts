@@ -1,5 +1,5 @@
-import { LeaderHandOver, LeadershipExplanation } from "@coterie/election"
 /** What the API answers about the agents' leader; `api/responses.ts` has the conventions. */
+import { LeaderHandOver, LeadershipExplanation } from "@coterie/election"
 import { Schema } from "effect"
 
 /** Members that this node sees alive, and how many a majority takes. */

@@ -1,5 +1,5 @@
-import type { ConsensusGroups } from "@coterie/election"
 /** The table of engines, by `backend.kind`. */
+import type { ConsensusGroups } from "@coterie/election"
 import { Context, type Layer, type Schema } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"

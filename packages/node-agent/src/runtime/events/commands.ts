@@ -1,8 +1,8 @@
+/** The command that shows events. */
 import { Command, Flag } from "effect/cli"
 
 import { asking } from "../../cli/runCommand.ts"
 import { durationBetween } from "../../config/configValues.ts"
-/** The command that shows events. */
 import type { Feature } from "../../Feature.ts"
 
 /** `coterie events` */

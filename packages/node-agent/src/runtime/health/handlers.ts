@@ -1,9 +1,9 @@
-import { Membership } from "@coterie/membership"
 /**
  * Probes and drain.
  *
  * A probe answers from memory; its status code is the answer, the body says why.
  */
+import { Membership } from "@coterie/membership"
 import { Duration, Effect } from "effect"
 import { HttpServerResponse } from "effect/http"
 

@@ -1,7 +1,7 @@
+/** The command that shows the status. */
 import { Command, Flag } from "effect/cli"
 
 import { showing, watch } from "../../cli/runCommand.ts"
-/** The command that shows the status. */
 import type { Feature } from "../../Feature.ts"
 import { statusFieldsOf } from "./StatusField.ts"
 

@@ -1,5 +1,5 @@
-import type { LeaderCause, LeaderChange } from "../history/LeaderChange.ts"
 /** The rules of a transfer by hand: which agent carries it out, and how its outcome is reported. */
+import type { LeaderCause, LeaderChange } from "../history/LeaderChange.ts"
 import type { Situation } from "./diagnosis.ts"
 import type { GroupView } from "./groupView.ts"
 

@@ -1,5 +1,5 @@
-import { Membership } from "@coterie/membership"
 /** Which members are draining, for a transfer that may follow `drain` or `undrain` at once. */
+import { Membership } from "@coterie/membership"
 import { Duration, Effect, Schedule } from "effect"
 
 import { isDraining } from "../../../runtime/cluster/memberLabels.ts"

@@ -1,5 +1,5 @@
-import { serverLabel } from "../../../runtime/cluster/core/labels.ts"
 /** Which server of a Valkey Cluster a name means: that of an agent, or an address. */
+import { serverLabel } from "../../../runtime/cluster/core/labels.ts"
 import { besideOf } from "../../groups/core/planNodes.ts"
 import { type PlacedServer, serversIn, type Topology } from "./topology.ts"
 

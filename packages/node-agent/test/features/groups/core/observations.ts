@@ -1,6 +1,6 @@
+/** What agents beside a store of three replicas see. */
 import type { GoneAgent, Situation } from "../../../../src/features/groups/core/diagnosis.ts"
 import { viewStore } from "../../../../src/features/groups/core/groupView.ts"
-/** What agents beside a store of three replicas see. */
 import { healthsIn, type Healths, replicaKey } from "../../../../src/features/groups/core/replicaHealth.ts"
 import type { AgentSight, GroupSight } from "../../../../src/features/groups/observe/Observation.ts"
 

@@ -1,5 +1,5 @@
-import { assert, describe, it } from "@effect/vitest"
 /** `coterie rtt`, `coterie locality plan`, and the API behind them. */
+import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit, Runtime } from "effect"
 
 import { eager, type Fleet, type Ran, startFleet } from "../../../cli/localityFleet.ts"
