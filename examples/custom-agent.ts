@@ -5,7 +5,15 @@
  *   node custom-agent.ts greet Ann      # Ahoy, Ann
  *   node custom-agent.ts status         # greetings  1 so far
  */
-import { askAgent, defineFeature, makeAgent, serve, Status, statusField, withDefault } from "@coterie/node-agent/compose"
+import {
+  askAgent,
+  defineFeature,
+  makeAgent,
+  serve,
+  Status,
+  statusField,
+  withDefault
+} from "@coterie/node-agent/compose"
 import { members } from "@coterie/node-agent/features/members"
 import { Console, Effect, Layer, Ref, Schema } from "effect"
 import { Argument, Command } from "effect/cli"

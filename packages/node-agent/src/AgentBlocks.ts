@@ -6,6 +6,7 @@ import type { Decisions, Rebalancer, ShardDirectory } from "@coterie/rebalancer"
 import { Context, type Effect } from "effect"
 
 import type { AgentConfig } from "./AgentConfig.ts"
+import type { Routes } from "./api/Routes.ts"
 import type { BuiltInEvent } from "./compat/AgentApi.ts"
 import type { Workloads } from "./features/drain/Workloads.ts"
 import type { LeaderHistory } from "./features/groups/history/LeaderHistory.ts"
@@ -45,6 +46,8 @@ export class AgentBlocks extends Context.Service<
     readonly drains?: { readonly note: Workloads["Service"]["eta"] }
     /** Where the shards of users' processes are; there with an election that gives fencing tokens. */
     readonly shards?: ShardDirectory["Service"] | undefined
+    /** The routes that the agent serves, for a further `ApiServer.layer`. */
+    readonly routes?: Routes["Service"]
     /** What happened here. */
     readonly events: Events<typeof BuiltInEvent.Type>
   }

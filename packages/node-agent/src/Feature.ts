@@ -73,10 +73,13 @@ export interface TypedFeature<
   layer?(config: ConfigWith<NoInfer<Keys>>, parts: Parts): FeatureLayer<Provides, Needs>
 }
 
+// oxlint-disable-next-line typescript/no-generated-empty-object-type -- a table without entries
+type NoEntries = Record<never, never>
+
 /** Declares a feature. Its functions get the configuration with its own keys typed. */
 export const defineFeature = <
-  Keys extends Sections = Record<never, never>,
-  Kinds extends Readonly<Record<string, EngineKind>> = Record<never, never>,
+  Keys extends Sections = NoEntries,
+  Kinds extends Readonly<Record<string, EngineKind>> = NoEntries,
   Strategy extends string = never,
   Provides = never,
   Needs = never,

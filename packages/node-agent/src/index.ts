@@ -3,7 +3,7 @@ export { AgentBlocks } from "./AgentBlocks.ts"
 export { AgentConfig, configFrom, loadConfig, type LoadedAgentConfig as LoadedConfig } from "./AgentConfig.ts"
 export { AgentFailed } from "./AgentFailed.ts"
 export { AgentApi } from "./compat/AgentApi.ts"
-export { ApiServer } from "./api/ApiServer.ts"
+export { ApiServer } from "./compat/ApiServer.ts"
 export { ConfigInvalid } from "./config/ConfigInvalid.ts"
 export {
   type ClusterLeader,

@@ -45,6 +45,9 @@ const request = (agent: Context.Context<ApiServer>, path: string, init?: Request
 
 const quiet = Effect.provideService(References.MinimumLogLevel, "None")
 
+const claiming = (section: string, key: string) =>
+  defineFeature({ name: "mine", config: { [section]: { [key]: optional(Schema.String, "Mine.") } } })
+
 describe("a feature", () => {
   it.live("has its secret read from a file beside the configuration, and its keys checked", () =>
     Effect.gen(function* () {
@@ -54,7 +57,7 @@ describe("a feature", () => {
           mail: { password: optional(Secret, "Password."), password_file: optional(FilePath, "Its file.") }
         }
       })
-      const { loadConfig } = makeAgent([mail])
+      const custom = makeAgent([mail])
       const file = join(yield* temporaryFolder, "coterie.yaml")
       yield* Effect.promise(() =>
         Promise.all([
@@ -62,17 +65,15 @@ describe("a feature", () => {
           writeFile(join(file, "../secret"), "hunter2\n")
         ])
       )
-      const { config } = yield* loadConfig({ file, environment: {} })
+      const { config } = yield* custom.loadConfig({ file, environment: {} })
       assert.strictEqual(config.mail.password && Redacted.value(config.mail.password), "hunter2")
       const environment = { COTERIE_MAIL__PASWORD: "x", COTERIE_LOCALITY__MODE: "act" }
-      const { problems } = yield* Effect.flip(loadConfig({ file, environment }))
+      const { problems } = yield* Effect.flip(custom.loadConfig({ file, environment }))
       assert.match(problems.join("\n"), /LOCALITY__MODE +names no key[^]*did you mean mail.password\?/)
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
   )
 
   it("cannot take a key or a section that is taken", () => {
-    const claiming = (section: string, key: string) =>
-      defineFeature({ name: "mine", config: { [section]: { [key]: optional(Schema.String, "Mine.") } } })
     assert.throws(
       () => makeAgent([claiming("election", "lease")]),
       'the feature mine adds "lease" to election'
@@ -129,8 +130,11 @@ describe("a feature", () => {
         elections: { smallest: { layer: () => QuorumElection.layer({}) } },
         layer: () =>
           Layer.effectDiscard(
-            Workloads.use(({ register }) =>
-              register({ kind: "jobs", on: () => Effect.succeed([{ kind: "jobs", name: "7", count: 7 }]) })
+            Workloads.use((workloads) =>
+              workloads.register({
+                kind: "jobs",
+                on: () => Effect.succeed([{ kind: "jobs", name: "7", count: 7 }])
+              })
             )
           )
       })

@@ -21,7 +21,10 @@ export function joinGroups<
 ): HttpApiGroup.HttpApiGroup<Name, Exclude<First, { readonly identifier: Second["identifier"] }> | Second>
 export function joinGroups(first: HttpApiGroup.Top, second: HttpApiGroup.Top): HttpApiGroup.Top
 export function joinGroups(first: HttpApiGroup.Top, second: HttpApiGroup.Top): HttpApiGroup.Top {
-  return Object.values(second.endpoints).reduce((group, endpoint) => group.add(endpoint), first)
+  return Object.values(second.endpoints).reduce(
+    (group, endpoint) => group.add(endpoint),
+    first.annotateMerge(second.annotations)
+  )
 }
 
 /** The operators' API with these groups. */

@@ -47,7 +47,6 @@ const withChildren = (
   children: ReadonlyArray<Command.Command.Any>
 ): Runnable => {
   const own = command.subcommands.flatMap(({ commands }) => commands)
-  // oxlint-disable typescript/no-unsafe-type-assertion -- `Command.Any` is a command without its type arguments
-  if (children.length === 0) return command as Runnable
+  if (children.length === 0) return command
   return Command.withSubcommands(command as Runnable, [...own, ...children] as Array<Runnable>)
 }

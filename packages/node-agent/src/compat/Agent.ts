@@ -30,8 +30,7 @@ export interface AgentParts extends GivenTransports, GroupsParts, LocalityParts,
   readonly config: AgentConfig
 }
 
-/** What `Agent.layer` provides. `Routes` and `PeerNetwork` are there for a further `ApiServer.layer`. */
-type Provided = AgentBlocks | ApiServer | Health | PeerNetwork | Routes
+type Provided = AgentBlocks | ApiServer | Health
 
 /** An agent of one node. Closing its scope leaves the cluster, without a drain before. */
 export const Agent = {
@@ -42,10 +41,7 @@ export const Agent = {
   layerWith: (parts: AgentParts): Layer.Layer<Provided, AgentFailed> =>
     Layer.effectContext(
       // No other service is passed on: it would hide one that the program provides itself, such as its own `Membership`.
-      Effect.map(
-        Layer.build(layerWithBlocks(parts)),
-        Context.pick(AgentBlocks, ApiServer, Health, PeerNetwork, Routes)
-      )
+      Effect.map(Layer.build(layerWithBlocks(parts)), Context.pick(AgentBlocks, ApiServer, Health))
     )
 } as const
 
@@ -80,6 +76,7 @@ const blocksOf = Effect.fnUntraced(function* (config: AgentConfig) {
     balance: yield* ifRunning(Slots),
     drains: { note: (yield* Workloads).eta },
     shards: yield* ifRunning(ShardDirectory),
+    routes: yield* Routes,
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the built-in features record no other kinds
     events: (yield* EventLog) as AgentBlocks["Service"]["events"]
   } satisfies AgentBlocks["Service"]

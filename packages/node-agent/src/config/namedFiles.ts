@@ -63,7 +63,7 @@ const readKey = Effect.fnUntraced(function* (
     return [[key, yield* readValue(value, path, source)]]
   const file = resolve(folder, value)
   const refuse = (detail: string) => refuseFile(file, detail, path, origins)
-  if (content === "pem") yield* Effect.catch(readArmoured(file), refuse)
+  if (content === "pem") yield* readArmoured(file).pipe(Effect.catch(refuse))
   const lengthMin = secretLengthAt(schema, path)
   if (lengthMin === undefined) return [[key, file]]
   const secret = yield* secretIn(file, path, origins)

@@ -82,6 +82,7 @@ export const fileContentAt = (schema: Schema.Top, path: Path): unknown =>
 /** The minimum length of the secret that the file at this path holds; undefined unless the key is `x_file` beside a `Secret` named `x`. */
 export const secretLengthAt = (schema: Schema.Top, path: Path): number | undefined => {
   const [, secret] = /^(.+)_file$/.exec(String(path.at(-1))) ?? []
-  const lengthMin = secret && schemaAt(schema, [...path.slice(0, -1), secret])?.annotations?.["lengthMin"]
+  if (secret === undefined) return undefined
+  const lengthMin = schemaAt(schema, [...path.slice(0, -1), secret])?.annotations?.["lengthMin"]
   return typeof lengthMin === "number" ? lengthMin : undefined
 }

@@ -3,7 +3,8 @@ import { Heartbeats } from "@coterie/membership"
 import { Context, Effect, Layer } from "effect"
 
 import type { AgentFailed } from "../AgentFailed.ts"
-import { ApiServer } from "../api/ApiServer.ts"
+import type { ApiServer } from "../api/ApiServer.ts"
+import { listen } from "../api/listen.ts"
 import { makeRoutes, Routes } from "../api/Routes.ts"
 import { withMode } from "../config/membershipSchema.ts"
 import type { RuntimeConfig } from "../config/runtimeConfig.ts"
@@ -36,7 +37,7 @@ export const agentLayer = (
   parts: GivenTransports
 ): Layer.Layer<ApiServer | Runtime, AgentFailed> => {
   const config = { ...given, membership: withMode(given.membership) }
-  return Layer.merge(ApiServer.layer(config), processMetrics(config)).pipe(
+  return Layer.merge(listen(config), processMetrics(config)).pipe(
     Layer.provideMerge(Layer.effectContext(startFeatures(features, config, parts))),
     Layer.provideMerge(runtimeLayer(features, config, parts)),
     watchLoops,

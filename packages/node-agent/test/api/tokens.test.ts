@@ -2,6 +2,7 @@ import { appendFile, writeFile } from "node:fs/promises"
 
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"
+import type { OpenApi } from "effect/http-api"
 
 import type { Role } from "../../src/api/core/access.ts"
 import { newToken, tokenLine } from "../../src/config/apiTokens.ts"

@@ -15,6 +15,7 @@ import { AgentBlocks } from "../../src/AgentBlocks.ts"
 import { configFrom } from "../../src/AgentConfig.ts"
 import { Agent, type AgentParts } from "../../src/compat/Agent.ts"
 import { newSwimKey } from "../../src/config/swimKey.ts"
+import { ApiServer, Health } from "../../src/index.ts"
 import { freePorts } from "../e2e/AgentProcess.ts"
 import { temporaryFolder } from "../temporaryFolder.ts"
 
@@ -222,3 +223,23 @@ describe("an agent that cannot start names the key to change:", () => {
     )
   )
 })
+
+it.live("ApiServer.layer serves an agent on a second port, given only AgentBlocks and Health", () =>
+  Effect.gen(function* () {
+    const config = yield* configFrom({
+      cluster: "test",
+      node: { id: "n1" },
+      membership: { mode: "static" },
+      election: { strategy: "none" },
+      api: { ops: "127.0.0.1:0" }
+    })
+    const agent = yield* Layer.build(Agent.layer(config))
+    const second = yield* Layer.build(ApiServer.layer(config)).pipe(
+      Effect.provideContext(Context.pick(AgentBlocks, Health)(agent))
+    )
+    const { url } = Context.get(second, ApiServer)
+    assert.notStrictEqual(url, Context.get(agent, ApiServer).url)
+    const response = yield* Effect.promise(() => fetch(`${url}/v1/members`))
+    assert.include(yield* Effect.promise(() => response.text()), '"id":"n1"')
+  }).pipe(Effect.scoped, Effect.provideService(References.MinimumLogLevel, "None"))
+)

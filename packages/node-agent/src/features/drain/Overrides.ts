@@ -44,7 +44,10 @@ export const makeOverrides = Effect.gen(function* () {
     latest: (timeout = "1 second") =>
       decisions === undefined
         ? current
-        : Effect.catch(Effect.timeout(decisions.read, timeout), () => current),
+        : decisions.read.pipe(
+            Effect.timeout(timeout),
+            Effect.catch(() => current)
+          ),
     changes,
     drainingNodes: Effect.zipWith(current, members, ({ drained }, all) => {
       const stopping = all.filter((member) => member.state === "alive" && isDraining(member))

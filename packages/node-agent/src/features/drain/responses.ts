@@ -3,10 +3,8 @@ import { Schema } from "effect"
 
 /** Work that sits on a node. */
 const Holding = Schema.Struct({
-  /** `leadership`: of the agents; `group`: the lead of an engine's group. */
-  kind: Schema.String.annotate({
-    description: "leadership, group, slots, shards, or a kind that another feature adds"
-  }),
+  /** `leadership`: of the agents; `group`: of an engine's group. Other features may add kinds. */
+  kind: Schema.Union([Schema.Literals(["leadership", "group", "slots", "shards"]), Schema.String]),
   /** Its name; how many slots; how many shards of which name. */
   name: Schema.String,
   /** How many slots or shards; absent for what is one, and for slots that cannot be counted now. */

@@ -66,15 +66,11 @@ const ownDecisions = Effect.fnUntraced(function* (locality: LeaderLocality["Serv
 
 /** What the other agents decide from now on. */
 const newsOfOthers = Effect.fnUntraced(function* () {
-  const look = (limit: number) =>
-    Effect.map(askOthers(limit), ({ answers }) =>
-      answers.flatMap(({ decisions, node }) => decisions.map((decision) => ({ ...decision, node })))
-    )
-  let known = new Set((yield* look(askedFor.atMost)).map(keyOf))
+  let known = new Set((yield* decisionsOfOthers(askedFor.atMost)).map(keyOf))
   const unknown = (now: ReadonlyArray<ToldDecision>) => now.filter((decision) => !known.has(keyOf(decision)))
   const news = Effect.gen(function* () {
-    const latest = yield* look(askedFor.usually)
-    const now = unknown(latest).length < askedFor.usually ? latest : yield* look(askedFor.atMost)
+    const latest = yield* decisionsOfOthers(askedFor.usually)
+    const now = unknown(latest).length < askedFor.usually ? latest : yield* decisionsOfOthers(askedFor.atMost)
     const found = unknown(now)
     known = new Set(now.map(keyOf))
     return found.filter((decision) => !leavesItToOthers(decision))
@@ -83,3 +79,8 @@ const newsOfOthers = Effect.fnUntraced(function* () {
 })
 
 const keyOf = ({ at, group, node }: ToldDecision): string => JSON.stringify([node, group, at])
+
+const decisionsOfOthers = (limit: number) =>
+  Effect.map(askOthers(limit), ({ answers }) =>
+    answers.flatMap(({ decisions, node }) => decisions.map((decision) => ({ ...decision, node })))
+  )

@@ -19,14 +19,13 @@ import { placesIn, rttLinks } from "./rttLinks.ts"
 /** This agent's own locality; undefined if it places no leaders. */
 export const ownLocality = Effect.map(Effect.serviceOption(LeaderLocality), Option.getOrUndefined)
 
-const runningLocality = Effect.flatMap(ownLocality, (locality) =>
-  locality === undefined
-    ? Effect.fail(
-        new NotThere({
-          detail: "this agent does not watch where leaders sit; set backend, and locality.enabled: true"
-        })
-      )
-    : Effect.succeed(locality)
+const runningLocality = Effect.filterOrFail(
+  ownLocality,
+  (locality) => locality !== undefined,
+  () =>
+    new NotThere({
+      detail: "this agent does not watch where leaders sit; set backend, and locality.enabled: true"
+    })
 )
 
 const head = Effect.gen(function* () {

@@ -22,8 +22,6 @@ export const slotHoldings = Effect.fnUntraced(function* (
   const membership = yield* Membership
   const members = yield* membership.members
   const server = members.find(({ id }) => id === name)?.metadata[serverLabel]
-    ? []
-    : unknownSlots(`${membership.self} has no Valkey backend; ask ${name}'s agent`)
   const shards = yield* Effect.result(balance.shards)
   if (shards._tag === "Failure") return unknownSlots(shards.failure.message)
   const topology = { shards: shards.success, members }

@@ -5,6 +5,7 @@ import { Context, Effect, Layer } from "effect"
 import { configFrom } from "../../../src/AgentConfig.ts"
 import { engineGroups } from "../../../src/features/groups/engineGroups.ts"
 import { groups as groupsFeature } from "../../../src/features/groups/feature.ts"
+import { buildGround } from "../../../src/runtime/cluster/startCluster.ts"
 
 const kinds = groupsFeature.engines ?? {}
 
@@ -12,9 +13,11 @@ type Input = Parameters<typeof configFrom>[0]
 
 const groupsOf = (input: Omit<Input, "cluster">) =>
   Effect.gen(function* () {
-    const layer = engineGroups(yield* configFrom({ cluster: "test", ...input }), kinds)
+    const config = yield* configFrom({ cluster: "test", membership: { mode: "static" }, ...input })
+    const { services } = yield* buildGround(config, {})
+    const layer = engineGroups(config, kinds)
     assert.isDefined(layer)
-    return Context.get(yield* Layer.build(layer), ConsensusGroups)
+    return Context.get(yield* Effect.provideContext(Layer.build(layer), services), ConsensusGroups)
   })
 
 const etcd = { name: "meta", kind: "etcd", url: "http://127.0.0.1:1" } as const

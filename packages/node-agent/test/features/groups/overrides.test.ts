@@ -239,9 +239,10 @@ describe("what operators ask about the store", () => {
             ok: Exit.isSuccess(exit),
             out: withoutTimes(out)
           }))
-        const first = yield* eventually(said("n1"), ({ err, ok, out }) => ok && err === "" && /db1/.test(out))
-        for (const node of ["n2", "n3", "n4"])
-          yield* eventually(said(node), ({ err, ok, out }) => ok && err === "" && out === first.out)
+        // All are asked again each time: an answer of the first seconds, before the links are measured, never comes back.
+        yield* eventually(Effect.forEach(["n1", "n2", "n3", "n4"], said), (all) =>
+          all.every(({ err, ok, out }) => ok && err === "" && /db1/.test(out) && out === all[0]?.out)
+        )
       }
     }).pipe(Effect.scoped, quiet)
   )

@@ -75,6 +75,7 @@ describe("agents that have a majority and no leader", () => {
       const leaderless = { ...Context.get(services, AgentElection), ...(yield* timeLeaderless(stuck)) }
       const source = yield* groupProblems.pipe(
         Effect.provideService(AgentElection, leaderless),
+        Effect.provideService(Groups, Context.getUnsafe(services, Groups)),
         Effect.provideContext(services)
       )
       const troubles = Effect.map(source.read, ({ problems }) => problems)

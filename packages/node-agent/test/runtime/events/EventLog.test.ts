@@ -21,7 +21,7 @@ describe("the log of events", () => {
       yield* log.record(leader("c"))
       const told = yield* Fiber.join(following)
       assert.deepStrictEqual(
-        told.map((event) => (event._tag === "leader" ? event.leader : event._tag)),
+        told.map((event) => ("leader" in event ? String(event.leader) : event._tag)),
         ["b", "c"]
       )
     })
@@ -49,7 +49,7 @@ describe("the log of events", () => {
       yield* log.record(leader("c"))
       const shown = (selection: Parameters<typeof log.recent>[0]) =>
         Effect.map(log.recent(selection), (events) =>
-          events.map((event) => (event._tag === "leader" ? event.leader : "")).join("")
+          events.map((event) => ("leader" in event ? String(event.leader) : "")).join("")
         )
       assert.strictEqual(yield* shown(all), "abc")
       assert.strictEqual(yield* shown({ limit: 1 }), "c")

@@ -21,13 +21,6 @@ export interface OwnSightOptions {
 /** A look that remembers the one before. */
 export const makeOwnSight = (options: OwnSightOptions) => {
   const { groups: engine, membership } = options
-  /** A new leader's agent decides with its next pass only, but it has the round trips already. */
-  const costsOf = (placer: LeaderPlacer | undefined, status: GroupStatus, decision: Decision | undefined) => {
-    if (status.leader !== status.self) return Effect.undefined
-    return decision?.scores !== undefined && decision.leader === status.leader
-      ? Effect.succeed(decision.scores)
-      : (placer?.scores(status) ?? Effect.undefined)
-  }
   let known: ReadonlyMap<string, GroupSight> = new Map()
   const remembered = (group: string, trouble: EngineTrouble): GroupSight => ({
     ...(known.get(group) ?? { group, electing: false, voters: [], nonVoters: [] }),
@@ -108,3 +101,11 @@ const groupSight = (
   ...(applied === undefined ? {} : { applied }),
   ...(costs === undefined ? {} : { costs })
 })
+
+/** A new leader's agent decides with its next pass only, but it has the round trips already. */
+const costsOf = (placer: LeaderPlacer | undefined, status: GroupStatus, decision: Decision | undefined) => {
+  if (status.leader !== status.self) return Effect.undefined
+  return decision?.scores !== undefined && decision.leader === status.leader
+    ? Effect.succeed(decision.scores)
+    : (placer?.scores(status) ?? Effect.undefined)
+}
