@@ -10,6 +10,7 @@ import { Duration, Effect, Random, Schema, Semaphore } from "effect"
 import { HeldKey, KeyChange, KeyChangeFailed, type OwnKeyring } from "./keyring/OwnKeyring.ts"
 import { Claim, makeReservedRing, type ReservedRing } from "./keyring/ReservedRing.ts"
 import type { Membership, MemberState } from "./Membership.ts"
+import { PeerCall } from "./PeerCall.ts"
 import type { CallFailed, PeerCalls } from "./PeerCalls.ts"
 import { makeSteadyCache } from "./platform/monotonicCache.ts"
 
@@ -42,17 +43,18 @@ const answerTimeout = Duration.millis(1500)
 /** Members that are asked at a time. */
 const concurrency = 32
 
-const keyringCall = "keyring"
 const Asked = Schema.TaggedUnion({
   list: {},
   reserve: { claim: Claim },
   change: { claim: Claim, change: KeyChange }
 })
 type Asked = typeof Asked.Type
-const Answered = Schema.Struct({ keys: Schema.Array(HeldKey), refused: Schema.NullOr(Schema.String) })
-const decodeAsked = Schema.decodeUnknownEffect(Asked)
-const encodeAsked = Schema.encodeEffect(Asked)
-const decodeAnswered = Schema.decodeUnknownEffect(Answered)
+const keyringCall = PeerCall.make({
+  name: "keyring",
+  request: Asked,
+  reply: Schema.Struct({ keys: Schema.Array(HeldKey), refused: Schema.NullOr(Schema.String) }),
+  timeout: answerTimeout
+})
 
 /** Answers the peers until the scope closes. */
 export const makeClusterKeyring = Effect.fnUntraced(function* (
@@ -62,21 +64,14 @@ export const makeClusterKeyring = Effect.fnUntraced(function* (
 ) {
   const ring = makeReservedRing(own)
   const here = answersOf(ring)
-  yield* calls.answer(keyringCall, (from, payload) =>
-    decodeAsked(payload).pipe(
-      Effect.flatMap((asked) => here(from, asked)),
-      Effect.catch(() => Effect.map(ring.list, (keys) => ({ keys, refused: "it does not know this change" })))
-    )
+  yield* keyringCall.serve(calls, here, () =>
+    Effect.map(ring.list, (keys) => ({ keys, refused: "it does not know this change" }))
   )
 
-  const ask = Effect.fnUntraced(function* (node: string, asked: Asked) {
-    if (node === membership.self) return yield* here(node, asked._tag === "change" ? { _tag: "list" } : asked)
-    const payload = yield* Effect.orDie(encodeAsked(asked))
-    return yield* Effect.flatMap(
-      calls.call(node, { name: keyringCall, payload, timeout: answerTimeout }),
-      decodeAnswered
-    )
-  })
+  const ask = (node: string, asked: Asked) =>
+    node === membership.self
+      ? here(asked._tag === "change" ? { _tag: "list" } : asked, node)
+      : keyringCall.call(calls, node, asked)
 
   const askAll = Effect.fnUntraced(function* (asked: Asked) {
     const members = (yield* membership.members).filter(({ state }) => state !== "left")
@@ -114,7 +109,7 @@ export const makeClusterKeyring = Effect.fnUntraced(function* (
   } satisfies ClusterKeyring
 })
 
-const answersOf = (ring: ReservedRing) => (from: string, asked: Asked) =>
+const answersOf = (ring: ReservedRing) => (asked: Asked, from: string) =>
   Asked.match(asked, {
     list: () => ring.list,
     reserve: ({ claim }) => ring.reserve(from, claim),
@@ -160,7 +155,7 @@ const namesOf = (rings: ReadonlyArray<MemberRing>): string => {
   return names.join(", ") + (rings.length > namesMax ? ` and ${rings.length - namesMax} more` : "")
 }
 
-const silence = (error: CallFailed | Schema.SchemaError): string =>
-  error._tag === "CallFailed"
-    ? `did not answer (${error.kind}): ${error.detail}`
-    : "answered something that this version does not know"
+const silence = ({ detail, kind }: CallFailed): string =>
+  kind === "unreadable"
+    ? "answered something that this version does not know"
+    : `did not answer (${kind}): ${detail}`

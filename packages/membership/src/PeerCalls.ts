@@ -7,6 +7,8 @@ import type { Duplex } from "node:stream"
 
 import { Context, type Duration, type Effect, Schema, type Scope } from "effect"
 
+import { callRefusals } from "./core/swimWire/callCodec.ts"
+import { RefusalReason } from "./heartbeat/HeartbeatMessage.ts"
 import type { NodeId } from "./Membership.ts"
 import type { StreamPort } from "./transport/StreamPort.ts"
 
@@ -19,6 +21,11 @@ export class CallFailed extends Schema.TaggedError<CallFailed>()("CallFailed", {
    * `Reachability` also `circuit_open` (the latest calls failed, and none was made); from `streams` also `no_streams` (the peer accepts none).
    */
   kind: Schema.String,
+  /**
+   * Why the peer refused, if it did. `no_answer`: nothing there serves this call. `internal`: the handler ran and failed. Over heartbeats it is
+   * any `RefusalReason`; over SWIM also `busy`, `not_me`, `unknown_caller`, `left`, `too_large` or `malformed`.
+   */
+  reason: Schema.optionalKey(Schema.Literals([...RefusalReason.literals, ...callRefusals])),
   detail: Schema.String
 }) {
   override get message(): string {

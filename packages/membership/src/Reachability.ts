@@ -23,6 +23,7 @@ import { CircuitBreaker } from "effect/persistence"
 
 import { makeLoopMetrics } from "./LoopMetrics.ts"
 import { Membership, type NodeId } from "./Membership.ts"
+import { PeerCall } from "./PeerCall.ts"
 import { CallFailed, PeerCalls } from "./PeerCalls.ts"
 import { checkOptions, duration, timeProblem, withDefault } from "./platform/options.ts"
 
@@ -104,7 +105,7 @@ export class Reachability extends Context.Service<
     )
 }
 
-const probeCall = "reachability.probe"
+const probeCall = PeerCall.make({ name: "reachability.probe" })
 const readersMax = 256
 
 /** Kinds of `CallFailed` where the peer did not answer, and where it did; all others are this node's own faults. */
@@ -135,7 +136,7 @@ const make = Effect.fnUntraced(function* (options: typeof Options.Type) {
   const calls = yield* PeerCalls
   const circuits = yield* makeCircuits(options)
   const guarded = underGuard(calls, circuits.guard)
-  yield* calls.answer(probeCall, () => Effect.succeed(null))
+  yield* probeCall.serve(calls, () => Effect.void)
   yield* keepTrying(circuits, guarded, options)
   return Reachability.of({
     guard: circuits.guard,
@@ -207,8 +208,8 @@ const keepTrying = Effect.fnUntraced(function* (
     Effect.suspend(() => {
       unreachable.delete(peer)
       unreachable.add(peer)
-      const question = { name: probeCall, payload: null, timeout: probeTimeout }
-      return FiberMap.run(tries, peer, Effect.ignore(guarded.call(peer, question)), { onlyIfMissing: true })
+      const probe = probeCall.call(guarded, peer, undefined, { timeout: probeTimeout })
+      return FiberMap.run(tries, peer, Effect.ignore(probe), { onlyIfMissing: true })
     })
   const round = Effect.gen(function* () {
     const members = new Set((yield* membership.members).map(({ id }) => id))

@@ -22,6 +22,7 @@ import {
 import { makeDocumentPull, pullLoop } from "./document/documentPull.ts"
 import { Heartbeats } from "./Heartbeats.ts"
 import type { NodeId } from "./Membership.ts"
+import { PeerCall } from "./PeerCall.ts"
 import { PeerCalls } from "./PeerCalls.ts"
 import { checkOptions, Time, timeProblem } from "./platform/options.ts"
 
@@ -86,14 +87,14 @@ const make = Effect.fnUntraced(function* <A>(
   const copy = yield* makeDocumentCopy(name, yield* seal(initial.value, initial.version))
   const revision = () => copy.held().revision
 
+  const pullCall = PeerCall.make({
+    name: rider,
+    reply: Schema.Json,
+    timeout: pullTimeout,
+    replyBytesMax: bytesMax + envelopeBytesMax
+  })
   const pull = yield* makeDocumentPull({
-    content: (peer) =>
-      calls.call(peer, {
-        name: rider,
-        payload: null,
-        timeout: pullTimeout,
-        replyBytesMax: bytesMax + envelopeBytesMax
-      }),
+    content: (peer) => pullCall.call(calls, peer),
     adopt: (answer) => Effect.flatMap(open(answer), copy.adopt),
     isBehind: (version) => revision().version < version
   })
@@ -111,7 +112,7 @@ const make = Effect.fnUntraced(function* <A>(
     if (decision._tag === "Diverged") yield* copy.reportDivergence(peer, digest)
   })
 
-  yield* calls.answer(rider, () => Effect.sync(() => ({ ...revision(), value: copy.held().json })))
+  yield* pullCall.serve(calls, () => Effect.sync(() => ({ ...revision(), value: copy.held().json })))
   yield* heartbeats.ride({
     name: rider,
     audience: "everybody",

@@ -41,6 +41,7 @@ export {
 } from "./Membership.ts"
 export { OptionInvalid } from "./platform/options.ts"
 export { monotonicMillis, monotonicMillisOf } from "./platform/monotonicMillis.ts"
+export { PeerCall } from "./PeerCall.ts"
 export { CallFailed, PeerCalls, type PeerStreams, type Question } from "./PeerCalls.ts"
 export type { StreamPort, StreamTicket } from "./transport/StreamPort.ts"
 export {

@@ -1,4 +1,4 @@
-import { describe, it } from "@effect/vitest"
+import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import type { PeerCalls } from "../src/index.ts"
@@ -35,5 +35,16 @@ for (const [world, pair] of Object.entries(worlds)) {
         )
       )
     }
+
+    it.live("gives the reason of a refusal as data", () =>
+      Effect.gen(function* () {
+        const { a, b }: Pair = yield* pair
+        yield* b.calls.answer("broken", () => Effect.die("broken"))
+        const refusal = (name: string) =>
+          Effect.flip(a.calls.call("b", { name, payload: null, timeout: "5 seconds" }))
+        assert.strictEqual((yield* refusal("nothing")).reason, "no_answer")
+        assert.strictEqual((yield* refusal("broken")).reason, "internal")
+      }).pipe(isolated)
+    )
   })
 }

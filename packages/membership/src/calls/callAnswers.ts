@@ -13,7 +13,7 @@ export interface CallAnswers {
   readonly answer: PeerCalls["Service"]["answer"]
 }
 
-/** The refusal of a call that has no handler. Callers of all releases recognize it by its text. */
+/** The refusal of a call that has no handler. Keep the text: callers of earlier releases recognize the refusal by it. */
 export const nobodyAnswers = (name: string): string => `nobody here answers ${name}`
 
 /** No answers yet. */

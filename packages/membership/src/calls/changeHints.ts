@@ -1,7 +1,8 @@
 /** Notifies members when an answer that they received has changed, so that they need not poll. */
-import { Duration, Effect, Schedule, type Scope } from "effect"
+import { Effect, Schedule, type Scope } from "effect"
 
 import type { NodeId } from "../Membership.ts"
+import { PeerCall } from "../PeerCall.ts"
 import type { PeerCalls } from "../PeerCalls.ts"
 
 /** The members that wait for a hint. */
@@ -14,7 +15,6 @@ export interface ChangeHints {
 
 /** Maximum number of members that wait for a hint. Further ones keep asking. */
 const waitingMax = 256
-const timeout = Duration.seconds(1)
 /** Retries of a lost hint, for about half a minute. */
 const retries = { times: 8, schedule: Schedule.exponential("100 millis") }
 
@@ -25,14 +25,13 @@ export const makeChangeHints = (
 ): Effect.Effect<ChangeHints, never, Scope.Scope> =>
   Effect.map(Effect.scope, (scope) => {
     const waiting = new Set<NodeId>()
+    const { call } = PeerCall.make({ name })
     const hint = (member: NodeId) =>
-      calls
-        .call(member, { name, payload: null, timeout })
-        .pipe(
-          Effect.retry({ ...retries, while: ({ kind }) => kind !== "refused" && kind !== "no_address" }),
-          Effect.ignore({ log: "Debug" }),
-          Effect.forkIn(scope)
-        )
+      call(calls, member).pipe(
+        Effect.retry({ ...retries, while: ({ kind }) => kind !== "refused" && kind !== "no_address" }),
+        Effect.ignore({ log: "Debug" }),
+        Effect.forkIn(scope)
+      )
     return {
       promise: (member) => {
         if (waiting.size < waitingMax) waiting.add(member)

@@ -8,18 +8,20 @@ import { createECDH, createHash, randomUUID } from "node:crypto"
 
 import { Effect, Schema } from "effect"
 
+import { PeerCall } from "../PeerCall.ts"
 import { CallFailed, type PeerCalls, type PeerStreams } from "../PeerCalls.ts"
 import type { StreamPort } from "../transport/StreamPort.ts"
-import { nobodyAnswers } from "./callAnswers.ts"
-
-const callName = "streams.open"
 
 /** For the call that agrees on the key, and again for the connection. */
 const timeout = "2 seconds"
 
 const PublicKey = Schema.String.check(Schema.isMaxLength(128))
-const decodeRequest = Schema.decodeUnknownEffect(Schema.Struct({ publicKey: PublicKey }))
-const decodeReply = Schema.decodeUnknownEffect(Schema.Struct({ publicKey: PublicKey, id: Schema.String }))
+const openCall = PeerCall.make({
+  name: "streams.open",
+  request: Schema.Struct({ publicKey: PublicKey }),
+  reply: Schema.Struct({ publicKey: PublicKey, id: Schema.String }),
+  timeout
+})
 
 /** The calls with streams, if the transport has a port for them. */
 export const withStreams = (
@@ -36,21 +38,16 @@ export const withStreams = (
 
 const makeConnect = (calls: PeerCalls["Service"], port: StreamPort): PeerStreams["connect"] =>
   Effect.fn("PeerStreams.connect")(function* (peer) {
-    const failed = (kind: string, detail: string) => new CallFailed({ peer, name: callName, kind, detail })
+    const failed = (kind: string, detail: string) =>
+      new CallFailed({ peer, name: openCall.name, kind, detail })
     const { agree, publicKey } = makeKeyPair()
-    const ticket = yield* calls.call(peer, { name: callName, payload: { publicKey }, timeout }).pipe(
-      Effect.flatMap(decodeReply),
-      Effect.flatMap((reply) => Effect.map(agree(reply.publicKey), (key) => ({ id: reply.id, key }))),
-      Effect.mapError((error) => {
-        if (error._tag !== "CallFailed") return failed("unreadable", error.message)
-        return error.detail === nobodyAnswers(callName)
-          ? failed("no_streams", "it accepts no streams")
-          : error
-      })
+    const reply = yield* Effect.mapError(openCall.call(calls, peer, { publicKey }), (error) =>
+      error.reason === "no_answer" ? failed("no_streams", "it accepts no streams") : error
     )
+    const key = yield* Effect.mapError(agree(reply.publicKey), ({ message }) => failed("unreadable", message))
     const address = yield* calls.addressOf(peer)
     if (address === undefined) return yield* failed("no_address", "no address is known")
-    return yield* port.connect(address, ticket).pipe(
+    return yield* port.connect(address, { id: reply.id, key }).pipe(
       Effect.mapError((detail) => failed("unreachable", detail)),
       Effect.timeoutOrElse({
         duration: timeout,
@@ -62,9 +59,8 @@ const makeConnect = (calls: PeerCalls["Service"], port: StreamPort): PeerStreams
 const makeAccept =
   (calls: PeerCalls["Service"], port: StreamPort, keyId: PeerStreams["keyId"]): PeerStreams["accept"] =>
   (onStream) =>
-    calls.answer(callName, (from, payload) =>
+    openCall.serve(calls, (request, from) =>
       Effect.gen(function* () {
-        const request = yield* decodeRequest(payload)
         const { agree, publicKey } = makeKeyPair()
         const id = randomUUID()
         const origin = { from, keyId: keyId() }

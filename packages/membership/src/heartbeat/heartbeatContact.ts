@@ -44,7 +44,14 @@ export const makeCall = (node: HeartbeatNode, exchange: Exchange): PeerCalls["Se
     if (address === undefined) return yield* fail({ kind: "no_address", detail: "no address is known" })
     const request = { _tag: "Call", ...node.envelope(), name, payload } as const
     const reply = yield* Effect.mapError(exchange.send(address, request, options), fail)
-    if (reply._tag === "Refusal") return yield* fail({ kind: "refused", detail: reply.detail })
+    if (reply._tag === "Refusal")
+      return yield* new CallFailed({
+        peer,
+        name,
+        kind: "refused",
+        reason: reply.reason,
+        detail: reply.detail
+      })
     const wrong = wrongSender(node, reply, peer)
     if (wrong !== undefined) return yield* fail(wrong)
     if (reply._tag === "Answer") return reply.payload

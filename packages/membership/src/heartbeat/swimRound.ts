@@ -3,6 +3,7 @@ import { Duration, Effect, FiberMap, Latch, Random, Schema, type Scope } from "e
 
 import { beatChance, metPerRound } from "../core/beatChance.ts"
 import type { NodeId } from "../Membership.ts"
+import { PeerCall } from "../PeerCall.ts"
 import type { PeerCalls } from "../PeerCalls.ts"
 import type { Swim } from "../Swim.ts"
 import { makeBeatFailures } from "./beatFailures.ts"
@@ -12,8 +13,8 @@ import { refusal } from "./messageCodec.ts"
 import type { Payloads, Piggybacks } from "./piggybacks.ts"
 import type { SentPayloads } from "./sentPayloads.ts"
 
-/** Name of the call that is a beat. */
-const beatCall = "beat"
+/** A beat. The reply is null if the peer could not read it. */
+const beatCall = PeerCall.make({ name: "beat", request: RiderPayloads, reply: Schema.NullOr(RiderPayloads) })
 
 /** A beat times out before the next round begins, so that a silent peer still gets a beat in every round. */
 const deadlineShare = 0.95
@@ -40,21 +41,15 @@ export const makeSwimRound = (parts: SwimRoundParts): Effect.Effect<void> => {
 
   const beat = Effect.fnUntraced(
     function* (peer: NodeId, payload: Payloads, ticked: Latch.Latch) {
-      const reply = yield* decodePayloads(yield* calls.call(peer, { name: beatCall, payload, timeout }))
+      const reply = yield* beatCall.call(calls, peer, payload, { timeout })
+      if (reply === null)
+        return yield* Effect.fail({ kind: "unreadable", detail: "it could not read the beat" })
       yield* ticked.await
       yield* piggybacks.onReply(peer, reply, payload)
       sent.note(peer, payload)
       yield* failures.answered(peer)
     },
-    (beating, peer) =>
-      beating.pipe(
-        Effect.catch((error) =>
-          failures.failed(
-            peer,
-            error._tag === "CallFailed" ? error : { kind: "unreadable", detail: error.message }
-          )
-        )
-      )
+    (beating, peer) => beating.pipe(Effect.catch((error) => failures.failed(peer, error)))
   )
 
   return Effect.gen(function* () {
@@ -92,12 +87,8 @@ export const answerBeats = (
   piggybacks: Piggybacks,
   heard: (from: NodeId) => Effect.Effect<void>
 ): Effect.Effect<void, never, Scope.Scope> =>
-  calls.answer(beatCall, (from, payload) =>
-    heard(from).pipe(
-      Effect.andThen(decodePayloads(payload)),
-      Effect.flatMap((payloads) => piggybacks.onBeat(from, payloads)),
-      Effect.catch(({ message }) => Effect.as(countRefused(refusal("malformed", message)), null))
-    )
+  beatCall.serve(
+    calls,
+    (payloads, from) => Effect.andThen(heard(from), piggybacks.onBeat(from, payloads)),
+    ({ message }) => Effect.as(countRefused(refusal("malformed", message)), null)
   )
-
-const decodePayloads = Schema.decodeUnknownEffect(RiderPayloads)

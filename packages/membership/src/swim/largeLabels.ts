@@ -16,11 +16,12 @@ import { itemBytesMax } from "../core/swim/outbox.ts"
 import type { SelfChange, SwimState } from "../core/swim/swimState.ts"
 import { memberView } from "../core/swim/view.ts"
 import { Metadata, type NodeId } from "../Membership.ts"
+import { PeerCall } from "../PeerCall.ts"
 import type { RunFork } from "./swimDriver.ts"
 import type { SwimNode } from "./swimNode.ts"
 
-/** Name of the call that is answered with all labels. */
-const callName = "coterie.labels"
+/** Asks a member for all its labels. */
+const labelsCall = PeerCall.make({ name: "coterie.labels", reply: Schema.Json, timeout: "5 seconds" })
 
 /** The one label of a member whose labels are large: the SHA-256 of all of them as canonical JSON, in hexadecimal. */
 const hashLabel = "sha256"
@@ -66,7 +67,7 @@ export const makeLargeLabels = Effect.fnUntraced(function* (
 
   const ask = Effect.fnUntraced(function* (id: NodeId) {
     const hash = lacking(id)
-    const answer = yield* peerCalls.call(id, { name: callName, payload: null, timeout: "5 seconds" })
+    const answer = yield* labelsCall.call(peerCalls, id)
     const view = memberView(state, id)
     if (view === undefined || lacking(id) !== hash) return yield* Effect.fail("it has other labels by now")
     const labels = Option.getOrUndefined(decodeLabels(answer))
@@ -91,7 +92,7 @@ export const makeLargeLabels = Effect.fnUntraced(function* (
   const of = (record: MemberRecord): Metadata =>
     hashOf(record) === undefined ? record.metadata : (known.get(record.id)?.labels ?? none)
 
-  yield* peerCalls.answer(callName, () => Effect.sync(() => of(state.self)))
+  yield* labelsCall.serve(peerCalls, () => Effect.sync(() => of(state.self)))
   return {
     of,
     announce: (labels) => {

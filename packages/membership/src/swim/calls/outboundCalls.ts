@@ -35,6 +35,7 @@ export type CallFailure =
 
 interface Failure {
   readonly kind: CallFailure
+  readonly reason?: CallRefused["reason"]
   readonly detail: string
 }
 
@@ -170,7 +171,8 @@ const readAnswer = (
   replyBytesMax: number
 ): Effect.Effect<Uint8Array, Failure> => {
   if (answer._tag === "CallRefused") {
-    return failure(answer.reason === "too_large" ? "too_large" : "refused", answer.detail)
+    const { detail, reason } = answer
+    return Effect.fail({ kind: reason === "too_large" ? "too_large" : "refused", reason, detail })
   }
   const { length } = answer.payload
   return length <= replyBytesMax
