@@ -1,13 +1,14 @@
 /**
  * The election as a node sees it that has no vote: it asks the voters who leads, and never leads itself.
  */
-import { type Member, Membership, monotonicMillis, type NodeId, PeerCalls } from "@coterie/membership"
-import { Duration, Effect, Layer, Option, Order, Schedule, Schema, Stream, SubscriptionRef } from "effect"
+import { Membership, monotonicMillis, type NodeId, type PeerCall, PeerCalls } from "@coterie/membership"
+import { Duration, Effect, Layer, Option, Schedule, Stream, SubscriptionRef } from "effect"
 
 import { Election, type Leadership, NotLeading, type Quorum } from "./Election.ts"
-import { hintCall, leadershipCall, noVote, Now } from "./follower/answerFollowers.ts"
+import { hintCall, leadershipCall, noVote } from "./follower/answerFollowers.ts"
+import { bestAnswer, calmMillis, isSure, restMillis, type VoterAnswer } from "./follower/core/following.ts"
 import { explainCall } from "./leadership/clusterLeader.ts"
-import { LeadershipExplanation } from "./LeadershipExplanation.ts"
+import type { LeadershipExplanation } from "./LeadershipExplanation.ts"
 
 /** What is followed. */
 export interface FollowOptions {
@@ -19,17 +20,6 @@ export interface FollowOptions {
   /** Terms are fencing tokens: an answer with a smaller one is old. */
   readonly termsFence: boolean
 }
-
-/** Questions that all followers together put to the voters in a second, about. */
-const questionsPerSecond = 100
-
-/** While nothing changes, each follower waits this long per member between two questions. */
-const calmMillisPerMember = 1000
-const calmMillisMax = 60_000
-
-const Answer = Schema.Union([Now, Schema.Literal(noVote)])
-type Answer = typeof Answer.Type
-const decodeAnswer = Schema.decodeUnknownEffect(Answer)
 
 /** `Election` of a node without a vote. */
 export const FollowedElection = {
@@ -73,11 +63,7 @@ const make = Effect.fnUntraced(function* (options: FollowOptions) {
     transfer: () => notLeading,
     explain: Effect.gen(function* () {
       const { leader } = yield* leadership
-      const [explained] = yield* askVoters(
-        { name: explainCall, first: leader },
-        decodeExplanation,
-        () => true
-      )
+      const [explained] = yield* askVoters(explainCall, { first: leader, isEnough: () => true })
       return explained ?? unexplained(self, options, yield* leadership)
     })
   })
@@ -104,7 +90,7 @@ const follow = Effect.fnUntraced(function* (
   const warnNoVoters = makeWarnNoVoters(self, options)
   /** Start of the first round that nobody has answered; pauses in between are nobody's silence. */
   let silentSinceMillis: number | undefined
-  const calm = yield* makeCalm(options)
+  const calm = yield* makeCalm
 
   const look = Effect.gen(function* () {
     const nowMillis = yield* monotonicMillis
@@ -112,25 +98,22 @@ const follow = Effect.fnUntraced(function* (
     const noteAnswer = calm.ask(nowMillis)
     silentSinceMillis ??= nowMillis
     const { leader, term } = (yield* SubscriptionRef.get(told)).leadership
-    const isNews = (said: Answer) => said === noVote || !termsFence || said.term >= term
-    const answers = yield* askVoters(
+    const isCurrent = (said: VoterAnswer) => !termsFence || said.term >= term
+    const answers = yield* askVoters(leadershipCall, {
       // The leader knows best, but routine questions are shared among all voters.
-      { name: leadershipCall, first: calm.isUnbroken() ? undefined : leader },
-      (answer) => Effect.filterOrFail(decodeAnswer(answer), isNews),
-      (said) => said !== noVote && isSure(said)
-    )
+      first: calm.isUnbroken() ? undefined : leader,
+      isEnough: (said) => said !== noVote && isCurrent(said) && isSure(said)
+    })
     const known = answers.filter((said) => said !== noVote)
     yield* warnNoVoters(answers.length - known.length)
-    const now = bestOf(known, termsFence)
+    const now = bestAnswer(known.filter(isCurrent), termsFence)
     if (now === undefined) return
     silentSinceMillis = undefined
-    noteAnswer(now, yield* members)
+    noteAnswer(calmMillis(now, options.voters, yield* members))
     const leadership = { leader: now.leader ?? undefined, term: Math.max(term, now.term) }
     yield* SubscriptionRef.set(told, { quorum: now.quorum, leadership })
   })
-  const pause = Effect.map(members, (all) =>
-    Duration.max(interval, Duration.seconds(all.filter(isAround).length / questionsPerSecond))
-  )
+  const pause = Effect.map(members, (all) => restMillis(Duration.toMillis(interval), all))
   yield* Effect.forkScoped(Effect.forever(Effect.andThen(look, Effect.flatMap(pause, Effect.sleep))))
 
   const forgetWhenSilent = Effect.gen(function* () {
@@ -148,10 +131,10 @@ const follow = Effect.fnUntraced(function* (
  * Spares the voters questions while all of them live and the last answer promised a hint. The hint ends the calm. So does any change of
  * membership, because a voter that is dead or cut off sends no hint.
  */
-const makeCalm = Effect.fnUntraced(function* ({ voters }: FollowOptions) {
+const makeCalm = Effect.gen(function* () {
   let calm = { untilMillis: -Infinity }
   const end = Effect.sync(() => void (calm = { untilMillis: -Infinity }))
-  yield* (yield* PeerCalls).answer(hintCall, () => Effect.as(end, null))
+  yield* hintCall.serve(yield* PeerCalls, () => end)
   yield* (yield* Membership).changes.pipe(
     Stream.runForEach(() => end),
     Effect.forkScoped({ startImmediately: true })
@@ -160,33 +143,15 @@ const makeCalm = Effect.fnUntraced(function* ({ voters }: FollowOptions) {
     lasts: (nowMillis: number): boolean => nowMillis < calm.untilMillis,
     /** Whether nothing has happened since the last calm began. */
     isUnbroken: (): boolean => calm.untilMillis > -Infinity,
-    /** Starts a question; pass its answer to the returned function. If a hint comes first, the answer starts no calm. */
+    /** Starts a question; pass the calm that its answer allows to the returned function. If a hint comes first, the answer starts no calm. */
     ask: (nowMillis: number) => {
       const asked = calm
-      return (now: Now, members: ReadonlyArray<Member>): void => {
-        const living = members.filter(({ state }) => state === "alive").map(({ id }) => id)
-        const allLive = now.quorum.alive >= voters.length && voters.every((id) => living.includes(id))
-        const calmMillis = Math.min(calmMillisMax, living.length * calmMillisPerMember)
-        asked.untilMillis = now.hints === true && isSure(now) && allLive ? nowMillis + calmMillis : -Infinity
+      return (millis: number | undefined): void => {
+        asked.untilMillis = millis === undefined ? -Infinity : nowMillis + millis
       }
     }
   }
 })
-
-/** Those that ask too, maybe. */
-const isAround = ({ state }: Member) => state === "alive" || state === "suspect"
-
-const isSure = ({ leader, quorum }: Now): boolean => leader !== null && quorum.present
-
-/**
- * The last answer when it named a leader with a majority, which ends a round. Else nobody is sure, and the newest term counts where terms
- * fence; among equals an answer that names a leader, as a voter that is cut off names none.
- */
-const bestOf = (answers: ReadonlyArray<Now>, termsFence: boolean): Now | undefined => {
-  const rank = (now: Now) => [isSure(now) ? 1 : 0, termsFence ? now.term : 0, now.leader === null ? 0 : 1]
-  const byRank = Order.mapInput(Order.Array(Order.Number), rank)
-  return answers.toSorted(byRank).at(-1)
-}
 
 /** Says once that nobody votes, until somebody does again. */
 const makeWarnNoVoters = (self: NodeId, { voters }: FollowOptions) => {
@@ -206,19 +171,16 @@ const makeWarnNoVoters = (self: NodeId, { voters }: FollowOptions) => {
 /** Asks voter after voter, beginning with `first`, and returns what could be read up to the first answer that is enough. */
 const makeAskVoters = ({ interval, voters }: FollowOptions, calls: PeerCalls["Service"]) => {
   let turn = 0
-  return Effect.fnUntraced(function* <A, E>(
-    { first, name }: { readonly name: string; readonly first: NodeId | undefined },
-    read: (answer: Schema.Json) => Effect.Effect<A, E>,
-    isEnough: (answer: A) => boolean
+  return Effect.fnUntraced(function* <A>(
+    { call }: PeerCall<void, A>,
+    { first, isEnough }: { readonly first: NodeId | undefined; readonly isEnough: (answer: A) => boolean }
   ) {
     turn = (turn + 1) % Math.max(1, voters.length)
     const inTurn = [...voters.slice(turn), ...voters.slice(0, turn)]
     const order = first === undefined ? inTurn : [first, ...inTurn.filter((id) => id !== first)]
     const answers: Array<A> = []
     for (const voter of order) {
-      const answer = yield* calls
-        .call(voter, { name, payload: null, timeout: interval })
-        .pipe(Effect.flatMap(read), Effect.option)
+      const answer = yield* Effect.option(call(calls, voter, undefined, { timeout: interval }))
       if (Option.isNone(answer)) continue
       answers.push(answer.value)
       if (isEnough(answer.value)) break
@@ -226,8 +188,6 @@ const makeAskVoters = ({ interval, voters }: FollowOptions, calls: PeerCalls["Se
     return answers
   })
 }
-
-const decodeExplanation = Schema.decodeUnknownEffect(Schema.toCodecJson(LeadershipExplanation))
 
 /** Nobody who knows answers. */
 const unexplained = (

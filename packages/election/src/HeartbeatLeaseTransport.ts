@@ -2,7 +2,7 @@
  * Lease messages on heartbeats: renewals and their answers ride on beats that are sent anyway; a bid or a release, which cannot wait for the
  * next beat, goes out as a call of its own at once.
  */
-import { Heartbeats, NodeId, PeerCalls } from "@coterie/membership"
+import { Heartbeats, NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 import { Effect, FiberSet, Layer, Option, Schema } from "effect"
 
 import type { LeaseMessage } from "./core/leaseMessages.ts"
@@ -57,6 +57,8 @@ const decodeMessages = Schema.decodeUnknownOption(Messages)
 
 /** Name of the rider and of the call. */
 const channel = "lease"
+/** Carries the same JSON as the rider, so both are decoded in one place, by `deliver`. */
+const leaseCall = PeerCall.make({ name: channel, request: Schema.Json, reply: Schema.Json })
 
 /** How long messages under way may hold up the end of a node, in ms, if a round is shorter. */
 const closingMillis = 1000
@@ -146,7 +148,7 @@ const makeExchange = Effect.fnUntraced(function* ({
       const payload = outbox.take(peer)
       if (payload.length === 0) return Effect.void
       // Longer than a round: on a busy machine no vote would come in time else, and a release that is lost costs a whole lease.
-      return calls.call(peer, { name: channel, payload, timeout: deadAfterMillis }).pipe(
+      return leaseCall.call(calls, peer, payload, { timeout: deadAfterMillis }).pipe(
         Effect.flatMap((reply) => accept(peer, reply)),
         Effect.catchTag("CallFailed", ({ kind }) => countDropped("unreachable", { peer, kind })),
         FiberSet.run(inFlight),
@@ -174,6 +176,6 @@ const makeExchange = Effect.fnUntraced(function* ({
     if (holds === 0) yield* callOut(to)
   })
 
-  yield* calls.answer(channel, answer)
+  yield* leaseCall.serve(calls, (payload, from) => answer(from, payload))
   return Object.assign(exchange, { take, accept, answer, send, hold, flush })
 })

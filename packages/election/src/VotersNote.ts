@@ -3,7 +3,7 @@
  *
  * The rules are in `core/noteVoter.ts` and `core/noteLeader.ts`. Voters of earlier releases keep nothing; until a majority does, the note does not open.
  */
-import { Heartbeats, type NodeId, PeerCalls } from "@coterie/membership"
+import { Heartbeats, type NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 import { Deferred, Duration, Effect, Layer, Schema } from "effect"
 
 import { hearVoter, startNoteLeader, writeNote } from "./core/noteLeader.ts"
@@ -21,14 +21,20 @@ export const VotersNote = {
     Layer.effect(LeaderNote, make(options))
 }
 
-const noteCall = "leader.note"
-const decodeQuestion = Schema.decodeUnknownEffect(WrittenNote)
-const Answer = Schema.Union([
-  Schema.TaggedStruct("Keeps", { note: WrittenNote }),
-  Schema.TaggedStruct("Taken", {}),
-  Schema.TaggedStruct("Refused", { promised: Schema.Int })
-])
-const decodeAnswer = Schema.decodeUnknownEffect(Answer)
+/** The reply is null if the voter could not answer. */
+const noteCall = PeerCall.make({
+  name: "leader.note",
+  request: WrittenNote,
+  reply: Schema.Union([
+    Schema.TaggedStruct("Keeps", { note: WrittenNote }),
+    Schema.TaggedStruct("Taken", {}),
+    Schema.TaggedStruct("Refused", { promised: Schema.Int }),
+    Schema.Null
+  ])
+})
+
+const leaveUnanswered = (error: unknown) =>
+  Effect.as(Effect.logWarning("a question about the leader's note was not answered", error), null)
 
 /** Longest pause between two rounds of questions without a majority: while voters are still to be upgraded. */
 const pauseMax = Duration.seconds(10)
@@ -39,23 +45,15 @@ const make = Effect.fnUntraced(function* ({ file }: { readonly file: string }) {
   const own = yield* openNoteFile(file)
   const interval = Duration.millis(intervalMillis)
 
-  const answer = Effect.fnUntraced(
-    function* (from: NodeId, payload: Schema.Json) {
-      if (!voters.includes(from)) return null
-      return { ...(yield* own.answer(yield* decodeQuestion(payload))) }
-    },
-    Effect.catch((error) =>
-      Effect.as(Effect.logWarning("a question about the leader's note was not answered", error), null)
-    )
+  yield* noteCall.serve(
+    calls,
+    (question, from) =>
+      voters.includes(from) ? own.answer(question).pipe(Effect.catch(leaveUnanswered)) : Effect.succeed(null),
+    leaveUnanswered
   )
-  yield* calls.answer(noteCall, answer)
 
   const askVoter = (voter: NodeId, question: NoteQuestion) =>
-    voter === self
-      ? own.answer(question)
-      : calls
-          .call(voter, { name: noteCall, payload: question, timeout: interval })
-          .pipe(Effect.flatMap(decodeAnswer))
+    voter === self ? own.answer(question) : noteCall.call(calls, voter, question, { timeout: interval })
 
   const open = Effect.gen(function* () {
     const { check, token } = yield* LeaderLease
@@ -67,6 +65,7 @@ const make = Effect.fnUntraced(function* ({ file }: { readonly file: string }) {
       const movedOn = yield* Deferred.make<void>()
       const ask = Effect.fnUntraced(function* (voter: NodeId) {
         const answer = yield* askVoter(voter, question)
+        if (answer === null) return
         leader = hearVoter(leader, voter, { question, answer })
         if (leader.question !== question) yield* Deferred.succeed(movedOn, undefined)
       })

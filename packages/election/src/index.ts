@@ -35,14 +35,14 @@ export {
   type TransferWish
 } from "./engine/transferLeadership.ts"
 export { FilePromiseStore } from "./FilePromiseStore.ts"
+export { askLeader, NoLeader } from "./leadership/askLeader.ts"
 export { campaign } from "./leadership/campaign.ts"
 export { watchConfigs } from "./leadership/configPiggyback.ts"
 export {
   type ClusterLeader,
   type ExplainedLeadership,
   LeaderHandOver,
-  makeClusterLeader,
-  NoLeader
+  makeClusterLeader
 } from "./leadership/clusterLeader.ts"
 export { combineGroups } from "./engine/combineGroups.ts"
 export { answerFollowers } from "./follower/answerFollowers.ts"

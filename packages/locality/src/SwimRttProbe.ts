@@ -5,7 +5,7 @@
  * open and seal a packet, well below 1 ms on a process that is not busy. What SWIM's own probes measure (`Swim.rtt`) is free, but minutes old
  * in a large cluster.
  */
-import { type CallFailed, NodeId, PeerCalls } from "@coterie/membership"
+import { type CallFailed, NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 import { checkOptions } from "@coterie/membership/options"
 import { type Duration, Effect, Layer } from "effect"
 
@@ -31,13 +31,13 @@ export const SwimRttProbe = {
       Effect.gen(function* () {
         const limits = yield* checkOptions("SwimRttProbe", EchoLimits, options)
         const calls = yield* PeerCalls
-        yield* calls.answer(rttCall, () => Effect.succeed(null))
+        yield* rttCall.serve(calls, () => Effect.void)
         return { measure: makeMeasure({ memberOf: sameName, ...options, ...limits }, calls) }
       })
     )
 }
 
-const rttCall = "rtt"
+const rttCall = PeerCall.make({ name: "rtt" })
 
 const sameName = ({ id }: ProbeTarget): Effect.Effect<NodeId> => Effect.succeed(NodeId.make(id))
 
@@ -57,7 +57,7 @@ const makeMeasure = (
     if (member === undefined || address === undefined) {
       return yield* refuse("unreachable", `${member ?? "nobody"} is known beside it as another living member`)
     }
-    const call = Effect.timed(calls.call(member, { name: rttCall, payload: null, timeout })).pipe(
+    const call = Effect.timed(rttCall.call(calls, member, undefined, { timeout })).pipe(
       Effect.map(([roundTrip]) => roundTrip),
       Effect.mapError((failure) => refuse(kindOf(failure), failure.message))
     )

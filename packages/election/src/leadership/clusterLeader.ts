@@ -3,11 +3,12 @@
  *
  * Only the leader can step down, and only the leader knows who votes for it and how long its lease lasts.
  */
-import { type CallFailed, NodeId, type PeerCalls } from "@coterie/membership"
+import { NodeId, PeerCall, type PeerCalls } from "@coterie/membership"
 import { Duration, Effect, Option, Schema } from "effect"
 
 import { type Election, NotLeading, TransferRefused } from "../Election.ts"
 import { LeadershipExplanation } from "../LeadershipExplanation.ts"
+import { askLeader, NoLeader } from "./askLeader.ts"
 
 /** A leader was asked to hand leadership over. */
 export const LeaderHandOver = Schema.Struct({
@@ -20,13 +21,6 @@ export const LeaderHandOver = Schema.Struct({
 })
 /** A leader was asked to hand leadership over. */
 export type LeaderHandOver = typeof LeaderHandOver.Type
-
-/** No leader is known, or the leader has just stepped down. Try again soon. */
-export class NoLeader extends Schema.TaggedError<NoLeader>()("NoLeader", { detail: Schema.String }) {
-  override get message(): string {
-    return this.detail
-  }
-}
 
 /** An explanation, and who gave it. */
 export interface ExplainedLeadership {
@@ -50,17 +44,17 @@ export interface ClusterLeader {
 
 /** How long the answer to a transfer waits for the leader's work to stop. */
 const releaseTimeout = Duration.seconds(3)
-/** Time for a question to the leader and its answer. */
-const answerTimeout = Duration.seconds(1)
 
-const transferCall = "leader.transfer"
-/** Name of the call that asks a node for its explanation. */
-export const explainCall = "leader.explain"
-const Wanted = Schema.toCodecJson(Schema.Struct({ to: NodeId }))
-const Transferred = Schema.toCodecJson(
-  Schema.Result(LeaderHandOver, Schema.Union([NotLeading, TransferRefused, NoLeader]))
-)
-const Explained = Schema.toCodecJson(LeadershipExplanation)
+const transferCall = PeerCall.make({
+  name: "leader.transfer",
+  request: Schema.Struct({ to: NodeId }),
+  reply: LeaderHandOver,
+  error: Schema.Union([NotLeading, TransferRefused, NoLeader]),
+  timeout: Duration.sum(releaseTimeout, Duration.seconds(1))
+})
+
+/** Asks a node for its explanation. */
+export const explainCall = PeerCall.make({ name: "leader.explain", reply: LeadershipExplanation })
 
 /** Serves peers until the scope closes. A node without a vote serves no explanations, as it would have to ask a voter itself. */
 export const makeClusterLeader = Effect.fnUntraced(function* (
@@ -70,23 +64,19 @@ export const makeClusterLeader = Effect.fnUntraced(function* (
 ) {
   const { self } = election
 
-  const transfer = transferHere(election)
-  yield* answerTransfers(election, calls, transfer)
-  if (votes) yield* answerExplanations(election, calls)
+  const transferHere = Effect.fnUntraced(function* ({ to }: { readonly to: NodeId }) {
+    const { term } = yield* election.leadership
+    const released = Option.isSome(yield* Effect.timeoutOption(election.transfer(to), releaseTimeout))
+    yield* Effect.logInfo("leadership was asked to move", { event: "leader.transfer", to, term, released })
+    return { from: self, to, term, released } satisfies LeaderHandOver
+  })
+  yield* transferCall.serve(calls, transferHere, () =>
+    Effect.fail(new NoLeader({ detail: `${self} did not understand whom to hand leadership to` }))
+  )
+  if (votes) yield* explainCall.serve(calls, () => election.explain)
 
-  const requestTransfer = (leader: NodeId, to: NodeId) =>
-    calls
-      .call(leader, {
-        name: transferCall,
-        payload: { to },
-        timeout: Duration.sum(releaseTimeout, answerTimeout)
-      })
-      .pipe(
-        Effect.flatMap(Schema.decodeUnknownEffect(Transferred)),
-        Effect.mapError((error) => unanswered(leader, error)),
-        Effect.flatMap(Effect.fromResult)
-      )
-
+  const transfer = askLeader(transferCall, { election, calls, here: transferHere })
+  const explain = askLeader(explainCall, { election, calls, here: () => election.explain })
   const explainHere = Effect.map(election.explain, (explanation): ExplainedLeadership => ({
     servedBy: self,
     explanation
@@ -94,60 +84,15 @@ export const makeClusterLeader = Effect.fnUntraced(function* (
 
   return {
     transfer: Effect.fn("ClusterLeader.transfer")(
-      function* (to) {
-        const { leader } = yield* election.leadership
-        if (leader === undefined) return yield* new NoLeader({ detail: `${self} knows of no leader` })
-        return yield* leader === self ? transfer(to) : requestTransfer(leader, to)
-      },
+      (to) => transfer({ to }),
       Effect.catchTag("NotLeading", ({ message }) => Effect.fail(new NoLeader({ detail: message })))
     ),
     explain: Effect.gen(function* () {
-      const { leader } = yield* election.leadership
-      if (leader === undefined || leader === self) return yield* explainHere
-      return yield* calls.call(leader, { name: explainCall, payload: null, timeout: answerTimeout }).pipe(
-        Effect.flatMap(Schema.decodeUnknownEffect(Explained)),
-        Effect.map((explanation): ExplainedLeadership => ({ servedBy: leader, explanation })),
-        Effect.catch((error) =>
-          Effect.map(explainHere, (here) => ({ ...here, leaderSilence: unanswered(leader, error).detail }))
-        )
-      )
+      if ((yield* election.leadership).leader === undefined) return yield* explainHere
+      return yield* Effect.matchEffect(explain(), {
+        onSuccess: (explanation) => Effect.succeed({ servedBy: explanation.self, explanation }),
+        onFailure: ({ detail }) => Effect.map(explainHere, (here) => ({ ...here, leaderSilence: detail }))
+      })
     }).pipe(Effect.withSpan("ClusterLeader.explain"))
   } satisfies ClusterLeader
 })
-
-/** Transfers leadership if this node leads; fails otherwise. */
-const transferHere = (election: Election["Service"]) =>
-  Effect.fnUntraced(function* (to: NodeId) {
-    const { term } = yield* election.leadership
-    const released = Option.isSome(yield* Effect.timeoutOption(election.transfer(to), releaseTimeout))
-    yield* Effect.logInfo("leadership was asked to move", { event: "leader.transfer", to, term, released })
-    return { from: election.self, to, term, released } satisfies LeaderHandOver
-  })
-
-const answerTransfers = (
-  { self }: Election["Service"],
-  calls: PeerCalls["Service"],
-  transfer: ReturnType<typeof transferHere>
-) =>
-  calls.answer(transferCall, (_, payload) =>
-    Schema.decodeEffect(Wanted)(payload).pipe(
-      Effect.mapError(
-        () => new NoLeader({ detail: `${self} did not understand whom to hand leadership to` })
-      ),
-      Effect.flatMap(({ to }) => transfer(to)),
-      Effect.result,
-      Effect.flatMap(Schema.encodeEffect(Transferred)),
-      Effect.orDie
-    )
-  )
-
-const answerExplanations = ({ explain }: Election["Service"], calls: PeerCalls["Service"]) =>
-  calls.answer(explainCall, () => Effect.orDie(Effect.flatMap(explain, Schema.encodeEffect(Explained))))
-
-const unanswered = (leader: NodeId, error: CallFailed | Schema.SchemaError): NoLeader =>
-  new NoLeader({
-    detail:
-      error._tag === "CallFailed"
-        ? `${leader}, which leads, did not answer (${error.kind}): ${error.detail}`
-        : `${leader}, which leads, answered something that this version does not know`
-  })

@@ -1,0 +1,61 @@
+/** The rules of a node without a vote: which voter's answer counts, and how long it may wait before it asks again. */
+
+/** What a voter says about leadership. */
+export interface VoterAnswer {
+  readonly leader: string | null
+  readonly term: number
+  readonly quorum: { readonly alive: number; readonly needed: number; readonly present: boolean }
+  /** The voter sends a hint at the next change. */
+  readonly hints?: boolean
+}
+
+type Members = ReadonlyArray<{ readonly id: string; readonly state: string }>
+
+/** Roughly how many questions all followers together put to the voters in a second. */
+const questionsPerSecond = 100
+
+/** While nothing changes, each follower waits this long per member between two questions. */
+const calmMillisPerMember = 1000
+const calmMillisMax = 60_000
+
+/** Whether the voter names a leader and sees a majority. */
+export const isSure = ({ leader, quorum }: VoterAnswer): boolean => leader !== null && quorum.present
+
+/**
+ * A sure answer wins. Otherwise the newest term wins, if terms are fencing tokens. Among equals, an answer that names a leader wins, because a
+ * voter that is cut off names none.
+ */
+export const bestAnswer = (
+  answers: ReadonlyArray<VoterAnswer>,
+  termsFence: boolean
+): VoterAnswer | undefined =>
+  answers
+    .toSorted(
+      (one, other) =>
+        Number(isSure(one)) - Number(isSure(other)) ||
+        (termsFence ? one.term - other.term : 0) ||
+        Number(one.leader !== null) - Number(other.leader !== null)
+    )
+    .at(-1)
+
+/** The rest between two rounds of questions. It grows with the number of members that may be asking too. */
+export const restMillis = (intervalMillis: number, members: Members): number => {
+  const asking = members.filter(({ state }) => state === "alive" || state === "suspect")
+  return Math.max(intervalMillis, (1000 * asking.length) / questionsPerSecond)
+}
+
+/**
+ * How long a follower may skip its questions after this answer, relying on a hint instead. Undefined unless a hint was promised and every voter
+ * is alive, in the voter's view and in ours.
+ */
+export const calmMillis = (
+  answer: VoterAnswer,
+  voters: ReadonlyArray<string>,
+  members: Members
+): number | undefined => {
+  const alive = new Set(members.filter(({ state }) => state === "alive").map(({ id }) => id))
+  const areAllAlive = answer.quorum.alive >= voters.length && voters.every((id) => alive.has(id))
+  return answer.hints === true && isSure(answer) && areAllAlive
+    ? Math.min(calmMillisMax, alive.size * calmMillisPerMember)
+    : undefined
+}
