@@ -4,8 +4,8 @@
  *
  * Provide `VotersNote` with `LeasedQuorumElection`, `StoreNote` with `LeaseElection`.
  */
-import { Election } from "@coterie/election"
-import { monotonicMillis, type NodeId, PeerCalls, VersionedDocument } from "@coterie/membership"
+import { askLeader, Election } from "@coterie/election"
+import { monotonicMillis, PeerCall, PeerCalls, VersionedDocument } from "@coterie/membership"
 import { OptionInvalid } from "@coterie/membership/options"
 import { Clock, Duration, Effect, Layer, Schedule, Schema, Stream, SubscriptionRef } from "effect"
 
@@ -25,22 +25,16 @@ export const LeaderDecisions = {
 
 /** How long a question waits for a leader that can answer: longer than most changes of leadership. */
 const patience = Duration.seconds(10)
-/** Time for the leader's answer, a change on the disks included. */
-const answerTimeout = Duration.seconds(3)
 
-const decisionsCall = "decisions"
-const Asked = Schema.Struct({
-  decision: Schema.NullOr(Decision),
-  forMillis: Schema.optionalKey(Schema.Finite)
-})
-const decodeAsked = Schema.decodeUnknownEffect(Asked)
 const Ages = Schema.Array(Schema.Struct({ version: Schema.Natural, ageMillis: Schema.Finite }))
-const Answered = Schema.toCodecJson(
-  Schema.Result(
-    Schema.Struct({ ...Decided.fields, ages: Schema.optionalKey(Ages) }),
-    Schema.Union([DecisionsUnavailable, DecisionRefused])
-  )
-)
+const decisionsCall = PeerCall.make({
+  name: "decisions",
+  request: Schema.Struct({ decision: Schema.NullOr(Decision), forMillis: Schema.optionalKey(Schema.Finite) }),
+  reply: Schema.Struct({ ...Decided.fields, ages: Schema.optionalKey(Ages) }),
+  error: Schema.Union([DecisionsUnavailable, DecisionRefused]),
+  // Includes a write to the voters' disks.
+  timeout: "3 seconds"
+})
 
 const make = Effect.fnUntraced(function* () {
   const election = yield* Election
@@ -51,20 +45,24 @@ const make = Effect.fnUntraced(function* () {
   }
   const copy = yield* makeCopy
   const decideHere = yield* decideAsLeader(election, copy.adopt)
-  const askLeader = yield* makeCalls(self, decideHere)
+  const calls = yield* PeerCalls
+  yield* decisionsCall.serve(calls, decideHere, () =>
+    Effect.fail(
+      new DecisionRefused({ detail: `${self} does not know such a decision; is it of an older release?` })
+    )
+  )
+  // A decision may be repeated, whatever became of the last try.
+  const send = askLeader(decisionsCall, {
+    election,
+    calls,
+    here: decideHere,
+    patience,
+    isTransient: ({ _tag }) => _tag === "DecisionsUnavailable"
+  })
   const ask = (decision: Decision | null) =>
-    Effect.gen(function* () {
-      const { leader } = yield* election.leadership
-      if (leader === undefined)
-        return yield* new DecisionsUnavailable({ detail: `${self} knows of no leader` })
-      const request = yield* requestFor(decision)
-      return yield* leader === self ? decideHere(request) : askLeader(leader, request)
-    }).pipe(
-      // Whatever became of the last try: a decision may be repeated.
-      Effect.retry({
-        while: ({ _tag }) => _tag === "DecisionsUnavailable",
-        schedule: Schedule.upTo(Schedule.spaced("200 millis"), { duration: patience })
-      })
+    requestFor(decision).pipe(
+      Effect.flatMap(send),
+      Effect.catchTag("NoLeader", ({ detail }) => Effect.fail(new DecisionsUnavailable({ detail })))
     )
 
   // To read is to decide nothing, so there is nothing to refuse.
@@ -81,11 +79,19 @@ const make = Effect.fnUntraced(function* () {
   })
 })
 
-/** The length of a pause travels, as the leader's clock may differ from ours. */
-const requestFor = (decision: Decision | null): Effect.Effect<DecisionRequest> =>
-  Effect.map(Clock.currentTimeMillis, (nowMillis) =>
-    decision?._tag === "pause" ? { decision, forMillis: decision.untilMillis - nowMillis } : { decision }
+/** Refuses an invalid decision at once. The length of a pause travels, as the leader's clock may differ from ours. */
+const requestFor = Effect.fnUntraced(function* (
+  decision: Decision | null
+): Effect.fn.Return<DecisionRequest, DecisionRefused> {
+  if (decision === null) return { decision }
+  yield* Effect.mapError(
+    Schema.decodeEffect(Decision)(decision),
+    ({ message }) => new DecisionRefused({ detail: `the decision is invalid: ${message}` })
   )
+  return decision._tag === "pause"
+    ? { decision, forMillis: decision.untilMillis - (yield* Clock.currentTimeMillis) }
+    : { decision }
+})
 
 /** A leader of an earlier release leaves it to each node to end a pause, by its own clock. */
 const decidedIn = ({ ages, ...decided }: DecisionAnswer): Effect.Effect<Decided> =>
@@ -146,7 +152,7 @@ const decisionsSince = (
 /** What this node knows to be decided; the leader's copy spreads to all nodes. */
 const makeCopy = Effect.gen(function* () {
   const document = yield* VersionedDocument.make({
-    name: decisionsCall,
+    name: "decisions",
     schema: Decided,
     initial: { value: nothingDecided, version: nothingDecided.version }
   }).pipe(Effect.orDie)
@@ -167,33 +173,4 @@ const makeCopy = Effect.gen(function* () {
     Stream.map(({ value }) => value)
   )
   return { adopt, changes }
-})
-
-/** Answers the peers with what this node decides as leader, and asks another leader. */
-const makeCalls = Effect.fnUntraced(function* (
-  self: NodeId,
-  decideHere: Effect.Success<ReturnType<typeof decideAsLeader>>
-) {
-  const calls = yield* PeerCalls
-  yield* calls.answer(decisionsCall, (_, payload) =>
-    decodeAsked(payload).pipe(
-      Effect.mapError(
-        () =>
-          new DecisionRefused({ detail: `${self} does not know such a decision; is it of an older release?` })
-      ),
-      Effect.flatMap(decideHere),
-      Effect.result,
-      Effect.flatMap(Schema.encodeEffect(Answered)),
-      Effect.orDie
-    )
-  )
-  return (leader: NodeId, request: DecisionRequest) =>
-    calls.call(leader, { name: decisionsCall, payload: { ...request }, timeout: answerTimeout }).pipe(
-      Effect.flatMap(Schema.decodeUnknownEffect(Answered)),
-      Effect.mapError(
-        ({ message }) =>
-          new DecisionsUnavailable({ detail: `${leader}, which leads, did not answer: ${message}` })
-      ),
-      Effect.flatMap(Effect.fromResult)
-    )
 })
