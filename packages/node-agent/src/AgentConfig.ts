@@ -1,10 +1,10 @@
 /** The configuration of an agent with all built-in features. */
 import type { Effect, FileSystem } from "effect"
 
-import type { ConfigInput } from "./config/configInput.ts"
 import type { ConfigInvalid } from "./config/ConfigInvalid.ts"
 import { type ConfigSchema, configSchema } from "./config/configSchema.ts"
 import { configFromCode, type ConfigSources, type LoadedConfig, readConfig } from "./config/loadConfig.ts"
+import type { ConfigInput } from "./config/sources/configInput.ts"
 import { builtInFeatures } from "./features/builtIn.ts"
 
 /** Configuration of an agent, defaults filled in. */

@@ -8,7 +8,7 @@ import { existsSync } from "node:fs"
 import { enableCompileCache, getCompileCacheDir } from "node:module"
 import { join } from "node:path"
 
-import { runCachedScript } from "./cli/cachedScript.ts"
+import { runCachedScript } from "./cli/process/cachedScript.ts"
 
 /** The build writes it beside this file. The sources have none. */
 const script = join(import.meta.dirname, "commands.cjs")

@@ -1,6 +1,6 @@
 /** The `coterie` program. */
 import { commandLine } from "./cli/commandLine.ts"
-import { runMain } from "./cli/runMain.ts"
+import { runMain } from "./cli/process/runMain.ts"
 import { devCommand } from "./dev/command.ts"
 import { builtInFeatures } from "./features/builtIn.ts"
 

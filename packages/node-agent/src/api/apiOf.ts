@@ -2,7 +2,7 @@
 import { Context } from "effect"
 import { HttpApi, type HttpApiEndpoint, type HttpApiGroup, HttpApiMiddleware, OpenApi } from "effect/http-api"
 
-import { declareBearer } from "./declareBearer.ts"
+import { declareBearer } from "./guard/declareBearer.ts"
 
 /** Marks a group whose changes carry secrets. Other machines may then make them only with a token over TLS, and no audit line has their body. */
 export const CarriesSecrets: Context.Reference<boolean> = Context.Reference(

@@ -4,8 +4,8 @@ import { Command, Flag } from "effect/cli"
 
 import type { ConfigSources } from "../config/loadConfig.ts"
 import type { Feature } from "../Feature.ts"
-import { environment } from "./environment.ts"
-import { keepMemorySmall } from "./keepMemorySmall.ts"
+import { environment } from "./process/environment.ts"
+import { keepMemorySmall } from "./process/keepMemorySmall.ts"
 
 const file = Flag.String("config").pipe(
   Flag.withAlias("c"),

@@ -1,17 +1,17 @@
 /** Commands about configuration files; they contact nobody. */
 import { Effect, Schema } from "effect"
 
+import { secretFileNotices } from "../config/checks/secretFileNotices.ts"
 import { configSchema } from "../config/configSchema.ts"
 import { describeConfig } from "../config/describeConfig.ts"
 import { type ConfigSources, type LoadedConfig, readConfig } from "../config/loadConfig.ts"
 import type { RuntimeConfig } from "../config/runtimeConfig.ts"
-import { secretFileNotices } from "../config/secretFileNotices.ts"
 import { manyVotersNotice, noVoteNotice } from "../config/voters.ts"
 import type { Feature } from "../Feature.ts"
 import { CliFailure, exitCode } from "./exit.ts"
 import { Json } from "./options.ts"
-import { note, printReport } from "./output.ts"
-import { tableLines } from "./table.ts"
+import { note, printReport } from "./print/output.ts"
+import { tableLines } from "./print/table.ts"
 
 const CheckReport = Schema.Struct({
   schema: Schema.Literal("config-check/v1"),

@@ -12,7 +12,7 @@ export const asking = <Module, A, E, R>(
 ) =>
   Effect.gen(function* () {
     const [{ httpClient }, module] = yield* Effect.promise(() =>
-      Promise.all([import("./httpClient.ts"), load()])
+      Promise.all([import("./client/httpClient.ts"), load()])
     )
     return yield* Effect.provide(run(module), httpClient)
   })
@@ -36,7 +36,7 @@ export const showing = <Module, A, E, R>(
   Option.isNone(every)
     ? asking(load, show)
     : Effect.flatMap(
-        Effect.promise(() => import("./printAgain.ts")),
+        Effect.promise(() => import("./print/printAgain.ts")),
         ({ printAgain }) => printAgain(asking(load, show), every.value)
       )
 

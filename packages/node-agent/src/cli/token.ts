@@ -3,10 +3,10 @@ import { appendFile } from "node:fs/promises"
 
 import { Effect, FileSystem, Option, Result, Schema } from "effect"
 
-import { holderName, newToken, parseTokens, type TokenHolder, tokenLine } from "../config/apiTokens.ts"
-import { readBounded } from "../config/readBounded.ts"
+import { holderName, newToken, parseTokens, type TokenHolder, tokenLine } from "../config/files/apiTokens.ts"
+import { readBounded } from "../config/files/readBounded.ts"
 import { CliFailure, exitCode } from "./exit.ts"
-import { note, printReport } from "./output.ts"
+import { note, printReport } from "./print/output.ts"
 
 const NewToken = Schema.Struct({
   schema: Schema.Literal("token-create/v1"),

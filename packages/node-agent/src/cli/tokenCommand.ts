@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 
-import { roles } from "../api/core/access.ts"
+import { roles } from "../api/guard/core/access.ts"
 
 /** `coterie token` */
 export const token = Command.make("token").pipe(

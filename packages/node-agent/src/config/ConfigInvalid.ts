@@ -1,7 +1,7 @@
 /** What a configuration that cannot be used fails with. */
 import { Effect, Schema } from "effect"
 
-import { type ConfigProblem, formatProblem } from "./SourceTree.ts"
+import { type ConfigProblem, formatProblem } from "./sources/SourceTree.ts"
 
 /** The configuration is wrong; `problems` has one line for each thing to change. */
 export class ConfigInvalid extends Schema.TaggedError<ConfigInvalid>()("ConfigInvalid", {

@@ -3,10 +3,10 @@ import { Record, Schema, type Types } from "effect"
 
 import type { Feature, TypesOf } from "../Feature.ts"
 import { tableOf } from "../featureTable.ts"
-import { backendKeys } from "./backendSchema.ts"
+import { crossFieldProblems } from "./checks/crossFieldProblems.ts"
 import { section, withDefault } from "./configValues.ts"
-import { crossFieldProblems } from "./crossFieldProblems.ts"
 import { clusterKeys, electionKeys, processKeys, type RuntimeConfig, strategyKey } from "./runtimeConfig.ts"
+import { backendKeys } from "./sections/backendSchema.ts"
 
 type Defaulted<S extends Schema.Top> = ReturnType<typeof withDefault<S>>
 

@@ -4,7 +4,7 @@
 import { Schema } from "effect"
 
 import type { LoadedConfig } from "./loadConfig.ts"
-import { formatOrigin, originOf, type Origin, type Path, pathKey } from "./SourceTree.ts"
+import { formatOrigin, originOf, type Origin, type Path, pathKey } from "./sources/SourceTree.ts"
 
 /** One value of a configuration. */
 export interface DescribedValue {

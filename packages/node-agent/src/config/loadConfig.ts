@@ -7,16 +7,16 @@ import { dirname } from "node:path"
 
 import { Effect, Result, type Schema } from "effect"
 
-import { asWritten } from "./configInput.ts"
 import { ConfigInvalid, invalid } from "./ConfigInvalid.ts"
-import { decodeConfig } from "./decodeConfig.ts"
-import { overrideFromEnvironment } from "./environment.ts"
-import { readNamedFiles } from "./namedFiles.ts"
-import { readBounded } from "./readBounded.ts"
+import { readNamedFiles } from "./files/namedFiles.ts"
+import { readBounded } from "./files/readBounded.ts"
 import type { RuntimeConfig } from "./runtimeConfig.ts"
-import { shapeAt } from "./schemaKeys.ts"
-import type { ConfigProblem, Origin, SourceTree } from "./SourceTree.ts"
-import { readYaml } from "./yamlDocument.ts"
+import { asWritten } from "./sources/configInput.ts"
+import { decodeConfig } from "./sources/decodeConfig.ts"
+import { overrideFromEnvironment } from "./sources/environment.ts"
+import { shapeAt } from "./sources/schemaKeys.ts"
+import type { ConfigProblem, Origin, SourceTree } from "./sources/SourceTree.ts"
+import { readYaml } from "./sources/yamlDocument.ts"
 
 const fileBytesMax = 256 * 1024
 

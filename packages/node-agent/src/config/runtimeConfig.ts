@@ -5,8 +5,6 @@ import { votersMax } from "@coterie/membership/core/clusterLimits"
 import { Duration, Effect, Schema } from "effect"
 
 import { tagsMax } from "../runtime/cluster/memberLabels.ts"
-import { Api } from "./apiSchema.ts"
-import type { Engine } from "./backendSchema.ts"
 import {
   durationBetween,
   FilePath,
@@ -23,7 +21,9 @@ import {
   section,
   withDefault
 } from "./configValues.ts"
-import { MembershipSection } from "./membershipSchema.ts"
+import { Api } from "./sections/apiSchema.ts"
+import type { Engine } from "./sections/backendSchema.ts"
+import { MembershipSection } from "./sections/membershipSchema.ts"
 
 /** The bounds of `Metadata` in @coterie/membership, less the labels of the agent itself. */
 const badLabels = (labels: Readonly<Record<string, string>>): Schema.FilterOutput => {

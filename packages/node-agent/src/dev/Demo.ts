@@ -7,16 +7,16 @@ import { monotonicMillis } from "@coterie/membership"
 import { Context, Duration, Effect, FileSystem, Layer, Ref, Schema } from "effect"
 import type { ChildProcessSpawner } from "effect/process"
 
-import { newSwimKey } from "../config/swimKey.ts"
+import { newSwimKey } from "../config/sections/swimKey.ts"
 import { type DemoEvent, type DemoState, emptyDemo, observe } from "./core/demoState.ts"
 import { demoTiming } from "./core/demoTiming.ts"
 import { farthestNode, type Latencies } from "./core/latencies.ts"
-import { freePorts } from "./freePorts.ts"
-import { makeNodeFleet, type NodeFleet } from "./nodeFleet.ts"
-import type { NodeProgram } from "./NodeProcess.ts"
+import { freePorts } from "./fleet/freePorts.ts"
+import { makeNodeFleet, type NodeFleet } from "./fleet/nodeFleet.ts"
+import type { NodeProgram } from "./fleet/NodeProcess.ts"
+import { makePendingWrites, type WriteReport } from "./fleet/pendingWrites.ts"
 import type { NodeCommand, NodeReport } from "./nodeProtocol.ts"
-import { makePendingWrites, type WriteReport } from "./pendingWrites.ts"
-import { seenDecision } from "./seenDecision.ts"
+import { seenDecision } from "./view/seenDecision.ts"
 
 /** The nodes could not be started. */
 export class DemoFailed extends Schema.TaggedError<DemoFailed>()("DemoFailed", { detail: Schema.String }) {

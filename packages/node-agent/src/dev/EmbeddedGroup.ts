@@ -14,7 +14,7 @@ import {
 import { type CallFailed, Heartbeats, type NodeId, PeerCalls } from "@coterie/membership"
 import { Context, Duration, Effect, FiberSet, Layer, Queue, Schedule, Schema, Stream } from "effect"
 
-import { besideAgents } from "./besideAgents.ts"
+import { besideAgents } from "./node/besideAgents.ts"
 
 /** Times of the group. */
 export interface EmbeddedGroupOptions {

@@ -42,7 +42,7 @@ export interface DevFlags {
 /** How the demo starts its nodes: the same program, called with this subcommand. */
 const node = Command.make("node", {}, () =>
   Effect.flatMap(
-    Effect.promise(() => import("./node.ts")),
+    Effect.promise(() => import("./node/node.ts")),
     ({ runNode }) => runNode
   )
 ).pipe(Command.withDescription("One node of the demo; coterie dev starts it"), Command.unlisted)

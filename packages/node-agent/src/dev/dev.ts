@@ -3,15 +3,15 @@ import { Console, Duration, Effect } from "effect"
 
 import { CliFailure, exitCode } from "../cli/exit.ts"
 import { Json } from "../cli/options.ts"
-import { note } from "../cli/output.ts"
+import { note } from "../cli/print/output.ts"
 import type { DevFlags } from "./command.ts"
 import { farthestNode } from "./core/latencies.ts"
 import { Demo } from "./Demo.ts"
+import { thisProgram } from "./fleet/NodeProcess.ts"
 import { readLatencies } from "./Latency.ts"
-import { runLive } from "./live.ts"
-import { thisProgram } from "./NodeProcess.ts"
 import { runOnce } from "./once.ts"
-import { renderReport } from "./renderReport.ts"
+import { runLive } from "./view/live.ts"
+import { renderReport } from "./view/renderReport.ts"
 
 const nodes = ["a", "b", "c", "d", "e"]
 

@@ -4,7 +4,7 @@ import { Duration, Effect } from "effect"
 import { type DemoReport, demoReport } from "./core/demoReport.ts"
 import { whyNotPlaced } from "./core/demoState.ts"
 import { Demo } from "./Demo.ts"
-import { writeForEver } from "./writer.ts"
+import { writeForEver } from "./fleet/writer.ts"
 
 const lookInterval = Duration.millis(50)
 

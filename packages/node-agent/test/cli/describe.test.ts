@@ -1,7 +1,7 @@
 /** Golden files of what commands print: a change of them is a change that scripts and people see. `vitest run -u` rewrites them. */
 import { describe, expect, it } from "@effect/vitest"
 
-import { plain } from "../../src/cli/output.ts"
+import { plain } from "../../src/cli/print/output.ts"
 import { builtInFeatures } from "../../src/features/builtIn.ts"
 import { describeGroups } from "../../src/features/groups/cli/describeGroups.ts"
 import { describeGroupTransfer } from "../../src/features/groups/cli/transferGroup.ts"

@@ -14,7 +14,7 @@ import { Context, Duration, Effect, Exit, Layer, References, Schedule, Scope } f
 import { AgentBlocks } from "../../src/AgentBlocks.ts"
 import { configFrom } from "../../src/AgentConfig.ts"
 import { Agent, type AgentParts } from "../../src/compat/Agent.ts"
-import { newSwimKey } from "../../src/config/swimKey.ts"
+import { newSwimKey } from "../../src/config/sections/swimKey.ts"
 import { ApiServer, Health } from "../../src/index.ts"
 import { freePorts } from "../e2e/AgentProcess.ts"
 import { temporaryFolder } from "../temporaryFolder.ts"

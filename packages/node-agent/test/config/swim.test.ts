@@ -3,9 +3,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem, Redacted } from "effect"
 
 import { AgentConfig, loadConfig } from "../../src/AgentConfig.ts"
+import { secretFileNotices } from "../../src/config/checks/secretFileNotices.ts"
 import { describeConfig } from "../../src/config/describeConfig.ts"
-import { secretFileNotices } from "../../src/config/secretFileNotices.ts"
-import { newSwimKey } from "../../src/config/swimKey.ts"
+import { newSwimKey } from "../../src/config/sections/swimKey.ts"
 import { load, problemsOf } from "./problems.ts"
 
 const urls = (count: number): string =>

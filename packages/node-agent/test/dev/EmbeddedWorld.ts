@@ -6,8 +6,11 @@ import { makeMemoryNetwork } from "@coterie/membership/testing"
 import { assert } from "@effect/vitest"
 import { Context, Duration, Effect, Exit, Layer, Scope } from "effect"
 
-import { embeddedGroupName, layerEmbeddedConsensusGroups } from "../../src/dev/embeddedConsensusGroups.ts"
 import { EmbeddedGroup } from "../../src/dev/EmbeddedGroup.ts"
+import {
+  embeddedGroupName,
+  layerEmbeddedConsensusGroups
+} from "../../src/dev/node/embeddedConsensusGroups.ts"
 
 const voters = ["a", "b", "c"] as const
 

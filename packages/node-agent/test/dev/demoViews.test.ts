@@ -4,9 +4,9 @@ import { expect } from "vitest"
 import { demoReport } from "../../src/dev/core/demoReport.ts"
 import { whyNotPlaced } from "../../src/dev/core/demoState.ts"
 import { keyHelp } from "../../src/dev/core/keys.ts"
-import { narrate } from "../../src/dev/narrate.ts"
-import { renderReport } from "../../src/dev/renderReport.ts"
-import { renderView } from "../../src/dev/renderView.ts"
+import { narrate } from "../../src/dev/view/narrate.ts"
+import { renderReport } from "../../src/dev/view/renderReport.ts"
+import { renderView } from "../../src/dev/view/renderView.ts"
 import { after, story } from "./core/demoStory.ts"
 
 const golden = (name: string): string => `./testdata/${name}`

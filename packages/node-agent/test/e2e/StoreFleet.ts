@@ -5,7 +5,7 @@ import { join } from "node:path"
 
 import type { EngineNode } from "@coterie/tools-engines"
 
-import { newSwimKey } from "../../src/config/swimKey.ts"
+import { newSwimKey } from "../../src/config/sections/swimKey.ts"
 import { StatusReport } from "../builtIn.ts"
 import { freePorts, type RunningAgent, startAgent } from "./AgentProcess.ts"
 import { lifetimeNow } from "./lifetime.ts"

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 
-import { newSwimKey } from "../../src/config/swimKey.ts"
+import { newSwimKey } from "../../src/config/sections/swimKey.ts"
 import { freePorts, type RunningAgent, startAgent } from "./AgentProcess.ts"
 import { lifetimeNow } from "./lifetime.ts"
 

@@ -13,7 +13,7 @@ import {
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { newSwimKey } from "../../src/config/swimKey.ts"
+import { newSwimKey } from "../../src/config/sections/swimKey.ts"
 import { ValkeyStoreReport } from "../../src/features/slots/responses.ts"
 import { StatusReport } from "../builtIn.ts"
 import { agreedLeader } from "./AgentCluster.ts"

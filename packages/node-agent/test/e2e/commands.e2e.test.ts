@@ -3,7 +3,7 @@ import type { AddressInfo } from "node:net"
 
 import { assert, describe, it, onTestFinished } from "@effect/vitest"
 
-import { newSwimKey } from "../../src/config/swimKey.ts"
+import { newSwimKey } from "../../src/config/sections/swimKey.ts"
 import { membershipReports } from "../cli/membershipReports.ts"
 import { reports } from "../cli/reports.ts"
 import { agentConfig, configFile, eventually, freePorts, run, start, startAgent } from "./AgentProcess.ts"

@@ -9,7 +9,7 @@ import { requireCapability, selfSignedFor } from "@coterie/tools-engines"
 import { assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
 
-import { newSwimKey } from "../../src/config/swimKey.ts"
+import { newSwimKey } from "../../src/config/sections/swimKey.ts"
 import { configFile, eventually, run, start } from "./AgentProcess.ts"
 import { lifetimeNow } from "./lifetime.ts"
 import { connectMachines, type Machine } from "./Machines.ts"

@@ -13,7 +13,7 @@ import {
   storeCommand,
   unpinGroupCommand
 } from "./commands.ts"
-import { etcd, nats, rqlite } from "./engines.ts"
+import { etcd, nats, rqlite } from "./engines/engines.ts"
 import { backendStatus } from "./status.ts"
 
 /** What a program may give in code. */

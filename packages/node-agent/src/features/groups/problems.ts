@@ -14,8 +14,8 @@ import { countEarlyLooks, restAfterLook } from "./core/watchPace.ts"
 import { Groups } from "./Groups.ts"
 import { groupLeaderRecorder } from "./history/recordLeaders.ts"
 import { reportStore } from "./observe/groupMetrics.ts"
+import { asOfSights } from "./reports/storeReport.ts"
 import type { GroupsReport } from "./responses.ts"
-import { asOfSights } from "./storeReport.ts"
 
 /** The source of these problems. */
 export const groupProblems = Effect.map(

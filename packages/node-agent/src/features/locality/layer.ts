@@ -18,7 +18,7 @@ export const localityLayer = (config: LocalityConfig, parts: LocalityParts) =>
             locality: isOn ? (parts.localityOptions?.mode ?? config.locality.mode) : "off"
           })
           if (!isOn) return Layer.empty
-          const { placerLayer } = yield* Effect.promise(() => import("./placerLayer.ts"))
+          const { placerLayer } = yield* Effect.promise(() => import("./placer/placerLayer.ts"))
           return placerLayer(config, parts, engine)
         })
       )

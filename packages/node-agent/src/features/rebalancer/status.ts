@@ -1,7 +1,7 @@
 /** The rebalancer in the status. */
 import { Schema } from "effect"
 
-import { shortDuration } from "../../cli/table.ts"
+import { shortDuration } from "../../cli/print/table.ts"
 import { plural } from "../../core/listed.ts"
 import { statusField } from "../../runtime/status/StatusField.ts"
 

@@ -10,7 +10,7 @@ import type { Overrides } from "../drain/Overrides.ts"
 import type { SlotsConfig } from "./config.ts"
 import type { UnreadableEdit } from "./core/clusterEdit.ts"
 import type { Premises } from "./core/premises.ts"
-import type { ServerWatch } from "./watchServers.ts"
+import type { ServerWatch } from "./health/watchServers.ts"
 
 /** What the balance needs from the agent. */
 export interface BalanceSurroundings {

@@ -1,8 +1,7 @@
 /** The keys of a Valkey backend, and those of `rebalancer` that concern slots. */
 import { Schema } from "effect"
 
-import { loginProblems } from "../../config/backendProblems.ts"
-import { type EngineAt, enginesOf } from "../../config/backendSchema.ts"
+import { loginProblems } from "../../config/checks/backendProblems.ts"
 import {
   durationBetween,
   engineUrl,
@@ -13,8 +12,9 @@ import {
   Switch,
   withDefault
 } from "../../config/configValues.ts"
-import { clusteredKeys, tlsKeys, userKeys } from "../../config/engineKeys.ts"
 import type { ConfigWith, RuntimeConfig } from "../../config/runtimeConfig.ts"
+import { type EngineAt, enginesOf } from "../../config/sections/backendSchema.ts"
+import { clusteredKeys, tlsKeys, userKeys } from "../../config/sections/engineKeys.ts"
 import { defineEngine } from "../../runtime/engines/Engines.ts"
 import { rebalancerKeys } from "../rebalancer/config.ts"
 

@@ -8,9 +8,11 @@ import { asOf } from "../../api/responses.ts"
 import { serve } from "../../api/Routes.ts"
 import { pinOfSlot } from "../drain/core/pins.ts"
 import { override, unpin } from "../drain/decide.ts"
-import { storeReport } from "../groups/storeReport.ts"
+import { storeReport } from "../groups/reports/storeReport.ts"
 import { BalanceGroup, SlotPinsApi, ValkeyStoreApi } from "./api.ts"
-import { clusterHealth } from "./clusterHealth.ts"
+import { clusterHealth } from "./health/clusterHealth.ts"
+import { shardReport } from "./health/valkeyReport.ts"
+import { pinNotes, primaryNamed, slotPin } from "./overrides/slotOverrides.ts"
 import {
   applyBalance,
   balanceReport,
@@ -20,8 +22,6 @@ import {
   stopBalance
 } from "./reports.ts"
 import type { ValkeyStoreReport } from "./responses.ts"
-import { pinNotes, primaryNamed, slotPin } from "./slotOverrides.ts"
-import { shardReport } from "./valkeyReport.ts"
 
 const answer = <E, R>(report: Effect.Effect<object, E, R>, status = 200) =>
   Effect.map(report, (found) => jsonAnswer(found, status))

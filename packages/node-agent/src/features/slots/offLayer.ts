@@ -9,7 +9,7 @@ import { serverLabel } from "../../runtime/cluster/core/labels.ts"
 import { pinOfSlot } from "../drain/core/pins.ts"
 import { unpin } from "../drain/decide.ts"
 import { Workloads } from "../drain/Workloads.ts"
-import { noEngine, storeReport } from "../groups/storeReport.ts"
+import { noEngine, storeReport } from "../groups/reports/storeReport.ts"
 import { BalanceGroup, SlotPinsApi, ValkeyStoreApi } from "./api.ts"
 import { unknownSlots } from "./core/unknownSlots.ts"
 

@@ -1,8 +1,8 @@
 /** Who leads, why, and who is to lead, as lines for people. */
 import type { LeadershipExplanation, LeadershipRule, MemberStanding } from "@coterie/election"
 
-import type { Paint } from "../../cli/output.ts"
-import { fieldLines, shortDuration, tableLines } from "../../cli/table.ts"
+import type { Paint } from "../../cli/print/output.ts"
+import { fieldLines, shortDuration, tableLines } from "../../cli/print/table.ts"
 import type { ExplainLeaderReport, LeaderReport, TransferReport } from "./responses.ts"
 
 const none = "-"

@@ -1,9 +1,9 @@
 /** `coterie why`: commands that explain. */
 import { Effect, Option } from "effect"
 
-import { ask } from "../../cli/askAgent.ts"
+import { ask } from "../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../cli/exit.ts"
-import { printReport } from "../../cli/output.ts"
+import { printReport } from "../../cli/print/output.ts"
 import { LeaderApi, LeadershipGroup } from "./api.ts"
 import { describeExplanation, describeLeader } from "./describeLeadership.ts"
 import { ExplainLeaderReport, LeaderReport } from "./responses.ts"

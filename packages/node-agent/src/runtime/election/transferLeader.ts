@@ -1,10 +1,10 @@
 /** `coterie leader --transfer`: has leadership handed over, and says how that ended. */
 import { Duration, Effect, Schedule } from "effect"
 
-import { ask } from "../../cli/askAgent.ts"
+import { ask } from "../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { Timeout } from "../../cli/options.ts"
-import { printReport } from "../../cli/output.ts"
+import { printReport } from "../../cli/print/output.ts"
 import { LeaderApi, LeadershipGroup } from "./api.ts"
 import { describeLeader, describeTransfer } from "./describeLeadership.ts"
 import { LeaderReport, TransferReport } from "./responses.ts"

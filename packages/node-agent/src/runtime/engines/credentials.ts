@@ -3,8 +3,8 @@ import { NodeFileSystem } from "@effect/platform-node"
 import { Effect, Redacted, type Schema } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
-import type { Login, tlsKeys } from "../../config/engineKeys.ts"
-import { readArmoured } from "../../config/readArmoured.ts"
+import { readArmoured } from "../../config/files/readArmoured.ts"
+import type { Login, tlsKeys } from "../../config/sections/engineKeys.ts"
 
 /** Fails with `AgentFailed` when the password is in a file that nobody has read. */
 export const userOf = Effect.fnUntraced(function* (login: Login, key: string) {

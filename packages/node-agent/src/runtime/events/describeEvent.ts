@@ -1,7 +1,7 @@
 /** What happened, as a line for people. */
 import { Schema } from "effect"
 
-import { printable } from "../../cli/table.ts"
+import { printable } from "../../cli/print/table.ts"
 import { AgentEvent, type AnyEvent, type EventGap, type EventKind } from "./AgentEvent.ts"
 
 /** One event: when, of what kind, whom it concerns, what happened and why. */

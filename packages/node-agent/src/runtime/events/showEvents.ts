@@ -1,10 +1,10 @@
 /** `coterie events`: what happened at a node. */
 import { Console, Duration, Effect, Option, Schema, Stream } from "effect"
 
-import { ask } from "../../cli/askAgent.ts"
+import { ask } from "../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { Json } from "../../cli/options.ts"
-import { jsonLine } from "../../cli/output.ts"
+import { jsonLine } from "../../cli/print/output.ts"
 import type { Feature } from "../../Feature.ts"
 import { type AnyEvent, EventGap, eventKindsOf, eventSchema } from "./AgentEvent.ts"
 import { eventsApi } from "./api.ts"

@@ -1,11 +1,11 @@
 /** `coterie status`. */
 import { Effect, Option } from "effect"
 
-import { ask } from "../../cli/askAgent.ts"
-import { noteLines, problemLines } from "../../cli/describeProblems.ts"
+import { ask } from "../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../cli/exit.ts"
-import { type Paint, printReport } from "../../cli/output.ts"
-import { fieldLines, shortDuration } from "../../cli/table.ts"
+import { noteLines, problemLines } from "../../cli/print/describeProblems.ts"
+import { type Paint, printReport } from "../../cli/print/output.ts"
+import { fieldLines, shortDuration } from "../../cli/print/table.ts"
 import { describeQuorum, leaderName } from "../election/describeLeadership.ts"
 import { statusApi, statusSchema } from "./api.ts"
 import type { StatusReport } from "./responses.ts"

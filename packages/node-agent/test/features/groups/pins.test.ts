@@ -8,7 +8,7 @@ import { Cause, Context, Effect, Exit, Layer, References, Schema } from "effect"
 
 import { AgentBlocks } from "../../../src/AgentBlocks.ts"
 import { ApiServer } from "../../../src/api/ApiServer.ts"
-import { newSwimKey } from "../../../src/config/swimKey.ts"
+import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import { runCommand } from "../../cli/localityFleet.ts"
 import { eventually, makeSwimFleet } from "../../swimFleet.ts"
 

@@ -3,7 +3,7 @@ import { request } from "node:http"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { newSwimKey } from "../../../src/config/swimKey.ts"
+import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import type { KeyringChangeReport, KeyringReport } from "../../../src/features/keyring/responses.ts"
 import { withAgent } from "../../api/withAgent.ts"
 

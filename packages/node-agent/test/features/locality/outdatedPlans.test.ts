@@ -4,7 +4,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, SubscriptionRef } from "effect"
 import { TestClock } from "effect/testing"
 
-import { spreadLeaders, type Surroundings } from "../../../src/features/locality/spreadLeaders.ts"
+import { spreadLeaders, type Surroundings } from "../../../src/features/locality/spread/spreadLeaders.ts"
 
 /** The agent beside r1, which leads group g. The elected agent n2 wants the group on r2. */
 const startFollower = Effect.gen(function* () {

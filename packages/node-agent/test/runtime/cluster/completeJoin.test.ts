@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Clock, Context, Duration, Effect, References } from "effect"
 
 import { AgentBlocks } from "../../../src/AgentBlocks.ts"
-import { newSwimKey } from "../../../src/config/swimKey.ts"
+import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import { Health } from "../../../src/Health.ts"
 import { eventually, makeSwimFleet } from "../../swimFleet.ts"
 

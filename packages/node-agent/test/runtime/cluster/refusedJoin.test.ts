@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Logger } from "effect"
 
 import { AgentBlocks } from "../../../src/AgentBlocks.ts"
-import { newSwimKey } from "../../../src/config/swimKey.ts"
+import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import type { Status } from "../../../src/runtime/status/Status.ts"
 import { findTroubles } from "../../builtIn.ts"
 import { eventually, makeSwimFleet } from "../../swimFleet.ts"

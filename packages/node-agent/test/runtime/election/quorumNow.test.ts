@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, References, Scope } from "effect"
 
 import { AgentBlocks } from "../../../src/AgentBlocks.ts"
-import { newSwimKey } from "../../../src/config/swimKey.ts"
+import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import { quorumNow } from "../../../src/runtime/election/quorumNow.ts"
 import { eventually, makeSwimFleet } from "../../swimFleet.ts"
 

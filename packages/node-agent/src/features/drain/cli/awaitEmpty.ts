@@ -2,7 +2,7 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect } from "effect"
 
-import { makeProgressLine, toGo } from "../../../cli/progressLine.ts"
+import { makeProgressLine, toGo } from "../../../cli/print/progressLine.ts"
 import { fewOf } from "../../../core/listed.ts"
 import type { Holding, NodeDrainReport } from "../responses.ts"
 

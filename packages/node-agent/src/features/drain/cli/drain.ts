@@ -2,10 +2,10 @@
 import { Duration, Effect, Option } from "effect"
 import type { HttpApiGroup } from "effect/http-api"
 
-import { type Agent, ask as askAgent } from "../../../cli/askAgent.ts"
+import { type Agent, ask as askAgent } from "../../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { nodeId } from "../../../cli/nodeId.ts"
-import { note, printReport } from "../../../cli/output.ts"
+import { note, printReport } from "../../../cli/print/output.ts"
 import { SteeringGroup } from "../api.ts"
 import { nameOfPin } from "../core/pins.ts"
 import { type Holding, NodeDrainReport, SteeringReport } from "../responses.ts"

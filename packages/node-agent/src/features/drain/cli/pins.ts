@@ -1,7 +1,7 @@
 /** `coterie pin` without a subcommand. */
 import { Effect } from "effect"
 
-import { printReport } from "../../../cli/output.ts"
+import { printReport } from "../../../cli/print/output.ts"
 import { SteeringGroup } from "../api.ts"
 import { SteeringReport } from "../responses.ts"
 import { askSteering, describePin } from "./drain.ts"

@@ -2,7 +2,7 @@
 import type { HandOverOutcome, LocalityAction, StayReason } from "@coterie/locality"
 import { Match } from "effect"
 
-import { shortDuration, shortMillis } from "../../../cli/table.ts"
+import { shortDuration, shortMillis } from "../../../cli/print/table.ts"
 
 /** The action in part of a sentence, such as "stay: the group is electing". */
 export const describeAction = (action: LocalityAction): string =>

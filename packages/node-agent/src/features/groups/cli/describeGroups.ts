@@ -1,7 +1,7 @@
 /** Groups as lines for people. */
-import { problemLines } from "../../../cli/describeProblems.ts"
-import type { Paint } from "../../../cli/output.ts"
-import { shortMillis, tableLines } from "../../../cli/table.ts"
+import { problemLines } from "../../../cli/print/describeProblems.ts"
+import type { Paint } from "../../../cli/print/output.ts"
+import { shortMillis, tableLines } from "../../../cli/print/table.ts"
 import type { GroupReport, GroupsReport } from "../responses.ts"
 import { describeAction } from "./describeAction.ts"
 

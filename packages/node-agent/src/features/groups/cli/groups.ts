@@ -1,9 +1,9 @@
 /** `coterie groups`. */
 import { Effect } from "effect"
 
-import { ask } from "../../../cli/askAgent.ts"
+import { ask } from "../../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
-import { note, noteMissing, printReport } from "../../../cli/output.ts"
+import { note, noteMissing, printReport } from "../../../cli/print/output.ts"
 import { GroupsApi } from "../api.ts"
 import { GroupsReport } from "../responses.ts"
 import { describeGroups } from "./describeGroups.ts"

@@ -1,9 +1,9 @@
 /** `coterie store` and `coterie history`: the whole store, and who led before, from any node. */
 import { Effect, Option } from "effect"
 
-import { ask } from "../../../cli/askAgent.ts"
-import { note, type Paint, printReport } from "../../../cli/output.ts"
-import { shortMillis, tableLines } from "../../../cli/table.ts"
+import { ask } from "../../../cli/client/askAgent.ts"
+import { note, type Paint, printReport } from "../../../cli/print/output.ts"
+import { shortMillis, tableLines } from "../../../cli/print/table.ts"
 import { GroupsApi } from "../api.ts"
 import { explainCause } from "../core/leaderChanges.ts"
 import { HistoryReport, type StoreReplica, StoreReport } from "../responses.ts"

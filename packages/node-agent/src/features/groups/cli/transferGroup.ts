@@ -1,10 +1,10 @@
 /** Commands that transfer the leadership of a group, or unpin it. */
 import { Duration, Effect } from "effect"
 
-import { ask } from "../../../cli/askAgent.ts"
+import { ask } from "../../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
-import { printReport } from "../../../cli/output.ts"
-import { fieldLines, shortDuration } from "../../../cli/table.ts"
+import { printReport } from "../../../cli/print/output.ts"
+import { fieldLines, shortDuration } from "../../../cli/print/table.ts"
 import { elsewhere } from "../../../runtime/election/transferLeader.ts"
 import { askSteering } from "../../drain/cli/drain.ts"
 import { SteeringReport } from "../../drain/responses.ts"

@@ -1,6 +1,6 @@
 /** Keys as lines for people: by their ids, never themselves. */
-import type { Paint } from "../../../cli/output.ts"
-import { tableLines } from "../../../cli/table.ts"
+import type { Paint } from "../../../cli/print/output.ts"
+import { tableLines } from "../../../cli/print/table.ts"
 import type { KeyringChangeReport, KeyringReport } from "../responses.ts"
 
 type Rings = KeyringReport["rings"]

@@ -1,11 +1,11 @@
 /** `coterie keyring`: the keys of all members. */
 import { Effect, Option, Redacted, Schema, Stdio, Stream } from "effect"
 
-import { ask } from "../../../cli/askAgent.ts"
+import { ask } from "../../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
-import { printReport } from "../../../cli/output.ts"
-import { readBounded } from "../../../config/readBounded.ts"
-import { isSwimKey, newSwimKey, noSwimKey } from "../../../config/swimKey.ts"
+import { printReport } from "../../../cli/print/output.ts"
+import { readBounded } from "../../../config/files/readBounded.ts"
+import { isSwimKey, newSwimKey, noSwimKey } from "../../../config/sections/swimKey.ts"
 import { KeyringGroup } from "../api.ts"
 import { KeyringChangeReport, KeyringReport } from "../responses.ts"
 import { describeKeyring, describeKeyringChange } from "./describeKeyring.ts"

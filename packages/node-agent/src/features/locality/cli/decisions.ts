@@ -1,11 +1,11 @@
 /** `coterie decisions`. */
 import { Console, Effect, Stream } from "effect"
 
-import { ask } from "../../../cli/askAgent.ts"
+import { ask } from "../../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { Json } from "../../../cli/options.ts"
-import { jsonLine, note, noteMissing, type Paint, printReport } from "../../../cli/output.ts"
-import { tableLines } from "../../../cli/table.ts"
+import { jsonLine, note, noteMissing, type Paint, printReport } from "../../../cli/print/output.ts"
+import { tableLines } from "../../../cli/print/table.ts"
 import { describeAction } from "../../groups/cli/describeAction.ts"
 import { DecisionsApi } from "../api.ts"
 import { DecisionsReport, ToldDecision } from "../responses.ts"

@@ -1,9 +1,9 @@
 /** Commands about where leaders sit: why, how far, and what if. */
 import { Effect, Option } from "effect"
 
-import { ask } from "../../../cli/askAgent.ts"
+import { ask } from "../../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
-import { note, noteMissing, printReport } from "../../../cli/output.ts"
+import { note, noteMissing, printReport } from "../../../cli/print/output.ts"
 import { LocalityGroup } from "../api.ts"
 import { ExplainGroupReport, LocalityPlanReport, RttReport } from "../responses.ts"
 import { describeGroupExplanation, describePlan } from "./describeLocality.ts"

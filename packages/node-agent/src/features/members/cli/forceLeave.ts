@@ -1,10 +1,10 @@
 /** `coterie members force-leave`: a dead member is not waited for any more. */
 import { Effect } from "effect"
 
-import { ask } from "../../../cli/askAgent.ts"
+import { ask } from "../../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { nodeId } from "../../../cli/nodeId.ts"
-import { printReport } from "../../../cli/output.ts"
+import { printReport } from "../../../cli/print/output.ts"
 import { MembersGroup } from "../api.ts"
 import { ForceLeaveReport } from "../responses.ts"
 

@@ -1,9 +1,9 @@
 /** `coterie members`. */
 import { Effect } from "effect"
 
-import { ask } from "../../../cli/askAgent.ts"
-import { type Paint, printReport } from "../../../cli/output.ts"
-import { shortDuration, shortMillis, tableLines } from "../../../cli/table.ts"
+import { ask } from "../../../cli/client/askAgent.ts"
+import { type Paint, printReport } from "../../../cli/print/output.ts"
+import { shortDuration, shortMillis, tableLines } from "../../../cli/print/table.ts"
 import { MemberListApi } from "../api.ts"
 import { type MemberReport, MembersReport } from "../responses.ts"
 

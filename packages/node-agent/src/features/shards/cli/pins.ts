@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 
 import { nodeId } from "../../../cli/nodeId.ts"
-import { printReport } from "../../../cli/output.ts"
+import { printReport } from "../../../cli/print/output.ts"
 import { askSteering } from "../../drain/cli/drain.ts"
 import { SteeringReport } from "../../drain/responses.ts"
 import { ShardPinsApi } from "../api.ts"

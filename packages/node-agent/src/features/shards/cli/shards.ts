@@ -4,10 +4,10 @@ import { ShardListReport, ShardReport, ShardsReport } from "@coterie/rebalancer/
 import { ShardsGroup } from "@coterie/rebalancer/api/ShardsApi"
 import { Effect, Option } from "effect"
 
-import { ask } from "../../../cli/askAgent.ts"
+import { ask } from "../../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
-import { note, type Paint, printReport } from "../../../cli/output.ts"
-import { printable, shortDuration, tableLines } from "../../../cli/table.ts"
+import { note, type Paint, printReport } from "../../../cli/print/output.ts"
+import { printable, shortDuration, tableLines } from "../../../cli/print/table.ts"
 
 /** `coterie shards`: the processes of every name; with a name each of its shards, or the hottest. */
 export const showShards = Effect.fnUntraced(function* (name: Option.Option<string>, isHot: boolean) {

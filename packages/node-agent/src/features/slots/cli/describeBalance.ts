@@ -1,7 +1,7 @@
 /** Plans for the slots of a Valkey Cluster as lines for people. */
-import type { Paint } from "../../../cli/output.ts"
-import { toGo } from "../../../cli/progressLine.ts"
-import { tableLines } from "../../../cli/table.ts"
+import type { Paint } from "../../../cli/print/output.ts"
+import { toGo } from "../../../cli/print/progressLine.ts"
+import { tableLines } from "../../../cli/print/table.ts"
 import { shortenSlots } from "../core/shortenSlots.ts"
 import type { BalanceReport, BalanceRunReport } from "../responses.ts"
 

@@ -1,6 +1,6 @@
 /** A Valkey Cluster as lines for people. */
-import type { Paint } from "../../../cli/output.ts"
-import { tableLines } from "../../../cli/table.ts"
+import type { Paint } from "../../../cli/print/output.ts"
+import { tableLines } from "../../../cli/print/table.ts"
 import { shortBytes } from "../core/shortBytes.ts"
 import type { ValkeyServerReport, ValkeyShardReport } from "../responses.ts"
 

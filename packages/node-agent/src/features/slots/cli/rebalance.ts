@@ -1,10 +1,10 @@
 /** Commands about the slots of a Valkey Cluster. */
 import { Console, Duration, Effect } from "effect"
 
-import { ask } from "../../../cli/askAgent.ts"
+import { ask } from "../../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { Json } from "../../../cli/options.ts"
-import { note, printReport } from "../../../cli/output.ts"
+import { note, printReport } from "../../../cli/print/output.ts"
 import { StopSignal } from "../../../cli/StopSignal.ts"
 import { BalanceGroup } from "../api.ts"
 import { BalanceReport, BalanceRunReport, ExplainBalanceReport } from "../responses.ts"

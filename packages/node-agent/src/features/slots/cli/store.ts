@@ -1,10 +1,10 @@
 /** `coterie store`, with the servers of a Valkey Cluster. */
 import { Effect } from "effect"
 
-import { ask } from "../../../cli/askAgent.ts"
-import { noteLines, problemLines } from "../../../cli/describeProblems.ts"
+import { ask } from "../../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
-import { type Paint, printReport } from "../../../cli/output.ts"
+import { noteLines, problemLines } from "../../../cli/print/describeProblems.ts"
+import { type Paint, printReport } from "../../../cli/print/output.ts"
 import { describeReplicas } from "../../groups/cli/store.ts"
 import { ValkeyStoreApi } from "../api.ts"
 import { ValkeyStoreReport } from "../responses.ts"

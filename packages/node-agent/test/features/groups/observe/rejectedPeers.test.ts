@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { type Context, Effect, Exit, References, Scope } from "effect"
 
-import { newSwimKey } from "../../../../src/config/swimKey.ts"
+import { newSwimKey } from "../../../../src/config/sections/swimKey.ts"
 import type { Status } from "../../../../src/runtime/status/Status.ts"
 import { findTroubles } from "../../../builtIn.ts"
 import { eventually, makeSwimFleet } from "../../../swimFleet.ts"

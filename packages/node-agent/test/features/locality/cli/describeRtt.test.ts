@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { plain } from "../../../../src/cli/output.ts"
+import { plain } from "../../../../src/cli/print/output.ts"
 import { describeMatrix, zoneMeans } from "../../../../src/features/locality/cli/describeRtt.ts"
 import type { RttLink, RttReport } from "../../../../src/features/locality/responses.ts"
 

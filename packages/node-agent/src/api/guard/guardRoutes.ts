@@ -1,0 +1,107 @@
+/** The one middleware before every route: it refuses who may not ask, tells the handler who did, and leaves an audit line of each change. */
+import { Effect, Exit, Metric, Option, Schema } from "effect"
+import {
+  HttpRouter,
+  HttpServerRequest,
+  HttpServerRespondable,
+  HttpServerResponse,
+  ProblemDetails
+} from "effect/http"
+
+import { type ApiTokens, parseTokens } from "../../config/files/apiTokens.ts"
+import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
+import { Caller } from "../Caller.ts"
+import { MutationRefused } from "../problems.ts"
+import { followFiles } from "../server/followFiles.ts"
+import { isReading, type Refusal, refusalOf } from "./core/access.ts"
+import { readAsking } from "./readCaller.ts"
+
+/** Guards every route that it is provided to. Fails with `AgentFailed` when the tokens cannot be read. */
+export const guardRoutes = ({ api }: RuntimeConfig, secretRoutes: ReadonlySet<string>) =>
+  HttpRouter.middleware(
+    Effect.gen(function* () {
+      const tokens = yield* followTokens(api.tokens_file)
+      const rules = {
+        allowRemoteChanges: api.allowRemoteChanges || api.allowRemoteDrain,
+        hasTokens: api.tokens_file !== undefined,
+        secretRoutes
+      }
+      return (handler) =>
+        Effect.gen(function* () {
+          const request = yield* HttpServerRequest.HttpServerRequest
+          const { route } = yield* HttpRouter.RouteContext
+          const given = yield* Caller
+          // What another agent hands on was allowed there.
+          if (given.via !== undefined) return yield* audited(handler, given, secretRoutes.has(route.path))
+          const { asking, caller } = readAsking(request, route.path, tokens())
+          const refusal = refusalOf(asking, rules)
+          return yield* refusal === undefined
+            ? audited(handler, caller, secretRoutes.has(route.path))
+            : refuse(refusal)
+        })
+    })
+  ).layer
+
+/** The tokens as the file has them now; undefined without a file. */
+const followTokens = Effect.fnUntraced(function* (file: string | undefined) {
+  let tokens: ApiTokens | undefined
+  if (file !== undefined)
+    yield* followFiles({
+      key: "api.tokens_file",
+      paths: [file],
+      use: ([text = ""]) =>
+        Effect.fromResult(parseTokens(text)).pipe(
+          Effect.map((parsed) => void (tokens = parsed)),
+          Effect.mapError((detail) => `${file} ${detail}`)
+        )
+    })
+  return () => tokens
+})
+
+const refusedRequests = Metric.counter("http_refused_requests_total", {
+  description: "Requests to the operators' API that their callers may not make, by reason",
+  incremental: true
+})
+
+const refuse = Effect.fnUntraced(function* ({ detail, reason }: Refusal) {
+  yield* Metric.update(Metric.withAttributes(refusedRequests, { reason }), 1)
+  yield* Effect.logDebug("a request was refused", { reason, detail })
+  if (reason === "forbidden") return yield* HttpServerRespondable.toResponse(new MutationRefused({ detail }))
+  const problem = { type: "urn:coterie:unauthorized", status: 401, title: "Unauthorized", detail }
+  return HttpServerResponse.setHeader(ProblemDetails.toResponse(problem), "www-authenticate", "Bearer")
+})
+
+/** Runs the handler and leaves the line that says who changed what, and why. */
+const audited = Effect.fnUntraced(function* <E, R>(
+  handler: Effect.Effect<HttpServerResponse.HttpServerResponse, E, R>,
+  caller: Caller,
+  isSecret: boolean
+) {
+  const request = yield* HttpServerRequest.HttpServerRequest
+  const { method, url } = request
+  if (isReading(method)) return yield* handler
+  // Also where the handler wants none, so that a body without end is refused at once.
+  const body = yield* request.text
+  const { reason, via, who } = caller
+  return yield* handler.pipe(
+    Effect.provideService(Caller, caller),
+    Effect.onExit((exit) =>
+      Effect.logInfo("a change was asked for", {
+        event: "audit",
+        who,
+        ...(via === undefined ? {} : { via }),
+        ...(reason === undefined ? {} : { reason }),
+        change: `${method} ${url}`,
+        ...(isSecret ? {} : wantedIn(body)),
+        // Absent when the caller left, or the handler died.
+        ...(Exit.isSuccess(exit) ? { status: exit.value.status } : {})
+      })
+    )
+  )
+})
+
+const decodeWanted = Schema.decodeOption(Schema.fromJsonString(Schema.Record(Schema.String, Schema.Json)))
+
+/** What the body asks for, such as the next leader. */
+const wantedIn = (body: string) =>
+  Option.match(decodeWanted(body), { onNone: () => ({}), onSome: (wanted) => ({ wanted }) })

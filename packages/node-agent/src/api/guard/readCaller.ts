@@ -1,0 +1,87 @@
+/** What a request shows of its caller. */
+import { isIP } from "node:net"
+import { TLSSocket } from "node:tls"
+
+import { isLoopback } from "@coterie/membership/hostPort"
+import { NodeHttpServerRequest } from "@effect/platform-node"
+import type { HttpServerRequest } from "effect/http"
+
+import { type ApiTokens, hashToken, type TokenHolder } from "../../config/files/apiTokens.ts"
+import type { Caller } from "../Caller.ts"
+import { reasonHeader, userHeader } from "./callerHeaders.ts"
+import type { Asking } from "./core/access.ts"
+
+/** A request on a connection of its own, and whose token came with it. */
+export interface Asked {
+  readonly asking: Asking
+  readonly caller: Caller
+}
+
+/** Who asks for the route, by the connection, the headers and the tokens. */
+export const readAsking = (
+  request: HttpServerRequest.HttpServerRequest,
+  route: string,
+  tokens: ApiTokens | undefined
+): Asked => {
+  const { headers, method } = request
+  const { socket } = NodeHttpServerRequest.toIncomingMessage(request)
+  const from = plainAddress(socket.remoteAddress)
+  const host = hostOf(headers["host"] ?? "")
+  const holder = holderOf(headers["authorization"], tokens)
+  return {
+    asking: {
+      method,
+      route,
+      from,
+      isLocal: isLoopback(from) || from === plainAddress(socket.localAddress),
+      host,
+      isOwnHost: isLoopback(host) || isIP(host) !== 0,
+      isPage: headers["origin"] !== undefined,
+      token: typeof holder === "object" ? holder.role : holder,
+      isEncrypted: socket instanceof TLSSocket
+    },
+    caller: {
+      who: whoIs(typeof holder === "object" ? holder.name : readClaim(headers[userHeader]), from),
+      reason: readClaim(headers[reasonHeader])
+    }
+  }
+}
+
+const whoIs = (name: string | undefined, from: string): string =>
+  name === undefined ? from : `${name}@${from}`
+
+/** An IPv4 address as such, also where the listener takes both kinds. */
+const plainAddress = (address = "unknown"): string => address.replace(/^::ffff:/, "")
+
+const hostOf = (header: string): string =>
+  URL.parse(`http://${header}`)?.hostname.replace(/^\[|\]$/g, "") ?? header
+
+/** Other schemes are left to a proxy before this node, which may pass its own login on. */
+const holderOf = (
+  header: string | undefined,
+  tokens: ApiTokens | undefined
+): TokenHolder | "unknown" | undefined => {
+  const [, token] = /^bearer +(\S+)$/i.exec(header ?? "") ?? []
+  return token === undefined || tokens === undefined ? undefined : (tokens.get(hashToken(token)) ?? "unknown")
+}
+
+/** Longest name or reason that is kept. */
+const claimLengthMax = 256
+
+/** What a caller says of itself: printable, and not too long. */
+const readClaim = (header = ""): string | undefined => {
+  const text = decodeText(header)
+    .replace(/\p{Cc}+/gu, " ")
+    .trim()
+    .slice(0, claimLengthMax)
+  return text === "" ? undefined : text
+}
+
+/** Our client escapes what a header cannot hold; a person with curl may not. */
+const decodeText = (header: string): string => {
+  try {
+    return decodeURIComponent(header)
+  } catch {
+    return header
+  }
+}

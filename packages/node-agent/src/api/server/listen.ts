@@ -1,0 +1,149 @@
+/** The listener for operators: probes, state, metrics. */
+import { createServer, type Server } from "node:http"
+import { createServer as createTlsServer } from "node:https"
+
+import { formatHostPort, type HostPort } from "@coterie/membership/hostPort"
+import { NodeHttpServer } from "@effect/platform-node"
+import { ByteSize, Duration, Effect, Layer, Metric } from "effect"
+import {
+  HttpIncomingMessage,
+  HttpRouter,
+  HttpServer,
+  type HttpServerError,
+  ProblemDetails
+} from "effect/http"
+import { PrometheusMetrics } from "effect/observability"
+
+import { AgentFailed } from "../../AgentFailed.ts"
+import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
+import { Health } from "../../Health.ts"
+import type { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
+import { ApiServer } from "../ApiServer.ts"
+import { forwardedRequests } from "../forward.ts"
+import { guardRoutes } from "../guard/guardRoutes.ts"
+import { Routes } from "../Routes.ts"
+import { followFiles } from "./followFiles.ts"
+import { mountGroups, secretRoutesIn } from "./mountRoutes.ts"
+import { useCertificate } from "./useCertificate.ts"
+
+/** Most connections at once; further ones are closed at once. */
+const connectionsMax = 512
+
+/** The largest body of a request; those of this API hold a name. */
+const bodyMax = ByteSize.kibibytes(64)
+
+/** How long requests under way may take to end when the agent stops. */
+const gracefulShutdownTimeout = Duration.seconds(2)
+
+/** Slow or huge requests are cut by the server itself, before anything of ours runs. */
+const limits = {
+  connectionsCheckingInterval: 1_000,
+  headersTimeout: 5_000,
+  requestTimeout: 10_000,
+  keepAliveTimeout: 65_000,
+  keepAlive: true,
+  handshakeTimeout: 5_000,
+  maxHeaderSize: 16_384
+}
+
+/** Serves `Routes` on `api.ops` until the scope closes. Fails with `AgentFailed` when the port cannot be opened. */
+export const listen = (
+  config: RuntimeConfig
+): Layer.Layer<ApiServer, AgentFailed, Health | PeerNetwork | Routes> =>
+  Layer.effect(ApiServer, announce(config.api.tls !== undefined)).pipe(
+    Layer.provide(
+      HttpRouter.serve(Layer.unwrap(guardedRoutes(config)), { disableListenLog: true, disableLogger: true })
+    ),
+    Layer.provide(listener(config.api)),
+    Layer.provide(Layer.succeed(HttpIncomingMessage.MaxBodySize, bodyMax)),
+    Layer.provide(NodeHttpServer.layerHttpServices)
+  )
+
+const announce = Effect.fnUntraced(function* (isEncrypted: boolean) {
+  const health = yield* Health
+  const { address } = yield* HttpServer.HttpServer
+  yield* health.completePhase("bind")
+  const url = HttpServer.formatAddress(address)
+  return { url: isEncrypted ? url.replace(/^http:/, "https:") : url }
+})
+
+const listener = ({ ops, tls }: RuntimeConfig["api"]) => {
+  if (tls === undefined) return serveOn(createServer(limits), ops)
+  const server = createTlsServer(limits)
+  const followed = followFiles({
+    key: "api.tls",
+    paths: [tls.cert, tls.key],
+    use: ([cert = "", key = ""]) => useCertificate(server, tls, { cert, key })
+  })
+  return Layer.unwrap(Effect.as(followed, serveOn(server, ops)))
+}
+
+const serveOn = (server: Server, ops: HostPort) => {
+  server.maxConnections = connectionsMax
+  server.on("drop", () => {
+    Effect.runSync(Metric.update(droppedConnections, 1))
+    // Makes room for those who ask something; connections that never did are cut by the limits.
+    server.closeIdleConnections()
+  })
+  // Released between the graceful end of requests and the wait for the last connection, so that no idle client holds the stop up.
+  const closeConnections = Layer.effectDiscard(
+    Effect.addFinalizer(() => Effect.sync(() => server.closeAllConnections()))
+  )
+  return closeConnections.pipe(
+    Layer.provideMerge(
+      NodeHttpServer.layerServer(() => server, { host: ops.host, port: ops.port, gracefulShutdownTimeout })
+    ),
+    Layer.catch((error) => Layer.effect(HttpServer.HttpServer, Effect.fail(listenFailed(ops, error))))
+  )
+}
+
+const droppedConnections = Metric.counter("http_dropped_connections_total", {
+  description: "Connections to the operators' API that were closed because there were too many",
+  incremental: true
+})
+
+const listenFailed = (ops: HostPort, { cause }: HttpServerError.ServeError): AgentFailed => {
+  const where = formatHostPort(ops)
+  const code = cause instanceof Error && "code" in cause ? String(cause.code) : String(cause)
+  const key = "api.ops"
+  switch (code) {
+    case "EADDRINUSE":
+      return new AgentFailed({
+        key,
+        detail: `${where} is in use; stop the process that holds it or choose another port`
+      })
+    case "EACCES":
+      return new AgentFailed({ key, detail: `${where} needs more rights; choose a port of 1024 or higher` })
+    case "EADDRNOTAVAIL":
+    case "ENOTFOUND":
+      return new AgentFailed({ key, detail: `${ops.host} is no address of this machine; choose one that is` })
+    default:
+      return new AgentFailed({ key, detail: `listening on ${where} failed with ${code}` })
+  }
+}
+
+const notFound = ProblemDetails.toResponse({
+  type: "about:blank",
+  status: 404,
+  title: "Not Found",
+  detail: "no such path or method; /openapi.json lists them"
+})
+
+/** A path that nobody answers gets a problem like every other error. HEAD is left out: it falls back to GET. */
+const unknownPaths = HttpRouter.addAll(
+  (["GET", "POST", "PUT", "PATCH", "DELETE"] as const).map((method) =>
+    HttpRouter.route(method, "*", Effect.succeed(notFound))
+  )
+)
+
+const guardedRoutes = Effect.fnUntraced(function* (config: RuntimeConfig) {
+  const routes = yield* Routes
+  const groups = yield* routes.groups
+  return Layer.mergeAll(
+    mountGroups(groups),
+    HttpRouter.addAll(yield* routes.plain),
+    forwardedRequests(config),
+    PrometheusMetrics.layerHttp({ prefix: "coterie" }),
+    unknownPaths
+  ).pipe(Layer.provide(guardRoutes(config, secretRoutesIn(groups))))
+})

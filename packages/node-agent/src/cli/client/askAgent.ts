@@ -1,0 +1,101 @@
+/** How commands ask a running agent, and what they say when that fails. */
+import { Duration, Effect, Option, Predicate, Schema } from "effect"
+import { HttpClientError } from "effect/http"
+import { HttpApi, HttpApiClient, type HttpApiGroup, HttpApiMiddleware } from "effect/http-api"
+
+import { CliFailure, exitCode } from "../exit.ts"
+import { Endpoint, Timeout } from "../options.ts"
+
+/** A client of one group of routes: to load and prepare all of them would take longer than the answer. */
+const clientOf = <Group extends HttpApiGroup.Constraint>(routes: Group) =>
+  HttpApiClient.make(HttpApi.make("coterie").add(routes).middleware(HttpApiMiddleware.ProblemDetails))
+
+/** An agent, as far as these routes reach. */
+export type Agent<Group extends HttpApiGroup.Constraint> = Effect.Success<ReturnType<typeof clientOf<Group>>>
+
+/** Asks the agent at the endpoint and words what went wrong. Waits for `needs` at least, for answers that take their time. */
+export const ask = Effect.fnUntraced(function* <
+  Group extends HttpApiGroup.Constraint,
+  A,
+  E extends { readonly _tag: string; readonly message: string }
+>(
+  routes: Group,
+  question: (agent: Agent<Group>) => Effect.Effect<A, E>,
+  needs: Duration.Duration = Duration.zero
+) {
+  const endpoint = yield* Endpoint
+  const timeout = Duration.max(yield* Timeout, needs)
+  const agent = yield* clientOf(routes)
+  return yield* question(agent).pipe(
+    Effect.catchIf(
+      // The question may have worded it itself.
+      (error): error is E => !(error instanceof CliFailure),
+      (error) =>
+        Effect.flatMap(problemOf(error), (problem) => Effect.fail(problem ?? explain(error, endpoint)))
+    ),
+    Effect.timeoutOrElse({
+      duration: timeout,
+      orElse: () => Effect.fail(unreachable(`no answer from ${endpoint} within ${Duration.format(timeout)}`))
+    })
+  )
+})
+
+const decodeProblem = Schema.decodeUnknownOption(Schema.Struct({ detail: Schema.String }))
+
+/** What any route may answer, such as that this caller may not ask: no endpoint declares it. */
+const problemOf = (error: object) => {
+  const response = error instanceof HttpClientError.HttpClientError ? error.response : undefined
+  return response === undefined || response.status < 400
+    ? Effect.undefined
+    : response.json.pipe(
+        Effect.orElseSucceed(() => undefined),
+        Effect.map((body) =>
+          Option.match(decodeProblem(body), {
+            onNone: () => undefined,
+            onSome: ({ detail }) =>
+              new CliFailure({
+                code: response.status === 503 ? exitCode.unreachable : exitCode.refused,
+                detail
+              })
+          })
+        )
+      )
+}
+
+const unreachable = (detail: string) => new CliFailure({ code: exitCode.unreachable, detail })
+
+/** The exit code for a problem that the API declares, by its HTTP status. */
+const exitCodeOf = (problem: { readonly _tag: string }): number => {
+  const status = Predicate.hasProperty(problem, "status") ? Number(problem.status) : 500
+  // A part that is switched off, or an unknown name, has always ended with 1.
+  if (problem._tag === "NotThere" || status === 500) return exitCode.internal
+  if (status === 400) return exitCode.usage
+  return status < 500 ? exitCode.refused : exitCode.unreachable
+}
+
+const explain = (
+  error: { readonly _tag: string; readonly message: string },
+  endpoint: string
+): CliFailure => {
+  if (error instanceof HttpClientError.HttpClientError && error.reason._tag === "TransportError")
+    return unreachable(explainSilence(endpoint, codeOf(error.reason.cause)))
+  if (error._tag === "HttpClientError" || error._tag === "SchemaError")
+    return unreachable(
+      `${endpoint} answered something that is not this version's API; is it a Coterie agent? A program with runShards answers only shards and shard`
+    )
+  return new CliFailure({ code: exitCodeOf(error), detail: error.message })
+}
+
+const explainSilence = (endpoint: string, code: string): string => {
+  if (/CERT|SIGNATURE/.test(code))
+    return `the certificate of ${endpoint} is not trusted (${code}); --ca-file and COTERIE_CA_FILE name its authority`
+  return code === "ECONNRESET" && endpoint.startsWith("http:")
+    ? `${endpoint} closed the connection; if its api.tls is set, the address begins with https://`
+    : `no agent answers at ${endpoint}; is it running? --endpoint and COTERIE_ENDPOINT name another`
+}
+
+/** The innermost code: clients wrap what the system said. */
+const codeOf = (cause: unknown): string => {
+  if (!(cause instanceof Error)) return ""
+  return codeOf(cause.cause) || ("code" in cause ? String(cause.code) : "")
+}

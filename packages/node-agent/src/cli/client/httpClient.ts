@@ -1,0 +1,87 @@
+/** How commands reach an agent: over TLS when its address says so, with a token where one is given. */
+import { Agent } from "node:http"
+import { userInfo } from "node:os"
+
+import { NodeHttpClient } from "@effect/platform-node"
+import { Effect, Layer, Option, Redacted } from "effect"
+import { HttpClient, HttpClientRequest } from "effect/http"
+
+import { reasonHeader, userHeader } from "../../api/guard/callerHeaders.ts"
+import { readArmoured } from "../../config/files/readArmoured.ts"
+import { readSecret } from "../../config/files/readSecret.ts"
+import { CliFailure, exitCode } from "../exit.ts"
+import { CaFile, Endpoint, Reason, TokenFile } from "../options.ts"
+import { environment } from "../process/environment.ts"
+
+const unusable = (file: string) => (detail: string) =>
+  new CliFailure({ code: exitCode.usage, detail: `${file} ${detail}` })
+
+/** Connections that close after each answer. They leave TLS unloaded, which saves a tenth of a command's time. */
+const plainConnections = NodeHttpClient.layerNodeHttpNoAgent.pipe(
+  Layer.provide(
+    Layer.sync(NodeHttpClient.HttpAgent, () => ({
+      http: new Agent(),
+      get https() {
+        return process.getBuiltinModule("node:https").globalAgent
+      }
+    }))
+  )
+)
+
+/** Trusts the authority that `--ca-file` names. */
+const connections = Layer.unwrap(
+  Effect.gen(function* () {
+    const file = yield* CaFile
+    const ca = Option.isNone(file)
+      ? undefined
+      : yield* Effect.mapError(readArmoured(file.value), unusable(file.value))
+    return (yield* Endpoint).startsWith("http:")
+      ? plainConnections
+      : NodeHttpClient.layerNodeHttpOptions({ ca })
+  })
+)
+
+/** The token that a file or `COTERIE_TOKEN` holds. */
+const readToken = Effect.gen(function* () {
+  const file = yield* TokenFile
+  const text = Option.isNone(file)
+    ? (environment["COTERIE_TOKEN"] ?? "")
+    : yield* Effect.mapError(readSecret(file.value), unusable(file.value))
+  return text.trim() === "" ? undefined : Redacted.make(text.trim())
+})
+
+/** The user of this process; in a container it may have a number only. */
+const systemUser = (): string | undefined => {
+  try {
+    return userInfo().username
+  } catch {
+    return undefined
+  }
+}
+
+/** Who runs the command, and why: agents leave both in the audit line of a change. */
+const sayWho = (reason: Option.Option<string>): Record<string, string> => {
+  const user = environment["SUDO_USER"] ?? systemUser()
+  return {
+    ...(user === undefined ? {} : { [userHeader]: encodeURIComponent(user) }),
+    ...(Option.isNone(reason) ? {} : { [reasonHeader]: encodeURIComponent(reason.value) })
+  }
+}
+
+/** A client whose requests go to the agent that the flags name. */
+export const httpClient = Layer.effect(
+  HttpClient.HttpClient,
+  Effect.gen(function* () {
+    const client = yield* HttpClient.HttpClient
+    const endpoint = yield* Endpoint
+    const token = yield* readToken
+    const headers = sayWho(yield* Reason)
+    return HttpClient.mapRequest(client, (request) =>
+      request.pipe(
+        HttpClientRequest.prependUrl(endpoint),
+        HttpClientRequest.setHeaders(headers),
+        token === undefined ? (same) => same : HttpClientRequest.bearerToken(token)
+      )
+    )
+  })
+).pipe(Layer.provide(connections))

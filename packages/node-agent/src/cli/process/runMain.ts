@@ -1,0 +1,62 @@
+/** The `coterie` process: arguments in, output and exit code out. */
+import { NodeServices } from "@effect/platform-node"
+import { Cause, Console, Effect, Exit, Layer, Logger, Runtime } from "effect"
+import { CliConfig, CliError, CliOutput, Command, GlobalFlag } from "effect/cli"
+
+import { version } from "../../version.ts"
+import type { commandLine } from "../commandLine.ts"
+import { exitCode, exitCodesHelp } from "../exit.ts"
+import { StopSignal } from "../StopSignal.ts"
+import { listenForSignals } from "./listenForSignals.ts"
+
+/** Help that was asked for is data; what explains a mistake is not. */
+const presenter: CliOutput.Presenter = {
+  present: Effect.fnUntraced(function* (event) {
+    if (event._tag !== "InvalidInvocation") {
+      yield* CliOutput.defaultPresenter.present(event)
+      if (event._tag === "Help" && event.commandPath.length === 1) yield* Console.log(`\n${exitCodesHelp}`)
+      return
+    }
+    const formatter = yield* CliOutput.Formatter
+    const command = event.commandPath.join(" ")
+    yield* Console.error(formatter.formatErrors(event.errors))
+    yield* Console.error(`\ncoterie: see ${command} --help`)
+  })
+}
+
+/** What a command's end means for the process; what went wrong is said once, here. */
+const exitCodeOf = <E>(exit: Exit.Exit<void, E>): Effect.Effect<number> => {
+  if (Exit.isSuccess(exit)) return Effect.succeed(exitCode.ok)
+  const { cause } = exit
+  if (Cause.hasInterruptsOnly(cause)) return Effect.succeed(exitCode.interrupted)
+  const error = Cause.squash(cause)
+  if (error instanceof CliError.ShowHelp)
+    return Effect.succeed(error.errors.length === 0 ? exitCode.ok : exitCode.usage)
+  if (Cause.hasDies(cause) || !(error instanceof Error))
+    return Effect.as(Console.error(`coterie: ${Cause.pretty(cause)}`), Runtime.getErrorExitCode(error))
+  // A configuration has a line for each problem: each begins like the others.
+  return Effect.as(Console.error(error.message.replace(/^/gm, "coterie: ")), Runtime.getErrorExitCode(error))
+}
+
+const surroundings = Layer.mergeAll(
+  NodeServices.layer,
+  Layer.succeed(Logger.LogToStderr, true),
+  CliOutput.layerPresenter(presenter),
+  CliConfig.layer({ builtIns: [GlobalFlag.Help, GlobalFlag.Version, GlobalFlag.Completions] })
+)
+
+/** Runs the command line and ends the process. */
+export const runMain = (root: ReturnType<typeof commandLine>): void => {
+  // A reader that has seen enough, such as head, closes the pipe: that is no failure.
+  process.stdout.on("error", (error: NodeJS.ErrnoException) =>
+    process.exit(error.code === "EPIPE" ? exitCode.ok : exitCode.internal)
+  )
+  const stopSignal = listenForSignals(() => fiber.interruptUnsafe())
+  const fiber = Command.run(root, { version }).pipe(
+    Effect.exit,
+    Effect.flatMap(exitCodeOf),
+    Effect.provide(Layer.merge(surroundings, Layer.succeed(StopSignal, stopSignal))),
+    Effect.runFork
+  )
+  fiber.addObserver((exit) => process.exit(Exit.isSuccess(exit) ? exit.value : exitCode.interrupted))
+}

@@ -1,0 +1,123 @@
+/**
+ * The rules that relate keys of different sections, each answered with the key to change.
+ *
+ * They run when every section is right by itself.
+ */
+import { formatHostPort, isLoopback, isWildcard } from "@coterie/membership/hostPort"
+import { Duration, type Schema } from "effect"
+
+import { formatDuration, issueAt } from "../configValues.ts"
+import { ownAddress } from "../ownAddress.ts"
+import type { RuntimeConfig } from "../runtimeConfig.ts"
+import { addressProblems } from "./addressProblems.ts"
+import { swimProblems } from "./swimProblems.ts"
+
+type Rule = (config: RuntimeConfig) => ReadonlyArray<Schema.FilterIssue>
+
+/** With heartbeats, a node has one address; with SWIM, `node.advertise` comes first. */
+const ownEntry: Rule = ({ membership, node: { advertise, id } }) =>
+  membership.peers.flatMap((peer, index) =>
+    membership.mode !== "swim" && peer.id === id && advertise !== undefined && peer.address !== advertise
+      ? [issueAt(["membership", "peers", index, "address"], `differs from node.advertise (${advertise})`)]
+      : []
+  )
+
+const election: Rule = ({ election, membership, node }) => {
+  if (election.strategy === "none") return []
+  // Nothing is exchanged with static peers: everybody would elect itself, or wait for votes for ever.
+  if (membership.mode === "static" && membership.peers.some(({ id }) => id !== node.id))
+    return [
+      issueAt(
+        ["election", "strategy"],
+        'must be "none" while membership.mode is "static": an election needs heartbeats'
+      )
+    ]
+  const least = Duration.times(membership.interval, 2)
+  return election.strategy === "leased" && Duration.isLessThan(election.lease, least)
+    ? [
+        issueAt(
+          ["election", "lease"],
+          `must be at least twice membership.interval (${formatDuration(membership.interval)}), or one late heartbeat ends a leadership`
+        )
+      ]
+    : []
+}
+
+const voters: Rule = ({ election: { strategy, voters = [] }, membership, node }) => {
+  if (voters.length === 0) return []
+  if (strategy === "none")
+    return [issueAt(["election", "voters"], 'is not used by strategy "none"; drop one of the two')]
+  const isKnown = (id: string) => id === node.id || membership.peers.some((peer) => peer.id === id)
+  return voters.flatMap((id, index) => {
+    const at = ["election", "voters", index]
+    if (voters.indexOf(id) < index) return [issueAt(at, `"${id}" is listed twice`)]
+    // SWIM finds the others by itself.
+    return membership.mode === "swim" || isKnown(id)
+      ? []
+      : [issueAt(at, `"${id}" is not among membership.peers; list it there too`)]
+  })
+}
+
+const listeners: Rule = (config) => [
+  ...(config.api.ops.port !== 0 && formatHostPort(config.api.ops) === formatHostPort(config.peer.listen)
+    ? [issueAt(["peer", "listen"], `is the same address as api.ops (${formatHostPort(config.api.ops)})`)]
+    : []),
+  ...(config.membership.mode === "swim" ? [] : reachable(config)),
+  ...(config.node.advertise !== undefined && isWildcard(advertisedHost(config.node.advertise))
+    ? [issueAt(["node", "advertise"], "must name an address that peers can dial, not a wildcard")]
+    : [])
+]
+
+/** Where peers send heartbeats. */
+const reachable: Rule = ({ membership, node, peer }) => [
+  ...(node.advertise === undefined || /^https?:/.test(node.advertise)
+    ? []
+    : [
+        issueAt(
+          ["node", "advertise"],
+          `is no URL; with mode "${membership.mode}" it is such as http://${node.advertise}`
+        )
+      ]),
+  ...(isWildcard(peer.listen.host) &&
+  ownAddress({ membership, node }) === undefined &&
+  membership.peers.length > 0
+    ? [
+        issueAt(
+          ["node", "advertise"],
+          `is required: peers cannot dial peer.listen (${formatHostPort(peer.listen)})`
+        )
+      ]
+    : []),
+  ...(membership.mode === "heartbeat" &&
+  isLoopback(peer.listen.host) &&
+  ownAddress({ membership, node }) === undefined &&
+  membership.peers.some(({ address = "", id }) => id !== node.id && !isLoopback(advertisedHost(address)))
+    ? [
+        issueAt(
+          ["peer", "listen"],
+          `${formatHostPort(peer.listen)} cannot be reached by the peers on other machines; use an address of this machine, or set node.advertise`
+        )
+      ]
+    : [])
+]
+
+const advertisedHost = (address: string): string =>
+  URL.parse(address.includes("://") ? address : `tcp://${address}`)?.hostname.replace(/^\[|\]$/g, "") ?? ""
+
+const engines: Rule = ({ backend, backends }) =>
+  backend.kind !== "none" && backends.length > 0
+    ? [issueAt(["backends"], "cannot be combined with backend; move that engine into this list")]
+    : []
+
+const rules: ReadonlyArray<Rule> = [
+  ownEntry,
+  addressProblems,
+  swimProblems,
+  election,
+  voters,
+  listeners,
+  engines
+]
+
+/** What is wrong with keys that are right one by one; empty when nothing is. */
+export const crossFieldProblems: Rule = (config) => rules.flatMap((rule) => rule(config))

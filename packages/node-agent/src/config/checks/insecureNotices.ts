@@ -1,0 +1,52 @@
+/** What a configuration opens to whoever reaches a port: it may be meant, and is said at each start. */
+import { formatHostPort, isLoopback } from "@coterie/membership/hostPort"
+
+import { arePeersProven } from "../peerTrust.ts"
+import type { RuntimeConfig } from "../runtimeConfig.ts"
+
+/** A warning, and its word for scripts. */
+export interface InsecureNotice {
+  readonly event: "insecure.api" | "insecure.peer"
+  readonly notice: string
+}
+
+/** A sentence for each thing that is open. */
+export const insecureNotices = (config: RuntimeConfig): ReadonlyArray<InsecureNotice> => [
+  ...apiNotices(config.api).map((notice) => ({ event: "insecure.api", notice }) as const),
+  ...peerNotices(config).map((notice) => ({ event: "insecure.peer", notice }) as const)
+]
+
+const apiNotices = (api: RuntimeConfig["api"]): ReadonlyArray<string> => {
+  const where = formatHostPort(api.ops)
+  const isOpen = !isLoopback(api.ops.host)
+  return [
+    ...(isOpen && api.tokens_file === undefined
+      ? [
+          `anyone who reaches ${where} can read, as api.allowPlaintext wants; api.tokens_file asks for a token`
+        ]
+      : []),
+    ...(isOpen && api.tls === undefined
+      ? [
+          `${where} has no TLS, as api.allowPlaintext wants: what is read there crosses the network in clear, and so do tokens`
+        ]
+      : []),
+    ...(api.allowRemoteChanges || api.allowRemoteDrain
+      ? [
+          `anyone who reaches ${where} can drain this node, hand leadership over, move slots and declare dead members left; give operators a token instead (api.tokens_file)` +
+            (api.allowRemoteDrain
+              ? ". api.allowRemoteDrain permits all of this, and is called api.allowRemoteChanges now"
+              : "")
+        ]
+      : [])
+  ]
+}
+
+const peerNotices = (config: RuntimeConfig): ReadonlyArray<string> => {
+  if (isLoopback(config.peer.listen.host) || arePeersProven(config)) return []
+  return [
+    "peers are trusted without keys; keep peer.listen on a network that only they reach" +
+      (config.membership.keys === undefined
+        ? ""
+        : ", and take membership.plaintext out when all nodes have their keys")
+  ]
+}

@@ -1,0 +1,46 @@
+/** What may not be meant of the files with secrets: who can read them, and what else is in them. */
+import { Effect, FileSystem, type Schema } from "effect"
+
+import { describeConfig } from "../describeConfig.ts"
+import { readSecret } from "../files/readSecret.ts"
+import type { LoadedConfig } from "../loadConfig.ts"
+import { secretLengthAt } from "../sources/schemaKeys.ts"
+
+/** Keys that name a file with a secret. */
+const secretFile = /_file$|\.tls\.key$/
+
+/** What an operator should know of them, a line for each; it may be meant, so it is no mistake. */
+export const secretFileNotices = Effect.fnUntraced(function* <Config>(
+  schema: Schema.Codec<Config, unknown>,
+  loaded: LoadedConfig<Config>
+) {
+  const notices = yield* Effect.forEach(
+    describeConfig(schema, loaded).filter(({ path }) => secretFile.test(path)),
+    ({ path, value }) =>
+      Effect.all([
+        sharedWith(String(value)),
+        secretLengthAt(schema, path.split(".")) !== undefined ? strangeIn(String(value)) : nothing
+      ]).pipe(
+        Effect.map((found) => found.flat().map((notice) => `${path}: ${notice}`)),
+        // Whoever uses the file says why it cannot be read.
+        Effect.orElseSucceed(() => [])
+      )
+  )
+  return notices.flat()
+})
+
+const nothing = Effect.succeed<ReadonlyArray<string>>([])
+
+const sharedWith = Effect.fnUntraced(function* (file: string) {
+  const files = yield* FileSystem.FileSystem
+  const { mode } = yield* files.stat(file)
+  return (mode & 0o077) === 0 ? [] : [`other users may read ${file}; chmod 600 it`]
+})
+
+/** Editors and copying leave these, and the other side then refuses a secret that looks right. */
+const strangeIn = Effect.fnUntraced(function* (file: string) {
+  const secret = yield* readSecret(file)
+  if (secret === "") return [`${file} is empty`]
+  if (/[\r\n]/.test(secret)) return [`${file} holds several lines, and all of them are the secret`]
+  return secret === secret.trim() ? [] : [`${file} has white space around the secret, which is a part of it`]
+})

@@ -1,0 +1,126 @@
+/** The files that configuration keys name: where they are, and the secrets in them. */
+import { resolve } from "node:path"
+
+import { swimKeysMax } from "@coterie/membership"
+import { Effect, FileSystem, Predicate, Redacted, Result, type Schema } from "effect"
+
+import { type ConfigInvalid, invalid } from "../ConfigInvalid.ts"
+import type { RuntimeConfig } from "../runtimeConfig.ts"
+import { isSwimKey, noSwimKey } from "../sections/swimKey.ts"
+import { fileContentAt, secretLengthAt } from "../sources/schemaKeys.ts"
+import { type Origin, originOf, type Path, pathKey } from "../sources/SourceTree.ts"
+import { parseTokens } from "./apiTokens.ts"
+import { lineBreak } from "./decodeText.ts"
+import { readArmoured } from "./readArmoured.ts"
+import { readSecret } from "./readSecret.ts"
+
+type Origins = ReadonlyMap<string, Origin>
+
+/** What the paths of a configuration are read against. */
+interface Source {
+  readonly schema: Schema.Top
+  readonly origins: Origins
+  /** The folder of the configuration file. */
+  readonly folder: string
+}
+
+/** The configuration with absolute paths, and with the secrets that its files hold. Fails with `ConfigInvalid`. */
+export const readNamedFiles = Effect.fnUntraced(function* <Config extends RuntimeConfig>(
+  written: Config,
+  source: Source
+) {
+  const config: Config = Object.assign({}, written, yield* readValue(written, [], source))
+  yield* checkTokens(config.api.tokens_file, source.origins)
+  return { ...config, membership: yield* readSwimKeys(config.membership, source.origins) }
+})
+
+type Read<A> = Effect.Effect<A, ConfigInvalid, FileSystem.FileSystem>
+
+const readValue = (value: unknown, path: Path, source: Source): Read<unknown> => {
+  if (Redacted.isRedacted(value)) return Effect.as(refuseSharedSecret(path, source.origins), value)
+  if (Array.isArray(value))
+    return Effect.forEach(value, (item: unknown, index) =>
+      Redacted.isRedacted(item) ? Effect.succeed(item) : readValue(item, [...path, index], source)
+    )
+  if (!Predicate.isObject(value) || Object.getPrototypeOf(value) !== Object.prototype)
+    return Effect.succeed(value)
+  return Effect.map(
+    Effect.forEach(Object.entries(value), ([key, inner]) => readKey(inner, [...path, key], source)),
+    (entries) => Object.fromEntries(entries.flat())
+  )
+}
+
+/** The entry of one key, and after it the secret that its file holds. */
+const readKey = Effect.fnUntraced(function* (
+  value: unknown,
+  path: Path,
+  source: Source
+): Effect.fn.Return<ReadonlyArray<readonly [string, unknown]>, ConfigInvalid, FileSystem.FileSystem> {
+  const { folder, origins, schema } = source
+  const key = String(path.at(-1))
+  const content = fileContentAt(schema, path)
+  if (content === undefined || typeof value !== "string")
+    return [[key, yield* readValue(value, path, source)]]
+  const file = resolve(folder, value)
+  const refuse = (detail: string) => refuseFile(file, detail, path, origins)
+  if (content === "pem") yield* readArmoured(file).pipe(Effect.catch(refuse))
+  const lengthMin = secretLengthAt(schema, path)
+  if (lengthMin === undefined) return [[key, file]]
+  const secret = yield* secretIn(file, path, origins)
+  if (Redacted.value(secret).length < lengthMin) return yield* refuse(`needs ${lengthMin} characters or more`)
+  return [
+    [key, file],
+    [key.replace(/_file$/, ""), secret]
+  ]
+})
+
+const readSwimKeys = Effect.fnUntraced(function* (membership: RuntimeConfig["membership"], origins: Origins) {
+  yield* refuseSharedSecret(["membership", "keys"], origins)
+  const file = membership.keys_file
+  if (file === undefined) return membership
+  const path = ["membership", "keys_file"]
+  const refuse = (detail: string) => refuseFile(file, detail, path, origins)
+  const lines = Redacted.value(yield* secretIn(file, path, origins)).split(lineBreak)
+  const keys = lines.flatMap((line, index) =>
+    line.trim() === "" ? [] : [{ key: Redacted.make(line.trim()), line: index + 1 }]
+  )
+  if (keys.length === 0 || keys.length > swimKeysMax)
+    return yield* refuse(`holds ${keys.length} keys; it needs 1 to ${swimKeysMax}, a line each`)
+  const wrong = keys.find(({ key }) => !isSwimKey(key))
+  if (wrong !== undefined) return yield* refuse(`line ${wrong.line} ${noSwimKey}`)
+  return { ...membership, keys: keys.map(({ key }) => key) }
+})
+
+/** The API reads them again and again. */
+const checkTokens = Effect.fnUntraced(function* (file: string | undefined, origins: Origins) {
+  if (file === undefined) return
+  const path = ["api", "tokens_file"]
+  const tokens = parseTokens(Redacted.value(yield* secretIn(file, path, origins)))
+  if (Result.isFailure(tokens)) return yield* refuseFile(file, tokens.failure, path, origins)
+})
+
+const secretIn = (file: string, path: Path, origins: Origins) =>
+  readSecret(file).pipe(
+    Effect.map((secret) => Redacted.make(secret)),
+    Effect.catch((detail) => refuseFile(file, detail, path, origins))
+  )
+
+const refuseFile = (file: string, detail: string, path: Path, origins: Origins) =>
+  invalid([{ origin: originOf(origins, path), path, message: `${file} ${detail}` }])
+
+/** A secret written in the configuration itself is refused when other users of the machine can read the file. */
+const refuseSharedSecret = Effect.fnUntraced(function* (path: Path, origins: Origins) {
+  const origin = origins.get(pathKey(path))
+  if (origin?._tag !== "File") return
+  const files = yield* FileSystem.FileSystem
+  const { mode } = yield* files
+    .stat(origin.file)
+    .pipe(
+      Effect.catch(({ message }) =>
+        invalid([{ origin, path, message: `is in a file that cannot be looked at again: ${message}` }])
+      )
+    )
+  if ((mode & 0o077) === 0) return
+  const message = `is in a file that other users may read; use ${String(path.at(-1))}_file, or chmod 600 this one`
+  return yield* invalid([{ origin, path, message }])
+})

@@ -1,0 +1,73 @@
+/** The keys of `api`: where operators reach an agent, and who may. */
+import { isLoopback } from "@coterie/membership/hostPort"
+import { Schema } from "effect"
+
+import {
+  FilePath,
+  HostPort,
+  optional,
+  PemFile,
+  required,
+  section,
+  Switch,
+  withDefault
+} from "../configValues.ts"
+
+const fields = {
+  ops: withDefault(HostPort, "127.0.0.1:7480", "Address of the HTTP API: probes, state, metrics."),
+  tls: optional(
+    section({
+      cert: required(PemFile, "PEM file of the certificate, with those that link it to its authority."),
+      key: required(PemFile, "PEM file of its key.")
+    }),
+    "Serve HTTPS. The files are read again when they change."
+  ),
+  tokens_file: optional(
+    FilePath,
+    "File with hashes of tokens, written by `coterie token create`. Callers on other machines need such a token. It is read again when it changes."
+  ),
+  allowPlaintext: withDefault(
+    Switch,
+    false,
+    "Let `ops` listen beyond this machine without `tls` or `tokens_file`. Without tokens, anyone who reaches the port can read."
+  ),
+  allowRemoteChanges: withDefault(
+    Switch,
+    false,
+    "Let anyone who reaches `ops` from another machine drain this node, hand leadership over, move slots and declare dead members left."
+  ),
+  allowRemoteDrain: withDefault(Switch, false, "The earlier name of `allowRemoteChanges`.")
+}
+type Fields = Schema.Struct.Type<typeof fields>
+
+const problems = (api: Fields): ReadonlyArray<Schema.FilterIssue> => [
+  ...(isLoopback(api.ops.host) || api.allowPlaintext ? [] : missingGuards(api)),
+  ...(["allowRemoteChanges", "allowRemoteDrain"] as const).flatMap((key) =>
+    api[key] && api.tokens_file !== undefined
+      ? [
+          {
+            path: [key],
+            issue: "cannot be combined with tokens_file: give operators a token with the role operator"
+          }
+        ]
+      : []
+  )
+]
+
+const missingGuards = ({ ops, tls, tokens_file }: Fields): ReadonlyArray<Schema.FilterIssue> => {
+  const missing = [
+    ...(tls === undefined ? ["api.tls"] : []),
+    ...(tokens_file === undefined ? ["api.tokens_file"] : [])
+  ]
+  return missing.length === 0
+    ? []
+    : [
+        {
+          path: ["ops"],
+          issue: `${ops.host} is reachable from other machines; use 127.0.0.1, or set ${missing.join(" and ")}; api.allowPlaintext: true does without`
+        }
+      ]
+}
+
+/** The listener for operators. */
+export const Api = section(fields).check(Schema.makeFilter(problems))

@@ -1,0 +1,65 @@
+/** Keys that several kinds of engine share. */
+import { Schema } from "effect"
+
+import {
+  FilePath,
+  listOf,
+  matching,
+  optional,
+  PemFile,
+  required,
+  Secret,
+  section,
+  Switch,
+  withDefault
+} from "../configValues.ts"
+
+/** Login with a user and a password. */
+export const userKeys = {
+  username: optional(
+    matching(/^[^:\s]{1,256}$/, "1 to 256 characters without spaces and colons"),
+    "User name for the engine."
+  ),
+  password: optional(Secret, "Password for the engine. Prefer `password_file`."),
+  password_file: optional(FilePath, "File that holds the password.")
+}
+
+/** Login with a token or credentials instead of a user. */
+export const tokenKeys = {
+  token: optional(Secret, "Token instead of a user. Prefer `token_file`."),
+  token_file: optional(FilePath, "File that holds the token."),
+  credentials_file: optional(PemFile, "File with a JWT and its key (`.creds`) instead of a user.")
+}
+
+/** Who asks an engine: a user, or with NATS a token or credentials. */
+export type Login = Schema.Struct.Type<typeof userKeys & typeof tokenKeys>
+
+/** TLS to the engine. */
+export const tlsKeys = {
+  tls: optional(
+    section({
+      ca: optional(PemFile, "PEM file of the authorities that may sign the engine's certificate."),
+      cert: optional(PemFile, "PEM file of this client's certificate."),
+      key: optional(PemFile, "PEM file of this client's key."),
+      verify: withDefault(Switch, true, "Refuse a certificate that does not verify. Default: true.")
+    }).check(
+      Schema.makeFilter(({ cert, key }) =>
+        (cert === undefined) === (key === undefined) ? undefined : "needs cert and key together"
+      )
+    ),
+    "TLS to the engine. Needed only for private authorities and client certificates."
+  )
+}
+
+/** Describes `url`. */
+export const localNode =
+  "Address of the local engine node. With rqlite and etcd its group is called `default`."
+
+/** Engines whose servers tell of each other. */
+export const clusteredKeys = (url: Schema.String) => ({
+  url: required(url, localNode),
+  servers: optional(
+    listOf(url, 1000),
+    "Further servers of the cluster, in case the local one does not tell of them or is down."
+  )
+})

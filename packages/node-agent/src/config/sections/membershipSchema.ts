@@ -1,0 +1,153 @@
+/** The keys of `membership`, each where its mode takes it. */
+import { swimKeysMax } from "@coterie/membership"
+import { meshPeersMax, seedsMax } from "@coterie/membership/core/clusterLimits"
+import { Duration, Predicate, Schema } from "effect"
+
+import {
+  durationBetween,
+  FilePath,
+  formatDuration,
+  listOf,
+  name,
+  once,
+  oneOf,
+  optional,
+  PeerUrl,
+  required,
+  Secret,
+  section,
+  SwimAddress,
+  SwimSeed,
+  Switch,
+  withDefault
+} from "../configValues.ts"
+import { sectionBy } from "./sectionBy.ts"
+import { isSwimKey, noSwimKey } from "./swimKey.ts"
+
+const id = required(name(128), "The peer's `node.id`.")
+const address = "The peer's `node.advertise`."
+
+const peersMax = 64
+const eachOnce = once(({ id }: { readonly id: string }) => id, "id")
+
+/** Peers that are known by the list alone. */
+const listed = {
+  peers: withDefault(
+    listOf(section({ id, address: required(PeerUrl, address) }), peersMax).check(eachOnce),
+    [],
+    "Every other node; you may list this node too, so that all nodes share one list."
+  )
+}
+
+const keys = {
+  keys_file: optional(
+    FilePath,
+    "File with the cluster's keys, one per line, at most 16. `coterie keyring generate` makes one. The first key seals; every key opens."
+  ),
+  keys: optional(
+    listOf(Secret, swimKeysMax).check(
+      Schema.makeFilter((keys) =>
+        keys.length === 0
+          ? "expected at least one key"
+          : keys.flatMap((key, index) => (isSwimKey(key) ? [] : [{ path: [index], issue: noSwimKey }]))
+      )
+    ),
+    "The keys themselves; prefer `keys_file`."
+  ),
+  plaintext: optional(
+    Switch,
+    "Trust anyone who reaches the port. With SWIM: use no keys. With heartbeats and keys: also hear nodes without keys, while you give the nodes their keys."
+  )
+}
+
+const modes = {
+  heartbeat: { ...listed, ...keys },
+  swim: {
+    peers: withDefault(
+      listOf(
+        section({ id, address: optional(SwimAddress, `${address} It is one more seed.`) }),
+        peersMax
+      ).check(eachOnce),
+      [],
+      "Nodes whose addresses are further seeds. Without `election.voters` they are the voters, at most nine, the same list on every node, and a voter lists itself too."
+    ),
+    seeds: optional(
+      listOf(SwimSeed, seedsMax),
+      "Addresses of some members, as host:port, or `srv:` and a DNS service record. At most 16, together with the addresses in `peers`."
+    ),
+    ...keys
+  },
+  static: listed
+}
+
+const hasUrl = Schema.is(Schema.Struct({ address: Schema.String.check(Schema.isPattern(/^https?:/)) }))
+
+/** The mode of a section that names none. */
+const likelyMode = (written: unknown): "heartbeat" | "swim" | undefined => {
+  const peers: ReadonlyArray<unknown> =
+    Predicate.hasProperty(written, "peers") && Array.isArray(written.peers) ? written.peers : []
+  const isForSwim = ["seeds", ...Object.keys(keys)].some((key) => Predicate.hasProperty(written, key))
+  if (isForSwim && !peers.some(hasUrl)) return "swim"
+  return peers.length > meshPeersMax ? undefined : "heartbeat"
+}
+
+/** The section with its mode: code that was written for earlier releases may build one without. */
+export const withMode = (section: typeof MembershipSection.Type): typeof MembershipSection.Type =>
+  Object.assign({ mode: likelyMode(section) ?? "swim" }, section)
+
+/** Who is in the cluster, and who is alive. */
+export const MembershipSection = sectionBy({
+  tag: "mode",
+  description:
+    "How agents find each other. `heartbeat`: the peers in the list watch each other over HTTP. `swim`: random probes and gossip, for any number of nodes. `static`: the peers in the list count as alive. Default: `swim` if `seeds`, keys or `plaintext` are set and no peer has a URL, otherwise `heartbeat`. Required with more than nine peers that have URLs.",
+  missing: `is required with more than ${meshPeersMax} peers: swim is for any number of nodes; with heartbeat, also name a few election.voters, or traffic grows with the square of the nodes`,
+  shared: {
+    interval: withDefault(
+      durationBetween("10ms", "1m"),
+      "1s",
+      "Time between heartbeats, and the timeout of each. Use the same on every node."
+    ),
+    deadAfter: withDefault(
+      durationBetween("20ms", "10m"),
+      "4s",
+      "Silence after which a peer is dead. With SWIM: after which a voter doesn't count in the election."
+    ),
+    profile: withDefault(
+      oneOf("lan", "wan", "local", "fast"),
+      "lan",
+      "SWIM: timing for a kind of network: `lan`, `wan`, `local` (one machine) or `fast`, which detects deaths sooner and sends more packets. Use the same on every node."
+    )
+  },
+  cases: modes,
+  untagged: likelyMode
+}).check(
+  Schema.makeFilter(({ deadAfter, interval, keys, keys_file, mode, plaintext }) => [
+    ...(Duration.isLessThan(deadAfter, Duration.times(interval, 2))
+      ? [
+          {
+            path: ["deadAfter"],
+            issue: `must be at least twice membership.interval (${formatDuration(interval)}), or one late beat is a death`
+          }
+        ]
+      : []),
+    ...(keys !== undefined && keys_file !== undefined
+      ? [{ path: ["keys"], issue: "cannot be combined with keys_file; keep the file" }]
+      : []),
+    ...trustProblems(mode, (keys ?? keys_file) !== undefined, plaintext)
+  ])
+)
+
+const trustProblems = (mode: string, hasKeys: boolean, plaintext: boolean | undefined) => {
+  if (mode === "heartbeat" && plaintext !== undefined && !hasKeys)
+    return [{ path: ["plaintext"], issue: "is used with keys only: heartbeats without keys are plain" }]
+  if (mode !== "swim" || hasKeys !== (plaintext === true)) return []
+  return [
+    hasKeys
+      ? { path: ["plaintext"], issue: "cannot be combined with keys; drop one of them" }
+      : {
+          path: ["keys_file"],
+          issue:
+            "is required with SWIM: name a file with what `coterie keyring generate` prints, the same on every node; or set membership.plaintext: true to trust whoever reaches the port"
+        }
+  ]
+}

@@ -1,0 +1,98 @@
+/** Sections whose keys depend on one of them: those of an engine on its `kind`, those of membership on its `mode`. */
+import { Effect, Predicate, Schema, SchemaParser } from "effect"
+
+import { oneOf, section } from "../configValues.ts"
+
+type Fields = Schema.Struct.Fields
+type Cases = Readonly<Record<string, Fields>>
+
+type KeyOf<Union> = Union extends unknown ? keyof Union : never
+type ValueOf<Union, Key> = Union extends unknown ? (Key extends keyof Union ? Union[Key] : never) : never
+
+type TypeOf<All extends Cases> = { [Name in keyof All]: Schema.Struct.Type<All[Name]> }[keyof All]
+type EncodedOf<All extends Cases> = { [Name in keyof All]: Schema.Struct.Encoded<All[Name]> }[keyof All]
+
+/** A case as code sees it: every key can be read and replaced without a look at the tag, and those of other cases are undefined. */
+type Readable<Case, All> = { readonly [Key in keyof Case]: Exclude<ValueOf<All, Key>, undefined> } & {
+  readonly [Key in Exclude<KeyOf<All>, keyof Case>]?: Exclude<ValueOf<All, Key>, undefined>
+}
+
+/** A section as code reads it. */
+export type Decoded<Tag extends string, Shared extends Fields, All extends Cases> = {
+  [Name in keyof All]: { readonly [Key in Tag]: Name } & Schema.Struct.Type<Shared> &
+    Readable<Schema.Struct.Type<All[Name]>, TypeOf<All>>
+}[keyof All]
+
+/** Code may write any key: whether the section takes it is checked when it is decoded. */
+export type Written<Shared extends Fields, All extends Cases> = Schema.Struct.Encoded<Shared> & {
+  readonly [Key in KeyOf<EncodedOf<All>>]?: ValueOf<EncodedOf<All>, Key>
+}
+
+interface SectionBy<Tag extends string, Shared extends Fields, All extends Cases, Untagged> {
+  /** The key that all depends on. */
+  readonly tag: Tag
+  readonly description: string
+  /** The keys of all cases. */
+  readonly shared: Shared
+  /** The further keys of each case, by the value of the tag. */
+  readonly cases: All
+  /** The case of a section that lacks the tag; where there is none, the tag is required. */
+  readonly untagged?: (written: unknown) => Untagged | undefined
+  /** Says that the tag is required, and when. */
+  readonly missing?: string
+}
+
+/**
+ * A section whose keys depend on one of them.
+ *
+ * A `Schema.Union` says of a tag that is wrong or left out only that nothing fits.
+ */
+export const sectionBy = <
+  const Tag extends string,
+  const Shared extends Fields,
+  const All extends Cases,
+  Untagged extends keyof All = never
+>({
+  cases,
+  description,
+  missing,
+  shared,
+  tag,
+  untagged
+}: SectionBy<Tag, Shared, All, Untagged>): Schema.Codec<
+  Decoded<Tag, Shared, All>,
+  Written<Shared, All> &
+    ([Untagged] extends [never]
+      ? { readonly [Key in Tag]: keyof All }
+      : { readonly [Key in Tag]?: keyof All })
+> => {
+  const names = Object.keys(cases)
+  const messageMissingKey = missing ?? `is required: one of ${names.join(", ")}`
+  const keys = [...new Set(Object.values(cases).flatMap((fields) => Object.keys(fields)))]
+  const refused = (key: string, name: string) => {
+    const takers = names.filter((other) => cases[other]?.[key] !== undefined)
+    const message = `is only for ${tag}: ${takers.join(", ")}; the ${tag} here is ${name}`
+    return Schema.optionalKey(Schema.Never.annotate({ message }))
+  }
+  const fieldsOf = (name: string): Fields => ({
+    [tag]: Schema.Literal(name).pipe(Schema.withDecodingDefaultKey(Effect.succeed(name))),
+    ...shared,
+    ...Object.fromEntries(keys.map((key) => [key, cases[name]?.[key] ?? refused(key, name)]))
+  })
+  /** For a section whose tag is wrong: nobody can say which values are right. */
+  const unknown: Fields = {
+    [tag]: oneOf(...names).pipe(Schema.annotateKey({ description, messageMissingKey })),
+    ...shared,
+    ...Object.fromEntries(keys.map((key) => [key, Schema.optionalKey(Schema.Unknown)]))
+  }
+  const codec = (fields: Fields) => Schema.make<Schema.Codec<object>>(section(fields).ast)
+  const { ast } = Schema.declareConstructor<object>()(
+    [codec(unknown), ...names.map((name) => codec(fieldsOf(name)))],
+    (codecs) => (written, _, options) => {
+      const name = (Predicate.hasProperty(written, tag) ? written[tag] : undefined) ?? untagged?.(written)
+      const chosen = codecs[names.findIndex((known) => known === name) + 1] ?? codecs[0]
+      return SchemaParser.decodeUnknownEffect(chosen)(written, options)
+    }
+  )
+  return Schema.make(ast)
+}

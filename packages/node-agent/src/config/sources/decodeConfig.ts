@@ -1,0 +1,65 @@
+/**
+ * Checks a source tree against the schema and words what is wrong for the operator who wrote it.
+ */
+import { Result, Schema, SchemaIssue } from "effect"
+
+import { unknownKey } from "../configValues.ts"
+import { nearestKey } from "./schemaKeys.ts"
+import { type ConfigProblem, originOf, type Path, pathKey, type SourceTree } from "./SourceTree.ts"
+
+const formatIssue = SchemaIssue.makeFormatterStandardSchemaV1()
+
+/** The configuration, or everything that is wrong with it in the order of the schema, one problem per key. */
+export const decodeConfig = <Config>(
+  schema: Schema.Codec<Config, unknown>,
+  tree: SourceTree
+): Result.Result<Config, ReadonlyArray<ConfigProblem>> =>
+  Result.mapError(
+    Schema.decodeResult(schema)(tree.value, { errors: "all", onExcessProperty: "error" }),
+    ({ issue }) => {
+      const seen = new Set<string>()
+      return formatIssue(issue).issues.flatMap(({ message, path: at = [] }) => {
+        const path = at.map((segment) => (typeof segment === "object" ? segment.key : segment))
+        if (seen.has(pathKey(path))) return []
+        seen.add(pathKey(path))
+        if (!message.startsWith(unknownKey))
+          return [
+            { origin: originOf(tree.origins, path), path, message: `${message}${got(tree, path, message)}` }
+          ]
+        const meant = nearestKey(String(path.at(-1)), message.slice(unknownKey.length).split(", "))
+        // A key that is misspelt is not missing as well.
+        if (meant !== undefined) seen.add(pathKey([...path.slice(0, -1), meant]))
+        return [
+          {
+            origin: tree.keys.get(pathKey(path)) ?? originOf(tree.origins, path),
+            path,
+            message: meant === undefined ? message : `unknown key; did you mean ${meant}?`
+          }
+        ]
+      })
+    }
+  )
+
+const secretName = /password|secret|token|keys?$/i
+
+/** The value as written, when it helps and is no secret. */
+const got = (tree: SourceTree, path: Path, message: string): string => {
+  if (!message.startsWith("expected") || path.some((segment) => secretName.test(String(segment)))) return ""
+  const value = path.reduce<unknown>(
+    (inner, segment) =>
+      typeof inner === "object" && inner !== null ? Reflect.get(inner, segment) : undefined,
+    tree.value
+  )
+  if (value === undefined || value === null) return ""
+  if (typeof value === "object") return `, got ${Array.isArray(value) ? "a list" : "keys"}`
+  const shown = JSON.stringify(value).replace(/\/\/[^/@\s]*@/, "//***@")
+  return `, got ${shown.length > 60 ? `${shown.slice(0, 60)}...` : shown}${inPlainLetters(value, message)}`
+}
+
+/** Full-width letters, ligatures and the like look nearly as those that are meant; and in names, ü does not count as a letter. */
+const inPlainLetters = (value: unknown, message: string): string => {
+  if (typeof value !== "string") return ""
+  if (value.normalize("NFKC") !== value) return "; type it in plain letters"
+  const [foreign] = /\P{ASCII}/u.exec(value) ?? []
+  return foreign !== undefined && /letters|ASCII/.test(message) ? `; "${foreign}" is not ASCII` : ""
+}

@@ -1,0 +1,88 @@
+/**
+ * What the schema allows at a path: which keys, and what shape of value.
+ */
+import { Schema, SchemaAST } from "effect"
+
+import { isDurationText } from "../configValues.ts"
+import type { Path } from "./SourceTree.ts"
+
+/** Where the keys depend on one of them, every case with all that it takes. */
+const casesOf = (ast: SchemaAST.AST): ReadonlyArray<SchemaAST.AST> =>
+  SchemaAST.isDeclaration(ast) ? ast.typeParameters.slice(1) : [ast]
+
+const propertiesOf = (ast: SchemaAST.AST) =>
+  casesOf(ast)
+    .filter(SchemaAST.isObjects)
+    .flatMap(({ propertySignatures }) => propertySignatures.filter(({ type }) => !SchemaAST.isNever(type)))
+
+const child = (ast: SchemaAST.AST, segment: PropertyKey): SchemaAST.AST | undefined => {
+  if (SchemaAST.isArrays(ast)) return ast.rest[0]
+  const open = SchemaAST.isObjects(ast) ? ast.indexSignatures[0]?.type : undefined
+  return propertiesOf(ast).find(({ name }) => name === segment)?.type ?? open
+}
+
+const schemaAt = (schema: Schema.Top, path: Path): SchemaAST.AST | undefined => {
+  let ast: SchemaAST.AST | undefined = Schema.toEncoded(schema).ast
+  for (const segment of path) ast = ast && child(ast, segment)
+  return ast
+}
+
+/** The keys allowed below the path; empty where any or none is. */
+export const keysAt = (schema: Schema.Top, path: Path): ReadonlyArray<string> => {
+  const ast = schemaAt(schema, path)
+  return ast === undefined ? [] : [...new Set(propertiesOf(ast).map(({ name }) => String(name)))]
+}
+
+/** Whether the value at the path is a length of time. */
+export const isDurationAt = (schema: Schema.Top, path: Path): boolean => {
+  const ast = schemaAt(schema, path)
+  return ast !== undefined && isDurationText(ast)
+}
+
+/** The shape of the value at the path: `open` is a section of free keys. */
+export const shapeAt = (
+  schema: Schema.Top,
+  path: Path
+): "text" | "switch" | "list" | "section" | "open" | undefined => {
+  const ast = schemaAt(schema, path)
+  if (ast === undefined) return undefined
+  if (SchemaAST.isBoolean(ast)) return "switch"
+  if (SchemaAST.isArrays(ast)) return "list"
+  if (SchemaAST.isDeclaration(ast)) return "section"
+  if (SchemaAST.isObjects(ast)) return ast.indexSignatures.length > 0 ? "open" : "section"
+  return "text"
+}
+
+/** The allowed key that the word most likely meant, when one is near: at most a third of its letters differ. */
+export const nearestKey = (word: string, keys: ReadonlyArray<string>): string | undefined => {
+  const near = keys
+    .map((key) => ({ key, distance: editDistance(word.toLowerCase(), key.toLowerCase()) }))
+    .filter(({ distance, key }) => distance <= Math.max(1, Math.floor(Math.max(key.length, word.length) / 3)))
+  return near.toSorted((a, b) => a.distance - b.distance)[0]?.key
+}
+
+/** Levenshtein's distance: least number of letters to insert, delete or replace. */
+const editDistance = (from: string, to: string): number => {
+  let row = Array.from({ length: to.length + 1 }, (_, column) => column)
+  for (let index = 0; index < from.length; index++) {
+    const next = [index + 1]
+    for (let column = 0; column < to.length; column++) {
+      const replaced = (row[column] ?? 0) + (from[index] === to[column] ? 0 : 1)
+      next.push(Math.min(replaced, (row[column + 1] ?? 0) + 1, (next[column] ?? 0) + 1))
+    }
+    row = next
+  }
+  return row[to.length] ?? 0
+}
+
+/** What the file at the path must hold; undefined unless the value is a `FilePath` or a `PemFile`. */
+export const fileContentAt = (schema: Schema.Top, path: Path): unknown =>
+  schemaAt(schema, path)?.annotations?.["content"]
+
+/** The minimum length of the secret that the file at this path holds; undefined unless the key is `x_file` beside a `Secret` named `x`. */
+export const secretLengthAt = (schema: Schema.Top, path: Path): number | undefined => {
+  const [, secret] = /^(.+)_file$/.exec(String(path.at(-1))) ?? []
+  if (secret === undefined) return undefined
+  const lengthMin = schemaAt(schema, [...path.slice(0, -1), secret])?.annotations?.["lengthMin"]
+  return typeof lengthMin === "number" ? lengthMin : undefined
+}

@@ -1,0 +1,113 @@
+/** The embedded group behind the port that every engine is behind, so that the demo runs the agent as it is. */
+import {
+  ConsensusError,
+  ConsensusGroups,
+  type GroupStatus,
+  handOver,
+  type ReplicaReachability,
+  TimedOut,
+  type TransferWish,
+  Unavailable,
+  UnknownGroup,
+  UnknownTarget
+} from "@coterie/election"
+import type { CallFailed } from "@coterie/membership"
+import { Duration, Effect, Layer } from "effect"
+
+import { EmbeddedGroup } from "../EmbeddedGroup.ts"
+
+/** Name of the only group. */
+export const embeddedGroupName = "demo"
+
+const pollInterval = Duration.millis(5)
+/** How long a hand-over may take beyond an election, for the links. */
+const outcomeSlack = Duration.seconds(2)
+
+type Embedded = EmbeddedGroup["Service"]
+type Operation = ConsensusError["operation"]
+type Reason = ConsensusError["reason"]
+
+/** The embedded group as an engine with one group; `addressOf` says where a voter listens, for people. */
+export const layerEmbeddedConsensusGroups = (
+  addressOf: (voter: string) => string
+): Layer.Layer<ConsensusGroups, never, EmbeddedGroup> =>
+  Layer.effect(
+    ConsensusGroups,
+    Effect.map(EmbeddedGroup, (embedded) => asEngine(embedded, addressOf))
+  )
+
+const asEngine = (embedded: Embedded, addressOf: (voter: string) => string): ConsensusGroups["Service"] => {
+  const { election, voters } = embedded
+  const status = Effect.map(election.leadership, ({ leader, term }): GroupStatus => ({
+    group: embeddedGroupName,
+    self: election.self,
+    leader,
+    term,
+    voters: voters.map((id) => ({ id, address: addressOf(id) })),
+    nonVoters: [],
+    electing: leader === undefined
+  }))
+
+  /** Runs the operation on the only group; its reason to fail becomes the port's error. */
+  const on = <A>(
+    operation: Operation,
+    group: string,
+    effect: Effect.Effect<A, Reason>
+  ): Effect.Effect<A, ConsensusError> =>
+    (group === embeddedGroupName
+      ? effect
+      : Effect.fail(new UnknownGroup({ known: [embeddedGroupName] }))
+    ).pipe(Effect.mapError((reason) => new ConsensusError({ operation, group, reason })))
+
+  return ConsensusGroups.of({
+    engine: "embedded",
+    capabilities: { targeted: true, waits: true, ownRtt: "none", term: true },
+    list: Effect.succeed([embeddedGroupName]),
+    status: (group) => on("status", group, status),
+    reachability: (group) => on("reachability", group, reachability(embedded)),
+    probe: (group, replica) => on("probe", group, probe(embedded, replica)),
+    transferLeadership: (group, target, options) =>
+      on("transfer", group, transfer(embedded, status, { target, term: options?.term }))
+  })
+}
+
+const probe = Effect.fn("EmbeddedConsensusGroups.probe")(function* (embedded: Embedded, replica: string) {
+  if (!embedded.voters.includes(replica)) return yield* new UnknownTarget({ target: replica })
+  if (replica === embedded.election.self) return Duration.zero
+  return yield* embedded.ping(replica).pipe(Effect.mapError((error) => silence(embedded, error)))
+})
+
+const reachability = Effect.fn("EmbeddedConsensusGroups.reachability")(function* (embedded: Embedded) {
+  const reach = (id: string) =>
+    Effect.match(probe(embedded, id), {
+      onSuccess: (): ReplicaReachability => ({ reachable: true, detail: undefined }),
+      onFailure: ({ message }): ReplicaReachability => ({ reachable: false, detail: message })
+    })
+  const entries = yield* Effect.forEach(
+    embedded.voters,
+    (id) => Effect.map(reach(id), (reached) => [id, reached] as const),
+    { concurrency: "unbounded" }
+  )
+  return new Map(entries)
+})
+
+const transfer = (embedded: Embedded, status: Effect.Effect<GroupStatus>, wish: TransferWish) =>
+  handOver(
+    {
+      read: Effect.map(status, (now) => ({ status: now })),
+      probe: Effect.mapError(embedded.ping(wish.target), (error) => silence(embedded, error)),
+      send: () =>
+        Effect.match(embedded.election.transfer(wish.target), {
+          onSuccess: () => undefined,
+          onFailure: ({ message }) => ({ reason: new Unavailable({ detail: message }), isUncertain: false })
+        }),
+      verifyWindow: () => Duration.sum(embedded.election.failOver ?? Duration.zero, outcomeSlack),
+      verifyInterval: pollInterval
+    },
+    wish
+  ).pipe(Effect.withSpan("EmbeddedConsensusGroups.transferLeadership"))
+
+const silence = ({ options }: Embedded, { kind, message }: CallFailed): Reason =>
+  kind === "timeout"
+    ? new TimedOut({ afterMillis: Duration.toMillis(options.answerTimeout) })
+    : new Unavailable({ detail: message })

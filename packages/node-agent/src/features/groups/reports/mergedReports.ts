@@ -1,0 +1,63 @@
+/** One answer out of what several agents know; of each thing the agent tells that decides about it. */
+import type { ToldDecision } from "../../locality/responses.ts"
+import { isQuorumLost, judgeGroups } from "../core/groupDiagnosis.ts"
+import type { GroupView } from "../core/groupView.ts"
+import type { GroupReport, GroupsReport } from "../responses.ts"
+import type { OthersAnswers } from "./peerAnswers.ts"
+
+/** Every group once, as the agent beside its leader tells of it. */
+export const mergeGroups = (
+  own: GroupsReport,
+  { answers, missing }: OthersAnswers<GroupsReport>
+): GroupsReport => {
+  const rows = new Map<string, GroupReport>()
+  for (const { groups, node } of [own, ...answers])
+    for (const row of groups) {
+      const known = rows.get(row.group)
+      if (known === undefined || isBetter(row, known)) rows.set(row.group, { ...row, node })
+    }
+  const beside = new Map(own.groups.map(({ group, self }) => [group, self]))
+  const { error, ...head } = own
+  const reasons = [error, missing].filter((reason) => reason !== undefined)
+  return {
+    ...head,
+    asOf: [own, ...answers].map(({ asOf }) => asOf).toSorted()[0] ?? own.asOf,
+    engine: own.engine ?? answers.find(({ engine }) => engine !== undefined)?.engine,
+    // The replica beside the agent that was asked, not beside the one that tells.
+    groups: [...rows.values()].map((row) => Object.assign({}, row, { self: beside.get(row.group) })),
+    // What others know makes up for an engine node that is silent here.
+    ...(answers.length === 0
+      ? { error, missing }
+      : { missing: reasons.length === 0 ? undefined : reasons.join("; ") })
+  }
+}
+
+/** Adds what only all agents together can tell: an engine node without a quorum reports no more than that it elects. */
+export const withVerdict = (report: GroupsReport, views: ReadonlyArray<GroupView>): GroupsReport => {
+  const problems = judgeGroups(views)
+  if (problems.length === 0) return report
+  const lost = new Set(views.filter(isQuorumLost).map(({ group }) => group))
+  const groups = report.groups.map((row) =>
+    lost.has(row.group) ? Object.assign({}, row, { quorumLost: true }) : row
+  )
+  return { ...report, groups, problems }
+}
+
+const isBetter = (one: GroupReport, other: GroupReport): boolean => {
+  const [a, b] = [rank(one), rank(other)]
+  const differs = a.findIndex((value, index) => value !== b[index])
+  return differs >= 0 && (a[differs] ?? 0) > (b[differs] ?? 0)
+}
+
+/** The leader's own word comes before what others hear of it, and among agents beside one node that of the agent that decides. */
+const rank = ({ decision, error, leader, self, term = 0 }: GroupReport): ReadonlyArray<number> => [
+  error === undefined ? 1 : 0,
+  leader === undefined ? 0 : 1,
+  term,
+  leader === self ? 1 : 0,
+  decision === undefined || leavesItToOthers(decision) ? 0 : 1
+]
+
+/** The agent says only that another one decides: where that one is heard too, it says nothing. */
+export const leavesItToOthers = ({ action }: Pick<ToldDecision, "action">): boolean =>
+  action._tag === "Stay" && action.reason._tag === "notLeader" && action.reason.leader !== undefined

@@ -1,0 +1,46 @@
+/** What all agents beside the engine know together, so that an answer is the same from every node. */
+import { Effect, Result, type Schema } from "effect"
+
+import { Caller } from "../../../api/Caller.ts"
+import { askFor } from "../../../api/forward.ts"
+import { arePeersProven } from "../../../config/peerTrust.ts"
+import { listed } from "../../../core/listed.ts"
+import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
+import { Groups } from "../Groups.ts"
+
+/** What others answered, and why that may not be all. */
+export interface OthersAnswers<A> {
+  readonly answers: ReadonlyArray<A>
+  /** Who did not answer and why, in a sentence. */
+  readonly missing?: string
+}
+
+/** Agents that are asked at a time. */
+const askedAtOnce = 16
+
+/** Has every other agent that looks after an engine answer a GET of this path. An agent that is asked so tells only what it knows itself. */
+export const othersAnswers = Effect.fnUntraced(function* <A>(question: {
+  readonly schema: Schema.Decoder<A>
+  readonly url: string
+}) {
+  const config = yield* CurrentConfig
+  const { via } = yield* Caller
+  if (via !== undefined) return { answers: [] } satisfies OthersAnswers<A>
+  const others = (yield* (yield* Groups).observer.situation).sights
+    .filter(({ agent, groups }) => agent !== config.node.id && groups.length > 0)
+    .map(({ agent }) => agent)
+  if (others.length === 0) return { answers: [] } satisfies OthersAnswers<A>
+  if (!arePeersProven(config))
+    return {
+      answers: [],
+      missing: `this is what ${config.node.id} knows: ask ${listed(others.toSorted())} for the rest, or set membership.keys_file on all nodes, and each answers for all`
+    } satisfies OthersAnswers<A>
+  const results = yield* Effect.forEach(others, (agent) => Effect.result(askFor(agent, question)), {
+    concurrency: askedAtOnce
+  })
+  const silent = results.flatMap((result) => (Result.isFailure(result) ? [result.failure] : []))
+  return {
+    answers: results.flatMap((result) => (Result.isSuccess(result) ? [result.success] : [])),
+    ...(silent.length === 0 ? {} : { missing: silent.join("; ") })
+  } satisfies OthersAnswers<A>
+})

@@ -1,0 +1,85 @@
+/** The whole store in the shape of the API. */
+import { Membership, monotonicMillis } from "@coterie/membership"
+import { DateTime, Effect } from "effect"
+
+import { NotThere } from "../../../api/problems.ts"
+import { Overrides } from "../../drain/Overrides.ts"
+import { countVoters } from "../core/groupDiagnosis.ts"
+import type { GroupView, ReplicaView } from "../core/groupView.ts"
+import { nodesOfReplica } from "../core/planNodes.ts"
+import { isBlank } from "../core/watchPace.ts"
+import { Groups } from "../Groups.ts"
+import type { AgentSight } from "../observe/Observation.ts"
+import type { HistoryReport, StoreReplica, StoreReport } from "../responses.ts"
+
+/** Every group and replica; undefined when no agent has an engine with groups. */
+export const storeReport = Effect.gen(function* () {
+  const { members, self } = yield* Membership
+  const { groups, sights } = yield* (yield* Groups).observer.situation
+  if (groups.length === 0 && sights.every(({ trouble }) => trouble === undefined)) return undefined
+  const draining = yield* (yield* Overrides).drainingNodes
+  const nodesOf = nodesOfReplica(yield* members)
+  const drains = (replica: ReplicaView) => nodesOf(replica).some((node) => draining.has(node))
+  return {
+    schema: "store/v1",
+    node: self,
+    asOf: yield* asOfSights(sights),
+    groups: groups.map((view) => groupReport(view, drains))
+  } satisfies StoreReport
+})
+
+/** The answer when there is no report. */
+export const noEngine = Effect.fail(
+  new NotThere({ detail: "no agent looks after an engine; set backend.kind" })
+)
+
+const groupReport = (
+  view: GroupView,
+  drains: (replica: ReplicaView) => boolean
+): StoreReport["groups"][number] => {
+  const { group, leader, replicas, term } = view
+  const { alive, needed } = countVoters(view)
+  return {
+    group,
+    leader,
+    term,
+    alive,
+    needed,
+    replicas: replicas.map((replica) => replicaReport(replica, drains(replica)))
+  }
+}
+
+const replicaReport = ({ costMillis, ...replica }: ReplicaView, draining: boolean): StoreReplica => ({
+  writeMs: costMillis,
+  ...replica,
+  ...(draining ? { draining } : {})
+})
+
+/** The latest changes of leaders, of one group or of all and of the agents. */
+export const historyReport = Effect.fnUntraced(function* ({
+  group,
+  limit
+}: {
+  readonly group: string | undefined
+  readonly limit: number
+}) {
+  const { history } = yield* Groups
+  const known = (yield* history.all).filter((change) => group === undefined || change.group === group)
+  const changes = yield* Effect.forEach(known.slice(-limit), ({ atMillis, ...change }) =>
+    Effect.map(wallTime(atMillis), (at) => ({ at, ...change }))
+  )
+  return { schema: "history/v1", node: (yield* Membership).self, changes } satisfies HistoryReport
+})
+
+/** When the earliest agent that adds to the answer began to look. */
+export const asOfSights = Effect.fnUntraced(function* (sights: ReadonlyArray<AgentSight>) {
+  const nowMillis = yield* monotonicMillis
+  const telling = sights.filter((sight, index) => index === 0 || !isBlank(sight))
+  return yield* wallTime(Math.min(nowMillis, ...telling.map(({ seenAtMillis }) => seenAtMillis)))
+})
+
+/** A monotonic time of this node, as reports write it. */
+const wallTime = Effect.fnUntraced(function* (atMillis: number) {
+  const ageMillis = (yield* monotonicMillis) - atMillis
+  return DateTime.formatIso(DateTime.subtract(yield* DateTime.now, { milliseconds: ageMillis }))
+})

@@ -1,0 +1,80 @@
+/** The engine's groups as locality gets them: it decides only about those that are this agent's, and everybody hears of its hand-overs. */
+import {
+  type ConsensusError,
+  ConsensusGroups,
+  type EngineAbilities,
+  type StepDown,
+  type TransferOutcome
+} from "@coterie/election"
+import { Effect } from "effect"
+
+import type { Health } from "../../../Health.ts"
+import { keptLeaders } from "../../drain/core/pins.ts"
+import type { Overrides } from "../../drain/Overrides.ts"
+import type { HandOver, LeaderCause } from "../../groups/history/LeaderChange.ts"
+import type { StoreWatch } from "../../groups/observe/GroupObserver.ts"
+import { endingOf } from "../../groups/transfer/recentTransfers.ts"
+
+/** No replica has this id. */
+const nowhere = ""
+
+/** Who decides, and why it hands leadership over. */
+export interface Decider {
+  readonly store: StoreWatch
+  readonly self: string
+  readonly cause: (wanted: Pick<HandOver, "group" | "to">) => Effect.Effect<LeaderCause>
+}
+
+/** Why this agent hands a group over by itself: its node is draining, the group returns to its pin, or the place is better. */
+export const handOverCause = (health: Health["Service"], overrides: Overrides["Service"]): Decider["cause"] =>
+  Effect.fnUntraced(function* ({ group = "", to }) {
+    if ((yield* health.drainState)._tag !== "Serving") return { kind: "drain" }
+    const { pins } = yield* overrides.current
+    const isPinned = to !== undefined && keptLeaders(pins).get(group) === to
+    // Earlier releases print the reason of a kind that they don't know.
+    return isPinned ? { kind: "pin", reason: `an operator pinned it to ${to}` } : { kind: "locality" }
+  })
+
+/**
+ * The groups as this agent may decide about them: where another agent decides, this one sits beside no replica. So it measures nothing, and never
+ * takes itself for the agent beside the leader.
+ */
+export const groupsDecidedHere = (
+  groups: ConsensusGroups["Service"],
+  { cause, self, store }: Decider
+): ConsensusGroups["Service"] => {
+  const told = Effect.fnUntraced(function* (
+    wanted: Pick<HandOver, "group" | "to">,
+    fromTerm: number | undefined,
+    handOver: Effect.Effect<TransferOutcome, ConsensusError>
+  ) {
+    const end = yield* store.noteHandOver({ ...wanted, cause: yield* cause(wanted) })
+    return yield* Effect.onExit(handOver, (exit) => end(endingOf(exit, fromTerm)))
+  })
+  const telling = (stepDown: StepDown | undefined): StepDown | undefined =>
+    stepDown && ((group, options) => told({ group }, options?.term, stepDown(group, options)))
+  return ConsensusGroups.of({
+    ...groups,
+    // Read anew each time: what an engine can do is known from its first answer on.
+    get capabilities() {
+      return groups.capabilities
+    },
+    status: (group) =>
+      Effect.flatMap(groups.status(group), (status) =>
+        Effect.map(store.decidingAgent(status), (decides) =>
+          decides === self ? status : { ...status, self: nowhere }
+        )
+      ),
+    transferLeadership: (group, target, options) =>
+      told({ group, to: target }, options?.term, groups.transferLeadership(group, target, options)),
+    stepDown: telling(groups.stepDown),
+    ...(groups.engineOf === undefined
+      ? {}
+      : {
+          engineOf: (group: string): EngineAbilities | undefined => {
+            const abilities = groups.engineOf?.(group)
+            return abilities && { ...abilities, stepDown: telling(abilities.stepDown) }
+          }
+        })
+  })
+}

@@ -1,0 +1,141 @@
+/** Where leaders sit, in the shapes of the API: why, how far from each other their places are, and what if. */
+import { freshnessAt, type GroupExplanation, LeaderLocality } from "@coterie/locality"
+import { Membership, monotonicMillis } from "@coterie/membership"
+import { Effect, Option } from "effect"
+
+import { AssumptionUnreadable, NotThere } from "../../../api/problems.ts"
+import { asOf } from "../../../api/responses.ts"
+import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
+import { explainLostQuorum, isQuorumLost, judgeGroups } from "../../groups/core/groupDiagnosis.ts"
+import type { GroupView } from "../../groups/core/groupView.ts"
+import { besideOf, planNodes } from "../../groups/core/planNodes.ts"
+import { Groups } from "../../groups/Groups.ts"
+import { engineTimeout } from "../../groups/readGroups.ts"
+import type { GroupsReport } from "../../groups/responses.ts"
+import type { DecisionsReport, ExplainGroupReport, LocalityPlanReport, RttReport } from "../responses.ts"
+import { currentPlans } from "./currentPlans.ts"
+import { placesIn, rttLinks } from "./rttLinks.ts"
+
+/** This agent's own locality; undefined if it places no leaders. */
+export const ownLocality = Effect.map(Effect.serviceOption(LeaderLocality), Option.getOrUndefined)
+
+const runningLocality = Effect.filterOrFail(
+  ownLocality,
+  (locality) => locality !== undefined,
+  () =>
+    new NotThere({
+      detail: "this agent does not watch where leaders sit; set backend, and locality.enabled: true"
+    })
+)
+
+const head = Effect.gen(function* () {
+  const config = yield* CurrentConfig
+  return { node: config.node.id, asOf: yield* asOf }
+})
+
+/** Why a group is led from where it is. Fails with `NotThere` for a group about which nothing was decided. */
+export const explainGroupReport = Effect.fnUntraced(function* (group: string) {
+  const locality = yield* runningLocality
+  const explanation = yield* Effect.mapError(
+    locality.explain(group),
+    ({ message }) => new NotThere({ detail: message })
+  )
+  const since = yield* leaderSince(explanation)
+  const seen = (yield* (yield* Groups).observer.situation).groups.filter((view) => view.group === group)
+  const stopped = seen.find(isQuorumLost)
+  return {
+    schema: "explain-group/v1",
+    ...(yield* head),
+    ...(stopped === undefined
+      ? { since, explanation }
+      : { explanation: withoutQuorum(explanation, stopped) }),
+    problems: judgeGroups(seen)
+  } satisfies ExplainGroupReport
+})
+
+/** One engine node cannot tell a lost quorum from an election, and costs from before the loss no longer hold. */
+const withoutQuorum = (explanation: GroupExplanation, view: GroupView): GroupExplanation => ({
+  ...explanation,
+  leader: view.leader,
+  term: view.term,
+  summary: `${view.leader === undefined ? "nobody leads" : `stays at ${view.leader}`}: ${explainLostQuorum(view)}`,
+  best: undefined,
+  gainMillis: undefined,
+  neededMillis: undefined,
+  voters: []
+})
+
+/** Who leads the group now, unless the explanation says so, or the engine does not. */
+const leaderSince = Effect.fnUntraced(function* (explanation: GroupExplanation) {
+  const { engine: consensusGroups } = yield* Groups
+  if (consensusGroups === undefined) return undefined
+  const now = yield* Effect.option(Effect.timeout(consensusGroups.status(explanation.group), engineTimeout))
+  return Option.isNone(now) || now.value.leader === explanation.leader
+    ? undefined
+    : { leader: now.value.leader, term: now.value.term }
+})
+
+/** Round trips between all places; `groups` is a recent reading of the engine's groups. */
+export const rttReport = Effect.fnUntraced(function* (groups: GroupsReport) {
+  const locality = yield* runningLocality
+  const matrix = yield* locality.matrix
+  const nowMillis = yield* monotonicMillis
+  const replicas = replicasIn(groups)
+  const beside = besideOf(yield* knownMembers)
+  return {
+    schema: "rtt/v1",
+    ...(yield* head),
+    places: placesIn(matrix).map((place) => {
+      const there = replicas.filter(({ address, id }) => (address || id) === place)
+      const zone = there.map((replica) => beside(replica)?.zone).find((known) => known !== undefined)
+      return { place, zone, replicas: distinct(there) }
+    }),
+    links: rttLinks(matrix, freshnessAt(locality.options, nowMillis))
+  } satisfies RttReport
+})
+
+/** What would be if. Fails with `AssumptionUnreadable`. */
+export const localityPlanReport = Effect.fnUntraced(function* (
+  assumptions: ReadonlyArray<string>,
+  groups: GroupsReport
+) {
+  const locality = yield* runningLocality
+  const nodes = planNodes(yield* knownMembers, replicasIn(groups))
+  const seen = (yield* (yield* Groups).observer.situation).groups
+  const plan = yield* Effect.mapError(
+    currentPlans(locality, { assumptions, nodes }, seen),
+    ({ at, expected, message, part, text }) =>
+      new AssumptionUnreadable({ detail: message, text, part, at, expected })
+  )
+  return {
+    schema: "locality-plan/v1",
+    ...(yield* head),
+    assumptions,
+    nodes,
+    groups: plan,
+    problems: judgeGroups(seen)
+  } satisfies LocalityPlanReport
+})
+
+const knownMembers = Effect.gen(function* () {
+  const membership = yield* Membership
+  return (yield* membership.members).map(({ address, id, metadata }) => ({
+    id,
+    address,
+    zone: metadata["zone"]
+  }))
+})
+
+const replicasIn = ({ groups }: GroupsReport) =>
+  groups.flatMap(({ nonVoters, voters }) => [...voters, ...nonVoters])
+
+const distinct = (replicas: ReadonlyArray<{ readonly id: string }>): ReadonlyArray<string> =>
+  [...new Set(replicas.map(({ id }) => id))].toSorted()
+
+/** The latest decisions, newest last. */
+export const decisionsReport = Effect.fnUntraced(function* (limit: number) {
+  const config = yield* CurrentConfig
+  const locality = yield* ownLocality
+  const decisions = locality === undefined ? [] : (yield* locality.recent).slice(-limit)
+  return { schema: "decisions/v1", node: config.node.id, decisions } satisfies DecisionsReport
+})

@@ -1,0 +1,73 @@
+/** What the planner of leaders needs to know, taken from what all agents see of the store. */
+import type { LeaderReading } from "@coterie/rebalancer"
+
+import type { Situation } from "../../groups/core/diagnosis.ts"
+
+/** How far each group's leader had written its log when it was last looked at. */
+export type LogEnds = ReadonlyMap<string, { readonly applied: number; readonly atMillis: number }>
+
+/** Costs beyond this are those that nothing bounds. */
+const boundless = 1e9
+
+/** What operators decided: agents that are drained, and where they keep groups. */
+interface Decided {
+  readonly drained: ReadonlySet<string>
+  readonly kept: ReadonlyMap<string, string>
+}
+
+/**
+ * The groups with their leaders, writes per second since `before`, and what a write costs by node. A replica that does not answer, or has no agent
+ * beside it, keeps what it leads and gets nothing.
+ */
+export const leaderReading = (
+  { groups, sights }: Situation,
+  { before, drained, kept }: { readonly before: LogEnds } & Decided
+): { readonly reading: LeaderReading; readonly ends: LogEnds } => {
+  const ends = logEnds(sights)
+  const conditions = new Map<string, LeaderReading["nodes"][number]["condition"]>()
+  for (const { agents, answers, id } of groups.flatMap(({ replicas }) => replicas)) {
+    const isDrained = [id, ...agents].some((name) => drained.has(name))
+    const isWatched = answers === true && agents.length > 0
+    conditions.set(id, isDrained ? "draining" : isWatched ? "active" : "suspect")
+  }
+  return {
+    ends,
+    reading: {
+      nodes: [...conditions].map(([id, condition]) => ({ id, condition })),
+      groups: groups.map(({ group, leader, replicas }) => {
+        const voters = replicas.filter(({ role }) => role !== "nonVoter")
+        const place = kept.get(group)
+        const costs = voters.flatMap(({ costMillis, id }) =>
+          costMillis === undefined || costMillis >= boundless ? [] : [[id, costMillis] as const]
+        )
+        return {
+          id: group,
+          leader,
+          voters: voters.map(({ id }) => id),
+          writes: writesPerSecond(before.get(group), ends.get(group)),
+          // A group that operators keep somewhere has no other place.
+          writeMillis: place === undefined ? Object.fromEntries(costs) : { [place]: 0 }
+        }
+      })
+    }
+  }
+}
+
+const logEnds = (sights: Situation["sights"]): LogEnds =>
+  new Map(
+    sights.flatMap(({ groups, seenAtMillis }) =>
+      groups.flatMap(({ applied, group, leader, self, trouble }) =>
+        applied === undefined || self !== leader || trouble !== undefined
+          ? []
+          : [[group, { applied, atMillis: seenAtMillis }] as const]
+      )
+    )
+  )
+
+type LogEnd = ReturnType<LogEnds["get"]>
+
+/** 0 where the engine does not say how much was written. */
+const writesPerSecond = (before: LogEnd, now: LogEnd): number =>
+  before === undefined || now === undefined || now.atMillis <= before.atMillis
+    ? 0
+    : Math.max(0, (1000 * (now.applied - before.applied)) / (now.atMillis - before.atMillis))

@@ -1,0 +1,120 @@
+/**
+ * Spreads the leaders of many groups over the nodes. The elected agent plans where they should sit, and every agent asks it for the plan; the agents
+ * beside the leaders hand over as locality allows.
+ */
+import { campaign, Election } from "@coterie/election"
+import type { LeaderLocality } from "@coterie/locality"
+import type { PeerCalls } from "@coterie/membership"
+import { type Decisions, makeLeaderPlanner } from "@coterie/rebalancer"
+import { Duration, Effect, Schedule, Schema, Stream } from "effect"
+
+import { keptLeaders } from "../../drain/core/pins.ts"
+import type { StoreWatch } from "../../groups/observe/GroupObserver.ts"
+import type { LocalityConfig } from "../config.ts"
+import { leaderReading, type LogEnds } from "./leaderReading.ts"
+import { makeWantedLeaders } from "./wantedLeaders.ts"
+
+/** What the plan rests on, and who carries it out. */
+export interface Surroundings {
+  readonly calls: PeerCalls["Service"]
+  readonly config: Pick<LocalityConfig, "locality">
+  readonly decisions: Decisions["Service"] | undefined
+  readonly election: Election["Service"] | undefined
+  readonly locality: LeaderLocality["Service"] | undefined
+  readonly store: StoreWatch
+}
+
+/** Time between two plans, and between two questions for the plan. */
+const interval = Duration.seconds(30)
+const answerTimeout = Duration.seconds(2)
+/** A plan for some 50,000 groups. */
+const planBytesMax = 2_097_152
+
+const planCall = "leaders.plan"
+/** The replica that should lead, by group; null from an agent that plans nothing. A later version may only add fields, and they must be optional. */
+const Plan = Schema.NullOr(
+  Schema.Struct({
+    wanted: Schema.Record(Schema.String, Schema.String),
+    /** The version of operators' decisions that it was made from. */
+    version: Schema.optionalKey(Schema.Natural)
+  })
+)
+
+/**
+ * Has leaders stay where operators keep them, until the scope closes. With `locality.maxDetour` it also plans while this agent is elected, and heeds
+ * the plan of whoever is.
+ */
+export const spreadLeaders = Effect.fnUntraced(function* (surroundings: Surroundings) {
+  const { calls, config, decisions, election, locality } = surroundings
+  const wantedLeaders = yield* makeWantedLeaders(locality, decisions)
+  const { maxDetour } = config.locality
+  if (locality === undefined || maxDetour === undefined || election === undefined) return
+  let current: typeof Plan.Type = null
+  yield* calls.answer(planCall, () => Effect.sync(() => current))
+  const duty = Effect.ensuring(
+    makePlans(surroundings, Duration.toMillis(maxDetour), (plan) => void (current = plan)),
+    Effect.sync(() => void (current = null))
+  )
+  yield* Effect.forkScoped(Effect.provideService(campaign(duty), Election, election))
+
+  let hasPlan = false
+  /** Without any plan, leaders would return to their fastest places. So until the next plan they are wanted where they are. */
+  const suspendPlan = Effect.gen(function* () {
+    if (!hasPlan) return
+    const here = [...(yield* locality.latest)].flatMap(([group, { self }]) =>
+      self === undefined ? [] : [[group, self] as const]
+    )
+    yield* wantedLeaders.plan(new Map(here), maxDetour)
+  })
+  const followPlan = Effect.fnUntraced(function* (leader: string | undefined, version: number) {
+    const plan =
+      leader === undefined ? null : leader === election.self ? current : yield* askForPlan(calls, leader)
+    if (plan === null || (plan.version ?? version) < version) return yield* suspendPlan
+    hasPlan = true
+    yield* wantedLeaders.plan(new Map(Object.entries(plan.wanted)), maxDetour)
+  })
+  // A plan is outdated as soon as its author no longer leads, or operators decide something.
+  const leaders = election.changes.pipe(
+    Stream.map(({ leader }) => leader),
+    Stream.changes
+  )
+  const versions =
+    decisions === undefined ? Stream.succeed(0) : Stream.map(decisions.changes, ({ version }) => version)
+  yield* Stream.zipLatest(leaders, versions).pipe(
+    Stream.switchMap(([leader, version]) =>
+      Stream.fromEffect(
+        Effect.andThen(suspendPlan, Effect.repeat(followPlan(leader, version), Schedule.spaced(interval)))
+      )
+    ),
+    Stream.runDrain,
+    Effect.forkScoped
+  )
+})
+
+const askForPlan = (calls: PeerCalls["Service"], leader: string) =>
+  calls
+    .call(leader, { name: planCall, payload: null, timeout: answerTimeout, replyBytesMax: planBytesMax })
+    .pipe(
+      Effect.flatMap(Schema.decodeUnknownEffect(Plan)),
+      Effect.orElseSucceed(() => null)
+    )
+
+/** Plans again and again, but not while operators pause, or while their decisions cannot be read. */
+const makePlans = (
+  { decisions, store }: Surroundings,
+  maxDetour: number,
+  publish: (plan: typeof Plan.Type) => void
+) =>
+  Effect.suspend(() => {
+    const plan = makeLeaderPlanner({ maxDetour })
+    let before: LogEnds = new Map()
+    return Effect.gen(function* () {
+      const decided = yield* decisions?.read ?? Effect.undefined
+      if (decided !== undefined && decided.paused !== null) return
+      const drained = new Set(decided?.drained)
+      const kept = keptLeaders(decided?.pins ?? [])
+      const { ends, reading } = leaderReading(yield* store.situation, { before, drained, kept })
+      before = ends
+      publish({ wanted: Object.fromEntries(plan(reading).wanted), version: decided?.version ?? 0 })
+    }).pipe(Effect.ignore, Effect.repeat(Schedule.spaced(interval)))
+  })

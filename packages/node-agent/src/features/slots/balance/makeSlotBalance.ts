@@ -1,0 +1,97 @@
+/** Builds the balance of a Valkey Cluster: the engine, its plans, the runs that operators start, and the duty of the elected node. */
+import { ElectionGate, Placement } from "@coterie/rebalancer"
+import { layerValkey, SlotMover, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
+import { Context, Effect, Layer } from "effect"
+
+import { AgentFailed } from "../../../AgentFailed.ts"
+import { AgentElection } from "../../../runtime/election/AgentElection.ts"
+import type { ValkeyEngine } from "../config.ts"
+import { makeSlotProblems } from "../health/slotProblems.ts"
+import { watchServers } from "../health/watchServers.ts"
+import { type BalanceSurroundings, RunRefused, type SlotBalance } from "../SlotBalance.ts"
+import { balanceDuty } from "./balanceDuty.ts"
+import { noteMigrations } from "./migrationNotice.ts"
+import { type OrderedPlacement, orderedPlacement } from "./orderedPlacement.ts"
+import { slotIntent } from "./slotIntent.ts"
+import { makeSlotPlans } from "./slotPlans.ts"
+import { makeSlotRuns } from "./slotRuns.ts"
+import { valkeyOptions } from "./valkeyOptions.ts"
+
+/** Starts the balance; it stops with the scope. Fails with `AgentFailed` for options that cannot be used. */
+export const makeSlotBalance = Effect.fnUntraced(function* (
+  engine: ValkeyEngine,
+  surroundings: BalanceSurroundings
+) {
+  const { config, events } = surroundings
+  const options = yield* valkeyOptions(engine, config.rebalancer)
+  const engineParts = yield* Effect.mapError(
+    Layer.build(layerValkey(options)),
+    ({ message }) => new AgentFailed({ key: `${engine.path.join(".")}.kind`, detail: message })
+  )
+  const cluster = Context.get(engineParts, ValkeyCluster)
+  const mover = Context.get(engineParts, SlotMover)
+  const placement = orderedPlacement(Context.get(engineParts, Placement), cluster, surroundings)
+  const plans = makeSlotPlans(cluster, placement)
+  const { commands, latest, plan, recent, whatIf } = plans
+  const runs = yield* makeSlotRuns(mover, cluster.events)
+  const problems = yield* makeSlotProblems(mover, surroundings)
+  yield* Effect.forkScoped(noteMigrations(cluster.events, events))
+
+  // Slots that are on their way have no load to plan with.
+  const planAtRest = Effect.flatMap(runs.run, (run) => (run?.state === "running" ? Effect.void : plan))
+  const gate = Context.get(engineParts, ElectionGate)
+  const duty = balanceDuty({ gate, mover, placement, problems, plan: planAtRest }, surroundings)
+  yield* (yield* AgentElection).whileLeading(duty)
+
+  return {
+    mode: config.rebalancer.mode,
+    shards: cluster.shards,
+    servers: yield* watchServers(engineParts, surroundings, options.nodes[0] ?? ""),
+    obstacle: cluster.obstacle,
+    trouble: Effect.map(problems.current, (problem) => problem?.sentence),
+    stuck: Effect.map(problems.current, (problem) =>
+      problem?.isStuck === true ? problem.sentence : undefined
+    ),
+    retry: problems.retry,
+    drainRefusal: Effect.fnUntraced(function* (shard: string) {
+      const { members } = surroundings.membership
+      const { draining } = slotIntent(
+        { shards: yield* cluster.shards, members: yield* members },
+        yield* surroundings.overrides.current
+      )
+      return yield* mover.drainRefusal(new Set([...draining, shard]))
+    }),
+    latest,
+    plan,
+    recent,
+    whatIf,
+    commands,
+    apply: makeApply({ cluster, placement, plans, runs }),
+    run: runs.run,
+    stop: runs.stop
+  } satisfies SlotBalance
+})
+
+interface ApplyParts {
+  readonly cluster: ValkeyCluster["Service"]
+  readonly placement: OrderedPlacement
+  readonly plans: ReturnType<typeof makeSlotPlans>
+  readonly runs: Effect.Success<ReturnType<typeof makeSlotRuns>>
+}
+
+/** Starts a run of the last plan, for an operator who has seen that plan. */
+const makeApply = ({ cluster, placement, plans: { forget, latest, movesOf }, runs }: ApplyParts) =>
+  Effect.fn("SlotBalance.apply")(function* (id: string) {
+    const wanted = yield* latest
+    if (wanted?.plan.id !== id)
+      return yield* new RunRefused({
+        detail: "the cluster was measured again since that plan; look at the new one"
+      })
+    const obstacle = yield* cluster.obstacle
+    if (obstacle !== undefined) return yield* new RunRefused({ detail: obstacle })
+    const moves = yield* Effect.mapError(
+      movesOf(wanted.plan.moves),
+      ({ message }) => new RunRefused({ detail: message })
+    )
+    return yield* Effect.tap(runs.start(moves, placement.stillWanted(wanted.premises)), forget)
+  })

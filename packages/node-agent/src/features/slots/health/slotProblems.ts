@@ -1,0 +1,106 @@
+/** What keeps slots from moving. The elected agent knows, and the others ask it, so `status` is the same at every agent. */
+import type { ClusterSnapshot, Plan } from "@coterie/rebalancer"
+import type { MoveProblem, SlotMover } from "@coterie/rebalancer/engine/valkey"
+import { Effect, PubSub, Schedule, Schema, Stream } from "effect"
+
+import { findUnmetOrder, type UnmetOrder } from "../core/unmetOrders.ts"
+import type { BalanceSurroundings } from "../SlotBalance.ts"
+
+/** The problems of the slots. */
+export interface SlotProblems {
+  /** The problem of this agent's own moves, or else the elected agent's; undefined when there is none. */
+  readonly current: Effect.Effect<MoveProblem | undefined>
+  /** Has this agent and the elected one forget what failed, and try again at once. */
+  readonly retry: Effect.Effect<void>
+  /** One element for each `retry`, and for each new decision of operators. */
+  readonly retries: Stream.Stream<void>
+  /** Takes in what keeps the elected agent from planning; undefined when nothing does. */
+  readonly notePlanning: (problem: string | undefined) => void
+  /** Takes in a plan that the elected agent carries out. */
+  readonly notePlan: (snapshot: ClusterSnapshot, plan: Plan) => Effect.Effect<void>
+  /** Looks for open slots until it is interrupted; for the elected agent. */
+  readonly watch: Effect.Effect<never>
+}
+
+const problemCall = "slots.problem"
+const retryCall = "slots.retry"
+const Problem = Schema.NullOr(Schema.Struct({ sentence: Schema.String, isStuck: Schema.Boolean }))
+const callTimeout = "1 second"
+
+/** Time between two checks for open slots. */
+const watchInterval = "4 seconds"
+
+/** Answers the other agents until the scope closes. */
+export const makeSlotProblems = Effect.fnUntraced(function* (
+  mover: SlotMover["Service"],
+  surroundings: BalanceSurroundings
+) {
+  const { calls, overrides } = surroundings
+  const retried = yield* PubSub.sliding<void>(1)
+  const found: Partial<Record<"planning" | "openSlots" | "unmetOrder", string | undefined>> = {}
+  const own = Effect.map(mover.problem, (moving): MoveProblem | undefined => {
+    const stuck = found.openSlots ?? found.unmetOrder
+    if (stuck !== undefined) return { sentence: stuck, isStuck: true }
+    return moving ?? (found.planning === undefined ? undefined : { sentence: found.planning, isStuck: false })
+  })
+  const retryHere = Effect.suspend(() => {
+    found.unmetOrder = undefined
+    return Effect.andThen(mover.forgetFailures, PubSub.publish(retried, undefined))
+  })
+  yield* calls.answer(problemCall, () => Effect.map(own, (problem) => (problem ? { ...problem } : null)))
+  yield* calls.answer(retryCall, () => Effect.as(retryHere, null))
+  yield* overrides.changes.pipe(
+    Stream.changesWith((one, other) => one.version === other.version),
+    Stream.runForEach(() => retryHere),
+    Effect.forkScoped
+  )
+  const ofLeader = askLeader(surroundings, problemCall).pipe(
+    Effect.flatMap(Schema.decodeUnknownEffect(Problem)),
+    Effect.orElseSucceed(() => null)
+  )
+  return {
+    current: Effect.gen(function* () {
+      return (yield* own) ?? (yield* ofLeader) ?? undefined
+    }),
+    retry: Effect.andThen(retryHere, Effect.asVoid(askLeader(surroundings, retryCall))),
+    retries: Stream.fromPubSub(retried),
+    notePlanning: (problem) => void (found.planning = problem),
+    notePlan: Effect.fnUntraced(function* (snapshot, plan) {
+      const unmet = findUnmetOrder(snapshot, plan)
+      // The first sentence stays: its figures would differ each time, and each would be a new problem.
+      found.unmetOrder = unmet && (found.unmetOrder ?? (yield* explainUnmet(mover, unmet)))
+      if (plan.moves.length === 0 && (snapshot.pending ?? []).length === 0) yield* mover.forgetFailures
+    }),
+    watch: mover.openSlots.pipe(
+      Effect.orElseSucceed(() => undefined),
+      Effect.map((problem) => void (found.openSlots = problem)),
+      Effect.repeat(Schedule.spaced(watchInterval)),
+      Effect.andThen(Effect.never),
+      Effect.ensuring(Effect.sync(() => void (found.openSlots = found.unmetOrder = undefined)))
+    )
+  } satisfies SlotProblems
+})
+
+/** Null when this agent leads, none does, or the leader does not answer: `status` reports a missing leader by itself. */
+const askLeader = Effect.fnUntraced(function* ({ calls, election }: BalanceSurroundings, name: string) {
+  const leader = election && (yield* election.leadership).leader
+  if (leader === undefined || leader === election?.self) return null
+  return yield* Effect.orElseSucceed(
+    calls.call(leader, { name, payload: null, timeout: callTimeout }),
+    () => null
+  )
+})
+
+const explainUnmet = (mover: SlotMover["Service"], unmet: UnmetOrder): Effect.Effect<string> =>
+  unmet._tag === "pin"
+    ? Effect.succeed(
+        `slot ${unmet.slot} is pinned to a primary that has no room for it: raise maxmemory there, or unpin the slot`
+      )
+    : mover.drainRefusal(unmet.shards).pipe(
+        Effect.orElseSucceed(() => undefined),
+        Effect.map(
+          (refusal) =>
+            refusal ??
+            "no primary has room for the slots that are left on a drained node: raise maxmemory or add a primary"
+        )
+      )

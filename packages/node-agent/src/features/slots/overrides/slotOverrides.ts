@@ -1,0 +1,102 @@
+/** Drains and pins, as far as they concern the slots of a Valkey Cluster. */
+import { Membership } from "@coterie/membership"
+import { Effect } from "effect"
+
+import { BalanceRefused, EngineUnavailable, NotThere } from "../../../api/problems.ts"
+import { fewOf } from "../../../core/listed.ts"
+import { pinOfSlot, slotOfPin } from "../../drain/core/pins.ts"
+import { Overrides } from "../../drain/Overrides.ts"
+import { drainNotes, remainingShards, undrainNotes } from "../core/drainNotes.ts"
+import { slotCount } from "../core/keySlot.ts"
+import { serversNamed } from "../core/serverNames.ts"
+import { drainingShards, type Drains, serversToDrain, shardsToDrain } from "../core/shardDrains.ts"
+import { pinTarget } from "../core/slotPins.ts"
+import { ownerOf, primaryIn, type Topology } from "../core/topology.ts"
+import { Slots } from "../Slots.ts"
+
+/** The servers and the agents now. Fails with `EngineUnavailable`. */
+const currentTopology = Effect.gen(function* () {
+  const shards = yield* Effect.mapError(
+    (yield* Slots).shards,
+    ({ message }) => new EngineUnavailable({ detail: message })
+  )
+  return { shards, members: yield* (yield* Membership).members }
+})
+
+/** Whether the name is the address of a server. Fails with `NotThere` if no server answers. */
+export const isServer = (name: string) =>
+  Effect.mapBoth(currentTopology, {
+    onFailure: ({ message }) => new NotThere({ detail: `${name} is no member, and ${message}` }),
+    onSuccess: (topology) => serversNamed(topology, name).length > 0
+  })
+
+/** What an order to drain the node would mean for the slots. Empty when this agent cannot see them. */
+export const drainOutlook = Effect.fnUntraced(function* (drains: Drains, name: string) {
+  const topology = yield* Effect.orElseSucceed(currentTopology, () => undefined)
+  if (topology === undefined) return {}
+  return {
+    servers: serversToDrain(topology, drains, name),
+    refusal: yield* drainRefusal(topology, drains, name),
+    notes: drainNotes(topology, drains, { name, client: yield* serverClient })
+  }
+})
+
+/** A drain that is under way is never refused: its data counts twice while it moves, and its holdings say why it is stuck. */
+const drainRefusal = Effect.fnUntraced(function* (topology: Topology, drains: Drains, name: string) {
+  const balance = yield* Slots
+  const draining = drainingShards(topology, drains)
+  const added = shardsToDrain(topology, drains, name).filter(
+    ({ id, slots }) => slots > 0 && !draining.has(id)
+  )
+  if (added.length > 0 && remainingShards(topology, drains, added).length === 0)
+    return "no other primary could take the slots; add a primary, or undrain one"
+  // While a primary does not answer, its room is unknown. Each job checks it again.
+  const refusals = yield* Effect.forEach(added, ({ id }) =>
+    Effect.orElseSucceed(balance.drainRefusal?.(id) ?? Effect.undefined, () => undefined)
+  )
+  return refusals.find((refusal) => refusal !== undefined)
+})
+
+/** What the operator needs to know about the slots after an undrain. */
+export const undrainOutlook = Effect.fnUntraced(function* (name: string) {
+  const topology = yield* Effect.orElseSucceed(currentTopology, () => undefined)
+  return topology && undrainNotes(topology, { name, client: yield* serverClient })
+})
+
+const serverClient = Slots.use(({ servers }) => servers?.client ?? Effect.succeed("valkey-cli" as const))
+
+/** The pin that keeps a slot on the shard of a node, or without one where it is. */
+export const slotPin = Effect.fnUntraced(function* (slot: number, name: string | undefined) {
+  if (slot >= slotCount)
+    return yield* new NotThere({ detail: `there is no slot ${slot}; slots are 0 to ${slotCount - 1}` })
+  const topology = yield* currentTopology
+  const shard = name === undefined ? ownerOf(topology.shards, slot) : serversNamed(topology, name)[0]?.shard
+  const primary = shard && primaryIn(shard)
+  if (shard === undefined || primary === undefined) {
+    const wrong = name === undefined ? `no primary owns slot ${slot}` : `${name} names no server of a shard`
+    const primaries = topology.shards.flatMap((known) => known.primary ?? []).toSorted()
+    return yield* new NotThere({ detail: `${wrong}; the primaries are ${fewOf(primaries)}` })
+  }
+  if (drainingShards(topology, yield* (yield* Overrides).latest()).has(shard.id))
+    return yield* new BalanceRefused({
+      detail: `${primary.address} is drained and keeps no slots; undrain it, or choose another primary`
+    })
+  return { ...pinOfSlot(slot), node: pinTarget(primary) }
+})
+
+/** A sentence about the slot's pin, if it has one. */
+export const pinNotes = (slot: number) =>
+  Effect.map(
+    Overrides.use((overrides) => overrides.latest()),
+    ({ pins }) =>
+      pins
+        .filter((pin) => slotOfPin(pin) === slot)
+        .map(({ node }) => `operators pinned it to the shard of ${node}, until coterie unpin slot ${slot}`)
+  )
+
+/** The address of the primary in the shard of an agent or a server; any other name stays as it is. */
+export const primaryNamed = (name: string) =>
+  Effect.match(currentTopology, {
+    onFailure: () => name,
+    onSuccess: (topology) => serversNamed(topology, name)[0]?.shard.primary ?? name
+  })

@@ -1,0 +1,75 @@
+/** The slots that sit on a node, and why they stay there though it is drained. */
+import { Membership } from "@coterie/membership"
+import { Effect } from "effect"
+
+import { serverLabel } from "../../../runtime/cluster/core/labels.ts"
+import { AgentElection } from "../../../runtime/election/AgentElection.ts"
+import { Overrides } from "../../drain/Overrides.ts"
+import type { Holding } from "../../drain/responses.ts"
+import { serversNamed } from "../core/serverNames.ts"
+import { type Drains, recordedServers, shardsDrainedBy, shardsTakenOver } from "../core/shardDrains.ts"
+import type { Shard } from "../core/topology.ts"
+import { unknownSlots } from "../core/unknownSlots.ts"
+import type { SlotBalance } from "../SlotBalance.ts"
+import { Slots } from "../Slots.ts"
+
+/** Where this agent cannot tell, the result is a holding without a count, so that nobody takes the node for empty. */
+export const slotHoldings = Effect.fnUntraced(function* (
+  drains: Drains,
+  name: string
+): Effect.fn.Return<ReadonlyArray<Holding>, never, AgentElection | Membership | Overrides | Slots> {
+  const balance = yield* Slots
+  const membership = yield* Membership
+  const members = yield* membership.members
+  const server = members.find(({ id }) => id === name)?.metadata[serverLabel]
+  const shards = yield* Effect.result(balance.shards)
+  if (shards._tag === "Failure") return unknownSlots(shards.failure.message)
+  const topology = { shards: shards.success, members }
+  const isListed = serversNamed(topology, name).length > 0
+  if (!isListed && topology.shards.every(({ slots }) => slots === 0))
+    return unknownSlots(
+      `the server of ${membership.self} belongs to no cluster with slots; ask another agent`
+    )
+  if (!isListed && server !== undefined && recordedServers(drains, name) === undefined)
+    return unknownSlots(
+      `the cluster does not list the server of ${name} (${server}); start it, or correct backend.url`
+    )
+  const emptied = shardsDrainedBy(topology, drains, name).filter(({ slots }) => slots > 0)
+  const takenOver = shardsTakenOver(topology, drains, name)
+  const stays = `${name} became a primary after it was drained; coterie drain ${name} moves its slots`
+  return [
+    ...(emptied.length === 0 ? [] : [{ ...holding(emptied), ...(yield* hindrance(balance)) }]),
+    ...(takenOver.length === 0 ? [] : [{ ...holding(takenOver), stays }])
+  ]
+})
+
+/** What keeps drained slots where they are: for good, or for now. */
+const hindrance = Effect.fnUntraced(function* (
+  balance: SlotBalance
+): Effect.fn.Return<Pick<Holding, "stays" | "waitsFor">, never, AgentElection | Membership | Overrides> {
+  const { decisions } = yield* Overrides
+  const { election } = yield* AgentElection
+  const membership = yield* Membership
+  if (decisions === undefined || election === undefined)
+    return {
+      stays: "slots leave a drained node only if the agents keep decisions; coterie drain says why they don't"
+    }
+  const stuck = yield* balance.stuck ?? Effect.undefined
+  if (stuck !== undefined) return { stays: stuck }
+  if (balance.mode !== "act")
+    return { stays: "rebalancer.mode is advise: coterie rebalance apply moves them" }
+  const { leader } = yield* election.leadership
+  if (leader === undefined)
+    return { waitsFor: "the agents have no leader; coterie status says what to start" }
+  const labels = (yield* membership.members).find(({ id }) => id === leader)?.metadata
+  if (labels?.[serverLabel] === undefined)
+    return {
+      waitsFor: `${leader} leads the agents and names no Valkey server; give it the backend, or upgrade it`
+    }
+  return { waitsFor: yield* balance.trouble }
+})
+
+const holding = (shards: ReadonlyArray<Shard>): Holding => {
+  const count = shards.reduce((sum, { slots }) => sum + slots, 0)
+  return { kind: "slots", name: String(count), count }
+}
