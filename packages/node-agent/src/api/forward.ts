@@ -3,7 +3,7 @@
  *
  * Only agents with keys do so, as whoever reached the peer port could steer the others.
  */
-import type { CallFailed } from "@coterie/membership"
+import { type CallFailed, PeerCall } from "@coterie/membership"
 import { Context, Deferred, Duration, Effect, Option, Schema } from "effect"
 import {
   HttpClientRequest,
@@ -20,8 +20,6 @@ import { PeerNetwork } from "../runtime/cluster/PeerNetwork.ts"
 import { CurrentConfig } from "../runtime/CurrentConfig.ts"
 import { Caller } from "./Caller.ts"
 
-const requestCall = "api.request"
-
 const Forwarded = Schema.Struct({
   method: Schema.Literals(["GET", "POST", "PUT", "PATCH", "DELETE"]),
   url: Schema.String,
@@ -30,16 +28,20 @@ const Forwarded = Schema.Struct({
   who: Schema.String,
   reason: Schema.optionalKey(Schema.String)
 })
-const Answered = Schema.Struct({ status: Schema.Int, type: Schema.String, body: Schema.String })
+/** The routes have no other method but HEAD, which is forwarded as GET. */
+const isForwardedMethod = Schema.is(Forwarded.fields.method)
 
-const decodeForwarded = Schema.decodeUnknownEffect(Forwarded)
-const decodeAnswered = Schema.decodeUnknownEffect(Answered)
+const requestCall = PeerCall.make({
+  name: "api.request",
+  request: Forwarded,
+  reply: Schema.Struct({ status: Schema.Int, type: Schema.String, body: Schema.String }),
+  replyBytesMax: 1_048_576
+})
 
 /** Time for the other agent, which may have to wait for an engine. */
 const answerTimeout = Duration.seconds(30)
 /** The same where others are asked too, and the caller does not wait for one that hangs. */
 const readTimeout = Duration.seconds(6)
-const answerBytesMax = 1_048_576
 
 /** Why another node's agent did not answer. */
 interface NotAnswered {
@@ -49,7 +51,7 @@ interface NotAnswered {
 
 /** What another node's agent is asked. */
 interface Question {
-  readonly method: string
+  readonly method: (typeof Forwarded.Type)["method"]
   readonly url: string
   readonly type: string
   readonly body: string
@@ -60,12 +62,8 @@ interface Question {
 const putTo = Effect.fnUntraced(function* (node: string, { timeout, ...question }: Question) {
   const { reason, who } = yield* Caller
   const payload = { ...question, who, ...(reason === undefined ? {} : { reason }) }
-  return yield* (yield* PeerNetwork).calls
-    .call(node, { name: requestCall, payload, timeout, replyBytesMax: answerBytesMax })
-    .pipe(
-      Effect.flatMap(decodeAnswered),
-      Effect.mapError((error) => explain(node, error))
-    )
+  const { calls } = yield* PeerNetwork
+  return yield* Effect.mapError(requestCall.call(calls, node, payload, { timeout }), explain)
 })
 
 /**
@@ -90,7 +88,7 @@ export const forwardTo = Effect.fnUntraced(function* (node: string) {
     })
   const request = yield* HttpServerRequest.HttpServerRequest
   return yield* putTo(node, {
-    method: request.method === "HEAD" ? "GET" : request.method,
+    method: isForwardedMethod(request.method) ? request.method : "GET",
     url: request.url,
     type: request.headers["content-type"] ?? "",
     // The guard of the routes has read it already.
@@ -125,15 +123,15 @@ export const askFor = Effect.fnUntraced(function* <A>(
     : Effect.fail(`the agent of ${node} does not tell: ${readDetail(body)}`)
 })
 
-const explain = (node: string, error: CallFailed | Schema.SchemaError): NotAnswered =>
-  error._tag === "CallFailed" && error.kind === "refused"
+const explain = (error: CallFailed): NotAnswered =>
+  error.kind === "refused"
     ? {
         status: 403,
-        detail: `${node} takes no orders from other agents (${error.detail}): run the command there`
+        detail: `${error.peer} takes no orders from other agents (${error.detail}): run the command there`
       }
     : {
         status: 503,
-        detail: `the agent of ${node} does not answer (${error.message}): start it, or ask again`
+        detail: `the agent of ${error.peer} does not answer (${error.message}): start it, or ask again`
       }
 
 const problem = ({
@@ -165,8 +163,8 @@ export const forwardedRequests = (config: RuntimeConfig) =>
       const services = yield* Effect.context()
       // When a request comes, all routes are there.
       const routes = Effect.suspend(() => router.asHttpEffect())
-      const answer = Effect.fnUntraced(function* (via: string, payload: Schema.Json) {
-        const { body, method, reason, type, url, who } = yield* Effect.orDie(decodeForwarded(payload))
+      const answer = Effect.fnUntraced(function* (forwarded: typeof Forwarded.Type, via: string) {
+        const { body, method, reason, type, url, who } = forwarded
         // No web `Request`: its first use loads Node's copy of undici, which stays in memory.
         const asked = HttpClientRequest.make(method)(new URL(url, "http://127.0.0.1"))
         const request = HttpServerRequest.fromClientRequest(
@@ -186,6 +184,6 @@ export const forwardedRequests = (config: RuntimeConfig) =>
           body: yield* Effect.orDie(response.text)
         }
       })
-      yield* calls.answer(requestCall, answer)
+      yield* requestCall.serve(calls, answer)
     })
   )

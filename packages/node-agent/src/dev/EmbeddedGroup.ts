@@ -5,13 +5,14 @@
  * so a new leader does not look for the newest one.
  */
 import {
+  askLeader,
   Election,
   HeartbeatLeaseTransport,
   LeasedQuorumElection,
   type PromiseStore,
   type PromiseStoreFailed
 } from "@coterie/election"
-import { type CallFailed, Heartbeats, type NodeId, PeerCalls } from "@coterie/membership"
+import { type CallFailed, Heartbeats, type NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 import { Context, Duration, Effect, FiberSet, Layer, Queue, Schedule, Schema, Stream } from "effect"
 
 import { besideAgents } from "./node/besideAgents.ts"
@@ -68,36 +69,37 @@ const valueLengthMax = 256
 const Value = Schema.String.check(Schema.isMaxLength(valueLengthMax))
 const Version = Schema.Struct({ term: Schema.Int, index: Schema.Int, value: Value })
 
-const storeCall = "group.store"
-const writeCall = "group.write"
-const pingCall = "group.ping"
+const storeCall = PeerCall.make({ name: "group.store", request: Version, reply: Schema.Boolean })
+const pingCall = PeerCall.make({ name: "group.ping" })
 
 /** Messages on their way above which writes are refused. */
 const inFlightMax = 256
 
 /** A write that came to a node that leads no more did not happen, so it is repeated until the hand-over must be over. */
 const untilLed = { schedule: Schedule.spaced("50 millis"), times: 20 }
-const notLeading = "nobody leads"
+const failed = (detail: string) => new WriteFailed({ refused: false, detail })
+const notLeading = () => new WriteFailed({ refused: true, detail: "nobody leads" })
 
 const make = Effect.fnUntraced(function* (options: EmbeddedGroupOptions) {
   const { answerTimeout: timeout } = options
   const calls = yield* PeerCalls
   const election = yield* Election
-  const { beatNow = Effect.never, configured: voters, self } = yield* Heartbeats
+  const { beatNow = Effect.never, configured: voters } = yield* Heartbeats
   const { lead, value } = yield* makeReplica(timeout)
-  yield* calls.answer(writeCall, (_, payload) => lead(payload))
-  yield* calls.answer(pingCall, () => Effect.succeed("pong"))
+  const writeCall = PeerCall.make({
+    name: "group.write",
+    request: Schema.String,
+    error: WriteFailed,
+    timeout
+  })
+  yield* writeCall.serve(calls, lead)
+  yield* pingCall.serve(calls, () => Effect.void)
 
-  const forward = (leader: NodeId, payload: string) =>
-    Effect.match(calls.call(leader, { name: writeCall, payload, timeout }), {
-      onFailure: ({ message }) => message,
-      onSuccess: (answer) => (typeof answer === "string" ? answer : null)
-    })
+  const writeAtLeader = askLeader(writeCall, { election, calls, here: lead })
   const writeOnce = Effect.fn("EmbeddedGroup.write")(function* (payload: string) {
-    const { leader = null } = yield* election.leadership
-    const detail =
-      leader === null ? notLeading : yield* leader === self ? lead(payload) : forward(leader, payload)
-    if (detail !== null) return yield* new WriteFailed({ refused: detail === notLeading, detail })
+    // `NoLeader` alone does not say whether the write may have happened.
+    if ((yield* election.leadership).leader === undefined) return yield* notLeading()
+    yield* Effect.catchTag(writeAtLeader(payload), "NoLeader", ({ detail }) => Effect.fail(failed(detail)))
   })
 
   return EmbeddedGroup.of({
@@ -114,7 +116,7 @@ const make = Effect.fnUntraced(function* (options: EmbeddedGroupOptions) {
     },
     write: (payload) => Effect.retry(writeOnce(payload), { ...untilLed, while: ({ refused }) => refused }),
     ping: Effect.fn("EmbeddedGroup.ping")(function* (peer) {
-      const [roundTrip] = yield* Effect.timed(calls.call(peer, { name: pingCall, payload: null, timeout }))
+      const [roundTrip] = yield* Effect.timed(pingCall.call(calls, peer, undefined, { timeout }))
       return roundTrip
     })
   })
@@ -135,28 +137,23 @@ const makeReplica = Effect.fnUntraced(function* (timeout: Duration.Duration) {
     if (version.term > held.term || version.index > held.index) held = version
     return true
   }
-  yield* calls.answer(storeCall, (_, payload) =>
-    Effect.succeed(Schema.is(Version)(payload) && store(payload))
-  )
+  yield* storeCall.serve(calls, (version) => Effect.sync(() => store(version)))
 
-  /** Writes as the leader; returns why not, or null once a majority holds the value. */
-  const lead = Effect.fnUntraced(function* (value: Schema.Json) {
-    if (!Schema.is(Value)(value)) return `a value has at most ${valueLengthMax} characters`
+  /** Writes as the leader; done once a majority holds the value. */
+  const lead = Effect.fnUntraced(function* (value: string) {
+    if (!Schema.is(Value)(value)) return yield* failed(`a value has at most ${valueLengthMax} characters`)
     const { leader, term } = yield* election.leadership
-    if (leader !== self) return notLeading
-    if ((yield* FiberSet.size(inFlight)) >= inFlightMax) return "too many writes wait"
+    if (leader !== self) return yield* notLeading()
+    if ((yield* FiberSet.size(inFlight)) >= inFlightMax) return yield* failed("too many writes wait")
     const payload = { term, index: held.index + 1, value }
     store(payload)
     const answers = yield* Queue.unbounded<boolean>()
     // In fibers of their own: a majority ends the write, but all are to have the value.
     for (const peer of others) {
-      const stored = Effect.orElseSucceed(
-        calls.call(peer, { name: storeCall, payload, timeout }),
-        () => false
-      )
+      const stored = Effect.orElseSucceed(storeCall.call(calls, peer, payload, { timeout }), () => false)
       yield* FiberSet.run(
         inFlight,
-        Effect.flatMap(stored, (answer) => Queue.offer(answers, answer === true))
+        Effect.flatMap(stored, (answer) => Queue.offer(answers, answer))
       )
     }
     const needed = (yield* election.quorum).needed - 1
@@ -166,7 +163,7 @@ const makeReplica = Effect.fnUntraced(function* (timeout: Duration.Duration) {
       Stream.take(needed),
       Stream.runCount
     )
-    return acknowledged === needed ? null : "no majority answered"
+    if (acknowledged !== needed) return yield* failed("no majority answered")
   })
   return { lead, value: Effect.sync(() => held.value) }
 })

@@ -1,6 +1,6 @@
 /** Who led, since when and why, as all agents together know it. Each keeps it on disk, so that it survives a stop of all. */
-import { type Membership, monotonicMillis, type PeerCalls } from "@coterie/membership"
-import { Duration, Effect, Schema } from "effect"
+import { type Membership, monotonicMillis, PeerCall, type PeerCalls } from "@coterie/membership"
+import { Effect, Schema } from "effect"
 
 import { type DatedChange, mergeChanges, tellSame } from "../core/changeLog.ts"
 import type { HistoryFile } from "./historyFile.ts"
@@ -13,10 +13,11 @@ export interface LeaderHistory {
   readonly all: Effect.Effect<ReadonlyArray<DatedChange>>
 }
 
-const historyCall = "leader.history"
-const Told = Schema.toCodecJson(Schema.Array(Schema.Struct({ ...LeaderChange.fields, ageMs: Schema.Finite })))
-const answerTimeout = Duration.seconds(1)
-const answerBytesMax = 1_048_576
+const historyCall = PeerCall.make({
+  name: "leader.history",
+  reply: Schema.Array(Schema.Struct({ ...LeaderChange.fields, ageMs: Schema.Finite })),
+  replyBytesMax: 1_048_576
+})
 /** Agents that are asked at a time. */
 const askedAtOnce = 16
 
@@ -33,20 +34,13 @@ export const makeLeaderHistory = Effect.fnUntraced(function* (
       if (told.length > 0) known = mergeChanges(known, told)
       return file === undefined || tellSame(before, known) ? Effect.void : file.save(known)
     })
-  yield* calls.answer(historyCall, () =>
-    Effect.flatMap(monotonicMillis, (nowMillis) =>
-      Effect.orDie(
-        Schema.encodeEffect(Told)(
-          known.map(({ atMillis, ...change }) => ({ ...change, ageMs: nowMillis - atMillis }))
-        )
-      )
+  yield* historyCall.serve(calls, () =>
+    Effect.map(monotonicMillis, (nowMillis) =>
+      known.map(({ atMillis, ...change }) => ({ ...change, ageMs: nowMillis - atMillis }))
     )
   )
   const askFor = Effect.fnUntraced(function* (agent: string) {
-    const question = { name: historyCall, payload: null, timeout: answerTimeout }
-    const told = yield* calls
-      .call(agent, { ...question, replyBytesMax: answerBytesMax })
-      .pipe(Effect.flatMap(Schema.decodeUnknownEffect(Told)))
+    const told = yield* historyCall.call(calls, agent)
     const nowMillis = yield* monotonicMillis
     yield* learn(told.map(({ ageMs, ...change }) => Object.assign(change, { atMillis: nowMillis - ageMs })))
   })

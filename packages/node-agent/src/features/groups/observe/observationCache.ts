@@ -50,7 +50,7 @@ export const makeKeptSights = Effect.fnUntraced(function* (
     return [...sights, ...blank]
   })
 
-  yield* calls.answer(hintCall, () => Effect.as(noteNews, null))
+  yield* hintCall.serve(calls, () => noteNews)
   yield* Effect.forkScoped(
     Stream.runForEach(membership.changes, () => noteNews),
     { startImmediately: true }

@@ -4,6 +4,7 @@ import {
   type Member,
   type Membership,
   monotonicMillis,
+  PeerCall,
   type PeerCalls
 } from "@coterie/membership"
 import { Duration, Effect, Result, Schema } from "effect"
@@ -22,19 +23,19 @@ const doubtInterval = Duration.millis(250)
 const strangerTimeout = Duration.millis(500)
 /** Agents that are asked at a time. */
 const askedAtOnce = 16
-/** A sight of about 5000 groups. */
-const sightBytesMax = 2_097_152
 
-/** The call by which an agent asks for a sight. */
-export const sightCall = "store.sight"
-/** Its payload from an agent that wants a hint at the next change. Earlier releases ignore it. */
+/** The request of an agent that wants a hint at the next change. Earlier releases ignore it. */
 export const withHint = "withHint"
-/** Its answer. */
-export const ToldSight = Schema.toCodecJson(StoreSight)
-/** The call by which an agent says that its sight has changed. */
-export const hintCall = "store.changed"
-
-const decodeSight = Schema.decodeUnknownEffect(ToldSight)
+/** Asks an agent what it observes. */
+export const sightCall = PeerCall.make({
+  name: "store.sight",
+  request: Schema.Json,
+  reply: StoreSight,
+  // About 5000 groups.
+  replyBytesMax: 2_097_152
+})
+/** An agent says that what it observes has changed. */
+export const hintCall = PeerCall.make({ name: "store.changed" })
 
 /** The sights of all living members but this one and `except`. A member that does not answer this question is left out. */
 export const askForSights = Effect.fnUntraced(function* (
@@ -75,12 +76,9 @@ const askForSight = Effect.fnUntraced(function* (
   timeout: Duration.Duration
 ): Effect.fn.Return<AgentSight | { readonly id: string; readonly refusal: string } | undefined> {
   const askedAtMillis = yield* monotonicMillis
-  const question = { payload: withHint, timeout, replyBytesMax: sightBytesMax }
-  const told = yield* calls
-    .call(agent, { name: sightCall, ...question })
-    .pipe(Effect.flatMap(decodeSight), Effect.result)
+  const told = yield* Effect.result(sightCall.call(calls, agent, withHint, { timeout }))
   if (Result.isFailure(told)) {
-    const refusal = told.failure._tag === "CallFailed" ? refusalForName(told.failure) : undefined
+    const refusal = refusalForName(told.failure)
     return refusal === undefined ? undefined : { id: agent, refusal }
   }
   const { ageMs, ...sight } = told.success
@@ -110,7 +108,7 @@ export const goneAgents = (
     (gone, index) =>
       index >= strangersMax
         ? Effect.succeed(gone)
-        : Effect.match(calls.call(gone.id, { name: sightCall, payload: null, timeout: strangerTimeout }), {
+        : Effect.match(sightCall.call(calls, gone.id, null, { timeout: strangerTimeout }), {
             onSuccess: () => gone,
             onFailure: (failure) => {
               const { detail, kind } = failure
@@ -138,11 +136,9 @@ export const silentAgents = (
       : [{ id, address, state: "dead", replicas }]
   })
 
-/** The reason of a refusal for this agent's id or cluster. Only its text tells it from a refusal for a key. */
-const refusalForName = ({ detail, kind }: CallFailed): string | undefined =>
-  kind === "refused" && /is not among the configured members|the sender belongs to/.test(detail)
-    ? detail
-    : undefined
+/** The text of a refusal for this agent's id or cluster, as opposed to one for its key. */
+const refusalForName = ({ detail, reason }: CallFailed): string | undefined =>
+  reason === "unknown_sender" || reason === "wrong_cluster" ? detail : undefined
 
 /** Members that still count as alive, and refuse this agent. `refusals` are their reasons, by id. */
 export const refusingAgents = (

@@ -1,6 +1,6 @@
 /** Finds out whether replicas answer that no living agent sits beside: an engine node tries to reach them. */
 import type { ConsensusError, ConsensusGroups } from "@coterie/election"
-import type { PeerCalls } from "@coterie/membership"
+import { PeerCall, type PeerCalls } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 
 import { unknownReplicas, viewStore } from "../core/groupView.ts"
@@ -12,29 +12,23 @@ import { answerTimeout } from "./peerObservations.ts"
 /** Replicas that are asked at a time. */
 const askedAtOnce = 16
 
-const probeCall = "store.probe"
 /** Replicas, each by a group that it belongs to. */
-const Asked = Schema.toCodecJson(
-  Schema.Array(Schema.Struct({ group: Schema.String, replica: Schema.String }))
-)
-/** Whether each answers; null when that could not be found out. */
-const Found = Schema.toCodecJson(
-  Schema.Array(
+const Asked = Schema.Array(Schema.Struct({ group: Schema.String, replica: Schema.String }))
+/** The reply says whether each replica answers; null if that could not be found out. */
+const probeCall = PeerCall.make({
+  name: "store.probe",
+  request: Asked,
+  reply: Schema.Array(
     Schema.NullOr(Schema.Struct({ answers: Schema.Boolean, detail: Schema.optionalKey(Schema.String) }))
-  )
-)
+  ),
+  timeout: answerTimeout
+})
 
 type Engine = ConsensusGroups["Service"] | undefined
 
 /** Has the engine node beside this agent reach replicas for others, until the scope closes. */
 export const answerProbes = (calls: PeerCalls["Service"], engine: Engine) =>
-  calls.answer(probeCall, (_, payload) =>
-    Schema.decodeEffect(Asked)(payload).pipe(
-      Effect.flatMap((asked) => reachAll(engine, asked)),
-      Effect.flatMap(Schema.encodeEffect(Found)),
-      Effect.orElseSucceed(() => [])
-    )
-  )
+  probeCall.serve(calls, (asked) => reachAll(engine, asked))
 
 /** Asks about each replica of which no agent tells; by the engine node of this agent, the first in `sights`, or of another one that works. */
 export const askUnknown = Effect.fnUntraced(function* (
@@ -48,10 +42,7 @@ export const askUnknown = Effect.fnUntraced(function* (
   const asked = unknown.map(({ group, replica }) => ({ group, replica: replica.id }))
   const found = yield* helper === sights[0]
     ? reachAll(engine, asked)
-    : calls.call(helper.agent, { name: probeCall, payload: asked, timeout: answerTimeout }).pipe(
-        Effect.flatMap(Schema.decodeUnknownEffect(Found)),
-        Effect.orElseSucceed(() => [])
-      )
+    : Effect.orElseSucceed(probeCall.call(calls, helper.agent, asked), () => [])
   return unknown.flatMap(({ replica }, index) => {
     const health = found[index] ?? undefined
     return health === undefined ? [] : [[replicaKey(replica), health] as const]

@@ -2,12 +2,12 @@
 import { monotonicMillis, type PeerCalls } from "@coterie/membership"
 import { makeChangeHints } from "@coterie/membership/changeHints"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
-import { Duration, Effect, Schema } from "effect"
+import { Duration, Effect } from "effect"
 
 import { gistOf, readingRestMillis } from "../core/watchPace.ts"
 import type { HandOver } from "../history/LeaderChange.ts"
 import type { AgentSight, Outsider } from "./Observation.ts"
-import { hintCall, sightCall, ToldSight, withHint } from "./peerObservations.ts"
+import { hintCall, sightCall, withHint } from "./peerObservations.ts"
 
 /** What the sight is made of. */
 export interface SharedSightParts {
@@ -20,11 +20,9 @@ export interface SharedSightParts {
   readonly maxAge: Duration.Duration
 }
 
-const encodeSight = Schema.encodeEffect(ToldSight)
-
 /** Keeps reading the engine and answers the others until the scope closes. `own` is at most `maxAge` old; after `forget` it is new. */
 export const shareSight = Effect.fnUntraced(function* (parts: SharedSightParts) {
-  const hints = yield* makeChangeHints(parts.calls, hintCall)
+  const hints = yield* makeChangeHints(parts.calls, hintCall.name)
   let gist: string | undefined
   let dueMillis = -Infinity
   const heartbeatMillis = Duration.toMillis(parts.heartbeat)
@@ -47,13 +45,13 @@ export const shareSight = Effect.fnUntraced(function* (parts: SharedSightParts) 
     handOvers.length === 0 ? sight : { ...sight, handOvers }
   )
 
-  yield* parts.calls.answer(
-    sightCall,
-    Effect.fnUntraced(function* (from, wish) {
+  yield* sightCall.serve(
+    parts.calls,
+    Effect.fnUntraced(function* (wish, from) {
       const isPromised = wish === withHint && hints.promise(from)
       const { agent: _agent, seenAtMillis, ...sight } = yield* own
       const ageMs = (yield* monotonicMillis) - seenAtMillis
-      return yield* Effect.orDie(encodeSight({ ...sight, ageMs, hints: isPromised }))
+      return { ...sight, ageMs, hints: isPromised }
     })
   )
   // Every reading puts off the next one, also a reading for a peer's question.

@@ -2,9 +2,9 @@
  * Spreads the leaders of many groups over the nodes. The elected agent plans where they should sit, and every agent asks it for the plan; the agents
  * beside the leaders hand over as locality allows.
  */
-import { campaign, Election } from "@coterie/election"
+import { askLeader, campaign, Election } from "@coterie/election"
 import type { LeaderLocality } from "@coterie/locality"
-import type { PeerCalls } from "@coterie/membership"
+import { PeerCall, type PeerCalls } from "@coterie/membership"
 import { type Decisions, makeLeaderPlanner } from "@coterie/rebalancer"
 import { Duration, Effect, Schedule, Schema, Stream } from "effect"
 
@@ -26,11 +26,7 @@ export interface Surroundings {
 
 /** Time between two plans, and between two questions for the plan. */
 const interval = Duration.seconds(30)
-const answerTimeout = Duration.seconds(2)
-/** A plan for some 50,000 groups. */
-const planBytesMax = 2_097_152
 
-const planCall = "leaders.plan"
 /** The replica that should lead, by group; null from an agent that plans nothing. A later version may only add fields, and they must be optional. */
 const Plan = Schema.NullOr(
   Schema.Struct({
@@ -39,6 +35,13 @@ const Plan = Schema.NullOr(
     version: Schema.optionalKey(Schema.Natural)
   })
 )
+const planCall = PeerCall.make({
+  name: "leaders.plan",
+  reply: Plan,
+  timeout: "2 seconds",
+  // Some 50,000 groups.
+  replyBytesMax: 2_097_152
+})
 
 /**
  * Has leaders stay where operators keep them, until the scope closes. With `locality.maxDetour` it also plans while this agent is elected, and heeds
@@ -50,7 +53,9 @@ export const spreadLeaders = Effect.fnUntraced(function* (surroundings: Surround
   const { maxDetour } = config.locality
   if (locality === undefined || maxDetour === undefined || election === undefined) return
   let current: typeof Plan.Type = null
-  yield* calls.answer(planCall, () => Effect.sync(() => current))
+  const here = () => Effect.sync(() => current)
+  yield* planCall.serve(calls, here)
+  const askForPlan = askLeader(planCall, { election, calls, here })
   const duty = Effect.ensuring(
     makePlans(surroundings, Duration.toMillis(maxDetour), (plan) => void (current = plan)),
     Effect.sync(() => void (current = null))
@@ -61,14 +66,13 @@ export const spreadLeaders = Effect.fnUntraced(function* (surroundings: Surround
   /** Without any plan, leaders would return to their fastest places. So until the next plan they are wanted where they are. */
   const suspendPlan = Effect.gen(function* () {
     if (!hasPlan) return
-    const here = [...(yield* locality.latest)].flatMap(([group, { self }]) =>
+    const places = [...(yield* locality.latest)].flatMap(([group, { self }]) =>
       self === undefined ? [] : [[group, self] as const]
     )
-    yield* wantedLeaders.plan(new Map(here), maxDetour)
+    yield* wantedLeaders.plan(new Map(places), maxDetour)
   })
-  const followPlan = Effect.fnUntraced(function* (leader: string | undefined, version: number) {
-    const plan =
-      leader === undefined ? null : leader === election.self ? current : yield* askForPlan(calls, leader)
+  const followPlan = Effect.fnUntraced(function* (version: number) {
+    const plan = yield* Effect.orElseSucceed(askForPlan(), () => null)
     if (plan === null || (plan.version ?? version) < version) return yield* suspendPlan
     hasPlan = true
     yield* wantedLeaders.plan(new Map(Object.entries(plan.wanted)), maxDetour)
@@ -81,23 +85,15 @@ export const spreadLeaders = Effect.fnUntraced(function* (surroundings: Surround
   const versions =
     decisions === undefined ? Stream.succeed(0) : Stream.map(decisions.changes, ({ version }) => version)
   yield* Stream.zipLatest(leaders, versions).pipe(
-    Stream.switchMap(([leader, version]) =>
+    Stream.switchMap(([, version]) =>
       Stream.fromEffect(
-        Effect.andThen(suspendPlan, Effect.repeat(followPlan(leader, version), Schedule.spaced(interval)))
+        Effect.andThen(suspendPlan, Effect.repeat(followPlan(version), Schedule.spaced(interval)))
       )
     ),
     Stream.runDrain,
     Effect.forkScoped
   )
 })
-
-const askForPlan = (calls: PeerCalls["Service"], leader: string) =>
-  calls
-    .call(leader, { name: planCall, payload: null, timeout: answerTimeout, replyBytesMax: planBytesMax })
-    .pipe(
-      Effect.flatMap(Schema.decodeUnknownEffect(Plan)),
-      Effect.orElseSucceed(() => null)
-    )
 
 /** Plans again and again, but not while operators pause, or while their decisions cannot be read. */
 const makePlans = (

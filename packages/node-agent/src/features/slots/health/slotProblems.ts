@@ -1,4 +1,6 @@
 /** What keeps slots from moving. The elected agent knows, and the others ask it, so `status` is the same at every agent. */
+import { askLeader } from "@coterie/election"
+import { PeerCall } from "@coterie/membership"
 import type { ClusterSnapshot, Plan } from "@coterie/rebalancer"
 import type { MoveProblem, SlotMover } from "@coterie/rebalancer/engine/valkey"
 import { Effect, PubSub, Schedule, Schema, Stream } from "effect"
@@ -22,10 +24,11 @@ export interface SlotProblems {
   readonly watch: Effect.Effect<never>
 }
 
-const problemCall = "slots.problem"
-const retryCall = "slots.retry"
-const Problem = Schema.NullOr(Schema.Struct({ sentence: Schema.String, isStuck: Schema.Boolean }))
-const callTimeout = "1 second"
+const problemCall = PeerCall.make({
+  name: "slots.problem",
+  reply: Schema.NullOr(Schema.Struct({ sentence: Schema.String, isStuck: Schema.Boolean }))
+})
+const retryCall = PeerCall.make({ name: "slots.retry" })
 
 /** Time between two checks for open slots. */
 const watchInterval = "4 seconds"
@@ -47,22 +50,18 @@ export const makeSlotProblems = Effect.fnUntraced(function* (
     found.unmetOrder = undefined
     return Effect.andThen(mover.forgetFailures, PubSub.publish(retried, undefined))
   })
-  yield* calls.answer(problemCall, () => Effect.map(own, (problem) => (problem ? { ...problem } : null)))
-  yield* calls.answer(retryCall, () => Effect.as(retryHere, null))
+  yield* problemCall.serve(calls, () => Effect.map(own, (problem) => problem ?? null))
+  yield* retryCall.serve(calls, () => retryHere)
   yield* overrides.changes.pipe(
     Stream.changesWith((one, other) => one.version === other.version),
     Stream.runForEach(() => retryHere),
     Effect.forkScoped
   )
-  const ofLeader = askLeader(surroundings, problemCall).pipe(
-    Effect.flatMap(Schema.decodeUnknownEffect(Problem)),
-    Effect.orElseSucceed(() => null)
-  )
   return {
     current: Effect.gen(function* () {
-      return (yield* own) ?? (yield* ofLeader) ?? undefined
+      return (yield* own) ?? (yield* askOtherLeader(surroundings, problemCall, null)) ?? undefined
     }),
-    retry: Effect.andThen(retryHere, Effect.asVoid(askLeader(surroundings, retryCall))),
+    retry: Effect.andThen(retryHere, askOtherLeader(surroundings, retryCall, undefined)),
     retries: Stream.fromPubSub(retried),
     notePlanning: (problem) => void (found.planning = problem),
     notePlan: Effect.fnUntraced(function* (snapshot, plan) {
@@ -81,15 +80,17 @@ export const makeSlotProblems = Effect.fnUntraced(function* (
   } satisfies SlotProblems
 })
 
-/** Null when this agent leads, none does, or the leader does not answer: `status` reports a missing leader by itself. */
-const askLeader = Effect.fnUntraced(function* ({ calls, election }: BalanceSurroundings, name: string) {
-  const leader = election && (yield* election.leadership).leader
-  if (leader === undefined || leader === election?.self) return null
-  return yield* Effect.orElseSucceed(
-    calls.call(leader, { name, payload: null, timeout: callTimeout }),
-    () => null
-  )
-})
+/** Gives `otherwise` when this agent leads, none does, or the leader does not answer: `status` reports a missing leader by itself. */
+const askOtherLeader = <Reply>(
+  { calls, election }: BalanceSurroundings,
+  call: PeerCall<void, Reply>,
+  otherwise: Reply
+) => {
+  const here = () => Effect.succeed(otherwise)
+  return election === undefined
+    ? here()
+    : askLeader(call, { calls, election, here })().pipe(Effect.catch(here))
+}
 
 const explainUnmet = (mover: SlotMover["Service"], unmet: UnmetOrder): Effect.Effect<string> =>
   unmet._tag === "pin"
