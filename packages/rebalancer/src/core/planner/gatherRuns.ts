@@ -16,13 +16,16 @@ import { shed } from "./shed.ts"
 import { unease } from "./trigger.ts"
 
 /** What a round's corrections scatter, the next round gathers. */
-const rounds = 4
+const rounds = 6
 
 /** One more range costs as much as moving this many shards of average size. */
 const shardsPerRange = 10
 
 /** A whole fair share out of balance, or above a limit, costs as much as this many ranges: 1 % is worth 20. The next plan goes on from there. */
 const rangesPerShare = 2000
+
+/** A few new ranges are cheap and hundreds are not: each costs twice as much once a plan has added this many for each node. */
+const cheapRangesPerNode = 8
 
 /** How the search came to its layout. */
 export interface Searched {
@@ -39,13 +42,13 @@ export const gatherRuns = (search: Search, { initial, isBalancing, settings }: S
   if (layout.copies > 1) return false
   const scattered = standingOf(layout)
   const correcting = { ...search, layout: isBalancing ? layout : onlyMovedShards(layout) }
-  const unmetPins = countUnmetPins(layout)
+  const misplaced = countMisplaced(layout)
   // Runs take idle shards along. Where a wave holds few moves, that would make one plan's work last many.
   const movesMax = Math.max(settings.movesPerNode, 1.5 * countMoves(layout))
   let best = { standing: scattered, cost: costOf(layout, settings) }
   const consider = (): void => {
     const cost = costOf(layout, settings)
-    const isAllowed = countUnmetPins(layout) <= unmetPins && countMoves(layout) <= movesMax
+    const isAllowed = countMisplaced(layout) <= misplaced && countMoves(layout) <= movesMax
     if (isAllowed && cost < best.cost) best = { standing: standingOf(layout), cost }
   }
   let base = initial
@@ -134,28 +137,32 @@ const correct = (search: Search, { start }: PlannerSettings): void => {
 }
 
 /**
- * What the moves cost, and what they leave: ranges, imbalance, load above limits, and shards on nodes that must be emptied. Moving a shard of
- * average size costs 2, or 1 where sizes are not known.
+ * What the moves cost, and what they leave: ranges, imbalance and load above limits. Moving a shard of average size costs 2, or 1 where sizes
+ * are not known.
  */
 const costOf = (layout: Layout, settings: PlannerSettings): number => {
-  const { closing, cost, home, load, perShare, rules, start } = layout
+  const { cost, home, load, nodes, perShare, rules, start } = layout
   const rangeCost = shardsPerRange * (cost === undefined ? 1 : 2)
   const excess = rules.limits?.reduce(
     (sum, limit, index) => sum + Math.max(0, load[index]! - limit) * perShare[index]!,
     0
   )
-  let sum = rangeCost * rangesPerShare * (unease(layout, settings) + (excess ?? 0))
-  for (let shard = 0; shard < home.length; shard++) {
-    if (home[shard] !== start[shard]) sum += cost?.[shard] ?? 1
-    if (home[shard] !== home[shard - 1]) sum += rangeCost
-    // More than the two ranges that moving it could add.
-    if (closing[home[shard]!] === 1) sum += 3 * rangeCost
-  }
-  return sum
+  const added = countRanges(home) - countRanges(start)
+  const ranges = added * (1 + Math.max(0, added) / (cheapRangesPerNode * nodes))
+  const moves = home.reduce(
+    (sum, node, shard) => (node === start[shard] ? sum : sum + (cost?.[shard] ?? 1)),
+    0
+  )
+  return moves + rangeCost * (ranges + rangesPerShare * (unease(layout, settings) + (excess ?? 0)))
 }
 
-const countUnmetPins = ({ home, rules }: Layout): number =>
-  [...rules.pins].filter(([shard, node]) => home[shard] !== node).length
+const countRanges = (homes: Layout["home"]): number =>
+  homes.reduce((count, node, shard) => (node === homes[shard - 1] ? count : count + 1), 0)
+
+/** Shards that are not where they are pinned, or are on a node that must be emptied. */
+const countMisplaced = ({ closing, home, rules }: Layout): number =>
+  [...rules.pins].filter(([shard, node]) => home[shard] !== node).length +
+  home.filter((node) => closing[node] === 1).length
 
 const countMoves = ({ home, start }: Layout): number =>
   home.reduce((count, node, shard) => (node === start[shard] ? count : count + 1), 0)
