@@ -2,7 +2,7 @@
 import { lowerBounds } from "./bounds.ts"
 import { findHotNodes } from "./hotNodes.ts"
 import { isReadable, type Layout, makeLayout } from "./layout.ts"
-import type { ExplainedPlan } from "./plan.ts"
+import type { ExplainedPlan, HotNode } from "./plan.ts"
 import { planLayout } from "./planShards.ts"
 import { defaultSettings, type PlannerSettings } from "./settings.ts"
 import type { ClusterSnapshot } from "./snapshot.ts"
@@ -85,7 +85,8 @@ export const makeSteadyPlanner = (
     memory.stuck = isInVain ? (memory.stuck ?? standing) : undefined
     // A balance that goes on also looks at nodes that are not hot enough to start one, or to speak of.
     const hot = plan.hot.filter(({ ratio }) => ratio > 1 + settings.start)
-    return { ...plan, hot: nameHotShards(hot, { layout, snapshot, hotFrom: 1 + settings.start }) }
+    const named = nameHotShards(hot, { layout, snapshot, hotFrom: 1 + settings.start })
+    return { ...plan, hot: named.map((node) => doubtSpike(node, snapshot, layout)) }
   }
 }
 
@@ -103,6 +104,13 @@ const nameHotShards = (
       .map((found) => [found.node, found])
   )
   return hot.map((found) => sure.get(found.node) ?? found)
+}
+
+/** One slow command stays in a shard's average for many rounds. The shard is blamed only while the latest reading shows its load too. */
+const doubtSpike = (hot: HotNode, { dimensions, shards }: ClusterSnapshot, averaged: Layout): HotNode => {
+  if (hot.reason._tag !== "oneShard") return hot
+  const index = hot.reason.shard * dimensions.length + dimensions.indexOf(hot.dimension)
+  return shards.load[index]! < averaged.lead[index]! / 2 ? { ...hot, reason: { _tag: "uncertain" } } : hot
 }
 
 /** The averages, but the latest reading of amounts. A load that cannot be read now is not planned with. */
@@ -154,9 +162,13 @@ const noteArrivals = (
 ): void => {
   const leaders = leadersOf(layout)
   const isSameList = ids.length === memory.ids.length && ids.every((id, index) => id === memory.ids[index])
+  const [oldIds, newIds] = [new Set(memory.ids), new Set(ids)]
+  // Redis names no shards, so a node's id there changes when a replica joins it. Its shards have not moved.
+  const isSameNode = (before = "", now = ""): boolean =>
+    before === now || (oldIds.has(before) && !newIds.has(before) && newIds.has(now) && !oldIds.has(now))
   for (let shard = 0; shard < leaders.length; shard++) {
     const [before, now] = [memory.leaders[shard]!, leaders[shard]!]
-    const stayed = isSameList ? before === now : memory.ids[before] === ids[now]
+    const stayed = isSameList ? before === now : isSameNode(memory.ids[before], ids[now])
     if (stayed) continue
     memory.arrivals.set(shard, memory.round)
     memory.lastArrival = memory.round

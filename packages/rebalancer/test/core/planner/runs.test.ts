@@ -84,6 +84,35 @@ describe("a planner that prefers runs", () => {
     assert.isAtMost(rangesAfter(snapshot, firstWave), 6)
   })
 
+  it.each([1, 2, 3])("empties a node in few ranges, though it leaves the load uneven (seed %i)", (seed) => {
+    // The load is far from even, and one target has no room.
+    const [fills, meanKeys] = [
+      [0.32, 0.89, 0.43, 0.7],
+      [0.6, 0.25, 18, 2]
+    ]
+    const snapshot = makeSnapshot({
+      dimensions: ["cpu", "keys", "memory"],
+      nodes: [0, 1, 2, 3].map((node) => ({
+        id: `n${node}`,
+        condition: node === 0 ? "draining" : "active",
+        limit: [Infinity, Infinity, 0.9 * 4096]
+      })),
+      shards: Array.from({ length: 16_384 }, (_, slot) => {
+        const node = slot >> 12
+        const keys = Math.floor(2 * meanKeys[node] * noise(slot, seed) + noise(slot, seed + 9))
+        const cpu = keys > 0 && noise(slot, seed + 5) < (node === 1 ? 0.9 : 0.05) ? noise(slot, 7) : 0
+        return {
+          replicas: [`n${node}`],
+          load: [cpu, keys, (fills[node] * keys) / meanKeys[node]],
+          size: keys
+        }
+      })
+    })
+    const { moves, stranded } = planShards({ ...snapshot, prefersRuns: true }, whole)
+    assert.isEmpty(stranded)
+    assert.isAtMost(rangesAfter(snapshot, moves), 50)
+  })
+
   it.each([1, 2, 3, 4])("keeps the map small over many plans where memory is short (seed %i)", (seed) => {
     // Four nodes with very different keys, many empty slots, and a drain from the fourth plan on.
     const nodes = [0, 1, 2, 3].map((node) => ({ id: `n${node}`, limit: [Infinity, 0.9 * 4096] }))
@@ -109,7 +138,7 @@ describe("a planner that prefers runs", () => {
         prefersRuns: true
       })
       for (const { shard, to, wave } of moves) if (wave === 0) owners[shard] = to
-      assert.isAtMost(owners.filter((owner, slot) => owner !== owners[slot - 1]).length, 120, `plan ${round}`)
+      assert.isAtMost(owners.filter((owner, slot) => owner !== owners[slot - 1]).length, 40, `plan ${round}`)
     }
     assert.notInclude(owners, drained)
   })
@@ -174,5 +203,26 @@ describe("the planner with a memory", () => {
   it("names a hot key from its first reading on, and does not call it noise", () => {
     const { hot } = makeSteadyPlanner(whole)(cluster((slot) => [slot === 7 ? 120 : 1, 1], undefined, 60))
     assert.deepInclude(hot[0]?.reason, { _tag: "oneShard", shard: 7 })
+  })
+
+  it("stops blaming a slot for one slow command at the next reading", () => {
+    const plan = makeSteadyPlanner(whole)
+    plan(cluster((slot) => [slot === 7 ? 1200 : 1, 1], undefined, 60))
+    const { hot } = plan(cluster(() => [1, 1], undefined, 60))
+    assert.deepStrictEqual(
+      hot.map(({ reason }) => reason._tag),
+      ["uncertain"]
+    )
+  })
+
+  it("lets no slot rest because its node has a new id", () => {
+    const plan = makeSteadyPlanner(whole)
+    plan(cluster(() => [1, 1], undefined, 60))
+    const even60 = cluster(() => [1, 1], [{ id: "a" }, { id: "b" }, { id: "c" }, { id: "d" }], 60)
+    const { moves } = plan({ ...even60, nodes: even60.nodes.with(0, { ...even60.nodes[0], id: "renamed" }) })
+    assert.include(
+      moves.map(({ from }) => from),
+      "renamed"
+    )
   })
 })
