@@ -67,7 +67,13 @@ const forgiven = (state: PlacementState, { group, nowMillis }: Happened<"Forgive
 
 /** @deprecated Renamed to `PlacementInput`. */
 export type Word = PlacementInput
-/** @deprecated Renamed to `isInput`. */
+/**
+ * @deprecated Renamed to `isInput`.
+ * @alias
+ */
 export const isWord = isInput
-/** @deprecated Renamed to `applyInput`. */
+/**
+ * @deprecated Renamed to `applyInput`.
+ * @alias
+ */
 export const heedWord = applyInput
