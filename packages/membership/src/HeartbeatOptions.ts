@@ -70,10 +70,10 @@ export const HeartbeatOptions = Schema.Struct({
         path: ["voters"],
         issue: `voters: voter ${again} is listed twice; each id belongs to one node`
       }
-    const stranger = voters.find((voter) => voter !== self && !ids.includes(voter))
-    return stranger === undefined
+    const unlisted = voters.find((voter) => voter !== self && !ids.includes(voter))
+    return unlisted === undefined
       ? undefined
-      : { path: ["voters"], issue: `voters: ${stranger} is not among the peers; list it there too` }
+      : { path: ["voters"], issue: `voters: ${unlisted} is not among the peers; list it there too` }
   })
 )
 /** Options of `HeartbeatMembership` after defaults. */

@@ -92,10 +92,10 @@ export interface RoundTrip {
 }
 
 /** Why somebody was not let in: its frames are not of this cluster, or it is no member that this node could have. */
-export type PeerRefusal = (typeof tellingRefusals)[number] | Exclude<SyncRefusal, "not_a_member">
+export type PeerRefusal = (typeof reportedRefusals)[number] | Exclude<SyncRefusal, "not_a_member">
 
 /** Refusals of frames that a configuration explains: another wire version, sealing, cluster name, key. */
-export const tellingRefusals = [
+export const reportedRefusals = [
   "version",
   "mode",
   "label",

@@ -20,7 +20,7 @@ import { drawInstance, type FrameKeys, makeFrameTrust } from "./swim/seal/frameT
 import { makePassages } from "./swim/swimJoin.ts"
 import { makeSwimMembers } from "./swim/swimMembers.ts"
 import { runLoop } from "./swim/swimMetrics.ts"
-import { makeNewsDesk } from "./swim/swimNews.ts"
+import { makeSwimPublisher } from "./swim/swimNews.ts"
 import { makeSwimNode, type SwimNode } from "./swim/swimNode.ts"
 import { makeSwimOperations } from "./swim/swimOperations.ts"
 import { settingsOf, SwimOptions, type SwimOptionsInput, SwimOptionsInvalid } from "./SwimOptions.ts"
@@ -33,7 +33,7 @@ const build = Effect.fnUntraced(function* (input: SwimOptionsInput) {
   const instance = drawInstance()
   const self = yield* recordOf(options, transport.address, instance)
   const run = yield* FiberSet.makeRuntime()
-  const desk = yield* makeNewsDesk(run)
+  const publisher = yield* makeSwimPublisher(run)
 
   const node: SwimNode = yield* makeSwimNode({
     self,
@@ -48,17 +48,17 @@ const build = Effect.fnUntraced(function* (input: SwimOptionsInput) {
       passages.onNews(news)
       labels.onNews(news)
       roundTrips.onNews(news, driver.nowMillis())
-      desk.publish(members, news)
+      publisher.publish(members, news)
     },
-    onPeerRefused: desk.peerRefused,
+    onPeerRefused: publisher.peerRefused,
     settled: () => {
       const change = members.ownChange(driver.nowMillis())
-      if (change !== undefined) desk.publishChange(change)
+      if (change !== undefined) publisher.publishChange(change)
       passages.settled()
     }
   })
   const { driver, handler, state } = node
-  const labels = yield* makeLargeLabels(node, run, (news) => desk.publish(members, news))
+  const labels = yield* makeLargeLabels(node, run, (news) => publisher.publish(members, news))
   const members = makeSwimMembers(state, driver.nowMillis(), labels.of)
   const passages = makePassages(state, driver)
   const roundTrips = makeRoundTrips()
@@ -73,14 +73,14 @@ const build = Effect.fnUntraced(function* (input: SwimOptionsInput) {
   const membership = Membership.of({
     self: options.self,
     members: Effect.sync(members.list),
-    changes: desk.changes,
+    changes: publisher.changes,
     join: passages.join,
     leave: passages.leave,
     setMetadata: makeSetMetadata((metadata) => Effect.sync(() => labels.announce(metadata)))
   })
   const keyring = "keyring" in keys ? withoutKeys(keys.keyring) : undefined
   return Context.make(Membership, membership).pipe(
-    Context.add(Swim, makeSwimOperations(node, { desk, passages, roundTrips }, keyring)),
+    Context.add(Swim, makeSwimOperations(node, { publisher, passages, roundTrips }, keyring)),
     Context.add(PeerCalls, node.peerCalls)
   )
 })

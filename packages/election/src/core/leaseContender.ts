@@ -114,21 +114,21 @@ const answered = (state: ContenderState, event: Moment & { readonly answer: Leas
   }
   switch (answer._tag) {
     case "Found":
-      return tick(look(seen(idle, answer.lease, nowMillis), event, timing.pollMillis), event)
+      return tick(scheduleRead(seen(idle, answer.lease, nowMillis), event, timing.pollMillis), event)
     case "Taken":
       return taken(idle, answer.epoch, pending, event)
     case "Done":
       return role._tag === "Holding"
         ? [{ ...idle, role: confirmed(idle, role, pending.sentAtMillis) }, nothing]
-        : [look(idle, event, timing.pollMillis), nothing]
+        : [scheduleRead(idle, event, timing.pollMillis), nothing]
     case "Refused":
       return role._tag === "Holding"
         ? lose(idle, role, "taken", nowMillis)
-        : [lookAgainSoon(idle, event), nothing]
+        : [scheduleRetry(idle, event), nothing]
     case "Unknown":
       return role._tag === "Holding"
         ? [{ ...idle, role: { ...role, renewAtMillis: nowMillis + retryMillis(idle, random) } }, nothing]
-        : [lookAgainSoon(idle, event), nothing]
+        : [scheduleRetry(idle, event), nothing]
   }
 }
 
@@ -193,7 +193,7 @@ const taken = (
   if (isLeader(leading, event.nowMillis) && epoch > highestEpoch) return [leading, [{ _tag: "Lead", epoch }]]
   // From then on it takes over from itself, until the epochs have risen far enough.
   const isNews = epoch <= highestEpoch && call._tag === "TakeOver" && call.from?.holder !== state.holder
-  return [lookAgainSoon(next, event), isNews ? [{ _tag: "WentBack", epoch, highestEpoch }] : nothing]
+  return [scheduleRetry(next, event), isNews ? [{ _tag: "WentBack", epoch, highestEpoch }] : nothing]
 }
 
 /** The lease counts from before the call was sent, whenever its answer came. */
@@ -258,13 +258,17 @@ const ask = (state: ContenderState, call: LeaseCall, nowMillis: number): Step =>
 }
 
 /** Contenders that started together do not stay in step. */
-const look = (state: ContenderState, { nowMillis, random }: Moment, pauseMillis: number): ContenderState => ({
+const scheduleRead = (
+  state: ContenderState,
+  { nowMillis, random }: Moment,
+  pauseMillis: number
+): ContenderState => ({
   ...state,
   lookAtMillis: nowMillis + pauseMillis * (0.8 + 0.2 * random)
 })
 
-const lookAgainSoon = (state: ContenderState, event: Moment): ContenderState =>
-  look(state, event, Math.min(state.timing.pollMillis, retryMillis(state, event.random)))
+const scheduleRetry = (state: ContenderState, event: Moment): ContenderState =>
+  scheduleRead(state, event, Math.min(state.timing.pollMillis, retryMillis(state, event.random)))
 
 /** Several tries fit between a renewal that failed and the end of the lease. */
 const retryMillis = ({ timing }: ContenderState, random: number): number =>

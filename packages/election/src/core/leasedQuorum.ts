@@ -270,7 +270,7 @@ const onAnswer = (state: LeasedQuorumState, from: string, answer: LeaseAnswer, n
           ...answer.grant,
           expiresAtMillis: nowMillis + Math.min(answer.grant.remainingMillis, leaseMillis)
         }
-  const told: LeasedQuorumState = {
+  const updated: LeasedQuorumState = {
     ...state,
     highestEpoch: Math.max(state.highestEpoch, answer.promised),
     peers: new Map(state.peers).set(from, {
@@ -282,7 +282,7 @@ const onAnswer = (state: LeasedQuorumState, from: string, answer: LeaseAnswer, n
       rival: toldRival(state, from, answer, nowMillis)
     })
   }
-  const [next, effects] = countVerdict(told, from, answer, nowMillis)
+  const [next, effects] = countVerdict(updated, from, answer, nowMillis)
   if (answer.rival === undefined) return [next, effects]
   const [yielding, news] = meetRival(next, answer.rival, nowMillis)
   return [yielding, [...effects, ...news]]

@@ -66,8 +66,8 @@ export const judge = (state: PlacementState, group: string, nowMillis: number): 
   const view = groupView(state, reading, look.reachability, nowMillis)
   const { decide } = policies[state.limits.policy]
   const [guarded, verdict] = decide(guards, view, policyLimits(state.limits, reading.abilities))
-  const sight = sightOf(state, reading, view)
-  const judged = withGroup(endLook(state, group), group, {
+  const sight = observationOf(state, reading, view)
+  const judged = withGroup(endEvaluation(state, group), group, {
     guards: guarded,
     view: leadsHere(reading) ? view : undefined
   })
@@ -81,7 +81,7 @@ export const judge = (state: PlacementState, group: string, nowMillis: number): 
   ]
 }
 
-const sightOf = (state: PlacementState, reading: Reading, view: QuorumView): Sight => {
+const observationOf = (state: PlacementState, reading: Reading, view: QuorumView): Sight => {
   const { leader, self, term } = reading.status
   const { limits } = state
   const row = Object.fromEntries(newestRow(state, reading))
@@ -107,7 +107,7 @@ export const presumedScores = (
   return Object.fromEntries(scores.filter(([, millis]) => Number.isFinite(millis)))
 }
 
-const endLook = (state: PlacementState, group: string): PlacementState =>
+const endEvaluation = (state: PlacementState, group: string): PlacementState =>
   state.pass === undefined
     ? state
     : {
@@ -123,7 +123,12 @@ export const lookFailed = (
   if (state.pass?.looks.has(group) !== true) return [state, nothing]
   const open = new Set([...state.open].filter((key) => key !== reachabilityKey(group)))
   const sight = { self: undefined, leader: undefined, term: undefined, row: {} }
-  return conclude({ ...endLook(state, group), open }, { group, sight }, { _tag: "Stay", reason }, nowMillis)
+  return conclude(
+    { ...endEvaluation(state, group), open },
+    { group, sight },
+    { _tag: "Stay", reason },
+    nowMillis
+  )
 }
 
 /** Records the decision about a group, its rule, and when to evaluate the group again. */

@@ -103,7 +103,7 @@ export const matrixPolicy =
     const unsafe = whyUnsafe(view, candidates, limits)
     if (unsafe !== undefined) return wishless(stay(unsafe))
 
-    const pinned = heedPin(view, candidates, limits)
+    const pinned = applyPin(view, candidates, limits)
     const finding = pinned ?? assess(view, candidates, limits)
     if (finding._tag === "None") return wishless(stay(finding.reason))
     const { gainMillis, target } = finding
@@ -124,7 +124,7 @@ const rollsPerDay = 3
 const unpinMillis = 10_000
 
 /** Leadership stays with the pinned voter, or returns to it. Undefined without a pin, or while that voter may not lead: the policy decides then. */
-const heedPin = (
+const applyPin = (
   view: QuorumView,
   { current, others }: Candidates,
   { rho }: MatrixPolicyLimits

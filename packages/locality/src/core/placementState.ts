@@ -264,7 +264,7 @@ export const andThen = ([state, effects]: Step, next: (state: PlacementState) =>
 }
 
 /** The first look comes after this, in ms: agents and engines that start together are up by then. */
-const firstLookMillis = 1000
+const firstEvaluationMillis = 1000
 
 /** An agent that starts now. */
 export const startPlacement = (
@@ -286,7 +286,7 @@ export const startPlacement = (
     atMillis: nowMillis + jittered(limits.intervalMillis, random)
   },
   startedMillis: nowMillis,
-  listAgainMillis: nowMillis + jittered(Math.min(firstLookMillis, limits.intervalMillis), random),
+  listAgainMillis: nowMillis + jittered(Math.min(firstEvaluationMillis, limits.intervalMillis), random),
   listTrouble: undefined,
   probeAgainMillis: Number.POSITIVE_INFINITY
 })

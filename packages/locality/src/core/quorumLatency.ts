@@ -27,7 +27,7 @@ const assess: Assessment = (view, candidates, limits) => {
   if (unknown !== undefined) return none(unknown)
 
   const { gainMillis, neededMillis } = compare(view, candidates, best, limits)
-  const assigned = heedAssignment(view, candidates, { neededMillis, rho: limits.rho })
+  const assigned = applyAssignment(view, candidates, { neededMillis, rho: limits.rho })
   if (assigned !== undefined) return assigned
   if (best.voter === candidates.current || gainMillis < neededMillis) {
     return none({ _tag: "gainTooSmall", best: best.id, gainMillis, neededMillis })
@@ -41,7 +41,7 @@ const assess: Assessment = (view, candidates, limits) => {
  * Leadership goes to where a balancer wants it while an operation costs at most `maxDetourMillis` more there, and leaves that place for a faster one
  * only when it costs more than that by what a transfer must gain: so noise never sends it to and fro. Undefined where speed decides.
  */
-const heedAssignment = (
+const applyAssignment = (
   view: QuorumView,
   { current, others }: Candidates,
   { neededMillis, rho }: { readonly neededMillis: number; readonly rho: number }

@@ -11,7 +11,7 @@ import { decodeCallMessage } from "../core/swimWire/callCodec.ts"
 import { decodeHeader, type Sender } from "../core/swimWire/frameHeader.ts"
 import { encodeRefusal, type RefusalReason } from "../core/swimWire/refusal.ts"
 import { answerParts, type CallPart, type StreamMessage } from "../core/swimWire/streamCodec.ts"
-import { tellingRefusals } from "../Swim.ts"
+import { reportedRefusals } from "../Swim.ts"
 import type { SwimStream, SwimStreamHandler } from "../SwimTransport.ts"
 import { type Refused, refusedBody } from "./seal/frameTrust.ts"
 import { answerStream, type StreamEnd } from "./seal/streamSeal.ts"
@@ -22,10 +22,10 @@ import { writeInPieces } from "./syncPieces.ts"
 const streamsMax = 128
 
 /** Longest wait for the first message of a stream, which proves its sender (unless plain), in ms. */
-const strangerMillis = 2000
+const unprovenMillis = 2000
 
 /** Most bytes of a stream whose sender has not proven itself. */
-const strangerBytesMax = 65_536
+const unprovenBytesMax = 65_536
 
 /** Most bytes that a stream brings. */
 const streamBytesMax = 33_554_432
@@ -44,7 +44,7 @@ interface Visit {
   /** Where the stream comes from. */
   readonly from: string
   /** Its sender has not proven itself. */
-  isStranger: boolean
+  isUnproven: boolean
   /** Who asked for a push/pull. */
   asker: MemberRecord | undefined
   /** Gives the visit so long from now. */
@@ -77,7 +77,7 @@ export const makeInboundStreams = (net: StreamNet): InboundStreams => {
     accept: (stream, from) => {
       if (visits.open.size >= streamsMax) {
         net.countFault("too_many")
-        const displaced = strangerOfMost(visits.open)
+        const displaced = streamToEvict(visits.open)
         if (displaced === undefined) {
           sayRefused(stream, "busy")
           return { onBytes: () => undefined, onClosed: () => undefined }
@@ -91,7 +91,7 @@ export const makeInboundStreams = (net: StreamNet): InboundStreams => {
       if (visit === undefined) return
       visits.asking.delete(exchange)
       if (answer._tag === "SyncRefused") {
-        tellRefusedSync(net, visit, answer)
+        reportRefusedSync(net, visit, answer)
         return sayLast(visit, answer)
       }
       const { differing, entries } = answer
@@ -106,10 +106,10 @@ export const makeInboundStreams = (net: StreamNet): InboundStreams => {
   }
 }
 
-/** The oldest stranger of the host with most of them: who opens many streams pushes out their own. */
-const strangerOfMost = (open: ReadonlySet<Visit>): Visit | undefined => {
-  const strangers = [...open].filter(({ isStranger }) => isStranger)
-  const hosts = [...Map.groupBy(strangers, ({ from }) => from.replace(/:\d+$/, "")).values()]
+/** The oldest unproven stream of the host that has the most, so that a host that opens many streams evicts its own. */
+const streamToEvict = (open: ReadonlySet<Visit>): Visit | undefined => {
+  const unproven = [...open].filter(({ isUnproven }) => isUnproven)
+  const hosts = [...Map.groupBy(unproven, ({ from }) => from.replace(/:\d+$/, "")).values()]
   return hosts.toSorted((one, other) => other.length - one.length)[0]?.[0]
 }
 
@@ -121,7 +121,7 @@ const begin = (visits: Visits, stream: SwimStream, from: string): Visit => {
     end: answerStream(net.trust, net.state.self),
     stream,
     from,
-    isStranger: true,
+    isUnproven: true,
     asker: undefined,
     isOver: false,
     bytes: 0,
@@ -143,7 +143,7 @@ const begin = (visits: Visits, stream: SwimStream, from: string): Visit => {
     }
   }
   visits.open.add(visit)
-  visit.allow(Math.min(strangerMillis, net.state.options.streamTimeoutMillis), "unproven")
+  visit.allow(Math.min(unprovenMillis, net.state.options.streamTimeoutMillis), "unproven")
   return visit
 }
 
@@ -153,11 +153,11 @@ const receive = (visits: Visits, visit: Visit): SwimStreamHandler => ({
     visit.bytes += bytes.length
     const received = visit.end.receive(bytes)
     // Asked afterwards, for these very bytes may prove the sender.
-    if (visit.isStranger && visit.end.peer() !== undefined) welcome(visits, visit)
-    if (visit.bytes > (visit.isStranger ? strangerBytesMax : streamBytesMax))
+    if (visit.isUnproven && visit.end.peer() !== undefined) welcome(visits, visit)
+    if (visit.bytes > (visit.isUnproven ? unprovenBytesMax : streamBytesMax))
       return drop(visits, visit, "too_long")
     if ("_tag" in received) {
-      tellRefusedFrame(visits.net, visit, received, bytes)
+      reportRefusedFrame(visits.net, visit, received, bytes)
       return refuse(visits, visit, received)
     }
     for (const message of received) hear(visits, visit, message)
@@ -167,7 +167,7 @@ const receive = (visits: Visits, visit: Visit): SwimStreamHandler => ({
 
 /** Who has proven itself gets the time of an exchange. */
 const welcome = ({ net: { state } }: Visits, visit: Visit): void => {
-  visit.isStranger = false
+  visit.isUnproven = false
   visit.allow(state.options.streamTimeoutMillis + lingerMillis(state), "too_long")
 }
 
@@ -233,20 +233,20 @@ const sayRefused = (stream: SwimStream, reason: RefusalReason): void => {
 }
 
 /** Says so for what a configuration explains; the name in a header that is not sealed by a key of ours is only a claim. */
-const tellRefusedFrame = (
+const reportRefusedFrame = (
   { peerRefused }: StreamNet,
   { from: address }: Visit,
   { detail, reason }: Refused,
   bytes: Uint8Array
 ): void => {
-  const telling = tellingRefusals.find((one) => one === reason)
-  if (telling === undefined) return
+  const reported = reportedRefusals.find((one) => one === reason)
+  if (reported === undefined) return
   const header = decodeHeader(bytes)
   const id = header._tag === "Malformed" ? undefined : header.value.sender.id
-  peerRefused({ _tag: "PeerRefused", id, address, reason: telling, detail })
+  peerRefused({ _tag: "PeerRefused", id, address, reason: reported, detail })
 }
 
-const tellRefusedSync = (
+const reportRefusedSync = (
   { peerRefused, state }: StreamNet,
   { asker, from: address }: Visit,
   { reason }: SyncRefused

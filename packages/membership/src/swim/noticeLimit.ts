@@ -1,22 +1,22 @@
-/** Which of the notices that may come without end are told. */
+/** Limits the rate of notices that others can cause without end. */
 
-/** A cause is told again after this time. */
+/** A cause is published again after this time. */
 const againMillis = 60_000
 
-/** Causes that are told in that time; whoever invents names gets no further. */
+/** Maximum number of causes published in that time, so that a sender who invents names gains nothing. */
 const causesMax = 32
 
-/** Whether a notice of this cause is told now: once a minute, and no more than 32 causes in a minute. */
+/** Whether to publish a notice of this cause now: once a minute, and no more than 32 causes in a minute. */
 export const makeNoticeLimit = (): ((cause: string, nowMillis: number) => boolean) => {
-  /** When each was told last, oldest first. */
-  const told = new Map<string, number>()
+  /** When each cause was last published, oldest first. */
+  const publishedAtMillis = new Map<string, number>()
   return (cause, nowMillis) => {
-    for (const [before, atMillis] of told) {
+    for (const [before, atMillis] of publishedAtMillis) {
       if (nowMillis - atMillis < againMillis) break
-      told.delete(before)
+      publishedAtMillis.delete(before)
     }
-    if (told.has(cause) || told.size >= causesMax) return false
-    told.set(cause, nowMillis)
+    if (publishedAtMillis.has(cause) || publishedAtMillis.size >= causesMax) return false
+    publishedAtMillis.set(cause, nowMillis)
     return true
   }
 }

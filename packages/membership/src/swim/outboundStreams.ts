@@ -92,7 +92,7 @@ export const makeOutboundStreams = (net: StreamNet): OutboundStreams => {
 }
 
 const ping = (net: StreamNet, { address, seq, target, timeoutMillis }: StreamPing): void => {
-  const tell = (answer: "ack" | "not_me" | "silence") => net.turn({ _tag: "StreamPinged", seq, answer })
+  const report = (answer: "ack" | "not_me" | "silence") => net.turn({ _tag: "StreamPinged", seq, answer })
   const { generation, incarnation, instance } = net.state.self
   const sender = { generation, instanceHash: instanceHash(instance), incarnation }
   ask(net, {
@@ -101,11 +101,11 @@ const ping = (net: StreamNet, { address, seq, target, timeoutMillis }: StreamPin
     first: { _tag: "Ping", seq, target, sender },
     hear: (message, _, talk) => {
       talk.drop()
-      if (message._tag === "Ack" && message.seq === seq) return tell("ack")
-      if (message._tag === "NotMe" && message.seq === seq) return tell("not_me")
+      if (message._tag === "Ack" && message.seq === seq) return report("ack")
+      if (message._tag === "NotMe" && message.seq === seq) return report("not_me")
       net.countFault("unexpected")
-      tell("silence")
+      report("silence")
     },
-    fail: () => tell("silence")
+    fail: () => report("silence")
   })
 }

@@ -31,13 +31,13 @@ export const watchStalls = (clock: Clock.Clock, stalled: (millis: number) => voi
 
 const lateBy = (millis: number): number => (millis > watchMillis ? millis : 0)
 
-type Look = (millis: number) => void
+type Check = (millis: number) => void
 
 interface Watch {
   /** When the watch looks next, or should have looked. */
   readonly dueMillis: () => number
-  readonly join: (look: Look) => void
-  readonly leave: (look: Look) => void
+  readonly join: (check: Check) => void
+  readonly leave: (check: Check) => void
 }
 
 const watches = new WeakMap<Clock.Clock, Watch>()
@@ -45,7 +45,7 @@ const watches = new WeakMap<Clock.Clock, Watch>()
 /** A watch that runs while somebody takes part. */
 const makeWatch = (clock: Clock.Clock): Watch => {
   const nowMillis = () => monotonicMillisOf(clock)
-  const looks = new Set<Look>()
+  const checks = new Set<Check>()
   let dueMillis = Infinity
   const rest = (): void => {
     dueMillis = nextBeat(nowMillis(), watchMillis)
@@ -53,19 +53,19 @@ const makeWatch = (clock: Clock.Clock): Watch => {
   }
   const alarm = makeAlarm(clock, () => {
     const millis = lateBy(nowMillis() - dueMillis)
-    if (millis > 0) for (const look of looks) look(millis)
-    if (looks.size > 0) rest()
+    if (millis > 0) for (const check of checks) check(millis)
+    if (checks.size > 0) rest()
   })
 
   return {
     dueMillis: () => dueMillis,
-    join: (look) => {
-      if (looks.size === 0) rest()
-      looks.add(look)
+    join: (check) => {
+      if (checks.size === 0) rest()
+      checks.add(check)
     },
-    leave: (look) => {
-      looks.delete(look)
-      if (looks.size > 0) return
+    leave: (check) => {
+      checks.delete(check)
+      if (checks.size > 0) return
       alarm.clear()
       dueMillis = Infinity
     }

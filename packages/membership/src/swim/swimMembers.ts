@@ -32,7 +32,7 @@ export const makeSwimMembers = (
     sinceMillis: ownSinceMillis,
     metadata: labelsOf(state.self)
   })
-  let told = own()
+  let published = own()
 
   const toMember = ({ id, record, standing }: MemberView): Member => ({
     id,
@@ -59,16 +59,16 @@ export const makeSwimMembers = (
       return { kind: kinds[change], member, previous, reason: explainChange(news) }
     },
     ownChange: (nowMillis) => {
-      const before = told
+      const before = published
       const now = own()
       if (now.state === before.state && now.metadata === before.metadata && now.address === before.address) {
         return undefined
       }
       if (now.state !== before.state) ownSinceMillis = nowMillis
-      told = own()
+      published = own()
       return {
         kind: changeKind(before.state, now.state),
-        member: told,
+        member: published,
         previous: before.state,
         reason: ownReason(state, before, now)
       }

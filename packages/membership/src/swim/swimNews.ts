@@ -10,7 +10,7 @@ import type { RunFork } from "./swimDriver.ts"
 import type { SwimMembers } from "./swimMembers.ts"
 
 /** The subscribers of one node. */
-export interface NewsDesk {
+export interface SwimPublisher {
   readonly changes: Stream.Stream<MembershipChange>
   readonly events: Stream.Stream<UserMessage>
   readonly notices: Stream.Stream<SwimNotice>
@@ -22,23 +22,24 @@ export interface NewsDesk {
 }
 
 /** No subscribers yet. */
-export const makeNewsDesk = Effect.fnUntraced(function* (run: RunFork) {
+export const makeSwimPublisher = Effect.fnUntraced(function* (run: RunFork) {
   const changes = yield* makeChangeFeed<MembershipChange>("membership")
   const events = yield* makeChangeFeed<UserMessage>("swim_events")
   const notices = yield* makeChangeFeed<SwimNotice>("swim_notices")
   let refusedBroadcast: "QueueFull" | "TooLarge" | undefined
 
   const clock = yield* Clock.Clock
-  const mayTell = makeNoticeLimit()
+  const mayPublish = makeNoticeLimit()
 
   const notice = (news: SwimNotice): void => {
     const cause = causeOf(news)
-    if (cause !== undefined && !mayTell(cause, Number(clock.monotonicTimeNanosUnsafe() / 1_000_000n))) return
+    if (cause !== undefined && !mayPublish(cause, Number(clock.monotonicTimeNanosUnsafe() / 1_000_000n)))
+      return
     notices.publishUnsafe(news)
     run(logNotice(news))
   }
 
-  const publish: NewsDesk["publish"] = (members, news) => {
+  const publish: SwimPublisher["publish"] = (members, news) => {
     if (isNotice(news)) return notice(news)
     switch (news._tag) {
       case "MemberChanged": {
@@ -73,7 +74,7 @@ export const makeNewsDesk = Effect.fnUntraced(function* (run: RunFork) {
       refusedBroadcast = undefined
       return refused
     }
-  } satisfies NewsDesk
+  } satisfies SwimPublisher
 })
 
 const logChange = ({ change, current, fact, id, previous }: MemberChanged) =>

@@ -9,17 +9,17 @@ import type { Keyring } from "../keyring/Keyring.ts"
 import { AddressInvalid, BroadcastRefused, NotDead, Swim } from "../Swim.ts"
 import type { RoundTrips } from "./roundTrips.ts"
 import type { Passages } from "./swimJoin.ts"
-import type { NewsDesk } from "./swimNews.ts"
+import type { SwimPublisher } from "./swimNews.ts"
 import type { SwimNode } from "./swimNode.ts"
 
 /** Operations and observations of the node. */
 export const makeSwimOperations = (
   node: SwimNode,
   {
-    desk,
+    publisher,
     passages,
     roundTrips
-  }: { readonly desk: NewsDesk; readonly passages: Passages; readonly roundTrips: RoundTrips },
+  }: { readonly publisher: SwimPublisher; readonly passages: Passages; readonly roundTrips: RoundTrips },
   keyring: Keyring | undefined
 ): Swim["Service"] => {
   const { driver, random, state } = node
@@ -33,9 +33,9 @@ export const makeSwimOperations = (
       if (standing !== "dead") return yield* new NotDead({ id, state: standing })
       driver.turn({ _tag: "ForceLeave", id })
     }),
-    broadcast: makeBroadcast(node, desk),
-    events: desk.events,
-    notices: desk.notices,
+    broadcast: makeBroadcast(node, publisher),
+    events: publisher.events,
+    notices: publisher.notices,
     explain: Effect.fn("Swim.explain")((id) =>
       Effect.sync(() => {
         const view = memberView(state, id)
@@ -66,7 +66,7 @@ export const makeSwimOperations = (
   })
 }
 
-const makeBroadcast = ({ driver, state }: SwimNode, desk: NewsDesk): Swim["Service"]["broadcast"] =>
+const makeBroadcast = ({ driver, state }: SwimNode, publisher: SwimPublisher): Swim["Service"]["broadcast"] =>
   Effect.fn("Swim.broadcast")(function* (name, payload) {
     const refuse = (reason: BroadcastRefused["reason"], detail: string) =>
       new BroadcastRefused({ name, reason, detail })
@@ -78,7 +78,7 @@ const makeBroadcast = ({ driver, state }: SwimNode, desk: NewsDesk): Swim["Servi
       return yield* refuse("not_a_member", `this node is ${state.phase}`)
     }
     driver.turn({ _tag: "Broadcast", name, payload: Uint8Array.from(payload) })
-    switch (desk.takeRefusedBroadcast()) {
+    switch (publisher.takeRefusedBroadcast()) {
       case "QueueFull":
         return yield* refuse("queue_full", "too many broadcasts are on their way; try again later")
       case "TooLarge":

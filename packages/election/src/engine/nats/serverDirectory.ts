@@ -41,11 +41,11 @@ export const makeServerDirectory = (
     const { connect_urls = [], server_name } = yield* local
     addresses.set(server_name, options.url)
     const taken = new Set([...addresses.values()].map(endpoint))
-    const strangers = [...connect_urls, ...options.servers].filter(
+    const unknownServers = [...connect_urls, ...options.servers].filter(
       (address) => isAddress(address) && !taken.has(endpoint(address))
     )
-    yield* Effect.forEach(strangers.slice(0, strangersMax), meet, { concurrency, discard: true })
-    return strangers.length
+    yield* Effect.forEach(unknownServers.slice(0, unknownServersMax), meet, { concurrency, discard: true })
+    return unknownServers.length
   })
 
   return {
@@ -66,7 +66,7 @@ export const makeServerDirectory = (
 }
 
 /** Addresses asked in one search. */
-const strangersMax = 1000
+const unknownServersMax = 1000
 
 const isAddress = (text: string): boolean => URL.canParse(text.includes("://") ? text : `nats://${text}`)
 

@@ -19,10 +19,15 @@ export const echo = (turn: Turn, fact: MemberFact, whom: "both" | "subject", sou
   state.counters.echoes += 1
   const isFromSubject = source.from === fact.id
   const address = isFromSubject ? source.address : undefined
-  tell(turn, fact.id, address ?? (fact.kind === "alive" ? fact : recordAt(state.table, slot))?.address, held)
-  if (whom === "both" && !isFromSubject) tell(turn, source.from, source.address, held)
+  sendFact(
+    turn,
+    fact.id,
+    address ?? (fact.kind === "alive" ? fact : recordAt(state.table, slot))?.address,
+    held
+  )
+  if (whom === "both" && !isFromSubject) sendFact(turn, source.from, source.address, held)
 }
 
-const tell = (turn: Turn, id: string, address: string | undefined, held: MemberFact): void => {
+const sendFact = (turn: Turn, id: string, address: string | undefined, held: MemberFact): void => {
   if (address !== undefined) send(turn, { id, address }, gossip, held)
 }

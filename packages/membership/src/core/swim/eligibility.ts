@@ -35,13 +35,13 @@ export const syncRefusal = (state: SwimState, record: MemberRecord): Ineligible 
   const { records } = state.table
   const known = records[slotOf(state.table, record.id) ?? -1]
   if (known !== undefined && compareProcesses(known, record) === 0) return refusal(state, record)
-  const isStranger = (member: MemberRecord | undefined, slot: number): boolean =>
+  const isIncompatible = (member: MemberRecord | undefined, slot: number): boolean =>
     member !== undefined &&
     member.id !== record.id &&
     isPresent(shownAs(state.table, slot)) &&
     !understandEachOther(record, member)
-  const stranger = records.find(isStranger)
-  return stranger === undefined ? refusal(state, record) : unintelligible(record, stranger)
+  const incompatible = records.find(isIncompatible)
+  return incompatible === undefined ? refusal(state, record) : unintelligible(record, incompatible)
 }
 
 /** Whether each understands the version that the other speaks. */

@@ -44,14 +44,14 @@ const refuted = (turn: Turn, fact: MemberFact, source: Source): void => {
   turn.state.counters.refutations += 1
   if (fact.kind === "suspect" || fact.kind === "dead") adjustAwareness(turn, 1)
   emit(turn, { _tag: "Refuted", accusation: fact.kind === "alive" ? undefined : fact })
-  tell(turn, source)
+  sendFact(turn, source)
 }
 
 /** Whoever repeats old news is told the newest, once a second. */
 const answer = (turn: Turn, source: Source): void => {
-  if (allowed(turn.state.introductionWindow, source.from, 1, turn.nowMillis)) tell(turn, source)
+  if (allowed(turn.state.introductionWindow, source.from, 1, turn.nowMillis)) sendFact(turn, source)
 }
 
-const tell = (turn: Turn, { address, from, via }: Source): void => {
+const sendFact = (turn: Turn, { address, from, via }: Source): void => {
   if (address !== undefined && via === "packet") send(turn, { id: from, address }, gossip, turn.state.self)
 }

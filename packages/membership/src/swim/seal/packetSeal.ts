@@ -73,7 +73,7 @@ export const makePacketSeal = (trust: FrameTrust): PacketSeal => {
       if (prefix.key === undefined) return read(prefix.header, sealed)
       const name = senderName(prefix.header)
       const { seq } = prefix.header
-      const seen = trust.senders.look(name, seq)
+      const seen = trust.senders.checkReplay(name, seq)
       if (seen !== "new") return refused(seen, `sequence number ${seq} of ${prefix.header.sender.id}`)
       const known = trust.senders.find(name)
       if (known === undefined && !trust.mayDerive(nowMillis)) {

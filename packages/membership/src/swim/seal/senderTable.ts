@@ -27,7 +27,7 @@ export interface SenderTable {
   /** The sender, if it is among those heard last. */
   readonly find: (name: string) => KnownSender | undefined
   /** Whether the sender's sequence number is new, as far as is known. */
-  readonly look: (name: string, seq: number) => "new" | "duplicate" | "stale"
+  readonly checkReplay: (name: string, seq: number) => "new" | "duplicate" | "stale"
   /** Notes a number of a sender that proved itself. */
   readonly note: (name: string, subkey: KeyObject, seq: number) => void
   /** Number of senders that were forgotten entirely; their packets could be replayed. */
@@ -60,7 +60,7 @@ export const makeSenderTable = ({ retiredMax, sendersMax }: SenderLimits): Sende
 
   return {
     find: (name) => senders.get(name),
-    look: (name, seq) => {
+    checkReplay: (name, seq) => {
       const known = senders.get(name)
       if (known !== undefined) return lookAt(known.window, seq)
       return seq > (retired.get(name) ?? 0) ? "new" : "stale"

@@ -52,8 +52,9 @@ export const openStream = (trust: FrameTrust, own: OwnName): StreamEnd => {
   let prelude: Uint8Array = asking.bytes
 
   const reader = makeReader(trust, (bytes) => {
-    const told = decodeRefusal(bytes)
-    if (told !== undefined) return refused(told === "busy" ? told : "told", `the other side refused: ${told}`)
+    const reason = decodeRefusal(bytes)
+    if (reason !== undefined)
+      return refused(reason === "busy" ? reason : "told", `the other side refused: ${reason}`)
     const answering = trust.admit(bytes, "answer")
     if (answering._tag === "Refused") return answering
     if (answering.header.keyId !== asking.header.keyId) {
@@ -83,13 +84,13 @@ export const answerStream = (trust: FrameTrust, own: OwnName): StreamEnd => {
     if (asking._tag === "Refused") return asking
     const { header, key } = asking
     const name = senderName(header)
-    const look = () => {
-      const seen = key === undefined ? "new" : trust.senders.look(name, header.seq)
+    const checkReplay = () => {
+      const seen = key === undefined ? "new" : trust.senders.checkReplay(name, header.seq)
       return seen === "new" ? undefined : refused(seen, `a stream ${header.seq} of ${header.sender.id}`)
     }
     const keyBytes = key?.bytes ?? noKey
     const proven = () => {
-      const seen = look()
+      const seen = checkReplay()
       if (seen !== undefined) return seen
       if (key !== undefined) {
         const subkey = trust.senders.find(name)?.subkey ?? packetSubkey(asking, key)
@@ -101,7 +102,7 @@ export const answerStream = (trust: FrameTrust, own: OwnName): StreamEnd => {
       return undefined
     }
     const subkey = () => deriveSubkey(keyBytes, openPurpose(trust), asking.bytes)
-    return look() ?? { prefix: asking, channel: makeChannel(trust, subkey), proven }
+    return checkReplay() ?? { prefix: asking, channel: makeChannel(trust, subkey), proven }
   })
   return {
     seal: (message) => {
