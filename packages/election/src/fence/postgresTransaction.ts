@@ -69,7 +69,14 @@ const connect = (pool: Pool, timeout: Duration.Duration): Effect.Effect<PoolClie
     )
   }).pipe(Effect.interruptible)
 
-const ignore = (): void => {}
+/** Why a write failed whose connection broke before its commit was sent. `pg` itself only says that the client is not queryable. */
+const explainLoss = (cause: Error): Error => {
+  const remedy =
+    stateOf(cause) === states.idleTooLong
+      ? "; pause less between its statements, or raise the fence's timeout"
+      : ""
+  return new Error(`the write was rolled back: ${cause.message}${remedy}`, { cause })
+}
 
 /** Whether the server says that no transaction is open. Older releases of `pg` cannot tell; the commit notices it then. */
 const isIdle = (connection: { readonly getTransactionStatus?: () => string | null }): boolean =>
@@ -77,11 +84,14 @@ const isIdle = (connection: { readonly getTransactionStatus?: () => string | nul
 
 /** A connection during one transaction. */
 const hold = (connection: PoolClient) => {
+  let loss: Error | undefined
   // A connection that breaks emits an error, which ends the process if nobody listens.
-  connection.on("error", ignore)
+  const noteLoss = (cause: Error): void => void (loss ??= explainLoss(cause))
+  connection.on("error", noteLoss)
   let stage: "open" | "ending" | "ended" = "open"
   // A promise cannot be interrupted: the user's function may go on after a timeout or after another statement has failed.
   const query = (...parameters: Parameters<PoolClient["query"]>): unknown => {
+    if (loss !== undefined) throw loss
     if (stage !== "open" || isIdle(connection)) throw transactionEnded()
     return connection.query(...parameters)
   }
@@ -93,6 +103,7 @@ const hold = (connection: PoolClient) => {
     end: (sql: string) =>
       attempt(async () => {
         stage = "ending"
+        if (loss !== undefined) throw loss
         await connection.query(sql)
         stage = "ended"
       }),
@@ -100,7 +111,7 @@ const hold = (connection: PoolClient) => {
       // The server rolls back what a closed connection has begun.
       connection.release(stage !== "ended")
       stage = "ended"
-      connection.off("error", ignore)
+      connection.off("error", noteLoss)
     }
   }
 }

@@ -3,6 +3,7 @@
 /** Codes by their meaning. */
 export const states = {
   aborted: "25P02",
+  idleTooLong: "25P03",
   invalidText: "22P02",
   noRight: "42501",
   noSchema: "3F000",

@@ -20,11 +20,11 @@ const openPool = Effect.fnUntraced(function* (isolation = "read\\ committed") {
 })
 
 /** A schema with a table of payments, of which the first is there. */
-const makeWorld = Effect.fnUntraced(function* (schema: string) {
+const makeWorld = Effect.fnUntraced(function* (schema: string, options = {}) {
   const { query } = yield* Server
   yield* query(`CREATE SCHEMA ${schema}; CREATE TABLE ${schema}.payment(id int PRIMARY KEY)`)
   yield* query(`INSERT INTO ${schema}.payment VALUES(1)`)
-  const fence = yield* postgresFence(yield* openPool(), { schema })
+  const fence = yield* postgresFence(yield* openPool(), { schema, ...options })
   const insert = (id) => `INSERT INTO ${schema}.payment VALUES(${id})`
   const run = (sql: string) => fence.use((client) => client.query(sql))
   const stored = query(`SELECT string_agg(id::text, ' ' ORDER BY id) FROM ${schema}.payment`)
@@ -78,6 +78,21 @@ describe.skipIf(!requireEngine("postgres", "the fence in PostgreSQL").available)
           )
           yield* write(1, run(insert(4)))
           assert.strictEqual(yield* stored, "1 4")
+        })
+      )
+
+      it.effect("names the timeout when the server ended a write that paused too long", () =>
+        Effect.gen(function* () {
+          const { fence, insert, run, stored, write } = yield* makeWorld("paused", { timeout: "1 second" })
+          const pause = fence.use((client) => new Promise((resolve) => client.once("end", resolve)))
+          for (const rest of [run(insert(3)), Effect.void]) {
+            const failed = yield* Effect.flip(write(1, Effect.all([run(insert(2)), pause, rest])))
+            assert.match(
+              failed.message,
+              /rolled back: .*idle-in-transaction timeout; .*raise the fence's timeout$/
+            )
+          }
+          assert.strictEqual(yield* stored, "1")
         })
       )
 
