@@ -75,7 +75,14 @@ export {
 } from "./LeaseStore.ts"
 export { type LeaseHandlers, LeaseTransport } from "./LeaseTransport.ts"
 export { PromiseStore, PromiseStoreFailed } from "./PromiseStore.ts"
-export { layerSuspendClock, leaseNowMillis, SuspendClock } from "./SuspendClock.ts"
+export {
+  mayServeRead,
+  type ReadDemand,
+  replicaAgeMillis,
+  type ReplicaProgress
+} from "./reads/core/readGate.ts"
+export { type ReadLevel, stalenessMillisOf } from "./reads/core/readLevel.ts"
+export { layerSuspendClock, leaseNowMillis, leaseTimeReader, SuspendClock } from "./SuspendClock.ts"
 export { SqlitePromiseStore } from "./SqlitePromiseStore.ts"
 export { Election, type Leadership, NotLeading, type Quorum, TransferRefused } from "./Election.ts"
 export { LeaderLease, LeadershipLost } from "./LeaderLease.ts"

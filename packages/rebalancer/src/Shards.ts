@@ -6,29 +6,57 @@
  */
 import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
-import { Context, Effect, Layer } from "effect"
+import { Context, Effect, Layer, type Schema } from "effect"
 
+import type { ShardRead, ShardReadFailed, ShardReadOptions } from "./ShardRead.ts"
 import { makeClusterShards } from "./shards/clusterShards.ts"
 import { type LocalShardsOptions, makeLocalShards } from "./shards/localShards.ts"
 import type { WorkNeeds } from "./shards/shardWork.ts"
-import type { ShardsOptionsInput } from "./ShardsOptions.ts"
+import type { ShardsOptionsInput, StatefulShardsOptions } from "./ShardsOptions.ts"
 import type { ShardsService } from "./ShardsService.ts"
+import type { CodeNeeds, ShardCode } from "./standbys/hostWork.ts"
 
 /** The shards of one name, as this process sees them. */
 export class Shards extends Context.Service<Shards, ShardsService>()("@coterie/rebalancer/Shards") {
   /**
    * Runs shards together with all other processes of the cluster that have a layer of this name. A wrong option is a defect, `OptionInvalid`.
    */
-  static readonly layer = <R = never>(
-    options: ShardsOptionsInput<R>
-  ): Layer.Layer<Shards, never, WorkNeeds<R> | Election | Membership | PeerCalls> =>
+  static readonly layer: {
+    <State, R = never, R2 = never>(
+      options: StatefulShardsOptions<State, R, R2>
+    ): Layer.Layer<Shards, never, CodeNeeds<R, R2> | Cluster>
+    <R = never>(options: ShardsOptionsInput<R>): Layer.Layer<Shards, never, WorkNeeds<R> | Cluster>
+  } = <State, R, R2>(options: ShardsOptionsInput<R> | StatefulShardsOptions<State, R, R2>) =>
     Layer.effect(
       Shards,
       Effect.map(makeClusterShards(options), ({ shards }) => shards)
     )
 
   /** Owns all shards at once, in this process alone: for tests and development. A wrong option is a defect, `OptionInvalid`. */
-  static readonly layerLocal = <R = never>(
-    options: LocalShardsOptions<R>
-  ): Layer.Layer<Shards, never, WorkNeeds<R>> => Layer.effect(Shards, makeLocalShards(options))
+  static readonly layerLocal: {
+    <State, R = never, R2 = never>(
+      options: Pick<StatefulShardsOptions<State, R, R2>, "name" | "shards" | "state" | "run">
+    ): Layer.Layer<Shards, never, CodeNeeds<R, R2>>
+    <R = never>(options: LocalShardsOptions<R>): Layer.Layer<Shards, never, WorkNeeds<R>>
+  } = <State, R, R2>(options: Omit<LocalShardsOptions<R>, "run"> & ShardCode<State, R, R2>) =>
+    Layer.effect(Shards, makeLocalShards(options))
+
+  /**
+   * Asks the nearest copy of a key's shard that is fresh enough for the level; `read` of the option `state` answers. The type of the answer is your
+   * promise. Fails with `ShardReadFailed`, and may always be repeated.
+   */
+  static readonly read = <Answer = Schema.Json>(
+    key: string,
+    question: unknown,
+    options?: ShardReadOptions
+  ): Effect.Effect<ShardRead<Answer>, ShardReadFailed, Shards> => {
+    const reading = Shards.use(
+      (shards) =>
+        shards.read?.(key, question, options) ?? Effect.die(new Error("this layer of Shards has no read"))
+    )
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The type of answers is the user's promise.
+    return reading as Effect.Effect<ShardRead<Answer>, ShardReadFailed, Shards>
+  }
 }
+
+type Cluster = Election | Membership | PeerCalls

@@ -3,6 +3,8 @@ import { duration, Time, timeProblem, withDefault } from "@coterie/membership/op
 import { Schema } from "effect"
 
 import type { RunShard, ShardOwn } from "./shards/shardWork.ts"
+import type { ShardState } from "./ShardState.ts"
+import type { RunWithState } from "./standbys/promote.ts"
 
 /** What the shards are called, and how many there are. */
 export const spaceOptions = {
@@ -47,7 +49,15 @@ export const ShardsOptions = Schema.Struct({
    * How long a silent process keeps its shards. Default: as long as leases last. Before you change how long they last, restart all processes with
    * `wait` at the longer of both times.
    */
-  wait: Schema.optionalKey(Time)
+  wait: Schema.optionalKey(Time),
+  /** With `state`: how many other processes keep a warm copy of each shard, 0 to 10. Default 0: shards move warm, and are loaded anew after a crash. */
+  standbys: withDefault(Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 10 })), 0),
+  /** The failure domain of this process, 1 to 64 characters. Standbys go to other zones, and reads stay in this one. */
+  zone: Schema.optionalKey(Schema.String.check(Schema.isMinLength(1), Schema.isMaxLength(64))),
+  /** With `state`: how long a move or `ready` waits for a copy to get warm, and how long `open`, `catchUp` and `fence` may take. Default 5 min. */
+  warmUp: duration("5 minutes"),
+  /** With `state`: how many copies this process loads at a time for moves and as standbys, 1 to 100. Shards that it owns load at once. Default 2. */
+  loadsAtOnce: withDefault(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 100 })), 2)
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 /** The options with every default filled in. */
 export type ShardsOptions = typeof ShardsOptions.Type
@@ -59,4 +69,15 @@ export type ShardsOptionsInput<R = ShardOwn> = (typeof ShardsOptions)["~type.mak
    * end early: its scope stays open while the shard is owned. Without `run` a process owns nothing, knows the owners and calls them.
    */
   readonly run?: RunShard<R>
+}
+
+/** Options of `Shards.layer` for shards that have state. At most 4,096 shards. */
+export type StatefulShardsOptions<
+  State,
+  R = ShardOwn,
+  R2 = never
+> = (typeof ShardsOptions)["~type.make.in"] & {
+  readonly state: ShardState<State, R2>
+  /** As without `state`, but it starts only when the state is loaded, fenced and current. */
+  readonly run: RunWithState<State, R>
 }

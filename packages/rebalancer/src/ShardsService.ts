@@ -3,6 +3,7 @@ import type { NodeId } from "@coterie/membership"
 import type { Duration, Effect, Schema, Stream } from "effect"
 
 import type { ShardCallFailed } from "./ShardCallFailed.ts"
+import type { ShardRead, ShardReadFailed, ShardReadOptions } from "./ShardRead.ts"
 
 /** The owner of a key's shard. */
 export interface ShardOwner {
@@ -49,7 +50,13 @@ export interface ShardsService {
     question: Schema.Json,
     options?: ShardCallOptions
   ): Effect.Effect<Schema.Json, ShardCallFailed>
-  /** Returns when this process takes part and every shard is owned: a rolling restart may go on to the next process then. Dies with `ShardsStopped` after a stop. */
+  /** What `Shards.read` calls. Every layer of this package has it; one of your own may leave it out. */
+  read?(
+    key: string,
+    question: unknown,
+    options?: ShardReadOptions
+  ): Effect.Effect<ShardRead<unknown>, ShardReadFailed>
+  /** Returns when this process takes part, every shard is owned and its copies are warm: a rolling restart may go on to the next process then. Dies with `ShardsStopped` after a stop. */
   readonly ready: Effect.Effect<void>
   /** The shards that this process owns, in order: those of now, then whenever they change. */
   readonly owned: Stream.Stream<ReadonlyArray<number>>

@@ -77,9 +77,11 @@ export {
   ShardWanted
 } from "./shards/shardReports.ts"
 export { ShardLease, ShardLost, type ShardQuestion } from "./ShardLease.ts"
+export { type ShardRead, ShardReadFailed, type ShardReadOptions } from "./ShardRead.ts"
 export { Shards } from "./Shards.ts"
 export type { ShardAccount, ShardCallOptions, ShardOwner } from "./ShardsService.ts"
-export { ShardsOptions, type ShardsOptionsInput } from "./ShardsOptions.ts"
+export { ShardsOptions, type ShardsOptionsInput, type StatefulShardsOptions } from "./ShardsOptions.ts"
+export { CatchUpFailed, type OwnedState, type ShardState, type StateQuestion } from "./ShardState.ts"
 export { ShardsStopped } from "./ShardsStopped.ts"
 export { explainSkip, SkipReason, SweepAction, SweepDecision, SweepTrigger } from "./sweep/SweepDecision.ts"
 export {

@@ -7,32 +7,43 @@ import { untilProcessStops } from "@coterie/election/lead/untilProcessStops"
 import { Cause, Deferred, Duration, Effect, Exit, Fiber, Layer, Predicate, type Schema } from "effect"
 
 import { checkProgramOptions, type ProgramOptions } from "./calls/programOptions.ts"
-import { type OwnedShard, promiseCalls, type PromiseCalls, promiseShard } from "./calls/promiseApi.ts"
+import { promiseCalls, type PromiseCalls } from "./calls/promiseApi.ts"
 import { layerLogger } from "./calls/userLogger.ts"
 import { RunOptions } from "./runShards/meet.ts"
 import { metricsText } from "./runShards/metricsText.ts"
 import { shardsAt } from "./runShards/shardsAt.ts"
 import { ClusterShards } from "./shards/clusterShards.ts"
 import type { ShardOwner } from "./ShardsService.ts"
+import { promiseCode, type RunFunction } from "./standbys/promiseCode.ts"
+import { promiseReads, type PromiseReads, type StateOptions, untilAborted } from "./standbys/promiseState.ts"
 
 export type { CallOptions, OwnedShard, ShardCallResult } from "./calls/promiseApi.ts"
 export type { ShardsLogger } from "./calls/userLogger.ts"
 export { ShardCallFailed } from "./ShardCallFailed.ts"
 export type { ShardCall } from "./ShardLease.ts"
+export { type ShardRead, ShardReadFailed } from "./ShardRead.ts"
+export { CatchUpFailed } from "./ShardState.ts"
+export type { OwnedShardWithState } from "./standbys/promiseCode.ts"
+export type { ReadOptions, StateOptions } from "./standbys/promiseState.ts"
 export { ShardsStopped } from "./ShardsStopped.ts"
 
 /** Where the processes meet, what the shards are called, and what runs for one. */
 export type RunShardsOptions<
   Question = Schema.Json,
   Answer = Schema.Json,
-  Asked = Question
+  Asked = Question,
+  State = never,
+  ReadQuestion = Schema.Json,
+  ReadAnswer = Schema.Json
 > = (typeof RunOptions)["~type.make.in"] &
   ProgramOptions<Question, Asked> & {
+    /** State that each shard keeps in memory. With it, shards move warm, and copies answer `read`. At most 4,096 shards. */
+    readonly state?: StateOptions<State, ReadQuestion, ReadAnswer>
     /**
      * The work of one shard. It may return early: the shard stays here, and `answer` goes on. When it throws, the error is logged and the work
      * starts again after a moment. Without `run` this process owns nothing, knows the owners and calls them.
      */
-    readonly run?: (shard: number, owned: OwnedShard<Question, Answer>) => unknown
+    readonly run?: RunFunction<Question, Answer, State>
     /** Hands all shards over when aborted. Without it SIGTERM and SIGINT do this, and then end the process as ever. */
     readonly signal?: AbortSignal
   }
@@ -41,11 +52,14 @@ export type RunShardsOptions<
 export interface RunningShards<
   Question = Schema.Json,
   Answer = Schema.Json,
-  Failure = Error
-> extends PromiseCalls<Question, Answer, Failure> {
+  Failure = Error,
+  ReadQuestion = Schema.Json,
+  ReadAnswer = Schema.Json
+>
+  extends PromiseCalls<Question, Answer, Failure>, PromiseReads<ReadQuestion, ReadAnswer> {
   /** Who owns the key's shard, from the local copy; undefined while nobody is known to. */
   readonly ownerOf: (key: string) => ShardOwner | undefined
-  /** Resolves when this process takes part and every shard is owned: a rolling restart may go on then. Rejects with `ShardsStopped` after a stop. */
+  /** Resolves when this process takes part, every shard is owned and its copies are warm: a rolling restart may go on then. Rejects with `ShardsStopped` after a stop. */
   readonly ready: () => Promise<void>
   /** Hands all shards over and takes no more; resolves when the last one is gone. Shards that no other process can take are stopped. */
   readonly drain: () => Promise<void>
@@ -66,28 +80,32 @@ const quietTime = "2 seconds"
 /**
  * Takes part, and resolves when other processes can reach this one. Wrong options and a port that cannot be opened reject the promise.
  *
- * The type arguments are what handlers get, return and throw, and what callers pass if `schema` transforms it.
+ * The type arguments are what handlers get, return and throw, and what callers pass if `schema` transforms it; then the state of a shard, and what its `read` gets and returns.
  */
 export const runShards = async <
   Question = Schema.Json,
   Answer = Schema.Json,
   Failure = Error,
-  Asked = Question
+  Asked = Question,
+  State = never,
+  ReadQuestion = Schema.Json,
+  ReadAnswer = Schema.Json
 >(
-  input: RunShardsOptions<Question, Answer, Asked>
-): Promise<RunningShards<Asked, Answer, Failure>> => {
+  input: RunShardsOptions<Question, Answer, Asked, State, ReadQuestion, ReadAnswer>
+): Promise<RunningShards<Asked, Answer, Failure, ReadQuestion, ReadAnswer>> => {
   const options = checkProgramOptions("runShards", RunOptions, input, {
     signal: [(value) => Predicate.hasProperty(value, "addEventListener"), "an AbortSignal"]
   })
-  const { logger, run, schema, signal } = input
+  const { logger, signal } = input
   const duty = signal === undefined ? untilProcessStops(2 * Duration.toMillis(options.handOver)) : undefined
   const stopCalled = Deferred.makeUnsafe<void>()
-  const started = Promise.withResolvers<RunningShards<Asked, Answer, Failure>>()
+  const started = Promise.withResolvers<RunningShards<Asked, Answer, Failure, ReadQuestion, ReadAnswer>>()
   const { promise: ended, resolve: end } = Promise.withResolvers<void>()
 
-  const joinShards = ClusterShards.use(({ caller, leave, shards }) => {
+  const joinShards = ClusterShards.use(({ caller, leave, reader, shards }) => {
     started.resolve({
       ...promiseCalls(caller),
+      ...promiseReads(reader),
       ownerOf: (key) => Effect.runSync(shards.ownerOf(key)),
       ready: () => Effect.runPromise(shards.ready),
       drain: () => Effect.runPromise(shards.drain),
@@ -98,14 +116,13 @@ export const runShards = async <
       metrics: metricsText,
       ended
     })
-    const linger = Effect.raceFirst(Deferred.await(stopCalled), caller.quietFor(quietTime))
+    const quiet = Effect.all([caller.quietFor(quietTime), reader.quietFor(quietTime)], { concurrency: 2 })
+    const linger = Effect.raceFirst(Deferred.await(stopCalled), Effect.asVoid(quiet))
     return Effect.onInterrupt(Effect.never, () =>
       leave(duty?.programListens() === true ? linger : Effect.void)
     )
   }).pipe(
-    Effect.provide(
-      Layer.provideMerge(shardsAt(options, run && promiseShard(run, { schema, ended })), layerLogger(logger))
-    )
+    Effect.provide(Layer.provideMerge(shardsAt(options, promiseCode(input, ended)), layerLogger(logger)))
   )
 
   const untilEnd = Effect.gen(function* () {
@@ -127,11 +144,3 @@ export const runShards = async <
   Effect.runFork(untilEnd)
   return started.promise
 }
-
-const untilAborted = (signal: AbortSignal | undefined): Effect.Effect<void> =>
-  Effect.callback((resume) => {
-    const onAbort = () => resume(Effect.void)
-    if (signal?.aborted === true) onAbort()
-    signal?.addEventListener("abort", onAbort)
-    return Effect.sync(() => signal?.removeEventListener("abort", onAbort))
-  })

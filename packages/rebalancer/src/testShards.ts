@@ -8,9 +8,10 @@ import { OptionInvalid, timeProblem, withDefault } from "@coterie/membership/opt
 import { type Array as Arr, Effect, Predicate, Schema } from "effect"
 
 import { checkProgramOptions, type ProgramOptions } from "./calls/programOptions.ts"
-import { type OwnedShard, promiseShard } from "./calls/promiseApi.ts"
 import { layerLogger } from "./calls/userLogger.ts"
 import { ShardsOptions, spaceOptions } from "./ShardsOptions.ts"
+import { type Owned, promiseCode } from "./standbys/promiseCode.ts"
+import type { StateOptions } from "./standbys/promiseState.ts"
 import { makeMemoryCluster } from "./testShards/memoryCluster.ts"
 import { type RunEffect, startTestHost, type TestHost } from "./testShards/testHost.ts"
 
@@ -35,21 +36,35 @@ const Options = Schema.Struct({
 export type TestShardsOptions<
   Question = Schema.Json,
   Answer = Schema.Json,
-  Asked = Question
+  Asked = Question,
+  State = never,
+  ReadQuestion = Schema.Json,
+  ReadAnswer = Schema.Json
 > = (typeof Options)["~type.make.in"] &
   ProgramOptions<Question, Asked> & {
+    /** As in `runShards`, but only owners have copies: a shard is loaded anew when it moves. */
+    readonly state?: StateOptions<State, ReadQuestion, ReadAnswer>
     /** As in `runShards`, for every host; `host` is the name of the one that runs the shard. */
-    readonly run: (shard: number, owned: OwnedShard<Question, Answer> & { readonly host: string }) => unknown
+    readonly run: (
+      shard: number,
+      owned: Owned<Question, Answer, State> & { readonly host: string }
+    ) => unknown
   }
 
 /** Hosts in one process. */
-export interface TestShards<Question = Schema.Json, Answer = Schema.Json, Failure = Error> {
+export interface TestShards<
+  Question = Schema.Json,
+  Answer = Schema.Json,
+  Failure = Error,
+  ReadQuestion = Schema.Json,
+  ReadAnswer = Schema.Json
+> {
   /** All hosts in the order in which they were started, also those that have stopped. */
-  readonly hosts: Arr.NonEmptyReadonlyArray<TestHost<Question, Answer, Failure>>
+  readonly hosts: Arr.NonEmptyReadonlyArray<TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer>>
   /** The running host that owns a key. Throws while there is none. */
-  readonly hostOf: (key: string) => TestHost<Question, Answer, Failure>
+  readonly hostOf: (key: string) => TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer>
   /** Starts another host, and resolves when it has its share. */
-  readonly add: (self?: string) => Promise<TestHost<Question, Answer, Failure>>
+  readonly add: (self?: string) => Promise<TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer>>
   /** Stops all hosts. */
   readonly stop: () => Promise<void>
 }
@@ -59,27 +74,32 @@ export const testShards = async <
   Question = Schema.Json,
   Answer = Schema.Json,
   Failure = Error,
-  Asked = Question
+  Asked = Question,
+  State = never,
+  ReadQuestion = Schema.Json,
+  ReadAnswer = Schema.Json
 >(
-  input: TestShardsOptions<Question, Answer, Asked>
-): Promise<TestShards<Asked, Answer, Failure>> => {
+  input: TestShardsOptions<Question, Answer, Asked, State, ReadQuestion, ReadAnswer>
+): Promise<TestShards<Asked, Answer, Failure, ReadQuestion, ReadAnswer>> => {
   const options = checkProgramOptions("testShards", Options, input)
   if (!Predicate.isFunction(input.run))
     throw new OptionInvalid({ of: "testShards", option: "run", detail: "run must be a function" })
   const cluster = makeMemoryCluster(options)
   const run: RunEffect = (effect) => Effect.runPromise(Effect.provide(effect, layerLogger(input.logger)))
   const start = (self: string) =>
-    startTestHost<Asked, Answer, Failure>(cluster, run, {
+    startTestHost<Asked, Answer, Failure, State, ReadQuestion, ReadAnswer>(cluster, run, {
       self,
       work: (ended) =>
-        promiseShard<Question, Answer>((shard, owned) => input.run(shard, { ...owned, host: self }), {
-          schema: input.schema,
+        promiseCode<Question, Answer, State, ReadQuestion, ReadAnswer>(
+          { ...input, run: (shard, owned) => input.run(shard, { ...owned, host: self }) },
           ended
-        })
+        )
     })
 
   const [first, ...others] = namesOf(options.hosts)
-  const hosts: Arr.NonEmptyArray<TestHost<Asked, Answer, Failure>> = [await start(first)]
+  const hosts: Arr.NonEmptyArray<TestHost<Asked, Answer, Failure, ReadQuestion, ReadAnswer>> = [
+    await start(first)
+  ]
   for (const self of others) hosts.push(await start(self))
   await run(cluster.rebalance)
   return {

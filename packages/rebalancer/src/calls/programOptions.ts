@@ -3,6 +3,7 @@ import { checkOptions, OptionInvalid } from "@coterie/membership/options"
 import { Effect, Predicate, type Schema } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
+import { isStateOptions } from "../standbys/promiseState.ts"
 import { isLogger, type ShardsLogger } from "./userLogger.ts"
 
 /** How questions are checked, and where log lines go. */
@@ -17,6 +18,10 @@ export interface ProgramOptions<Question, Asked> {
 export type ObjectOption = readonly [fits: (value: unknown) => boolean, expected: string]
 
 const programOptions: Readonly<Record<string, ObjectOption>> = {
+  state: [
+    isStateOptions,
+    "an object with the functions open and catchUp, and optionally fence, read and close"
+  ],
   run: [Predicate.isFunction, "a function"],
   schema: [
     (value) => Predicate.hasProperty(value, "~standard"),

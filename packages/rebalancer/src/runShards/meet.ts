@@ -12,7 +12,19 @@ import { Effect, Layer, Schema } from "effect"
 
 import { ShardsOptions } from "../ShardsOptions.ts"
 
-const { backpressureCpu, capacity, expect, handOver, load, name, shards } = ShardsOptions.fields
+const {
+  backpressureCpu,
+  capacity,
+  expect,
+  handOver,
+  load,
+  loadsAtOnce,
+  name,
+  shards,
+  standbys,
+  warmUp,
+  zone
+} = ShardsOptions.fields
 
 const Port = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 65_535 }))
 
@@ -70,7 +82,11 @@ export const RunOptions = Schema.Struct({
   load,
   backpressureCpu,
   expect,
-  handOver
+  handOver,
+  standbys,
+  zone,
+  warmUp,
+  loadsAtOnce
 }).check(
   Schema.makeFilter((options) => {
     const problem = placeProblem(options)

@@ -1,27 +1,23 @@
 /** The layers behind `runShards`: the place where processes meet, the shards, and the port for `coterie shards`. */
-import { Duration, Effect, Layer } from "effect"
+import { Duration, Effect, Layer, Struct } from "effect"
 
 import { ShardDirectory } from "../ShardDirectory.ts"
 import { Shards } from "../Shards.ts"
 import { ClusterShards } from "../shards/clusterShards.ts"
-import type { RunShard, ShardOwn } from "../shards/shardWork.ts"
+import type { ShardOwn } from "../shards/shardWork.ts"
+import type { ShardCode } from "../standbys/hostWork.ts"
 import { meet, type RunOptions } from "./meet.ts"
 
 /** Takes part at the place that the options name. Fails when a port or a file cannot be opened. */
-export const shardsAt = (
+export const shardsAt = <State>(
   options: RunOptions,
-  run: RunShard<ShardOwn> | undefined
+  code: ShardCode<State, ShardOwn, never>
 ): Layer.Layer<ClusterShards, unknown> => {
-  const { backpressureCpu, capacity, expect, handOver, lease, load, name, ops, shards } = options
+  const { lease, ops } = options
   const running = ClusterShards.layer({
-    name,
-    shards,
-    capacity,
-    load,
-    backpressureCpu,
-    handOver,
-    ...(expect === undefined ? {} : { expect }),
-    ...(run === undefined ? {} : { run }),
+    ...Struct.pick(options, ["name", "shards", "capacity", "load", "backpressureCpu", "handOver", "expect"]),
+    ...Struct.pick(options, ["standbys", "zone", "warmUp", "loadsAtOnce"]),
+    ...code,
     interval: Duration.divideUnsafe(lease, 4)
   })
   const asked =

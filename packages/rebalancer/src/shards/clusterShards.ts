@@ -1,13 +1,17 @@
 /** `Shards` of a cluster. */
 import { Membership } from "@coterie/membership"
 import { checkOptions } from "@coterie/membership/options"
-import { Context, Deferred, Effect, Layer, Scope, SubscriptionRef } from "effect"
+import { Context, Deferred, Duration, Effect, Layer, Scope, Struct, SubscriptionRef } from "effect"
 
+import { notMine, refuse, type Send } from "../calls/Attempt.ts"
 import { routeCalls } from "../calls/routeCalls.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
-import { ShardsOptions, type ShardsOptionsInput } from "../ShardsOptions.ts"
+import { ShardsOptions } from "../ShardsOptions.ts"
 import type { ShardAccount, ShardOwner, ShardsService } from "../ShardsService.ts"
 import { ShardsStopped } from "../ShardsStopped.ts"
+import { deliverReads, type ShardCode } from "../standbys/hostWork.ts"
+import { effectRead, makeReader, type Reader } from "../standbys/readCopies.ts"
+import { readsOf } from "../standbys/readMessages.ts"
 import { type Caller, effectCall, makeCaller } from "./callOwner.ts"
 import { joinShards } from "./joinShards.ts"
 import { drainShards, leaveShards } from "./leaveShards.ts"
@@ -19,37 +23,38 @@ export class ClusterShards extends Context.Service<
   {
     readonly shards: ShardsService
     readonly caller: Caller
+    readonly reader: Reader
     /** Does now what closing the scope would do first. Between the hand-over and the end of calls it waits for `linger`. */
     readonly leave: (linger: Effect.Effect<void>) => Effect.Effect<void>
   }
 >()("@coterie/rebalancer/shards/clusterShards") {
-  static readonly layer = <R = never>(options: ShardsOptionsInput<R>) =>
+  static readonly layer = <State, R, R2>(options: Input<State, R, R2>) =>
     Layer.effect(ClusterShards, makeClusterShards(options))
 }
 
+type Input<State, R, R2> = (typeof ShardsOptions)["~type.make.in"] & ShardCode<State, R, R2>
+
 /** Takes part until the scope closes; then it hands its shards over first. */
-export const makeClusterShards = Effect.fnUntraced(function* <R>({ run, ...input }: ShardsOptionsInput<R>) {
-  const options = yield* checkOptions("Shards", ShardsOptions, input)
+export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(input: Input<State, R, R2>) {
+  const options = yield* checkOptions("Shards", ShardsOptions, Struct.omit(input, ["run", "state"]))
   const { handOver, name, shards: count } = options
-  const { self } = yield* Membership
   // Outlives the hand-over at the end, which needs leases to be renewed and calls to go on.
   const inScope = Scope.provide(yield* Scope.fork(yield* Effect.scope))
-  const { host, node, ownerOfShard, timing, work } = yield* inScope(joinShards(options, run))
-  const send = yield* inScope(
-    routeCalls({ name, deliver: work.deliver, ownerOfShard, leaseMillis: timing.leaseMillis })
-  )
+  const joined = yield* inScope(joinShards(options, input))
+  const { host, node, ownerOfShard } = joined
   const leaving = yield* Deferred.make<void>()
   const isLastToStop = () => Deferred.isDoneUnsafe(leaving) && !host.state.hasOthers
-  const caller = yield* inScope(
-    makeCaller({ name, count, self, send, isLastToStop, refresh: host.apply({ _tag: "Refresh" }) })
-  )
+  const { caller, reader } = yield* inScope(connect(options, joined, isLastToStop))
 
   const left = yield* Deferred.make<void>()
   const leave = (linger: Effect.Effect<void>) =>
     leaveShards(host, {
       handOver,
       mayStop: node.mayStop,
-      endCalls: Effect.andThen(linger, caller.finish)
+      endCalls: Effect.andThen(
+        linger,
+        Effect.all([caller.finish, reader.finish], { concurrency: 2, discard: true })
+      )
     }).pipe(
       Effect.ensuring(Deferred.succeed(left, undefined)),
       Effect.when(Deferred.succeed(leaving, undefined)),
@@ -63,12 +68,16 @@ export const makeClusterShards = Effect.fnUntraced(function* <R>({ run, ...input
     count,
     ownerOf: (key) => Effect.sync(() => ownerOfShard(shardOfKey(key, count))),
     call: effectCall(caller),
+    read: effectRead(reader),
     ready: Effect.raceFirst(
       stopped,
       host.until(() => host.state.isSettled && !Deferred.isDoneUnsafe(leaving))
     ),
     owned: SubscriptionRef.changes(host.owned),
-    drain: Effect.raceFirst(Deferred.await(left), drainShards(host, handOver)),
+    drain: Effect.raceFirst(
+      Deferred.await(left),
+      drainShards(host, handOver, input.state === undefined ? Duration.zero : options.warmUp)
+    ),
     explain: (shard) =>
       node.describe({ _tag: "Explain", wanted: { space: name, which: { shard } } }).pipe(
         Effect.map((answer) =>
@@ -77,7 +86,39 @@ export const makeClusterShards = Effect.fnUntraced(function* <R>({ run, ...input
         Effect.catch(() => Effect.sync(() => ownAccount(shard, ownerOfShard(shard))))
       )
   }
-  return { shards, caller, leave }
+  return { shards, caller, reader, leave }
+})
+
+/** Takes the calls and reads of other processes, and makes those of this one. */
+const connect = Effect.fnUntraced(function* (
+  { name, shards: count }: ShardsOptions,
+  { addressOf, host, ownerOfShard, reads, timing, work }: Effect.Success<ReturnType<typeof joinShards>>,
+  isLastToStop: () => boolean
+) {
+  const { self } = yield* Membership
+  const { leaseMillis } = timing
+  const refresh = host.apply({ _tag: "Refresh" })
+  const callAt = yield* routeCalls({ name, deliver: work.deliver, addressOf, leaseMillis })
+  const send: Send = (attempt, onReply) => {
+    const found = ownerOfShard(attempt.shard)
+    return found === undefined ? refuse(onReply, notMine) : callAt(found.owner)(attempt, onReply)
+  }
+  const sendTo = yield* routeCalls({
+    name: readsOf(name),
+    deliver: deliverReads(reads),
+    addressOf,
+    leaseMillis
+  })
+  // A coordinator of an earlier release names only the owner.
+  const copiesOf = (shard: number) => {
+    const readers = host.state.owners.readers?.get(shard) ?? []
+    const owner = ownerOfShard(shard)?.owner
+    return owner === undefined || readers.includes(owner) ? readers : [...readers, owner]
+  }
+  return {
+    caller: yield* makeCaller({ name, count, self, send, isLastToStop, refresh }),
+    reader: yield* makeReader({ name, count, self, local: reads, copiesOf, sendTo, refresh })
+  }
 })
 
 const accountOf = ({ next, owner, sentences, shard, token }: ExplainedShard): ShardAccount => {

@@ -3,8 +3,16 @@ import { Result, Struct } from "effect"
 
 import { shardOfKey } from "../core/shardOfKey.ts"
 import type { CoordinatorState } from "../core/shards/coordinatorState.ts"
-import { describeSpace, listShards, type ShardStanding } from "../core/shards/describeSpace.ts"
+import {
+  describeSpace,
+  type HostStanding,
+  listShards,
+  type ShardStanding
+} from "../core/shards/describeSpace.ts"
 import { explainShard, reasonOf } from "../core/shards/explainShard.ts"
+import type { Space } from "../core/shards/space.ts"
+import { copiesAt, describeCopies, describeHostCopies } from "../standbys/core/describeCopies.ts"
+import { isStateful } from "../standbys/core/spaceCopies.ts"
 import type { DirectoryAnswer, DirectoryQuestion } from "./directoryMessages.ts"
 import {
   type ShardArrival,
@@ -36,16 +44,41 @@ export const describeShards = (
 
 const spaceOf = (state: CoordinatorState, name: string, nowMillis: number): ShardSpace | undefined => {
   const standing = describeSpace(state, name, nowMillis)
-  if (standing === undefined) return undefined
+  const known = state.spaces.get(name)
+  if (standing === undefined || known === undefined) return undefined
   const { failing, failingCount, hosts, ...space } = standing
   return {
     ...space,
     processes: hosts
-      .map((host) => Struct.omit(host, ["run"]))
+      .map((host) => processOf(state, known, host, nowMillis))
       .toSorted((one, other) => (one.node < other.node ? -1 : 1)),
+    ...(isStateful(known) ? { copies: describeCopies(state, known, nowMillis) } : {}),
     arrivals: groupArrivals(listShards(state, name, nowMillis)),
     ...(failingCount === 0 ? {} : { failing: { count: failingCount, shards: failing.slice(0, failingMax) } })
   }
+}
+
+const processOf = (
+  state: CoordinatorState,
+  space: Space,
+  { run, ...standing }: HostStanding,
+  nowMillis: number
+): ShardSpace["processes"][number] => {
+  const host = space.hosts.get(run)
+  const copies = host && isStateful(space) ? describeHostCopies(state, space, host, nowMillis) : undefined
+  return { ...standing, ...(host?.zone === undefined ? {} : { zone: host.zone }), ...(copies && { copies }) }
+}
+
+/** Describes shards with their copies, if they have state. */
+const placesAt = (
+  state: CoordinatorState,
+  name: string,
+  nowMillis: number
+): ((standing: ShardStanding) => ShardPlace) => {
+  const space = state.spaces.get(name)
+  if (space === undefined || !isStateful(space)) return placeOf
+  const copiesOf = copiesAt(state, space, nowMillis)
+  return (standing) => ({ ...placeOf(standing), copies: copiesOf(standing.shard) })
 }
 
 const failingMax = 20
@@ -106,7 +139,7 @@ const list = (
         : sortByHeat(shards, space)
   return Result.succeed({
     _tag: "Listed",
-    listed: { space, shards: sorted.slice(from, from + limit).map(placeOf) }
+    listed: { space, shards: sorted.slice(from, from + limit).map(placesAt(state, name, nowMillis)) }
   })
 }
 
@@ -145,7 +178,11 @@ const explain = (
     return Result.fail(new ShardsUnknown({ detail: `${name} has shards 0 to ${shards - 1}` }))
   return Result.succeed({
     _tag: "Explained",
-    explanation: { space: name, ...placeOf(explained), sentences: explained.sentences }
+    explanation: {
+      space: name,
+      ...placesAt(state, name, nowMillis)(explained),
+      sentences: explained.sentences
+    }
   })
 }
 

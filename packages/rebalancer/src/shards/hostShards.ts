@@ -17,6 +17,8 @@ import type { ShardWork } from "./shardWork.ts"
 /** What a host needs. */
 export interface HostDependencies {
   readonly work: ShardWork
+  /** Runs after each answer of a coordinator. */
+  readonly onAnswer?: ((state: HostState) => Effect.Effect<unknown>) | undefined
   /** Brings a renewal to the coordinator; undefined when there is no answer. */
   readonly renew: (to: NodeId, renewal: Renewal) => Effect.Effect<Answer | undefined>
 }
@@ -32,7 +34,7 @@ export interface ShardHost extends CoreDriver<HostEvent, HostEffect> {
 /** Takes part until the scope closes; hand the shards over before that. */
 export const hostShards = Effect.fnUntraced(function* (
   options: HostOptions,
-  { renew, work }: HostDependencies
+  { onAnswer, renew, work }: HostDependencies
 ) {
   const scope = yield* Effect.scope
   const nowMillis = yield* leaseClock
@@ -45,7 +47,12 @@ export const hostShards = Effect.fnUntraced(function* (
       case "Renew":
         return renew(effect.to, effect.renewal).pipe(
           Effect.flatMap((answer) =>
-            answer === undefined ? Effect.void : driver.apply({ _tag: "Answered", answer })
+            answer === undefined
+              ? Effect.void
+              : Effect.andThen(
+                  driver.apply({ _tag: "Answered", answer }),
+                  () => onAnswer?.(state) ?? Effect.void
+                )
           ),
           Effect.forkIn(scope)
         )

@@ -5,36 +5,44 @@ import { Clock, Duration, Effect, Random, Stream } from "effect"
 
 import { clockDrift } from "../core/shards/timing.ts"
 import type { ShardsOptions } from "../ShardsOptions.ts"
+import { announceCopies } from "../standbys/announceCopies.ts"
+import { hostWork, type ShardCode } from "../standbys/hostWork.ts"
 import { hostShards } from "./hostShards.ts"
 import { nodeShards } from "./nodeShards.ts"
 import { makeOwnerLookup } from "./ownerLookup.ts"
 import { reportShards } from "./reportShards.ts"
-import { makeShardWork, type RunShard } from "./shardWork.ts"
 import { timingOf } from "./timingOf.ts"
 
 /** Joins the shards until the scope closes. Without `run`, this process hosts no shard and only tracks the owners. */
-export const joinShards = Effect.fnUntraced(function* <R>(
+export const joinShards = Effect.fnUntraced(function* <State, R, R2>(
   options: ShardsOptions,
-  run: RunShard<R> | undefined
+  code: ShardCode<State, R, R2>
 ) {
-  const { capacity, expect, handOver, interval, name, shards } = options
+  const { capacity, expect, handOver, interval, name, shards, zone } = options
   const election = yield* Election
   const timing = yield* timingOf(options)
   const node = yield* nodeShards(timing)
-  const work = yield* makeShardWork(name, run ?? (() => Effect.void), handOver)
+  const hosted = yield* hostWork({ ...options, self: election.self, leaseMillis: timing.leaseMillis }, code)
+  const { copies, work } = hosted
   const host = yield* hostShards(
     {
       space: { name, shards, ...(expect === undefined ? {} : { expect }) },
       run: runName(yield* Clock.currentTimeMillis, yield* Random.next),
-      capacity: run === undefined ? 0 : capacity,
+      capacity: code.run === undefined ? 0 : capacity,
       handOverMillis: Duration.toMillis(handOver),
       intervalMillis: Duration.toMillis(interval),
+      zone,
       drift: clockDrift,
       obeysOnlyLeader: election.confirmedChanges !== undefined
     },
-    { work, renew: node.renew }
+    {
+      work,
+      renew: node.renew,
+      onAnswer: copies && (({ roles }) => copies.apply({ _tag: "Assigned", roles }))
+    }
   )
-  yield* reportShards(options, host, work)
+  if (copies !== undefined) yield* announceCopies(copies, host, options.standbys)
+  yield* reportShards(options, host, hosted)
   yield* node.open(name, {
     asked: (from, ask) => host.apply({ _tag: "Asked", from, ask })
   })
@@ -42,5 +50,5 @@ export const joinShards = Effect.fnUntraced(function* <R>(
     Stream.runForEach(({ leader }) => host.apply({ _tag: "LeaderKnown", node: leader })),
     Effect.forkScoped
   )
-  return { host, node, timing, work, ownerOfShard: yield* makeOwnerLookup(host.state.owners) }
+  return { host, node, timing, ...hosted, ...(yield* makeOwnerLookup(host.state.owners)) }
 })

@@ -24,10 +24,15 @@ export const stopTime = (handOver: Duration.Duration): Duration.Duration =>
 
 /**
  * Has every shard moved elsewhere, and returns when the last one is handed over. When no other process can take them, or the coordinator moves
- * none for too long, they are stopped instead.
+ * none for too long, they are stopped instead. `warmUp` is how long the next owner of a shard may load before it moves.
  */
-export const drainShards = Effect.fnUntraced(function* (host: ShardHost, handOver: Duration.Duration) {
-  const stalled = untilStalled(host, Duration.sum(handOverTime(handOver), Duration.times(patience, 3)))
+export const drainShards = Effect.fnUntraced(function* (
+  host: ShardHost,
+  handOver: Duration.Duration,
+  warmUp: Duration.Duration
+) {
+  const moveTime = Duration.sum(warmUp, handOverTime(handOver))
+  const stalled = untilStalled(host, Duration.sum(moveTime, Duration.times(patience, 3)))
   yield* Effect.raceFirst(moveShards(host), stalled)
   if (!isHandedOver(host)) yield* stopShards(host)
 })

@@ -1,14 +1,16 @@
 /** `Shards` without a cluster: this process owns them all. */
 import { checkOptions } from "@coterie/membership/options"
-import { Duration, Effect, Schema, SubscriptionRef } from "effect"
+import { Duration, Effect, Schema, Struct, SubscriptionRef } from "effect"
 
 import { makeCallQueue } from "../calls/callQueue.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
 import { spaceOptions } from "../ShardsOptions.ts"
 import type { ShardsService } from "../ShardsService.ts"
+import { deliverReads, hostWork, type ShardCode, soleHost } from "../standbys/hostWork.ts"
+import { effectRead, makeReader } from "../standbys/readCopies.ts"
 import { effectCall, makeCaller } from "./callOwner.ts"
 import { handOverTime } from "./leaveShards.ts"
-import { makeShardWork, type RunShard } from "./shardWork.ts"
+import type { RunShard } from "./shardWork.ts"
 
 const LocalOptions = Schema.Struct(spaceOptions)
 
@@ -32,9 +34,25 @@ const token = 1
 const handOver = Duration.seconds(10)
 
 /** Starts the work of every shard; it ends with the scope. */
-export const makeLocalShards = Effect.fnUntraced(function* <R>({ run, ...options }: LocalShardsOptions<R>) {
-  const { name, shards: count } = yield* checkOptions("Shards", LocalOptions, options)
-  const work = yield* makeShardWork(name, run, handOver)
+export const makeLocalShards = Effect.fnUntraced(function* <State, R, R2>(
+  input: Omit<LocalShardsOptions<R>, "run"> & ShardCode<State, R, R2>
+) {
+  const { name, shards: count } = yield* checkOptions(
+    "Shards",
+    LocalOptions,
+    Struct.omit(input, ["run", "state"])
+  )
+  const { reads, work } = yield* hostWork({ ...soleHost({ name, shards: count }), self, handOver }, input)
+  const sendRead = makeCallQueue(deliverReads(reads)).send
+  const reader = yield* makeReader({
+    name,
+    count,
+    self,
+    local: reads,
+    copiesOf: () => [],
+    sendTo: () => sendRead,
+    refresh: Effect.void
+  })
   const { send } = makeCallQueue(work.deliver)
   const caller = yield* makeCaller({ name, count, self, send, refresh: Effect.void })
   const all = Array.from({ length: count }, (_, shard) => shard)
@@ -57,6 +75,7 @@ export const makeLocalShards = Effect.fnUntraced(function* <R>({ run, ...options
         isOwned() ? { shard: shardOfKey(key, count), owner: self, address: undefined, token } : undefined
       ),
     call: effectCall(caller),
+    read: effectRead(reader),
     ready: Effect.void,
     owned: SubscriptionRef.changes(owned),
     drain,

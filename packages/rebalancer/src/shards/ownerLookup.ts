@@ -26,11 +26,12 @@ export const makeOwnerLookup = Effect.fnUntraced(function* (table: OwnerTable) {
     const owner = ownerOf(table, shard)
     return owner && { shard, owner: owner.node, address: addresses.get(owner.node), token: owner.token }
   }
-  return (shard: number): ShardOwner | undefined => {
+  const ownerOfShard = (shard: number): ShardOwner | undefined => {
     if (table.known !== known) {
       known = table.known
       found = []
     }
     return (found[shard] ??= look(shard))
   }
+  return { ownerOfShard, addressOf: (node: NodeId) => addresses.get(node) }
 })

@@ -1,10 +1,14 @@
-/** The metric of shards that nobody runs, as the coordinator knows it. */
+/** The metrics of shards that nobody runs and of those without a warm standby, as the coordinator knows them. */
 import { type Context, Effect, Metric } from "effect"
 
 import type { CoordinatorState } from "../core/shards/coordinatorState.ts"
+import type { Space } from "../core/shards/space.ts"
 
 const withoutOwner = Metric.gauge("shards_without_owner", {
   description: "Shards that no process owns, by what they are called."
+})
+const withoutWarmStandby = Metric.gauge("shards_without_warm_standby", {
+  description: "Shards that should have a standby and have no warm one, by what they are called."
 })
 
 /**
@@ -14,20 +18,34 @@ const withoutOwner = Metric.gauge("shards_without_owner", {
 export const reportOwners = (state: () => CoordinatorState | undefined): Effect.Effect<<A>(result: A) => A> =>
   Effect.contextWith((context: Context.Context<never>) =>
     Effect.sync(() => {
-      const reported = new Map<string, number>()
+      const reportUnowned = reporter(withoutOwner, ({ unowned }) => unowned, context)
+      const reportExposed = reporter(withoutWarmStandby, ({ copies }) => copies?.withoutWarmStandby, context)
       return (result) => {
         const spaces = state()?.spaces
-        for (const [space, { unowned }] of spaces ?? []) {
-          if (reported.get(space) === unowned) continue
-          reported.set(space, unowned)
-          Metric.withAttributes(withoutOwner, { space }).updateUnsafe(unowned, context)
-        }
-        for (const space of reported.keys()) {
-          if (spaces?.has(space) === true) continue
-          reported.delete(space)
-          Metric.removeUnsafe(Metric.withAttributes(withoutOwner, { space }), context)
-        }
+        reportUnowned(spaces)
+        reportExposed(spaces)
         return result
       }
     })
   )
+
+const reporter = (
+  gauge: Metric.Gauge<number>,
+  figureOf: (space: Space) => number | undefined,
+  context: Context.Context<never>
+) => {
+  const reported = new Map<string, number>()
+  return (spaces: ReadonlyMap<string, Space> | undefined): void => {
+    for (const [name, space] of spaces ?? []) {
+      const figure = figureOf(space)
+      if (figure === undefined || reported.get(name) === figure) continue
+      reported.set(name, figure)
+      Metric.withAttributes(gauge, { space: name }).updateUnsafe(figure, context)
+    }
+    for (const space of reported.keys()) {
+      if (spaces?.has(space) === true) continue
+      reported.delete(space)
+      Metric.removeUnsafe(Metric.withAttributes(gauge, { space }), context)
+    }
+  }
+}

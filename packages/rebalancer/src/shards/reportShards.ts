@@ -7,6 +7,8 @@ import { Effect, Metric, Option, SubscriptionRef } from "effect"
 import type { HostUsage } from "../core/shards/messages.ts"
 import { Planner } from "../Planner.ts"
 import type { ShardsOptions } from "../ShardsOptions.ts"
+import type { HostedWork } from "../standbys/hostWork.ts"
+import { makeCopiesReport } from "../standbys/reportCopies.ts"
 import { countCall, emptyMeter, levelAt, readMeter, summarize } from "./core/usageMeter.ts"
 import type { ShardHost } from "./hostShards.ts"
 import { makeMeasureLoads } from "./measureLoads.ts"
@@ -24,7 +26,7 @@ const failingMax = 20
 export const reportShards = Effect.fnUntraced(function* (
   options: ShardsOptions,
   host: ShardHost,
-  work: ShardWork
+  { copies, work }: Pick<HostedWork, "copies" | "work">
 ) {
   const context = yield* Effect.context()
   const owned = Metric.withAttributes(ownedGauge, { space: options.name })
@@ -35,6 +37,7 @@ export const reportShards = Effect.fnUntraced(function* (
     })
   )
   const measure = yield* chooseMeasure(options, host, work)
+  const reportCopies = copies && (yield* makeCopiesReport(options.name, copies.state))
   const report = Effect.gen(function* () {
     const shards = yield* SubscriptionRef.get(host.owned)
     const failing = work.failing()
@@ -43,7 +46,12 @@ export const reportShards = Effect.fnUntraced(function* (
     const usage = yield* measure(shards)
     yield* host.apply({
       _tag: "Reported",
-      report: { ...(usage && { usage }), failingCount: failing.length, failing: failing.slice(0, failingMax) }
+      report: {
+        ...(usage && { usage }),
+        failingCount: failing.length,
+        failing: failing.slice(0, failingMax),
+        ...(reportCopies && { copies: yield* reportCopies })
+      }
     })
   })
   yield* report.pipe(Effect.delay(options.interval), Effect.forever, Effect.forkScoped)

@@ -33,6 +33,8 @@ export class RequestHandler extends Context.Service<
     readonly offer: (offer: Offer) => Effect.Effect<void, never, Scope.Scope>
     /** While there is no handler, calls get this reply at once. With undefined they wait for one. */
     readonly refuseWith: (reply: NoAnswer | undefined) => void
+    /** Says why there is no handler yet, for the calls that wait for one in vain. With undefined, the work has not offered one. */
+    readonly explainWait: (why: (() => string) | undefined) => void
     /** Takes no further call. */
     readonly close: () => void
     /** Takes no further call, aborts the handlers that run, and tells their callers that the outcome is unknown. */
@@ -93,6 +95,7 @@ interface State extends RequestHandlerOptions {
   readonly isIdle: Latch.Latch
   offer: Offer | undefined
   refusal: NoAnswer | undefined
+  whyWaiting: (() => string) | undefined
   isClosed: boolean
 }
 
@@ -105,6 +108,7 @@ export const makeRequestHandler = (options: RequestHandlerOptions): RequestHandl
     isIdle: Latch.makeUnsafe(true),
     offer: undefined,
     refusal: undefined,
+    whyWaiting: undefined,
     isClosed: false
   }
   const replyToWaiting = (reply: NoAnswer): void => {
@@ -131,6 +135,7 @@ export const makeRequestHandler = (options: RequestHandlerOptions): RequestHandl
       state.refusal = reply
       if (reply !== undefined) replyToWaiting(reply)
     },
+    explainWait: (why) => (state.whyWaiting = why),
     close,
     cut: () => {
       close()
@@ -166,7 +171,9 @@ const ask = (state: State, attempt: Attempt, onReply: (reply: Reply) => void): W
 const wait = (state: State, call: Call): void => {
   if (state.refusal !== undefined) return end(state, call, state.refusal)
   state.waiting.add(call)
-  call.alarm = makeAlarm(state.clock, () => end(state, call, starting))
+  call.alarm = makeAlarm(state.clock, () =>
+    end(state, call, { ...starting, detail: state.whyWaiting?.() ?? starting.detail })
+  )
   call.alarm.setIn(call.attempt.waitMillis)
 }
 

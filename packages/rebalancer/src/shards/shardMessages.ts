@@ -35,7 +35,13 @@ const Report = Schema.Struct({
     })
   ),
   failingCount: count,
-  failing: Schema.Array(Schema.Struct({ shard: count, failures: count, lastError: Schema.String }))
+  failing: Schema.Array(Schema.Struct({ shard: count, failures: count, lastError: Schema.String })),
+  copies: Schema.optionalKey(
+    Schema.Struct({
+      ages: integers,
+      errors: Schema.Array(Schema.Struct({ shard: count, lastError: Schema.String }))
+    })
+  )
 })
 
 /** A host asks to keep its shards. */
@@ -59,7 +65,16 @@ export const RenewalMessage = Schema.Struct({
   loads: Schema.optionalKey(
     Schema.Struct({ dimensions: Schema.Array(Schema.String), amounts: Schema.Array(Schema.Finite) })
   ),
-  report: Schema.optionalKey(Report)
+  report: Schema.optionalKey(Report),
+  zone: Schema.optionalKey(Schema.String),
+  copies: Schema.optionalKey(
+    Schema.Struct({
+      standbys: count,
+      warmUpMillis: Schema.Finite,
+      states: Schema.String,
+      roles: Schema.String
+    })
+  )
 })
 
 const signature = { term: count, by: Schema.optionalKey(run) }
@@ -79,12 +94,18 @@ export const AnswerMessage = Schema.NullOr(
         since: count,
         version: count,
         owners: Schema.Array(
-          Schema.Struct({ node: Schema.optionalKey(NodeId), token: count, shards: integers })
+          Schema.Struct({
+            node: Schema.optionalKey(NodeId),
+            token: count,
+            shards: integers,
+            readers: Schema.optionalKey(Schema.Array(NodeId))
+          })
         )
       }),
       hasOthers: Schema.Boolean,
       isSettled: Schema.Boolean,
-      more: Schema.Boolean
+      more: Schema.Boolean,
+      roles: Schema.optionalKey(Schema.String)
     }),
     Schema.TaggedStruct("Refusal", {
       ...reply,

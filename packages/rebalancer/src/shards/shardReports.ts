@@ -1,6 +1,45 @@
 /** What `ShardDirectory` and the routes over it tell about shards. */
 import { Schema } from "effect"
 
+/** How far a copy of a shard's state has come. `behind` and `warm` ones answer reads; a `failing` one could not be loaded so far. */
+const CopyState = Schema.Literals(["waiting", "loading", "failing", "behind", "warm"])
+
+/** One copy of a shard's state. */
+const ShardCopy = Schema.Struct({
+  node: Schema.String,
+  zone: Schema.optionalKey(Schema.String),
+  /** A `learner` loads in order to take over, the `next` owner is about to, and a `spare` stays until other copies are warm. */
+  role: Schema.Literals(["owner", "next", "learner", "standby", "spare"]),
+  state: CopyState,
+  /** When its process last reported, the copy had every write that was older than this. Absent until it is loaded. */
+  ageMs: Schema.optionalKey(Schema.Finite),
+  /** Absent unless its latest `open` or `catchUp` failed. */
+  lastError: Schema.optionalKey(Schema.String)
+})
+
+/** The copies of all shards of one name. */
+const SpaceCopies = Schema.Struct({
+  /** How many standbys each shard should have. */
+  standbys: Schema.Natural,
+  withoutWarmStandby: Schema.Natural,
+  /** How many moves wait for their target to get warm, and the first 20 of them. */
+  warmingUp: Schema.Natural,
+  moves: Schema.Array(
+    Schema.Struct({
+      shard: Schema.Natural,
+      from: Schema.String,
+      to: Schema.String,
+      state: CopyState,
+      isDrain: Schema.Boolean,
+      waitedMs: Schema.Finite
+    })
+  ),
+  /** The first 20 copies whose latest `open` or `catchUp` failed. */
+  errors: Schema.Array(
+    Schema.Struct({ shard: Schema.Natural, node: Schema.String, lastError: Schema.String })
+  )
+})
+
 /** A process that takes part in shards of one name. */
 export const ShardProcess = Schema.Struct({
   node: Schema.String,
@@ -11,7 +50,19 @@ export const ShardProcess = Schema.Struct({
   /** How many shards it owns. */
   shards: Schema.Natural,
   /** What they load it with, in the order of `dimensions`. */
-  loads: Schema.Array(Schema.Finite)
+  loads: Schema.Array(Schema.Finite),
+  zone: Schema.optionalKey(Schema.String),
+  /** How many copies it has in each state, those of its own shards included, and the age of the oldest. Absent for a process without state. */
+  copies: Schema.optionalKey(
+    Schema.Struct({
+      waiting: Schema.Natural,
+      loading: Schema.Natural,
+      failing: Schema.Natural,
+      behind: Schema.Natural,
+      warm: Schema.Natural,
+      oldestAgeMs: Schema.optionalKey(Schema.Finite)
+    })
+  )
 })
 
 /** Shards that came to one owner at about the same time and for the same reason. */
@@ -50,6 +101,8 @@ export const ShardSpace = Schema.Struct({
   processes: Schema.Array(ShardProcess),
   /** What changed last, newest first; 10 at most. */
   arrivals: Schema.Array(ShardArrival),
+  /** Absent where shards have no state. */
+  copies: Schema.optionalKey(SpaceCopies),
   /** How many shards have work that keeps failing, and the first 20 of them; absent while there is none. */
   failing: Schema.optionalKey(
     Schema.Struct({
@@ -79,7 +132,9 @@ export const ShardPlace = Schema.Struct({
   /** In the order of `dimensions`. Measured loads are 0 unless the shard is among the 32 busiest of its process. */
   loads: Schema.Array(Schema.Finite),
   /** Absent unless its work keeps failing. */
-  failing: Schema.optionalKey(ShardFailure)
+  failing: Schema.optionalKey(ShardFailure),
+  /** The copies of its state, the owner's first. Absent where shards have no state. */
+  copies: Schema.optionalKey(Schema.Array(ShardCopy))
 })
 /** One shard. */
 export type ShardPlace = typeof ShardPlace.Type

@@ -5,16 +5,19 @@ import { Duration, Effect, Exit, Scope, Semaphore } from "effect"
 import { notMine, refuse, type Send } from "../calls/Attempt.ts"
 import { makeCallQueue } from "../calls/callQueue.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
-import { makeCaller } from "../shards/callOwner.ts"
+import { makeCaller, type Route } from "../shards/callOwner.ts"
 import { handOverTime } from "../shards/leaveShards.ts"
-import { makeShardWork, type RunShard, type ShardOwn, type ShardWork } from "../shards/shardWork.ts"
+import type { ShardOwn, ShardWork } from "../shards/shardWork.ts"
 import type { ShardOwner } from "../ShardsService.ts"
+import { deliverReads, hostWork, type ShardCode, soleHost } from "../standbys/hostWork.ts"
+import { makeReader, type ReadRoute } from "../standbys/readCopies.ts"
 import { spreadEvenly } from "./core/spreadEvenly.ts"
 
 interface Host {
   readonly self: NodeId
   readonly work: ShardWork
   readonly send: Send
+  readonly sendRead: Send
 }
 
 interface Ownership {
@@ -38,17 +41,26 @@ export const makeMemoryCluster = (options: MemoryClusterOptions) => {
   const { owners, rebalance } = makePlacement(count, takers, handOver)
   const send: Send = (attempt, onReply) =>
     owners[attempt.shard]?.host.send(attempt, onReply) ?? refuse(onReply, notMine)
+  const routes = {
+    send,
+    name,
+    count,
+    copiesOf: (shard: number) => (owners[shard] === undefined ? [] : [owners[shard].host.self]),
+    sendTo: (node: NodeId) => running.get(node)?.sendRead ?? deliverReads(undefined),
+    refresh: Effect.void
+  }
 
   /** Adds a host, which gets its shards at the next `rebalance`. */
-  const join = Effect.fnUntraced(function* (self: NodeId, run: RunShard<ShardOwn>) {
+  const join = Effect.fnUntraced(function* <State>(self: NodeId, code: ShardCode<State, ShardOwn, never>) {
     if (running.has(self)) {
       const detail = `a host called ${self} is running already`
       return yield* Effect.die(new OptionInvalid({ of: "testShards", option: "hosts", detail }))
     }
     const scope = yield* Scope.make()
-    const work = yield* Scope.provide(makeShardWork(name, run, handOver), scope)
-    const caller = yield* Scope.provide(makeCaller({ name, count, self, send, refresh: Effect.void }), scope)
-    const host: Host = { self, work, send: makeCallQueue(work.deliver).send }
+    const { caller, host, reader } = yield* Scope.provide(
+      startHost(options, { ...routes, self }, code),
+      scope
+    )
     running.set(self, host)
     takers.add(host)
     const isRunning = () => running.get(self) === host
@@ -59,6 +71,7 @@ export const makeMemoryCluster = (options: MemoryClusterOptions) => {
     })
     return {
       caller,
+      reader,
       isRunning,
       /** Takes no shards from the next `rebalance` on. */
       cordon,
@@ -81,6 +94,22 @@ export const makeMemoryCluster = (options: MemoryClusterOptions) => {
     cordonAll: () => takers.clear()
   }
 }
+
+const startHost = Effect.fnUntraced(function* <State>(
+  options: MemoryClusterOptions,
+  route: Route & Omit<ReadRoute, "local">,
+  code: ShardCode<State, ShardOwn, never>
+) {
+  const { self } = route
+  const { reads, work } = yield* hostWork({ ...soleHost(options), self, handOver: options.handOver }, code)
+  const host: Host = {
+    self,
+    work,
+    send: makeCallQueue(work.deliver).send,
+    sendRead: makeCallQueue(deliverReads(reads)).send
+  }
+  return { host, caller: yield* makeCaller(route), reader: yield* makeReader({ ...route, local: reads }) }
+})
 
 /** The owners by shard. `rebalance` spreads the shards over the takers, and returns when all moves have ended. */
 const makePlacement = (count: number, takers: ReadonlySet<Host>, handOver: Duration.Duration) => {

@@ -5,16 +5,20 @@ import { promiseCalls } from "../calls/promiseApi.ts"
 import type { RunningShards } from "../runShards.ts"
 import { metricsText } from "../runShards/metricsText.ts"
 import { stopTime } from "../shards/leaveShards.ts"
-import type { RunShard, ShardOwn } from "../shards/shardWork.ts"
+import type { ShardOwn } from "../shards/shardWork.ts"
 import { ShardsStopped } from "../ShardsStopped.ts"
+import type { ShardCode } from "../standbys/hostWork.ts"
+import { promiseReads } from "../standbys/promiseState.ts"
 import type { makeMemoryCluster } from "./memoryCluster.ts"
 
 /** One host: what `runShards` gives a process, and `kill`. */
 export interface TestHost<
   Question = Schema.Json,
   Answer = Schema.Json,
-  Failure = Error
-> extends RunningShards<Question, Answer, Failure> {
+  Failure = Error,
+  ReadQuestion = Schema.Json,
+  ReadAnswer = Schema.Json
+> extends RunningShards<Question, Answer, Failure, ReadQuestion, ReadAnswer> {
   readonly self: string
   /**
    * Like a crash: the outcome of calls under way is `unknown`, `check` throws, and the next owners start without waiting for this host's work. That
@@ -27,14 +31,17 @@ export interface TestHost<
 export type RunEffect = <A>(effect: Effect.Effect<A>) => Promise<A>
 
 /** Adds a host to the cluster; it gets its shards at the next `rebalance`. `work` is given the host's `ended`. */
-export const startTestHost = async <Question, Answer, Failure>(
+export const startTestHost = async <Question, Answer, Failure, State, ReadQuestion, ReadAnswer>(
   cluster: ReturnType<typeof makeMemoryCluster>,
   run: RunEffect,
-  { self, work }: { readonly self: string; readonly work: (ended: Promise<void>) => RunShard<ShardOwn> }
-): Promise<TestHost<Question, Answer, Failure>> => {
+  {
+    self,
+    work
+  }: { readonly self: string; readonly work: (ended: Promise<void>) => ShardCode<State, ShardOwn, never> }
+): Promise<TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer>> => {
   const { handOver, name } = cluster.options
   const { promise: ended, resolve: end } = Promise.withResolvers<void>()
-  const { caller, close, cordon, isRunning } = await run(cluster.join(self, work(ended)))
+  const { caller, close, cordon, isRunning, reader } = await run(cluster.join(self, work(ended)))
   const drain = Effect.andThen(cordon, cluster.rebalance)
   const kill = Effect.all([close, Effect.sync(end), cluster.rebalance], { discard: true })
   const endCalls = Effect.suspend(() => (cluster.hasTakers() ? caller.finish : Effect.void))
@@ -44,6 +51,7 @@ export const startTestHost = async <Question, Answer, Failure>(
   )
   return {
     ...promiseCalls(caller),
+    ...promiseReads(reader),
     self,
     metrics: metricsText,
     ownerOf: cluster.ownerOf,

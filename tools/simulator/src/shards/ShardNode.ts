@@ -21,6 +21,8 @@ import type { Contender } from "../election/Contender.ts"
 import type { SimulatedTiming } from "../election/run.ts"
 import type { NodeContext } from "../World.ts"
 import { type BrokenRule, misread } from "./brokenRules.ts"
+import { NodeCopies } from "./copies/NodeCopies.ts"
+import type { StateWorld } from "./copies/StateWorld.ts"
 import type { Database } from "./Database.ts"
 import { electAt, electByVotes, type ElectionOwner, type ShardElection } from "./elections.ts"
 
@@ -55,6 +57,8 @@ export interface ShardNodeOptions {
   readonly noticeMillis: () => number
   /** A rule that is left out, to see what it is for. */
   readonly broken: BrokenRule | undefined
+  /** Where shards have state: the users' data. */
+  readonly data: StateWorld | undefined
   readonly report: (run: string, news: ShardNews) => void
 }
 
@@ -62,6 +66,8 @@ export interface ShardNodeOptions {
 export class ShardNode implements Contender<ShardMessage> {
   readonly run: string
   readonly host: HostState
+  /** Undefined where shards have no state. */
+  readonly copies: NodeCopies | undefined
   readonly #context: NodeContext<ShardMessage>
   readonly #options: ShardNodeOptions
   readonly #election: ShardElection
@@ -105,10 +111,22 @@ export class ShardNode implements Contender<ShardMessage> {
         handOverMillis: options.handOverMillis,
         intervalMillis: options.timing.intervalMillis,
         drift: options.drift,
-        obeysOnlyLeader: database !== undefined && broken !== "onlyLeader"
+        obeysOnlyLeader: database !== undefined && broken !== "onlyLeader",
+        zone: options.data?.zoneOf(context.id)
       },
       nowMillis
     )
+    this.copies =
+      options.data &&
+      new NodeCopies(options.data, {
+        id: context.id,
+        timing: options.timing,
+        drift: options.drift,
+        broken,
+        after: (millis, action) => this.#after(millis, action),
+        announce: (copies, now) => this.#stepHost({ _tag: "CopiesChanged", copies }, now)
+      })
+    this.copies?.start(nowMillis)
   }
 
   get token(): number {
@@ -246,7 +264,8 @@ export class ShardNode implements Contender<ShardMessage> {
     if (coordinator === undefined) return
     const token = this.#coordinatesUnder
     const origin = event._tag === "Renewed" ? event.from : this.#context.id
-    for (const effect of stepCoordinator(coordinator, event, nowMillis)) {
+    const understood = this.copies?.isOldRelease === true ? withoutCopies(event) : event
+    for (const effect of stepCoordinator(coordinator, understood, nowMillis)) {
       if (effect._tag === "Plan") {
         const plan = planShards(effect.snapshot, { maxMoves: Number.POSITIVE_INFINITY })
         this.#stepCoordinator({ _tag: "Planned", space: effect.space, plan }, nowMillis)
@@ -288,6 +307,7 @@ export class ShardNode implements Contender<ShardMessage> {
 
   #stepHost(event: HostEvent, nowMillis: number): void {
     for (const effect of stepHost(this.host, event, nowMillis)) this.#serve(effect, nowMillis)
+    if (event._tag === "Answered") this.copies?.assign(this.host.roles, nowMillis)
     const deadline = hostDeadlineMillis(this.host)
     if (deadline >= this.#hostTickMillis) return
     this.#hostTickMillis = deadline
@@ -307,16 +327,26 @@ export class ShardNode implements Contender<ShardMessage> {
         return this.#context.send(to, { _tag: "Renewal", renewal })
       }
       case "Start":
-        return this.#options.report(this.run, { ...effect, _tag: "Started" })
+        this.#options.report(this.run, { ...effect, _tag: "Started" })
+        return this.copies?.own(effect.shard, effect.token, nowMillis)
       case "Stop": {
         const { shard, token } = effect
         this.#options.report(this.run, { ...effect, _tag: "Stopped" })
-        return this.#after(this.#options.finalizerMillis(), (now) =>
+        this.copies?.interrupt(shard)
+        return this.#after(this.#options.finalizerMillis(), (now) => {
+          this.copies?.release(shard, now)
           this.#stepHost({ _tag: "WorkEnded", shard, token }, now)
-        )
+        })
       }
       case "Refused":
       case "Dropped":
     }
   }
+}
+
+/** A coordinator of the last release drops the fields that it does not know. Without them the core does what it did then. */
+const withoutCopies = (event: CoordinatorEvent): CoordinatorEvent => {
+  if (event._tag !== "Renewed") return event
+  const { copies: _copies, zone: _zone, ...renewal } = event.renewal
+  return { ...event, renewal }
 }

@@ -1,5 +1,7 @@
 /** What scripts of faults act on. */
+import type { Random } from "../Random.ts"
 import type { World } from "../World.ts"
+import type { StateSetup, StateWorld } from "./copies/StateWorld.ts"
 import type { Database } from "./Database.ts"
 import type { ShardMessage, ShardNode } from "./ShardNode.ts"
 import type { Watch } from "./Watch.ts"
@@ -11,6 +13,8 @@ export type ShardWorld = World<ShardMessage, ShardNode>
 export interface Stage {
   readonly world: ShardWorld
   readonly watch: Watch
+  /** The users' data and its copies; unused unless the scenario has `state`. */
+  readonly data: StateWorld
   /** Where the members meet in a scenario `atStore`, and the database of the process `staging`. */
   readonly database: Database
   readonly stagingDatabase: Database
@@ -29,6 +33,8 @@ export interface ShardScenario {
   readonly atStore?: boolean
   /** Whether the world has a place for `staging`. */
   readonly hasStaging?: boolean
+  /** What state the shards have; by default none. */
+  readonly state?: (random: Random) => StateSetup
   /** Plans the faults; returns when the last one is over, and by when every shard must have an owner. */
   plan(stage: Stage): { readonly calmFromMillis: number; readonly endMillis: number }
 }

@@ -74,23 +74,23 @@ export class Watch {
   report(run: string, news: ShardNews): void {
     switch (news._tag) {
       case "Started":
-        this.#say(`${run} starts shard ${news.shard} under ${tokenText(news.token)}`)
+        this.say(`${run} starts shard ${news.shard} under ${tokenText(news.token)}`)
         this.#noteToken(run, news.shard, news.token)
         this.#starts++
         return
       case "Stopped":
-        this.#say(`${run} stops shard ${news.shard} under ${tokenText(news.token)}: ${news.reason}`)
+        this.say(`${run} stops shard ${news.shard} under ${tokenText(news.token)}: ${news.reason}`)
         this.#stops++
         if (news.reason === "leaseRanOut") this.#ranOut++
         return
       case "Coordinates":
-        this.#say(`${run} coordinates term ${news.term}`)
+        this.say(`${run} coordinates term ${news.term}`)
     }
   }
 
   /** Notes something that must not happen; the first one counts. */
   fail(reason: string): void {
-    this.#say(`FAILED: ${reason}`)
+    this.say(`FAILED: ${reason}`)
     this.#broken ??= `${reason} at ${this.#world.now.toFixed(0)} ms`
   }
 
@@ -143,7 +143,8 @@ export class Watch {
     }
   }
 
-  #say(line: string): void {
+  /** Adds a line to the trace. */
+  say(line: string): void {
     this.#trace?.(`${(this.#world.now / 1000).toFixed(3).padStart(8)} ${line}`)
   }
 }

@@ -14,7 +14,10 @@ export const rules = {
   sameTerm: "a coordinator notices that another one had its term before",
   overlap: "a coordinator waits until one that the store has forgotten leads no more",
   confirmed: "a process follows only a leader that it sees renewing in its own store",
-  onlyLeader: "a process obeys no other node than that leader"
+  onlyLeader: "a process obeys no other node than that leader",
+  K1: "a read or an owner that needs a catch-up gets one that begins after it asked",
+  K2: "a copy is as fresh as the beginning of its latest catch-up, not as its end",
+  K5: "a new owner fences first and catches up after that"
 } as const
 
 /** A rule that is left out. */

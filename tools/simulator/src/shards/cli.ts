@@ -10,7 +10,7 @@ const names = scenarios.map(({ name }) => name)
 
 /** How the command is called. */
 export const usage = `usage: npm run sim -- shards [--runs N] [--seed S] [--scenario NAME|all] [--nodes N] [--without RULE] [--trace] [--json]
-scenarios: ${names.map((name) => `"${name}"`).join(", ")}; default "chaos"
+scenarios: ${names.map((name) => `"${name}"`).join(", ")}; default "chaos with copies"
 rules that can be left out, to see what they are for:
 ${ruleNames.map((name) => `  ${name.padEnd(12)} ${rules[name]}`).join("\n")}`
 
@@ -47,7 +47,7 @@ export const readCommand = (args: ReadonlyArray<string>): ShardCommand | string 
 const flags = {
   runs: { type: "string", default: "100" },
   seed: { type: "string", default: "1" },
-  scenario: { type: "string", default: "chaos" },
+  scenario: { type: "string", default: "chaos with copies" },
   nodes: { type: "string" },
   without: { type: "string" },
   trace: { type: "boolean", default: false },

@@ -5,9 +5,11 @@ import { timing as voting } from "../election/run.ts"
 import { calm } from "../faults.ts"
 import { World } from "../World.ts"
 import type { BrokenRule } from "./brokenRules.ts"
+import { StateWorld } from "./copies/StateWorld.ts"
+import { unsettledCopies } from "./copies/unsettledCopies.ts"
 import { Database, staging } from "./Database.ts"
 import { type ShardMessage, ShardNode } from "./ShardNode.ts"
-import type { ShardScenario } from "./Stage.ts"
+import type { ShardScenario, Stage } from "./Stage.ts"
 import { type ShardMeasure, Watch } from "./Watch.ts"
 
 /** One run. */
@@ -21,7 +23,6 @@ export interface ShardRun {
   readonly trace?: (line: string) => void
 }
 
-const shards = 8
 const handOverMillis = 10_000
 
 /** The timing of `runShards` with a store. */
@@ -38,6 +39,7 @@ export const runShards = ({ broken, nodes, scenario, seed, trace }: ShardRun): S
   const [database, stagingDatabase] = [new Database(), new Database()]
   const timing = shardTiming({ intervalMillis: election.heartbeatMillis, failOverMillis })
   if (typeof timing === "string") throw new RangeError(timing)
+  const shards = scenario.state === undefined ? 8 : 12
   const members = "abcde".slice(0, nodes ?? 3 + (seed % 3)).split("")
   const world: World<ShardMessage, ShardNode> = new World({
     seed,
@@ -59,30 +61,55 @@ export const runShards = ({ broken, nodes, scenario, seed, trace }: ShardRun): S
           scenario.isWild && world.random.chance(0.01) ? world.random.between(0, 11_000) : 0,
         noticeMillis: () => world.random.between(0, scenario.isWild ? 300 : 5),
         broken,
+        data: scenario.state && data,
         report: (run, news) => (context.id === staging ? undefined : watch.report(run, news))
       })
   })
   const watch = new Watch(world, shards, trace)
+  const data: StateWorld = new StateWorld({
+    world,
+    shards,
+    setup: scenario.state?.(world.random),
+    fail: (reason) => watch.fail(reason),
+    say: (line) => watch.say(line)
+  })
   const { intervalMillis, leaseMillis } = timing
   const { calmFromMillis, endMillis } = scenario.plan({
     world,
     watch,
+    data,
     database,
     stagingDatabase,
     leaseMillis,
     failOverMillis,
     intervalMillis
   })
-  // Once calm, it is enough to see every shard owned for as long as a lease may surprise.
+  runUntilSettled({ world, watch, data, leaseMillis }, { calmFromMillis, endMillis })
+  return watch.measure()
+}
+
+/** Once calm, it is enough to see every shard owned and every copy in place for as long as a lease may surprise. */
+const runUntilSettled = (
+  { data, leaseMillis, watch, world }: Pick<Stage, "data" | "leaseMillis" | "watch" | "world">,
+  { calmFromMillis, endMillis }: ReturnType<ShardScenario["plan"]>
+): void => {
+  const unsettled = (): string | undefined => {
+    const unowned = watch.unowned()
+    const nodes = world.seats.flatMap(({ node }) =>
+      node?.copies
+        ? { copies: node.copies, coordinates: node.coordinates, isDraining: node.host.draining }
+        : []
+    )
+    return unowned.length > 0 ? `nobody owns ${unowned.join(", ")}` : unsettledCopies(data, nodes)
+  }
   let settledAt = Number.POSITIVE_INFINITY
   while (!watch.isBroken && world.now < endMillis && world.now < settledAt + leaseMillis) {
     world.run(Math.min(endMillis, world.now + 1000))
-    if (watch.unowned().length > 0) settledAt = Number.POSITIVE_INFINITY
-    else if (world.now >= calmFromMillis) settledAt = Math.min(settledAt, world.now)
+    if (world.now < calmFromMillis) continue
+    settledAt = unsettled() === undefined ? Math.min(settledAt, world.now) : Number.POSITIVE_INFINITY
   }
-  const unowned = watch.isBroken ? [] : watch.unowned()
-  if (unowned.length > 0) watch.fail(`nobody owns ${unowned.join(", ")}`)
-  return watch.measure()
+  const left = watch.isBroken ? undefined : unsettled()
+  if (left !== undefined) watch.fail(left)
 }
 
 /** Some finalizers take longer than a hand-over waits. */

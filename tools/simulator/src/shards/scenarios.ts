@@ -1,7 +1,8 @@
 /** What can happen to a cluster, and what it must not do to shards; times are ms of real time. */
 import { startAll } from "../faults.ts"
 import { chaos } from "./chaos.ts"
-import type { ShardNode } from "./ShardNode.ts"
+import { copyScenarios } from "./copies/scenarios.ts"
+import { restartInTurn, stop } from "./restarts.ts"
 import { coordinatorOf, type ShardScenario, type ShardWorld, type Stage } from "./Stage.ts"
 import { storeFaults } from "./storeFaults.ts"
 
@@ -122,7 +123,8 @@ export const scenarios: ReadonlyArray<ShardScenario> = [
   },
   ...storeFaults,
   { name: "chaos", isWild: true, plan: chaos },
-  { name: "chaos at a store", isWild: true, atStore: true, plan: chaos }
+  { name: "chaos at a store", isWild: true, atStore: true, plan: chaos },
+  ...copyScenarios
 ]
 
 /** Two hosts that do not coordinate. */
@@ -130,44 +132,4 @@ const twoHosts = (world: ShardWorld): ReadonlyArray<string> => {
   const coordinator = coordinatorOf(world)
   const [first, ...others] = world.members.filter((id) => id !== coordinator)
   return world.random.chance(0.5) ? [first ?? "", others[0] ?? ""] : [others[0] ?? "", first ?? ""]
-}
-
-/** Stops a node as its shell does: its shards go first, then it gives up the lead. */
-const stop = (world: ShardWorld, id: string, then: () => void): void => {
-  world.tell(id, (node, now) => node.drain(now, true))
-  when(
-    world,
-    id,
-    ({ mayStop }) => mayStop,
-    () => {
-      world.tell(id, (node, now) => node.stepDown(now, undefined))
-      world.at(world.now + 200, () => {
-        world.crash(id)
-        then()
-      })
-    }
-  )
-}
-
-/** Restarts each node and waits for it as a careful operator does. */
-const restartInTurn = (world: ShardWorld, [next, ...others]: ReadonlyArray<string>): void => {
-  if (next === undefined) return
-  stop(world, next, () => {
-    world.at(world.now + 1000, () => world.start(next))
-    world.at(world.now + 1100, () =>
-      when(
-        world,
-        next,
-        ({ host }) => host.isSettled,
-        () => restartInTurn(world, others)
-      )
-    )
-  })
-}
-
-/** Does something once the node is as it should be. */
-const when = (world: ShardWorld, id: string, is: (node: ShardNode) => boolean, then: () => void): void => {
-  const node = world.seats.find((seat) => seat.id === id)?.node
-  if (node !== undefined && is(node)) then()
-  else world.at(world.now + 50, () => when(world, id, is, then))
 }

@@ -20,7 +20,7 @@ const named = (name: string): ShardScenario => {
 
 describe("every shard runs in exactly one process", () => {
   for (const scenario of scenarios) {
-    const runs = seedCount(scenario.isWild ? 300 : 50)
+    const runs = seedCount((scenario.isWild ? 300 : 50) / (scenario.state === undefined ? 1 : 5))
     it(`${scenario.name}, ${runs} seeds`, () => {
       const options = { runs, firstSeed: 1, nodes: undefined, broken: undefined }
       for (const row of shardReport({ ...options, scenarios: [scenario] }))
@@ -42,7 +42,10 @@ const shownBy: Partial<Record<BrokenRule, string>> = {
   sameTerm: "store is emptied",
   overlap: "lease is deleted",
   confirmed: "database is copied",
-  onlyLeader: "database is copied"
+  onlyLeader: "database is copied",
+  K1: "chaos with copies",
+  K2: "chaos with copies",
+  K5: "chaos with copies"
 }
 
 /** The first of many runs that fails without the rule. */

@@ -1,7 +1,7 @@
 /** Starts the feature `shards`. */
 import { Election } from "@coterie/election"
 import { PeerCalls } from "@coterie/membership"
-import { Decisions, DirectoryUnavailable, ShardDirectory } from "@coterie/rebalancer"
+import { Decisions, DirectoryUnavailable, ShardDirectory, type ShardSpace } from "@coterie/rebalancer"
 import { ShardsGroup } from "@coterie/rebalancer/api/ShardsApi"
 import { shardsHandlers } from "@coterie/rebalancer/api/shardsHandlers"
 import { Context, Effect, Layer } from "effect"
@@ -71,10 +71,19 @@ const noDirectory: ShardDirectory["Service"] = { spaces: absent, list: () => abs
 /** The shards that a member's own process runs, by name. */
 const shardsOn = Effect.fnUntraced(function* (directory: ShardDirectory["Service"], member: string) {
   const spaces = yield* Effect.orElseSucceed(directory.spaces, () => [])
-  return spaces.flatMap(({ name, processes }): ReadonlyArray<Holding> => {
-    const count = processes
-      .filter(({ node }) => node === member)
-      .reduce((sum, process) => sum + process.shards, 0)
-    return count === 0 ? [] : [{ kind: "shards", name: `${count} of ${name}`, count }]
-  })
+  return spaces.flatMap((space) => holdingsOf(space, member))
 })
+
+/** A drain also waits until the member's standbys have been replaced, as far as they can be. */
+const holdingsOf = (
+  { copies, isSettled, name, processes }: ShardSpace,
+  member: string
+): ReadonlyArray<Holding> => {
+  const own = processes.filter(({ node }) => node === member)
+  const count = own.reduce((sum, { shards }) => sum + shards, 0)
+  const loading = copies?.moves.filter(({ from, state }) => from === member && state === "loading") ?? []
+  const progress = loading.length === 0 ? "" : `, ${loading.length} loading at their next owners`
+  if (count > 0) return [{ kind: "shards", name: `${count} of ${name}${progress}`, count }]
+  const hasCopies = own.some((process) => (process.copies?.warm ?? 0) + (process.copies?.behind ?? 0) > 0)
+  return hasCopies && !isSettled ? [{ kind: "standbys", name }] : []
+}

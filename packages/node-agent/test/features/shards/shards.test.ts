@@ -10,7 +10,7 @@ import { withAgent } from "../../api/withAgent.ts"
 import { runCommand } from "../../cli/localityFleet.ts"
 
 /** A program that embeds its agent, and runs shards with it. */
-const rooms = Effect.gen(function* () {
+const startRooms = Effect.fnUntraced(function* (options: object = {}) {
   const { config, election, membership, reachability } = yield* AgentBlocks
   assert.isDefined(election)
   const ground = Layer.mergeAll(
@@ -22,7 +22,8 @@ const rooms = Effect.gen(function* () {
     name: "rooms",
     shards: 4,
     interval: config.membership.interval,
-    run: () => Effect.void
+    run: () => Effect.void,
+    ...options
   })
   const shards = yield* Effect.provide(Shards, yield* Layer.build(Layer.provide(layer, ground)))
   yield* shards.ready
@@ -40,7 +41,7 @@ describe("coterie shards and coterie shard", () => {
         Effect.gen(function* () {
           const run = runAt(url)
           assert.include((yield* run("shards")).err, "no process runs shards")
-          yield* rooms
+          yield* startRooms()
           const { out } = yield* run("shards")
           assert.match(
             out.replace(/\d+m?s /, "1s "),
@@ -65,6 +66,26 @@ describe("coterie shards and coterie shard", () => {
           assert.include(String(error), "no process runs shards called jobs; there are rooms")
         }).pipe(Effect.scoped),
       // A busy machine holds a process up for more than the usual 20 ms of tests.
+      { membership: { interval: "500ms", deadAfter: "3s" } }
+    )
+  )
+
+  it.live("show the copies of shards that have state, and what is missing", () =>
+    withAgent(
+      (_, url) =>
+        Effect.gen(function* () {
+          const run = runAt(url)
+          const state = { open: () => Effect.void, catchUp: () => Effect.succeed(0) }
+          yield* startRooms({ state, standbys: 1, zone: "eu-1a" })
+          const { out } = yield* run("shards")
+          assert.include(out, "rooms: 4 shards, all have an owner, 4 without a warm standby")
+          assert.match(out, /ZONE +COPIES +OLDEST\nn1 +active +4 .* eu-1a +4 warm/)
+          assert.match((yield* run("shards", "rooms")).out, /^SHARD +OWNER +SINCE +NEXT +COPIES/)
+          assert.match(
+            (yield* run("shard", "room-17")).out,
+            /it has 0 of 1 standbys: no other process can take one[^]+COPY +ZONE +ROLE +STATE +AGE\nn1 +eu-1a +owner +warm/
+          )
+        }).pipe(Effect.scoped),
       { membership: { interval: "500ms", deadAfter: "3s" } }
     )
   )

@@ -2,6 +2,9 @@
  * The coordinator's answer to a renewal. It decides first and writes the answer; its shell then asks whether this leadership still lasts, and
  * sends exactly what was decided. In the other order a coordinator that stood still in between could lease what is no longer its own.
  */
+import { writeRoles } from "../../standbys/core/copyRoles.ts"
+import { isStateful, takeCopies } from "../../standbys/core/spaceCopies.ts"
+import { awaitsCopies, countMissing, readersOf } from "../../standbys/core/tendCopies.ts"
 import { tellChanges } from "./changeLog.ts"
 import { type CoordinatorState, type CoordinatorTurn, signatureOf } from "./coordinatorState.ts"
 import { termEnd } from "./fencingToken.ts"
@@ -41,11 +44,12 @@ export const answerRenewal = (turn: CoordinatorTurn, from: string, renewal: Rene
     return undefined
   }
   const host = hostOf(space, from, renewal, nowMillis)
-  if (noteRenewal(turn, host, renewal)) noteHosts(turn, space)
+  if (noteRenewal(turn, space, host, renewal)) noteHosts(turn, space)
   takeReports(turn, space, host, renewal)
   takeLetGo(turn, space, host, renewal)
   if (renewal.loads !== undefined) takeLoads(space.loads, space.settings.shards, renewal.loads)
   giveShards(turn, space, host)
+  if (isStateful(space)) countMissing(turn, space)
   answer(turn, space, host, renewal)
   return space
 }
@@ -66,7 +70,8 @@ const findSpace = ({ nowMillis, state }: CoordinatorTurn, { space: settings, ter
 }
 
 /** Returns whether the host is new or says something else of itself than before. A renewal that was overtaken by a later one says nothing new. */
-const noteRenewal = ({ nowMillis, state }: CoordinatorTurn, host: SpaceHost, renewal: Renewal): boolean => {
+const noteRenewal = (turn: CoordinatorTurn, space: Space, host: SpaceHost, renewal: Renewal): boolean => {
+  const { nowMillis, state } = turn
   if (renewal.sentAtMillis <= host.sentAtMillis) return false
   const { capacity, draining, ending, heard, term } = renewal
   const isNews =
@@ -76,6 +81,8 @@ const noteRenewal = ({ nowMillis, state }: CoordinatorTurn, host: SpaceHost, ren
   host.capacity = capacity
   host.draining = draining
   if (renewal.report !== undefined) host.report = renewal.report
+  host.zone = renewal.zone
+  if (renewal.copies !== undefined) takeCopies(turn, space, host, renewal.copies)
   if (host.ending.size + ending.length > 0) host.ending = new Set(ending)
   if (term === state.term && heard !== undefined && heard.sentAtMillis > host.heardMillis) {
     host.heardMillis = heard.sentAtMillis
@@ -95,7 +102,7 @@ const answer = (
   const hears = !isDeaf(state, host, nowMillis)
   if (hears) host.listedAtMillis = nowMillis
   const listing = hears ? writeListing(space, host, state.term) : undefined
-  const table = writeTable(space, known.term === state.term ? known.version : 0)
+  const table = writeTable(space, host, known.term === state.term ? known.version : 0)
   const more =
     table.version < space.log.version || (listing !== undefined && listing.version < host.listing.version)
   effects.push({
@@ -110,8 +117,11 @@ const answer = (
       ...(listing === undefined ? {} : { listing }),
       table,
       hasOthers: hasOthers(state, space, host, nowMillis),
-      isSettled: isAtRest(space),
-      more
+      isSettled: isAtRest(space) && !awaitsCopies(space, nowMillis),
+      more,
+      ...(isStateful(space) && host.copies !== undefined
+        ? { roles: writeRoles(state, space, host, nowMillis) }
+        : {})
     }
   })
 }
@@ -140,23 +150,33 @@ const writeListing = (space: Space, { listing }: SpaceHost, term: number): Listi
 }
 
 /** Neighbours with one owner and one token are told together: after a start or a fail-over that is nearly all of them. */
-const writeTable = (space: Space, since: number): TableChanges => {
+const writeTable = (space: Space, { zone }: SpaceHost, since: number): TableChanges => {
   const owners: Array<OwnedShards & { readonly shards: Array<number> }> = []
   const shardBytes = String(space.settings.shards).length + 1
   let bytes = 0
   const version = tellChanges(space.log, since, (shard) => {
     const node = ownerOfShard(space, shard)?.node
     const token = space.tokens[shard] ?? 0
+    const readers = isStateful(space) ? readersOf(space, shard, zone) : undefined
     const last = owners.at(-1)
-    const isSame = last !== undefined && last.node === node && last.token === token
-    bytes += shardBytes + (isSame ? 0 : groupBytes + 2 * (node?.length ?? 0))
+    const isSame = last?.token === token && last.node === node && String(last.readers) === String(readers)
+    bytes += shardBytes + (isSame ? 0 : groupBytes + nameBytes(node, readers))
     if (bytes > listBytesMax) return false
     if (isSame) last.shards.push(shard)
-    else owners.push({ ...(node === undefined ? {} : { node }), token, shards: [shard] })
+    else
+      owners.push({
+        ...(node === undefined ? {} : { node }),
+        token,
+        shards: [shard],
+        ...(readers && { readers })
+      })
     return true
   })
   return { since, version, owners }
 }
+
+const nameBytes = (node = "", readers?: ReadonlyArray<string>): number =>
+  2 * (node.length + (readers === undefined ? 0 : JSON.stringify({ readers }).length))
 
 /** What a group costs besides its shards and the name of its node. */
 const groupBytes = 60

@@ -5,6 +5,8 @@
  * what the effects say; it decides nothing.
  */
 import { relieveHosts } from "../../shards/core/hotShards.ts"
+import { isStateful } from "../../standbys/core/spaceCopies.ts"
+import { tendCopies } from "../../standbys/core/tendCopies.ts"
 import { answerRenewal } from "./answerRenewal.ts"
 import { askWanted, want } from "./askToRenew.ts"
 import type {
@@ -46,7 +48,8 @@ export const stepCoordinator = (
 ): ReadonlyArray<CoordinatorEffect> => {
   const turn: CoordinatorTurn = { state, nowMillis, effects: [] }
   for (const space of react(turn, event)) {
-    beginMoves(turn, space)
+    if (isStateful(space)) tendCopies(turn, space)
+    else beginMoves(turn, space)
     requestPlan(turn, space)
   }
   askWanted(turn)

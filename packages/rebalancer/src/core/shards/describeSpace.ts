@@ -1,5 +1,7 @@
 /** The figures of a space, as the coordinator knows them: who takes part, who owns which shard, since when and why, and what is to move. */
 import { usageOf } from "../../shards/core/spaceUsage.ts"
+import { movesTo } from "../../standbys/core/spaceCopies.ts"
+import { awaitsCopies } from "../../standbys/core/tendCopies.ts"
 import type { CoordinatorState } from "./coordinatorState.ts"
 import { conditionOf, type HostCondition } from "./hostCondition.ts"
 import type { FailingShard } from "./messages.ts"
@@ -68,7 +70,7 @@ export const describeSpace = (
     shards: space.settings.shards,
     unowned: space.unowned,
     moving: space.moving.size,
-    isSettled: isAtRest(space),
+    isSettled: isAtRest(space) && !awaitsCopies(space, nowMillis),
     dimensions,
     hosts: hosts.map((host) => ({
       node: host.node,
@@ -108,6 +110,8 @@ export const shardsAt = (space: Space, nowMillis: number): ((shard: number) => S
   const nextOf = (shard: number): ShardStanding["next"] => {
     const target = space.slots[space.targets[shard]!]
     if (target !== undefined) return { node: target.node, cause: target.incoming.get(shard) ?? "orphaned" }
+    const learner = movesTo(space, shard)
+    if (learner !== undefined) return { node: learner.node, cause: space.copies!.learners.get(shard)!.cause }
     const move = queued.get(shard)
     const to = move && space.plannedHosts.get(move.to)
     return to && { node: to.node, cause: move.cause }

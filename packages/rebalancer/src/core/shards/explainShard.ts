@@ -1,5 +1,7 @@
 /** Answers to "where is this shard, why, and what is to become of it", from what the coordinator knows. */
 import { hotShardsOf, usageOf } from "../../shards/core/spaceUsage.ts"
+import { explainCopies, whatMoveAwaits } from "../../standbys/core/describeCopies.ts"
+import { isStateful } from "../../standbys/core/spaceCopies.ts"
 import type { CoordinatorState } from "./coordinatorState.ts"
 import { type ShardStanding, shardsAt } from "./describeSpace.ts"
 import { isFree } from "./freeShards.ts"
@@ -23,16 +25,24 @@ export const explainShard = (
   const standing = shardsAt(space, nowMillis)(shard)
   const { next } = standing
   const owner = ownerOfShard(space, shard)
+  const ofCopies = isStateful(space) ? explainCopies(state, space, shard, nowMillis) : []
   return {
     ...standing,
     sentences:
       owner === undefined
-        ? [`nobody owns shard ${shard}: ${reasonOf(standing)}`, whyUnowned(state, space, shard, nowMillis)]
+        ? [
+            `nobody owns shard ${shard}: ${reasonOf(standing)}`,
+            whyUnowned(state, space, shard, nowMillis),
+            ...ofCopies
+          ]
         : [
             `${owner.node} owns shard ${shard}: ${reasonOf(standing)}`,
-            next === undefined ? whyItStays(state, owner, nowMillis) : whyItMoves(space, shard, next),
+            next === undefined
+              ? whyItStays(state, owner, nowMillis)
+              : whyItMoves(space, shard, next, nowMillis),
             ...whatFails(standing),
-            ...whyItIsHot(space, owner, shard)
+            ...whyItIsHot(space, owner, shard),
+            ...ofCopies
           ]
   }
 }
@@ -99,10 +109,13 @@ const whyUnowned = (state: CoordinatorState, space: Space, shard: number, nowMil
 const whyItMoves = (
   space: Space,
   shard: number,
-  { cause, node }: NonNullable<ShardStanding["next"]>
+  { cause, node }: NonNullable<ShardStanding["next"]>,
+  nowMillis: number
 ): string => {
   const why =
     cause === "draining" ? "its node is drained" : cause === "pinned" ? "it is pinned there" : "for balance"
+  const awaited = isStateful(space) ? whatMoveAwaits(space, shard, nowMillis) : undefined
+  if (awaited !== undefined) return `it will move to ${node} (${why}) ${awaited}`
   return space.stopping[shard] === 1
     ? `it moves to ${node} (${why}) as soon as its finalizers have ended here`
     : `it will move to ${node} (${why}) when earlier moves are done`

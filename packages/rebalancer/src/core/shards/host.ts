@@ -75,6 +75,9 @@ const react = (turn: HostTurn, event: HostEvent): void => {
     case "Reported":
       state.report = event.report
       return
+    case "CopiesChanged":
+      state.copies = event.copies
+      return renewSoon(turn)
     case "Measured":
       state.loads = event.loads
       return

@@ -1,4 +1,5 @@
 /** State, events and effects of a host: one process that runs shards of one space. */
+import type { HostCopies } from "./copyMessages.ts"
 import type {
   Answer,
   Ask,
@@ -26,6 +27,8 @@ export interface HostOptions {
   readonly drift: number
   /** Whether only the node that `LeaderKnown` named may ask for a renewal. By default any node that asks is taken for the coordinator. */
   readonly obeysOnlyLeader?: boolean
+  /** The failure domain of this process. */
+  readonly zone?: string | undefined
 }
 
 /**
@@ -50,6 +53,8 @@ export type HostEvent =
   | { readonly _tag: "Drain"; readonly draining: boolean }
   /** How the shards here are doing now. */
   | { readonly _tag: "Reported"; readonly report: HostReport }
+  /** The copies of shards' state here have changed: renews at once. */
+  | { readonly _tag: "CopiesChanged"; readonly copies: HostCopies }
   /** New loads of shards that run here, for the planner. */
   | { readonly _tag: "Measured"; readonly loads: ShardLoads }
   /** Stops every shard at once and lets them go, wherever they end up; starts no other. The last resort of a process that has to end. */
@@ -126,6 +131,9 @@ export interface HostState {
   hasOthers: boolean
   isSettled: boolean
   refused: RefusalReason | undefined
+  /** Where shards have state: what each renewal says of the copies here, and the roles in the newest answer. */
+  copies?: HostCopies
+  roles?: string | undefined
 }
 
 /** One event at a host. */

@@ -23,6 +23,7 @@ export const takeLeases = (turn: HostTurn, answer: Leases): void => {
   takeChanges(state.owners, answer.term, answer.table)
 
   const heard = state.heard ?? { sentAtMillis, version: 0 }
+  if (state.copies !== undefined && sentAtMillis >= heard.sentAtMillis) state.roles = answer.roles
   const untilMillis = leaseEndMillis(sentAtMillis, answer.leaseMillis, state.options.drift)
   const isNew = listing !== undefined && nowMillis < untilMillis && continues(listing, heard.version)
   state.heard = {

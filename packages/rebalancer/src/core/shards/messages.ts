@@ -4,6 +4,7 @@
  * There are three messages. A host sends a `Renewal` and gets an `Answer` to it; with an `Ask` the coordinator tells a process to renew at
  * once. Orders to start and stop travel in answers only, so there is one place where they can be late, lost or doubled.
  */
+import type { CopiesReport, HostCopies } from "./copyMessages.ts"
 
 /** Shards with their fencing tokens in one flat list: `[shard, token, shard, token, ...]`. */
 export type TokenList = ReadonlyArray<number>
@@ -79,6 +80,8 @@ export interface HostReport {
   readonly failingCount: number
   /** The first few of the failing shards. */
   readonly failing: ReadonlyArray<FailingShard>
+  /** Undefined where shards have no state. */
+  readonly copies?: CopiesReport
 }
 
 /** A host asks to keep its shards. Sent every interval, and at once when the coordinator asks or a shard ended. */
@@ -110,6 +113,10 @@ export interface Renewal {
   readonly loads?: ShardLoads
   /** Made since the last renewal. */
   readonly report?: HostReport
+  /** The failure domain of this process. */
+  readonly zone?: string
+  /** Undefined where shards have no state, and from hosts of earlier releases. */
+  readonly copies?: HostCopies
 }
 
 /** A state of the table of owners: versions rise with every change and begin anew with every term. */
@@ -144,6 +151,8 @@ export interface OwnedShards {
   readonly node?: string
   readonly token: number
   readonly shards: ReadonlyArray<number>
+  /** Where shards have state: the nodes whose copies answer reads, the nearest first. */
+  readonly readers?: ReadonlyArray<string>
 }
 
 /** The coordinator's answer to one renewal. It counts for the run that it names and for nobody else. */
@@ -168,6 +177,8 @@ export interface Leases {
   readonly isSettled: boolean
   /** Whether there is more to tell than fits: the host renews again at once. */
   readonly more: boolean
+  /** Which copies to keep: one letter of `copyRole` per shard. Undefined for a host without copies, and from coordinators of earlier releases. */
+  readonly roles?: string
 }
 
 /** Why a host gets no shards. */

@@ -3,7 +3,7 @@
  *
  * A shard is given in the answer to a renewal of its next owner, never before: what was not given need not expire.
  */
-import type { ShardMove } from "../planner/plan.ts"
+import type { MoveCause, ShardMove } from "../planner/plan.ts"
 import { want } from "./askToRenew.ts"
 import type { CoordinatorTurn } from "./coordinatorState.ts"
 import { nextToken } from "./fencingToken.ts"
@@ -15,13 +15,16 @@ import { clearTarget, ownerOfShard, setOwner, setTarget, type Space, type SpaceH
 /** Begins as many of the planned moves as may be under way; none once hosts or decisions have changed, until the next plan is there. */
 export const beginMoves = (turn: CoordinatorTurn, space: Space): void => {
   if (space.isPlanDue || space.isPlanning) return
-  const most = space.settings.movesAtOnce ?? Math.max(1, Math.floor(space.settings.shards / 10))
-  while (space.moving.size < most) {
+  while (mayBeginMove(space)) {
     const next = space.queue.pop()
     if (next === undefined) return
     beginMove(turn, space, next)
   }
 }
+
+/** Whether fewer shards are on the move than may be. */
+export const mayBeginMove = ({ moving, settings }: Space): boolean =>
+  moving.size < (settings.movesAtOnce ?? Math.max(1, Math.floor(settings.shards / 10)))
 
 /** A plan is a moment old: a move whose owner or target is no longer what it was is left to the next one. */
 const beginMove = (turn: CoordinatorTurn, space: Space, { cause, shard, to }: ShardMove): void => {
@@ -29,6 +32,25 @@ const beginMove = (turn: CoordinatorTurn, space: Space, { cause, shard, to }: Sh
   const target = space.plannedHosts.get(to)
   if (owner === undefined || target === undefined || target === owner || space.stopping[shard] === 1) return
   if (space.slots[target.slot] !== target || !mayTake(turn.state, target, turn.nowMillis)) return
+  stopForMove(turn, space, { shard, owner, target, cause })
+}
+
+/** Tells the owner to stop the shard; the target gets it once the owner has let go. */
+export const stopForMove = (
+  turn: CoordinatorTurn,
+  space: Space,
+  {
+    cause,
+    owner,
+    shard,
+    target
+  }: {
+    readonly shard: number
+    readonly owner: SpaceHost
+    readonly target: SpaceHost
+    readonly cause: MoveCause
+  }
+): void => {
   space.stopping[shard] = 1
   space.moving.add(shard)
   setTarget(space, shard, target, cause)

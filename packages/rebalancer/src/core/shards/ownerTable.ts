@@ -11,6 +11,8 @@ export interface OwnerTable {
   readonly owners: Int32Array
   /** By shard: the owner's fencing token. */
   readonly tokens: Float64Array
+  /** By shard, where shards have state: the nodes whose copies answer reads, the nearest first. */
+  readers?: Map<number, ReadonlyArray<string>>
 }
 
 /** The owner of one shard. */
@@ -43,12 +45,14 @@ export const takeChanges = (
   if (since > known || version <= known) return []
   table.known = { term, version }
   const changed: Array<number> = []
-  for (const { node, shards, token } of owners) {
+  for (const { node, readers, shards, token } of owners) {
     const index = node === undefined ? -1 : indexOf(table.nodes, node)
     for (const shard of shards) {
       if (shard < 0 || shard >= table.owners.length) continue
       table.owners[shard] = index
       table.tokens[shard] = token
+      if (readers === undefined) table.readers?.delete(shard)
+      else (table.readers ??= new Map()).set(shard, readers)
       changed.push(shard)
     }
   }

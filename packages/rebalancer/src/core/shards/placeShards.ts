@@ -1,5 +1,6 @@
 /** Who should own what: the planner decides, from a snapshot of the space. */
 import { keptForLoad } from "../../shards/core/hotShards.ts"
+import { movesTo } from "../../standbys/core/spaceCopies.ts"
 import type { ExplainedPlan, Plan } from "../planner/plan.ts"
 import type { ClusterSnapshot, SnapshotNode } from "../planner/snapshot.ts"
 import { want } from "./askToRenew.ts"
@@ -25,9 +26,9 @@ export const takeSnapshot = (state: CoordinatorState, space: Space, nowMillis: n
       capacity: space.loads.dimensions.map(() => host.capacity)
     })
   }
-  const { owners, settings, stopping, targets } = space
+  const { copies, owners, settings, stopping, targets } = space
   const replicas = Int32Array.from(owners, (owner, shard) => {
-    const target = targets[shard] ?? -1
+    const target = movesTo(space, shard)?.slot ?? targets[shard] ?? -1
     return indexes[target >= 0 ? target : stopping[shard] === 1 ? -1 : owner] ?? -1
   })
   const { dimensions } = space.loads
@@ -36,7 +37,12 @@ export const takeSnapshot = (state: CoordinatorState, space: Space, nowMillis: n
     dimensions,
     nodes,
     shards: { count: settings.shards, copies: 1, replicas, load: loadsForPlan(space.loads) },
-    resting: [...space.moving, ...keptForLoad(space, nowMillis)],
+    resting: [
+      ...space.moving,
+      ...keptForLoad(space, nowMillis),
+      ...(copies?.learners.keys() ?? []),
+      ...(copies?.givenUp.keys() ?? [])
+    ],
     pins: state.decisions.pins.filter(
       ({ node, shard, space }) => space === settings.name && shard < settings.shards && hosts.has(node)
     )

@@ -40,8 +40,8 @@ const writeRenewal = (state: HostState, nowMillis: number): Renewal => {
   const loads = isLong ? undefined : nextLoads(state)
   const report = isLong ? undefined : state.report
   if (report !== undefined) state.report = undefined
-  const { capacity, run, space } = state.options
-  const { draining, heard, leaving, term, termBy } = state
+  const { capacity, run, space, zone } = state.options
+  const { copies, draining, heard, leaving, term, termBy } = state
   return {
     space,
     run,
@@ -54,7 +54,9 @@ const writeRenewal = (state: HostState, nowMillis: number): Renewal => {
     capacity,
     draining: draining || leaving,
     ...(loads === undefined ? {} : { loads }),
-    ...(report === undefined ? {} : { report })
+    ...(report === undefined ? {} : { report }),
+    ...(zone === undefined ? {} : { zone }),
+    ...(copies === undefined ? {} : { copies })
   }
 }
 

@@ -1,6 +1,7 @@
 /** What the coordinator knows of one space: its hosts, who owns which shard, and who is to get it next. */
 import type { MoveCause, ShardMove } from "../planner/plan.ts"
 import { type ChangeLog, emptyLog, logChange } from "./changeLog.ts"
+import type { HostCopies } from "./copyMessages.ts"
 import { emptyListing, type HostListing, noteListed } from "./hostListing.ts"
 import type { HostReport, Renewal, SpaceSettings } from "./messages.ts"
 import { emptyLoads, type SpaceLoads } from "./spaceLoads.ts"
@@ -35,6 +36,43 @@ export interface SpaceHost {
   report?: HostReport
   /** Since when it has been busy with more than its share of the load. */
   overloadedSinceMillis?: number | undefined
+  zone?: string | undefined
+  /** Its copies; undefined for a host without state, or of an earlier release. */
+  copies?: HostCopies
+  /** The states of its copies that the table of owners shows; undefined while it shows none. */
+  listedStates?: string | undefined
+}
+
+/** A host that loads a shard while its owner works on, in order to take it over. */
+export interface Learner {
+  readonly host: SpaceHost
+  /** With `dead`, the owner is only suspect, and keeps the shard if it comes back. */
+  readonly cause: MoveCause
+  /** `warmUp` counts from here. */
+  sinceMillis: number
+}
+
+/** The copies of one space. Changed in place. */
+export interface SpaceCopies {
+  /** Whether every living member has reported to this coordinator, or has had a lease's time to. Until then no copy is placed or dropped. */
+  isInformed: boolean
+  /** By shard: the hosts that are to keep a standby. */
+  readonly standbys: Array<ReadonlyArray<SpaceHost>>
+  isPlacementDue: boolean
+  /** By shard. */
+  readonly learners: Map<number, Learner>
+  /** By shard: learners that recently did not get warm in time. */
+  readonly givenUp: Map<
+    number,
+    { readonly host: SpaceHost; readonly atMillis: number; readonly isDrain: boolean }
+  >
+  /** When to ask the planner again for moves that had to be put off. */
+  planAtMillis: number
+  /** How many shards should have a standby, and have no warm copy beside their owner. */
+  withoutWarmStandby: number
+  /** How many wanted copies are not ready; the fewest since the hosts last changed, and since when. */
+  missing: number
+  progress: { readonly hostsSeen: string; readonly missing: number; readonly atMillis: number }
 }
 
 /** One space. Changed in place; by shard there are arrays, as a space may have a hundred thousand. */
@@ -84,6 +122,8 @@ export interface Space {
   hostsSeen: string
   /** Whether a host could be given shards when somebody last looked. */
   hasTakers: boolean
+  /** Undefined until a host reports that the shards have state. */
+  copies?: SpaceCopies
 }
 
 /** A space that a host has just told of. */

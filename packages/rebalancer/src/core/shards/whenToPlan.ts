@@ -68,11 +68,17 @@ export const noteRest = (space: Space, plan: Plan | ExplainedPlan): void => {
   if (space.hasMoreToCome) space.roundsLeft--
 }
 
-const isMoving = ({ moving, queue, targeted }: Space): boolean => queue.length + moving.size + targeted > 0
+const isMoving = ({ copies, moving, queue, targeted }: Space): boolean =>
+  queue.length + moving.size + targeted + (copies?.learners.size ?? 0) > 0
 
 /** Whether every shard has an owner, none is on the move, and no plan is due. */
 export const isAtRest = (space: Space): boolean =>
-  space.unowned === 0 && !isMoving(space) && !space.isPlanDue && !space.isPlanning && !space.isUnfinished
+  space.unowned === 0 &&
+  !isMoving(space) &&
+  !space.isPlanDue &&
+  !space.isPlanning &&
+  !space.isUnfinished &&
+  space.copies?.isPlacementDue !== true
 
 const hasSettled = ({ timing }: CoordinatorState, space: Space, nowMillis: number): boolean => {
   const { expect } = space.settings

@@ -8,6 +8,14 @@ import { ask } from "../../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note, type Paint, printReport } from "../../../cli/print/output.ts"
 import { printable, shortDuration, tableLines } from "../../../cli/print/table.ts"
+import {
+  copyCells,
+  copyHeadings,
+  describeCopies,
+  describeWaits,
+  otherCopies,
+  summarizeCopies
+} from "./copies.ts"
 
 /** `coterie shards`: the processes of every name; with a name each of its shards, or the hottest. */
 export const showShards = Effect.fnUntraced(function* (name: Option.Option<string>, isHot: boolean) {
@@ -25,6 +33,7 @@ const showSpaces = Effect.gen(function* () {
       ...(index === 0 ? [] : [""]),
       ...describeSpace(space, paint),
       ...describeFailing(space, paint),
+      ...describeWaits(space, paint),
       "",
       ...describeArrivals(space.arrivals, paint)
     ])
@@ -88,7 +97,8 @@ export const showShard = Effect.fnUntraced(function* (wanted: WantedShard) {
   const report = yield* findShard(wanted)
   yield* printReport(ShardReport, report, (paint) => [
     `${paint.strong(`${report.space} ${report.shard}`)}: ${report.owner ?? paint.bad("no owner")} for ${shortDuration(report.ageMs)}`,
-    ...report.sentences.map(printable)
+    ...report.sentences.map(printable),
+    ...describeCopies(report, paint)
   ])
 })
 
@@ -108,23 +118,30 @@ export const describeMissing = (
 }
 
 /** One line about all shards of a name, then a table of the processes. */
-const describeSpace = (
-  { dimensions, failing, moving, name, processes, shards, unowned }: ShardSpace,
-  paint: Paint
-): ReadonlyArray<string> => {
+const describeSpace = (space: ShardSpace, paint: Paint): ReadonlyArray<string> => {
+  const { dimensions, failing, moving, name, processes, shards, unowned } = space
   const measured = dimensions.filter((dimension) => dimension !== "shards")
   const missing = describeMissing(unowned, processes)
   return [
-    `${paint.strong(name)}: ${shards} shards, ${missing === undefined ? "all have an owner" : paint.bad(missing)}${moving === 0 ? "" : `, ${moving} on the move`}${failing === undefined ? "" : `, ${paint.bad(`${failing.count} failing`)}`}`,
+    `${paint.strong(name)}: ${shards} shards, ${missing === undefined ? "all have an owner" : paint.bad(missing)}${moving === 0 ? "" : `, ${moving} on the move`}${failing === undefined ? "" : `, ${paint.bad(`${failing.count} failing`)}`}${summarizeCopies(space, paint)}`,
     ...tableLines(
-      ["PROCESS", "STATE", "SHARDS", ...measured.map((dimension) => dimension.toUpperCase())].map(
-        paint.strong
-      ),
-      processes.map(({ capacity, condition, loads, node, shards: owned }) => [
-        node,
-        condition === "suspect" ? paint.bad(condition) : capacity === 0 ? "client" : condition,
-        String(owned),
-        ...measured.map((dimension) => shortNumber(loads[dimensions.indexOf(dimension)] ?? 0))
+      [
+        "PROCESS",
+        "STATE",
+        "SHARDS",
+        ...measured.map((dimension) => dimension.toUpperCase()),
+        ...copyHeadings(space)
+      ].map(paint.strong),
+      processes.map((process) => [
+        process.node,
+        process.condition === "suspect"
+          ? paint.bad("suspect")
+          : process.capacity === 0
+            ? "client"
+            : process.condition,
+        String(process.shards),
+        ...measured.map((dimension) => shortNumber(process.loads[dimensions.indexOf(dimension)] ?? 0)),
+        ...copyCells(space, process, paint)
       ])
     )
   ]
@@ -162,20 +179,27 @@ const describeArrivals = (arrivals: ReadonlyArray<ShardArrival>, paint: Paint): 
   )
 
 const describeShards = (
-  { shards, space: { dimensions } }: ShardList,
+  { shards, space: { copies, dimensions } }: ShardList,
   isHot: boolean,
   paint: Paint
 ): ReadonlyArray<string> => {
   const loads = isHot ? dimensions : []
   return tableLines(
-    ["SHARD", "OWNER", "SINCE", "NEXT", ...loads.map((dimension) => dimension.toUpperCase()), "WHY"].map(
-      paint.strong
-    ),
+    [
+      "SHARD",
+      "OWNER",
+      "SINCE",
+      "NEXT",
+      ...(copies ? ["COPIES"] : []),
+      ...loads.map((dimension) => dimension.toUpperCase()),
+      "WHY"
+    ].map(paint.strong),
     shards.map((shard) => [
       String(shard.shard),
       shard.owner ?? paint.bad("none"),
       shortDuration(shard.ageMs),
       shard.next ?? "-",
+      ...(copies ? [otherCopies(shard, paint)] : []),
       ...loads.map((_, index) => shortNumber(shard.loads[index] ?? 0)),
       shard.failing === undefined
         ? shard.reason

@@ -1,0 +1,59 @@
+/** What a read at a copy of a shard's state takes, gives and fails with. */
+import type { ReadLevel } from "@coterie/election"
+import type { NodeId } from "@coterie/membership"
+import { type Duration, Schema } from "effect"
+
+/** How fresh the answer must be, and how long it may take. */
+export interface ShardReadOptions {
+  /** Default `"strong"`. A read fails rather than lower its level. */
+  readonly level?: ReadLevel | undefined
+  /** A position that the copy must have applied, such as that of your own write. */
+  readonly after?: number | undefined
+  /** How long the whole read may take. Default 5 s. */
+  readonly timeout?: Duration.Input | undefined
+}
+
+/** The answer of a copy. */
+export interface ShardRead<Answer = Schema.Json> {
+  readonly answer: Answer
+  /** The copy had applied at least this position. */
+  readonly position: number
+  /** In seconds, like the bound of a level: the answer holds every write that was acknowledged this long before the read began. */
+  readonly age: number
+  /** The process that answered. */
+  readonly servedBy: NodeId
+}
+
+/** Longest part of a key that the message shows. */
+const keyLengthMax = 100
+
+/** A read has no answer. It changed nothing, so it is safe to repeat. */
+export class ShardReadFailed extends Schema.TaggedError<ShardReadFailed>()("ShardReadFailed", {
+  /** Name of the shards. */
+  name: Schema.String,
+  key: Schema.String,
+  shard: Schema.Int,
+  /** The cause, for programs; docs/standbys.md lists the codes. */
+  code: Schema.Literals([
+    "invalidLevel",
+    "invalidQuestion",
+    "invalidAnswer",
+    "readFailed",
+    "catchUpFailed",
+    "behind",
+    "noCopy",
+    "timeout",
+    "overloaded",
+    "aborted",
+    "stopped"
+  ]),
+  /** The cause, for a person. */
+  detail: Schema.String,
+  /** With the code `readFailed`: a copy of what `read` threw. */
+  error: Schema.optionalKey(Schema.Unknown)
+}) {
+  override get message(): string {
+    const key = this.key.length > keyLengthMax ? `${this.key.slice(0, keyLengthMax)}...` : this.key
+    return `cannot read ${key} from shard ${this.shard} of ${this.name}: ${this.detail}`
+  }
+}

@@ -1,0 +1,97 @@
+/** Sends a shard that has to leave its owner, or has none, to its best copy. The planner places only those that have no copy. */
+import { want } from "../../core/shards/askToRenew.ts"
+import type { CoordinatorTurn } from "../../core/shards/coordinatorState.ts"
+import { copyState } from "../../core/shards/copyMessages.ts"
+import { conditionOf, mayTake } from "../../core/shards/hostCondition.ts"
+import { ownerOfShard, setTarget, type SpaceHost } from "../../core/shards/space.ts"
+import { stateAt, type StatefulSpace } from "./spaceCopies.ts"
+import { setLearner } from "./warmMoves.ts"
+
+/** The higher, the sooner a host can run the shard. */
+const readiness: Readonly<Record<string, number>> = {
+  [copyState.warm]: 6,
+  [copyState.behind]: 4,
+  [copyState.loading]: 2,
+  [copyState.none]: 0,
+  [copyState.failing]: -2
+}
+
+interface Choice {
+  readonly space: StatefulSpace
+  readonly takers: ReadonlyArray<SpaceHost>
+  /** By host: the learners that this choice has given it. */
+  readonly added: Map<SpaceHost, number>
+}
+
+/** Looks at every shard whose owner is gone, draining or suspect. A choice stands until another host is strictly readier. */
+export const chooseHeirs = (turn: CoordinatorTurn, space: StatefulSpace): void => {
+  const { nowMillis, state } = turn
+  const hosts = [...space.hosts.values()]
+  const leaving = new Set(
+    hosts.filter((host) => host.held > 0 && conditionOf(state, host, nowMillis) !== "active")
+  )
+  if (space.unowned + leaving.size === 0) return
+  const takers = hosts.filter((host) => mayTake(state, host, nowMillis))
+  const choice: Choice = { space, takers, added: new Map() }
+  for (let shard = 0; shard < space.settings.shards; shard++) {
+    const owner = ownerOfShard(space, shard)
+    const target = space.slots[space.targets[shard]!]
+    if (target !== undefined && space.moving.has(shard)) continue
+    if (owner === undefined || space.stopping[shard] === 1) adopt(turn, choice, shard, target)
+    else if (leaving.has(owner)) prepare(turn, choice, shard, owner)
+  }
+}
+
+const adopt = (turn: CoordinatorTurn, choice: Choice, shard: number, target: SpaceHost | undefined): void => {
+  const { space } = choice
+  const heir = readier(choice, shard, target)
+  if (heir === undefined) return
+  setTarget(space, shard, heir, "orphaned")
+  space.copies.isPlacementDue = true
+  want(turn, heir.node)
+}
+
+/** The shard of a suspect owner gets a learner only if it has no other copy: the wait for the lease is then spent loading. */
+const prepare = (turn: CoordinatorTurn, choice: Choice, shard: number, owner: SpaceHost): void => {
+  const { added, space, takers } = choice
+  const { nowMillis, state } = turn
+  const learner = space.copies.learners.get(shard)
+  const isDraining = conditionOf(state, owner, nowMillis) === "draining"
+  const heir = readier(choice, shard, learner?.host)
+  const needsCopy = heir === undefined && learner === undefined && space.copies.isInformed
+  const host = isDraining
+    ? heir
+    : needsCopy
+      ? emptiest(
+          choice,
+          takers.filter(({ copies }) => copies)
+        )
+      : undefined
+  if (host === undefined) return
+  added.set(host, (added.get(host) ?? 0) + 1)
+  const sinceMillis = learner?.sinceMillis ?? nowMillis
+  setLearner(turn, space, shard, { host, cause: isDraining ? "draining" : "dead", sinceMillis })
+}
+
+/** The host with the best copy, if that is better than the copy of the present choice. Among equals the last owner wins, so that an outage moves nothing. */
+const readier = (choice: Choice, shard: number, present: SpaceHost | undefined): SpaceHost | undefined => {
+  const { space, takers } = choice
+  const rankOf = (host: SpaceHost): number => {
+    const rank = readiness[stateAt(host, shard)] ?? 0
+    return rank > 0 && host.node === space.formers[shard] ? rank + 1 : rank
+  }
+  const able = takers.filter(({ ending }) => !ending.has(shard))
+  const best = Math.max(0, ...able.map(rankOf))
+  if (best === 0 || (present !== undefined && able.includes(present) && rankOf(present) === best))
+    return undefined
+  return emptiest(
+    choice,
+    able.filter((host) => rankOf(host) === best)
+  )
+}
+
+const emptiest = ({ added }: Choice, hosts: ReadonlyArray<SpaceHost>): SpaceHost | undefined => {
+  const fullness = (host: SpaceHost) =>
+    (host.held + host.incoming.size + (added.get(host) ?? 0)) / host.capacity
+  return hosts.toSorted((one, other) => fullness(one) - fullness(other))[0]
+}

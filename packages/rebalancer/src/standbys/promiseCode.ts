@@ -1,0 +1,59 @@
+/** The options `run` and `state` of `runShards` and `testShards` as effects. */
+import { Effect, type Schema } from "effect"
+import type { StandardSchemaV1 } from "effect/StandardSchema"
+
+import { type OwnedShard, promiseShard } from "../calls/promiseApi.ts"
+import type { ShardOwn } from "../shards/shardWork.ts"
+import type { ShardCode } from "./hostWork.ts"
+import { promiseState, type StateOptions } from "./promiseState.ts"
+
+/** One ownership of a shard that has state. */
+export interface OwnedShardWithState<State, Question = Schema.Json, Answer = Schema.Json> extends OwnedShard<
+  Question,
+  Answer
+> {
+  /** Holds every write of every earlier owner. */
+  readonly state: State
+  /** Resolves with the position after a catch-up that begins from now on. Call it after a write, to apply that write. Rejects with `CatchUpFailed`. */
+  readonly catchUp: () => Promise<number>
+}
+
+/** What `run` gets; `State` is `never` for shards without state. */
+export type Owned<Question, Answer, State> = [State] extends [never]
+  ? OwnedShard<Question, Answer>
+  : OwnedShardWithState<State, Question, Answer>
+
+/** The work of one shard. */
+export type RunFunction<Question, Answer, State> = (
+  shard: number,
+  owned: Owned<Question, Answer, State>
+) => unknown
+
+/** The user's functions as effects. Once `ended` has resolved, work that ignores its signal is no longer waited for. */
+export const promiseCode = <Question, Answer, State, ReadQuestion, ReadAnswer>(
+  {
+    run,
+    schema,
+    state
+  }: {
+    readonly run?: RunFunction<Question, Answer, State> | undefined
+    readonly state?: StateOptions<State, ReadQuestion, ReadAnswer> | undefined
+    readonly schema?: StandardSchemaV1 | undefined
+  },
+  ended: Promise<void>
+): ShardCode<State, ShardOwn, never> => {
+  const runWith = (more: object) =>
+    promiseShard<Question, Answer>(
+      // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The compiler cannot relate `State` to the option `state`.
+      (shard, owned) => run?.(shard, { ...owned, ...more } as Owned<Question, Answer, State>),
+      { schema, ended }
+    )
+  if (state === undefined) return { run: run && runWith({}) }
+  return {
+    state: promiseState(state),
+    run:
+      run &&
+      ((shard, owned) =>
+        runWith({ state: owned.state, catchUp: () => Effect.runPromise(owned.catchUp) })(shard))
+  }
+}

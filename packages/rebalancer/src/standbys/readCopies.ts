@@ -1,0 +1,322 @@
+/**
+ * The caller's side of a read: it asks the nearest copy, and the next one when that refuses or is slow. A read changes nothing, so several copies may
+ * work on it at once.
+ */
+import { performance } from "node:perf_hooks"
+import { setImmediate } from "node:timers"
+
+import { stalenessMillisOf } from "@coterie/election"
+import type { NodeId } from "@coterie/membership"
+import { Deferred, Duration, Effect, Latch, Metric, Option, Result, Schedule, Schema } from "effect"
+
+import type { Attempt, Reply, Send } from "../calls/Attempt.ts"
+import { decodeThrown, decodeValue, describeThrown, encodeThrown, encodeValue } from "../calls/values.ts"
+import { shardOfKey } from "../core/shardOfKey.ts"
+import { type ShardRead, ShardReadFailed, type ShardReadOptions } from "../ShardRead.ts"
+import type { ShardsService } from "../ShardsService.ts"
+import { type ReadRefusal, ReadReply, type ReadRequest, readsOf } from "./readMessages.ts"
+import { type ReadServer, unsendable } from "./serveReads.ts"
+
+/** The way to the copies of some shards. */
+export interface ReadRoute {
+  readonly name: string
+  readonly count: number
+  readonly self: NodeId
+  /** Undefined in a process without state. */
+  readonly local: ReadServer | undefined
+  /** The processes that are thought to have a copy, the nearest first. */
+  readonly copiesOf: (shard: number) => ReadonlyArray<NodeId>
+  readonly sendTo: (node: NodeId) => Send
+  /** Asks for news of the copies. */
+  readonly refresh: Effect.Effect<unknown>
+}
+
+/** The answer, or why there is none. */
+export type ReadResult = Result.Result<ShardRead<unknown>, ShardReadFailed>
+
+/** The reads that one process makes at the shards of one name. */
+export interface Reader {
+  /** The result if this process's own copy can give it at once; else undefined. */
+  readonly readNow: (
+    key: string,
+    question: unknown,
+    options: ShardReadOptions | undefined
+  ) => ReadResult | undefined
+  /** Reads at any copy. It fails with the code `aborted` when `aborted` returns. */
+  readonly read: (
+    key: string,
+    question: unknown,
+    options: ShardReadOptions | undefined,
+    aborted?: Effect.Effect<void>
+  ) => Effect.Effect<ShardRead<unknown>, ShardReadFailed>
+  /** Returns once no read has begun or been open for this long. */
+  readonly quietFor: (duration: Duration.Input) => Effect.Effect<void>
+  /** Refuses further reads, and returns when the open ones have ended. */
+  readonly finish: Effect.Effect<void>
+}
+
+type Failure = ReadRefusal & { readonly error?: unknown }
+type Outcome = ShardRead<unknown> | Failure
+
+const defaultMillis = 5000
+const openReadsMax = 100_000
+const keyLengthMax = 1024 * 1024
+
+/** The next copy is asked as well when a copy has not replied within this time. */
+const hedgeTime = Duration.millis(250)
+
+/** Between rounds in which no process had a copy. */
+const pauses = Schedule.min([Schedule.exponential("10 millis"), Schedule.spaced("200 millis")])
+
+/** Reads that are answered at once give the event loop a turn after this long: a loop of them must not hold up the renewal of leases. */
+const turnMillis = 10
+
+const readsMade = Metric.counter("shards_reads_total", {
+  description: "Reads that this process made, by outcome: answered, or the code of the failure",
+  incremental: true
+})
+
+/** A reader. When the scope closes, it ends the open reads at once. */
+export const makeReader = Effect.fnUntraced(function* (route: ReadRoute) {
+  const { count, local, name } = route
+  const context = yield* Effect.context()
+  const counter = (outcome: string) => Metric.withAttributes(readsMade, { space: name, outcome })
+  const answered = counter("answered")
+  const stopped = yield* Deferred.make<Outcome>()
+  const hasTime = makeTurnTimer()
+  const reads = { open: 0, ended: 0, isStopped: false }
+  const isIdle = Latch.makeUnsafe(true)
+  const finish = Effect.suspend(() => {
+    reads.isStopped = true
+    return isIdle.await
+  })
+
+  yield* Effect.addFinalizer(() => Effect.andThen(Deferred.succeed(stopped, hasStopped), finish))
+
+  const resultOf = (key: string, outcome: Outcome): ReadResult => {
+    reads.ended++
+    ;("code" in outcome ? counter(outcome.code) : answered).updateUnsafe(1, context)
+    if (!("code" in outcome)) return Result.succeed(outcome)
+    const where = isKey(key)
+      ? { key, shard: shardOfKey(key, count) }
+      : { key: describeThrown(key), shard: -1 }
+    return Result.fail(new ShardReadFailed({ name, ...where, ...outcome }))
+  }
+
+  return {
+    readNow: (key, question, options) => {
+      const checked = check(key, options)
+      if ("code" in checked) return resultOf(key, checked)
+      if (local === undefined || reads.isStopped || !hasTime()) return undefined
+      const outcome = readHere(local, shardOfKey(key, count), { key, question }, checked)
+      return outcome && resultOf(key, outcome)
+    },
+    read: (key, question, options, aborted = Effect.never) =>
+      Effect.suspend(() => {
+        const checked = check(key, options)
+        if ("code" in checked) return Effect.succeed(checked)
+        if (reads.open >= openReadsMax) return Effect.succeed(overloaded)
+        if (reads.isStopped) return Effect.succeed(hasStopped)
+        reads.open++
+        isIdle.closeUnsafe()
+        return Effect.raceAllFirst([
+          Deferred.await(stopped),
+          Effect.as(aborted, abortedByCaller),
+          askCopies(route, key, question, checked)
+        ]).pipe(Effect.ensuring(Effect.sync(() => --reads.open === 0 && isIdle.openUnsafe())))
+      }).pipe(Effect.flatMap((outcome) => Effect.fromResult(resultOf(key, outcome)))),
+    quietFor: Effect.fnUntraced(function* (duration) {
+      for (let seen = 0; seen !== reads.ended || reads.open > 0;) {
+        seen = reads.ended
+        yield* Effect.sleep(duration)
+      }
+    }),
+    finish
+  } satisfies Reader
+})
+
+/** `Shards.read` by a reader. */
+export const effectRead =
+  (reader: Reader): NonNullable<ShardsService["read"]> =>
+  (key, question, options) =>
+    Effect.suspend(() => {
+      const result = reader.readNow(key, question, options)
+      return result === undefined ? reader.read(key, question, options) : Effect.fromResult(result)
+    })
+
+const overloaded: Outcome = { code: "overloaded", detail: `this process has ${openReadsMax} reads open` }
+const hasStopped: Outcome = { code: "stopped", detail: "this process has stopped taking part" }
+const abortedByCaller: Outcome = { code: "aborted", detail: "the caller aborted the read" }
+
+/** Makes a function that says whether this turn of the event loop has time for another read. */
+const makeTurnTimer = (): (() => boolean) => {
+  let endMillis: number | undefined
+  return () => {
+    if (endMillis !== undefined) return performance.now() < endMillis
+    endMillis = performance.now() + turnMillis
+    setImmediate(() => (endMillis = undefined))
+    return true
+  }
+}
+
+interface Checked {
+  readonly stalenessMillis: number
+  readonly after: number | undefined
+  readonly timeoutMillis: number
+}
+
+const isKey = (key: unknown): boolean => typeof key === "string" && key.length <= keyLengthMax
+
+/** Callers in plain JavaScript can pass anything. */
+const check = (key: string, options: ShardReadOptions | undefined): Checked | Failure => {
+  if (typeof options !== "object" && typeof options !== "undefined")
+    return { code: "invalidLevel", detail: `the options must be an object, such as { level: "eventual" }` }
+  const { after, level = "strong", timeout = defaultMillis } = options ?? {}
+  const stalenessMillis = stalenessMillisOf(level)
+  if (typeof stalenessMillis === "string") return { code: "invalidLevel", detail: stalenessMillis }
+  if (!isKey(key)) return invalid(`a key is a string of at most ${keyLengthMax} characters`)
+  if (after !== undefined && !Number.isFinite(after))
+    return invalid(
+      `after must be a position, a finite number, but is ${typeof after} ${describeThrown(after)}`
+    )
+  const timeoutMillis =
+    typeof timeout === "number"
+      ? timeout
+      : Option.match(Duration.fromInput(timeout), { onNone: () => NaN, onSome: Duration.toMillis })
+  return timeoutMillis > 0
+    ? { stalenessMillis, after, timeoutMillis }
+    : invalid(`timeout must be a time above zero, such as "5 seconds" or 5000 (ms)`)
+}
+
+const invalid = (detail: string): Failure => ({ code: "invalidQuestion", detail })
+const unsendableQuestion = (thrown: unknown) =>
+  invalid(`the question cannot be sent: ${describeThrown(thrown)}`)
+const threw = (error: unknown): Failure => ({
+  code: "readFailed",
+  detail: `read threw ${describeThrown(error)}`,
+  error
+})
+
+/** Values are copied as if they had travelled: a caller must not get hold of the state itself. */
+const copied = (value: unknown): unknown =>
+  value === null || (typeof value !== "object" && typeof value !== "function" && typeof value !== "symbol")
+    ? value
+    : decodeValue(encodeValue(value))
+
+const readHere = (
+  local: ReadServer,
+  shard: number,
+  { key, question }: { readonly key: string; readonly question: unknown },
+  demand: Checked
+): Outcome | undefined => {
+  let failure = unsendableQuestion
+  try {
+    const asked = { key, question: copied(question) }
+    failure = threwHere
+    const read = local.readNow(shard, asked, demand)
+    failure = unsendable
+    return (
+      read && { answer: copied(read.answer), position: read.position, age: read.age, servedBy: read.servedBy }
+    )
+  } catch (thrown) {
+    return failure(thrown)
+  }
+}
+
+const threwHere = (thrown: unknown): Failure => threw(decodeThrown(encodeThrown(thrown)))
+
+/** Asks all copies in turn, and again while none of them has anything to say about the read itself. */
+const askCopies = (
+  route: ReadRoute,
+  key: string,
+  question: unknown,
+  checked: Checked
+): Effect.Effect<Outcome> => {
+  const { after = null, stalenessMillis, timeoutMillis } = checked
+  const request: ReadRequest = {
+    question,
+    after,
+    stalenessMillis: Number.isFinite(stalenessMillis) ? stalenessMillis : null
+  }
+  const encoded = Result.try(() => encodeValue(request))
+  if (Result.isFailure(encoded)) return Effect.succeed(unsendableQuestion(encoded.failure))
+  const { copiesOf, count, local, name, refresh, self, sendTo } = route
+  const shard = shardOfKey(key, count)
+  const attempt: Attempt = {
+    name: readsOf(name),
+    shard,
+    key,
+    from: self,
+    question: encoded.success,
+    waitMillis: 0,
+    timeoutMillis
+  }
+  const refusals: Array<Failure> = []
+  let waiting = 0
+
+  const ask = (node: NodeId) =>
+    Effect.callback<Outcome, undefined>((resume) => {
+      waiting++
+      const withdraw = sendTo(node)(attempt, (reply) => {
+        waiting--
+        const outcome = outcomeOf(reply)
+        if (!("code" in outcome) || isFinal.has(outcome.code)) return resume(Effect.succeed(outcome))
+        refusals.push(outcome)
+        resume(Effect.fail(undefined))
+      })
+      return Effect.sync(withdraw)
+    })
+  const telling = () => refusals.find(({ code }) => code !== "noCopy")
+  const round = Effect.suspend(() => {
+    const others = copiesOf(shard).filter((node) => node !== self)
+    return inTurn(local?.has(shard) === true ? [self, ...others] : others, ask)
+  }).pipe(
+    Effect.catch(() => {
+      const refusal = telling()
+      refusals.splice(0, refusals.length - 1)
+      return refusal === undefined ? Effect.andThen(refresh, Effect.fail(undefined)) : Effect.succeed(refusal)
+    })
+  )
+  const timedOut = (): Failure => {
+    const time = Duration.format(Duration.millis(timeoutMillis))
+    if (waiting > 0) return telling() ?? { code: "timeout", detail: `no copy answered within ${time}` }
+    return { code: "noCopy", detail: `${refusals.at(-1)?.detail ?? noCopyDetail} (waited ${time})` }
+  }
+  const timeout = Effect.map(Effect.sleep(timeoutMillis), timedOut)
+  return Effect.raceFirst(Effect.orDie(Effect.retry(round, pauses)), timeout)
+}
+
+/** Any other copy would say the same. */
+const isFinal: ReadonlySet<Failure["code"]> = new Set(["readFailed", "invalidAnswer"])
+
+const inTurn = (
+  [first, ...others]: ReadonlyArray<NodeId>,
+  ask: (node: NodeId) => Effect.Effect<Outcome, undefined>
+): Effect.Effect<Outcome, undefined> => {
+  if (first === undefined) return Effect.fail(undefined)
+  if (others.length === 0) return ask(first)
+  const refused = Latch.makeUnsafe()
+  return Effect.race(
+    Effect.tapError(ask(first), () => refused.open),
+    Effect.andThen(Effect.timeoutOption(refused.await, hedgeTime), () => inTurn(others, ask))
+  )
+}
+
+const decodeReply = Schema.decodeUnknownSync(ReadReply)
+const noCopyDetail = "no process had a loaded copy of the shard"
+
+const outcomeOf = (reply: Reply): Outcome => {
+  if (!("value" in reply)) {
+    const { code, detail } = reply
+    if (code === "invalidQuestion" || code === "invalidAnswer") return { code, detail }
+    return {
+      code: "noCopy",
+      detail: code === "noOwner" ? noCopyDetail : `no copy could be reached: ${detail}`
+    }
+  }
+  try {
+    return reply._tag === "Threw" ? threw(decodeThrown(reply.value)) : decodeReply(decodeValue(reply.value))
+  } catch (thrown) {
+    return { code: "invalidAnswer", detail: `the copy's answer is unreadable: ${describeThrown(thrown)}` }
+  }
+}
