@@ -1,11 +1,12 @@
 /**
  * An agent of your own: membership, an election, and one feature with a key, a route, a command and a line in `status`.
  *
- *   COTERIE_CLUSTER=demo COTERIE_GREETER__WORD=Ahoy node custom-agent.ts agent
- *   node custom-agent.ts greet Ann      # Ahoy, Ann
+ *   COTERIE_CLUSTER=demo COTERIE_NODE__ID=n1 COTERIE_GREETER__WORD=Ahoy node custom-agent.ts agent
+ *   node custom-agent.ts greet Ann      # Ahoy, Ann, from n1, which leads
  *   node custom-agent.ts status         # greetings  1 so far
  */
 import {
+  AgentElection,
   askAgent,
   defineFeature,
   makeAgent,
@@ -32,22 +33,26 @@ const greet = Command.make("greet", { name: Argument.String("name") }, (payload)
   askAgent(GreeterApi, (agent) => agent.greeter.greet({ payload })).pipe(Effect.flatMap(Console.log))
 ).pipe(Command.withDescription("Ask the agent for a greeting"))
 
+const startGreeter = Effect.fn(function* (word: string, node: string) {
+  const { election } = yield* AgentElection
+  const status = yield* Status
+  const count = yield* Ref.make(0)
+  yield* status.show(greetings, Ref.get(count))
+  yield* serve(GreeterApi, {
+    greet: Effect.fn(function* ({ payload }) {
+      yield* Ref.update(count, (n) => n + 1)
+      const isLeader = election !== undefined && (yield* election.isLeader)
+      return `${word}, ${payload.name}, from ${node}, which ${isLeader ? "leads" : "follows"}`
+    })
+  })
+})
+
 const greeter = defineFeature({
   name: "greeter",
   config: { greeter: { word: withDefault(Schema.String, "Hello", "How the agent greets.") } },
   commands: [greet],
   status: [greetings],
-  layer: (config) =>
-    Layer.effectDiscard(
-      Effect.gen(function* () {
-        const count = yield* Ref.make(0)
-        const status = yield* Status
-        yield* status.show(greetings, Ref.get(count))
-        yield* serve(GreeterApi, {
-          greet: ({ payload }) => Ref.modify(count, (n) => [`${config.greeter.word}, ${payload.name}`, n + 1])
-        })
-      })
-    )
+  layer: (config) => Layer.effectDiscard(startGreeter(config.greeter.word, config.node.id))
 })
 
 // `main()` is the daemon and the command line. `layer(config)` would run the same agent inside a program.

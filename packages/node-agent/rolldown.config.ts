@@ -88,7 +88,7 @@ const sources = {
 } satisfies InputOptions
 
 /** What only daemons import: the agent, the layers of its features, and the demo. */
-const ofDaemons = /\/(runAgent|dev|node|layer|\w+Layer)\.ts$/
+const ofDaemons = /\/(runAgent|startAgent|dev|node|layer|\w+Layer)\.ts$/
 
 /** Writes the script of short commands. It leaves out the daemons, which `launch` never starts from it. */
 const commandsScript: Plugin = {

@@ -47,7 +47,7 @@ export class AgentBlocks extends Context.Service<
     /** Where the shards of users' processes are; there with an election that gives fencing tokens. */
     readonly shards?: ShardDirectory["Service"] | undefined
     /** The routes that the agent serves, for a further `ApiServer.layer`. */
-    readonly routes?: Routes["Service"]
+    readonly routes?: Routes["Service"] | undefined
     /** What happened here. */
     readonly events: Events<typeof BuiltInEvent.Type>
   }

@@ -80,6 +80,10 @@ export class Health extends Context.Service<
     onDrain?(actions: DrainActions): Effect.Effect<void>
     /** Waits for the rest of `readinessDelay`, and then for each `finish` of `onDrain`. */
     readonly finishDrain?: Effect.Effect<void>
+    /** Asks the daemon to drain and end with exit code 0, as on SIGTERM. `reason` goes into its log. */
+    requestStop?(reason: string): Effect.Effect<void>
+    /** Waits for `requestStop`, and gives its reason. A program that embeds the agent should then run `drain` and close the agent. */
+    readonly stopRequested?: Effect.Effect<string>
     /** Announces the end: answers that would go on for ever end now. */
     readonly stop: Effect.Effect<void>
     /** Waits until `stop`. */
@@ -113,6 +117,7 @@ const nowMillis = Effect.map(monotonicMillis, Math.floor)
 const makeHealth = Effect.fnUntraced(function* (readinessDelay: Duration.Duration) {
   const startedMillis = yield* nowMillis
   const stopping = yield* Deferred.make<void>()
+  const stopRequested = yield* Deferred.make<string>()
   const deadLoop = yield* Deferred.make<Cause.Cause<unknown>>()
   const completed = new Set<StartupPhase>()
   const watched: Array<{ readonly counters: ReadonlyArray<string>; sight: LoopSight }> = []
@@ -155,6 +160,8 @@ const makeHealth = Effect.fnUntraced(function* (readinessDelay: Duration.Duratio
         watched.push({ counters, sight: watchLoop(name, bounds, now) })
       }),
     ...makeDrain(readinessDelay),
+    requestStop: (reason) => Effect.asVoid(Deferred.succeed(stopRequested, reason)),
+    stopRequested: Deferred.await(stopRequested),
     stop: Effect.asVoid(Deferred.succeed(stopping, undefined)),
     stopping: Deferred.await(stopping),
     uptime: Effect.map(nowMillis, (now) => Duration.millis(now - startedMillis))

@@ -1,10 +1,20 @@
 /** `@coterie/node-agent/compose`: everything needed to write a feature or to make an agent. It loads no built-in feature. */
 export { AgentFailed } from "./AgentFailed.ts"
 export { ApiServer } from "./api/ApiServer.ts"
+export { Caller } from "./api/Caller.ts"
 export { serve, serveNotThere, servePlain } from "./api/Routes.ts"
 export { askAgent } from "./cli/client/askOnce.ts"
 export { printReport } from "./cli/print/output.ts"
-export { durationBetween, FilePath, optional, required, Secret, withDefault } from "./config/configValues.ts"
+export {
+  durationBetween,
+  FilePath,
+  oneOf,
+  optional,
+  required,
+  Secret,
+  Switch,
+  withDefault
+} from "./config/configValues.ts"
 export { defineFeature, type Feature, type Runtime } from "./Feature.ts"
 export { Health } from "./Health.ts"
 export { type CustomAgent, makeAgent } from "./makeAgent.ts"

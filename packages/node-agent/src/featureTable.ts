@@ -1,8 +1,7 @@
 /** Tables to which several features add. */
-import type { Feature } from "./Feature.ts"
 
 /** The entries of all features in one table. Throws if two features give different entries under one name. */
-export const tableOf = <Entry>(
+export const tableOf = <Feature extends { readonly name: string }, Entry>(
   features: ReadonlyArray<Feature>,
   table: string,
   entriesOf: (feature: Feature) => Readonly<Record<string, Entry>> | undefined

@@ -1,4 +1,4 @@
-import type { Effect, FileSystem, Layer, Types } from "effect"
+import { Effect, type FileSystem, Layer, type Types } from "effect"
 
 import type { AgentFailed } from "./AgentFailed.ts"
 import type { ApiServer } from "./api/ApiServer.ts"
@@ -11,7 +11,6 @@ import type { RuntimeConfig } from "./config/runtimeConfig.ts"
 import type { ConfigInput } from "./config/sources/configInput.ts"
 import type { Feature, Runtime, TypesOf } from "./Feature.ts"
 import type { GivenTransports } from "./runtime/cluster/startCluster.ts"
-import { agentLayer } from "./runtime/startAgent.ts"
 
 /** An agent made of the features `F`. */
 export interface CustomAgent<F> {
@@ -35,16 +34,27 @@ type Unmet<List, Provided = Runtime> = List extends readonly [infer First, ...in
   ? Exclude<TypesOf<First>["needs"], Provided> | Unmet<Rest, Provided | TypesOf<First>["provides"]>
   : never
 
-/** An agent with these features. They start in this order, and each may use the services of those before it. A missing service is a type error. */
+/**
+ * An agent with these features. They start in this order, and each may use the services of those before it. A missing service is a type error.
+ * Throws if two features claim the same name, key, kind of engine or election strategy.
+ */
 export function makeAgent<const List extends ReadonlyArray<Feature>>(
   features: List & ([Unmet<List>] extends [never] ? unknown : { readonly missingService: Unmet<List> })
 ): CustomAgent<List[number]>
 export function makeAgent(features: ReadonlyArray<Feature>): object {
+  const twice = features.find(({ name }, index) => features.findIndex((other) => other.name === name) < index)
+  if (twice !== undefined) throw new Error(`the feature ${twice.name} is listed twice`)
   const schema = configSchema(features)
   return {
     configFrom: (input: object) => configFromCode(schema, input),
     loadConfig: (sources: ConfigSources) => readConfig(schema, sources),
-    layer: (config: RuntimeConfig, parts: GivenTransports = {}) => agentLayer(features, config, parts),
+    layer: (config: RuntimeConfig, parts: GivenTransports = {}) =>
+      // Imported here, so that a command does not load the runtime.
+      Layer.unwrap(
+        Effect.promise(async () =>
+          (await import("./runtime/startAgent.ts")).agentLayer(features, config, parts)
+        )
+      ),
     main: () => runMain(commandLine(features))
   }
 }

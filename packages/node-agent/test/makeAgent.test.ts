@@ -8,6 +8,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Redacted, References, Schema } from "effect"
 import { HttpServerResponse } from "effect/http"
 
+import { commandLine } from "../src/cli/commandLine.ts"
 import {
   AgentElection,
   ApiServer,
@@ -20,7 +21,8 @@ import {
   required,
   Secret,
   servePlain,
-  Status
+  Status,
+  statusField
 } from "../src/compose.ts"
 import { drain } from "../src/features/drain/feature.ts"
 import { Workloads } from "../src/features/drain/Workloads.ts"
@@ -80,6 +82,28 @@ describe("a feature", () => {
     )
     assert.throws(() => makeAgent([claiming("api", "hosts")]), "the section api belongs to the runtime")
   })
+
+  it("cannot be listed twice, or add subcommands to a command that no feature has", () => {
+    assert.throws(() => makeAgent([drain, drain]), "the feature drain is listed twice")
+    assert.throws(
+      () => commandLine([groups]),
+      'the feature groups adds subcommands to "pin", but no feature has that command'
+    )
+  })
+
+  it.live("cannot take a field of the status that is taken", () =>
+    Effect.gen(function* () {
+      for (const [name, refusal] of [
+        ["node", 'the field "node" of the status belongs to the runtime'],
+        ["decided", 'the feature mine adds "decided" to the status']
+      ] as const) {
+        const status = [statusField({ name, schema: Schema.String, line: String })]
+        const custom = makeAgent([drain, defineFeature({ name: "mine", status })])
+        const exit = yield* Effect.exit(Layer.build(custom.layer(yield* custom.configFrom(alone))))
+        assert.include(String(exit), refusal)
+      }
+    }).pipe(Effect.scoped, quiet)
+  )
 
   it.live("has its problems shown in the status and in the events, and its routes guarded", () =>
     Effect.gen(function* () {

@@ -2,6 +2,7 @@
  * Tries every package as a new user gets it, from the files that npm would publish. Run after a build.
  *
  * - Each alone with the newest `effect` that it allows, and all with the oldest: types, the README's example, the API of an embedded agent.
+ * - `examples/custom-agent.ts` as a daemon and a command line.
  * - Every program of the READMEs and of `docs/` on the oldest Node that is supported.
  * - The program `coterie` as `npm install git+...` brings it, on the oldest Node that is supported and on an older one; `coterie --help` is timed.
  */
@@ -12,6 +13,7 @@ import { dirname, join } from "node:path"
 
 import { examplesOf, pages } from "./pageExamples.ts"
 import { read, root } from "./Sources.ts"
+import { tryCustomAgent } from "./tryCustomAgent.ts"
 import { compile, installInto, run, type Written } from "./UserFolder.ts"
 
 const names = ["membership", "election", "locality", "rebalancer", "node-agent"] as const
@@ -80,7 +82,11 @@ const sqliteNotice = /^\(node:\d+\) ExperimentalWarning: SQLite .*\n\(Use .*\n/
 const runExamples = (packages: ReadonlyArray<string>, folder: string, node = process.execPath): void => {
   const sources = packages.flatMap((name) => [
     ...examplesOf(`packages/${name}/README.md`).map(({ source }) => source),
-    ...(name === "node-agent" ? [read("packages/node-agent/test/embedded.example.ts")] : [])
+    ...(name === "node-agent"
+      ? ["embedded", "missingService"].map((example) =>
+          read(`packages/node-agent/test/${example}.example.ts`)
+        )
+      : [])
   ])
   for (const program of compile(folder, sources)) {
     const { stderr, stdout } = run(node, [program], folder)
@@ -108,12 +114,15 @@ const timeHelp = (bin: string): number => {
   return times.toSorted((a, b) => a - b)[5] ?? Number.NaN
 }
 
-const tryPackages = (): void => {
+const tryPackages = async (): Promise<void> => {
   const files = pack()
   for (const name of names) {
     runExamples([name], install([name], effectRange(name), files))
     console.log(`@coterie/${name}: installs alone, types resolve, its examples run`)
   }
+  const agentFolder = install(["node-agent"], effectRange("node-agent"), files)
+  await tryCustomAgent(compile(agentFolder, [read("examples/custom-agent.ts")]))
+  console.log("examples/custom-agent.ts: compiles, runs, and loads only what it chose")
   const shown = pages().flatMap(examplesOf)
   const programs = compile(
     install(names, effectRange("node-agent"), files),
@@ -157,7 +166,7 @@ const tryProgram = (file: string, supported: string, oldestNode: string): void =
 }
 
 try {
-  tryPackages()
+  await tryPackages()
 } finally {
   rmSync(home, { recursive: true, force: true })
 }

@@ -9,7 +9,7 @@ import { globalOptions } from "./options.ts"
 import type { StopSignal } from "./StopSignal.ts"
 import { token } from "./tokenCommand.ts"
 
-/** The root command for these features. */
+/** The root command for these features. Throws if a feature adds subcommands to a command that does not exist. */
 export const commandLine = (features: ReadonlyArray<Feature>) => {
   const first = [
     agentCommand(features),
@@ -26,6 +26,11 @@ export const commandLine = (features: ReadonlyArray<Feature>) => {
   const byName = new Map(
     all.flatMap(({ commands = [] }) => commands).map((command) => [command.name, command])
   )
+  for (const { name, subcommands = {} } of features) {
+    const parent = Object.keys(subcommands).find((command) => !byName.has(command))
+    if (parent !== undefined)
+      throw new Error(`the feature ${name} adds subcommands to "${parent}", but no feature has that command`)
+  }
   const commands = [...byName.values()].map((command) =>
     withChildren(
       command,

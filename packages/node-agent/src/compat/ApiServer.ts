@@ -1,4 +1,6 @@
-import { Layer } from "effect"
+/** `ApiServer` with the `layer` that programs build from `AgentBlocks`. */
+import { Membership, Reachability } from "@coterie/membership"
+import { Context, Effect, Layer } from "effect"
 
 import { AgentBlocks } from "../AgentBlocks.ts"
 import type { AgentConfig } from "../AgentConfig.ts"
@@ -6,19 +8,46 @@ import type { AgentFailed } from "../AgentFailed.ts"
 import { ApiServer as Listener } from "../api/ApiServer.ts"
 import { makeRoutes, Routes } from "../api/Routes.ts"
 import { listen } from "../api/server/listen.ts"
+import { membersLayer } from "../features/members/layer.ts"
 import type { Health } from "../Health.ts"
 import { PeerNetwork } from "../runtime/cluster/PeerNetwork.ts"
+import { CurrentConfig } from "../runtime/CurrentConfig.ts"
+import { AgentElection } from "../runtime/election/AgentElection.ts"
+import { EventLog } from "../runtime/events/EventLog.ts"
+import { serveRuntime } from "../runtime/serveRuntime.ts"
+import { makeStatus, Status } from "../runtime/status/Status.ts"
 
 /** The open listener for operators; the same service as `ApiServer` of `@coterie/node-agent/compose`. */
 export class ApiServer extends Listener {
-  /** Serves a running agent's API on `api.ops` until the scope closes. Fails with `AgentFailed` when the port cannot be opened. */
+  /**
+   * Serves an agent's API on `api.ops` until the scope closes. Of blocks that `Agent.layer` did not make, it serves the probes, metrics, status,
+   * members, events and the agents' leader. Fails with `AgentFailed` when the port cannot be opened.
+   */
   static readonly layer = (config: AgentConfig): Layer.Layer<ApiServer, AgentFailed, AgentBlocks | Health> =>
-    Layer.unwrap(
-      AgentBlocks.useSync(({ reachability: { calls }, routes, swim }) =>
-        Layer.provide(listen(config), [
-          Layer.succeed(PeerNetwork, { calls, keyring: undefined, swim }),
-          Layer.succeed(Routes, routes ?? makeRoutes())
-        ])
-      )
-    )
+    Layer.provide(listen(config), Layer.effectContext(AgentBlocks.use(servicesOf)))
 }
+
+const servicesOf = Effect.fnUntraced(function* (blocks: AgentBlocks["Service"]) {
+  const { clusterLeader, election, leaderlessMillis = Effect.succeed(0), reachability, routes, swim } = blocks
+  const services = Context.make(Routes, routes ?? makeRoutes()).pipe(
+    Context.add(PeerNetwork, { calls: reachability.calls, keyring: undefined, swim })
+  )
+  if (routes !== undefined) return services
+  const runtime = services.pipe(
+    Context.add(CurrentConfig, blocks.config),
+    Context.add(Membership, blocks.membership),
+    Context.add(Reachability, reachability),
+    // The routes only read events and start no duty.
+    Context.add(EventLog, { ...blocks.events, record: () => Effect.void }),
+    Context.add(Status, makeStatus()),
+    Context.add(AgentElection, {
+      clusterLeader,
+      election,
+      leaderlessMillis,
+      note: undefined,
+      whileLeading: () => Effect.void
+    })
+  )
+  yield* Effect.provideContext(Effect.andThen(serveRuntime([]), Layer.build(membersLayer)), runtime)
+  return services
+})

@@ -57,11 +57,11 @@ export function configSchema(features: ReadonlyArray<Feature>): Schema.Top {
   )
   const reserved = { ...clusterKeys, ...backends, ...processKeys }
   const election = { strategy: strategyKey(strategies), ...electionKeys }
-  const owners = [{ name: "the runtime", config: { election } }, ...features]
+  const owners: ReadonlyArray<Feature> = [{ name: "the runtime", config: { election } }, ...features]
   const names = new Set(owners.flatMap(({ config = {} }) => Object.keys(config)))
   const sections = [...names].map((name) => {
     if (name in reserved) throw new Error(`the section ${name} belongs to the runtime; choose another name`)
-    const keys = tableOf<Schema.Struct.Fields[string]>(owners, name, ({ config }) => config?.[name])
+    const keys = tableOf(owners, name, ({ config }) => config?.[name])
     return [name, withDefault(section(keys), {}, `The keys of \`${name}\`.`)] as const
   })
   const check = (config: RuntimeConfig) => [

@@ -1,10 +1,9 @@
 /** The keys that every agent has, whatever its features. */
 import { hostname } from "node:os"
 
-import { votersMax } from "@coterie/membership/core/clusterLimits"
+import { labelsMax, votersMax } from "@coterie/membership/core/clusterLimits"
 import { Duration, Effect, Schema } from "effect"
 
-import { tagsMax } from "../runtime/cluster/memberLabels.ts"
 import {
   durationBetween,
   FilePath,
@@ -24,6 +23,9 @@ import {
 import { Api } from "./sections/apiSchema.ts"
 import type { Engine } from "./sections/backendSchema.ts"
 import { MembershipSection } from "./sections/membershipSchema.ts"
+
+/** Three labels are the agent's own. */
+const tagsMax = labelsMax - 3
 
 /** The bounds of `Metadata` in @coterie/membership, less the labels of the agent itself. */
 const badLabels = (labels: Readonly<Record<string, string>>): Schema.FilterOutput => {

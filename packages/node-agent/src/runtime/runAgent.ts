@@ -43,8 +43,12 @@ const run = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, confi
   yield* sayStarted.pipe(Effect.provide(agent))
   const health = Context.get(agent, Health)
   const close = Effect.andThen(health.stop, Scope.close(scope, Exit.void))
+  const cause = Effect.raceFirst(
+    Effect.map(stopAsked, (signal) => ({ signal })),
+    Effect.map(health.stopRequested ?? Effect.never, (reason) => ({ reason }))
+  )
   const end = yield* Effect.raceFirst(
-    Effect.map(stopAsked, Result.succeed),
+    Effect.map(cause, Result.succeed),
     Effect.map(awaitBreakdown(health), Result.fail)
   )
   yield* stop.endWithin(Duration.toMillis(config.drain.deadline), exitCode.internal)
@@ -55,7 +59,7 @@ const run = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, confi
     yield* close
     return yield* new CliFailure({ code: exitCode.internal, detail })
   }
-  yield* Effect.logInfo("stopping", { event: "agent.stopping", signal: end.success })
+  yield* Effect.logInfo("stopping", { event: "agent.stopping", ...end.success })
   yield* drain.pipe(Effect.provide(agent))
   yield* close
   yield* Effect.logInfo("stopped", { event: "agent.stopped" })

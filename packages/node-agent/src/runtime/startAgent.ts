@@ -17,16 +17,11 @@ import { PeerNetwork } from "./cluster/PeerNetwork.ts"
 import type { GivenTransports } from "./cluster/startCluster.ts"
 import { CurrentConfig } from "./CurrentConfig.ts"
 import { electionLayer } from "./election/electionLayer.ts"
-import { serveElection } from "./election/handlers.ts"
 import { Engines } from "./engines/Engines.ts"
-import { eventKindsOf } from "./events/AgentEvent.ts"
 import { EventLog, makeEventLog } from "./events/EventLog.ts"
-import { serveEvents } from "./events/handlers.ts"
-import { serveHealth } from "./health/handlers.ts"
 import { processMetrics } from "./processMetrics.ts"
-import { serveStatus } from "./status/handlers.ts"
+import { serveRuntime } from "./serveRuntime.ts"
 import { makeStatus, Status } from "./status/Status.ts"
-import { statusFieldsOf } from "./status/StatusField.ts"
 import { watchProblems } from "./status/watchProblems.ts"
 import { watchLoops } from "./watchLoops.ts"
 
@@ -68,10 +63,7 @@ const startFeatures = Effect.fnUntraced(function* (
   config: RuntimeConfig,
   parts: object
 ) {
-  yield* serveHealth
-  yield* serveElection
-  yield* serveEvents(yield* eventKindsOf(features))
-  yield* serveStatus(statusFieldsOf(features))
+  yield* serveRuntime(features)
   let provided = Context.makeUnsafe<unknown>(new Map())
   for (const feature of features) {
     const layer = yield* Effect.promise(async () => feature.layer?.(config, parts))

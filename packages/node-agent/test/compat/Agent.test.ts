@@ -224,22 +224,41 @@ describe("an agent that cannot start names the key to change:", () => {
   )
 })
 
-it.live("ApiServer.layer serves an agent on a second port, given only AgentBlocks and Health", () =>
-  Effect.gen(function* () {
-    const config = yield* configFrom({
-      cluster: "test",
-      node: { id: "n1" },
-      membership: { mode: "static" },
-      election: { strategy: "none" },
-      api: { ops: "127.0.0.1:0" }
+describe("ApiServer.layer, given only AgentBlocks and Health", () => {
+  const secondListener = Effect.fnUntraced(
+    function* (change: Partial<AgentBlocks["Service"]>) {
+      const config = yield* configFrom({
+        cluster: "test",
+        node: { id: "n1" },
+        membership: { mode: "static" },
+        election: { strategy: "none" },
+        api: { ops: "127.0.0.1:0" }
+      })
+      const agent = yield* Layer.build(Agent.layer(config))
+      const second = yield* Layer.build(ApiServer.layer(config)).pipe(
+        Effect.provideService(AgentBlocks, { ...Context.get(agent, AgentBlocks), ...change }),
+        Effect.provideService(Health, Context.get(agent, Health))
+      )
+      const { url } = Context.get(second, ApiServer)
+      assert.notStrictEqual(url, Context.get(agent, ApiServer).url)
+      return (path: string) => Effect.promise(async () => (await fetch(url + path)).text())
+    },
+    Effect.provideService(References.MinimumLogLevel, "None")
+  )
+
+  it.live("serves an agent on a second port", () =>
+    Effect.gen(function* () {
+      const get = yield* secondListener({})
+      assert.include(yield* get("/v1/members"), '"id":"n1"')
+      assert.include(yield* get("/v1/groups"), '"groups/v1"')
     })
-    const agent = yield* Layer.build(Agent.layer(config))
-    const second = yield* Layer.build(ApiServer.layer(config)).pipe(
-      Effect.provideContext(Context.pick(AgentBlocks, Health)(agent))
-    )
-    const { url } = Context.get(second, ApiServer)
-    assert.notStrictEqual(url, Context.get(agent, ApiServer).url)
-    const response = yield* Effect.promise(() => fetch(`${url}/v1/members`))
-    assert.include(yield* Effect.promise(() => response.text()), '"id":"n1"')
-  }).pipe(Effect.scoped, Effect.provideService(References.MinimumLogLevel, "None"))
-)
+  )
+
+  it.live("serves the status and the members of blocks that a program made itself", () =>
+    Effect.gen(function* () {
+      const get = yield* secondListener({ routes: undefined })
+      assert.include(yield* get("/v1/members"), '"id":"n1"')
+      assert.include(yield* get("/v1/status"), '"status":"ok"')
+    })
+  )
+})

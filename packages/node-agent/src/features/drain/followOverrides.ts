@@ -15,7 +15,7 @@ import { Overrides } from "./Overrides.ts"
 
 /** Drains this node while operators want it, and records each override as an event, until the scope closes. */
 export const followOverrides = Effect.gen(function* () {
-  const { decisions } = yield* Overrides
+  const { changes, decisions } = yield* Overrides
   if (decisions === undefined) return
   const config = yield* CurrentConfig
   const events = yield* EventLog
@@ -23,7 +23,7 @@ export const followOverrides = Effect.gen(function* () {
   const followDecision = (drained: boolean) => health.followDecision?.(drained) ?? Effect.void
   const { isThere, keep } = drainMark(yield* openStateFolder(config))
   if (isThere) yield* followDecision(true)
-  yield* decisions.changes.pipe(
+  yield* changes.pipe(
     // Until this node has heard from the others, it goes on as before its restart.
     Stream.filter(({ version }) => version > 0),
     Stream.runForEach(

@@ -4,7 +4,7 @@ import { Clock, Effect } from "effect"
 
 import { forwardTo } from "../../api/forward.ts"
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
-import { BalanceRefused, leaderUnavailable, NotThere } from "../../api/problems.ts"
+import { leaderUnavailable, NotThere } from "../../api/problems.ts"
 import { asOf } from "../../api/responses.ts"
 import { serve } from "../../api/Routes.ts"
 import { arePeersProven } from "../../config/peerTrust.ts"
@@ -14,9 +14,10 @@ import { isDraining, versionLabel } from "../../runtime/cluster/memberLabels.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import { SteeringGroup } from "./api.ts"
 import { decide, override, overridesAnswer } from "./decide.ts"
+import { joinNotes, orderDrain, outlookOf, overridesForDrain } from "./orderDrain.ts"
 import { Overrides } from "./Overrides.ts"
 import type { NodeDrainReport } from "./responses.ts"
-import { type DrainOutlook, Workloads } from "./Workloads.ts"
+import { Workloads } from "./Workloads.ts"
 
 /** Serves the routes of `api.ts`. */
 export const serveOverrides = serve(SteeringGroup, {
@@ -62,38 +63,6 @@ export const serveOverrides = serve(SteeringGroup, {
 const isLocalOnly = Effect.fnUntraced(function* (node: string) {
   return node === (yield* Membership).self && (yield* Overrides).decisions === undefined
 })
-
-/** Fails with `BalanceRefused` when the node's work cannot leave. */
-const orderDrain = Effect.fnUntraced(function* (node: string) {
-  const { refusal, servers } = yield* outlookOf(node, yield* overridesForDrain)
-  if (refusal !== undefined)
-    return yield* new BalanceRefused({ detail: `${node} cannot be drained: ${refusal}` })
-  const decided = yield* decide({ _tag: "drain", node, ...(servers === undefined ? {} : { servers }) })
-  for (const { afterDrain } of yield* (yield* Workloads).sources) yield* afterDrain ?? Effect.void
-  return decided
-})
-
-/** An outlook depends on other drains, which another agent may have ordered a moment ago. Only then is the leader asked. */
-const overridesForDrain = Effect.gen(function* () {
-  const overrides = yield* Overrides
-  const hasOutlook = (yield* (yield* Workloads).sources).some((source) => "outlook" in source)
-  return yield* hasOutlook ? overrides.latest() : overrides.current
-})
-
-const outlookOf = Effect.fnUntraced(function* (node: string, decided: Decided) {
-  const all = yield* Effect.forEach(
-    yield* (yield* Workloads).sources,
-    (source) => source.outlook?.(node, decided) ?? Effect.succeed<DrainOutlook>({})
-  )
-  return {
-    refusal: all.find(({ refusal }) => refusal !== undefined)?.refusal,
-    servers: all.find(({ servers }) => servers !== undefined)?.servers,
-    notes: joinNotes(all.map(({ notes }) => notes))
-  }
-})
-
-const joinNotes = (all: ReadonlyArray<ReadonlyArray<string> | undefined>) =>
-  all.some((notes) => notes !== undefined) ? all.flatMap((notes) => notes ?? []) : undefined
 
 /** The member of this name; undefined for another name that can be drained. Fails with `NotThere` for any other. */
 const findNode = Effect.fnUntraced(function* (id: string) {

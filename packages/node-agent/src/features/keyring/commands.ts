@@ -1,11 +1,14 @@
 /** Commands for the members' keys. */
-import { KeyId } from "@coterie/membership"
-import { Effect } from "effect"
+import { Effect, Schema } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 
 import { asking } from "../../cli/runCommand.ts"
 
 const keyringModule = () => import("./cli/keyring.ts")
+/** `KeyId` of @coterie/membership once more, because importing it would load that whole package for every command. */
+const KeyId = Schema.String.check(
+  Schema.isPattern(/^[0-9a-f]{8}$/, { message: "expected 8 hexadecimal digits" })
+)
 const keyId = Argument.String("key-id").pipe(
   Argument.withDescription("Id of a key, as coterie keyring list shows it"),
   Argument.withSchema(KeyId)

@@ -24,8 +24,7 @@ type Parts = Layer.Layer<ControlStore | LoadMetrics | MigrationDispatcher, Agent
 
 /** Provides `Rebalancer`. Fails with `AgentFailed` without the parts. */
 export const rebalancerLayer = (interval: Duration.Duration, parts: Parts | undefined) =>
-  Layer.effect(
-    Rebalancer,
+  Layer.effectContext(
     Effect.gen(function* () {
       if (parts === undefined)
         return yield* new AgentFailed({
@@ -47,7 +46,7 @@ export const rebalancerLayer = (interval: Duration.Duration, parts: Parts | unde
           stepTimeout: Duration.times(rebalancer.options.readTimeout, 3),
           counters: ["rebalancer_loop_iterations_total"]
         })
-      return rebalancer
+      return Context.make(Rebalancer, rebalancer)
     })
   )
 

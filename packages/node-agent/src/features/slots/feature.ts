@@ -18,7 +18,7 @@ import {
 import { oneValkey, slotsSections, valkey, valkeyEngine } from "./config.ts"
 import { valkeyStatus } from "./status.ts"
 
-/** The engine `valkey`, and `coterie rebalance`, `why shard`, `why node` and `pin slot`. Needs `drain` and `groups`. */
+/** The engine `valkey`, and `coterie rebalance`, `why shard`, `why node` and `pin slot`. Needs `drain` and `groups`. Shares the key `rebalancer.interval` and its line of the status with `rebalancer`. */
 export const slots = defineFeature({
   name: "slots",
   config: slotsSections,

@@ -13,9 +13,6 @@ export const versionLabel = "coterie/version"
 /** The label of a node that withdraws. */
 export const drainingLabel = "coterie/draining"
 
-/** Tags of a node, at most: three labels are the agent's own. */
-export const tagsMax = labelsMax - 3
-
 /** The labels of a node: its tags, its zone, and the version of its agent. */
 export const memberLabels = ({ node: { tags, zone } }: Pick<RuntimeConfig, "node">): Metadata => ({
   ...tags,

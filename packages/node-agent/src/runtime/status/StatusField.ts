@@ -1,6 +1,8 @@
 /** A feature's part of the status, as both the agent and the command line know it. */
 import type { Schema } from "effect"
 
+import { tableOf } from "../../featureTable.ts"
+
 /** A field of `/v1/status`, and its line in `coterie status`. */
 export interface StatusField<S extends Schema.Codec<unknown, unknown> = Schema.Codec<unknown, unknown>> {
   readonly name: string
@@ -15,7 +17,12 @@ export const statusField = <S extends Schema.Codec<unknown, unknown>>(
   field: StatusField<S>
 ): StatusField<S> => field
 
-/** The fields of all features. */
+/** The fields of all features. Throws if two have the same name. */
 export const statusFieldsOf = (
-  features: ReadonlyArray<{ readonly status?: ReadonlyArray<StatusField> }>
-): ReadonlyArray<StatusField> => [...new Set(features.flatMap(({ status = [] }) => status))]
+  features: ReadonlyArray<{ readonly name: string; readonly status?: ReadonlyArray<StatusField> }>
+): ReadonlyArray<StatusField> =>
+  Object.values(
+    tableOf(features, "the status", ({ status = [] }) =>
+      Object.fromEntries(status.map((field) => [field.name, field]))
+    )
+  )

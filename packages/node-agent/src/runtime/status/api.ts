@@ -16,9 +16,13 @@ export const statusApi = <Report extends Schema.Codec<StatusReport, unknown>>(re
     )
     .annotateMerge(OpenApi.annotations({ description: "What this node knows and decided." }))
 
-/** The schema of the status with these fields of features. */
-export const statusSchema = (fields: ReadonlyArray<StatusField>): Schema.Codec<StatusReport, unknown> =>
-  Schema.Struct({
+/** The schema of the status with these fields of features. Throws if one has the name of a field of the runtime. */
+export const statusSchema = (fields: ReadonlyArray<StatusField>): Schema.Codec<StatusReport, unknown> => {
+  const taken = fields.find(({ name }) => Object.hasOwn(StatusReport.fields, name))
+  if (taken !== undefined)
+    throw new Error(`the field "${taken.name}" of the status belongs to the runtime; choose another name`)
+  return Schema.Struct({
     ...StatusReport.fields,
     ...Object.fromEntries(fields.map(({ name, schema }) => [name, Schema.optional(schema)] as const))
   })
+}

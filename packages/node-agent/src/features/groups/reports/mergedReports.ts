@@ -1,5 +1,6 @@
 /** One answer out of what several agents know; of each thing the agent tells that decides about it. */
-import type { ToldDecision } from "../../locality/responses.ts"
+import type { Decision } from "@coterie/locality"
+
 import { isQuorumLost, judgeGroups } from "../core/groupDiagnosis.ts"
 import type { GroupView } from "../core/groupView.ts"
 import type { GroupReport, GroupsReport } from "../responses.ts"
@@ -59,5 +60,5 @@ const rank = ({ decision, error, leader, self, term = 0 }: GroupReport): Readonl
 ]
 
 /** The agent says only that another one decides: where that one is heard too, it says nothing. */
-export const leavesItToOthers = ({ action }: Pick<ToldDecision, "action">): boolean =>
+export const leavesItToOthers = ({ action }: Pick<Decision, "action">): boolean =>
   action._tag === "Stay" && action.reason._tag === "notLeader" && action.reason.leader !== undefined

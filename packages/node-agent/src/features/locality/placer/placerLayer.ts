@@ -27,8 +27,7 @@ export const placerLayer = (
   parts: LocalityParts,
   engine: ConsensusGroups["Service"]
 ) =>
-  Layer.effect(
-    LeaderLocality,
+  Layer.effectContext(
     Effect.gen(function* () {
       const groups = yield* Groups
       const { decisions } = yield* Overrides
@@ -45,7 +44,7 @@ export const placerLayer = (
       yield* followDrainsAndPauses(locality, config)
       yield* recordTransfers(locality)
       yield* reportLocality(locality)
-      return locality
+      return Context.make(LeaderLocality, locality)
     })
   )
 

@@ -36,7 +36,7 @@ export const balanceDuty = (parts: DutyParts, surroundings: BalanceSurroundings)
     onSuccess: () => problems.notePlanning(undefined)
   }).pipe(Effect.repeat(Schedule.spaced(interval)), Effect.asVoid)
   const act = moveSlots({
-    decisions: overrides.decisions,
+    overrides: overrides.changes,
     interval,
     ports: portsOf(parts, surroundings),
     watch: ({ action }) => problems.notePlanning(problemIn(action)),

@@ -1,7 +1,7 @@
 /** Moves slots wherever the planner wants them, again and again. While operators pause, slots move only for drains and pins. */
 import {
   type ClusterSnapshot,
-  type Decisions,
+  type Decided,
   type ElectionGate,
   type MigrationDispatcher,
   type Placement,
@@ -25,7 +25,8 @@ const later = Duration.seconds(3)
 export interface SlotSweeps {
   readonly ports: Context.Context<ElectionGate | MigrationDispatcher | Placement>
   readonly interval: Duration.Duration
-  readonly decisions: Decisions["Service"] | undefined
+  /** The overrides, then each change. */
+  readonly overrides: Stream.Stream<Decided>
   /** Hears of every sweep. */
   readonly watch: (decision: SweepDecision) => void
   /** Hears of every plan, as it is carried out. */
@@ -40,7 +41,7 @@ export interface SlotSweeps {
 
 /** Runs until it is interrupted. */
 export const moveSlots = (sweeps: SlotSweeps): Effect.Effect<void> => {
-  const { decisions, hurry, interval, isStuck, ports, retries, watch, watchPlan } = sweeps
+  const { hurry, interval, isStuck, overrides, ports, retries, watch, watchPlan } = sweeps
   let isPaused = false
   let hasOrders = false
   const planner = Layer.effect(
@@ -59,7 +60,7 @@ export const moveSlots = (sweeps: SlotSweeps): Effect.Effect<void> => {
     const kickForOrders = Effect.suspend(() =>
       hasOrders ? Effect.andThen(hurry, rebalancer.kick) : Effect.void
     )
-    const follow = Stream.runForEach(decisions?.changes ?? Stream.never, ({ drained, paused, pins }) => {
+    const follow = Stream.runForEach(Stream.concat(overrides, Stream.never), ({ drained, paused, pins }) => {
       isPaused = paused !== null
       hasOrders = drained.length + pins.length > 0
       return kickForOrders

@@ -1,4 +1,5 @@
 /** Tells the other agents which server this agent belongs to, and asks all servers about themselves when somebody wants to know. */
+import type { Membership } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import {
   ClusterUnreachable,
@@ -13,7 +14,6 @@ import { setLabel } from "../../../runtime/cluster/memberLabels.ts"
 import type { Answer, Answers } from "../core/clusterTable.ts"
 import { type Client, clientFor } from "../core/serverCommands.ts"
 import { serversIn } from "../core/topology.ts"
-import type { BalanceSurroundings } from "../SlotBalance.ts"
 
 /** The shards, and what each server said about itself. */
 export interface Survey {
@@ -40,7 +40,7 @@ const identifyInterval = Duration.seconds(2)
 /** Runs until the scope closes. `address` is that of `backend.url`. */
 export const watchServers = Effect.fnUntraced(function* (
   engine: Context.Context<ValkeyCluster | ValkeyServers>,
-  { membership }: Pick<BalanceSurroundings, "membership">,
+  { membership }: { readonly membership: Membership["Service"] },
   address: string
 ): Effect.fn.Return<ServerWatch, never, Scope.Scope> {
   const servers = Context.get(engine, ValkeyServers)

@@ -45,7 +45,7 @@ const makeWorld = Effect.gen(function* () {
     moveSlots({
       ports,
       interval: Duration.seconds(30),
-      decisions,
+      overrides: decisions.changes,
       watch: () => undefined,
       watchPlan: () => Effect.void,
       isStuck: Effect.succeed(false),

@@ -1,0 +1,81 @@
+/** Builds `Overrides` from the replicated document and the members' labels. */
+import { Election } from "@coterie/election"
+import { type Member, Membership } from "@coterie/membership"
+import { type Decided, Decisions, LeaderDecisions } from "@coterie/rebalancer"
+import { nothingDecided } from "@coterie/rebalancer/core/decided"
+import { Context, Duration, Effect, Layer, Option, Result, Schedule, Stream } from "effect"
+
+import { arePeersProven } from "../../config/peerTrust.ts"
+import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
+import { isDraining } from "../../runtime/cluster/memberLabels.ts"
+import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
+import { AgentElection } from "../../runtime/election/AgentElection.ts"
+import type { Overrides } from "./Overrides.ts"
+
+/** An undrain needs one heartbeat to reach its node, and the node's new label another to come back; twice that is enough. */
+const undrainHeartbeats = 4
+const undrainWaitMax = Duration.seconds(8)
+
+/** Takes part in the replication of the overrides until the scope closes. */
+export const makeOverrides = Effect.gen(function* () {
+  const { members } = yield* Membership
+  const { interval } = (yield* CurrentConfig).membership
+  const opened = yield* openDecisions
+  const decisions = Result.getOrUndefined(opened)
+  const changes = decisions?.changes ?? Stream.empty
+  const current: Effect.Effect<Decided> = Effect.map(
+    Stream.runHead(changes),
+    Option.getOrElse(() => nothingDecided)
+  )
+  const latest = (timeout: Duration.Input = "1 second") =>
+    decisions === undefined
+      ? current
+      : decisions.read.pipe(
+          Effect.timeout(timeout),
+          Effect.catch(() => current)
+        )
+  const undrainWait = Schedule.upTo(Schedule.spaced("50 millis"), {
+    duration: Duration.min(Duration.times(interval, undrainHeartbeats), undrainWaitMax)
+  })
+  const service: Overrides["Service"] = {
+    current,
+    latest,
+    changes,
+    drainingNodes: Effect.zipWith(current, members, (decided, all) =>
+      drainingIn(
+        decided,
+        all.filter(({ state }) => state === "alive")
+      )
+    ),
+    confirmDraining: Effect.fnUntraced(function* (blocks) {
+      const decided = yield* latest()
+      const draining = Effect.map(members, (all) => drainingIn(decided, all))
+      if (blocks(new Set(decided.drained))) return yield* draining
+      return yield* Effect.repeat(draining, { schedule: undrainWait, while: blocks })
+    }),
+    decisions,
+    required: Effect.fromResult(opened)
+  }
+  return service
+})
+
+const drainingIn = ({ drained }: Decided, members: ReadonlyArray<Member>): ReadonlySet<string> =>
+  new Set([...drained, ...members.filter(isDraining).map(({ id }) => id)])
+
+const openDecisions = Effect.gen(function* () {
+  const config = yield* CurrentConfig
+  const { election, note } = yield* AgentElection
+  if (election === undefined || note === undefined)
+    return Result.fail("this needs election.strategy: leased, whose voters keep what operators decide")
+  if (!arePeersProven(config) && !isAlone(config))
+    return Result.fail(
+      "agents without keys take no orders from each other; set membership.keys_file on all nodes"
+    )
+  const built = yield* Layer.build(
+    Layer.provide(LeaderDecisions.layer, [note, Layer.succeed(Election, election)])
+  )
+  return Result.succeed(Context.get(built, Decisions))
+}).pipe(Effect.map((opened): Result.Result<Decisions["Service"], string> => opened))
+
+const isAlone = ({ membership, node }: RuntimeConfig): boolean =>
+  membership.mode !== "swim" && membership.peers.every(({ id }) => id === node.id)
