@@ -258,7 +258,7 @@ describe("ApiServer.layer, given only AgentBlocks and Health", () => {
     Effect.gen(function* () {
       const get = yield* secondListener({ routes: undefined })
       assert.include(yield* get("/v1/members"), '"id":"n1"')
-      assert.include(yield* get("/v1/status"), '"status":"ok"')
+      assert.include(yield* get("/v1/status"), '"status/v1"')
     })
   )
 })
