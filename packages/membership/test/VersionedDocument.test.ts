@@ -241,6 +241,33 @@ describe("replace", () => {
   )
 })
 
+it.effect("a node adopts a document with a field that it does not know, and passes the field on", () =>
+  Effect.gen(function* () {
+    const { members } = yield* startCluster(["a", "b", "c"])
+    const Old = Schema.Struct({ mode: Schema.String })
+    const New = Schema.Struct({ ...Old.fields, limit: Schema.optionalKey(Schema.Int) })
+    const open = <A>(
+      schema: Schema.Codec<A, unknown>,
+      value: NoInfer<A>,
+      { calls, heartbeats }: typeof members.a
+    ) =>
+      VersionedDocument.make({ name: "settings", schema, initial: { value, version: 0 } }).pipe(
+        Effect.provideService(Heartbeats, heartbeats),
+        Effect.provideService(PeerCalls, calls)
+      )
+    const writer = yield* open(New, { mode: "none" }, members.a)
+    const old = yield* open(Old, { mode: "none" }, members.b)
+    yield* writer.replace({ mode: "fast", limit: 3 }, 1)
+    yield* TestClock.adjust("2 seconds")
+    assert.deepStrictEqual((yield* old.current).value, { mode: "fast" })
+
+    yield* members.a.kill
+    const late = yield* open(New, { mode: "none" }, members.c)
+    yield* TestClock.adjust("15 seconds")
+    assert.deepStrictEqual((yield* late.current).value, { mode: "fast", limit: 3 })
+  }).pipe(isolated)
+)
+
 describe("bad peers", () => {
   const contents = {
     "no object": "garbage",

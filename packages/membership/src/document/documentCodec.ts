@@ -61,6 +61,13 @@ export const makeDocumentCodec = <A>(
   const codec = Schema.toCodecJson(schema)
   const invalid = (error: Schema.SchemaError) => new DocumentInvalid({ document, detail: error.message })
 
+  const digested = Effect.fnUntraced(function* (value: A, json: Schema.Json, version: number) {
+    const text = canonicalJson(json)
+    const bytes = Buffer.byteLength(text)
+    if (bytes > bytesMax) return yield* new DocumentTooLarge({ document, bytes, bytesMax })
+    return { value, json, revision: { version, digest: createHash("sha256").update(text).digest("hex") } }
+  })
+
   const seal: DocumentCodec<A>["seal"] = Effect.fnUntraced(function* (value, version) {
     if (!(Number.isSafeInteger(version) && version >= 0)) {
       return yield* new DocumentInvalid({
@@ -68,17 +75,14 @@ export const makeDocumentCodec = <A>(
         detail: `a version is a whole number from 0, not ${version}`
       })
     }
-    const json = yield* Effect.mapError(Schema.encodeEffect(codec)(value), invalid)
-    const text = canonicalJson(json)
-    const bytes = Buffer.byteLength(text)
-    if (bytes > bytesMax) return yield* new DocumentTooLarge({ document, bytes, bytesMax })
-    return { value, json, revision: { version, digest: createHash("sha256").update(text).digest("hex") } }
+    return yield* digested(value, yield* Effect.mapError(Schema.encodeEffect(codec)(value), invalid), version)
   })
 
   const open: DocumentCodec<A>["open"] = Effect.fnUntraced(function* (answer) {
     const content = yield* Effect.mapError(Schema.decodeUnknownEffect(Content)(answer), invalid)
     const value = yield* Effect.mapError(Schema.decodeEffect(codec)(content.value), invalid)
-    const sealed = yield* seal(value, content.version)
+    // The JSON is kept as it came: it may have fields of a later release, which the schema drops.
+    const sealed = yield* digested(value, content.value, content.version)
     if (sealed.revision.digest === content.digest) return sealed
     return yield* new DocumentInvalid({ document, detail: "the content does not match its digest" })
   })
