@@ -26,14 +26,14 @@ export const makeOutboundStreams = (net: StreamNet): OutboundStreams => {
   /** Exchanges whose answer is in, until the core closes them. */
   const answered = new Map<number, Talk>()
 
-  const failed = (exchange: number, detail: string, refused: boolean): void =>
-    net.turn({ _tag: "SyncFailed", exchange, refused, detail })
+  const failed = (exchange: number, detail: string, refusal?: string): void =>
+    net.turn({ _tag: "SyncFailed", exchange, refused: refusal !== undefined, refusal, detail })
 
   /** Tries one address after the other until one says something. */
   const syncWith = (addresses: ReadonlyArray<string>, effect: OpenSync): void => {
     const [address, ...others] = addresses
     const { exchange, request, timeoutMillis } = effect
-    if (address === undefined) return failed(exchange, `${effect.address} is this node itself`, false)
+    if (address === undefined) return failed(exchange, `${effect.address} is this node itself`)
     let differing: ReadonlyArray<number> | undefined
 
     const hear = (message: StreamMessage, from: string, talk: Talk): void => {
@@ -48,14 +48,14 @@ export const makeOutboundStreams = (net: StreamNet): OutboundStreams => {
       }
       talk.drop()
       if (message._tag === "SyncRefused") {
-        return failed(exchange, `${address} does no push/pull: ${message.reason}`, true)
+        return failed(exchange, `${address} does no push/pull: ${message.reason}`, message.reason)
       }
       net.countFault("unexpected")
-      failed(exchange, `${address} answered a push/pull with ${message._tag}`, false)
+      failed(exchange, `${address} answered a push/pull with ${message._tag}`)
     }
-    const fail = (detail: string, refused: boolean): void => {
+    const fail = (detail: string, refusal: string | undefined): void => {
       if (answered.delete(exchange)) return
-      if (differing !== undefined || others.length === 0) return failed(exchange, detail, refused)
+      if (differing !== undefined || others.length === 0) return failed(exchange, detail, refusal)
       // In the scope of the node: one that is being closed opens nothing more.
       net.run(Effect.sync(() => syncWith(others, effect)))
     }
@@ -68,7 +68,7 @@ export const makeOutboundStreams = (net: StreamNet): OutboundStreams => {
     const { address, exchange, timeoutMillis } = effect
     net.run(
       Effect.map(Effect.result(net.transport.resolve(address)), (resolved) => {
-        if (Result.isFailure(resolved)) return failed(exchange, resolved.failure.message, false)
+        if (Result.isFailure(resolved)) return failed(exchange, resolved.failure.message)
         const candidates = resolved.success.filter(isOther).slice(0, candidatesMax)
         const eachMillis = timeoutMillis / Math.max(1, candidates.length)
         return syncWith(candidates, { ...effect, timeoutMillis: eachMillis })

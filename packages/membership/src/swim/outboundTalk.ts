@@ -23,8 +23,8 @@ export interface Question {
   readonly timeoutMillis: number
   readonly first: StreamMessage
   readonly hear: (message: StreamMessage, from: string, talk: Talk) => void
-  /** The stream is over before all is pushed, or before `drop`; `refused` when the other side said no. */
-  readonly fail: (detail: string, refused: boolean) => void
+  /** The stream is over before all is pushed, or before `drop`; `refusal` is the reason if either side said no. */
+  readonly fail: (detail: string, refusal: string | undefined) => void
 }
 
 /** Opens a stream and says the first thing. */
@@ -39,10 +39,10 @@ export const ask = (net: StreamNet, { address, fail, first, hear, timeoutMillis 
     pushing?.interruptUnsafe()
     return true
   }
-  const breakOff = (detail: string, refused = false): void => {
+  const breakOff = (detail: string, refusal?: string): void => {
     if (!close()) return
     stream.destroy()
-    fail(`${address}: ${detail}`, refused)
+    fail(`${address}: ${detail}`, refusal)
   }
   let allowedMillis = timeoutMillis
   const limit = net.alarm(() => breakOff(`no answer within ${Math.round(allowedMillis)} ms`))
@@ -72,7 +72,10 @@ export const ask = (net: StreamNet, { address, fail, first, hear, timeoutMillis 
       if ("_tag" in received) {
         net.countRefused(received)
         // Somebody busy may let us in the next time.
-        return breakOff(received.detail, received.reason !== "busy")
+        return breakOff(
+          received.detail,
+          received.reason === "busy" ? undefined : (received.told ?? received.reason)
+        )
       }
       const from = end.peer()?.id
       for (const message of received) if (!life.isOver && from !== undefined) hear(message, from, talk)

@@ -62,19 +62,19 @@ export const releaseHeld = (turn: Turn): void => {
 }
 
 /** A seed did not answer a join; the join fails with the last of them, and is refused when any refused. A node without a cluster is a cluster of one. */
-export const onJoinUnanswered = (turn: Turn, reason: JoinFailure, detail: string): void => {
+export const onJoinUnanswered = (turn: Turn, reason: JoinFailure, detail: string, refusal?: string): void => {
   const { state } = turn
   if (state.joinAnswered) return
-  if (reason === "refused") state.joinRefusal = detail
+  if (reason === "refused") state.joinRefusal = { detail, refusal }
   if ([...state.exchanges.values()].some((exchange) => exchange.reason === "join")) return
   if (state.joinRefusal === undefined) failJoin(turn, reason, detail)
-  else failJoin(turn, "refused", state.joinRefusal)
+  else failJoin(turn, "refused", state.joinRefusal.detail, state.joinRefusal.refusal)
 }
 
 /** The join has failed. After a name conflict the node takes no part; otherwise it is a cluster of one. */
-export const failJoin = (turn: Turn, reason: JoinFailure, detail: string): void => {
+export const failJoin = (turn: Turn, reason: JoinFailure, detail: string, refusal?: string): void => {
   const { state } = turn
-  emit(turn, { _tag: "JoinFailed", reason, detail })
+  emit(turn, { _tag: "JoinFailed", reason, detail, ...(refusal === undefined ? {} : { refusal }) })
   if (state.phase !== "joining") return
   state.phase = reason === "name_conflict" ? "superseded" : "member"
   if (reason === "name_conflict") dropExchanges(state)

@@ -75,15 +75,21 @@ const onAnswered = (
   else pushBack(turn, id, exchange, differing)
 }
 
-/** An exchange of ours came to nothing. */
-export const onSyncFailed = (turn: Turn, id: number, refused: boolean, detail: string): void => {
+/** An exchange of ours came to nothing. `refused` is false, or true, or the reason of the refusal. */
+export const onSyncFailed = (turn: Turn, id: number, refused: boolean | string, detail: string): void => {
   const { state } = turn
   const exchange = state.exchanges.get(id)
   if (exchange === undefined) return
   state.exchanges.delete(id)
   state.counters.syncsFailed += 1
   if (exchange.reason === "stall") endStallSync(turn)
-  if (exchange.reason === "join") onJoinUnanswered(turn, refused ? "refused" : "no_answer", detail)
+  if (exchange.reason === "join")
+    onJoinUnanswered(
+      turn,
+      refused === false ? "no_answer" : "refused",
+      detail,
+      typeof refused === "string" ? refused : undefined
+    )
 }
 
 /** Gives up exchanges whose end the shell did not report in time. */

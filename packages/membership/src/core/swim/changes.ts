@@ -48,7 +48,13 @@ export type SwimNews =
   /** A seed has answered a join, one by one as they do; with the first this node is announced. */
   | { readonly _tag: "JoinSucceeded"; readonly through: string }
   /** No seed answered, some refused, or another living process holds the name. */
-  | { readonly _tag: "JoinFailed"; readonly reason: JoinFailure; readonly detail: string }
+  | {
+      readonly _tag: "JoinFailed"
+      readonly reason: JoinFailure
+      readonly detail: string
+      /** Why a seed refused, such as `unknown_key`. */
+      readonly refusal?: string
+    }
   /** This node refuted an accusation, at its new incarnation. */
   | { readonly _tag: "Refuted"; readonly accusation: Accusation | Departure | undefined }
   /** This node seems to be the one cut off: verdicts are put off. */

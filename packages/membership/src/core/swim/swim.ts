@@ -67,7 +67,7 @@ const react = (turn: Turn, event: SwimEvent): void => {
     case "SyncEntries":
       return onSyncEntries(turn, event)
     case "SyncFailed":
-      return onSyncFailed(turn, event.exchange, event.refused, event.detail)
+      return onSyncFailed(turn, event.exchange, event.refusal ?? event.refused, event.detail)
     case "Stalled":
       return onStall(turn, event.millis)
     case "Join":

@@ -215,7 +215,7 @@ export interface SwimState {
   /** A seed has answered the last join. */
   joinAnswered: boolean
   /** What the last seed said that refused the last join. */
-  joinRefusal: string | undefined
+  joinRefusal: { readonly detail: string; readonly refusal: string | undefined } | undefined
   readonly takeovers: Array<number>
   /** The generation that others' words demand and that waits for its moment; at most the own one when none does. */
   generationWanted: number
@@ -281,6 +281,8 @@ export type SwimEvent =
       readonly _tag: "SyncFailed"
       readonly exchange: number
       readonly refused: boolean
+      /** The reason of that refusal, such as `unknown_key`. */
+      readonly refusal?: string | undefined
       readonly detail: string
     }
   /** Enter the cluster through these seeds; after a leave, as a new process. */

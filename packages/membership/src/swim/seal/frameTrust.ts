@@ -21,6 +21,8 @@ export interface Refused {
   readonly reason: RefusalReason
   /** What, where, and what would be right, in one clause. */
   readonly detail: string
+  /** The other side's reason, if it was the other side that refused. */
+  readonly told?: RefusalReason
 }
 
 /** The secrets of a cluster; `plain` trusts whoever reaches the port. */

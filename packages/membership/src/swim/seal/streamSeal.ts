@@ -54,7 +54,10 @@ export const openStream = (trust: FrameTrust, own: OwnName): StreamEnd => {
   const reader = makeReader(trust, (bytes) => {
     const reason = decodeRefusal(bytes)
     if (reason !== undefined)
-      return refused(reason === "busy" ? reason : "told", `the other side refused: ${reason}`)
+      return {
+        ...refused(reason === "busy" ? reason : "told", `the other side refused: ${reason}`),
+        told: reason
+      }
     const answering = trust.admit(bytes, "answer")
     if (answering._tag === "Refused") return answering
     if (answering.header.keyId !== asking.header.keyId) {

@@ -74,8 +74,7 @@ const explainNotice = (notice: SwimNotice): string => {
       return withRemedy(`${id} at ${address} is not let in (${reason}): ${detail}`, reason)
     }
     case "JoinFailed":
-      // A refusal ends with its word.
-      return withRemedy(`this node cannot join: ${notice.detail}`, notice.detail.split(": ").at(-1))
+      return withRemedy(`this node cannot join: ${notice.detail}`, notice.refusal)
     case "NameConflict":
       return `another process uses this node's name at ${notice.other.address}: stop it, or give one of them another node.id`
     case "Superseded":
