@@ -14,7 +14,6 @@ import { heartbeatLoop } from "./heartbeat/heartbeatMetrics.ts"
 import { makeHeartbeatNode } from "./heartbeat/heartbeatNode.ts"
 import { makeRound } from "./heartbeat/heartbeatRound.ts"
 import { makePiggybacks } from "./heartbeat/piggybacks.ts"
-import { makeRoundPace } from "./heartbeat/roundPace.ts"
 import { makeSentPayloads } from "./heartbeat/sentPayloads.ts"
 import { HeartbeatOptions, type HeartbeatOptionsInput, HeartbeatOptionsInvalid } from "./HeartbeatOptions.ts"
 import { Heartbeats } from "./Heartbeats.ts"
@@ -37,17 +36,9 @@ const build = Effect.fnUntraced(function* (input: HeartbeatOptionsInput) {
   const round = makeRound({ node, piggybacks, exchange, inFlight, sent })
   const join = makeJoin(exchange)
 
-  const pace = makeRoundPace(
-    node.hasRing && voters.includes(options.self) ? voters[0] : undefined,
-    options.interval
-  )
-  yield* transport.serve((request) =>
-    request._tag === "Beat"
-      ? Effect.andThen(pace.heard(request.from), inbound.handle(request))
-      : inbound.handle(request)
-  )
+  yield* transport.serve(inbound.handle)
   yield* node.untilDueMillis.pipe(
-    Effect.flatMap(pace.rest),
+    Effect.flatMap((millis) => Effect.sleep(Math.max(0, Math.ceil(millis)))),
     Effect.andThen(heartbeatLoop.iteration(round)),
     Effect.forever,
     heartbeatLoop.whileRunning,

@@ -9,7 +9,6 @@ import { Duration, Effect, FiberMap, Layer, Schema } from "effect"
 import { votersMax } from "./core/clusterLimits.ts"
 import { heartbeatLoop } from "./heartbeat/heartbeatMetrics.ts"
 import { makePiggybacks } from "./heartbeat/piggybacks.ts"
-import { makeRoundPace } from "./heartbeat/roundPace.ts"
 import { makeSentPayloads } from "./heartbeat/sentPayloads.ts"
 import { answerBeats, makeSwimRound } from "./heartbeat/swimRound.ts"
 import { beatTiming, listedTwice, timingProblem } from "./HeartbeatOptions.ts"
@@ -70,17 +69,14 @@ const build = Effect.fnUntraced(function* (input: SwimHeartbeatsOptionsInput) {
 
   const answered = Effect.ignore(FiberMap.awaitEmpty(inFlight))
 
-  const pace = makeRoundPace(configured.includes(self) ? configured[0] : undefined, interval)
-  yield* answerBeats(calls, piggybacks, pace.heard)
+  yield* answerBeats(calls, piggybacks)
   // A fixed schedule would have two rounds follow each other after a late timer.
-  yield* pace
-    .rest(Duration.toMillis(interval))
-    .pipe(
-      Effect.andThen(heartbeatLoop.iteration(round)),
-      Effect.forever({ disableYield: true }),
-      heartbeatLoop.whileRunning,
-      Effect.forkScoped
-    )
+  yield* Effect.sleep(interval).pipe(
+    Effect.andThen(heartbeatLoop.iteration(round)),
+    Effect.forever({ disableYield: true }),
+    heartbeatLoop.whileRunning,
+    Effect.forkScoped
+  )
   return Heartbeats.of({
     self,
     configured,

@@ -4,6 +4,7 @@ import { Effect, FiberSet, Latch } from "effect"
 import type { HeartbeatEffect } from "../core/heartbeat.ts"
 import type { NodeId } from "../Membership.ts"
 import { makeBeatFailures } from "./beatFailures.ts"
+import { hasNews } from "./core/skippedBeats.ts"
 import type { Exchange, ExchangeFailure } from "./heartbeatExchange.ts"
 import { recordMembers } from "./heartbeatMetrics.ts"
 import type { HeartbeatNode } from "./heartbeatNode.ts"
@@ -67,8 +68,7 @@ export const makeRound = ({
     const address = node.addressOf(peer)
     if (address === undefined) return false
     const payloads = yield* piggybacks.request(peer)
-    if (!piggybacks.needsEveryRound(peer) && Object.keys(sent.withoutRepeats(peer, payloads)).length === 0)
-      return false
+    if (!piggybacks.needsEveryRound(peer) && !hasNews(payloads, sent.to(peer))) return false
     yield* FiberSet.run(inFlight, beat(peer, address, payloads, ticked))
     return true
   })

@@ -2,11 +2,12 @@
 import { Effect, Stream } from "effect"
 
 import type { MembershipChange, NodeId } from "../Membership.ts"
+import { acknowledge, type Acknowledged } from "./core/skippedBeats.ts"
 import type { Payloads, Piggybacks } from "./piggybacks.ts"
 
 /** The payloads that peers have received from piggybacks with `maySkipRepeats`. */
 export interface SentPayloads {
-  readonly withoutRepeats: (peer: NodeId, payloads: Payloads) => Payloads
+  readonly to: (peer: NodeId) => Acknowledged | undefined
   /** The peer has answered a beat with these payloads. */
   readonly note: (peer: NodeId, payloads: Payloads) => void
 }
@@ -16,25 +17,13 @@ export const makeSentPayloads = Effect.fnUntraced(function* (
   { maySkipRepeats }: Piggybacks,
   changes: Stream.Stream<MembershipChange>
 ) {
-  /** JSON by peer and piggyback. */
-  const sent = new Map<NodeId, Map<string, string>>()
+  const sent = new Map<NodeId, Acknowledged>()
   // A member that has restarted has lost what it received.
   yield* Effect.forkScoped(
     Stream.runForEach(changes, ({ member }) => Effect.sync(() => sent.delete(member.id)))
   )
   return {
-    withoutRepeats: (peer, payloads) =>
-      Object.fromEntries(
-        Object.entries(payloads).filter(
-          ([rider, payload]) =>
-            !maySkipRepeats(rider) || sent.get(peer)?.get(rider) !== JSON.stringify(payload)
-        )
-      ),
-    note: (peer, payloads) => {
-      const known = sent.get(peer) ?? new Map<string, string>()
-      for (const [rider, payload] of Object.entries(payloads))
-        if (maySkipRepeats(rider)) known.set(rider, JSON.stringify(payload))
-      sent.set(peer, known)
-    }
+    to: (peer) => sent.get(peer),
+    note: (peer, payloads) => void sent.set(peer, acknowledge(sent.get(peer), payloads, maySkipRepeats))
   } satisfies SentPayloads
 })

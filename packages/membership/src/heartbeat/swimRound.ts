@@ -7,6 +7,7 @@ import { PeerCall } from "../PeerCall.ts"
 import type { PeerCalls } from "../PeerCalls.ts"
 import type { Swim } from "../Swim.ts"
 import { makeBeatFailures } from "./beatFailures.ts"
+import { swimBeat } from "./core/skippedBeats.ts"
 import { RiderPayloads } from "./HeartbeatMessage.ts"
 import { countRefused } from "./heartbeatMetrics.ts"
 import { refusal } from "./messageCodec.ts"
@@ -63,9 +64,11 @@ export const makeSwimRound = (parts: SwimRoundParts): Effect.Effect<void> => {
         yield* failures.failed(peer, { kind: "overlap", detail: "the beat before this one has not ended" })
         continue
       }
-      const all = yield* piggybacks.request(peer)
-      const payloads = drawn < chance.repeats ? all : sent.withoutRepeats(peer, all)
-      if (Object.keys(payloads).length > 0) yield* FiberMap.run(inFlight, peer, beat(peer, payloads, ticked))
+      const payloads = swimBeat(yield* piggybacks.request(peer), sent.to(peer), {
+        drawn,
+        repeats: chance.repeats
+      })
+      if (payloads !== undefined) yield* FiberMap.run(inFlight, peer, beat(peer, payloads, ticked))
     }
     yield* piggybacks.onTick
     yield* ticked.open
@@ -84,11 +87,10 @@ const targets = Effect.fnUntraced(function* ({ configured, self, swim }: SwimRou
 /** Answers the beats of others with what the piggybacks say, until the scope closes. */
 export const answerBeats = (
   calls: PeerCalls["Service"],
-  piggybacks: Piggybacks,
-  heard: (from: NodeId) => Effect.Effect<void>
+  piggybacks: Piggybacks
 ): Effect.Effect<void, never, Scope.Scope> =>
   beatCall.serve(
     calls,
-    (payloads, from) => Effect.andThen(heard(from), piggybacks.onBeat(from, payloads)),
+    (payloads, from) => piggybacks.onBeat(from, payloads),
     ({ message }) => Effect.as(countRefused(refusal("malformed", message)), null)
   )
