@@ -19,6 +19,15 @@ import type { PlacementDecision } from "./PlacementDecision.ts"
 import { makeReconciler } from "./reconciler/reconcile.ts"
 import type { RttProbe } from "./RttProbe.ts"
 
+/** What the application knows, and the agents cannot tell each other. */
+export interface LocalityInputs {
+  /**
+   * Replicas that are given no leadership, each by its id or its address, even if no agent runs beside them. It is read before each round and
+   * before each transfer. To move leadership off this agent's own replica, use `setStance`. Default: none.
+   */
+  readonly draining?: Effect.Effect<ReadonlySet<string>>
+}
+
 /** The reconciler of leadership and what it decided. */
 export class LeaderLocality extends Context.Service<
   LeaderLocality,
@@ -77,10 +86,13 @@ export class LeaderLocality extends Context.Service<
 >()("@coterie/locality/LeaderLocality") {
   /** Runs the reconciler until its scope closes. A wrong option is a defect, `OptionInvalid`. */
   static readonly layer = (
-    options: LocalityOptionsInput = {}
+    options: LocalityOptionsInput = {},
+    { draining = Effect.succeed(new Set()) }: LocalityInputs = {}
   ): Layer.Layer<LeaderLocality, never, ConsensusGroups | RttProbe> =>
     Layer.effect(
       LeaderLocality,
-      Effect.flatMap(checkOptions("LeaderLocality", LocalityOptions, options), makeReconciler)
+      Effect.flatMap(checkOptions("LeaderLocality", LocalityOptions, options), (checked) =>
+        makeReconciler(checked, draining)
+      )
     )
 }

@@ -10,6 +10,7 @@ interface Stage {
   readonly locality: LeaderLocality["Service"]
   readonly world: InMemoryGroups["Service"]
   readonly heard: Array<HeardReport>
+  readonly draining: Set<string>
 }
 
 const voters = ["far", "n1", "n2"]
@@ -17,6 +18,7 @@ const voters = ["far", "n1", "n2"]
 /** One pass over two groups that are both to leave `far`; `meanwhile` happens while the second target is probed. */
 const passWith = (stance: "normal" | "draining", meanwhile: (stage: Stage) => Effect.Effect<void>) => {
   const heard: Array<HeardReport> = []
+  const draining = new Set<string>()
   let interfere: Effect.Effect<void> = Effect.void
   const layer = agent({
     world: { groups: { a: { leader: "far", voters }, b: { leader: "far", voters } } },
@@ -29,6 +31,7 @@ const passWith = (stance: "normal" | "draining", meanwhile: (stage: Stage) => Ef
     },
     probe: { measure: () => Effect.succeed(Duration.millis(20)) },
     exchange: { publish: () => Effect.void, heard: Effect.sync(() => [...heard]) },
+    inputs: { draining: Effect.sync(() => new Set(draining)) },
     engine: (groups) => ({
       probe: (group, id) =>
         Effect.tap(groups.probe(group, id), () => (group === "b" ? interfere : Effect.void))
@@ -36,7 +39,7 @@ const passWith = (stance: "normal" | "draining", meanwhile: (stage: Stage) => Ef
   })
   return Effect.gen(function* () {
     const [locality, world] = [yield* LeaderLocality, yield* InMemoryGroups]
-    interfere = Effect.suspend(() => meanwhile({ locality, world, heard }))
+    interfere = Effect.suspend(() => meanwhile({ locality, world, heard, draining }))
     yield* locality.setStance(stance)
     const [, second] = yield* evaluate
     const moved = (yield* world.transfers).map(({ group }) => group)
@@ -68,6 +71,11 @@ describe("a transfer that waits for its turn", () => {
           const draining = new Set(all.filter(({ id }) => id === "n1").map(placeOf))
           heard.push({ agent: "n1", rows: new Map(), draining, attempts: [], wanted: [] })
         }),
+      "settling"
+    ],
+    "a drain of its target that only the application knows of": [
+      "draining",
+      ({ draining }) => Effect.sync(() => draining.add("n1")),
       "settling"
     ],
     "a lost leadership": ["normal", ({ world }) => world.elect("b", "n2"), "notLeader"]

@@ -20,7 +20,7 @@ export const groupView = (
   reachability: Reachability,
   nowMillis: number
 ): QuorumView => {
-  const { drainingPlaces, limits, matrix, stance } = state
+  const { limits, matrix, stance } = state
   const { electing, leader, self, term, voters } = status
   const rounds = newestRounds(state, status)
   const places = voters.map(placeOf)
@@ -36,7 +36,7 @@ export const groupView = (
         id: voter.id,
         alive: voter.id === self || reachable,
         detail: (reachable ? rounds.get(voter.id)?.detail : detail) ?? "the engine gave no reason",
-        ineligible: drainingPlaces.has(placeOf(voter)) ? "draining" : undefined,
+        ineligible: isDraining(state, voter) ? "draining" : undefined,
         appendMillis: 0,
         penaltyMillis: 0
       }
@@ -101,3 +101,10 @@ export const newestRow = (state: PlacementState, { status }: Reading): ReadonlyM
       bestMillis === undefined ? [] : [[id, bestMillis] as const]
     )
   )
+
+const isDraining = (
+  { drainingPlaces, drainingReplicas }: PlacementState,
+  voter: Reading["status"]["voters"][number]
+): boolean =>
+  drainingPlaces.has(placeOf(voter)) ||
+  [voter.id, voter.address].some((name) => drainingReplicas?.has(name) === true)

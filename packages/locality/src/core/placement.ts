@@ -68,8 +68,9 @@ const react = (state: PlacementState, event: Exclude<PlacementEvent, PlacementIn
 }
 
 /** Begins a pass when one is due or asked for, else goes on measuring. */
-const wake = (state: PlacementState, event: Happened<"Woke">): Step => {
-  const { asked, heard, nowMillis } = event
+const wake = (before: PlacementState, event: Happened<"Woke">): Step => {
+  const { asked, draining, heard, nowMillis } = event
+  const state = { ...before, drainingReplicas: draining }
   const isBeat = state.beat.atMillis <= nowMillis
   const informed = asked || isBeat || isNews(state, heard) ? hear(state, heard, nowMillis) : state
   return begin(informed, event) ?? probeUrgentLinks(informed, event)

@@ -120,6 +120,8 @@ export interface PlacementState {
   readonly matrix: LatencyMatrix
   /** Places whose agents say that they go away. */
   readonly drainingPlaces: ReadonlySet<string>
+  /** Replicas that the application says are draining, by id or address. */
+  readonly drainingReplicas?: ReadonlySet<string> | undefined
   /** The newest report of each other agent. */
   readonly heard: ReadonlyArray<HeardReport>
   /** Attempts of this agent of the last 24 h, oldest first. */
@@ -149,6 +151,8 @@ export type PlacementEvent =
       readonly asked: boolean
       /** The newest report of each other agent. */
       readonly heard: ReadonlyArray<HeardReport>
+      /** See `drainingReplicas`. */
+      readonly draining?: ReadonlySet<string>
     }
   | { readonly _tag: "Listed"; readonly nowMillis: number; readonly groups: ReadonlyArray<string> }
   | { readonly _tag: "NotListed"; readonly nowMillis: number; readonly detail: string }
@@ -185,6 +189,8 @@ export type PlacementEvent =
       readonly reachability?: Reachability
       /** The newest report of each other agent; default: those of the start of the pass. */
       readonly heard?: ReadonlyArray<HeardReport>
+      /** See `drainingReplicas`; default: those of the start of the pass. */
+      readonly draining?: ReadonlySet<string>
     }
   /** The engine could not be read again. */
   | {

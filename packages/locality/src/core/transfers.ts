@@ -83,8 +83,16 @@ const whyNotNow = (
 
 /** Calls the engine, unless leadership changed since it was judged, the target's process does not answer, or the transfer is no longer wanted. */
 export const confirmed = (before: PlacementState, event: Happened<"Confirmed">): Step => {
-  const { group, heard = before.heard, nowMillis, silence, status } = event
-  const state = isNews(before, heard) ? hear(before, heard, nowMillis) : before
+  const {
+    draining = before.drainingReplicas,
+    group,
+    heard = before.heard,
+    nowMillis,
+    silence,
+    status
+  } = event
+  const informed = isNews(before, heard) ? hear(before, heard, nowMillis) : before
+  const state = { ...informed, drainingReplicas: draining }
   const { pass } = state
   const wish = pass?.handOver
   if (pass === undefined || wish?.group !== group || wish.calledMillis !== undefined) return [state, nothing]

@@ -34,17 +34,22 @@ interface Sources {
   readonly groups: ConsensusGroups["Service"]
   readonly probe: RttProbe["Service"]
   readonly exchange: RowExchange
+  readonly draining: Effect.Effect<ReadonlySet<string>>
   /** Voters that are probed at a time. */
   readonly probing: Semaphore.Semaphore
   readonly options: LocalityOptions
 }
 
 /** Answers questions with the engine and the probe of the context; an answer never fails. */
-export const makeAnswers = Effect.fnUntraced(function* (options: LocalityOptions) {
+export const makeAnswers = Effect.fnUntraced(function* (
+  options: LocalityOptions,
+  draining: Sources["draining"]
+) {
   const sources: Sources = {
     groups: yield* ConsensusGroups,
     probe: yield* RttProbe,
     exchange: yield* RowExchange,
+    draining,
     probing: yield* Semaphore.make(options.probeConcurrency),
     options
   }
@@ -162,7 +167,8 @@ const confirm = (sources: Sources, { group, target }: Question<"Confirm">): Effe
     // Read last, since the calls before it may wait for a node that is down.
     const status = yield* statusOf(sources, group)
     const heard = yield* sources.exchange.heard
-    return { _tag: "Confirmed", group, status, silence, reachability, heard } satisfies UndatedEvent
+    const draining = yield* sources.draining
+    return { _tag: "Confirmed", group, status, silence, reachability, heard, draining } satisfies UndatedEvent
   }).pipe(Effect.catch((reason) => Effect.succeed({ _tag: "NotConfirmed", group, reason } as const)))
 
 const transfer = Effect.fn("LeaderLocality.transfer")(function* (

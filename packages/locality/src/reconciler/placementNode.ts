@@ -26,9 +26,13 @@ import { makeAnswers, type UndatedEvent } from "./placementAnswers.ts"
 const depthMax = 64
 
 /** An agent that starts now and ends with the scope. */
-export const makePlacementNode = Effect.fnUntraced(function* (options: LocalityOptions, log: DecisionLog) {
+export const makePlacementNode = Effect.fnUntraced(function* (
+  options: LocalityOptions,
+  log: DecisionLog,
+  draining: Effect.Effect<ReadonlySet<string>>
+) {
   const exchange = yield* RowExchange
-  const answer = yield* makeAnswers(options)
+  const answer = yield* makeAnswers(options, draining)
   const scope = yield* Effect.scope
   const eventTurn = yield* Semaphore.make(1)
   const passTurn = yield* Semaphore.make(1)
@@ -70,7 +74,8 @@ export const makePlacementNode = Effect.fnUntraced(function* (options: LocalityO
   const wake = (asked: boolean) =>
     Effect.gen(function* () {
       reports.begin()
-      yield* apply({ _tag: "Woke", asked, random: yield* Random.next, heard: yield* exchange.heard })
+      const known = yield* Effect.all({ random: Random.next, heard: exchange.heard, draining })
+      yield* apply({ _tag: "Woke", asked, ...known })
       return [...state.groups.keys()].flatMap((group) => reports.decisions.get(group) ?? [])
     }).pipe(Effect.tapDefect(dropPass), passTurn.withPermits(1))
 

@@ -17,10 +17,13 @@ import { explain, plan } from "./inspect.ts"
 import { makePlacementNode } from "./placementNode.ts"
 
 /** Starts the agent in the scope of the caller and returns what readers see of it. */
-export const makeReconciler = Effect.fnUntraced(function* (options: LocalityOptions) {
+export const makeReconciler = Effect.fnUntraced(function* (
+  options: LocalityOptions,
+  draining: Effect.Effect<ReadonlySet<string>>
+) {
   const groups = yield* ConsensusGroups
   const log = yield* makeDecisionLog(options.history)
-  const { evaluateNow, state, apply } = yield* makePlacementNode(options, log)
+  const { evaluateNow, state, apply } = yield* makePlacementNode(options, log, draining)
   return {
     options,
     decisions: log.stream,

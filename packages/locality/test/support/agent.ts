@@ -29,6 +29,7 @@ export interface AgentOptions {
   readonly engine?: (groups: Groups) => Partial<Groups>
   /** What other agents tell; nothing by default. */
   readonly exchange?: RowExchange
+  readonly inputs?: Parameters<typeof LeaderLocality.layer>[1]
   /** Replaces the probe through the engine. */
   readonly probe?: RttProbe["Service"]
   /** Shifts passes and probes; evenly, which is not at all, by default. */
@@ -50,6 +51,7 @@ export const agent = ({
   options = {},
   engine = () => ({}),
   exchange = silence,
+  inputs,
   probe,
   chance = evenChance
 }: AgentOptions = {}) => {
@@ -60,7 +62,10 @@ export const agent = ({
       return { ...real, ...engine(real) }
     })
   )
-  return LeaderLocality.layer({ mode: "act", policy: "nearestPeer", probesPerRound: 1, ...options }).pipe(
+  return LeaderLocality.layer(
+    { mode: "act", policy: "nearestPeer", probesPerRound: 1, ...options },
+    inputs
+  ).pipe(
     Layer.provide(Layer.succeed(RowExchange, exchange)),
     Layer.provide(probe === undefined ? EngineProbe.layer : Layer.succeed(RttProbe, probe)),
     Layer.provide(groups),

@@ -1,6 +1,6 @@
 /** Runs `LeaderLocality` over the groups that this agent decides about. */
 import { ConsensusGroups } from "@coterie/election"
-import { EngineProbe, LeaderLocality, TcpConnectProbe } from "@coterie/locality"
+import { EngineProbe, HeartbeatRowExchange, LeaderLocality, TcpConnectProbe } from "@coterie/locality"
 import { Context, Duration, Effect, Layer, Stream } from "effect"
 
 import { Health } from "../../../Health.ts"
@@ -72,8 +72,11 @@ const buildLocality = Effect.fnUntraced(function* (
     cause: handOverCause(yield* Health, yield* Overrides),
     self: config.node.id
   })
-  const layer = LeaderLocality.layer({ ...keys, ...localityOptions }).pipe(
-    Layer.provide([rttProbe ?? probes[probe], yield* drainedPlaces]),
+  const layer = LeaderLocality.layer(
+    { ...keys, ...localityOptions },
+    { draining: yield* drainedPlaces }
+  ).pipe(
+    Layer.provide([rttProbe ?? probes[probe], HeartbeatRowExchange.layer]),
     Layer.provide(Layer.succeed(ConsensusGroups, decidedHere))
   )
   return Context.get(yield* Layer.build(layer), LeaderLocality)
