@@ -3,18 +3,25 @@
  *
  * SWIM works on 64 messages of one sender at a time, renewals of leases included. So only half as many calls are under way between two processes.
  */
-import { type CallFailed, type NodeId, PeerCalls } from "@coterie/membership"
-import { Duration, Effect, FiberSet, RcMap, type Schema, Semaphore } from "effect"
+import { type CallFailed, type NodeId, PeerCall, PeerCalls } from "@coterie/membership"
+import { Duration, Effect, FiberSet, RcMap, Schema, Semaphore } from "effect"
 
 import { type Attempt, type NoAnswer, notMine, refuse, type Reply, type Send } from "./Attempt.ts"
 import { readRequest, readResponse, writeRequest, writeResponse } from "./callMessages.ts"
 import { makeCallQueue } from "./callQueue.ts"
 import { makeSharedResource } from "./sharedResource.ts"
 
-const callName = "shards.question"
 const callsPerPeerMax = 32
 const questionBytesMax = 65_536
-const replyBytesMax = 1_048_576
+
+/** `callMessages.ts` reads and writes its JSON. */
+const questionCall = PeerCall.make({
+  name: "shards.question",
+  request: Schema.Json,
+  reply: Schema.Json,
+  replyBytesMax: 1_048_576,
+  isSlow: true
+})
 
 /** SWIM cannot withdraw a message, so the owner works on one until its timeout. That ends just after the caller's own, and after a day at most. */
 const timeoutOf = ({ timeoutMillis = Infinity }: Attempt): Duration.Duration =>
@@ -38,7 +45,7 @@ const openCalls = Effect.fnUntraced(function* (calls: PeerCalls["Service"]) {
   const { send } = makeCallQueue(
     (attempt, onReply) => kinds.get(attempt.name)?.(attempt, onReply) ?? refuse(onReply, notMine)
   )
-  yield* calls.answer(callName, (from, payload) => respond(send, from, payload))
+  yield* questionCall.serve(calls, (payload, from) => respond(send, from, payload))
   return { kinds, sendTo: yield* makeSendTo(calls) }
 })
 
@@ -57,19 +64,10 @@ const makeSendTo = Effect.fnUntraced(function* (calls: PeerCalls["Service"]) {
   const run = yield* FiberSet.makeRuntime()
 
   const ask = (owner: NodeId, attempt: Attempt, payload: Schema.Json): Effect.Effect<Reply> =>
-    Effect.match(
-      calls.call(owner, {
-        name: callName,
-        payload,
-        timeout: timeoutOf(attempt),
-        replyBytesMax,
-        isSlow: true
-      }),
-      {
-        onSuccess: (response) => readResponse(response, attempt),
-        onFailure: replyOf
-      }
-    )
+    Effect.match(questionCall.call(calls, owner, payload, { timeout: timeoutOf(attempt) }), {
+      onSuccess: (response) => readResponse(response, attempt),
+      onFailure: replyOf
+    })
 
   return (owner: NodeId): Send =>
     (attempt, onReply) => {
@@ -100,13 +98,10 @@ const tooLarge: NoAnswer = {
 /** Kinds of `CallFailed` after which no handler has run. */
 const notTaken: ReadonlySet<string> = new Set(["no_address", "refused", "circuit_open", "left", "busy"])
 
-/** Earlier releases also refuse after the handler has run, when its answer is not JSON. Only the text shows that. */
-const refusedAfterRun = /the answer died|the answer is no JSON|the handler of this node died/
-
-const replyOf = ({ detail, kind, peer }: CallFailed): NoAnswer => {
+const replyOf = ({ detail, kind, peer, reason }: CallFailed): NoAnswer => {
   if (kind === "bad_message") return { _tag: "NotRun", code: "invalidQuestion", detail }
-  if (kind === "too_large" || refusedAfterRun.test(detail))
-    return { _tag: "Unknown", code: "invalidAnswer", detail }
+  // Earlier releases refuse as `internal` after the handler has run, when its answer is not JSON.
+  if (kind === "too_large" || reason === "internal") return { _tag: "Unknown", code: "invalidAnswer", detail }
   return notTaken.has(kind)
     ? { _tag: "Retry", code: "unreachable", detail: `its owner ${peer} was not reached: ${detail}` }
     : { _tag: "Unknown", code: "ownerLost", detail }

@@ -1,4 +1,5 @@
 /** Questions about shards that any node asks the coordinator, and its answers. */
+import { PeerCall } from "@coterie/membership"
 import { Schema } from "effect"
 
 import {
@@ -29,7 +30,13 @@ export const DirectoryAnswer = Schema.TaggedUnion({
 /** What it knows. */
 export type DirectoryAnswer = typeof DirectoryAnswer.Type
 
-/** The answer as it travels, failures included. */
-export const DirectoryReply = Schema.toCodecJson(
-  Schema.Result(DirectoryAnswer, Schema.Union([DirectoryUnavailable, ShardsUnknown]))
-)
+/** Any node asks the coordinator. */
+export const describeCall = PeerCall.make({
+  name: "shards.describe",
+  request: DirectoryQuestion,
+  reply: DirectoryAnswer,
+  error: Schema.Union([DirectoryUnavailable, ShardsUnknown]),
+  timeout: "2 seconds",
+  // A thousand shards with long names.
+  replyBytesMax: 1_048_576
+})

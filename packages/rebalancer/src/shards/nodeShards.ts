@@ -2,15 +2,15 @@
  * What one node says and answers about shards, for all names together: peers see one coordinator and one respondent per node, however many kinds
  * of shards its process runs.
  */
-import { Membership, type NodeId, OptionInvalid, PeerCalls } from "@coterie/membership"
-import { Duration, Effect, RcRef, Schema, Scope } from "effect"
+import { type CallFailed, Membership, type NodeId, OptionInvalid, PeerCalls } from "@coterie/membership"
+import { Effect, RcRef, Scope } from "effect"
 
 import type { ShardTiming } from "../core/shards/coordinatorState.ts"
 import type { Answer, Ask, Renewal } from "../core/shards/messages.ts"
 import { answerQuestions } from "./answerQuestions.ts"
-import { coordinateShards, type ShardCoordinator } from "./coordinateShards.ts"
+import { coordinateShards } from "./coordinateShards.ts"
 import type { DirectoryAnswer, DirectoryQuestion } from "./directoryMessages.ts"
-import { AnswerMessage, AskMessage, callName, readMessage, RenewalMessage } from "./shardMessages.ts"
+import { askCall, countDropped, renewCall } from "./shardMessages.ts"
 import type { DirectoryUnavailable, ShardsUnknown } from "./shardReports.ts"
 
 /** The shards of one name in this process, as other nodes reach them. */
@@ -46,9 +46,6 @@ export const nodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
   return yield* RcRef.get(opened)
 })
 
-/** A renewal that takes longer than this has been followed by others. */
-const renewalTimeout = Duration.seconds(2)
-
 const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
   const { self } = yield* Membership
   const calls = yield* PeerCalls
@@ -58,24 +55,30 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
   const asked = (from: NodeId, ask: Ask) =>
     Effect.forEach(spaces.values(), (space) => space.asked(from, ask), { discard: true })
   const coordinator = yield* coordinateShards(timing, (node, ask) =>
-    (node === self
-      ? asked(self, ask)
-      : calls.call(node, { name: callName.ask, payload: { ...ask }, timeout: renewalTimeout })
-    ).pipe(Effect.ignore, Effect.forkIn(scope), Effect.asVoid)
+    (node === self ? asked(self, ask) : askCall.call(calls, node, ask)).pipe(
+      Effect.ignore,
+      Effect.forkIn(scope),
+      Effect.asVoid
+    )
   )
 
-  yield* answerPeers(coordinator, asked)
+  yield* renewCall.serve(
+    calls,
+    (renewal, from) => Effect.map(coordinator.renew(from, renewal), (answer) => answer ?? null),
+    () => Effect.as(countUnreadable, null)
+  )
+  yield* askCall.serve(
+    calls,
+    (ask, from) => asked(from, ask),
+    () => countUnreadable
+  )
 
   return {
     renew: (to, renewal) => {
       if (to === self) return coordinator.renew(self, renewal)
-      const question = { name: callName.renew, payload: writeRenewal(renewal), timeout: renewalTimeout }
-      return calls.call(to, question).pipe(
-        Effect.flatMap((reply) => readMessage(AnswerMessage, reply)),
+      return renewCall.call(calls, to, renewal).pipe(
         Effect.map((answer) => answer ?? undefined),
-        Effect.catch((failure) =>
-          Effect.as(Effect.logDebug("the coordinator of shards did not answer", failure), undefined)
-        )
+        Effect.catch((failure) => Effect.as(noteUnanswered(failure), undefined))
       )
     },
     open: (name, space) =>
@@ -96,26 +99,11 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
   } satisfies NodeShards
 })
 
-/** Answers what other nodes send. */
-const answerPeers = Effect.fnUntraced(function* (
-  coordinator: ShardCoordinator,
-  asked: (from: NodeId, ask: Ask) => Effect.Effect<void>
-) {
-  const calls = yield* PeerCalls
-  yield* calls.answer(callName.renew, (from, payload) =>
-    Effect.gen(function* () {
-      const renewal = yield* readMessage(RenewalMessage, payload)
-      return writeAnswer((renewal && (yield* coordinator.renew(from, renewal))) ?? null)
-    })
-  )
-  yield* calls.answer(callName.ask, (from, payload) =>
-    Effect.gen(function* () {
-      const ask = yield* readMessage(AskMessage, payload)
-      if (ask !== undefined) yield* asked(from, ask)
-      return null
-    })
-  )
-})
+const countUnreadable = countDropped("unreadable")
 
-const writeRenewal = Schema.encodeSync(RenewalMessage)
-const writeAnswer = Schema.encodeSync(AnswerMessage)
+const noteUnanswered = (failure: CallFailed): Effect.Effect<void> => {
+  if (failure.kind === "unreadable") return countUnreadable
+  return failure.kind === "bad_message"
+    ? Effect.logError("a renewal of shards could not be sent", failure)
+    : Effect.logDebug("the coordinator of shards did not answer", failure)
+}

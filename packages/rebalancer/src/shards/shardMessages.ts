@@ -1,15 +1,8 @@
 /** What nodes say to each other about shards, as it comes from outside: a message that does not fit is dropped and counted. */
-import { NodeId } from "@coterie/membership"
-import { Effect, Metric, Option, Schema } from "effect"
+import { NodeId, PeerCall } from "@coterie/membership"
+import { type Effect, Metric, Schema } from "effect"
 
 import { spaceOptions } from "../ShardsOptions.ts"
-
-/** Names of the calls between nodes. */
-export const callName = {
-  renew: "shards.renew",
-  ask: "shards.ask",
-  describe: "shards.describe"
-} as const
 
 const count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))
 const positive = Schema.Int.check(Schema.isGreaterThan(0))
@@ -45,7 +38,7 @@ const Report = Schema.Struct({
 })
 
 /** A host asks to keep its shards. */
-export const RenewalMessage = Schema.Struct({
+const RenewalMessage = Schema.Struct({
   space: Schema.Struct({
     ...spaceOptions,
     movesAtOnce: Schema.optionalKey(positive),
@@ -81,7 +74,7 @@ const signature = { term: count, by: Schema.optionalKey(run) }
 const reply = { ...signature, run, sentAtMillis: Schema.Finite }
 
 /** The coordinator's answer to it; null from a node that does not coordinate. */
-export const AnswerMessage = Schema.NullOr(
+const AnswerMessage = Schema.NullOr(
   Schema.Union([
     Schema.TaggedStruct("Leases", {
       ...reply,
@@ -114,8 +107,19 @@ export const AnswerMessage = Schema.NullOr(
   ])
 )
 
+/** A renewal that takes longer than this has been followed by others. */
+const timeout = "2 seconds"
+
+/** A host renews its leases with the coordinator. */
+export const renewCall = PeerCall.make({
+  name: "shards.renew",
+  request: RenewalMessage,
+  reply: AnswerMessage,
+  timeout
+})
+
 /** The coordinator wants a renewal at once. */
-export const AskMessage = Schema.Struct(signature)
+export const askCall = PeerCall.make({ name: "shards.ask", request: Schema.Struct(signature), timeout })
 
 const dropped = Metric.counter("shards_messages_dropped_total", {
   description: "Messages about shards that were not taken in, by reason",
@@ -125,13 +129,3 @@ const dropped = Metric.counter("shards_messages_dropped_total", {
 /** Counts a message that was dropped. */
 export const countDropped = (reason: string): Effect.Effect<void> =>
   Metric.update(Metric.withAttributes(dropped, { reason }), 1)
-
-/** Reads a message; undefined, and counted, when it does not fit. */
-export const readMessage = <A>(
-  schema: Schema.Codec<A, Schema.Json>,
-  message: Schema.Json
-): Effect.Effect<A | undefined> =>
-  Option.match(Schema.decodeOption(schema)(message), {
-    onNone: () => Effect.as(countDropped("unreadable"), undefined),
-    onSome: Effect.succeed
-  })
