@@ -52,7 +52,12 @@ export const listen = (
 ): Layer.Layer<ApiServer, AgentFailed, Health | PeerNetwork | Routes> =>
   Layer.effect(ApiServer, announce(config.api.tls !== undefined)).pipe(
     Layer.provide(
-      HttpRouter.serve(Layer.unwrap(guardedRoutes(config)), { disableListenLog: true, disableLogger: true })
+      HttpRouter.serve(Layer.unwrap(guardedRoutes(config)), {
+        disableListenLog: true,
+        disableLogger: true,
+        // The default of 100 is shorter than the name of a group may be. The schemas of the routes set the limits.
+        routerConfig: { maxParamLength: 8192 }
+      })
     ),
     Layer.provide(listener(config.api)),
     Layer.provide(Layer.succeed(HttpIncomingMessage.MaxBodySize, bodyMax)),

@@ -15,10 +15,11 @@ import { eventually, makeSwimFleet, stopTogether } from "../../swimFleet.ts"
 const startStore = Effect.fnUntraced(function* (
   trust: { readonly keys: ReadonlyArray<string> } | { readonly plaintext: true },
   strategy: "leased" | "none" = "none",
-  interval = "20ms"
+  interval = "20ms",
+  group = "orders"
 ) {
   const voters = ["db1", "db2", "db3"]
-  const world = yield* Layer.build(InMemoryGroups.layer({ groups: { orders: { leader: "db1", voters } } }))
+  const world = yield* Layer.build(InMemoryGroups.layer({ groups: { [group]: { leader: "db1", voters } } }))
   const start = yield* makeSwimFleet
   const together = yield* stopTogether
   const agents = yield* Effect.forEach(["n1", "n2", "n3", "n4"], (id) =>
@@ -165,6 +166,17 @@ describe("coterie leader GROUP --transfer NODE", () => {
       yield* eventually(run("n4", "status"), ({ out }) =>
         /^operators +nothing moves by itself until \S+Z$/m.test(out)
       )
+    }).pipe(Effect.scoped, quiet)
+  )
+
+  it.live("pins and unpins a group with a long name", () =>
+    Effect.gen(function* () {
+      const group = `orders/${"x".repeat(300)}/eu`
+      const { run } = yield* startStore({ keys: [newSwimKey()] }, "leased", "200ms", group)
+      yield* eventually(run("n4", "pin", "group", group, "n2"), ({ exit }) => Exit.isSuccess(exit))
+      assert.match((yield* run("n3", "pin")).out, /group orders\/x+~[0-9a-f]{16}~x+\/eu .*db2/)
+      assert.isTrue(Exit.isSuccess((yield* run("n2", "unpin", "group", group)).exit))
+      assert.strictEqual((yield* run("n3", "pin")).out, "nothing is pinned")
     }).pipe(Effect.scoped, quiet)
   )
 

@@ -1,4 +1,5 @@
 /** Groups whose leader operators keep in a place: pins among what they decided. */
+import { hashText } from "@coterie/membership/core/hashText"
 
 /** A pin as the decisions have it. */
 export interface Pin {
@@ -8,15 +9,24 @@ export interface Pin {
 }
 
 const prefix = "leader:"
-const spaceLengthMax = 64
+/** A pin's space has at most 64 characters. */
+const labelLengthMax = 64 - prefix.length
 
-/** Longest name of a group that can be kept. */
-export const keptNameMax: number = spaceLengthMax - prefix.length
+/**
+ * How a pin names its group. A name that is too long keeps both ends, around a hash of the whole. Earlier releases store and spread such a pin
+ * like any other, whereas a new field would make them refuse all overrides.
+ */
+const labelOf = (group: string): string => {
+  if (group.length <= labelLengthMax) return group
+  const first = hashText(group)
+  const hash = [first, hashText(group, first)].map((part) => part.toString(16).padStart(8, "0")).join("")
+  return `${group.slice(0, 20)}~${hash}~${group.slice(-19)}`.toWellFormed()
+}
 
 /** Where the pin of a group is kept; such a space has one shard. */
-export const pinOf = (group: string): Omit<Pin, "node"> => ({ space: `${prefix}${group}`, shard: 0 })
+export const pinOf = (group: string): Omit<Pin, "node"> => ({ space: `${prefix}${labelOf(group)}`, shard: 0 })
 
-/** The group that the pin keeps, or undefined when it is one of a shard. */
+/** The group that the pin keeps, shortened if its name is long; undefined when it is one of a shard. */
 export const groupOfPin = ({ space }: Pick<Pin, "space">): string | undefined =>
   space.startsWith(prefix) ? space.slice(prefix.length) : undefined
 
@@ -36,11 +46,23 @@ export const nameOfPin = (pin: Omit<Pin, "node">): string => {
   return group === undefined ? `shard ${pin.shard} of ${pin.space}` : `group ${group}`
 }
 
-/** The replica that should lead, by group. */
-export const keptLeaders = (pins: ReadonlyArray<Pin>): ReadonlyMap<string, string> =>
-  new Map(
+/** The replica to which the group is pinned, if any. */
+export const pinnedReplica = (pins: ReadonlyArray<Pin>, group: string): string | undefined => {
+  if (pins.length === 0) return undefined
+  const { space } = pinOf(group)
+  return pins.find((pin) => pin.space === space)?.node
+}
+
+/** The replica that should lead, by group. A group with a long name is found only if it is among `known`. */
+export const keptLeaders = (
+  pins: ReadonlyArray<Pin>,
+  known: Iterable<string>
+): ReadonlyMap<string, string> => {
+  const names = new Map([...known].map((group) => [labelOf(group), group]))
+  return new Map(
     pins.flatMap((pin) => {
-      const group = groupOfPin(pin)
-      return group === undefined ? [] : [[group, pin.node]]
+      const label = groupOfPin(pin)
+      return label === undefined ? [] : [[names.get(label) ?? label, pin.node]]
     })
   )
+}

@@ -2,21 +2,17 @@
 import { Effect } from "effect"
 
 import { MutationRefused } from "../../../api/problems.ts"
-import { keptNameMax, pinOf } from "../../drain/core/pins.ts"
+import { pinOf } from "../../drain/core/pins.ts"
 import { decide } from "../../drain/decide.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 
 /** Fails with `MutationRefused` where a leader cannot be kept. */
-export const mayKeepLeader = Effect.fnUntraced(function* (group: string) {
-  yield* Effect.mapError(
-    (yield* Overrides).required,
+export const mayKeepLeader = Overrides.use(({ required }) =>
+  Effect.mapError(
+    required,
     (detail) => new MutationRefused({ detail: `the leader cannot be kept: ${detail}` })
   )
-  if (group.length > keptNameMax)
-    return yield* new MutationRefused({
-      detail: `only groups with names of up to ${keptNameMax} characters can be kept`
-    })
-})
+)
 
 /** Keeps the group with this replica; without one, wherever it is best. */
 export const keepLeader = Effect.fnUntraced(function* (group: string, replica: string | undefined) {

@@ -100,7 +100,7 @@ const askEngine = Effect.fnUntraced(function* (
   view: GroupView | undefined
 ) {
   const { group, stay = false, to } = move
-  if (stay) yield* mayKeepLeader(group)
+  if (stay) yield* mayKeepLeader
   const outcome = yield* Effect.result(handOverHere(engine, move))
   if (Result.isSuccess(outcome)) {
     if (outcome.success.outcome === "moved") yield* keepLeader(group, stay ? to : undefined)

@@ -9,7 +9,7 @@ import {
 import { Effect } from "effect"
 
 import type { Health } from "../../../Health.ts"
-import { keptLeaders } from "../../drain/core/pins.ts"
+import { pinnedReplica } from "../../drain/core/pins.ts"
 import type { Overrides } from "../../drain/Overrides.ts"
 import type { HandOver, LeaderCause } from "../../groups/history/LeaderChange.ts"
 import type { StoreWatch } from "../../groups/observe/GroupObserver.ts"
@@ -30,7 +30,7 @@ export const handOverCause = (health: Health["Service"], overrides: Overrides["S
   Effect.fnUntraced(function* ({ group = "", to }) {
     if ((yield* health.drainState)._tag !== "Serving") return { kind: "drain" }
     const { pins } = yield* overrides.current
-    const isPinned = to !== undefined && keptLeaders(pins).get(group) === to
+    const isPinned = to !== undefined && pinnedReplica(pins, group) === to
     // Earlier releases print the reason of a kind that they don't know.
     return isPinned ? { kind: "pin", reason: `an operator pinned it to ${to}` } : { kind: "locality" }
   })

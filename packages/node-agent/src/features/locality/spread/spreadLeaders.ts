@@ -108,8 +108,12 @@ const makePlans = (
       const decided = yield* decisions?.read ?? Effect.undefined
       if (decided !== undefined && decided.paused !== null) return
       const drained = new Set(decided?.drained)
-      const kept = keptLeaders(decided?.pins ?? [])
-      const { ends, reading } = leaderReading(yield* store.situation, { before, drained, kept })
+      const situation = yield* store.situation
+      const kept = keptLeaders(
+        decided?.pins ?? [],
+        situation.groups.map(({ group }) => group)
+      )
+      const { ends, reading } = leaderReading(situation, { before, drained, kept })
       before = ends
       publish({ wanted: Object.fromEntries(plan(reading).wanted), version: decided?.version ?? 0 })
     }).pipe(Effect.ignore, Effect.repeat(Schedule.spaced(interval)))

@@ -3,7 +3,7 @@ import type { LeaderLocality } from "@coterie/locality"
 import type { Decisions } from "@coterie/rebalancer"
 import { Duration, Effect, Stream } from "effect"
 
-import { keptLeaders } from "../../drain/core/pins.ts"
+import { keptLeaders, type Pin, pinnedReplica } from "../../drain/core/pins.ts"
 
 /** Replicas by group. */
 type Wanted = ReadonlyMap<string, string>
@@ -25,18 +25,27 @@ export const makeWantedLeaders = Effect.fnUntraced(function* (
   const tell = Effect.suspend(
     () => locality?.wantLeaders?.(new Map([...planned, ...kept]), detour, new Set(kept.keys())) ?? Effect.void
   )
-  if (decisions !== undefined)
+  if (decisions !== undefined && locality !== undefined) {
+    let pins: ReadonlyArray<Pin> = []
+    const followPins = Effect.flatMap(locality.latest, (latest) => {
+      const before = kept
+      kept = keptLeaders(pins, latest.keys())
+      return kept.size === 0 && before.size === 0 ? Effect.void : tell
+    })
     yield* decisions.changes.pipe(
-      Stream.map(({ pins }) => keptLeaders(pins)),
-      Stream.runForEach((now) =>
-        Effect.suspend(() => {
-          if (now.size === 0 && kept.size === 0) return Effect.void
-          kept = now
-          return tell
-        })
-      ),
+      Stream.runForEach((decided) => {
+        pins = decided.pins
+        return followPins
+      }),
       Effect.forkScoped
     )
+    // A pin does not spell out a long name, so it takes effect once its group has been evaluated.
+    yield* locality.decisions.pipe(
+      Stream.filter(({ group }) => !kept.has(group) && pinnedReplica(pins, group) !== undefined),
+      Stream.runForEach(() => followPins),
+      Effect.forkScoped
+    )
+  }
   return {
     plan: (wanted, maxDetour) =>
       Effect.suspend(() => {

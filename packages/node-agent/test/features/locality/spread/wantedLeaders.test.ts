@@ -56,4 +56,18 @@ describe("where leaders are wanted", () => {
       assert.deepInclude((yield* world.transfers)[0], { group: "db", from: "n1", target: "far" })
     }).pipe(Effect.provide(Decisions.layerMemory))
   )
+
+  it.effect("is also where a group with a long name is pinned, though the pin is older than the agent", () =>
+    Effect.gen(function* () {
+      const group = `orders-${"x".repeat(200)}-eu`
+      const decisions = yield* Decisions
+      yield* decisions.decide({ _tag: "pin", ...pinOf(group), node: "far" })
+      const groups = { [group]: acting.world.groups.db }
+      const { blocks, looks, world } = yield* startFleet({ ...acting, world: { ...acting.world, groups } })
+      const { locality } = blocks("n1")
+      yield* makeWantedLeaders(locality, decisions)
+      yield* looks(6)
+      assert.deepInclude((yield* world.transfers)[0], { group, from: "n1", target: "far" })
+    }).pipe(Effect.provide(Decisions.layerMemory))
+  )
 })
