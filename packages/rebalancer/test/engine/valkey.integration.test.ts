@@ -3,9 +3,9 @@ import { promisify } from "node:util"
 
 import { freePorts, locateCompanion, requireEngine, startValkeyCluster } from "@coterie/tools-engines"
 import { assert, describe, it, layer } from "@effect/vitest"
-import { Duration, Effect, Fiber, Layer, Redacted, Stream } from "effect"
+import { Duration, Effect, Fiber, Layer, Option, Redacted, Stream } from "effect"
 
-import { layerValkey, ValkeyCluster } from "../../src/engine/valkey.ts"
+import { layerValkey, SlotMover, ValkeyCluster } from "../../src/engine/valkey.ts"
 import { ElectionGate, MigrationDispatcher, Placement, type PlannedMove } from "../../src/index.ts"
 import { migrationDispatcherContract } from "../../src/testing/index.ts"
 import { client, dispatchAll, Engine, movesOf, quick, seeds, world } from "./valkey/servers.ts"
@@ -115,6 +115,18 @@ describe.skipIf(!available)("Valkey Cluster", () => {
           ["MigrationStarted", "MigrationCompleted"]
         )
       })
+    )
+
+    it.effect("cuts one measurement short when it is hurried, and not the next", () =>
+      Effect.flatMap(Engine, (servers) =>
+        Effect.gen(function* () {
+          const { read } = yield* Placement
+          const reading = yield* Effect.forkChild(read)
+          yield* (yield* SlotMover).hurry
+          yield* Fiber.join(reading)
+          assert.isTrue(Option.isNone(yield* Effect.timeoutOption(read, "2 seconds")))
+        }).pipe(Effect.provide(layerValkey({ nodes: seeds(servers), ...quick, window: "10 minutes" })))
+      )
     )
 
     it.effect("ends what an agent began that was killed in the middle", () =>

@@ -103,7 +103,7 @@ for (const { cli, engine, name, start } of kinds) {
       }).pipe(Effect.scoped)
     )
 
-    it.live("counts memory as a load, and starts no job that is no longer wanted", () =>
+    it.live("counts memory as a load, starts no job that is no longer wanted, and empties a primary", () =>
       Effect.gen(function* () {
         const servers = yield* start()
         const { a, b, fill, movesTo } = named(servers)
@@ -127,6 +127,18 @@ for (const { cli, engine, name, start } of kinds) {
           assert.lengthOf(failures, 2000)
           assert.isTrue(failures.every(({ isWithdrawn }) => isWithdrawn === true))
           assert.isUndefined(yield* mover.problem)
+
+          // On Redis a shard goes by its lowest node id, so the target's id changes when this source joins it.
+          const [source, target] = (yield* (yield* ValkeyCluster).shards).toSorted((one, other) =>
+            one.id < other.id ? -1 : 1
+          )
+          const all = source.ranges.flatMap(({ first, last }) =>
+            Array.from({ length: last - first + 1 }, (_, index) => first + index)
+          )
+          const left = yield* dispatchAll(
+            all.map((slot) => ({ shard: slot, group: slot, source: source.id, target: target.id }))
+          )
+          assert.isUndefined(left[0]?.detail)
         }).pipe(over(servers, { backpressureCpu: 1 }))
       }).pipe(Effect.scoped)
     )
@@ -187,6 +199,14 @@ for (const { cli, engine, name, start } of kinds) {
           yield* mover.forgetFailures
           assert.deepStrictEqual(yield* dispatchAll(moves), [])
           assert.isUndefined(yield* mover.problem)
+
+          for (const right of ["info", "cluster|shards", "cluster|slot-stats"]) {
+            yield* servers.command(b, "ACL", "SETUSER", "coterie", `-${right}`)
+            const { message } = yield* Effect.flip((yield* Placement).read)
+            assert.include(message, `${addressOf(b)} refuses`)
+            assert.include(message, `grant the agent's user +${right} on every server`)
+            yield* servers.command(b, "ACL", "SETUSER", "coterie", `+${right}`)
+          }
         }).pipe(over(servers, { username: "coterie", password: Redacted.make("pw") }))
       }).pipe(Effect.scoped)
     )

@@ -3,11 +3,12 @@ import { Effect, PubSub, type Scope, Stream } from "effect"
 
 import { type ClusterView, findObstacle, findOldServer } from "./core/clusterView.ts"
 import { handCommands } from "./core/handCommands.ts"
+import { explainCommandFailure } from "./core/refusals.ts"
 import type { Shard } from "./core/replies.ts"
 import { findRisk, readSettings, settingNames } from "./core/settings.ts"
 import type { Reading } from "./core/slotLoads.ts"
 import { countMigration } from "./migrationMetrics.ts"
-import { askNodes, type ClusterUnreachable, findShards, observe, primaryOf } from "./observe.ts"
+import { askNodes, type ClusterUnreachable, findShards, hasSlots, observe, primaryOf } from "./observe.ts"
 import { makeSlotReader } from "./readCounters.ts"
 import { makeSend, type Send, type ValkeyClientMissing, type ValkeyCommandFailed } from "./ValkeyClient.ts"
 import type { ValkeyCluster } from "./ValkeyCluster.ts"
@@ -51,7 +52,7 @@ export const makeCluster: (
     Effect.tap((all) =>
       Effect.sync(() => {
         const online = all.flatMap(({ nodes }) => nodes.filter(({ isOnline }) => isOnline))
-        found = online.slice(0, nodesMax).map(({ address }) => address)
+        if (hasSlots(all)) found = online.slice(0, nodesMax).map(({ address }) => address)
       })
     )
   )
@@ -104,7 +105,7 @@ const findRiskIn = (send: Send, view: ClusterView): Effect.Effect<string | undef
   ).pipe(
     // Sorted, so that the same server is named each time.
     Effect.map((risks) => risks.flat().toSorted()[0]),
-    Effect.catch(({ message }) => Effect.succeed(message))
+    Effect.catch((error) => Effect.succeed(explainCommandFailure(error)))
   )
 }
 

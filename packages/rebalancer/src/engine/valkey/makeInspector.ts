@@ -5,6 +5,7 @@ import { Data, Effect } from "effect"
 import { type ClusterView, findObstacle } from "./core/clusterView.ts"
 import type { Inspection } from "./core/jobLimits.ts"
 import type { Cluster } from "./makeCluster.ts"
+import { explainError } from "./observe.ts"
 
 /** No job may start now. */
 export class Obstructed extends Data.TaggedError("Obstructed")<{
@@ -47,7 +48,7 @@ export const makeInspector = (
     return { view, cpu, reading: yield* cluster.readCounters(view) }
   }).pipe(
     Effect.mapError((error) =>
-      error._tag === "Obstructed" ? error : new Obstructed({ message: error.message, isLasting: false })
+      error._tag === "Obstructed" ? error : new Obstructed({ message: explainError(error), isLasting: false })
     )
   )
 }

@@ -3,14 +3,13 @@ import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Latch, Semaphore } from "effect"
 
 import { type Placement, PlacementUnavailable } from "../../Placement.ts"
-import type { PrimaryView } from "./core/clusterView.ts"
+import { explainUnknownLoads, type PrimaryView } from "./core/clusterView.ts"
 import { predictionErrors, sharesOf } from "./core/predictionError.ts"
 import { loadDimensions, loadsBetween, type Reading } from "./core/slotLoads.ts"
-import { briefSlots } from "./core/slots.ts"
 import { snapshotOf } from "./core/snapshotOf.ts"
 import type { Cluster } from "./makeCluster.ts"
 import { reportPredictionError } from "./migrationMetrics.ts"
-import { askNodes } from "./observe.ts"
+import { askNodes, explainError } from "./observe.ts"
 
 /** The port, and a way to begin anew. */
 export interface ClusterPlacement {
@@ -59,16 +58,16 @@ export const makePlacement = (cluster: Cluster): ClusterPlacement => {
       yield* judge.take(snapshot.shards.load)
       return snapshot
     }
-    return yield* new PlacementUnavailable({
-      detail: `the load of ${briefSlots(loads.slots)} is not known: they have no owner, or keep changing hands`
-    })
+    return yield* new PlacementUnavailable({ detail: explainUnknownLoads(view, loads.slots) })
   })
 
   return {
     service: {
       read: read.pipe(
         Effect.mapError((error) =>
-          error._tag === "PlacementUnavailable" ? error : new PlacementUnavailable({ detail: error.message })
+          error._tag === "PlacementUnavailable"
+            ? error
+            : new PlacementUnavailable({ detail: explainError(error) })
         ),
         Effect.ensuring(hurried.close),
         turn.withPermits(1)

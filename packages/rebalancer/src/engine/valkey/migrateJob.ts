@@ -2,7 +2,7 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Data, Duration, Effect, Schedule } from "effect"
 
-import type { ClusterView } from "./core/clusterView.ts"
+import { areInShardOf, type ClusterView } from "./core/clusterView.ts"
 import { stepIn } from "./core/migrationSteps.ts"
 import type { PlacedJob } from "./core/nextStep.ts"
 import { longestPause, type PauseSample } from "./core/pause.ts"
@@ -99,7 +99,7 @@ const runSteps = Effect.fnUntraced(function* ({ observe, send }: JobWorld, job: 
   }).pipe(Effect.timeout(jobDeadline))
   if (ended?.state === "success") yield* steps.reach("confirm")
   // The list is in the server's memory only, and "failed" does not prove that the slots stayed: the owners decide.
-  const hasMoved = ({ owners }: ClusterView) => job.slots.every((slot) => owners[slot] === job.to)
+  const hasMoved = (view: ClusterView) => areInShardOf(view, job.slots, job.target.id)
   const after = yield* Effect.repeat(observe, {
     schedule: Schedule.upTo(Schedule.spaced(jobInterval), { duration: gossipDeadline }),
     until: (view) => hasMoved(view) || ended?.state !== "success"
@@ -111,7 +111,11 @@ const runSteps = Effect.fnUntraced(function* ({ observe, send }: JobWorld, job: 
 /** The migration has ended, and most primaries name the old owner. */
 class SlotsStay extends Data.TaggedError("SlotsStay")<{ readonly job: Migration | undefined }> {
   override get message(): string {
-    return this.job === undefined ? "the server forgot the job" : `${this.job.state}: ${this.job.message}`
+    if (this.job === undefined) return "the server forgot the job"
+    const { message, state } = this.job
+    return state === "success"
+      ? "it has completed, but most primaries name the old owner"
+      : `${state}: ${message}`
   }
 }
 

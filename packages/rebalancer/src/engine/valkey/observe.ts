@@ -2,8 +2,10 @@
 import { Effect, Schema } from "effect"
 
 import { type ClusterView, type PrimaryView, viewOf } from "./core/clusterView.ts"
+import { explainCommandFailure } from "./core/refusals.ts"
 import { readInfo, readOpenSlots, readShards, type Shard, type ShardNode, textOf } from "./core/replies.ts"
 import { readVersion } from "./core/settings.ts"
+import { hasTwoPrimaries, withOwnerFirst } from "./core/twoPrimaries.ts"
 import { readUsage } from "./core/usage.ts"
 import { listMigrations } from "./migrationDialects.ts"
 import type { Send, ValkeyCommandFailed } from "./ValkeyClient.ts"
@@ -17,6 +19,10 @@ export class ClusterUnreachable extends Schema.TaggedError<ClusterUnreachable>()
   }
 }
 
+/** The cause of a failed reading, with its remedy where one is known. */
+export const explainError = (error: ClusterUnreachable | ValkeyCommandFailed): string =>
+  error._tag === "ClusterUnreachable" ? error.message : explainCommandFailure(error)
+
 /** How many servers are asked at once. */
 const concurrency = 32
 
@@ -26,16 +32,32 @@ export interface Asking {
   readonly isTls: boolean
 }
 
-/** The shards as the first of the nodes that answers sees them. */
-export const findShards = (
-  { isTls, send }: Asking,
-  nodes: ReadonlyArray<string>
-): Effect.Effect<ReadonlyArray<Shard>, ClusterUnreachable> =>
-  Effect.raceAll(
-    nodes.map((address) =>
-      Effect.map(send(address, "CLUSTER SHARDS"), (reply) => readShards(reply, address, isTls))
-    )
-  ).pipe(Effect.mapError(({ message }) => new ClusterUnreachable({ detail: message })))
+/** The shards as the first node that knows of any slots sees them. A server that was reset knows only itself, so its answer is the last resort. */
+export const findShards = Effect.fnUntraced(function* (asking: Asking, nodes: ReadonlyArray<string>) {
+  let withoutSlots: ReadonlyArray<Shard> | undefined
+  const ask = Effect.fnUntraced(function* (address: string) {
+    const shards = yield* Effect.mapError(askShards(asking, address), explainCommandFailure)
+    if (hasSlots(shards)) return shards
+    withoutSlots = shards
+    return yield* Effect.fail(`${address} knows no slots`)
+  })
+  return yield* Effect.catch(Effect.raceAll(nodes.map(ask)), (detail) =>
+    withoutSlots === undefined
+      ? Effect.fail(new ClusterUnreachable({ detail }))
+      : Effect.succeed(withoutSlots)
+  )
+})
+
+/** Whether any of the shards owns a slot. */
+export const hasSlots = (shards: ReadonlyArray<Shard>): boolean =>
+  shards.some(({ slots }) => slots.length > 0)
+
+const askShards = Effect.fnUntraced(function* ({ isTls, send }: Asking, address: string) {
+  const shards = readShards(yield* send(address, "CLUSTER SHARDS"), address, isTls)
+  if (!shards.some(hasTwoPrimaries)) return shards
+  const clusterNodes = textOf(yield* send(address, "CLUSTER NODES"))
+  return shards.map((shard) => (hasTwoPrimaries(shard) ? withOwnerFirst(shard, clusterNodes) : shard))
+})
 
 /** The node that leads the shard; undefined while it has none. */
 export const primaryOf = ({ nodes }: Shard): ShardNode | undefined =>
@@ -57,7 +79,8 @@ export const observe = (asking: Asking, shards: ReadonlyArray<Shard>): Effect.Ef
   )
 
 /** Fails with the address and the reason, as part of a sentence. */
-const askPrimary = Effect.fnUntraced(function* ({ isTls, send }: Asking, shard: Shard) {
+const askPrimary = Effect.fnUntraced(function* (asking: Asking, shard: Shard) {
+  const { send } = asking
   const node = primaryOf(shard)
   if (node === undefined) {
     return yield* Effect.fail(
@@ -75,22 +98,18 @@ const askPrimary = Effect.fnUntraced(function* ({ isTls, send }: Asking, shard: 
           migrations
         }))
       }),
-      send(address, "CLUSTER SHARDS"),
+      askShards(asking, address),
       send(address, "CLUSTER NODES"),
       send(address, "CLUSTER INFO")
     ],
     { concurrency: "unbounded" }
-  ).pipe(
-    Effect.mapError(({ command, detail, isRefusal }) =>
-      isRefusal ? `${address} refuses ${command}: ${detail}` : `${address} does not answer: ${detail}`
-    )
-  )
+  ).pipe(Effect.mapError(explainCommandFailure))
   return {
     address,
     id: node.id,
     shard: shard.id,
     ...server,
-    shards: readShards(shards, address, isTls),
+    shards,
     isOk: readInfo(textOf(info), "cluster_state") === "ok",
     openSlots: readOpenSlots(textOf(nodes))
   } satisfies PrimaryView

@@ -61,6 +61,34 @@ export const findObstacle = (view: ClusterView): string | undefined => {
   return disputed.length === 0 ? undefined : `the primaries do not agree who owns ${briefSlots(disputed)}`
 }
 
+/** Why two readings gave no load for these slots; `view` belongs to the second reading. */
+export const explainUnknownLoads = (
+  { owners, silent }: ClusterView,
+  slots: ReadonlyArray<number>
+): string => {
+  if (silent[0] !== undefined) return silent[0]
+  const unowned = slots.filter((slot) => owners[slot] === undefined)
+  return unowned.length > 0
+    ? `the primaries name no owner for ${briefSlots(unowned)}`
+    : `${briefSlots(slots)} moved while the load was being measured, or their counters were reset; try again once the moves have ended`
+}
+
+/**
+ * Whether most primaries place the slots in the shard of this server. The shard is found by its server, because on Redis a shard's id can
+ * change when a server joins it, as a source does that has given its last slot away.
+ */
+export const areInShardOf = (
+  { primaries, silent }: ClusterView,
+  slots: ReadonlyArray<number>,
+  server: string
+): boolean => {
+  const agreeing = primaries.filter(({ shards }) => {
+    const owned = shards.find(({ nodes }) => nodes.some(({ id }) => id === server))?.slots ?? []
+    return slots.every((slot) => owned.some(({ first, last }) => first <= slot && slot <= last))
+  })
+  return 2 * agreeing.length > primaries.length + silent.length
+}
+
 /** Slots that another tool moves key by key, or has left half moved, with the remedy; undefined when there are none. */
 export const findOpenSlots = ({ primaries }: ClusterView): string | undefined => {
   const [open] = primaries

@@ -1,0 +1,17 @@
+/** What a server's refusal of a command means for an operator. */
+
+/** A command that failed. `command` is without its arguments, and `detail` is in the server's words. */
+interface FailedCommand {
+  readonly address: string
+  readonly command: string
+  readonly isRefusal: boolean
+  readonly detail: string
+}
+
+/** Names the server and the cause, and the right that the agent's user lacks, if that is the cause. */
+export const explainCommandFailure = ({ address, command, detail, isRefusal }: FailedCommand): string => {
+  if (!isRefusal) return `${address} does not answer: ${detail}`
+  const right = command.toLowerCase().replace(" ", "|")
+  const remedy = detail.startsWith("NOPERM") ? `; grant the agent's user +${right} on every server` : ""
+  return `${address} refuses ${command}: ${detail}${remedy}`
+}
