@@ -40,6 +40,8 @@ export const makes = [
 
 const reading = "+info +config|get +cluster|shards +cluster|nodes +cluster|info +cluster|slot-stats"
 
+type Mode = "advise" | "act"
+
 /** Where clients reach a server. */
 export const addressOf = ({ ports }: EngineNode) => `127.0.0.1:${ports["client"]}`
 
@@ -53,7 +55,7 @@ export const until = <A>(read: () => Promise<A>, holds: (value: A) => boolean) =
  */
 export const startFleet = Effect.fn(function* (
   make: (typeof makes)[number],
-  { beside, mode }: { readonly beside: ReadonlyArray<number>; readonly mode: "advise" | "act" }
+  { beside, mode }: { readonly beside: ReadonlyArray<number>; readonly mode: Mode | ReadonlyArray<Mode> }
 ) {
   const cluster = yield* make.start({
     replicasPerPrimary: 1,
@@ -70,7 +72,7 @@ export const startFleet = Effect.fn(function* (
 membership: { interval: 500ms, deadAfter: 6s, keys_file: "${keys}", peers: [${peers.join(", ")}] }
 election: { lease: 6s }
 backend: { kind: valkey, url: "valkey://localhost:${servers[server]?.ports["client"]}", username: coterie, password: secret }
-rebalancer: { mode: ${mode}, interval: 2s }`
+rebalancer: { mode: ${typeof mode === "string" ? mode : mode[index]}, interval: 2s }`
       const id = `n${index + 1}`
       return [
         id,

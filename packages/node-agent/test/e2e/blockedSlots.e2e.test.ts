@@ -19,21 +19,32 @@ const startBeside = Effect.fn(function* ({ primaries }: ValkeyCluster) {
 })
 
 describe.skipIf(!available)("an agent that moves slots", () => {
-  it.live("names a slot that another tool left open, long before its next plan, until it is closed", () =>
-    Effect.gen(function* () {
-      const servers = yield* startValkeyCluster()
-      const [a, b] = [0, 1].map((index) => servers.primaries[index] ?? assert.fail("no primary"))
-      const { address, until } = yield* startBeside(servers)
-      const target = String(yield* servers.command(b, "CLUSTER", "MYID"))
-      yield* servers.command(a, "CLUSTER", "SETSLOT", "7", "MIGRATING", target)
-      const status = yield* until("/v1/status", (text) => text.includes('"status":"degraded"'))
-      assert.include(status, `valkey-cli --cluster fix ${address}`)
-      yield* servers.command(a, "CLUSTER", "SETSLOT", "7", "STABLE")
-      yield* until("/v1/status", (text) => text.includes('"status":"ok"'))
-    }).pipe(Effect.scoped)
+  it.live(
+    "names a slot that another tool left open until it is closed, and moves a pinned slot, long before its next plan",
+    () =>
+      Effect.gen(function* () {
+        const servers = yield* startValkeyCluster()
+        const [a, b] = [0, 1].map((index) => servers.primaries[index] ?? assert.fail("no primary"))
+        const { address, coterie, until } = yield* startBeside(servers)
+        const target = String(yield* servers.command(b, "CLUSTER", "MYID"))
+        yield* servers.command(a, "CLUSTER", "SETSLOT", "7", "MIGRATING", target)
+        const status = yield* until("/v1/status", (text) => text.includes('"status":"degraded"'))
+        assert.include(status, `valkey-cli --cluster fix ${address}`)
+        yield* servers.command(a, "CLUSTER", "SETSLOT", "7", "STABLE")
+        yield* until("/v1/status", (text) => text.includes('"status":"ok"'))
+
+        // Slot 3300.
+        yield* servers.command(a, "SET", "b", "kept")
+        const pinned = yield* Effect.promise(() =>
+          coterie("pin", "slot", "b", `127.0.0.1:${b.ports["client"]}`)
+        )
+        assert.strictEqual(pinned.code, 0, pinned.stderr)
+        yield* until("/metrics", (text) => text.includes('outcome="completed"} 1\n'))
+        assert.strictEqual(yield* servers.command(b, "GET", "b"), "kept")
+      }).pipe(Effect.scoped)
   )
 
-  it.live("starts no further job after an undrain, and warns of nothing", () =>
+  it.live("starts no further job after an undrain, ends the wait for the drain, and warns of nothing", () =>
     Effect.gen(function* () {
       const servers = yield* startValkeyCluster()
       const source = servers.primaries[0] ?? assert.fail("no primary")
@@ -44,13 +55,15 @@ describe.skipIf(!available)("an agent that moves slots", () => {
         servers.command(source, "CLUSTER", "GETSLOTMIGRATIONS"),
         (list) => (list as Array<unknown>).length
       )
-      assert.strictEqual((yield* Effect.promise(() => coterie("drain", address))).code, 0)
+      const waiting = coterie("drain", address, "--wait")
       yield* until("/metrics", (text) => text.includes('step="copy"'))
       assert.strictEqual((yield* Effect.promise(() => coterie("undrain", address))).code, 0)
       const begun = yield* jobs
       yield* until("/metrics", (text) => text.includes('outcome="withdrawn"'))
       assert.strictEqual(yield* jobs, begun)
       assert.notInclude(agent.stderr(), "not carried out")
+      const { code, stderr } = yield* Effect.promise(() => waiting)
+      assert.match(`${code} ${stderr}`, /^6 [^]*the drain ended before .* was empty: .*@127\.0\.0\.1/)
     }).pipe(Effect.scoped)
   )
 

@@ -13,7 +13,11 @@ for (const make of makes)
       "show each server with its agent, pin slots, and name commands that mend what is wrong",
       () =>
         Effect.gen(function* () {
-          const { at, cluster, follow, servers } = yield* startFleet(make, { beside: [1, 3], mode: "advise" })
+          const { agent, at, cluster, follow, servers } = yield* startFleet(make, {
+            beside: [1, 3],
+            mode: "advise"
+          })
+          assert.match(agent("n1").stderr(), /"agent.started".*"backend":"valkey".*"rebalancer":"advise"/)
           const [a, b, c, replicaOfA, , replicaOfC] = servers.map(addressOf)
           const { coterie, shards, status } = at("n1")
 
@@ -60,13 +64,22 @@ for (const make of makes)
           assert.isFalse((yield* Effect.promise(shards)).some(({ draining }) => draining === true))
           yield* follow(promoted.problems[0])
           yield* until(shards, ([first]) => first?.servers[0]?.address === a)
-          assert.strictEqual((yield* coterie("undrain", "n2")).code, 0)
+          const undrained = yield* coterie("undrain", "n2")
+          assert.include(undrained.stdout, `is a replica of ${a}, as before`, undrained.stderr)
+          const ofN2 = yield* coterie("why", "node", "n2")
+          assert.include(ofN2.stdout, `n2 (${replicaOfA}) is a replica of ${a}`, ofN2.stderr)
+          assert.strictEqual((yield* Effect.promise(status)).rebalancer?.wanted, 0)
 
           const key = "{user:17}:cart"
           const slot = Number(yield* cluster.command(servers[0], "CLUSTER", "KEYSLOT", key))
           const pinned = yield* coterie("pin", "slot", key, "n1")
           assert.include(pinned.stdout, `slot ${slot} is pinned to ${b}#`, pinned.stderr)
+          assert.isUndefined(
+            (yield* Effect.promise(status)).rebalancer?.wanted,
+            "the plan is older than the pin"
+          )
           const why = yield* coterie("why", "shard", key)
+          assert.notInclude(why.stdout, "it stays")
           assert.include(why.stderr, `key ${key} is in slot ${slot}, by its hash tag {user:17}`)
           assert.match(
             why.stdout,
@@ -85,6 +98,7 @@ for (const make of makes)
             ({ problems }) => problems.length === 1 && isDead(problems[0])
           )
           assert.strictEqual(dead.status, "degraded")
+          assert.include((yield* coterie("drain", c, "--dry-run")).stdout, "the shard has no working replica")
           yield* follow(dead.problems[0])
           yield* until(status, ({ problems }) =>
             problems.some((line) => line.startsWith(`valkey: primary ${c} has no replica, though`))
@@ -93,7 +107,10 @@ for (const make of makes)
           yield* Effect.forEach(servers, ({ kill }) => kill)
           const blind = yield* coterie("drain", "n1", "--wait")
           assert.strictEqual(blind.code, 6)
-          assert.include(blind.stdout, "an unknown number of slots\nno node tells what the cluster is")
+          assert.match(
+            blind.stderr,
+            /an unknown number of slots cannot leave n1: no node tells what the cluster is/
+          )
           yield* until(status, ({ problems }) => /no node tells what the cluster is/.test(problems.join()))
           assert.strictEqual((yield* coterie("store")).code, 3)
         }),
@@ -176,16 +193,27 @@ describe.skipIf(!makes[0].available)("a drain whose moves fail", () => {
     "ends its wait with the cause at any agent, and goes on when it is repeated after the repair",
     () =>
       Effect.gen(function* () {
-        const { agents, at, cluster, servers } = yield* startFleet(makes[0], { beside: [0, 1], mode: "act" })
+        const { agents, at, cluster, servers } = yield* startFleet(makes[0], {
+          beside: [0, 1, 2],
+          mode: ["act", "act", "advise"]
+        })
         const allow = (right: string) =>
           Effect.forEach(servers, (server) => cluster.command(server, "ACL", "SETUSER", "coterie", right))
-        yield* Effect.promise(() => makeLead(agents, "n1"))
+        yield* Effect.promise(() => makeLead(agents, "n3"))
+        const advised = yield* at("n2").coterie("drain", "n2", "--wait")
+        assert.match(
+          `${advised.code} ${advised.stderr}`,
+          /^6 [^]*mode is advise on n3, which leads the agents/
+        )
         yield* allow("-cluster|migrateslots")
+        yield* Effect.promise(() => makeLead(agents, "n1"))
         const failed = yield* at("n2").coterie("drain", "n2", "--wait")
         assert.match(`${failed.code} ${failed.stderr}`, /^6 [^]*5462 slots cannot leave n2: .*migrateslots/i)
+        assert.lengthOf((failed.stdout + failed.stderr).match(/grant the agent's user/g), 1)
         yield* allow("+cluster|migrateslots")
         const repeated = yield* at("n2").coterie("drain", "n2", "--wait")
         assert.include(repeated.stdout, "nothing is left there", repeated.stderr)
+        assert.notInclude(repeated.stdout, "coterie drain")
       }),
     180_000
   )

@@ -24,6 +24,7 @@ import { ValkeyCluster } from "./valkey/ValkeyCluster.ts"
 import { ValkeyOptions } from "./valkey/ValkeyOptions.ts"
 import { ValkeyServers } from "./valkey/ValkeyServers.ts"
 
+export { howToMakeRoom } from "./valkey/core/drainFit.ts"
 export type { ServerInfo } from "./valkey/core/serverInfo.ts"
 export { formatSlots } from "./valkey/core/slots.ts"
 export { ClusterUnreachable } from "./valkey/observe.ts"

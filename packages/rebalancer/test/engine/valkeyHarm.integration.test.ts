@@ -16,7 +16,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Redacted, Stream } from "effect"
 
 import { layerValkey, SlotMover, ValkeyCluster, type ValkeyOptions } from "../../src/engine/valkey.ts"
-import { Placement, type PlannedMove } from "../../src/index.ts"
+import { Placement, planShards, type PlannedMove } from "../../src/index.ts"
 import { dispatchAll, quick, seeds } from "./valkey/servers.ts"
 
 const kinds = [
@@ -264,6 +264,43 @@ for (const { cli, engine, name, start } of kinds) {
     )
   })
 }
+
+describe.skipIf(!requireEngine("valkey", "a huge key").available)(
+  "Valkey, which counts no memory by slot",
+  () => {
+    it.live(
+      "moves a huge key once for balance, again only for a drain, and frees its slots once it is gone",
+      () =>
+        Effect.gen(function* () {
+          const servers = yield* startValkeyCluster()
+          const { a, b, fill, movesTo } = named(servers)
+          for (const node of servers.primaries) yield* fill(node, 30_000, 10)
+          // Slot 3300.
+          yield* servers.command(a, "SETRANGE", "b", "60000000", "x")
+          yield* Effect.gen(function* () {
+            const { read } = yield* Placement
+            const { largeKeySlots } = yield* SlotMover
+            const settings = { maxMoves: 16_384, movesPerNode: 16_384 }
+            assert.deepStrictEqual(yield* dispatchAll(yield* movesTo(b, 1000, 3000)), [])
+            assert.deepStrictEqual(yield* largeKeySlots, [{ first: 3000, last: 3999 }])
+            const snapshot = yield* read
+            assert.deepStrictEqual(planShards(snapshot, settings).moves.length, 0)
+
+            const holder = yield* idOf(b)
+            const nodes = snapshot.nodes.map((node) =>
+              node.id === holder ? Object.assign({}, node, { condition: "draining" }) : node
+            )
+            assert.isTrue(
+              planShards({ ...snapshot, nodes }, settings).moves.some(({ shard }) => shard === 3300)
+            )
+
+            yield* servers.command(b, "DEL", "b")
+            yield* Effect.repeat(read, { until: ({ pins }) => pins.length === 0 })
+          }).pipe(over(servers, { backpressureCpu: 1 }))
+        }).pipe(Effect.scoped)
+    )
+  }
+)
 
 describe.skipIf(!requireEngine("redis8", "Redis's memory by slot").available)(
   "Redis 8 that counts memory by slot",

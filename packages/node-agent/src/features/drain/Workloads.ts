@@ -27,8 +27,10 @@ export interface WorkloadSource {
   outlook?(node: string, decided: Decided): Effect.Effect<DrainOutlook>
   /** Runs after each request to drain, also a repeated one. */
   readonly afterDrain?: Effect.Effect<void>
+  /** Other names under which the node is drained, such as the address that its server had. */
+  drainedAs?(node: string, decided: Decided): Effect.Effect<ReadonlyArray<string>>
   /** What the operator should know after an undrain. */
-  undrainNotes?(node: string): Effect.Effect<ReadonlyArray<string> | undefined>
+  undrainNotes?(node: string, decided: Decided): Effect.Effect<ReadonlyArray<string> | undefined>
   /** Names that can be drained though they are not members; `hint` says where they are listed. */
   readonly otherNodes?: { readonly hint: string; has(name: string): Effect.Effect<boolean, NotThere> }
 }

@@ -43,16 +43,13 @@ export const serveOverrides = serve(SteeringGroup, {
     return jsonAnswer(yield* drainReport(id, decided), 202)
   }),
   undrainNode: Effect.fnUntraced(function* ({ params: { id } }) {
-    if (id === (yield* Membership).self) yield* (yield* Health).cancelDrain
-    const decided = (yield* isLocalOnly(id))
-      ? yield* overridesForDrain
-      : yield* decide({ _tag: "undrain", node: id })
+    const { decided, undrained } = yield* orderUndrain(id)
     const report = yield* drainReport(id, decided)
     const notes = yield* Effect.forEach(
       yield* (yield* Workloads).sources,
-      (source) => source.undrainNotes?.(id) ?? Effect.undefined
+      (source) => source.undrainNotes?.(id, decided) ?? Effect.undefined
     )
-    return jsonAnswer({ ...report, notes: joinNotes(notes) } satisfies NodeDrainReport)
+    return jsonAnswer({ ...report, undrained, notes: joinNotes(notes) } satisfies NodeDrainReport)
   }),
   pause: ({ payload: { forMs } }) =>
     Effect.flatMap(Clock.currentTimeMillis, (now) => override({ _tag: "pause", untilMillis: now + forMs })),
@@ -62,6 +59,30 @@ export const serveOverrides = serve(SteeringGroup, {
 /** Where the agents keep no overrides, an agent can still drain its own node, until it restarts. */
 const isLocalOnly = Effect.fnUntraced(function* (node: string) {
   return node === (yield* Membership).self && (yield* Overrides).decisions === undefined
+})
+
+/** Returns the names whose drains it took back. A node that is drained under its own name is not looked for under others. */
+const orderUndrain = Effect.fnUntraced(function* (node: string) {
+  const { members, self } = yield* Membership
+  const before = yield* (yield* Overrides).latest()
+  const drainsByItself =
+    node === self && (yield* members).some((member) => member.id === self && isDraining(member))
+  const undrained = drainsByItself || before.drained.includes(node) ? [node] : yield* drainedAs(node, before)
+  if (node === self) yield* (yield* Health).cancelDrain
+  let decided = before
+  // Also without a known drain: `before` may be this node's own, older copy.
+  if (!(yield* isLocalOnly(node)))
+    for (const name of undrained.length > 0 ? undrained : [node])
+      decided = yield* decide({ _tag: "undrain", node: name })
+  return { decided, undrained }
+})
+
+const drainedAs = Effect.fnUntraced(function* (node: string, decided: Decided) {
+  const sources = yield* (yield* Workloads).sources
+  return (yield* Effect.forEach(
+    sources,
+    (source) => source.drainedAs?.(node, decided) ?? Effect.succeed([])
+  )).flat()
 })
 
 /** The member of this name; undefined for another name that can be drained. Fails with `NotThere` for any other. */

@@ -28,6 +28,8 @@ export interface SlotPlan {
   readonly plan: ExplainedPlan
   /** The shards, drains and pins that the plan was made for. */
   readonly premises: Premises
+  /** The plan describes the cluster as long as `planBasis` returns this. */
+  readonly basis?: string
 }
 
 /** How far a plan has been carried out. */
@@ -53,6 +55,8 @@ export class EditRefused extends Data.TaggedError("EditRefused")<UnreadableEdit>
 /** Balances the slots of a Valkey Cluster: by itself on the elected node, and whenever an operator asks. */
 export interface SlotBalance {
   readonly mode: "advise" | "act"
+  /** The mode of the elected agent, which decides whether slots move by themselves. */
+  readonly leaderMode?: Effect.Effect<"advise" | "act">
   /** The primaries with their replicas, and how many slots each has. */
   readonly shards: ValkeyCluster["Service"]["shards"]
   /** What the servers say about themselves. */
@@ -63,6 +67,8 @@ export interface SlotBalance {
   readonly trouble: Effect.Effect<string | undefined>
   /** The same, but only once the moves were given up: a drain will not end by itself. */
   readonly stuck?: Effect.Effect<string | undefined>
+  /** Says that balancing leaves slots alone for a very large key; with `slot`, only if that slot is among them. */
+  largeKeyNotes?(slot?: number): Effect.Effect<ReadonlyArray<string>>
   /** Has the elected agent forget what failed, and try drains and pins again at once. */
   readonly retry?: Effect.Effect<void>
   /** Why the shard cannot give its slots away beside those that are draining, with the bytes that are missing; undefined when it can. */
@@ -71,7 +77,7 @@ export interface SlotBalance {
   readonly latest: Effect.Effect<SlotPlan | undefined>
   /** Measures the cluster, which takes up to 15 s, and plans. */
   readonly plan: Effect.Effect<SlotPlan, PlacementUnavailable>
-  /** The last plan, or a new one when it is older than 30 s. */
+  /** The last plan, or a new one when it is older than 30 s, or slots, drains or pins have changed since. */
   readonly recent: Effect.Effect<SlotPlan, PlacementUnavailable>
   /** A plan for the cluster that assumptions such as `add 2 nodes` describe, from loads as of `recent`. */
   whatIf(assumptions: ReadonlyArray<string>): Effect.Effect<SlotPlan, PlacementUnavailable | EditRefused>

@@ -34,7 +34,11 @@ export const serveSlots = Effect.gen(function* () {
       const report = yield* explainSlotReport(slot)
       return jsonAnswer({ ...report, sentences: [...report.sentences, ...(yield* pinNotes(slot))] })
     }),
-    explainNode: ({ query }) => answer(Effect.flatMap(primaryNamed(query.node), explainNodeReport)),
+    explainNode: Effect.fnUntraced(function* ({ query }) {
+      const { notes, primary } = yield* primaryNamed(query.node)
+      const report = yield* explainNodeReport(primary)
+      return jsonAnswer({ ...report, sentences: [...notes, ...report.sentences] })
+    }),
     balanceRun: () => answer(balanceRunReport),
     applyBalance: ({ payload }) => answer(applyBalance(payload.plan), 202),
     stopBalance: () => answer(stopBalance)

@@ -4,18 +4,19 @@ import { Duration, Effect, Layer } from "effect"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { EventLog } from "../../runtime/events/EventLog.ts"
-import { diagnosisOf } from "../../runtime/status/core/problemChanges.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { Workloads } from "../drain/Workloads.ts"
 import { rebalancerStatus } from "../rebalancer/status.ts"
 import { makeSlotBalance } from "./balance/makeSlotBalance.ts"
 import type { SlotsConfig, ValkeyEngine } from "./config.ts"
+import { planBasis } from "./core/planBasis.ts"
+import { slotDiagnosis } from "./core/slotDiagnosis.ts"
 import { serveSlots } from "./handlers.ts"
 import { clusterHealth, slotFindings } from "./health/clusterHealth.ts"
 import { valkeySummary } from "./health/valkeyReport.ts"
 import { recordDrains } from "./overrides/recordDrains.ts"
-import { drainOutlook, isServer, undrainOutlook } from "./overrides/slotOverrides.ts"
+import { drainedAs, drainOutlook, isServer, undrainOutlook } from "./overrides/slotOverrides.ts"
 import { slotHoldings } from "./overrides/slotWorkloads.ts"
 import { Slots } from "./Slots.ts"
 import { valkeyStatus } from "./status.ts"
@@ -49,14 +50,24 @@ const captureServices = Effect.map(
       Effect.provideContext(effect, services)
 )
 
+/** How many slots the last plan would move; undefined when it is out of date. */
+const wantedMoves = Effect.gen(function* () {
+  const { latest, servers } = yield* Slots
+  const last = yield* latest
+  if (last === undefined || servers === undefined) return undefined
+  const basis = planBasis((yield* servers.survey).shards, yield* (yield* Overrides).current)
+  return last.basis === basis ? last.plan.moves.length : undefined
+}).pipe(Effect.orElseSucceed(() => undefined))
+
 const reportSlots = Effect.fnUntraced(function* ({ membership, rebalancer }: SlotsConfig) {
-  const { latest, mode } = yield* Slots
+  const { mode } = yield* Slots
   const status = yield* Status
+  yield* status.logAtStart({ backend: "valkey", rebalancer: mode })
   const provide = yield* captureServices
   const intervalMs = Duration.toMillis(rebalancer.interval)
   yield* status.show(
     rebalancerStatus,
-    Effect.map(latest, (last) => ({ intervalMs, mode, wanted: last?.plan.moves.length }))
+    provide(Effect.map(wantedMoves, (wanted) => ({ intervalMs, mode, wanted })))
   )
   yield* status.show(
     valkeyStatus,
@@ -69,7 +80,7 @@ const reportSlots = Effect.fnUntraced(function* ({ membership, rebalancer }: Slo
       return Effect.gen(function* () {
         // A survey asks every server, so an older one is used, except to confirm a new problem.
         const { problems } = yield* provide(slotFindings(isUnconfirmed ? "survey" : "recentSurvey"))
-        isUnconfirmed = yield* report(diagnosisOf(problems))
+        isUnconfirmed = yield* report(slotDiagnosis(problems))
         yield* Effect.sleep(Duration.times(membership.interval, 2))
       }).pipe(Effect.forever)
     }
@@ -85,7 +96,8 @@ const registerWorkloads = Effect.gen(function* () {
     outlook: (node, decided) => provide(drainOutlook(decided, node)),
     // The operator may have fixed what made this drain fail, and repeats it.
     afterDrain: (yield* Slots).retry ?? Effect.void,
-    undrainNotes: (node) => provide(undrainOutlook(node)),
+    drainedAs: (node, decided) => provide(drainedAs(decided, node)),
+    undrainNotes: (node, decided) => provide(undrainOutlook(decided, node)),
     otherNodes: {
       hint: "coterie store lists the addresses of the servers",
       has: (name) => provide(isServer(name))

@@ -6,7 +6,7 @@ import {
   type PlannedShardMove,
   sayHotNode
 } from "@coterie/rebalancer"
-import { formatSlots } from "@coterie/rebalancer/engine/valkey"
+import { formatSlots, howToMakeRoom } from "@coterie/rebalancer/engine/valkey"
 import { Effect } from "effect"
 
 import { AssumptionUnreadable, BalanceRefused, EngineUnavailable, NotThere } from "../../api/problems.ts"
@@ -60,7 +60,8 @@ export const balanceReport = Effect.fnUntraced(function* (assumptions: ReadonlyA
     moves: byWay(plan.moves),
     hot: [
       ...plan.hot.map((node) => sayHotNode(Object.assign({ unit: "slot" }, node))),
-      ...explainFullPrimaries(decided.snapshot, plan),
+      ...explainFullPrimaries(decided.snapshot, plan, howToMakeRoom({ evicts: true })),
+      ...(yield* balance.largeKeyNotes?.() ?? Effect.succeed([])),
       ...(stuck === undefined || stuck === obstacle ? [] : [stuck])
     ],
     drains: isReal ? yield* slotDrains : [],
@@ -87,7 +88,8 @@ export const explainSlotReport = Effect.fnUntraced(function* (slot: number) {
   const explained = explainShard(yield* recentPlan, slot, "slot")
   if (explained === undefined)
     return yield* new NotThere({ detail: `there is no slot ${slot}; slots are 0 to 16383` })
-  return yield* explanation(`slot ${slot}`, explained.sentences)
+  const notes = yield* (yield* Slots).largeKeyNotes?.(slot) ?? Effect.succeed([])
+  return yield* explanation(`slot ${slot}`, [...explained.sentences, ...notes])
 })
 
 /** Why a node carries what it carries. */

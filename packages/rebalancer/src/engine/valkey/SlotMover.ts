@@ -30,6 +30,8 @@ export class SlotMover extends Context.Service<
     readonly forgetFailures: Effect.Effect<void>
     /** Has the next snapshot of `Placement` measure loads for a second instead of `window`, because an operator is waiting for moves. */
     readonly hurry: Effect.Effect<void>
+    /** Slots among which a job has found a very large key. Snapshots of `Placement` pin them while their primary has room. */
+    readonly largeKeySlots?: Effect.Effect<ReadonlyArray<{ readonly first: number; readonly last: number }>>
     /** A slot that another tool left open, with the remedy; undefined when there is none. */
     readonly openSlots: Effect.Effect<string | undefined, ClusterUnreachable>
     /** Why these shards cannot give all their slots away, with the bytes that are missing; undefined when the others have room. */

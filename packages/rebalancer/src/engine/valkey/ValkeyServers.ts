@@ -4,7 +4,7 @@ import { Context, type Effect } from "effect"
 import type { ServerInfo } from "./core/serverInfo.ts"
 import type { ValkeyCommandFailed } from "./ValkeyClient.ts"
 
-/** Asks single servers. Both questions fail with `ValkeyCommandFailed` when the server refuses or does not answer. */
+/** Asks single servers. Each question fails with `ValkeyCommandFailed` when the server refuses or does not answer. */
 export class ValkeyServers extends Context.Service<
   ValkeyServers,
   {
@@ -12,5 +12,7 @@ export class ValkeyServers extends Context.Service<
     readonly firstId: Effect.Effect<string, ValkeyCommandFailed>
     /** What the server at the address says about itself now. */
     info(address: string): Effect.Effect<ServerInfo, ValkeyCommandFailed>
+    /** The node ids that the server at the address lists. A server that joined later does not list one that was gone by then. */
+    knownIds?(address: string): Effect.Effect<ReadonlyArray<string>, ValkeyCommandFailed>
   }
 >()("@coterie/rebalancer/engine/valkey/ValkeyServers") {}

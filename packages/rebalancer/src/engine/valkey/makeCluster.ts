@@ -3,6 +3,7 @@ import { Effect, PubSub, type Scope, Stream } from "effect"
 
 import { type ClusterView, findObstacle, findOldServer } from "./core/clusterView.ts"
 import { handCommands } from "./core/handCommands.ts"
+import type { LargeKeys } from "./core/largeKeys.ts"
 import { explainCommandFailure } from "./core/refusals.ts"
 import type { Shard } from "./core/replies.ts"
 import { findRisk, readSettings, settingNames } from "./core/settings.ts"
@@ -30,6 +31,10 @@ export interface Cluster {
   readonly readCounters: (view: ClusterView) => Effect.Effect<Reading, ValkeyCommandFailed>
   /** Corrects the estimates of slots that turned out to take this many times the memory. */
   readonly correctMemory: (slots: ReadonlyArray<number>, ratio: number) => void
+  /** Remembers slots that brought far more than their estimate, for as long as they hold it. */
+  readonly noteLargeKeys: (keys: LargeKeys) => void
+  /** All of those slots, ascending. */
+  readonly slotsWithLargeKeys: () => ReadonlyArray<number>
   readonly publish: (event: ValkeyEvent) => Effect.Effect<void>
   readonly service: ValkeyCluster["Service"]
 }

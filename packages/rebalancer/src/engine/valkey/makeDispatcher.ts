@@ -7,6 +7,7 @@ import { DispatchFailed, type MigrationDispatcher, type PlannedMove } from "../.
 import { findOpenSlots } from "./core/clusterView.ts"
 import type { SlotMove } from "./core/cutJobs.ts"
 import { findDrainRefusal } from "./core/drainFit.ts"
+import { toRanges } from "./core/slots.ts"
 import { makeJobHistory } from "./jobHistory.ts"
 import type { Cluster } from "./makeCluster.ts"
 import { makeGate } from "./makeGate.ts"
@@ -55,6 +56,7 @@ export const makeDispatcher = (
       move,
       problem: Effect.map(monotonicMillis, (now) => history.problem(now)),
       forgetFailures: Effect.sync(() => history.forgetFailures()),
+      largeKeySlots: Effect.sync(() => toRanges(cluster.slotsWithLargeKeys())),
       openSlots: Effect.map(cluster.observe, findOpenSlots),
       drainRefusal: (shards) =>
         Effect.flatMap(cluster.observe, ({ owners, primaries, silent: [detail] }) =>

@@ -51,10 +51,8 @@ export const makePlacement = (cluster: Cluster): ClusterPlacement => {
     // After a move, a fail-over or a restart it takes another reading to compare with.
     const { loads, view } = first.loads._tag === "Known" ? first : yield* compare
     if (loads._tag === "Known") {
-      const snapshot = snapshotOf(view, loads.load, {
-        ...options,
-        pauseMaxMillis: Duration.toMillis(options.pauseMax)
-      })
+      const rules = { ...options, pauseMaxMillis: Duration.toMillis(options.pauseMax) }
+      const snapshot = snapshotOf(view, loads.load, rules, cluster.slotsWithLargeKeys())
       yield* judge.take(snapshot.shards.load)
       return snapshot
     }

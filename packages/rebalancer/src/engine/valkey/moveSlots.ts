@@ -4,7 +4,9 @@ import { Duration, Effect, Result } from "effect"
 
 import type { SlotMove } from "./core/cutJobs.ts"
 import { type Inspection, jobLimits, type JobRules } from "./core/jobLimits.ts"
+import { findLargeKeys, type LargeKeys } from "./core/largeKeys.ts"
 import { type Dropped, giveUpAfter, nextStep, obstructedStep, type PlacedJob } from "./core/nextStep.ts"
+import { explainSlowJob } from "./core/setbacks.ts"
 import type { JobHistory } from "./jobHistory.ts"
 import type { Obstructed } from "./makeInspector.ts"
 import { type JobWorld, migrateJob } from "./migrateJob.ts"
@@ -21,6 +23,7 @@ export interface MoveWorld extends JobWorld {
   readonly inspect: Effect.Effect<Inspection, Obstructed>
   /** Hears that slots take this many times the memory that was estimated. */
   readonly correctMemory: (slots: ReadonlyArray<number>, ratio: number) => void
+  readonly noteLargeKeys: (keys: LargeKeys) => void
   readonly stillWanted: Effect.Effect<(move: SlotMove) => boolean>
 }
 
@@ -95,14 +98,12 @@ const runJobs = Effect.fnUntraced(function* (world: MoveWorld, jobs: ReadonlyArr
     yield* noteRunning
     const ratio = end.after && history.noteGrowth(job, end.after)
     if (ratio !== undefined) world.correctMemory(job.slots, ratio)
+    const large = end.after && findLargeKeys(job, end.after)
+    if (large !== undefined) world.noteLargeKeys(large)
     return end.failure === undefined ? job.slots : []
   })
   return new Set((yield* Effect.forEach(jobs, run, { concurrency: "unbounded" })).flat())
 })
-
-const explainSlowJob = ({ source, target }: PlacedJob): string =>
-  `a migration from ${source.address} to ${target.address} is taking long: ` +
-  "it waits while the source writes a snapshot or an AOF, and both servers must answer"
 
 /** Why moves were given up. A full target is no problem while other slots moved: the next plan chooses another target. */
 const stuckAt = (dropped: ReadonlyArray<Dropped>, moves: number): string | undefined =>

@@ -3,6 +3,7 @@ import { monotonicMillis } from "@coterie/membership"
 import { Effect } from "effect"
 
 import type { ClusterView, PrimaryView } from "./core/clusterView.ts"
+import { areStillLarge, type LargeKeys } from "./core/largeKeys.ts"
 import { textOf } from "./core/replies.ts"
 import { countsSlots } from "./core/settings.ts"
 import {
@@ -22,15 +23,21 @@ const concurrency = 4
 /** Takes readings in which each slot has its memory, and keeps the estimates from one reading to the next. */
 export const makeSlotReader = (send: Send) => {
   let slots: Reading["slots"] = []
+  let large: ReadonlyArray<LargeKeys> = []
   return {
     readCounters: (view: ClusterView): Effect.Effect<Reading, ValkeyCommandFailed> =>
       Effect.map(readCounters(send, view), (reading) => {
         slots = estimateMemory(slots, reading.slots, view.primaries)
+        // A reading that lacks a primary says nothing about that primary's slots.
+        if (view.silent.length === 0) large = large.filter((keys) => areStillLarge(keys, slots))
         return { ...reading, slots }
       }),
     correctMemory: (moved: ReadonlyArray<number>, ratio: number): void => {
       slots = rescale(slots, moved, ratio)
-    }
+    },
+    noteLargeKeys: (keys: LargeKeys): void => void (large = [...large, keys]),
+    slotsWithLargeKeys: (): ReadonlyArray<number> =>
+      [...new Set(large.flatMap((keys) => keys.slots))].toSorted((a, b) => a - b)
   }
 }
 

@@ -18,6 +18,7 @@ it.effect("a move gives up when its patience ends, though the time of day is set
       inspect: Effect.andThen(setBackOnce, Effect.fail(silence)),
       send: () => Effect.die("nothing is sent to a silent cluster"),
       publish: () => Effect.void,
+      noteLargeKeys: () => undefined,
       correctMemory: () => undefined,
       stillWanted: Effect.succeed(() => true),
       history: makeJobHistory(rules),

@@ -11,12 +11,12 @@ const lookInterval = Duration.millis(500)
 /** An obstacle that lasts this long without any progress is unlikely to pass by itself; a fail-over takes less. */
 const patienceMillis = 20_000
 
-/** Looks until the node is empty, or until everything that is left needs a hand. Says what it waits for, and how long. */
-export const awaitEmpty = Effect.fnUntraced(function* <E, R>(look: Effect.Effect<NodeDrainReport, E, R>) {
+/** Polls until the node is empty, everything that is left needs an operator, or `read` fails. Says what it waits for, and how long. */
+export const awaitEmpty = Effect.fnUntraced(function* <E, R>(read: Effect.Effect<NodeDrainReport, E, R>) {
   const line = makeProgressLine()
   let blocked = { holds: "", sinceMillis: 0 }
   for (;;) {
-    const report = yield* look
+    const report = yield* Effect.tapError(read, () => line.end)
     const { draining, etaMs, holds, member } = report
     const nowMillis = yield* monotonicMillis
     if (JSON.stringify(holds) !== blocked.holds)
@@ -29,7 +29,8 @@ export const awaitEmpty = Effect.fnUntraced(function* <E, R>(look: Effect.Effect
       yield* line.end
       return report
     }
-    const obstacle = holds.find(({ waitsFor }) => waitsFor !== undefined)?.waitsFor
+    // Only its first clause: if the obstacle lasts, the command ends with the details and the remedy.
+    const obstacle = holds.find(({ waitsFor }) => waitsFor !== undefined)?.waitsFor?.split(/; | \(/)[0]
     yield* line.show(
       holds.length === 0
         ? `waiting for ${member} to hear of it`

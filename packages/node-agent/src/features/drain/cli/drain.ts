@@ -10,6 +10,7 @@ import { SteeringGroup } from "../api.ts"
 import { nameOfPin } from "../core/pins.ts"
 import { type Holding, NodeDrainReport, SteeringReport } from "../responses.ts"
 import { awaitEmpty, describeHoldings } from "./awaitEmpty.ts"
+import { whileDrained } from "./whileDrained.ts"
 
 /** The agents look for a leader this long, and then for a majority of disks. */
 const deciding = Duration.seconds(15)
@@ -60,9 +61,11 @@ export const drainNode = Effect.fnUntraced(function* ({ dryRun, node, wait }: Dr
   const begun = yield* askSteering(SteeringGroup, (agent) => agent.steering.drainNode({ params }))
   // While work is still there, the notes say what will happen. That is of no use after the wait.
   if (wait && hasCounted(begun)) yield* Effect.forEach(begun.notes ?? [], note)
-  const report = wait ? yield* awaitEmpty(look) : begun
+  const report = wait ? yield* awaitEmpty(whileDrained(begun, look, readSteering)) : begun
   const notes = wait && hasCounted(report) ? [] : (report.notes ?? [])
-  yield* printReport(NodeDrainReport, report, () => [...describeDrain(report), ...notes])
+  // A wait that fails gives the reasons in its error.
+  const reasons = wait ? [] : reasonsIn(report.holds)
+  yield* printReport(NodeDrainReport, report, () => [...describeDrain(report), ...reasons, ...notes])
   if (wait && report.holds.length > 0)
     return yield* new CliFailure({
       code: exitCode.underWay,
@@ -74,10 +77,7 @@ export const drainNode = Effect.fnUntraced(function* ({ dryRun, node, wait }: Dr
 export const undrainNode = Effect.fnUntraced(function* (node: string) {
   const params = { id: yield* nodeId(node) }
   const report = yield* askSteering(SteeringGroup, (agent) => agent.steering.undrainNode({ params }))
-  yield* printReport(NodeDrainReport, report, () => [
-    `${params.id} takes work again`,
-    ...(report.notes ?? [])
-  ])
+  yield* printReport(NodeDrainReport, report, () => [describeUndrain(report), ...(report.notes ?? [])])
 })
 
 /** Has nothing move by itself for a while. */
@@ -99,8 +99,10 @@ export const resumeMoves = Effect.gen(function* () {
 export const describePin = (pin: SteeringReport["pins"][number]): string =>
   `${nameOfPin(pin)} is pinned to ${pin.node}`
 
+const readSteering = askSteering(SteeringGroup, (agent) => agent.steering.steering())
+
 const showSteering = Effect.gen(function* () {
-  const report = yield* askSteering(SteeringGroup, (agent) => agent.steering.steering())
+  const report = yield* readSteering
   yield* printReport(SteeringReport, report, ({ weak }) => {
     const { drained, pins, record } = report
     return [
@@ -118,9 +120,15 @@ const describeDrain = ({ decided, draining, holds, member }: NodeDrainReport): R
   decided
     ? `${member} is drained until coterie undrain ${member}, over restarts too`
     : `${member} drains until coterie undrain ${member} or a restart of its agent`,
-  ...(holds.length > 0 ? [`still there: ${describeHoldings(holds)}`, ...reasonsIn(holds)] : []),
+  ...(holds.length > 0 ? [`still there: ${describeHoldings(holds)}`] : []),
   ...(holds.length === 0 && draining ? ["nothing is left there"] : [])
 ]
+
+const describeUndrain = ({ member, undrained = [member] }: NodeDrainReport): string => {
+  if (undrained.length === 0)
+    return `${member} was not drained, so nothing changed; coterie drain lists what is`
+  return `${member} takes work again${undrained.includes(member) ? "" : `; it was drained as ${undrained.join(" and ")}`}`
+}
 
 const describePause = ({ pausedUntil }: SteeringReport): string =>
   `nothing moves by itself until ${pausedUntil}; drains go on`

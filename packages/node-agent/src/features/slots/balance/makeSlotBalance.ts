@@ -6,6 +6,7 @@ import { Context, Effect, Layer } from "effect"
 import { AgentFailed } from "../../../AgentFailed.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import type { ValkeyEngine } from "../config.ts"
+import { largeKeyNotes } from "../core/largeKeyNotes.ts"
 import { makeSlotProblems } from "../health/slotProblems.ts"
 import { watchServers } from "../health/watchServers.ts"
 import { type BalanceSurroundings, RunRefused, type SlotBalance } from "../SlotBalance.ts"
@@ -45,13 +46,15 @@ export const makeSlotBalance = Effect.fnUntraced(function* (
 
   return {
     mode: config.rebalancer.mode,
+    leaderMode: problems.leaderMode,
     shards: cluster.shards,
-    servers: yield* watchServers(engineParts, surroundings, options.nodes[0] ?? ""),
+    servers: yield* watchServers(engineParts, surroundings, options),
     obstacle: cluster.obstacle,
     trouble: Effect.map(problems.current, (problem) => problem?.sentence),
     stuck: Effect.map(problems.current, (problem) =>
       problem?.isStuck === true ? problem.sentence : undefined
     ),
+    largeKeyNotes: (slot) => Effect.map(problems.largeKeySlots, (ranges) => largeKeyNotes(ranges, slot)),
     retry: problems.retry,
     drainRefusal: Effect.fnUntraced(function* (shard: string) {
       const { members } = surroundings.membership

@@ -8,6 +8,7 @@ import {
 import type { ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { Effect } from "effect"
 
+import { planBasis } from "../core/planBasis.ts"
 import { type Premises, stillWanted, withPremises } from "../core/premises.ts"
 import type { BalanceSurroundings } from "../SlotBalance.ts"
 import { slotIntent } from "./slotIntent.ts"
@@ -16,9 +17,11 @@ import { slotIntent } from "./slotIntent.ts"
 export interface OrderedPlacement {
   /** A snapshot in which drained shards are `draining` and pinned slots are pinned, with the premises that it was made from. */
   readonly read: Effect.Effect<
-    { readonly snapshot: ClusterSnapshot; readonly premises: Premises },
+    { readonly snapshot: ClusterSnapshot; readonly premises: Premises; readonly basis: string },
     PlacementUnavailable
   >
+  /** What `planBasis` returns now; undefined when no server answers. */
+  readonly basis: Effect.Effect<string | undefined>
   /** Which moves of a plan with these premises are wanted now. */
   stillWanted(planned: Premises): Effect.Effect<(move: PlannedMove) => boolean>
 }
@@ -32,25 +35,27 @@ export const orderedPlacement = (
   cluster: ValkeyCluster["Service"],
   { membership, overrides }: Pick<BalanceSurroundings, "membership" | "overrides">
 ): OrderedPlacement => {
-  const premises = Effect.gen(function* () {
+  const present = Effect.gen(function* () {
     const shards = yield* cluster.shards
     const decided = yield* overrides.latest(leaderTimeout)
     const intent = slotIntent({ shards, members: yield* membership.members }, decided)
     const serving = shards.filter(({ primary, slots }) => slots > 0 || primary !== undefined)
-    return { ...intent, shards: new Set(serving.map(({ id }) => id)) } satisfies Premises
+    const premises: Premises = { ...intent, shards: new Set(serving.map(({ id }) => id)) }
+    return { premises, basis: planBasis(shards, decided) }
   })
   return {
     read: Effect.gen(function* () {
       const snapshot = yield* placement.read
       const now = yield* Effect.mapError(
-        premises,
+        present,
         ({ message }) => new PlacementUnavailable({ detail: message })
       )
-      return { snapshot: withPremises(snapshot, now), premises: now }
+      return { snapshot: withPremises(snapshot, now.premises), ...now }
     }),
+    basis: Effect.match(present, { onSuccess: ({ basis }) => basis, onFailure: () => undefined }),
     stillWanted: (planned) =>
-      Effect.match(premises, {
-        onSuccess: (now) => stillWanted(planned, now),
+      Effect.match(present, {
+        onSuccess: (now) => stillWanted(planned, now.premises),
         // What nobody can check is not done; the next plan starts from what the servers show then.
         onFailure: () => () => false
       })

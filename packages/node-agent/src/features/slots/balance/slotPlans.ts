@@ -34,19 +34,20 @@ export const makeSlotPlans = (cluster: ValkeyCluster["Service"], placement: Orde
     onSuccess: primaryNames
   })
   const plan = Effect.gen(function* () {
-    const { premises, snapshot } = yield* placement.read
+    const { basis, premises, snapshot } = yield* placement.read
     const found = yield* names
     // Planned with the shards' own ids: their primaries change with each fail-over.
     const [took, made] = yield* Effect.timed(Effect.sync(() => planSteadily(snapshot)))
     yield* reportPlanning(took)
-    latest = { snapshot: renameNodes(snapshot, found), plan: renamePlan(made, found), premises }
+    latest = { snapshot: renameNodes(snapshot, found), plan: renamePlan(made, found), premises, basis }
     latestAt = yield* monotonicMillis
     yield* reportPlan(latest)
     return latest
   })
   const recent = Effect.gen(function* () {
+    const basis = yield* placement.basis
     const age = (yield* monotonicMillis) - latestAt
-    return latest !== undefined && age < recentMillis ? latest : yield* plan
+    return latest !== undefined && age < recentMillis && latest.basis === basis ? latest : yield* plan
   })
 
   /** Moves of a plan as the mover takes them, with the ids of the shards. */

@@ -23,11 +23,12 @@ export const clusterFindings = (table: ReadonlyArray<ShardRow>): ReadonlyArray<F
   const client = clientFor(servers.find(({ info }) => info !== undefined)?.info?.version)
   const serving = table.filter((shard): shard is Serving => shard.slots > 0 && shard.primary !== undefined)
   const hasMajority = 2 * serving.filter(({ primary }) => primary.isOnline).length > serving.length
-  const forgetAt = servers.find(({ info, role }) => info !== undefined && role === "primary")
-  const remove = ({ id }: ServerRow) =>
-    forgetAt === undefined
+  const remove = ({ id }: ServerRow) => {
+    const at = serverThatKnows(servers, id)
+    return at === undefined
       ? ""
-      : `, or if it is gone for good: ${clusterCommand(client, forgetAt, `FORGET ${id}`)}`
+      : `, or if it is gone for good: ${clusterCommand(client, at, `FORGET ${id}`)}`
+  }
   return [
     ...unassignedSlots(table, client),
     ...serving.flatMap((shard) => primaryFindings(shard, client, hasMajority)),
@@ -45,6 +46,12 @@ export const clusterFindings = (table: ReadonlyArray<ShardRow>): ReadonlyArray<F
   ].toSorted((one, other) => levels.indexOf(one.level) - levels.indexOf(other.level))
 }
 
+/** Whether a sentence about moves names a server whose refusal is among the findings already. */
+export const repeatsRefusal = (table: ReadonlyArray<ShardRow>, sentence: string): boolean =>
+  table
+    .flatMap(rowsOf)
+    .some(({ address, failure }) => failure?.isRefusal === true && sentence.includes(`${address} refuses `))
+
 const outage = (sentence: string): Finding => ({ level: "outage", sentence })
 const problem = (sentence: string): Finding => ({ level: "problem", sentence })
 const note = (sentence: string): Finding => ({ level: "note", sentence })
@@ -52,8 +59,16 @@ const note = (sentence: string): Finding => ({ level: "note", sentence })
 const isDown = ({ failure }: ServerRow): boolean => failure?.isRefusal === false
 
 /** A replica that could take over now, and that operators have not taken out of service. */
-const isFit = ({ drainedAs, info }: ServerRow): boolean =>
+export const isFit = ({ drainedAs, info }: ServerRow): boolean =>
   info?.isReplicating === true && drainedAs === undefined
+
+/** A primary that lists the node, or else a replica. The order of their addresses does not change when slots move. */
+const serverThatKnows = (servers: ReadonlyArray<ServerRow>, id: string): ServerRow | undefined => {
+  const knowing = servers
+    .filter(({ info, knownIds }) => info !== undefined && knownIds?.includes(id) !== false)
+    .toSorted((one, other) => (one.address < other.address ? -1 : 1))
+  return knowing.find(({ role }) => role === "primary") ?? knowing[0]
+}
 
 const unassignedSlots = (table: ReadonlyArray<ShardRow>, client: Client): ReadonlyArray<Finding> => {
   const missing = slotCount - table.reduce((sum, { slots }) => sum + slots, 0)

@@ -22,10 +22,12 @@ interface Failure {
   readonly detail: string
 }
 
-/** What a server answered: one of the two. */
+/** What a server answered: `info` or `failure`. */
 export interface Answer {
   readonly info?: Info
   readonly failure?: Failure
+  /** The node ids that it lists; asked only while a server is down. */
+  readonly knownIds?: ReadonlyArray<string>
 }
 
 /** What the servers answered, by node id. */

@@ -1,4 +1,6 @@
 /** What a drain leads to in a Valkey Cluster, in sentences for the operator. */
+import type { Decided } from "@coterie/rebalancer/core/decided"
+
 import { listed } from "../../../core/listed.ts"
 import { type Client, clusterCommand, makePrimary } from "./serverCommands.ts"
 import { serversNamed } from "./serverNames.ts"
@@ -9,33 +11,57 @@ import { primaryIn, type Server, type Shard, type Topology } from "./topology.ts
 interface Subject {
   readonly name: string
   readonly client: Client
+  /** Ids of the replicas that could take over now. */
+  readonly fitReplicas: ReadonlySet<string>
 }
 
 /** The notes about a drain, whether it is only considered, under way or finished. */
-export const drainNotes = (
-  topology: Topology,
-  drains: Drains,
-  { client, name }: Subject
-): ReadonlyArray<string> => {
+export const drainNotes = (topology: Topology, drains: Drains, about: Subject): ReadonlyArray<string> => {
+  const { name } = about
+  const isDrained = drains.drained.includes(name)
   const emptied = shardsDrainedBy(topology, drains, name).filter(({ slots }) => slots > 0)
   if (emptied.length === 0)
     return replicasNamed(topology, name).map(
       ({ primary, subject }) =>
-        `${subject} is a replica of ${primary.address} and has no slots of its own; coterie drain ${primary.address} empties that shard`
+        `${subject} is a replica of ${primary.address} and has no slots of its own` +
+        (isDrained ? "" : `; to empty that shard instead: coterie drain ${primary.address}`)
     )
   return [
     ...emptied.flatMap((shard) => shardNotes(topology, shard, name)),
     primariesLeft(remainingShards(topology, drains, emptied).length),
     `a replica gets no slots, even after coterie undrain ${name}; that command prints how to make it a primary again`,
-    ...(drains.drained.includes(name) ? [] : emptied.flatMap((shard) => failOverInstead(shard, client)))
+    ...(isDrained ? [] : emptied.map((shard) => failOverInstead(shard, about)))
   ]
 }
 
-/** How a node that a drain has left as a replica gets slots again. */
-export const undrainNotes = (topology: Topology, { client, name }: Subject): ReadonlyArray<string> =>
+/** What an undrained replica is now. It is offered slots only if it lost its shard by a drain, or its primary can do without it. */
+export const undrainNotes = (
+  topology: Topology,
+  { record }: Pick<Decided, "record">,
+  { client, fitReplicas, name }: Subject
+): ReadonlyArray<string> =>
+  replicasNamed(topology, name).map(({ primary, server, shard, subject }) => {
+    const state = `${subject} is a replica of ${primary.address}`
+    const offer = `to make it an empty primary, which deletes its copy of the data: ${makePrimary(client, server, primary)}`
+    if (hasLostItsShard(record, server, primary)) return `${state} and gets no slots; ${offer}`
+    const isSpare = replicasIn(shard).some((other) => other !== server && fitReplicas.has(other.id))
+    return isSpare
+      ? `${state} and gets no slots; that shard has another replica, so you may want ${offer}`
+      : `${state}, as before`
+  })
+
+/** Whether a recent drain covered the server, but not the primary that it follows now. */
+const hasLostItsShard = (record: Decided["record"], server: Server, primary: Server): boolean => {
+  const covered = record.flatMap(({ decision }) => ("servers" in decision ? [decision.servers ?? []] : []))
+  const last = covered.findLast((ids) => ids.includes(server.id))
+  return last !== undefined && !last.includes(primary.id)
+}
+
+/** Says so if the name is that of a replica, whose primary an explanation is then about. */
+export const replicaNotes = (topology: Topology, name: string): ReadonlyArray<string> =>
   replicasNamed(topology, name).map(
-    ({ primary, server, subject }) =>
-      `${subject} is a replica of ${primary.address} and gets no slots; to make it an empty primary: ${makePrimary(client, server, primary)}`
+    ({ primary, subject }) =>
+      `${subject} is a replica of ${primary.address}, so the rest is about that primary`
   )
 
 /** The shards that can take the slots when these are emptied too. */
@@ -70,13 +96,12 @@ const primariesLeft = (count: number): string => {
   return count < 3 ? `${left}; with fewer than 3, no replica takes over by itself when a primary fails` : left
 }
 
-const failOverInstead = (shard: Shard, client: Client): ReadonlyArray<string> =>
-  replicasIn(shard)
-    .slice(0, 1)
-    .map(
-      (replica) =>
-        `to take only this server out and keep its shard, fail over first: ${clusterCommand(client, replica, "FAILOVER")}`
-    )
+const failOverInstead = (shard: Shard, { client, fitReplicas }: Subject): string => {
+  const heir = replicasIn(shard).find(({ id }) => fitReplicas.has(id))
+  return heir === undefined
+    ? "the shard has no working replica, so you cannot fail over instead"
+    : `to take only this server out and keep its shard, fail over first: ${clusterCommand(client, heir, "FAILOVER")}`
+}
 
 const replicasIn = ({ servers = [] }: Shard): ReadonlyArray<Server> =>
   servers.filter(({ role }) => role === "replica")
@@ -85,5 +110,5 @@ const replicasNamed = (topology: Topology, name: string) =>
   serversNamed(topology, name).flatMap(({ server, shard }) => {
     const primary = primaryIn(shard)
     const subject = name === server.address ? name : `${name} (${server.address})`
-    return primary === undefined || primary === server ? [] : [{ primary, server, subject }]
+    return primary === undefined || primary === server ? [] : [{ primary, server, shard, subject }]
   })

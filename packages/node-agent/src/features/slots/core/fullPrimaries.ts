@@ -2,8 +2,12 @@
 import type { Plan } from "@coterie/rebalancer/core/planner/plan"
 import type { ClusterSnapshot } from "@coterie/rebalancer/core/planner/snapshot"
 
-/** One sentence if primaries stay above their limit of memory with every move done; otherwise none. */
-export const explainFullPrimaries = (snapshot: ClusterSnapshot, { moves }: Plan): ReadonlyArray<string> => {
+/** One sentence if primaries stay above their limit of memory with every move done; otherwise none. It ends with `remedy`. */
+export const explainFullPrimaries = (
+  snapshot: ClusterSnapshot,
+  { moves }: Plan,
+  remedy: string
+): ReadonlyArray<string> => {
   const { dimensions, nodes, shards } = snapshot
   const column = dimensions.indexOf("memory")
   const targets = new Map(moves.map(({ shard, to }) => [shard, to]))
@@ -19,7 +23,6 @@ export const explainFullPrimaries = (snapshot: ClusterSnapshot, { moves }: Plan)
   return full.length === 0
     ? []
     : [
-        `no slot may move to ${full.toSorted().join(" or ")}, whose memory is full up to the reserve: ` +
-          "raise maxmemory, add a primary, or set rebalancer.acceptEvictions if this is a cache"
+        `no slot may move to ${full.toSorted().join(" or ")}, whose memory is full up to the reserve: ${remedy}`
       ]
 }

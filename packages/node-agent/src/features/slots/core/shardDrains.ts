@@ -19,6 +19,16 @@ export const recordedServers = (drains: Drains, name: string): ReadonlyArray<str
     ? drains.drainedServers?.find(({ node }) => node === name)?.servers
     : undefined
 
+/** The drained names that mean the same server as this name: its agent, its address, or an address that it had when it was drained. */
+export const drainedNames = (topology: Topology, drains: Drains, name: string): ReadonlyArray<string> => {
+  const idsOf = (named: string) => serversNamed(topology, named).map(({ server }) => server.id)
+  const own = idsOf(name)
+  return drains.drained.filter((drained) => {
+    const ids = idsOf(drained)
+    return (ids.length > 0 ? ids : (recordedServers(drains, drained) ?? [])).some((id) => own.includes(id))
+  })
+}
+
 /** The shards that a drain of the name empties, or would empty. */
 export const shardsDrainedBy = (topology: Topology, drains: Drains, name: string): ReadonlyArray<Shard> => {
   const own = shardsLedAt(topology, name)

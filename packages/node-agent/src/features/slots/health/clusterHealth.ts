@@ -3,7 +3,7 @@ import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import { Overrides } from "../../drain/Overrides.ts"
-import { clusterFindings } from "../core/clusterFindings.ts"
+import { clusterFindings, repeatsRefusal } from "../core/clusterFindings.ts"
 import { clusterTable, type ShardRow } from "../core/clusterTable.ts"
 import { lostPins } from "../core/slotPins.ts"
 import { Slots } from "../Slots.ts"
@@ -25,7 +25,7 @@ export const clusterHealth = Effect.fnUntraced(function* (
   if (servers === undefined) return undefined
   const found = yield* Effect.result(servers[survey])
   if (found._tag === "Failure") {
-    const sentence = `${found.failure.message}; start the server, or correct backend.url and its login`
+    const sentence = `${found.failure.message}; ${servers.remedy}`
     return { table: [], problems: [sentence], notes: [], hasOutage: true }
   }
   const { answers, shards } = found.success
@@ -46,12 +46,17 @@ export const clusterHealth = Effect.fnUntraced(function* (
 
 /** The problems and notes of the cluster and of its moves, for the status. */
 export const slotFindings = Effect.fnUntraced(function* (survey: "survey" | "recentSurvey") {
-  const { hasOutage = false, notes = [], problems = [] } = (yield* clusterHealth(survey)) ?? {}
+  const { hasOutage = false, notes = [], problems = [], table = [] } = (yield* clusterHealth(survey)) ?? {}
+  const slots = yield* Slots
   // That no slots move during an outage would only repeat it.
-  const moves = hasOutage ? undefined : yield* (yield* Slots).trouble
+  const [moves, largeKeys] = yield* Effect.all(
+    [hasOutage ? Effect.undefined : slots.trouble, slots.largeKeyNotes?.() ?? Effect.succeed([])],
+    { concurrency: 2 }
+  )
+  const isNews = moves !== undefined && !repeatsRefusal(table, moves)
   return {
-    problems: [...problems, ...(moves === undefined ? [] : [moves])].map(aboutValkey),
-    notes: notes.map(aboutValkey)
+    problems: [...problems, ...(isNews ? [moves] : [])].map(aboutValkey),
+    notes: [...notes, ...largeKeys].map(aboutValkey)
   }
 })
 

@@ -2,7 +2,7 @@
 import { askLeader } from "@coterie/election"
 import { PeerCall } from "@coterie/membership"
 import type { ClusterSnapshot, Plan } from "@coterie/rebalancer"
-import type { MoveProblem, SlotMover } from "@coterie/rebalancer/engine/valkey"
+import { howToMakeRoom, type MoveProblem, type SlotMover } from "@coterie/rebalancer/engine/valkey"
 import { Effect, PubSub, Schedule, Schema, Stream } from "effect"
 
 import { findUnmetOrder, type UnmetOrder } from "../core/unmetOrders.ts"
@@ -12,9 +12,13 @@ import type { BalanceSurroundings } from "../SlotBalance.ts"
 export interface SlotProblems {
   /** The problem of this agent's own moves, or else the elected agent's; undefined when there is none. */
   readonly current: Effect.Effect<MoveProblem | undefined>
+  /** The elected agent's `rebalancer.mode`; this agent's own if no leader says it. */
+  readonly leaderMode: Effect.Effect<"advise" | "act">
+  /** Slots among which this agent's moves or else the elected agent's have found a very large key. */
+  readonly largeKeySlots: Effect.Effect<typeof SlotRanges.Type>
   /** Has this agent and the elected one forget what failed, and try again at once. */
   readonly retry: Effect.Effect<void>
-  /** One element for each `retry`, and for each new decision of operators. */
+  /** One element for each `retry`. */
   readonly retries: Stream.Stream<void>
   /** Takes in what keeps the elected agent from planning; undefined when nothing does. */
   readonly notePlanning: (problem: string | undefined) => void
@@ -28,6 +32,9 @@ const problemCall = PeerCall.make({
   name: "slots.problem",
   reply: Schema.NullOr(Schema.Struct({ sentence: Schema.String, isStuck: Schema.Boolean }))
 })
+const modeCall = PeerCall.make({ name: "slots.mode", reply: Schema.Literals(["advise", "act"]) })
+const SlotRanges = Schema.Array(Schema.Struct({ first: Schema.Natural, last: Schema.Natural }))
+const largeKeysCall = PeerCall.make({ name: "slots.largeKeys", reply: SlotRanges })
 const retryCall = PeerCall.make({ name: "slots.retry" })
 
 /** Time between two checks for open slots. */
@@ -38,7 +45,7 @@ export const makeSlotProblems = Effect.fnUntraced(function* (
   mover: SlotMover["Service"],
   surroundings: BalanceSurroundings
 ) {
-  const { calls, overrides } = surroundings
+  const { calls, config, overrides } = surroundings
   const retried = yield* PubSub.sliding<void>(1)
   const found: Partial<Record<"planning" | "openSlots" | "unmetOrder", string | undefined>> = {}
   const own = Effect.map(mover.problem, (moving): MoveProblem | undefined => {
@@ -46,21 +53,29 @@ export const makeSlotProblems = Effect.fnUntraced(function* (
     if (stuck !== undefined) return { sentence: stuck, isStuck: true }
     return moving ?? (found.planning === undefined ? undefined : { sentence: found.planning, isStuck: false })
   })
-  const retryHere = Effect.suspend(() => {
+  const forget = Effect.suspend(() => {
     found.unmetOrder = undefined
-    return Effect.andThen(mover.forgetFailures, PubSub.publish(retried, undefined))
+    return mover.forgetFailures
   })
+  const retryHere = Effect.andThen(forget, PubSub.publish(retried, undefined))
+  yield* modeCall.serve(calls, () => Effect.succeed(config.rebalancer.mode))
+  const ownLargeKeys = mover.largeKeySlots ?? Effect.succeed([])
+  yield* largeKeysCall.serve(calls, () => ownLargeKeys)
   yield* problemCall.serve(calls, () => Effect.map(own, (problem) => problem ?? null))
   yield* retryCall.serve(calls, () => retryHere)
   yield* overrides.changes.pipe(
     Stream.changesWith((one, other) => one.version === other.version),
-    Stream.runForEach(() => retryHere),
+    Stream.runForEach(() => forget),
     Effect.forkScoped
   )
   return {
     current: Effect.gen(function* () {
       return (yield* own) ?? (yield* askOtherLeader(surroundings, problemCall, null)) ?? undefined
     }),
+    leaderMode: askOtherLeader(surroundings, modeCall, config.rebalancer.mode),
+    largeKeySlots: Effect.flatMap(ownLargeKeys, (ranges) =>
+      ranges.length > 0 ? Effect.succeed(ranges) : askOtherLeader(surroundings, largeKeysCall, [])
+    ),
     retry: Effect.andThen(retryHere, askOtherLeader(surroundings, retryCall, undefined)),
     retries: Stream.fromPubSub(retried),
     notePlanning: (problem) => void (found.planning = problem),
@@ -102,6 +117,6 @@ const explainUnmet = (mover: SlotMover["Service"], unmet: UnmetOrder): Effect.Ef
         Effect.map(
           (refusal) =>
             refusal ??
-            "no primary has room for the slots that are left on a drained node: raise maxmemory or add a primary"
+            `no primary has room for the slots that are left on a drained node: ${howToMakeRoom({ evicts: false })}`
         )
       )

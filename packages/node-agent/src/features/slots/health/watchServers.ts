@@ -27,6 +27,8 @@ export interface ServerWatch {
   readonly survey: Effect.Effect<Survey, ClusterUnreachable>
   /** At most 10 s old: every agent watches in the background, and a survey asks every server. */
   readonly recentSurvey: Effect.Effect<Survey, ClusterUnreachable>
+  /** What to do when a survey fails. */
+  readonly remedy: string
   /** The command-line client that fits the servers. */
   readonly client: Effect.Effect<Client>
 }
@@ -37,11 +39,11 @@ const stepTimeout = Duration.seconds(3)
 /** A server that was reset or replaced has a new node id. */
 const identifyInterval = Duration.seconds(2)
 
-/** Runs until the scope closes. `address` is that of `backend.url`. */
+/** Runs until the scope closes. The first of `nodes` is the address of `backend.url`. */
 export const watchServers = Effect.fnUntraced(function* (
   engine: Context.Context<ValkeyCluster | ValkeyServers>,
   { membership }: { readonly membership: Membership["Service"] },
-  address: string
+  { nodes: [address = ""], tls }: { readonly nodes: ReadonlyArray<string>; readonly tls?: unknown }
 ): Effect.fn.Return<ServerWatch, never, Scope.Scope> {
   const servers = Context.get(engine, ValkeyServers)
   yield* setLabel(membership, serverLabel, address.slice(0, 256))
@@ -65,6 +67,7 @@ export const watchServers = Effect.fnUntraced(function* (
   return {
     survey,
     recentSurvey,
+    remedy: `start the server, or correct backend.url and its login${tls === undefined ? "" : "; with TLS, restart the agent if backend.tls was renewed"}`,
     client: Effect.suspend(() => (client === undefined ? findClient : Effect.succeed(client)))
   }
 })
@@ -93,5 +96,25 @@ const takeSurvey = Effect.fnUntraced(function* (
       ),
     { concurrency: "unbounded" }
   )
-  return { shards, answers: new Map<string, Answer>(answers) } satisfies Survey
+  const byId = new Map<string, Answer>(answers)
+  if ([...byId.values()].some(({ failure }) => failure?.isRefusal === false))
+    yield* addKnownIds(servers, shards, byId)
+  return { shards, answers: byId } satisfies Survey
 })
+
+/** Only a server that lists a dead one can be told to forget it. */
+const addKnownIds = (
+  servers: ValkeyServers["Service"],
+  shards: ReadonlyArray<ValkeyShard>,
+  answers: Map<string, Answer>
+) =>
+  Effect.forEach(
+    serversIn(shards).filter(({ server }) => answers.get(server.id)?.info !== undefined),
+    ({ server: { address, id } }) =>
+      (servers.knownIds?.(address) ?? Effect.succeed([])).pipe(
+        Effect.map((knownIds) => answers.set(id, { ...answers.get(id), knownIds })),
+        Effect.timeout("500 millis"),
+        Effect.ignore
+      ),
+    { concurrency: "unbounded", discard: true }
+  )

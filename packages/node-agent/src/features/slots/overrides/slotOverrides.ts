@@ -1,17 +1,26 @@
 /** Drains and pins, as far as they concern the slots of a Valkey Cluster. */
 import { Membership } from "@coterie/membership"
+import type { Decided } from "@coterie/rebalancer"
 import { Effect } from "effect"
 
 import { BalanceRefused, EngineUnavailable, NotThere } from "../../../api/problems.ts"
 import { fewOf } from "../../../core/listed.ts"
 import { pinOfSlot, slotOfPin } from "../../drain/core/pins.ts"
 import { Overrides } from "../../drain/Overrides.ts"
-import { drainNotes, remainingShards, undrainNotes } from "../core/drainNotes.ts"
+import { isFit } from "../core/clusterFindings.ts"
+import { drainNotes, remainingShards, replicaNotes, undrainNotes } from "../core/drainNotes.ts"
 import { slotCount } from "../core/keySlot.ts"
 import { serversNamed } from "../core/serverNames.ts"
-import { drainingShards, type Drains, serversToDrain, shardsToDrain } from "../core/shardDrains.ts"
+import {
+  drainedNames,
+  drainingShards,
+  type Drains,
+  serversToDrain,
+  shardsToDrain
+} from "../core/shardDrains.ts"
 import { pinTarget } from "../core/slotPins.ts"
 import { ownerOf, primaryIn, type Topology } from "../core/topology.ts"
+import { clusterHealth } from "../health/clusterHealth.ts"
 import { Slots } from "../Slots.ts"
 
 /** The servers and the agents now. Fails with `EngineUnavailable`. */
@@ -37,7 +46,12 @@ export const drainOutlook = Effect.fnUntraced(function* (drains: Drains, name: s
   return {
     servers: serversToDrain(topology, drains, name),
     refusal: yield* drainRefusal(topology, drains, name),
-    notes: drainNotes(topology, drains, { name, client: yield* serverClient })
+    notes: drainNotes(topology, drains, {
+      name,
+      client: yield* serverClient,
+      // Only a drain that is still being considered needs them, and a wait asks twice a second.
+      fitReplicas: drains.drained.includes(name) ? new Set() : yield* fitReplicas
+    })
   }
 })
 
@@ -57,11 +71,26 @@ const drainRefusal = Effect.fnUntraced(function* (topology: Topology, drains: Dr
   return refusals.find((refusal) => refusal !== undefined)
 })
 
+/** The names under which the node's server is drained; none when no server answers. */
+export const drainedAs = (drains: Drains, name: string) =>
+  Effect.match(currentTopology, {
+    onFailure: () => [],
+    onSuccess: (topology) => drainedNames(topology, drains, name)
+  })
+
 /** What the operator needs to know about the slots after an undrain. */
-export const undrainOutlook = Effect.fnUntraced(function* (name: string) {
+export const undrainOutlook = Effect.fnUntraced(function* (decided: Decided, name: string) {
   const topology = yield* Effect.orElseSucceed(currentTopology, () => undefined)
-  return topology && undrainNotes(topology, { name, client: yield* serverClient })
+  return (
+    topology &&
+    undrainNotes(topology, decided, { name, client: yield* serverClient, fitReplicas: yield* fitReplicas })
+  )
 })
+
+const fitReplicas = Effect.map(
+  clusterHealth(),
+  (health) => new Set(health?.table.flatMap(({ replicas }) => replicas.filter(isFit).map(({ id }) => id)))
+)
 
 const serverClient = Slots.use(({ servers }) => servers?.client ?? Effect.succeed("valkey-cli" as const))
 
@@ -94,9 +123,12 @@ export const pinNotes = (slot: number) =>
         .map(({ node }) => `operators pinned it to the shard of ${node}, until coterie unpin slot ${slot}`)
   )
 
-/** The address of the primary in the shard of an agent or a server; any other name stays as it is. */
+/** The address of the primary in the shard of an agent or a server, with a note if that is a replica. Any other name stays as it is. */
 export const primaryNamed = (name: string) =>
   Effect.match(currentTopology, {
-    onFailure: () => name,
-    onSuccess: (topology) => serversNamed(topology, name)[0]?.shard.primary ?? name
+    onFailure: () => ({ primary: name, notes: [] }),
+    onSuccess: (topology) => ({
+      primary: serversNamed(topology, name)[0]?.shard.primary ?? name,
+      notes: replicaNotes(topology, name)
+    })
   })

@@ -56,9 +56,11 @@ const hindrance = Effect.fnUntraced(function* (
     }
   const stuck = yield* balance.stuck ?? Effect.undefined
   if (stuck !== undefined) return { stays: stuck }
-  if (balance.mode !== "act")
-    return { stays: "rebalancer.mode is advise: coterie rebalance apply moves them" }
   const { leader } = yield* election.leadership
+  if ((yield* balance.leaderMode ?? Effect.succeed(balance.mode)) !== "act") {
+    const where = balance.mode === "act" ? ` on ${leader}, which leads the agents` : ""
+    return { stays: `rebalancer.mode is advise${where}: coterie rebalance apply moves them` }
+  }
   if (leader === undefined)
     return { waitsFor: "the agents have no leader; coterie status says what to start" }
   const labels = (yield* membership.members).find(({ id }) => id === leader)?.metadata

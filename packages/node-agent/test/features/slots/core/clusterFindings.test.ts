@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { clusterFindings } from "../../../../src/features/slots/core/clusterFindings.ts"
+import { clusterFindings, repeatsRefusal } from "../../../../src/features/slots/core/clusterFindings.ts"
 import { clusterTable } from "../../../../src/features/slots/core/clusterTable.ts"
 import { serversIn, type Shard } from "../../../../src/features/slots/core/topology.ts"
 import { shard } from "./clusters.ts"
@@ -19,7 +19,8 @@ const findingsOf = (
       connectedReplicas: 9,
       isReplicating: role === "replica" || undefined
     }
-    return [id, changes[id]?.failure === undefined ? { info: { ...well, ...changes[id] } } : changes[id]]
+    const { failure, knownIds, ...info } = changes[id] ?? {}
+    return [id, failure === undefined ? { info: { ...well, ...info }, knownIds } : { failure }]
   })
   const table = clusterTable({ shards, members: [] }, { drained }, new Map(answers))
   return clusterFindings(table).map(({ level, sentence }) => `${level}: ${sentence}`)
@@ -32,6 +33,13 @@ const inZones = (zones: Record<string, string>) =>
 
 describe("the findings about a Valkey Cluster", () => {
   it("are none while all is well", () => assert.deepStrictEqual(findingsOf(two), []))
+
+  it("have a refusal already that also holds the moves up", () => {
+    const answers = new Map([["a1", { failure: { isRefusal: true, detail: "NOPERM" } }]])
+    const table = clusterTable({ shards: two, members: [] }, { drained: [] }, answers)
+    assert.isTrue(repeatsRefusal(table, "a1:6379 refuses INFO: NOPERM"))
+    assert.isFalse(repeatsRefusal(table, "b1:6379 refuses CLUSTER SHARDS: NOPERM"))
+  })
 
   it.each([
     [
@@ -68,6 +76,11 @@ describe("the findings about a Valkey Cluster", () => {
       "a former primary that is still down",
       [[shard(half, "a2", "a1!"), two[1]], { a1: down }],
       /^problem: replica a1:6379 of a2:6379 does not answer.*-h a2 -p 6379 CLUSTER FORGET a1$/
+    ],
+    [
+      "a dead replica that a newcomer does not list",
+      [two, { a1: { knownIds: ["a1", "b1", "b2"] }, a2: down }],
+      /-h b1 -p 6379 CLUSTER FORGET a2$/
     ],
     [
       "a replica that waits for its copy",

@@ -2,6 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 
 import { pinOfSlot } from "../../../../src/features/drain/core/pins.ts"
 import {
+  drainedNames,
   drainingShards,
   type Drains,
   serversToDrain,
@@ -60,6 +61,13 @@ describe("a drain in a Valkey Cluster", () => {
     const shards = [shard(10, "a2", "a1")]
     assert.deepStrictEqual([draining(before, drains), draining(shards, drains)], [[], []])
     assert.sameMembers(serversToDrain({ shards, members }, drains, "n2"), ["a1", "a2"])
+  })
+
+  it("is found by another name of its server, also by a new address, but not by a replica's", () => {
+    const names = (drains: Drains, name: string) => drainedNames({ shards: before, members }, drains, name)
+    assert.deepStrictEqual(names(drain("a1:7000", ["a1", "a2"]), "a1:6379"), ["a1:7000"])
+    assert.deepStrictEqual(names(drain("a1:6379", ["a1", "a2"]), "n1"), ["a1:6379"])
+    assert.isEmpty(names(drain("n1", ["a1", "a2"]), "a2:6379"))
   })
 
   it("gives no slots to a drained server that has come back as an empty primary", () => {

@@ -38,7 +38,8 @@ export const viewOf = (
   silent: ReadonlyArray<string>
 ): ClusterView => ({
   primaries,
-  silent,
+  // Sorted, so that the same server is named each time.
+  silent: silent.toSorted(),
   owners: majorityOwners(
     primaries.map(({ shards }) => shards),
     primaries.length + silent.length

@@ -2,9 +2,9 @@
 import type { PrimaryView } from "./clusterView.ts"
 import { formatBytes, type MemoryRules, roomOf } from "./usage.ts"
 
-/** What makes room, for the end of a sentence. */
-export const howToMakeRoom = (targets: ReadonlyArray<PrimaryView>): string =>
-  targets.some(({ usage }) => usage.evicts)
+/** What makes room, for the end of a sentence. `evicts`: whether the full primary may have an eviction policy. */
+export const howToMakeRoom = ({ evicts }: { readonly evicts: boolean }): string =>
+  evicts
     ? "raise maxmemory, add a primary, or set rebalancer.acceptEvictions if this is a cache"
     : "raise maxmemory or add a primary"
 
@@ -25,8 +25,9 @@ export const findDrainRefusal = (
   const needed = sources.reduce((sum, { usage }) => sum + usage.dataBytes, 0)
   const room = targets.reduce((sum, { usage }) => sum + Math.max(0, roomOf(usage, rules)), 0)
   if (needed <= room) return undefined
+  const evicts = targets.some(({ usage }) => usage.evicts)
   return (
     `the keys of ${names} do not fit: they take ${formatBytes(needed)}, and the other primaries have room for ${formatBytes(room)}, ` +
-    `so ${formatBytes(needed - room)} (${Math.ceil(needed - room)} bytes) are missing; ${howToMakeRoom(targets)}`
+    `so ${formatBytes(needed - room)} (${Math.ceil(needed - room)} bytes) are missing; ${howToMakeRoom({ evicts })}`
   )
 }

@@ -64,7 +64,7 @@ export const jobLimits = (inspection: Inspection, experience: Experience, rules:
 
 const full = (target: PrimaryView, slot: number): Hold => ({
   kind: "full",
-  reason: `${target.address} has no room for slot ${slot}: ${howToMakeRoom([target])}`
+  reason: `${target.address} has no room for slot ${slot}: ${howToMakeRoom(target.usage)}`
 })
 
 const busy = ({ address }: PrimaryView, { backpressureCpu }: JobRules): Hold => ({

@@ -40,6 +40,13 @@ export const explainFailure = (
   return `slots cannot move from ${source.address} to ${target.address} (${detail}): ${remedy}`
 }
 
+/** Why a job may be taking long. The source is as it was before the job, so a fork for a migration belongs to an earlier one. */
+export const explainSlowJob = ({ source, target }: Pick<PlacedJob, "source" | "target">): string =>
+  `a migration from ${source.address} to ${target.address} is taking long: ` +
+  (source.usage.hasMigrationFork === true
+    ? "the source still had the fork of an earlier migration, and cannot fork again until that ends; end that child process with kill -USR1 PID"
+    : "it waits while the source writes a snapshot or an AOF, and both servers must answer")
+
 const grantReplication =
   "grant the replication user (primaryuser) +cluster|syncslots +@write +select ~* on every server"
 

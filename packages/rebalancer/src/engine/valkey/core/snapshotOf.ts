@@ -7,8 +7,13 @@ import { keysIn, loadDimensions, slotsAbove, withoutTrifles } from "./slotLoads.
 import { slotCount } from "./slots.ts"
 import { roomOf } from "./usage.ts"
 
-/** `load` has a row for each slot, in the order of `loadDimensions`. */
-export const snapshotOf = (view: ClusterView, load: Float64Array, rules: JobRules): ClusterSnapshot => {
+/** `load` has a row for each slot, in the order of `loadDimensions`. `withLargeKeys` are slots among which a very large key hides. */
+export const snapshotOf = (
+  view: ClusterView,
+  load: Float64Array,
+  rules: JobRules,
+  withLargeKeys: ReadonlyArray<number> = []
+): ClusterSnapshot => {
   const { owners } = view
   // Each server lists the shards in an order of its own; equal clusters must give equal plans.
   const primaries = view.primaries.toSorted((a, b) => (a.shard < b.shard ? -1 : 1))
@@ -35,14 +40,17 @@ export const snapshotOf = (view: ClusterView, load: Float64Array, rules: JobRule
     }
   })
   const heavy = slotsAbove(load, slotKeysMax(firstJobKeys(rules.pauseMaxMillis), rules.pauseMaxMillis))
+  // A primary that is too full must be relieved, whatever that takes.
+  const roomy = new Set(primaries.filter(({ usage }) => roomOf(usage, rules) > 0).map(({ shard }) => shard))
+  const staying = new Set([...heavy, ...withLargeKeys.filter((slot) => roomy.has(owners[slot] ?? ""))])
   return {
     dimensions: loadDimensions,
     amounts: ["memory"],
     prefersRuns: true,
     nodes,
     shards: { count: slotCount, copies: 1, replicas, load: counted, size: keysIn(load) },
-    // Slots whose move would hold clients up: the planner moves others instead.
-    pins: heavy.map((slot) => ({ shard: slot, node: owners[slot] ?? "" }))
+    // Slots whose move would hold clients up, or only pass a large key on: the planner moves others instead.
+    pins: [...staying].map((slot) => ({ shard: slot, node: owners[slot] ?? "" }))
   }
 }
 

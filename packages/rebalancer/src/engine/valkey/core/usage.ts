@@ -14,6 +14,8 @@ export interface Usage {
   readonly evicts: boolean
   /** How long its main thread has worked since the start. */
   readonly busySeconds: number
+  /** Whether a child process of Valkey is sending slots, or hangs after a migration that failed. */
+  readonly hasMigrationFork?: boolean
 }
 
 /** Memory that stays with a server when its keys leave. */
@@ -43,6 +45,7 @@ export const readUsage = (info: string): Usage => {
     limitBytes: count("maxmemory") || count("total_system_memory") || Infinity,
     hasMaxmemory: count("maxmemory") > 0,
     evicts: count("maxmemory") > 0 && readInfo(info, "maxmemory_policy") !== "noeviction",
+    hasMigrationFork: count("slot_migration_fork_in_progress") > 0,
     // With I/O threads the main thread spins while it waits. Valkey 9.1 reports the time without that.
     busySeconds:
       count("used_active_time_main_thread") ||

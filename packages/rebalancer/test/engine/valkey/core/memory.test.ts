@@ -9,6 +9,7 @@ import {
   growthRatio,
   nextTrust
 } from "../../../../src/engine/valkey/core/jobBytes.ts"
+import { explainSlowJob } from "../../../../src/engine/valkey/core/setbacks.ts"
 import { estimateMemory } from "../../../../src/engine/valkey/core/slotMemory.ts"
 import { readUsage, roomOf, type Usage } from "../../../../src/engine/valkey/core/usage.ts"
 
@@ -62,6 +63,15 @@ describe("a server's room", () => {
     assert.strictEqual(roomOf(usage(100, true), accepting), Infinity)
     assert.isBelow(roomOf(usage(100, false), accepting), 0)
   })
+})
+
+it("a slow job blames the fork that an earlier migration left, if there was one", () => {
+  const explain = (forks: number) => {
+    const source = primary("a", readUsage(`slot_migration_fork_in_progress:${forks}\r\n`))
+    return explainSlowJob({ source, target: primary("b", usage(1)) })
+  }
+  assert.include(explain(1), "kill -USR1")
+  assert.include(explain(0), "a snapshot or an AOF")
 })
 
 describe("a drain", () => {
