@@ -15,7 +15,7 @@ export interface TlsFiles {
 
 /** What to ask. */
 export interface HttpQuestion {
-  readonly method?: "GET" | "POST"
+  readonly method?: "GET" | "POST" | "DELETE"
   /** JSON text to send. */
   readonly body?: string
   /** Basic authentication. */

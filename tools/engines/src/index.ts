@@ -49,3 +49,11 @@ export {
   type ValkeyCluster,
   type ValkeyClusterOptions
 } from "./engine/valkey.ts"
+export {
+  type ChangingCluster,
+  type ChangingEngine,
+  type NewPlace,
+  startChangingCluster
+} from "./changing/ChangingCluster.ts"
+export { natsRequest } from "./changing/natsRequest.ts"
+export { startWriter, type WriteReport } from "./changing/startWriter.ts"
