@@ -94,3 +94,21 @@ export {
 } from "./InMemoryGroups.ts"
 export { QuorumElection, QuorumElectionOptions } from "./QuorumElection.ts"
 export { type LeaderWork, type LeaderWorkOptions, makeLeaderWork } from "./leadership/whileLeader.ts"
+export {
+  type ChangeOutcome,
+  GroupMembers,
+  MembersUnreadable,
+  type MembersView,
+  type StartCommand
+} from "./GroupMembers.ts"
+export { checkRemoval, type RemovalCheck } from "./members/core/checkRemoval.ts"
+export { findNewcomer, type MemberRemoval } from "./members/core/MemberRemoval.ts"
+export {
+  type GroupMember,
+  type MemberChange,
+  type MembersReading,
+  type Newcomer,
+  type ReplicaSet
+} from "./members/core/MembersReading.ts"
+export { nextRemovalStep, type RemovalStep } from "./members/core/nextRemovalStep.ts"
+export { type Blocker } from "./members/core/removalBlockers.ts"

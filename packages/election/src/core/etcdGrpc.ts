@@ -39,8 +39,11 @@ interface Call {
   readonly answer: Fields
 }
 
-/** The calls by their paths at the JSON gateway. */
-const calls: ReadonlyMap<string, Call> = new Map<string, Call>([
+/** Calls by their paths at the JSON gateway. */
+export type GrpcCalls = ReadonlyMap<string, Call>
+
+/** What the driver of groups calls. The functions below take `more` for other drivers; its entries win. */
+const calls: GrpcCalls = new Map<string, Call>([
   [
     "/v3/auth/authenticate",
     {
@@ -85,29 +88,36 @@ const calls: ReadonlyMap<string, Call> = new Map<string, Call>([
 ])
 
 /** The gRPC method behind a path of the gateway; undefined for a path that is not translated. */
-export const grpcMethod = (path: string): string | undefined => calls.get(path)?.method
+export const grpcMethod = (path: string, more?: GrpcCalls): string | undefined => callAt(path, more)?.method
+
+const callAt = (path: string, more: GrpcCalls | undefined) => more?.get(path) ?? calls.get(path)
 
 /** The request's JSON as gRPC sends it. */
-export const grpcRequest = (path: string, json: string): Uint8Array => {
+export const grpcRequest = (path: string, json: string, more?: GrpcCalls): Uint8Array => {
   const parsed: unknown = JSON.parse(json)
   const values = new Map<string, unknown>(typeof parsed === "object" ? Object.entries(parsed ?? {}) : [])
-  const message = [...(calls.get(path)?.request ?? [])].flatMap(([number, { holds, name }]) =>
+  const message = [...(callAt(path, more)?.request ?? [])].flatMap(([number, { holds, name }]) =>
     encode(number, holds, values.get(name))
   )
   return Uint8Array.from([0, ...bigEndian(message.length), ...message])
 }
 
 /** The answer as the gateway would give it: JSON without what is zero, empty or false, or the code and message of a failure. */
-export const gatewayAnswer = (path: string, { code, frame, message }: GrpcAnswer): EtcdAnswer => {
+export const gatewayAnswer = (
+  path: string,
+  { code, frame, message }: GrpcAnswer,
+  more?: GrpcCalls
+): EtcdAnswer => {
   if (code !== 0) return { status: 500, body: JSON.stringify({ code, message }) }
-  const values = decode(frame.subarray(5), calls.get(path)?.answer ?? new Map<number, Field>())
+  const values = decode(frame.subarray(5), callAt(path, more)?.answer ?? new Map<number, Field>())
   return { status: 200, body: values === undefined ? "" : JSON.stringify(values) }
 }
 
 const bigEndian = (length: number) => [24, 16, 8, 0].map((shift) => (length >>> shift) & 0xff)
 
-/** A flag, an id as decimal text, or other text; what is missing, false or empty is left out. */
+/** A flag, an id as decimal text, other text, or a list of them; what is missing, false or empty is left out. */
 const encode = (number: number, holds: Field["holds"], value: unknown): ReadonlyArray<number> => {
+  if (Array.isArray(value)) return value.flatMap((item) => encode(number, holds, item))
   if (value === true) return [...varint(BigInt(number << 3)), 1]
   if (typeof value !== "string" || value === "") return []
   if (holds === "uint64") return [...varint(BigInt(number << 3)), ...varint(BigInt(value))]

@@ -21,7 +21,7 @@ export interface HttpNode {
 
 /** What to ask. */
 export interface HttpQuestion {
-  readonly method: "GET" | "POST"
+  readonly method: "GET" | "POST" | "DELETE"
   readonly path: string
   /** Without the question mark. */
   readonly query?: string

@@ -11,3 +11,5 @@ export { type FaultyLeaseStore, type LeaseStoreFault, makeFaultyLeaseStore } fro
 export { leaderNoteContract, LeaderNoteWorld } from "./leaderNoteContract.ts"
 export { leaseStoreContract } from "./leaseStoreContract.ts"
 export { promiseStoreContract } from "./promiseStoreContract.ts"
+export { groupMembersContract } from "./groupMembersContract.ts"
+export { MembersWorld } from "./MembersWorld.ts"

@@ -6,13 +6,13 @@ import { Duration, Effect, Result } from "effect"
 
 import { Unavailable } from "../../ConsensusGroups.ts"
 import { isRefusedUnread } from "../../core/etcdAnswers.ts"
-import { gatewayAnswer, grpcMethod, grpcRequest } from "../../core/etcdGrpc.ts"
+import { gatewayAnswer, type GrpcCalls, grpcMethod, grpcRequest } from "../../core/etcdGrpc.ts"
 import { type EngineHttp, type HttpAnswer, type HttpQuestion, type Silence, within } from "../EngineHttp.ts"
 
 type Timed = readonly [Duration.Duration, HttpAnswer]
 
 /** Tries the gateway first, then gRPC, and begins with what a member answered last. */
-export const withGrpc = (http: EngineHttp): EngineHttp => {
+export const withGrpc = (http: EngineHttp, more?: GrpcCalls): EngineHttp => {
   const withoutGateway = new Set<string>()
 
   const exchange = Effect.fnUntraced(function* (
@@ -20,13 +20,13 @@ export const withGrpc = (http: EngineHttp): EngineHttp => {
     question: HttpQuestion,
     send: (question: HttpQuestion) => Effect.Effect<Timed, Silence>
   ) {
-    const method = grpcMethod(question.path)
+    const method = grpcMethod(question.path, more)
     if (method === undefined) return yield* send(question)
     const overGateway = send(question)
-    const overGrpc = Effect.flatMap(send(grpcQuestion(question, method)), ([took, { grpc }]) =>
+    const overGrpc = Effect.flatMap(send(grpcQuestion(question, method, more)), ([took, { grpc }]) =>
       grpc === undefined
         ? Effect.fail(new Unavailable({ detail: `${origin} speaks no gRPC` }))
-        : Effect.succeed<Timed>([took, gatewayAnswer(question.path, grpc)])
+        : Effect.succeed<Timed>([took, gatewayAnswer(question.path, grpc, more)])
     )
     const isKnown = withoutGateway.has(origin)
     const first = yield* Effect.result(isKnown ? overGrpc : overGateway)
@@ -51,11 +51,15 @@ export const withGrpc = (http: EngineHttp): EngineHttp => {
   }
 }
 
-const grpcQuestion = ({ body, headers, path, timeout }: HttpQuestion, method: string): HttpQuestion => ({
+const grpcQuestion = (
+  { body, headers, path, timeout }: HttpQuestion,
+  method: string,
+  more?: GrpcCalls
+): HttpQuestion => ({
   method: "POST",
   path: method,
   headers: { ...headers, "content-type": "application/grpc", te: "trailers" },
-  body: grpcRequest(path, typeof body === "string" ? body : "{}"),
+  body: grpcRequest(path, typeof body === "string" ? body : "{}", more),
   timeout
 })
 
@@ -63,4 +67,4 @@ const grpcQuestion = ({ body, headers, path, timeout }: HttpQuestion, method: st
 const mayAskAgain = ({ path }: HttpQuestion, answer: Result.Result<Timed, Silence>): boolean =>
   Result.isSuccess(answer)
     ? isRefusedUnread(answer.success[1])
-    : answer.failure._tag !== "TimedOut" && path !== "/v3/maintenance/transfer-leadership"
+    : answer.failure._tag !== "TimedOut" && /\/(authenticate|list|status)$/.test(path)

@@ -19,7 +19,7 @@ interface HttpChannelOptions extends HttpServer {
 }
 
 interface HttpRequest {
-  readonly method: "GET" | "POST"
+  readonly method: "GET" | "POST" | "DELETE"
   /** With the query. */
   readonly path: string
   readonly headers: Readonly<Record<string, string>>

@@ -48,13 +48,15 @@ export const makeRqliteClient = (
     time: (endpoint, request) => http.time(endpoint, question(endpoint, request))
   }))
 
-/** `Content-Type` is exact on purpose: with a parameter such as `; charset=utf-8` rqlite ignores the target of a transfer. */
 const question = ({ auth }: RqliteEndpoint, request: RqliteRequest): HttpQuestion => ({
   ...request,
-  headers: {
-    ...(auth === undefined ? {} : { authorization: `Basic ${basicToken(auth)}` }),
-    ...(request.body === undefined ? {} : { "content-type": "application/json" })
-  }
+  headers: rqliteHeaders(auth, request.body !== undefined)
+})
+
+/** `Content-Type` is exact on purpose: with a parameter such as `; charset=utf-8` rqlite ignores the target of a transfer. */
+export const rqliteHeaders = (auth: RqliteAuth | undefined, hasBody: boolean): HttpQuestion["headers"] => ({
+  ...(auth === undefined ? {} : { authorization: `Basic ${basicToken(auth)}` }),
+  ...(hasBody ? { "content-type": "application/json" } : {})
 })
 
 const basicToken = ({ password, username }: RqliteAuth): string =>

@@ -1,0 +1,64 @@
+/**
+ * The port that changes the members of an engine's groups. It is apart from `ConsensusGroups`, which never does.
+ *
+ * A driver sends what it is told to, safe or not: let `nextRemovalStep` choose the change. No engine can make a change depend on its current list
+ * of members, so a change can only be sent through the reading that it was chosen from.
+ */
+import { Context, type Effect, Schema } from "effect"
+
+import {
+  ProtocolViolation,
+  TimedOut,
+  Unauthorized,
+  Unavailable,
+  UnknownGroup,
+  Unsupported
+} from "./ConsensusGroups.ts"
+import type { MemberChange, MembersReading, Newcomer } from "./members/core/MembersReading.ts"
+
+/** A group's members cannot be read. `Unavailable` also stands for a group without a leader that a majority confirms. */
+export class MembersUnreadable extends Schema.TaggedError<MembersUnreadable>()("MembersUnreadable", {
+  group: Schema.String,
+  reason: Schema.Union([UnknownGroup, TimedOut, Unauthorized, Unsupported, Unavailable, ProtocolViolation])
+}) {
+  override get message(): string {
+    return `the members of group ${this.group} cannot be read: ${this.reason.message}`
+  }
+}
+
+/** What the engine said to a change. Only the next reading shows what happened. */
+export type ChangeOutcome =
+  /** The engine accepted it, or says that it is done already. */
+  | { readonly _tag: "Accepted" }
+  /** `NotYet`: try again. `Refused`: an operator must act first. `Unknown`: it may have happened, or may still happen. */
+  | { readonly _tag: "NotYet" | "Refused" | "Unknown"; readonly detail: string }
+
+/** How to start a new member. */
+export interface StartCommand {
+  /** The program and its arguments. */
+  readonly command: ReadonlyArray<string>
+  /** What the operator must prepare or add, one sentence each. */
+  readonly notes: ReadonlyArray<string>
+}
+
+/** A fresh reading, and what can be done on its basis. */
+export interface MembersView {
+  readonly reading: MembersReading
+  /** Sends one change to the leader of the reading, once. */
+  send(change: MemberChange): Effect.Effect<ChangeOutcome>
+  /** The command that starts a new member of the group as it was read. */
+  startCommand(newcomer: Newcomer): StartCommand
+}
+
+/** The members of the groups that one engine runs. */
+export class GroupMembers extends Context.Service<
+  GroupMembers,
+  {
+    /** Which engine, such as "etcd". */
+    readonly engine: string
+    /** The groups whose members are the engine's nodes, named as in `ConsensusGroups`; in NATS only `meta`. */
+    readonly list: Effect.Effect<ReadonlyArray<string>, MembersUnreadable>
+    /** Finds the leader through the local engine node, and asks every member itself. A silent member costs one `probeTimeout` or two. */
+    read(group: string): Effect.Effect<MembersView, MembersUnreadable>
+  }
+>()("@coterie/election/GroupMembers") {}

@@ -1,0 +1,60 @@
+/** The intent to take a member out of a group, and who plays which part in it. */
+import type { GroupMember, MembersReading, Newcomer, ReplicaSet } from "./MembersReading.ts"
+
+/** All that must be stored to remove or replace a member; the rest is read from the engine. */
+export interface MemberRemoval {
+  /** The member that leaves, resolved to its id once. */
+  readonly old: { readonly id: string; readonly name: string }
+  /** The member that takes its place. `wasListed`: it was in the group before the operation began, so a cancel leaves it there. */
+  readonly replacement?: (Newcomer & { readonly wasListed: boolean }) | undefined
+  /** The operator says that the old member is gone for good. */
+  readonly isDead?: boolean | undefined
+  /** The group may end with fewer than three voters, and a dead member's replica sets with fewer copies than they want. */
+  readonly allowsFewer?: boolean | undefined
+  /** Data that only the dead member held may be lost. */
+  readonly acceptsLoss?: boolean | undefined
+  /** Undo what can be undone, and change nothing else. */
+  readonly isCancelled?: boolean | undefined
+}
+
+/** The members of a reading by their part in a removal. */
+export interface Roles {
+  /** Undefined once it is removed. */
+  readonly old: GroupMember | undefined
+  /** Undefined without a replacement, and until it is listed. */
+  readonly newcomer: GroupMember | undefined
+  /** All other members. */
+  readonly others: ReadonlyArray<GroupMember>
+  /** The replica sets of which the old member holds a copy. */
+  readonly held: ReadonlyArray<ReplicaSet>
+}
+
+/** Finds the members that a removal names. */
+export const rolesIn = (reading: MembersReading, removal: MemberRemoval): Roles => {
+  const { id } = removal.old
+  const rest = reading.members.filter((member) => member.id !== id)
+  const newcomer = removal.replacement && findNewcomer({ ...reading, members: rest }, removal.replacement)
+  return {
+    old: reading.members.find((member) => member.id === id),
+    newcomer,
+    others: rest.filter((member) => member !== newcomer),
+    held: (reading.replicaSets ?? []).filter(({ holders }) => holders.includes(id))
+  }
+}
+
+/** A learner has no name until it has started, so its address identifies it. */
+export const findNewcomer = (
+  { joinsAs, members }: MembersReading,
+  { name, peerAddress }: Newcomer
+): GroupMember | undefined =>
+  members.find((member) =>
+    joinsAs === "learner" ? member.peerAddress === peerAddress : member.name === name
+  )
+
+/** Whether the member counts towards a quorum right now. */
+export const isHealthyVoter = ({ answers, isCaughtUp, isVoter }: GroupMember): boolean =>
+  isVoter && answers && isCaughtUp
+
+/** The first few names, such as "a, b, c and 4 more". */
+export const someNames = (names: ReadonlyArray<string>): string =>
+  names.length <= 5 ? names.join(", ") : `${names.slice(0, 5).join(", ")} and ${names.length - 5} more`

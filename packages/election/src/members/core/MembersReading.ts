@@ -1,0 +1,71 @@
+/** What an engine shows of a group's members, and the changes that it can be asked for. */
+
+/** A member of a group. */
+export interface GroupMember {
+  /** The engine's own id. In etcd, a new member with an old name has a new id. */
+  readonly id: string
+  /** What operators call the member; its id until it has a name. */
+  readonly name: string
+  /** Where its peers reach it, host:port; empty when the engine doesn't say. */
+  readonly peerAddress: string
+  /** Where clients reach it, host:port; empty when the engine doesn't say. */
+  readonly clientAddress: string
+  readonly isVoter: boolean
+  /** Its process answered this reading, and the leader has not lost contact with it. */
+  readonly answers: boolean
+  /** For how long consecutive readings have found it silent, in ms; 0 while it answers. */
+  readonly silentMillis: number
+  /** It answers, and has applied all that was applied anywhere when the reading began. */
+  readonly isCaughtUp: boolean
+  /** Log entries that it has yet to apply, where that is known. */
+  readonly entriesBehind?: number | undefined
+  /** The engine may place new replica sets on it. Absent where every member holds everything. */
+  readonly acceptsNewData?: boolean | undefined
+}
+
+/** Data that only some members hold, such as a JetStream stream with its consumers. Members are given by id. */
+export interface ReplicaSet {
+  readonly name: string
+  readonly copiesWanted: number
+  /** Members that have a copy, or are meant to have one. */
+  readonly holders: ReadonlyArray<string>
+  /** Holders that answer and are caught up; none while the set has no leader. */
+  readonly goodHolders: ReadonlyArray<string>
+  /** Members that answer and could take another copy. */
+  readonly candidates: ReadonlyArray<string>
+  readonly isMoving: boolean
+}
+
+/** One reading of a group's members, taken at its leader. A majority of the voters agreed on the leader. */
+export interface MembersReading {
+  readonly group: string
+  /** Id of the local engine node, which may no longer be a member. */
+  readonly self: string
+  /** Id of the leader. */
+  readonly leader: string
+  /** Sorted by name. */
+  readonly members: ReadonlyArray<GroupMember>
+  /** A learner must be admitted before it starts and promoted afterwards. A voter joins by itself and votes at once. */
+  readonly joinsAs: "learner" | "voter"
+  /** Absent where every member holds everything. */
+  readonly replicaSets?: ReadonlyArray<ReplicaSet> | undefined
+  /** Replica sets that exist, though no answering member has a copy. The list may be incomplete, and is absent when it cannot be read. */
+  readonly offlineSets?: ReadonlyArray<string> | undefined
+}
+
+/** A member that is yet to start. Addresses are host:port. */
+export interface Newcomer {
+  readonly name: string
+  readonly peerAddress: string
+  readonly clientAddress: string
+}
+
+/** One change of a group. Members are given by id. */
+export type MemberChange =
+  | { readonly _tag: "Admit"; readonly newcomer: Newcomer }
+  | { readonly _tag: "Promote"; readonly member: string }
+  | { readonly _tag: "TransferLeadership"; readonly member: string }
+  /** The engine picks another candidate where it cannot be given a target. */
+  | { readonly _tag: "Move"; readonly set: string; readonly from: string; readonly to: string }
+  | { readonly _tag: "CancelMove"; readonly set: string }
+  | { readonly _tag: "Remove"; readonly member: string }

@@ -1,0 +1,74 @@
+/** What a removal would do, and whether it may: the dry run, and the measure of its progress. */
+import { type MemberRemoval, type Roles, rolesIn } from "./MemberRemoval.ts"
+import type { MembersReading } from "./MembersReading.ts"
+import { type Blocker, removalBlockers, votersAfter } from "./removalBlockers.ts"
+
+/** The outlook of a removal. */
+export interface RemovalCheck {
+  readonly blockers: ReadonlyArray<Blocker>
+  /** What is weaker than the operator may expect, one sentence each. */
+  readonly warnings: ReadonlyArray<string>
+  /** The steps that remain if nothing else happens, in order. */
+  readonly steps: ReadonlyArray<string>
+}
+
+/** Checks a removal against a reading. */
+export const checkRemoval = (removal: MemberRemoval, reading: MembersReading): RemovalCheck => {
+  const roles = rolesIn(reading, removal)
+  return {
+    blockers: removalBlockers(removal, reading),
+    warnings: warningsOf(removal, reading, roles),
+    steps: stepsOf(removal, reading, roles)
+  }
+}
+
+const stepsOf = (removal: MemberRemoval, reading: MembersReading, roles: Roles): ReadonlyArray<string> => {
+  const { held, old } = roles
+  const joining = joiningSteps(removal, reading, roles)
+  if (old === undefined) return joining
+  if (!old.answers) return [`remove ${old.name}`, ...joining]
+  return [
+    ...joining,
+    ...held.map(({ name }) => `move ${name} off ${old.name}`),
+    ...when(reading.leader === old.id, `hand leadership to ${removal.replacement?.name ?? "another voter"}`),
+    `remove ${old.name}`
+  ]
+}
+
+const joiningSteps = ({ replacement }: MemberRemoval, { joinsAs }: MembersReading, { newcomer }: Roles) => {
+  if (replacement === undefined) return []
+  const { name } = replacement
+  return [
+    ...when(joinsAs === "learner" && newcomer === undefined, `add ${name} as a learner`),
+    ...when(newcomer?.answers !== true, `wait until you have started ${name}`),
+    ...when(newcomer?.isCaughtUp !== true, `wait until ${name} has caught up`),
+    ...when(joinsAs === "learner" && newcomer?.isVoter !== true, `promote ${name}`)
+  ]
+}
+
+const warningsOf = (removal: MemberRemoval, { joinsAs }: MembersReading, roles: Roles) => {
+  const { newcomer, old, others } = roles
+  const left = votersAfter(removal, roles)
+  const name = removal.replacement?.name
+  const votesAtOnce = name !== undefined && joinsAs === "voter" && newcomer === undefined
+  return [
+    ...when(
+      old?.isVoter === true && left > 0 && left % 2 === 0,
+      `${left} voters will be left, which survive no more failures than ${left - 1}`
+    ),
+    ...when(
+      votesAtOnce,
+      `this engine has no learners: ${name} votes as soon as it joins, so check its addresses before you start it`
+    ),
+    ...when(
+      votesAtOnce && !others.some(({ isVoter }) => isVoter),
+      `from the moment ${name} joins, the group stops whenever ${name} does`
+    ),
+    ...when(
+      old?.acceptsNewData === true && old.answers,
+      `a stream with one replica that is created on ${removal.old.name} just before its removal is lost; to prevent that, give ${removal.old.name} the tag !jetstream and reload it`
+    )
+  ]
+}
+
+const when = (holds: boolean, text: string): ReadonlyArray<string> => (holds ? [text] : [])

@@ -1,0 +1,85 @@
+import { assert, it } from "@effect/vitest"
+
+import {
+  checkRemoval,
+  type GroupMember,
+  type MemberRemoval,
+  type MembersReading
+} from "../../../src/index.ts"
+
+const member = (name: string, change: Partial<GroupMember> = {}): GroupMember => ({
+  id: name,
+  name,
+  peerAddress: `${name}:1`,
+  clientAddress: `${name}:2`,
+  isVoter: true,
+  answers: true,
+  isCaughtUp: true,
+  silentMillis: 0,
+  ...change
+})
+
+const silent = { answers: false, isCaughtUp: false }
+const named = (name: string, wasListed = false) => ({
+  replacement: { ...member(name), peerAddress: "new:1", wasListed }
+})
+
+const check = (
+  members: ReadonlyArray<GroupMember>,
+  removal: Partial<MemberRemoval>,
+  joinsAs: MembersReading["joinsAs"] = "learner"
+) =>
+  checkRemoval(
+    { old: member("n1"), ...removal },
+    { group: "default", self: "n1", leader: "n1", members, joinsAs }
+  )
+
+const problems = (...given: Parameters<typeof check>) =>
+  check(...given).blockers.map(({ problem }) => problem)
+
+const three = ["n1", "n2", "n3"].map((name) => member(name))
+
+it("lists the steps of a replacement, in which a dead member goes first", () => {
+  const joining = [
+    "add n4 as a learner",
+    "wait until you have started n4",
+    "wait until n4 has caught up",
+    "promote n4"
+  ]
+  assert.deepStrictEqual(check(three, named("n4")).steps, [...joining, "hand leadership to n4", "remove n1"])
+  const withDead = three.with(0, member("n1", silent))
+  assert.deepStrictEqual(check(withDead, { ...named("n4"), isDead: true }).steps, ["remove n1", ...joining])
+})
+
+it("lists every blocker, not only the first", () => {
+  assert.deepStrictEqual(problems(three.with(2, member("n3", silent)), {}), [
+    "voter n3 does not answer",
+    "without n1 there would be no quorum: 1 of 2 voters answer and are caught up",
+    "only 2 voters would be left, so that any failure stops the group"
+  ])
+})
+
+it("a member that was there before is no replacement for the count of voters", () => {
+  assert.match(problems(three, named("n2", true), "voter").join(), /only 2 voters/)
+})
+
+it("the only voter can be replaced but not removed, whatever is allowed", () => {
+  assert.deepStrictEqual(problems([member("n1")], { allowsFewer: true }), ["n1 is the only voter"])
+  const { blockers, warnings } = check([member("n1")], named("n2"), "voter")
+  assert.isEmpty(blockers)
+  assert.include(warnings, "from the moment n2 joins, the group stops whenever n2 does")
+})
+
+it("the old name is free only for a learner, and once its member is dead", () => {
+  const withDead = three.with(0, member("n1", silent))
+  assert.deepStrictEqual(problems(three, named("n1")), ["n1 is still in use"])
+  assert.deepStrictEqual(problems(withDead, { ...named("n1"), isDead: true }), [])
+  assert.deepStrictEqual(problems(withDead, { ...named("n1"), isDead: true }, "voter"), [
+    "the engine would take a new n1 for the old one"
+  ])
+})
+
+it("warns of an even number of voters", () => {
+  const { warnings } = check([...three, member("n4"), member("n5")], {})
+  assert.deepStrictEqual(warnings, ["4 voters will be left, which survive no more failures than 3"])
+})

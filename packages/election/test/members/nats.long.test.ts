@@ -1,0 +1,139 @@
+import { readFileSync, writeFileSync } from "node:fs"
+import { join } from "node:path"
+
+import { natsRequest } from "@coterie/tools-engines"
+import { assert } from "@effect/vitest"
+import { Effect, Schedule } from "effect"
+
+import { nextRemovalStep } from "../../src/members/core/nextRemovalStep.ts"
+import { membersAt, userOf } from "../support/membersDrivers.ts"
+import { present } from "../support/present.ts"
+import { commonFaults, describeFaults, type Operator } from "../support/removals.ts"
+
+/** Asks at this server until JetStream answers without an error. */
+const asking =
+  ({ cluster }: Operator, server: string, user = "app") =>
+  <Reply>(subject: string, body?: object) =>
+    Effect.tryPromise(() => natsRequest<Reply>(cluster.node(server).url, subject, { user, body })).pipe(
+      Effect.retry(Schedule.upTo(Schedule.spaced("200 millis"), { duration: "30 seconds" }))
+    )
+
+type Ask = ReturnType<typeof asking>
+
+/** Ten messages with their only copy on the server that has the tag; with `isTied` they may be nowhere else. */
+const streamOn = Effect.fnUntraced(function* (ask: Ask, name: string, server: string, isTied = false) {
+  yield* ask(`$JS.API.STREAM.CREATE.${name}`, {
+    name,
+    num_replicas: 1,
+    placement: { tags: [`node:${server}`] }
+  })
+  for (let message = 0; message < 10; message++) yield* ask(name)
+  if (!isTied) yield* untie(ask, name)
+})
+
+const untie = (ask: Ask, name: string) => ask(`$JS.API.STREAM.UPDATE.${name}`, { name, num_replicas: 1 })
+
+const messagesIn = (ask: Ask, name: string) =>
+  Effect.map(
+    ask<{ state: { messages: number } }>(`$JS.API.STREAM.INFO.${name}`),
+    ({ state }) => state.messages
+  )
+
+/** Gives the first servers a tag each, and a second account; later servers copy the file. */
+const reconfigure = ({ cluster }: Operator) =>
+  Effect.sync(() => {
+    for (const { id, pid } of cluster.nodes.values()) {
+      const path = join(cluster.directory, `${id}.conf`)
+      const text = readFileSync(path, "utf8")
+        .replace("server_tags: []", `server_tags: ["node:${id}"]`)
+        .replace(
+          "accounts {",
+          "accounts {\n  OTHER { jetstream: enabled, users: [{ user: other, password: other }] }"
+        )
+      writeFileSync(path, text)
+      process.kill(present(pid), "SIGHUP")
+    }
+  })
+
+describeFaults("nats", [
+  [
+    "streams with one copy move with their consumers: of another account, tied by tags, or created midway",
+    Effect.fnUntraced(function* (operator) {
+      const { drive, plan } = operator
+      yield* reconfigure(operator)
+      const { old, removal, third } = yield* plan("follower")
+      const [app, other] = [asking(operator, third.name), asking(operator, third.name, "other")]
+      yield* streamOn(other, "FOREIGN", old.name)
+      yield* streamOn(app, "TIED", old.name, true)
+      const config = { durable_name: "worker", ack_policy: "none" }
+      yield* other("$JS.API.CONSUMER.CREATE.FOREIGN.worker", { stream_name: "FOREIGN", config })
+      yield* Effect.ignore(
+        Effect.tryPromise(() =>
+          natsRequest(operator.cluster.node(third.name).url, "$JS.API.CONSUMER.MSG.NEXT.FOREIGN.worker", {
+            user: "other"
+          })
+        )
+      )
+
+      yield* drive(removal, { until: /no other member can take the copy of APP\/TIED/ })
+      yield* untie(app, "TIED")
+      yield* drive(removal, { until: /^remove / })
+      yield* streamOn(app, "LATE", old.name)
+      assert.deepStrictEqual((yield* drive(removal)).changes, [
+        `move APP/LATE off ${old.name}`,
+        `remove ${old.name}`
+      ])
+      yield* operator.cluster.node(old.name).kill
+
+      const counts = [messagesIn(other, "FOREIGN"), messagesIn(app, "TIED"), messagesIn(app, "LATE")]
+      assert.deepStrictEqual(yield* Effect.all(counts), [10, 10, 10])
+      const consumer = yield* other<{ num_pending: number }>("$JS.API.CONSUMER.INFO.FOREIGN.worker")
+      assert.strictEqual(consumer.num_pending, 9)
+      yield* Effect.all([
+        other("$JS.API.STREAM.DELETE.FOREIGN"),
+        app("$JS.API.STREAM.DELETE.TIED"),
+        app("$JS.API.STREAM.DELETE.LATE")
+      ])
+    })
+  ],
+  ...commonFaults,
+  [
+    "without a spare server nothing moves, and without the system account nothing is read",
+    Effect.fnUntraced(function* ({ cluster, drive, plan }) {
+      const { old } = yield* plan("follower")
+      const { last } = yield* drive({ old, allowsFewer: true }, { until: /./ })
+      assert.include(last, "no other member can take the copy of APP/WRITES")
+      const members = yield* membersAt("nats", cluster.node(old.name).url, { system: userOf("app") })
+      assert.include((yield* Effect.flip(members.read("meta"))).message, "system account")
+    })
+  ],
+  [
+    "the old server stays while the new one hangs during a move",
+    Effect.fnUntraced(function* ({ drive, hang, plan, resume }) {
+      const { removal, replacement } = yield* plan("follower")
+      const { last, view } = yield* drive(removal, { until: /^move / })
+      const step = nextRemovalStep(removal, view.reading)
+      yield* hang(replacement.name)
+      if (step._tag !== "Change") return assert.fail(last)
+      yield* view.send(step.change)
+      assert.include(
+        (yield* drive(removal, { until: /./ })).last,
+        `${replacement.name} has a vote and does not answer`
+      )
+      yield* resume(replacement.name)
+      yield* drive(removal)
+    })
+  ],
+  [
+    "a dead server's only copies are named, and it stays until their loss is accepted",
+    Effect.fnUntraced(function* (operator) {
+      const { cluster, drive, plan } = operator
+      const { old, removal, third } = yield* plan("follower")
+      yield* streamOn(asking(operator, third.name), "ONLY", old.name)
+      yield* cluster.node(old.name).kill
+      const { last } = yield* drive({ ...removal, isDead: true }, { until: /./ })
+      assert.match(last, /destroys .*: APP\/ONLY; other accounts cannot be checked .*--accept-loss/)
+      yield* drive({ ...removal, isDead: true, acceptsLoss: true })
+    })
+  ]
+])

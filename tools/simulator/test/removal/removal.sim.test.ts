@@ -1,0 +1,45 @@
+/** Removals and replacements against careless engines. `COTERIE_LONG=1` runs 10,000 seeds on each. */
+import { nextRemovalStep } from "@coterie/election"
+import { assert, describe, it } from "@effect/vitest"
+
+import { type RemovalRun, runRemoval } from "../../src/removal/run.ts"
+import { seedCount } from "../seedCount.ts"
+
+const runs = (count: number, run: Omit<RemovalRun, "seed">) =>
+  Array.from({ length: count }, (_, index) => ({
+    seed: index + 1,
+    ...runRemoval({ ...run, seed: index + 1 })
+  }))
+
+const brokenIn = (results: ReturnType<typeof runs>) =>
+  results.flatMap(({ broken, seed }) => (broken === undefined ? [] : [`seed ${seed}: ${broken}`]))
+
+describe("a removal under faults", () => {
+  for (const engine of ["rqlite", "etcd", "nats"] as const) {
+    it(`sends no unsafe change, and ends or says what it waits for: ${engine}`, () => {
+      const results = runs(seedCount(10_000), { engine })
+      assert.deepStrictEqual(brokenIn(results).slice(0, 5), [])
+      const ends = Map.groupBy(results, ({ end }) => end)
+      assert.isAbove(ends.get("done")?.length ?? 0, results.length / 2)
+      assert.containsAllKeys(ends, ["cancelled", "the new node to start"])
+    })
+  }
+})
+
+const blindTo = (blind: (reading: Parameters<typeof nextRemovalStep>[1]) => typeof reading) =>
+  ((removal, reading) => nextRemovalStep(removal, blind(reading))) satisfies typeof nextRemovalStep
+
+describe("the simulation notices a step function that", () => {
+  it("overlooks a member that hangs", () => {
+    const step = blindTo((reading) => ({
+      ...reading,
+      members: reading.members.map((member) => ({ ...member, answers: true, isCaughtUp: true }))
+    }))
+    assert.isNotEmpty(brokenIn(runs(100, { engine: "etcd", step })))
+  })
+
+  it("overlooks the streams of a server", () => {
+    const step = blindTo((reading) => ({ ...reading, replicaSets: [] }))
+    assert.include(brokenIn(runs(100, { engine: "nats", step })).join(), "a living member holds nothing")
+  })
+})
