@@ -105,6 +105,14 @@ export class Decisions extends Context.Service<
     readonly changes: Stream.Stream<Decided>
     /** Each decision that changed something since this service started, as far as the record keeps them; absent where that is not known. */
     readonly decisionsMade?: Stream.Stream<Decision>
+    /**
+     * Replaces the stored intent of a long operation by what `next` makes of it, and returns that once it is confirmed; null stands for none.
+     * Works at the leader only, and is not spread to other nodes. Absent where intents are not kept.
+     */
+    changeIntent?(
+      name: string,
+      next: (intent: Schema.Json) => Schema.Json
+    ): Effect.Effect<Schema.Json, DecisionsUnavailable | DecisionRefused>
   }
 >()("@coterie/rebalancer/Decisions") {
   /** Decisions of this process, forgotten with it: for tests and for a single node. */

@@ -44,7 +44,7 @@ const make = Effect.fnUntraced(function* () {
     return yield* Effect.die(new OptionInvalid({ of: "LeaderDecisions", option: "Election", detail }))
   }
   const copy = yield* makeCopy
-  const decideHere = yield* decideAsLeader(election, copy.adopt)
+  const { changeIntent, decideHere } = yield* decideAsLeader(election, copy.adopt)
   const calls = yield* PeerCalls
   yield* decisionsCall.serve(calls, decideHere, () =>
     Effect.fail(
@@ -75,6 +75,7 @@ const make = Effect.fnUntraced(function* () {
     read: Effect.withSpan(read, "LeaderDecisions.read"),
     decide: Effect.fn("LeaderDecisions.decide")(ask, Effect.flatMap(decidedIn)),
     changes,
+    changeIntent,
     decisionsMade: decisionsSince(yield* monotonicMillis, changes, answer)
   })
 })

@@ -1,11 +1,18 @@
 /** The leader's side of operators' overrides: only the leader reads and changes the note that stores them, and ends a pause that has expired. */
 import { type Election, LeaderNote, type OpenNote } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
-import { Clock, Effect, Stream } from "effect"
+import { Clock, Effect, type Schema, Stream } from "effect"
 
 import { decide } from "../core/decided.ts"
-import { type Decided, type Decision, DecisionsUnavailable } from "../Decisions.ts"
-import { type PauseLeft, readDecided, readPauseLeft, writeDecided } from "./overridesText.ts"
+import { type Decided, type Decision, type DecisionRefused, DecisionsUnavailable } from "../Decisions.ts"
+import {
+  type PauseLeft,
+  readDecided,
+  readIntent,
+  readPauseLeft,
+  writeDecided,
+  writeIntent
+} from "./overridesText.ts"
 
 /** A request to the leader. */
 export interface DecisionRequest {
@@ -23,7 +30,7 @@ export interface DecisionAnswer extends Decided {
 
 /**
  * Opens the note whenever this node leads, until the scope closes. `publish` gets the overrides at that moment and after each change. Returns the
- * request handler, which fails while this node does not lead.
+ * request handler and the access to intents, which fail while this node does not lead.
  */
 export const decideAsLeader = Effect.fnUntraced(function* (
   election: Election["Service"],
@@ -52,22 +59,11 @@ export const decideAsLeader = Effect.fnUntraced(function* (
   })
   yield* Effect.forkScoped(Effect.forever(Effect.ignore(election.whileLeader(lead))))
 
-  return Effect.fnUntraced(
-    function* ({ decision, forMillis }: DecisionRequest) {
-      if (note === undefined || !(yield* election.isLeader)) {
-        const detail = `${election.self} does not lead, or does not know yet what is decided`
-        return yield* new DecisionsUnavailable({ detail })
-      }
-      const pauseLeft =
-        decision?._tag === "pause" && forMillis !== undefined
-          ? { untilMillis: decision.untilMillis, leftMillis: forMillis }
-          : undefined
-      const text = yield* note.change((before) =>
-        decision === null ? Effect.succeed(before) : apply(before, decision, pauseLeft)
-      )
-      const nowMillis = yield* monotonicMillis
-      const ages = made.map(({ atMillis, version }) => ({ version, ageMillis: nowMillis - atMillis }))
-      return { ...(yield* readDecided(text)), ages } satisfies DecisionAnswer
+  const change = Effect.fnUntraced(
+    function* (next: (text: string) => Effect.Effect<string, DecisionRefused | DecisionsUnavailable>) {
+      if (note !== undefined && (yield* election.isLeader)) return yield* note.change(next)
+      const detail = `${election.self} does not lead, or does not know yet what is decided`
+      return yield* new DecisionsUnavailable({ detail })
     },
     Effect.catchTag("LeadershipLost", ({ message }) =>
       Effect.fail(
@@ -75,6 +71,25 @@ export const decideAsLeader = Effect.fnUntraced(function* (
       )
     )
   )
+
+  const decideHere = Effect.fnUntraced(function* ({ decision, forMillis }: DecisionRequest) {
+    const pauseLeft =
+      decision?._tag === "pause" && forMillis !== undefined
+        ? { untilMillis: decision.untilMillis, leftMillis: forMillis }
+        : undefined
+    const text = yield* change((before) =>
+      decision === null ? Effect.succeed(before) : apply(before, decision, pauseLeft)
+    )
+    const nowMillis = yield* monotonicMillis
+    const ages = made.map(({ atMillis, version }) => ({ version, ageMillis: nowMillis - atMillis }))
+    return { ...(yield* readDecided(text)), ages } satisfies DecisionAnswer
+  })
+  const changeIntent = (name: string, next: (intent: Schema.Json) => Schema.Json) =>
+    Effect.flatMap(
+      change((text) => writeIntent(text, name, next)),
+      (text) => readIntent(text, name)
+    )
+  return { decideHere, changeIntent }
 })
 
 /** Equal to the length of the record. */

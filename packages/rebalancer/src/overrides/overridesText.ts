@@ -17,10 +17,11 @@ const parse = (text: string) => (text === "" ? Effect.succeed({}) : decodeDocume
 export const readDecided = (text: string): Effect.Effect<Decided, DecisionsUnavailable> =>
   parse(text).pipe(
     Effect.flatMap((document) => decodeDecided({ ...nothingDecided, ...document })),
-    Effect.mapError(
-      ({ message }) => new DecisionsUnavailable({ detail: `the leader's note cannot be read: ${message}` })
-    )
+    Effect.mapError(unreadable)
   )
+
+const unreadable = ({ message }: { readonly message: string }) =>
+  new DecisionsUnavailable({ detail: `the leader's note cannot be read: ${message}` })
 
 /** How much is left of a pause. `untilMillis` only names the pause: it was read from the clock of the node that asked for it. */
 const PauseLeft = Schema.Struct({ untilMillis: Schema.Natural, leftMillis: Schema.Finite })
@@ -64,4 +65,29 @@ export const writeDecided = Effect.fnUntraced(function* (
     return yield* new DecisionRefused({ detail })
   }
   return next
+})
+
+/** Intents are top-level keys, which earlier releases keep without reading them. */
+const intentKey = (name: string) => `intent:${name}`
+
+const readDocument = (
+  text: string
+): Effect.Effect<Readonly<Record<string, Schema.Json>>, DecisionsUnavailable> =>
+  Effect.mapError(parse(text), unreadable)
+
+/** The stored intent of this name; null when there is none. */
+export const readIntent = (text: string, name: string): Effect.Effect<Schema.Json, DecisionsUnavailable> =>
+  Effect.map(readDocument(text), (document) => document[intentKey(name)] ?? null)
+
+/** The text with another intent of this name. Fails with `DecisionRefused` when it would be too long even without the record. */
+export const writeIntent = Effect.fnUntraced(function* (
+  text: string,
+  name: string,
+  next: (intent: Schema.Json) => Schema.Json
+) {
+  const before = yield* readIntent(text, name)
+  const after = next(before)
+  if (after === before) return text
+  const document = { ...(yield* readDocument(text)), [intentKey(name)]: after ?? undefined }
+  return yield* writeDecided(JSON.stringify(document), yield* readDecided(text))
 })

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { decide, type Decided, nothingDecided } from "../../src/core/decided.ts"
-import { readDecided, writeDecided } from "../../src/overrides/overridesText.ts"
+import { readDecided, readIntent, writeDecided, writeIntent } from "../../src/overrides/overridesText.ts"
 
 const pinOf = (shard: number) => ({ _tag: "pin", space: "rooms", shard, node: "n1" }) as const
 
@@ -43,6 +43,24 @@ describe("the text of what is decided", () => {
       const unpin = { _tag: "unpin", space: "rooms", shard: 0, reason: "r".repeat(200) } as const
       const after = yield* readDecided(yield* writeDecided(text, decide(decided, unpin, 2)))
       assert.strictEqual(after.pins.length, shard - 1)
+    })
+  )
+})
+
+describe("the intent of an operation", () => {
+  it.effect("outlasts other decisions without being one of them, until it is taken away", () =>
+    Effect.gen(function* () {
+      const drained = decide(nothingDecided, { _tag: "drain", node: "n1" }, 1)
+      const text = yield* writeDecided(yield* writeIntent("", "move", () => ["n1"]), drained)
+      assert.deepStrictEqual([yield* readIntent(text, "move"), yield* readDecided(text)], [["n1"], drained])
+      assert.notInclude(yield* writeIntent(text, "move", () => null), "move")
+    })
+  )
+
+  it.effect("is refused when the note has no room for it", () =>
+    Effect.gen(function* () {
+      const refusal = yield* Effect.flip(writeIntent("", "move", () => "x".repeat(40_000)))
+      assert.strictEqual(refusal._tag, "DecisionRefused")
     })
   )
 })

@@ -1,0 +1,167 @@
+/**
+ * How servers leave a Valkey or Redis Cluster: the next step from the intent and one fresh reading.
+ *
+ * A server is reset before the others forget it, or it would return by gossip. Nobody forgets an owner of slots: that takes the cluster down.
+ */
+
+/** A server, as all servers that answer describe it together. */
+export interface ClusterServer {
+  readonly id: string
+  readonly address: string
+  readonly isPrimary: boolean
+  /** Ids of the other servers of its shard. */
+  readonly shardPeers: ReadonlyArray<string>
+  /** The most that any server takes it to own. */
+  readonly slots: number
+  readonly answers: boolean
+  /** The cluster has marked it as failed, or it is still loading. */
+  readonly isFailed: boolean
+  /** A replica whose link to its primary is up. */
+  readonly isInSync: boolean
+  /** Ids of the other servers that it lists; none when it is silent or was reset. */
+  readonly knows: ReadonlyArray<string>
+}
+
+/** All that must be stored to take servers out. */
+export interface ServerRemoval {
+  /** Ids, noted before any slot moves: an emptied shard dissolves into replicas of another. */
+  readonly servers: ReadonlyArray<string>
+  /** They are a whole shard, whose slots a drain moves away. Otherwise the shard stays, and fails over if it must. */
+  readonly isWholeShard: boolean
+  /** The operator says that silent ones among them are gone for good. */
+  readonly isDead?: boolean | undefined
+  /** Fewer than three primaries may be left. */
+  readonly allowsFewer?: boolean | undefined
+}
+
+/** One command, for each of these addresses. */
+export interface ServerCommand {
+  readonly at: ReadonlyArray<string>
+  readonly command: "CLUSTER FAILOVER" | "CLUSTER FORGET" | "CLUSTER RESET"
+  readonly words: ReadonlyArray<string>
+}
+
+interface Blocker {
+  readonly problem: string
+  readonly remedy: string
+}
+
+/** What to do now. */
+export type ServerStep =
+  | { readonly _tag: "Change"; readonly change: ServerCommand; readonly summary: string }
+  | { readonly _tag: "Wait"; readonly waitsFor: string }
+  | { readonly _tag: "Blocked"; readonly blockers: ReadonlyArray<Blocker> }
+  | { readonly _tag: "Done" }
+
+type Servers = ReadonlyArray<ClusterServer>
+
+/** Replicas leave first, as a server cannot forget its own primary. */
+const split = ({ servers: ids }: ServerRemoval, all: Servers) => {
+  const staying = all.filter(({ id }) => !ids.includes(id))
+  const leaving = all
+    .filter(({ id }) => ids.includes(id) && staying.some(({ knows }) => knows.includes(id)))
+    .toSorted((one, other) => Number(one.isPrimary) - Number(other.isPrimary))
+  const successorOf = ({ shardPeers }: ClusterServer) =>
+    staying.find(({ answers, id, isInSync }) => answers && isInSync && shardPeers.includes(id))
+  return { staying, leaving, successorOf }
+}
+
+/** The step that the reading allows. */
+export const nextServerStep = (removal: ServerRemoval, all: Servers): ServerStep => {
+  const blockers = serverBlockers(removal, all)
+  if (blockers.length > 0) return { _tag: "Blocked", blockers }
+  const { leaving, staying, successorOf } = split(removal, all)
+  const owner = leaving.find(({ slots }) => slots > 0)
+  if (owner !== undefined) {
+    const successor = successorOf(owner)
+    if (removal.isWholeShard) return wait(`the slots of ${owner.address} to move`)
+    return successor === undefined || !owner.answers || !owner.isPrimary
+      ? wait(`a replica to take over from ${owner.address}`)
+      : change([successor], "CLUSTER FAILOVER", [], `fail ${owner.address} over to ${successor.address}`)
+  }
+  const [next] = leaving
+  if (next === undefined) return { _tag: "Done" }
+  if (!next.answers && !next.isFailed) return wait(`the cluster to mark ${next.address} as failed`)
+  if (
+    next.isPrimary &&
+    next.answers &&
+    staying.some(({ id, isPrimary }) => !isPrimary && next.shardPeers.includes(id))
+  )
+    return wait(`the replicas of ${next.address} to follow another primary`)
+  if (next.knows.length > 0) return change([next], "CLUSTER RESET", ["SOFT"], `reset ${next.address}`)
+  const knowing = all.filter(({ knows }) => knows.includes(next.id))
+  return change(knowing, "CLUSTER FORGET", [next.id], `have the cluster forget ${next.address}`)
+}
+
+/** What the removal would do, and whether it may. */
+export const checkServerRemoval = (removal: ServerRemoval, all: Servers) => {
+  const { leaving, staying } = split(removal, all)
+  const owner = leaving.find(({ slots }) => slots > 0)
+  const left = staying.filter(({ id }) => leaving.some(({ shardPeers }) => shardPeers.includes(id)))
+  const [alone] = removal.isWholeShard || left.length !== 1 ? [] : left
+  return {
+    blockers: serverBlockers(removal, all),
+    warnings: alone === undefined ? [] : [`${alone.address} will have no replica`],
+    steps: [
+      ...(owner === undefined || removal.isWholeShard ? [] : [`fail ${owner.address} over to a replica`]),
+      ...leaving.flatMap(({ address, knows }) =>
+        [`reset ${address}`, `have the cluster forget ${address}`].slice(knows.length > 0 ? 0 : 1)
+      )
+    ]
+  }
+}
+
+const serverBlockers = (removal: ServerRemoval, all: Servers): ReadonlyArray<Blocker> => {
+  const { leaving, staying, successorOf } = split(removal, all)
+  const owner = leaving.find(({ slots }) => slots > 0)
+  const primaries = staying.filter(({ slots }) => slots > 0).length
+  // Forgetting a dead server takes nothing from the others.
+  const down = leaving.some(({ answers }) => answers) ? staying.filter(({ answers }) => !answers) : []
+  const hasNoHeir = (server: ClusterServer) =>
+    server.answers
+      ? !removal.isWholeShard && server.isPrimary && successorOf(server) === undefined
+      : !staying.some(({ answers, id }) => answers && server.shardPeers.includes(id))
+  return [
+    ...leaving
+      .filter(({ answers }) => !answers && removal.isDead !== true)
+      .map(({ address }) =>
+        blocker(`${address} does not answer`, "start it, or add --dead if it is gone for good")
+      ),
+    ...down.map(({ address }) =>
+      blocker(`${address} does not answer`, "start it, or first take it out with --dead")
+    ),
+    ...(owner !== undefined && hasNoHeir(owner) && !isFailingOver(owner, staying)
+      ? [blocker(`no replica can take the slots of ${owner.address} over`, noHeirRemedy(owner))]
+      : []),
+    ...(owner !== undefined && removal.isWholeShard && primaries < 3 && removal.allowsFewer !== true
+      ? [
+          blocker(
+            `only ${primaries} primaries would be left, too few to fail over by themselves`,
+            "add a shard first, or add --allow-fewer"
+          )
+        ]
+      : [])
+  ]
+}
+
+/** The successor is a primary already, and not all servers have heard of it. */
+const isFailingOver = ({ shardPeers }: ClusterServer, staying: Servers): boolean =>
+  staying.some(({ id, slots }) => slots > 0 && shardPeers.includes(id))
+
+const noHeirRemedy = ({ answers }: ClusterServer): string =>
+  answers
+    ? "wait until one is in sync, or add --shard to move the slots to other primaries"
+    : "start it: it has their only copy"
+
+const blocker = (problem: string, remedy: string): Blocker => ({ problem, remedy })
+const wait = (waitsFor: string): ServerStep => ({ _tag: "Wait", waitsFor })
+const change = (
+  at: Servers,
+  command: ServerCommand["command"],
+  words: ReadonlyArray<string>,
+  summary: string
+): ServerStep => ({
+  _tag: "Change",
+  change: { at: at.map(({ address }) => address), command, words },
+  summary
+})
