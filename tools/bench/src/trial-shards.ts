@@ -7,7 +7,7 @@ import { parseArgs } from "node:util"
 import { Cause, Effect, Exit, Fiber } from "effect"
 
 import { bundleHost } from "./shardsTrial/bundleHost.ts"
-import type { Place } from "./shardsTrial/planFaults.ts"
+import { type Place, planStandbys } from "./shardsTrial/planFaults.ts"
 import { runShardsTrial, type ShardsTrialOptions } from "./shardsTrial/runShardsTrial.ts"
 import { wholeNumber } from "./wholeNumber.ts"
 
@@ -38,7 +38,9 @@ const runAndPrint = (options: ShardsTrialOptions) =>
   Effect.map(runShardsTrial(options), ({ coverage, failure, seconds }) => {
     const counts = Object.entries(coverage).map(([name, count]) => `${name}=${count}`)
     const verdict = failure.length === 0 ? "passed" : "FAILED"
-    const head = `seed ${options.seed} over ${options.place} ${verdict} in ${seconds.toFixed(0)} s: ${counts.join(" ")}`
+    const standbys = planStandbys(options.seed, options.place)
+    const state = standbys === undefined ? "no state" : `state, standbys: ${standbys}`
+    const head = `seed ${options.seed} over ${options.place} (${state}) ${verdict} in ${seconds.toFixed(0)} s: ${counts.join(" ")}`
     console.log([head, ...failure].join("\n  "))
     return failure.length === 0
   })

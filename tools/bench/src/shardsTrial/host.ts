@@ -1,5 +1,5 @@
 /**
- * One process of the trial. It owns shards and calls them through `runShards` alone, and records what it sees. Each event is written before
+ * One process of the trial. It owns shards, and calls and reads them through `runShards` alone, and records what it sees. Each event is written before
  * the process goes on, so `kill -9` loses none.
  */
 import { openSync, writeSync } from "node:fs"
@@ -7,18 +7,34 @@ import process from "node:process"
 import { setTimeout as sleep } from "node:timers/promises"
 import { isDeepStrictEqual } from "node:util"
 
-import { type OwnedShard, runShards, type ShardCallResult } from "@coterie/rebalancer/runShards"
+import {
+  type OwnedShard,
+  type OwnedShardWithState,
+  runShards,
+  type ShardCallResult
+} from "@coterie/rebalancer/runShards"
 import { Pool } from "pg"
 
 import { drawFrom } from "../fuzz/randomNumbers.ts"
 import type { CallKind, Method, ProcessReport } from "./core/History.ts"
-import { type Append, openLedger } from "./ledger.ts"
+import { openLedger } from "./ledger.ts"
+import { appendToLedger, type CopyAnswer, type LedgerCopy, ledgerState } from "./ledgerState.ts"
 import { type Command, type HostSettings, now, shardOptions } from "./protocol.ts"
+import { readAtRandom } from "./readAtRandom.ts"
 
 interface Question {
   readonly id: string
   readonly kind: CallKind
 }
+
+interface Answer {
+  readonly value: unknown
+  /** Of a write to a shard with state. */
+  readonly position?: number
+}
+
+/** Stores a call's id; undefined when the database has seen a higher token. */
+type Write = (id: string) => Promise<Pick<Answer, "position"> | undefined>
 
 const settings = JSON.parse(process.argv[2] ?? "") as HostSettings
 const draw = drawFrom(settings.seed)
@@ -50,15 +66,15 @@ const valueFor = (id: string) => ({
 const errorFor = (id: string): Error =>
   Object.assign(new Error(id), { name: "TrialError", data: valueFor(id) })
 
-const handle = async ({ id, kind }: Question, append: Append): Promise<unknown> => {
+const handle = async ({ id, kind }: Question, write: Write): Promise<Answer> => {
   if (kind === "throw") throw errorFor(id)
   if (kind === "hang") return new Promise(() => {})
-  if (kind === "unsendable") return { id, method: () => {} }
-  if (kind === "read") return valueFor(id)
+  if (kind === "unsendable") return { value: { id, method: () => {} } }
+  if (kind === "read") return { value: valueFor(id) }
   if (kind === "lateWrite") await sleep(draw.below(300))
   // Neither `check()` nor the signal guards this write: only the token does.
-  const isStored = await append(id).catch(() => Promise.reject(errorFor(id)))
-  if (isStored) return valueFor(id)
+  const stored = await write(id).catch(() => Promise.reject(errorFor(id)))
+  if (stored !== undefined) return { value: valueFor(id), ...stored }
   record({ _tag: "Refused", id })
   throw errorFor(id)
 }
@@ -72,40 +88,70 @@ const passes = (check: () => void): boolean => {
   }
 }
 
-/** Never throws, because work that starts again would repeat its token. */
-const run = async (shard: number, { answer, check, signal, token }: OwnedShard<Question, unknown>) => {
+const recordStart = (
+  shard: number,
+  { check, signal, token }: OwnedShard<Question, Answer>,
+  position?: number
+): void => {
   const startedAt = now()
-  record({ _tag: "Started", shard, token, isOwner: passes(check) }, startedAt)
+  record({ _tag: "Started", shard, token, position, isOwner: passes(check) }, startedAt)
   signal.addEventListener("abort", () => record({ _tag: "Ended", shard, token }))
-  while (!signal.aborted) {
-    const append = await openLedger(pool, shard, token).catch(() => sleep(100, undefined))
-    if (append === undefined) continue
-    return answer(({ question }) => {
-      const at = now()
-      record({ _tag: "Handled", id: question.id, shard, token, isOwner: passes(check) }, at)
-      return handle(question, append)
-    })
+}
+
+const serve = (shard: number, { answer, check, token }: OwnedShard<Question, Answer>, write: Write): void =>
+  answer(({ question }) => {
+    const at = now()
+    record({ _tag: "Handled", id: question.id, shard, token, isOwner: passes(check) }, at)
+    return handle(question, write)
+  })
+
+/** Never throws, because work that starts again would repeat its token. */
+const runWithoutState = async (shard: number, owned: OwnedShard<Question, Answer>) => {
+  recordStart(shard, owned)
+  while (!owned.signal.aborted) {
+    const append = await openLedger(pool, shard, owned.token).catch(() => sleep(100, undefined))
+    if (append !== undefined) return serve(shard, owned, async (id) => ((await append(id)) ? {} : undefined))
   }
+}
+
+const runWithState = (shard: number, owned: OwnedShardWithState<LedgerCopy, Question, Answer>): void => {
+  const { catchUp, state, token } = owned
+  recordStart(shard, owned, state.length)
+  serve(shard, owned, async (id) => {
+    const position = await appendToLedger(pool, { shard, token, id })
+    if (position === undefined) return undefined
+    record({ _tag: "Committed", id, shard, token, position })
+    return { position: await catchUp() }
+  })
 }
 
 const log = (fields: object, message: string): void =>
   console.log(now().toFixed(0), message, JSON.stringify(fields))
 
-const shards = await runShards<Question, unknown>({
-  ...shardOptions,
-  ...settings.meeting,
-  logger: { info: log, warn: log, error: log },
-  run
-})
+const { standbys } = settings
+const options = { ...shardOptions, ...settings.meeting, logger: { info: log, warn: log, error: log } }
+const shards =
+  standbys === undefined
+    ? await runShards<Question, Answer, Error, Question, never, string, CopyAnswer>({
+        ...options,
+        run: runWithoutState
+      })
+    : await runShards<Question, Answer, Error, Question, LedgerCopy, string, CopyAnswer>({
+        ...options,
+        standbys,
+        state: ledgerState(pool, draw),
+        run: runWithState
+      })
 
-const isIntact = (id: string, result: ShardCallResult<unknown>): boolean => {
-  if (result.outcome === "answered") return isDeepStrictEqual(result.answer, valueFor(id))
+const isIntact = (id: string, result: ShardCallResult<Answer>): boolean => {
+  if (result.outcome === "answered") return isDeepStrictEqual(result.answer.value, valueFor(id))
   if (result.outcome !== "failed") return false
   const { data, message, name } = result.error as Error & { readonly data?: unknown }
   return isDeepStrictEqual({ name, message, data }, { name: "TrialError", message: id, data: valueFor(id) })
 }
 
 let callCount = 0
+const written = new Map<number, number>()
 
 const call = async (
   prefix: string,
@@ -114,12 +160,21 @@ const call = async (
   endsBy = "timeout"
 ): Promise<void> => {
   const id = `${prefix}-${settings.process}-${++callCount}`
-  const key = settings.keys[callCount % settings.keys.length] ?? ""
+  const shard = callCount % settings.keys.length
   record({ _tag: "Called", id, kind, limitMillis })
   const limit = endsBy === "timeout" ? { timeout: limitMillis } : { signal: AbortSignal.timeout(limitMillis) }
-  const result = await shards.tryCall(key, { id, kind }, limit)
+  const result = await shards.tryCall(settings.keys[shard] ?? "", { id, kind }, limit)
   const detail = result.outcome === "answered" ? {} : { detail: `${result.code}: ${result.detail}` }
-  record({ _tag: "Returned", id, outcome: result.outcome, isIntact: isIntact(id, result), ...detail })
+  const position = result.outcome === "answered" ? result.answer.position : undefined
+  if (position !== undefined) written.set(shard, position)
+  record({
+    _tag: "Returned",
+    id,
+    outcome: result.outcome,
+    isIntact: isIntact(id, result),
+    position,
+    ...detail
+  })
 }
 
 const invoke = async (method: Method, limit: { readonly limitMillis?: number } = {}): Promise<void> => {
@@ -129,7 +184,17 @@ const invoke = async (method: Method, limit: { readonly limitMillis?: number } =
   record({ _tag: "Settled", id })
 }
 
+let readCount = 0
+
+const read = (): Promise<void> =>
+  readAtRandom(
+    { read: shards.read, settings, draw, record, written },
+    `read-${settings.process}-${++readCount}`
+  )
+
 const stream = setInterval(() => {
+  // Reads take the place of some calls, so that a run with state needs about as much of the processor as one without.
+  if (standbys !== undefined && draw.below(3) === 0) return void Promise.all([read(), read()])
   const kind =
     draw.below(15) === 0
       ? draw.pick<CallKind>(["throw", "hang", "unsendable"])

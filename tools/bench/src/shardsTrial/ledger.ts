@@ -14,7 +14,8 @@ export const createLedger = `
 /** Lists the ids of the stored writes. */
 export const readLedger = "SELECT call FROM entries"
 
-const raiseFence = `
+/** Raises the token of shard `$1` to `$2`, and gives the length of its list unless the token was higher. */
+export const raiseFence = `
   INSERT INTO fences VALUES($1, $2, 0)
   ON CONFLICT(shard) DO UPDATE SET token = $2 WHERE fences.token <= $2 RETURNING length`
 

@@ -47,6 +47,13 @@ export const planFaults = (seed: number, place: Place): ReadonlyArray<Fault> => 
   }))
 }
 
+/**
+ * The standbys of a run; undefined for shards without state. Each seed has state at one of the two places, so seeds 1 and 2 cover all four
+ * combinations. Most runs have one standby.
+ */
+export const planStandbys = (seed: number, place: Place): number | undefined =>
+  (seed % 2 === 1) === (place === "postgres") ? [2, 1, 1, 0, 1][seed % 5] : undefined
+
 const shuffle = <A>(items: ReadonlyArray<A>, draw: Draw): ReadonlyArray<A> =>
   items
     .map((item) => ({ item, rank: draw.next() }))

@@ -14,8 +14,10 @@ export interface HostSettings {
   readonly historyFile: string
   /** URL of the database that takes the fenced writes. */
   readonly database: string
-  /** One key of each shard. */
+  /** One key of each shard, in the order of the shards. */
   readonly keys: ReadonlyArray<string>
+  /** The option `standbys`; undefined for shards without state. */
+  readonly standbys: number | undefined
   /** What the program does on SIGTERM. With `nothing` it has no listener, and `runShards` ends the process. */
   readonly onSigterm: "nothing" | "stop" | "drainAndStop"
   readonly meeting:

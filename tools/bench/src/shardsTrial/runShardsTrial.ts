@@ -10,7 +10,7 @@ import { type Coverage, coverageOf, gapsIn } from "./core/coverage.ts"
 import { eventsOf, type History } from "./core/History.ts"
 import { backUpLeases, injectFault } from "./injectFault.ts"
 import { readLedger } from "./ledger.ts"
-import { planFaults } from "./planFaults.ts"
+import { planFaults, planStandbys } from "./planFaults.ts"
 import { now, shardOptions } from "./protocol.ts"
 import {
   allHosts,
@@ -48,7 +48,8 @@ export const runShardsTrial = Effect.fnUntraced(function* (options: ShardsTrialO
   // All at once: the last process has nobody to hand over to.
   yield* Effect.promise(() => Promise.all(allHosts.map((host) => cluster.hosts.terminate(host))))
   const stored = new Set((yield* cluster.postgres.query(readLedger)).split("\n"))
-  const history = { shards: shardOptions.shards, events: cluster.hosts.events(), stored }
+  const hasState = planStandbys(seed, place) !== undefined
+  const history = { shards: shardOptions.shards, hasState, events: cluster.hosts.events(), stored }
   const coverage = coverageOf(history)
   const violations = describeViolations(history)
   const gaps = gapsIn(coverage).map((gap) => `TOO LITTLE HAPPENED: ${gap}`)

@@ -12,7 +12,7 @@ import { drawFrom } from "../fuzz/randomNumbers.ts"
 import { missingService, recoveryMillis } from "./core/missingService.ts"
 import { type HostPlan, Hosts } from "./Hosts.ts"
 import { createLedger } from "./ledger.ts"
-import type { Place } from "./planFaults.ts"
+import { type Place, planStandbys } from "./planFaults.ts"
 import { shardOptions } from "./protocol.ts"
 import { type Relay, startRelay } from "./startRelay.ts"
 
@@ -43,7 +43,10 @@ export const allHosts = [0, 1, 2] as const
 const nameOf = (host: number): string => "abc".charAt(host)
 
 const candidates = Array.from({ length: 1000 }, (_, index) => `tenant-${index}`)
-const keys = [...new Map(candidates.map((key) => [shardOfKey(key, shardOptions.shards), key])).values()]
+const keys = Array.from(
+  { length: shardOptions.shards },
+  (_, shard) => candidates.find((key) => shardOfKey(key, shardOptions.shards) === shard) ?? ""
+)
 
 /** Starts everything; it ends with the scope. */
 export const startCluster = Effect.fnUntraced(function* (
@@ -62,6 +65,7 @@ export const startCluster = Effect.fnUntraced(function* (
   )
   const secret = randomBytes(32).toString("base64")
   const draw = drawFrom(seed)
+  const standbys = planStandbys(seed, place)
   const plan = (host: number): HostPlan => {
     const { address, execPrefix } = wan.node(host)
     const self = nameOf(host)
@@ -72,7 +76,7 @@ export const startCluster = Effect.fnUntraced(function* (
         : { self, store, host: address }
     const onSigterm = draw.pick(["nothing", "stop", "drainAndStop"] as const)
     const command = [...execPrefix, ...boundToUs, process.execPath, program]
-    return { command, settings: { seed: draw.below(2 ** 32), database, keys, onSigterm, meeting } }
+    return { command, settings: { seed: draw.below(2 ** 32), database, keys, standbys, onSigterm, meeting } }
   }
   const hosts = yield* Effect.acquireRelease(
     Effect.sync(() => new Hosts(folder, plan)),

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "vitest"
 
-import { planFaults } from "../../src/shardsTrial/planFaults.ts"
+import { planFaults, planStandbys } from "../../src/shardsTrial/planFaults.ts"
 
 const seeds = Array.from({ length: 50 }, (_, index) => index + 1)
 const everywhere = ["kill", "pause", "terminate", "block", "cut", "hang", "throw", "unsendable", "storeDown"]
@@ -31,5 +31,21 @@ describe("planFaults", () => {
       .flatMap((seed) => planFaults(seed, "postgres"))
       .filter((fault) => !fault.awaitsRecovery)
     assert.sameMembers([...new Set<string>(overlapping.map(({ kind }) => kind))], everywhere)
+  })
+})
+
+describe("planStandbys", () => {
+  it("gives each seed one run with state and one without, and CI's seeds state at both places", () => {
+    for (const seed of seeds)
+      assert.notStrictEqual(
+        planStandbys(seed, "postgres") === undefined,
+        planStandbys(seed, "peers") === undefined
+      )
+    assert.deepStrictEqual([planStandbys(1, "postgres"), planStandbys(2, "peers")], [1, 1])
+  })
+
+  it("tries no standby, one and two at each place", () => {
+    for (const place of ["postgres", "peers"] as const)
+      assert.sameMembers([...new Set(seeds.map((seed) => planStandbys(seed, place)))], [undefined, 0, 1, 2])
   })
 })

@@ -6,6 +6,9 @@ export type CallKind = "read" | "write" | "lateWrite" | "throw" | "hang" | "unse
 /** The four outcomes of a call. */
 export type Outcome = "answered" | "failed" | "notRun" | "unknown"
 
+/** The level of a read. */
+export type Level = "strong" | "eventual" | `bounded_staleness:${number}`
+
 /** A method of `runShards` other than a call. */
 export type Method = "ready" | "drain" | "stop"
 
@@ -25,10 +28,13 @@ export type ProcessReport =
       readonly detail?: string
       /** Whether the answer or the error is exactly what the handler gave for this call. */
       readonly isIntact?: boolean
+      /** For a write to a shard with state: what the handler's `catchUp()` gave. */
+      readonly position?: number | undefined
     }
   | { readonly _tag: "Invoked"; readonly id: string; readonly method: Method; readonly limitMillis?: number }
   | { readonly _tag: "Settled"; readonly id: string }
-  | ({ readonly _tag: "Started" } & Ownership)
+  /** `position` is that of the state, if the shard has one. */
+  | ({ readonly _tag: "Started"; readonly position?: number | undefined } & Ownership)
   | ({ readonly _tag: "Handled"; readonly id: string } & Ownership)
   | { readonly _tag: "Ended"; readonly shard: number; readonly token: number }
   /** The database refused a write for its token. */
@@ -36,6 +42,40 @@ export type ProcessReport =
   | { readonly _tag: "Coordinating"; readonly isCoordinator: boolean }
   /** The process is ending by itself: nothing is left that could settle a promise. */
   | { readonly _tag: "Exiting" }
+  | StateReport
+
+/** What a process records only for shards with state. */
+export type StateReport =
+  /** The database acknowledged a call's write to the owner. */
+  | {
+      readonly _tag: "Committed"
+      readonly id: string
+      readonly shard: number
+      readonly token: number
+      readonly position: number
+    }
+  /** A read begins. */
+  | {
+      readonly _tag: "Asked"
+      readonly id: string
+      readonly shard: number
+      readonly level: Level
+      readonly after?: number | undefined
+      readonly limitMillis: number
+    }
+  | {
+      readonly _tag: "Read"
+      readonly id: string
+      /** The position that the answer itself shows. `position` and `age` are what Coterie says about it. */
+      readonly seen: number
+      readonly position: number
+      readonly age: number
+      readonly servedBy: string
+      readonly isRemote: boolean
+      /** Whether the answer is for this read, from an open copy of its shard. */
+      readonly isIntact: boolean
+    }
+  | { readonly _tag: "ReadFailed"; readonly id: string; readonly code: string; readonly detail: string }
 
 /** A shard as its work sees it. */
 export interface Ownership {
@@ -74,6 +114,8 @@ export type EventOf<Tag extends HistoryEvent["_tag"]> = Extract<HistoryEvent, { 
 /** One run of the trial. */
 export interface History {
   readonly shards: number
+  /** Whether the shards have state, so that the run must have reads to judge. */
+  readonly hasState: boolean
   /** In the order of `at`. */
   readonly events: ReadonlyArray<HistoryEvent>
   /** The calls whose writes the database holds at the end. */
@@ -92,6 +134,16 @@ export interface Call {
   readonly handled: ReadonlyArray<EventOf<"Handled">>
   readonly returned: EventOf<"Returned"> | undefined
 }
+
+/** An event that breaks a promise. */
+export interface Finding {
+  /** The time of the event. */
+  readonly at: number
+  readonly detail: string
+}
+
+/** Finds where a history breaks one promise. */
+export type Rule = (history: History, calls: ReadonlyArray<Call>) => ReadonlyArray<Finding>
 
 /** Joins the events of each call. */
 export const callsOf = (events: ReadonlyArray<HistoryEvent>): ReadonlyArray<Call> => {

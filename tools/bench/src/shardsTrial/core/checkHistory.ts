@@ -5,18 +5,18 @@ import {
   callsOf,
   type EventOf,
   eventsOf,
+  type Finding,
   type History,
   isAcknowledgedWrite,
-  type Outcome
+  type Outcome,
+  type Rule
 } from "./History.ts"
 import { missingService, recoveryMillis } from "./missingService.ts"
+import { stateRules } from "./stateRules.ts"
 
 /** A broken promise. */
-export interface Violation {
+export interface Violation extends Finding {
   readonly rule: keyof typeof rules
-  /** The time of the event that shows it. */
-  readonly at: number
-  readonly detail: string
 }
 
 /** How long after its limit a promise may settle, in the time that its process was awake. */
@@ -29,9 +29,6 @@ export const checkHistory = (history: History): ReadonlyArray<Violation> => {
     .flatMap((rule) => rules[rule](history, calls).map(({ at, detail }) => ({ rule, at, detail })))
     .toSorted((left, right) => left.at - right.at)
 }
-
-type Finding = Pick<Violation, "at" | "detail">
-type Rule = (history: History, calls: ReadonlyArray<Call>) => ReadonlyArray<{ at: number; detail: string }>
 
 const ranTwice: Rule = (_, calls) =>
   calls
@@ -129,18 +126,27 @@ const twoOwners: Rule = ({ events }) => {
 /** A promise settles within its limit, and before its process ends by itself. A signal may end a process with promises open. */
 const openPromise: Rule = ({ events }) => {
   const settled = new Map(
-    [...eventsOf(events, "Returned"), ...eventsOf(events, "Settled")].map((event) => [event.id, event])
+    (["Returned", "Settled", "Read", "ReadFailed"] as const)
+      .flatMap((tag) => eventsOf(events, tag))
+      .map((event) => [event.id, event])
   )
   const last = new Map(events.flatMap((event) => ("awakeMillis" in event ? [[event.process, event]] : [])))
   const exited = new Set(eventsOf(events, "Exiting").map(({ process }) => process))
-  return [...eventsOf(events, "Called"), ...eventsOf(events, "Invoked")].flatMap((made) => {
-    const { at, awakeMillis, id, limitMillis = Infinity, process } = made
-    const name = made._tag === "Called" ? `call ${id} (${made.kind})` : `${made.method}() of ${process}`
-    const openMillis = (settled.get(id) ?? last.get(process) ?? made).awakeMillis - awakeMillis
-    if (openMillis > limitMillis + graceMillis)
-      return { at, detail: `${name} was open for ${openMillis} ms; its limit is ${limitMillis} ms` }
-    return exited.has(process) && !settled.has(id) ? { at, detail: `${name} never settled` } : []
-  })
+  return (["Called", "Invoked", "Asked"] as const)
+    .flatMap((tag) => eventsOf(events, tag))
+    .flatMap((made) => {
+      const { at, awakeMillis, id, limitMillis = Infinity, process } = made
+      const name = nameOf(made)
+      const openMillis = (settled.get(id) ?? last.get(process) ?? made).awakeMillis - awakeMillis
+      if (openMillis > limitMillis + graceMillis)
+        return { at, detail: `${name} was open for ${openMillis} ms; its limit is ${limitMillis} ms` }
+      return exited.has(process) && !settled.has(id) ? { at, detail: `${name} never settled` } : []
+    })
+}
+
+const nameOf = (made: EventOf<"Called" | "Invoked" | "Asked">): string => {
+  if (made._tag === "Invoked") return `${made.method}() of ${made.process}`
+  return made._tag === "Called" ? `call ${made.id} (${made.kind})` : `read ${made.id} (${made.level})`
 }
 
 const shardNotRunning: Rule = ({ events, shards }) =>
@@ -164,7 +170,8 @@ const rules = {
   twoOwners,
   openPromise,
   shardNotRunning,
-  badExit
+  badExit,
+  ...stateRules
 }
 
 const processesOf = (handled: Call["handled"]): string =>

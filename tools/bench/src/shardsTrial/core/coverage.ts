@@ -7,9 +7,15 @@ import {
   isAcknowledgedWrite,
   type Outcome
 } from "./History.ts"
+import { type AnsweredRead, answeredReadsOf } from "./reads.ts"
 
 /** Counts of one run. */
-export const coverageOf = ({ events, shards }: History) => {
+export const coverageOf = (history: History): Coverage => ({
+  ...callCounts(history),
+  ...(history.hasState && readCounts(history))
+})
+
+const callCounts = ({ events, shards }: History) => {
   const calls = callsOf(events)
   const ended = (outcome: Outcome): number =>
     calls.filter(({ returned }) => returned?.outcome === outcome).length
@@ -35,11 +41,27 @@ export const coverageOf = ({ events, shards }: History) => {
   }
 }
 
-/** The counts by name. */
-export type Coverage = ReturnType<typeof coverageOf>
+/** Only reads that the checker could have faulted count: they were answered, and their shard had a write to miss. */
+const readCounts = ({ events }: History) => {
+  const judged = answeredReadsOf(events).filter(({ committedBefore }) => committedBefore(0) > 0)
+  const count = (matches: (read: AnsweredRead) => boolean): number => judged.filter(matches).length
+  return {
+    strongReads: count(({ asked }) => asked.level === "strong"),
+    boundedReads: count(({ asked }) => asked.level.startsWith("bounded")),
+    eventualReads: count(({ asked }) => asked.level === "eventual"),
+    readsAfter: count(({ asked }) => asked.after !== undefined),
+    remoteReads: count(({ read }) => read.isRemote),
+    // These lack a committed write, as their level may allow. Without any, copies never lag and the levels are not put to the test.
+    laggingReads: count(({ committedBefore, read }) => read.seen < committedBefore(0)),
+    failedReads: eventsOf(events, "ReadFailed").length
+  }
+}
 
-/** Far below the usual counts. Whether a deposed owner tries to write depends on timing, so `refusedWrites` has no minimum. */
-const minimum: Readonly<Record<Exclude<keyof Coverage, "refusedWrites">, number>> = {
+/** The counts by name; those of reads only for shards with state. */
+export type Coverage = ReturnType<typeof callCounts> & Partial<ReturnType<typeof readCounts>>
+
+/** Far below the usual counts. Whether a deposed owner tries to write depends on timing, and so does a read's failure: those have no minimum. */
+const minimum: Readonly<Record<Exclude<keyof Coverage, "refusedWrites" | "failedReads">, number>> = {
   faults: 9,
   calls: 2000,
   remote: 500,
@@ -52,11 +74,17 @@ const minimum: Readonly<Record<Exclude<keyof Coverage, "refusedWrites">, number>
   unsendable: 10,
   writes: 300,
   moves: 12,
-  coordinators: 2
+  coordinators: 2,
+  strongReads: 100,
+  boundedReads: 300,
+  eventualReads: 200,
+  readsAfter: 150,
+  remoteReads: 20,
+  laggingReads: 50
 }
 
 /** The counts that are too low for the run to pass, each as a sentence. */
 export const gapsIn = (coverage: Coverage): ReadonlyArray<string> =>
   (Object.keys(minimum) as ReadonlyArray<keyof typeof minimum>)
-    .filter((name) => coverage[name] < minimum[name])
+    .filter((name) => (coverage[name] ?? Infinity) < minimum[name])
     .map((name) => `${name} is ${coverage[name]}; a run needs at least ${minimum[name]}`)

@@ -9,6 +9,7 @@ type Step = Partial<HistoryEvent>
 
 const historyOf = (steps: ReadonlyArray<Step>, stored: ReadonlyArray<string> = []) => ({
   shards: 2,
+  hasState: false,
   events: steps.map((step, at) => ({ at, ...step }) as HistoryEvent),
   stored: new Set(stored)
 })
