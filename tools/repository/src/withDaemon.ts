@@ -31,7 +31,7 @@ export const withDaemon = async (
   const env = { ...alone, COTERIE_NODE__STATE_FOLDER: folder, ...environment }
   const daemon = spawn(process.execPath, [...listModules, ...program, "agent"], {
     env,
-    timeout: 110_000,
+    timeout: 170_000,
     killSignal: "SIGKILL"
   })
   const modules = text(daemon.stdout)

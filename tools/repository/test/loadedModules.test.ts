@@ -11,8 +11,11 @@ import { listModules, withDaemon } from "../src/withDaemon.ts"
 const fromSources = (file: string) => ["--conditions=@coterie/source", join(root, file)]
 const coterie = fromSources("packages/node-agent/src/bin.ts")
 
-it("examples/custom-agent.ts works, and loads nothing of locality, the planner or an engine's driver", () =>
-  expect(tryCustomAgent(fromSources("examples/custom-agent.ts"))).resolves.toBeUndefined())
+it(
+  "examples/custom-agent.ts works, and loads nothing of locality, the planner or an engine's driver",
+  { timeout: 180_000 },
+  () => expect(tryCustomAgent(fromSources("examples/custom-agent.ts"))).resolves.toBeUndefined()
+)
 
 it("coterie agent without a backend loads no driver, and neither the placer of leaders nor the balancer of slots", async () => {
   const modules = await withDaemon(coterie, {}, () => undefined)

@@ -5,13 +5,13 @@ import { DateTime, Effect, Layer } from "effect"
 import { Status } from "../../runtime/status/Status.ts"
 import { followOverrides } from "./followOverrides.ts"
 import { serveOverrides } from "./handlers.ts"
-import { leadershipWorkload } from "./leadershipWorkload.ts"
 import { makeOverrides } from "./makeOverrides.ts"
-import { makeWorkloads } from "./makeWorkloads.ts"
 import { Overrides } from "./Overrides.ts"
 import { overridesStatus } from "./status.ts"
-import { watchDrains } from "./watchDrains.ts"
 import { Workloads } from "./Workloads.ts"
+import { leadershipWorkload } from "./workloads/leadershipWorkload.ts"
+import { makeWorkloads } from "./workloads/makeWorkloads.ts"
+import { watchDrains } from "./workloads/watchDrains.ts"
 
 /** Provides `Overrides` and `Workloads`, makes this node follow the overrides, and serves their routes. */
 export const drainLayer = Layer.effectDiscard(

@@ -2,10 +2,10 @@ import { Membership } from "@coterie/membership"
 import type { Decided } from "@coterie/rebalancer"
 import { Effect } from "effect"
 
-import { hasVote } from "../../config/voters.ts"
-import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
-import { AgentElection } from "../../runtime/election/AgentElection.ts"
-import type { WorkloadSource } from "./Workloads.ts"
+import { hasVote } from "../../../config/voters.ts"
+import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
+import { AgentElection } from "../../../runtime/election/AgentElection.ts"
+import type { WorkloadSource } from "../Workloads.ts"
 
 /** The leader holds it, unless it is drained and has no other member to lead. */
 export const leadershipWorkload = Effect.gen(function* () {

@@ -2,9 +2,9 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Effect } from "effect"
 
-import { etaMillis, notePace, type Pace } from "../../core/pace.ts"
-import type { Holding } from "./responses.ts"
-import type { Workloads, WorkloadSource } from "./Workloads.ts"
+import { etaMillis, notePace, type Pace } from "../../../core/pace.ts"
+import type { Holding } from "../responses.ts"
+import type { Workloads, WorkloadSource } from "../Workloads.ts"
 
 /** No source is registered yet. */
 export const makeWorkloads = (): Workloads["Service"] => {
