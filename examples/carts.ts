@@ -13,14 +13,14 @@ import { once } from "node:events"
 import { createServer, type IncomingMessage } from "node:http"
 
 import { type OwnedShardWithState, runShards, ShardReadFailed } from "@coterie/rebalancer/runShards"
-import pg from "pg"
+import { Pool } from "pg"
 
 const port = Number(process.argv[2] ?? 8001)
 const store = process.env["DATABASE_URL"] ?? "postgres://localhost/shop"
 const shards = 16
 
 // With timeouts: a copy runs one catch-up at a time, so a statement that hangs would stop its shard.
-const db = new pg.Pool({ connectionString: store, query_timeout: 5000, connectionTimeoutMillis: 5000 })
+const db = new Pool({ connectionString: store, query_timeout: 5000, connectionTimeoutMillis: 5000 })
 db.on("error", (error) => console.warn(`an idle connection broke: ${error.message}`))
 
 // One transaction. Its lock lets processes start at the same time.

@@ -4,7 +4,7 @@
  * It decides nothing itself: the core does. This file runs the user's `open` and `catchUp`, holds what they made, and wakes those who wait.
  */
 import { driveCore, leaseClock } from "@coterie/election/driveCore"
-import { Cause, Deferred, Effect, Exit, Fiber, FiberSet, Latch, Scope } from "effect"
+import { Cause, Deferred, Effect, Exit, Fiber, Latch, Scope } from "effect"
 
 import { describeThrown } from "../calls/values.ts"
 import {
@@ -62,13 +62,13 @@ interface Keeper<State> {
   /** By shard: for an owner that waits for its copy to open. */
   readonly opened: Map<number, Latch.Latch>
   readonly apply: Copies["apply"]
-  /** Copies that are being closed. */
-  readonly closing: FiberSet.FiberSet
+  /** By shard: the latest copy that is being closed. */
+  readonly closing: Map<number, Fiber.Fiber<void>>
   readonly events: Effect.Success<ReturnType<typeof makeCopyEvents>>
   readonly hasChanged: Latch.Latch
 }
 
-/** How long a process that stops waits for its copies to close. */
+/** How long the next `open` of a shard, or a process that stops, waits for a copy to close. */
 const closeTime = "2 seconds"
 
 /** No copies yet. All are closed with the scope. */
@@ -85,7 +85,7 @@ export const keepCopies = Effect.fnUntraced(function* <State>(
     held: new Map(),
     opened: new Map(),
     apply: (event) => driver.apply(event),
-    closing: yield* Scope.provide(FiberSet.make(), yield* Scope.make()),
+    closing: new Map(),
     events: yield* makeCopyEvents(name),
     hasChanged: Latch.makeUnsafe(true)
   }
@@ -93,7 +93,7 @@ export const keepCopies = Effect.fnUntraced(function* <State>(
     Effect.fnUntraced(function* () {
       isStopped = true
       for (const shard of keeper.held.keys()) yield* close(keeper, shard, "this process has stopped")
-      yield* Effect.timeoutOption(FiberSet.awaitEmpty(keeper.closing), closeTime)
+      yield* Effect.timeoutOption(Fiber.awaitAll([...keeper.closing.values()]), closeTime)
     })
   )
   const driver = yield* driveCore<CopiesEvent, CopiesEffect>({
@@ -152,7 +152,12 @@ const open = Effect.fnUntraced(function* <State>(keeper: Keeper<State>, step: St
   }
   keeper.held.set(shard, held)
   yield* keeper.events.opening
-  const opening = Effect.suspend(() => keeper.source.open(shard)).pipe(
+  // The state before this one may hold a resource of the shard, such as a file.
+  const before = keeper.closing.get(shard)
+  const opening = (
+    before === undefined ? Effect.void : Effect.timeoutOption(Fiber.await(before), closeTime)
+  ).pipe(
+    Effect.andThen(() => keeper.source.open(shard)),
     Scope.provide(held.scope),
     Effect.map((state): StepResult => {
       held.open = { state, catchUp: awaitCatchUp(keeper, held, shard), lost: Deferred.await(held.lost) }
@@ -224,7 +229,9 @@ const close = Effect.fnUntraced(function* <State>(keeper: Keeper<State>, shard: 
       Effect.logWarning("the state of a shard could not be closed", { shard }, cause)
     )
   )
-  yield* FiberSet.add(keeper.closing, yield* Effect.forkDetach(closing))
+  const fiber = yield* Effect.forkDetach(closing)
+  // An `open` that hangs has no state to wait for.
+  if (held.open !== undefined) keeper.closing.set(shard, fiber)
 })
 
 const use = Effect.fnUntraced(function* <State>({ held, opened }: Keeper<State>, shard: number) {

@@ -53,8 +53,19 @@ export const isStateOptions = (value: unknown): boolean =>
   (Object.getPrototypeOf(value) !== Object.prototype ||
     Object.keys(value).every((name) => [...functions.required, ...functions.optional].includes(name)))
 
-const attempt = <A>(run: (options: Abortable) => Promise<A> | A) =>
-  Effect.promise(async (signal) => run({ signal }))
+/** How long `catchUp` may go on after its signal. Its state is closed only then. */
+const abortTime = "1 second"
+
+const attempt = <A>(run: (options: Abortable) => Promise<A> | A): Effect.Effect<A> =>
+  Effect.suspend(() => {
+    const controller = new AbortController()
+    const running = (async () => run({ signal: controller.signal }))()
+    const abort = Effect.promise(() => (controller.abort(), Promise.allSettled([running])))
+    return Effect.onInterrupt(
+      Effect.promise(() => running),
+      () => Effect.timeoutOption(abort, abortTime)
+    )
+  })
 
 /** The user's functions as effects. */
 export const promiseState = <State, Question, Answer>(
@@ -77,7 +88,7 @@ export const promiseState = <State, Question, Answer>(
         })
     ).pipe(Effect.flatMap(({ opened }) => Effect.promise(() => opened))),
   catchUp: (state, shard) => attempt((abortable) => options.catchUp(state, shard, abortable)),
-  fence: (shard, token) => attempt((abortable) => options.fence?.(shard, token, abortable)),
+  fence: (shard, token) => Effect.promise(async (signal) => options.fence?.(shard, token, { signal })),
   ...(options.read && { read: options.read.bind(options) })
 })
 

@@ -7,7 +7,7 @@ import { type ShardReadOptions, Shards, type ShardState } from "../../src/index.
 import { count, finish, makeShardsCluster, until } from "../support/shardProcesses.ts"
 
 /** Three voters whose shards take 7 s to load. */
-const makeCluster = Effect.fnUntraced(function* (nodes = ["a", "b", "c"]) {
+const makeCluster = Effect.fnUntraced(function* (nodes: ReadonlyArray<string> = ["a", "b", "c"]) {
   const cluster = yield* makeShardsCluster(nodes)
   const loaded = new Map<string, number>()
   const stateAt = (self: string): ShardState<number> => ({
@@ -20,7 +20,7 @@ const makeCluster = Effect.fnUntraced(function* (nodes = ["a", "b", "c"]) {
     read: (shard) => shard
   })
   const start = (self: string, options: object = {}) =>
-    cluster.start(self, { run: () => Effect.void, ...{ state: stateAt(self) }, ...options })
+    cluster.start(self, { run: () => Effect.void, state: stateAt(self), ...options } as object)
   return { ...cluster, start, loaded }
 })
 
@@ -80,6 +80,23 @@ describe("shards with a standby", () => {
   )
 })
 
+describe("a process that cannot load", () => {
+  const broken = { open: () => Effect.fail("no disk"), catchUp: () => Effect.succeed(0) }
+
+  it.effect("loses its shards to their warm standbys", () =>
+    Effect.gen(function* () {
+      const { start } = yield* makeCluster()
+      const a = yield* start("a", { standbys: 1, warmUp: "20 seconds" })
+      yield* start("b", { standbys: 1, warmUp: "20 seconds" })
+      yield* start("c", { standbys: 1, warmUp: "20 seconds", state: broken })
+      yield* finish(a.shards.ready)
+      const [, [space]] = yield* finish(a.directory.spaces)
+      assert.deepInclude(space?.processes[2], { node: "c", shards: 0 })
+      assert.include(space?.copies?.errors[0], { node: "c", lastError: "no disk" })
+    })
+  )
+})
+
 describe("a drain of shards without a standby", () => {
   it.effect("says what it waits for, and outlasts loads that take longer than a hand-over", () =>
     Effect.gen(function* () {
@@ -88,9 +105,8 @@ describe("a drain of shards without a standby", () => {
       yield* start("b")
       yield* start("c")
       yield* finish(a.shards.ready)
-      const shard = (yield* Effect.forEach(
-        ["one", "two", "three", "four", "five", "six", "seven"],
-        a.shards.ownerOf
+      const shard = (yield* Effect.forEach(["one", "two", "three", "four", "five", "six", "seven"], (key) =>
+        a.shards.ownerOf(key)
       )).find((found) => found?.owner === "a")?.shard
       const draining = yield* Effect.forkChild(a.shards.drain)
       yield* finish(Effect.sleep("6800 millis"))

@@ -27,7 +27,7 @@ const startList = async (change: Partial<StateOptions<{ items: Array<string> }, 
     run: (_, { answer, catchUp, signal }) => {
       steps.push("run")
       signal.addEventListener("abort", () => steps.push("end"))
-      answer(({ question }) => (database.push(String(question)), catchUp()))
+      answer(({ question }) => (database.push(question as string), catchUp()))
     }
   })
   onTestFinished(cluster.stop)
@@ -138,8 +138,9 @@ describe("an owner", () => {
     database.length = 0
     expect(await other.read("key", null)).toMatchObject({ answer: [], position: 0 })
     expect(await other.call("key", "pears")).toBe(1)
-    expect(steps.filter((step) => step === "open" || step === "run")).toEqual(["open", "run", "open", "run"])
-    expect(steps.indexOf("close")).toBeGreaterThan(steps.indexOf("end"))
+    expect(steps.filter((step) => step !== "catchUp").join(" ")).toBe(
+      "open fence run end close open fence run"
+    )
   })
 
   it("tells callers that catchUp gives no number", async () => {

@@ -1,7 +1,7 @@
 /** A process that keeps a counter in each shard, in PostgreSQL. The test steers it by messages, and can make `open` and `catchUp` fail or hang. */
 import { setTimeout as sleep } from "node:timers/promises"
 
-import pg from "pg"
+import { Pool } from "pg"
 
 import { type OwnedShardWithState, type ReadOptions, runShards } from "../../src/runShards.ts"
 
@@ -21,7 +21,7 @@ const obey = async (step: keyof Faults) => {
   while (current[step] === "held") await sleep(20, undefined, { ref: false })
 }
 
-const db = new pg.Pool({ connectionString: options.store, allowExitOnIdle: true }).on("error", () => {})
+const db = new Pool({ connectionString: options.store, allowExitOnIdle: true }).on("error", () => {})
 
 const counters = await runShards({
   name: "counters",
@@ -77,7 +77,7 @@ const commands = {
 export type Commands = typeof commands
 
 process.on("message", ({ args, id, name }: { id: number; name: keyof Commands; args: [] }) => {
-  void (async () => (commands[name] as () => unknown)())().then(
+  void (async () => (commands[name] as () => unknown)(...args))().then(
     (value) => process.send?.({ id, value }),
     (error: Error & { code?: string }) => process.send?.({ id, error: `${error.code}: ${error.message}` })
   )

@@ -38,8 +38,8 @@ const faults: ReadonlyArray<Fault> = [
     const lone = somewhere(world)
     cutBetween(world, bothWays([lone], allBut(world, lone)), lasts(500, 14_000))
   },
-  (world, lasts) => world.pause(somewhere(world), lasts(100, 14_000)),
-  (world, lasts) => world.pause(coordinatorOf(world), lasts(3000, 12_000)),
+  (world, lasts) => pause(world, somewhere(world), lasts(100, 14_000)),
+  (world, lasts) => pause(world, coordinatorOf(world), lasts(3000, 12_000)),
   (world, lasts) => restart(world, somewhere(world), lasts(10, 9000)),
   (world, lasts) => restart(world, coordinatorOf(world), lasts(10, 9000)),
   (world, lasts) => cloneFor(world, world.random.pick(world.members), lasts(3000, 25_000)),
@@ -63,5 +63,10 @@ const faults: ReadonlyArray<Fault> = [
     })
   }
 ]
+
+/** A pause of a node that is down would hold up its next start for ever. */
+const pause = (world: ShardWorld, place: string, millis: number): void => {
+  if (world.seats.some(({ id, node }) => id === place && node !== undefined)) world.pause(place, millis)
+}
 
 const somewhere = ({ random, seats }: ShardWorld): string => random.pick(seats).id

@@ -3,8 +3,8 @@ import { want } from "../../core/shards/askToRenew.ts"
 import type { CoordinatorTurn } from "../../core/shards/coordinatorState.ts"
 import { copyState } from "../../core/shards/copyMessages.ts"
 import { conditionOf, mayTake } from "../../core/shards/hostCondition.ts"
-import { ownerOfShard, setTarget, type SpaceHost } from "../../core/shards/space.ts"
-import { stateAt, type StatefulSpace } from "./spaceCopies.ts"
+import { type Learner, ownerOfShard, setTarget, type SpaceHost } from "../../core/shards/space.ts"
+import { isWarmAt, stateAt, type StatefulSpace } from "./spaceCopies.ts"
 import { setLearner } from "./warmMoves.ts"
 
 /** The higher, the sooner a host can run the shard. */
@@ -23,14 +23,15 @@ interface Choice {
   readonly added: Map<SpaceHost, number>
 }
 
-/** Looks at every shard whose owner is gone, draining or suspect. A choice stands until another host is strictly readier. */
+/** Looks at every shard whose owner is gone, draining, suspect or unable to load it. A choice stands until another host is strictly readier. */
 export const chooseHeirs = (turn: CoordinatorTurn, space: StatefulSpace): void => {
   const { nowMillis, state } = turn
   const hosts = [...space.hosts.values()]
-  const leaving = new Set(
-    hosts.filter((host) => host.held > 0 && conditionOf(state, host, nowMillis) !== "active")
-  )
-  if (space.unowned + leaving.size === 0) return
+  const isTroubled = (host: SpaceHost) =>
+    conditionOf(state, host, nowMillis) !== "active" ||
+    host.copies?.states.includes(copyState.failing) === true
+  const troubled = new Set(hosts.filter((host) => host.held > 0 && isTroubled(host)))
+  if (space.unowned + troubled.size === 0) return
   const takers = hosts.filter((host) => mayTake(state, host, nowMillis))
   const choice: Choice = { space, takers, added: new Map() }
   for (let shard = 0; shard < space.settings.shards; shard++) {
@@ -38,7 +39,7 @@ export const chooseHeirs = (turn: CoordinatorTurn, space: StatefulSpace): void =
     const target = space.slots[space.targets[shard]!]
     if (target !== undefined && space.moving.has(shard)) continue
     if (owner === undefined || space.stopping[shard] === 1) adopt(turn, choice, shard, target)
-    else if (leaving.has(owner)) prepare(turn, choice, shard, owner)
+    else if (troubled.has(owner)) prepare(turn, choice, shard, owner)
   }
 }
 
@@ -51,26 +52,42 @@ const adopt = (turn: CoordinatorTurn, choice: Choice, shard: number, target: Spa
   want(turn, heir.node)
 }
 
-/** The shard of a suspect owner gets a learner only if it has no other copy: the wait for the lease is then spent loading. */
 const prepare = (turn: CoordinatorTurn, choice: Choice, shard: number, owner: SpaceHost): void => {
-  const { added, space, takers } = choice
-  const { nowMillis, state } = turn
-  const learner = space.copies.learners.get(shard)
-  const isDraining = conditionOf(state, owner, nowMillis) === "draining"
-  const heir = readier(choice, shard, learner?.host)
-  const needsCopy = heir === undefined && learner === undefined && space.copies.isInformed
-  const host = isDraining
-    ? heir
-    : needsCopy
-      ? emptiest(
-          choice,
-          takers.filter(({ copies }) => copies)
-        )
-      : undefined
-  if (host === undefined) return
-  added.set(host, (added.get(host) ?? 0) + 1)
-  const sinceMillis = learner?.sinceMillis ?? nowMillis
-  setLearner(turn, space, shard, { host, cause: isDraining ? "draining" : "dead", sinceMillis })
+  const { added, space } = choice
+  const chosen = chooseLearner(turn, choice, shard, owner)
+  if (chosen === undefined) return
+  added.set(chosen.host, (added.get(chosen.host) ?? 0) + 1)
+  const sinceMillis = space.copies.learners.get(shard)?.sinceMillis ?? turn.nowMillis
+  setLearner(turn, space, shard, { ...chosen, sinceMillis })
+}
+
+const chooseLearner = (
+  { nowMillis, state }: CoordinatorTurn,
+  choice: Choice,
+  shard: number,
+  owner: SpaceHost
+): Omit<Learner, "sinceMillis"> | undefined => {
+  const { space, takers } = choice
+  const present = space.copies.learners.get(shard)?.host
+  const heir = readier(choice, shard, present)
+  switch (conditionOf(state, owner, nowMillis)) {
+    case "draining":
+      return heir && { host: heir, cause: "draining" }
+    case "active":
+      // An owner that cannot load the shard serves nobody.
+      return heir !== undefined && isWarmAt(heir, shard) && stateAt(owner, shard) === copyState.failing
+        ? { host: heir, cause: "orphaned" }
+        : undefined
+    case "suspect": {
+      if (heir !== undefined || present !== undefined || !space.copies.isInformed) return undefined
+      // The shard has no other copy, so the wait for the lease is spent loading.
+      const host = emptiest(
+        choice,
+        takers.filter(({ copies }) => copies)
+      )
+      return host && { host, cause: "dead" }
+    }
+  }
 }
 
 /** The host with the best copy, if that is better than the copy of the present choice. Among equals the last owner wins, so that an outage moves nothing. */
@@ -81,9 +98,8 @@ const readier = (choice: Choice, shard: number, present: SpaceHost | undefined):
     return rank > 0 && host.node === space.formers[shard] ? rank + 1 : rank
   }
   const able = takers.filter(({ ending }) => !ending.has(shard))
-  const best = Math.max(0, ...able.map(rankOf))
-  if (best === 0 || (present !== undefined && able.includes(present) && rankOf(present) === best))
-    return undefined
+  const best = Math.max(...able.map(rankOf))
+  if (best <= (present !== undefined && able.includes(present) ? rankOf(present) : 0)) return undefined
   return emptiest(
     choice,
     able.filter((host) => rankOf(host) === best)

@@ -24,7 +24,9 @@ export const rolesAt = (
 
   const isSurplus = (host: SpaceHost, shard: number): boolean => {
     if (!isDecided || owners[shard] === -1 || stopping[shard] === 1) return false
-    if (!isLoadedAt(host, shard)) return true
+    // While a move looks for a learner, a copy that fails shows where not to try again.
+    if (!isLoadedAt(host, shard))
+      return !copies.learners.has(shard) || stateAt(host, shard) !== copyState.failing
     const warm = copies.standbys[shard]!.filter(
       (standby) => isWarmAt(standby, shard) && conditionOf(state, standby, nowMillis) === "active"
     )

@@ -45,12 +45,13 @@ export const describeCopies = (state: CoordinatorState, space: StatefulSpace, no
   const errors = [...space.hosts.values()].flatMap(({ node, report }) =>
     (report?.copies?.errors ?? []).map(({ lastError, shard }) => ({ shard, node, lastError }))
   )
-  const isWaiting = (move: { readonly state: StateName }) => Number(move.state === "waiting")
   return {
     standbys: copySettings(space).standbys,
     withoutWarmStandby,
     warmingUp: moves.length,
-    moves: moves.toSorted((one, other) => isWaiting(one) - isWaiting(other)).slice(0, listedMax),
+    moves: moves
+      .toSorted((one, other) => Number(one.state === "waiting") - Number(other.state === "waiting"))
+      .slice(0, listedMax),
     errors: errors.slice(0, listedMax)
   }
 }

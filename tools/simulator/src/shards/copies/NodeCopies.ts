@@ -131,7 +131,13 @@ export class NodeCopies {
         ? this.#open(shard, effect.step, ended)
         : held && this.#catchUp(shard, held, ended)
     }
-    const copy = this.state.copies.get(shard)
+    this.#wake(effect, nowMillis)
+  }
+
+  /** Tells those who wait how their catch-up has ended. */
+  #wake(effect: Exclude<CopiesEffect, { _tag: "Changed" | "Open" | "CatchUp" }>, nowMillis: number): void {
+    const { shard } = effect
+    const [copy, held] = [this.state.copies.get(shard), this.#held.get(shard)]
     if (effect._tag === "CaughtUp" && this.#owner.broken === "K2" && copy) copy.closedMillis = nowMillis
     const waiters = [...(held?.current ?? []), ...(effect._tag === "Close" ? (held?.next ?? []) : [])]
     if (held !== undefined) held.current = undefined

@@ -122,6 +122,17 @@ const describeSpace = (space: ShardSpace, paint: Paint): ReadonlyArray<string> =
   const { dimensions, failing, moving, name, processes, shards, unowned } = space
   const measured = dimensions.filter((dimension) => dimension !== "shards")
   const missing = describeMissing(unowned, processes)
+  const rowOf = (process: ShardSpace["processes"][number]) => [
+    process.node,
+    process.condition === "suspect"
+      ? paint.bad("suspect")
+      : process.capacity === 0
+        ? "client"
+        : process.condition,
+    String(process.shards),
+    ...measured.map((dimension) => shortNumber(process.loads[dimensions.indexOf(dimension)] ?? 0)),
+    ...copyCells(space, process, paint)
+  ]
   return [
     `${paint.strong(name)}: ${shards} shards, ${missing === undefined ? "all have an owner" : paint.bad(missing)}${moving === 0 ? "" : `, ${moving} on the move`}${failing === undefined ? "" : `, ${paint.bad(`${failing.count} failing`)}`}${summarizeCopies(space, paint)}`,
     ...tableLines(
@@ -132,17 +143,7 @@ const describeSpace = (space: ShardSpace, paint: Paint): ReadonlyArray<string> =
         ...measured.map((dimension) => dimension.toUpperCase()),
         ...copyHeadings(space)
       ].map(paint.strong),
-      processes.map((process) => [
-        process.node,
-        process.condition === "suspect"
-          ? paint.bad("suspect")
-          : process.capacity === 0
-            ? "client"
-            : process.condition,
-        String(process.shards),
-        ...measured.map((dimension) => shortNumber(process.loads[dimensions.indexOf(dimension)] ?? 0)),
-        ...copyCells(space, process, paint)
-      ])
+      processes.map(rowOf)
     )
   ]
 }

@@ -25,7 +25,10 @@ const startProcess = async (options: object) => {
   const exited = once(child, "exit")
   onTestFinished(async () => void (child.kill("SIGKILL"), await exited))
   const waiting = new Map<number, PromiseWithResolvers<unknown>>()
-  await once(child, "message")
+  await Promise.race([
+    once(child, "message"),
+    exited.then(() => Promise.reject(new Error("the process ended at its start")))
+  ])
   child.on("message", ({ error, id, value }: { id: number; value: unknown; error?: string }) =>
     error === undefined ? waiting.get(id)?.resolve(value) : waiting.get(id)?.reject(new Error(error))
   )
