@@ -51,11 +51,10 @@ const make = Effect.fnUntraced(function* () {
       new DecisionRefused({ detail: `${self} does not know such a decision; is it of an older release?` })
     )
   )
+  const route = { election, calls, here: decideHere }
   // A decision may be repeated, whatever became of the last try.
   const send = askLeader(decisionsCall, {
-    election,
-    calls,
-    here: decideHere,
+    ...route,
     patience,
     isTransient: ({ _tag }) => _tag === "DecisionsUnavailable"
   })
@@ -66,11 +65,13 @@ const make = Effect.fnUntraced(function* () {
     )
 
   // To read is to decide nothing, so there is nothing to refuse.
-  const answer = Effect.catchTag(ask(null), "DecisionRefused", ({ detail }) =>
-    Effect.fail(new DecisionsUnavailable({ detail }))
+  const read = ask(null).pipe(
+    Effect.catchTag("DecisionRefused", ({ detail }) => Effect.fail(new DecisionsUnavailable({ detail }))),
+    Effect.flatMap(decidedIn)
   )
-  const read = Effect.flatMap(answer, decidedIn)
-  const changes = yield* withEndedPauses(copy.changes, read)
+  // For work in the background, which waits as long as it takes.
+  const answer = Effect.orDie(Effect.retry(askLeader(decisionsCall, route)({ decision: null }), backOff))
+  const changes = yield* withEndedPauses(copy.changes, Effect.flatMap(answer, decidedIn))
   return Decisions.of({
     read: Effect.withSpan(read, "LeaderDecisions.read"),
     decide: Effect.fn("LeaderDecisions.decide")(ask, Effect.flatMap(decidedIn)),
@@ -98,25 +99,22 @@ const requestFor = Effect.fnUntraced(function* (
 const decidedIn = ({ ages, ...decided }: DecisionAnswer): Effect.Effect<Decided> =>
   ages === undefined ? endPause(decided) : Effect.succeed(decided)
 
-const askAgain = Schedule.spaced("2 seconds")
+const backOff = Schedule.min([Schedule.exponential("200 millis"), Schedule.spaced("1 minute")])
 
 /** The changes, and the end of a pause under a leader of an earlier release, which publishes none. Our clock only says when to begin to ask. */
 const withEndedPauses = Effect.fnUntraced(function* (
   changes: Stream.Stream<Decided>,
-  read: Effect.Effect<Decided, DecisionsUnavailable>
+  read: Effect.Effect<Decided>
 ) {
   const known = yield* SubscriptionRef.make<Decided>(nothingDecided)
   const follow = Effect.fnUntraced(function* (decided: Decided) {
     yield* SubscriptionRef.set(known, decided)
     if (decided.paused === null) return
     yield* Effect.sleep(Math.max(0, decided.paused.untilMillis - (yield* Clock.currentTimeMillis)))
-    yield* read.pipe(
-      Effect.retry(askAgain),
-      Effect.repeat({
-        schedule: askAgain,
-        until: ({ paused, version }) => paused === null && version === decided.version
-      })
-    )
+    yield* Effect.repeat(read, {
+      schedule: Schedule.spaced("2 seconds"),
+      until: ({ paused, version }) => paused === null && version === decided.version
+    })
     yield* SubscriptionRef.set(known, { ...decided, paused: null })
   })
   yield* changes.pipe(
@@ -131,12 +129,12 @@ const withEndedPauses = Effect.fnUntraced(function* (
 const decisionsSince = (
   startedMillis: number,
   changes: Stream.Stream<Decided>,
-  answer: Effect.Effect<DecisionAnswer, DecisionsUnavailable>
+  answer: Effect.Effect<DecisionAnswer>
 ): Stream.Stream<Decision> =>
   Stream.unwrap(
     Effect.gen(function* () {
       yield* Stream.runHead(Stream.filter(changes, ({ version }) => version > 0))
-      const { ages = [], version: newest } = yield* Effect.orDie(Effect.retry(answer, askAgain))
+      const { ages = [], version: newest } = yield* answer
       const uptimeMillis = (yield* monotonicMillis) - startedMillis
       const first = ages.find(({ ageMillis }) => ageMillis <= uptimeMillis)?.version ?? newest + 1
       return Stream.mapAccum(
