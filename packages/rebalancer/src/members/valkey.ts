@@ -15,6 +15,7 @@ import {
 } from "../engine/valkey/ValkeyClient.ts"
 import { ValkeyOptions } from "../engine/valkey/ValkeyOptions.ts"
 import type { ClusterServer, ServerCommand } from "./core/nextServerStep.ts"
+import { readRoles, type Role } from "./core/readRoles.ts"
 
 export {
   checkServerRemoval,
@@ -79,6 +80,8 @@ export const makeValkeyMembers = Effect.fnUntraced(function* (
 interface View {
   readonly self: string | undefined
   readonly shards: ReadonlyArray<Shard>
+  /** By id. In `shards`, a primary that has failed or was reset looks like an owner of its former shard's slots. */
+  readonly roles: ReadonlyMap<string, Role>
   readonly isInSync: boolean
 }
 
@@ -92,6 +95,7 @@ const readView = (send: Send, address: string, isTls: boolean): Effect.Effect<Vi
     ([shards, nodes, info]) => ({
       self: /^(\w+) \S+ myself/m.exec(textOf(nodes))?.[1],
       shards: readShards(shards, address, isTls),
+      roles: readRoles(textOf(nodes)),
       isInSync: readInfo(textOf(info), "master_link_status") === "up"
     })
   )
@@ -115,21 +119,15 @@ const serversIn = (views: ReadonlyMap<string, View | undefined>): ReadonlyArray<
   [...Map.groupBy(nodesIn([...views.values()]), ({ id }) => id)].map(([id, listings]) => {
     const own = views.get(id)
     const known = nodesIn([own])
-    const slots = listings.map(({ isOnline, role, shard }) =>
-      // A failed primary stays listed as one beside the replica that took over.
-      role === "primary" &&
-      (isOnline || !shard.nodes.some((node) => node.role === "primary" && node.isOnline))
-        ? shard.slots.reduce((sum, { first, last }) => sum + last - first + 1, 0)
-        : 0
-    )
+    const roles = [own, ...views.values()].flatMap((view) => view?.roles.get(id) ?? [])
     return {
       id,
       address: listings[0]?.address ?? "",
-      isPrimary: (known.find((node) => node.id === id) ?? listings[0])?.role === "primary",
+      primaryId: roles[0]?.primaryId,
       shardPeers: [...new Set(listings.flatMap(({ shard }) => shard.nodes.map((node) => node.id)))].filter(
         (peer) => peer !== id
       ),
-      slots: Math.max(...slots),
+      slots: Math.max(0, ...roles.map(({ slots }) => slots)),
       answers: own !== undefined,
       isFailed: listings.every(({ isOnline }) => !isOnline),
       isInSync: own?.isInSync === true,

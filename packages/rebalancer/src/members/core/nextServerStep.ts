@@ -8,7 +8,8 @@
 export interface ClusterServer {
   readonly id: string
   readonly address: string
-  readonly isPrimary: boolean
+  /** Whom it replicates; undefined for a primary. */
+  readonly primaryId: string | undefined
   /** Ids of the other servers of its shard. */
   readonly shardPeers: ReadonlyArray<string>
   /** The most that any server takes it to own. */
@@ -60,9 +61,9 @@ const split = ({ servers: ids }: ServerRemoval, all: Servers) => {
   const staying = all.filter(({ id }) => !ids.includes(id))
   const leaving = all
     .filter(({ id }) => ids.includes(id) && staying.some(({ knows }) => knows.includes(id)))
-    .toSorted((one, other) => Number(one.isPrimary) - Number(other.isPrimary))
-  const successorOf = ({ shardPeers }: ClusterServer) =>
-    staying.find(({ answers, id, isInSync }) => answers && isInSync && shardPeers.includes(id))
+    .toSorted((one, other) => Number(isPrimary(one)) - Number(isPrimary(other)))
+  const successorOf = ({ id }: ClusterServer) =>
+    staying.find(({ answers, isInSync, primaryId }) => answers && isInSync && primaryId === id)
   return { staying, leaving, successorOf }
 }
 
@@ -75,18 +76,14 @@ export const nextServerStep = (removal: ServerRemoval, all: Servers): ServerStep
   if (owner !== undefined) {
     const successor = successorOf(owner)
     if (removal.isWholeShard) return wait(`the slots of ${owner.address} to move`)
-    return successor === undefined || !owner.answers || !owner.isPrimary
+    return successor === undefined || !owner.answers || !isPrimary(owner)
       ? wait(`a replica to take over from ${owner.address}`)
       : change([successor], "CLUSTER FAILOVER", [], `fail ${owner.address} over to ${successor.address}`)
   }
   const [next] = leaving
   if (next === undefined) return { _tag: "Done" }
   if (!next.answers && !next.isFailed) return wait(`the cluster to mark ${next.address} as failed`)
-  if (
-    next.isPrimary &&
-    next.answers &&
-    staying.some(({ id, isPrimary }) => !isPrimary && next.shardPeers.includes(id))
-  )
+  if (staying.some(({ answers, primaryId }) => answers && primaryId === next.id))
     return wait(`the replicas of ${next.address} to follow another primary`)
   if (next.knows.length > 0) return change([next], "CLUSTER RESET", ["SOFT"], `reset ${next.address}`)
   const knowing = all.filter(({ knows }) => knows.includes(next.id))
@@ -119,7 +116,7 @@ const serverBlockers = (removal: ServerRemoval, all: Servers): ReadonlyArray<Blo
   const down = leaving.some(({ answers }) => answers) ? staying.filter(({ answers }) => !answers) : []
   const hasNoHeir = (server: ClusterServer) =>
     server.answers
-      ? !removal.isWholeShard && server.isPrimary && successorOf(server) === undefined
+      ? !removal.isWholeShard && isPrimary(server) && successorOf(server) === undefined
       : !staying.some(({ answers, id }) => answers && server.shardPeers.includes(id))
   return [
     ...leaving
@@ -153,6 +150,7 @@ const noHeirRemedy = ({ answers }: ClusterServer): string =>
     ? "wait until one is in sync, or add --shard to move the slots to other primaries"
     : "start it: it has their only copy"
 
+const isPrimary = ({ primaryId }: ClusterServer): boolean => primaryId === undefined
 const blocker = (problem: string, remedy: string): Blocker => ({ problem, remedy })
 const wait = (waitsFor: string): ServerStep => ({ _tag: "Wait", waitsFor })
 const change = (

@@ -14,7 +14,14 @@ const cluster = (changes: Readonly<Record<string, Partial<ClusterServer>>>): Rea
     const isPrimary = id.length === 1
     const knows = ids.filter((other) => other !== id)
     const shardPeers = knows.filter((other) => other[0] === id[0])
-    const server = { id, address: id, isPrimary, shardPeers, knows, slots: isPrimary ? 4096 : 0 }
+    const server = {
+      id,
+      address: id,
+      primaryId: isPrimary ? undefined : id[0],
+      shardPeers,
+      knows,
+      slots: isPrimary ? 4096 : 0
+    }
     return Object.assign(server, { answers: true, isFailed: false, isInSync: !isPrimary }, changes[id])
   })
 
@@ -25,8 +32,8 @@ const step = (changes: Parameters<typeof cluster>[0], removal: Partial<ServerRem
 }
 
 const dead = { answers: false, isInSync: false, knows: [] }
-const demoted = { isPrimary: false, slots: 0 }
-const promoted = { isPrimary: true, slots: 4096, isInSync: false }
+const demoted = { primaryId: "a2", slots: 0 }
+const promoted = { primaryId: undefined, slots: 4096, isInSync: false }
 
 it("a primary fails over, is reset, and only then forgotten", () => {
   assert.strictEqual(step({}), "fail a over to a2")
@@ -35,10 +42,7 @@ it("a primary fails over, is reset, and only then forgotten", () => {
 })
 
 it("a server stays while any other still takes it for an owner of slots", () => {
-  assert.strictEqual(
-    step({ a: { isPrimary: false }, a2: promoted }),
-    "wait for a replica to take over from a"
-  )
+  assert.strictEqual(step({ a: { primaryId: "a2" }, a2: promoted }), "wait for a replica to take over from a")
   assert.strictEqual(
     step({ a: { ...dead, isFailed: true } }, { isDead: true }),
     "wait for a replica to take over from a"
