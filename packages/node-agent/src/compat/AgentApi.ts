@@ -3,6 +3,8 @@ import { ShardsGroup } from "@coterie/rebalancer/api/ShardsApi"
 import { Schema } from "effect"
 
 import { apiOf, joinGroups } from "../api/apiOf.ts"
+import { DecommissionGroup } from "../features/decommission/api.ts"
+import { decommissionStatus } from "../features/decommission/status.ts"
 import { SteeringGroup } from "../features/drain/api.ts"
 import { overridesStatus } from "../features/drain/status.ts"
 import { GroupPinsApi, GroupsApi, GroupTransferApi } from "../features/groups/api.ts"
@@ -30,7 +32,8 @@ export const BuiltInStatus = Schema.Struct({
   backend: Schema.optional(backendStatus.schema),
   locality: Schema.optional(localityStatus.schema),
   rebalancer: Schema.optional(rebalancerStatus.schema),
-  valkey: Schema.optional(valkeyStatus.schema)
+  valkey: Schema.optional(valkeyStatus.schema),
+  decommission: Schema.optional(decommissionStatus.schema)
 })
 
 const { leader, member, notice } = AgentEvent.cases
@@ -54,5 +57,6 @@ export const AgentApi = apiOf(
   eventsApi(BuiltInEvent),
   KeyringGroup,
   steering,
-  ShardsGroup
+  ShardsGroup,
+  DecommissionGroup
 )

@@ -72,7 +72,7 @@ export const strategyKey = (further: ReadonlyArray<string>) =>
   withDefault(
     oneOf("leased", "quorum", ...further, "none"),
     "leased",
-    "How the agents elect. `leased`: never two leaders, and the term is a fencing token. `quorum`: the smallest living id leads, without votes or disk, but a network fault can make two lead. `none`: no election."
+    "How the agents elect. `leased`: never two leaders, and the term is a fencing token. `lease`: the same by a lease in `election.store`, without voters. `quorum`: the smallest living id leads, without votes or disk, but a network fault can make two lead. `none`: no election."
   )
 
 /** The other keys of `election`. */
@@ -84,7 +84,7 @@ export const electionKeys = {
   lease: withDefault(
     durationBetween("500ms", "10m"),
     "4s",
-    "`leased`: how long a vote is lent, and so how long nobody leads after a leader crashed. Use the same on every node."
+    "`leased`, `lease`: how long a vote or the lease is lent, and so how long nobody leads after a leader crashed. Use the same on every node."
   ),
   cooldown: withDefault(
     durationBetween("0s", "1d"),

@@ -12,9 +12,13 @@ export const votersOf = (config: Configured): ReadonlyArray<string> => {
   return election.voters ?? (config.membership.mode === "swim" ? peers : [...new Set([node.id, ...peers])])
 }
 
-/** Whether a member votes, by default this node. */
+/** Whether any agent may lead, as a store decides who does. The election then has no voters. */
+export const electsByStore = ({ election }: Pick<Configured, "election">): boolean =>
+  election.strategy === "lease"
+
+/** Whether a member votes, or may lead without votes; by default this node. */
 export const hasVote = (config: Configured, member: string = config.node.id): boolean =>
-  votersOf(config).includes(member)
+  electsByStore(config) || votersOf(config).includes(member)
 
 /** What an operator should know of a node that follows the election without a vote: that may be meant, or a list made for heartbeats. */
 export const noVoteNotice = (config: Configured): string | undefined => {
@@ -29,7 +33,7 @@ export const manyVotersNotice = (config: Configured): string | undefined => {
   const peers = votersOf(config).length - 1
   if (config.membership.mode !== "heartbeat" || peers <= meshPeersMax) return undefined
   const remedy =
-    config.election.strategy === "none"
+    config.election.strategy === "none" || electsByStore(config)
       ? "use SWIM"
       : "name three or five election.voters, and restart all agents together"
   return `this agent sends a heartbeat to each of its ${peers} peers in every round; to save processor time, ${remedy}`

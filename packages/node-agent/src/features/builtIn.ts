@@ -1,7 +1,9 @@
 /** The features of `coterie`. */
+import { decommission } from "./decommission/feature.ts"
 import { drain } from "./drain/feature.ts"
 import { groups } from "./groups/feature.ts"
 import { keyring } from "./keyring/feature.ts"
+import { lease } from "./lease/feature.ts"
 import { locality } from "./locality/feature.ts"
 import { members } from "./members/feature.ts"
 import { rebalancer } from "./rebalancer/feature.ts"
@@ -9,4 +11,15 @@ import { shards } from "./shards/feature.ts"
 import { slots } from "./slots/feature.ts"
 
 /** All built-in features, each after those that it needs. */
-export const builtInFeatures = [members, keyring, drain, groups, locality, rebalancer, slots, shards] as const
+export const builtInFeatures = [
+  members,
+  keyring,
+  drain,
+  groups,
+  locality,
+  rebalancer,
+  slots,
+  shards,
+  decommission,
+  lease
+] as const

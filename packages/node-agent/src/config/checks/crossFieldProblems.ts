@@ -45,8 +45,8 @@ const election: Rule = ({ election, membership, node }) => {
 
 const voters: Rule = ({ election: { strategy, voters = [] }, membership, node }) => {
   if (voters.length === 0) return []
-  if (strategy === "none")
-    return [issueAt(["election", "voters"], 'is not used by strategy "none"; drop one of the two')]
+  if (strategy === "none" || strategy === "lease")
+    return [issueAt(["election", "voters"], `is not used by strategy "${strategy}"; drop one of the two`)]
   const isKnown = (id: string) => id === node.id || membership.peers.some((peer) => peer.id === id)
   return voters.flatMap((id, index) => {
     const at = ["election", "voters", index]

@@ -8,7 +8,7 @@ import type { Schema } from "effect"
 import { isIpAddress, ownAddress } from "../ownAddress.ts"
 import type { RuntimeConfig } from "../runtimeConfig.ts"
 import { seedsOf } from "../sections/swimSeeds.ts"
-import { votersOf } from "../voters.ts"
+import { electsByStore, votersOf } from "../voters.ts"
 
 type Problems = ReadonlyArray<Schema.FilterIssue>
 
@@ -42,12 +42,12 @@ const voters = (config: RuntimeConfig): Problems => {
         `lists the voters of the election with SWIM, at most ${votersMax}: name them in election.voters`
       )
     ]
-  return membership.peers.length === 0 && election.strategy !== "none"
+  return membership.peers.length === 0 && election.strategy !== "none" && !electsByStore(config)
     ? [
         {
           path: ["election", "voters"],
           issue:
-            "is required with SWIM: the ids of the nodes that vote, the same list on every node; or set election.strategy: none"
+            "is required with SWIM: the ids of the nodes that vote, the same list on every node; or set election.strategy to lease or none"
         }
       ]
     : []

@@ -2,7 +2,7 @@ import type { Election } from "@coterie/election"
 import { Membership, monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Stream } from "effect"
 
-import { hasVote } from "../../config/voters.ts"
+import { electsByStore, hasVote } from "../../config/voters.ts"
 import { CurrentConfig } from "../CurrentConfig.ts"
 import { AgentElection } from "./AgentElection.ts"
 import { electionMillis, type NoLeader } from "./core/leaderless.ts"
@@ -35,6 +35,7 @@ export const missingLeader = Effect.fnUntraced(function* (gone: ReadonlyArray<{ 
   return {
     alive,
     needed,
+    electsByStore: electsByStore(config),
     missing: gone.map(({ id }) => id).filter((id) => hasVote(config, id))
   } satisfies NoLeader
 })

@@ -4,7 +4,7 @@ import type { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
-import { votersOf } from "../../config/voters.ts"
+import { electsByStore, votersOf } from "../../config/voters.ts"
 
 /**
  * How many voters of the agents' election are alive, and how many it needs. One that is dead or has left doesn't count, although the election may
@@ -15,6 +15,7 @@ export const quorumNow = Effect.fnUntraced(function* (
   { config, membership }: { readonly config: RuntimeConfig; readonly membership: Membership["Service"] }
 ) {
   const { alive, needed, present } = yield* election.quorum
+  if (electsByStore(config)) return { alive, needed, present } satisfies Quorum
   const voters = votersOf(config)
   const gone = (yield* membership.members).filter(
     ({ id, state }) => voters.includes(id) && (state === "dead" || state === "left")

@@ -1,5 +1,5 @@
 /** The table of engines, by `backend.kind`. */
-import type { ConsensusGroups } from "@coterie/election"
+import type { ConsensusGroups, GroupMembers } from "@coterie/election"
 import { Context, type Layer, type Schema } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
@@ -12,6 +12,8 @@ export interface EngineKind<Keys extends Schema.Struct.Fields = Schema.Struct.Fi
   check?(engine: Values): ReadonlyArray<Schema.FilterIssue>
   /** The driver of its consensus groups, if it has any. `key` is the path of its section, for `AgentFailed`. */
   groups?(engine: Values, key: string): Layer.Layer<ConsensusGroups, AgentFailed, Ground>
+  /** The driver that changes the members of those groups; built only with `decommission.enabled`. */
+  members?(engine: Values, key: string): Layer.Layer<GroupMembers, AgentFailed, Ground>
 }
 
 /** Declares a kind of engine. Its functions get the values of its keys typed. */

@@ -18,6 +18,17 @@ const groupOptions = Effect.fnUntraced(function* (engine: Schema.Struct.Type<typ
   }
 })
 
+const rqliteOptions = Effect.fnUntraced(function* (
+  engine: Schema.Struct.Type<typeof rqliteKeys>,
+  key: string
+) {
+  const { dataFolder } = engine
+  return {
+    ...(yield* groupOptions(engine, key)),
+    ...(dataFolder === undefined ? {} : { discovery: { folder: dataFolder } })
+  }
+})
+
 const natsOptions = Effect.fnUntraced(function* (engine: Schema.Struct.Type<typeof natsKeys>, key: string) {
   const { consumers, servers, system, tls, url } = engine
   const auth = yield* natsLogin(engine, key)
@@ -47,11 +58,7 @@ export const rqliteDriver = Effect.fnUntraced(function* (
   key: string
 ) {
   const { layerRqlite } = yield* Effect.promise(() => import("@coterie/election/engine/rqlite"))
-  const { dataFolder } = engine
-  return layerRqlite({
-    ...(yield* groupOptions(engine, key)),
-    ...(dataFolder === undefined ? {} : { discovery: { folder: dataFolder } })
-  })
+  return layerRqlite(yield* rqliteOptions(engine, key))
 })
 
 /** The driver of etcd. */
@@ -70,4 +77,31 @@ export const natsDriver = Effect.fnUntraced(function* (
 ) {
   const { layerNats } = yield* Effect.promise(() => import("@coterie/election/engine/nats"))
   return layerNats(yield* natsOptions(engine, key))
+})
+
+/** The driver that changes the members of rqlite. */
+export const rqliteMembers = Effect.fnUntraced(function* (
+  engine: Schema.Struct.Type<typeof rqliteKeys>,
+  key: string
+) {
+  const { layerRqliteMembers } = yield* Effect.promise(() => import("@coterie/election/members/rqlite"))
+  return layerRqliteMembers(yield* rqliteOptions(engine, key))
+})
+
+/** The driver that changes the members of etcd. */
+export const etcdMembers = Effect.fnUntraced(function* (
+  engine: Schema.Struct.Type<typeof etcdKeys>,
+  key: string
+) {
+  const { layerEtcdMembers } = yield* Effect.promise(() => import("@coterie/election/members/etcd"))
+  return layerEtcdMembers(yield* groupOptions(engine, key))
+})
+
+/** The driver that changes the members of NATS. */
+export const natsMembers = Effect.fnUntraced(function* (
+  engine: Schema.Struct.Type<typeof natsKeys>,
+  key: string
+) {
+  const { layerNatsMembers } = yield* Effect.promise(() => import("@coterie/election/members/nats"))
+  return layerNatsMembers(yield* natsOptions(engine, key))
 })

@@ -27,19 +27,25 @@ export const rqlite = defineEngine({
   keys: rqliteKeys,
   check: (engine) => groupedProblems(engine, "one of url, groups or dataFolder"),
   groups: (engine, key) =>
-    Layer.unwrap(Effect.flatMap(drivers, ({ rqliteDriver }) => rqliteDriver(engine, key)))
+    Layer.unwrap(Effect.flatMap(drivers, ({ rqliteDriver }) => rqliteDriver(engine, key))),
+  members: (engine, key) =>
+    Layer.unwrap(Effect.flatMap(drivers, ({ rqliteMembers }) => rqliteMembers(engine, key)))
 })
 
 /** `backend.kind: etcd` */
 export const etcd = defineEngine({
   keys: etcdKeys,
   check: (engine) => groupedProblems(engine, "url or groups"),
-  groups: (engine, key) => Layer.unwrap(Effect.flatMap(drivers, ({ etcdDriver }) => etcdDriver(engine, key)))
+  groups: (engine, key) => Layer.unwrap(Effect.flatMap(drivers, ({ etcdDriver }) => etcdDriver(engine, key))),
+  members: (engine, key) =>
+    Layer.unwrap(Effect.flatMap(drivers, ({ etcdMembers }) => etcdMembers(engine, key)))
 })
 
 /** `backend.kind: nats` */
 export const nats = defineEngine({
   keys: natsKeys,
   check: (engine) => loginProblems(engine),
-  groups: (engine, key) => Layer.unwrap(Effect.flatMap(drivers, ({ natsDriver }) => natsDriver(engine, key)))
+  groups: (engine, key) => Layer.unwrap(Effect.flatMap(drivers, ({ natsDriver }) => natsDriver(engine, key))),
+  members: (engine, key) =>
+    Layer.unwrap(Effect.flatMap(drivers, ({ natsMembers }) => natsMembers(engine, key)))
 })

@@ -12,15 +12,21 @@ export interface NoLeader {
   /** Voters that answer, and how many a majority takes. */
   readonly alive: number
   readonly needed: number
+  /** A store decides who leads; `alive` is then 1 while the store answers. */
+  readonly electsByStore?: boolean
   /** Voters that are gone. */
   readonly missing: ReadonlyArray<string>
 }
 
 /** The problem and its remedy. `running` are gone voters whose process runs: they need no start, and have a sentence of their own. */
 export const leaderless = (
-  { alive, missing, needed }: NoLeader,
+  { alive, electsByStore = false, missing, needed }: NoLeader,
   running: ReadonlyArray<{ readonly id: string }>
 ): ReadonlyArray<string> => {
+  if (electsByStore && alive < needed)
+    return [
+      "the agents have no leader, as their lease store does not answer: start it, or correct election.store"
+    ]
   const inquire = "run coterie why leader, which says what each voter waits for"
   if (alive >= needed) return [`the agents have no leader, though enough of them answer: ${inquire}`]
   const stopped = missing.filter((voter) => running.every(({ id }) => id !== voter))

@@ -1,0 +1,50 @@
+/** The stored operations, as the agent that leads reads and changes them. */
+import type { DecisionRefused, Decisions, DecisionsUnavailable } from "@coterie/rebalancer"
+import { Effect, Schema } from "effect"
+
+import { leaderUnavailable, type LeaderUnavailable, MutationRefused } from "../../api/problems.ts"
+import { isUnderWay, Operation } from "./Operation.ts"
+
+/** Both fail with `LeaderUnavailable` unless this agent leads. */
+export interface Ledger {
+  /** Oldest first; at most one is under way, and each node has at most one. */
+  readonly read: Effect.Effect<ReadonlyArray<Operation>, LedgerFailure>
+  /** Replaces the node's operation; without one, forgets it. */
+  write(node: string, operation?: Operation): Effect.Effect<void, LedgerFailure>
+}
+
+type LedgerFailure = LeaderUnavailable | MutationRefused
+
+const Stored = Schema.toCodecJson(Schema.Array(Operation))
+
+/** The overrides share 32 KiB. A node that is forgotten here stays drained. */
+const finishedMax = 16
+
+/** The ledger in the operators' overrides. */
+export const makeLedger = (changeIntent: NonNullable<Decisions["Service"]["changeIntent"]>): Ledger => {
+  const change = (next: (intent: Schema.Json) => Schema.Json) =>
+    Effect.mapError(changeIntent("decommission", next), problemOf)
+  const read = Effect.flatMap(
+    change((intent) => intent),
+    (intent) =>
+      Effect.mapError(
+        Schema.decodeUnknownEffect(Stored)(intent ?? []),
+        ({ message }) =>
+          new MutationRefused({ detail: `the stored operations are of a later release: ${message}` })
+      )
+  )
+  return {
+    read,
+    write: Effect.fnUntraced(function* (node, operation) {
+      const others = (yield* read).filter((other) => other.node !== node)
+      const kept = others.filter((other, index) => isUnderWay(other) || index >= others.length - finishedMax)
+      const stored = yield* Effect.orDie(
+        Schema.encodeEffect(Stored)(operation === undefined ? kept : [...kept, operation])
+      )
+      yield* change(() => stored)
+    })
+  }
+}
+
+const problemOf = (error: DecisionRefused | DecisionsUnavailable): LedgerFailure =>
+  error._tag === "DecisionRefused" ? new MutationRefused({ detail: error.detail }) : leaderUnavailable(error)

@@ -1,0 +1,69 @@
+/** One turn of the operation under way: the first part that is not done takes one step, or the operation ends. */
+import { Effect } from "effect"
+
+import { leaderUnavailable } from "../../api/problems.ts"
+import { EventLog } from "../../runtime/events/EventLog.ts"
+import { Overrides } from "../drain/Overrides.ts"
+import { agentsFacts } from "./agentsFacts.ts"
+import { agentBlockers } from "./core/agentsOutlook.ts"
+import type { Ledger } from "./Ledger.ts"
+import { commandOf, type Operation } from "./Operation.ts"
+import { type PartReport, pending } from "./parts/PartReport.ts"
+import { partsOf } from "./parts/partsOf.ts"
+
+/** Returns the report of the part at work and the steps that remain; undefined when the operation has ended. */
+export const advance = Effect.fnUntraced(function* (
+  ledger: Ledger,
+  operation: Operation,
+  all: ReadonlyArray<Operation>
+) {
+  const isCancelling = operation.state === "cancelling"
+  const blockers = isCancelling ? [] : agentBlockers(yield* agentsFacts(operation, all))
+  const stepsAfter = (index: number) =>
+    operation.stepCounts.slice(index + 1).reduce((sum, count) => sum + count, 0)
+  const finished: Array<PartReport> = []
+  for (const [index, part] of partsOf(
+    operation,
+    blockers.length > 0 ? "check" : isCancelling ? "undo" : "act"
+  ).entries()) {
+    const report = yield* part
+    if (!report.isDone) {
+      const shown: PartReport = blockers.length === 0 ? report : { ...pending, steps: report.steps, blockers }
+      return { report: shown, stepsLeft: report.steps.length + stepsAfter(index) }
+    }
+    finished.push(report)
+  }
+  // After its last removal, an operation cannot be undone.
+  const engines = finished.slice(1)
+  const isOut =
+    operation.replacement?.name !== operation.node &&
+    engines.length > 0 &&
+    engines.every(({ presence }) => presence === "removed")
+  yield* finish(ledger, { ...operation, state: isCancelling && !isOut ? "cancelled" : "done" }, isCancelling)
+  return undefined
+})
+
+/** The drain ends first, so that a crash in between leaves the operation to be finished again. */
+const finish = Effect.fnUntraced(function* (ledger: Ledger, operation: Operation, wasCancelling: boolean) {
+  const { drain, node, replacement, state } = operation
+  if ((state === "cancelled" || replacement?.name === node) && drain?.wasDrained === false)
+    yield* undrain(node, operation.by)
+  // A replacement that was cancelled never came.
+  const { replacement: _, ...alone } = operation
+  yield* ledger.write(node, wasCancelling && state === "done" ? alone : operation)
+  yield* record(operation, state === "done" ? "done" : "cancelled")
+})
+
+/** Lets the node take work again. */
+export const undrain = Effect.fnUntraced(function* (node: string, by: string) {
+  const { decisions } = yield* Overrides
+  yield* Effect.mapError(decisions?.decide({ _tag: "undrain", node, by }) ?? Effect.void, leaderUnavailable)
+})
+
+/** Makes a step an event and an audit line. */
+export const record = Effect.fnUntraced(function* (operation: Operation, step: string) {
+  const { by, node } = operation
+  const reason = `${commandOf(operation).replace("coterie ", "")}: ${step}`
+  yield* (yield* EventLog).record({ _tag: "notice", notice: "Decommission", member: node, reason })
+  yield* Effect.logInfo("a step of an operation", { event: "audit", who: by, change: reason })
+})

@@ -1,0 +1,73 @@
+/** What the agent that leads tells all others about the operations, and what a node does when it has been decommissioned. */
+import { VersionedDocument } from "@coterie/membership"
+import { Effect, Schema, Stream } from "effect"
+
+import { Health } from "../../Health.ts"
+import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
+import { Status } from "../../runtime/status/Status.ts"
+import { listedVoters } from "./agentsFacts.ts"
+import { decommissionStatus } from "./status.ts"
+
+const Bulletin = Schema.Struct({
+  /** The node of the operation under way. */
+  leaving: Schema.optionalKey(Schema.String),
+  decommissioned: Schema.Array(Schema.String),
+  problems: Schema.Array(Schema.String),
+  notes: Schema.Array(Schema.String)
+})
+/** What every node knows of the operations. */
+export type Bulletin = typeof Bulletin.Type
+
+const empty: Bulletin = { decommissioned: [], problems: [], notes: [] }
+
+/** Versions begin with the leader's term, so a later leader's always win. */
+const versionsPerTerm = 2 ** 20
+
+/** Time for a command that watches through this agent to see the end. */
+const farewell = "3 seconds"
+
+/** Shows the bulletin in `status` until the scope closes. Returns how the leader of a term publishes it. */
+export const openBulletin = Effect.gen(function* () {
+  const status = yield* Status
+  const document = yield* Effect.orDie(
+    VersionedDocument.make({ name: "decommission", schema: Bulletin, initial: { value: empty, version: 0 } })
+  )
+  const current = Effect.map(document.current, ({ value }) => value)
+  yield* status.reportProblems("decommission", { read: current })
+  yield* status.show(
+    decommissionStatus,
+    Effect.map(current, ({ decommissioned, leaving }) =>
+      leaving === undefined && decommissioned.length === 0 ? undefined : { leaving, decommissioned }
+    )
+  )
+  yield* Effect.forkScoped(stopOnceDecommissioned(Stream.map(document.changes, ({ value }) => value)), {
+    startImmediately: true
+  })
+  return Effect.fnUntraced(function* (term: number, bulletin: Bulletin) {
+    const { value, version } = yield* document.current
+    if (Schema.toEquivalence(Bulletin)(value, bulletin) && version >= term * versionsPerTerm) return
+    yield* Effect.ignore(document.replace(bulletin, Math.max(version + 1, term * versionsPerTerm)), {
+      log: "Warn"
+    })
+  })
+})
+
+/**
+ * Only a process that saw itself leave stops: one that is started again afterwards stays up and not ready, or its supervisor would restart it for
+ * ever. A listed voter stays too, as the others still count on its vote.
+ */
+const stopOnceDecommissioned = Effect.fnUntraced(function* (bulletins: Stream.Stream<Bulletin>) {
+  const config = yield* CurrentConfig
+  const health = yield* Health
+  const self = config.node.id
+  if (listedVoters(config).includes(self)) return
+  yield* bulletins.pipe(
+    Stream.zipWithPrevious,
+    Stream.filter(
+      ([before, now]) =>
+        before._tag === "Some" && before.value.leaving === self && now.decommissioned.includes(self)
+    ),
+    Stream.take(1),
+    Stream.runForEach(() => Effect.delay(health.requestStop?.("decommissioned") ?? Effect.void, farewell))
+  )
+})

@@ -1,0 +1,132 @@
+/** `coterie decommission`, `replace` and `recommission`. The agents carry an operation out; a command only orders and watches it. */
+import { Duration, Effect, Schedule, Schema } from "effect"
+
+import { type Agent, ask as askAgent } from "../../../cli/client/askAgent.ts"
+import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { nodeId } from "../../../cli/nodeId.ts"
+import { note, printReport } from "../../../cli/print/output.ts"
+import { makeProgressLine } from "../../../cli/print/progressLine.ts"
+import { DecommissionGroup } from "../api.ts"
+import {
+  DecommissionReport,
+  type DecommissionRequest,
+  DecommissionsReport,
+  Replacement
+} from "../responses.ts"
+import {
+  describeBlockers,
+  describePlan,
+  describeStart,
+  describeState,
+  followUps,
+  progressBar
+} from "./describeProgress.ts"
+
+/** What was asked for on the command line. */
+export interface Wanted extends DecommissionRequest {
+  readonly cancel: boolean
+  readonly detach: boolean
+}
+
+/** A check waits for every silent member, and for a step that is under way. */
+const checking = Duration.seconds(90)
+
+const ask = <A, E extends { readonly _tag: string; readonly message: string }>(
+  question: (routes: Agent<typeof DecommissionGroup>["decommission"]) => Effect.Effect<A, E>
+) =>
+  askAgent(
+    DecommissionGroup,
+    (agent) =>
+      Effect.mapError(question(agent.decommission), (error) =>
+        error._tag === "NotThere" ? new CliFailure({ code: exitCode.refused, detail: error.message }) : error
+      ),
+    checking
+  )
+
+const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
+
+/** Checks, begins or cancels an operation, and watches it to its end. */
+export const operate = Effect.fnUntraced(function* (node: string, { cancel, detach, ...payload }: Wanted) {
+  if (cancel && payload.dryRun === true) return yield* usage("--cancel has no --dry-run")
+  const params = { id: yield* nodeId(node) }
+  const first = yield* ask((routes) =>
+    cancel ? routes.cancel({ params }) : routes.decommission({ params, payload })
+  )
+  if (payload.dryRun === true && first.state === "planned") {
+    yield* printReport(DecommissionReport, first, () => describePlan(first))
+    if (first.blockers.length === 0) return
+    return yield* new CliFailure({ code: exitCode.refused, detail: describeBlockers(first).join("\n") })
+  }
+  for (const warning of first.warnings) yield* note(`warning: ${warning}`)
+  const last = detach || payload.dryRun === true ? first : yield* watch(first)
+  yield* printReport(DecommissionReport, last, () => [describeState(last), ...followUps(last)])
+  if (last.state === "cancelled" && !cancel)
+    return yield* new CliFailure({ code: exitCode.internal, detail: "somebody cancelled the operation" })
+})
+
+/** Like `operate`, with a replacement. */
+export const replace = Effect.fnUntraced(function* (
+  old: string,
+  given: { readonly [Key in keyof Replacement]: Replacement[Key] | undefined },
+  wanted: Wanted
+) {
+  if (wanted.cancel) return yield* operate(old, wanted)
+  if (given.name === undefined) return yield* usage("--with NEW names the node that takes its place")
+  const replacement = yield* Effect.mapError(Schema.decodeUnknownEffect(Replacement)(given), ({ message }) =>
+    usage(`the new node is given wrongly: ${message.replaceAll(/\s+/g, " ")}`)
+  )
+  return yield* operate(old, { ...wanted, replacement })
+})
+
+/** Lists the operations. */
+export const listOperations = Effect.fnUntraced(function* (wanted: Wanted) {
+  if (Object.values(wanted).includes(true)) return yield* usage("these flags need a NODE")
+  const report = yield* ask((routes) => routes.decommissions())
+  yield* printReport(DecommissionsReport, report, () =>
+    report.operations.length === 0
+      ? ["no node is decommissioned"]
+      : report.operations.flatMap((one) =>
+          [describeState(one)].concat(describeStart(one), describeBlockers(one))
+        )
+  )
+})
+
+/** Takes a decommission back. */
+export const recommission = Effect.fnUntraced(function* (node: string) {
+  const params = { id: yield* nodeId(node) }
+  const report = yield* ask((routes) => routes.recommission({ params }))
+  yield* printReport(DecommissionReport, report, () => [
+    `${params.id} takes work again`,
+    ...followUps(report)
+  ])
+})
+
+/** Outlasts a change of the agents' leader, and a restart of the agent that is asked. */
+const outage = Schedule.upTo(Schedule.spaced("1 second"), { duration: "1 minute" })
+
+/** Prints each change, start command and blocker once, above a line of progress. */
+const watch = Effect.fnUntraced(function* (first: DecommissionReport) {
+  const line = makeProgressLine()
+  const printed = new Set<string>()
+  const read = ask((routes) => routes.progress({ params: { id: first.member } })).pipe(
+    Effect.retry({ while: ({ code }) => code === exitCode.unreachable, schedule: outage }),
+    Effect.mapError(
+      ({ code, detail }) =>
+        new CliFailure({ code, detail: `${detail}; the same command shows the operation again` })
+    )
+  )
+  for (let report = first; ; report = yield* Effect.delay(read, "300 millis")) {
+    const start = describeStart(report).join("\n")
+    const news = [...report.changes, start, ...describeBlockers(report)].filter(
+      (text) => text !== "" && !printed.has(text)
+    )
+    if (news.length > 0) yield* line.end
+    for (const text of news)
+      yield* Effect.andThen(
+        note(text),
+        Effect.sync(() => printed.add(text))
+      )
+    if (report.state !== "running" && report.state !== "cancelling") return yield* Effect.as(line.end, report)
+    yield* line.show(progressBar(report))
+  }
+})

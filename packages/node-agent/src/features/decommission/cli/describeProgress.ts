@@ -1,0 +1,57 @@
+/** An operation in words. */
+import { toGo } from "../../../cli/print/progressLine.ts"
+import type { Progress } from "../responses.ts"
+
+/** The dry run: steps, warnings and what the operator must do afterwards. */
+export const describePlan = (plan: Progress): ReadonlyArray<string> => [
+  `${titleOf(plan)} takes these steps:`,
+  ...numbered(plan.steps),
+  ...plan.warnings.map((warning) => `warning: ${warning}`),
+  ...followUps(plan)
+]
+
+/** Each blocker with its remedy. */
+export const describeBlockers = ({ blockers }: Pick<Progress, "blockers">): ReadonlyArray<string> =>
+  blockers.map(({ problem, remedy }) => `blocked: ${problem}; ${remedy}`)
+
+/** The command for the new node, ready to be pasted into a shell. */
+export const describeStart = ({ start }: Pick<Progress, "start">): ReadonlyArray<string> =>
+  start === undefined
+    ? []
+    : [
+        `start ${start.name} now:`,
+        `  ${start.command.map(quoted).join(" ")}`,
+        ...start.notes.map((note) => `  ${note}`)
+      ]
+
+/** Such as "[####------] 2/5 waiting for n4 to catch up, about 8s to go". */
+export const progressBar = ({ blockers, etaMs, stepsDone, stepsTotal, waitsFor }: Progress): string => {
+  const filled = Math.floor((10 * stepsDone) / Math.max(1, stepsTotal))
+  const doing =
+    blockers.length > 0 ? "blocked" : waitsFor === undefined ? "working" : `waiting for ${waitsFor}`
+  return `[${"#".repeat(filled).padEnd(10, "-")}] ${stepsDone}/${stepsTotal} ${doing}${toGo(etaMs)}`
+}
+
+/** The operation's state in one line. */
+export const describeState = (progress: Progress): string => {
+  const { member, replacement, state } = progress
+  if (state === "done")
+    return replacement === undefined ? `${member} is decommissioned` : `${replacement} has replaced ${member}`
+  if (state === "cancelled") return `${titleOf(progress)} is cancelled`
+  return `${state === "cancelling" ? "cancelling: " : ""}${titleOf(progress)}: ${progressBar(progress)}`
+}
+
+/** What is left for the operator to do. */
+export const followUps = (progress: Progress): ReadonlyArray<string> =>
+  progress.followUps.length === 0
+    ? []
+    : ["left for you to do, in this order:", ...numbered(progress.followUps)]
+
+const titleOf = ({ member, replacement }: Progress): string =>
+  replacement === undefined ? `decommissioning ${member}` : `replacing ${member} with ${replacement}`
+
+const numbered = (lines: ReadonlyArray<string>) => lines.map((line, index) => `  ${index + 1}. ${line}`)
+
+/** Names and addresses come from the engine, so they must not reach a shell as syntax. */
+const quoted = (word: string): string =>
+  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`

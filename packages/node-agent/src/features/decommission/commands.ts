@@ -1,0 +1,79 @@
+/** Commands that take a node out for good. */
+import { Option } from "effect"
+import { Argument, Command, Flag } from "effect/cli"
+
+import { asking } from "../../cli/runCommand.ts"
+
+const load = () => import("./cli/decommission.ts")
+
+const node = (name: string) =>
+  Argument.String(name).pipe(
+    Argument.withDescription("Id of an agent, name of an engine's member, or address of a Valkey server")
+  )
+
+const onOff = (name: string, description: string) =>
+  Flag.Boolean(name).pipe(Flag.withDescription(description), Flag.withDefault(false), Flag.withoutNegation)
+
+const port = (name: string, purpose: string) =>
+  Flag.Int(name).pipe(
+    Flag.withMetavar("PORT"),
+    Flag.withDescription(`The new member's port for ${purpose} (default: the old one's)`),
+    Flag.optional,
+    Flag.map(Option.getOrUndefined)
+  )
+
+const shared = {
+  dryRun: onOff("dry-run", "Only print the check and the steps; exit code 5 if something blocks them"),
+  cancel: onOff("cancel", "Stop the operation, and undo what can be undone"),
+  detach: onOff("detach", "Return once the operation has begun"),
+  isDead: onOff("dead", "The node does not answer, and is gone for good"),
+  allowsFewer: onOff("allow-fewer", "Accept fewer than three voters or primaries"),
+  acceptsLoss: onOff("accept-loss", "With --dead: accept the loss of NATS streams that depend on that server")
+}
+
+/** `coterie decommission` */
+export const decommissionCommand = Command.make(
+  "decommission",
+  {
+    node: Argument.optional(node("node")),
+    ...shared,
+    wholeShard: onOff(
+      "shard",
+      "Take out the whole shard of the node's Valkey server, and move its slots away"
+    )
+  },
+  ({ node, ...wanted }) =>
+    asking(load, ({ listOperations, operate }) =>
+      Option.isSome(node) ? operate(node.value, wanted) : listOperations(wanted)
+    )
+).pipe(Command.withDescription("Take a node out of the cluster for good; without NODE, list the operations"))
+
+/** `coterie replace` */
+export const replaceCommand = Command.make(
+  "replace",
+  {
+    old: node("old"),
+    name: Flag.String("with").pipe(
+      Flag.withMetavar("NEW"),
+      Flag.withDescription("Name of the new node; needed unless you cancel"),
+      Flag.optional,
+      Flag.map(Option.getOrUndefined)
+    ),
+    host: Flag.String("host").pipe(
+      Flag.withMetavar("HOST"),
+      Flag.withDescription("The new node's host name or IP address (default: that of its agent)"),
+      Flag.optional,
+      Flag.map(Option.getOrUndefined)
+    ),
+    peerPort: port("peer-port", "its peers"),
+    clientPort: port("client-port", "clients"),
+    ...shared
+  },
+  ({ clientPort, host, name, old, peerPort, ...wanted }) =>
+    asking(load, ({ replace }) => replace(old, { name, host, peerPort, clientPort }, wanted))
+).pipe(Command.withDescription("Put a new node in the place of an old one, in every group of the engines"))
+
+/** `coterie recommission` */
+export const recommissionCommand = Command.make("recommission", { node: node("node") }, (wanted) =>
+  asking(load, ({ recommission }) => recommission(wanted.node))
+).pipe(Command.withDescription("Let a decommissioned node be ready and take work again"))

@@ -1,0 +1,150 @@
+/** The agent that leads carries the operations out. Whichever agent leads next goes on from the stored intent. */
+import type { Election } from "@coterie/election"
+import { monotonicMillis } from "@coterie/membership"
+import { Effect, Latch, Semaphore, Stream } from "effect"
+
+import { Overrides } from "../drain/Overrides.ts"
+import { advance, record } from "./advance.ts"
+import { followUpsOf } from "./agentsFacts.ts"
+import { type Bulletin, openBulletin } from "./bulletin.ts"
+import { blankProgress } from "./checkOperation.ts"
+import { track, type Tracking, untracked } from "./core/tracking.ts"
+import type { Ledger } from "./Ledger.ts"
+import { commandOf, hasLeft, isUnderWay, type Operation } from "./Operation.ts"
+import type { PartReport } from "./parts/PartReport.ts"
+import type { Progress } from "./responses.ts"
+import { watchDecommissioned } from "./returnedNodes.ts"
+
+/** Time between two looks for decommissioned nodes that are back. */
+const watchMillis = 10_000
+
+/** The latest turn of an operation. */
+interface Latest {
+  readonly node: string
+  readonly tracking: Tracking
+  readonly report: PartReport | undefined
+}
+
+/** `duty` runs while this agent leads. Orders run through `between`, so that none overlaps a step. */
+export const makeCoordinator = Effect.fnUntraced(function* (ledger: Ledger, election: Election["Service"]) {
+  const publish = yield* openBulletin
+  const lock = yield* Semaphore.make(1)
+  const ordered = Latch.makeUnsafe()
+  let latest: Latest | undefined
+  let returned: ReadonlyArray<string> = []
+  // An undrain of a decommissioned node is taken back at once.
+  yield* Effect.forkScoped(Stream.runForEach((yield* Overrides).changes, () => ordered.open))
+
+  const announce = Effect.gen(function* () {
+    yield* publish((yield* election.leadership).term, bulletinOf(yield* ledger.read, latest, returned))
+  })
+  /** Returns how long to wait before the next turn. */
+  const turn = Effect.gen(function* () {
+    yield* ordered.close
+    const all = yield* ledger.read
+    const operation = all.find(isUnderWay)
+    returned = operation === undefined ? yield* watchDecommissioned(all) : []
+    if (operation !== undefined) {
+      // Its node must hear that it is leaving before it hears that it has left.
+      yield* announce
+      latest = yield* takeTurn(ledger, operation, all, latest?.node === operation.node ? latest : undefined)
+    }
+    yield* announce
+    if (operation !== undefined) return latest?.tracking.pauseMillis ?? 0
+    return all.some(hasLeft) ? watchMillis : Infinity
+  })
+  return {
+    duty: lock
+      .withPermits(1)(turn)
+      .pipe(
+        // Just after an election, the overrides are not read yet.
+        Effect.orElseSucceed(() => 500),
+        Effect.flatMap((millis) => Effect.timeoutOption(ordered.await, millis)),
+        Effect.forever,
+        Effect.ensuring(Effect.sync(() => void (latest = undefined)))
+      ),
+    between: <A, E, R>(order: Effect.Effect<A, E, R>) =>
+      lock.withPermits(1)(Effect.ensuring(order, ordered.open)),
+    /** Forgets the last operation's turns, as a new one has begun. */
+    forget: Effect.sync(() => void (latest = undefined)),
+    progress: (operation: Operation, all: ReadonlyArray<Operation>) =>
+      progressOf(operation, all, latest?.node === operation.node ? latest : undefined)
+  }
+})
+
+const takeTurn = Effect.fnUntraced(function* (
+  ledger: Ledger,
+  operation: Operation,
+  all: ReadonlyArray<Operation>,
+  before: Latest | undefined
+) {
+  const { node } = operation
+  const tracking = before?.tracking ?? untracked
+  const advanced = yield* advance(ledger, operation, all)
+  if (advanced === undefined)
+    return { node, report: undefined, tracking: { ...untracked, changes: tracking.changes } }
+  const { report, stepsLeft } = advanced
+  const { sent, start } = report
+  // A change that is repeated is recorded again only when the engine's answer changes.
+  if (
+    sent !== undefined &&
+    (sent.summary !== before?.report?.sent?.summary || sent.outcome !== before.report.sent.outcome)
+  )
+    yield* record(
+      operation,
+      sent.detail === undefined ? sent.summary : `${sent.summary} (${sent.outcome}: ${sent.detail})`
+    )
+  if (start !== undefined && before?.report?.start === undefined)
+    yield* record(operation, `waiting for ${start.name} to be started`)
+  const turn = { ...report, stepsLeft, awaitsOperator: start !== undefined }
+  return { node, report, tracking: track(tracking, turn, yield* monotonicMillis) }
+})
+
+const progressOf = Effect.fnUntraced(function* (
+  operation: Operation,
+  all: ReadonlyArray<Operation>,
+  latest: Latest | undefined
+) {
+  const blank = blankProgress(operation)
+  const { blockers, changes, etaMs, stepsLeft = blank.stepsTotal, waitsFor } = latest?.tracking ?? untracked
+  if (!isUnderWay(operation)) {
+    const followUps = operation.state === "done" ? yield* followUpsOf(operation, all) : afterCancel(operation)
+    return { ...blank, changes, followUps } satisfies Progress
+  }
+  const stepsDone = Math.max(0, blank.stepsTotal - stepsLeft)
+  const { start, steps = [] } = latest?.report ?? {}
+  return { ...blank, stepsDone, steps, changes, waitsFor, etaMs, start, blockers } satisfies Progress
+})
+
+const afterCancel = ({ groups, replacement, valkey }: Operation): ReadonlyArray<string> => [
+  ...(replacement === undefined
+    ? []
+    : [
+        `if coterie store still lists ${replacement.name}, it stays a member until you decommission it; otherwise stop it`
+      ]),
+  ...(groups.length === 0 && valkey === undefined
+    ? []
+    : ["look at coterie store: data that has moved, and members that were removed, are not brought back"])
+]
+
+const bulletinOf = (
+  all: ReadonlyArray<Operation>,
+  latest: Latest | undefined,
+  returned: ReadonlyArray<string>
+): Bulletin => {
+  const decommissioned = all.filter(hasLeft).map(({ node }) => node)
+  const operation = all.find(isUnderWay)
+  if (operation === undefined) return { decommissioned, problems: returned, notes: [] }
+  const command = commandOf(operation)
+  const { report, tracking } =
+    latest?.node === operation.node ? latest : { report: undefined, tracking: untracked }
+  return {
+    leaving: operation.node,
+    decommissioned,
+    problems: tracking.blockers.map(({ problem, remedy }) => `${command} is blocked: ${problem}; ${remedy}`),
+    notes:
+      report?.start === undefined
+        ? []
+        : [`${report.start.name} must be started; ${command} prints the command`]
+  }
+}

@@ -1,0 +1,23 @@
+/** Takes a node out for good, or replaces it: its drain, its members of the engines' groups, and its Valkey server. */
+import type { Layer } from "effect"
+
+import type { AgentFailed } from "../../AgentFailed.ts"
+import { defineFeature, type Runtime } from "../../Feature.ts"
+import type { Overrides } from "../drain/Overrides.ts"
+import type { Workloads } from "../drain/Workloads.ts"
+import type { Groups } from "../groups/Groups.ts"
+import { decommissionCommand, recommissionCommand, replaceCommand } from "./commands.ts"
+import { decommissionSections } from "./config.ts"
+import { decommissionStatus } from "./status.ts"
+
+/** `coterie decommission`, `replace` and `recommission`. Needs `drain` and `groups`; list it after `shards`. */
+export const decommission = defineFeature({
+  name: "decommission",
+  config: decommissionSections,
+  commands: [decommissionCommand, replaceCommand, recommissionCommand],
+  status: [decommissionStatus],
+  layer: async (config): Promise<Layer.Layer<never, AgentFailed, Groups | Overrides | Runtime | Workloads>> =>
+    config.decommission.enabled
+      ? (await import("./layer.ts")).decommissionLayer(config)
+      : (await import("./offLayer.ts")).offLayer
+})

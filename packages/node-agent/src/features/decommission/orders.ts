@@ -1,0 +1,139 @@
+/** What operators order, carried out by the agent that leads: to begin, to cancel, to take back. */
+import { Effect } from "effect"
+
+import { NotThere } from "../../api/problems.ts"
+import { record, undrain } from "./advance.ts"
+import { DecommissionRefused } from "./api.ts"
+import { blankProgress, checkOperation } from "./checkOperation.ts"
+import { describeBlockers } from "./cli/describeProgress.ts"
+import type { Ledger } from "./Ledger.ts"
+import { commandOf, hasLeft, isUnderWay, type Operation } from "./Operation.ts"
+import { resolveNode } from "./resolveNode.ts"
+import type { Consent, DecommissionRequest, Progress } from "./responses.ts"
+
+/** Whom an order is about, and who gave it. */
+export interface Order {
+  readonly node: string
+  readonly by: string
+}
+
+const refuse = (detail: string) => new DecommissionRefused({ detail })
+
+const refuseIfBlocked = (plan: Progress) =>
+  plan.blockers.length === 0
+    ? Effect.void
+    : Effect.fail(
+        refuse(
+          [`${plan.member} cannot be taken out now; nothing was changed`, ...describeBlockers(plan)].join(
+            "\n"
+          )
+        )
+      )
+
+/** Checks the request and stores it. Returns the plan; undefined when the request repeats an operation that is stored already. */
+export const begin = Effect.fnUntraced(function* (
+  ledger: Ledger,
+  { by, node }: Order,
+  request: DecommissionRequest
+) {
+  const all = yield* ledger.read
+  const running = all.find(isUnderWay)
+  if (running !== undefined) return yield* repeat(ledger, running, { ...request, node, by })
+  const { acceptsLoss, allowsFewer, dryRun, isDead, replacement } = request
+  const stored = all.find((other) => other.node === node && other.state === "done")
+  if (replacement !== undefined && stored?.replacement?.name === replacement.name && hasLeft(stored))
+    return undefined
+  const earlier = stored !== undefined && hasLeft(stored) ? stored : undefined
+  const { blockers, ...found } = yield* resolveNode({ ...request, node, earlier })
+  if (
+    earlier !== undefined &&
+    found.groups.length === 0 &&
+    found.valkey === undefined &&
+    blockers.length === 0
+  )
+    return undefined
+  const consent = { isDead, allowsFewer, acceptsLoss }
+  const wanted = { node, by, consent, ...found, ...(replacement && { replacement }), stepCounts: [] }
+  const checked = yield* checkOperation({ ...wanted, state: "running" }, all)
+  const plan = { ...checked.plan, blockers: [...blockers, ...checked.plan.blockers] }
+  if (dryRun === true) return plan
+  yield* refuseIfBlocked(plan)
+  yield* ledger.write(node, checked.operation)
+  yield* record(checked.operation, "begun")
+  return plan
+})
+
+/** The same command again shows the operation, and may allow more than it did. */
+const repeat = Effect.fnUntraced(function* (
+  ledger: Ledger,
+  running: Operation,
+  request: DecommissionRequest & Order
+) {
+  if (running.state === "cancelling")
+    return yield* refuse(
+      `${commandOf(running)} is being cancelled; wait, or give that up with coterie recommission ${running.node}`
+    )
+  if (!isSame(running, request))
+    return yield* refuse(
+      `another operation is under way: ${commandOf(running)}; wait for it, or add --cancel to that command`
+    )
+  const more = (["isDead", "allowsFewer", "acceptsLoss"] as const).filter(
+    (key) => request[key] === true && running.consent[key] !== true
+  )
+  if (more.length === 0) return undefined
+  const consent: Consent = { ...running.consent, ...Object.fromEntries(more.map((key) => [key, true])) }
+  const { plan } = yield* checkOperation({ ...running, consent }, yield* ledger.read)
+  if (request.dryRun === true) return plan
+  yield* refuseIfBlocked(plan)
+  yield* ledger.write(running.node, { ...running, consent, by: request.by })
+  return undefined
+})
+
+/** What a repeat leaves out stays as it was. */
+const isSame = ({ node, replacement, valkey }: Operation, request: DecommissionRequest & Order): boolean =>
+  node === request.node &&
+  replacement?.name === request.replacement?.name &&
+  (request.wholeShard !== true || valkey?.isWholeShard === true) &&
+  (["host", "peerPort", "clientPort"] as const).every(
+    (key) => request.replacement?.[key] === undefined || request.replacement[key] === replacement?.[key]
+  )
+
+/** Turns the operation round. No step of the original is sent after this returns. */
+export const cancel = Effect.fnUntraced(function* (ledger: Ledger, { by, node }: Order) {
+  const operation = yield* find(ledger, node)
+  if (operation.state === "done")
+    return yield* refuse(
+      `${commandOf(operation)} is done; coterie recommission ${node} lets the node take work again`
+    )
+  if (operation.state !== "running") return
+  yield* ledger.write(node, { ...operation, state: "cancelling", by })
+  yield* record({ ...operation, by }, "cancelling")
+})
+
+/** Forgets a finished decommission, and ends its drain. Also the way out of a cancel that cannot end, as its engine is gone. */
+export const recommission = Effect.fnUntraced(function* (ledger: Ledger, { by, node }: Order) {
+  const operation = yield* find(ledger, node)
+  if (operation.state === "running")
+    return yield* refuse(`${commandOf(operation)} is under way; add --cancel to that command`)
+  if (!hasLeft(operation) && operation.state !== "cancelling")
+    return yield* new NotThere({ detail: `${node} is not decommissioned` })
+  yield* undrain(node, by)
+  yield* ledger.write(node)
+  yield* record({ ...operation, by }, "taken back")
+  const wasMember = operation.groups.length > 0 || operation.valkey !== undefined
+  const followUps = wasMember
+    ? [`join the engine on ${node} to its cluster again, unless it is back: recommission adds no member`]
+    : []
+  return { ...blankProgress({ ...operation, state: "cancelled" }), followUps }
+})
+
+/** Fails with `NotThere` when the node has no operation. */
+export const find = Effect.fnUntraced(function* (ledger: Ledger, node: string) {
+  const operation = (yield* ledger.read).find((other) => other.node === node)
+  return (
+    operation ??
+    (yield* new NotThere({
+      detail: `${node} is not being decommissioned or replaced; coterie decommission lists the operations`
+    }))
+  )
+})

@@ -1,0 +1,130 @@
+/** The first part of an operation: the node is drained, and its work leaves. */
+import { Membership } from "@coterie/membership"
+import { type Decided, ShardDirectory } from "@coterie/rebalancer"
+import { decide } from "@coterie/rebalancer/core/decided"
+import { Effect, Option, Result } from "effect"
+
+import { describeHoldings } from "../../drain/cli/awaitEmpty.ts"
+import { Overrides } from "../../drain/Overrides.ts"
+import { Workloads } from "../../drain/Workloads.ts"
+import { commandOf, type Operation } from "../Operation.ts"
+import { blocked, type Mode, type PartReport, pending } from "./PartReport.ts"
+
+/** Takes the next step of the drain. */
+export const stepInDrain = Effect.fnUntraced(function* (operation: Operation, mode: Mode) {
+  if (mode === "undo" || operation.drain === undefined) return { ...pending, isDone: true }
+  const { node, valkey } = operation
+  const workloads = yield* Workloads
+  const decided = yield* (yield* Overrides).latest()
+  const movesSlots = valkey?.isWholeShard === true
+  // The other parts hand over what an engine's member leads, also where its agent is dead or only advises.
+  const held = (yield* workloads.on(node, asDrained(decided, operation))).filter(
+    ({ kind }) => kind !== "group" && (kind !== "slots" || movesSlots)
+  )
+  const isDrained =
+    decided.drained.includes(node) &&
+    coversTheRightServers(
+      decided,
+      operation,
+      held.some(({ kind }) => kind === "slots")
+    )
+  const stuck = held.flatMap(({ stays, ...holding }) =>
+    stays === undefined
+      ? []
+      : [{ problem: `${describeHoldings([holding])} cannot leave ${node}`, remedy: stays, ...holding }]
+  )
+  // In mode advise, the operator moves the slots once the drain is there.
+  const blockers = stuck.filter(({ kind }) => mode === "act" || kind !== "slots")
+  const noRoom = [
+    ...(yield* shardsWithoutRoom(node, decided)),
+    ...(isDrained ? [] : yield* refusals(operation, decided))
+  ]
+  const report: PartReport = {
+    steps: [
+      ...(isDrained ? [] : [`drain ${node}`]),
+      ...held.map((one) => `move ${describeHoldings([one])} off ${node}`)
+    ],
+    blockers: [...noRoom, ...blockers.map(({ problem, remedy }) => ({ problem, remedy }))],
+    warnings: stuck.filter((one) => !blockers.includes(one)).map(({ remedy }) => remedy),
+    isDone: isDrained && held.length === 0 && noRoom.length === 0
+  }
+  if (mode === "check" || report.isDone || noRoom.length > 0) return report
+  if (!isDrained) return { ...report, blockers: [], sent: yield* orderDrain(operation) }
+  const cause = held.find(({ waitsFor }) => waitsFor !== undefined)?.waitsFor
+  const waitsFor = `${describeHoldings(held)} to leave ${node}${cause === undefined ? "" : `: ${cause}`}`
+  return { ...report, waitsFor, etaMs: yield* workloads.eta(node, held) }
+})
+
+/** Drains the node in the operator's name. */
+export const orderDrain = Effect.fnUntraced(function* (operation: Operation) {
+  const { by, node } = operation
+  const { decisions } = yield* Overrides
+  const servers = drainedServers(operation)
+  const decision = {
+    _tag: "drain",
+    node,
+    by,
+    reason: commandOf(operation).slice(0, 256),
+    ...(servers && { servers })
+  } as const
+  const result = yield* Effect.result(decisions?.decide(decision) ?? Effect.void)
+  for (const { afterDrain } of yield* (yield* Workloads).sources) yield* afterDrain ?? Effect.void
+  const summary = `drain ${node}`
+  const sent: NonNullable<PartReport["sent"]> = Result.isSuccess(result)
+    ? { summary, outcome: "Accepted" }
+    : { summary, outcome: "Unknown", detail: result.failure.message }
+  return sent
+})
+
+/** A drain empties the shards of these servers; none where the shard is to stay. */
+const drainedServers = ({ valkey }: Operation) => valkey && (valkey.isWholeShard ? valkey.servers : [])
+
+/** The overrides as they are once the operation has drained the node. */
+const asDrained = (decided: Decided, operation: Operation): Decided => {
+  const servers = drainedServers(operation)
+  return decide(decided, { _tag: "drain", node: operation.node, ...(servers && { servers }) }, 0)
+}
+
+/** An earlier drain may empty a shard that is to stay, or spare one that is to go. */
+const coversTheRightServers = (
+  { drainedServers = [] }: Decided,
+  { node, valkey }: Operation,
+  hasSlots: boolean
+): boolean => {
+  const covered = drainedServers.find((entry) => entry.node === node)?.servers
+  if (valkey === undefined) return true
+  return valkey.isWholeShard ? !hasSlots || (covered?.length ?? 0) > 0 : covered?.length === 0
+}
+
+const refusals = Effect.fnUntraced(function* (operation: Operation, decided: Decided) {
+  const { node, valkey } = operation
+  const sources = (yield* (yield* Workloads).sources).filter(
+    ({ kind }) => kind !== "slots" || valkey?.isWholeShard === true
+  )
+  const outlooks = yield* Effect.forEach(
+    sources,
+    (source) => source.outlook?.(node, decided) ?? Effect.undefined
+  )
+  return outlooks.flatMap((outlook) =>
+    outlook?.refusal === undefined ? [] : [{ problem: `${node} cannot be drained`, remedy: outlook.refusal }]
+  )
+})
+
+/** An unreadable directory blocks too: to a drain it looks like a node without shards. */
+const shardsWithoutRoom = Effect.fnUntraced(function* (node: string, { drained }: Decided) {
+  const directory = yield* Effect.serviceOption(ShardDirectory)
+  if (Option.isNone(directory)) return []
+  const spaces = yield* Effect.result(directory.value.spaces)
+  if (Result.isFailure(spaces))
+    return blocked(`the shards cannot be listed: ${spaces.failure.message}`, "try again").blockers
+  const members = yield* (yield* Membership).members
+  const living = new Set(members.filter(({ state }) => state === "alive").map(({ id }) => id))
+  const canTake = (other: string) => other !== node && living.has(other) && !drained.includes(other)
+  return spaces.success
+    .filter(({ processes }) => processes.some((process) => process.node === node && process.shards > 0))
+    .filter(({ processes }) => !processes.some((process) => canTake(process.node) && process.capacity > 0))
+    .map(({ name }) => ({
+      problem: `no other process can run the shards of ${name}`,
+      remedy: "start one, or undrain one"
+    }))
+})

@@ -1,0 +1,56 @@
+/** One step in one group, taken by an agent that can read it. Reading, check and change happen in one process, with nothing in between. */
+import { checkRemoval, type MemberRemoval, type MembersView, nextRemovalStep } from "@coterie/election"
+import { Effect } from "effect"
+
+import type { GroupIntent } from "../Operation.ts"
+import type { Consent } from "../responses.ts"
+import type { Mode, PartReport } from "./PartReport.ts"
+
+/** What is asked of a group. */
+export interface GroupOrder {
+  readonly intent: GroupIntent
+  readonly consent: Consent
+  readonly mode: Mode
+}
+
+/** Fails with a sentence when the reading is of another cluster. */
+export const stepInGroup = Effect.fnUntraced(function* (
+  view: MembersView,
+  { consent, intent, mode }: GroupOrder
+): Effect.fn.Return<PartReport, string> {
+  const { reading } = view
+  if (!reading.members.some(({ peerAddress }) => intent.witnesses.includes(peerAddress)))
+    return yield* Effect.fail(
+      `its group ${intent.group} has none of the members that the operation began with`
+    )
+  const removal: MemberRemoval = { ...intent, ...consent, isCancelled: mode === "undo" }
+  const step = nextRemovalStep(removal, reading)
+  const old = reading.members.find(({ id }) => id === intent.old.id)
+  const check = checkRemoval(removal, reading)
+  const report: PartReport = {
+    ...check,
+    blockers: step._tag === "Blocked" ? step.blockers : [],
+    isDone: step._tag === "Done",
+    presence: old === undefined ? "removed" : old.answers ? "answers" : "silent"
+  }
+  if (mode === "check") return report
+  switch (step._tag) {
+    case "Change": {
+      const { _tag: outcome, ...said } = yield* view.send(step.change)
+      return { ...report, sent: { summary: step.summary, outcome, ...said } }
+    }
+    case "Start": {
+      const { name } = step.newcomer
+      return {
+        ...report,
+        waitsFor: `you to start ${name}`,
+        start: { name, ...view.startCommand(step.newcomer) }
+      }
+    }
+    case "Wait":
+      return { ...report, waitsFor: step.waitsFor }
+    case "Blocked":
+    case "Done":
+      return report
+  }
+})

@@ -1,0 +1,40 @@
+/** The parts of an operation, in the order in which they run. */
+import { Effect } from "effect"
+
+import { MemberDrivers } from "../MemberDrivers.ts"
+import type { Operation } from "../Operation.ts"
+import { stepInDrain } from "./drainPart.ts"
+import { blocked, type Mode, type PartReport } from "./PartReport.ts"
+import { stepInValkey } from "./valkeyPart.ts"
+
+/** Each effect takes one fresh reading, and at most one step. */
+export const partsOf = (operation: Operation, mode: Mode) => {
+  const { consent, groups, valkey } = operation
+  const inGroups = groups.map((intent) =>
+    MemberDrivers.use((drivers) => drivers.groups.step({ intent, consent, mode })).pipe(
+      Effect.map((report) => (groups.length > 1 ? named(intent.group, report) : report)),
+      Effect.catch((problem) =>
+        Effect.succeed(blocked(problem, "coterie store shows the group and its members"))
+      )
+    )
+  )
+  const inValkey =
+    valkey && MemberDrivers.use((drivers) => stepInValkey(drivers.valkey, { intent: valkey, consent, mode }))
+  const parts: ReadonlyArray<
+    Effect.Effect<PartReport, never, MemberDrivers | Effect.Services<ReturnType<typeof stepInDrain>>>
+  > = [stepInDrain(operation, mode), ...inGroups, ...(inValkey === undefined ? [] : [inValkey])]
+  return parts
+}
+
+const named = (group: string, report: PartReport): PartReport => {
+  const { blockers, sent, steps, waitsFor, warnings } = report
+  const inGroup = (text: string) => `${text} (group ${group})`
+  return {
+    ...report,
+    steps: steps.map(inGroup),
+    warnings: warnings.map(inGroup),
+    blockers: blockers.map(({ problem, remedy }) => ({ problem: inGroup(problem), remedy })),
+    waitsFor: waitsFor === undefined ? undefined : inGroup(waitsFor),
+    sent: sent && { ...sent, summary: inGroup(sent.summary) }
+  }
+}

@@ -1,0 +1,225 @@
+/** Finds out, once, what a name stands for in each engine. From then on an operation goes by the engines' own ids. */
+import { type Member, Membership } from "@coterie/membership"
+import { Effect, Result } from "effect"
+
+import { NotThere } from "../../api/problems.ts"
+import { fewOf, listed } from "../../core/listed.ts"
+import { serverLabel } from "../../runtime/cluster/core/labels.ts"
+import { versionLabel } from "../../runtime/cluster/memberLabels.ts"
+import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
+import { Overrides } from "../drain/Overrides.ts"
+import type { GroupView } from "../groups/core/groupView.ts"
+import { Groups } from "../groups/Groups.ts"
+import { listedVoters } from "./agentsFacts.ts"
+import { hostIn, replacementAddress } from "./core/replacementAddress.ts"
+import { agentsWith, type MemberList } from "./groupDelegates.ts"
+import { MemberDrivers } from "./MemberDrivers.ts"
+import type { GroupIntent, Operation, ValkeyIntent } from "./Operation.ts"
+import type { Blocker, DecommissionRequest, Replacement } from "./responses.ts"
+
+type Blocker = typeof Blocker.Type
+
+/** A request, with the finished operation of the same node if there is one. */
+export interface Wanted extends DecommissionRequest {
+  readonly node: string
+  readonly earlier: Operation | undefined
+}
+
+/** Fails with `NotThere` when neither the agents nor any engine knows the name. */
+export const resolveNode = Effect.fnUntraced(function* (wanted: Wanted) {
+  const { earlier, node } = wanted
+  const members = yield* (yield* Membership).members
+  const agent = members.find(({ id }) => id === node)
+  const inGroups = yield* resolveGroups(wanted, members)
+  const inValkey = yield* resolveValkey(wanted, agent)
+  const groups = inGroups.flatMap((found) => ("group" in found ? [found] : []))
+  const valkey = inValkey !== undefined && "servers" in inValkey ? inValkey : undefined
+  const unresolved = [...inGroups, inValkey].filter((found) => found !== undefined && "problem" in found)
+  const hasNothing = groups.length === 0 && valkey === undefined && unresolved.length === 0
+  if (hasNothing && agent === undefined && earlier === undefined) {
+    const known = fewOf(members.map(({ id }) => id).toSorted())
+    return yield* new NotThere({
+      detail: `${node} is no agent (${known}) and no member of an engine (coterie store lists them)`
+    })
+  }
+  const wasDrained = (yield* (yield* Overrides).latest()).drained.includes(node)
+  return {
+    groups,
+    ...(valkey && { valkey }),
+    ...((agent ?? valkey ?? earlier?.drain) && { drain: earlier?.drain ?? { wasDrained } }),
+    blockers: [...unresolved, ...misfits(wanted, { groups, valkey, hasNothing, agent })]
+  }
+})
+
+interface Found {
+  readonly groups: ReadonlyArray<GroupIntent>
+  readonly valkey: ValkeyIntent | undefined
+  readonly hasNothing: boolean
+  readonly agent: Member | undefined
+}
+
+/** What the request asks for that the node doesn't have. */
+const misfits = ({ earlier, isDead, node, replacement, wholeShard }: Wanted, found: Found) => {
+  const { agent, hasNothing, valkey } = found
+  const isUnknown = hasNothing && agent?.state !== "alive" && earlier === undefined
+  return [
+    replacement !== undefined && replacementMisfit(node, replacement, found),
+    wholeShard === true &&
+      valkey === undefined && { problem: `${node} has no Valkey server`, remedy: "leave --shard out" },
+    isUnknown &&
+      isDead !== true && {
+        problem: `the agent of ${node} does not answer, and no member of an engine has that name`,
+        remedy: "name the member as coterie store shows it, or add --dead to take out only the agent"
+      }
+  ].filter((blocker) => blocker !== false)
+}
+
+const replacementMisfit = (
+  node: string,
+  { clientPort, name, peerPort }: Replacement,
+  { groups, hasNothing, valkey }: Found
+) => {
+  const then = `then run coterie decommission ${node}`
+  if (valkey !== undefined)
+    return { problem: "replace adds no Valkey server", remedy: `start ${name} as a replica, ${then}` }
+  if (hasNothing)
+    return { problem: `${node} is no member of any group of an engine`, remedy: `start ${name}, ${then}` }
+  return (
+    (peerPort ?? clientPort) !== undefined &&
+    groups.length > 1 && {
+      problem: `${node} is a member of ${groups.length} groups, which cannot share a port`,
+      remedy: "leave the ports out: the new members then get those of the old ones"
+    }
+  )
+}
+
+const resolveGroups = Effect.fnUntraced(function* (wanted: Wanted, members: ReadonlyArray<Member>) {
+  const delegates = (yield* MemberDrivers).groups
+  const survey = yield* delegates.survey
+  const { groups: views } = yield* (yield* Groups).observer.fresh
+  const voters = listedVoters(yield* CurrentConfig)
+  // Any voter may have to go on with the operation.
+  const unable = [...survey].flatMap(([agent, groups]): ReadonlyArray<Blocker> =>
+    Result.isFailure(groups) && (voters.length === 0 || voters.includes(agent) || agent === wanted.node)
+      ? [
+          {
+            problem: `the agent ${agent} cannot take part: ${groups.failure}`,
+            remedy: "mend that, or stop it"
+          }
+        ]
+      : []
+  )
+  const names = new Set([...survey.values()].flatMap((groups) => Result.getOrElse(groups, () => [])))
+  const found = yield* Effect.forEach(
+    [...names].toSorted(),
+    (group) => {
+      const view = views.find((one) => one.group === group)
+      const agents = agentsWith(group, survey).filter(
+        (agent) => view?.strangers.some((one) => one.agent === agent) !== true
+      )
+      return Effect.match(delegates.members(group, agents), {
+        onSuccess: (list) => resolveMember(wanted, { group, list, view, members }),
+        onFailure: (problem): Blocker => ({
+          problem,
+          remedy: "coterie store shows the group and its members"
+        })
+      })
+    },
+    { concurrency: 8 }
+  )
+  return [...unable, ...found.filter((one) => one !== undefined)]
+})
+
+interface Seen {
+  readonly group: string
+  readonly list: MemberList
+  readonly view: GroupView | undefined
+  readonly members: ReadonlyArray<Member>
+}
+
+/** The member of the node's name, or else the one beside its agent. Any doubt blocks: a removal cannot be undone. */
+const findMember = (
+  node: string,
+  { group, list, view }: Seen
+): MemberList["members"][number] | Blocker | undefined => {
+  const called = (word: string | undefined) =>
+    list.members.filter(({ id, name }) => name === word || id === word)
+  const beside = view?.replicas.find(({ agents }) => agents.includes(node))
+  const candidates = [...new Set([...called(node), ...called(beside?.id)])]
+  const sharing = called(node).length > 0 ? [] : (beside?.agents ?? []).filter((agent) => agent !== node)
+  const remedy = "correct backend.url, or name the member by its id"
+  if (sharing.length > 0)
+    return { problem: `${node} shares its member of group ${group} with ${listed(sharing)}`, remedy }
+  const names = candidates.map(({ id, name }) => `${name} (id ${id})`)
+  return candidates.length > 1
+    ? { problem: `${node} may mean ${listed(names, "or")} in group ${group}`, remedy }
+    : candidates[0]
+}
+
+const resolveMember = (
+  { earlier, node, replacement }: Wanted,
+  seen: Seen
+): GroupIntent | Blocker | undefined => {
+  const { group, list } = seen
+  // A node that has left may still get a replacement.
+  const left = replacement && earlier?.groups.find((one) => one.group === group)?.old
+  const old = findMember(node, seen) ?? (left && { ...left, peerAddress: "" })
+  if (old === undefined || "problem" in old) return old
+  const others = list.members.filter(({ id }) => id !== old.id)
+  const witnesses = [...others, old]
+    .map(({ peerAddress }) => peerAddress)
+    .filter((address) => address !== "")
+    .slice(0, 3)
+  const intent = { group, old: { id: old.id, name: old.name, clientAddress: old.clientAddress }, witnesses }
+  if (replacement === undefined) return intent
+  const newcomer = placeNewcomer(replacement, old, seen)
+  return "problem" in newcomer
+    ? newcomer
+    : { ...intent, replacement: newcomer, witnesses: [...witnesses, newcomer.peerAddress] }
+}
+
+const placeNewcomer = (
+  { host: given, name, ...ports }: Replacement,
+  old: MemberList["members"][number],
+  { list, members }: Seen
+): NonNullable<GroupIntent["replacement"]> | Blocker => {
+  const others = list.members.filter(({ id }) => id !== old.id)
+  const started = others.find((member) => member.name === name)
+  if (started !== undefined)
+    return { name, peerAddress: started.peerAddress, clientAddress: started.clientAddress, wasListed: true }
+  const agent = members.find(({ id, metadata }) => id === name && metadata[versionLabel] !== undefined)
+  const host = given ?? (name === old.name ? hostIn(old.peerAddress) : undefined) ?? hostIn(agent?.address)
+  if (host === undefined) return { problem: `the address of ${name} is not known`, remedy: "add --host HOST" }
+  const addresses = replacementAddress({ host, ...ports }, [old, ...others])
+  const owner =
+    list.joinsAs === "learner"
+      ? others.find(({ peerAddress }) => peerAddress === addresses.peerAddress)
+      : undefined
+  // A learner that has not started goes by its id; any other member at this address is not the new one.
+  return owner !== undefined && owner.name !== owner.id
+    ? {
+        problem: `${owner.peerAddress} is the address of ${owner.name}`,
+        remedy: "give the new node another --host or --peer-port"
+      }
+    : { name, ...addresses, wasListed: owner !== undefined }
+}
+
+const resolveValkey = Effect.fnUntraced(function* (
+  { node, wholeShard }: Wanted,
+  agent: Member | undefined
+): Effect.fn.Return<ValkeyIntent | Blocker | undefined, never, MemberDrivers> {
+  const { valkey } = yield* MemberDrivers
+  const name = agent === undefined ? node : agent.metadata[serverLabel]
+  if (name === undefined || (valkey === undefined && agent === undefined)) return undefined
+  if (valkey === undefined)
+    return { problem: "the agent that leads has no Valkey backend", remedy: "give every voter the backend" }
+  const read = yield* Effect.result(valkey.read())
+  if (Result.isFailure(read))
+    return { problem: read.failure.message, remedy: "coterie store shows the servers" }
+  const server = read.success.find(({ address, id }) => id === name || address === name)
+  if (server === undefined) return undefined
+  const isWholeShard = wholeShard === true || (server.slots > 0 && server.shardPeers.length === 0)
+  const servers = isWholeShard ? [server.id, ...server.shardPeers] : [server.id]
+  const staying = read.success.filter(({ answers, id }) => answers && !servers.includes(id))
+  return { servers, isWholeShard, seeds: staying.slice(0, 3).map(({ address }) => address) }
+})

@@ -1,0 +1,63 @@
+/** The election by a lease, and the operators' overrides beside that lease. */
+import { readFile } from "node:fs/promises"
+import { join } from "node:path"
+
+import { layerSuspendClock, LeaderNote, LeaseElection, StoreNote } from "@coterie/election"
+import { openStore } from "@coterie/election/lead/openStore"
+import { Cause, Effect, Layer, Predicate, Redacted, Schema } from "effect"
+
+import { AgentFailed } from "../../AgentFailed.ts"
+import { openStateFolder } from "../../runtime/stateFolder.ts"
+import type { LeaseConfig } from "./config.ts"
+
+/** Several clusters may share a store. */
+const leaseName = ({ cluster }: LeaseConfig) => `coterie/${cluster}`
+
+/** The election. Fails with `AgentFailed` when the store's address can never work; a store that is down is waited for. */
+export const leaseElection = (config: LeaseConfig) =>
+  LeaseElection.layer({ self: config.node.id, name: leaseName(config), ttl: config.election.lease }).pipe(
+    Layer.provide([storeOf(config), layerSuspendClock])
+  )
+
+/** The leader's note. A leader that finds it empty fills it with what this agent kept as a voter of `leased`. */
+export const leaseNote = (config: LeaseConfig) =>
+  Layer.effect(
+    LeaderNote,
+    Effect.gen(function* () {
+      const { open } = yield* LeaderNote
+      const former = yield* formerNote(config)
+      return {
+        open: Effect.tap(open, (note) => note.change((text) => Effect.succeed(text === "" ? former : text)))
+      }
+    })
+  ).pipe(Layer.provide(StoreNote.layer({ name: leaseName(config) })), Layer.provide(storeOf(config)))
+
+const storeOf = ({ election: { store } }: LeaseConfig) =>
+  Layer.unwrap(openStore(store === undefined ? "" : Redacted.value(store))).pipe(
+    Layer.catchCause((cause) => {
+      const error = Cause.squash(cause)
+      const detail = error instanceof Error ? error.message : String(error)
+      return Layer.effectContext(new AgentFailed({ key: "election.store", detail }))
+    })
+  )
+
+const decodeNote = Schema.decodeUnknownEffect(Schema.fromJsonString(Schema.Struct({ text: Schema.String })))
+
+/** Empty for an agent that never voted. */
+const formerNote = Effect.fnUntraced(function* (config: LeaseConfig) {
+  const path = join(yield* openStateFolder(config), "decisions.json")
+  return yield* Effect.tryPromise(() => readFile(path, "utf8")).pipe(
+    Effect.flatMap(decodeNote),
+    Effect.map(({ text }) => text),
+    Effect.catch(({ cause }) =>
+      Predicate.hasProperty(cause, "code") && cause.code === "ENOENT"
+        ? Effect.succeed("")
+        : Effect.fail(
+            new AgentFailed({
+              key: "node.stateFolder",
+              detail: `${path} cannot be read; put another voter's copy in its place, or delete it if coterie drain shows the decisions already`
+            })
+          )
+    )
+  )
+})
