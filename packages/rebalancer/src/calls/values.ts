@@ -31,6 +31,18 @@ export const decodeValue = (encoded: Encoded): unknown =>
   // Typed arrays in the result are views of the input, which must therefore be shared with nothing.
   typeof encoded === "string" ? JSON.parse(encoded) : deserialize(new Uint8Array(encoded))
 
+/** A copy of a value as if it had travelled. Throws as `encodeValue` does. */
+export const copyValue = (value: unknown): unknown =>
+  roomAfter(value, smallSize) >= 0 ? copyJson(value) : decodeValue(encodeValue(value))
+
+const copyJson = (value: unknown): unknown => {
+  if (typeof value !== "object" || value === null) return value
+  if (Array.isArray(value)) return value.map(copyJson)
+  const copy: Record<string, unknown> = { ...value }
+  for (const key in copy) if (typeof copy[key] === "object") copy[key] = copyJson(copy[key])
+  return copy
+}
+
 /** The room that is left after a value. Negative when it is too large, or JSON would change it. */
 const roomAfter = (value: unknown, room: number): number => {
   const left = room - valueSize

@@ -10,7 +10,14 @@ import type { NodeId } from "@coterie/membership"
 import { Deferred, Duration, Effect, Latch, Metric, Option, Result, Schedule, Schema } from "effect"
 
 import type { Attempt, Reply, Send } from "../calls/Attempt.ts"
-import { decodeThrown, decodeValue, describeThrown, encodeThrown, encodeValue } from "../calls/values.ts"
+import {
+  copyValue,
+  decodeThrown,
+  decodeValue,
+  describeThrown,
+  encodeThrown,
+  encodeValue
+} from "../calls/values.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
 import { type ShardRead, ShardReadFailed, type ShardReadOptions } from "../ShardRead.ts"
 import type { ShardsService } from "../ShardsService.ts"
@@ -71,17 +78,19 @@ const pauses = Schedule.min([Schedule.exponential("10 millis"), Schedule.spaced(
 /** Reads that are answered at once give the event loop a turn after this long: a loop of them must not hold up the renewal of leases. */
 const turnMillis = 10
 
-const readsMade = Metric.counter("shards_reads_total", {
-  description: "Reads that this process made, by outcome: answered, or the code of the failure",
-  incremental: true
-})
+/** With its attributes built in: `Metric.withAttributes` would cost each read as much as all the rest. */
+const readsMade = (space: string, outcome: string) =>
+  Metric.counter("shards_reads_total", {
+    description: "Reads that this process made, by outcome: answered, or the code of the failure",
+    incremental: true,
+    attributes: { space, outcome }
+  })
 
 /** A reader. When the scope closes, it ends the open reads at once. */
 export const makeReader = Effect.fnUntraced(function* (route: ReadRoute) {
   const { count, local, name } = route
   const context = yield* Effect.context()
-  const counter = (outcome: string) => Metric.withAttributes(readsMade, { space: name, outcome })
-  const answered = counter("answered")
+  const answered = readsMade(name, "answered")
   const stopped = yield* Deferred.make<Outcome>()
   const hasTime = makeTurnTimer()
   const reads = { open: 0, ended: 0, isStopped: false }
@@ -95,7 +104,7 @@ export const makeReader = Effect.fnUntraced(function* (route: ReadRoute) {
 
   const resultOf = (key: string, outcome: Outcome): ReadResult => {
     reads.ended++
-    ;("code" in outcome ? counter(outcome.code) : answered).updateUnsafe(1, context)
+    ;("code" in outcome ? readsMade(name, outcome.code) : answered).updateUnsafe(1, context)
     if (!("code" in outcome)) return Result.succeed(outcome)
     const where = isKey(key)
       ? { key, shard: shardOfKey(key, count) }
@@ -198,11 +207,6 @@ const threw = (error: unknown): Failure => ({
 })
 
 /** Values are copied as if they had travelled: a caller must not get hold of the state itself. */
-const copied = (value: unknown): unknown =>
-  value === null || (typeof value !== "object" && typeof value !== "function" && typeof value !== "symbol")
-    ? value
-    : decodeValue(encodeValue(value))
-
 const readHere = (
   local: ReadServer,
   shard: number,
@@ -211,12 +215,17 @@ const readHere = (
 ): Outcome | undefined => {
   let failure = unsendableQuestion
   try {
-    const asked = { key, question: copied(question) }
+    const asked = { key, question: copyValue(question) }
     failure = threwHere
     const read = local.readNow(shard, asked, demand)
     failure = unsendable
     return (
-      read && { answer: copied(read.answer), position: read.position, age: read.age, servedBy: read.servedBy }
+      read && {
+        answer: copyValue(read.answer),
+        position: read.position,
+        age: read.age,
+        servedBy: read.servedBy
+      }
     )
   } catch (thrown) {
     return failure(thrown)

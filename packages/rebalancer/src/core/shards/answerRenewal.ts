@@ -103,6 +103,7 @@ const answer = (
   if (hears) host.listedAtMillis = nowMillis
   const listing = hears ? writeListing(space, host, state.term) : undefined
   const table = writeTable(space, host, known.term === state.term ? known.version : 0)
+  host.tableVersion = table.version
   const more =
     table.version < space.log.version || (listing !== undefined && listing.version < host.listing.version)
   effects.push({

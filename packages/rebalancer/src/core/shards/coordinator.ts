@@ -6,7 +6,7 @@
  */
 import { relieveHosts } from "../../shards/core/hotShards.ts"
 import { isStateful } from "../../standbys/core/spaceCopies.ts"
-import { tendCopies } from "../../standbys/core/tendCopies.ts"
+import { missesOwners, tendCopies } from "../../standbys/core/tendCopies.ts"
 import { answerRenewal } from "./answerRenewal.ts"
 import { askWanted, want } from "./askToRenew.ts"
 import type {
@@ -66,7 +66,13 @@ export const coordinatorDeadlineMillis = ({ spaces, tickAtMillis, wanted }: Coor
  */
 export const mayResign = (state: CoordinatorState): boolean => {
   const mayHaveTakers = [...state.wanted.keys()].some((node) => state.members.get(node)?.isAlive === true)
-  return [...state.spaces.values()].every((space) => isHandedOver(space, mayHaveTakers || space.hasTakers))
+  const isBeingTold = (space: Space, host: SpaceHost) =>
+    missesOwners(space, host) && state.wanted.has(host.node) && state.members.get(host.node)?.isAlive === true
+  return [...state.spaces.values()].every(
+    (space) =>
+      isHandedOver(space, mayHaveTakers || space.hasTakers) &&
+      ![...space.hosts.values()].some((host) => isBeingTold(space, host))
+  )
 }
 
 const isHandedOver = (space: Space, hasTakers: boolean): boolean => {

@@ -41,6 +41,8 @@ export interface SpaceHost {
   copies?: HostCopies
   /** The states of its copies that the table of owners shows; undefined while it shows none. */
   listedStates?: string | undefined
+  /** The version of the table of owners that it was sent last. */
+  tableVersion?: number
 }
 
 /** A host that loads a shard while its owner works on, in order to take it over. */
@@ -68,6 +70,8 @@ export interface SpaceCopies {
   >
   /** When to ask the planner again for moves that had to be put off. */
   planAtMillis: number
+  /** The version of the table in which a shard last got an owner. */
+  ownersVersion: number
   /** How many shards should have a standby, and have no warm copy beside their owner. */
   withoutWarmStandby: number
   /** How many wanted copies are not ready; the fewest since the hosts last changed, and since when. */
@@ -214,6 +218,7 @@ export const setOwner = (
   host.held++
   noteListed(host.listing, shard)
   logChange(space.log, shard)
+  if (space.copies !== undefined) space.copies.ownersVersion = space.log.version
 }
 
 /** Notes that nobody owns the shard any more, since its owner let it go or died; its next owner is wanted unless it is known. */

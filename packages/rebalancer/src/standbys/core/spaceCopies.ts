@@ -36,6 +36,7 @@ const noCopies = ({ settings }: Space, nowMillis: number): SpaceCopies => ({
   learners: new Map(),
   givenUp: new Map(),
   planAtMillis: Number.POSITIVE_INFINITY,
+  ownersVersion: 0,
   withoutWarmStandby: 0,
   missing: 0,
   progress: { hostsSeen: "", missing: 0, atMillis: nowMillis }

@@ -93,6 +93,18 @@ export const copyScenarios: ReadonlyArray<ShardScenario> = [
     stop(world, world.random.pick(world.members), () => {})
     return warm
   }),
+  scripted("warm stop of the coordinator", { atStore: true }, ({ watch, world }) => {
+    const stopped = coordinatorOf(world)
+    // A process that still took it for an owner would wait for the next coordinator with its calls.
+    stop(world, stopped, () => {
+      for (const { id, node } of world.seats) {
+        const { nodes = [], owners = [] } = node?.host.owners ?? {}
+        if ([...owners].some((owner) => (nodes[owner] ?? stopped) === stopped))
+          watch.fail(`${id} does not know the new owners`)
+      }
+    })
+    return warm
+  }),
   scripted("warm rolling restart", { forMillis: 250_000 }, ({ world }) => {
     restartInTurn(world, [...world.members])
     return { coldStarts: 0, gapMillis: warmGapMillis }
