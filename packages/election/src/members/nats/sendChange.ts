@@ -63,7 +63,7 @@ const requestFor = ({ members, reports }: Servers, change: MemberChange) => {
 const tokensOf = (set: string): string => set.replace(/\/(?=[^/]*$)/, ".")
 
 /** Only tags choose the target of a move, so it takes one that no other server has. */
-export const ownTags = (reports: ReadonlyArray<JetStreamReport>, name: string): ReadonlyArray<string> => {
+const ownTags = (reports: ReadonlyArray<JetStreamReport>, name: string): ReadonlyArray<string> => {
   const tagsOf = (isIt: boolean) =>
     reports.filter(({ server }) => (server.name === name) === isIt).flatMap(({ server }) => server.tags ?? [])
   return tagsOf(true).filter((tag) => !tagsOf(false).includes(tag))
