@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- NAME [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--scenario NAME]... [--nodes N]`: runs one benchmark and prints its
+ * `npm run bench -- NAME [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--scenario NAME]... [--system NAME]... [--nodes N]`: runs one benchmark and prints its
  * tables; fails when a promise was not kept. `BenchmarkOptions` says what the flags mean.
  */
 import { parseArgs } from "node:util"
@@ -8,7 +8,7 @@ import { benchmarks } from "./benchmarks.ts"
 import { CommandError } from "./CommandError.ts"
 import { wholeNumber } from "./wholeNumber.ts"
 
-const usage = `usage: npm run bench -- <${Object.keys(benchmarks).join(" | ")}> [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--scenario NAME]... [--nodes N]`
+const usage = `usage: npm run bench -- <${Object.keys(benchmarks).join(" | ")}> [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--scenario NAME]... [--system NAME]... [--nodes N]`
 
 /** What to run; a sentence on what is wrong with the command; undefined when only help is wanted. */
 const readCommand = () => {
@@ -23,6 +23,7 @@ const readCommand = () => {
         rounds: { type: "string" },
         seconds: { type: "string" },
         scenario: { type: "string", multiple: true, default: [] },
+        system: { type: "string", multiple: true, default: [] },
         nodes: { type: "string" }
       }
     })
@@ -30,13 +31,14 @@ const readCommand = () => {
     const name = positionals.join(" ")
     const benchmark = benchmarks[name]
     if (benchmark === undefined) return `no benchmark "${name}"`
-    const { full, idle, json, nodes, rounds, scenario, seconds } = values
+    const { full, idle, json, nodes, rounds, scenario, seconds, system } = values
     const options = {
       full,
       idle,
       rounds: rounds === undefined ? undefined : wholeNumber("rounds", rounds),
       seconds: seconds === undefined ? undefined : wholeNumber("seconds", seconds),
       scenarios: scenario,
+      systems: system,
       nodes: nodes === undefined ? undefined : wholeNumber("nodes", nodes)
     }
     return { name, benchmark, json, options }

@@ -1,5 +1,8 @@
 /** The benchmarks by name. */
 import { callsBenchmark, callsTables } from "./callsBenchmark.ts"
+import { missedGoals } from "./deploy/core/missedGoals.ts"
+import { deployBenchmark } from "./deploy/deployBenchmark.ts"
+import { deployTables } from "./deploy/deployTables.ts"
 import { electionBenchmark } from "./electionBenchmark.ts"
 import { failoverBenchmark, failoverTable } from "./failoverBenchmark.ts"
 import { idleBenchmark, idleTable } from "./idleBenchmark.ts"
@@ -35,6 +38,8 @@ export interface BenchmarkOptions {
   readonly seconds: number | undefined
   /** Names of scenarios, where there are some; none for all. */
   readonly scenarios: ReadonlyArray<string>
+  /** Names of the systems to compare, where they can be chosen; none for all. */
+  readonly systems: ReadonlyArray<string>
   /** Nodes of a cluster, where it may have any number; undefined for each scenario's own. */
   readonly nodes: number | undefined
 }
@@ -50,6 +55,10 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
   calls: async ({ full, rounds = full ? 7 : 3, scenarios, seconds = 2 }) => {
     const { broken, ...data } = await callsBenchmark({ rounds, scenarios, seconds })
     return { tables: callsTables({ ...data, broken }), data, broken }
+  },
+  deploy: async ({ scenarios, seconds = 10, systems }) => {
+    const data = await deployBenchmark({ scenarios, seconds, systems }, say)
+    return { tables: deployTables(data), data, broken: missedGoals(data.rows, data.localReadsPerSecond) }
   },
   election: async ({ full, idle, rounds = full ? 100 : 20, seconds = full ? 120 : 30 }) => {
     const steps = idle ? [] : electionBenchmark()

@@ -1,5 +1,6 @@
 /** Processes that share shards among them, watched while some of them go. */
 import { type ChildProcess, spawn } from "node:child_process"
+import { once } from "node:events"
 import { createInterface } from "node:readline"
 
 import { pollUntil } from "@coterie/tools-engines"
@@ -28,11 +29,22 @@ export class ShardProcesses {
   readonly #shards: number
   #changedAt = 0
   readonly #command: (name: string) => ReadonlyArray<string>
+  readonly #onLine: (name: string, line: string) => void
 
-  /** `command` gives the script and its settings for a process of this name. */
-  constructor(shards: number, command: (name: string) => ReadonlyArray<string>) {
+  /** `command` gives the script and its settings for a process of this name. `onLine` gets the lines that are not about owned shards. */
+  constructor(
+    shards: number,
+    command: (name: string) => ReadonlyArray<string>,
+    onLine: (name: string, line: string) => void = () => {}
+  ) {
     this.#shards = shards
     this.#command = command
+    this.#onLine = onLine
+  }
+
+  /** The ids of the processes. */
+  get pids(): ReadonlyArray<number> {
+    return [...this.#members.values()].flatMap(({ process: child }) => child.pid ?? [])
   }
 
   /** Starts a process. */
@@ -47,7 +59,7 @@ export class ShardProcesses {
     const member: Member = { process: child, owned: new Set(), coordinates: false }
     this.#members.set(name, member)
     createInterface({ input: child.stdout }).on("line", (line) => {
-      if (!line.startsWith('{"owned"')) return
+      if (!line.startsWith('{"owned"')) return this.#onLine(name, line)
       const { coordinates = false, owned } = JSON.parse(line) as OwnedShards
       member.owned = new Set(owned)
       this.#changedAt = performance.now()
@@ -84,6 +96,16 @@ export class ShardProcesses {
     const others = [...this.#members.values()]
     await this.#until(() => shards.every((shard) => others.some(({ owned }) => owned.has(shard))), 1)
     return performance.now() - start
+  }
+
+  /** Makes a process go, and waits until it has ended. After 30 s it is killed, as Kubernetes would do. */
+  async stop(name: string, signal: Departure): Promise<void> {
+    const child = this.#members.get(name)?.process
+    if (child === undefined) throw new Error(`no process ${name}`)
+    const deadline = setTimeout(() => child.kill("SIGKILL"), 30_000)
+    if (child.kill(signal)) await once(child, "exit")
+    clearTimeout(deadline)
+    this.#members.delete(name)
   }
 
   /** Ends all processes. */

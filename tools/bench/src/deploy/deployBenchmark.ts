@@ -1,0 +1,73 @@
+/** Shards that take 7 s to load, through a deployment and its accidents: with standbys, without `state`, and on Effect's own cluster. */
+import { Effect } from "effect"
+
+import { bundleProgram } from "../bundleProgram.ts"
+import { CommandError } from "../CommandError.ts"
+import type { ScenarioName, SystemName } from "./core/missedGoals.ts"
+import { costAtRest } from "./costAtRest.ts"
+import type { DeployReport } from "./deployTables.ts"
+import { localReads } from "./localReads.ts"
+import { runScenarios, scenarioNames } from "./runScenarios.ts"
+import { startService } from "./startService.ts"
+
+/** What to run; an empty list means all. */
+export interface DeployOptions {
+  /** Besides the scenarios of a service: `reads` and `rest`. */
+  readonly scenarios: ReadonlyArray<string>
+  readonly systems: ReadonlyArray<string>
+  /** How long each cost at rest is measured. */
+  readonly seconds: number
+}
+
+const systemNames = ["standbys", "no-state", "effect"] as const
+
+const select = <Name extends string>(
+  flag: string,
+  all: ReadonlyArray<Name>,
+  wanted: ReadonlyArray<string>
+) => {
+  const unknown = wanted.find((name) => !all.some((known) => known === name))
+  if (unknown !== undefined) throw new CommandError(`--${flag} is one of ${all.join(", ")}, not "${unknown}"`)
+  return all.filter((name) => wanted.length === 0 || wanted.includes(name))
+}
+
+/** Throws `CommandError` for an unknown name, before anything starts. */
+export const deployBenchmark = (
+  options: DeployOptions,
+  say: (line: string) => void
+): Promise<DeployReport> => {
+  const parts = select("scenario", [...scenarioNames, "reads", "rest"], options.scenarios)
+  const systems = select("system", systemNames, options.systems)
+  const names = scenarioNames.filter((name) => parts.includes(name))
+  const runs: Array<readonly [SystemName, ReadonlyArray<ScenarioName>]> =
+    names.length === 0 ? [] : systems.map((system) => [system, names])
+  if (systems.includes("standbys") && names.includes("kill")) runs.push(["nothing-to-load", ["kill"]])
+  const rests = (parts.includes("rest") ? [64, 640] : []).flatMap((shards) =>
+    [true, false].map((hasState) => ({ shards, hasState }))
+  )
+
+  return Effect.gen(function* () {
+    const coterie = yield* bundleProgram("deploy/coterieService")
+    const effect = yield* bundleProgram("deploy/effectService")
+    const runSystem = Effect.fnUntraced(function* ([system, its]: (typeof runs)[number]) {
+      const service = yield* startService({
+        program: system === "effect" ? effect : coterie,
+        shards: 30,
+        loadMillis: system === "nothing-to-load" ? 0 : 7000,
+        hasClients: true,
+        hasState: system === "standbys"
+      })
+      return yield* Effect.promise(() => runScenarios(service, { names: its, say, system }))
+    }, Effect.scoped)
+    // The systems mostly wait, so they run at the same time. The parts that measure the processor run alone.
+    const found = yield* Effect.forEach(runs, runSystem, { concurrency: "unbounded" })
+    const rows = found
+      .flat()
+      .toSorted((left, right) => names.indexOf(left.scenario) - names.indexOf(right.scenario))
+    const localReadsPerSecond = parts.includes("reads") ? yield* localReads : undefined
+    const atRest = yield* Effect.forEach(rests, (rest) =>
+      costAtRest({ ...rest, program: coterie }, options.seconds)
+    )
+    return { rows, localReadsPerSecond, atRest }
+  }).pipe(Effect.scoped, Effect.runPromise)
+}

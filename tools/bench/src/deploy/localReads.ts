@@ -1,0 +1,54 @@
+/** Reads at a copy in the caller's own process, through `runShards`, while the copies follow PostgreSQL. */
+import { setImmediate as nextTurn } from "node:timers/promises"
+
+import { runShards } from "@coterie/rebalancer/runShards"
+import { startPostgres } from "@coterie/tools-engines"
+import { Effect } from "effect"
+
+import { percentile } from "../trial/latencies.ts"
+import { connectCounters, createCounters } from "./counters.ts"
+import { counterState } from "./counterState.ts"
+
+const shards = 30
+const keys = Array.from({ length: 1000 }, (_, index) => `key-${index}`)
+
+const readsPerSecond = async (read: (key: string) => Promise<unknown>): Promise<number> => {
+  const start = performance.now()
+  let count = 0
+  while (performance.now() - start < 1000) {
+    for (const key of keys) await read(key)
+    count += keys.length
+    // Promises alone would starve the catch-ups and the leases.
+    await nextTurn()
+  }
+  return (1000 * count) / (performance.now() - start)
+}
+
+const measure = async (database: string): Promise<number> => {
+  const counters = connectCounters({ database, loadMillis: 0 })
+  const service = await runShards({
+    name: "counters",
+    shards,
+    store: database,
+    host: "127.0.0.1",
+    state: counterState(counters),
+    run: () => {}
+  })
+  try {
+    await service.ready()
+    const rounds: Array<number> = []
+    for (let round = 0; round < 5; round++)
+      rounds.push(await readsPerSecond((key) => service.read(key, null, { level: "bounded_staleness:2" })))
+    return percentile(rounds, 0.5)
+  } finally {
+    await service.stop()
+    await counters.close()
+  }
+}
+
+/** Bounded reads a second, one at a time: the median of five rounds of a second. */
+export const localReads = Effect.gen(function* () {
+  const postgres = yield* startPostgres()
+  yield* postgres.query(createCounters(shards))
+  return yield* Effect.promise(() => measure(postgres.url))
+}).pipe(Effect.scoped)

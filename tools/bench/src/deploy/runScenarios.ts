@@ -1,0 +1,90 @@
+/** One system goes through the scenarios, one after the other, while its clients call. */
+import { setTimeout as sleep } from "node:timers/promises"
+
+import { PollTimeout } from "@coterie/tools-engines"
+import { Effect } from "effect"
+
+import { now } from "../shardsTrial/protocol.ts"
+import { figuresOf } from "./core/figures.ts"
+import type { DeployRow, ScenarioName, SystemName } from "./core/missedGoals.ts"
+import { firstProcesses, fourthProcess, type Service } from "./startService.ts"
+
+/** Begins at rest. May give a step that restores the service afterwards, which is not measured. */
+type Scenario = (service: Service, system: SystemName) => Promise<(() => Promise<void>) | void>
+
+const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
+  "rolling-restart": async ({ atRest, processes, start }, system) => {
+    for (const name of firstProcesses) {
+      await processes.stop(name, "SIGTERM")
+      await start(name)
+      // With standbys `ready()` alone must be enough. The others cannot know of their loads, so they get all the time they need.
+      if (system !== "standbys") await atRest()
+    }
+  },
+  "store-outage": async ({ postgres }) => {
+    await Effect.runPromise(postgres.node.stop)
+    await sleep(10_000)
+    await Effect.runPromise(postgres.node.restart)
+    // Shards that never stopped look at rest at once, before the cluster has noticed anything.
+    await sleep(5000)
+  },
+  kill: async ({ processes, start }) => {
+    // Not the coordinator: Effect's cluster has none.
+    const victim = processes.find(false)
+    await processes.stop(victim, "SIGKILL")
+    return () => start(victim)
+  },
+  "fourth-process": ({ start }) => start(fourthProcess)
+}
+
+/** In the order in which they run. */
+export const scenarioNames = Object.keys(scenarios) as ReadonlyArray<ScenarioName>
+
+/** Starts the processes and runs the scenarios. If the service gets stuck, the rows of that scenario and of the later ones say so. */
+export const runScenarios = async (
+  service: Service,
+  {
+    names,
+    say,
+    system
+  }: {
+    readonly names: ReadonlyArray<ScenarioName>
+    readonly say: (line: string) => void
+    readonly system: SystemName
+  }
+): Promise<ReadonlyArray<DeployRow>> => {
+  const rows: Array<DeployRow> = []
+  let prepare: (() => Promise<unknown>) | void = () => Promise.all(firstProcesses.map(service.start))
+  let stuck: string | undefined
+  for (const scenario of names) {
+    let fromMillis = now()
+    try {
+      if (stuck === undefined) {
+        await prepare?.()
+        await service.atRest()
+        fromMillis = now()
+        prepare = await scenarios[scenario](service, system)
+        await service.atRest()
+      }
+    } catch (cause) {
+      if (!(cause instanceof PollTimeout)) throw cause
+      stuck = `${cause.reason} (in ${scenario})`
+    }
+    const window = { fromMillis, toMillis: now() }
+    const [calls, reads] = [figuresOf(service.calls, window), figuresOf(service.reads, window)]
+    const loads = service.loads.filter((at) => at >= fromMillis).length
+    rows.push({
+      system,
+      scenario,
+      calls,
+      reads,
+      loads,
+      seconds: (window.toMillis - fromMillis) / 1000,
+      stuck
+    })
+    say(
+      `${system}, ${scenario}: ${stuck ?? `${calls.failed} of ${calls.count} calls failed, ${loads} loads`}`
+    )
+  }
+  return rows
+}

@@ -1,0 +1,13 @@
+import { assert, describe, it } from "vitest"
+
+import { CommandError } from "../../src/CommandError.ts"
+import { deployBenchmark } from "../../src/deploy/deployBenchmark.ts"
+
+describe("deployBenchmark", () => {
+  it.each([
+    [{ scenarios: ["kil"], systems: [] }, /^--scenario is one of rolling-restart, .*, rest, not "kil"$/],
+    [{ scenarios: [], systems: ["akka"] }, /^--system is one of standbys, no-state, effect, not "akka"$/]
+  ])("refuses an unknown name before it starts anything: %o", (options, message) => {
+    assert.throws(() => void deployBenchmark({ ...options, seconds: 1 }, () => {}), CommandError, message)
+  })
+})
