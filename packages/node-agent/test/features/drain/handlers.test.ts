@@ -29,7 +29,10 @@ describe("steering the cluster", () => {
         assert.isString(pausedUntil)
         assert.strictEqual(record[0]?.decision, "n1 is drained, as ann@127.0.0.1 decided: new disk")
         assert.match(record[1]?.decision ?? "", /^nothing moves by itself until \d{4}-.*Z, as ann/)
-        const undrain = Effect.map(send("/v1/members/n1/drain", json("DELETE")), ({ body }) => body.undrained)
+        const undrain = Effect.map(
+          send("/v1/members/n1/drain", json("DELETE")),
+          ({ body }) => (body as NodeDrainReport).undrained
+        )
         assert.deepStrictEqual(yield* undrain, ["n1"])
         // The node's own drain ends a moment after the decision.
         yield* Effect.repeat(undrain, { until: (names) => names.length === 0 })

@@ -41,10 +41,12 @@ export const findShards = Effect.fnUntraced(function* (asking: Asking, nodes: Re
     withoutSlots = shards
     return yield* Effect.fail(`${address} knows no slots`)
   })
-  return yield* Effect.catch(Effect.raceAll(nodes.map(ask)), (detail) =>
-    withoutSlots === undefined
-      ? Effect.fail(new ClusterUnreachable({ detail }))
-      : Effect.succeed(withoutSlots)
+  return yield* Effect.raceAll(nodes.map(ask)).pipe(
+    Effect.catch((detail) =>
+      withoutSlots === undefined
+        ? Effect.fail(new ClusterUnreachable({ detail }))
+        : Effect.succeed(withoutSlots)
+    )
   )
 })
 

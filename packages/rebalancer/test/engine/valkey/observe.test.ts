@@ -18,17 +18,18 @@ const listed = (slots: ReadonlyArray<number>, ...primaries: ReadonlyArray<string
 const find = (send: (address: string, command: string) => Effect.Effect<unknown>, nodes: Array<string>) =>
   findShards({ isTls: false, send }, nodes)
 
+const quickerAtReset = (address: string) =>
+  address === "reset:6379"
+    ? Effect.succeed([listed([], "reset")])
+    : Effect.delay(Effect.succeed([listed([0, 16_383], "a")]), "1 second")
+
 describe("finding the shards", () => {
   it.effect("prefers a slower answer to that of a server that was reset", () =>
     Effect.gen(function* () {
-      const send = (address: string) =>
-        address === "reset:6379"
-          ? Effect.succeed([listed([], "reset")])
-          : Effect.delay(Effect.succeed([listed([0, 16_383], "a")]), "1 second")
-      const finding = yield* Effect.forkChild(find(send, ["reset:6379", "a:6379"]))
+      const finding = yield* Effect.forkChild(find(quickerAtReset, ["reset:6379", "a:6379"]))
       yield* TestClock.adjust("1 second")
       assert.strictEqual((yield* Fiber.join(finding))[0].id, "a")
-      assert.strictEqual((yield* find(send, ["reset:6379"]))[0].id, "reset")
+      assert.strictEqual((yield* find(quickerAtReset, ["reset:6379"]))[0].id, "reset")
     })
   )
 
@@ -50,6 +51,9 @@ describe("finding the shards", () => {
   )
 })
 
+const isSyncing = (bytes: number) =>
+  readServerInfo(`master_sync_in_progress:1\r\nmaster_sync_read_bytes:${bytes}\r\n`).isSyncing
+
 describe("what the servers say", () => {
   const shards = readShards([listed([0, 99], "b", "a"), listed([100, 16_382], "c")], "b:6379", false)
   const view = viewOf([{ shards }, { shards }], [])
@@ -67,8 +71,6 @@ describe("what the servers say", () => {
   })
 
   it("counts a replica as loading only once bytes arrive, which a refused one never gets", () => {
-    const isSyncing = (bytes: number) =>
-      readServerInfo(`master_sync_in_progress:1\r\nmaster_sync_read_bytes:${bytes}\r\n`).isSyncing
     assert.deepStrictEqual([isSyncing(0), isSyncing(4096)], [false, true])
   })
 })

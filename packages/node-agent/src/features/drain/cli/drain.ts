@@ -46,18 +46,7 @@ export const drainNode = Effect.fnUntraced(function* ({ dryRun, node, wait }: Dr
   const id = yield* nodeId(node.value)
   const params = { id }
   const look = askSteering(SteeringGroup, (agent) => agent.steering.nodeDrain({ params }))
-  if (dryRun) {
-    const report = yield* look
-    const { holds, notes = [], refusal } = report
-    const lines = [
-      `a drain of ${id} would move ${holds.length === 0 ? "nothing" : describeHoldings(holds)}`,
-      ...reasonsIn(holds),
-      ...notes
-    ]
-    yield* printReport(NodeDrainReport, report, () => (refusal === undefined ? lines : []))
-    if (refusal === undefined) return
-    return yield* new CliFailure({ code: exitCode.refused, detail: `${id} cannot be drained: ${refusal}` })
-  }
+  if (dryRun) return yield* showDryRun(id, yield* look)
   const begun = yield* askSteering(SteeringGroup, (agent) => agent.steering.drainNode({ params }))
   // While work is still there, the notes say what will happen. That is of no use after the wait.
   if (wait && hasCounted(begun)) yield* Effect.forEach(begun.notes ?? [], note)
@@ -71,6 +60,18 @@ export const drainNode = Effect.fnUntraced(function* ({ dryRun, node, wait }: Dr
       code: exitCode.underWay,
       detail: `${describeHoldings(report.holds)} cannot leave ${id}: ${reasonsIn(report.holds).join("; ")}`
     })
+})
+
+const showDryRun = Effect.fnUntraced(function* (id: string, report: NodeDrainReport) {
+  const { holds, notes = [], refusal } = report
+  const lines = [
+    `a drain of ${id} would move ${holds.length === 0 ? "nothing" : describeHoldings(holds)}`,
+    ...reasonsIn(holds),
+    ...notes
+  ]
+  yield* printReport(NodeDrainReport, report, () => (refusal === undefined ? lines : []))
+  if (refusal === undefined) return
+  return yield* new CliFailure({ code: exitCode.refused, detail: `${id} cannot be drained: ${refusal}` })
 })
 
 /** Lets a node have work again. */

@@ -13,10 +13,11 @@ const afterUndrain = (subject: ReturnType<typeof about>, ...drains: ReadonlyArra
   return undrainNotes(topology, { record }, subject).join()
 }
 
+const advice = (...fit: ReadonlyArray<string>) =>
+  drainNotes(topology, { drained: [] }, about("a1", ...fit)).at(-1)
+
 describe("the notes about a drain", () => {
   it("recommend a fail-over only to a replica that works", () => {
-    const advice = (...fit: ReadonlyArray<string>) =>
-      drainNotes(topology, { drained: [] }, about("a1", ...fit)).at(-1)
     assert.match(advice("a3"), /-h a3 -p 6379 CLUSTER FAILOVER$/)
     assert.include(advice("b2"), "the shard has no working replica")
   })

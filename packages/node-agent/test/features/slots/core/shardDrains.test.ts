@@ -22,6 +22,8 @@ const draining = (shards: ReadonlyArray<Shard>, drains: Drains) => [
   ...drainingShards({ shards, members }, drains)
 ]
 
+const names = (drains: Drains, name: string) => drainedNames({ shards: before, members }, drains, name)
+
 describe("a drain in a Valkey Cluster", () => {
   it("empties the shard of the agent's own server, not the one on its host", () => {
     assert.deepStrictEqual(draining(before, drain("n1")), ["shard-a1"])
@@ -64,7 +66,6 @@ describe("a drain in a Valkey Cluster", () => {
   })
 
   it("is found by another name of its server, also by a new address, but not by a replica's", () => {
-    const names = (drains: Drains, name: string) => drainedNames({ shards: before, members }, drains, name)
     assert.deepStrictEqual(names(drain("a1:7000", ["a1", "a2"]), "a1:6379"), ["a1:7000"])
     assert.deepStrictEqual(names(drain("a1:6379", ["a1", "a2"]), "n1"), ["a1:6379"])
     assert.isEmpty(names(drain("n1", ["a1", "a2"]), "a2:6379"))

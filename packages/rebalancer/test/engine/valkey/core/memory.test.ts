@@ -65,11 +65,12 @@ describe("a server's room", () => {
   })
 })
 
+const explain = (forks: number) => {
+  const source = primary("a", readUsage(`slot_migration_fork_in_progress:${forks}\r\n`))
+  return explainSlowJob({ source, target: primary("b", usage(1)) })
+}
+
 it("a slow job blames the fork that an earlier migration left, if there was one", () => {
-  const explain = (forks: number) => {
-    const source = primary("a", readUsage(`slot_migration_fork_in_progress:${forks}\r\n`))
-    return explainSlowJob({ source, target: primary("b", usage(1)) })
-  }
   assert.include(explain(1), "kill -USR1")
   assert.include(explain(0), "a snapshot or an AOF")
 })
