@@ -86,12 +86,12 @@ export class StaleTerm extends Schema.TaggedError<StaleTerm>()("StaleTerm", {
     return `the group is in term ${this.actual ?? "unknown"}, not in term ${this.expected}`
   }
 }
-/** The target is no replica of the group. */
+/** The target is not a replica of the group. */
 export class UnknownTarget extends Schema.TaggedError<UnknownTarget>()("UnknownTarget", {
   target: Schema.String
 }) {
   override get message(): string {
-    return `${this.target} is no replica of the group`
+    return `${this.target} is not a replica of the group`
   }
 }
 /** The target may not lead: it has no vote, or did not answer. */

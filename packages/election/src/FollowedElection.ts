@@ -162,7 +162,7 @@ const makeWarnNoVoters = (self: NodeId, { voters }: FollowOptions) => {
     isWarned = nobodyVotes
     if (!isNews) return
     yield* Effect.logWarning(
-      "nobody votes: each node of membership.peers says that it is not in its own list; with SWIM list all voters, also the node itself, the same on every node",
+      "there are no voters: each node of membership.peers says that it is not in its own list; with SWIM list all voters, also the node itself, the same on every node",
       { event: "election.no_voters", node: self, voters }
     )
   })

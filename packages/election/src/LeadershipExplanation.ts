@@ -7,25 +7,25 @@ export const LeadershipRule = Schema.Literals([
   "onlyCandidate",
   /** It is the smallest member that is alive and willing. */
   "mostPreferred",
-  /** A smaller member is alive and does not take over yet; its standing says why. */
+  /** A smaller member is alive but has not taken over yet; its standing says why. */
   "incumbentKept",
   /** It holds the lease of the store; no member is preferred. */
   "leaseHeld",
-  /** It leads until its work has stopped, and then lets go. */
+  /** It leads until its work has stopped, and then resigns. */
   "handingOver",
   /** The leader is silent or sees no majority, or nobody leads: what was lent to it, vote or lease, has to run out first. */
   "waitingForExpiry",
-  /** This node sees fewer members alive than a majority: nobody leads, or nobody will from the next decision on. */
+  /** This node does not see a majority of the members alive: nobody leads, or nobody will from the next decision on. */
   "noQuorum",
-  /** Nobody leads: a bid waits for its votes. */
+  /** Nobody leads: a candidate is waiting for votes. */
   "votesPending",
   /** Nobody leads: this node restarted, and a vote that it lent before may still be on loan. */
   "bootHold",
-  /** Nobody leads: another member has the first move. */
+  /** Nobody leads: another member is first in line. */
   "waitingForPreferred",
   /** Nobody leads: this node moves, or decides, when it looks next. */
   "nextMove",
-  /** Nobody leads: this node gave leadership up and stands back, and no other takes it. */
+  /** Nobody leads: this node resigned and is not a candidate, and no other takes it. */
   "standingBack",
   /** Nobody leads as far as is known: the store did not answer the last call. */
   "storeUnreachable"

@@ -360,8 +360,8 @@ describe("LeaseElection", () => {
       b.fault({ _tag: "None" })
       yield* TestClock.adjust("20 seconds")
       assert.deepStrictEqual(logged, [
-        "Warn: the lease store does not do its calls, and without it nobody leads",
-        "Info: this node leads no more",
+        "Warn: calls to the lease store are failing, so no node can lead",
+        "Info: this node no longer leads",
         "Info: the lease store answers again",
         "Info: this node leads"
       ])

@@ -186,7 +186,7 @@ describe("LeasedQuorumElection", () => {
       yield* pass(1)
       assert.deepStrictEqual(yield* leadersOf(nodes), [first.self === "b" ? "c" : "b"])
       const { members } = yield* nodes[0].explain
-      assert.strictEqual(members[0]?.detail, "cannot save a promise, so it lends no vote")
+      assert.strictEqual(members[0]?.detail, "cannot save a promise, so it grants no vote")
     }).pipe(
       Effect.provide(
         worldOf({ storeOf: (self) => (self === "a" ? { ...disk(), save: () => Effect.fail(full) } : disk()) })

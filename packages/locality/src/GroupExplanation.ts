@@ -67,10 +67,11 @@ export class NotDecided extends Schema.TaggedError<NotDecided>()("NotDecided", {
   override get message(): string {
     const { detail, group, known, remainingMillis } = this
     const start = `no decision about group ${group} yet`
-    if (remainingMillis === undefined) return `${start}; there are some about: ${known.join(", ") || "none"}`
+    if (remainingMillis === undefined)
+      return `${start}; there are decisions about: ${known.join(", ") || "none"}`
     const seconds = Math.max(1, Math.ceil(remainingMillis / 1000))
     return detail === undefined
-      ? `${start}; the first look at the engine's groups comes within ${seconds} s`
+      ? `${start}; the first evaluation of the engine's groups starts within ${seconds} s`
       : `${start}; the engine does not list its groups (${detail}), next attempt in ${seconds} s`
   }
 }

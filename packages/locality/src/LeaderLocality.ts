@@ -54,7 +54,7 @@ export class LeaderLocality extends Context.Service<
     /** Explains the newest decision about the group: numbers, rule, and what stands in the way. Fails with `NotDecided` before the first one. */
     explain(group: string): Effect.Effect<GroupExplanation, NotDecided>
     /**
-     * What would be if: each group that is led here, before and after assumptions such as `n3 down`, `zone b +80ms` and `n1-n2 120ms`, sorted
+     * A what-if plan: each group that is led here, before and after assumptions such as `n3 down`, `zone b +80ms` and `n1-n2 120ms`, sorted
      * by name. `nodes` gives names and zones to replicas; every other replica is a node of its own name. Empty under `nearestPeer`, which
      * measures too little. Fails with `AssumptionInvalid`, which says where a text is wrong.
      */

@@ -5,7 +5,7 @@
  */
 import { Schema } from "effect"
 
-/** `advise` computes everything and never calls a transfer; `act` hands leadership over. */
+/** `advise` computes everything and never calls a transfer; `act` transfers leadership. */
 export const LocalityMode = Schema.Literals(["advise", "act"])
 /** Whether the reconciler only advises or acts. */
 export type LocalityMode = typeof LocalityMode.Type

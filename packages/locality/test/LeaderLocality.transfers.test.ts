@@ -29,7 +29,7 @@ describe("engines that cannot name a target", () => {
         const { summary } = yield* fleet.at("far").explain("db")
         assert.strictEqual(
           summary,
-          "would gain 236 ms per write at n1; blocked: this engine cannot hand over to a target of choice"
+          "would gain 236 ms per write at n1; blocked: this engine cannot transfer leadership to a chosen node"
         )
       }),
       world

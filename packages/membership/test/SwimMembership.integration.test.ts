@@ -43,7 +43,7 @@ describe("SwimMembership over UDP", () => {
           yield* eventually(Effect.map(statesOf(member), (seen) => seen["c"] === "dead"))
         }
         const explanation = yield* a.swim.explain("c")
-        assert.match(explanation?.reason ?? "", /^given up by [ab], /)
+        assert.match(explanation?.reason ?? "", /^declared dead by [ab], /)
       })
     )
   )

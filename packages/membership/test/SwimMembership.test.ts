@@ -86,7 +86,7 @@ describe("SwimMembership", () => {
           seen[0] ?? "",
           /^c alive > suspect: suspected by [ab]: direct, 1 indirect probe and a stream probe failed, 1 of 1 helpers heard nothing either$/
         )
-        assert.match(seen[1] ?? "", /^c suspect > dead: given up by [ab], 0 other members agreed: /)
+        assert.match(seen[1] ?? "", /^c suspect > dead: declared dead by [ab], 0 other members agreed: /)
         const explanation = yield* a.swim.explain("c")
         assert.strictEqual(explanation?.state, "dead")
         yield* startSwimMember(network.layer(addressOf("c")), { self: "c", seeds: [addressOf("a")] })
@@ -211,8 +211,8 @@ describe("SwimMembership", () => {
         )
         assert.deepStrictEqual(yield* labelsOf(b, "a"), largeLabels("one"))
         assert.deepStrictEqual(seen, [
-          "a alive > alive: changed what it says of itself",
-          "a alive > alive: changed what it says of itself"
+          "a alive > alive: changed its metadata",
+          "a alive > alive: changed its metadata"
         ])
         const late = yield* startSwimMember(network.layer(addressOf("late")), {
           self: "late",

@@ -10,7 +10,7 @@ export const tableOf = <Feature extends { readonly name: string }, Entry>(
   for (const feature of features)
     for (const [name, entry] of Object.entries(entriesOf(feature) ?? {})) {
       if (entries.has(name) && entries.get(name) !== entry)
-        throw new Error(`the feature ${feature.name} adds "${name}" to ${table}, which has it already`)
+        throw new Error(`the feature ${feature.name} adds "${name}" to ${table}, which already has it`)
       entries.set(name, entry)
     }
   return Object.fromEntries(entries)

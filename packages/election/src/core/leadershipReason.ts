@@ -31,16 +31,16 @@ export const inSeconds = (millis: number): string => {
 /** How long a member that is not alive has been silent. */
 export const silence = (contact: Contact | undefined, nowMillis: number, deadAfterMillis: number): string =>
   contact === undefined
-    ? "not heard of yet"
+    ? "not seen yet"
     : `silent for ${inSeconds(nowMillis - contact.lastSeenMillis)}; dead after ${inSeconds(deadAfterMillis)}`
 
 /** A member that gave leadership up; only itself knows for how long it stands back. */
 export const standsBack = (leftMillis?: number): Reason<"unwilling"> =>
   because(
     "unwilling",
-    `gave leadership up and stands back${leftMillis === undefined ? "" : ` for ${inSeconds(leftMillis)} more`}`
+    `resigned and is not a candidate${leftMillis === undefined ? "" : ` for ${inSeconds(leftMillis)} more`}`
   )
 
 /** A leader that lets go once its work has stopped, for which it has that long. */
 export const handsOver = (leftMillis: number): Reason<"handingOver"> =>
-  because("handingOver", `leads until its work has stopped, for which it has ${inSeconds(leftMillis)} more`)
+  because("handingOver", `leads until its work has stopped, for at most ${inSeconds(leftMillis)} more`)

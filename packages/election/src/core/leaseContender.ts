@@ -1,5 +1,5 @@
 /**
- * One contender for a lease in a store that compares and sets: takes the lease when nobody holds it, renews it, and stops in time.
+ * One contender for a lease in a store that compares and sets: takes the lease when it is free, renews it, and stops in time.
  *
  * No two clocks are ever compared. A holder leads until its time to live, counted from before the last call that the store confirmed, less
  * a guard. A contender takes a held lease over once it has seen the same (epoch, seq) for longer than that time to live, and only

@@ -63,7 +63,7 @@ const standing = (
     return because("storeUnreachable", `has no answer from the store to its last call${trouble}`)
   }
   const leftMillis = state.standBackUntilMillis - nowMillis
-  return leftMillis > 0 ? standsBack(leftMillis) : because("waiting", "takes the lease when nobody holds it")
+  return leftMillis > 0 ? standsBack(leftMillis) : because("waiting", "takes the lease when it is free")
 }
 
 /** Only whoever holds the lease, or held it last, is known of the others. */

@@ -23,7 +23,7 @@ export const hindranceOf = (
   const report = state.peers.get(id)
   if (report?.seesQuorum === false) return because("noQuorum", "sees no majority alive, or just restarted")
   return report?.willing === false
-    ? because("unwilling", "stands back from leadership, or cannot save a promise")
+    ? because("unwilling", "is not a candidate for now, or cannot save a promise")
     : undefined
 }
 
@@ -32,7 +32,7 @@ const ownHindrance = (state: LeasedQuorumState, nowMillis: number) => {
     const alive = liveMembers(state, nowMillis).length
     return because("noQuorum", `sees ${alive} alive of ${quorumSize(state.members.length)} needed`)
   }
-  if (state.cannotSave) return because("unwilling", "cannot save a promise, so it lends no vote")
+  if (state.cannotSave) return because("unwilling", "cannot save a promise, so it grants no vote")
   if (state.standsAside) return because("unwilling", "stands aside while another member can lead")
   const leftMillis = state.unwillingUntilMillis - nowMillis
   return leftMillis > 0 ? standsBack(leftMillis) : undefined

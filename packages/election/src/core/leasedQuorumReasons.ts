@@ -114,7 +114,7 @@ const turnMillis = (state: LeasedQuorumState, nowMillis: number): number => {
 
 const standingUnder = (state: LeasedQuorumState, id: string, leader: string, nowMillis: number): Reason => {
   if (id === leader) return standingOfLeader(state, leader, nowMillis)
-  if (stoppingOf(state)?.to === id) return because("successor", "leadership is being handed to it")
+  if (stoppingOf(state)?.to === id) return because("successor", "leadership is being transferred to it")
   return (
     hindranceOf(state, id, nowMillis) ??
     bidOf(state, id, nowMillis) ??
@@ -137,8 +137,8 @@ const standingOfLeader = (state: LeasedQuorumState, leader: string, nowMillis: n
   return because(
     "leads",
     heardMillis === undefined
-      ? `${lent}; not heard of here`
-      : `${lent}; heard of ${inSeconds(nowMillis - heardMillis)} ago`
+      ? `${lent}; not seen by this node`
+      : `${lent}; last seen ${inSeconds(nowMillis - heardMillis)} ago`
   )
 }
 
@@ -174,19 +174,19 @@ const standingWithout = (state: LeasedQuorumState, id: string, nowMillis: number
     bidOf(state, id, nowMillis) ??
     hindranceOf(state, id, nowMillis) ??
     (id === state.self && bootMillis > 0
-      ? because("bootHold", `restarted, so it lends no vote for ${inSeconds(bootMillis)} more`)
+      ? because("bootHold", `restarted, so it grants no vote for ${inSeconds(bootMillis)} more`)
       : contending(state, id, nowMillis))
   )
 }
 
 const contending = (state: LeasedQuorumState, id: string, nowMillis: number): Reason => {
   if (reservedFor(state.acceptor, nowMillis) === id)
-    return because("successor", "leadership was handed to it")
+    return because("successor", "leadership was transferred to it")
   const [first] = preferredTo(state, id, nowMillis)
   if (first !== undefined) return because("lessPreferred", `${first} comes first`)
-  if (id !== state.self) return because("waiting", "has the first move")
+  if (id !== state.self) return because("waiting", "is first in line")
   const left = inSeconds(turnMillis(state, nowMillis) - nowMillis)
-  return because("waiting", `has the first move, in ${left}`)
+  return because("waiting", `is first in line, in ${left}`)
 }
 
 /** A bid that has not won: our own, or another's to whom a vote is lent. */

@@ -58,6 +58,6 @@ const unanswered = ({ detail, kind, peer }: CallFailed): NoLeader =>
   new NoLeader({
     detail:
       kind === "unreadable"
-        ? `${peer}, which leads, answered something that this version does not know`
+        ? `the leader ${peer} sent an answer that this version cannot read`
         : `${peer}, which leads, did not answer (${kind}): ${detail}`
   })

@@ -67,7 +67,12 @@ export const makeClusterLeader = Effect.fnUntraced(function* (
   const transferHere = Effect.fnUntraced(function* ({ to }: { readonly to: NodeId }) {
     const { term } = yield* election.leadership
     const released = Option.isSome(yield* Effect.timeoutOption(election.transfer(to), releaseTimeout))
-    yield* Effect.logInfo("leadership was asked to move", { event: "leader.transfer", to, term, released })
+    yield* Effect.logInfo("a leadership transfer was requested", {
+      event: "leader.transfer",
+      to,
+      term,
+      released
+    })
     return { from: self, to, term, released } satisfies LeaderHandOver
   })
   yield* transferCall.serve(calls, transferHere, () =>

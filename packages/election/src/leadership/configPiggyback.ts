@@ -37,7 +37,7 @@ export const piggybackConfig = Effect.fnUntraced(function* (
     const theirs = decodeConfig(payload)
     if (Option.isSome(theirs)) return yield* onConfig(from, theirs.value)
     yield* Metric.update(metrics.unreadable, 1)
-    yield* Effect.logDebug("what a node said of its election could not be read", { from })
+    yield* Effect.logDebug("could not read a node's election settings", { from })
   })
 
   yield* heartbeats.ride({
@@ -76,9 +76,10 @@ export const watchConfigs = Effect.fnUntraced(function* (heartbeats: Heartbeats[
 /** Warns about a node whose settings differ from ours, and logs when they agree again. */
 export const reportConfigNews = Effect.fnUntraced(function* ({ count, from, other, own }: ConfigNews) {
   yield* Metric.update(metrics.others, count)
-  if (other === undefined) return yield* Effect.logInfo("a node's election is configured as ours", { from })
+  if (other === undefined)
+    return yield* Effect.logInfo("a node's election settings now match this node's", { from })
   yield* Effect.logWarning(
-    "a node's election is configured in another way, so two may lead: give every node the same voters, strategy and lease",
+    "a node has different election settings, so two nodes may lead: give every node the same voters, strategy and lease",
     {
       event: "election.other_config",
       from,

@@ -39,7 +39,7 @@ export const makeElectionReporter = (election: string) => {
       yield* set("isLeader", leads ? 1 : 0)
       yield* set("term", epoch)
       yield* changed(cause)
-      yield* Effect.logInfo(leads ? "this node leads" : "this node leads no more", {
+      yield* Effect.logInfo(leads ? "this node leads" : "this node no longer leads", {
         election,
         self,
         epoch,

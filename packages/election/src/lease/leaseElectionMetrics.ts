@@ -17,7 +17,7 @@ export const makeStoreReporter = () => {
     if (problem === before) return
     yield* error === undefined
       ? Effect.logInfo("the lease store answers again")
-      : Effect.logWarning("the lease store does not do its calls, and without it nobody leads", {
+      : Effect.logWarning("calls to the lease store are failing, so no node can lead", {
           reason: error.message
         })
   })
@@ -29,6 +29,6 @@ export const warnOfOldStore = (epochs: {
   readonly highestEpoch: number
 }): Effect.Effect<void> =>
   Effect.logWarning(
-    "the lease store was put back in time, so nobody leads until its epochs have risen again; restore etcd with --bump-revision",
+    "the lease store was restored to an earlier state, so no node leads until its epochs have risen again; restore etcd with --bump-revision",
     { epoch: epochs.epoch, highestEpoch: epochs.highestEpoch }
   )

@@ -66,7 +66,7 @@ describe("why a contender leads or not", () => {
     assert.deepStrictEqual(b.explain(), [
       "b of a lease: a leads, term 6, 9450 ms left: leaseHeld",
       "  a leads: its lease was seen to change 0.8 s ago",
-      "  b waiting: takes the lease when nobody holds it"
+      "  b waiting: takes the lease when it is free"
     ])
   })
 
@@ -77,7 +77,7 @@ describe("why a contender leads or not", () => {
     assert.deepStrictEqual(b.explain(), [
       "b of a lease: nobody leads, term 0: nextMove",
       "  a dead: has not renewed its lease for 10 s",
-      "  b waiting: takes the lease when nobody holds it"
+      "  b waiting: takes the lease when it is free"
     ])
   })
 
@@ -86,7 +86,7 @@ describe("why a contender leads or not", () => {
     b.answer(heldBy("b#1"))
     assert.deepStrictEqual(b.explain(), [
       "b of a lease: nobody leads, term 0: waitingForExpiry",
-      "  b waiting: takes the lease when nobody holds it"
+      "  b waiting: takes the lease when it is free"
     ])
   })
 
@@ -100,13 +100,13 @@ describe("why a contender leads or not", () => {
     b.apply({ _tag: "StepDown" })
     assert.deepStrictEqual(b.explain(), [
       "b of a lease: b leads, term 7, 8500 ms left: handingOver",
-      "  b handingOver: leads until its work has stopped, for which it has 10 s more"
+      "  b handingOver: leads until its work has stopped, for at most 10 s more"
     ])
     b.apply({ _tag: "WorkStopped", epoch: 7 })
     b.answer({ _tag: "Done" })
     assert.deepStrictEqual(b.explain(), [
       "b of a lease: nobody leads, term 0: standingBack",
-      "  b unwilling: gave leadership up and stands back for 120 s more"
+      "  b unwilling: resigned and is not a candidate for 120 s more"
     ])
   })
 

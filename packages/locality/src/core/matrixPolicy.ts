@@ -59,7 +59,7 @@ export interface Candidates {
 
 /** What a policy would choose, whether or not it is worth it. */
 export interface Weighing {
-  /** The leader itself where nobody is better. */
+  /** The leader itself where no other voter is better. */
   readonly best: string
   readonly gainMillis: number
   /** The least gain that is worth a transfer; undefined where the policy does not go by gain. */
@@ -217,11 +217,11 @@ const whyUnsafe = (
   const needed = Math.min(voters.length, remoteAcks(voters.length) + 2)
   if (alive < needed) return { _tag: "noSpare", alive, needed }
   if (current === -1)
-    return { _tag: "noTarget", detail: "the leader is no voter, so a reconfiguration is under way" }
+    return { _tag: "noTarget", detail: "the leader is not a voter, so a reconfiguration is in progress" }
   return others.length === 0 ? { _tag: "noTarget", detail: nobodyElse } : undefined
 }
 
 /** What keeps an engine that chooses for itself from being moved. */
-export const noChoice = "this engine cannot hand over to a target of choice"
+export const noChoice = "this engine cannot transfer leadership to a chosen node"
 
-const nobodyElse = "every other voter is away, draining, excluded or failed lately"
+const nobodyElse = "every other voter is unreachable, draining, excluded or failed recently"

@@ -22,7 +22,7 @@ import type { QuorumView } from "./QuorumView.ts"
 
 const assess: Assessment = (view, candidates, limits) => {
   const best = bestOf(view, candidates, limits)
-  if (best === undefined) return none({ _tag: "noTarget", detail: "nobody may lead" })
+  if (best === undefined) return none({ _tag: "noTarget", detail: "no voter may lead" })
   const unknown = limits.allowEstimated ? undefined : whyUnknown(view, candidates, best, limits)
   if (unknown !== undefined) return none(unknown)
 

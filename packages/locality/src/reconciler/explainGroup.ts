@@ -104,7 +104,7 @@ const summarize = (action: LocalityAction, prospect: Prospect): string => {
   if (action._tag === "Transfer") {
     const { gainMillis, outcome, target, untargeted } = action
     if (untargeted === true && outcome._tag === "movedElsewhere") {
-      return `let go, hoping for ${target}: the engine chose ${outcome.leader}`
+      return `stepped down in favour of ${target}: the engine chose ${outcome.leader}`
     }
     return outcome._tag === "moved"
       ? `moved to ${target}, which ${gains(gainMillis, "s")}`
@@ -118,7 +118,7 @@ const summarize = (action: LocalityAction, prospect: Prospect): string => {
         ? { target: prospect.best, gainMillis: prospect.gainMillis }
         : undefined
   return wish?.target === undefined || wish.gainMillis === undefined
-    ? `${prospect.leader === undefined ? "nobody leads" : `stays at ${prospect.leader}`}: ${causeOf(reason)}`
+    ? `${prospect.leader === undefined ? "no leader" : `stays at ${prospect.leader}`}: ${causeOf(reason)}`
     : `would ${gains(wish.gainMillis)} at ${wish.target}; blocked: ${causeOf(reason)}`
 }
 
@@ -126,36 +126,38 @@ const endOf = Match.typeTags<HandOverOutcome, string>()({
   moved: () => "it leads",
   movedElsewhere: ({ leader }) => `${leader} leads instead`,
   unchanged: () => "the old leader kept it",
-  unknown: () => "nobody was seen to lead",
+  unknown: () => "no new leader was seen",
   failed: ({ detail }) => detail
 })
 
 const causeOf = Match.typeTags<StayReason, string>()({
   notLeader: ({ leader }) => `the agent beside ${leader ?? "the next leader"} decides`,
-  electing: () => "the group is electing, or a transfer is under way",
+  electing: () => "an election or a leadership transfer is in progress",
   settling: ({ remainingMillis }) =>
     remainingMillis === undefined ? "leadership has just changed" : `settling${left(remainingMillis)}`,
-  singleVoter: () => "nobody else votes",
+  singleVoter: () => "there is no other voter",
   voterUnreachable: ({ voters }) => `no answer from ${voters.map(({ id }) => id).join(", ")}`,
   withinThreshold: ({ nearest, nearestMillis, thresholdMillis }) =>
-    `${nearest} is ${shown(nearestMillis)} ms away, up to ${shown(thresholdMillis)} ms are near enough`,
+    `${nearest} is ${shown(nearestMillis)} ms away, within the limit of ${shown(thresholdMillis)} ms`,
   cooldown: ({ remainingMillis }) => `cooldown${left(remainingMillis)}`,
   paused: () => "paused, until an operator resumes it",
-  noSpare: ({ alive, needed }) => `no voter to spare: ${alive} answer, a move needs ${needed}`,
+  noSpare: ({ alive, needed }) => `no voter to spare: ${alive} are reachable; a move needs ${needed}`,
   noTarget: ({ detail }) => detail,
   insufficientData: ({ links, remainingMillis }) =>
     remainingMillis === undefined
       ? `not measured: ${listed(links)}`
       : `waiting for first measurements: ${links.map(({ from, to }) => `${from}-${to}`).join(", ")}, up to ${inWords(remainingMillis)}`,
-  staleData: ({ links }) => `measured too long ago: ${listed(links)}`,
+  staleData: ({ links }) => `measurements are too old: ${listed(links)}`,
   gainTooSmall: ({ best, gainMillis, neededMillis }) =>
     gainMillis > 0
-      ? `${best} would gain ${shown(gainMillis)} ms, ${shown(neededMillis)} ms are needed`
-      : "nobody is better",
+      ? `${best} would save ${shown(gainMillis)} ms; a move needs at least ${shown(neededMillis)} ms`
+      : "no other voter is better",
   preferred: ({ assigned }) =>
-    assigned === true ? "it is wanted there" : "it is the most preferred voter that may lead",
+    assigned === true
+      ? "the leader is assigned to that node"
+      : "it is the most preferred voter that may lead",
   notPersistent: ({ evaluations, remainingMillis }) =>
-    `not wanted for long enough, ${evaluations} times so far${left(remainingMillis)}`,
+    `not better for long enough, only in ${evaluations} evaluations so far${left(remainingMillis)}`,
   frozen: ({ cause, remainingMillis }) =>
     `frozen, ${cause === "budget" ? "moved too often" : "the last transfer cost more than it could win back"}${left(remainingMillis)}`,
   draining: ({ remainingMillis }) => `draining, after the last attempt${left(remainingMillis)}`,

@@ -175,7 +175,7 @@ const transfer = Effect.fn("LeaderLocality.transfer")(function* (
   { groups, options }: Sources,
   { from, gainMillis, group, target, term, untargeted }: Question<"Transfer">
 ) {
-  yield* Effect.logInfo("handing leadership over", { group, from, target, gainMillis })
+  yield* Effect.logInfo("transferring leadership", { group, from, target, gainMillis })
   const { stepDown } = abilitiesFor(groups, group)
   const outcome = yield* callEngine("transfer", options.transferTimeout, () =>
     Effect.map(

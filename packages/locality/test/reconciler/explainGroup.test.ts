@@ -48,22 +48,22 @@ const reasons: {
   readonly [Tag in StayReason["_tag"]]: readonly [Extract<StayReason, { _tag: Tag }>, string]
 } = {
   notLeader: [{ _tag: "notLeader", leader: "n2" }, `${better} the agent beside n2 decides`],
-  electing: [{ _tag: "electing" }, `${better} the group is electing, or a transfer is under way`],
+  electing: [{ _tag: "electing" }, `${better} an election or a leadership transfer is in progress`],
   settling: [{ _tag: "settling", ...waiting }, `${better} settling, 41 s left`],
-  singleVoter: [{ _tag: "singleVoter" }, `${better} nobody else votes`],
+  singleVoter: [{ _tag: "singleVoter" }, `${better} there is no other voter`],
   voterUnreachable: [
     { _tag: "voterUnreachable", voters: [{ id: "n4", detail: "timed out" }] },
     `${better} no answer from n4`
   ],
   withinThreshold: [
     { _tag: "withinThreshold", nearest: "n1", nearestMillis: 9.96, thresholdMillis: 100 },
-    `${better} n1 is 10 ms away, up to 100 ms are near enough`
+    `${better} n1 is 10 ms away, within the limit of 100 ms`
   ],
   cooldown: [{ _tag: "cooldown", ...waiting, remainingMillis: 599_000 }, `${better} cooldown, 10 min left`],
   paused: [{ _tag: "paused" }, `${better} paused, until an operator resumes it`],
   noSpare: [
     { _tag: "noSpare", alive: 3, needed: 4 },
-    `${better} no voter to spare: 3 answer, a move needs 4`
+    `${better} no voter to spare: 3 are reachable; a move needs 4`
   ],
   noTarget: [
     { _tag: "noTarget", detail: "every other voter is away" },
@@ -81,16 +81,16 @@ const reasons: {
   ],
   staleData: [
     { _tag: "staleData", links: [{ from: "n1", to: "n2" }] },
-    `${better} measured too long ago: n1-n2`
+    `${better} measurements are too old: n1-n2`
   ],
   gainTooSmall: [
     { _tag: "gainTooSmall", best: "n1", gainMillis: 3.24, neededMillis: 12.8 },
-    `${better} n1 would gain 3.2 ms, 13 ms are needed`
+    `${better} n1 would save 3.2 ms; a move needs at least 13 ms`
   ],
   preferred: [{ _tag: "preferred" }, `stays at far: it is the most preferred voter that may lead`],
   notPersistent: [
     { _tag: "notPersistent", ...waiting, evaluations: 2 },
-    `${better} not wanted for long enough, 2 times so far, 41 s left`
+    `${better} not better for long enough, only in 2 evaluations so far, 41 s left`
   ],
   frozen: [
     { _tag: "frozen", cause: "budget", ...waiting, remainingMillis: 80_000_000 },
@@ -112,9 +112,9 @@ describe("a group is explained", () => {
     it(`${tag}: ${summary}`, () => assert.strictEqual(explained(stay(reason)).summary, summary))
   }
 
-  it("nothing is promised where nobody is better, or nothing is known", () => {
+  it("nothing is promised where no other voter is better, or nothing is known", () => {
     const nobody = { _tag: "gainTooSmall", best: "n1", gainMillis: 0, neededMillis: 5 } as const
-    assert.strictEqual(explained(stay(nobody), stock(near)).summary, "stays at far: nobody is better")
+    assert.strictEqual(explained(stay(nobody), stock(near)).summary, "stays at far: no other voter is better")
     assert.strictEqual(
       explained(stay({ _tag: "paused" }), stock(near)).summary,
       "stays at far: paused, until an operator resumes it"
@@ -132,7 +132,7 @@ describe("a group is explained", () => {
       "tried to move to n1, which would gain 236 ms per write: n2 leads instead"
     ],
     [{ _tag: "unchanged" }, "tried to move to n1, which would gain 236 ms per write: the old leader kept it"],
-    [{ _tag: "unknown" }, "tried to move to n1, which would gain 236 ms per write: nobody was seen to lead"],
+    [{ _tag: "unknown" }, "tried to move to n1, which would gain 236 ms per write: no new leader was seen"],
     [
       { _tag: "failed", kind: "TimedOut", detail: "no answer" },
       "tried to move to n1, which would gain 236 ms per write: no answer"
@@ -152,7 +152,7 @@ describe("a group is explained", () => {
       tookMillis: 3,
       untargeted: true
     } as const
-    assert.strictEqual(explained(roll).summary, "let go, hoping for n1: the engine chose n2")
+    assert.strictEqual(explained(roll).summary, "stepped down in favour of n1: the engine chose n2")
     const dear = { _tag: "frozen", cause: "payback", ...waiting } as const
     assert.include(
       explained(stay(dear)).summary,

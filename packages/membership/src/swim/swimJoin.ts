@@ -49,7 +49,7 @@ export const makePassages = (state: SwimState, driver: SwimDriver): Passages => 
       settle = () => {
         if (isOpen()) return
         settle = undefined
-        const detail = failure ?? "nobody answered"
+        const detail = failure ?? "no seed answered"
         resume(
           answered > 0 ? Effect.succeed(answered) : Effect.fail(new JoinFailed({ addresses: seeds, detail }))
         )

@@ -90,7 +90,7 @@ const hasGone = ({ phase }: SwimState): boolean =>
   phase === "leaving" || phase === "left" || phase === "superseded"
 
 const ownReason = (state: SwimState, before: Member, now: Member): string => {
-  if (now.state === before.state) return "changed what it says of itself"
+  if (now.state === before.state) return "changed its metadata"
   if (now.state === "alive") return "joined again"
   return state.phase === "superseded" ? "another process has this node's name" : "left on purpose"
 }

@@ -94,12 +94,12 @@ const causeOf = (news: SwimNotice): string | undefined => {
 const isNotice = (news: SwimNews): news is Extract<SwimNews, SwimNotice> => news._tag in noticeTexts
 
 const noticeTexts = {
-  PeerRefused: "somebody is not let in",
+  PeerRefused: "a node was refused",
   JoinFailed: "join failed",
   NameConflict: "another process uses this node's name",
-  Superseded: "another process has taken this node's name; this node takes no part any more",
-  Refuted: "refuted what was held against this node",
-  Isolated: "this node seems to be cut off; verdicts are put off",
+  Superseded: "another process has taken this node's name; this node no longer takes part",
+  Refuted: "refuted a suspicion about this node",
+  Isolated: "this node seems to be cut off; it declares no member dead for now",
   Reconnected: "this node is no longer cut off",
   Stalled: "this process stood still",
   UdpBlocked: "a member answers over streams only; packets between it and this node are lost"

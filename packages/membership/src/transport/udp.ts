@@ -100,7 +100,9 @@ const build = Effect.fnUntraced(function* ({
   const parsed = parseIpAddress(address)
   if (parsed === undefined) return yield* failed(`${address} is no address; 203.0.113.7:7946 would be one`)
   if (isWildcard(parsed.host)) {
-    return yield* failed(`nobody reaches this node at ${address}; set advertise to one of its addresses`)
+    return yield* failed(
+      `other nodes cannot reach this node at ${address}; set advertise to one of its addresses`
+    )
   }
 
   let packets = 0
@@ -320,9 +322,9 @@ const explainCode = (code: string): string => {
     case "EACCES":
       return "it needs more rights; configure a port of 1024 or higher"
     case "EADDRNOTAVAIL":
-      return "it is no address of this machine; configure one that is"
+      return "it is not an address of this machine; configure a local address"
     case "ECONNREFUSED":
-      return "nobody listens there"
+      return "nothing is listening there"
     default:
       return `the system says ${code}`
   }

@@ -77,14 +77,14 @@ export const forwardTo = Effect.fnUntraced(function* (node: string) {
     return askAgain(
       problem({
         status: 503,
-        detail: `${via} takes ${config.node.id} for the right node, which takes ${node} for it; ask again`,
+        detail: `${via} forwarded this request to ${config.node.id}, which would forward it to ${node}; try again`,
         type: movedOn
       })
     )
   if (!arePeersProven(config))
     return problem({
       status: 403,
-      detail: `this is for ${node}, and agents without keys take no orders from each other; run the command there, or set membership.keys_file on all nodes`
+      detail: `this request is for ${node}, and agents without keys do not accept commands from each other; run the command there, or set membership.keys_file on all nodes`
     })
   const request = yield* HttpServerRequest.HttpServerRequest
   return yield* putTo(node, {
@@ -118,20 +118,20 @@ export const askFor = Effect.fnUntraced(function* <A>(
   return yield* status === 200
     ? Effect.mapError(
         Schema.decodeEffect(Schema.fromJsonString(schema))(body),
-        () => `the agent of ${node} answers in a way that this release does not know`
+        () => `the agent of ${node} sent an answer that this release cannot read`
       )
-    : Effect.fail(`the agent of ${node} does not tell: ${readDetail(body)}`)
+    : Effect.fail(`the agent of ${node} returned an error: ${readDetail(body)}`)
 })
 
 const explain = (error: CallFailed): NotAnswered =>
   error.kind === "refused"
     ? {
         status: 403,
-        detail: `${error.peer} takes no orders from other agents (${error.detail}): run the command there`
+        detail: `${error.peer} does not accept commands from other agents (${error.detail}): run the command there`
       }
     : {
         status: 503,
-        detail: `the agent of ${error.peer} does not answer (${error.message}): start it, or ask again`
+        detail: `the agent of ${error.peer} does not answer (${error.message}): start it, or try again`
       }
 
 const problem = ({
@@ -139,7 +139,7 @@ const problem = ({
   status,
   type = "urn:coterie:not-forwarded"
 }: NotAnswered & { readonly type?: string }) =>
-  ProblemDetails.toResponse({ type, status, title: "Not handed on", detail })
+  ProblemDetails.toResponse({ type, status, title: "Not forwarded", detail })
 
 /** The type of the problem of an agent that was the right one a moment ago. Nothing was done. */
 const movedOn = "urn:coterie:moved-on"

@@ -13,7 +13,7 @@ export class MutationRefused extends HttpApiError.Problem<MutationRefused>()("Mu
 export class NotThere extends HttpApiError.Problem<NotThere>()("NotThere", {
   type: "urn:coterie:not-there",
   status: 404,
-  title: "Not there"
+  title: "Not found"
 }) {}
 
 /** The engine did not answer. */
@@ -26,7 +26,7 @@ export class EngineUnavailable extends HttpApiError.Problem<EngineUnavailable>()
 /** Leadership cannot be handed over as things are; `reason` is a word for scripts. */
 export class TransferConflict extends HttpApiError.Problem<TransferConflict>()(
   "TransferConflict",
-  { type: "urn:coterie:transfer-conflict", status: 409, title: "Leadership cannot be handed over now" },
+  { type: "urn:coterie:transfer-conflict", status: 409, title: "Leadership cannot be transferred now" },
   { reason: Schema.String }
 ) {}
 
@@ -44,10 +44,10 @@ export class LeaderUnavailable extends HttpApiError.Problem<LeaderUnavailable>()
   title: "No leader answers"
 }) {}
 
-/** An assumption cannot be read: which part of it is wrong, from which letter on (the first is 0), and what would be right. */
+/** Invalid assumption: which part of it is wrong, from which letter on (the first is 0), and what would be right. */
 export class AssumptionUnreadable extends HttpApiError.Problem<AssumptionUnreadable>()(
   "AssumptionUnreadable",
-  { type: "urn:coterie:assumption-unreadable", status: 400, title: "An assumption cannot be read" },
+  { type: "urn:coterie:assumption-unreadable", status: 400, title: "Invalid assumption" },
   { text: Schema.String, part: Schema.String, at: Schema.Int, expected: Schema.String }
 ) {}
 
@@ -60,4 +60,4 @@ export class BalanceRefused extends HttpApiError.Problem<BalanceRefused>()("Bala
 
 /** Nobody leads, or the leader does not answer; who has to be started, the status of any agent says. */
 export const leaderUnavailable = ({ detail }: { readonly detail: string }): LeaderUnavailable =>
-  new LeaderUnavailable({ detail: `${detail}; coterie status says what to start, then ask again` })
+  new LeaderUnavailable({ detail: `${detail}; coterie status says what to start, then try again` })

@@ -38,7 +38,7 @@ export const commandLine = (features: ReadonlyArray<Feature>) => {
     )
   )
   return Command.make("coterie").pipe(
-    Command.withDescription("Keeps the leadership of a replicated store well placed, and shows why"),
+    Command.withDescription("Keeps the leaders, slots and shards of a cluster well placed, and shows why"),
     Command.withSubcommands(commands),
     Command.withGlobalFlags(globalOptions)
   )

@@ -39,7 +39,7 @@ export const configCommand = (features: ReadonlyArray<Feature>) =>
     Command.withSubcommands([
       Command.make("check", { config: file }, (flags) =>
         Effect.flatMap(configCommands, ({ checkConfig }) => checkConfig(features, sources(flags)))
-      ).pipe(Command.withDescription("List everything that is wrong; exit code 9 when something is")),
+      ).pipe(Command.withDescription("List all errors in the configuration; exit code 9 if there are any")),
       Command.make("show", { config: file }, (flags) =>
         Effect.flatMap(configCommands, ({ showConfig }) => showConfig(features, sources(flags)))
       ).pipe(Command.withDescription("Print every value and where it comes from; secrets are ***"))

@@ -41,7 +41,7 @@ export const checkConfig = Effect.fnUntraced(function* (
   const report = { schema: "config-check/v1", ok, problems } as const
   if (yield* Json)
     yield* printReport(CheckReport, notices.length === 0 ? report : { ...report, notices }, () => [])
-  else if (ok) yield* note(["the configuration is right", ...notices].join("\n"))
+  else if (ok) yield* note(["the configuration is valid", ...notices].join("\n"))
   if (!ok) return yield* configFailure(problems)
 })
 

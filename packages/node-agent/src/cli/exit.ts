@@ -20,17 +20,14 @@ export const exitCode = {
 /** What each says, for the help. */
 const meanings: ReadonlyArray<readonly [code: number, meaning: string]> = [
   [exitCode.ok, "Done"],
-  [exitCode.internal, "Failed in a way that no other code describes"],
+  [exitCode.internal, "Any other failure"],
   [exitCode.usage, "No such command, flag or value"],
-  [
-    exitCode.unreachable,
-    "No agent answers, or what it had to ask does not (its engine, a leader); or nobody leads"
-  ],
-  [exitCode.degraded, "With --fail-on: the agent answers, and is not well"],
+  [exitCode.unreachable, "The agent, its engine or the leader does not answer, or there is no leader"],
+  [exitCode.degraded, "With --fail-on: the agent answers but is not healthy"],
   [exitCode.refused, "Refused; nothing was changed"],
-  [exitCode.underWay, "Time ran out; what was asked for may still happen"],
-  [exitCode.elsewhere, "Another node leads than the one you named"],
-  [exitCode.config, "The configuration is wrong"],
+  [exitCode.underWay, "Timed out; the request may still take effect"],
+  [exitCode.elsewhere, "The leader is not the node that you named"],
+  [exitCode.config, "The configuration is invalid"],
   [exitCode.interrupted, "Interrupted"]
 ]
 

@@ -12,5 +12,5 @@ export const nodeId = (id: string): Effect.Effect<NodeId, CliFailure> =>
     ? Effect.succeed(id)
     : new CliFailure({
         code: exitCode.usage,
-        detail: "NODE is no id: 1 to 128 printable ASCII characters without spaces"
+        detail: "NODE is not a valid id: use 1 to 128 printable ASCII characters without spaces"
       })

@@ -30,11 +30,13 @@ export const Json = GlobalFlag.Setting("json")({
   )
 })
 
-/** Most time to wait for an answer. */
+/** Maximum time to wait for an answer. */
 export const Timeout = GlobalFlag.Setting("timeout")({
   flag: Flag.String("timeout").pipe(
     Flag.withMetavar("DURATION"),
-    Flag.withDescription(`Most time to wait for an answer, such as 500ms or 5s (default ${timeoutDefault})`),
+    Flag.withDescription(
+      `Maximum time to wait for an answer, such as 500ms or 5s (default ${timeoutDefault})`
+    ),
     Flag.withDefault(timeoutDefault),
     Flag.withSchema(durationBetween("1ms", "1h"))
   )
@@ -53,7 +55,7 @@ export const NoColor = GlobalFlag.Setting("no-color")({
 export const Reason = GlobalFlag.Setting("reason")({
   flag: Flag.String("reason").pipe(
     Flag.withMetavar("TEXT"),
-    Flag.withDescription("Why you change something; the agent's audit line has it"),
+    Flag.withDescription("Reason for the change; the agent writes it to its audit log"),
     Flag.optional
   )
 })

@@ -20,14 +20,14 @@ const fileBytesMax = 1024 * 1024
 /** Prints a new token, the only time that anybody sees it, and adds its hash to the file. */
 export const createToken = Effect.fnUntraced(function* (holder: TokenHolder, file: Option.Option<string>) {
   if (!holderName.test(holder.name))
-    return yield* refuse(`"${holder.name}" is no name: 1 to 64 ASCII letters, digits and _.@-`)
+    return yield* refuse(`"${holder.name}" is not a valid name: use 1 to 64 ASCII letters, digits and _.@-`)
   const token = newToken()
   const line = tokenLine(token, holder)
   if (Option.isSome(file)) yield* addLine(file.value, line, holder.name)
   yield* printReport(NewToken, { schema: "token-create/v1", token, line }, () => [token])
   yield* note(
     Option.isSome(file)
-      ? `${file.value} has its hash; every agent with this api.tokens_file knows it now`
+      ? `added the token's hash to ${file.value}; every agent with this api.tokens_file now accepts the token`
       : `add this line to api.tokens_file on every node:\n${line}`
   )
 })
@@ -43,7 +43,9 @@ const addLine = Effect.fnUntraced(function* (file: string, line: string, name: s
   const known = parseTokens(text)
   if (Result.isFailure(known)) return yield* refuse(`${file} ${known.failure}`)
   if ([...known.success.values()].some((holder) => holder.name === name))
-    return yield* refuse(`${file} has a token of ${name}; take its line out first, or choose another name`)
+    return yield* refuse(
+      `${file} already has a token for ${name}; remove its line first, or choose another name`
+    )
   const gap = text === "" || text.endsWith("\n") ? "" : "\n"
   yield* Effect.tryPromise({
     try: () => appendFile(file, `${gap}${line}\n`, { mode: 0o600 }),

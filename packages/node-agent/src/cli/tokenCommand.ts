@@ -12,11 +12,11 @@ export const token = Command.make("token").pipe(
       "create",
       {
         name: Argument.String("name").pipe(
-          Argument.withDescription("Whose token it is; audit lines name it")
+          Argument.withDescription("Name of the token's holder, as shown in the audit log")
         ),
         role: Flag.Literals("role", roles).pipe(
           Flag.withDescription(
-            "probe: who leads, metrics; viewer: all that can be read; operator: changes too"
+            "probe: read the leader and metrics; viewer: read everything; operator: also make changes"
           )
         ),
         file: Flag.String("file").pipe(
@@ -30,6 +30,6 @@ export const token = Command.make("token").pipe(
           Effect.promise(() => import("./token.ts")),
           ({ createToken }) => createToken(holder, file)
         )
-    ).pipe(Command.withDescription("Print a new token; no agent is asked"))
+    ).pipe(Command.withDescription("Print a new token without contacting an agent"))
   ])
 )

@@ -3,7 +3,7 @@ import { Effect, Schema } from "effect"
 
 import { type ConfigProblem, formatProblem } from "./sources/SourceTree.ts"
 
-/** The configuration is wrong; `problems` has one line for each thing to change. */
+/** The configuration is invalid; `problems` has one line for each thing to change. */
 export class ConfigInvalid extends Schema.TaggedError<ConfigInvalid>()("ConfigInvalid", {
   problems: Schema.Array(Schema.String)
 }) {

@@ -43,7 +43,8 @@ const Node = section({
   id: name(128).pipe(
     Schema.withDecodingDefaultKey(Effect.sync(hostname)),
     Schema.annotateKey({
-      description: "Unique id of this node. Keep it over restarts. Default: the machine's host name."
+      description:
+        "Unique id of this node. Keep it the same across restarts. Default: the machine's host name."
     })
   ),
   zone: optional(name(64), "Failure domain of this node. The other members see it as the label `zone`."),
@@ -72,7 +73,7 @@ export const strategyKey = (further: ReadonlyArray<string>) =>
   withDefault(
     oneOf("leased", "quorum", ...further, "none"),
     "leased",
-    "How the agents elect. `leased`: never two leaders, and the term is a fencing token. `lease`: the same by a lease in `election.store`, without voters. `quorum`: the smallest living id leads, without votes or disk, but a network fault can make two lead. `none`: no election."
+    "How the agents elect. `leased`: never two leaders, and the term is a fencing token. `lease`: the same by a lease in `election.store`, without voters. `quorum`: the live node with the smallest id leads, without votes or disk, but a network fault can cause two leaders. `none`: no election."
   )
 
 /** The other keys of `election`. */
@@ -89,7 +90,7 @@ export const electionKeys = {
   cooldown: withDefault(
     durationBetween("0s", "1d"),
     "2m",
-    "How long a node with a smaller id must be alive before it replaces a living leader. A leader that resigned also stands back for this time."
+    "How long a node with a smaller id must be alive before it replaces a live leader. A leader that resigned also waits this long before it leads again."
   )
 }
 
@@ -138,13 +139,13 @@ export const clusterKeys = {
     identifier(64),
     "Name of the cluster: 1 to 64 ASCII letters, digits and ._-, first a letter or digit. Nodes of different clusters refuse each other."
   ),
-  node: withDefault(Node, {}, "Who this node is."),
+  node: withDefault(Node, {}, "This node's identity."),
   peer: withDefault(
     section({
       listen: withDefault(
         HostPort,
         "127.0.0.1:7481",
-        "Address for messages of peers: TCP; with SWIM both UDP and TCP, and an IP address."
+        "Address for messages from peers: TCP; with SWIM both UDP and TCP, and an IP address."
       )
     }),
     {},
@@ -157,7 +158,7 @@ export const clusterKeys = {
 export const processKeys = {
   api: withDefault(Api, {}, "The listener for operators."),
   drain: withDefault(Drain, {}, "How this node stops."),
-  telemetry: withDefault(Telemetry, {}, "What this node says about itself.")
+  telemetry: withDefault(Telemetry, {}, "Logging.")
 }
 
 /** The runtime's part of a configuration, defaults filled in. */

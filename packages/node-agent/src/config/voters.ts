@@ -25,7 +25,7 @@ export const noVoteNotice = (config: Configured): string | undefined => {
   if (config.election.strategy === "none" || hasVote(config)) return undefined
   const list =
     config.election.voters === undefined ? "membership.peers, with SWIM the voters," : "election.voters"
-  return `${config.node.id} has no vote and never leads: ${list} does not list it; if it is to vote, list it there too, the same on every node`
+  return `${config.node.id} has no vote and never leads: ${list} does not list it; to give it a vote, add it to that list on every node`
 }
 
 /** Without named voters, agents on heartbeats all beat each other in every round. That costs much in a long list. */

@@ -28,7 +28,7 @@ export class DemoFailed extends Schema.TaggedError<DemoFailed>()("DemoFailed", {
 /** What to show. */
 export interface DemoPlan {
   readonly latencies: Latencies
-  /** How the agents know each other. */
+  /** How the agents find each other. */
   readonly membership: "swim" | "heartbeat"
 }
 

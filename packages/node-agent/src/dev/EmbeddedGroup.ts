@@ -78,7 +78,7 @@ const inFlightMax = 256
 /** A write that came to a node that leads no more did not happen, so it is repeated until the hand-over must be over. */
 const untilLed = { schedule: Schedule.spaced("50 millis"), times: 20 }
 const failed = (detail: string) => new WriteFailed({ refused: false, detail })
-const notLeading = () => new WriteFailed({ refused: true, detail: "nobody leads" })
+const notLeading = () => new WriteFailed({ refused: true, detail: "there is no leader" })
 
 const make = Effect.fnUntraced(function* (options: EmbeddedGroupOptions) {
   const { answerTimeout: timeout } = options
@@ -144,7 +144,7 @@ const makeReplica = Effect.fnUntraced(function* (timeout: Duration.Duration) {
     if (!Schema.is(Value)(value)) return yield* failed(`a value has at most ${valueLengthMax} characters`)
     const { leader, term } = yield* election.leadership
     if (leader !== self) return yield* notLeading()
-    if ((yield* FiberSet.size(inFlight)) >= inFlightMax) return yield* failed("too many writes wait")
+    if ((yield* FiberSet.size(inFlight)) >= inFlightMax) return yield* failed("too many writes are waiting")
     const payload = { term, index: held.index + 1, value }
     store(payload)
     const answers = yield* Queue.unbounded<boolean>()

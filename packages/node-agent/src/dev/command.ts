@@ -6,17 +6,17 @@ const flags = {
   latency: Flag.String("latency").pipe(
     Flag.withMetavar("a-b=80ms"),
     Flag.withDescription(
-      "Round trip between two of the nodes a, b, c, d, e; may be repeated. Without it e is 256 ms from the rest, and they are near"
+      "Round trip between two of the nodes a, b, c, d, e; may be repeated. By default e is 256 ms from the others, which are close together"
     ),
     Flag.atLeast(0)
   ),
   membership: Flag.Literals("membership", ["swim", "heartbeat"]).pipe(
-    Flag.withDescription("How the agents know each other (default swim)"),
+    Flag.withDescription("How the agents find each other (default swim)"),
     Flag.withDefault("swim")
   ),
   once: Flag.Boolean("once").pipe(
     Flag.withDescription(
-      "Stop when the leader is well placed and print before and after; exit code 1 when it is not in time"
+      "Stop when the leader is well placed and print before and after; exit code 1 on timeout"
     ),
     Flag.withDefault(false),
     Flag.withoutNegation

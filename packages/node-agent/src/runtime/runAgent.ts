@@ -54,7 +54,7 @@ const run = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, confi
   yield* stop.endWithin(Duration.toMillis(config.drain.deadline), exitCode.internal)
   if (Result.isFailure(end)) {
     // No drain: it needs the loops, and the store is well.
-    const detail = `the agent stops, and must be started again: ${end.failure}`
+    const detail = `the agent is stopping and must be restarted: ${end.failure}`
     yield* Effect.logError(detail, { event: "agent.failed" })
     yield* close
     return yield* new CliFailure({ code: exitCode.internal, detail })

@@ -15,8 +15,8 @@ import type { RuntimeConfig } from "../config/runtimeConfig.ts"
  */
 export const openStateFolder = Effect.fn("openStateFolder")(function* ({ cluster, node }: RuntimeConfig) {
   const folder = resolve(node.stateFolder ?? (yield* defaultFolder), cluster, fileName(node.id))
-  yield* attempt(`cannot make ${folder}`, () => mkdir(folder, { recursive: true, mode: 0o700 }))
-  yield* attempt(`cannot write into ${folder}`, () =>
+  yield* attempt(`cannot create ${folder}`, () => mkdir(folder, { recursive: true, mode: 0o700 }))
+  yield* attempt(`cannot write to ${folder}`, () =>
     access(folder, constants.R_OK | constants.W_OK | constants.X_OK)
   )
   return folder
@@ -46,9 +46,9 @@ const attempt = (failure: string, run: () => Promise<unknown>) =>
   })
 
 const reasons: Readonly<Record<string, string>> = {
-  EACCES: "this user may not",
-  EEXIST: "something of that name is no folder",
-  ENOTDIR: "a part of the path is no folder",
+  EACCES: "permission denied",
+  EEXIST: "the path exists and is not a folder",
+  ENOTDIR: "a part of the path is not a folder",
   EROFS: "the file system is read-only",
   ENOSPC: "the disk is full"
 }

@@ -65,7 +65,7 @@ describe("a token", () => {
           assert.strictEqual(status, 403, `${method} ${path}`)
           assert.deepInclude(body, {
             type: "urn:coterie:mutation-refused",
-            detail: "this needs a token with the role operator; this one has the role viewer"
+            detail: "this needs a token with the role operator; your token has the role viewer"
           })
         }
         assert.deepInclude((yield* send("/health/drain")).body, { state: "serving" })

@@ -33,9 +33,9 @@ export const streamedEvents: ReadonlyArray<StreamedEvent> = [
     member: "n2",
     from: "alive",
     to: "alive",
-    reason: "changed what it says of itself"
+    reason: "changed its metadata"
   },
-  { _tag: "notice", id: 103, at, notice: "Stalled", reason: "this process stood still for 812 ms" },
+  { _tag: "notice", id: 103, at, notice: "Stalled", reason: "this process stalled for 812 ms" },
   { _tag: "leader", id: 104, at, leader: "n1", term: 4 },
   { _tag: "leader", id: 105, at, term: 4 },
   ...(transferred === undefined ? [] : [{ _tag: "locality", id: 106, at, decision: transferred } as const])

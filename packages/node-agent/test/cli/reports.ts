@@ -49,7 +49,7 @@ export const decisions: ReadonlyArray<Decision> = [
   stay({ _tag: "settling", target: "r2", gainMillis: 240, remainingMillis: 125_000 }),
   stay({ _tag: "paused" }),
   stay({ _tag: "noSpare", alive: 2, needed: 2 }),
-  stay({ _tag: "noTarget", detail: "nobody may lead" }),
+  stay({ _tag: "noTarget", detail: "no voter may lead" }),
   stay({ _tag: "insufficientData", links }),
   stay({
     _tag: "insufficientData",

@@ -132,7 +132,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   ],
   "two Valkey Clusters": [
     "backends: [{ name: a, kind: valkey, url: valkey://a:6379 }, { name: b, kind: valkey, url: valkey://b:6379 }]",
-    ["$:2:61  backends.1: is a second Valkey Cluster; an agent balances one"]
+    ["$:2:61  backends.1: is a second Valkey Cluster; an agent balances only one"]
   ],
   "a secret file that is not there": [
     `backends: [{ ${nats}, system: { token_file: gone } }]`,
@@ -156,7 +156,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   "a policy over rows that never arrive": [
     `membership: { mode: static, peers: [{ id: b, address: http://10.0.0.2:7481 }] }\nelection: { strategy: none }\nbackends: [{ ${etcd} }]\npeer: { listen: 10.0.0.1:7481 }`,
     [
-      '$:1:1  locality.policy: cannot be "quorumLatency" while membership.mode is "static": the agents tell each other what they measured in heartbeats; choose "nearestPeer"'
+      '$:1:1  locality.policy: cannot be "quorumLatency" while membership.mode is "static": the agents share their measurements in heartbeats; choose "nearestPeer"'
     ]
   ],
   "connects to servers that do not say where": [
@@ -165,7 +165,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   ],
   "echoes without a key": [
     "locality: { probe: udp }",
-    ['$:2:11  locality.probeKey_file: is required with probe "udp": the agents seal echoes with it']
+    ['$:2:11  locality.probeKey_file: is required with probe "udp": the agents authenticate echoes with it']
   ],
   "a short key": [
     "locality: { probe: udp, probeKey: short }",

@@ -115,7 +115,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   "a dead time shorter than two beats": [
     "cluster: prod\nmembership: { interval: 1s, deadAfter: 1500ms }\n",
     [
-      "$:2:40  membership.deadAfter: must be at least twice membership.interval (1s), or one late beat is a death"
+      "$:2:40  membership.deadAfter: must be at least twice membership.interval (1s), or one late heartbeat marks a peer dead"
     ]
   ],
   "a deadline that leaves no time after the delay": [
@@ -135,17 +135,17 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   ],
   "voters without an election": [
     "cluster: prod\nelection: { strategy: none, voters: [n1] }\n",
-    ['$:2:37  election.voters: is not used by strategy "none"; drop one of the two']
+    ['$:2:37  election.voters: is not used by strategy "none"; remove one of the two settings']
   ],
   "leaders that nobody can spread": [
     "cluster: prod\nelection: { strategy: none }\nlocality: { maxDetour: 5ms }\n",
     [
-      '$:3:24  locality.maxDetour: needs an elected agent, which plans; choose another election.strategy than "none"'
+      '$:3:24  locality.maxDetour: needs an elected agent to plan; choose an election.strategy other than "none"'
     ]
   ],
   "a detour under a policy that does not go by distance": [
     "cluster: prod\nlocality: { policy: nearestPeer, maxDetour: 5ms }\n",
-    ['$:2:45  locality.maxDetour: is not used by policy "nearestPeer"; drop one of the two']
+    ['$:2:45  locality.maxDetour: is not used by policy "nearestPeer"; remove one of the two settings']
   ],
   "an election among peers that are never contacted": [
     "cluster: prod\nmembership: { mode: static, peers: [{ id: b, address: http://10.0.0.2:7481 }] }\n",
@@ -166,7 +166,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   "operators' port open to everybody": [
     "cluster: prod\napi: { ops: 0.0.0.0:7480 }\n",
     [
-      "$:2:13  api.ops: 0.0.0.0 is reachable from other machines; use 127.0.0.1, or set api.tls and api.tokens_file; api.allowPlaintext: true does without"
+      "$:2:13  api.ops: 0.0.0.0 is reachable from other machines; use 127.0.0.1, or set api.tls and api.tokens_file; api.allowPlaintext: true skips this check"
     ]
   ],
   "tokens that nobody needs": [
@@ -177,7 +177,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   ],
   "a file without tokens": [
     "cluster: prod\napi: { tokens_file: coterie.yaml }\n",
-    ["$:2:21  api.tokens_file: $ line 1 is no token; coterie token create prints such lines"]
+    ["$:2:21  api.tokens_file: $ line 1 is not a token entry; coterie token create prints such lines"]
   ],
   "both listeners on one port": [
     "cluster: prod\napi: { ops: 127.0.0.1:7481 }\n",
@@ -240,7 +240,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   ],
   "two peers with one address": [
     "cluster: prod\nmembership:\n  peers:\n    - { id: n2, address: http://127.0.0.2:7481 }\n    - { id: n3, address: http://127.0.0.2:7481/ }\n",
-    ['$:5:26  membership.peers.1.address: is the address of "n2" too; each node has its own']
+    ['$:5:26  membership.peers.1.address: is also the address of "n2"; each node needs its own address']
   ],
   "this node under another id among the peers": [
     "cluster: prod\nnode: { id: N1, advertise: http://127.0.0.1:7001 }\nmembership: { peers: [{ id: n1, address: http://127.0.0.1:7001 }] }\n",

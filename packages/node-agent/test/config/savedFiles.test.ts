@@ -74,7 +74,7 @@ describe("a configuration reads the same", () => {
 })
 
 describe("the only problem told is the cause", () => {
-  const noBreak = "here is a no-break space; type a plain one"
+  const noBreak = "found a no-break space; type a plain one"
   const causes: Readonly<Record<string, readonly [string | Uint8Array, string]>> = {
     "a no-break space after a colon": [sample.replace("id: n1", "id:\u00a0n1"), `$:4:6  ${noBreak}`],
     "no-break spaces as indentation": [sample.replaceAll("\n  ", "\n\u00a0\u00a0"), `$:9:1  ${noBreak}`],
@@ -86,19 +86,19 @@ describe("the only problem told is the cause", () => {
     ],
     "a Markdown fence": [
       `\`\`\`yaml\n${sample}\`\`\`\n`,
-      "$:1:1  is a Markdown fence; leave out the lines that begin with it"
+      "$:1:1  is a Markdown fence; remove the fence lines"
     ],
     "the end of a Markdown fence": [
       `${sample}\`\`\`\n`,
-      "$:12:1  is a Markdown fence; leave out the lines that begin with it"
+      "$:12:1  is a Markdown fence; remove the fence lines"
     ],
     "quotation marks of a word processor": [
       sample.replace('"17"', "“17”"),
-      "$:5:17  here is the quotation mark “; type a straight one"
+      "$:5:17  found the quotation mark “; type a straight one"
     ],
     "a full-width colon": [
       sample.replace("cluster:", "cluster："),
-      "$:2:8  here is the full-width sign ：; type :"
+      "$:2:8  found the full-width character ：; type :"
     ],
     "full-width letters": [
       sample.replace("prod", "ｐｒｏｄ"),
@@ -106,7 +106,7 @@ describe("the only problem told is the cause", () => {
     ],
     "a character that nobody sees": [
       sample.replace("cluster", "\u200bcluster"),
-      "$:2:1  here is an invisible character (U+200B); delete it"
+      "$:2:1  found an invisible character (U+200B); delete it"
     ],
     "no space after a colon": [
       sample.replace("cluster: prod", "cluster:prod"),
@@ -119,7 +119,7 @@ describe("the only problem told is the cause", () => {
     "another encoding": [Buffer.from(sample, "latin1"), "$: is not UTF-8 text at 1:20; save it as UTF-8"],
     "UTF-16 that nothing announces": [
       Buffer.from(sample, "utf16le"),
-      "$: is no text, or UTF-16 without a byte-order mark; save it as UTF-8"
+      "$: is not text, or is UTF-16 without a byte-order mark; save it as UTF-8"
     ]
   }
   for (const [name, [text, problem]] of Object.entries(causes))
@@ -174,9 +174,9 @@ describe("a file with a secret", () => {
     "is empty": ["\n", "~/password is empty"],
     "ends with a space": [
       "hunter2 \n",
-      "~/password has white space around the secret, which is a part of it"
+      "~/password has white space around the secret; the white space counts as part of the secret"
     ],
-    "holds two lines": ["hunter2\n\n", "~/password holds several lines, and all of them are the secret"]
+    "holds two lines": ["hunter2\n\n", "~/password has several lines; all of them count as the secret"]
   }
   for (const [name, [content, notice]] of Object.entries(strange))
     it.effect(`that ${name} is told of`, () =>

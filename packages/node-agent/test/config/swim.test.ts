@@ -24,16 +24,16 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   "SWIM without a word about trust": [
     "membership: { mode: swim, peers: [{ id: a }] }",
     [
-      "$:2:13  membership.keys_file: is required with SWIM: name a file with what `coterie keyring generate` prints, the same on every node; or set membership.plaintext: true to trust whoever reaches the port"
+      "$:2:13  membership.keys_file: is required with SWIM: name a file with the output of `coterie keyring generate`, the same on every node; or set membership.plaintext: true to trust anyone who can reach the port"
     ]
   ],
   "keys that are no keys": [
     "membership: { keys: [abc], peers: [{ id: a }] }",
-    ["$:2:22  membership.keys.0: is no key; `coterie keyring generate` prints one"]
+    ["$:2:22  membership.keys.0: is not a key; `coterie keyring generate` prints one"]
   ],
   "keys and plaintext": [
     `membership: { keys: ["${newSwimKey()}"], plaintext: true, peers: [{ id: a }] }`,
-    ["$:2:82  membership.plaintext: cannot be combined with keys; drop one of them"]
+    ["$:2:82  membership.plaintext: cannot be combined with keys; remove one of them"]
   ],
   "SWIM without voters": [
     "membership: { mode: swim, plaintext: true }",
@@ -75,22 +75,22 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   ],
   "plaintext for heartbeats without keys": [
     "membership: { mode: heartbeat, plaintext: true }",
-    ["$:2:43  membership.plaintext: is used with keys only: heartbeats without keys are plain"]
+    ["$:2:43  membership.plaintext: is used with keys only: heartbeats without keys are always unencrypted"]
   ],
   "keys for heartbeats that are no keys": [
     "membership: { mode: heartbeat, keys: [abc] }",
-    ["$:2:39  membership.keys.0: is no key; `coterie keyring generate` prints one"]
+    ["$:2:39  membership.keys.0: is not a key; `coterie keyring generate` prints one"]
   ],
   "voters that cannot be found": [
     "membership: { plaintext: true, peers: [{ id: a }, { id: b }] }",
     [
-      "$:2:13  membership.seeds: is required with SWIM, unless a peer has an address: the others are not found by their names"
+      "$:2:13  membership.seeds: is required with SWIM, unless a peer has an address: nodes cannot be found by their ids alone"
     ]
   ],
   "voters that cannot be found, named by themselves": [
     "membership: { mode: swim, plaintext: true }\nelection: { voters: [a, b] }",
     [
-      "$:2:13  membership.seeds: is required with SWIM, unless a peer has an address: the others are not found by their names"
+      "$:2:13  membership.seeds: is required with SWIM, unless a peer has an address: nodes cannot be found by their ids alone"
     ]
   ],
   "a seed that is none": [
@@ -120,7 +120,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   "echoes on the port of SWIM": [
     "locality: { probe: udp }\nmembership: { plaintext: true, peers: [{ id: a }] }",
     [
-      '$:2:20  locality.probe: cannot be "udp" with SWIM, which has that port; "swim" measures over it, and needs no key'
+      '$:2:20  locality.probe: cannot be "udp" with SWIM, which uses that port; "swim" measures over it, and needs no key'
     ]
   ],
   "round trips of SWIM without it": [
@@ -220,9 +220,9 @@ describe("the file of keys", () => {
   const wrong: Readonly<Record<string, readonly [string, string]>> = {
     "names the line that is no key": [
       `${newSwimKey()}\nsecret\n`,
-      "line 2 is no key; `coterie keyring generate` prints one"
+      "line 2 is not a key; `coterie keyring generate` prints one"
     ],
-    "must not be empty": ["\n", "holds 0 keys; it needs 1 to 16, a line each"]
+    "must not be empty": ["\n", "holds 0 keys; it needs 1 to 16, one per line"]
   }
   for (const [name, [text, detail]] of Object.entries(wrong))
     it.effect(name, () =>

@@ -30,7 +30,7 @@ describe("coterie dev --once", () => {
     assert.isBelow(after.writeP50Millis ?? Infinity, 256)
     assert.isAtLeast(Math.min(...Object.values(before.rttRowMillis)), 255)
     assert.isBelow(Math.min(...Object.values(after.rttRowMillis)), 255)
-    assert.match(report.decisions.at(-1) ?? "", /^[a-d]: stay: nobody is better$/)
+    assert.match(report.decisions.at(-1) ?? "", /^[a-d]: stay: no other voter is better$/)
   })
 
   it("that is not done in time says why and exits with 1", async () => {
@@ -54,7 +54,8 @@ describe("coterie dev --once", () => {
 })
 
 /** What the agent of a well placed leader says, at first perhaps with noise in what it measured. */
-const staysWhereItIs = /^([a-d]): stay: (?:nobody is better|. would save [\d.]+ms, needed are [\d.]+ms)$/
+const staysWhereItIs =
+  /^([a-d]): stay: (?:no other voter is better|. would save [\d.]+ ms; a move needs at least [\d.]+ ms)$/
 
 describe("coterie dev, live", () => {
   it("with --membership heartbeat runs the agents on heartbeats", async () => {

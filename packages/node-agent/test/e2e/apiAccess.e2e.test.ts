@@ -43,7 +43,7 @@ describe("an API with TLS and tokens", () => {
       run(["token", "create", name, "--role", role, "--file", tokens])
     const viewer = (await create("eve", "viewer")).stdout.trim()
     const again = await create("eve", "operator")
-    assert.deepStrictEqual([again.code, /has a token of eve/.test(again.stderr)], [2, true])
+    assert.deepStrictEqual([again.code, /already has a token for eve/.test(again.stderr)], [2, true])
     const agent = await startAgent(
       agentConfig("n1").replace(
         'ops: "127.0.0.1:0"',
@@ -104,7 +104,7 @@ describe("an API with TLS and tokens", () => {
     const before = await served(agent.url)
     const otherKind = generateKeyPairSync("ed25519").privateKey.export({ type: "pkcs8", format: "pem" })
     for (const [file, text, problem] of [
-      [files.key, otherKind, "the key is not that of the certificate"],
+      [files.key, otherKind, "the key does not match the certificate"],
       [files.key, "", "holds no unencrypted private key"],
       [files.certificate, "", "holds no certificate"]
     ] as const) {

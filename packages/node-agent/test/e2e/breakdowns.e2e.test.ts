@@ -97,5 +97,8 @@ it("an agent ends with the cause when one of its loops dies", async () => {
   const { code, stderr } = await agent.ended
   assert.strictEqual(code, 1)
   assert.match(stderr, /"event":"loop\.died".*"message":"injected"/)
-  assert.match(stderr, /^coterie: the agent stops, and must be started again: a loop died: Error: injected$/m)
+  assert.match(
+    stderr,
+    /^coterie: the agent is stopping and must be restarted: a loop died: Error: injected$/m
+  )
 })

@@ -140,7 +140,7 @@ describe("coterie", () => {
     )
     const people = await run(["config", "check", "-c", file])
     assert.strictEqual(people.code, 0)
-    assert.match(people.stderr, /the configuration is right\n(coterie: )?n4 has no vote/)
+    assert.match(people.stderr, /the configuration is valid\n(coterie: )?n4 has no vote/)
     const script = await run(["config", "check", "-c", file, "--json"])
     assert.match(script.stdout, /"ok": ?true/)
     assert.match(script.stdout, /"notices": ?\[\s*"n4 has no vote .* membership\.peers/)
@@ -212,7 +212,7 @@ describe("coterie", () => {
     const { code, stderr, stdout } = await run(["leader", "--endpoint", await answering(reports.nobody)])
     assert.strictEqual(code, 3)
     assert.match(stdout, /^leader +nobody$/m)
-    assert.strictEqual(stderr, "coterie: nobody leads the agents; coterie why leader says why\n")
+    assert.strictEqual(stderr, "coterie: the agents have no leader; coterie why leader says why\n")
   })
 
   it("prints who did not change its keys and ends with 6", async () => {
@@ -221,7 +221,7 @@ describe("coterie", () => {
     const { code, stderr, stdout } = await run(["keyring", "install", keyFile, "--endpoint", endpoint])
     assert.strictEqual(code, 6)
     assert.match(stdout, /^n1 +installed .*\nn2 +no /m)
-    assert.include(stderr, "1 of 3 members did not do it: n2 the key ring holds 16 keys already")
+    assert.include(stderr, "1 of 3 members did not apply the change: n2 the key ring holds 16 keys already")
   })
 
   it("ends at once, and without failing, when its reader has seen enough", async () => {

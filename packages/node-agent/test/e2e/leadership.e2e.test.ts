@@ -48,7 +48,7 @@ describe("leadership of three agents", () => {
     const text = await coterie(n2, "why", "leader")
     assert.strictEqual(text.code, 0, text.stderr)
     assert.match(text.stdout, /^leader {3}n1$/m, text.stdout)
-    assert.match(text.stdout, /^told by {2}n1$/m)
+    assert.match(text.stdout, /^source +n1$/m)
     assert.match(text.stdout, /^lease {4}[\d.]+m?s left$/m)
     assert.match(text.stdout, /^n1 \* +lent +leads /m)
     // It may have been the first to lead.
@@ -114,7 +114,7 @@ describe("leadership of three agents", () => {
     whilePaused([n2, n3], async () => {
       const moved = await coterie(n1, "leader", "--transfer", "n2", "--wait", "--timeout", "1s")
       assert.strictEqual(moved.code, 6, moved.stderr)
-      assert.include(moved.stderr, "still under way after 1s: n1 was asked to hand over to n2")
+      assert.include(moved.stderr, "still in progress after 1s: n1 was asked to transfer leadership to n2")
       const nobody = await coterie(n1, "leader", "--transfer", "n1")
       assert.strictEqual(nobody.code, 3)
       assert.include(nobody.stderr, "n1 knows of no leader")

@@ -117,7 +117,7 @@ drain: { readinessDelay: 0s }
       assert.strictEqual(refused.code, 5, refused.stderr)
       assert.include(
         refused.stderr,
-        "this needs a token with the role operator; this one has the role viewer"
+        "this needs a token with the role operator; your token has the role viewer"
       )
       const { code, stderr } = await ask(1, 0, "operator", "drain", "n3", "--wait", "--reason", "new disk")
       assert.strictEqual(code, 0, stderr)
@@ -126,7 +126,7 @@ drain: { readinessDelay: 0s }
         ({ stdout }) => /^status +draining$/m.test(stdout)
       )
       const { stdout } = await ask(0, 1, "viewer", "drain")
-      assert.match(stdout, /n3 is drained, as the-operator@10\.88\.0\.2 decided: new disk/)
+      assert.match(stdout, /the-operator@10\.88\.0\.2 drained n3: new disk/)
       assert.strictEqual((await ask(1, 0, "operator", "undrain", "n3")).code, 0)
     })
 

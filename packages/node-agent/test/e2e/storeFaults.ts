@@ -84,7 +84,7 @@ const faults: Readonly<Record<string, Fault>> = {
     isQuick: true,
     begin: ({ fleet, nodes }) => fleet.kill(nodes[2].id),
     says: ({ nodes: [, , { id }] }) =>
-      `${id} has no living agent: nobody moves what it leads; start agent ${id}`,
+      `${id} has no live agent, so its leaders are not moved; start agent ${id}`,
     end: startAgain
   },
   "an agent has a wrong url": {
@@ -108,15 +108,15 @@ const faults: Readonly<Record<string, Fault>> = {
     begin: ({ fleet, nodes }) => fleet.start(nodes[2].id, { isStranger: true }),
     says: ({ nodes: [, , { id }] }) =>
       new RegExp(
-        `^${id} at .+ is not let in \\(unknown_key\\): .+; both need a key in common, see coterie keyring list$`
+        `^${id} at .+ was refused \\(unknown_key\\): .+; both nodes need a common key; see coterie keyring list$`
       ),
-    strangerSays: /^this node cannot join: .+ refused: unknown_key; both need a key in common/,
+    strangerSays: /^this node cannot join: .+ refused: unknown_key; both nodes need a common key/,
     end: startAgain
   },
   "an agent has its name in another case": {
     begin: ({ fleet, nodes: [, , { id }] }) => fleet.start(id, { id: id.toUpperCase() }),
     says: ({ nodes: [, , { id }] }) =>
-      `agent ${id.toUpperCase()} lives in the place of ${id}: correct node.id there, or membership.peers everywhere`,
+      `agent ${id.toUpperCase()} is running at the address of ${id}: correct node.id there, or membership.peers everywhere`,
     end: startAgain
   }
 }

@@ -100,7 +100,7 @@ describe("agents on SWIM", () => {
     const ready = (id: string) => agent(id).status("/health/ready")
     const stranger = await coterie(agent("n4"), "drain", "n9")
     assert.deepStrictEqual([stranger.code, stranger.stdout], [5, ""])
-    assert.include(stranger.stderr, "n9 is no member; there are n1, n2, n3 and n4")
+    assert.include(stranger.stderr, "n9 is not a member; there are n1, n2, n3 and n4")
     const dry = (await report(agent("n1"), "drain", "n2", "--dry-run")) as NodeDrainReport
     assert.deepInclude(dry, { node: "n2", decided: false, draining: false })
 
@@ -108,7 +108,7 @@ describe("agents on SWIM", () => {
     assert.strictEqual(drained.code, 0, drained.stderr)
     assert.match(
       drained.stdout,
-      /^n2 is drained until coterie undrain n2, over restarts too\nnothing is left/
+      /^n2 is drained until coterie undrain n2, even across restarts\nnothing is left/
     )
     assert.strictEqual(await ready("n2"), 503)
     assert.notStrictEqual(await agreedLeader(cluster.agents), "n2")
@@ -122,16 +122,16 @@ describe("agents on SWIM", () => {
     assert.strictEqual(await ready("n2"), 503, "also before it has heard from the others")
     await see(cluster.agents.values(), allAlive)
     const { stdout } = await coterie(agent("n3"), "drain")
-    assert.match(stdout, /^drained: n2\n.*n2 is drained, as \S*127.0.0.1 decided: new disk/)
+    assert.match(stdout, /^drained: n2\n.*127.0.0.1 drained n2: new disk/)
 
-    assert.strictEqual((await coterie(agent("n3"), "undrain", "n2")).stdout, "n2 takes work again\n")
+    assert.strictEqual((await coterie(agent("n3"), "undrain", "n2")).stdout, "n2 is no longer drained\n")
     await eventually(
       () => ready("n2"),
       (status) => status === 200
     )
     await eventually(
       () => coterie(agent("n1"), "events"),
-      ({ stdout }) => stdout.includes("n2 takes work again, as")
+      ({ stdout }) => stdout.includes("n2 is no longer drained, as")
     )
   })
 
@@ -173,13 +173,13 @@ describe("agents on SWIM", () => {
     const reasons = [
       "n1 is alive; that is this node",
       "n2 is alive; stop its agent",
-      "n9 is no member",
-      "NODE is no id"
+      "n9 is not a known member",
+      "NODE is not a valid id"
     ]
     for (const [index, reason] of reasons.entries()) assert.include(refused[index]?.stderr ?? "", reason)
 
     const { stdout } = await forceLeave("n4")
-    assert.strictEqual(stdout, "n4 was dead and has left now; n1 tells the other members\n")
+    assert.strictEqual(stdout, "n4 was dead and is now marked as left; n1 informs the other members\n")
     await see([n1, n2], "n4 left")
     assert.deepInclude(await report(n1, "members", "force-leave", "n4"), { member: "n4", was: "left" })
     const past = await coterie(n2, "events")
@@ -206,13 +206,16 @@ describe("agents on SWIM", () => {
           .find((text) => text.includes(`"member":"${leader}"`) && text.includes('"to":"dead"')),
       (text) => text !== undefined
     )
-    assert.match(line ?? "", /"from":"suspect".*"reason":"given up by n\d, /)
+    assert.match(line ?? "", /"from":"suspect".*"reason":"declared dead by n\d, /)
     const member = (await membersSeenBy(leaving)).find(({ id }) => id === leader)
-    assert.match(member?.reason ?? "", /^given up by n\d, /)
+    assert.match(member?.reason ?? "", /^declared dead by n\d, /)
     const table = await coterie(leaving, "members", "--wide")
-    assert.match(table.stdout, new RegExp(`^${leader} +dead .* given up by n\\d, `, "m"))
+    assert.match(table.stdout, new RegExp(`^${leader} +dead .* declared dead by n\\d, `, "m"))
     const past = await coterie(leaving, "events", "--since", "1h")
-    assert.match(past.stdout, new RegExp(`^\\S+Z  member    ${leader}  suspect -> dead: given up by `, "m"))
+    assert.match(
+      past.stdout,
+      new RegExp(`^\\S+Z  member    ${leader}  suspect -> dead: declared dead by `, "m")
+    )
     const next = await eventually(
       () => agreedLeader(cluster.agents),
       (id) => id !== leader
@@ -233,7 +236,7 @@ describe("agents on SWIM", () => {
     )
     const { code, stderr } = await run(["agent", "-c", file])
     assert.strictEqual(code, 9)
-    assert.include(stderr, `membership.keys_file: ${keys} line 1 is no key`)
+    assert.include(stderr, `membership.keys_file: ${keys} line 1 is not a key`)
     assert.notInclude(stderr, "not a key")
   })
 })

@@ -109,9 +109,11 @@ for (const make of makes)
           assert.strictEqual(blind.code, 6)
           assert.match(
             blind.stderr,
-            /an unknown number of slots cannot leave n1: no node tells what the cluster is/
+            /an unknown number of slots cannot leave n1: no node reports the cluster's topology/
           )
-          yield* until(status, ({ problems }) => /no node tells what the cluster is/.test(problems.join()))
+          yield* until(status, ({ problems }) =>
+            /no node reports the cluster's topology/.test(problems.join())
+          )
           assert.strictEqual((yield* coterie("store")).code, 3)
         }),
       180_000

@@ -61,7 +61,7 @@ export const writeDecided = Effect.fnUntraced(function* (
   if (bytes > bytesMax) {
     const [, ...newer] = decided.record
     if (decided.record.length > 0) return yield* writeDecided(text, { ...decided, record: newer }, pauseLeft)
-    const detail = `all decisions together may have ${bytesMax} bytes, and this would make them ${bytes}; take some back first`
+    const detail = `all decisions together may have ${bytesMax} bytes, and this would make them ${bytes}; remove some drains or pins first`
     return yield* new DecisionRefused({ detail })
   }
   return next

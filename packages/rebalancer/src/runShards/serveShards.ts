@@ -78,7 +78,7 @@ const onlyShows = {
   title: "Method Not Allowed",
   status: 405,
   detail:
-    "this is a program with runShards, which can only be looked at from outside: it drains when it calls drain(), or when it is stopped with SIGTERM"
+    "this is a program with runShards, whose API is read-only: it drains when it calls drain(), or when it is stopped with SIGTERM"
 }
 
 const answer = async (

@@ -137,6 +137,7 @@ const ownAccount = (shard: number, owner: ShardOwner | undefined): ShardAccount 
   shard,
   owner: owner?.owner,
   token: owner?.token,
-  reason: owner === undefined ? "nobody is known to own it" : "nobody coordinates now who could say why",
+  reason:
+    owner === undefined ? "it has no known owner" : "there is no coordinator at the moment to give a reason",
   planned: undefined
 })

@@ -192,7 +192,7 @@ const placeOf = (standing: ShardStanding): ShardPlace => {
     shard,
     ...(owner === undefined ? {} : { owner: owner.node, token: owner.token }),
     ageMs: Math.round(ageMillis),
-    reason: owner === undefined ? "nobody owns it" : reasonOf(standing),
+    reason: owner === undefined ? "it has no owner" : reasonOf(standing),
     ...(next === undefined ? {} : { next: next.node }),
     loads,
     ...(failing === undefined ? {} : { failing: Struct.omit(failing, ["shard"]) })

@@ -32,7 +32,7 @@ describe("the text of what is decided", () => {
         const next = decide(decided, { ...pinOf(shard), reason: "r".repeat(200) }, 1)
         const written = yield* Effect.result(writeDecided(text, next))
         if (written._tag === "Failure") {
-          assert.include(written.failure.message, "take some back first")
+          assert.include(written.failure.message, "remove some drains or pins first")
           break
         }
         text = written.success

@@ -251,7 +251,7 @@ const pingServer = ({ client, options, servers }: Driver, server: string) =>
 export const reasoned = <A>(effect: Effect.Effect<A, NatsSilence>): Effect.Effect<A, Reason> =>
   Effect.mapError(effect, (error) =>
     error._tag === "NoResponders"
-      ? new Unavailable({ detail: `nobody answers to ${error.subject}: is JetStream on, for this account?` })
+      ? new Unavailable({ detail: `no responder for ${error.subject}: is JetStream on, for this account?` })
       : error
   )
 

@@ -57,7 +57,7 @@ export type SwimNews =
     }
   /** This node refuted an accusation, at its new incarnation. */
   | { readonly _tag: "Refuted"; readonly accusation: Accusation | Departure | undefined }
-  /** This node seems to be the one cut off: verdicts are put off. */
+  /** This node seems to be the one cut off: it declares no member dead for now. */
   | { readonly _tag: "Isolated" }
   | { readonly _tag: "Reconnected" }
   /** This process stood still for so long. */

@@ -10,7 +10,7 @@ export const explainChange = ({ change, fact, previous }: MemberChanged): string
     case "Joined":
       return previous === "left" ? "came back after it had left" : "announced itself"
     case "Updated":
-      return "changed what it says of itself"
+      return "changed its metadata"
     case "Restarted":
       return `came back as a new process, generation ${fact.generation}`
     case "Recovered":
@@ -20,7 +20,7 @@ export const explainChange = ({ change, fact, previous }: MemberChanged): string
     case "Left":
       return explainFact(fact)
     case "Reaped":
-      return "forgotten after its time"
+      return "removed after the retention time"
   }
 }
 
@@ -32,7 +32,7 @@ export const explainFact = (fact: MemberFact): string => {
     case "suspect":
       return `suspected by ${fact.by}: ${explainEvidence(fact.evidence)}`
     case "dead":
-      return `given up by ${fact.by}, ${explainConfirmations(fact.evidence)}: ${explainEvidence(fact.evidence)}`
+      return `declared dead by ${fact.by}, ${explainConfirmations(fact.evidence)}: ${explainEvidence(fact.evidence)}`
     case "left":
       return fact.by === fact.id ? "said goodbye" : `declared left by ${fact.by}`
   }

@@ -16,7 +16,7 @@ const lateMillisMin = 100
 const isStall = ({ options }: Pick<SwimState, "options">, lateMillis: number): boolean =>
   lateMillis > Math.max(lateMillisMin, options.probeTimeoutMillis / 4)
 
-/** Notes that this process stood still for so long until now, and asks for the packets that wait. What was made good before counts no more. */
+/** Notes that this process stalled for so long until now, and asks for the packets that wait. What was made good before counts no more. */
 export const onStall = (turn: Turn, millis: number): void => {
   const { nowMillis, state } = turn
   const beganAtMillis = Math.max(nowMillis - millis, state.madeGoodAtMillis)
@@ -62,7 +62,7 @@ export const makeGood = (turn: Turn): void => {
 }
 
 /**
- * Whether what packets say now may be old: they waited in the sockets while this process stood still for longer than a suspicion, or come
+ * Whether what packets say now may be old: they waited in the sockets while this process stalled for longer than a suspicion, or come
  * from somebody who took that silence for a death, its own and that of all who stood still with it.
  */
 export const isOldNews = (state: SwimState, nowMillis: number): boolean =>

@@ -30,7 +30,7 @@ describe("explanations", () => {
     assert.strictEqual(explainFact({ ...fact, evidence }), `suspected by n3: ${text}`)
     assert.strictEqual(
       explainFact({ ...fact, kind: "dead", evidence: { ...evidence, confirmations: 2 } }),
-      `given up by n3, 2 other members agreed: ${text}`
+      `declared dead by n3, 2 other members agreed: ${text}`
     )
   })
 
@@ -65,9 +65,9 @@ describe("explanations", () => {
       ["announced itself"],
       [`suspected by n3: ${evidence}`],
       ["refuted the suspicion"],
-      ["changed what it says of itself"],
-      [`given up by n3, 0 other members agreed: ${evidence}`],
-      ["refuted its death", "changed what it says of itself"],
+      ["changed its metadata"],
+      [`declared dead by n3, 0 other members agreed: ${evidence}`],
+      ["refuted its death", "changed its metadata"],
       ["came back as a new process, generation 2"],
       ["said goodbye"],
       ["came back after it had left"]

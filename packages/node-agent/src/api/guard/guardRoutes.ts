@@ -59,7 +59,7 @@ const followTokens = Effect.fnUntraced(function* (file: string | undefined) {
 })
 
 const refusedRequests = Metric.counter("http_refused_requests_total", {
-  description: "Requests to the operators' API that their callers may not make, by reason",
+  description: "Requests to the operators' API that were denied, by reason",
   incremental: true
 })
 
@@ -86,7 +86,7 @@ const audited = Effect.fnUntraced(function* <E, R>(
   return yield* handler.pipe(
     Effect.provideService(Caller, caller),
     Effect.onExit((exit) =>
-      Effect.logInfo("a change was asked for", {
+      Effect.logInfo("a change was requested", {
         event: "audit",
         who,
         ...(via === undefined ? {} : { via }),

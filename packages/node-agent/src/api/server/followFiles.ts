@@ -18,7 +18,7 @@ export interface FollowedFiles {
 
 /**
  * Uses the files, and again after each change until the scope closes. Fails with `AgentFailed` when they cannot be used now; later that is logged,
- * and what was read before stays in use.
+ * and the previous contents stay in use.
  */
 export const followFiles = Effect.fnUntraced(function* ({
   key,
@@ -39,11 +39,11 @@ export const followFiles = Effect.fnUntraced(function* ({
     if (seen === used || seen !== before) return
     used = seen
     yield* use(yield* Effect.fromResult(outcome))
-    yield* Effect.logInfo("read again", { event: "files.changed", key })
+    yield* Effect.logInfo("reloaded", { event: "files.changed", key })
   })
   yield* look.pipe(
     Effect.catch((detail) =>
-      Effect.logError(`${detail}; what was read before stays in use`, { event: "files.unusable", key })
+      Effect.logError(`${detail}; the previous contents stay in use`, { event: "files.unusable", key })
     ),
     Effect.schedule(Schedule.spaced(lookInterval)),
     Effect.forkScoped

@@ -118,10 +118,13 @@ const listenFailed = (ops: HostPort, { cause }: HttpServerError.ServeError): Age
         detail: `${where} is in use; stop the process that holds it or choose another port`
       })
     case "EACCES":
-      return new AgentFailed({ key, detail: `${where} needs more rights; choose a port of 1024 or higher` })
+      return new AgentFailed({ key, detail: `${where} needs privileges; choose a port of 1024 or higher` })
     case "EADDRNOTAVAIL":
     case "ENOTFOUND":
-      return new AgentFailed({ key, detail: `${ops.host} is no address of this machine; choose one that is` })
+      return new AgentFailed({
+        key,
+        detail: `${ops.host} is not an address of this machine; choose a local address`
+      })
     default:
       return new AgentFailed({ key, detail: `listening on ${where} failed with ${code}` })
   }

@@ -24,7 +24,7 @@ export const useCertificate = Effect.fnUntraced(function* (server: Server, paths
   )
   const together = `${paths.cert} and ${paths.key} cannot be used together`
   if (!certificate.checkPrivateKey(key))
-    return yield* Effect.fail(`${together}: the key is not that of the certificate`)
+    return yield* Effect.fail(`${together}: the key does not match the certificate`)
   yield* attempt(together, () => server.setSecureContext(texts))
 })
 

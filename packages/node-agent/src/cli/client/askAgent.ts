@@ -81,17 +81,17 @@ const explain = (
     return unreachable(explainSilence(endpoint, codeOf(error.reason.cause)))
   if (error._tag === "HttpClientError" || error._tag === "SchemaError")
     return unreachable(
-      `${endpoint} answered something that is not this version's API; is it a Coterie agent? A program with runShards answers only shards and shard`
+      `${endpoint} did not answer with this version's API; is it a Coterie agent? A program with runShards supports only the commands shards and shard`
     )
   return new CliFailure({ code: exitCodeOf(error), detail: error.message })
 }
 
 const explainSilence = (endpoint: string, code: string): string => {
   if (/CERT|SIGNATURE/.test(code))
-    return `the certificate of ${endpoint} is not trusted (${code}); --ca-file and COTERIE_CA_FILE name its authority`
+    return `the certificate of ${endpoint} is not trusted (${code}); specify its CA with --ca-file or COTERIE_CA_FILE`
   return code === "ECONNRESET" && endpoint.startsWith("http:")
     ? `${endpoint} closed the connection; if its api.tls is set, the address begins with https://`
-    : `no agent answers at ${endpoint}; is it running? --endpoint and COTERIE_ENDPOINT name another`
+    : `no agent answers at ${endpoint}; is it running? Set another address with --endpoint or COTERIE_ENDPOINT`
 }
 
 /** The innermost code: clients wrap what the system said. */

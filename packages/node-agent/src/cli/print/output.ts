@@ -45,4 +45,4 @@ export const note = (text: string): Effect.Effect<void> => Console.error(text)
 
 /** Says why an answer for the whole cluster is not complete, if it isn't. */
 export const noteMissing = ({ missing }: { readonly missing?: string | undefined }): Effect.Effect<void> =>
-  missing === undefined ? Effect.void : note(`not complete: ${missing}`)
+  missing === undefined ? Effect.void : note(`incomplete: ${missing}`)

@@ -18,7 +18,7 @@ export const addressProblems = (config: RuntimeConfig): ReadonlyArray<Schema.Fil
       return [
         {
           path: ["membership", "peers", index, "address"],
-          issue: `is the address of "${other}" too; each node has its own`
+          issue: `is also the address of "${other}"; each node needs its own address`
         }
       ]
     return place === own && id !== node.id && membership.peers.every((peer) => peer.id !== node.id)

@@ -46,7 +46,9 @@ const election: Rule = ({ election, membership, node }) => {
 const voters: Rule = ({ election: { strategy, voters = [] }, membership, node }) => {
   if (voters.length === 0) return []
   if (strategy === "none" || strategy === "lease")
-    return [issueAt(["election", "voters"], `is not used by strategy "${strategy}"; drop one of the two`)]
+    return [
+      issueAt(["election", "voters"], `is not used by strategy "${strategy}"; remove one of the two settings`)
+    ]
   const isKnown = (id: string) => id === node.id || membership.peers.some((peer) => peer.id === id)
   return voters.flatMap((id, index) => {
     const at = ["election", "voters", index]
@@ -75,7 +77,7 @@ const reachable: Rule = ({ membership, node, peer }) => [
     : [
         issueAt(
           ["node", "advertise"],
-          `is no URL; with mode "${membership.mode}" it is such as http://${node.advertise}`
+          `is not a URL; mode "${membership.mode}" needs a URL such as http://${node.advertise}`
         )
       ]),
   ...(isWildcard(peer.listen.host) &&

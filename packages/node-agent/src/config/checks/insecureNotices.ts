@@ -22,19 +22,19 @@ const apiNotices = (api: RuntimeConfig["api"]): ReadonlyArray<string> => {
   return [
     ...(isOpen && api.tokens_file === undefined
       ? [
-          `anyone who reaches ${where} can read, as api.allowPlaintext wants; api.tokens_file asks for a token`
+          `anyone who reaches ${where} can read, because api.allowPlaintext is set; set api.tokens_file to require a token`
         ]
       : []),
     ...(isOpen && api.tls === undefined
       ? [
-          `${where} has no TLS, as api.allowPlaintext wants: what is read there crosses the network in clear, and so do tokens`
+          `${where} has no TLS, because api.allowPlaintext is set: responses and tokens cross the network unencrypted`
         ]
       : []),
     ...(api.allowRemoteChanges || api.allowRemoteDrain
       ? [
-          `anyone who reaches ${where} can drain this node, hand leadership over, move slots and declare dead members left; give operators a token instead (api.tokens_file)` +
+          `anyone who reaches ${where} can drain this node, transfer leadership, move slots and mark dead members as left; give operators a token instead (api.tokens_file)` +
             (api.allowRemoteDrain
-              ? ". api.allowRemoteDrain permits all of this, and is called api.allowRemoteChanges now"
+              ? ". api.allowRemoteDrain permits all of this, and is now called api.allowRemoteChanges"
               : "")
         ]
       : [])
@@ -44,9 +44,9 @@ const apiNotices = (api: RuntimeConfig["api"]): ReadonlyArray<string> => {
 const peerNotices = (config: RuntimeConfig): ReadonlyArray<string> => {
   if (isLoopback(config.peer.listen.host) || arePeersProven(config)) return []
   return [
-    "peers are trusted without keys; keep peer.listen on a network that only they reach" +
+    "peers are trusted without keys; keep peer.listen on a network that only they can reach" +
       (config.membership.keys === undefined
         ? ""
-        : ", and take membership.plaintext out when all nodes have their keys")
+        : ", and remove membership.plaintext when all nodes have their keys")
   ]
 }

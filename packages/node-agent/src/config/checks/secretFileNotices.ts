@@ -41,6 +41,8 @@ const sharedWith = Effect.fnUntraced(function* (file: string) {
 const strangeIn = Effect.fnUntraced(function* (file: string) {
   const secret = yield* readSecret(file)
   if (secret === "") return [`${file} is empty`]
-  if (/[\r\n]/.test(secret)) return [`${file} holds several lines, and all of them are the secret`]
-  return secret === secret.trim() ? [] : [`${file} has white space around the secret, which is a part of it`]
+  if (/[\r\n]/.test(secret)) return [`${file} has several lines; all of them count as the secret`]
+  return secret === secret.trim()
+    ? []
+    : [`${file} has white space around the secret; the white space counts as part of the secret`]
 })

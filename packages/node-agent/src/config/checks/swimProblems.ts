@@ -21,12 +21,14 @@ const at = (key: string, issue: string) => ({ path: ["membership", key], issue }
 const seeds = (config: RuntimeConfig): Problems => {
   const count = seedsOf(config).length
   if (count > seedsMax)
-    return [at("seeds", `has more than ${seedsMax} entries with the addresses of the peers; a few suffice`)]
+    return [
+      at("seeds", `has more than ${seedsMax} entries, including the addresses of the peers; a few are enough`)
+    ]
   return count === 0 && votersOf(config).some((id) => id !== config.node.id)
     ? [
         at(
           "seeds",
-          "is required with SWIM, unless a peer has an address: the others are not found by their names"
+          "is required with SWIM, unless a peer has an address: nodes cannot be found by their ids alone"
         )
       ]
     : []

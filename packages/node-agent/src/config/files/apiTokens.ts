@@ -37,9 +37,9 @@ export const parseTokens = (text: string): Result.Result<ApiTokens, string> => {
     const [name = "", given, hash = "", ...more] = words
     const role = roles.find((role) => role === given)
     if (!holderName.test(name) || role === undefined || !/^[0-9a-f]{64}$/.test(hash) || more.length > 0)
-      return Result.fail(`line ${index + 1} is no token; coterie token create prints such lines`)
+      return Result.fail(`line ${index + 1} is not a token entry; coterie token create prints such lines`)
     if ([...tokens.values()].some((holder) => holder.name === name))
-      return Result.fail(`line ${index + 1} names ${name} again; each token has its own name`)
+      return Result.fail(`line ${index + 1} repeats the name ${name}; each token needs its own name`)
     tokens.set(hash, { name, role })
   }
   return Result.succeed(tokens)

@@ -85,7 +85,7 @@ const readSwimKeys = Effect.fnUntraced(function* (membership: RuntimeConfig["mem
     line.trim() === "" ? [] : [{ key: Redacted.make(line.trim()), line: index + 1 }]
   )
   if (keys.length === 0 || keys.length > swimKeysMax)
-    return yield* refuse(`holds ${keys.length} keys; it needs 1 to ${swimKeysMax}, a line each`)
+    return yield* refuse(`holds ${keys.length} keys; it needs 1 to ${swimKeysMax}, one per line`)
   const wrong = keys.find(({ key }) => !isSwimKey(key))
   if (wrong !== undefined) return yield* refuse(`line ${wrong.line} ${noSwimKey}`)
   return { ...membership, keys: keys.map(({ key }) => key) }
@@ -117,7 +117,7 @@ const refuseSharedSecret = Effect.fnUntraced(function* (path: Path, origins: Ori
     .stat(origin.file)
     .pipe(
       Effect.catch(({ message }) =>
-        invalid([{ origin, path, message: `is in a file that cannot be looked at again: ${message}` }])
+        invalid([{ origin, path, message: `is in a file whose permissions cannot be checked: ${message}` }])
       )
     )
   if ((mode & 0o077) === 0) return

@@ -17,7 +17,7 @@ const fields = {
   ops: withDefault(HostPort, "127.0.0.1:7480", "Address of the HTTP API: probes, state, metrics."),
   tls: optional(
     section({
-      cert: required(PemFile, "PEM file of the certificate, with those that link it to its authority."),
+      cert: required(PemFile, "PEM file of the certificate and its intermediate certificates."),
       key: required(PemFile, "PEM file of its key.")
     }),
     "Serve HTTPS. The files are read again when they change."
@@ -34,7 +34,7 @@ const fields = {
   allowRemoteChanges: withDefault(
     Switch,
     false,
-    "Let anyone who reaches `ops` from another machine drain this node, hand leadership over, move slots and declare dead members left."
+    "Let anyone who reaches `ops` from another machine drain this node, transfer leadership, move slots and mark dead members as left."
   ),
   allowRemoteDrain: withDefault(Switch, false, "The earlier name of `allowRemoteChanges`.")
 }
@@ -64,7 +64,7 @@ const missingGuards = ({ ops, tls, tokens_file }: Fields): ReadonlyArray<Schema.
     : [
         {
           path: ["ops"],
-          issue: `${ops.host} is reachable from other machines; use 127.0.0.1, or set ${missing.join(" and ")}; api.allowPlaintext: true does without`
+          issue: `${ops.host} is reachable from other machines; use 127.0.0.1, or set ${missing.join(" and ")}; api.allowPlaintext: true skips this check`
         }
       ]
 }

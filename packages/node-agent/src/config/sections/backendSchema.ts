@@ -20,7 +20,7 @@ export const backendKeys = <Cases extends Readonly<Record<string, Schema.Struct.
   })
   const named = sectionBy({
     tag: "kind",
-    description: "Kind of the engine. Its other keys are those of `backend`.",
+    description: "Kind of the engine. The entry takes the same keys as `backend`.",
     shared: {
       name: required(
         identifier(32),

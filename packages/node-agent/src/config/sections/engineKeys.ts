@@ -60,6 +60,6 @@ export const clusteredKeys = (url: Schema.String) => ({
   url: required(url, localNode),
   servers: optional(
     listOf(url, 1000),
-    "Further servers of the cluster, in case the local one does not tell of them or is down."
+    "Further servers of the cluster, in case the local server does not list them or is down."
   )
 })

@@ -42,7 +42,7 @@ const listed = {
 const keys = {
   keys_file: optional(
     FilePath,
-    "File with the cluster's keys, one per line, at most 16. `coterie keyring generate` makes one. The first key seals; every key opens."
+    "File with the cluster's keys, one per line, at most 16. `coterie keyring generate` makes one. The agent decrypts with every key in the file, and encrypts with the first."
   ),
   keys: optional(
     listOf(Secret, swimKeysMax).check(
@@ -56,7 +56,7 @@ const keys = {
   ),
   plaintext: optional(
     Switch,
-    "Trust anyone who reaches the port. With SWIM: use no keys. With heartbeats and keys: also hear nodes without keys, while you give the nodes their keys."
+    "Trust anyone who reaches the port. With SWIM: use no keys. With heartbeats and keys: also accept nodes without keys while you roll the keys out."
   )
 }
 
@@ -65,7 +65,7 @@ const modes = {
   swim: {
     peers: withDefault(
       listOf(
-        section({ id, address: optional(SwimAddress, `${address} It is one more seed.`) }),
+        section({ id, address: optional(SwimAddress, `${address} It is also used as a seed.`) }),
         peersMax
       ).check(eachOnce),
       [],
@@ -105,17 +105,17 @@ export const MembershipSection = sectionBy({
     interval: withDefault(
       durationBetween("10ms", "1m"),
       "1s",
-      "Time between heartbeats, and the timeout of each. Use the same on every node."
+      "Time between heartbeats, and the timeout of each. Use the same value on every node."
     ),
     deadAfter: withDefault(
       durationBetween("20ms", "10m"),
       "4s",
-      "Silence after which a peer is dead. With SWIM: after which a voter doesn't count in the election."
+      "Silence after which a peer is dead. With SWIM: silence after which a voter does not count in the election."
     ),
     profile: withDefault(
       oneOf("lan", "wan", "local", "fast"),
       "lan",
-      "SWIM: timing for a kind of network: `lan`, `wan`, `local` (one machine) or `fast`, which detects deaths sooner and sends more packets. Use the same on every node."
+      "SWIM: timing for a kind of network: `lan`, `wan`, `local` (one machine) or `fast`, which detects deaths sooner and sends more packets. Use the same value on every node."
     )
   },
   cases: modes,
@@ -126,7 +126,7 @@ export const MembershipSection = sectionBy({
       ? [
           {
             path: ["deadAfter"],
-            issue: `must be at least twice membership.interval (${formatDuration(interval)}), or one late beat is a death`
+            issue: `must be at least twice membership.interval (${formatDuration(interval)}), or one late heartbeat marks a peer dead`
           }
         ]
       : []),
@@ -139,15 +139,17 @@ export const MembershipSection = sectionBy({
 
 const trustProblems = (mode: string, hasKeys: boolean, plaintext: boolean | undefined) => {
   if (mode === "heartbeat" && plaintext !== undefined && !hasKeys)
-    return [{ path: ["plaintext"], issue: "is used with keys only: heartbeats without keys are plain" }]
+    return [
+      { path: ["plaintext"], issue: "is used with keys only: heartbeats without keys are always unencrypted" }
+    ]
   if (mode !== "swim" || hasKeys !== (plaintext === true)) return []
   return [
     hasKeys
-      ? { path: ["plaintext"], issue: "cannot be combined with keys; drop one of them" }
+      ? { path: ["plaintext"], issue: "cannot be combined with keys; remove one of them" }
       : {
           path: ["keys_file"],
           issue:
-            "is required with SWIM: name a file with what `coterie keyring generate` prints, the same on every node; or set membership.plaintext: true to trust whoever reaches the port"
+            "is required with SWIM: name a file with the output of `coterie keyring generate`, the same on every node; or set membership.plaintext: true to trust anyone who can reach the port"
         }
   ]
 }

@@ -14,7 +14,7 @@ export const isSwimKey = (key: Redacted.Redacted): boolean => {
 }
 
 /** What is wrong with a key that is none. */
-export const noSwimKey = "is no key; `coterie keyring generate` prints one"
+export const noSwimKey = "is not a key; `coterie keyring generate` prints one"
 
 /** A new key. */
 export const newSwimKey = (): string => randomBytes(swimKeyBytes).toString("base64")

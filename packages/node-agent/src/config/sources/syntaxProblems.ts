@@ -47,8 +47,7 @@ const lineAt = (text: string, offset: number): Line => {
 }
 
 const causeOn = ({ offset, text }: Line): SyntaxProblem | undefined => {
-  if (/^\s*(```|~~~)/.test(text))
-    return { offset, message: "is a Markdown fence; leave out the lines that begin with it" }
+  if (/^\s*(```|~~~)/.test(text)) return { offset, message: "is a Markdown fence; remove the fence lines" }
   // In quotes and comments every character is allowed.
   const bare = text.replace(/"(?:[^"\\]|\\.)*"|'[^']*'|(?:^|\s)#.*/g, (part) => " ".repeat(part.length))
   const stray = strayIn(bare)

@@ -107,7 +107,7 @@ const readNode = (reading: Reading, node: Node, path: Path): unknown => {
       item === null ? undefined : readNode(reading, item, [...path, index])
     )
   if (isMap<Node, Node | null>(node)) return readMap(reading, node.items, path)
-  return isScalar(node) ? readScalar(reading, node, path) : refuse(reading, node, path, "is no value")
+  return isScalar(node) ? readScalar(reading, node, path) : refuse(reading, node, path, "is not a value")
 }
 
 /** Without quotes, `17` and `true` are text where text belongs; an empty value, as in a section whose lines are all comments, is the default. */

@@ -190,7 +190,7 @@ export const whyNotPlaced = (state: DemoState): string | undefined => {
       .map((member) => `${id} sees ${member.id} ${member.state}`)
   )[0]
   if (doubt !== undefined) return doubt
-  if (agreedMaster(state) === undefined) return "the agents have elected no master"
+  if (agreedMaster(state) === undefined) return "the agents have not elected a leader"
   return whyLeaderNotPlaced(state)
 }
 
@@ -198,7 +198,7 @@ const whyLeaderNotPlaced = (state: DemoState): string | undefined => {
   const leader = agreedLeader(state)
   if (leader === undefined) return "the nodes do not agree on a leader of the group"
   const decision = newestDecision(state, leader)
-  if (decision === undefined) return `the agent of ${leader}, who leads, has decided nothing yet`
+  if (decision === undefined) return `the agent of the leader ${leader} has not decided anything yet`
   if (decision.term !== latestTerm(state) || !decision.wellPlaced)
     return `${leader} leads: ${decision.sentence}`
   const [before, after] = [state.firstLeader, leader].map((node) => writesLedBy(state, node).length)

@@ -40,7 +40,7 @@ export const parseLink = (text: string, nodes: ReadonlyArray<string>): Link | st
   if (one === other) return `${one} has no link to itself; name two different nodes`
   const rttMillis = Number(amount) * (unit === "s" ? 1000 : 1)
   return rttMillis > rttMillisMax
-    ? `a round trip is at most ${rttMillisMax}ms`
+    ? `a round trip can be at most ${rttMillisMax}ms`
     : { ends: [one, other], rttMillis }
 }
 

@@ -37,7 +37,7 @@ const changed = (
   before: string | undefined,
   after: string | undefined,
   say: (value: string) => string
-): ReadonlyArray<string> => (before === after ? [] : [say(after ?? "none that all agree on")])
+): ReadonlyArray<string> => (before === after ? [] : [say(after ?? "no agreed leader")])
 
 const writeLines = (before: DemoState, after: DemoState): ReadonlyArray<string> => {
   const leader = agreedLeader(after)
@@ -47,6 +47,6 @@ const writeLines = (before: DemoState, after: DemoState): ReadonlyArray<string> 
   )
   const p50 = percentile(writes, 0.5)
   return due && p50 !== undefined
-    ? [`writes led by ${leader ?? "nobody"}: p50 ${p50.toFixed(1)} ms over ${writes.length}`]
+    ? [`writes led by ${leader ?? "no node"}: p50 ${p50.toFixed(1)} ms over ${writes.length}`]
     : []
 }

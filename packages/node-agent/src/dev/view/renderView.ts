@@ -64,13 +64,13 @@ const stateOf = (state: DemoState, id: string, phase: DemoNode["phase"]): string
       status.members.filter((member) => member.id === id).map((member) => member.state)
     )
   const beliefs = [...new Set(views)].toSorted().join("/")
-  return phase === "dead" ? `down, seen ${beliefs || "by nobody"}` : beliefs || "alone"
+  return phase === "dead" ? `down, seen ${beliefs || "by no node"}` : beliefs || "alone"
 }
 
 const leaderLine = (state: DemoState): string => {
   const leader = agreedLeader(state)
   return leader === undefined
-    ? "The group demo has no leader that all agree on."
+    ? "The group demo has no agreed leader."
     : `The group demo is led by ${leader} in term ${latestTerm(state)}.`
 }
 

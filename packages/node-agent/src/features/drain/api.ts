@@ -15,32 +15,32 @@ const drainPath = "/v1/members/:id/drain"
 /** 30 days: a pause that somebody forgot ends. */
 const pauseMillisMax = 2_592_000_000
 
-/** What operators decide about the whole cluster. */
+/** Operators' overrides: drains, pins and pauses. */
 export const SteeringGroup = HttpApiGroup.make("steering")
   .add(
     HttpApiEndpoint.get("steering", "/v1/steering", {
       success: SteeringReport,
       error: [NotThere, LeaderUnavailable]
-    }).annotateMerge(describe("Drained nodes, pinned shards, a pause, and who decided what lately.")),
+    }).annotateMerge(describe("Drained nodes, pins, the current pause, and recent changes by operators.")),
     HttpApiEndpoint.get("nodeDrain", drainPath, {
       params: member,
       success: NodeDrainReport,
       error: NotThere
     }).annotateMerge(
-      describe("Whether a node is drained, and what is still there; of one that is not, what would leave.")
+      describe("Whether a node is drained, and which workloads are still on it or would have to move.")
     ),
     HttpApiEndpoint.post("drainNode", drainPath, {
       params: member,
       success: NodeDrainReport.pipe(HttpApiSchema.status(202)),
       error: [...steeringRefusals, BalanceRefused]
     }).annotateMerge(
-      describe("Have a node's work go elsewhere, and give it none until the drain is taken back.")
+      describe("Move a node's work to other nodes, and give it no work until it is undrained.")
     ),
     HttpApiEndpoint.delete("undrainNode", drainPath, {
       params: member,
       success: NodeDrainReport,
       error: steeringRefusals
-    }).annotateMerge(describe("Let a node have work again.")),
+    }).annotateMerge(describe("End a node's drain, so that it gets work again.")),
     HttpApiEndpoint.post("pause", "/v1/pause", {
       payload: Schema.Struct({
         forMs: Schema.Int.check(Schema.isBetween({ minimum: 1000, maximum: pauseMillisMax }))
@@ -48,13 +48,11 @@ export const SteeringGroup = HttpApiGroup.make("steering")
       success: SteeringReport,
       error: steeringRefusals
     }).annotateMerge(
-      describe(
-        "Move nothing by itself in the whole cluster for a while; drains and what is asked for by hand go on."
-      )
+      describe("Pause automatic moves in the whole cluster; drains and manual moves continue.")
     ),
     HttpApiEndpoint.delete("resume", "/v1/pause", {
       success: SteeringReport,
       error: steeringRefusals
     }).annotateMerge(describe("End the pause."))
   )
-  .annotateMerge(OpenApi.annotations({ description: "What operators decide about the whole cluster." }))
+  .annotateMerge(OpenApi.annotations({ description: "Operators' overrides: drains, pins and pauses." }))

@@ -15,13 +15,13 @@ export const drainCommand = Command.make(
   {
     node: Argument.optional(node),
     dryRun: Flag.Boolean("dry-run").pipe(
-      Flag.withDescription("Only say what would leave the node"),
+      Flag.withDescription("Only show what would move off the node"),
       Flag.withDefault(false),
       Flag.withoutNegation
     ),
     wait: Flag.Boolean("wait").pipe(
       Flag.withDescription(
-        "Return when the node is empty; exit code 6, with the cause, when what is left cannot leave"
+        "Return when the node is empty; exit code 6, with the cause, if the remaining work cannot move"
       ),
       Flag.withDefault(false),
       Flag.withoutNegation
@@ -30,14 +30,14 @@ export const drainCommand = Command.make(
   (wanted) => asking(steering, ({ drainNode }) => drainNode(wanted))
 ).pipe(
   Command.withDescription(
-    "Have a node's leaders, slots and shards go elsewhere until coterie undrain; without NODE, show what is drained and paused"
+    "Move a node's leaders, slots and shards to other nodes until coterie undrain; without NODE, show what is drained and paused"
   )
 )
 
 /** `coterie undrain` */
 export const undrainCommand = Command.make("undrain", { node }, (wanted) =>
   asking(steering, ({ undrainNode }) => undrainNode(wanted.node))
-).pipe(Command.withDescription("Let a node have work again"))
+).pipe(Command.withDescription("End a node's drain, so that it gets work again"))
 
 const pauseDefault = "2h"
 
@@ -53,7 +53,7 @@ export const pauseCommand = Command.make(
     )
   },
   (wanted) => asking(steering, ({ pauseMoves }) => pauseMoves(wanted.for))
-).pipe(Command.withDescription("Have the agents of the whole cluster move nothing by themselves for a while"))
+).pipe(Command.withDescription("Pause automatic moves in the whole cluster"))
 
 /** `coterie resume` */
 export const resumeCommand = Command.make("resume", {}, () =>
@@ -79,5 +79,5 @@ export const pinCommand = Command.make("pin", {}, () =>
 
 /** `coterie unpin`. Features add the subcommands of both `pin` and `unpin`. */
 export const unpinCommand = Command.make("unpin").pipe(
-  Command.withDescription("Let a leader, a shard or a slot go where it is best")
+  Command.withDescription("Unpin a leader, a shard or a slot, so that it may move again")
 )

@@ -44,7 +44,7 @@ export const unpin = Effect.fnUntraced(function* (place: { readonly space: strin
   const { pins } = yield* Effect.mapError((yield* changeableDecisions).read, leaderUnavailable)
   if (pins.some(({ shard, space }) => space === place.space && shard === place.shard))
     return yield* override({ _tag: "unpin", ...place })
-  const others = pins.length === 0 ? "nothing is" : `pinned are ${listed(pins.map(nameOfPin))}`
+  const others = pins.length === 0 ? "there are no pins" : `current pins: ${listed(pins.map(nameOfPin))}`
   return yield* new NotThere({ detail: `${nameOfPin(place)} is not pinned; ${others}` })
 })
 

@@ -98,7 +98,7 @@ const findNode = Effect.fnUntraced(function* (id: string) {
     `there are ${listed(members.map((other) => other.id).toSorted())}`,
     ...others.map(({ hint }) => hint)
   ]
-  return yield* new NotThere({ detail: `${id} is no member; ${known.join(", and ")}` })
+  return yield* new NotThere({ detail: `${id} is not a member; ${known.join(", and ")}` })
 })
 
 const hasLivingAgent = (member: Member | undefined): member is Member =>

@@ -69,7 +69,7 @@ const openDecisions = Effect.gen(function* () {
     return Result.fail("this needs election.strategy: leased or lease, which keep what operators decide")
   if (!arePeersProven(config) && !isAlone(config))
     return Result.fail(
-      "agents without keys take no orders from each other; set membership.keys_file on all nodes"
+      "agents without keys do not accept commands from each other; set membership.keys_file on all nodes"
     )
   const built = yield* Layer.build(
     Layer.provide(LeaderDecisions.layer, [note, Layer.succeed(Election, election)])

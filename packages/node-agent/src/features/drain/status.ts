@@ -15,6 +15,6 @@ export const overridesStatus = statusField({
   line: ({ drained, pausedUntil }) =>
     [
       ...(drained.length === 0 ? [] : [`${listed(drained)} drained`]),
-      ...(pausedUntil === undefined ? [] : [`nothing moves by itself until ${pausedUntil}`])
+      ...(pausedUntil === undefined ? [] : [`automatic moves are paused until ${pausedUntil}`])
     ].join("; ")
 })

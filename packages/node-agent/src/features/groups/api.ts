@@ -11,19 +11,21 @@ import { GroupsReport, GroupTransferReport, HistoryReport, StoreReport } from ".
 /** The engine's groups, their replicas and their history. */
 export const GroupsApi = HttpApiGroup.make("state").add(
   HttpApiEndpoint.get("store", "/v1/store", { success: StoreReport, error: NotThere }).annotateMerge(
-    describe("Every replica of the engine's groups as all agents together see it; the same at every node.")
+    describe(
+      "Every replica of the engine's groups combined from all agents' observations; the same at every node."
+    )
   ),
   HttpApiEndpoint.get("history", "/v1/history", {
     query: { group: Schema.optionalKey(GroupId), limit },
     success: HistoryReport
   }).annotateMerge(
     describe(
-      "Who led the engine's groups and the agents before, and why that changed, as all agents know it."
+      "Past leaders of the engine's groups and of the agents, with the cause of each change, combined from all agents."
     )
   ),
   HttpApiEndpoint.get("groups", "/v1/groups", { success: GroupsReport }).annotateMerge(
     describe(
-      "Every group of the engine, as the agent beside its leader tells of it; the same at every node where agents have keys."
+      "Every group of the engine, as reported by the agent beside its leader; the same at every node if the agents have keys."
     )
   )
 )
@@ -40,7 +42,7 @@ export const GroupTransferApi = HttpApiGroup.make("leadership").add(
     error: [...transferRefusals, EngineUnavailable, LeaderUnavailable]
   }).annotateMerge(
     describe(
-      "Has the agent beside the group's leader, wherever it is, hand leadership to a voter, or to the one beside a node; the answer says who leads after it."
+      "Transfers a group's leadership to a voter, or to the voter beside a node. Any agent accepts the request. The response names the resulting leader."
     )
   )
 )
@@ -51,5 +53,5 @@ export const GroupPinsApi = HttpApiGroup.make("steering").add(
     params: { group: GroupId },
     success: SteeringReport,
     error: steeringRefusals
-  }).annotateMerge(describe("Let a group of the engine be led from where it is best."))
+  }).annotateMerge(describe("Unpin a group of the engine, so that its leader may move again."))
 )

@@ -14,14 +14,14 @@ export const storeCommand = Command.make("store", { watch }, ({ watch }) =>
   showing(watch, storeModule, ({ showStore }) => showStore)
 ).pipe(
   Command.withDescription(
-    "Every replica of the store: its role, whether it answers, its log position, what a write would cost with it as leader"
+    "Every replica of the engine: role, reachability, log position, and the cost of a write if it led"
   )
 )
 
 /** `coterie groups` */
 export const groupsCommand = Command.make("groups", { watch }, ({ watch }) =>
   showing(watch, queries, ({ showGroups }) => showGroups)
-).pipe(Command.withDescription("Every group of the engine, its leader, and why the leader sits there"))
+).pipe(Command.withDescription("Every group of the engine, its leader, and why the leader is there"))
 
 /** `coterie history` */
 export const historyCommand = Command.make(
@@ -35,7 +35,9 @@ export const historyCommand = Command.make(
   },
   (wanted) => asking(storeModule, ({ showHistory }) => showHistory(wanted))
 ).pipe(
-  Command.withDescription("Who led the store and the agents before, why that changed, and who asked for it")
+  Command.withDescription(
+    "Past leaders of the engine's groups and of the agents, why they changed, and who requested it"
+  )
 )
 
 /** `coterie leader`, for a group too. */
@@ -48,7 +50,7 @@ export const groupLeaderCommand = Command.make(
     ),
     transfer: leaderFlags.transfer,
     stay: Flag.Boolean("stay").pipe(
-      Flag.withDescription("With GROUP --transfer: keep it there until the next hand-over by hand"),
+      Flag.withDescription("With GROUP --transfer: pin the leader there until the next manual transfer"),
       Flag.withDefault(false),
       Flag.withoutNegation
     ),
@@ -61,10 +63,10 @@ export const groupLeaderCommand = Command.make(
         ({ moveGroup }) => moveGroup({ group: group.value, to: transfer.value, stay })
       )
     return stay
-      ? new CliFailure({ code: exitCode.usage, detail: "--stay belongs to GROUP --transfer NODE" })
+      ? new CliFailure({ code: exitCode.usage, detail: "--stay requires GROUP --transfer NODE" })
       : runLeader({ transfer, wait }, group)
   }
-).pipe(Command.withDescription("Who leads the agents or a group; or hand leadership over"))
+).pipe(Command.withDescription("Show the leader of the agents or of a group, or transfer leadership"))
 
 const group = Argument.String("group").pipe(
   Argument.withDescription("A group of the engine, as coterie groups shows it")
@@ -78,7 +80,7 @@ export const pinGroupCommand = Command.make("group", { group, node: memberArgume
   )
 ).pipe(
   Command.withDescription(
-    "Hand a group's leadership to the replica beside a node, and keep it there; the same as leader GROUP --transfer NODE --stay"
+    "Transfer a group's leadership to the replica beside a node, and pin it there; the same as leader GROUP --transfer NODE --stay"
   )
 )
 
@@ -88,4 +90,4 @@ export const unpinGroupCommand = Command.make("group", { group }, ({ group }) =>
     () => import("./cli/transferGroup.ts"),
     ({ unpinGroup }) => unpinGroup(group)
   )
-).pipe(Command.withDescription("Let a group be led from where it is best"))
+).pipe(Command.withDescription("Unpin a group, so that its leader may move again"))

@@ -8,7 +8,7 @@ import { nodesOfReplica } from "./core/planNodes.ts"
 import { Groups } from "./Groups.ts"
 
 const byHand =
-  "this agent hands nothing over (locality.mode, locality.policy): coterie leader GROUP --transfer NODE does"
+  "this agent does not transfer leaders (locality.mode, locality.policy): run coterie leader GROUP --transfer NODE"
 
 /** Only for its own node can an agent say that it moves no leaders. */
 export const groupWorkloads = Effect.gen(function* () {
@@ -22,7 +22,9 @@ export const groupWorkloads = Effect.gen(function* () {
       const leader = replicas.find(({ role }) => role === "leader")
       if (leader === undefined || !nodesOf(leader).includes(node)) return []
       if (leader.agents.length === 0)
-        return [{ kind, name: group, stays: `nobody moves what ${leader.id} leads: start its agent` }]
+        return [
+          { kind, name: group, stays: `${leader.id} has no live agent to move its leaders: start its agent` }
+        ]
       return [{ kind, name: group, ...(staysHere ? { stays: byHand } : {}) }]
     })
   })

@@ -30,7 +30,7 @@ export const StoreReplica = Schema.Struct({
 /** One replica of a group. */
 export type StoreReplica = typeof StoreReplica.Type
 
-/** The store as all agents together see it, the same at every node. */
+/** The store combined from all agents' observations, the same at every node. */
 export const StoreReport = Schema.Struct({
   schema: Schema.Literal("store/v1"),
   /** The node that answers. */
@@ -49,7 +49,7 @@ export const StoreReport = Schema.Struct({
     })
   )
 })
-/** The store as all agents together see it. */
+/** The store combined from all agents' observations. */
 export type StoreReport = typeof StoreReport.Type
 
 /** Who led before, and why that changed, as all agents together know it. */
@@ -69,11 +69,11 @@ export const GroupTransferReport = Schema.Struct({
   node: Schema.String,
   group: Schema.String,
   to: Schema.String,
-  /** `unknown`: nobody was seen to lead before the engine's deadline. */
+  /** `unknown`: no new leader was seen before the engine's deadline. */
   outcome: Schema.Literals(["moved", "movedElsewhere", "unchanged", "unknown"]),
   leader: Schema.optional(Schema.String),
   term: Schema.optional(Schema.Finite),
-  /** The agents keep it there until the next hand-over by hand. */
+  /** The agents pin the leader there until the next manual transfer. */
   stays: Schema.optional(Schema.Boolean),
   /** Who takes over again, as the agents prefer that place, and how soon at the earliest. */
   next: Schema.optional(Schema.Struct({ leader: Schema.String, inMs: Schema.Finite }))

@@ -17,20 +17,20 @@ const keyRefusals = [MutationRefused, NotThere, KeyChangeRefused] as const
 export const KeyringGroup = HttpApiGroup.make("keyring")
   .add(
     HttpApiEndpoint.get("keyring", "/v1/keyring", { success: KeyringReport, error: NotThere }).annotateMerge(
-      describe("The ids of the keys that each member holds, and which one it seals with.")
+      describe("The ids of the keys that each member holds, and which key it encrypts with.")
     ),
     HttpApiEndpoint.post("installKey", "/v1/keyring/install", {
       payload: Schema.Struct(Struct.omit(install.fields, ["_tag"])),
       success: KeyringChangeReport,
       error: keyRefusals
-    }).annotateMerge(describe("Give every member a key, which from then on opens what others seal with it.")),
+    }).annotateMerge(describe("Install a key on every member, so that they can decrypt with it.")),
     HttpApiEndpoint.post("useKey", "/v1/keyring/use", {
       payload: ChosenKey,
       success: KeyringChangeReport,
       error: keyRefusals
     }).annotateMerge(
       describe(
-        "Have every member seal with a key; refused unless each holds it, and while one is dead without force."
+        "Make every member encrypt with a key. Refused if a member lacks the key, or if a member is dead and force is not set."
       )
     ),
     HttpApiEndpoint.post("removeKey", "/v1/keyring/remove", {
@@ -39,7 +39,7 @@ export const KeyringGroup = HttpApiGroup.make("keyring")
       error: keyRefusals
     }).annotateMerge(
       describe(
-        "Have every member forget a key; refused while one seals with it, and while one is dead without force."
+        "Remove a key from every member. Refused if a member encrypts with the key, or if a member is dead and force is not set."
       )
     )
   )

@@ -27,9 +27,9 @@ export const keyringCommand = Command.make("keyring").pipe(
   Command.withSubcommands([
     Command.make("generate", {}, () =>
       Effect.flatMap(Effect.promise(keyringModule), ({ generateKey }) => generateKey)
-    ).pipe(Command.withDescription("Print a new key; no agent is asked")),
+    ).pipe(Command.withDescription("Print a new key without contacting an agent")),
     Command.make("list", {}, () => asking(keyringModule, ({ listKeys }) => listKeys)).pipe(
-      Command.withDescription("Ids of the keys that the members hold, and which one they seal with")
+      Command.withDescription("Ids of the keys that the members hold, and which key they encrypt with")
     ),
     Command.make(
       "install",
@@ -39,12 +39,16 @@ export const keyringCommand = Command.make("keyring").pipe(
         )
       },
       ({ file }) => asking(keyringModule, ({ installKey }) => installKey(file))
-    ).pipe(Command.withDescription("Give every member a key; exit code 6 unless each living one has it")),
+    ).pipe(
+      Command.withDescription("Install a key on every member; exit code 6 if a live member did not get it")
+    ),
     Command.make("use", { keyId, force }, (wanted) =>
       asking(keyringModule, ({ useKey }) => useKey(wanted))
-    ).pipe(Command.withDescription("Have every member seal with a key; refused unless each holds it")),
+    ).pipe(
+      Command.withDescription("Make every member encrypt with a key; refused if a member lacks the key")
+    ),
     Command.make("remove", { keyId, force }, (wanted) =>
       asking(keyringModule, ({ removeKey }) => removeKey(wanted))
-    ).pipe(Command.withDescription("Have every member forget a key; refused while one seals with it"))
+    ).pipe(Command.withDescription("Remove a key from every member; refused while a member encrypts with it"))
   ])
 )

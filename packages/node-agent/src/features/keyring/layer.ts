@@ -34,7 +34,7 @@ export const keyringLayer = (config: RuntimeConfig) =>
 const whyOff = ({ membership }: RuntimeConfig): string =>
   membership.keys === undefined
     ? "this agent has no keys; set membership.keys_file"
-    : "keys are changed when every node seals; take membership.plaintext out on all nodes"
+    : "keys can be changed only when every node encrypts; remove membership.plaintext on all nodes"
 
 const serveKeyring = Effect.fnUntraced(function* (keyring: ClusterKeyring, node: string) {
   const change = Effect.fnUntraced(function* (wanted: KeyChange, force?: boolean) {

@@ -42,5 +42,5 @@ export type KeyringChangeReport = typeof KeyringChangeReport.Type
 export class KeyChangeRefused extends HttpApiError.Problem<KeyChangeRefused>()("KeyChangeRefused", {
   type: "urn:coterie:key-change-refused",
   status: 409,
-  title: "The keys cannot be changed so"
+  title: "The key change was refused"
 }) {}

@@ -11,7 +11,7 @@ import {
   ToldDecision
 } from "./responses.ts"
 
-/** Why leaders sit where they do, and what if. */
+/** Why leaders are where they are, and what-if plans. */
 export const LocalityGroup = HttpApiGroup.make("locality")
   .add(
     HttpApiEndpoint.get("explainGroup", "/v1/explain/group", {
@@ -20,11 +20,11 @@ export const LocalityGroup = HttpApiGroup.make("locality")
       error: NotThere
     }).annotateMerge(
       describe(
-        "Why a group of the engine is led from where it is: every voter's score, the rule that fired, what blocks."
+        "Why a group's leader is where it is: every voter's score, the rule that applied, and what blocks a move."
       )
     ),
     HttpApiEndpoint.get("rtt", "/v1/rtt", { success: RttReport, error: NotThere }).annotateMerge(
-      describe("Round trips between all places of replicas, measured here or told by the other agents.")
+      describe("Round trips between all replicas, measured here or reported by other agents.")
     ),
     HttpApiEndpoint.get("plan", "/v1/locality/plan", {
       query: { if: assumptions },
@@ -32,20 +32,22 @@ export const LocalityGroup = HttpApiGroup.make("locality")
       error: [NotThere, AssumptionUnreadable]
     }).annotateMerge(
       describe(
-        "What would be if: each group that is led here, before and after ?if=n3 down&if=zone b %2B80ms&if=n1-n2 120ms."
+        "A what-if plan: each group that is led here, before and after ?if=n3 down&if=zone b %2B80ms&if=n1-n2 120ms."
       )
     )
   )
-  .annotateMerge(OpenApi.annotations({ description: "Why leaders sit where they do, and what if." }))
+  .annotateMerge(OpenApi.annotations({ description: "Why leaders are where they are, and what-if plans." }))
 
 /** The decisions about where leaders sit. */
 export const DecisionsApi = HttpApiGroup.make("state").add(
   HttpApiEndpoint.get("decisions", "/v1/decisions", {
     query: { limit },
     success: DecisionsReport
-  }).annotateMerge(describe("The latest decisions of all agents about where leaders sit, newest last.")),
+  }).annotateMerge(describe("The latest decisions of all agents about leader placement, newest last.")),
   HttpApiEndpoint.get("followDecisions", "/v1/decisions/stream", {
     query: { limit },
     success: HttpApiSchema.StreamSse({ data: ToldDecision })
-  }).annotateMerge(describe("The same as server-sent events: first the latest, then each as it is made."))
+  }).annotateMerge(
+    describe("Placement decisions as server-sent events: first the latest decisions, then each new one.")
+  )
 )

@@ -24,7 +24,7 @@ export const rttCommand = Command.make(
 
 /** `coterie locality` */
 export const localityCommand = Command.make("locality").pipe(
-  Command.withDescription("Ask where leaders would sit"),
+  Command.withDescription("Show where leaders would be placed under assumptions"),
   Command.withSubcommands([
     Command.make(
       "plan",
@@ -70,6 +70,6 @@ export const whyGroupCommand = Command.make(
     )
 ).pipe(
   Command.withDescription(
-    "Why a group is led from where it is, what another voter would gain, and what blocks it for how long"
+    "Why a group's leader is where it is, what another voter would gain, and what blocks a move for how long"
   )
 )

@@ -22,11 +22,11 @@ import type { Ground } from "../../runtime/cluster/startCluster.ts"
 export const probeKeyLengthMin = 16
 
 const keys = {
-  enabled: withDefault(Switch, true, "Watch where the engine's leaders sit. Needs a `backend`."),
+  enabled: withDefault(Switch, true, "Watch the placement of the engine's leaders. Needs a `backend`."),
   mode: withDefault(
     oneOf("advise", "act"),
     "advise",
-    "`advise` reports what it would do; `act` hands leadership over."
+    "`advise` reports what it would do; `act` transfers leadership."
   ),
   policy: withDefault(
     oneOf("quorumLatency", "nearestPeer", "staticPreference"),
@@ -37,26 +37,26 @@ const keys = {
   cooldown: withDefault(
     durationBetween("0s", "7d"),
     "10m",
-    "Rest of a group after each attempt to hand it over."
+    "Time that a group waits after each attempted transfer."
   ),
   persistence: withDefault(
     durationBetween("0s", "1d"),
     "60s",
-    "How long another voter must stay better before a hand-over, in at least three evaluations. Not with `nearestPeer`."
+    "How long another voter must stay better before a transfer, in at least three evaluations. Not with `nearestPeer`."
   ),
   settle: withDefault(
     durationBetween("0s", "1d"),
     "60s",
-    "How long a group rests after its leader changed. Not with `nearestPeer`."
+    "Time that a group waits after its leader changed. Not with `nearestPeer`."
   ),
   minGain: withDefault(
     durationBetween("0ms", "10s"),
     "5ms",
-    "`quorumLatency`: minimum saving per write that justifies a hand-over. It must also save 5 % of a write."
+    "`quorumLatency`: minimum saving per write that justifies a transfer. The transfer must also save 5 % of a write."
   ),
   maxDetour: optional(
     durationBetween("0ms", "10s"),
-    "`quorumLatency`: spread the leaders of many groups evenly over the nodes. A leader leaves its best place only if a write then costs at most this much more. Default: every leader sits at its best place."
+    "`quorumLatency`: spread the leaders of many groups evenly over the nodes. A leader leaves its best place only if a write then costs at most this much more. Default: every leader stays at its best place."
   ),
   rttThreshold: withDefault(
     durationBetween("0ms", "10s"),

@@ -9,12 +9,14 @@ type Rule = (config: LocalityConfig) => ReadonlyArray<Schema.FilterIssue>
 const spreading: Rule = ({ election, locality: { maxDetour, policy } }) => {
   if (maxDetour === undefined) return []
   if (policy !== "quorumLatency")
-    return [issueAt(["locality", "maxDetour"], `is not used by policy "${policy}"; drop one of the two`)]
+    return [
+      issueAt(["locality", "maxDetour"], `is not used by policy "${policy}"; remove one of the two settings`)
+    ]
   return election.strategy === "none"
     ? [
         issueAt(
           ["locality", "maxDetour"],
-          'needs an elected agent, which plans; choose another election.strategy than "none"'
+          'needs an elected agent to plan; choose an election.strategy other than "none"'
         )
       ]
     : []
@@ -33,7 +35,7 @@ const locality: Rule = ({ backend, backends, locality, membership, node }) => {
       ? [
           issueAt(
             ["locality", "policy"],
-            'cannot be "quorumLatency" while membership.mode is "static": the agents tell each other what they measured in heartbeats; choose "nearestPeer"'
+            'cannot be "quorumLatency" while membership.mode is "static": the agents share their measurements in heartbeats; choose "nearestPeer"'
           )
         ]
       : []),
@@ -76,7 +78,7 @@ const echoes: Rule = ({ locality: { enabled, probe, probeKey, probeKey_file }, m
     return [
       issueAt(
         ["locality", "probe"],
-        'cannot be "udp" with SWIM, which has that port; "swim" measures over it, and needs no key'
+        'cannot be "udp" with SWIM, which uses that port; "swim" measures over it, and needs no key'
       )
     ]
   if (probe === "swim" && !isSwim)
@@ -88,7 +90,7 @@ const echoes: Rule = ({ locality: { enabled, probe, probeKey, probeKey_file }, m
       ? [
           issueAt(
             ["locality", "probeKey_file"],
-            'is required with probe "udp": the agents seal echoes with it'
+            'is required with probe "udp": the agents authenticate echoes with it'
           )
         ]
       : []),

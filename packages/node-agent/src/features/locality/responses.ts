@@ -96,7 +96,7 @@ export const ToldDecision = Schema.Struct({ ...Decision.fields, node: Schema.opt
 /** A decision about where a leader sits, and the node whose agent made it. */
 export type ToldDecision = typeof ToldDecision.Type
 
-/** The latest decisions about where leaders sit, newest last. */
+/** The latest decisions about leader placement, newest last. */
 export const DecisionsReport = Schema.Struct({
   schema: Schema.Literal("decisions/v1"),
   node: Schema.String,

@@ -15,7 +15,7 @@ export const MembersGroup = HttpApiGroup.make("members")
       error: [MutationRefused, NotThere, MemberNotDead]
     }).annotateMerge(
       describe(
-        "With SWIM: declare a dead member left, everywhere; one that lives after all comes back as new."
+        "With SWIM: mark a dead member as left on all nodes. If it is in fact alive, it rejoins as a new member."
       )
     )
   )

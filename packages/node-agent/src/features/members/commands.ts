@@ -8,7 +8,7 @@ export const membersCommand = Command.make(
   "members",
   {
     wide: Flag.Boolean("wide").pipe(
-      Flag.withDescription("Also versions, round trips, and who suspects whom and why"),
+      Flag.withDescription("Also show versions, round trips, and suspicions with their reasons"),
       Flag.withDefault(false),
       Flag.withoutNegation
     ),
@@ -37,7 +37,7 @@ export const membersCommand = Command.make(
         )
     ).pipe(
       Command.withDescription(
-        "With SWIM: have every member see a dead one as left, for good; exit code 5 unless it is dead"
+        "With SWIM: permanently mark a dead member as left; exit code 5 if it is not dead"
       )
     )
   ])

@@ -29,11 +29,12 @@ const forceLeave = Effect.fnUntraced(function* (id: NodeId) {
   const { swim } = yield* PeerNetwork
   if (swim === undefined)
     return yield* new NotThere({
-      detail: "without SWIM the members are those of membership.peers: take the node out there, on all others"
+      detail:
+        "without SWIM membership.peers lists the members: remove the node from that list on all other nodes"
     })
   const outcome = yield* Effect.result(swim.forceLeave(id))
   if (Result.isSuccess(outcome)) {
-    yield* Effect.logInfo("a dead member was declared left", { event: "member.force_leave", member: id })
+    yield* Effect.logInfo("a dead member was marked as left", { event: "member.force_leave", member: id })
     return "dead" as const
   }
   const { message, state } = outcome.failure
@@ -41,7 +42,7 @@ const forceLeave = Effect.fnUntraced(function* (id: NodeId) {
     case "left":
       return state
     case "unknown":
-      return yield* new NotThere({ detail: `${id} is no member that this node knows; see coterie members` })
+      return yield* new NotThere({ detail: `${id} is not a known member; see coterie members` })
     case "alive":
     case "suspect":
       return yield* new MemberNotDead({
@@ -54,4 +55,4 @@ const forceLeave = Effect.fnUntraced(function* (id: NodeId) {
 const remedy = (isSelf: boolean): string =>
   isSelf
     ? "that is this node, which leaves when its agent is stopped"
-    : "stop its agent, with which it leaves, or wait until it is dead"
+    : "stop its agent so that it leaves, or wait until it is dead"

@@ -67,6 +67,6 @@ export type MembersReport = typeof MembersReport.Type
 /** The member is not dead, so it cannot be declared left; `state` is what it is. */
 export class MemberNotDead extends HttpApiError.Problem<MemberNotDead>()(
   "MemberNotDead",
-  { type: "urn:coterie:member-not-dead", status: 409, title: "Only a dead member can be declared left" },
+  { type: "urn:coterie:member-not-dead", status: 409, title: "Only a dead member can be marked as left" },
   { state: Schema.Literals(["alive", "suspect"]) }
 ) {}

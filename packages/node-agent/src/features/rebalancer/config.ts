@@ -3,7 +3,7 @@ import { durationBetween, Switch, withDefault } from "../../config/configValues.
 
 /** The feature `slots` shares `interval`. */
 export const rebalancerKeys = {
-  interval: withDefault(durationBetween("100ms", "1h"), "30s", "Time between two looks at the load."),
+  interval: withDefault(durationBetween("100ms", "1h"), "30s", "Time between two evaluations of the load."),
   enabled: withDefault(
     Switch,
     false,

@@ -30,7 +30,7 @@ export const rebalancerLayer = (interval: Duration.Duration, parts: Parts | unde
         return yield* new AgentFailed({
           key: "rebalancer.enabled",
           detail:
-            "needs a control store, load metrics and a dispatcher, which only code can give; set it to false. A backend of kind valkey is balanced without it"
+            "needs a control store, load metrics and a dispatcher, which only a program can provide; set it to false. A backend of kind valkey is balanced without it"
         })
       const rebalancer = yield* buildRebalancer(interval, parts)
       const agents = yield* AgentElection

@@ -17,10 +17,10 @@ export const ShardPinsApi = HttpApiGroup.make("steering").add(
     payload: Schema.Struct({ node: NodeId }),
     success: SteeringReport,
     error: steeringRefusals
-  }).annotateMerge(describe("Have a shard go to a node, and stay there while the node runs shards.")),
+  }).annotateMerge(describe("Pin a shard to a node. It stays there while the node runs shards.")),
   HttpApiEndpoint.delete("unpinShard", shardPinPath, {
     params: shard,
     success: SteeringReport,
     error: steeringRefusals
-  }).annotateMerge(describe("Let a shard go where it is best."))
+  }).annotateMerge(describe("Unpin a shard, so that it may move again."))
 )

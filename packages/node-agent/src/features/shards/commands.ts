@@ -34,7 +34,7 @@ const oneShard = {
   ),
   space: Flag.String("of").pipe(
     Flag.withMetavar("NAME"),
-    Flag.withDescription("What the shards are called; needed when processes run several kinds"),
+    Flag.withDescription("Name of the shards; needed when processes run several kinds"),
     Flag.optional
   )
 }
@@ -53,7 +53,7 @@ export const pinShardCommand = Command.make(
       () => import("./cli/pins.ts"),
       ({ pinShard }) => pinShard(wanted, node)
     )
-).pipe(Command.withDescription("Have the shard of a key go to a node, and keep it there"))
+).pipe(Command.withDescription("Move the shard of a key to a node, and pin it there"))
 
 /** `coterie unpin shard` */
 export const unpinShardCommand = Command.make("shard", oneShard, (wanted) =>
@@ -61,4 +61,4 @@ export const unpinShardCommand = Command.make("shard", oneShard, (wanted) =>
     () => import("./cli/pins.ts"),
     ({ unpinShard }) => unpinShard(wanted)
   )
-).pipe(Command.withDescription("Let the shard of a key go where it is best"))
+).pipe(Command.withDescription("Unpin the shard of a key, so that it may move again"))

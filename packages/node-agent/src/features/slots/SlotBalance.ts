@@ -49,7 +49,7 @@ export interface SlotRun {
 /** The plan cannot be carried out; `detail` says why and what to do. */
 export class RunRefused extends Data.TaggedError("RunRefused")<{ readonly detail: string }> {}
 
-/** An assumption cannot be read. */
+/** Invalid assumption. */
 export class EditRefused extends Data.TaggedError("EditRefused")<UnreadableEdit> {}
 
 /** Balances the slots of a Valkey Cluster: by itself on the elected node, and whenever an operator asks. */

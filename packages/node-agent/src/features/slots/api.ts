@@ -48,11 +48,11 @@ export const BalanceGroup = HttpApiGroup.make("balance")
       payload: Schema.Struct({ plan: Schema.String.check(Schema.isMaxLength(128)) }),
       success: BalanceRunReport.pipe(HttpApiSchema.status(202)),
       error: [MutationRefused, NotThere, BalanceRefused]
-    }).annotateMerge(describe("Begins to carry out the plan that /v1/balance answered last.")),
+    }).annotateMerge(describe("Starts the plan that /v1/balance returned last.")),
     HttpApiEndpoint.delete("stopBalance", "/v1/balance/run", {
       success: BalanceRunReport,
       error: [MutationRefused, NotThere]
-    }).annotateMerge(describe("Stops the run; slots that are on their way arrive."))
+    }).annotateMerge(describe("Stops the run; migrations in progress finish."))
   )
   .annotateMerge(OpenApi.annotations({ description: "Which node of a Valkey Cluster carries which slots." }))
 

@@ -16,7 +16,7 @@ export const rebalanceCommand = Command.make(
       Flag.atLeast(0)
     ),
     commands: Flag.Boolean("commands").pipe(
-      Flag.withDescription("Print only the command lines that move the slots by hand"),
+      Flag.withDescription("Print only the commands for moving the slots manually"),
       Flag.withDefault(false),
       Flag.withoutNegation
     )
@@ -27,7 +27,7 @@ export const rebalanceCommand = Command.make(
   Command.withDescription("Measure a Valkey Cluster and print which slots should move, and what that gains"),
   Command.withSubcommands([
     Command.make("apply", {}, () => asking(rebalanceModule, ({ applyBalance }) => applyBalance)).pipe(
-      Command.withDescription("Move them; Ctrl-C stops, and the next call goes on from there")
+      Command.withDescription("Move the slots; Ctrl-C stops, and the next call continues from there")
     )
   ])
 )
@@ -38,7 +38,7 @@ const oneSlot = {
     Argument.withDescription("A slot of the Valkey Cluster, 0 to 16383, or a key such as {user:17}:cart")
   ),
   isKey: Flag.Boolean("key").pipe(
-    Flag.withDescription("SLOT is a key, though it is a number"),
+    Flag.withDescription("Treat SLOT as a key even if it is a number"),
     Flag.withDefault(false),
     Flag.withoutNegation
   )
@@ -80,7 +80,7 @@ export const pinSlotCommand = Command.make("slot", { ...oneSlot, node: server },
     () => import("./cli/slots.ts"),
     ({ pinSlot }) => pinSlot(wanted, node)
   )
-).pipe(Command.withDescription("Keep a slot of the Valkey Cluster on a node's shard, also over fail-overs"))
+).pipe(Command.withDescription("Keep a slot of the Valkey Cluster on a node's shard, even across failovers"))
 
 /** `coterie unpin slot` */
 export const unpinSlotCommand = Command.make("slot", oneSlot, (wanted) =>
@@ -97,4 +97,4 @@ export const valkeyStoreCommand = Command.make("store", { watch }, ({ watch }) =
     () => import("./cli/store.ts"),
     ({ showValkeyStore }) => showValkeyStore
   )
-).pipe(Command.withDescription(`${storeCommand.description}; of a Valkey Cluster its slots, memory and zone`))
+).pipe(Command.withDescription(`${storeCommand.description}; for a Valkey Cluster, slots, memory and zone`))

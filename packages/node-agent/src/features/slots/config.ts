@@ -47,7 +47,7 @@ const keys = {
   ),
   enableSlotStats: optional(
     Switch,
-    "Valkey Cluster: switch load statistics by slot on, on every server where they are off; the default is true with `mode: act`."
+    "Valkey Cluster: enable per-slot load statistics on every server where they are off; the default is true with `mode: act`."
   )
 }
 
@@ -88,4 +88,4 @@ export const valkeyEngine = (config: Pick<RuntimeConfig, "backend" | "backends">
 export const oneValkey = (config: RuntimeConfig): ReadonlyArray<Schema.FilterIssue> =>
   valkeyEngines(config)
     .slice(1)
-    .map(({ path }) => issueAt(path, "is a second Valkey Cluster; an agent balances one"))
+    .map(({ path }) => issueAt(path, "is a second Valkey Cluster; an agent balances only one"))

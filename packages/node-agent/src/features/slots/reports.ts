@@ -117,7 +117,7 @@ export const balanceRunReport = Effect.gen(function* () {
 export const applyBalance = Effect.fnUntraced(function* (plan: string) {
   const balance = yield* Slots
   const run = yield* Effect.mapError(balance.apply(plan), ({ detail }) => new BalanceRefused({ detail }))
-  yield* Effect.logInfo("an operator had slots moved", { event: "balance.apply", slots: run.slots })
+  yield* Effect.logInfo("an operator started moving slots", { event: "balance.apply", slots: run.slots })
   return yield* reportRun(run)
 })
 

@@ -30,7 +30,7 @@ export const watchMembers = Effect.fnUntraced(function* (
         yield* record({
           _tag: "notice",
           notice: now.drains ? "DrainBegan" : "DrainEnded",
-          reason: now.drains ? `${id} drains` : `${id} drains no longer`,
+          reason: now.drains ? `${id} is draining` : `${id} is no longer draining`,
           member: id
         })
     })
@@ -57,11 +57,11 @@ const aboutWhom = (notice: SwimNotice) => {
 
 /** What would be right, by the word for a refusal. */
 const remedies: ReadonlyMap<string, string> = new Map<PeerRefusal, string>([
-  ["version", "run releases that understand each other"],
-  ["mode", "either all nodes have membership.keys_file or none"],
+  ["version", "run compatible releases"],
+  ["mode", "set membership.keys_file on all nodes or on none"],
   ["label", "cluster must be the same on all nodes"],
-  ["full", "the cluster has as many members as it may have: coterie members force-leave removes dead ones"],
-  ["unknown_key", "both need a key in common, see coterie keyring list"]
+  ["full", "the cluster has reached its maximum size: coterie members force-leave removes dead members"],
+  ["unknown_key", "both nodes need a common key; see coterie keyring list"]
 ])
 
 const withRemedy = (text: string, reason = ""): string =>
@@ -71,24 +71,24 @@ const explainNotice = (notice: SwimNotice): string => {
   switch (notice._tag) {
     case "PeerRefused": {
       const { address, detail, id = "somebody", reason } = notice
-      return withRemedy(`${id} at ${address} is not let in (${reason}): ${detail}`, reason)
+      return withRemedy(`${id} at ${address} was refused (${reason}): ${detail}`, reason)
     }
     case "JoinFailed":
       return withRemedy(`this node cannot join: ${notice.detail}`, notice.refusal)
     case "NameConflict":
       return `another process uses this node's name at ${notice.other.address}: stop it, or give one of them another node.id`
     case "Superseded":
-      return `the process at ${notice.by.address} has taken this node's name; this node takes no part any more: stop it, or give one of them another node.id`
+      return `the process at ${notice.by.address} has taken this node's name; this node no longer takes part: stop it, or give one of them another node.id`
     case "Refuted":
       return notice.accusation === undefined
-        ? "refuted what was held against this node"
-        : `refuted being ${notice.accusation.kind}, as ${notice.accusation.by} said`
+        ? "refuted a suspicion about this node"
+        : `refuted ${notice.accusation.by}'s report that this node is ${notice.accusation.kind}`
     case "Isolated":
-      return "this node seems to be cut off: look at its network; until then it declares nobody dead"
+      return "this node seems to be cut off: check its network; while it is cut off, it declares no member dead"
     case "Reconnected":
       return "this node is no longer cut off"
     case "Stalled":
-      return `this process stood still for ${Math.round(notice.millis)} ms`
+      return `this process stalled for ${Math.round(notice.millis)} ms`
     case "UdpBlocked":
       return `${notice.id} at ${notice.address} answers over streams only; packets between it and this node are lost: open UDP between their peer.listen`
   }

@@ -107,7 +107,8 @@ const buildHeartbeats = Effect.fnUntraced(function* (
   if (given !== undefined && seal !== undefined)
     return yield* new AgentFailed({
       key: "membership.keys_file",
-      detail: "seals what goes over peer.listen; a transport that code gives needs a seal of its own"
+      detail:
+        "encrypts the traffic on peer.listen; a transport that your program provides needs its own encryption"
     })
   const { address, transport } = yield* given === undefined
     ? openPeerListener(config, seal)

@@ -20,14 +20,16 @@ export const Target = Schema.Struct({
 /** What every transfer may fail with. */
 export const transferRefusals = [MutationRefused, NotThere, TransferConflict, TargetUnfit] as const
 
-/** Why somebody leads, and who should. */
+/** Explain and transfer leadership. */
 export const LeadershipGroup = HttpApiGroup.make("leadership")
   .add(
     HttpApiEndpoint.get("explainLeader", "/v1/explain/leader", {
       success: ExplainLeaderReport,
       error: NotThere
     }).annotateMerge(
-      describe("Why the agents' leader leads and nobody else, answered by the leader when it can be reached.")
+      describe(
+        "Why the agents' leader leads and the other nodes do not. The leader answers if it is reachable."
+      )
     ),
     HttpApiEndpoint.post("transferLeader", "/v1/leader/transfer", {
       payload: Target,
@@ -35,11 +37,11 @@ export const LeadershipGroup = HttpApiGroup.make("leadership")
       error: [...transferRefusals, LeaderUnavailable]
     }).annotateMerge(
       describe(
-        "Has the agents' leader, wherever it is, hand leadership to a node; 202 when it has let go or is about to, /leader then tells who leads."
+        "Transfers the agents' leadership to a node. Any agent accepts the request. Returns 202 when the leader has resigned or is about to; /leader then shows the new leader."
       )
     )
   )
-  .annotateMerge(OpenApi.annotations({ description: "Why somebody leads, and who should." }))
+  .annotateMerge(OpenApi.annotations({ description: "Explain and transfer leadership." }))
 
 /** The probe for the leader. `?group=` is answered by a feature that knows the engine's groups. */
 export const LeaderApi = HttpApiGroup.make("state").add(
@@ -49,7 +51,7 @@ export const LeaderApi = HttpApiGroup.make("state").add(
     error: [NotThere, EngineUnavailable]
   }).annotateMerge(
     describe(
-      "200 while this node leads: the agents, or with ?group= that group of the engine, whose local node is asked; else 503."
+      "200 while this node leads the agents, otherwise 503. With ?group=, asks the local engine node whether it leads that group."
     )
   )
 )

@@ -9,12 +9,12 @@ import { asking } from "../../cli/runCommand.ts"
 export const leaderFlags = {
   transfer: Flag.String("transfer").pipe(
     Flag.withMetavar("NODE"),
-    Flag.withDescription("Hand leadership to this node; of a group, to the replica beside it"),
+    Flag.withDescription("Transfer leadership to this node; for a group, to the replica beside it"),
     Flag.optional
   ),
   wait: Flag.Boolean("wait").pipe(
     Flag.withDescription(
-      "With --transfer: return when the next leader is seen, for --timeout at most; exit code 7 when it is another, 6 when nobody is"
+      "With --transfer: wait up to --timeout for the new leader; exit code 7 if another node leads, 6 if no node does"
     ),
     Flag.withDefault(false),
     Flag.withoutNegation
@@ -32,7 +32,7 @@ export const runLeader = (
       ({ moveLeader }) => moveLeader(transfer.value, wait)
     )
   return wait
-    ? Effect.fail(new CliFailure({ code: exitCode.usage, detail: "--wait belongs to --transfer NODE" }))
+    ? Effect.fail(new CliFailure({ code: exitCode.usage, detail: "--wait requires --transfer NODE" }))
     : asking(
         () => import("./showLeader.ts"),
         ({ showLeader }) => showLeader(group)
@@ -42,7 +42,7 @@ export const runLeader = (
 /** `coterie leader` */
 export const leaderCommand = Command.make("leader", leaderFlags, (flags) =>
   runLeader(flags, Option.none())
-).pipe(Command.withDescription("Who leads the agents; or hand leadership over"))
+).pipe(Command.withDescription("Show the agents' leader, or transfer leadership"))
 
 /** `coterie why`, to which features add subcommands. */
 export const whyCommand = Command.make("why").pipe(Command.withDescription("Explain what the agents decided"))
@@ -53,4 +53,8 @@ export const whyLeaderCommand = Command.make("leader", {}, () =>
     () => import("./showLeader.ts"),
     ({ whyLeader }) => whyLeader
   )
-).pipe(Command.withDescription("Why the agents' leader leads, whose votes it has, and why nobody else leads"))
+).pipe(
+  Command.withDescription(
+    "Why the agents' leader leads, whose votes it has, and why the other nodes do not lead"
+  )
+)

@@ -33,8 +33,8 @@ export const describeQuorum = ({ alive, needed, present }: NonNullable<LeaderRep
 /** What became of the wish to move leadership, so far. */
 export const describeTransfer = ({ from, released, term, to }: TransferReport): ReadonlyArray<string> => [
   released
-    ? `${from} has let go of term ${term}; ${to} is next`
-    : `${from} lets go of term ${term} when its work has stopped; ${to} is next`
+    ? `${from} has resigned from term ${term}; ${to} is next`
+    : `${from} will resign from term ${term} when its work has stopped; ${to} is next`
 ]
 
 /** Why the leader leads; below it every member, its vote, and why it does not lead. */
@@ -49,7 +49,7 @@ export const describeExplanation = (
       why: rules[rule](explanation),
       term: strategy === "quorum" ? `${term}, counted by ${servedBy}` : `${term}, a fencing token`,
       lease: leaseLeftMillis === undefined ? undefined : `${shortDuration(leaseLeftMillis)} left`,
-      "told by": leaderSilence === undefined ? servedBy : `${node}, because ${leaderSilence}`,
+      source: leaderSilence === undefined ? servedBy : `${node}, because ${leaderSilence}`,
       note: noVote
     }),
     "",
@@ -65,24 +65,25 @@ const standingRow = (
   leader: string | undefined
 ): ReadonlyArray<string> => [
   id === leader ? `${id} *` : id,
-  grants === undefined ? none : grants ? "lent" : "not lent",
+  grants === undefined ? none : grants ? "lent" : "not granted",
   reason,
   detail
 ]
 
 /** The rule that fired, in words. */
 const rules: Readonly<Record<LeadershipRule, (explanation: LeadershipExplanation) => string>> = {
-  onlyCandidate: () => "no other member is alive and willing",
-  mostPreferred: () => "it is the smallest id that is alive and willing",
-  incumbentKept: () => "it led before; a smaller id is alive and does not take over yet",
-  leaseHeld: () => "it holds the lease of the store",
-  handingOver: () => "it leads until its work has stopped, and then lets go",
-  noQuorum: ({ self }) => `${self} sees fewer members alive than a majority`,
-  bootHold: ({ self }) => `${self} restarted, and votes that it lent before may still be on loan`,
-  votesPending: () => "a bid waits for its votes",
-  waitingForExpiry: () => "a vote or lease that is on loan has to run out first",
-  waitingForPreferred: () => "leadership is free, and another member has the first move",
-  nextMove: ({ self }) => `leadership is free, and ${self} makes its move next`,
-  standingBack: ({ self }) => `${self} gave leadership up and does not take it back for now; no other does`,
-  storeUnreachable: () => "the store did not answer"
+  onlyCandidate: () => "no other member is alive and eligible",
+  mostPreferred: () => "it has the smallest id of the live, eligible members",
+  incumbentKept: () => "it led before; a smaller id is alive but has not taken over yet",
+  leaseHeld: () => "it holds the lease in the lease store",
+  handingOver: () => "it leads until its work has stopped, and then resigns",
+  noQuorum: ({ self }) => `${self} does not see a majority of the members alive`,
+  bootHold: ({ self }) => `${self} restarted, and votes that it granted before may still be valid`,
+  votesPending: () => "a candidate is waiting for votes",
+  waitingForExpiry: () => "an earlier vote or lease must expire first",
+  waitingForPreferred: () => "there is no leader, and another member is first in line",
+  nextMove: ({ self }) => `there is no leader, and ${self} is next in line`,
+  standingBack: ({ self }) =>
+    `${self} resigned and is not a candidate for now; no other member has taken over`,
+  storeUnreachable: () => "the lease store did not answer"
 }

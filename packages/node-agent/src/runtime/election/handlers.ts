@@ -1,4 +1,4 @@
-/** Why somebody leads, and who should. */
+/** Explain and transfer leadership. */
 import type { TransferRefused } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { Effect, Schema } from "effect"
@@ -26,7 +26,7 @@ import type { ExplainLeaderReport, LeaderReport, TransferReport } from "./respon
 /** Serves the routes about the agents' leader. */
 export const serveElection = Effect.gen(function* () {
   yield* serveLeader((group) =>
-    Effect.fail(new NotThere({ detail: `this agent knows no groups, so no group ${group}` }))
+    Effect.fail(new NotThere({ detail: `there is no group ${group}: this agent knows no groups` }))
   )
   yield* serveLeadership(transferLeader)
 })
@@ -106,7 +106,7 @@ export const transferLeader = Effect.fnUntraced(function* (to: string) {
 
 /** The refusal of a transfer to a draining node. */
 export const targetIsDraining = (to: string): TargetUnfit =>
-  new TargetUnfit({ detail: `${to} drains and would hand leadership on`, reason: "draining" })
+  new TargetUnfit({ detail: `${to} is draining and would give leadership up again`, reason: "draining" })
 
 const refusal = ({ message: detail, reason }: TransferRefused) => {
   switch (reason) {

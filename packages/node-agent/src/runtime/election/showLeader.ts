@@ -24,7 +24,7 @@ export const showLeader = Effect.fnUntraced(function* (group: Option.Option<stri
       code: exitCode.unreachable,
       detail:
         leader.group === undefined
-          ? "nobody leads the agents; coterie why leader says why"
-          : `nobody leads group ${leader.group}; coterie status says why`
+          ? "the agents have no leader; coterie why leader says why"
+          : `group ${leader.group} has no leader; coterie status says why`
     })
 })

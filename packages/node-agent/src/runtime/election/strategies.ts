@@ -87,5 +87,5 @@ const damaged = ({ message }: PromiseStoreFailed) =>
 const damagedNote = ({ message, path }: NoteFileFailed) =>
   new AgentFailed({
     key: "node.stateFolder",
-    detail: `${message}; put a copy of the file from the agent that leads in place of ${path}`
+    detail: `${message}; replace ${path} with a copy from the agents' leader`
   })

@@ -36,7 +36,7 @@ const awaitSuccessor = Effect.fnUntraced(function* ({ from, released, term, to }
       orElse: () =>
         new CliFailure({
           code: exitCode.underWay,
-          detail: `still under way after ${Duration.format(timeout)}: ${from} was asked to hand over to ${to}, and nobody else is seen to lead yet; coterie leader says who does`
+          detail: `still in progress after ${Duration.format(timeout)}: ${from} was asked to transfer leadership to ${to}, and no new leader is known yet; check with coterie leader`
         })
     })
   )

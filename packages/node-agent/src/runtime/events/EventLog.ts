@@ -37,7 +37,7 @@ const capacity = 10_000
 const batchMax = 256
 
 const gaps = Metric.counter("event_gaps_total", {
-  description: "Times that a reader of events missed some, which were not kept any more",
+  description: "Times that a reader missed events because they were no longer retained",
   incremental: true
 })
 

@@ -23,7 +23,7 @@ export const eventsApi = <Event extends Schema.Codec<AnyEvent, unknown>>(event: 
         error: TooManyReaders
       }).annotateMerge(
         describe(
-          "Server-sent events from now on, with ?limit= or ?maxAgeMs= also those before, after Last-Event-ID those that came since; `gap` where some are not kept any more."
+          "Streams new events as server-sent events. ?limit= or ?maxAgeMs= adds earlier events, and Last-Event-ID resumes a stream. `gap` marks events that are no longer retained."
         )
       ),
       HttpApiEndpoint.get("recentEvents", "/v1/events/recent", {

@@ -30,6 +30,6 @@ export const eventsCommand = (features: ReadonlyArray<Feature>) =>
       )
   ).pipe(
     Command.withDescription(
-      "What happened here: members, leaders, hand-overs; with --json a JSON object a line"
+      "Events at this node: members, leaders, transfers; --json prints one JSON object per line"
     )
   )

@@ -6,7 +6,7 @@ import { AgentEvent, type AnyEvent, type EventGap, type EventKind } from "./Agen
 
 /** One event: when, of what kind, whom it concerns, what happened and why. */
 export const describeEvent = (kinds: ReadonlyArray<EventKind>, event: AnyEvent | EventGap): string => {
-  if (!("id" in event)) return "gap  some events are not kept any more"
+  if (!("id" in event)) return "gap  some events are no longer retained"
   const cells = isAgentEvent(event)
     ? describeHappening(event)
     : (kinds.find(({ schema }) => Schema.is(schema)(event))?.describe(event) ?? [])

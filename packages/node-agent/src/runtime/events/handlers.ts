@@ -37,7 +37,7 @@ export const serveEvents = Effect.fnUntraced(function* (kinds: ReadonlyArray<Eve
     followEvents: Effect.fnUntraced(function* ({ query: { limit = 0, maxAgeMs } }) {
       if (readers >= readersMax)
         return yield* new TooManyReaders({
-          detail: `${readersMax} readers follow the events already: end one of them, or read /v1/events/recent`
+          detail: `${readersMax} readers are already following the events: close one of them, or read /v1/events/recent`
         })
       const after = (yield* lastEventId) ?? (yield* events.cursor({ limit, maxAgeMillis: maxAgeMs }))
       const told = Stream.scoped(Stream.unwrap(Effect.as(reading, events.follow(after))))

@@ -13,7 +13,7 @@ export const HealthGroup = HttpApiGroup.make("health")
   .add(
     HttpApiEndpoint.get("live", "/health/live", { success: probeAnswers }).annotateMerge(
       describe(
-        "200 while the process works: its event loop turns and its loops tick; peers and engine are not looked at."
+        "200 while the process works: its event loop and its own loops are running. Peers and the engine are not checked."
       )
     ),
     HttpApiEndpoint.get("startup", "/health/startup", { success: probeAnswers }).annotateMerge(
@@ -23,19 +23,19 @@ export const HealthGroup = HttpApiGroup.make("health")
       describe("200 while the node should get traffic: started, alive in its own view and not draining.")
     ),
     HttpApiEndpoint.get("drainState", "/health/drain", { success: DrainReport }).annotateMerge(
-      describe("How far a drain has come.")
+      describe("Progress of a drain.")
     ),
     HttpApiEndpoint.post("drain", "/health/drain", {
       success: DrainReport.pipe(HttpApiSchema.status(202)),
       error: MutationRefused
     }).annotateMerge(
       describe(
-        "Stop being ready and give the agents' leadership up, with everything still working; harmless when repeated."
+        "Report not ready and give up the agents' leadership, while everything else keeps working. Idempotent."
       )
     ),
     HttpApiEndpoint.delete("cancelDrain", "/health/drain", {
       success: DrainReport,
       error: MutationRefused
-    }).annotateMerge(describe("Be ready again."))
+    }).annotateMerge(describe("Report ready again."))
   )
   .annotateMerge(OpenApi.annotations({ description: "Probes and drain." }))

@@ -22,4 +22,4 @@ export const statusCommand = (features: ReadonlyArray<Feature>) =>
         () => import("./showStatus.ts"),
         ({ showStatus }) => showStatus(statusFieldsOf(features), failOn)
       )
-  ).pipe(Command.withDescription("The agent at a glance, and every trouble with what to do"))
+  ).pipe(Command.withDescription("The agent at a glance, and every problem with its remedy"))

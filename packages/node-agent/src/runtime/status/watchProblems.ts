@@ -13,7 +13,7 @@ import {
 import { Status } from "./Status.ts"
 
 const problemCount = Metric.gauge("troubles", {
-  description: "Troubles that `coterie status` names, as far as they last"
+  description: "Persistent problems that `coterie status` reports"
 })
 
 /** Watches until the scope closes. */
@@ -49,7 +49,7 @@ const recordChanges = Effect.fnUntraced(function* (
     yield* events.record({ _tag: "notice", notice: "TroubleBegan", reason: problem })
   }
   for (const problem of ended) {
-    yield* Effect.logInfo("a trouble is over", { event: "trouble.ended", trouble: problem })
+    yield* Effect.logInfo("a problem is resolved", { event: "trouble.ended", trouble: problem })
     yield* events.record({ _tag: "notice", notice: "TroubleEnded", reason: `over: ${problem}` })
   }
 })

@@ -14,13 +14,13 @@ const warnings: Readonly<Record<string, readonly [string, ReadonlyArray<RegExp>]
   ],
   "changes from anywhere, by the earlier name": [
     "api: { allowRemoteDrain: true }",
-    [/drain this node, hand leadership over, move slots.*called api\.allowRemoteChanges now/]
+    [/drain this node, transfer leadership, move slots.*now called api\.allowRemoteChanges/]
   ],
   "changes from anywhere": ["api: { allowRemoteChanges: true }", [/give operators a token instead/]],
   "peers without keys": ["peer: { listen: '10.0.0.1:7481' }", [/^peers are trusted without keys/]],
   "peers that may still have no keys": [
     `peer: { listen: '10.0.0.1:7481' }\nmembership: { mode: heartbeat, plaintext: true, keys: ['${newSwimKey()}'] }`,
-    [/take membership\.plaintext out when all nodes have their keys/]
+    [/remove membership\.plaintext when all nodes have their keys/]
   ],
   "peers with keys": [
     `peer: { listen: '10.0.0.1:7481' }\nmembership: { mode: heartbeat, keys: ['${newSwimKey()}'] }`,

@@ -35,7 +35,7 @@ const mistakes: Readonly<Record<string, readonly [Readonly<Record<string, string
     "a rule between keys names the variable that broke it": [
       { COTERIE_MEMBERSHIP__DEAD_AFTER: "1s" },
       [
-        "COTERIE_MEMBERSHIP__DEAD_AFTER  membership.deadAfter: must be at least twice membership.interval (1s), or one late beat is a death"
+        "COTERIE_MEMBERSHIP__DEAD_AFTER  membership.deadAfter: must be at least twice membership.interval (1s), or one late heartbeat marks a peer dead"
       ]
     ]
   }

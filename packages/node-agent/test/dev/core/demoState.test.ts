@@ -12,8 +12,8 @@ import { after, allSee, decision, story, writes } from "./demoStory.ts"
 describe("whether the leader is well placed", () => {
   it.for([
     ["nothing has happened", [], "a has not reported"],
-    ["nobody decided", story.before, "the agent of e, who leads, has decided nothing yet"],
-    ["the new leader has not looked", story.moved, "the agent of a, who leads, has decided nothing yet"],
+    ["nobody decided", story.before, "the agent of the leader e has not decided anything yet"],
+    ["the new leader has not looked", story.moved, "the agent of the leader a has not decided anything yet"],
     ["a node died", [...story.placed, { _tag: "Died", node: "b", lastWords: "" }], "b has not reported"],
     [
       "nodes disagree",
@@ -23,9 +23,9 @@ describe("whether the leader is well placed", () => {
     [
       "the agents disagree on their master",
       [...story.placed, ...allSee("a", 4, "b").slice(1)],
-      "the agents have elected no master"
+      "the agents have not elected a leader"
     ],
-    ["the term moved on", [...story.placed, ...allSee("a", 7)], "a leads: stay: nobody is better"],
+    ["the term moved on", [...story.placed, ...allSee("a", 7)], "a leads: stay: no other voter is better"],
     [
       "a member is doubted",
       [

@@ -59,7 +59,7 @@ const handOver: ReadonlyArray<DemoEvent> = [
     _tag: "Decided",
     decision: decision({
       row: { a: 256.04, b: 257 },
-      sentence: "transfer to a, saving 256ms: it leads after 700ms",
+      sentence: "transfer to a, saving 256 ms: it leads after 700ms",
       transfer: { from: "e", to: "a", outcome: "moved", tookMillis: 700.25 }
     })
   },
@@ -84,7 +84,7 @@ const placed: ReadonlyArray<DemoEvent> = [
       node: "a",
       term: 4,
       row: { b: 10.2, e: 256.1 },
-      sentence: "stay: nobody is better",
+      sentence: "stay: no other voter is better",
       wellPlaced: true
     })
   }

@@ -36,7 +36,7 @@ describe("--latency", () => {
     ["a=80ms", "expected two nodes and a round trip, such as a-b=80ms or a-b=0.2s"],
     ["a-x=80ms", "there is no node x; the nodes are a, b, c"],
     ["b-b=80ms", "b has no link to itself; name two different nodes"],
-    ["a-b=5s", "a round trip is at most 1000ms"]
+    ["a-b=5s", "a round trip can be at most 1000ms"]
   ] as const)("%s is refused: %s", ([text, problem]) => {
     assert.strictEqual(parseLink(text, nodes), problem)
   })

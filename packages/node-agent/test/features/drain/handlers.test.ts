@@ -27,7 +27,7 @@ describe("steering the cluster", () => {
         const { drained, pausedUntil, record } = (yield* send("/v1/steering")).body as SteeringReport
         assert.deepStrictEqual(drained, ["n1"])
         assert.isString(pausedUntil)
-        assert.strictEqual(record[0]?.decision, "n1 is drained, as ann@127.0.0.1 decided: new disk")
+        assert.strictEqual(record[0]?.decision, "ann@127.0.0.1 drained n1: new disk")
         assert.match(record[1]?.decision ?? "", /^nothing moves by itself until \d{4}-.*Z, as ann/)
         const undrain = Effect.map(
           send("/v1/members/n1/drain", json("DELETE")),

@@ -66,7 +66,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
       const hands = yield* run("n4", "leader", "orders", "--transfer", "n2", "--reason", "disk swap")
       assert.match(hands.out, /^leader +db2$/m, JSON.stringify(hands))
       assert.match((yield* run("n3", "history", "orders")).out, /db2 +db1 /, "at once")
-      const sentence = /^db2 leads group orders, which db1 led before: .+ asked for it \(disk swap\)$/
+      const sentence = /^db2 leads group orders, which db1 led before: .+ requested it \(disk swap\)$/
       for (const node of ["n1", "n2", "n3", "n4"]) {
         const { events } = Context.get(at(node), AgentBlocks)
         const told = yield* eventually(events.recent({ limit: 1000 }), (all) =>
@@ -78,7 +78,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
         assert.lengthOf(news, 1)
         assert.match(news[0] ?? "", sentence, node)
         const { out } = yield* run(node, "history", "orders")
-        assert.match(out, /^\S+Z +orders +db2 +db1 +\d+ +.+ asked for it \(disk swap\)$/m, node)
+        assert.match(out, /^\S+Z +orders +db2 +db1 +\d+ +.+ requested it \(disk swap\)$/m, node)
         assert.lengthOf(out.split("\n"), 2, "each change is there once")
       }
     }).pipe(Effect.scoped, quiet)
@@ -111,7 +111,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
       const { out } = yield* eventually(run("n4", "why", "group", "orders"), ({ exit }) =>
         Exit.isSuccess(exit)
       )
-      assert.match(out, /^leader +db1\n[^]*^told by +n1$/m, "as the agent beside the leader sees it")
+      assert.match(out, /^leader +db1\n[^]*^source +n1$/m, "as the agent beside the leader sees it")
     }).pipe(Effect.scoped, quiet)
   )
 
@@ -126,7 +126,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
       const refused = yield* run("n4", "leader", "orders", "--transfer", "db2")
       assert.include(
         JSON.stringify(refused.exit),
-        "n2 drains and would hand leadership on; choose db3",
+        "n2 is draining and would give leadership up again; choose db3",
         refused.out
       )
       assert.lengthOf(yield* world.transfers, 0)
@@ -145,26 +145,22 @@ describe("coterie leader GROUP --transfer NODE", () => {
         run("n4", "leader", "orders", "--transfer", "n2", "--stay", "--reason", "trial"),
         ({ exit }) => Exit.isSuccess(exit)
       )
-      assert.match(out, /^db2 keeps it until the next hand-over by hand$/m)
-      yield* decided("n3", /^db2 is to lead group orders, as .+ decided: trial$/)
+      assert.match(out, /^db2 stays the leader until the next manual transfer$/m)
+      yield* decided("n3", /^.+ pinned group orders to db2: trial$/)
       const back = yield* run("n3", "leader", "orders", "--transfer", "db1")
-      assert.notMatch(back.out, /keeps it/, back.err)
-      yield* decided("n1", /^group orders may be led from anywhere, as .+ decided$/)
+      assert.notMatch(back.out, /stays the leader/, back.err)
+      yield* decided("n1", /^.+ unpinned group orders$/)
       // The same, and its end without a hand-over.
       const kept = yield* run("n4", "pin", "group", "orders", "n3")
-      assert.match(kept.out, /^db3 keeps it/m, JSON.stringify(kept))
+      assert.match(kept.out, /^db3 stays the leader/m, JSON.stringify(kept))
       assert.strictEqual((yield* run("n2", "pin")).out, "group orders is pinned to db3")
       const freed = yield* run("n2", "unpin", "group", "orders")
-      assert.strictEqual(
-        freed.out,
-        "group orders is pinned no more; the agents may move its leader again",
-        freed.err
-      )
+      assert.strictEqual(freed.out, "unpinned group orders; its leader may move again", freed.err)
       // What operators decided about the whole cluster is part of the status of each node.
       const paused = yield* run("n1", "pause", "--for", "1h")
       assert.isTrue(Exit.isSuccess(paused.exit), paused.err)
       yield* eventually(run("n4", "status"), ({ out }) =>
-        /^operators +nothing moves by itself until \S+Z$/m.test(out)
+        /^operators +automatic moves are paused until \S+Z$/m.test(out)
       )
     }).pipe(Effect.scoped, quiet)
   )
@@ -184,7 +180,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
     Effect.gen(function* () {
       const { run, world } = yield* startStore({ plaintext: true })
       const refused = yield* run("n3", "leader", "orders", "--transfer", "n2")
-      assert.match(JSON.stringify(refused.exit), /this is for n1, .*run the command there/)
+      assert.match(JSON.stringify(refused.exit), /this request is for n1, .*run the command there/)
       assert.lengthOf(yield* world.transfers, 0)
       const hands = yield* run("n1", "leader", "orders", "--transfer", "n2")
       assert.match(hands.out, /^leader +db2$/m, JSON.stringify(hands))
@@ -281,7 +277,7 @@ describe("what operators ask about the store", () => {
     Effect.gen(function* () {
       const { run } = yield* startStore({ plaintext: true })
       yield* eventually(run("n2", "decisions"), ({ err }) =>
-        err.includes("this is what n2 knows: ask n1 and n3 for the rest, or set membership.keys_file")
+        err.includes("this is only n2's view: ask n1 and n3 for the rest, or set membership.keys_file")
       )
     }).pipe(Effect.scoped, quiet)
   )

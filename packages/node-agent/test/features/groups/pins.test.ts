@@ -78,11 +78,11 @@ describe("coterie pin shard", () => {
       )
       assert.match(
         failureOf((yield* run("n1", "unpin", "shard", "3", "--number")).exit),
-        /shard 3 of rooms is not pinned; pinned are shard 2 of rooms/
+        /shard 3 of rooms is not pinned; current pins: shard 2 of rooms/
       )
       assert.strictEqual(
         (yield* run("n1", "unpin", "shard", ...shard)).out,
-        "shard 2 of rooms is pinned no more; the agents may move it again"
+        "unpinned shard 2 of rooms; it may move again"
       )
       assert.strictEqual((yield* run("n2", "pin")).out, "nothing is pinned")
     }).pipe(Effect.scoped, Effect.provideService(References.MinimumLogLevel, "None"))

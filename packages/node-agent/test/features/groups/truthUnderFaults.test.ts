@@ -34,7 +34,7 @@ describe("right after a fault", () => {
       assert.include(groups, problem)
       assert.include(
         (yield* run(["why", "group", "db"])).out,
-        "nobody leads: no quorum, n1 and n2 do not answer"
+        "no leader: no quorum, n1 and n2 do not answer"
       )
     })
   )
@@ -83,7 +83,7 @@ describe("agents that have a majority and no leader", () => {
       assert.deepStrictEqual(yield* troubles, [])
       yield* fleet.looks(1)
       assert.deepStrictEqual(yield* troubles, [
-        "the agents have no leader, though enough of them answer: run coterie why leader, which says what each voter waits for"
+        "the agents have no leader, though enough of them answer: run coterie why leader, which shows what each voter is waiting for"
       ])
       assert.deepStrictEqual(yield* findTroubles(services), [])
     })

@@ -102,7 +102,7 @@ describe("the keyring of an agent", () => {
             postAs("agent.example", `${url}/v1/keyring/install`, body)
           )
           assert.match(install, /^403 .*urn:coterie:mutation-refused/)
-          assert.include(install, '\\"agent.example\\" is no name of this machine; use 127.0.0.1"')
+          assert.include(install, '\\"agent.example\\" is not a name of this machine; use 127.0.0.1"')
           const { rings } = (yield* send("/v1/keyring")).body as KeyringReport
           assert.lengthOf(rings[0]?.keys ?? [], 1)
         }),

@@ -11,7 +11,7 @@ describe("declaring a member left", () => {
       Effect.gen(function* () {
         const answer = yield* send(path, { method: "POST" })
         assert.deepStrictEqual([answer.status, answer.type], [404, "application/problem+json"])
-        assert.match(JSON.stringify(answer.body), /take the node out there, on all others/)
+        assert.match(JSON.stringify(answer.body), /remove the node from that list on all other nodes/)
       })
     )
   )

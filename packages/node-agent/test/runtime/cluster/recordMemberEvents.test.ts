@@ -43,7 +43,7 @@ describe("events of members", () => {
         "n2 drains",
         "alive -> left: said goodbye",
         "left -> alive: restarted after being left",
-        "n2 drains no longer"
+        "n2 is no longer draining"
       ])
     })
   )
@@ -57,7 +57,7 @@ describe("events of members", () => {
       )
       assert.deepStrictEqual(told.slice(2), [
         "updated: restarted",
-        "n2 drains no longer",
+        "n2 is no longer draining",
         "updated: new metadata"
       ])
     })

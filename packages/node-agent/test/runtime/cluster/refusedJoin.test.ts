@@ -34,17 +34,17 @@ describe("a node that is not let in", () => {
       assert.deepInclude(refused, { member: "n3", address: "127.0.0.1:3" })
       assert.match(
         refused?.reason ?? "",
-        /^n3 at 127\.0\.0\.1:3 is not let in \(unknown_key\): key [0-9a-f]{8} is not in the key ring; both need a key in common/
+        /^n3 at 127\.0\.0\.1:3 was refused \(unknown_key\): key [0-9a-f]{8} is not in the key ring; both nodes need a common key/
       )
       const [failed] = yield* noticesAt(stranger, "JoinFailed")
       assert.match(
         failed?.reason ?? "",
-        /^this node cannot join: 127\.0\.0\.1:1: the other side refused: unknown_key; both need a key in common/
+        /^this node cannot join: 127\.0\.0\.1:1: the other side refused: unknown_key; both nodes need a common key/
       )
       // What `coterie status` says, at a member too.
       yield* eventually(troublesAt(stranger), ([first]) => first === failed?.reason)
       yield* eventually(troublesAt(member), (troubles) =>
-        troubles.some((said) => said.startsWith("n3 at 127.0.0.1 is not let in (unknown_key)"))
+        troubles.some((said) => said.startsWith("n3 at 127.0.0.1 was refused (unknown_key)"))
       )
     }).pipe(Effect.provide(Logger.layer([])))
   )

@@ -85,7 +85,9 @@ describe("agents on heartbeats with keys", () => {
       const { n1, n2, peers } = yield* startPair({ n1: { keys }, n2: {} })
       yield* eventually(statesOf(n1), (states) => states === "alive dead")
       yield* eventually(findTroubles(n1.services), ([trouble = ""]) =>
-        trouble.startsWith("agent n2 lives, and refuses what this one says: give both a key in common")
+        trouble.startsWith(
+          "agent n2 is running but rejects this agent's messages: give both agents a common key"
+        )
       )
       const goodbye = { _tag: "Goodbye", protocol: 1, cluster: "test", from: "n2", instance: "0".repeat(16) }
       const answer = yield* Effect.promise(async () => {
@@ -106,14 +108,14 @@ describe("agents on heartbeats with keys", () => {
   it.live.each([
     {
       listsItself: (peer: object) => ({ ...peer, id: "N2" }),
-      says: "agent n1 lives, and refuses this one (N2 is not among the configured members of n1): correct node.id or cluster here, or membership.peers there"
+      says: "agent n1 is running but rejects this agent (N2 is not among the configured members of n1): correct node.id or cluster here, or membership.peers there"
     },
     {
       listsItself: ({ address }: { readonly address: string }) => ({
         id: "n2",
         address: address.replace("127.0.0.1", "localhost")
       }),
-      says: "agent N2 lives in the place of n2: correct node.id there, or membership.peers everywhere"
+      says: "agent N2 is running at the address of n2: correct node.id there, or membership.peers everywhere"
     }
   ])("tell an agent with a wrong name so: $says", ({ listsItself, says }) =>
     Effect.gen(function* () {

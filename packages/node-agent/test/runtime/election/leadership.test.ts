@@ -111,7 +111,7 @@ describe("a hand-over of a group", () => {
           (event) => event._tag === "notice" && event.notice === "GroupTransfer"
         )
         assert.include(told, {
-          reason: "group orders was to go to r2, as an operator asked; r2 is seen to lead it"
+          reason: "an operator requested a transfer of group orders to r2; its leader is now r2"
         })
         const again = yield* post(send, "/v1/groups/orders/transfer", { to: "r3" })
         assert.strictEqual(again.status, 409, "r2 leads now")

@@ -75,7 +75,7 @@ export const explainShard = (
     alternatives,
     sentences: [
       leader === undefined
-        ? `nobody owns ${unit} ${shard}`
+        ? `${unit} ${shard} has no owner`
         : `${leader} owns ${unit} ${shard}, which is ${percent(heaviest.share)} of that node's fair share of ${heaviest.dimension}`,
       ...(moves.length > 0
         ? moves.map((move) => sayAnyMove(move, unit))
@@ -117,7 +117,7 @@ export const explainNode = (
     sentences: [
       `${id} is ${node.condition} and has ${rows.length} ${unit}s, ${percent(fullest.ratio)} of its fair share of ${fullest.dimension}`,
       ...(leaving.length + arriving.length > 0
-        ? [`the plan takes ${leaving.length} ${unit}s off it and brings it ${arriving.length}`]
+        ? [`the plan moves ${leaving.length} ${unit}s off it and ${arriving.length} onto it`]
         : []),
       ...(hot === undefined ? [] : [sayHotNode({ ...hot, unit })]),
       ...("unreadable" in plan && plan.unreadable.includes(id)
@@ -159,17 +159,17 @@ const whyItStays = (
 ): string => {
   const shard = row / layout.copies
   if (layout.rules.pins.has(shard)) return "it stays: it is pinned"
-  if (layout.rules.resting[shard] === 1) return "it stays: it is on the move, or moved a moment ago"
+  if (layout.rules.resting[shard] === 1) return "it stays: it is moving, or moved recently"
   const node = layout.home[row]!
   if (node < 0 || best === undefined) return "it stays: there is no other active node"
-  if (!best.allowed) return "it stays: constraints let no other node have it"
+  if (!best.allowed) return "it stays: constraints rule out every other node"
   const owner = snapshot.nodes[node]!.id
   const leaving = plan.moves.filter(({ from }) => from === owner).length
   if (leaving > 0)
     return `it stays: the plan takes ${leaving} other ${unit}s off ${owner}, and that is enough`
   const carried = `it stays: ${owner} carries ${percent(fullness(layout, node))} of its fair share`
   if (best.fullness >= fullness(layout, node))
-    return `${carried}, and the best other home, ${best.node}, would carry ${percent(best.fullness)}`
+    return `${carried}, and the best other node, ${best.node}, would carry ${percent(best.fullness)}`
   const hot = "hot" in plan ? plan.hot.find((each) => each.node === owner) : undefined
   return hot === undefined
     ? `${carried}, so nothing has to leave`
@@ -179,6 +179,6 @@ const whyItStays = (
 const sayAnyMove = (move: ShardMove, unit: string): string =>
   isPlanned(move)
     ? sayMove({ ...move, unit })
-    : `it moves from ${move.from ?? "nobody"} to ${move.to} (${move.cause})`
+    : `it moves from ${move.from ?? "no owner"} to ${move.to} (${move.cause})`
 
 const isPlanned = (move: ShardMove): move is PlannedShardMove => "target" in move

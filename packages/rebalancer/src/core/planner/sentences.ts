@@ -13,9 +13,9 @@ export const sayHotNode = ({ dimension, node, ratio, reason, unit = "shard" }: H
     case "oneShard":
       return `${hot}: ${unit} ${reason.shard} alone is ${percent(reason.share)} of a fair share; split its keys`
     case "laterPlan":
-      return `${hot}: this plan has as many moves as it may; the next one goes on`
+      return `${hot}: this plan has reached its limit of moves; the next plan continues`
     case "shardsRest":
-      return `${hot}: ${reason.shards} of its ${unit}s are pinned, on the move, or moved a moment ago`
+      return `${hot}: ${reason.shards} of its ${unit}s are pinned, moving, or recently moved`
     case "uncertain":
       return `${hot}: this may be noise, and the next readings will tell`
     case "noBetterHome":
@@ -36,12 +36,12 @@ export const sayMove = ({
 }: PlannedShardMove & Named): string => {
   const what =
     kind === "leader"
-      ? `${to} takes the lead of ${unit} ${shard} over from ${from ?? "nobody"}`
-      : `${unit} ${shard} moves from ${from ?? "nobody"} to ${to}`
+      ? `${to} takes over the leadership of ${unit} ${shard} from ${from ?? "no owner"}`
+      : `${unit} ${shard} moves from ${from ?? "no owner"} to ${to}`
   const why = {
-    orphaned: "nobody owns it",
+    orphaned: "it has no owner",
     dead: `${from} is dead`,
-    removed: `${from} is not in the cluster any more`,
+    removed: `${from} is no longer in the cluster`,
     draining: `${from} is draining`,
     pinned: `it is pinned to ${to}`,
     tenant: `its tenant may not be on ${from}`,

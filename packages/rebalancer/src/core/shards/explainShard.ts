@@ -31,7 +31,7 @@ export const explainShard = (
     sentences:
       owner === undefined
         ? [
-            `nobody owns shard ${shard}: ${reasonOf(standing)}`,
+            `shard ${shard} has no owner: ${reasonOf(standing)}`,
             whyUnowned(state, space, shard, nowMillis),
             ...ofCopies
           ]
@@ -48,7 +48,7 @@ export const explainShard = (
 }
 
 /** Why a shard is where it is, or why nobody has it, in one clause. */
-export const reasonOf = ({ cause, former = "the node before it" }: ShardStanding): string => {
+export const reasonOf = ({ cause, former = "the previous owner" }: ShardStanding): string => {
   switch (cause) {
     case "found":
       return "it had the shard when this coordinator began"
@@ -98,7 +98,7 @@ const percent = (part: number): string => `${Math.floor(part * 100 + 1e-6)} %`
 const whyUnowned = (state: CoordinatorState, space: Space, shard: number, nowMillis: number): string => {
   if (!isFree(state, space, shard, nowMillis)) {
     const left = state.unreportedAreFreeAtMillis - nowMillis
-    return `no process has reported it to the new coordinator; ${seconds(left)} from now every earlier lease has run out, and it gets an owner`
+    return `no process has reported it to the new coordinator; ${seconds(left)} from now every earlier lease will have expired, and it gets an owner`
   }
   const target = space.slots[space.targets[shard]!]
   if (target !== undefined) return `${target.node} gets it with its next renewal`
@@ -132,7 +132,7 @@ const whyItStays = (state: CoordinatorState, host: SpaceHost, nowMillis: number)
       return "it stays although its node is drained: no other process can take it"
     case "suspect": {
       const left = host.listedAtMillis + state.timing.waitMillis - nowMillis
-      return `its owner does not renew; the lease runs out within ${seconds(left)}, and then the shard gets another owner`
+      return `its owner is not renewing its lease; the lease expires within ${seconds(left)}, and then the shard gets another owner`
     }
   }
 }

@@ -15,7 +15,7 @@ export class ClusterUnreachable extends Schema.TaggedError<ClusterUnreachable>()
   detail: Schema.String
 }) {
   override get message(): string {
-    return `no node tells what the cluster is: ${this.detail}`
+    return `no node reports the cluster's topology: ${this.detail}`
   }
 }
 

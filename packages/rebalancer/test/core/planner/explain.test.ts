@@ -24,7 +24,7 @@ describe("a plan explains", () => {
   it("a shard that stays, with the best other home", () => {
     const shard = explainShard(decided, 20)
     assert.deepStrictEqual(shard?.replicas, ["n3"])
-    assert.match(shard?.sentences.at(-1) ?? "", /best other home, n1, would carry 257 %/)
+    assert.match(shard?.sentences.at(-1) ?? "", /best other node, n1, would carry 257 %/)
   })
 
   it.each([

@@ -221,7 +221,7 @@ describe("the coordinator", () => {
     cluster.held.add("a")
     cluster.decide({ drained: ["a"] })
     cluster.pass(9000)
-    assert.strictEqual(explain(), `nobody owns shard ${shard}: b died`)
+    assert.strictEqual(explain(), `shard ${shard} has no owner: b died`)
     cluster.decide({})
     cluster.pass(1000)
     assert.strictEqual(explain(), `a owns shard ${shard}: b died`)

@@ -64,13 +64,13 @@ export const refusalOf = (asking: Asking, rules: AccessRules): Refusal | undefin
   if (asking.token === undefined) return withoutToken(asking, needed, rules)
   if (asking.token === "unknown")
     return unauthorized(
-      "the token is none of this node's; coterie token create makes one for api.tokens_file"
+      "this node does not know the token; coterie token create makes a token for api.tokens_file"
     )
   if (roles.indexOf(asking.token) < roles.indexOf(needed))
-    return forbidden(`this needs a token with the role ${needed}; this one has the role ${asking.token}`)
+    return forbidden(`this needs a token with the role ${needed}; your token has the role ${asking.token}`)
   return changesSecrets(asking, rules) && !asking.isLocal && !asking.isEncrypted
     ? forbidden(
-        "keys cross the network only with TLS; set api.tls, or run the command on the node's own machine"
+        "keys may be sent over the network only with TLS; set api.tls, or run the command on the node's own machine"
       )
     : undefined
 }
@@ -86,7 +86,7 @@ const withoutToken = (asking: Asking, needed: Role, rules: AccessRules) => {
   const orElse = hasTokens ? ", or send a token with the role operator" : orElseOpen(staysHere)
   // A page that had its own name point here (DNS rebinding) is known by that name.
   if (!asking.isOwnHost)
-    return forbidden(`"${asking.host}" is no name of this machine; use 127.0.0.1${orElse}`)
+    return forbidden(`"${asking.host}" is not a name of this machine; use 127.0.0.1${orElse}`)
   return asking.isLocal
     ? undefined
     : (hasTokens ? unauthorized : forbidden)(

@@ -33,7 +33,7 @@ export const awaitEmpty = Effect.fnUntraced(function* <E, R>(read: Effect.Effect
     const obstacle = holds.find(({ waitsFor }) => waitsFor !== undefined)?.waitsFor?.split(/; | \(/)[0]
     yield* line.show(
       holds.length === 0
-        ? `waiting for ${member} to hear of it`
+        ? `waiting for ${member} to learn of the drain`
         : `waiting for ${describeHoldings(holds)} to leave ${member}${obstacle === undefined ? toGo(etaMs) : `: ${obstacle}`}`
     )
     yield* Effect.sleep(lookInterval)

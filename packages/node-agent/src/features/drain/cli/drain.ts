@@ -93,7 +93,7 @@ export const pauseMoves = Effect.fnUntraced(function* (duration: Duration.Durati
 /** Ends the pause. */
 export const resumeMoves = Effect.gen(function* () {
   const report = yield* askSteering(SteeringGroup, (agent) => agent.steering.resume())
-  yield* printReport(SteeringReport, report, () => ["the agents move leaders, slots and shards again"])
+  yield* printReport(SteeringReport, report, () => ["resumed automatic moves of leaders, slots and shards"])
 })
 
 /** What operators keep where. */
@@ -119,8 +119,8 @@ const hasCounted = ({ holds }: NodeDrainReport): boolean => holds.some(({ count 
 
 const describeDrain = ({ decided, draining, holds, member }: NodeDrainReport): ReadonlyArray<string> => [
   decided
-    ? `${member} is drained until coterie undrain ${member}, over restarts too`
-    : `${member} drains until coterie undrain ${member} or a restart of its agent`,
+    ? `${member} is drained until coterie undrain ${member}, even across restarts`
+    : `${member} is draining until coterie undrain ${member} or a restart of its agent`,
   ...(holds.length > 0 ? [`still there: ${describeHoldings(holds)}`] : []),
   ...(holds.length === 0 && draining ? ["nothing is left there"] : [])
 ]
@@ -128,11 +128,11 @@ const describeDrain = ({ decided, draining, holds, member }: NodeDrainReport): R
 const describeUndrain = ({ member, undrained = [member] }: NodeDrainReport): string => {
   if (undrained.length === 0)
     return `${member} was not drained, so nothing changed; coterie drain lists what is`
-  return `${member} takes work again${undrained.includes(member) ? "" : `; it was drained as ${undrained.join(" and ")}`}`
+  return `${member} is no longer drained${undrained.includes(member) ? "" : `; it was drained as ${undrained.join(" and ")}`}`
 }
 
 const describePause = ({ pausedUntil }: SteeringReport): string =>
-  `nothing moves by itself until ${pausedUntil}; drains go on`
+  `automatic moves are paused until ${pausedUntil}; drains continue`
 
 const reasonsIn = (holds: ReadonlyArray<Holding>): ReadonlyArray<string> => [
   ...new Set(holds.flatMap(({ stays, waitsFor }) => stays ?? waitsFor ?? []))

@@ -5,10 +5,12 @@ import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { Overrides } from "../Overrides.ts"
 import { Workloads } from "../Workloads.ts"
 
-const remaining = Metric.gauge("drain_remaining", { description: "What is left on a drained node, by kind" })
+const remaining = Metric.gauge("drain_remaining", {
+  description: "Workloads left on a drained node, by kind"
+})
 
 const eta = Metric.gauge("drain_eta_seconds", {
-  description: "How long a drained node takes until it is empty, at the pace so far"
+  description: "Estimated time until a drained node is empty, at the rate so far"
 })
 
 /** Time between two reports while a drained node still has work, and once all are empty. */

@@ -16,5 +16,7 @@ export const showGroups = Effect.gen(function* () {
   if (groups.error !== undefined)
     return yield* new CliFailure({ code: exitCode.unreachable, detail: groups.error })
   if (groups.engine === undefined)
-    yield* note("this agent looks after no engine, and hears of none; set backend.kind in its configuration")
+    yield* note(
+      "this agent has no engine, and no other agent reports one; set backend.kind in its configuration"
+    )
 })

@@ -25,8 +25,8 @@ export const showHistory = Effect.fnUntraced(function* (wanted: {
   if (report.changes.length === 0)
     yield* note(
       Option.isSome(wanted.group)
-        ? `no change of the leader of group ${wanted.group.value} is known; coterie groups lists the groups`
-        : "no change of a leader is known"
+        ? `no leader changes are recorded for group ${wanted.group.value}; coterie groups lists the groups`
+        : "no leader changes are recorded"
     )
 })
 

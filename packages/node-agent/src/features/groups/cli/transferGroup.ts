@@ -40,7 +40,7 @@ export const moveGroup = Effect.fnUntraced(function* ({
     case "unknown":
       return yield* new CliFailure({
         code: exitCode.underWay,
-        detail: `still under way: nobody is seen to lead group ${group} yet; coterie leader ${group} says who does`
+        detail: `still in progress: group ${group} has no known leader yet; check with coterie leader ${group}`
       })
   }
 })
@@ -54,7 +54,7 @@ export const describeGroupTransfer = ({
   term
 }: GroupTransferReport): ReadonlyArray<string> => [
   ...fieldLines({ group, leader, term: term === undefined ? undefined : String(term) }),
-  ...(stays === true ? [`${leader} keeps it until the next hand-over by hand`] : []),
+  ...(stays === true ? [`${leader} stays the leader until the next manual transfer`] : []),
   ...(next === undefined
     ? []
     : [`${next.leader} takes over again in ${shortDuration(next.inMs)}; --stay keeps ${leader}`])
@@ -63,7 +63,5 @@ export const describeGroupTransfer = ({
 /** Keeps the leader of a group nowhere. */
 export const unpinGroup = Effect.fnUntraced(function* (group: string) {
   const report = yield* askSteering(GroupPinsApi, (agent) => agent.steering.unpinGroup({ params: { group } }))
-  yield* printReport(SteeringReport, report, () => [
-    `group ${group} is pinned no more; the agents may move its leader again`
-  ])
+  yield* printReport(SteeringReport, report, () => [`unpinned group ${group}; its leader may move again`])
 })

@@ -116,7 +116,7 @@ const strangers = (groups: ReadonlyArray<GroupView>): ReadonlyArray<string> => [
       .flatMap((group) => group.strangers)
       .map(
         ({ agent, replica }) =>
-          `agent ${agent} watches ${replica}, which is of another store than what the others watch: correct backend.url there, or name its groups differently`
+          `agent ${agent} watches ${replica}, which belongs to a different engine cluster than the other agents' replicas: correct backend.url there, or name its groups differently`
       )
   )
 ]
@@ -136,17 +136,17 @@ const abandoned = (
     return [`agent ${id} is not at its address (${instead}): correct node.id there, or membership.peers here`]
   if (refusal !== undefined)
     return [
-      `agent ${id} lives, and refuses this one (${refusal}): correct node.id or cluster here, or membership.peers there`
+      `agent ${id} is running but rejects this agent (${refusal}): correct node.id or cluster here, or membership.peers there`
     ]
   if (refuses)
     return [
-      `agent ${id} lives, and refuses what this one says: give both a key in common (membership.keys_file)`
+      `agent ${id} is running but rejects this agent's messages: give both agents a common key (membership.keys_file)`
     ]
   const alone = place.filter((replica) => replica.agents.length === 0 && !isSilent(replica))
   if (alone.length > 0) {
-    const [has, it] = alone.length === 1 ? ["has", "it leads"] : ["have", "they lead"]
+    const [has, its] = alone.length === 1 ? ["has", "its"] : ["have", "their"]
     return [
-      `${listed(alone.map((replica) => replica.id))} ${has} no living agent: nobody moves what ${it}; start agent ${id}`
+      `${listed(alone.map((replica) => replica.id))} ${has} no live agent, so ${its} leaders are not moved; start agent ${id}`
     ]
   }
   // Whoever starts the silent replica again is told of the agent then.

@@ -82,7 +82,7 @@ const findingsOf = (view: GroupView): ReadonlyArray<Finding> => {
     return [
       {
         predicate: (many) =>
-          ` ${has(many)} no leader, though enough voters answer: if that lasts, look into the logs of ${names(voters)}`,
+          ` ${has(many)} no leader, though enough voters answer: if this persists, check the logs of ${names(voters)}`,
         faults: [fault("noGroupLeader", group)]
       }
     ]

@@ -1,4 +1,4 @@
-/** The store as all agents together see it: the same at every node, since each compares the same sights. */
+/** The store combined from all agents' observations: the same at every node, since each compares the same sights. */
 import type { AgentSight, GroupSight } from "../observe/Observation.ts"
 import { type Healths, ownReplica, replicaKey, type ReplicaName } from "./replicaHealth.ts"
 

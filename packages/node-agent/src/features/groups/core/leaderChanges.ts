@@ -104,11 +104,11 @@ export const explainCause = ({ cause, from = "the node" }: Pick<LeaderChange, "c
     case undefined:
       return "elected"
     case "operator":
-      return `${cause.who ?? "an operator"} asked for it${cause.reason === undefined ? "" : ` (${cause.reason})`}`
+      return `${cause.who ?? "an operator"} requested it${cause.reason === undefined ? "" : ` (${cause.reason})`}`
     case "locality":
       return "an agent found a better place"
     case "drain":
-      return `${from} drains`
+      return `${from} is draining`
     default:
       return cause?.reason ?? cause?.kind ?? ""
   }

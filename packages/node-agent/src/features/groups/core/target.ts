@@ -59,5 +59,5 @@ export const findTarget = (
   const draining = drains(found)
   return draining === undefined || role === "leader"
     ? { _tag: "Fit", replica: id }
-    : unfit("draining", `${draining.id} drains and would hand leadership on`)
+    : unfit("draining", `${draining.id} is draining and would give leadership up again`)
 }

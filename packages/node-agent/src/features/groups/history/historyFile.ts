@@ -35,7 +35,11 @@ export const openHistoryFile = Effect.fnUntraced(function* (path: string) {
     Effect.flatMap(decode),
     Effect.catchCause((cause) =>
       Effect.as(
-        Effect.logWarning("the history of leaders on disk cannot be read; it begins anew", { path }, cause),
+        Effect.logWarning(
+          "cannot read the leader history from disk; starting a new history",
+          { path },
+          cause
+        ),
         nothing
       )
     )
@@ -55,9 +59,7 @@ export const openHistoryFile = Effect.fnUntraced(function* (path: string) {
     const dated = changes.map((change) => ({ ...change, atMillis: Math.round(change.atMillis + shift) }))
     const text = yield* Effect.orDie(encode({ schema: "leaders/v1", changes: dated }))
     yield* Effect.tryPromise(() => replaceFile(path, `${text}\n`)).pipe(
-      Effect.catch((error) =>
-        Effect.logWarning("the history of leaders cannot be written to disk", { path, error })
-      )
+      Effect.catch((error) => Effect.logWarning("cannot write the leader history to disk", { path, error }))
     )
   })
   const writePending = Effect.suspend(() => {

@@ -9,7 +9,7 @@ const engineUp = Metric.gauge("store_engine_up", {
   description: "1 while the engine node beside this agent answers"
 })
 const leaderless = Metric.gauge("store_groups_without_leader", {
-  description: "Groups of the engine that nobody leads"
+  description: "Groups of the engine that have no leader"
 })
 const votersAlive = Metric.gauge("store_voters_alive", {
   description: "Voters that answer, in the group that is nearest to losing its majority"

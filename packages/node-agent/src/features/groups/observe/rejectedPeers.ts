@@ -69,7 +69,7 @@ const misnamed = (
           {
             id,
             instead: instead.id,
-            detail: `agent ${instead.id} lives in the place of ${id}: correct node.id there, or membership.peers everywhere`
+            detail: `agent ${instead.id} is running at the address of ${id}: correct node.id there, or membership.peers everywhere`
           }
         ]
   })

@@ -47,7 +47,7 @@ const leaderBeside = Effect.fnUntraced(function* (group: string) {
   const { engine: consensusGroups } = yield* Groups
   if (consensusGroups === undefined)
     return yield* new NotThere({
-      detail: `no agent looks after an engine with a group ${group}; coterie groups lists them`
+      detail: `no agent manages an engine with a group ${group}; coterie groups lists them`
     })
   const status = yield* consensusGroups.status(group).pipe(
     Effect.timeoutOrElse({

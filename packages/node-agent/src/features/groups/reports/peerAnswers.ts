@@ -33,7 +33,7 @@ export const othersAnswers = Effect.fnUntraced(function* <A>(question: {
   if (!arePeersProven(config))
     return {
       answers: [],
-      missing: `this is what ${config.node.id} knows: ask ${listed(others.toSorted())} for the rest, or set membership.keys_file on all nodes, and each answers for all`
+      missing: `this is only ${config.node.id}'s view: ask ${listed(others.toSorted())} for the rest, or set membership.keys_file on all nodes so that any agent can answer for all`
     } satisfies OthersAnswers<A>
   const results = yield* Effect.forEach(others, (agent) => Effect.result(askFor(agent, question)), {
     concurrency: askedAtOnce

@@ -29,9 +29,7 @@ export const storeReport = Effect.gen(function* () {
 })
 
 /** The answer when there is no report. */
-export const noEngine = Effect.fail(
-  new NotThere({ detail: "no agent looks after an engine; set backend.kind" })
-)
+export const noEngine = Effect.fail(new NotThere({ detail: "no agent manages an engine; set backend.kind" }))
 
 const groupReport = (
   view: GroupView,

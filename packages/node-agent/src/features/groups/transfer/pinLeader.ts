@@ -10,7 +10,7 @@ import { Overrides } from "../../drain/Overrides.ts"
 export const mayKeepLeader = Overrides.use(({ required }) =>
   Effect.mapError(
     required,
-    (detail) => new MutationRefused({ detail: `the leader cannot be kept: ${detail}` })
+    (detail) => new MutationRefused({ detail: `the leader cannot be pinned: ${detail}` })
   )
 )
 

@@ -128,7 +128,7 @@ const noSuchGroup = (groups: ReadonlyArray<GroupView>) =>
   new NotThere({
     detail:
       groups.length === 0
-        ? "no agent looks after an engine; set backend.kind"
+        ? "no agent manages an engine; set backend.kind"
         : `no such group; known: ${groups.map(({ group }) => group).join(", ")}`
   })
 
@@ -148,11 +148,11 @@ const targetIn = Effect.fnUntraced(function* (view: GroupView, to: string) {
 const handOn = Effect.fnUntraced(function* (view: GroupView, leader: string | undefined) {
   const { group } = view
   if (leader === undefined)
-    return yield* new EngineUnavailable({ detail: `nobody leads group ${group}; coterie status says why` })
+    return yield* new EngineUnavailable({ detail: `group ${group} has no leader; coterie status says why` })
   const agent = agentOfLeader(view, leader, (yield* Membership).self)
   if (agent === undefined)
     return yield* new TransferConflict({
-      detail: `${leader} leads group ${group} and has no living agent, which would hand over: start it`,
+      detail: `${leader} leads group ${group} but has no live agent to transfer leadership: start its agent`,
       reason: "notLeader"
     })
   return yield* forwardTo(agent)
@@ -173,7 +173,7 @@ const handOverHere = Effect.fnUntraced(function* (
       () => Effect.succeed<TransferOutcome>({ _tag: "Moved", leader: to, term: undefined })
     )
   )
-  yield* Effect.logInfo("a group's leadership was asked to move", {
+  yield* Effect.logInfo("a transfer of a group's leadership was requested", {
     event: "group.transfer",
     group,
     to,
@@ -186,7 +186,7 @@ const handOverHere = Effect.fnUntraced(function* (
   yield* (yield* EventLog).record({
     _tag: "notice",
     notice: "GroupTransfer",
-    reason: `group ${group} was to go to ${to}, as an operator asked; ${found.leader ?? "nobody"} is seen to lead it`
+    reason: `an operator requested a transfer of group ${group} to ${to}; its leader is now ${found.leader ?? "unknown"}`
   })
   return {
     schema: "group-transfer/v1",

@@ -58,7 +58,7 @@ const mustBeComplete = ({ complete, rings }: KeyringReport | KeyringChangeReport
   const missing = rings.filter(({ detail, state }) => detail !== undefined && state !== "dead")
   return new CliFailure({
     code: exitCode.underWay,
-    detail: `${missing.length} of ${rings.length} members did not do it: ${missing[0]?.node} ${missing[0]?.detail}; ask again`
+    detail: `${missing.length} of ${rings.length} members did not apply the change: ${missing[0]?.node} ${missing[0]?.detail}; try again`
   })
 }
 

@@ -3,7 +3,7 @@ import type { GroupPlanReport, LocalityAction, PlacementReport, VoterExplanation
 
 import { problemLines } from "../../../cli/print/describeProblems.ts"
 import type { Paint } from "../../../cli/print/output.ts"
-import { fieldLines, shortDuration, shortMillis, tableLines } from "../../../cli/print/table.ts"
+import { fieldLines, proseMillis, shortDuration, shortMillis, tableLines } from "../../../cli/print/table.ts"
 import { listed } from "../../../core/listed.ts"
 import type { ExplainGroupReport, LocalityPlanReport } from "../responses.ts"
 
@@ -29,10 +29,10 @@ export const describeGroupExplanation = (
       gain:
         gainMillis === undefined || best === leader
           ? undefined
-          : `${shortMillis(gainMillis)}${neededMillis === undefined ? "" : `, needed are ${shortMillis(neededMillis)}`}`,
+          : `${proseMillis(gainMillis)}${neededMillis === undefined ? "" : `; a move needs at least ${proseMillis(neededMillis)}`}`,
       wait: waitOf(action),
       decided: `${shortDuration(decidedAgoMillis)} ago${before}`,
-      "told by": node
+      source: node
     }),
     ...problemLines(problems, paint),
     ...(voters.length === 0
@@ -102,7 +102,7 @@ const placed = (voter: string | undefined, millis: number | undefined): string =
 const conduct = ({ leader, quorumLost, reason, target }: PlacementReport): string => {
   if (quorumLost) return "waits for voters"
   if (target !== undefined) return `moves it to ${target}`
-  return leader === undefined ? "waits for the election" : `stays, ${reason ?? "for no reason"}`
+  return leader === undefined ? "waits for the election" : `stays, ${reason ?? "no reason given"}`
 }
 
 const lossLines = ({ after, group, losses }: GroupPlanReport): ReadonlyArray<string> => {
@@ -113,6 +113,6 @@ const lossLines = ({ after, group, losses }: GroupPlanReport): ReadonlyArray<str
   )
   return [
     ...(fatal.length === 0 ? [] : [`${group}: losing ${listed(fatal, "or")} too would lose the quorum`]),
-    ...(dear.length === 0 ? [] : [`${group}: losing it too would cost: ${dear.join(", ")}`])
+    ...(dear.length === 0 ? [] : [`${group}: cost of losing one more voter: ${dear.join(", ")}`])
   ]
 }

@@ -100,7 +100,7 @@ export const describeLinks = (report: RttReport, paint: Paint): ReadonlyArray<st
 const remarks = ({ asymmetric, estimated, hiMs, loMs, unusable }: RttLink): string => {
   if (estimated) return `not measured; ${shortMillis(loMs ?? 0)} to ${shortMillis(hiMs ?? 0)}`
   return [
-    ...(unusable ? ["too old, or of too few rounds"] : []),
-    ...(asymmetric ? ["the other end differs"] : [])
+    ...(unusable ? ["too old, or too few measurements"] : []),
+    ...(asymmetric ? ["the two ends disagree"] : [])
   ].join("; ")
 }

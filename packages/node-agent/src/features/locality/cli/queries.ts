@@ -34,7 +34,7 @@ export const showRtt = Effect.fnUntraced(function* ({ from, matrix, to }: RttSel
       (link) => (link.from === one && link.to === other) || (link.from === other && link.to === one)
     )
     yield* printReport(RttReport, { ...report, links }, (paint) => describeLinks({ ...report, links }, paint))
-    if (links.length === 0) yield* note("nobody has measured this link yet; ask again in a minute")
+    if (links.length === 0) yield* note("this link has not been measured yet; try again in a minute")
     return
   }
   const isTooLarge = report.places.length > matrixPlacesMax
@@ -42,7 +42,7 @@ export const showRtt = Effect.fnUntraced(function* ({ from, matrix, to }: RttSel
   yield* printReport(RttReport, report, (paint) =>
     matrix && shown !== undefined ? describeMatrix(shown, paint) : describeLinks(report, paint)
   )
-  if (report.links.length === 0) yield* note("nothing was measured yet; ask again in some seconds")
+  if (report.links.length === 0) yield* note("nothing has been measured yet; try again in a few seconds")
   else if (matrix && isTooLarge)
     yield* note(
       `a matrix has at most ${matrixPlacesMax} places; these are ${shown === undefined ? "the links" : "the means of the links between zones"}`
@@ -55,7 +55,7 @@ const findPlace = (report: RttReport, name: string) => {
   const known = report.places.flatMap(({ place, replicas }) => [place, ...replicas]).slice(0, 20)
   return new CliFailure({
     code: exitCode.internal,
-    detail: `"${name}" is no place that was measured; known: ${known.join(", ") || "none"}`
+    detail: `"${name}" is not a measured replica or address; known: ${known.join(", ") || "none"}`
   })
 }
 
@@ -66,6 +66,6 @@ export const showPlan = Effect.fnUntraced(function* (assumptions: ReadonlyArray<
   yield* noteMissing(report)
   if (report.groups.length === 0)
     yield* note(
-      "no plan: no agent that was heard has measured a group that it leads now, or the policy is nearestPeer, which cannot plan"
+      "no plan: no reachable agent has measurements for a group that it leads now, or the policy is nearestPeer, which cannot plan"
     )
 })

@@ -24,7 +24,7 @@ const runningLocality = Effect.filterOrFail(
   (locality) => locality !== undefined,
   () =>
     new NotThere({
-      detail: "this agent does not watch where leaders sit; set backend, and locality.enabled: true"
+      detail: "this agent does not watch leader placement; set backend, and locality.enabled: true"
     })
 )
 
@@ -58,7 +58,7 @@ const withoutQuorum = (explanation: GroupExplanation, view: GroupView): GroupExp
   ...explanation,
   leader: view.leader,
   term: view.term,
-  summary: `${view.leader === undefined ? "nobody leads" : `stays at ${view.leader}`}: ${explainLostQuorum(view)}`,
+  summary: `${view.leader === undefined ? "no leader" : `stays at ${view.leader}`}: ${explainLostQuorum(view)}`,
   best: undefined,
   gainMillis: undefined,
   neededMillis: undefined,

@@ -25,5 +25,5 @@ export const forceLeave = Effect.fnUntraced(function* (node: string) {
 
 const describeForceLeave = ({ member, node, was }: ForceLeaveReport): string =>
   was === "left"
-    ? `${member} had left already`
-    : `${member} was dead and has left now; ${node} tells the other members`
+    ? `${member} had already left`
+    : `${member} was dead and is now marked as left; ${node} informs the other members`

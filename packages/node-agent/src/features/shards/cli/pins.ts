@@ -25,7 +25,5 @@ export const unpinShard = Effect.fnUntraced(function* (wanted: WantedShard) {
   const report = yield* askSteering(ShardPinsApi, (agent) =>
     agent.steering.unpinShard({ params: { space, shard } })
   )
-  yield* printReport(SteeringReport, report, () => [
-    `shard ${shard} of ${space} is pinned no more; the agents may move it again`
-  ])
+  yield* printReport(SteeringReport, report, () => [`unpinned shard ${shard} of ${space}; it may move again`])
 })

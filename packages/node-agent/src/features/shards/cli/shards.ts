@@ -84,7 +84,7 @@ export interface WantedShard {
 /** Finds the shard and what is known of it. */
 export const findShard = Effect.fnUntraced(function* ({ isNumber, key, space }: WantedShard) {
   if (isNumber && !/^\d{1,7}$/.test(key))
-    return yield* new CliFailure({ code: exitCode.usage, detail: `${key} is no number of a shard` })
+    return yield* new CliFailure({ code: exitCode.usage, detail: `${key} is not a shard number` })
   const query = {
     ...(isNumber ? { shard: Number(key) } : { key }),
     ...(Option.isSome(space) ? { space: space.value } : {})
@@ -134,7 +134,7 @@ const describeSpace = (space: ShardSpace, paint: Paint): ReadonlyArray<string> =
     ...copyCells(space, process, paint)
   ]
   return [
-    `${paint.strong(name)}: ${shards} shards, ${missing === undefined ? "all have an owner" : paint.bad(missing)}${moving === 0 ? "" : `, ${moving} on the move`}${failing === undefined ? "" : `, ${paint.bad(`${failing.count} failing`)}`}${summarizeCopies(space, paint)}`,
+    `${paint.strong(name)}: ${shards} shards, ${missing === undefined ? "all have an owner" : paint.bad(missing)}${moving === 0 ? "" : `, ${moving} moving`}${failing === undefined ? "" : `, ${paint.bad(`${failing.count} failing`)}`}${summarizeCopies(space, paint)}`,
     ...tableLines(
       [
         "PROCESS",

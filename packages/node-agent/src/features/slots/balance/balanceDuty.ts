@@ -88,5 +88,5 @@ const problemIn = (action: SweepAction): string | undefined => {
 const breakdown = (cause: Cause.Cause<never>): string | undefined => {
   if (Cause.hasInterruptsOnly(cause)) return undefined
   const defect = Cause.squash(cause)
-  return `this agent balances no more: ${defect instanceof Error ? defect.message : String(defect)}`
+  return `this agent has stopped balancing: ${defect instanceof Error ? defect.message : String(defect)}`
 }

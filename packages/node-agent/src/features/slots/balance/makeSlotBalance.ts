@@ -88,7 +88,7 @@ const makeApply = ({ cluster, placement, plans: { forget, latest, movesOf }, run
     const wanted = yield* latest
     if (wanted?.plan.id !== id)
       return yield* new RunRefused({
-        detail: "the cluster was measured again since that plan; look at the new one"
+        detail: "the cluster was measured again since that plan; review the new plan"
       })
     const obstacle = yield* cluster.obstacle
     if (obstacle !== undefined) return yield* new RunRefused({ detail: obstacle })

@@ -78,7 +78,7 @@ export const makeSlotRuns = Effect.fnUntraced(function* (
     start: Effect.fnUntraced(function* (moves: ReadonlyArray<PlannedMove>, stillWanted: StillWanted) {
       if (run?.state === "running")
         return yield* new RunRefused({
-          detail: `${run.moved} of ${run.slots} slots have moved already in a run that goes on; stop it first`
+          detail: `${run.moved} of ${run.slots} slots have already moved in a run that is in progress; stop that run first`
         })
       const started = beginRun(moves.length)
       run = started

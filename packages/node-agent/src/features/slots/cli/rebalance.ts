@@ -27,10 +27,10 @@ export const showBalance = Effect.fnUntraced(function* (assumptions: ReadonlyArr
 
 const whatNext = ({ mode, obstacle }: BalanceReport): string => {
   if (obstacle !== undefined)
-    return "coterie rebalance --commands prints the command lines that do it by hand"
+    return "coterie rebalance --commands prints the commands for moving the slots manually"
   return mode === "act"
-    ? "the agents do it by themselves; coterie rebalance apply does it now"
-    : "coterie rebalance apply does it now; rebalancer.mode: act does it always"
+    ? "the agents move the slots automatically; coterie rebalance apply moves them now"
+    : "coterie rebalance apply moves the slots now; rebalancer.mode: act moves them automatically"
 }
 
 /** `coterie why shard` and `coterie why node`. */
@@ -69,7 +69,7 @@ export const applyBalance = Effect.gen(function* () {
   if (run.state === "stopped")
     return yield* new CliFailure({
       code: exitCode.interrupted,
-      detail: "interrupted; run the command again to go on from here"
+      detail: "interrupted; run the command again to continue"
     })
   const [failure] = run.failures
   if (failure !== undefined) return yield* new CliFailure({ code: exitCode.refused, detail: failure })

@@ -85,7 +85,7 @@ const shardNotes = (topology: Topology, shard: Shard, name: string): ReadonlyArr
   return [
     ...(isNamed
       ? []
-      : [`${primary.address} has taken over the shard of ${name}, so the drain goes on there`]),
+      : [`${primary.address} has taken over the shard of ${name}, so the drain continues there`]),
     `without slots, ${listed([primary.address, ...replicas])} ${become} of the primary that took the last slot and ${load} a full copy of it (unless cluster-allow-replica-migration is no)`
   ]
 }
@@ -93,7 +93,9 @@ const shardNotes = (topology: Topology, shard: Shard, name: string): ReadonlyArr
 /** A fail-over needs the votes of most primaries, and the one that failed counts among them. */
 const primariesLeft = (count: number): string => {
   const left = count === 1 ? "1 primary remains" : `${count} primaries remain`
-  return count < 3 ? `${left}; with fewer than 3, no replica takes over by itself when a primary fails` : left
+  return count < 3
+    ? `${left}; with fewer than 3, no replica takes over automatically when a primary fails`
+    : left
 }
 
 const failOverInstead = (shard: Shard, { client, fitReplicas }: Subject): string => {

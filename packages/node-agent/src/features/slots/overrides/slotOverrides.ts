@@ -35,7 +35,7 @@ const currentTopology = Effect.gen(function* () {
 /** Whether the name is the address of a server. Fails with `NotThere` if no server answers. */
 export const isServer = (name: string) =>
   Effect.mapBoth(currentTopology, {
-    onFailure: ({ message }) => new NotThere({ detail: `${name} is no member, and ${message}` }),
+    onFailure: ({ message }) => new NotThere({ detail: `${name} is not a member, and ${message}` }),
     onSuccess: (topology) => serversNamed(topology, name).length > 0
   })
 

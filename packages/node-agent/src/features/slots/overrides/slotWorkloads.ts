@@ -52,7 +52,8 @@ const hindrance = Effect.fnUntraced(function* (
   const membership = yield* Membership
   if (decisions === undefined || election === undefined)
     return {
-      stays: "slots leave a drained node only if the agents keep decisions; coterie drain says why they don't"
+      stays:
+        "slots leave a drained node only if the agents can store drains; coterie drain says why they cannot"
     }
   const stuck = yield* balance.stuck ?? Effect.undefined
   if (stuck !== undefined) return { stays: stuck }

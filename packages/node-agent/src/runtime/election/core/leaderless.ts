@@ -27,7 +27,7 @@ export const leaderless = (
     return [
       "the agents have no leader, as their lease store does not answer: start it, or correct election.store"
     ]
-  const inquire = "run coterie why leader, which says what each voter waits for"
+  const inquire = "run coterie why leader, which shows what each voter is waiting for"
   if (alive >= needed) return [`the agents have no leader, though enough of them answer: ${inquire}`]
   const stopped = missing.filter((voter) => running.every(({ id }) => id !== voter))
   const count = needed - alive - (missing.length - stopped.length)

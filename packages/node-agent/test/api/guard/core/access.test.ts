@@ -55,7 +55,7 @@ describe("a change", () => {
 
   it("is refused under a name that a page may have had point here, unless a token came with it", () => {
     const named = { ...local, host: "evil.example", isOwnHost: false }
-    assert.match(refusalOf(named, closed)?.detail ?? "", /"evil\.example" is no name of this machine/)
+    assert.match(refusalOf(named, closed)?.detail ?? "", /"evil\.example" is not a name of this machine/)
     assert.isUndefined(reasonOf({ ...named, token: "operator" }, withTokens))
   })
 

@@ -49,7 +49,7 @@ const cases: ReadonlyArray<readonly [string, Situation, ReadonlyArray<string>]> 
     "nobody leads, though all answer",
     situation([leaderless("n1"), leaderless("n2"), leaderless("n3")]),
     [
-      "group default has no leader, though enough voters answer: if that lasts, look into the logs of n1, n2 and n3"
+      "group default has no leader, though enough voters answer: if this persists, check the logs of n1, n2 and n3"
     ]
   ],
   [
@@ -63,12 +63,12 @@ const cases: ReadonlyArray<readonly [string, Situation, ReadonlyArray<string>]> 
   [
     "an agent is dead and its engine node lives",
     situation([sight("n1"), sight("n2")], { asked: { n3: true }, away: [gone("n3")] }),
-    ["n3 has no living agent: nobody moves what it leads; start agent n3"]
+    ["n3 has no live agent, so its leaders are not moved; start agent n3"]
   ],
   [
     "an agent has left, and its engine node lives",
     situation([sight("n1"), sight("n2")], { asked: { n3: true }, away: [gone("n3", { state: "left" })] }),
-    ["n3 has no living agent: nobody moves what it leads; start agent n3"]
+    ["n3 has no live agent, so its leaders are not moved; start agent n3"]
   ],
   [
     "a whole machine is gone",
@@ -111,7 +111,7 @@ const cases: ReadonlyArray<readonly [string, Situation, ReadonlyArray<string>]> 
       asked: { n3: true }
     }),
     [
-      "agent n3 watches x1, which is of another store than what the others watch: correct backend.url there, or name its groups differently"
+      "agent n3 watches x1, which belongs to a different engine cluster than the other agents' replicas: correct backend.url there, or name its groups differently"
     ]
   ],
   [
@@ -137,7 +137,7 @@ describe("the verdict on a store", () => {
       sentences(situation([], { away }), { alive: 1, needed: 2, missing: ["n2", "n3"] }),
       ["n2", "n3"].map(
         (id) =>
-          `agent ${id} lives, and refuses what this one says: give both a key in common (membership.keys_file)`
+          `agent ${id} is running but rejects this agent's messages: give both agents a common key (membership.keys_file)`
       )
     )
   })

@@ -71,7 +71,7 @@ describe("news of the store's leaders", () => {
       { group: "b", to: "n2", cause: { kind: "locality" } }
     ]
     assert.deepStrictEqual(news(before, led({ a: "n2", b: "n2" }), asked), [
-      "n2 leads group a, which n1 led before: alice@127.0.0.1 asked for it (disk swap)",
+      "n2 leads group a, which n1 led before: alice@127.0.0.1 requested it (disk swap)",
       "n2 leads group b, which n1 led before: an agent found a better place"
     ])
     assert.deepStrictEqual(news(before, led({ a: "n3", b: "n1" }), asked), [
@@ -88,7 +88,7 @@ describe("news after two changes between two observations", () => {
   const now = [{ group: "a", leader: "r1", term: 4, replicas: [], strangers: [] }]
   const byHand = { group: "a", from: "r3", to: "r2", term: 3, cause: { kind: "operator", who: "ann" } }
   const byDrain = { group: "a", from: "r2", to: "r1", term: 4, cause: { kind: "drain" } }
-  const first = "r2 leads group a, which r3 led before: ann asked for it"
+  const first = "r2 leads group a, which r3 led before: ann requested it"
   const second = "r1 leads group a, which r2 led before: r2 drains"
 
   it("name the leader in between, and the node that really drains", () => {

@@ -37,7 +37,7 @@ describe("the target of a hand-over", () => {
     assert.deepStrictEqual(refused("n4"), ["notEligible", "n4 has no vote in group default; choose n2 or n3"])
     assert.deepStrictEqual(refused("a2", ["a2"]), [
       "draining",
-      "a2 drains and would hand leadership on; choose n3"
+      "a2 is draining and would give leadership up again; choose n3"
     ])
     assert.deepStrictEqual(refused("n2", ["a3"], ["n2"]), ["notAlive", "n2 does not answer: start it"])
   })

@@ -32,7 +32,7 @@ describe("an agent whose name differs from the listed one by its case", () => {
       ]
       yield* say(
         agents,
-        "agent N3 lives in the place of n3: correct node.id there, or membership.peers everywhere"
+        "agent N3 is running at the address of n3: correct node.id there, or membership.peers everywhere"
       )
       yield* Scope.close(misnamed, Exit.void)
       yield* say([...agents.slice(0, 2), yield* agent("n3")])

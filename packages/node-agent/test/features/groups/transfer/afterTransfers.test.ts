@@ -44,7 +44,7 @@ describe("right after hand-overs", () => {
         changes.map(({ from, to }) => `${from}>${to}`),
         ["far>n1", "n1>n2"]
       )
-      assert.match(leaderNews(changes)[0] ?? "", /^n1 leads group db, which far led before: .* asked for it$/)
+      assert.match(leaderNews(changes)[0] ?? "", /^n1 leads group db, which far led before: .* requested it$/)
     })
   )
 })

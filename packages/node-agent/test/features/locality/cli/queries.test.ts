@@ -77,7 +77,7 @@ describe("coterie rtt", () => {
       const fleet = yield* measured
       assert.deepStrictEqual(failureOf(yield* fleet.run(["rtt", "far", "mars"])), [
         1,
-        '"mars" is no place that was measured; known: far.memory:0, far, n1.memory:0, n1, n2.memory:0, n2'
+        '"mars" is not a measured replica or address; known: far.memory:0, far, n1.memory:0, n1, n2.memory:0, n2'
       ])
       assert.deepStrictEqual(failureOf(yield* fleet.run(["rtt", "far"])), [
         2,
@@ -90,7 +90,7 @@ describe("coterie rtt", () => {
     Effect.gen(function* () {
       const fleet = yield* startFleet({})
       const { err, out } = yield* fleet.run(["rtt", "--matrix"])
-      assert.deepStrictEqual([out, err], ["", "nothing was measured yet; ask again in some seconds"])
+      assert.deepStrictEqual([out, err], ["", "nothing has been measured yet; try again in a few seconds"])
     })
   )
 })
@@ -158,7 +158,7 @@ describe("coterie locality plan", () => {
   it.effect("beside a follower there is nothing to plan, and it says whom to ask", () =>
     Effect.gen(function* () {
       const { err } = yield* (yield* measured).run(["locality", "plan"], "n1")
-      assert.match(err, /this is what n1 knows: ask far( and n2)? for the rest/)
+      assert.match(err, /this is only n1's view: ask far( and n2)? for the rest/)
     })
   )
 })
@@ -175,7 +175,7 @@ describe("the API of locality", () => {
       assert.nestedPropertyVal(found.body, "explanation.group", "jobs/stream/ORDERS")
       const missing = yield* get(fleet, "/v1/explain/group?group=nosuch")
       assert.strictEqual(missing.status, 404)
-      assert.include(String(missing.body["detail"]), "there are some about: jobs/stream/ORDERS")
+      assert.include(String(missing.body["detail"]), "there are decisions about: jobs/stream/ORDERS")
       assert.strictEqual((yield* get(fleet, "/v1/explain/group")).status, 400)
     })
   )

@@ -33,12 +33,12 @@ const cases: Readonly<Record<string, Case>> = {
     options: { world: { groups: { db: { leader: "far", voters: ["far"], nonVoters: ["n1"] } } } },
     before: ({ looks }) => looks(1),
     rule: "singleVoter",
-    says: ["nobody else votes"]
+    says: ["there is no other voter"]
   },
   noSpare: {
     before: ({ looks, world }) => Effect.andThen(world.kill("n2"), looks(1)),
     rule: "noSpare",
-    says: ["no voter to spare: 2 answer, a move needs 3", "no, it does not answer"]
+    says: ["no voter to spare: 2 are reachable; a move needs 3", "no, it does not answer"]
   },
   voterUnreachable: {
     options: { options: { strictAllReachable: true } },
@@ -62,7 +62,7 @@ const cases: Readonly<Record<string, Case>> = {
     before: ({ looks, stop }) =>
       looks(2).pipe(Effect.andThen(stop("n1")), Effect.andThen(stop("n2")), Effect.andThen(looks(5))),
     rule: "staleData",
-    says: ["measured too long ago: n1-n2"]
+    says: ["measurements are too old: n1-n2"]
   },
   gainTooSmall: {
     options: {
@@ -71,14 +71,14 @@ const cases: Readonly<Record<string, Case>> = {
     },
     before: ({ looks }) => looks(2),
     rule: "gainTooSmall",
-    says: ["stays at far: nobody is better", "far *  -     20ms    20ms   yes"]
+    says: ["stays at far: no other voter is better", "far *  -     20ms    20ms   yes"]
   },
   notPersistent: {
     options: { locality: { mode: "act" }, options: { minRounds: 1 } },
     before: () => TestClock.adjust("70 seconds"),
     rule: "notPersistent",
     says: [
-      "would gain 236 ms per write at n1; blocked: not wanted for long enough, 3 times so far, 10 s left"
+      "would gain 236 ms per write at n1; blocked: not better for long enough, only in 3 evaluations so far, 10 s left"
     ]
   },
   settling: {
@@ -138,7 +138,7 @@ const cases: Readonly<Record<string, Case>> = {
         yield* Fiber.interrupt(moving)
       }),
     rule: "electing",
-    says: ["the group is electing, or a transfer is under way"]
+    says: ["an election or a leadership transfer is in progress"]
   },
   paused: {
     options: acting,
@@ -181,7 +181,7 @@ const cases: Readonly<Record<string, Case>> = {
     before: ({ world }) =>
       Effect.andThen(world.script("db", { _tag: "Leaderless" }), TestClock.adjust("30 seconds")),
     rule: "unknown",
-    says: ["nobody was seen to lead"]
+    says: ["no new leader was seen"]
   },
   failed: {
     options: acting,
@@ -208,7 +208,7 @@ const cases: Readonly<Record<string, Case>> = {
         looks(1)
       ),
     rule: "electing",
-    says: ["why      nobody leads: ", "! group db has no quorum: start far or n2"]
+    says: ["why      no leader: ", "! group db has no quorum: start far or n2"]
   },
   engineError: {
     options: acting,
@@ -220,7 +220,7 @@ const cases: Readonly<Record<string, Case>> = {
     options: { locality: { policy: "nearestPeer", rttThreshold: "300ms" } },
     before: ({ looks }) => looks(1),
     rule: "withinThreshold",
-    says: ["n1 is 256 ms away, up to 300 ms are near enough"]
+    says: ["n1 is 256 ms away, within the limit of 300 ms"]
   },
   preferred: {
     options: { locality: { ...eager, policy: "staticPreference", preference: ["far"] }, options: oneRound },

@@ -35,7 +35,7 @@ describe("a hand-over by hand to a place that the agents don't prefer", () => {
       const { run, world } = yield* startFleet(acting)
       const { exit } = yield* run(["leader", "db", "--transfer", "far", "--stay"], "n1")
       assert.isTrue(Exit.isFailure(exit))
-      assert.match(JSON.stringify(exit), /the leader cannot be kept: /)
+      assert.match(JSON.stringify(exit), /the leader cannot be pinned: /)
       assert.lengthOf(yield* world.transfers, 0)
     })
   )

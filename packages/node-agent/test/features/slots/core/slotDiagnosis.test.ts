@@ -10,7 +10,7 @@ const endedBy = (first: string, next: string) => {
 }
 
 it("a problem lasts when only the server in its details or its remedy changes", () => {
-  const unreachable = "no node tells what the cluster is"
+  const unreachable = "no node reports the cluster's topology"
   assert.isFalse(endedBy(`${unreachable}: a:1 does not answer`, `${unreachable}: b:1 does not answer`))
   assert.isFalse(endedBy("replica a:1 does not answer; ask b:1", "replica a:1 does not answer; ask c:1"))
   assert.isTrue(endedBy("replica a:1 does not answer; ask b:1", "replica a:2 does not answer; ask b:1"))

@@ -25,7 +25,7 @@ const without = (answers: boolean) =>
   situation([sight("n1"), sight("n2")], { asked: { n3: answers }, away: [gone("n3")] })
 const silent = "group default: n3 does not answer; one more loss stops it: start n3"
 
-describe("a trouble is over", () => {
+describe("a problem is resolved", () => {
   it("when its replica answers, not when a second loss replaces its sentence", () => {
     const twoDown = situation([sight("n1"), blind("n2"), blind("n3")])
     const stopped = "group default has no quorum: start n2 or n3"
@@ -36,7 +36,7 @@ describe("a trouble is over", () => {
   })
 
   it("when its agent is back, not when the engine node beside it dies too", () => {
-    const alone = "n3 has no living agent: nobody moves what it leads; start agent n3"
+    const alone = "n3 has no live agent, so its leaders are not moved; start agent n3"
     assert.deepStrictEqual(watch(without(true), without(false), oneDown).told, [
       alone,
       silent,

@@ -85,4 +85,4 @@ export const findRisk = (settings: ServerSettings): string | undefined => {
 }
 
 const unknownSettings =
-  "it does not tell the timeouts that decide whether a move is safe: allow the user CONFIG GET"
+  "it does not report the timeouts that decide whether a move is safe: allow the user CONFIG GET"
