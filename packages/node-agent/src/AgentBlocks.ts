@@ -10,7 +10,7 @@ import type { Routes } from "./api/Routes.ts"
 import type { BuiltInEvent } from "./compat/AgentApi.ts"
 import type { Workloads } from "./features/drain/Workloads.ts"
 import type { LeaderHistory } from "./features/groups/history/LeaderHistory.ts"
-import type { StoreWatch } from "./features/groups/observe/GroupObserver.ts"
+import type { GroupObserver } from "./features/groups/observe/GroupObserver.ts"
 import type { SlotBalance } from "./features/slots/SlotBalance.ts"
 import type { Events } from "./runtime/events/EventLog.ts"
 
@@ -35,7 +35,7 @@ export class AgentBlocks extends Context.Service<
     readonly decisions?: Decisions["Service"] | undefined
     readonly consensusGroups: ConsensusGroups["Service"] | undefined
     /** What all agents see of the engine's groups. */
-    readonly store?: StoreWatch
+    readonly store?: GroupObserver
     /** Who led the engine's groups and the agents before, and why that changed. */
     readonly history?: LeaderHistory
     readonly locality: LeaderLocality["Service"] | undefined

@@ -8,7 +8,7 @@ import type { Routes } from "./api/Routes.ts"
 import type { ConfigWith, RuntimeConfig, Sections } from "./config/runtimeConfig.ts"
 import type { Health } from "./Health.ts"
 import type { PeerNetwork } from "./runtime/cluster/PeerNetwork.ts"
-import type { Ground } from "./runtime/cluster/startCluster.ts"
+import type { ClusterServices } from "./runtime/cluster/startCluster.ts"
 import type { CurrentConfig } from "./runtime/CurrentConfig.ts"
 import type { AgentElection, ElectionStrategy } from "./runtime/election/AgentElection.ts"
 import type { EngineKind, Engines } from "./runtime/engines/Engines.ts"
@@ -46,7 +46,7 @@ export type Runtime =
   | CurrentConfig
   | Engines
   | EventLog
-  | Ground
+  | ClusterServices
   | Health
   | PeerNetwork
   | Reachability

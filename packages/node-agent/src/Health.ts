@@ -19,7 +19,7 @@ import {
   Schema
 } from "effect"
 
-import { judgeLiveness, type LoopSight, seeLoop, watchLoop } from "./runtime/health/core/liveness.ts"
+import { judgeLiveness, type LoopObservation, seeLoop, watchLoop } from "./runtime/health/core/liveness.ts"
 
 /** What a process does before it serves, in this order; `join` ends as `completeJoin` says. */
 export type StartupPhase = "bind" | "join"
@@ -120,7 +120,7 @@ const makeHealth = Effect.fnUntraced(function* (readinessDelay: Duration.Duratio
   const stopRequested = yield* Deferred.make<string>()
   const deadLoop = yield* Deferred.make<Cause.Cause<unknown>>()
   const completed = new Set<StartupPhase>()
-  const watched: Array<{ readonly counters: ReadonlyArray<string>; sight: LoopSight }> = []
+  const watched: Array<{ readonly counters: ReadonlyArray<string>; observation: LoopObservation }> = []
   const context = yield* Effect.context()
   const clock = yield* Clock.Clock
   let dueMillis = nextBeat(startedMillis, watchPeriodMillis)
@@ -131,7 +131,8 @@ const makeHealth = Effect.fnUntraced(function* (readinessDelay: Duration.Duratio
       context,
       watched.flatMap(({ counters }) => counters)
     )
-    for (const loop of watched) loop.sight = seeLoop(loop.sight, sumOf(counts, loop.counters), now)
+    for (const loop of watched)
+      loop.observation = seeLoop(loop.observation, sumOf(counts, loop.counters), now)
     dueMillis = nextBeat(now, watchPeriodMillis)
     alarm.set(dueMillis)
   })
@@ -143,7 +144,7 @@ const makeHealth = Effect.fnUntraced(function* (readinessDelay: Duration.Duratio
     completePhase: (phase) => Effect.sync(() => completed.add(phase)),
     liveness: Effect.map(nowMillis, (now) => [
       ...judgeLiveness(
-        watched.map(({ sight }) => sight),
+        watched.map(({ observation }) => observation),
         now - dueMillis,
         now
       ),
@@ -157,7 +158,7 @@ const makeHealth = Effect.fnUntraced(function* (readinessDelay: Duration.Duratio
           intervalMillis: Duration.toMillis(interval),
           stepMillisMax: Duration.toMillis(stepTimeout)
         }
-        watched.push({ counters, sight: watchLoop(name, bounds, now) })
+        watched.push({ counters, observation: watchLoop(name, bounds, now) })
       }),
     ...makeDrain(readinessDelay),
     requestStop: (reason) => Effect.asVoid(Deferred.succeed(stopRequested, reason)),

@@ -12,5 +12,5 @@ export {
   NoLeader
 } from "@coterie/election"
 export { drain } from "./runtime/drain.ts"
-export type { Ground } from "./runtime/cluster/startCluster.ts"
+export type { ClusterServices, Ground } from "./runtime/cluster/startCluster.ts"
 export { type DrainActions, type DrainState, Health, type StartupPhase } from "./Health.ts"

@@ -5,7 +5,7 @@ import { Schema } from "effect"
 import { apiOf, joinGroups } from "../api/apiOf.ts"
 import { DecommissionGroup } from "../features/decommission/api.ts"
 import { decommissionStatus } from "../features/decommission/status.ts"
-import { SteeringGroup } from "../features/drain/api.ts"
+import { OverridesApi } from "../features/drain/api.ts"
 import { overridesStatus } from "../features/drain/status.ts"
 import { GroupPinsApi, GroupsApi, GroupTransferApi } from "../features/groups/api.ts"
 import { backendStatus } from "../features/groups/status.ts"
@@ -44,7 +44,7 @@ export const BuiltInEvent = Schema.Union([member, notice, leader, LocalityEvent]
 const ofRuntime = joinGroups(statusApi(BuiltInStatus), LeaderApi)
 const ofGroups = joinGroups(joinGroups(ofRuntime, MemberListApi), GroupsApi)
 const state = joinGroups(joinGroups(ofGroups, DecisionsApi), ValkeyStoreApi)
-const steering = joinGroups(joinGroups(joinGroups(SteeringGroup, GroupPinsApi), SlotPinsApi), ShardPinsApi)
+const steering = joinGroups(joinGroups(joinGroups(OverridesApi, GroupPinsApi), SlotPinsApi), ShardPinsApi)
 
 /** The operators' API. */
 export const AgentApi = apiOf(

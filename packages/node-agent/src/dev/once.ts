@@ -6,7 +6,7 @@ import { whyNotPlaced } from "./core/demoState.ts"
 import { Demo } from "./Demo.ts"
 import { writeForEver } from "./fleet/writer.ts"
 
-const lookInterval = Duration.millis(50)
+const pollInterval = Duration.millis(50)
 
 /** The report of the demo, well or not. */
 export const runOnce = Effect.fn("runOnce")(function* (
@@ -21,7 +21,7 @@ export const runOnce = Effect.fn("runOnce")(function* (
     return reason === undefined || late ? demoReport(state, elapsedMillis, reason) : undefined
   })
   const waiting = look.pipe(
-    Effect.tap((report) => (report === undefined ? Effect.sleep(lookInterval) : Effect.void)),
+    Effect.tap((report) => (report === undefined ? Effect.sleep(pollInterval) : Effect.void)),
     Effect.repeat({ until: (report) => report !== undefined })
   )
   return yield* Effect.raceFirst(writeForEver, waiting)

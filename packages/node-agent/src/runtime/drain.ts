@@ -58,7 +58,7 @@ export const withholdLeadership = Effect.fnUntraced(function* (
     isAside = aside
     if (election.standAside !== undefined) yield* election.standAside(aside)
   })
-  const look = Effect.gen(function* () {
+  const poll = Effect.gen(function* () {
     const state = yield* health.drainState
     if (state._tag === "Serving") return yield* standAside(false)
     if (Duration.isLessThan(state.elapsed, notice)) return
@@ -73,7 +73,7 @@ export const withholdLeadership = Effect.fnUntraced(function* (
     const isServing = (yield* health.drainState)._tag === "Serving"
     if (isServing && !isAside && health.onDrain !== undefined) yield* began.await
   })
-  yield* Effect.repeat(Effect.andThen(look, sleepWhileServing), Schedule.spaced(interval))
+  yield* Effect.repeat(Effect.andThen(poll, sleepWhileServing), Schedule.spaced(interval))
 })
 
 /**

@@ -4,7 +4,7 @@ import { join } from "node:path"
 
 import { assert, beforeAll, describe, it } from "@effect/vitest"
 
-import type { NodeDrainReport, SteeringReport } from "../../src/features/drain/responses.ts"
+import type { NodeDrainReport, OverridesReport } from "../../src/features/drain/responses.ts"
 import type { KeyringChangeReport, KeyringReport } from "../../src/features/keyring/responses.ts"
 import { MembersReport } from "../../src/features/members/responses.ts"
 import { agreedLeader } from "./AgentCluster.ts"
@@ -137,7 +137,7 @@ describe("agents on SWIM", () => {
 
   it("pause all moves in the cluster from any node, for as long as was asked", async () => {
     const begun = Date.now()
-    const paused = (await report(agent("n4"), "pause", "--for", "2h")) as SteeringReport
+    const paused = (await report(agent("n4"), "pause", "--for", "2h")) as OverridesReport
     const until = Date.parse(paused.pausedUntil ?? "")
     assert.isTrue(until >= begun + 7_200_000 && until <= Date.now() + 7_200_000, paused.pausedUntil)
     assert.deepInclude(await report(agent("n1"), "drain"), { pausedUntil: paused.pausedUntil })

@@ -4,7 +4,7 @@ import { Duration, Effect, type FileSystem, Result, Schedule, type Scope } from 
 import { AgentFailed } from "../../AgentFailed.ts"
 import { readBounded } from "../../config/files/readBounded.ts"
 
-const lookInterval = Duration.millis(500)
+const pollInterval = Duration.millis(500)
 const fileBytesMax = 1024 * 1024
 
 /** Files that belong together, and what is done with their texts. */
@@ -31,7 +31,7 @@ export const followFiles = Effect.fnUntraced(function* ({
   )
   let used = JSON.stringify(Result.succeed(first))
   let seen = used
-  const look = Effect.gen(function* () {
+  const poll = Effect.gen(function* () {
     const outcome = yield* Effect.result(readAll(paths))
     const before = seen
     seen = JSON.stringify(outcome)
@@ -41,11 +41,11 @@ export const followFiles = Effect.fnUntraced(function* ({
     yield* use(yield* Effect.fromResult(outcome))
     yield* Effect.logInfo("reloaded", { event: "files.changed", key })
   })
-  yield* look.pipe(
+  yield* poll.pipe(
     Effect.catch((detail) =>
       Effect.logError(`${detail}; the previous contents stay in use`, { event: "files.unusable", key })
     ),
-    Effect.schedule(Schedule.spaced(lookInterval)),
+    Effect.schedule(Schedule.spaced(pollInterval)),
     Effect.forkScoped
   )
 })

@@ -1,8 +1,8 @@
-/** Troubles as lines for people. */
+/** Problems as lines for people. */
 import type { Paint } from "./output.ts"
 import { printable } from "./table.ts"
 
-/** One line for each trouble. An agent of an earlier release may report none. */
+/** One line for each problem. An agent of an earlier release may report none. */
 export const problemLines = (
   problems: ReadonlyArray<string> | undefined,
   paint: Paint

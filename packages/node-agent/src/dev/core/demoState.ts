@@ -31,7 +31,7 @@ export interface SeenDecision {
   readonly wellPlaced: boolean
 }
 
-/** A hand-over that was called. */
+/** A transfer that was called. */
 export interface SeenTransfer {
   readonly from: string
   readonly to: string

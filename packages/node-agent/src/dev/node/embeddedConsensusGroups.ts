@@ -20,7 +20,7 @@ import { EmbeddedGroup } from "../EmbeddedGroup.ts"
 export const embeddedGroupName = "demo"
 
 const pollInterval = Duration.millis(5)
-/** How long a hand-over may take beyond an election, for the links. */
+/** How long a transfer may take beyond an election, for the links. */
 const outcomeSlack = Duration.seconds(2)
 
 type Embedded = EmbeddedGroup["Service"]

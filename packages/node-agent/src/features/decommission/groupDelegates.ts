@@ -56,7 +56,7 @@ const stepCall = PeerCall.make({
 
 /** Failures are sentences. */
 export interface GroupDelegates {
-  /** The groups of each living agent, or why it names none. */
+  /** The groups of each live agent, or why it names none. */
   readonly survey: Effect.Effect<ReadonlyMap<string, Result.Result<ReadonlyArray<string>, string>>>
   /** Asks the first of these agents that can read the group. */
   members(group: string, agents: ReadonlyArray<string>): Effect.Effect<MemberList, string>

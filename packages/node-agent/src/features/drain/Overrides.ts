@@ -12,7 +12,7 @@ export class Overrides extends Context.Service<
     latest(timeout?: Duration.Input): Effect.Effect<Decided>
     /** `current`, then each change. Empty where the agents keep no overrides. */
     readonly changes: Stream.Stream<Decided>
-    /** Nodes that are drained, and living members that say they are draining, as they do before they stop. */
+    /** Nodes that are drained, and live members that say they are draining, as they do before they stop. */
     readonly drainingNodes: Effect.Effect<ReadonlySet<string>>
     /**
      * The draining nodes, for a request that may follow a drain or an undrain at once: asks the leader. If `blocks` holds only because of what a

@@ -3,7 +3,7 @@ import type { Decided } from "@coterie/rebalancer"
 import { Context, type Effect } from "effect"
 
 import type { NotThere } from "../../api/problems.ts"
-import type { Holding } from "./responses.ts"
+import type { Workload } from "./responses.ts"
 
 /** What a drain would lead to. */
 export interface DrainOutlook {
@@ -22,7 +22,7 @@ export interface WorkloadSource {
   /** Whether its workloads have a `count`. One without a count is then of unknown size. */
   readonly isCounted?: boolean
   /** What sits on the node now. A drain is complete when no source returns anything. */
-  on(node: string, decided: Decided): Effect.Effect<ReadonlyArray<Holding>>
+  on(node: string, decided: Decided): Effect.Effect<ReadonlyArray<Workload>>
   /** Asked before a drain, which it may refuse, and for each report on one. */
   outlook?(node: string, decided: Decided): Effect.Effect<DrainOutlook>
   /** Runs after each request to drain, also a repeated one. */
@@ -42,10 +42,10 @@ export class Workloads extends Context.Service<
     register(source: WorkloadSource): Effect.Effect<void>
     readonly sources: Effect.Effect<ReadonlyArray<WorkloadSource>>
     /** The workloads of all sources on a node. */
-    on(node: string, decided: Decided): Effect.Effect<ReadonlyArray<Holding>>
+    on(node: string, decided: Decided): Effect.Effect<ReadonlyArray<Workload>>
     /** How much there is of each kind; undefined if something cannot be counted now. */
-    count(workloads: ReadonlyArray<Holding>): ReadonlyMap<string, number> | undefined
+    count(workloads: ReadonlyArray<Workload>): ReadonlyMap<string, number> | undefined
     /** Notes what is left on a drained node. Returns the ms until it is empty at the pace so far; undefined until something has left. */
-    readonly eta: (node: string, workloads: ReadonlyArray<Holding>) => Effect.Effect<number | undefined>
+    readonly eta: (node: string, workloads: ReadonlyArray<Workload>) => Effect.Effect<number | undefined>
   }
 >()("@coterie/node-agent/features/drain/Workloads") {}

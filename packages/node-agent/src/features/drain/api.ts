@@ -5,10 +5,10 @@ import { HttpApiEndpoint, HttpApiGroup, HttpApiSchema, OpenApi } from "effect/ht
 
 import { describe } from "../../api/parameters.ts"
 import { BalanceRefused, LeaderUnavailable, MutationRefused, NotThere } from "../../api/problems.ts"
-import { NodeDrainReport, SteeringReport } from "./responses.ts"
+import { NodeDrainReport, OverridesReport } from "./responses.ts"
 
 /** What every change of the overrides may fail with. */
-export const steeringRefusals = [MutationRefused, NotThere, LeaderUnavailable] as const
+export const overrideRefusals = [MutationRefused, NotThere, LeaderUnavailable] as const
 const member = { id: NodeId }
 const drainPath = "/v1/members/:id/drain"
 
@@ -16,10 +16,10 @@ const drainPath = "/v1/members/:id/drain"
 const pauseMillisMax = 2_592_000_000
 
 /** Operators' overrides: drains, pins and pauses. */
-export const SteeringGroup = HttpApiGroup.make("steering")
+export const OverridesApi = HttpApiGroup.make("steering")
   .add(
     HttpApiEndpoint.get("steering", "/v1/steering", {
-      success: SteeringReport,
+      success: OverridesReport,
       error: [NotThere, LeaderUnavailable]
     }).annotateMerge(describe("Drained nodes, pins, the current pause, and recent changes by operators.")),
     HttpApiEndpoint.get("nodeDrain", drainPath, {
@@ -32,27 +32,27 @@ export const SteeringGroup = HttpApiGroup.make("steering")
     HttpApiEndpoint.post("drainNode", drainPath, {
       params: member,
       success: NodeDrainReport.pipe(HttpApiSchema.status(202)),
-      error: [...steeringRefusals, BalanceRefused]
+      error: [...overrideRefusals, BalanceRefused]
     }).annotateMerge(
       describe("Move a node's work to other nodes, and give it no work until it is undrained.")
     ),
     HttpApiEndpoint.delete("undrainNode", drainPath, {
       params: member,
       success: NodeDrainReport,
-      error: steeringRefusals
+      error: overrideRefusals
     }).annotateMerge(describe("End a node's drain, so that it gets work again.")),
     HttpApiEndpoint.post("pause", "/v1/pause", {
       payload: Schema.Struct({
         forMs: Schema.Int.check(Schema.isBetween({ minimum: 1000, maximum: pauseMillisMax }))
       }),
-      success: SteeringReport,
-      error: steeringRefusals
+      success: OverridesReport,
+      error: overrideRefusals
     }).annotateMerge(
       describe("Pause automatic moves in the whole cluster; drains and manual moves continue.")
     ),
     HttpApiEndpoint.delete("resume", "/v1/pause", {
-      success: SteeringReport,
-      error: steeringRefusals
+      success: OverridesReport,
+      error: overrideRefusals
     }).annotateMerge(describe("End the pause."))
   )
   .annotateMerge(OpenApi.annotations({ description: "Operators' overrides: drains, pins and pauses." }))

@@ -11,7 +11,7 @@ import { listed } from "../../core/listed.ts"
 import { nameOfPin } from "./core/pins.ts"
 import { describeDecision } from "./describeOverride.ts"
 import { Overrides } from "./Overrides.ts"
-import type { SteeringReport } from "./responses.ts"
+import type { OverridesReport } from "./responses.ts"
 
 /** A decision without who asks for it and why. */
 type Wanted = Decision extends infer D ? (D extends Decision ? Omit<D, "by" | "reason"> : never) : never
@@ -62,7 +62,7 @@ export const overridesAnswer = Effect.fnUntraced(function* (decided: Decided) {
       at: timeOf(atMillis),
       decision: describeDecision(decision)
     }))
-  } satisfies SteeringReport)
+  } satisfies OverridesReport)
 })
 
 const timeOf = (millis: number): string => DateTime.formatIso(DateTime.makeUnsafe(millis))

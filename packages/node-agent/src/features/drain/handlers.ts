@@ -12,7 +12,7 @@ import { listed } from "../../core/listed.ts"
 import { Health } from "../../Health.ts"
 import { isDraining, versionLabel } from "../../runtime/cluster/memberLabels.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
-import { SteeringGroup } from "./api.ts"
+import { OverridesApi } from "./api.ts"
 import { decide, override, overridesAnswer } from "./decide.ts"
 import { joinNotes, orderDrain, outlookOf, overridesForDrain } from "./orderDrain.ts"
 import { Overrides } from "./Overrides.ts"
@@ -20,7 +20,7 @@ import type { NodeDrainReport } from "./responses.ts"
 import { Workloads } from "./Workloads.ts"
 
 /** Serves the routes of `api.ts`. */
-export const serveOverrides = serve(SteeringGroup, {
+export const serveOverrides = serve(OverridesApi, {
   steering: Effect.fnUntraced(function* () {
     const decisions = yield* Effect.mapError(
       (yield* Overrides).required,

@@ -2,7 +2,7 @@
 import { Schema } from "effect"
 
 /** Work that sits on a node. */
-const Holding = Schema.Struct({
+const Workload = Schema.Struct({
   /** `leadership`: of the agents; `group`: of an engine's group. Other features may add kinds. */
   kind: Schema.Union([Schema.Literals(["leadership", "group", "slots", "shards"]), Schema.String]),
   /** Its name; how many slots; how many shards of which name. */
@@ -15,7 +15,7 @@ const Holding = Schema.Struct({
   waitsFor: Schema.optional(Schema.String)
 })
 /** Work that sits on a node. */
-export type Holding = typeof Holding.Type
+export type Workload = typeof Workload.Type
 
 /** Whether a node is drained, and what is still there. */
 export const NodeDrainReport = Schema.Struct({
@@ -28,7 +28,7 @@ export const NodeDrainReport = Schema.Struct({
   decided: Schema.Boolean,
   /** It drains, as it says itself; for a while also before it stops. */
   draining: Schema.Boolean,
-  holds: Schema.Array(Holding),
+  holds: Schema.Array(Workload),
   /** How long it takes until the node is empty, at the pace so far; absent until something has left. */
   etaMs: Schema.optional(Schema.Finite),
   /** Why a drain would be refused, and what to do. */
@@ -42,7 +42,7 @@ export const NodeDrainReport = Schema.Struct({
 export type NodeDrainReport = typeof NodeDrainReport.Type
 
 /** What operators decided about the cluster and have not taken back. */
-export const SteeringReport = Schema.Struct({
+export const OverridesReport = Schema.Struct({
   schema: Schema.Literal("steering/v1"),
   node: Schema.String,
   asOf: Schema.String,
@@ -54,4 +54,4 @@ export const SteeringReport = Schema.Struct({
   record: Schema.Array(Schema.Struct({ at: Schema.String, decision: Schema.String }))
 })
 /** What operators decided about the cluster and have not taken back. */
-export type SteeringReport = typeof SteeringReport.Type
+export type OverridesReport = typeof OverridesReport.Type

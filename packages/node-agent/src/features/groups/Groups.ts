@@ -4,7 +4,7 @@ import { Context, type Effect } from "effect"
 
 import type { LeaderHistory } from "./history/LeaderHistory.ts"
 import type { LeaderPlacer } from "./LeaderPlacer.ts"
-import type { StoreNews, StoreWatch } from "./observe/GroupObserver.ts"
+import type { ObserverUpdates, GroupObserver } from "./observe/GroupObserver.ts"
 import type { GroupsReport } from "./responses.ts"
 
 /** The groups of the engine beside this agent, and of those beside the others. */
@@ -14,7 +14,7 @@ export class Groups extends Context.Service<
     /** The driver; undefined when this agent has no engine with groups. */
     readonly engine: ConsensusGroups["Service"] | undefined
     /** What all agents observe together. */
-    readonly observer: StoreWatch & StoreNews
+    readonly observer: GroupObserver & ObserverUpdates
     readonly history: LeaderHistory
     /** The groups as the local engine node reports them; at most 1 s old. */
     readonly report: Effect.Effect<GroupsReport>

@@ -4,8 +4,8 @@ import { HttpApiEndpoint, HttpApiGroup, HttpApiSchema } from "effect/http-api"
 import { describe, GroupId, limit } from "../../api/parameters.ts"
 import { EngineUnavailable, LeaderUnavailable, NotThere } from "../../api/problems.ts"
 import { Target, transferRefusals } from "../../runtime/election/api.ts"
-import { steeringRefusals } from "../drain/api.ts"
-import { SteeringReport } from "../drain/responses.ts"
+import { overrideRefusals } from "../drain/api.ts"
+import { OverridesReport } from "../drain/responses.ts"
 import { GroupsReport, GroupTransferReport, HistoryReport, StoreReport } from "./responses.ts"
 
 /** The engine's groups, their replicas and their history. */
@@ -51,7 +51,7 @@ export const GroupTransferApi = HttpApiGroup.make("leadership").add(
 export const GroupPinsApi = HttpApiGroup.make("steering").add(
   HttpApiEndpoint.delete("unpinGroup", "/v1/groups/:group/pin", {
     params: { group: GroupId },
-    success: SteeringReport,
-    error: steeringRefusals
+    success: OverridesReport,
+    error: overrideRefusals
   }).annotateMerge(describe("Unpin a group of the engine, so that its leader may move again."))
 )

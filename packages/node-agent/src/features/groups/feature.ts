@@ -4,7 +4,7 @@ import type { Layer } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
 import { defineFeature } from "../../Feature.ts"
-import type { Ground } from "../../runtime/cluster/startCluster.ts"
+import type { ClusterServices } from "../../runtime/cluster/startCluster.ts"
 import {
   groupLeaderCommand,
   groupsCommand,
@@ -19,7 +19,7 @@ import { backendStatus } from "./status.ts"
 /** What a program may give in code. */
 export interface GroupsParts {
   /** The groups of the engines, instead of `backend` and `backends`. */
-  readonly consensusGroups?: Layer.Layer<ConsensusGroups, AgentFailed, Ground>
+  readonly consensusGroups?: Layer.Layer<ConsensusGroups, AgentFailed, ClusterServices>
 }
 
 /** The engines rqlite, etcd and NATS, and `coterie store`, `groups` and `history`. Needs `drain`; provides `Groups`. */

@@ -2,7 +2,7 @@
 import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
-import type { Holding } from "../drain/responses.ts"
+import type { Workload } from "../drain/responses.ts"
 import type { WorkloadSource } from "../drain/Workloads.ts"
 import { nodesOfReplica } from "./core/planNodes.ts"
 import { Groups } from "./Groups.ts"
@@ -18,7 +18,7 @@ export const groupWorkloads = Effect.gen(function* () {
   const on = Effect.fnUntraced(function* (node: string) {
     const nodesOf = nodesOfReplica(yield* members)
     const staysHere = node === self && (yield* placer)?.evacuates === false
-    return (yield* observer.situation).groups.flatMap(({ group, replicas }): ReadonlyArray<Holding> => {
+    return (yield* observer.situation).groups.flatMap(({ group, replicas }): ReadonlyArray<Workload> => {
       const leader = replicas.find(({ role }) => role === "leader")
       if (leader === undefined || !nodesOf(leader).includes(node)) return []
       if (leader.agents.length === 0)

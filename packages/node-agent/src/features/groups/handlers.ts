@@ -20,7 +20,7 @@ import { GroupPinsApi, GroupsApi, GroupTransferApi } from "./api.ts"
 import type { Neighbour } from "./core/target.ts"
 import { Groups } from "./Groups.ts"
 import { groupLeaderReport } from "./reports/groupReports.ts"
-import { mergeGroups, withVerdict } from "./reports/mergedReports.ts"
+import { mergeGroups, withDiagnosis } from "./reports/mergedReports.ts"
 import { othersAnswers } from "./reports/peerAnswers.ts"
 import { historyReport, noEngine, storeReport } from "./reports/storeReport.ts"
 import { GroupsReport } from "./responses.ts"
@@ -38,7 +38,7 @@ export const serveGroups = Effect.gen(function* () {
   const merge = Effect.zipWith(
     Effect.zipWith(report, others, mergeGroups, { concurrent: true }),
     observer.situation,
-    (merged, view) => withVerdict(merged, view.groups),
+    (merged, view) => withDiagnosis(merged, view.groups),
     { concurrent: true }
   )
   const { get: ofAllAgents } = yield* makeSteadyCache(

@@ -8,7 +8,7 @@ import { Context, Duration, Effect, Layer, Ref } from "effect"
 import type { AgentFailed } from "../../AgentFailed.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
-import type { Ground } from "../../runtime/cluster/startCluster.ts"
+import type { ClusterServices } from "../../runtime/cluster/startCluster.ts"
 import { Engines } from "../../runtime/engines/Engines.ts"
 import { EventLog } from "../../runtime/events/EventLog.ts"
 import { openStateFolder } from "../../runtime/stateFolder.ts"
@@ -22,8 +22,8 @@ import { openHistoryFile } from "./history/historyFile.ts"
 import { makeLeaderHistory } from "./history/LeaderHistory.ts"
 import { recordAgentLeaders } from "./history/recordLeaders.ts"
 import type { LeaderPlacer } from "./LeaderPlacer.ts"
-import { makeStoreWatch } from "./observe/GroupObserver.ts"
-import { findOutsiders } from "./observe/rejectedPeers.ts"
+import { makeGroupObserver } from "./observe/GroupObserver.ts"
+import { findRejectedPeers } from "./observe/rejectedPeers.ts"
 import { groupProblems } from "./problems.ts"
 import { groupsReport } from "./reports/groupReports.ts"
 import type { GroupsReport } from "./responses.ts"
@@ -35,7 +35,7 @@ const reportMaxAge = Duration.seconds(1)
 /** Provides `Groups`, reports on them, and serves their routes. `given` replaces the drivers of `backend`. */
 export const groupsLayer = (
   config: RuntimeConfig,
-  given: Layer.Layer<ConsensusGroups, AgentFailed, Ground> | undefined
+  given: Layer.Layer<ConsensusGroups, AgentFailed, ClusterServices> | undefined
 ) =>
   Layer.effectDiscard(
     Effect.gen(function* () {
@@ -53,7 +53,7 @@ export const groupsLayer = (
 
 const makeGroups = Effect.fnUntraced(function* (
   config: RuntimeConfig,
-  given: Layer.Layer<ConsensusGroups, AgentFailed, Ground> | undefined
+  given: Layer.Layer<ConsensusGroups, AgentFailed, ClusterServices> | undefined
 ) {
   const membership = yield* Membership
   const { calls, swim } = yield* PeerNetwork
@@ -62,11 +62,11 @@ const makeGroups = Effect.fnUntraced(function* (
   const history = yield* makeLeaderHistory(calls, membership, yield* historyFile(config))
   const placerRef = yield* Ref.make<LeaderPlacer | undefined>(undefined)
   const placer = Ref.get(placerRef)
-  const observer = yield* makeStoreWatch({
+  const observer = yield* makeGroupObserver({
     membership,
     calls,
     allCalls: yield* PeerCalls,
-    outsiders: findOutsiders({ config, events: yield* EventLog, membership, swim }),
+    outsiders: findRejectedPeers({ config, events: yield* EventLog, membership, swim }),
     heartbeat: config.membership.interval,
     groups: engine,
     placer

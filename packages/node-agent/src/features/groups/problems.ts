@@ -6,15 +6,15 @@ import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import type { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { missingLeader } from "../../runtime/election/missingLeader.ts"
 import type { EventLog } from "../../runtime/events/EventLog.ts"
-import type { Verdict } from "../../runtime/status/core/problemChanges.ts"
+import type { Diagnosis } from "../../runtime/status/core/problemChanges.ts"
 import type { ProblemSource } from "../../runtime/status/Status.ts"
-import { judge, type Situation } from "./core/diagnosis.ts"
-import { hasTrouble } from "./core/replicaHealth.ts"
-import { countEarlyLooks, restAfterLook } from "./core/watchPace.ts"
+import { judge, type ClusterView } from "./core/diagnosis.ts"
+import { hasProblem } from "./core/replicaHealth.ts"
+import { countEarlyChecks, restAfterCheck } from "./core/watchPace.ts"
 import { Groups } from "./Groups.ts"
 import { groupLeaderRecorder } from "./history/recordLeaders.ts"
-import { reportStore } from "./observe/groupMetrics.ts"
-import { asOfSights } from "./reports/storeReport.ts"
+import { reportGroupMetrics } from "./observe/groupMetrics.ts"
+import { asOfObservations } from "./reports/storeReport.ts"
 import type { GroupsReport } from "./responses.ts"
 
 /** The source of these problems. */
@@ -30,16 +30,16 @@ const findProblems = Effect.gen(function* () {
   const { observer, report } = yield* Groups
   const [groups, cached] = yield* Effect.all([report, observer.situation], { concurrency: 2 })
   // The cached view may be from just before the engine failed. The diagnosis must not miss a failure that the same status shows.
-  const isOutdated = hasFailed(groups) && cached.sights.slice(0, 1).every((own) => !hasTrouble(own))
+  const isOutdated = hasFailed(groups) && cached.sights.slice(0, 1).every((own) => !hasProblem(own))
   const view = isOutdated ? yield* observer.lookAgain : cached
-  const { troubles } = yield* diagnoseCluster(view)
-  return { problems: troubles.map(({ sentence }) => sentence), asOf: yield* asOfSights(view.sights) }
+  const { problems } = yield* diagnoseCluster(view)
+  return { problems: problems.map(({ sentence }) => sentence), asOf: yield* asOfObservations(view.sights) }
 })
 
 const hasFailed = ({ error, groups }: GroupsReport): boolean =>
   error !== undefined || groups.some((group) => group.error !== undefined)
 
-const diagnoseCluster = Effect.fnUntraced(function* (view: Situation) {
+const diagnoseCluster = Effect.fnUntraced(function* (view: ClusterView) {
   const { self } = yield* Membership
   // An agent that is rejected, or votes under a wrong name, has no leader for that reason alone.
   const isRejected = view.sights.some(({ outsiders = [] }) =>
@@ -49,23 +49,23 @@ const diagnoseCluster = Effect.fnUntraced(function* (view: Situation) {
 })
 
 /** Diagnoses after each piece of news, at the pace of `core/watchPace.ts`. The same view tells who leads each group. */
-const watchGroups = Effect.fnUntraced(function* (report: (diagnosis: Verdict) => Effect.Effect<boolean>) {
+const watchGroups = Effect.fnUntraced(function* (report: (diagnosis: Diagnosis) => Effect.Effect<boolean>) {
   const { observer } = yield* Groups
   const { members } = yield* Membership
   const heartbeatMillis = Duration.toMillis((yield* CurrentConfig).membership.interval)
   const recordLeaders = yield* groupLeaderRecorder
-  let hasNewTrouble = false
-  let earlyLooks = 0
+  let hasNewProblem = false
+  let earlyChecks = 0
   const round = Effect.gen(function* () {
     // A cached observation cannot confirm a problem: the hint that ends the problem may be on its way.
-    const view = yield* hasNewTrouble ? observer.fresh : observer.known
-    hasNewTrouble = yield* report(yield* diagnoseCluster(view))
-    yield* reportStore(view.sights[0], view.groups)
+    const view = yield* hasNewProblem ? observer.fresh : observer.known
+    hasNewProblem = yield* report(yield* diagnoseCluster(view))
+    yield* reportGroupMetrics(view.sights[0], view.groups)
     yield* recordLeaders(view)
     const size = { heartbeatMillis, groups: view.groups.length, agents: (yield* members).length }
-    const { leastMillis, mostMillis } = restAfterLook(size, { earlyLooks, hasNewTrouble })
+    const { leastMillis, mostMillis } = restAfterCheck(size, { earlyChecks, hasNewProblem })
     const news = yield* Effect.timeoutOption(Effect.delay(observer.nextNews, leastMillis), mostMillis)
-    earlyLooks = countEarlyLooks(size, earlyLooks, Option.isSome(news) ? leastMillis : mostMillis)
+    earlyChecks = countEarlyChecks(size, earlyChecks, Option.isSome(news) ? leastMillis : mostMillis)
   })
   return yield* Effect.forever(round)
 })

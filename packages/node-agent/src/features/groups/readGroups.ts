@@ -2,7 +2,7 @@
 import type { ConsensusError, ConsensusGroups, GroupStatus } from "@coterie/election"
 import { Duration, Effect, type Result } from "effect"
 
-import type { EngineTrouble } from "./observe/Observation.ts"
+import type { EngineProblem } from "./observe/Observation.ts"
 
 /** How long the local engine node may take to report one group. */
 export const engineTimeout = Duration.seconds(2)
@@ -14,19 +14,19 @@ const engineConcurrency = 16
 /** One group, and what the engine said about it. */
 export interface GroupReading {
   readonly group: string
-  readonly status: Result.Result<GroupStatus, EngineTrouble>
+  readonly status: Result.Result<GroupStatus, EngineProblem>
 }
 
 /** Every group. Fails when the engine does not list them. */
 export const readGroups = (
   groups: ConsensusGroups["Service"]
-): Effect.Effect<ReadonlyArray<GroupReading>, EngineTrouble> =>
+): Effect.Effect<ReadonlyArray<GroupReading>, EngineProblem> =>
   groups.list.pipe(
-    Effect.mapError(troubleOf),
+    Effect.mapError(problemOf),
     Effect.timeoutOrElse({
       duration: listTimeout,
       orElse: () =>
-        Effect.fail<EngineTrouble>({
+        Effect.fail<EngineProblem>({
           kind: "TimedOut",
           detail: `the engine did not list its groups within ${Duration.format(listTimeout)}`
         })
@@ -40,10 +40,10 @@ export const readGroups = (
 
 const readGroup = (groups: ConsensusGroups["Service"], group: string) =>
   groups.status(group).pipe(
-    Effect.mapError(troubleOf),
+    Effect.mapError(problemOf),
     Effect.timeoutOrElse({
       duration: engineTimeout,
-      orElse: () => Effect.fail<EngineTrouble>({ kind: "TimedOut", detail: silence(group) })
+      orElse: () => Effect.fail<EngineProblem>({ kind: "TimedOut", detail: silence(group) })
     }),
     Effect.result
   )
@@ -52,7 +52,7 @@ const readGroup = (groups: ConsensusGroups["Service"], group: string) =>
 export const silence = (group: string): string =>
   `the engine did not report group ${group} within ${Duration.format(engineTimeout)}`
 
-const troubleOf = ({ message, reason }: ConsensusError): EngineTrouble => ({
+const problemOf = ({ message, reason }: ConsensusError): EngineProblem => ({
   kind: reason._tag,
   detail: message
 })

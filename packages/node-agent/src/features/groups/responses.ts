@@ -1,4 +1,4 @@
-/** What the API answers about the whole store; see `responses.ts` for the conventions. */
+/** What the API answers about the whole engine; see `responses.ts` for the conventions. */
 import { Decision } from "@coterie/locality"
 import { Schema } from "effect"
 
@@ -63,7 +63,7 @@ export const HistoryReport = Schema.Struct({
 /** Who led before, and why that changed. */
 export type HistoryReport = typeof HistoryReport.Type
 
-/** Who leads a group of the engine after a hand-over was asked for. */
+/** Who leads a group of the engine after a transfer was asked for. */
 export const GroupTransferReport = Schema.Struct({
   schema: Schema.Literal("group-transfer/v1"),
   node: Schema.String,
@@ -78,7 +78,7 @@ export const GroupTransferReport = Schema.Struct({
   /** Who takes over again, as the agents prefer that place, and how soon at the earliest. */
   next: Schema.optional(Schema.Struct({ leader: Schema.String, inMs: Schema.Finite }))
 })
-/** Who leads a group of the engine after a hand-over was asked for. */
+/** Who leads a group of the engine after a transfer was asked for. */
 export type GroupTransferReport = typeof GroupTransferReport.Type
 
 /** A replica of a group. */
@@ -116,7 +116,7 @@ export const GroupsReport = Schema.Struct({
   schema: Schema.Literal("groups/v1"),
   node: Schema.String,
   asOf: Schema.String,
-  /** Absent when the agent looks after no engine. */
+  /** Absent when the agent manages no engine. */
   engine: Schema.optional(Schema.String),
   groups: Schema.Array(GroupReport),
   /** Why the groups could not be listed. */

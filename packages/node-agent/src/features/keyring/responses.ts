@@ -17,7 +17,7 @@ const head = {
   /** The node that answers. */
   node: Schema.String,
   asOf: Schema.String,
-  /** Every living member answered, and did what was asked. */
+  /** Every live member answered, and did what was asked. */
   complete: Schema.Boolean,
   /** All members that have not left, by id. */
   rings: Schema.Array(RingReport)

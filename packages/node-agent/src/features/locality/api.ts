@@ -8,7 +8,7 @@ import {
   ExplainGroupReport,
   LocalityPlanReport,
   RttReport,
-  ToldDecision
+  ReportedDecision
 } from "./responses.ts"
 
 /** Why leaders are where they are, and what-if plans. */
@@ -46,7 +46,7 @@ export const DecisionsApi = HttpApiGroup.make("state").add(
   }).annotateMerge(describe("The latest decisions of all agents about leader placement, newest last.")),
   HttpApiEndpoint.get("followDecisions", "/v1/decisions/stream", {
     query: { limit },
-    success: HttpApiSchema.StreamSse({ data: ToldDecision })
+    success: HttpApiSchema.StreamSse({ data: ReportedDecision })
   }).annotateMerge(
     describe("Placement decisions as server-sent events: first the latest decisions, then each new one.")
   )

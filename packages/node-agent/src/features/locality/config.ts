@@ -16,7 +16,7 @@ import {
   withDefault
 } from "../../config/configValues.ts"
 import type { ConfigWith } from "../../config/runtimeConfig.ts"
-import type { Ground } from "../../runtime/cluster/startCluster.ts"
+import type { ClusterServices } from "../../runtime/cluster/startCluster.ts"
 
 /** The shortest secret that `UdpEchoProbe` takes. */
 export const probeKeyLengthMin = 16
@@ -91,5 +91,5 @@ export interface LocalityParts {
   /** Options of locality that the configuration has no key for; they win over its keys. */
   readonly localityOptions?: LocalityOptionsInput
   /** Round trips, instead of `locality.probe`. */
-  readonly rttProbe?: Layer.Layer<RttProbe, AgentFailed, Ground | ConsensusGroups>
+  readonly rttProbe?: Layer.Layer<RttProbe, AgentFailed, ClusterServices | ConsensusGroups>
 }

@@ -92,15 +92,15 @@ export const LocalityPlanReport = Schema.Struct({
 export type LocalityPlanReport = typeof LocalityPlanReport.Type
 
 /** A decision about where a leader sits, and the node whose agent made it. */
-export const ToldDecision = Schema.Struct({ ...Decision.fields, node: Schema.optional(Schema.String) })
+export const ReportedDecision = Schema.Struct({ ...Decision.fields, node: Schema.optional(Schema.String) })
 /** A decision about where a leader sits, and the node whose agent made it. */
-export type ToldDecision = typeof ToldDecision.Type
+export type ReportedDecision = typeof ReportedDecision.Type
 
 /** The latest decisions about leader placement, newest last. */
 export const DecisionsReport = Schema.Struct({
   schema: Schema.Literal("decisions/v1"),
   node: Schema.String,
-  decisions: Schema.Array(ToldDecision),
+  decisions: Schema.Array(ReportedDecision),
   missing
 })
 /** The latest decisions. */

@@ -55,12 +55,12 @@ export const membersReport = Effect.gen(function* () {
 })
 
 /** Events among which the last change of each member is looked for. */
-const eventsLookedAt = 1000
+const eventsScanned = 1000
 
 /** Why each member is in its state, as the events tell it. */
 const toldReasons = ({ recent }: EventLog["Service"]) =>
   Effect.map(
-    recent({ limit: eventsLookedAt }),
+    recent({ limit: eventsScanned }),
     (events) =>
       new Map(
         events.flatMap((event) =>

@@ -4,14 +4,18 @@ import { Layer } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
 import { defineFeature } from "../../Feature.ts"
-import type { Ground } from "../../runtime/cluster/startCluster.ts"
+import type { ClusterServices } from "../../runtime/cluster/startCluster.ts"
 import { rebalancerKeys } from "./config.ts"
 import { rebalancerStatus } from "./status.ts"
 
 /** What a program gives in code. */
 export interface RebalancerParts {
   /** What the rebalancer reads and changes; it runs on the elected node when `rebalancer.enabled` is set. */
-  readonly rebalancing?: Layer.Layer<ControlStore | LoadMetrics | MigrationDispatcher, AgentFailed, Ground>
+  readonly rebalancing?: Layer.Layer<
+    ControlStore | LoadMetrics | MigrationDispatcher,
+    AgentFailed,
+    ClusterServices
+  >
 }
 
 /** The key `rebalancer.enabled`. Needs `drain` and `groups`. */

@@ -13,14 +13,14 @@ import { Context, Duration, Effect, Layer } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
 import { Health } from "../../Health.ts"
-import type { Ground } from "../../runtime/cluster/startCluster.ts"
+import type { ClusterServices } from "../../runtime/cluster/startCluster.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { Groups } from "../groups/Groups.ts"
 import { rebalancerStatus } from "./status.ts"
 
-type Parts = Layer.Layer<ControlStore | LoadMetrics | MigrationDispatcher, AgentFailed, Ground>
+type Parts = Layer.Layer<ControlStore | LoadMetrics | MigrationDispatcher, AgentFailed, ClusterServices>
 
 /** Provides `Rebalancer`. Fails with `AgentFailed` without the parts. */
 export const rebalancerLayer = (interval: Duration.Duration, parts: Parts | undefined) =>

@@ -4,8 +4,8 @@ import { Schema } from "effect"
 import { HttpApiEndpoint, HttpApiGroup } from "effect/http-api"
 
 import { describe, Index } from "../../api/parameters.ts"
-import { steeringRefusals } from "../drain/api.ts"
-import { SteeringReport } from "../drain/responses.ts"
+import { overrideRefusals } from "../drain/api.ts"
+import { OverridesReport } from "../drain/responses.ts"
 
 const shard = { space: Schema.String, shard: Index }
 const shardPinPath = "/v1/shards/:space/:shard/pin"
@@ -15,12 +15,12 @@ export const ShardPinsApi = HttpApiGroup.make("steering").add(
   HttpApiEndpoint.post("pinShard", shardPinPath, {
     params: shard,
     payload: Schema.Struct({ node: NodeId }),
-    success: SteeringReport,
-    error: steeringRefusals
+    success: OverridesReport,
+    error: overrideRefusals
   }).annotateMerge(describe("Pin a shard to a node. It stays there while the node runs shards.")),
   HttpApiEndpoint.delete("unpinShard", shardPinPath, {
     params: shard,
-    success: SteeringReport,
-    error: steeringRefusals
+    success: OverridesReport,
+    error: overrideRefusals
   }).annotateMerge(describe("Unpin a shard, so that it may move again."))
 )

@@ -13,7 +13,7 @@ import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { override, unpin } from "../drain/decide.ts"
 import { Overrides } from "../drain/Overrides.ts"
-import type { Holding } from "../drain/responses.ts"
+import type { Workload } from "../drain/responses.ts"
 import { Workloads } from "../drain/Workloads.ts"
 import { ShardPinsApi } from "./api.ts"
 import { mayPin } from "./checkPin.ts"
@@ -71,14 +71,14 @@ const noDirectory: ShardDirectory["Service"] = { spaces: absent, list: () => abs
 /** The shards that a member's own process runs, by name. */
 const shardsOn = Effect.fnUntraced(function* (directory: ShardDirectory["Service"], member: string) {
   const spaces = yield* Effect.orElseSucceed(directory.spaces, () => [])
-  return spaces.flatMap((space) => holdingsOf(space, member))
+  return spaces.flatMap((space) => workloadsOf(space, member))
 })
 
 /** A drain also waits until the member's standbys have been replaced, as far as they can be. */
-const holdingsOf = (
+const workloadsOf = (
   { copies, isSettled, name, processes }: ShardSpace,
   member: string
-): ReadonlyArray<Holding> => {
+): ReadonlyArray<Workload> => {
   const own = processes.filter(({ node }) => node === member)
   const count = own.reduce((sum, { shards }) => sum + shards, 0)
   const loading = copies?.moves.filter(({ from, state }) => from === member && state === "loading") ?? []

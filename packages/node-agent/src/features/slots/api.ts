@@ -11,8 +11,8 @@ import {
   MutationRefused,
   NotThere
 } from "../../api/problems.ts"
-import { steeringRefusals } from "../drain/api.ts"
-import { SteeringReport } from "../drain/responses.ts"
+import { overrideRefusals } from "../drain/api.ts"
+import { OverridesReport } from "../drain/responses.ts"
 import { GroupsApi } from "../groups/api.ts"
 import { BalanceReport, BalanceRunReport, ExplainBalanceReport, ValkeyStoreReport } from "./responses.ts"
 
@@ -64,15 +64,15 @@ export const SlotPinsApi = HttpApiGroup.make("steering").add(
   HttpApiEndpoint.post("pinSlot", slotPinPath, {
     params: slot,
     payload: Schema.Struct({ node: Schema.optionalKey(NodeId) }),
-    success: SteeringReport,
-    error: [...steeringRefusals, BalanceRefused, EngineUnavailable]
+    success: OverridesReport,
+    error: [...overrideRefusals, BalanceRefused, EngineUnavailable]
   }).annotateMerge(
     describe("Keep a slot of the Valkey Cluster on the shard of a node; without a node, where it is.")
   ),
   HttpApiEndpoint.delete("unpinSlot", slotPinPath, {
     params: slot,
-    success: SteeringReport,
-    error: steeringRefusals
+    success: OverridesReport,
+    error: overrideRefusals
   }).annotateMerge(describe("Let a slot move again."))
 )
 

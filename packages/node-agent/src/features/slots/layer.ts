@@ -17,7 +17,7 @@ import { clusterHealth, slotFindings } from "./health/clusterHealth.ts"
 import { valkeySummary } from "./health/valkeyReport.ts"
 import { recordDrains } from "./overrides/recordDrains.ts"
 import { drainedAs, drainOutlook, isServer, undrainOutlook } from "./overrides/slotOverrides.ts"
-import { slotHoldings } from "./overrides/slotWorkloads.ts"
+import { slotWorkloads } from "./overrides/slotWorkloads.ts"
 import { Slots } from "./Slots.ts"
 import { valkeyStatus } from "./status.ts"
 
@@ -92,7 +92,7 @@ const registerWorkloads = Effect.gen(function* () {
   yield* (yield* Workloads).register({
     kind: "slots",
     isCounted: true,
-    on: (node, decided) => provide(slotHoldings(decided, node)),
+    on: (node, decided) => provide(slotWorkloads(decided, node)),
     outlook: (node, decided) => provide(drainOutlook(decided, node)),
     // The operator may have fixed what made this drain fail, and repeats it.
     afterDrain: (yield* Slots).retry ?? Effect.void,

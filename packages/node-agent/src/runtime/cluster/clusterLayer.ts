@@ -9,7 +9,7 @@ import { EventLog } from "../events/EventLog.ts"
 import { memberLabels } from "./memberLabels.ts"
 import { PeerNetwork } from "./PeerNetwork.ts"
 import { watchMembers } from "./recordMemberEvents.ts"
-import { buildGround, type GivenTransports } from "./startCluster.ts"
+import { startCluster, type GivenTransports } from "./startCluster.ts"
 
 /** Time to tell the peers that this node leaves. SWIM answers for one more second, so that the news can spread. */
 const leaveTimeout = Duration.seconds(2)
@@ -18,7 +18,7 @@ const leaveTimeout = Duration.seconds(2)
 export const clusterLayer = (config: RuntimeConfig, given: GivenTransports) =>
   Layer.effectContext(
     Effect.gen(function* () {
-      const { keyring, services, swim } = yield* buildGround(config, given)
+      const { keyring, services, swim } = yield* startCluster(config, given)
       const membership = Context.get(services, Membership)
       const reachability = yield* Effect.provideContext(Layer.build(Reachability.layer()), services)
       const { calls } = Context.get(reachability, Reachability)

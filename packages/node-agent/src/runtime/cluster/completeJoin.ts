@@ -30,7 +30,7 @@ export const completeJoin = Effect.fnUntraced(function* (
   let join = { ...notJoined, isJoined: swim === undefined }
   let isOver = false
 
-  const look = Effect.fnUntraced(function* () {
+  const poll = Effect.fnUntraced(function* () {
     rounds += 1
     if (swim !== undefined) join = watchJoin(join, yield* seen(swim), quietRoundsMax)
     if (rounds < roundsMin || !join.isJoined) return
@@ -41,7 +41,7 @@ export const completeJoin = Effect.fnUntraced(function* (
     name: "agent.startup",
     maySkipRepeats: true,
     request: () => Effect.undefined,
-    onTick: Effect.suspend(() => (isOver ? Effect.void : look())),
+    onTick: Effect.suspend(() => (isOver ? Effect.void : poll())),
     onBeat: () => Effect.undefined,
     onReply: () => Effect.void
   })

@@ -23,8 +23,11 @@ import { openStateFolder } from "../stateFolder.ts"
 import { openKeys } from "./openKeys.ts"
 import { buildSwim } from "./startSwim.ts"
 
-/** What the parts given in code may be built on. */
-export type Ground = Membership | Heartbeats | PeerCalls
+/** The services that a layer given in code may depend on. */
+export type ClusterServices = Membership | Heartbeats | PeerCalls
+
+/** @deprecated Use `ClusterServices`. */
+export type Ground = ClusterServices
 
 /** Transports given in code, in place of `peer.listen`. */
 export interface GivenTransports {
@@ -34,15 +37,15 @@ export interface GivenTransports {
   readonly swimTransport?: Layer.Layer<SwimTransport, AgentFailed>
 }
 
-/** The ground floor, and what only SWIM has. */
-export interface BuiltGround {
-  readonly services: Context.Context<Ground>
+/** The cluster services, plus the services that only SWIM or keys provide. */
+export interface StartedCluster {
+  readonly services: Context.Context<ClusterServices>
   readonly swim: Swim["Service"] | undefined
   readonly keyring: OwnKeyring | undefined
 }
 
 /** Starts it; with a transport given, nothing listens on `peer.listen`. */
-export const buildGround = (config: RuntimeConfig, given: GivenTransports) =>
+export const startCluster = (config: RuntimeConfig, given: GivenTransports) =>
   Effect.mapError(build(config, given), (error) =>
     error instanceof AgentFailed ? error : new AgentFailed({ key: "membership", detail: error.message })
   )
@@ -59,11 +62,11 @@ const build = Effect.fnUntraced(function* (
       if (notice !== undefined) yield* Effect.logWarning(notice, { event: "election.many_voters" })
       const sealed = yield* sealWithKeys(config)
       const services = yield* buildHeartbeats(config, heartbeatTransport, sealed?.seal)
-      return { services, swim: undefined, keyring: sealed?.keyring } satisfies BuiltGround
+      return { services, swim: undefined, keyring: sealed?.keyring } satisfies StartedCluster
     }
     case "static": {
       const services = yield* Layer.build(alone(config))
-      return { services, swim: undefined, keyring: undefined } satisfies BuiltGround
+      return { services, swim: undefined, keyring: undefined } satisfies StartedCluster
     }
   }
 })

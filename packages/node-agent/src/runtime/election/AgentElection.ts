@@ -3,13 +3,13 @@ import { Context, type Effect, type Layer, type Scope } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
-import type { Ground } from "../cluster/startCluster.ts"
+import type { ClusterServices } from "../cluster/startCluster.ts"
 
 /** A value of `election.strategy`. */
 export interface ElectionStrategy<Config = RuntimeConfig> {
-  layer(config: Config): Layer.Layer<Election, AgentFailed, Ground>
+  layer(config: Config): Layer.Layer<Election, AgentFailed, ClusterServices>
   /** Where the leader keeps operators' drains, pins and pauses. Without it, the agents accept none. */
-  note?(config: Config): Layer.Layer<LeaderNote, AgentFailed, Election | Ground>
+  note?(config: Config): Layer.Layer<LeaderNote, AgentFailed, Election | ClusterServices>
 }
 
 /** The election, which is undefined with `election.strategy: none`, and what depends on it. */
@@ -22,7 +22,7 @@ export class AgentElection extends Context.Service<
     /** For how many ms this node has known no leader; 0 while it knows one. */
     readonly leaderlessMillis: Effect.Effect<number>
     /** The strategy's replicated register, not yet started. */
-    readonly note: Layer.Layer<LeaderNote, AgentFailed, Ground> | undefined
+    readonly note: Layer.Layer<LeaderNote, AgentFailed, ClusterServices> | undefined
     /** Runs the duty whenever this agent leads, until the scope closes. Without an election, every agent runs it. */
     whileLeading(duty: Effect.Effect<void>): Effect.Effect<void, never, Scope.Scope>
   }

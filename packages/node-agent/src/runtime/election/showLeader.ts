@@ -14,7 +14,7 @@ export const whyLeader = Effect.gen(function* () {
   yield* printReport(ExplainLeaderReport, report, (paint) => describeExplanation(report, paint))
 })
 
-/** `coterie leader`: fails with exit code 3 when nobody leads. */
+/** `coterie leader`: fails with exit code 3 when there is no leader. */
 export const showLeader = Effect.fnUntraced(function* (group: Option.Option<string>) {
   const query = Option.isSome(group) ? { group: group.value } : {}
   const leader = yield* ask(LeaderApi, (agent) => agent.state.leader({ query }))

@@ -10,7 +10,7 @@ import { describeLeader, describeTransfer } from "./describeLeadership.ts"
 import { LeaderReport, TransferReport } from "./responses.ts"
 
 /** How often `--wait` looks who leads. */
-const lookInterval = Duration.millis(50)
+const pollInterval = Duration.millis(50)
 
 /** Transfers the agents' leadership; with `wait`, returns when the next leader is seen. */
 export const moveLeader = Effect.fnUntraced(function* (to: string, wait: boolean) {
@@ -28,7 +28,7 @@ const awaitSuccessor = Effect.fnUntraced(function* ({ from, released, term, to }
   const timeout = yield* Timeout
   return yield* ask(LeaderApi, (agent) => agent.state.leader({ query: {} })).pipe(
     Effect.repeat({
-      schedule: Schedule.spaced(lookInterval),
+      schedule: Schedule.spaced(pollInterval),
       until: (now) => now.leader !== undefined && (released || now.leader !== from) && (now.term ?? 0) > term
     }),
     Effect.timeoutOrElse({

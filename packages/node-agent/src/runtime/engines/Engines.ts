@@ -3,7 +3,7 @@ import type { ConsensusGroups, GroupMembers } from "@coterie/election"
 import { Context, type Layer, type Schema } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
-import type { Ground } from "../cluster/startCluster.ts"
+import type { ClusterServices } from "../cluster/startCluster.ts"
 
 /** A kind of engine: its keys in `backend`, and its driver. */
 export interface EngineKind<Keys extends Schema.Struct.Fields = Schema.Struct.Fields, Values = object> {
@@ -11,9 +11,9 @@ export interface EngineKind<Keys extends Schema.Struct.Fields = Schema.Struct.Fi
   /** Rules that relate several of its keys. */
   check?(engine: Values): ReadonlyArray<Schema.FilterIssue>
   /** The driver of its consensus groups, if it has any. `key` is the path of its section, for `AgentFailed`. */
-  groups?(engine: Values, key: string): Layer.Layer<ConsensusGroups, AgentFailed, Ground>
+  groups?(engine: Values, key: string): Layer.Layer<ConsensusGroups, AgentFailed, ClusterServices>
   /** The driver that changes the members of those groups; built only with `decommission.enabled`. */
-  members?(engine: Values, key: string): Layer.Layer<GroupMembers, AgentFailed, Ground>
+  members?(engine: Values, key: string): Layer.Layer<GroupMembers, AgentFailed, ClusterServices>
 }
 
 /** Declares a kind of engine. Its functions get the values of its keys typed. */

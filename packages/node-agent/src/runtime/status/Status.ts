@@ -1,7 +1,7 @@
 /** Where features report how they are doing. */
 import { Context, Effect, type Schema } from "effect"
 
-import type { Verdict } from "./core/problemChanges.ts"
+import type { Diagnosis } from "./core/problemChanges.ts"
 import type { StatusField } from "./StatusField.ts"
 
 /** What a feature finds when somebody asks for the status. */
@@ -21,7 +21,7 @@ export interface ProblemSource {
    * Replaces the default watch, which calls `read` every three heartbeats. It runs forever and passes each diagnosis to `report`, which returns
    * whether a new problem awaits its confirmation.
    */
-  watch?(report: (diagnosis: Verdict) => Effect.Effect<boolean>): Effect.Effect<never>
+  watch?(report: (diagnosis: Diagnosis) => Effect.Effect<boolean>): Effect.Effect<never>
 }
 
 /** Features register here while the agent starts. A later registration replaces an earlier one of the same name. */

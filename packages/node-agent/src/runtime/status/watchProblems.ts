@@ -5,10 +5,10 @@ import { CurrentConfig } from "../CurrentConfig.ts"
 import { EventLog } from "../events/EventLog.ts"
 import {
   diagnosisOf,
-  noteVerdict,
-  noTroubles,
-  type TroubleNews,
-  type Verdict
+  applyDiagnosis,
+  noProblems,
+  type ProblemChanges,
+  type Diagnosis
 } from "./core/problemChanges.ts"
 import { Status } from "./Status.ts"
 
@@ -23,9 +23,9 @@ export const watchProblems = Effect.gen(function* () {
   const interval = Duration.times((yield* CurrentConfig).membership.interval, 3)
   const counts = sources.map(() => 0)
   for (const [index, source] of sources.entries()) {
-    let memory = noTroubles
-    const report = Effect.fnUntraced(function* (diagnosis: Verdict) {
-      const [next, changes] = noteVerdict(memory, diagnosis)
+    let memory = noProblems
+    const report = Effect.fnUntraced(function* (diagnosis: Diagnosis) {
+      const [next, changes] = applyDiagnosis(memory, diagnosis)
       memory = next
       counts[index] = changes.count
       yield* recordChanges(events, changes)
@@ -42,7 +42,7 @@ export const watchProblems = Effect.gen(function* () {
 
 const recordChanges = Effect.fnUntraced(function* (
   events: EventLog["Service"],
-  { began, ended }: TroubleNews
+  { began, ended }: ProblemChanges
 ) {
   for (const problem of began) {
     yield* Effect.logWarning(problem, { event: "trouble.began" })

@@ -5,7 +5,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schedule } from "effect"
 
 import { AgentBlocks } from "../../../src/AgentBlocks.ts"
-import type { NodeDrainReport, SteeringReport } from "../../../src/features/drain/responses.ts"
+import type { NodeDrainReport, OverridesReport } from "../../../src/features/drain/responses.ts"
 import { withAgent } from "../../api/withAgent.ts"
 
 const json = (method: string, body?: unknown): RequestInit => ({
@@ -24,7 +24,7 @@ describe("steering the cluster", () => {
         assert.strictEqual((yield* send("/v1/members/n1/drain", json("POST"))).status, 202)
         const { status } = yield* send("/v1/pause", json("POST", { forMs: 60_000 }))
         assert.strictEqual(status, 200)
-        const { drained, pausedUntil, record } = (yield* send("/v1/steering")).body as SteeringReport
+        const { drained, pausedUntil, record } = (yield* send("/v1/steering")).body as OverridesReport
         assert.deepStrictEqual(drained, ["n1"])
         assert.isString(pausedUntil)
         assert.strictEqual(record[0]?.decision, "ann@127.0.0.1 drained n1: new disk")

@@ -32,13 +32,13 @@ const startPrograms = Effect.gen(function* () {
   for (const agent of agents) {
     const { election, membership, reachability } = Context.get(agent, AgentBlocks)
     assert.isDefined(election)
-    const ground = Layer.mergeAll(
+    const clusterServices = Layer.mergeAll(
       Layer.succeed(Election, election),
       Layer.succeed(Membership, membership),
       Layer.succeed(PeerCalls, reachability.calls)
     )
     const rooms = Shards.layer({ name: "rooms", shards: 4, interval: "100 millis", run: () => Effect.never })
-    yield* Layer.build(Layer.provide(rooms, ground))
+    yield* Layer.build(Layer.provide(rooms, clusterServices))
   }
   const run = (node: string, ...args: ReadonlyArray<string>) =>
     runCommand([

@@ -78,11 +78,11 @@ describe("agents that have a majority and no leader", () => {
         Effect.provideService(Groups, Context.getUnsafe(services, Groups)),
         Effect.provideContext(services)
       )
-      const troubles = Effect.map(source.read, ({ problems }) => problems)
+      const problems = Effect.map(source.read, ({ problems }) => problems)
       yield* moment
-      assert.deepStrictEqual(yield* troubles, [])
+      assert.deepStrictEqual(yield* problems, [])
       yield* fleet.looks(1)
-      assert.deepStrictEqual(yield* troubles, [
+      assert.deepStrictEqual(yield* problems, [
         "the agents have no leader, though enough of them answer: run coterie why leader, which shows what each voter is waiting for"
       ])
       assert.deepStrictEqual(yield* findTroubles(services), [])

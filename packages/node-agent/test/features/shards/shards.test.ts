@@ -13,7 +13,7 @@ import { runCommand } from "../../cli/localityFleet.ts"
 const startRooms = Effect.fnUntraced(function* (options: object = {}) {
   const { config, election, membership, reachability } = yield* AgentBlocks
   assert.isDefined(election)
-  const ground = Layer.mergeAll(
+  const clusterServices = Layer.mergeAll(
     Layer.succeed(Election, election),
     Layer.succeed(Membership, membership),
     Layer.succeed(PeerCalls, reachability.calls)
@@ -25,7 +25,7 @@ const startRooms = Effect.fnUntraced(function* (options: object = {}) {
     run: () => Effect.void,
     ...options
   })
-  const shards = yield* Effect.provide(Shards, yield* Layer.build(Layer.provide(layer, ground)))
+  const shards = yield* Effect.provide(Shards, yield* Layer.build(Layer.provide(layer, clusterServices)))
   yield* shards.ready
 })
 

@@ -43,8 +43,8 @@ describe("a node that is not let in", () => {
       )
       // What `coterie status` says, at a member too.
       yield* eventually(troublesAt(stranger), ([first]) => first === failed?.reason)
-      yield* eventually(troublesAt(member), (troubles) =>
-        troubles.some((said) => said.startsWith("n3 at 127.0.0.1 was refused (unknown_key)"))
+      yield* eventually(troublesAt(member), (problems) =>
+        problems.some((said) => said.startsWith("n3 at 127.0.0.1 was refused (unknown_key)"))
       )
     }).pipe(Effect.provide(Logger.layer([])))
   )

@@ -121,7 +121,7 @@ describe("agents on heartbeats with keys", () => {
     Effect.gen(function* () {
       const keys = [newSwimKey()]
       const { n2 } = yield* startPair({ n1: { keys }, n2: { keys, listsItself, name: "N2" } })
-      yield* eventually(findTroubles(n2.services), (troubles) => troubles.join() === says)
+      yield* eventually(findTroubles(n2.services), (problems) => problems.join() === says)
     }).pipe(Effect.scoped, quiet)
   )
 

@@ -4,7 +4,7 @@ import { type Decided, ShardDirectory } from "@coterie/rebalancer"
 import { decide } from "@coterie/rebalancer/core/decided"
 import { Effect, Option, Result } from "effect"
 
-import { describeHoldings } from "../../drain/cli/awaitEmpty.ts"
+import { describeWorkloads } from "../../drain/cli/awaitEmpty.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { Workloads } from "../../drain/Workloads.ts"
 import { commandOf, type Operation } from "../Operation.ts"
@@ -31,7 +31,7 @@ export const stepInDrain = Effect.fnUntraced(function* (operation: Operation, mo
   const stuck = held.flatMap(({ stays, ...holding }) =>
     stays === undefined
       ? []
-      : [{ problem: `${describeHoldings([holding])} cannot leave ${node}`, remedy: stays, ...holding }]
+      : [{ problem: `${describeWorkloads([holding])} cannot leave ${node}`, remedy: stays, ...holding }]
   )
   // In mode advise, the operator moves the slots once the drain is there.
   const blockers = stuck.filter(({ kind }) => mode === "act" || kind !== "slots")
@@ -42,7 +42,7 @@ export const stepInDrain = Effect.fnUntraced(function* (operation: Operation, mo
   const report: PartReport = {
     steps: [
       ...(isDrained ? [] : [`drain ${node}`]),
-      ...held.map((one) => `move ${describeHoldings([one])} off ${node}`)
+      ...held.map((one) => `move ${describeWorkloads([one])} off ${node}`)
     ],
     blockers: [...noRoom, ...blockers.map(({ problem, remedy }) => ({ problem, remedy }))],
     warnings: stuck.filter((one) => !blockers.includes(one)).map(({ remedy }) => remedy),
@@ -51,7 +51,7 @@ export const stepInDrain = Effect.fnUntraced(function* (operation: Operation, mo
   if (mode === "check" || report.isDone || noRoom.length > 0) return report
   if (!isDrained) return { ...report, blockers: [], sent: yield* orderDrain(operation) }
   const cause = held.find(({ waitsFor }) => waitsFor !== undefined)?.waitsFor
-  const waitsFor = `${describeHoldings(held)} to leave ${node}${cause === undefined ? "" : `: ${cause}`}`
+  const waitsFor = `${describeWorkloads(held)} to leave ${node}${cause === undefined ? "" : `: ${cause}`}`
   return { ...report, waitsFor, etaMs: yield* workloads.eta(node, held) }
 })
 

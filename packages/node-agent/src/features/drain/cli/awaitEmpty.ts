@@ -4,9 +4,9 @@ import { Duration, Effect } from "effect"
 
 import { makeProgressLine, toGo } from "../../../cli/print/progressLine.ts"
 import { fewOf } from "../../../core/listed.ts"
-import type { Holding, NodeDrainReport } from "../responses.ts"
+import type { Workload, NodeDrainReport } from "../responses.ts"
 
-const lookInterval = Duration.millis(500)
+const pollInterval = Duration.millis(500)
 
 /** An obstacle that lasts this long without any progress is unlikely to pass by itself; a fail-over takes less. */
 const patienceMillis = 20_000
@@ -34,14 +34,14 @@ export const awaitEmpty = Effect.fnUntraced(function* <E, R>(read: Effect.Effect
     yield* line.show(
       holds.length === 0
         ? `waiting for ${member} to learn of the drain`
-        : `waiting for ${describeHoldings(holds)} to leave ${member}${obstacle === undefined ? toGo(etaMs) : `: ${obstacle}`}`
+        : `waiting for ${describeWorkloads(holds)} to leave ${member}${obstacle === undefined ? toGo(etaMs) : `: ${obstacle}`}`
     )
-    yield* Effect.sleep(lookInterval)
+    yield* Effect.sleep(pollInterval)
   }
 })
 
 /** Such as "the agents' leadership, group orders and 5461 slots". */
-export const describeHoldings = (holds: ReadonlyArray<Holding>): string =>
+export const describeWorkloads = (holds: ReadonlyArray<Workload>): string =>
   fewOf(
     holds.map(({ kind, name }) => {
       switch (kind) {

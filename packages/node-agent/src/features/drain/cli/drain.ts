@@ -6,17 +6,17 @@ import { type Agent, ask as askAgent } from "../../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { nodeId } from "../../../cli/nodeId.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
-import { SteeringGroup } from "../api.ts"
+import { OverridesApi } from "../api.ts"
 import { nameOfPin } from "../core/pins.ts"
-import { type Holding, NodeDrainReport, SteeringReport } from "../responses.ts"
-import { awaitEmpty, describeHoldings } from "./awaitEmpty.ts"
+import { type Workload, NodeDrainReport, OverridesReport } from "../responses.ts"
+import { awaitEmpty, describeWorkloads } from "./awaitEmpty.ts"
 import { whileDrained } from "./whileDrained.ts"
 
 /** The agents look for a leader this long, and then for a majority of disks. */
 const deciding = Duration.seconds(15)
 
 /** Asks about what operators decide; what is not there is refused. */
-export const askSteering = <
+export const askOverrides = <
   Group extends HttpApiGroup.Constraint,
   A,
   E extends { readonly _tag: string; readonly message: string }
@@ -42,15 +42,15 @@ export interface Drain {
 
 /** Drains a node; without one, says what is drained, pinned and paused. */
 export const drainNode = Effect.fnUntraced(function* ({ dryRun, node, wait }: Drain) {
-  if (Option.isNone(node)) return yield* showSteering
+  if (Option.isNone(node)) return yield* showOverrides
   const id = yield* nodeId(node.value)
   const params = { id }
-  const look = askSteering(SteeringGroup, (agent) => agent.steering.nodeDrain({ params }))
-  if (dryRun) return yield* showDryRun(id, yield* look)
-  const begun = yield* askSteering(SteeringGroup, (agent) => agent.steering.drainNode({ params }))
+  const poll = askOverrides(OverridesApi, (agent) => agent.steering.nodeDrain({ params }))
+  if (dryRun) return yield* showDryRun(id, yield* poll)
+  const begun = yield* askOverrides(OverridesApi, (agent) => agent.steering.drainNode({ params }))
   // While work is still there, the notes say what will happen. That is of no use after the wait.
   if (wait && hasCounted(begun)) yield* Effect.forEach(begun.notes ?? [], note)
-  const report = wait ? yield* awaitEmpty(whileDrained(begun, look, readSteering)) : begun
+  const report = wait ? yield* awaitEmpty(whileDrained(begun, poll, readOverrides)) : begun
   const notes = wait && hasCounted(report) ? [] : (report.notes ?? [])
   // A wait that fails gives the reasons in its error.
   const reasons = wait ? [] : reasonsIn(report.holds)
@@ -58,14 +58,14 @@ export const drainNode = Effect.fnUntraced(function* ({ dryRun, node, wait }: Dr
   if (wait && report.holds.length > 0)
     return yield* new CliFailure({
       code: exitCode.underWay,
-      detail: `${describeHoldings(report.holds)} cannot leave ${id}: ${reasonsIn(report.holds).join("; ")}`
+      detail: `${describeWorkloads(report.holds)} cannot leave ${id}: ${reasonsIn(report.holds).join("; ")}`
     })
 })
 
 const showDryRun = Effect.fnUntraced(function* (id: string, report: NodeDrainReport) {
   const { holds, notes = [], refusal } = report
   const lines = [
-    `a drain of ${id} would move ${holds.length === 0 ? "nothing" : describeHoldings(holds)}`,
+    `a drain of ${id} would move ${holds.length === 0 ? "nothing" : describeWorkloads(holds)}`,
     ...reasonsIn(holds),
     ...notes
   ]
@@ -77,34 +77,34 @@ const showDryRun = Effect.fnUntraced(function* (id: string, report: NodeDrainRep
 /** Lets a node have work again. */
 export const undrainNode = Effect.fnUntraced(function* (node: string) {
   const params = { id: yield* nodeId(node) }
-  const report = yield* askSteering(SteeringGroup, (agent) => agent.steering.undrainNode({ params }))
+  const report = yield* askOverrides(OverridesApi, (agent) => agent.steering.undrainNode({ params }))
   yield* printReport(NodeDrainReport, report, () => [describeUndrain(report), ...(report.notes ?? [])])
 })
 
 /** Has nothing move by itself for a while. */
 export const pauseMoves = Effect.fnUntraced(function* (duration: Duration.Duration) {
   const payload = { forMs: Duration.toMillis(duration) }
-  const report = yield* askSteering(SteeringGroup, (agent) => agent.steering.pause({ payload }))
-  yield* printReport(SteeringReport, report, () => [
+  const report = yield* askOverrides(OverridesApi, (agent) => agent.steering.pause({ payload }))
+  yield* printReport(OverridesReport, report, () => [
     `${describePause(report)}; coterie resume ends the pause`
   ])
 })
 
 /** Ends the pause. */
 export const resumeMoves = Effect.gen(function* () {
-  const report = yield* askSteering(SteeringGroup, (agent) => agent.steering.resume())
-  yield* printReport(SteeringReport, report, () => ["resumed automatic moves of leaders, slots and shards"])
+  const report = yield* askOverrides(OverridesApi, (agent) => agent.steering.resume())
+  yield* printReport(OverridesReport, report, () => ["resumed automatic moves of leaders, slots and shards"])
 })
 
 /** What operators keep where. */
-export const describePin = (pin: SteeringReport["pins"][number]): string =>
+export const describePin = (pin: OverridesReport["pins"][number]): string =>
   `${nameOfPin(pin)} is pinned to ${pin.node}`
 
-const readSteering = askSteering(SteeringGroup, (agent) => agent.steering.steering())
+const readOverrides = askOverrides(OverridesApi, (agent) => agent.steering.steering())
 
-const showSteering = Effect.gen(function* () {
-  const report = yield* readSteering
-  yield* printReport(SteeringReport, report, ({ weak }) => {
+const showOverrides = Effect.gen(function* () {
+  const report = yield* readOverrides
+  yield* printReport(OverridesReport, report, ({ weak }) => {
     const { drained, pins, record } = report
     return [
       drained.length === 0 ? "no node is drained" : `drained: ${drained.join(", ")}`,
@@ -121,7 +121,7 @@ const describeDrain = ({ decided, draining, holds, member }: NodeDrainReport): R
   decided
     ? `${member} is drained until coterie undrain ${member}, even across restarts`
     : `${member} is draining until coterie undrain ${member} or a restart of its agent`,
-  ...(holds.length > 0 ? [`still there: ${describeHoldings(holds)}`] : []),
+  ...(holds.length > 0 ? [`still there: ${describeWorkloads(holds)}`] : []),
   ...(holds.length === 0 && draining ? ["nothing is left there"] : [])
 ]
 
@@ -131,9 +131,9 @@ const describeUndrain = ({ member, undrained = [member] }: NodeDrainReport): str
   return `${member} is no longer drained${undrained.includes(member) ? "" : `; it was drained as ${undrained.join(" and ")}`}`
 }
 
-const describePause = ({ pausedUntil }: SteeringReport): string =>
+const describePause = ({ pausedUntil }: OverridesReport): string =>
   `automatic moves are paused until ${pausedUntil}; drains continue`
 
-const reasonsIn = (holds: ReadonlyArray<Holding>): ReadonlyArray<string> => [
+const reasonsIn = (holds: ReadonlyArray<Workload>): ReadonlyArray<string> => [
   ...new Set(holds.flatMap(({ stays, waitsFor }) => stays ?? waitsFor ?? []))
 ]

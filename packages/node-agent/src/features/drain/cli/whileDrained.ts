@@ -3,13 +3,13 @@ import { Effect } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { describeDecision } from "../describeOverride.ts"
-import type { NodeDrainReport, SteeringReport } from "../responses.ts"
+import type { NodeDrainReport, OverridesReport } from "../responses.ts"
 
 /** `read`, which fails once the drain that `begun` reports is over. `steering` asks the agents' leader. */
 export const whileDrained = <E, R>(
   begun: NodeDrainReport,
   read: Effect.Effect<NodeDrainReport, E, R>,
-  steering: Effect.Effect<SteeringReport, E, R>
+  steering: Effect.Effect<OverridesReport, E, R>
 ): Effect.Effect<NodeDrainReport, E | CliFailure, R> => {
   const { member } = begun
   const ended = (cause: string) =>

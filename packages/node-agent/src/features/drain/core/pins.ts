@@ -54,7 +54,7 @@ export const pinnedReplica = (pins: ReadonlyArray<Pin>, group: string): string |
 }
 
 /** The replica that should lead, by group. A group with a long name is found only if it is among `known`. */
-export const keptLeaders = (
+export const pinnedLeaders = (
   pins: ReadonlyArray<Pin>,
   known: Iterable<string>
 ): ReadonlyMap<string, string> => {

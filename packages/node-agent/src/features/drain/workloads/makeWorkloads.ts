@@ -3,14 +3,14 @@ import { monotonicMillis } from "@coterie/membership"
 import { Effect } from "effect"
 
 import { etaMillis, notePace, type Pace } from "../../../core/pace.ts"
-import type { Holding } from "../responses.ts"
+import type { Workload } from "../responses.ts"
 import type { Workloads, WorkloadSource } from "../Workloads.ts"
 
 /** No source is registered yet. */
 export const makeWorkloads = (): Workloads["Service"] => {
   const sources: Array<WorkloadSource> = []
   const paces = new Map<string, ReadonlyMap<string, Pace>>()
-  const count = (workloads: ReadonlyArray<Holding>) => {
+  const count = (workloads: ReadonlyArray<Workload>) => {
     const counts = new Map<string, number>()
     for (const { count, kind } of workloads) {
       if (count === undefined && sources.some((source) => source.kind === kind && source.isCounted === true))

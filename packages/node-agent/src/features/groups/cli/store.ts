@@ -1,4 +1,4 @@
-/** `coterie store` and `coterie history`: the whole store, and who led before, from any node. */
+/** `coterie store` and `coterie history`: the whole engine, and who led before, from any node. */
 import { Effect, Option } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"

@@ -6,13 +6,13 @@ import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { printReport } from "../../../cli/print/output.ts"
 import { fieldLines, shortDuration } from "../../../cli/print/table.ts"
 import { elsewhere } from "../../../runtime/election/transferLeader.ts"
-import { askSteering } from "../../drain/cli/drain.ts"
-import { SteeringReport } from "../../drain/responses.ts"
+import { askOverrides } from "../../drain/cli/drain.ts"
+import { OverridesReport } from "../../drain/responses.ts"
 import { GroupPinsApi, GroupTransferApi } from "../api.ts"
 import { GroupTransferReport } from "../responses.ts"
 
-/** Most time that a hand-over of a group and the look at its next leader take. */
-const handOverTimeout = Duration.seconds(30)
+/** Most time that a transfer of a group and the look at its next leader take. */
+const transferTimeout = Duration.seconds(30)
 
 /** The engine's driver waits for the outcome itself. */
 export const moveGroup = Effect.fnUntraced(function* ({
@@ -28,7 +28,7 @@ export const moveGroup = Effect.fnUntraced(function* ({
     GroupTransferApi,
     (agent) =>
       agent.leadership.transferGroup({ params: { group }, payload: { to, ...(stay ? { stay } : {}) } }),
-    handOverTimeout
+    transferTimeout
   )
   yield* printReport(GroupTransferReport, report, () => describeGroupTransfer(report))
   switch (report.outcome) {
@@ -45,7 +45,7 @@ export const moveGroup = Effect.fnUntraced(function* ({
   }
 })
 
-/** Who leads a group after a hand-over. */
+/** Who leads a group after a transfer. */
 export const describeGroupTransfer = ({
   group,
   leader = "nobody",
@@ -62,6 +62,8 @@ export const describeGroupTransfer = ({
 
 /** Keeps the leader of a group nowhere. */
 export const unpinGroup = Effect.fnUntraced(function* (group: string) {
-  const report = yield* askSteering(GroupPinsApi, (agent) => agent.steering.unpinGroup({ params: { group } }))
-  yield* printReport(SteeringReport, report, () => [`unpinned group ${group}; its leader may move again`])
+  const report = yield* askOverrides(GroupPinsApi, (agent) =>
+    agent.steering.unpinGroup({ params: { group } })
+  )
+  yield* printReport(OverridesReport, report, () => [`unpinned group ${group}; its leader may move again`])
 })

@@ -42,7 +42,7 @@ const leadsAlready = (before: DatedChange | undefined, { term, to }: DatedChange
   before?.to === to && (before.term === term || before.term === undefined || term === undefined)
 
 /** Whether both tell the same, but for when it was first seen. */
-export const tellSame = (a: ReadonlyArray<DatedChange>, b: ReadonlyArray<DatedChange>): boolean =>
+export const isSameChange = (a: ReadonlyArray<DatedChange>, b: ReadonlyArray<DatedChange>): boolean =>
   a === b || (a.length === b.length && a.every((change, index) => isSame(change, b[index])))
 
 const isSame = (a: DatedChange, b: DatedChange | undefined): boolean =>

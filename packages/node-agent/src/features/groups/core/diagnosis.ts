@@ -1,13 +1,13 @@
-/** What is wrong with the store and its agents: one sentence for each trouble, with what to do. */
+/** What is wrong with the engine and its agents: one sentence for each problem, with what to do. */
 import { listed } from "../../../core/listed.ts"
 import { leaderless, type NoLeader } from "../../../runtime/election/core/leaderless.ts"
-import { fault, type Trouble, type Verdict } from "../../../runtime/status/core/problemChanges.ts"
-import type { AgentSight } from "../observe/Observation.ts"
+import { fault, type Problem, type Diagnosis } from "../../../runtime/status/core/problemChanges.ts"
+import type { AgentObservation } from "../observe/Observation.ts"
 import { type Doubled, doubledIn } from "./colocation.ts"
-import { groupFaults, groupTroubles } from "./groupDiagnosis.ts"
+import { groupFaults, groupProblems } from "./groupDiagnosis.ts"
 import type { GroupView, ReplicaView } from "./groupView.ts"
-import { besideOf } from "./planNodes.ts"
-import { hasTrouble } from "./replicaHealth.ts"
+import { colocatedMember } from "./planNodes.ts"
+import { hasProblem } from "./replicaHealth.ts"
 
 /** An agent that takes part no longer. */
 export interface GoneAgent {
@@ -24,19 +24,19 @@ export interface GoneAgent {
   readonly refusal?: string | undefined
 }
 
-/** What a verdict rests on. */
-export interface Situation {
-  /** What each living agent sees. */
-  readonly sights: ReadonlyArray<AgentSight>
+/** What a diagnosis rests on. */
+export interface ClusterView {
+  /** What each live agent sees. */
+  readonly sights: ReadonlyArray<AgentObservation>
   readonly groups: ReadonlyArray<GroupView>
   readonly gone: ReadonlyArray<GoneAgent>
 }
 
-/** The troubles, and the faults behind them. */
-export const judge = (situation: Situation, noLeader?: NoLeader): Verdict => {
+/** The problems, and the faults behind them. */
+export const judge = (situation: ClusterView, noLeader?: NoLeader): Diagnosis => {
   const { gone, groups, sights } = situation
   const agents = [...gone, ...sights.map(({ address, agent }) => ({ id: agent, address }))]
-  const beside = besideOf(agents)
+  const beside = colocatedMember(agents)
   const replicas = [
     ...new Map(groups.flatMap((group) => group.replicas).map((replica) => [replica.id, replica])).values()
   ]
@@ -45,7 +45,7 @@ export const judge = (situation: Situation, noLeader?: NoLeader): Verdict => {
   // Several agents may tell of the same one, each in its own words: all choose the same.
   const outsiders = new Map(
     sights
-      .flatMap((sight) => sight.outsiders ?? [])
+      .flatMap((observation) => observation.outsiders ?? [])
       .toSorted((a, b) => (a.detail < b.detail ? 1 : -1))
       .map(({ detail, id = detail }) => [id, detail])
   )
@@ -54,14 +54,16 @@ export const judge = (situation: Situation, noLeader?: NoLeader): Verdict => {
   const unexplained = gone.filter(
     ({ id, refuses }) => !outsiders.has(id) && !(isMisnamed && refuses === true)
   )
-  const troubles = [
-    ...groupTroubles(groups),
+  const problems = [
+    ...groupProblems(groups),
     ...[...outsiders].flatMap(([id, detail]) => about([detail], fault("goneAgent", id))),
     ...about(
       noLeader === undefined ? [] : leaderless(noLeader, gone.filter(isRunning)),
       fault("noAgentLeader")
     ),
-    ...sights.flatMap((sight) => about(unreadable(sight, placeOf), fault("unreadEngine", sight.agent))),
+    ...sights.flatMap((observation) =>
+      about(unreadable(observation, placeOf), fault("unreadEngine", observation.agent))
+    ),
     ...about([...strangers(groups), ...doubledIn(sights).map(doubled)]),
     ...unexplained.flatMap((agent) =>
       about(abandoned(agent, placeOf(agent.id, agent.replicas)), fault("goneAgent", agent.id))
@@ -72,22 +74,22 @@ export const judge = (situation: Situation, noLeader?: NoLeader): Verdict => {
     ...agentFaults(situation, [...outsiders.keys()]),
     ...(noLeader === undefined ? [] : [fault("noAgentLeader")])
   ]
-  return { troubles, faults: new Set(faults) }
+  return { problems, faults: new Set(faults) }
 }
 
-const about = (sentences: ReadonlyArray<string>, ...faults: ReadonlyArray<string>): ReadonlyArray<Trouble> =>
+const about = (sentences: ReadonlyArray<string>, ...faults: ReadonlyArray<string>): ReadonlyArray<Problem> =>
   sentences.map((sentence) => ({ sentence, faults }))
 
 /** An agent that is gone reads no engine either. */
 const agentFaults = (
-  { gone, sights }: Situation,
+  { gone, sights }: ClusterView,
   outsiders: ReadonlyArray<string>
 ): ReadonlyArray<string> => [
   ...[...gone.map(({ id }) => id), ...outsiders].flatMap((id) => [
     fault("goneAgent", id),
     fault("unreadEngine", id)
   ]),
-  ...sights.filter(hasTrouble).map(({ agent }) => fault("unreadEngine", agent))
+  ...sights.filter(hasProblem).map(({ agent }) => fault("unreadEngine", agent))
 ]
 
 const isRunning = ({ instead, refuses }: GoneAgent): boolean => refuses === true || instead !== undefined
@@ -96,11 +98,11 @@ const isSilent = ({ answers }: ReplicaView): boolean => answers === false
 
 /** Why an agent knows nothing of the engine node beside it, unless that node is known to be silent anyway. */
 const unreadable = (
-  { agent, groups, trouble }: AgentSight,
+  { agent, groups, trouble }: AgentObservation,
   placeOf: (agent: string) => ReadonlyArray<ReplicaView>
 ): ReadonlyArray<string> => {
-  const troubles = [trouble, ...groups.map((group) => group.trouble)]
-  if (troubles.some((found) => found?.kind === "Unauthorized"))
+  const problems = [trouble, ...groups.map((group) => group.trouble)]
+  if (problems.some((found) => found?.kind === "Unauthorized"))
     return [
       `the engine refuses the login of agent ${agent}: correct backend.username and backend.password there`
     ]

@@ -1,18 +1,18 @@
 /** What is wrong with the groups of the engine: said once for all groups with which the same is wrong. */
 import { fewOf, listed, someOf } from "../../../core/listed.ts"
-import { fault, type Trouble } from "../../../runtime/status/core/problemChanges.ts"
+import { fault, type Problem } from "../../../runtime/status/core/problemChanges.ts"
 import type { GroupView, ReplicaView } from "./groupView.ts"
 import { replicaKey } from "./replicaHealth.ts"
 
-/** One trouble of one group. */
+/** One problem of one group. */
 interface Finding {
   /** How a sentence goes on after "group default" or, with `many`, after "groups a and b". */
   readonly predicate: (many: boolean) => string
   readonly faults: ReadonlyArray<string>
 }
 
-/** The troubles of these groups. */
-export const groupTroubles = (groups: ReadonlyArray<GroupView>): ReadonlyArray<Trouble> => {
+/** The problems of these groups. */
+export const groupProblems = (groups: ReadonlyArray<GroupView>): ReadonlyArray<Problem> => {
   const found = groups.flatMap((view) => findingsOf(view).map((finding) => ({ group: view.group, finding })))
   return [...Map.groupBy(found, ({ finding }) => finding.predicate(false)).values()].map((same) => {
     const many = same.length > 1
@@ -23,9 +23,9 @@ export const groupTroubles = (groups: ReadonlyArray<GroupView>): ReadonlyArray<T
   })
 }
 
-/** One sentence for each trouble. */
+/** One sentence for each problem. */
 export const judgeGroups = (groups: ReadonlyArray<GroupView>): ReadonlyArray<string> =>
-  groupTroubles(groups).map(({ sentence }) => sentence)
+  groupProblems(groups).map(({ sentence }) => sentence)
 
 /** The faults of a group that last. A replica counts as silent until it is known to answer. */
 export const groupFaults = (view: GroupView): ReadonlyArray<string> => [

@@ -1,5 +1,5 @@
-/** The store combined from all agents' observations: the same at every node, since each compares the same sights. */
-import type { AgentSight, GroupSight } from "../observe/Observation.ts"
+/** The store combined from all agents' observations: the same at every node, since each compares the same observations. */
+import type { AgentObservation, GroupObservation } from "../observe/Observation.ts"
 import { type Healths, ownReplica, replicaKey, type ReplicaName } from "./replicaHealth.ts"
 
 /** One replica of a group. */
@@ -27,23 +27,26 @@ export interface GroupView {
   readonly term: number | undefined
   /** Sorted by id, those without a vote last; empty when no agent has ever seen the group. */
   readonly replicas: ReadonlyArray<ReplicaView>
-  /** Agents that sit beside a replica of another store, which calls a group the same. */
+  /** Agents that sit beside a replica of another engine, which calls a group the same. */
   readonly strangers: ReadonlyArray<{ readonly agent: string; readonly replica: string }>
 }
 
 interface Reading {
   readonly agent: string
-  readonly sight: GroupSight
+  readonly observation: GroupObservation
 }
 
 /** Every group that an agent sees, by name. */
-export const viewStore = (sights: ReadonlyArray<AgentSight>, healths: Healths): ReadonlyArray<GroupView> => {
+export const viewGroups = (
+  sights: ReadonlyArray<AgentObservation>,
+  healths: Healths
+): ReadonlyArray<GroupView> => {
   const readings = new Map<string, Array<Reading>>()
   for (const { agent, groups } of sights)
-    for (const sight of groups) {
-      const known = readings.get(sight.group)
-      if (known === undefined) readings.set(sight.group, [{ agent, sight }])
-      else known.push({ agent, sight })
+    for (const observation of groups) {
+      const known = readings.get(observation.group)
+      if (known === undefined) readings.set(observation.group, [{ agent, observation }])
+      else known.push({ agent, observation })
     }
   return [...readings]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
@@ -62,17 +65,18 @@ export const unknownReplicas = (
 }
 
 const viewGroup = (group: string, readings: ReadonlyArray<Reading>, healths: Healths): GroupView => {
-  const [store = [], ...otherStores] = storesIn(readings)
+  const [store = [], ...otherClusters] = clustersIn(readings)
   const best = bestOf(store)
-  const beside = Map.groupBy(store, ({ sight }) => sight.self)
-  const ofLeader = beside.get(best?.leader)?.map(({ sight }) => sight) ?? []
-  const costs = ofLeader.find((sight) => sight.costs !== undefined)?.costs
+  const beside = Map.groupBy(store, ({ observation }) => observation.self)
+  const ofLeader = beside.get(best?.leader)?.map(({ observation }) => observation) ?? []
+  const costs = ofLeader.find((observation) => observation.costs !== undefined)?.costs
   const written = ofLeader.find(({ trouble }) => trouble === undefined)?.applied
 
   const viewReplica = ({ address, id }: ReplicaName, role: ReplicaView["role"]): ReplicaView => {
     const health = healths.get(replicaKey({ id, address }))
     const there = beside.get(id) ?? []
-    const { applied, version } = there.find(({ sight }) => sight.trouble === undefined)?.sight ?? {}
+    const { applied, version } =
+      there.find(({ observation }) => observation.trouble === undefined)?.observation ?? {}
     return {
       id,
       address,
@@ -96,38 +100,40 @@ const viewGroup = (group: string, readings: ReadonlyArray<Reading>, healths: Hea
       ),
       ...(best?.nonVoters ?? []).map((replica) => viewReplica(replica, "nonVoter"))
     ],
-    strangers: otherStores
+    strangers: otherClusters
       .flat()
-      .map(({ agent, sight }) => ({ agent, replica: sight.self ?? "" }))
+      .map(({ agent, observation }) => ({ agent, replica: observation.self ?? "" }))
       .toSorted((a, b) => (a.agent < b.agent ? -1 : 1))
   }
 }
 
-/** The readings by store: two that name a common replica are of one store. The store of most agents comes first. */
-const storesIn = (readings: ReadonlyArray<Reading>): ReadonlyArray<ReadonlyArray<Reading>> => {
-  const stores: Array<{ readonly replicas: Set<string>; readonly readings: Array<Reading> }> = []
+/** The readings by store: two that name a common replica are of one engine. The store of most agents comes first. */
+const clustersIn = (readings: ReadonlyArray<Reading>): ReadonlyArray<ReadonlyArray<Reading>> => {
+  const clusters: Array<{ readonly replicas: Set<string>; readonly readings: Array<Reading> }> = []
   for (const reading of readings.toSorted((a, b) => (a.agent < b.agent ? -1 : 1))) {
-    const { sight } = reading
-    if (ownReplica(sight) === undefined) continue
-    const replicas = [...sight.voters, ...sight.nonVoters].map(replicaKey)
-    const store = stores.find((known) => replicas.some((replica) => known.replicas.has(replica)))
-    if (store === undefined) stores.push({ replicas: new Set(replicas), readings: [reading] })
+    const { observation } = reading
+    if (ownReplica(observation) === undefined) continue
+    const replicas = [...observation.voters, ...observation.nonVoters].map(replicaKey)
+    const store = clusters.find((known) => replicas.some((replica) => known.replicas.has(replica)))
+    if (store === undefined) clusters.push({ replicas: new Set(replicas), readings: [reading] })
     else {
       store.readings.push(reading)
       for (const replica of replicas) store.replicas.add(replica)
     }
   }
-  return stores.toSorted((a, b) => b.readings.length - a.readings.length).map(({ readings: found }) => found)
+  return clusters
+    .toSorted((a, b) => b.readings.length - a.readings.length)
+    .map(({ readings: found }) => found)
 }
 
 /**
  * The reading to believe: one that is fresh, then one that names a leader, as a node that is cut off names none in ever higher terms; then the
  * highest term, and the leader's own word.
  */
-const bestOf = (readings: ReadonlyArray<Reading>): GroupSight | undefined => {
+const bestOf = (readings: ReadonlyArray<Reading>): GroupObservation | undefined => {
   const best = readings
-    .map(({ sight }) => sight)
-    .reduce<GroupSight | undefined>(
+    .map(({ observation }) => observation)
+    .reduce<GroupObservation | undefined>(
       (best, next) => (best === undefined || isBetter(next, best) ? next : best),
       undefined
     )
@@ -137,13 +143,13 @@ const bestOf = (readings: ReadonlyArray<Reading>): GroupSight | undefined => {
   return remembered
 }
 
-const isBetter = (one: GroupSight, other: GroupSight): boolean => {
+const isBetter = (one: GroupObservation, other: GroupObservation): boolean => {
   const [a, b] = [rank(one), rank(other)]
   const differs = a.findIndex((value, index) => value !== b[index])
   return differs >= 0 && (a[differs] ?? 0) > (b[differs] ?? 0)
 }
 
-const rank = ({ leader, self, term = 0, trouble }: GroupSight): ReadonlyArray<number> => [
+const rank = ({ leader, self, term = 0, trouble }: GroupObservation): ReadonlyArray<number> => [
   trouble === undefined ? 1 : 0,
   leader === undefined ? 0 : 1,
   term,

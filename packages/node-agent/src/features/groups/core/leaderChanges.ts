@@ -1,7 +1,7 @@
 /** Who has begun to lead groups of the engine, and why. */
 import { fewOf } from "../../../core/listed.ts"
 import type { HandOver, LeaderCause, LeaderChange } from "../history/LeaderChange.ts"
-import type { AgentSight } from "../observe/Observation.ts"
+import type { AgentObservation } from "../observe/Observation.ts"
 import type { GroupView } from "./groupView.ts"
 
 /** The last known leader of each group. */
@@ -17,21 +17,21 @@ export const leadersOf = (groups: ReadonlyArray<GroupView>, before: Leaders = ne
 export const lastLeaders = (changes: ReadonlyArray<LeaderChange>): Leaders =>
   new Map(changes.flatMap(({ group, to }) => (group === undefined ? [] : [[group, to]])))
 
-/** A hand-over, and the replica that gave leadership up. */
-export type HandOverFrom = HandOver & { readonly from?: string | undefined }
+/** A transfer, and the replica that gave leadership up. */
+export type AgentTransfer = HandOver & { readonly from?: string | undefined }
 
-/** The hand-overs of one agent. It hands over only what the replica beside it leads. */
-export const handOversIn = ({
+/** The transfers of one agent. It hands over only what the replica beside it leads. */
+export const transfersIn = ({
   groups,
   handOvers = []
-}: Pick<AgentSight, "groups" | "handOvers">): ReadonlyArray<HandOverFrom> =>
+}: Pick<AgentObservation, "groups" | "handOvers">): ReadonlyArray<AgentTransfer> =>
   handOvers.map((asked) => ({ ...asked, from: groups.find(({ group }) => group === asked.group)?.self }))
 
-/** Every group that another replica leads than before, with the cause where one of these hand-overs was it. */
+/** Every group that another replica leads than before, with the cause where one of these transfers was it. */
 export const leaderChanges = (
   before: Leaders,
   groups: ReadonlyArray<GroupView>,
-  handOvers: ReadonlyArray<HandOverFrom>
+  handOvers: ReadonlyArray<AgentTransfer>
 ): ReadonlyArray<LeaderChange> =>
   groups.flatMap(({ group, leader, term }) => {
     const from = before.get(group)
@@ -39,13 +39,13 @@ export const leaderChanges = (
     return changesSince(from, { group, to: leader, term }, handOvers)
   })
 
-/** The changes from the leader that was seen last to this one, oldest first. The hand-overs show who led between two observations. */
+/** The changes from the leader that was seen last to this one, oldest first. The transfers show who led between two observations. */
 const changesSince = (
   seen: string,
   { group, term, to }: { readonly group: string; readonly to: string; readonly term: number | undefined },
-  handOvers: ReadonlyArray<HandOverFrom>
+  handOvers: ReadonlyArray<AgentTransfer>
 ): ReadonlyArray<LeaderChange> => {
-  const asked = handOverTo({ group, to, term }, handOvers)
+  const asked = transferTo({ group, to, term }, handOvers)
   const previous = handOvers.findLast(
     (earlier) => earlier.group === group && term !== undefined && earlier.term === term - 1
   )
@@ -71,15 +71,15 @@ interface Terms {
 
 type Arrival = Pick<LeaderChange, "group" | "to"> & Terms
 
-/** Why leadership went there; undefined when none of these hand-overs was the cause. */
+/** Why leadership went there; undefined when none of these transfers was the cause. */
 export const causeOf = (arrival: Arrival, handOvers: ReadonlyArray<HandOver>): LeaderCause | undefined =>
-  handOverTo(arrival, handOvers)?.cause
+  transferTo(arrival, handOvers)?.cause
 
-/** The latest hand-over that asked for this leader, or let the engine choose. */
-const handOverTo = ({ group, to, ...terms }: Arrival, handOvers: ReadonlyArray<HandOverFrom>) =>
+/** The latest transfer that asked for this leader, or let the engine choose. */
+const transferTo = ({ group, to, ...terms }: Arrival, handOvers: ReadonlyArray<AgentTransfer>) =>
   handOvers.findLast((asked) => asked.group === group && (asked.to ?? to) === to && fitsTerms(asked, terms))
 
-/** A hand-over explains one change only: its target may also win an election a few seconds later. */
+/** A transfer explains one change only: its target may also win an election a few seconds later. */
 const fitsTerms = (asked: HandOver, { fromTerm, term }: Terms): boolean => {
   if (term === undefined) return true
   if (asked.term !== undefined) return asked.term === term

@@ -19,7 +19,7 @@ export const planNodes = (
   members: ReadonlyArray<Located & { readonly zone: string | undefined }>,
   replicas: ReadonlyArray<Located>
 ): ReadonlyArray<KnownNode> => {
-  const beside = besideOf(members)
+  const beside = colocatedMember(members)
   return members
     .map((member) => {
       const own = replicas.filter((replica) => beside(replica) === member)
@@ -36,7 +36,7 @@ export const planNodes = (
  * Tells which member a replica is beside: the member of its name, else the only member on its host. Where several members share a host, as on
  * one machine, addresses say nothing, and it is undefined.
  */
-export const besideOf = <M extends Located>(
+export const colocatedMember = <M extends Located>(
   members: ReadonlyArray<M>
 ): ((replica: Located) => M | undefined) => {
   const byHost = Map.groupBy(members, ({ address }) => hostOf(address))
@@ -49,11 +49,11 @@ export const besideOf = <M extends Located>(
   }
 }
 
-/** The nodes that a replica belongs to, so that a drain of any of them covers it: its own name, and its living agents or else the member beside it. */
+/** The nodes that a replica belongs to, so that a drain of any of them covers it: its own name, and its live agents or else the member beside it. */
 export const nodesOfReplica = (
   members: ReadonlyArray<Located>
 ): ((replica: Located & { readonly agents: ReadonlyArray<string> }) => ReadonlyArray<string>) => {
-  const beside = besideOf(members)
+  const beside = colocatedMember(members)
   return (replica) => [
     replica.id,
     ...(replica.agents.length > 0 ? replica.agents : [beside(replica)?.id ?? replica.id])

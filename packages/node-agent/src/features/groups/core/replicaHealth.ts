@@ -1,5 +1,5 @@
 /** Which replicas answer: as the agents beside them see it, and elsewhere as somebody found who asked them. */
-import type { AgentSight, GroupSight } from "../observe/Observation.ts"
+import type { AgentObservation, GroupObservation } from "../observe/Observation.ts"
 
 /** A replica as the engine names it. */
 export interface ReplicaName {
@@ -16,7 +16,7 @@ export interface ReplicaHealth {
 /** By `replicaKey`; a replica that is not in it may answer or not. */
 export type Healths = ReadonlyMap<string, ReplicaHealth>
 
-/** Groups on the same nodes share their replicas; another store may use the same ids, at other addresses. */
+/** Groups on the same nodes share their replicas; another engine may use the same ids, at other addresses. */
 export const replicaKey = ({ address, id }: ReplicaName): string => JSON.stringify([id, address])
 
 /** The replica beside the agent that sees a group so. */
@@ -24,25 +24,25 @@ export const ownReplica = ({
   nonVoters,
   self,
   voters
-}: Pick<GroupSight, "nonVoters" | "self" | "voters">): ReplicaName | undefined =>
+}: Pick<GroupObservation, "nonVoters" | "self" | "voters">): ReplicaName | undefined =>
   [...voters, ...nonVoters].find(({ id }) => id === self)
 
 /** Whether the agent failed to read its engine, or one of its groups. */
-export const hasTrouble = ({ groups, trouble }: AgentSight): boolean =>
+export const hasProblem = ({ groups, trouble }: AgentObservation): boolean =>
   trouble !== undefined || groups.some((group) => group.trouble !== undefined)
 
 /**
  * What the agents say about the replicas beside them. One that shows any of its groups answers; one that refuses the login may answer
  * others.
  */
-export const healthsIn = (sights: ReadonlyArray<AgentSight>): Healths => {
+export const healthsIn = (sights: ReadonlyArray<AgentObservation>): Healths => {
   const healths = new Map<string, ReplicaHealth>()
-  for (const sight of sights.flatMap(({ groups }) => groups)) {
-    const replica = ownReplica(sight)
-    if (replica === undefined || sight.trouble?.kind === "Unauthorized") continue
+  for (const observation of sights.flatMap(({ groups }) => groups)) {
+    const replica = ownReplica(observation)
+    if (replica === undefined || observation.trouble?.kind === "Unauthorized") continue
     const key = replicaKey(replica)
-    if (sight.trouble === undefined || sight.awake === true) healths.set(key, { answers: true })
-    else if (!healths.has(key)) healths.set(key, { answers: false, detail: sight.trouble.detail })
+    if (observation.trouble === undefined || observation.awake === true) healths.set(key, { answers: true })
+    else if (!healths.has(key)) healths.set(key, { answers: false, detail: observation.trouble.detail })
   }
   return healths
 }

@@ -1,10 +1,14 @@
 /** The rules of a transfer by hand: which agent carries it out, and how its outcome is reported. */
 import type { LeaderCause, LeaderChange } from "../history/LeaderChange.ts"
-import type { Situation } from "./diagnosis.ts"
+import type { ClusterView } from "./diagnosis.ts"
 import type { GroupView } from "./groupView.ts"
 
-/** Whether the name is that of a living agent that has not yet said which replica is its own, as just after a start. */
-export const isUnheard = ({ groups, sights }: Situation, name: string, state: string | undefined): boolean =>
+/** Whether the name is that of a live agent that has not yet said which replica is its own, as just after a start. */
+export const isUnheard = (
+  { groups, sights }: ClusterView,
+  name: string,
+  state: string | undefined
+): boolean =>
   (state === "alive" || state === "suspect") &&
   !groups.some(({ replicas }) => replicas.some(({ id }) => id === name)) &&
   sights.every(({ agent }) => agent !== name)
@@ -20,7 +24,11 @@ export interface TransferRoute {
 }
 
 /** The local engine node is asked first if it can be: it knows of a new leader before the agents have told each other. */
-export const routeTransfer = ({ groups, sights }: Situation, group: string, self: string): TransferRoute => {
+export const routeTransfer = (
+  { groups, sights }: ClusterView,
+  group: string,
+  self: string
+): TransferRoute => {
   const view = groups.find((known) => known.group === group)
   const from = view?.replicas.find(({ agents }) => agents.includes(self))?.id
   const isLedElsewhere = view?.leader !== undefined && view.leader !== from

@@ -5,14 +5,14 @@ import type { Layer } from "effect"
 import type { AgentFailed } from "../../../AgentFailed.ts"
 import type { RuntimeConfig } from "../../../config/runtimeConfig.ts"
 import { enginesOf } from "../../../config/sections/backendSchema.ts"
-import type { Ground } from "../../../runtime/cluster/startCluster.ts"
+import type { ClusterServices } from "../../../runtime/cluster/startCluster.ts"
 import type { Engines } from "../../../runtime/engines/Engines.ts"
 
 /** The groups of all engines, or undefined when none has any. With several engines, ids of groups begin with the engine's name. */
 export const engineGroups = (
   config: Pick<RuntimeConfig, "backend" | "backends">,
   kinds: Engines["Service"]
-): Layer.Layer<ConsensusGroups, AgentFailed, Ground> | undefined => {
+): Layer.Layer<ConsensusGroups, AgentFailed, ClusterServices> | undefined => {
   const drivers = enginesOf(config).flatMap(({ engine, path }) => {
     const driver = kinds[engine.kind]?.groups?.(engine, path.join("."))
     return driver === undefined ? [] : [[engine.name ?? engine.kind, driver] as const]

@@ -15,7 +15,7 @@ export const LeaderCause = Schema.Struct({
 /** Why leadership moved. */
 export type LeaderCause = typeof LeaderCause.Type
 
-/** A hand-over that an agent has asked for. */
+/** A transfer that an agent has asked for. */
 export const HandOver = Schema.Struct({
   /** A group of the engine; absent for the agents' own leadership. */
   group: Schema.optionalKey(Schema.String),
@@ -27,7 +27,7 @@ export const HandOver = Schema.Struct({
   fromTerm: Schema.optionalKey(Schema.Finite),
   cause: LeaderCause
 })
-/** A hand-over that an agent has asked for. */
+/** A transfer that an agent has asked for. */
 export type HandOver = typeof HandOver.Type
 
 /** Another leader than before. */

@@ -2,7 +2,7 @@
 import { type Membership, monotonicMillis, PeerCall, type PeerCalls } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 
-import { type DatedChange, mergeChanges, tellSame } from "../core/changeLog.ts"
+import { type DatedChange, mergeChanges, isSameChange } from "../core/changeLog.ts"
 import type { HistoryFile } from "./historyFile.ts"
 import { LeaderChange } from "./LeaderChange.ts"
 
@@ -32,7 +32,7 @@ export const makeLeaderHistory = Effect.fnUntraced(function* (
     Effect.suspend(() => {
       const before = known
       if (told.length > 0) known = mergeChanges(known, told)
-      return file === undefined || tellSame(before, known) ? Effect.void : file.save(known)
+      return file === undefined || isSameChange(before, known) ? Effect.void : file.save(known)
     })
   yield* historyCall.serve(calls, () =>
     Effect.map(monotonicMillis, (nowMillis) =>

@@ -5,7 +5,7 @@ import { Effect, Stream } from "effect"
 import { isDraining } from "../../../runtime/cluster/memberLabels.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
-import type { Situation } from "../core/diagnosis.ts"
+import type { ClusterView } from "../core/diagnosis.ts"
 import { causeOf, lastLeaders, leaderChanges, leaderNews, leadersOf } from "../core/leaderChanges.ts"
 import { Groups } from "../Groups.ts"
 
@@ -38,7 +38,7 @@ export const groupLeaderRecorder = Effect.gen(function* () {
   const { history, observer } = yield* Groups
   let before = leadersOf([])
   let agentsHeard = 0
-  return Effect.fnUntraced(function* ({ groups, sights }: Situation) {
+  return Effect.fnUntraced(function* ({ groups, sights }: ClusterView) {
     // An agent that has just met others learns what it missed; else all would forget when they are restarted one after the other.
     if (sights.length > agentsHeard) before = new Map([...lastLeaders(yield* history.all), ...before])
     const isFirst = agentsHeard === 0

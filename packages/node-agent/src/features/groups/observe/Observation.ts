@@ -1,4 +1,4 @@
-/** What one agent sees of the store, as agents tell each other. A later version may only add fields, and they must be optional. */
+/** What one agent sees of the engine, as agents tell each other. A later version may only add fields, and they must be optional. */
 import { Schema } from "effect"
 
 import { HandOver } from "../history/LeaderChange.ts"
@@ -7,14 +7,14 @@ import { HandOver } from "../history/LeaderChange.ts"
 const Replica = Schema.Struct({ id: Schema.String, address: Schema.String })
 
 /** Why the engine could not be read: the tag of `ConsensusError`'s reason, and a sentence. */
-export const EngineTrouble = Schema.Struct({ kind: Schema.String, detail: Schema.String })
+export const EngineProblem = Schema.Struct({ kind: Schema.String, detail: Schema.String })
 /** Why the engine could not be read. */
-export type EngineTrouble = typeof EngineTrouble.Type
+export type EngineProblem = typeof EngineProblem.Type
 
 /** One group, as the engine node beside an agent shows it; with `trouble` as it did last, and empty if it never did. */
-export const GroupSight = Schema.Struct({
+export const GroupObservation = Schema.Struct({
   group: Schema.String,
-  trouble: Schema.optionalKey(EngineTrouble),
+  trouble: Schema.optionalKey(EngineProblem),
   /** The replica beside the agent. */
   self: Schema.optionalKey(Schema.String),
   /** With `trouble`: the replica's process answers all the same, as that of NATS does without a quorum. */
@@ -31,10 +31,10 @@ export const GroupSight = Schema.Struct({
   costs: Schema.optionalKey(Schema.Record(Schema.String, Schema.Finite))
 })
 /** One group, as the engine node beside an agent shows it. */
-export type GroupSight = typeof GroupSight.Type
+export type GroupObservation = typeof GroupObservation.Type
 
 /** An agent that should be a member and is not. */
-export const Outsider = Schema.Struct({
+export const RejectedPeer = Schema.Struct({
   id: Schema.optionalKey(Schema.String),
   /** The agent that lives in its place, if one does. */
   instead: Schema.optionalKey(Schema.String),
@@ -42,10 +42,10 @@ export const Outsider = Schema.Struct({
   detail: Schema.String
 })
 /** An agent that should be a member and is not. */
-export type Outsider = typeof Outsider.Type
+export type RejectedPeer = typeof RejectedPeer.Type
 
-/** What one agent sees of the store. */
-export const StoreSight = Schema.Struct({
+/** What one agent sees of the engine. */
+export const Observation = Schema.Struct({
   /** Time since the agent began to look. */
   ageMs: Schema.Finite,
   /** Where peers reach the agent; its host tells which replica it should sit beside. */
@@ -53,17 +53,17 @@ export const StoreSight = Schema.Struct({
   /** The agent decides where leaders sit, or would with `mode: act`. */
   placesLeaders: Schema.Boolean,
   /** Why the engine does not list its groups. */
-  trouble: Schema.optionalKey(EngineTrouble),
-  groups: Schema.Array(GroupSight),
-  /** Hand-overs that the agent has just asked for, oldest first. */
+  trouble: Schema.optionalKey(EngineProblem),
+  groups: Schema.Array(GroupObservation),
+  /** Transfers that the agent has just asked for, oldest first. */
   handOvers: Schema.optionalKey(Schema.Array(HandOver)),
-  outsiders: Schema.optionalKey(Schema.Array(Outsider)),
-  /** The agent sends the asker a hint when this sight changes. Agents of earlier releases send none. */
+  outsiders: Schema.optionalKey(Schema.Array(RejectedPeer)),
+  /** The agent sends the asker a hint when this observation changes. Agents of earlier releases send none. */
   hints: Schema.optionalKey(Schema.Boolean)
 })
 
-/** A sight as it is kept: whose it is, and when the look began, in monotonic ms of this node. */
-export interface AgentSight extends Omit<typeof StoreSight.Type, "ageMs"> {
+/** An observation as it is kept: whose it is, and when the look began, in monotonic ms of this node. */
+export interface AgentObservation extends Omit<typeof Observation.Type, "ageMs"> {
   readonly agent: string
   readonly seenAtMillis: number
 }

@@ -1,9 +1,9 @@
-/** What alerts on the store need. */
+/** What alerts on the engine need. */
 import { Effect, Metric } from "effect"
 
 import { countVoters } from "../core/groupDiagnosis.ts"
 import type { GroupView } from "../core/groupView.ts"
-import type { AgentSight } from "./Observation.ts"
+import type { AgentObservation } from "./Observation.ts"
 
 const engineUp = Metric.gauge("store_engine_up", {
   description: "1 while the engine node beside this agent answers"
@@ -18,9 +18,9 @@ const votersNeeded = Metric.gauge("store_voters_needed", {
   description: "Voters that this group needs"
 })
 
-/** Updates the metrics; nothing where the agent looks after no engine. */
-export const reportStore = Effect.fnUntraced(function* (
-  own: AgentSight | undefined,
+/** Updates the metrics; nothing where the agent manages no engine. */
+export const reportGroupMetrics = Effect.fnUntraced(function* (
+  own: AgentObservation | undefined,
   groups: ReadonlyArray<GroupView>
 ) {
   if (own === undefined || (own.groups.length === 0 && own.trouble === undefined)) return

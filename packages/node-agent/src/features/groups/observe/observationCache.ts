@@ -1,32 +1,32 @@
-/** The sights of the other agents, kept until there is news: a hint of theirs, a change of members, or a change that this agent sees itself. */
+/** The observations of the other agents, kept until there is news: a hint of theirs, a change of members, or a change that this agent sees itself. */
 import { type Membership, monotonicMillis, type PeerCalls } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { type Duration, Effect, Latch, Random, Stream } from "effect"
 
 import { isBlank, keptMillis } from "../core/watchPace.ts"
-import type { AgentSight } from "./Observation.ts"
-import { askForSights, hintCall, replicasBeside } from "./peerObservations.ts"
+import type { AgentObservation } from "./Observation.ts"
+import { requestObservations, hintCall, replicasBeside } from "./peerObservations.ts"
 
-type Sights = ReadonlyArray<AgentSight>
+type Observations = ReadonlyArray<AgentObservation>
 
 /** Listens for news until the scope closes. */
-export const makeKeptSights = Effect.fnUntraced(function* (
+export const makeObservationCache = Effect.fnUntraced(function* (
   calls: PeerCalls["Service"],
   membership: Membership["Service"],
   maxAge: Duration.Duration
 ) {
   const places = new Map<string, ReadonlyArray<string>>()
   const refusals = new Map<string, string>()
-  let kept: { readonly sights: Sights; readonly untilMillis: number } | undefined
+  let kept: { readonly sights: Observations; readonly untilMillis: number } | undefined
   let newsCount = 0
   const unread = Latch.makeUnsafe()
 
   const ask = Effect.gen(function* () {
     const newsBefore = newsCount
-    const { asked, refusing, sights } = yield* askForSights(calls, membership)
+    const { asked, refusing, sights } = yield* requestObservations(calls, membership)
     refusals.clear()
     for (const { id, refusal } of refusing) refusals.set(id, refusal)
-    for (const sight of sights) places.set(sight.agent, replicasBeside(sight))
+    for (const observation of sights) places.set(observation.agent, replicasBeside(observation))
     const untilMillis = (yield* monotonicMillis) + keptMillis(sights, asked, yield* Random.next)
     // A hint may overtake the answer that it outdates.
     kept = newsCount === newsBefore ? { sights, untilMillis } : undefined
@@ -39,13 +39,17 @@ export const makeKeptSights = Effect.fnUntraced(function* (
     return Effect.andThen(forgetFresh, unread.open)
   })
 
-  const withKept = (use: (sights: Sights) => Effect.Effect<Sights>) =>
+  const withKept = (use: (sights: Observations) => Effect.Effect<Observations>) =>
     Effect.flatMap(monotonicMillis, (nowMillis) =>
       kept !== undefined && nowMillis < kept.untilMillis ? use(kept.sights) : fresh
     )
-  const askUnlessBlank = Effect.fnUntraced(function* (known: Sights) {
+  const askUnlessBlank = Effect.fnUntraced(function* (known: Observations) {
     const blank = known.filter(isBlank)
-    const { asked, sights } = yield* askForSights(calls, membership, new Set(blank.map(({ agent }) => agent)))
+    const { asked, sights } = yield* requestObservations(
+      calls,
+      membership,
+      new Set(blank.map(({ agent }) => agent))
+    )
     if (sights.length < asked) yield* noteNews
     return [...sights, ...blank]
   })
@@ -60,9 +64,9 @@ export const makeKeptSights = Effect.fnUntraced(function* (
     ask,
     /** At most `maxAge` old. */
     fresh,
-    /** Asks only after news, or when the kept sights have expired. */
+    /** Asks only after news, or when the kept observations have expired. */
     known: withKept(Effect.succeed),
-    /** Like `fresh`, but blank sights are taken as they are kept. */
+    /** Like `fresh`, but blank observations are taken as they are kept. */
     freshUnlessBlank: withKept(askUnlessBlank),
     /** The replicas beside each agent when it was heard last. */
     places,

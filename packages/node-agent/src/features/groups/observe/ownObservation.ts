@@ -1,28 +1,28 @@
-/** What this agent sees of the store beside it. While its engine is silent, it tells what it saw last, and that it is old. */
+/** What this agent sees of the engine beside it. While its engine is silent, it tells what it saw last, and that it is old. */
 import type { ConsensusGroups, GroupStatus } from "@coterie/election"
 import type { Decision } from "@coterie/locality"
 import { type Membership, monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Option, Result } from "effect"
 
-import type { Seated } from "../core/colocation.ts"
+import type { ColocatedReplica } from "../core/colocation.ts"
 import { ownReplica, replicaKey } from "../core/replicaHealth.ts"
 import type { LeaderPlacer } from "../LeaderPlacer.ts"
 import { readGroups } from "../readGroups.ts"
-import type { AgentSight, EngineTrouble, GroupSight } from "./Observation.ts"
+import type { AgentObservation, EngineProblem, GroupObservation } from "./Observation.ts"
 
 /** What an agent looks at. */
-export interface OwnSightOptions {
+export interface OwnObservationOptions {
   readonly membership: Membership["Service"]
-  /** The engine beside this agent; undefined when it looks after none. */
+  /** The engine beside this agent; undefined when it manages none. */
   readonly groups: ConsensusGroups["Service"] | undefined
   readonly placer: Effect.Effect<LeaderPlacer | undefined>
 }
 
 /** A look that remembers the one before. */
-export const makeOwnSight = (options: OwnSightOptions) => {
+export const makeOwnObservation = (options: OwnObservationOptions) => {
   const { groups: engine, membership } = options
-  let known: ReadonlyMap<string, GroupSight> = new Map()
-  const remembered = (group: string, trouble: EngineTrouble): GroupSight => ({
+  let known: ReadonlyMap<string, GroupObservation> = new Map()
+  const remembered = (group: string, trouble: EngineProblem): GroupObservation => ({
     ...(known.get(group) ?? { group, electing: false, voters: [], nonVoters: [] }),
     trouble
   })
@@ -30,23 +30,27 @@ export const makeOwnSight = (options: OwnSightOptions) => {
   return Effect.gen(function* () {
     const seenAtMillis = yield* monotonicMillis
     const placer = yield* options.placer
-    const head = { ...(yield* seatedSelf(membership)), placesLeaders: placer !== undefined, seenAtMillis }
-    if (engine === undefined) return { ...head, groups: [] } satisfies AgentSight
+    const head = { ...(yield* colocatedSelf(membership)), placesLeaders: placer !== undefined, seenAtMillis }
+    if (engine === undefined) return { ...head, groups: [] } satisfies AgentObservation
     const read = yield* Effect.result(readGroups(engine))
     if (Result.isFailure(read)) {
       const groups = [...known.keys()].map((group) => remembered(group, read.failure))
-      return { ...head, trouble: read.failure, groups: yield* markAwake(engine, groups) } satisfies AgentSight
+      return {
+        ...head,
+        trouble: read.failure,
+        groups: yield* markAwake(engine, groups)
+      } satisfies AgentObservation
     }
     const latest = yield* placer?.latest ?? Effect.undefined
     const groups = yield* Effect.forEach(read.success, ({ group, status }) =>
       Result.isSuccess(status)
         ? Effect.map(costsOf(placer, status.success, latest?.get(group)), (costs) =>
-            groupSight(status.success, costs)
+            observeGroup(status.success, costs)
           )
         : Effect.succeed(remembered(group, status.failure))
     )
-    known = new Map(groups.map(({ trouble: _trouble, ...sight }) => [sight.group, sight]))
-    return { ...head, groups: yield* markAwake(engine, groups) } satisfies AgentSight
+    known = new Map(groups.map(({ trouble: _trouble, ...observation }) => [observation.group, observation]))
+    return { ...head, groups: yield* markAwake(engine, groups) } satisfies AgentObservation
   })
 }
 
@@ -56,12 +60,12 @@ const wakeTimeout = Duration.millis(500)
 /** Finds out whether the replicas of groups that cannot be read answer at all, each replica once. */
 const markAwake = Effect.fnUntraced(function* (
   engine: ConsensusGroups["Service"],
-  groups: ReadonlyArray<GroupSight>
+  groups: ReadonlyArray<GroupObservation>
 ) {
   const silent = new Map<string, { readonly group: string; readonly id: string }>()
-  for (const sight of groups) {
-    const replica = sight.trouble && ownReplica(sight)
-    if (replica !== undefined) silent.set(replicaKey(replica), { group: sight.group, id: replica.id })
+  for (const observation of groups) {
+    const replica = observation.trouble && ownReplica(observation)
+    if (replica !== undefined) silent.set(replicaKey(replica), { group: observation.group, id: replica.id })
   }
   if (silent.size === 0) return groups
   const awake = new Set<string>()
@@ -73,23 +77,25 @@ const markAwake = Effect.fnUntraced(function* (
       }),
     { concurrency: "unbounded", discard: true }
   )
-  return groups.map((sight) => {
-    const replica = sight.trouble && ownReplica(sight)
-    return replica === undefined ? sight : Object.assign({}, sight, { awake: awake.has(replicaKey(replica)) })
+  return groups.map((observation) => {
+    const replica = observation.trouble && ownReplica(observation)
+    return replica === undefined
+      ? observation
+      : Object.assign({}, observation, { awake: awake.has(replicaKey(replica)) })
   })
 })
 
 /** This agent, and where the others were told that it lives. */
-export const seatedSelf = ({ members, self }: Membership["Service"]): Effect.Effect<Seated> =>
+export const colocatedSelf = ({ members, self }: Membership["Service"]): Effect.Effect<ColocatedReplica> =>
   Effect.map(members, (all) => {
     const address = all.find(({ id }) => id === self)?.address
     return { agent: self, ...(address === undefined ? {} : { address }) }
   })
 
-const groupSight = (
+const observeGroup = (
   { applied, electing, group, leader, nonVoters, self, term, version, voters }: GroupStatus,
-  costs: GroupSight["costs"]
-): GroupSight => ({
+  costs: GroupObservation["costs"]
+): GroupObservation => ({
   group,
   self,
   electing,

@@ -1,4 +1,4 @@
-/** What the other agents see of the store, and what became of those that are gone. */
+/** What the other agents see of the engine, and what became of those that are gone. */
 import {
   type CallFailed,
   type Member,
@@ -12,7 +12,7 @@ import { Duration, Effect, Result, Schema } from "effect"
 import type { GoneAgent } from "../core/diagnosis.ts"
 import { ownReplica } from "../core/replicaHealth.ts"
 import { listTimeout } from "../readGroups.ts"
-import { type AgentSight, StoreSight } from "./Observation.ts"
+import { type AgentObservation, Observation } from "./Observation.ts"
 
 /** Time for a peer to look at its engine, which may hang, and to answer. */
 export const answerTimeout = Duration.sum(listTimeout, Duration.seconds(1))
@@ -20,25 +20,25 @@ export const answerTimeout = Duration.sum(listTimeout, Duration.seconds(1))
 const doubtfulTimeout = Duration.seconds(1)
 const doubtInterval = Duration.millis(250)
 /** Time for whoever lives at the address of an agent that is gone. */
-const strangerTimeout = Duration.millis(500)
+const nonMemberTimeout = Duration.millis(500)
 /** Agents that are asked at a time. */
 const askedAtOnce = 16
 
 /** The request of an agent that wants a hint at the next change. Earlier releases ignore it. */
 export const withHint = "withHint"
 /** Asks an agent what it observes. */
-export const sightCall = PeerCall.make({
+export const observationCall = PeerCall.make({
   name: "store.sight",
   request: Schema.Json,
-  reply: StoreSight,
+  reply: Observation,
   // About 5000 groups.
   replyBytesMax: 2_097_152
 })
 /** An agent says that what it observes has changed. */
 export const hintCall = PeerCall.make({ name: "store.changed" })
 
-/** The sights of all living members but this one and `except`. A member that does not answer this question is left out. */
-export const askForSights = Effect.fnUntraced(function* (
+/** The observations of all live members but this one and `except`. A member that does not answer this question is left out. */
+export const requestObservations = Effect.fnUntraced(function* (
   calls: PeerCalls["Service"],
   membership: Membership["Service"],
   except: ReadonlySet<string> = new Set()
@@ -48,8 +48,8 @@ export const askForSights = Effect.fnUntraced(function* (
     others.filter(({ state }) => state === "alive" || state === "suspect"),
     ({ id, state }) =>
       state === "suspect"
-        ? askForSight(calls, id, doubtfulTimeout)
-        : Effect.raceFirst(askForSight(calls, id, answerTimeout), untilDoubted(membership, id)),
+        ? requestObservation(calls, id, doubtfulTimeout)
+        : Effect.raceFirst(requestObservation(calls, id, answerTimeout), untilDoubted(membership, id)),
     { concurrency: askedAtOnce }
   )
   const heard = answers.filter((answer) => answer !== undefined)
@@ -70,28 +70,28 @@ const untilDoubted = ({ members }: Membership["Service"], agent: string): Effect
   )
 
 /** Its age counts from when it was asked for, so that nothing looks newer than it is. */
-const askForSight = Effect.fnUntraced(function* (
+const requestObservation = Effect.fnUntraced(function* (
   calls: PeerCalls["Service"],
   agent: string,
   timeout: Duration.Duration
-): Effect.fn.Return<AgentSight | { readonly id: string; readonly refusal: string } | undefined> {
+): Effect.fn.Return<AgentObservation | { readonly id: string; readonly refusal: string } | undefined> {
   const askedAtMillis = yield* monotonicMillis
-  const told = yield* Effect.result(sightCall.call(calls, agent, withHint, { timeout }))
+  const told = yield* Effect.result(observationCall.call(calls, agent, withHint, { timeout }))
   if (Result.isFailure(told)) {
     const refusal = refusalForName(told.failure)
     return refusal === undefined ? undefined : { id: agent, refusal }
   }
-  const { ageMs, ...sight } = told.success
-  return { ...sight, agent, seenAtMillis: askedAtMillis - ageMs } satisfies AgentSight
+  const { ageMs, ...observation } = told.success
+  return { ...observation, agent, seenAtMillis: askedAtMillis - ageMs } satisfies AgentObservation
 })
 
 /** The replicas beside an agent. */
-export const replicasBeside = ({ groups }: AgentSight): ReadonlyArray<string> => [
-  ...new Set(groups.flatMap((sight) => ownReplica(sight)?.id ?? []))
+export const replicasBeside = ({ groups }: AgentObservation): ReadonlyArray<string> => [
+  ...new Set(groups.flatMap((observation) => ownReplica(observation)?.id ?? []))
 ]
 
 /** Addresses that are looked at: a cluster that has shrunk has many that nobody lives at, and each costs the whole time. */
-const strangersMax = askedAtOnce
+const nonMembersMax = askedAtOnce
 
 /** Members that are dead or have left, and who answers at their addresses. `places` are the replicas that each sat beside. */
 export const goneAgents = (
@@ -106,14 +106,14 @@ export const goneAgents = (
         : []
     ),
     (gone, index) =>
-      index >= strangersMax
+      index >= nonMembersMax
         ? Effect.succeed(gone)
-        : Effect.match(sightCall.call(calls, gone.id, null, { timeout: strangerTimeout }), {
+        : Effect.match(observationCall.call(calls, gone.id, null, { timeout: nonMemberTimeout }), {
             onSuccess: () => gone,
             onFailure: (failure) => {
               const { detail, kind } = failure
               if (kind === "refused") return { ...gone, refuses: true, refusal: refusalForName(failure) }
-              return strangerKinds.has(kind) ? { ...gone, instead: detail } : gone
+              return rejectionKinds.has(kind) ? { ...gone, instead: detail } : gone
             }
           }),
     { concurrency: askedAtOnce }
@@ -126,7 +126,7 @@ const isTaken = (members: ReadonlyArray<Member>, address: string | undefined): b
 /** Members that are doubted, no longer tell what they see, and did so before: they are as good as dead, long before that is certain. */
 export const silentAgents = (
   members: ReadonlyArray<Member>,
-  sights: ReadonlyArray<AgentSight>,
+  sights: ReadonlyArray<AgentObservation>,
   places: ReadonlyMap<string, ReadonlyArray<string>>
 ): ReadonlyArray<GoneAgent> =>
   members.flatMap(({ address, id, state }) => {
@@ -153,4 +153,4 @@ export const refusingAgents = (
   })
 
 /** Kinds of `CallFailed` that mean that somebody else lives there. */
-const strangerKinds = new Set(["wrong_peer", "wrong_cluster", "own_id"])
+const rejectionKinds = new Set(["wrong_peer", "wrong_cluster", "own_id"])

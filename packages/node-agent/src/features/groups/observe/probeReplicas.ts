@@ -1,12 +1,12 @@
-/** Finds out whether replicas answer that no living agent sits beside: an engine node tries to reach them. */
+/** Finds out whether replicas answer that no live agent sits beside: an engine node tries to reach them. */
 import type { ConsensusError, ConsensusGroups } from "@coterie/election"
 import { PeerCall, type PeerCalls } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 
-import { unknownReplicas, viewStore } from "../core/groupView.ts"
+import { unknownReplicas, viewGroups } from "../core/groupView.ts"
 import { type Healths, type ReplicaHealth, replicaKey } from "../core/replicaHealth.ts"
 import { engineTimeout } from "../readGroups.ts"
-import type { AgentSight } from "./Observation.ts"
+import type { AgentObservation } from "./Observation.ts"
 import { answerTimeout } from "./peerObservations.ts"
 
 /** Replicas that are asked at a time. */
@@ -33,10 +33,10 @@ export const answerProbes = (calls: PeerCalls["Service"], engine: Engine) =>
 /** Asks about each replica of which no agent tells; by the engine node of this agent, the first in `sights`, or of another one that works. */
 export const askUnknown = Effect.fnUntraced(function* (
   { calls, groups: engine }: { readonly calls: PeerCalls["Service"]; readonly groups: Engine },
-  sights: ReadonlyArray<AgentSight>,
+  sights: ReadonlyArray<AgentObservation>,
   told: Healths
 ) {
-  const unknown = unknownReplicas(viewStore(sights, told))
+  const unknown = unknownReplicas(viewGroups(sights, told))
   const helper = sights.find(({ groups }) => groups.length > 0 && groups.every(({ trouble }) => !trouble))
   if (unknown.length === 0 || helper === undefined) return []
   const asked = unknown.map(({ group, replica }) => ({ group, replica: replica.id }))

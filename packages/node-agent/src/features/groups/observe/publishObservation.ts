@@ -1,4 +1,4 @@
-/** This agent's sight as the others get it: they ask for it, and get a hint when it has changed. */
+/** This agent's observation as the others get it: they ask for it, and get a hint when it has changed. */
 import { monotonicMillis, type PeerCalls } from "@coterie/membership"
 import { makeChangeHints } from "@coterie/membership/changeHints"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
@@ -6,14 +6,14 @@ import { Duration, Effect } from "effect"
 
 import { gistOf, readingRestMillis } from "../core/watchPace.ts"
 import type { HandOver } from "../history/LeaderChange.ts"
-import type { AgentSight, Outsider } from "./Observation.ts"
-import { hintCall, sightCall, withHint } from "./peerObservations.ts"
+import type { AgentObservation, RejectedPeer } from "./Observation.ts"
+import { hintCall, observationCall, withHint } from "./peerObservations.ts"
 
-/** What the sight is made of. */
-export interface SharedSightParts {
+/** What the observation is made of. */
+export interface PublishOptions {
   readonly calls: PeerCalls["Service"]
-  readonly readEngine: Effect.Effect<AgentSight>
-  readonly outsiders: Effect.Effect<ReadonlyArray<Outsider>>
+  readonly readEngine: Effect.Effect<AgentObservation>
+  readonly outsiders: Effect.Effect<ReadonlyArray<RejectedPeer>>
   readonly handOvers: Effect.Effect<ReadonlyArray<HandOver>>
   readonly onChange: Effect.Effect<unknown>
   readonly heartbeat: Duration.Duration
@@ -21,37 +21,37 @@ export interface SharedSightParts {
 }
 
 /** Keeps reading the engine and answers the others until the scope closes. `own` is at most `maxAge` old; after `forget` it is new. */
-export const shareSight = Effect.fnUntraced(function* (parts: SharedSightParts) {
+export const publishObservation = Effect.fnUntraced(function* (parts: PublishOptions) {
   const hints = yield* makeChangeHints(parts.calls, hintCall.name)
   let gist: string | undefined
   let dueMillis = -Infinity
   const heartbeatMillis = Duration.toMillis(parts.heartbeat)
-  const putOff = ({ groups }: AgentSight) =>
+  const putOff = ({ groups }: AgentObservation) =>
     Effect.map(monotonicMillis, (nowMillis) => {
       dueMillis = nowMillis + readingRestMillis({ groups: groups.length, heartbeatMillis })
     })
   const read = Effect.gen(function* () {
     const engine = yield* parts.readEngine
     const outsiders = yield* parts.outsiders
-    const sight = outsiders.length === 0 ? engine : { ...engine, outsiders }
+    const observation = outsiders.length === 0 ? engine : { ...engine, outsiders }
     const before = gist
-    gist = gistOf(sight)
+    gist = gistOf(observation)
     if (before !== undefined && before !== gist)
       yield* Effect.uninterruptible(Effect.andThen(hints.send, parts.onChange))
-    return sight
+    return observation
   })
   const { forget, get: seen } = yield* makeSteadyCache(Effect.tap(read, putOff), parts.maxAge)
-  const own = Effect.zipWith(seen, parts.handOvers, (sight, handOvers): AgentSight =>
-    handOvers.length === 0 ? sight : { ...sight, handOvers }
+  const own = Effect.zipWith(seen, parts.handOvers, (observation, handOvers): AgentObservation =>
+    handOvers.length === 0 ? observation : { ...observation, handOvers }
   )
 
-  yield* sightCall.serve(
+  yield* observationCall.serve(
     parts.calls,
     Effect.fnUntraced(function* (wish, from) {
       const isPromised = wish === withHint && hints.promise(from)
-      const { agent: _agent, seenAtMillis, ...sight } = yield* own
+      const { agent: _agent, seenAtMillis, ...observation } = yield* own
       const ageMs = (yield* monotonicMillis) - seenAtMillis
-      return { ...sight, ageMs, hints: isPromised }
+      return { ...observation, ageMs, hints: isPromised }
     })
   )
   // Every reading puts off the next one, also a reading for a peer's question.

@@ -6,7 +6,7 @@ import type { RuntimeConfig } from "../../../config/runtimeConfig.ts"
 import { hostOf } from "../../../core/hostOf.ts"
 import { AgentEvent } from "../../../runtime/events/AgentEvent.ts"
 import type { EventLog } from "../../../runtime/events/EventLog.ts"
-import type { Outsider } from "./Observation.ts"
+import type { RejectedPeer } from "./Observation.ts"
 
 /** What tells of them. */
 export interface Witnesses {
@@ -19,13 +19,18 @@ export interface Witnesses {
 /** Refusals are told once a minute; an older one is over. */
 const refusalMaxAgeMillis = 90_000
 /** Events among which refusals are looked for. */
-const eventsLookedAt = 1000
+const eventsScanned = 1000
 
 /** Each with what to do about it. When this node itself is not let in it knows of no other. */
-export const findOutsiders = Effect.fnUntraced(function* ({ config, events, membership, swim }: Witnesses) {
+export const findRejectedPeers = Effect.fnUntraced(function* ({
+  config,
+  events,
+  membership,
+  swim
+}: Witnesses) {
   // Heartbeats admit listed peers only, so only this node can be a member under a wrong name.
   if (swim === undefined) return misnamed(config.membership.peers, yield* livingIn(membership))
-  const recent = yield* events.recent({ limit: eventsLookedAt, maxAgeMillis: refusalMaxAgeMillis })
+  const recent = yield* events.recent({ limit: eventsScanned, maxAgeMillis: refusalMaxAgeMillis })
   const notices = recent.filter(AgentEvent.guards.notice)
   const refusal = notices.findLast(({ notice }) => notice === "JoinFailed")
   const { lastJoin } = yield* swim.health
@@ -45,7 +50,7 @@ export const findOutsiders = Effect.fnUntraced(function* ({ config, events, memb
 const livingIn = ({ members }: Witnesses["membership"]) =>
   Effect.map(members, (all) => all.filter(({ state }) => state === "alive"))
 
-/** A stranger comes from another port each time, which would make it another trouble. */
+/** A stranger comes from another port each time, which would make it another problem. */
 const withoutPort = (reason: string, address = ""): string =>
   reason.replace(address, hostOf(address) ?? address)
 
@@ -53,7 +58,7 @@ const withoutPort = (reason: string, address = ""): string =>
 const misnamed = (
   peers: ReadonlyArray<{ readonly id: string; readonly address?: string }>,
   living: ReadonlyArray<Member>
-): ReadonlyArray<Outsider> => {
+): ReadonlyArray<RejectedPeer> => {
   const listed = new Set(peers.map(({ id }) => id))
   const alive = new Set(living.map(({ id }) => id))
   const unlisted = living.filter(({ id }) => !listed.has(id))

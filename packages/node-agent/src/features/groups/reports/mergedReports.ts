@@ -34,7 +34,7 @@ export const mergeGroups = (
 }
 
 /** Adds what only all agents together can tell: an engine node without a quorum reports no more than that it elects. */
-export const withVerdict = (report: GroupsReport, views: ReadonlyArray<GroupView>): GroupsReport => {
+export const withDiagnosis = (report: GroupsReport, views: ReadonlyArray<GroupView>): GroupsReport => {
   const problems = judgeGroups(views)
   if (problems.length === 0) return report
   const lost = new Set(views.filter(isQuorumLost).map(({ group }) => group))

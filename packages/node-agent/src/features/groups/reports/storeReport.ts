@@ -1,4 +1,4 @@
-/** The whole store in the shape of the API. */
+/** The whole engine in the shape of the API. */
 import { Membership, monotonicMillis } from "@coterie/membership"
 import { DateTime, Effect } from "effect"
 
@@ -9,7 +9,7 @@ import type { GroupView, ReplicaView } from "../core/groupView.ts"
 import { nodesOfReplica } from "../core/planNodes.ts"
 import { isBlank } from "../core/watchPace.ts"
 import { Groups } from "../Groups.ts"
-import type { AgentSight } from "../observe/Observation.ts"
+import type { AgentObservation } from "../observe/Observation.ts"
 import type { HistoryReport, StoreReplica, StoreReport } from "../responses.ts"
 
 /** Every group and replica; undefined when no agent has an engine with groups. */
@@ -23,7 +23,7 @@ export const storeReport = Effect.gen(function* () {
   return {
     schema: "store/v1",
     node: self,
-    asOf: yield* asOfSights(sights),
+    asOf: yield* asOfObservations(sights),
     groups: groups.map((view) => groupReport(view, drains))
   } satisfies StoreReport
 })
@@ -70,9 +70,9 @@ export const historyReport = Effect.fnUntraced(function* ({
 })
 
 /** When the earliest agent that adds to the answer began to look. */
-export const asOfSights = Effect.fnUntraced(function* (sights: ReadonlyArray<AgentSight>) {
+export const asOfObservations = Effect.fnUntraced(function* (sights: ReadonlyArray<AgentObservation>) {
   const nowMillis = yield* monotonicMillis
-  const telling = sights.filter((sight, index) => index === 0 || !isBlank(sight))
+  const telling = sights.filter((observation, index) => index === 0 || !isBlank(observation))
   return yield* wallTime(Math.min(nowMillis, ...telling.map(({ seenAtMillis }) => seenAtMillis)))
 })
 

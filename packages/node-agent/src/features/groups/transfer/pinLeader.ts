@@ -7,7 +7,7 @@ import { decide } from "../../drain/decide.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 
 /** Fails with `MutationRefused` where a leader cannot be kept. */
-export const mayKeepLeader = Overrides.use(({ required }) =>
+export const mayPinLeader = Overrides.use(({ required }) =>
   Effect.mapError(
     required,
     (detail) => new MutationRefused({ detail: `the leader cannot be pinned: ${detail}` })
@@ -15,7 +15,7 @@ export const mayKeepLeader = Overrides.use(({ required }) =>
 )
 
 /** Keeps the group with this replica; without one, wherever it is best. */
-export const keepLeader = Effect.fnUntraced(function* (group: string, replica: string | undefined) {
+export const pinLeader = Effect.fnUntraced(function* (group: string, replica: string | undefined) {
   const pin = pinOf(group)
   if (replica !== undefined) return void (yield* decide({ _tag: "pin", ...pin, node: replica }))
   const isKept = (yield* (yield* Overrides).current).pins.some(({ space }) => space === pin.space)

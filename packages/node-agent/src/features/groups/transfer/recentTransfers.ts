@@ -1,24 +1,24 @@
-/** Hand-overs that this agent has just asked for. */
+/** Transfers that this agent has just asked for. */
 import type { TransferOutcome } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { Cause, Effect, Exit } from "effect"
 
 import type { HandOver } from "../history/LeaderChange.ts"
 
-/** A hand-over is the cause of what happens within this time. */
+/** A transfer is the cause of what happens within this time. */
 const keptMillis = 20_000
-/** Hand-overs that are told at most. */
-const toldMax = 256
+/** Transfers that are told at most. */
+const publishedMax = 256
 
-/** Which change a hand-over explains now that it has ended; undefined when it failed and explains none. */
+/** Which change a transfer explains now that it has ended; undefined when it failed and explains none. */
 export type Ending =
   | { readonly term?: number | undefined; readonly fromTerm?: number | undefined }
   | undefined
 
-/** Says how a noted hand-over ended. */
-export type EndHandOver = (ending: Ending) => Effect.Effect<void>
+/** Says how a noted transfer ended. */
+export type EndTransfer = (ending: Ending) => Effect.Effect<void>
 
-/** How a hand-over of a group ended that was asked for in `fromTerm`. */
+/** How a transfer of a group ended that was asked for in `fromTerm`. */
 export const endingOf = (exit: Exit.Exit<TransferOutcome, unknown>, fromTerm: number | undefined): Ending => {
   // The engine goes on when its caller stops waiting.
   if (Exit.isFailure(exit)) return Cause.hasInterruptsOnly(exit.cause) ? { fromTerm } : undefined
@@ -28,7 +28,7 @@ export const endingOf = (exit: Exit.Exit<TransferOutcome, unknown>, fromTerm: nu
 }
 
 /** None yet. */
-export const makeHandOvers = () => {
+export const makeRecentTransfers = () => {
   let kept: ReadonlyArray<{ readonly handOver: HandOver; readonly atMillis: number }> = []
   const end = (noted: HandOver, ending: Ending) => {
     kept = kept.flatMap((entry) => {
@@ -43,9 +43,9 @@ export const makeHandOvers = () => {
     })
   }
   return {
-    note: (handOver: HandOver): Effect.Effect<EndHandOver> =>
+    note: (handOver: HandOver): Effect.Effect<EndTransfer> =>
       Effect.map(monotonicMillis, (atMillis) => {
-        kept = [...kept, { handOver, atMillis }].slice(-toldMax)
+        kept = [...kept, { handOver, atMillis }].slice(-publishedMax)
         return (ending) => Effect.sync(() => end(handOver, ending))
       }),
     /** Oldest first. */

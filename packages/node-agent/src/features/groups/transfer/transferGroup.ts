@@ -23,7 +23,7 @@ import { Groups } from "../Groups.ts"
 import { engineTimeout, silence } from "../readGroups.ts"
 import type { GroupTransferReport } from "../responses.ts"
 import { noteHandOver } from "./noteTransfer.ts"
-import { keepLeader, mayKeepLeader } from "./pinLeader.ts"
+import { pinLeader, mayPinLeader } from "./pinLeader.ts"
 import { endingOf } from "./recentTransfers.ts"
 import { whoDrains } from "./whoDrains.ts"
 
@@ -41,7 +41,7 @@ interface Move extends Wanted {
   readonly fromTerm: number | undefined
 }
 
-/** Agents hear within this time who leads after a hand-over, so that another one can follow at once. */
+/** Agents hear within this time who leads after a transfer, so that another one can follow at once. */
 const hearing = Schedule.upTo(Schedule.spaced("500 millis"), { duration: "5 seconds" })
 
 /** Answers with who leads after it. */
@@ -100,10 +100,10 @@ const askEngine = Effect.fnUntraced(function* (
   view: GroupView | undefined
 ) {
   const { group, stay = false, to } = move
-  if (stay) yield* mayKeepLeader
-  const outcome = yield* Effect.result(handOverHere(engine, move))
+  if (stay) yield* mayPinLeader
+  const outcome = yield* Effect.result(transferHere(engine, move))
   if (Result.isSuccess(outcome)) {
-    if (outcome.success.outcome === "moved") yield* keepLeader(group, stay ? to : undefined)
+    if (outcome.success.outcome === "moved") yield* pinLeader(group, stay ? to : undefined)
     return jsonAnswer(outcome.success, 202)
   }
   const { reason } = outcome.failure
@@ -158,7 +158,7 @@ const handOn = Effect.fnUntraced(function* (view: GroupView, leader: string | un
   return yield* forwardTo(agent)
 })
 
-const handOverHere = Effect.fnUntraced(function* (
+const transferHere = Effect.fnUntraced(function* (
   engine: ConsensusGroups["Service"],
   { from, fromTerm, group, stay = false, to }: Move
 ) {

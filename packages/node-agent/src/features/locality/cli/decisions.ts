@@ -8,7 +8,7 @@ import { jsonLine, note, noteMissing, type Paint, printReport } from "../../../c
 import { tableLines } from "../../../cli/print/table.ts"
 import { describeAction } from "../../groups/cli/describeAction.ts"
 import { DecisionsApi } from "../api.ts"
-import { DecisionsReport, ToldDecision } from "../responses.ts"
+import { DecisionsReport, ReportedDecision } from "../responses.ts"
 
 /** `coterie decisions`; with `follow` it goes on until it is interrupted or the agent stops. */
 export const showDecisions = Effect.fnUntraced(function* (options: {
@@ -31,7 +31,7 @@ const followDecisions = Effect.fnUntraced(function* (limit: number) {
   const decisions = yield* ask(DecisionsApi, (agent) => agent.state.followDecisions({ query: { limit } }))
   yield* decisions.pipe(
     Stream.mapEffect((decision) =>
-      json ? jsonLine("decision/v1", ToldDecision, decision) : Effect.succeed(describeDecision(decision))
+      json ? jsonLine("decision/v1", ReportedDecision, decision) : Effect.succeed(describeDecision(decision))
     ),
     Stream.runForEach((line) => Console.log(line)),
     Effect.mapError(
@@ -48,15 +48,15 @@ const none = "-"
 
 /** One line for each decision, oldest first. */
 export const describeDecisions = (
-  decisions: ReadonlyArray<ToldDecision>,
+  decisions: ReadonlyArray<ReportedDecision>,
   paint: Paint
 ): ReadonlyArray<string> =>
   tableLines(["AT", "AGENT", "GROUP", "LEADER", "ACTION"].map(paint.strong), decisions.map(decisionRow))
 
 /** One decision on a line of its own. */
-export const describeDecision = (decision: ToldDecision): string => decisionRow(decision).join("  ")
+export const describeDecision = (decision: ReportedDecision): string => decisionRow(decision).join("  ")
 
-const decisionRow = (decision: ToldDecision): ReadonlyArray<string> => [
+const decisionRow = (decision: ReportedDecision): ReadonlyArray<string> => [
   decision.at,
   decision.node ?? none,
   decision.group,

@@ -9,7 +9,7 @@ import type { ExplainGroupReport, LocalityPlanReport } from "../responses.ts"
 
 const none = "-"
 
-/** The verdict in a sentence, the rule that fired, and every voter as leader; `*` marks the leader. */
+/** The diagnosis in a sentence, the rule that fired, and every voter as leader; `*` marks the leader. */
 export const describeGroupExplanation = (
   { explanation, node, problems, since }: ExplainGroupReport,
   paint: Paint

@@ -24,7 +24,7 @@ export const followDrainsAndPauses = Effect.fnUntraced(function* (
       Object.assign(wanted, change)
       return stance() === before ? Effect.void : locality.setStance(stance())
     })
-  const evacuate = handsOver(locality) ? Effect.asVoid(locality.evaluateNow) : Effect.void
+  const evacuate = transfersLeaders(locality) ? Effect.asVoid(locality.evaluateNow) : Effect.void
   const timeLeft = Duration.subtract(drain.deadline, Duration.sum(drain.readinessDelay, stopTime))
   yield* (
     (yield* Health).onDrain?.({
@@ -40,5 +40,5 @@ export const followDrainsAndPauses = Effect.fnUntraced(function* (
 })
 
 /** Whether a drain moves leaders away; `nearestPeer` does not know of drains. */
-export const handsOver = ({ options }: Locality): boolean =>
+export const transfersLeaders = ({ options }: Locality): boolean =>
   options.mode === "act" && options.policy !== "nearestPeer"

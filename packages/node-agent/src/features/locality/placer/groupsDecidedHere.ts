@@ -1,4 +1,4 @@
-/** The engine's groups as locality gets them: it decides only about those that are this agent's, and everybody hears of its hand-overs. */
+/** The engine's groups as locality gets them: it decides only about those that are this agent's, and everybody hears of its transfers. */
 import {
   type ConsensusError,
   ConsensusGroups,
@@ -12,7 +12,7 @@ import type { Health } from "../../../Health.ts"
 import { pinnedReplica } from "../../drain/core/pins.ts"
 import type { Overrides } from "../../drain/Overrides.ts"
 import type { HandOver, LeaderCause } from "../../groups/history/LeaderChange.ts"
-import type { StoreWatch } from "../../groups/observe/GroupObserver.ts"
+import type { GroupObserver } from "../../groups/observe/GroupObserver.ts"
 import { endingOf } from "../../groups/transfer/recentTransfers.ts"
 
 /** No replica has this id. */
@@ -20,13 +20,13 @@ const nowhere = ""
 
 /** Who decides, and why it hands leadership over. */
 export interface Decider {
-  readonly store: StoreWatch
+  readonly store: GroupObserver
   readonly self: string
   readonly cause: (wanted: Pick<HandOver, "group" | "to">) => Effect.Effect<LeaderCause>
 }
 
 /** Why this agent hands a group over by itself: its node is draining, the group returns to its pin, or the place is better. */
-export const handOverCause = (health: Health["Service"], overrides: Overrides["Service"]): Decider["cause"] =>
+export const transferCause = (health: Health["Service"], overrides: Overrides["Service"]): Decider["cause"] =>
   Effect.fnUntraced(function* ({ group = "", to }) {
     if ((yield* health.drainState)._tag !== "Serving") return { kind: "drain" }
     const { pins } = yield* overrides.current

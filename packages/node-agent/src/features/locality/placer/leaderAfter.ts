@@ -1,4 +1,4 @@
-/** What the agents will do about a hand-over by hand: they move leadership on when another place is better. */
+/** What the agents will do about a transfer by hand: they move leadership on when another place is better. */
 import {
   type LeaderLocality,
   matrixLimits,

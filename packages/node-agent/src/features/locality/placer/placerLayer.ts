@@ -14,10 +14,10 @@ import type { LocalityConfig, LocalityParts } from "../config.ts"
 import { spreadLeaders } from "../spread/spreadLeaders.ts"
 import { localityStatus } from "../status.ts"
 import { drainedPlaces } from "./drainedPlaces.ts"
-import { followDrainsAndPauses, handsOver } from "./evacuation.ts"
-import { groupsDecidedHere, handOverCause } from "./groupsDecidedHere.ts"
+import { followDrainsAndPauses, transfersLeaders } from "./evacuation.ts"
+import { groupsDecidedHere, transferCause } from "./groupsDecidedHere.ts"
 import { leaderAfter } from "./leaderAfter.ts"
-import { rememberHandOver } from "./rememberTransfer.ts"
+import { rememberTransfer } from "./rememberTransfer.ts"
 import { swimRtt } from "./swimRtt.ts"
 import { udpEcho } from "./udpEcho.ts"
 
@@ -35,7 +35,7 @@ export const placerLayer = (
       const { election } = yield* AgentElection
       const locality = yield* buildLocality(config, parts, engine)
       yield* groups.setPlacer({
-        evacuates: handsOver(locality),
+        evacuates: transfersLeaders(locality),
         latest: locality.latest,
         scores: (status) => locality.scores?.(status) ?? Effect.undefined,
         nextMove: (group, leader) => leaderAfter(locality, group, leader)
@@ -69,7 +69,7 @@ const buildLocality = Effect.fnUntraced(function* (
   }
   const decidedHere = groupsDecidedHere(engine, {
     store: (yield* Groups).observer,
-    cause: handOverCause(yield* Health, yield* Overrides),
+    cause: transferCause(yield* Health, yield* Overrides),
     self: config.node.id
   })
   const layer = LeaderLocality.layer(
@@ -89,7 +89,7 @@ const recordTransfers = Effect.fnUntraced(function* (locality: LeaderLocality["S
   yield* Stream.runForEach(locality.decisions, (decision) => {
     const event = { _tag: "locality", decision }
     return decision.action._tag === "Transfer"
-      ? Effect.andThen(events.record(event), rememberHandOver(groups, decision))
+      ? Effect.andThen(events.record(event), rememberTransfer(groups, decision))
       : Effect.void
   }).pipe(Effect.forkScoped({ startImmediately: true }))
 })

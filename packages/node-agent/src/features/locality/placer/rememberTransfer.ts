@@ -5,8 +5,8 @@ import { Effect } from "effect"
 import { causeOf } from "../../groups/core/leaderChanges.ts"
 import type { Groups } from "../../groups/Groups.ts"
 
-/** Writes into the history who leads a group after a hand-over by this agent, with the time of the hand-over. */
-export const rememberHandOver = Effect.fnUntraced(function* (
+/** Writes into the history who leads a group after a transfer by this agent, with the time of the transfer. */
+export const rememberTransfer = Effect.fnUntraced(function* (
   { history, observer }: Groups["Service"],
   { action, group, leader: from }: Decision
 ) {

@@ -6,7 +6,7 @@ import { NodeDatagramSocket } from "@effect/platform-node"
 import { Effect, Layer } from "effect"
 
 import { AgentFailed } from "../../../AgentFailed.ts"
-import { besideOf } from "../../groups/core/planNodes.ts"
+import { colocatedMember } from "../../groups/core/planNodes.ts"
 import type { LocalityConfig } from "../config.ts"
 
 /** Measures and answers until its scope closes. Fails with `AgentFailed` when the port is taken, or a file with the key was not read. */
@@ -23,7 +23,7 @@ export const udpEcho = ({
           detail: "is read by loadConfig only; give probeKey in code"
         })
       const addressOf = (target: ProbeTarget) =>
-        Effect.map(members, (all) => peerAddress(besideOf(all)(target)?.address))
+        Effect.map(members, (all) => peerAddress(colocatedMember(all)(target)?.address))
       return UdpEchoProbe.layer({ key: probeKey, addressOf }).pipe(
         Layer.provide(NodeDatagramSocket.layer({ bind: { address: listen.host, port: listen.port } })),
         Layer.catch(({ message }) =>

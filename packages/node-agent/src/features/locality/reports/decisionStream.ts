@@ -9,7 +9,7 @@ import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
 import type { Groups } from "../../groups/Groups.ts"
 import { leavesItToOthers } from "../../groups/reports/mergedReports.ts"
 import { othersAnswers } from "../../groups/reports/peerAnswers.ts"
-import { DecisionsReport, ToldDecision } from "../responses.ts"
+import { DecisionsReport, ReportedDecision } from "../responses.ts"
 import { mergeDecisions } from "./mergedReports.ts"
 import { decisionsReport, ownLocality } from "./reports.ts"
 
@@ -27,7 +27,7 @@ export const decisionsOfAll = Effect.fnUntraced(function* (limit: number) {
   return mergeDecisions(yield* decisionsReport(limit), others, limit)
 })
 
-const encode = Schema.encodeEffect(Schema.fromJsonString(ToldDecision))
+const encode = Schema.encodeEffect(Schema.fromJsonString(ReportedDecision))
 
 /** Server-sent events: the latest decisions, then each new one, until the client or the agent ends it. */
 export const decisionEvents = Effect.fnUntraced(function* (limit: number) {
@@ -58,7 +58,7 @@ const ownDecisions = Effect.fnUntraced(function* (locality: LeaderLocality["Serv
   const config = yield* CurrentConfig
   if (locality === undefined) return Stream.never
   const live = yield* Stream.toQueue(locality.decisions, { capacity: locality.options.history })
-  return Stream.map(Stream.fromQueue(live), (decision): ToldDecision => ({
+  return Stream.map(Stream.fromQueue(live), (decision): ReportedDecision => ({
     ...decision,
     node: config.node.id
   }))
@@ -67,7 +67,8 @@ const ownDecisions = Effect.fnUntraced(function* (locality: LeaderLocality["Serv
 /** What the other agents decide from now on. */
 const newsOfOthers = Effect.fnUntraced(function* () {
   let known = new Set((yield* decisionsOfOthers(askedFor.atMost)).map(keyOf))
-  const unknown = (now: ReadonlyArray<ToldDecision>) => now.filter((decision) => !known.has(keyOf(decision)))
+  const unknown = (now: ReadonlyArray<ReportedDecision>) =>
+    now.filter((decision) => !known.has(keyOf(decision)))
   const news = Effect.gen(function* () {
     const latest = yield* decisionsOfOthers(askedFor.usually)
     const now = unknown(latest).length < askedFor.usually ? latest : yield* decisionsOfOthers(askedFor.atMost)
@@ -78,7 +79,7 @@ const newsOfOthers = Effect.fnUntraced(function* () {
   return Stream.fromEffectSchedule(news, Schedule.spaced(askInterval)).pipe(Stream.flattenIterable)
 })
 
-const keyOf = ({ at, group, node }: ToldDecision): string => JSON.stringify([node, group, at])
+const keyOf = ({ at, group, node }: ReportedDecision): string => JSON.stringify([node, group, at])
 
 const decisionsOfOthers = (limit: number) =>
   Effect.map(askOthers(limit), ({ answers }) =>

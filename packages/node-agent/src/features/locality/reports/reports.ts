@@ -8,7 +8,7 @@ import { asOf } from "../../../api/responses.ts"
 import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
 import { explainLostQuorum, isQuorumLost, judgeGroups } from "../../groups/core/groupDiagnosis.ts"
 import type { GroupView } from "../../groups/core/groupView.ts"
-import { besideOf, planNodes } from "../../groups/core/planNodes.ts"
+import { colocatedMember, planNodes } from "../../groups/core/planNodes.ts"
 import { Groups } from "../../groups/Groups.ts"
 import { engineTimeout } from "../../groups/readGroups.ts"
 import type { GroupsReport } from "../../groups/responses.ts"
@@ -81,7 +81,7 @@ export const rttReport = Effect.fnUntraced(function* (groups: GroupsReport) {
   const matrix = yield* locality.matrix
   const nowMillis = yield* monotonicMillis
   const replicas = replicasIn(groups)
-  const beside = besideOf(yield* knownMembers)
+  const beside = colocatedMember(yield* knownMembers)
   return {
     schema: "rtt/v1",
     ...(yield* head),

@@ -1,7 +1,7 @@
-/** What the planner of leaders needs to know, taken from what all agents see of the store. */
+/** What the planner of leaders needs to know, taken from what all agents see of the engine. */
 import type { LeaderReading } from "@coterie/rebalancer"
 
-import type { Situation } from "../../groups/core/diagnosis.ts"
+import type { ClusterView } from "../../groups/core/diagnosis.ts"
 
 /** How far each group's leader had written its log when it was last looked at. */
 export type LogEnds = ReadonlyMap<string, { readonly applied: number; readonly atMillis: number }>
@@ -20,7 +20,7 @@ interface Decided {
  * beside it, keeps what it leads and gets nothing.
  */
 export const leaderReading = (
-  { groups, sights }: Situation,
+  { groups, sights }: ClusterView,
   { before, drained, kept }: { readonly before: LogEnds } & Decided
 ): { readonly reading: LeaderReading; readonly ends: LogEnds } => {
   const ends = logEnds(sights)
@@ -53,7 +53,7 @@ export const leaderReading = (
   }
 }
 
-const logEnds = (sights: Situation["sights"]): LogEnds =>
+const logEnds = (sights: ClusterView["sights"]): LogEnds =>
   new Map(
     sights.flatMap(({ groups, seenAtMillis }) =>
       groups.flatMap(({ applied, group, leader, self, trouble }) =>

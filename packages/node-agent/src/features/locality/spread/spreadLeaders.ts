@@ -8,8 +8,8 @@ import { PeerCall, type PeerCalls } from "@coterie/membership"
 import { type Decisions, makeLeaderPlanner } from "@coterie/rebalancer"
 import { Duration, Effect, Schedule, Schema, Stream } from "effect"
 
-import { keptLeaders } from "../../drain/core/pins.ts"
-import type { StoreWatch } from "../../groups/observe/GroupObserver.ts"
+import { pinnedLeaders } from "../../drain/core/pins.ts"
+import type { GroupObserver } from "../../groups/observe/GroupObserver.ts"
 import type { LocalityConfig } from "../config.ts"
 import { leaderReading, type LogEnds } from "./leaderReading.ts"
 import { makeWantedLeaders } from "./wantedLeaders.ts"
@@ -21,7 +21,7 @@ export interface Surroundings {
   readonly decisions: Decisions["Service"] | undefined
   readonly election: Election["Service"] | undefined
   readonly locality: LeaderLocality["Service"] | undefined
-  readonly store: StoreWatch
+  readonly store: GroupObserver
 }
 
 /** Time between two plans, and between two questions for the plan. */
@@ -109,7 +109,7 @@ const makePlans = (
       if (decided !== undefined && decided.paused !== null) return
       const drained = new Set(decided?.drained)
       const situation = yield* store.situation
-      const kept = keptLeaders(
+      const kept = pinnedLeaders(
         decided?.pins ?? [],
         situation.groups.map(({ group }) => group)
       )

@@ -3,7 +3,7 @@ import type { LeaderLocality } from "@coterie/locality"
 import type { Decisions } from "@coterie/rebalancer"
 import { Duration, Effect, Stream } from "effect"
 
-import { keptLeaders, type Pin, pinnedReplica } from "../../drain/core/pins.ts"
+import { pinnedLeaders, type Pin, pinnedReplica } from "../../drain/core/pins.ts"
 
 /** Replicas by group. */
 type Wanted = ReadonlyMap<string, string>
@@ -29,7 +29,7 @@ export const makeWantedLeaders = Effect.fnUntraced(function* (
     let pins: ReadonlyArray<Pin> = []
     const followPins = Effect.flatMap(locality.latest, (latest) => {
       const before = kept
-      kept = keptLeaders(pins, latest.keys())
+      kept = pinnedLeaders(pins, latest.keys())
       return kept.size === 0 && before.size === 0 ? Effect.void : tell
     })
     yield* decisions.changes.pipe(

@@ -48,7 +48,7 @@ export const whyPlaced = Effect.fnUntraced(function* (
   yield* printReport(ExplainBalanceReport, report, () => report.sentences)
 })
 
-const lookInterval = Duration.millis(500)
+const pollInterval = Duration.millis(500)
 
 /** `coterie rebalance apply`: carries the plan out and shows how far it is. Interrupted, it stops the run; the next one goes on from there. */
 export const applyBalance = Effect.gen(function* () {
@@ -85,6 +85,6 @@ const followRun = Effect.gen(function* () {
       if (isWatched) process.stderr.write("\n")
       return run
     }
-    yield* Effect.sleep(lookInterval)
+    yield* Effect.sleep(pollInterval)
   }
 })

@@ -5,9 +5,9 @@ import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { nodeId } from "../../../cli/nodeId.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
-import { askSteering, describePin } from "../../drain/cli/drain.ts"
+import { askOverrides, describePin } from "../../drain/cli/drain.ts"
 import { slotOfPin } from "../../drain/core/pins.ts"
-import { SteeringReport } from "../../drain/responses.ts"
+import { OverridesReport } from "../../drain/responses.ts"
 import { SlotPinsApi } from "../api.ts"
 import { keySlot, slotCount } from "../core/keySlot.ts"
 import { whyPlaced } from "./rebalance.ts"
@@ -26,10 +26,10 @@ export const whySlot = (wanted: WantedSlot) => Effect.flatMap(findSlot(wanted), 
 export const pinSlot = Effect.fnUntraced(function* (wanted: WantedSlot, name: Option.Option<string>) {
   const slot = yield* findSlot(wanted)
   const payload = Option.isSome(name) ? { node: yield* nodeId(name.value) } : {}
-  const report = yield* askSteering(SlotPinsApi, (agent) =>
+  const report = yield* askOverrides(SlotPinsApi, (agent) =>
     agent.steering.pinSlot({ params: { slot }, payload })
   )
-  yield* printReport(SteeringReport, report, () =>
+  yield* printReport(OverridesReport, report, () =>
     report.pins
       .filter((pin) => slotOfPin(pin) === slot)
       .map((pin) => `${describePin(pin)} and its replicas, until coterie unpin slot ${slot}`)
@@ -43,8 +43,8 @@ export const pinSlot = Effect.fnUntraced(function* (wanted: WantedSlot, name: Op
 /** Lets a slot move again. */
 export const unpinSlot = Effect.fnUntraced(function* (wanted: WantedSlot) {
   const slot = yield* findSlot(wanted)
-  const report = yield* askSteering(SlotPinsApi, (agent) => agent.steering.unpinSlot({ params: { slot } }))
-  yield* printReport(SteeringReport, report, () => [`unpinned slot ${slot}; it may move again`])
+  const report = yield* askOverrides(SlotPinsApi, (agent) => agent.steering.unpinSlot({ params: { slot } }))
+  yield* printReport(OverridesReport, report, () => [`unpinned slot ${slot}; it may move again`])
 })
 
 /** The key is hashed here, so it never leaves this process. */

@@ -37,7 +37,7 @@ export type Answers = ReadonlyMap<string, Answer>
 export interface ServerRow extends Server, Answer {
   /** Its own `availability-zone`, or else the zone of its agent. */
   readonly zone: string | undefined
-  /** The living agents that belong to it. */
+  /** The live agents that belong to it. */
   readonly agents: ReadonlyArray<string>
   /** The name under which operators drained it. */
   readonly drainedAs: string | undefined

@@ -1,6 +1,6 @@
 /** Which server of a Valkey Cluster a name means: that of an agent, or an address. */
 import { serverLabel } from "../../../runtime/cluster/core/labels.ts"
-import { besideOf } from "../../groups/core/planNodes.ts"
+import { colocatedMember } from "../../groups/core/planNodes.ts"
 import { type PlacedServer, serversIn, type Topology } from "./topology.ts"
 
 /**
@@ -13,6 +13,6 @@ export const serversNamed = ({ members, shards }: Topology, name: string): Reado
   if (member === undefined) return all.filter(({ server }) => server.address === name)
   const own = member.metadata[serverLabel]
   if (own !== undefined) return all.filter(({ server }) => server.id === own || server.address === own)
-  const beside = besideOf(members)
+  const beside = colocatedMember(members)
   return all.filter(({ server: { address } }) => beside({ id: address, address }) === member)
 }

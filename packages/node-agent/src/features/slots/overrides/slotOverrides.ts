@@ -55,7 +55,7 @@ export const drainOutlook = Effect.fnUntraced(function* (drains: Drains, name: s
   }
 })
 
-/** A drain that is under way is never refused: its data counts twice while it moves, and its holdings say why it is stuck. */
+/** A drain that is under way is never refused: its data counts twice while it moves, and its workloads say why it is stuck. */
 const drainRefusal = Effect.fnUntraced(function* (topology: Topology, drains: Drains, name: string) {
   const balance = yield* Slots
   const draining = drainingShards(topology, drains)

@@ -5,7 +5,7 @@ import { Effect } from "effect"
 import { serverLabel } from "../../../runtime/cluster/core/labels.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { Overrides } from "../../drain/Overrides.ts"
-import type { Holding } from "../../drain/responses.ts"
+import type { Workload } from "../../drain/responses.ts"
 import { serversNamed } from "../core/serverNames.ts"
 import { type Drains, recordedServers, shardsDrainedBy, shardsTakenOver } from "../core/shardDrains.ts"
 import type { Shard } from "../core/topology.ts"
@@ -14,10 +14,10 @@ import type { SlotBalance } from "../SlotBalance.ts"
 import { Slots } from "../Slots.ts"
 
 /** Where this agent cannot tell, the result is a holding without a count, so that nobody takes the node for empty. */
-export const slotHoldings = Effect.fnUntraced(function* (
+export const slotWorkloads = Effect.fnUntraced(function* (
   drains: Drains,
   name: string
-): Effect.fn.Return<ReadonlyArray<Holding>, never, AgentElection | Membership | Overrides | Slots> {
+): Effect.fn.Return<ReadonlyArray<Workload>, never, AgentElection | Membership | Overrides | Slots> {
   const balance = yield* Slots
   const membership = yield* Membership
   const members = yield* membership.members
@@ -46,7 +46,7 @@ export const slotHoldings = Effect.fnUntraced(function* (
 /** What keeps drained slots where they are: for good, or for now. */
 const hindrance = Effect.fnUntraced(function* (
   balance: SlotBalance
-): Effect.fn.Return<Pick<Holding, "stays" | "waitsFor">, never, AgentElection | Membership | Overrides> {
+): Effect.fn.Return<Pick<Workload, "stays" | "waitsFor">, never, AgentElection | Membership | Overrides> {
   const { decisions } = yield* Overrides
   const { election } = yield* AgentElection
   const membership = yield* Membership
@@ -72,7 +72,7 @@ const hindrance = Effect.fnUntraced(function* (
   return { waitsFor: yield* balance.trouble }
 })
 
-const holding = (shards: ReadonlyArray<Shard>): Holding => {
+const holding = (shards: ReadonlyArray<Shard>): Workload => {
   const count = shards.reduce((sum, { slots }) => sum + slots, 0)
   return { kind: "slots", name: String(count), count }
 }

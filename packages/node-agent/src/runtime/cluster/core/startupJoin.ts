@@ -6,7 +6,7 @@
  */
 
 /** What is seen of SWIM at one round. */
-export interface JoinSight {
+export interface JoinObservation {
   /** What came of the last attempt to enter through seeds; undefined before its end, and without seeds. */
   readonly lastJoin: "answered" | "no_answer" | "refused" | "name_conflict" | undefined
   /** An attempt is under way. */
@@ -28,8 +28,12 @@ export interface StartupJoin {
 export const notJoined: StartupJoin = { isJoined: false, wasRefused: false, quietRounds: 0 }
 
 /** One round later; a first node, whom nobody answers for so many rounds, is a cluster of its own. */
-export const watchJoin = (before: StartupJoin, sight: JoinSight, quietRoundsMax: number): StartupJoin => {
-  const { hasCompany, isJoining, lastJoin } = sight
+export const watchJoin = (
+  before: StartupJoin,
+  observation: JoinObservation,
+  quietRoundsMax: number
+): StartupJoin => {
+  const { hasCompany, isJoining, lastJoin } = observation
   const wasRefused = before.wasRefused || lastJoin === "refused" || lastJoin === "name_conflict"
   const quietRounds = lastJoin === "no_answer" ? before.quietRounds + 1 : 0
   const hasNobodyToAsk = lastJoin === undefined && !isJoining

@@ -8,7 +8,7 @@
 const lagMillisMax = 5_000
 
 /** What one loop was seen to do. */
-export interface LoopSight {
+export interface LoopObservation {
   readonly name: string
   /** Longest time without a step. */
   readonly silenceMillisMax: number
@@ -25,7 +25,7 @@ export const watchLoop = (
   name: string,
   { intervalMillis, stepMillisMax }: { readonly intervalMillis: number; readonly stepMillisMax: number },
   nowMillis: number
-): LoopSight => ({
+): LoopObservation => ({
   name,
   silenceMillisMax: Math.max(3 * intervalMillis, lagMillisMax) + stepMillisMax,
   steps: 0,
@@ -33,12 +33,12 @@ export const watchLoop = (
 })
 
 /** Notes how many steps the loop has made. */
-export const seeLoop = (sight: LoopSight, steps: number, nowMillis: number): LoopSight =>
-  steps === sight.steps ? sight : { ...sight, steps, movedAtMillis: nowMillis }
+export const seeLoop = (observation: LoopObservation, steps: number, nowMillis: number): LoopObservation =>
+  steps === observation.steps ? observation : { ...observation, steps, movedAtMillis: nowMillis }
 
 /** One check for the event loop, and one for each loop. */
 export const judgeLiveness = (
-  loops: ReadonlyArray<LoopSight>,
+  loops: ReadonlyArray<LoopObservation>,
   lagMillis: number,
   nowMillis: number
 ): ReadonlyArray<{ readonly name: string; readonly ok: boolean }> => [

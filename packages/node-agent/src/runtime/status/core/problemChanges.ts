@@ -1,16 +1,16 @@
-/** When a trouble begins and when it is over. A worse trouble may replace its sentence in `status`; that does not end it. */
+/** When a problem begins and when it is over. A worse problem may replace its sentence in `status`; that does not end it. */
 
-/** A trouble: its sentence, and the faults that it reports. */
-export interface Trouble {
+/** A problem: its sentence, and the faults that it reports. */
+export interface Problem {
   readonly sentence: string
-  /** Keys made by `fault`. Without any, the trouble is over when `status` drops its sentence. */
+  /** Keys made by `fault`. Without any, the problem is over when `status` drops its sentence. */
   readonly faults: ReadonlyArray<string>
 }
 
 /** What is wrong at one moment. */
-export interface Verdict {
+export interface Diagnosis {
   /** The worst first; empty when all is well. */
-  readonly troubles: ReadonlyArray<Trouble>
+  readonly problems: ReadonlyArray<Problem>
   /** Every fault that lasts, also those that no sentence reports. */
   readonly faults: ReadonlySet<string>
 }
@@ -22,38 +22,38 @@ export const fault = (
 ): string => `${kind} ${subject}`
 
 /** What a watch remembers between two looks. */
-export interface TroubleMemory {
+export interface ProblemMemory {
   /** Sentences of the last look. */
   readonly seen: ReadonlySet<string>
-  /** Troubles that began and are not over, oldest first. */
-  readonly open: ReadonlyArray<Trouble>
+  /** Problems that began and are not over, oldest first. */
+  readonly open: ReadonlyArray<Problem>
 }
 
 /** The memory before the first look. */
-export const noTroubles: TroubleMemory = { seen: new Set(), open: [] }
+export const noProblems: ProblemMemory = { seen: new Set(), open: [] }
 
 /** What one look adds. */
-export interface TroubleNews {
+export interface ProblemChanges {
   readonly began: ReadonlyArray<string>
   readonly ended: ReadonlyArray<string>
-  /** Lasting troubles that `status` names. At least 1 while a new sentence replaces an open one. */
+  /** Lasting problems that `status` names. At least 1 while a new sentence replaces an open one. */
   readonly count: number
-  /** A trouble awaits its second look. */
+  /** A problem awaits its second look. */
   readonly isUnconfirmed: boolean
 }
 
-/** Replaced troubles that stay open at most: an engine's error text may differ each time. */
+/** Replaced problems that stay open at most: an engine's error text may differ each time. */
 const replacedMax = 100
 
-/** Takes in one look. A trouble begins at its second look in a row, so that a hand-over raises no alarm. */
-export const noteVerdict = (
-  { open, seen }: TroubleMemory,
-  { faults, troubles }: Verdict
-): readonly [TroubleMemory, TroubleNews] => {
-  const now = new Set(troubles.map(({ sentence }) => sentence))
+/** Takes in one look. A problem begins at its second look in a row, so that a transfer raises no alarm. */
+export const applyDiagnosis = (
+  { open, seen }: ProblemMemory,
+  { faults, problems }: Diagnosis
+): readonly [ProblemMemory, ProblemChanges] => {
+  const now = new Set(problems.map(({ sentence }) => sentence))
   const told = new Set(open.map(({ sentence }) => sentence))
-  const untold = troubles.filter(({ sentence }) => !told.has(sentence))
-  const began = untold.filter(({ sentence }) => seen.has(sentence))
+  const unreported = problems.filter(({ sentence }) => !told.has(sentence))
+  const began = unreported.filter(({ sentence }) => seen.has(sentence))
   const named = [...open.filter(({ sentence }) => now.has(sentence)), ...began]
   const dropped = open.filter(({ sentence }) => !now.has(sentence))
   // When `status` says ok, events must agree, even if nobody can tell about some replica.
@@ -66,13 +66,13 @@ export const noteVerdict = (
       began: began.map(({ sentence }) => sentence),
       ended: dropped.filter((trouble) => !replaced.includes(trouble)).map(({ sentence }) => sentence),
       count: Math.max(named.length, Math.min(1, replaced.length)),
-      isUnconfirmed: untold.length > began.length
+      isUnconfirmed: unreported.length > began.length
     }
   ]
 }
 
 /** A diagnosis of plain sentences: each problem lasts as long as its sentence. */
-export const diagnosisOf = (sentences: ReadonlyArray<string>): Verdict => ({
-  troubles: sentences.map((sentence) => ({ sentence, faults: [] })),
+export const diagnosisOf = (sentences: ReadonlyArray<string>): Diagnosis => ({
+  problems: sentences.map((sentence) => ({ sentence, faults: [] })),
   faults: new Set()
 })

@@ -2,7 +2,7 @@ import { Decision } from "@coterie/rebalancer"
 import { assert, it } from "@effect/vitest"
 import { Schema } from "effect"
 
-import { groupOfPin, keptLeaders, pinnedReplica, pinOf } from "../../../../src/features/drain/core/pins.ts"
+import { groupOfPin, pinnedLeaders, pinnedReplica, pinOf } from "../../../../src/features/drain/core/pins.ts"
 
 const long = (middle: string) => `${"a".repeat(40)}${middle}${"z".repeat(40)}`
 
@@ -27,7 +27,7 @@ it("the stored form of a long name never changes", () => {
 it("long names that differ only in the middle have pins of their own", () => {
   const pins = [{ ...pinOf(long("1")), node: "r1" }]
   assert.deepStrictEqual([pinnedReplica(pins, long("1")), pinnedReplica(pins, long("2"))], ["r1", undefined])
-  assert.deepStrictEqual([...keptLeaders(pins, [long("1"), long("2")])], [[long("1"), "r1"]])
+  assert.deepStrictEqual([...pinnedLeaders(pins, [long("1"), long("2")])], [[long("1"), "r1"]])
 })
 
 it("the shortened name, as it is listed, names the same pin", () => {

@@ -1,31 +1,33 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { judge, type Situation } from "../../../../src/features/groups/core/diagnosis.ts"
+import { judge, type ClusterView } from "../../../../src/features/groups/core/diagnosis.ts"
 import type { NoLeader } from "../../../../src/runtime/election/core/leaderless.ts"
-import { blind, gone, replica, sight, situation } from "./observations.ts"
+import { blind, gone, replica, observation, situation } from "./observations.ts"
 
-const all = [sight("n1"), sight("n2"), sight("n3")]
+const all = [observation("n1"), observation("n2"), observation("n3")]
 const leaderless = (agent: string) => ({
-  ...sight(agent),
-  groups: sight(agent).groups.map(({ leader: _leader, ...group }) => Object.assign(group, { electing: true }))
+  ...observation(agent),
+  groups: observation(agent).groups.map(({ leader: _leader, ...group }) =>
+    Object.assign(group, { electing: true })
+  )
 })
 const five = { voters: ["n1", "n2", "n3", "n4", "n5"].map(replica) }
 const twoGroups = (agent: string) => ({
-  ...sight(agent),
-  groups: ["a", "b"].flatMap((group) => sight(agent, agent, { group }).groups)
+  ...observation(agent),
+  groups: ["a", "b"].flatMap((group) => observation(agent, agent, { group }).groups)
 })
 const unseen = { voters: [], self: undefined, leader: undefined } as object
 
-const cases: ReadonlyArray<readonly [string, Situation, ReadonlyArray<string>]> = [
+const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]> = [
   ["all is well", situation(all), []],
   [
     "an engine node is silent",
-    situation([sight("n1"), sight("n2"), blind("n3")]),
+    situation([observation("n1"), observation("n2"), blind("n3")]),
     ["group default: n3 does not answer; one more loss stops it: start n3"]
   ],
   [
     "one of five is silent",
-    situation([sight("n1", "n1", five), blind("n5", "TimedOut", five)], {
+    situation([observation("n1", "n1", five), blind("n5", "TimedOut", five)], {
       asked: { n2: true, n3: true, n4: true }
     }),
     ["group default: n5 does not answer: start n5"]
@@ -55,24 +57,27 @@ const cases: ReadonlyArray<readonly [string, Situation, ReadonlyArray<string>]> 
   [
     "a reader is silent",
     situation(
-      ["n1", "n2", "n3"].map((id) => sight(id, id, { nonVoters: [replica("r1")] })),
+      ["n1", "n2", "n3"].map((id) => observation(id, id, { nonVoters: [replica("r1")] })),
       { asked: { r1: false } }
     ),
     ["group default: r1 does not answer: start r1"]
   ],
   [
     "an agent is dead and its engine node lives",
-    situation([sight("n1"), sight("n2")], { asked: { n3: true }, away: [gone("n3")] }),
+    situation([observation("n1"), observation("n2")], { asked: { n3: true }, away: [gone("n3")] }),
     ["n3 has no live agent, so its leaders are not moved; start agent n3"]
   ],
   [
     "an agent has left, and its engine node lives",
-    situation([sight("n1"), sight("n2")], { asked: { n3: true }, away: [gone("n3", { state: "left" })] }),
+    situation([observation("n1"), observation("n2")], {
+      asked: { n3: true },
+      away: [gone("n3", { state: "left" })]
+    }),
     ["n3 has no live agent, so its leaders are not moved; start agent n3"]
   ],
   [
     "a whole machine is gone",
-    situation([sight("n1"), sight("n2")], { asked: { n3: false }, away: [gone("n3")] }),
+    situation([observation("n1"), observation("n2")], { asked: { n3: false }, away: [gone("n3")] }),
     ["group default: n3 does not answer; one more loss stops it: start n3"]
   ],
   [
@@ -82,7 +87,7 @@ const cases: ReadonlyArray<readonly [string, Situation, ReadonlyArray<string>]> 
   ],
   [
     "another node lives at an agent's address",
-    situation([sight("n1"), sight("n2")], {
+    situation([observation("n1"), observation("n2")], {
       asked: { n3: true },
       away: [gone("n3", { instead: "N3 lives there, not n3" })]
     }),
@@ -92,39 +97,52 @@ const cases: ReadonlyArray<readonly [string, Situation, ReadonlyArray<string>]> 
   ],
   [
     "a url is wrong from the start",
-    situation([sight("n1"), sight("n2"), blind("n3", "Unavailable", unseen)], { asked: { n3: true } }),
+    situation([observation("n1"), observation("n2"), blind("n3", "Unavailable", unseen)], {
+      asked: { n3: true }
+    }),
     ["agent n3 cannot read its engine: start it, or correct backend.url there (connection refused)"]
   ],
   [
     "an engine node is down from the start",
-    situation([sight("n1"), sight("n2"), blind("n3", "Unavailable", unseen)], { asked: { n3: false } }),
+    situation([observation("n1"), observation("n2"), blind("n3", "Unavailable", unseen)], {
+      asked: { n3: false }
+    }),
     ["group default: n3 does not answer; one more loss stops it: start n3"]
   ],
   [
     "a login is refused",
-    situation([sight("n1"), sight("n2"), blind("n3", "Unauthorized")], { asked: { n3: true } }),
+    situation([observation("n1"), observation("n2"), blind("n3", "Unauthorized")], { asked: { n3: true } }),
     ["the engine refuses the login of agent n3: correct backend.username and backend.password there"]
   ],
   [
     "a url names another store",
-    situation([sight("n1"), sight("n2"), sight("n3", "x1", { voters: [replica("x1")], leader: "x1" })], {
-      asked: { n3: true }
-    }),
+    situation(
+      [
+        observation("n1"),
+        observation("n2"),
+        observation("n3", "x1", { voters: [replica("x1")], leader: "x1" })
+      ],
+      {
+        asked: { n3: true }
+      }
+    ),
     [
       "agent n3 watches x1, which belongs to a different engine cluster than the other agents' replicas: correct backend.url there, or name its groups differently"
     ]
   ],
   [
     "a url was copied twice",
-    situation([sight("n1"), sight("n2", "n1"), sight("n3", "n1")], { asked: { n2: true, n3: true } }),
+    situation([observation("n1"), observation("n2", "n1"), observation("n3", "n1")], {
+      asked: { n2: true, n3: true }
+    }),
     [
       "n1, n2 and n3 all watch n1, and only n1 decides: set backend.url of n2 and n3 to the engine nodes beside them, a different one for each"
     ]
   ]
 ]
 
-const sentences = (found: Situation, noLeader?: NoLeader) =>
-  judge(found, noLeader).troubles.map(({ sentence }) => sentence)
+const sentences = (found: ClusterView, noLeader?: NoLeader) =>
+  judge(found, noLeader).problems.map(({ sentence }) => sentence)
 
 describe("the verdict on a store", () => {
   it.each(cases)("when %s", (_, found, verdict) => {
@@ -143,7 +161,10 @@ describe("the verdict on a store", () => {
   })
 
   it("rests on a view that has each replica's position", () => {
-    const { groups } = situation([sight("n1", "n1", { applied: 9 }), sight("n2", "n2", { applied: 7 })])
+    const { groups } = situation([
+      observation("n1", "n1", { applied: 9 }),
+      observation("n2", "n2", { applied: 7 })
+    ])
     assert.deepStrictEqual(
       groups[0]?.replicas.map(({ position }) => position),
       [9, 7, undefined]

@@ -1,13 +1,20 @@
 /** What agents beside a store of three replicas see. */
-import type { GoneAgent, Situation } from "../../../../src/features/groups/core/diagnosis.ts"
-import { viewStore } from "../../../../src/features/groups/core/groupView.ts"
+import type { GoneAgent, ClusterView } from "../../../../src/features/groups/core/diagnosis.ts"
+import { viewGroups } from "../../../../src/features/groups/core/groupView.ts"
 import { healthsIn, type Healths, replicaKey } from "../../../../src/features/groups/core/replicaHealth.ts"
-import type { AgentSight, GroupSight } from "../../../../src/features/groups/observe/Observation.ts"
+import type {
+  AgentObservation,
+  GroupObservation
+} from "../../../../src/features/groups/observe/Observation.ts"
 
 export const replica = (id: string) => ({ id, address: `${id}.example:4002` })
 
 /** What the agent sees beside the replica, while `n1` leads and all is well. */
-export const sight = (agent: string, beside = agent, group: Partial<GroupSight> = {}): AgentSight => ({
+export const observation = (
+  agent: string,
+  beside = agent,
+  group: Partial<GroupObservation> = {}
+): AgentObservation => ({
   agent,
   seenAtMillis: 0,
   placesLeaders: true,
@@ -26,8 +33,12 @@ export const sight = (agent: string, beside = agent, group: Partial<GroupSight> 
 })
 
 /** What the agent sees while its engine node is silent. */
-export const blind = (agent: string, kind = "Unavailable", group: Partial<GroupSight> = {}): AgentSight =>
-  sight(agent, agent, { trouble: { kind, detail: "connection refused" }, ...group })
+export const blind = (
+  agent: string,
+  kind = "Unavailable",
+  group: Partial<GroupObservation> = {}
+): AgentObservation =>
+  observation(agent, agent, { trouble: { kind, detail: "connection refused" }, ...group })
 
 export const gone = (id: string, more: Partial<GoneAgent> = {}): GoneAgent => ({
   id,
@@ -39,14 +50,14 @@ export const gone = (id: string, more: Partial<GoneAgent> = {}): GoneAgent => ({
 
 /** The situation that these sights make; `asked` are replicas without an agent, and whether they answered. */
 export const situation = (
-  sights: ReadonlyArray<AgentSight>,
+  sights: ReadonlyArray<AgentObservation>,
   {
     asked = {},
     away = []
   }: { readonly asked?: Readonly<Record<string, boolean>>; readonly away?: ReadonlyArray<GoneAgent> } = {}
-): Situation => {
+): ClusterView => {
   const found: Healths = new Map(
     Object.entries(asked).map(([id, answers]) => [replicaKey(replica(id)), { answers }])
   )
-  return { sights, groups: viewStore(sights, new Map([...found, ...healthsIn(sights)])), gone: away }
+  return { sights, groups: viewGroups(sights, new Map([...found, ...healthsIn(sights)])), gone: away }
 }

@@ -1,14 +1,14 @@
 import { assert, describe, it } from "@effect/vitest"
 
 import { findTarget, type Neighbour } from "../../../../src/features/groups/core/target.ts"
-import { blind, replica, sight, situation } from "./observations.ts"
+import { blind, replica, observation, situation } from "./observations.ts"
 
 /** Agents a1 to a3 beside n1 to n3, and a reader n4; n1 leads. */
 const view = (dead: ReadonlyArray<string> = []) => {
   const nonVoters = [replica("n4")]
   const sights = ["n1", "n2", "n3"].map((node) => {
     const agent = node.replace("n", "a")
-    const seen = dead.includes(node) ? blind(agent) : sight(agent)
+    const seen = dead.includes(node) ? blind(agent) : observation(agent)
     const groups = seen.groups.map((group) => Object.assign({}, group, { self: node, nonVoters }))
     return Object.assign(seen, { groups })
   })

@@ -6,10 +6,10 @@ import {
   isUnheard,
   routeTransfer
 } from "../../../../src/features/groups/core/transferRules.ts"
-import { blind, sight, situation } from "./observations.ts"
+import { blind, observation, situation } from "./observations.ts"
 
 /** Agents a1 and a2 beside the replicas n1 and n2; n1 leads, and n3 has no agent. */
-const healthy = situation([sight("a1", "n1"), sight("a2", "n2")])
+const healthy = situation([observation("a1", "n1"), observation("a2", "n2")])
 
 describe("the route of a transfer", () => {
   it("leads to the local engine node first, wherever the agents see the leader", () => {
@@ -26,8 +26,8 @@ describe("the route of a transfer", () => {
   })
 
   it("passes over a local engine node that has just failed, but only if another replica leads", () => {
-    assert.isTrue(routeTransfer(situation([sight("n1"), blind("n2")]), "default", "n2").skipsEngine)
-    assert.isFalse(routeTransfer(situation([blind("n1"), sight("n2")]), "default", "n1").skipsEngine)
+    assert.isTrue(routeTransfer(situation([observation("n1"), blind("n2")]), "default", "n2").skipsEngine)
+    assert.isFalse(routeTransfer(situation([blind("n1"), observation("n2")]), "default", "n1").skipsEngine)
   })
 
   it("goes on to the leader's agent, and never back to this agent", () => {

@@ -1,16 +1,16 @@
 import { assert, describe, it } from "@effect/vitest"
 
 import {
-  countEarlyLooks,
+  countEarlyChecks,
   gistOf,
   keptMillis,
-  restAfterLook
+  restAfterCheck
 } from "../../../../src/features/groups/core/watchPace.ts"
-import { blind, sight } from "./observations.ts"
+import { blind, observation } from "./observations.ts"
 
 const size = { heartbeatMillis: 1000, groups: 1, agents: 50 }
-const rest = (hasNewTrouble: boolean) => restAfterLook(size, { earlyLooks: 0, hasNewTrouble })
-const hinting = { ...sight("n2"), hints: true }
+const rest = (hasNewProblem: boolean) => restAfterCheck(size, { earlyChecks: 0, hasNewProblem })
+const hinting = { ...observation("n2"), hints: true }
 
 describe("the watch over the store", () => {
   it("looks at once after news, and confirms a trouble two heartbeats later", () => {
@@ -19,21 +19,21 @@ describe("the watch over the store", () => {
   })
 
   it("takes its usual rest after five early looks", () => {
-    assert.strictEqual(countEarlyLooks(size, 4, 2000), 5)
-    assert.strictEqual(countEarlyLooks(size, 5, 10_000), 0)
-    assert.strictEqual(restAfterLook(size, { earlyLooks: 5, hasNewTrouble: true }).leastMillis, 10_000)
+    assert.strictEqual(countEarlyChecks(size, 4, 2000), 5)
+    assert.strictEqual(countEarlyChecks(size, 5, 10_000), 0)
+    assert.strictEqual(restAfterCheck(size, { earlyChecks: 5, hasNewProblem: true }).leastMillis, 10_000)
   })
 
   it("keeps no sights while an agent is silent or of an earlier release", () => {
     assert.strictEqual(keptMillis([hinting], 1, 0), 10_000)
     assert.strictEqual(keptMillis([hinting], 2, 0), 0)
-    assert.strictEqual(keptMillis([hinting, sight("n3")], 2, 0), 0)
+    assert.strictEqual(keptMillis([hinting, observation("n3")], 2, 0), 0)
   })
 
   it("takes a new leader or a silent engine for news, but not a write", () => {
-    const gist = gistOf(sight("n1"))
-    assert.strictEqual(gistOf(sight("n1", "n1", { applied: 9, costs: { n1: 2 } })), gist)
-    assert.notStrictEqual(gistOf(sight("n1", "n1", { leader: "n2" })), gist)
+    const gist = gistOf(observation("n1"))
+    assert.strictEqual(gistOf(observation("n1", "n1", { applied: 9, costs: { n1: 2 } })), gist)
+    assert.notStrictEqual(gistOf(observation("n1", "n1", { leader: "n2" })), gist)
     assert.notStrictEqual(gistOf(blind("n1")), gist)
   })
 })

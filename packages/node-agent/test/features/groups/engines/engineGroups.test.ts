@@ -5,7 +5,7 @@ import { Context, Effect, Layer } from "effect"
 import { configFrom } from "../../../../src/AgentConfig.ts"
 import { engineGroups } from "../../../../src/features/groups/engines/engineGroups.ts"
 import { groups as groupsFeature } from "../../../../src/features/groups/feature.ts"
-import { buildGround } from "../../../../src/runtime/cluster/startCluster.ts"
+import { startCluster } from "../../../../src/runtime/cluster/startCluster.ts"
 
 const kinds = groupsFeature.engines ?? {}
 
@@ -14,7 +14,7 @@ type Input = Parameters<typeof configFrom>[0]
 const groupsOf = (input: Omit<Input, "cluster">) =>
   Effect.gen(function* () {
     const config = yield* configFrom({ cluster: "test", membership: { mode: "static" }, ...input })
-    const { services } = yield* buildGround(config, {})
+    const { services } = yield* startCluster(config, {})
     const layer = engineGroups(config, kinds)
     assert.isDefined(layer)
     return Context.get(yield* Effect.provideContext(Layer.build(layer), services), ConsensusGroups)

@@ -10,7 +10,7 @@ import { eventually, makeSwimFleet } from "../../../swimFleet.ts"
 /** Waits until each names exactly these troubles. */
 const say = (all: ReadonlyArray<Context.Context<Status>>, ...sentences: ReadonlyArray<string>) =>
   Effect.forEach(all, (one) =>
-    eventually(findTroubles(one), (troubles) => JSON.stringify(troubles) === JSON.stringify(sentences))
+    eventually(findTroubles(one), (problems) => JSON.stringify(problems) === JSON.stringify(sentences))
   )
 
 describe("an agent whose name differs from the listed one by its case", () => {

@@ -92,7 +92,7 @@ it.effect(
         )
       )
       yield* pass(10)
-      for (const troubles of yield* Fiber.join(asked)) assert.match(troubles.join(), /n3 does not answer/)
+      for (const problems of yield* Fiber.join(asked)) assert.match(problems.join(), /n3 does not answer/)
       yield* allTold("n3 does not answer")
 
       // Nobody asks from here on.

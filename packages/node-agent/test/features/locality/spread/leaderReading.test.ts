@@ -1,19 +1,22 @@
 import { assert, describe, it } from "@effect/vitest"
 
 import { leaderReading, type LogEnds } from "../../../../src/features/locality/spread/leaderReading.ts"
-import { blind, sight, situation } from "../../groups/core/observations.ts"
+import { blind, observation, situation } from "../../groups/core/observations.ts"
 
 const undecided = { drained: new Set<string>(), kept: new Map<string, string>() }
 const unread: LogEnds = new Map()
 
 /** A store whose leader has written so much by then. */
 const look = (seenAtMillis: number, applied: number) =>
-  situation([{ ...sight("n1", "n1", { applied }), seenAtMillis }, sight("n2", "n2", { applied: 1 })])
+  situation([
+    { ...observation("n1", "n1", { applied }), seenAtMillis },
+    observation("n2", "n2", { applied: 1 })
+  ])
 
 describe("what the planner of leaders reads", () => {
   it("is each group with its voters, and what a write costs by node where that is bounded", () => {
     const costs = { n1: 20, n2: 24, n3: 1e9 }
-    const seen = situation([sight("n1", "n1", { costs }), sight("n2"), sight("n3")])
+    const seen = situation([observation("n1", "n1", { costs }), observation("n2"), observation("n3")])
     const { reading } = leaderReading(seen, { before: unread, ...undecided })
     assert.deepStrictEqual(reading.groups, [
       {
@@ -33,14 +36,14 @@ describe("what the planner of leaders reads", () => {
   })
 
   it("leaves a group where operators keep it", () => {
-    const seen = situation([sight("n1", "n1", { costs: { n1: 20, n2: 20, n3: 99 } })])
+    const seen = situation([observation("n1", "n1", { costs: { n1: 20, n2: 20, n3: 99 } })])
     const kept = new Map([["default", "n3"]])
     const { reading } = leaderReading(seen, { before: unread, ...undecided, kept })
     assert.deepStrictEqual(reading.groups[0]?.writeMillis, { n3: 0 })
   })
 
   it("gives leaders only to nodes that answer, have an agent and are not drained", () => {
-    const seen = situation([sight("n1"), blind("n2"), sight("n3")])
+    const seen = situation([observation("n1"), blind("n2"), observation("n3")])
     const conditions = (drained: ReadonlyArray<string>) =>
       leaderReading(seen, { before: unread, ...undecided, drained: new Set(drained) }).reading.nodes.map(
         ({ condition, id }) => `${id} ${condition}`

@@ -1,12 +1,13 @@
 import { assert, it } from "@effect/vitest"
 
 import { slotDiagnosis } from "../../../../src/features/slots/core/slotDiagnosis.ts"
-import { noteVerdict, noTroubles } from "../../../../src/runtime/status/core/problemChanges.ts"
+import { applyDiagnosis, noProblems } from "../../../../src/runtime/status/core/problemChanges.ts"
 
 const endedBy = (first: string, next: string) => {
-  let memory = noTroubles
-  for (let round = 0; round < 2; round++) [memory] = noteVerdict(memory, slotDiagnosis([`valkey: ${first}`]))
-  return noteVerdict(memory, slotDiagnosis([`valkey: ${next}`]))[1].ended.length > 0
+  let memory = noProblems
+  for (let round = 0; round < 2; round++)
+    [memory] = applyDiagnosis(memory, slotDiagnosis([`valkey: ${first}`]))
+  return applyDiagnosis(memory, slotDiagnosis([`valkey: ${next}`]))[1].ended.length > 0
 }
 
 it("a problem lasts when only the server in its details or its remedy changes", () => {

@@ -1,14 +1,18 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { type JoinSight, notJoined, watchJoin } from "../../../../src/runtime/cluster/core/startupJoin.ts"
+import {
+  type JoinObservation,
+  notJoined,
+  watchJoin
+} from "../../../../src/runtime/cluster/core/startupJoin.ts"
 
 const alone = { hasCompany: false, isJoining: false }
 
 /** Whether a node has joined after each of these rounds, where three quiet ones make a first node. */
-const joinedAfter = (sights: ReadonlyArray<Partial<JoinSight>>): ReadonlyArray<boolean> => {
+const joinedAfter = (sights: ReadonlyArray<Partial<JoinObservation>>): ReadonlyArray<boolean> => {
   let state = notJoined
-  return sights.map((sight) => {
-    state = watchJoin(state, { ...alone, lastJoin: undefined, ...sight }, 3)
+  return sights.map((observation) => {
+    state = watchJoin(state, { ...alone, lastJoin: undefined, ...observation }, 3)
     return state.isJoined
   })
 }

@@ -1,16 +1,16 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { judge, type Situation } from "../../../../src/features/groups/core/diagnosis.ts"
-import { noteVerdict, noTroubles } from "../../../../src/runtime/status/core/problemChanges.ts"
-import { blind, gone, sight, situation } from "../../../features/groups/core/observations.ts"
+import { judge, type ClusterView } from "../../../../src/features/groups/core/diagnosis.ts"
+import { applyDiagnosis, noProblems } from "../../../../src/runtime/status/core/problemChanges.ts"
+import { blind, gone, observation, situation } from "../../../features/groups/core/observations.ts"
 
 /** The events, and the metric after each look, when each situation lasts for two looks. */
-const watch = (...situations: ReadonlyArray<Situation>) => {
-  let memory = noTroubles
+const watch = (...situations: ReadonlyArray<ClusterView>) => {
+  let memory = noProblems
   const told: Array<string> = []
   const counts: Array<number> = []
   for (const found of situations.flatMap((one) => [one, one])) {
-    const [next, { began, count, ended }] = noteVerdict(memory, judge(found))
+    const [next, { began, count, ended }] = applyDiagnosis(memory, judge(found))
     memory = next
     told.push(...began, ...ended.map((sentence) => `over: ${sentence}`))
     counts.push(count)
@@ -18,16 +18,16 @@ const watch = (...situations: ReadonlyArray<Situation>) => {
   return { told, counts }
 }
 
-const well = situation([sight("n1"), sight("n2"), sight("n3")])
-const oneDown = situation([sight("n1"), sight("n2"), blind("n3")])
+const well = situation([observation("n1"), observation("n2"), observation("n3")])
+const oneDown = situation([observation("n1"), observation("n2"), blind("n3")])
 /** Agent n3 is gone; `answers` is about its engine node. */
 const without = (answers: boolean) =>
-  situation([sight("n1"), sight("n2")], { asked: { n3: answers }, away: [gone("n3")] })
+  situation([observation("n1"), observation("n2")], { asked: { n3: answers }, away: [gone("n3")] })
 const silent = "group default: n3 does not answer; one more loss stops it: start n3"
 
 describe("a problem is resolved", () => {
   it("when its replica answers, not when a second loss replaces its sentence", () => {
-    const twoDown = situation([sight("n1"), blind("n2"), blind("n3")])
+    const twoDown = situation([observation("n1"), blind("n2"), blind("n3")])
     const stopped = "group default has no quorum: start n2 or n3"
     assert.deepStrictEqual(watch(oneDown, twoDown, oneDown, well), {
       told: [silent, stopped, `over: ${stopped}`, `over: ${silent}`],
@@ -45,7 +45,7 @@ describe("a problem is resolved", () => {
   })
 
   it("when status names no trouble, though nobody can tell about the replica", () => {
-    assert.deepStrictEqual(watch(oneDown, situation([sight("n1"), sight("n2")])).told, [
+    assert.deepStrictEqual(watch(oneDown, situation([observation("n1"), observation("n2")])).told, [
       silent,
       `over: ${silent}`
     ])
