@@ -24,7 +24,7 @@ export const describeLeader = ({
 
 /** The leader's name, marked when it is the node that answers. */
 export const leaderName = (leader: string | undefined, isSelf: boolean): string =>
-  leader === undefined ? "nobody" : isSelf ? `${leader} (this node)` : leader
+  leader === undefined ? "none" : isSelf ? `${leader} (this node)` : leader
 
 /** How many members are alive, and how many a majority takes. */
 export const describeQuorum = ({ alive, needed, present }: NonNullable<LeaderReport["quorum"]>): string =>
@@ -45,7 +45,7 @@ export const describeExplanation = (
   const { leader, leaseLeftMillis, rule, strategy, term } = explanation
   return [
     ...fieldLines({
-      leader: leader === undefined ? paint.bad("nobody") : leader,
+      leader: leader === undefined ? paint.bad("none") : leader,
       why: rules[rule](explanation),
       term: strategy === "quorum" ? `${term}, counted by ${servedBy}` : `${term}, a fencing token`,
       lease: leaseLeftMillis === undefined ? undefined : `${shortDuration(leaseLeftMillis)} left`,

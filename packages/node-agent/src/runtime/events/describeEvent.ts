@@ -25,7 +25,7 @@ const describeHappening = (event: AgentEvent): ReadonlyArray<string> => {
       return [event.reason]
     case "leader":
       return event.leader === undefined
-        ? ["nobody", `leads since term ${event.term} ended`]
+        ? ["none", `no leader since term ${event.term} ended`]
         : [event.leader, `leads in term ${event.term}`]
   }
 }

@@ -36,7 +36,7 @@ const groupRow = (
   return [
     group,
     leader === undefined
-      ? paint.bad(electing && !quorumLost ? "electing" : "nobody")
+      ? paint.bad(electing && !quorumLost ? "electing" : "none")
       : leader === self
         ? `${leader} *`
         : leader,

@@ -48,7 +48,7 @@ export const moveGroup = Effect.fnUntraced(function* ({
 /** Who leads a group after a transfer. */
 export const describeGroupTransfer = ({
   group,
-  leader = "nobody",
+  leader = "no node",
   next,
   stays,
   term

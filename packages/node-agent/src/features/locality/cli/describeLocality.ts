@@ -21,7 +21,7 @@ export const describeGroupExplanation = (
   return [
     ...fieldLines({
       group: explanation.group,
-      leader: leaderNow ?? "nobody",
+      leader: leaderNow ?? "none",
       term: term === undefined ? undefined : String(term),
       why: explanation.summary,
       rule: `${ruleOf(action)} (${explanation.policy}, mode ${explanation.mode})`,
@@ -97,7 +97,7 @@ export const describePlan = ({ groups, problems }: LocalityPlanReport, paint: Pa
       ]
 
 const placed = (voter: string | undefined, millis: number | undefined): string =>
-  voter === undefined ? "nobody" : millis === undefined ? voter : `${voter} at ${shortMillis(millis)}`
+  voter === undefined ? "none" : millis === undefined ? voter : `${voter} at ${shortMillis(millis)}`
 
 const conduct = ({ leader, quorumLost, reason, target }: PlacementReport): string => {
   if (quorumLost) return "waits for voters"
