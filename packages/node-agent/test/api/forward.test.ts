@@ -86,7 +86,7 @@ describe("a request for another node", () => {
     Effect.gen(function* () {
       const { n1 } = yield* pair({ keys: [newSwimKey()] })
       const answer = yield* forwarded(n1, "n2", "/health/drain", { who: "alice", via: "n3" })
-      assert.deepStrictEqual([answer.status, /ask again/.test(answer.text)], [503, true])
+      assert.deepStrictEqual([answer.status, /try again/.test(answer.text)], [503, true])
     }).pipe(Effect.scoped, quiet)
   )
 })

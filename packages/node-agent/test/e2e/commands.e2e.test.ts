@@ -211,7 +211,7 @@ describe("coterie", () => {
   it("prints that nobody leads and ends with 3", async () => {
     const { code, stderr, stdout } = await run(["leader", "--endpoint", await answering(reports.nobody)])
     assert.strictEqual(code, 3)
-    assert.match(stdout, /^leader +nobody$/m)
+    assert.match(stdout, /^leader +none$/m)
     assert.strictEqual(stderr, "coterie: the agents have no leader; coterie why leader says why\n")
   })
 

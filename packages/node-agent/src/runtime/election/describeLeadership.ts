@@ -65,7 +65,7 @@ const standingRow = (
   leader: string | undefined
 ): ReadonlyArray<string> => [
   id === leader ? `${id} *` : id,
-  grants === undefined ? none : grants ? "lent" : "not granted",
+  grants === undefined ? none : grants ? "granted" : "not granted",
   reason,
   detail
 ]

@@ -208,7 +208,7 @@ describe("a hand-over of a group", () => {
       const { run } = yield* startStore({ keys: [newSwimKey()] }, "leased", "200ms")
       const transfer = run("n1", "leader", "orders", "--transfer", "n3")
       yield* eventually(run("n2", "drain", "n3"), ({ exit }) => Exit.isSuccess(exit))
-      assert.include(JSON.stringify((yield* transfer).exit), "n3 drains")
+      assert.include(JSON.stringify((yield* transfer).exit), "n3 is draining")
       yield* eventually(run("n1", "members", "--json"), ({ out }) => out.includes("draining"))
       yield* run("n2", "undrain", "n3")
       const hands = yield* transfer

@@ -27,7 +27,7 @@ describe("right after a fault", () => {
       yield* moment
       const problem = "\n! group db has no quorum: start n1 or n2"
       const plan = (yield* run(["locality", "plan"])).out
-      assert.match(plan, /^db +no quorum +no quorum +nobody +waits for voters\n!/m)
+      assert.match(plan, /^db +no quorum +no quorum +none +waits for voters\n!/m)
       assert.include(plan, problem)
       const groups = (yield* run(["groups"])).out
       assert.match(groups, /^db +nobody .* no quorum$/m)

@@ -40,7 +40,7 @@ describe("events of members", () => {
       )
       assert.deepStrictEqual(told, [
         "suspect -> alive: first heartbeat",
-        "n2 drains",
+        "n2 is draining",
         "alive -> left: said goodbye",
         "left -> alive: restarted after being left",
         "n2 is no longer draining"

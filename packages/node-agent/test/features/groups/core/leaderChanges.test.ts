@@ -78,7 +78,7 @@ describe("news of the store's leaders", () => {
       "n3 leads group a, which n1 led before: elected"
     ])
     assert.deepStrictEqual(news(before, led({ a: "n3" }), [{ group: "a", cause: { kind: "drain" } }]), [
-      "n3 leads group a, which n1 led before: n1 drains"
+      "n3 leads group a, which n1 led before: n1 is draining"
     ])
   })
 })

@@ -127,8 +127,8 @@ describe("coterie locality plan", () => {
         "far at 256ms",
         "stays, gainTooSmall"
       ])
-      assert.deepStrictEqual(yield* rowOf("far down"), ["nobody", "n1 at 20ms", "waits for the election"])
-      assert.deepStrictEqual(yield* rowOf("n1 down", "n2 down"), ["no quorum", "nobody", "waits for voters"])
+      assert.deepStrictEqual(yield* rowOf("far down"), ["none", "n1 at 20ms", "waits for the election"])
+      assert.deepStrictEqual(yield* rowOf("n1 down", "n2 down"), ["no quorum", "none", "waits for voters"])
     })
   )
 

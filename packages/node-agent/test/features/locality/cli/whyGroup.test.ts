@@ -197,7 +197,7 @@ const cases: Readonly<Record<string, Case>> = {
     options: acting,
     before: ({ looks, world }) => Effect.andThen(world.elect("db", undefined), looks(1)),
     rule: "electing",
-    says: ["leader   nobody"]
+    says: ["leader   none"]
   },
   withoutQuorum: {
     options: acting,
