@@ -14,7 +14,7 @@ import type { GroupObserver } from "./features/groups/observe/GroupObserver.ts"
 import type { SlotBalance } from "./features/slots/SlotBalance.ts"
 import type { Events } from "./runtime/events/EventLog.ts"
 
-/** The running blocks of one node; one that is off is undefined. */
+/** The running services of one node. A service that is off is undefined. */
 export class AgentBlocks extends Context.Service<
   AgentBlocks,
   {
@@ -31,7 +31,7 @@ export class AgentBlocks extends Context.Service<
     readonly clusterLeader: ClusterLeader | undefined
     /** For how many ms this node has known no leader of the agents; 0 while it knows one. */
     readonly leaderlessMillis?: Effect.Effect<number>
-    /** What operators decided about the cluster; undefined where this node heeds no decisions. */
+    /** Operators' overrides (drains, pins, pauses); undefined if this node does not apply overrides. */
     readonly decisions?: Decisions["Service"] | undefined
     readonly consensusGroups: ConsensusGroups["Service"] | undefined
     /** What all agents see of the engine's groups. */

@@ -34,7 +34,7 @@ export interface WatchedLoop {
   readonly name: string
   /** Time between two steps. */
   readonly interval: Duration.Duration
-  /** How long one step may wait for somebody else, such as an engine; default not at all. */
+  /** How long one step may wait for another system, such as an engine. Default: 0. */
   readonly stepTimeout?: Duration.Duration
   /** Names of the counters that rise with each step. */
   readonly counters: ReadonlyArray<string>
@@ -68,8 +68,8 @@ export class Health extends Context.Service<
     readonly deadLoop?: Effect.Effect<Cause.Cause<unknown>>
     readonly drainState: Effect.Effect<DrainState>
     /**
-     * Begins to drain: readiness turns 503, the other members are told, and leadership is handed over. Harmless when repeated. True when it
-     * began now.
+     * Starts a drain: readiness answers 503, the other members are informed, and leadership is transferred. Idempotent. Returns true if this
+     * call started the drain.
      */
     readonly drain: Effect.Effect<boolean>
     /** Makes this node ready again, unless operators decided that it drains; harmless when it is. */

@@ -1,7 +1,6 @@
 /**
- * Requests that belong to another node: its agent answers them, asked over a call between peers.
- *
- * Only agents with keys do so, as whoever reached the peer port could steer the others.
+ * Forwards a request to the agent of the node that it concerns, by a call between peers. Only agents with keys forward: otherwise anyone
+ * who reaches the peer port could control the other agents.
  */
 import { type CallFailed, PeerCall } from "@coterie/membership"
 import { Context, Deferred, Duration, Effect, Option, Schema } from "effect"

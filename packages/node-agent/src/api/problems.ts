@@ -37,7 +37,7 @@ export class TargetUnfit extends HttpApiError.Problem<TargetUnfit>()(
   { reason: Schema.String }
 ) {}
 
-/** Nobody leads, or the leader does not answer. */
+/** There is no leader, or the leader does not answer. */
 export class LeaderUnavailable extends HttpApiError.Problem<LeaderUnavailable>()("LeaderUnavailable", {
   type: "urn:coterie:leader-unavailable",
   status: 503,
@@ -58,6 +58,6 @@ export class BalanceRefused extends HttpApiError.Problem<BalanceRefused>()("Bala
   title: "Slots cannot be moved now"
 }) {}
 
-/** Nobody leads, or the leader does not answer; who has to be started, the status of any agent says. */
+/** There is no leader, or the leader does not answer. Any agent's status says which agents to start. */
 export const leaderUnavailable = ({ detail }: { readonly detail: string }): LeaderUnavailable =>
   new LeaderUnavailable({ detail: `${detail}; coterie status says what to start, then try again` })

@@ -1,4 +1,4 @@
-/** Commands about configuration files; they contact nobody. */
+/** Commands about configuration files. They contact no agent. */
 import { Effect, Schema } from "effect"
 
 import { secretFileNotices } from "../config/checks/secretFileNotices.ts"

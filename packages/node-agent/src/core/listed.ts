@@ -6,7 +6,7 @@ export const listed = (names: ReadonlyArray<string>, conjunction: "and" | "or" =
     ? names.join("")
     : `${names.slice(0, -1).join(", ")} ${conjunction} ${names[names.length - 1]}`
 
-/** So many of them, whichever: "n2 or n3", "2 of n2, n3 and n4", and "n2 and n3" where it takes them all. */
+/** Any `count` of the names: "n2 or n3", "2 of n2, n3 and n4", or "n2 and n3" if all are needed. */
 export const someOf = (names: ReadonlyArray<string>, count: number): string => {
   if (count >= names.length) return listed(names)
   return count === 1 ? listed(names, "or") : `${count} of ${listed(names)}`

@@ -10,10 +10,10 @@ export interface Pace {
   readonly sinceMillis: number
 }
 
-/** After so long without a change a new start is made: between two sweeps nothing moves either. */
+/** Time without progress after which the estimate restarts. Nothing moves between two sweeps either. */
 const stalledMillis = 120_000
 
-/** Takes a look in; `before` is undefined at the first. The time before anything left says nothing about the pace. */
+/** Adds a sample; `before` is undefined for the first. The time before the first move is not counted. */
 export const notePace = (before: Pace | undefined, count: number, nowMillis: number): Pace => {
   const anew = { startMillis: nowMillis, startCount: count, count, sinceMillis: nowMillis }
   if (before === undefined || count > before.count) return anew

@@ -75,7 +75,7 @@ const pingCall = PeerCall.make({ name: "group.ping" })
 /** Messages on their way above which writes are refused. */
 const inFlightMax = 256
 
-/** A write that came to a node that leads no more did not happen, so it is repeated until the transfer must be over. */
+/** A write that reached a former leader had no effect, so it is retried until the transfer must be over. */
 const untilLed = { schedule: Schedule.spaced("50 millis"), times: 20 }
 const failed = (detail: string) => new WriteFailed({ refused: false, detail })
 const notLeading = () => new WriteFailed({ refused: true, detail: "there is no leader" })

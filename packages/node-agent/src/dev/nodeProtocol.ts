@@ -24,7 +24,7 @@ const DemoTiming = Schema.Struct({
   localityCooldownMillis: Millis,
   answerTimeoutMillis: Millis
 })
-/** What a node is told. */
+/** A command to a node. */
 export const NodeCommand = Schema.TaggedUnion({
   /** The first command: who you are, who the others are, and how far. */
   Start: {
@@ -42,7 +42,7 @@ export const NodeCommand = Schema.TaggedUnion({
   },
   Write: { request: Schema.Int, value: Schema.String }
 })
-/** What a node is told. */
+/** A command to a node. */
 export type NodeCommand = typeof NodeCommand.Type
 
 /** What one node sees. */
@@ -83,11 +83,11 @@ const linesOf = <E, R>(bytes: Stream.Stream<Uint8Array, E, R>): Stream.Stream<st
 const CommandLine = Schema.fromJsonString(NodeCommand)
 const ReportLine = Schema.fromJsonString(NodeReport)
 
-/** Commands from a node's standard input; fails at a line that is none. */
+/** Commands from a node's standard input. Fails at the first invalid line. */
 export const commandsFrom = <E, R>(bytes: Stream.Stream<Uint8Array, E, R>) =>
   Stream.mapEffect(linesOf(bytes), (line) => Schema.decodeEffect(CommandLine)(line))
 
-/** Reports from a node's standard output; a line that is none comes as text. */
+/** Reports from a node's standard output. Other lines are passed on as text. */
 export const reportsFrom = <E, R>(
   bytes: Stream.Stream<Uint8Array, E, R>
 ): Stream.Stream<NodeReport | string, E, R> =>

@@ -8,7 +8,7 @@ import { hasVote } from "../config/voters.ts"
 import { type DrainActions, Health } from "../Health.ts"
 import { drainingLabel, isDraining, setLabel } from "./cluster/memberLabels.ts"
 
-/** Tells the other members of a drain by a label, so that none of them hands leadership to this node. */
+/** Announces a drain by a label, so that no member transfers leadership to this node. */
 export const announceDrain = (membership: Membership["Service"]): DrainActions => ({
   begin: Effect.andThen(
     Effect.logInfo("drain began", { event: "drain.began" }),
@@ -25,7 +25,7 @@ interface Neighbours {
   readonly membership: Membership["Service"]
 }
 
-/** Nobody is left to lead when all others withdraw too: then a resignation would only be followed by the next. */
+/** Does not resign if all other nodes are draining too: each successor would only resign in turn. */
 const giveUpLeadership = Effect.fnUntraced(function* (
   election: Election["Service"],
   { config, membership }: Neighbours
@@ -63,7 +63,7 @@ export const withholdLeadership = Effect.fnUntraced(function* (
     if (state._tag === "Serving") return yield* standAside(false)
     if (Duration.isLessThan(state.elapsed, notice)) return
     yield* giveUpLeadership(election, neighbours)
-    // A leader that nobody may follow goes on like any other.
+    // A leader without a possible successor keeps leading.
     if (!(yield* election.isLeader)) yield* standAside(true)
   })
   const began = Latch.makeUnsafe()
@@ -77,8 +77,8 @@ export const withholdLeadership = Effect.fnUntraced(function* (
 })
 
 /**
- * Drains an agent, so that it may stop: readiness turns 503, the other members are told, and leadership is handed over, the engine's and the
- * agents'. Returns when load balancers had `drain.readinessDelay` to look away; a drain that began earlier counts.
+ * Drains an agent so that it may stop: readiness answers 503, the other members are informed, and the engine's and the agents' leadership
+ * are transferred. Returns `drain.readinessDelay` after the drain began, so that load balancers have noticed.
  */
 export const drain = Effect.gen(function* () {
   const health = yield* Health

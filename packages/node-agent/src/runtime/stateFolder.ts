@@ -10,8 +10,8 @@ import { AgentFailed } from "../AgentFailed.ts"
 import type { RuntimeConfig } from "../config/runtimeConfig.ts"
 
 /**
- * This node's own folder below `node.stateFolder`, made when it is missing, for this user only. Fails with `AgentFailed` when it cannot be made
- * or written: whoever finds that out later has joined an election already.
+ * This node's folder below `node.stateFolder`, created for this user only if it is missing. Fails with `AgentFailed` if it cannot be
+ * created or written, so that the node fails before it joins an election.
  */
 export const openStateFolder = Effect.fn("openStateFolder")(function* ({ cluster, node }: RuntimeConfig) {
   const folder = resolve(node.stateFolder ?? (yield* defaultFolder), cluster, fileName(node.id))

@@ -28,7 +28,7 @@ export const watchLoops = <A, E, R>(layer: Layer.Layer<A, E, R>): Layer.Layer<A,
     })
   )
 
-/** Records who forks whom, until `takeLoops`. */
+/** Records each fiber's parent, until `takeLoops`. */
 const recordForks = () => {
   let parents: Map<AnyFiber, AnyFiber | undefined> | undefined = new Map()
   const supervisor: Supervisor.Supervisor = {

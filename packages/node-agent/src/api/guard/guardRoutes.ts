@@ -1,4 +1,7 @@
-/** The one middleware before every route: it refuses who may not ask, tells the handler who did, and leaves an audit line of each change. */
+/**
+ * The middleware in front of every route. It refuses unauthorized callers, passes the caller to the handler, and writes an audit line for
+ * each change.
+ */
 import { Effect, Exit, Metric, Option, Schema } from "effect"
 import {
   HttpRouter,

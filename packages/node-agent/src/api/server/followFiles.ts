@@ -35,7 +35,7 @@ export const followFiles = Effect.fnUntraced(function* ({
     const outcome = yield* Effect.result(readAll(paths))
     const before = seen
     seen = JSON.stringify(outcome)
-    // Seen twice, so that files are not used while somebody writes them.
+    // Waits to see the same change twice, so that half-written files are not used.
     if (seen === used || seen !== before) return
     used = seen
     yield* use(yield* Effect.fromResult(outcome))

@@ -137,7 +137,7 @@ const notFound = ProblemDetails.toResponse({
   detail: "no such path or method; /openapi.json lists them"
 })
 
-/** A path that nobody answers gets a problem like every other error. HEAD is left out: it falls back to GET. */
+/** Answers unknown paths with a problem document, like every other error. HEAD is left out: it falls back to GET. */
 const unknownPaths = HttpRouter.addAll(
   (["GET", "POST", "PUT", "PATCH", "DELETE"] as const).map((method) =>
     HttpRouter.route(method, "*", Effect.succeed(notFound))

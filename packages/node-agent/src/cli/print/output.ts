@@ -4,7 +4,7 @@ import { TerminalCapabilities } from "effect/cli"
 
 import { Json, NoColor } from "../options.ts"
 
-/** Colours words when the terminal can show them and nobody objects. */
+/** Colours words if the terminal supports colours and they are not switched off. */
 export interface Paint {
   readonly good: (text: string) => string
   readonly bad: (text: string) => string
@@ -40,7 +40,7 @@ export const jsonLine = <A, I>(shape: string, schema: Schema.Codec<A, I>, report
     JSON.stringify(Object.assign({ schema: shape }, encoded))
   )
 
-/** Tells the person at the terminal something that is no data. */
+/** Prints a message for the user that is not part of the command's data. */
 export const note = (text: string): Effect.Effect<void> => Console.error(text)
 
 /** Says why an answer for the whole cluster is not complete, if it isn't. */

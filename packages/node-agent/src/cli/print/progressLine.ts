@@ -5,7 +5,7 @@ import { Effect } from "effect"
 import { note } from "./output.ts"
 import { shortDuration } from "./table.ts"
 
-/** How often a line is written where nobody watches, such as into a log. */
+/** Time between lines when the output is not a terminal. */
 const logMillis = 5000
 
 /** A text that keeps changing. */
@@ -15,7 +15,7 @@ export interface ProgressLine {
   readonly end: Effect.Effect<void>
 }
 
-/** Writes over the line before where somebody watches, else a line of its own every 5 s at most. */
+/** On a terminal, overwrites the previous line. Otherwise prints a new line at most every 5 s. */
 export const makeProgressLine = (): ProgressLine => {
   const isWatched = process.stderr.isTTY
   let shown = ""

@@ -1,4 +1,4 @@
-/** What a configuration opens to whoever reaches a port: it may be meant, and is said at each start. */
+/** Warnings about what a configuration exposes to anyone who reaches a port. The exposure may be intended, so it is only logged at each start. */
 import { formatHostPort, isLoopback } from "@coterie/membership/hostPort"
 
 import { arePeersProven } from "../peerTrust.ts"

@@ -9,7 +9,7 @@ import { secretLengthAt } from "../sources/schemaKeys.ts"
 /** Keys that name a file with a secret. */
 const secretFile = /_file$|\.tls\.key$/
 
-/** What an operator should know of them, a line for each; it may be meant, so it is no mistake. */
+/** Warnings about secret files, one line each. They are not errors, because the contents may be intended. */
 export const secretFileNotices = Effect.fnUntraced(function* <Config>(
   schema: Schema.Codec<Config, unknown>,
   loaded: LoadedConfig<Config>
@@ -22,7 +22,7 @@ export const secretFileNotices = Effect.fnUntraced(function* <Config>(
         secretLengthAt(schema, path.split(".")) !== undefined ? strangeIn(String(value)) : nothing
       ]).pipe(
         Effect.map((found) => found.flat().map((notice) => `${path}: ${notice}`)),
-        // Whoever uses the file says why it cannot be read.
+        // The code that uses the file reports why it cannot be read.
         Effect.orElseSucceed(() => [])
       )
   )

@@ -1,4 +1,4 @@
-/** The rules for membership by SWIM: whom to trust, where to find the cluster, who votes. */
+/** Checks the settings of SWIM: keys, seeds and voters. */
 import { isIP } from "node:net"
 
 import { seedsMax, votersMax } from "@coterie/membership/core/clusterLimits"

@@ -21,7 +21,7 @@ export const holderName = /^[\w.@-]{1,64}$/
 /** A new token. */
 export const newToken = (): string => `cot_${randomBytes(32).toString("base64url")}`
 
-/** What the file keeps of a token. It has 256 random bits: nobody finds them by trying, so a plain hash is enough. */
+/** The hash that the file stores for a token. A token has 256 random bits and cannot be guessed, so a plain hash is enough. */
 export const hashToken = (token: string): string => createHash("sha256").update(token).digest("hex")
 
 /** A line of the file. */

@@ -3,7 +3,7 @@ import { isUtf8 } from "node:buffer"
 
 import { Result } from "effect"
 
-/** The text without its byte-order mark, or in one clause why there is none. UTF-16 is read where that mark announces it. */
+/** The text without its byte-order mark, or a clause that says why it cannot be decoded. UTF-16 needs a byte-order mark. */
 export const decodeText = (bytes: Uint8Array): Result.Result<string, string> => {
   const wide = wideEncoding(bytes)
   const text = new TextDecoder(wide ?? "utf-8").decode(bytes)

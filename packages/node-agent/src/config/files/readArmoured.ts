@@ -5,7 +5,7 @@ import { readBounded } from "./readBounded.ts"
 
 const armouredBytesMax = 1024 * 1024
 
-/** The text of the file, or in one clause why it is none of these. */
+/** The text of the file, or a clause that says why it is not an armoured file. */
 export const readArmoured = (file: string) =>
   readBounded(file, armouredBytesMax).pipe(
     Effect.filterOrFail(

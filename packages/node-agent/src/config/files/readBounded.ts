@@ -3,7 +3,7 @@ import { Effect, FileSystem } from "effect"
 
 import { decodeText } from "./decodeText.ts"
 
-/** The text of a file, or in one clause why there is none. */
+/** The text of a file, or a clause that says why it cannot be read. */
 export const readBounded = Effect.fnUntraced(
   function* (file: string, bytesMax: number) {
     const files = yield* FileSystem.FileSystem

@@ -55,7 +55,7 @@ export const tlsKeys = {
 export const localNode =
   "Address of the local engine node. With rqlite and etcd its group is called `default`."
 
-/** Engines whose servers tell of each other. */
+/** Engines whose servers list each other. */
 export const clusteredKeys = (url: Schema.String) => ({
   url: required(url, localNode),
   servers: optional(

@@ -79,7 +79,7 @@ export const sectionBy = <
     ...shared,
     ...Object.fromEntries(keys.map((key) => [key, cases[name]?.[key] ?? refused(key, name)]))
   })
-  /** For a section whose tag is wrong: nobody can say which values are right. */
+  /** For a section with an invalid tag, whose other values cannot be checked. */
   const unknown: Fields = {
     [tag]: oneOf(...names).pipe(Schema.annotateKey({ description, messageMissingKey })),
     ...shared,

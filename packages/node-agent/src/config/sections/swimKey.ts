@@ -13,7 +13,7 @@ export const isSwimKey = (key: Redacted.Redacted): boolean => {
   return bytes.length === swimKeyBytes && bytes.toString("base64") === text
 }
 
-/** What is wrong with a key that is none. */
+/** The message for an invalid key. */
 export const noSwimKey = "is not a key; `coterie keyring generate` prints one"
 
 /** A new key. */

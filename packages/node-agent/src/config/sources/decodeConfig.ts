@@ -42,7 +42,7 @@ export const decodeConfig = <Config>(
 
 const secretName = /password|secret|token|keys?$/i
 
-/** The value as written, when it helps and is no secret. */
+/** The value as written, if it helps and is not a secret. */
 const got = (tree: SourceTree, path: Path, message: string): string => {
   if (!message.startsWith("expected") || path.some((segment) => secretName.test(String(segment)))) return ""
   const value = path.reduce<unknown>(

@@ -9,7 +9,7 @@ export interface SyntaxProblem {
   readonly message: string
 }
 
-/** One broken bracket makes many follow-up errors; the first ones tell. */
+/** One broken bracket causes many follow-up errors; only the first ones are useful. */
 const problemsMax = 10
 
 /** The only problem where its cause is certain, else all that the parser reports, in the order of the text. */

@@ -10,7 +10,7 @@ export const demoTiming = (latencies: Latencies) => {
     deadAfterMillis: 4 * memberHeartbeatMillis,
     leaseMillis: 4 * memberHeartbeatMillis,
     masterCooldownMillis: 5000,
-    /** Long enough for what all nodes measured in one look to have reached the leader's agent at the next. */
+    /** Long enough for one evaluation's measurements to reach the leader's agent before the next evaluation. */
     localityIntervalMillis: Math.max(2500, 10 * longest),
     localityCooldownMillis: 5000,
     answerTimeoutMillis: Math.max(2000, 4 * longest)

@@ -1,4 +1,4 @@
-/** One node of the demo as a child process: started, told, listened to, killed. */
+/** One node of the demo as a child process. */
 import { Deferred, Effect, Queue, type Scope, Stream } from "effect"
 import { ChildProcess, type ChildProcessSpawner } from "effect/process"
 

@@ -1,9 +1,9 @@
-/** Finds ports that nobody listens on. */
+/** Finds free ports. */
 import { createServer, type Server } from "node:net"
 
 import { Effect } from "effect"
 
-/** Different ports of 127.0.0.1, free at this moment; somebody else may take one before it is used. */
+/** Distinct ports of 127.0.0.1 that are free now. Another process may take one before it is used. */
 export const freePorts = (count: number): Effect.Effect<ReadonlyArray<number>> =>
   Effect.scoped(Effect.forEach(Array.from({ length: count }), () => heldPort, { concurrency: "unbounded" }))
 

@@ -1,4 +1,4 @@
-/** The node processes of the demo: loaded, begun, told, killed. */
+/** Starts, controls and kills the node processes of the demo. */
 import { Deferred, Effect, FiberMap, Schema, type Scope } from "effect"
 import type { ChildProcessSpawner } from "effect/process"
 
@@ -29,7 +29,7 @@ export interface NodeFleet {
   readonly load: (node: string) => Effect.Effect<void, NodeFailed>
   /** Tells a loaded node to start and waits until it has. */
   readonly begin: (node: string, command: NodeCommand) => Effect.Effect<void, NodeFailed>
-  /** Tells a running node something; nothing happens when it is dead. */
+  /** Sends a command to a running node. Does nothing if the node is dead. */
   readonly tell: (node: string, command: NodeCommand) => Effect.Effect<void>
   /** Kills the process and waits until it is gone. */
   readonly kill: (node: string) => Effect.Effect<void>

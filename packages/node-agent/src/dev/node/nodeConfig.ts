@@ -15,7 +15,7 @@ import { layerDelayed } from "../Latency.ts"
 import type { NodeCommand } from "../nodeProtocol.ts"
 import { layerDelayedSwim } from "./delayedSwim.ts"
 
-/** What a node is told at its start. */
+/** The parameters that a node gets at its start. */
 export type StartNode = Extract<NodeCommand, { _tag: "Start" }>
 
 const host = "127.0.0.1"

@@ -6,7 +6,7 @@ import { Context, type Duration, type Effect, type Stream } from "effect"
 export class Overrides extends Context.Service<
   Overrides,
   {
-    /** This node's copy; asks nobody. */
+    /** This node's copy. Makes no call. */
     readonly current: Effect.Effect<Decided>
     /** The leader's copy, which has every confirmed change. Falls back to `current` after the timeout, by default 1 s. */
     latest(timeout?: Duration.Input): Effect.Effect<Decided>

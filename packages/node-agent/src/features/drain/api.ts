@@ -1,4 +1,4 @@
-/** Routes that steer the whole cluster. */
+/** Routes for operators' overrides: drains, pins and pauses. */
 import { NodeId } from "@coterie/membership"
 import { Schema } from "effect"
 import { HttpApiEndpoint, HttpApiGroup, HttpApiSchema, OpenApi } from "effect/http-api"
@@ -12,7 +12,7 @@ export const overrideRefusals = [MutationRefused, NotThere, LeaderUnavailable] a
 const member = { id: NodeId }
 const drainPath = "/v1/members/:id/drain"
 
-/** 30 days: a pause that somebody forgot ends. */
+/** 30 days, so that a forgotten pause ends. */
 const pauseMillisMax = 2_592_000_000
 
 /** Operators' overrides: drains, pins and pauses. */

@@ -11,7 +11,7 @@ export const StoreReplica = Schema.Struct({
   /** The engine's replication address; empty where it gives none. */
   address: Schema.String,
   role: Schema.Literals(["leader", "voter", "nonVoter"]),
-  /** Absent when nobody could tell. */
+  /** Absent if unknown. */
   answers: Schema.optional(Schema.Boolean),
   /** Why it does not answer. */
   detail: Schema.optional(Schema.String),
@@ -22,9 +22,9 @@ export const StoreReplica = Schema.Struct({
   version: Schema.optional(Schema.String),
   /** True when its node drains. */
   draining: Schema.optional(Schema.Boolean),
-  /** The last log entry that it has applied, where the engine tells. */
+  /** The last log entry that it has applied, if the engine reports it. */
   position: Schema.optional(Schema.Finite),
-  /** Log entries behind the leader; the agents look within a second or so of each other. */
+  /** Log entries behind the leader. The agents' readings are up to about a second apart. */
   lag: Schema.optional(Schema.Finite)
 })
 /** One replica of a group. */
@@ -35,7 +35,7 @@ export const StoreReport = Schema.Struct({
   schema: Schema.Literal("store/v1"),
   /** The node that answers. */
   node: Schema.String,
-  /** When the agents looked; the earliest of them. */
+  /** Time of the oldest observation. */
   asOf: Schema.String,
   groups: Schema.Array(
     Schema.Struct({
@@ -103,7 +103,7 @@ export const GroupReport = Schema.Struct({
   quorumLost: Schema.optional(Schema.Boolean),
   /** The newest decision about the group's leader; after a change of leaders, what holds until the next one. */
   decision: Schema.optional(Decision),
-  /** The node whose agent tells all this: the one beside the leader, where that can be heard. */
+  /** The node whose agent reports this: the agent beside the leader, if reachable. */
   node: Schema.optional(Schema.String),
   /** Why the group could not be read; nothing else is known then. */
   error: Schema.optional(Schema.String)

@@ -26,7 +26,7 @@ export const ExplainGroupReport = Schema.Struct({
 /** Why a group of the engine is led from where it is. */
 export type ExplainGroupReport = typeof ExplainGroupReport.Type
 
-/** A link as the node at `from` measured it; one that nobody measured is in the report once, with bounds. */
+/** A link as the node at `from` measured it. An unmeasured link appears once, with bounds. */
 export const RttLink = Schema.Struct({
   from: Schema.String,
   to: Schema.String,
@@ -43,7 +43,7 @@ export const RttLink = Schema.Struct({
   unusable: Schema.Boolean,
   /** Both ends measured, and contradict each other. */
   asymmetric: Schema.Boolean,
-  /** Nobody measured it: the triangles and coordinates of the other links bound it. */
+  /** Not measured: the bounds come from the triangles and coordinates of the other links. */
   estimated: Schema.Boolean,
   loMs: Schema.optional(Schema.Finite),
   hiMs: Schema.optional(Schema.Finite)

@@ -54,10 +54,10 @@ export const membersReport = Effect.gen(function* () {
   return { schema: "members/v1", node: membership.self, asOf: yield* asOf, members } satisfies MembersReport
 })
 
-/** Events among which the last change of each member is looked for. */
+/** Number of recent events that are searched for each member's last change. */
 const eventsScanned = 1000
 
-/** Why each member is in its state, as the events tell it. */
+/** Why each member is in its state, according to the events. */
 const toldReasons = ({ recent }: EventLog["Service"]) =>
   Effect.map(
     recent({ limit: eventsScanned }),

@@ -31,7 +31,7 @@ export const MemberReport = Schema.Struct({
   tags: Schema.Record(Schema.String, Schema.String),
   /** Of its agent. */
   version: Schema.optional(Schema.String),
-  /** Whether it answers this node's calls: after five failures in a row nobody here calls it, but for a try every 30 s. */
+  /** Whether it answers this node's calls. After five consecutive failures this node only tries once every 30 s. */
   reach: Schema.optional(Schema.Literals(["reachable", "unreachable"])),
   /** SWIM: which of its runs this is about; rises with every restart. */
   generation: Schema.optional(Schema.Finite),

@@ -1,4 +1,4 @@
-/** Refuses pins that would mean nothing, so that a wrong name is told at once. */
+/** Refuses pins that would have no effect, so that a wrong name is reported at once. */
 import type { ShardDirectory } from "@coterie/rebalancer"
 import { Effect } from "effect"
 

@@ -10,8 +10,8 @@ import { notJoined, watchJoin } from "./core/startupJoin.ts"
 const roundsMin = 2
 
 /**
- * Ends the phase when the answers to the first round of heartbeats had their time: at the second round; with SWIM when this node is also in the
- * cluster, or for `deadAfter` nobody answered at all.
+ * Ends the joining phase at the second round of heartbeats, when the first round has had time for its answers. With SWIM this node must
+ * also have joined, or have had no answer for `deadAfter`.
  */
 export const completeJoin = Effect.fnUntraced(function* (
   { membership: { deadAfter, interval } }: RuntimeConfig,

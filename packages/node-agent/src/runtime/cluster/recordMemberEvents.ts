@@ -1,4 +1,4 @@
-/** Writes down what the blocks of an agent tell of themselves. */
+/** Records the changes that the agent's services report as events. */
 import type { Member, Membership, PeerRefusal, Swim, SwimNotice } from "@coterie/membership"
 import { Effect, Stream } from "effect"
 

@@ -1,4 +1,4 @@
-/** The ground floor of an agent: membership, heartbeats and calls between peers. */
+/** Starts the cluster services: membership, heartbeats and calls between peers. */
 import {
   HeartbeatMembership,
   type Heartbeats,
@@ -83,7 +83,7 @@ const sealWithKeys = Effect.fnUntraced(function* (config: RuntimeConfig) {
   return { seal, keyring: acceptPlaintext ? undefined : yield* makeOwnKeyring(seal.keyring, kept) }
 })
 
-/** A fixed membership, over heartbeats that are exchanged with nobody; a call to a peer fails, as no address is known. */
+/** A fixed membership that exchanges no heartbeats. A call to a peer fails, because no address is known. */
 const alone = ({ cluster, membership, node }: RuntimeConfig) =>
   StaticMembership.layer({
     self: node.id,

@@ -1,4 +1,4 @@
-/** The ground floor on SWIM: membership, and among the voters the heartbeats of the election. */
+/** The cluster services on SWIM: membership, and the election's heartbeats among the voters. */
 import { join } from "node:path"
 
 import {

@@ -122,7 +122,7 @@ const refusal = ({ message: detail, reason }: TransferRefused) => {
   }
 }
 
-/** Who leads the agents. Fails with `NotThere` when they elect nobody. */
+/** Who leads the agents. Fails with `NotThere` if they run no election. */
 const ownLeaderReport = Effect.gen(function* () {
   const { election } = yield* AgentElection
   if (election === undefined)

@@ -35,7 +35,7 @@ export const TransferReport = Schema.Struct({
 /** The agents' leader was asked to hand leadership over. */
 export type TransferReport = typeof TransferReport.Type
 
-/** Why the agents' leader leads, and nobody else. */
+/** Why the agents' leader leads and the other nodes do not. */
 export const ExplainLeaderReport = Schema.Struct({
   schema: Schema.Literal("explain-leader/v1"),
   /** The node that was asked. */
@@ -49,5 +49,5 @@ export const ExplainLeaderReport = Schema.Struct({
   noVote: Schema.optional(Schema.String),
   explanation: LeadershipExplanation
 })
-/** Why the agents' leader leads, and nobody else. */
+/** Why the agents' leader leads and the other nodes do not. */
 export type ExplainLeaderReport = typeof ExplainLeaderReport.Type

@@ -55,7 +55,7 @@ const followed = (config: RuntimeConfig) => {
       deadAfter: membership.deadAfter,
       termsFence
     }),
-    // Who asks other voters than the rest may be told of another leader.
+    // A node with a different list of voters may see a different leader.
     Layer.effectDiscard(Effect.flatMap(Heartbeats, (heartbeats) => watchConfigs(heartbeats, configured)))
   )
 }

@@ -9,7 +9,7 @@ import { LeaderApi, LeadershipGroup } from "./api.ts"
 import { describeLeader, describeTransfer } from "./describeLeadership.ts"
 import { LeaderReport, TransferReport } from "./responses.ts"
 
-/** How often `--wait` looks who leads. */
+/** How often `--wait` polls for the leader. */
 const pollInterval = Duration.millis(50)
 
 /** Transfers the agents' leadership; with `wait`, returns when the next leader is seen. */
@@ -23,7 +23,7 @@ export const moveLeader = Effect.fnUntraced(function* (to: string, wait: boolean
   if (successor.leader !== to) return yield* elsewhere(`${successor.leader} leads instead of ${to}`)
 })
 
-/** A node that lags names the old leader in the old term for a moment, and nobody in between. Who let go may have to lead again, in a later term. */
+/** A lagging node briefly reports the old leader in the old term, and then no leader. The node that resigned may lead again in a later term. */
 const awaitSuccessor = Effect.fnUntraced(function* ({ from, released, term, to }: TransferReport) {
   const timeout = yield* Timeout
   return yield* ask(LeaderApi, (agent) => agent.state.leader({ query: {} })).pipe(

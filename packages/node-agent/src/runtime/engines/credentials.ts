@@ -6,7 +6,7 @@ import { AgentFailed } from "../../AgentFailed.ts"
 import { readArmoured } from "../../config/files/readArmoured.ts"
 import type { Login, tlsKeys } from "../../config/sections/engineKeys.ts"
 
-/** Fails with `AgentFailed` when the password is in a file that nobody has read. */
+/** Fails with `AgentFailed` if the password is in a file that has not been read. */
 export const userOf = Effect.fnUntraced(function* (login: Login, key: string) {
   const { password, username } = login
   yield* refuseUnread(login, "password", key)

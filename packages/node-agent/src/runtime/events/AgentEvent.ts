@@ -1,4 +1,4 @@
-/** What happened at a node, as the API and `coterie events` tell it. */
+/** What happened at a node, as the API and `coterie events` show it. */
 import { MemberState } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 
@@ -26,7 +26,7 @@ export const AgentEvent = Schema.TaggedUnion({
     ...eventHead,
     notice: Schema.String,
     reason: Schema.String,
-    /** Whom it is about, where that is another node that gave its name; of one that is not let in it is a claim. */
+    /** The other node that the event concerns, if it gave its name. The name of a refused node is not verified. */
     member: Schema.optional(Schema.String),
     /** Where that node is. */
     address: Schema.optional(Schema.String)
@@ -37,7 +37,7 @@ export const AgentEvent = Schema.TaggedUnion({
 /** One event. */
 export type AgentEvent = typeof AgentEvent.Type
 
-/** In a stream of events: some are not kept any more, between `after`, the last that the reader had, and `next`. */
+/** Marks missing events in a stream: those between `after`, the reader's last event, and `next` are no longer retained. */
 export const EventGap = Schema.TaggedStruct("gap", { after: Schema.Int, next: Schema.Int })
 /** A gap in a stream of events. */
 export type EventGap = typeof EventGap.Type

@@ -8,7 +8,7 @@ import { append, eventsAfter, makeEventRing, oldestId } from "./core/eventRing.t
 
 /** Which of the events that are kept. */
 export interface EventSelection {
-  /** At most so many, the newest. */
+  /** Maximum number of events; the newest are kept. */
   readonly limit: number
   /** None that is older. */
   readonly maxAgeMillis?: number | undefined
@@ -16,7 +16,7 @@ export interface EventSelection {
 
 /** The events of a node. */
 export interface Events<Event> {
-  /** Gives the event its number and time, and tells those who follow. */
+  /** Gives the event its number and time, and publishes it to followers. */
   readonly record: (happening: Happening | Happening<Event>) => Effect.Effect<void>
   /** Events that happened, oldest first. */
   readonly recent: (selection: EventSelection) => Effect.Effect<ReadonlyArray<Event>>

@@ -1,11 +1,11 @@
-/** Routes that tell what happened. */
+/** Routes for events. */
 import { Schema } from "effect"
 import { HttpApiEndpoint, HttpApiError, HttpApiGroup, HttpApiSchema, OpenApi } from "effect/http-api"
 
 import { countUpTo, describe } from "../../api/parameters.ts"
 import { type AnyEvent, EventGap } from "./AgentEvent.ts"
 
-/** Which of the events that are kept: at most so many, 1 to 10000, and none older than so many ms. */
+/** Selects events: at most `limit` (1 to 10,000), none older than `maxAgeMs`. */
 const eventSelection = {
   limit: countUpTo(10_000),
   maxAgeMs: Schema.optionalKey(

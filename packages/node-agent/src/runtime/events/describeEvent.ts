@@ -4,7 +4,7 @@ import { Schema } from "effect"
 import { printable } from "../../cli/print/table.ts"
 import { AgentEvent, type AnyEvent, type EventGap, type EventKind } from "./AgentEvent.ts"
 
-/** One event: when, of what kind, whom it concerns, what happened and why. */
+/** One event: its time, kind, subject, and what happened and why. */
 export const describeEvent = (kinds: ReadonlyArray<EventKind>, event: AnyEvent | EventGap): string => {
   if (!("id" in event)) return "gap  some events are no longer retained"
   const cells = isAgentEvent(event)

@@ -4,7 +4,7 @@ import { Context, Effect, type Schema } from "effect"
 import type { Diagnosis } from "./core/problemChanges.ts"
 import type { StatusField } from "./StatusField.ts"
 
-/** What a feature finds when somebody asks for the status. */
+/** What a feature reports for the status. */
 export interface Findings {
   /** What is wrong and what to do, one sentence each; the worst first. */
   readonly problems: ReadonlyArray<string>

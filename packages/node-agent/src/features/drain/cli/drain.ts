@@ -12,7 +12,7 @@ import { type Workload, NodeDrainReport, OverridesReport } from "../responses.ts
 import { awaitEmpty, describeWorkloads } from "./awaitEmpty.ts"
 import { whileDrained } from "./whileDrained.ts"
 
-/** The agents look for a leader this long, and then for a majority of disks. */
+/** Time for the agents to find a leader, and then to write to a majority of disks. */
 const deciding = Duration.seconds(15)
 
 /** Asks about what operators decide; what is not there is refused. */

@@ -7,7 +7,7 @@ import { describeAction } from "./describeAction.ts"
 
 const none = "-"
 
-/** One line for each group, with the agent that tells it: the one beside the leader, where that can be heard. */
+/** One line per group, with the agent that reports it: the agent beside the leader, if reachable. */
 export const describeGroups = ({ groups, problems }: GroupsReport, paint: Paint): ReadonlyArray<string> => [
   ...tableLines(
     ["GROUP", "LEADER", "TERM", "VOTERS", "NEAREST", "AGENT", "WHY"].map(paint.strong),

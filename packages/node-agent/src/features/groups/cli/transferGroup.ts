@@ -11,7 +11,7 @@ import { OverridesReport } from "../../drain/responses.ts"
 import { GroupPinsApi, GroupTransferApi } from "../api.ts"
 import { GroupTransferReport } from "../responses.ts"
 
-/** Most time that a transfer of a group and the look at its next leader take. */
+/** Maximum time for a group's transfer plus the check of its new leader. */
 const transferTimeout = Duration.seconds(30)
 
 /** The engine's driver waits for the outcome itself. */

@@ -41,7 +41,7 @@ export const mergeChanges = (
 const leadsAlready = (before: DatedChange | undefined, { term, to }: DatedChange): boolean =>
   before?.to === to && (before.term === term || before.term === undefined || term === undefined)
 
-/** Whether both tell the same, but for when it was first seen. */
+/** Whether both describe the same change, ignoring when it was first seen. */
 export const isSameChange = (a: ReadonlyArray<DatedChange>, b: ReadonlyArray<DatedChange>): boolean =>
   a === b || (a.length === b.length && a.every((change, index) => isSame(change, b[index])))
 

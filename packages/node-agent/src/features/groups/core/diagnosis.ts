@@ -18,7 +18,7 @@ export interface GoneAgent {
   readonly replicas: ReadonlyArray<string>
   /** What answers at its address, if it is not the agent, such as "N1 lives there, not n1". */
   readonly instead?: string | undefined
-  /** It lives, and refuses what this node says. */
+  /** The agent is running but rejects this node's messages. */
   readonly refuses?: boolean | undefined
   /** Why it refuses, unless the two have no key in common. */
   readonly refusal?: string | undefined
@@ -42,7 +42,7 @@ export const judge = (situation: ClusterView, noLeader?: NoLeader): Diagnosis =>
   ]
   const placeOf = (agent: string, known: ReadonlyArray<string> = []) =>
     replicas.filter((replica) => known.includes(replica.id) || beside(replica)?.id === agent)
-  // Several agents may tell of the same one, each in its own words: all choose the same.
+  // Several agents may report the same peer with different text. Every agent picks the same report.
   const outsiders = new Map(
     sights
       .flatMap((observation) => observation.outsiders ?? [])
@@ -151,6 +151,6 @@ const abandoned = (
       `${listed(alone.map((replica) => replica.id))} ${has} no live agent, so ${its} leaders are not moved; start agent ${id}`
     ]
   }
-  // Whoever starts the silent replica again is told of the agent then.
+  // If its replica is silent too, the dead agent is reported once the replica runs again.
   return state === "left" || place.some(isSilent) ? [] : [`agent ${id} is dead: start it`]
 }

@@ -60,7 +60,7 @@ export const countVoters = ({ leader, replicas }: Pick<GroupView, "leader" | "re
   }
 }
 
-/** Voters that don't count. One that nobody could ask may be well as long as there is a leader. */
+/** Voters that don't count towards the quorum. A voter of unknown state counts while the group has a leader. */
 const missingFrom = (voters: ReadonlyArray<ReplicaView>, leader: string | undefined) =>
   voters.filter(({ answers }) => (leader === undefined ? answers !== true : answers === false))
 

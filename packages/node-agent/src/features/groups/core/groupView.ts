@@ -5,7 +5,7 @@ import { type Healths, ownReplica, replicaKey, type ReplicaName } from "./replic
 /** One replica of a group. */
 export interface ReplicaView extends ReplicaName {
   readonly role: "leader" | "voter" | "nonVoter"
-  /** Undefined when nobody could tell. */
+  /** Undefined if unknown. */
   readonly answers: boolean | undefined
   /** Why it does not answer. */
   readonly detail?: string | undefined
@@ -16,7 +16,7 @@ export interface ReplicaView extends ReplicaName {
   readonly version?: string | undefined
   /** The last log entry that it has applied. */
   readonly position?: number | undefined
-  /** Log entries that the leader has applied and this replica has not; both were looked at within a second or so. */
+  /** Log entries that the leader has applied and this replica has not. The two readings are up to about a second apart. */
   readonly lag?: number | undefined
 }
 
@@ -27,7 +27,7 @@ export interface GroupView {
   readonly term: number | undefined
   /** Sorted by id, those without a vote last; empty when no agent has ever seen the group. */
   readonly replicas: ReadonlyArray<ReplicaView>
-  /** Agents that sit beside a replica of another engine, which calls a group the same. */
+  /** Foreign replicas: agents beside a replica of another engine cluster that has a group of the same name. */
   readonly strangers: ReadonlyArray<{ readonly agent: string; readonly replica: string }>
 }
 
@@ -53,7 +53,7 @@ export const viewGroups = (
     .map(([group, found]) => viewGroup(group, found, healths))
 }
 
-/** Replicas about which nobody has said whether they answer, each once, with a group that it belongs to. */
+/** Replicas of unknown reachability, each listed once with one of its groups. */
 export const unknownReplicas = (
   groups: ReadonlyArray<GroupView>
 ): ReadonlyArray<{ readonly group: string; readonly replica: ReplicaName }> => {
@@ -137,7 +137,7 @@ const bestOf = (readings: ReadonlyArray<Reading>): GroupObservation | undefined 
       (best, next) => (best === undefined || isBetter(next, best) ? next : best),
       undefined
     )
-  // What the engine said before it fell silent tells its replicas, not who leads now.
+  // An old observation still gives the replicas, but not the current leader.
   if (best?.trouble === undefined) return best
   const { leader: _leader, ...remembered } = best
   return remembered

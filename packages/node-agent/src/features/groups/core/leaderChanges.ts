@@ -7,7 +7,7 @@ import type { GroupView } from "./groupView.ts"
 /** The last known leader of each group. */
 export type Leaders = ReadonlyMap<string, string>
 
-/** The leaders now; where there is none, the last one stays, so that the next one is news only if it is another. */
+/** The current leaders. A group without a leader keeps its last one, so that its re-election is not a change. */
 export const leadersOf = (groups: ReadonlyArray<GroupView>, before: Leaders = new Map()): Leaders =>
   new Map(
     groups.flatMap(({ group, leader = before.get(group) }) => (leader === undefined ? [] : [[group, leader]]))

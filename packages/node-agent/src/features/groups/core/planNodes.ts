@@ -33,8 +33,8 @@ export const planNodes = (
 }
 
 /**
- * Tells which member a replica is beside: the member of its name, else the only member on its host. Where several members share a host, as on
- * one machine, addresses say nothing, and it is undefined.
+ * Finds the member on a replica's node: the member with the replica's name, otherwise the only member on its host. Undefined if several
+ * members share the host.
  */
 export const colocatedMember = <M extends Located>(
   members: ReadonlyArray<M>

@@ -1,4 +1,4 @@
-/** Which replicas answer: as the agents beside them see it, and elsewhere as somebody found who asked them. */
+/** Which replicas answer, according to the agents beside them, or otherwise to a probe. */
 import type { AgentObservation, GroupObservation } from "../observe/Observation.ts"
 
 /** A replica as the engine names it. */

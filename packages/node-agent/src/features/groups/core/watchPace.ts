@@ -1,16 +1,16 @@
-/** How often an agent looks at the engine in the background. A look may ask about each group and each agent, so large clusters look less often. */
+/** How often an agent checks the engine in the background. A check may query each group and each agent, so large clusters check less often. */
 import type { AgentObservation } from "../observe/Observation.ts"
 
 const restMillisPerGroup = 20
 const restMillisPerAgent = 200
 
-/** Looks in a row that may come early. It bounds the cost of an engine that changes all the time. */
+/** Maximum number of consecutive early checks. Bounds the cost of an engine that changes all the time. */
 const earlyChecksMax = 5
 
 const keptMillisPerAgent = 5000
 const keptMillisMax = 300_000
 
-/** What there is to look at. */
+/** The sizes that determine the cost of a check. */
 export interface ClusterSize {
   readonly heartbeatMillis: number
   readonly groups: number
@@ -25,13 +25,13 @@ export const readingRestMillis = ({ groups, heartbeatMillis }: Omit<ClusterSize,
 const confirmMillis = ({ groups, heartbeatMillis }: ClusterSize): number =>
   Math.max(2 * heartbeatMillis, groups * restMillisPerGroup)
 
-/** The rest after a look. News ends it once `leastMillis` have passed. */
+/** The pause after a check. An update ends it once `leastMillis` have passed. */
 export interface Rest {
   readonly leastMillis: number
   readonly mostMillis: number
 }
 
-/** The rest after a look. `earlyChecks` counts the looks since the last usual rest. A new problem needs a second look. */
+/** The pause after a check. `earlyChecks` counts the checks since the last full pause. A new problem needs a second check. */
 export const restAfterCheck = (
   size: ClusterSize,
   { earlyChecks, hasNewProblem }: { readonly earlyChecks: number; readonly hasNewProblem: boolean }
@@ -41,13 +41,13 @@ export const restAfterCheck = (
   return { leastMillis: size.groups * restMillisPerGroup, mostMillis: usualRestMillis(size) }
 }
 
-/** The number of early looks in a row after one more rest. */
+/** The number of consecutive early checks after one more pause. */
 export const countEarlyChecks = (size: ClusterSize, before: number, restedMillis: number): number =>
   restedMillis < usualRestMillis(size) ? before + 1 : 0
 
 const exactly = (millis: number): Rest => ({ leastMillis: millis, mostMillis: millis })
 
-/** Time between two looks while nothing changes. */
+/** Time between two checks while nothing changes. */
 const usualRestMillis = (size: ClusterSize): number =>
   Math.max(confirmMillis(size), size.agents * restMillisPerAgent)
 

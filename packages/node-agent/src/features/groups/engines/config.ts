@@ -29,7 +29,7 @@ const NatsUrl = engineUrl(
   (text) => /^(nats|tls):\/\/[^/@?#\s]+\/?$/.test(text) && URL.canParse(text)
 )
 
-/** Engines that do not tell of their groups. */
+/** Engines that do not list their groups. */
 const grouped = (url: ReturnType<typeof httpOrigin>) => ({
   url: optional(url, localNode),
   groups: optional(

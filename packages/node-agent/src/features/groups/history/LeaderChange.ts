@@ -1,11 +1,11 @@
-/** Changes of leaders and their causes, as agents tell each other. A later version may only add fields, and they must be optional. */
+/** Leader changes and their causes, as sent between agents. A later version may only add fields, and they must be optional. */
 import { Schema } from "effect"
 
 /** Why leadership moved. */
 export const LeaderCause = Schema.Struct({
   /**
-   * `operator`: somebody asked for it; `locality`: an agent found a better place; `drain`: the node of the old leader drains; `pin`: the group
-   * returned to where an operator pinned it; a later version may know others.
+   * `operator`: an operator requested it; `locality`: an agent found a better place; `drain`: the old leader's node is draining; `pin`: the
+   * group returned to its pinned replica. Later versions may add kinds.
    */
   kind: Schema.String,
   /** Who asked, such as `alice@127.0.0.1`, and why, as far as they said so. */
@@ -38,7 +38,7 @@ export const LeaderChange = Schema.Struct({
   from: Schema.optionalKey(Schema.String),
   to: Schema.String,
   term: Schema.optionalKey(Schema.Finite),
-  /** Absent when nobody asked for it: the leader was lost, or let go by itself. */
+  /** Absent if no transfer was requested: the leader was lost, or resigned. */
   cause: Schema.optionalKey(LeaderCause)
 })
 /** Another leader than before. */

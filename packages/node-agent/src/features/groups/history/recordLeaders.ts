@@ -48,7 +48,7 @@ export const groupLeaderRecorder = Effect.gen(function* () {
     const changes = hasChanged ? leaderChanges(before, groups, yield* observer.handOvers) : []
     before = leadersOf(groups, before)
     yield* history.record(changes)
-    // Who came to lead while this agent was away, and why, it cannot tell.
+    // This agent cannot know the causes of changes that happened while it was down.
     if (isFirst) return
     for (const news of leaderNews(changes))
       yield* events.record({ _tag: "notice", notice: "StoreLeader", reason: news })

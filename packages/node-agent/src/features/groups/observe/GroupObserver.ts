@@ -1,7 +1,6 @@
 /**
- * What the agents see of the engine: each looks at the engine node beside it, and tells the others when they ask.
- *
- * An agent of an earlier release, which knows no such question, is left out.
+ * Combines the agents' observations of the engine. Each agent reads the engine node beside it and answers the others' requests. Agents of
+ * earlier releases that lack the call are left out.
  */
 import type { GroupStatus } from "@coterie/election"
 import type { PeerCalls } from "@coterie/membership"
@@ -25,15 +24,15 @@ import { publishObservation } from "./publishObservation.ts"
 /** What the agents see of the engine. */
 export interface GroupObserver {
   /**
-   * The whole engine, the same at every node; this agent's observation comes first. At most 1 s old, plus the time that it took to find out. Agents
-   * without an engine are asked after news, and every few minutes.
+   * The view of the whole cluster, the same at every node; this agent's observation comes first. At most 1 s old, plus the time to collect
+   * it. Agents without an engine are asked after a change, and every few minutes.
    */
   readonly situation: Effect.Effect<ClusterView>
-  /** Like `situation`, but reads the engine node beside this agent anew: for a caller that has just seen it fail. */
+  /** Like `situation`, but reads the local engine node again. For a caller that has just seen it fail. */
   readonly lookAgain: Effect.Effect<ClusterView>
   /** The agent that decides about what the replica beside this one leads; another one only where several sit beside it. */
   decidingAgent(status: GroupStatus): Effect.Effect<string>
-  /** Tells the other agents that this one asks for a transfer, so that all know the cause when they see the next leader. */
+  /** Publishes that this agent is requesting a transfer, so that all agents know the cause when they see the next leader. */
   noteHandOver(handOver: HandOver): Effect.Effect<EndTransfer>
   /** What agents have just asked for, oldest first. Asks them now: a kept observation may be older than the transfer that explains a new leader. */
   readonly handOvers: Effect.Effect<ReadonlyArray<AgentTransfer>>
@@ -53,7 +52,7 @@ export interface ObserverUpdates {
   readonly forget: Effect.Effect<void>
 }
 
-/** What an agent looks at, and whom it asks. */
+/** The engine to observe, and the means to call other agents. */
 export interface GroupObserverOptions extends OwnObservationOptions {
   /** Calls that fail at once where the latest ones failed. */
   readonly calls: PeerCalls["Service"]

@@ -1,4 +1,7 @@
-/** What one agent sees of the engine, as agents tell each other. A later version may only add fields, and they must be optional. */
+/**
+ * One agent's observation of the engine, as sent between agents. Field names are part of the protocol. A later version may only add
+ * fields, and they must be optional.
+ */
 import { Schema } from "effect"
 
 import { HandOver } from "../history/LeaderChange.ts"
@@ -36,9 +39,9 @@ export type GroupObservation = typeof GroupObservation.Type
 /** An agent that should be a member and is not. */
 export const RejectedPeer = Schema.Struct({
   id: Schema.optionalKey(Schema.String),
-  /** The agent that lives in its place, if one does. */
+  /** The agent that is running at its address, if any. */
   instead: Schema.optionalKey(Schema.String),
-  /** Why it is none, and what to do. */
+  /** Why it is not a member, and what to do. */
   detail: Schema.String
 })
 /** An agent that should be a member and is not. */
@@ -46,7 +49,7 @@ export type RejectedPeer = typeof RejectedPeer.Type
 
 /** What one agent sees of the engine. */
 export const Observation = Schema.Struct({
-  /** Time since the agent began to look. */
+  /** Time since the observation began. */
   ageMs: Schema.Finite,
   /** Where peers reach the agent; its host tells which replica it should sit beside. */
   address: Schema.optionalKey(Schema.String),
@@ -62,7 +65,7 @@ export const Observation = Schema.Struct({
   hints: Schema.optionalKey(Schema.Boolean)
 })
 
-/** An observation as it is kept: whose it is, and when the look began, in monotonic ms of this node. */
+/** A cached observation: its agent, and when it began, in monotonic ms of this node. */
 export interface AgentObservation extends Omit<typeof Observation.Type, "ageMs"> {
   readonly agent: string
   readonly seenAtMillis: number

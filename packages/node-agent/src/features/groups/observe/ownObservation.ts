@@ -1,4 +1,4 @@
-/** What this agent sees of the engine beside it. While its engine is silent, it tells what it saw last, and that it is old. */
+/** This agent's observation of its engine node. While the engine is silent, it repeats the last observation, marked as old. */
 import type { ConsensusGroups, GroupStatus } from "@coterie/election"
 import type { Decision } from "@coterie/locality"
 import { type Membership, monotonicMillis } from "@coterie/membership"
@@ -10,7 +10,7 @@ import type { LeaderPlacer } from "../LeaderPlacer.ts"
 import { readGroups } from "../readGroups.ts"
 import type { AgentObservation, EngineProblem, GroupObservation } from "./Observation.ts"
 
-/** What an agent looks at. */
+/** The engine that an agent observes. */
 export interface OwnObservationOptions {
   readonly membership: Membership["Service"]
   /** The engine beside this agent; undefined when it manages none. */
@@ -18,7 +18,7 @@ export interface OwnObservationOptions {
   readonly placer: Effect.Effect<LeaderPlacer | undefined>
 }
 
-/** A look that remembers the one before. */
+/** Observes the engine, and remembers the previous observation. */
 export const makeOwnObservation = (options: OwnObservationOptions) => {
   const { groups: engine, membership } = options
   let known: ReadonlyMap<string, GroupObservation> = new Map()
@@ -54,7 +54,7 @@ export const makeOwnObservation = (options: OwnObservationOptions) => {
   })
 }
 
-/** Time for the process of a replica to show that it lives, when its groups cannot be read. */
+/** Time for a replica's process to answer when its groups cannot be read. */
 const wakeTimeout = Duration.millis(500)
 
 /** Finds out whether the replicas of groups that cannot be read answer at all, each replica once. */
@@ -85,7 +85,7 @@ const markAwake = Effect.fnUntraced(function* (
   })
 })
 
-/** This agent, and where the others were told that it lives. */
+/** This agent, with its advertised address. */
 export const colocatedSelf = ({ members, self }: Membership["Service"]): Effect.Effect<ColocatedReplica> =>
   Effect.map(members, (all) => {
     const address = all.find(({ id }) => id === self)?.address

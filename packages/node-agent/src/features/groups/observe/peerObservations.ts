@@ -14,12 +14,12 @@ import { ownReplica } from "../core/replicaHealth.ts"
 import { listTimeout } from "../readGroups.ts"
 import { type AgentObservation, Observation } from "./Observation.ts"
 
-/** Time for a peer to look at its engine, which may hang, and to answer. */
+/** Time for a peer to read its engine, which may hang, and to answer. */
 export const answerTimeout = Duration.sum(listTimeout, Duration.seconds(1))
 /** Time for one that others doubt already. */
 const doubtfulTimeout = Duration.seconds(1)
 const doubtInterval = Duration.millis(250)
-/** Time for whoever lives at the address of an agent that is gone. */
+/** Timeout for a call to the address of an agent that is gone. */
 const nonMemberTimeout = Duration.millis(500)
 /** Agents that are asked at a time. */
 const askedAtOnce = 16
@@ -61,7 +61,7 @@ export const requestObservations = Effect.fnUntraced(function* (
   }
 })
 
-/** Ends when the member is no longer taken for alive, so that nobody waits for an agent that was killed. */
+/** Ends when the member is no longer considered alive, so that no request waits for a killed agent. */
 const untilDoubted = ({ members }: Membership["Service"], agent: string): Effect.Effect<undefined> =>
   members.pipe(
     Effect.delay(doubtInterval),
@@ -69,7 +69,7 @@ const untilDoubted = ({ members }: Membership["Service"], agent: string): Effect
     Effect.as(undefined)
   )
 
-/** Its age counts from when it was asked for, so that nothing looks newer than it is. */
+/** The age counts from the request, so that no observation seems newer than it is. */
 const requestObservation = Effect.fnUntraced(function* (
   calls: PeerCalls["Service"],
   agent: string,
@@ -90,7 +90,7 @@ export const replicasBeside = ({ groups }: AgentObservation): ReadonlyArray<stri
   ...new Set(groups.flatMap((observation) => ownReplica(observation)?.id ?? []))
 ]
 
-/** Addresses that are looked at: a cluster that has shrunk has many that nobody lives at, and each costs the whole time. */
+/** Maximum number of addresses to check. A cluster that has shrunk has many unused ones, and each costs a full timeout. */
 const nonMembersMax = askedAtOnce
 
 /** Members that are dead or have left, and who answers at their addresses. `places` are the replicas that each sat beside. */
@@ -119,11 +119,11 @@ export const goneAgents = (
     { concurrency: askedAtOnce }
   )
 
-/** Whether another agent lives there now: then nobody misses the one before it. */
+/** Whether another agent now has that address. If so, the previous agent is not reported as missing. */
 const isTaken = (members: ReadonlyArray<Member>, address: string | undefined): boolean =>
   address !== undefined && members.some((member) => member.state === "alive" && member.address === address)
 
-/** Members that are doubted, no longer tell what they see, and did so before: they are as good as dead, long before that is certain. */
+/** Suspected members that used to send observations and have stopped. They are treated as dead long before membership confirms it. */
 export const silentAgents = (
   members: ReadonlyArray<Member>,
   sights: ReadonlyArray<AgentObservation>,
@@ -152,5 +152,5 @@ export const refusingAgents = (
       : [{ id, address, state: "dead", replicas: [], refuses: true, refusal }]
   })
 
-/** Kinds of `CallFailed` that mean that somebody else lives there. */
+/** Kinds of `CallFailed` that mean that another agent has that address. */
 const rejectionKinds = new Set(["wrong_peer", "wrong_cluster", "own_id"])

@@ -30,7 +30,7 @@ type Engine = ConsensusGroups["Service"] | undefined
 export const answerProbes = (calls: PeerCalls["Service"], engine: Engine) =>
   probeCall.serve(calls, (asked) => reachAll(engine, asked))
 
-/** Asks about each replica of which no agent tells; by the engine node of this agent, the first in `sights`, or of another one that works. */
+/** Probes each replica that no agent reports on, through this agent's engine node (the first in `sights`) or another working one. */
 export const askUnknown = Effect.fnUntraced(function* (
   { calls, groups: engine }: { readonly calls: PeerCalls["Service"]; readonly groups: Engine },
   sights: ReadonlyArray<AgentObservation>,

@@ -8,7 +8,7 @@ import { AgentEvent } from "../../../runtime/events/AgentEvent.ts"
 import type { EventLog } from "../../../runtime/events/EventLog.ts"
 import type { RejectedPeer } from "./Observation.ts"
 
-/** What tells of them. */
+/** The sources that reveal rejected peers. */
 export interface Witnesses {
   readonly config: RuntimeConfig
   readonly events: EventLog["Service"]
@@ -16,9 +16,9 @@ export interface Witnesses {
   readonly swim: Swim["Service"] | undefined
 }
 
-/** Refusals are told once a minute; an older one is over. */
+/** Refusals are recorded once a minute, so an older refusal has ended. */
 const refusalMaxAgeMillis = 90_000
-/** Events among which refusals are looked for. */
+/** Number of recent events that are searched for refusals. */
 const eventsScanned = 1000
 
 /** Each with what to do about it. When this node itself is not let in it knows of no other. */
@@ -50,11 +50,11 @@ export const findRejectedPeers = Effect.fnUntraced(function* ({
 const livingIn = ({ members }: Witnesses["membership"]) =>
   Effect.map(members, (all) => all.filter(({ state }) => state === "alive"))
 
-/** A stranger comes from another port each time, which would make it another problem. */
+/** A rejected peer connects from a new port each time, which would make each attempt a new problem. */
 const withoutPort = (reason: string, address = ""): string =>
   reason.replace(address, hostOf(address) ?? address)
 
-/** Listed peers in whose place an agent lives that nobody lists: a name is another one when only its case differs. */
+/** Listed peers at whose address an unlisted agent runs. Ids that differ only in case are different ids. */
 const misnamed = (
   peers: ReadonlyArray<{ readonly id: string; readonly address?: string }>,
   living: ReadonlyArray<Member>

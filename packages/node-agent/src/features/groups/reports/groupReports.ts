@@ -14,8 +14,8 @@ import { engineTimeout, type GroupReading, readGroups, silence } from "../readGr
 import type { GroupReport, GroupsReport } from "../responses.ts"
 
 /**
- * Who leads a group of the engine, by the engine node beside this agent; where that one does not tell, as the other agents see it. Fails with
- * `NotThere` for an unknown group, with `EngineUnavailable` when nobody can tell.
+ * Who leads a group, according to the local engine node, or otherwise to the other agents. Fails with `NotThere` for an unknown group,
+ * and with `EngineUnavailable` if no agent knows.
  */
 export const groupLeaderReport = Effect.fnUntraced(function* (group: string) {
   return yield* leaderBeside(group).pipe(

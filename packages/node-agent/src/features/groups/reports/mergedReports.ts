@@ -1,4 +1,4 @@
-/** One answer out of what several agents know; of each thing the agent tells that decides about it. */
+/** Merges several agents' reports. Each entry comes from the agent that decides about it. */
 import type { Decision } from "@coterie/locality"
 
 import { isQuorumLost, judgeGroups } from "../core/groupDiagnosis.ts"
@@ -6,7 +6,7 @@ import type { GroupView } from "../core/groupView.ts"
 import type { GroupReport, GroupsReport } from "../responses.ts"
 import type { OthersAnswers } from "./peerAnswers.ts"
 
-/** Every group once, as the agent beside its leader tells of it. */
+/** Every group once, as reported by the agent beside its leader. */
 export const mergeGroups = (
   own: GroupsReport,
   { answers, missing }: OthersAnswers<GroupsReport>
@@ -24,7 +24,7 @@ export const mergeGroups = (
     ...head,
     asOf: [own, ...answers].map(({ asOf }) => asOf).toSorted()[0] ?? own.asOf,
     engine: own.engine ?? answers.find(({ engine }) => engine !== undefined)?.engine,
-    // The replica beside the agent that was asked, not beside the one that tells.
+    // The replica beside the agent that was asked, not beside the agent that reported the group.
     groups: [...rows.values()].map((row) => Object.assign({}, row, { self: beside.get(row.group) })),
     // What others know makes up for an engine node that is silent here.
     ...(answers.length === 0
@@ -33,7 +33,7 @@ export const mergeGroups = (
   }
 }
 
-/** Adds what only all agents together can tell: an engine node without a quorum reports no more than that it elects. */
+/** Adds the diagnosis of all agents together: an engine node without a quorum only reports an election. */
 export const withDiagnosis = (report: GroupsReport, views: ReadonlyArray<GroupView>): GroupsReport => {
   const problems = judgeGroups(views)
   if (problems.length === 0) return report

@@ -18,7 +18,7 @@ export interface OthersAnswers<A> {
 /** Agents that are asked at a time. */
 const askedAtOnce = 16
 
-/** Has every other agent that manages an engine answer a GET of this path. An agent that is asked so tells only what it knows itself. */
+/** Sends a GET of this path to every other agent that manages an engine. Each answers only with what it knows itself. */
 export const othersAnswers = Effect.fnUntraced(function* <A>(question: {
   readonly schema: Schema.Decoder<A>
   readonly url: string

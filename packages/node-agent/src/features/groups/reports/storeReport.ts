@@ -69,7 +69,7 @@ export const historyReport = Effect.fnUntraced(function* ({
   return { schema: "history/v1", node: (yield* Membership).self, changes } satisfies HistoryReport
 })
 
-/** When the earliest agent that adds to the answer began to look. */
+/** When the oldest observation in the answer began. */
 export const asOfObservations = Effect.fnUntraced(function* (sights: ReadonlyArray<AgentObservation>) {
   const nowMillis = yield* monotonicMillis
   const telling = sights.filter((observation, index) => index === 0 || !isBlank(observation))

@@ -7,7 +7,7 @@ import type { HandOver } from "../history/LeaderChange.ts"
 
 /** A transfer is the cause of what happens within this time. */
 const keptMillis = 20_000
-/** Transfers that are told at most. */
+/** Maximum number of transfers to publish. */
 const publishedMax = 256
 
 /** Which change a transfer explains now that it has ended; undefined when it failed and explains none. */

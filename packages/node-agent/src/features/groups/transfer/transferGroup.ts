@@ -60,7 +60,7 @@ const asksAgain = Effect.fnUntraced(function* (response: HttpServerResponse.Http
   return mayAskAgain(response) && (yield* Caller).via === undefined
 })
 
-/** Whether the name is that of an agent that has yet to tell which replica it sits beside, as just after a start. */
+/** Whether the name is an agent that has not yet reported its replica, as just after a start. */
 const isTargetUnheard = Effect.fnUntraced(function* (name: string) {
   const state = (yield* (yield* Membership).members).find(({ id }) => id === name)?.state
   return state !== undefined && isUnheard(yield* (yield* Groups).observer.situation, name, state)
@@ -76,7 +76,7 @@ const transferOnce = Effect.fnUntraced(function* (wanted: Wanted) {
   const forward = view === undefined ? Effect.fail(noSuchGroup(cluster.groups)) : handOn(view, view.leader)
   const { from, isLedElsewhere, skipsEngine } = routeTransfer(cluster, group, (yield* Membership).self)
   if (engine === undefined || skipsEngine) return yield* forward
-  // Read first: if a transfer gets no answer, nobody knows whether it may be repeated elsewhere.
+  // Read first: a transfer that gets no answer cannot safely be repeated elsewhere.
   const status = yield* Effect.result(readStatus(engine, group))
   if (Result.isFailure(status))
     return yield* isLedElsewhere ? forward : whyNot(status.failure, cluster.groups, view)

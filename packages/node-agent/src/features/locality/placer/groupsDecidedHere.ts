@@ -55,7 +55,7 @@ export const groupsDecidedHere = (
     stepDown && ((group, options) => told({ group }, options?.term, stepDown(group, options)))
   return ConsensusGroups.of({
     ...groups,
-    // Read anew each time: what an engine can do is known from its first answer on.
+    // Read each time: an engine's capabilities are known only after its first answer.
     get capabilities() {
       return groups.capabilities
     },

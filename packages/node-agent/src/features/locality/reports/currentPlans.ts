@@ -1,4 +1,4 @@
-/** Plans in line with the engine as it is now. The planner knows only its last look, which may be minutes old. */
+/** Adjusts plans to the engine's current state. The planner's last evaluation may be minutes old. */
 import type { GroupPlanReport, LeaderLocality, PlanNode } from "@coterie/locality"
 import { Effect } from "effect"
 

@@ -21,7 +21,7 @@ export const mergeDecisions = (
   }
 }
 
-/** Each group once; every agent tells of those that it decides about. */
+/** Each group once. Every agent reports the groups that it decides about. */
 export const mergePlans = (
   own: LocalityPlanReport,
   { answers, missing }: OthersAnswers<LocalityPlanReport>

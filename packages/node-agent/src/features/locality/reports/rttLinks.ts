@@ -1,4 +1,4 @@
-/** The links of a latency matrix: those that were measured, and bounds for those that nobody measured. */
+/** The links of a latency matrix: measurements, and bounds for unmeasured links. */
 import { type Freshness, type LatencyMatrix, readLink } from "@coterie/locality/core/latencyMatrix"
 import { distancesBetween } from "@coterie/locality/core/quorumDistances"
 

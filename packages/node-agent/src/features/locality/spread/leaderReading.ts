@@ -3,7 +3,7 @@ import type { LeaderReading } from "@coterie/rebalancer"
 
 import type { ClusterView } from "../../groups/core/diagnosis.ts"
 
-/** How far each group's leader had written its log when it was last looked at. */
+/** The log position of each group's leader at the last reading. */
 export type LogEnds = ReadonlyMap<string, { readonly applied: number; readonly atMillis: number }>
 
 /** Costs beyond this are those that nothing bounds. */

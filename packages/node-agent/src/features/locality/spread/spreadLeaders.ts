@@ -44,8 +44,8 @@ const planCall = PeerCall.make({
 })
 
 /**
- * Has leaders stay where operators keep them, until the scope closes. With `locality.maxDetour` it also plans while this agent is elected, and heeds
- * the plan of whoever is.
+ * Keeps pinned leaders in place until the scope closes. With `locality.maxDetour` it also plans while this agent is elected, and applies
+ * the elected agent's plan.
  */
 export const spreadLeaders = Effect.fnUntraced(function* (surroundings: Surroundings) {
   const { calls, config, decisions, election, locality } = surroundings

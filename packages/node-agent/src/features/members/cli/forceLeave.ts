@@ -1,4 +1,4 @@
-/** `coterie members force-leave`: a dead member is not waited for any more. */
+/** `coterie members force-leave`: marks a dead member as left. */
 import { Effect } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"

@@ -102,7 +102,7 @@ export const showShard = Effect.fnUntraced(function* (wanted: WantedShard) {
   ])
 })
 
-/** How many shards may not run now: nobody owns them, or their owner is silent and keeps them until its leases have run out. */
+/** How many shards cannot run now: they have no owner, or their owner is silent and its leases have not expired. */
 export const describeMissing = (
   unowned: number,
   processes: ReadonlyArray<Pick<ShardSpace["processes"][number], "condition" | "shards">>

@@ -84,7 +84,7 @@ const problemIn = (action: SweepAction): string | undefined => {
   return reason._tag === "metricsUnavailable" ? reason.detail : undefined
 }
 
-/** A defect ends the duty, and nobody else would say so than a line in the log. */
+/** A defect ends the balancing. Without this, only a log line would show it. */
 const breakdown = (cause: Cause.Cause<never>): string | undefined => {
   if (Cause.hasInterruptsOnly(cause)) return undefined
   const defect = Cause.squash(cause)

@@ -56,7 +56,7 @@ export const orderedPlacement = (
     stillWanted: (planned) =>
       Effect.match(present, {
         onSuccess: (now) => stillWanted(planned, now.premises),
-        // What nobody can check is not done; the next plan starts from what the servers show then.
+        // A move that cannot be checked is skipped. The next plan starts from what the servers show then.
         onFailure: () => () => false
       })
   }

@@ -75,7 +75,7 @@ export const applyBalance = Effect.gen(function* () {
   if (failure !== undefined) return yield* new CliFailure({ code: exitCode.refused, detail: failure })
 })
 
-/** Looks until the run has ended, and draws a bar where somebody watches. */
+/** Polls until the run has ended, and draws a progress bar on a terminal. */
 const followRun = Effect.gen(function* () {
   const isWatched = process.stderr.isTTY
   for (;;) {

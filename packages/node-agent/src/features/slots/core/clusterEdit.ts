@@ -2,7 +2,7 @@
 
 const addedMax = 1000
 
-/** What to assume: so many empty nodes more, these drained, these dead. */
+/** The assumptions: a number of added empty nodes, drained nodes and dead nodes. */
 export interface AssumedEdit {
   readonly add: number
   readonly drain: ReadonlyArray<string>

@@ -39,7 +39,7 @@ export const shardsDrainedBy = (topology: Topology, drains: Drains, name: string
   )
 }
 
-/** The shards that a drained replica has taken over. Nobody asked to empty them, so their slots stay. */
+/** The shards that a drained replica has taken over. No operator asked to empty them, so their slots stay. */
 export const shardsTakenOver = (topology: Topology, drains: Drains, name: string): ReadonlyArray<Shard> => {
   const drained = drainingShards(topology, drains)
   return drains.drained.includes(name) ? shardsLedAt(topology, name).filter(({ id }) => !drained.has(id)) : []

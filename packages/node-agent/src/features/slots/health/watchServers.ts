@@ -1,4 +1,4 @@
-/** Tells the other agents which server this agent belongs to, and asks all servers about themselves when somebody wants to know. */
+/** Publishes which server this agent belongs to, and queries all servers on demand. */
 import type { Membership } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import {

@@ -13,7 +13,7 @@ import { unknownSlots } from "../core/unknownSlots.ts"
 import type { SlotBalance } from "../SlotBalance.ts"
 import { Slots } from "../Slots.ts"
 
-/** Where this agent cannot tell, the result is a holding without a count, so that nobody takes the node for empty. */
+/** If this agent cannot count the slots, the result is a workload without a count, so that the node is not considered empty. */
 export const slotWorkloads = Effect.fnUntraced(function* (
   drains: Drains,
   name: string

@@ -1,8 +1,6 @@
 /**
- * When a node that starts has joined on SWIM.
- *
- * A node that was refused stays outside until somebody lets it in: as a cluster of one it would look ready, and an orchestrator that restarts
- * node after node would go on to lock out the next.
+ * Decides when a starting node has joined on SWIM. A refused node stays outside until a member admits it. As a cluster of one it would
+ * look ready, and a rolling restart would then lock out the next node too.
  */
 
 /** What is seen of SWIM at one round. */
@@ -20,14 +18,14 @@ export interface StartupJoin {
   readonly isJoined: boolean
   /** A seed once said no, or the name is taken. */
   readonly wasRefused: boolean
-  /** Rounds in a row after attempts that nobody answered. */
+  /** Consecutive rounds with unanswered join attempts. */
   readonly quietRounds: number
 }
 
 /** A node that has only just started. */
 export const notJoined: StartupJoin = { isJoined: false, wasRefused: false, quietRounds: 0 }
 
-/** One round later; a first node, whom nobody answers for so many rounds, is a cluster of its own. */
+/** The state one round later. A first node that gets no answer for enough rounds forms its own cluster. */
 export const watchJoin = (
   before: StartupJoin,
   observation: JoinObservation,

@@ -28,7 +28,10 @@ export const append = <E>(ring: EventRing<E>, event: E): void => {
   ring.nextId += 1
 }
 
-/** What follows the event `afterId`, `most` events at once; `missed` when what came next is not there any more, or another run of the node wrote it. */
+/**
+ * Up to `most` events after `afterId`. `missed` is set if the next event is no longer retained, or if `afterId` is from another run of
+ * the node.
+ */
 export const eventsAfter = <E>(
   ring: EventRing<E>,
   afterId: number,

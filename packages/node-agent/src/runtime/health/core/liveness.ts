@@ -18,8 +18,8 @@ export interface LoopObservation {
 }
 
 /**
- * Starts watching a loop that makes a step each interval. It may be silent for three intervals, at least for as long as the event loop may
- * lag, and for `stepMillisMax` more: the time that one step may wait for somebody else.
+ * Starts watching a loop that makes a step each interval. The loop may be silent for three intervals or the permitted event loop lag,
+ * whichever is longer, plus `stepMillisMax`: the time that one step may wait for another system.
  */
 export const watchLoop = (
   name: string,

@@ -21,31 +21,31 @@ export const fault = (
   subject = ""
 ): string => `${kind} ${subject}`
 
-/** What a watch remembers between two looks. */
+/** What is remembered between two checks. */
 export interface ProblemMemory {
-  /** Sentences of the last look. */
+  /** Sentences of the last check. */
   readonly seen: ReadonlySet<string>
   /** Problems that began and are not over, oldest first. */
   readonly open: ReadonlyArray<Problem>
 }
 
-/** The memory before the first look. */
+/** The memory before the first check. */
 export const noProblems: ProblemMemory = { seen: new Set(), open: [] }
 
-/** What one look adds. */
+/** What one check changes. */
 export interface ProblemChanges {
   readonly began: ReadonlyArray<string>
   readonly ended: ReadonlyArray<string>
   /** Lasting problems that `status` names. At least 1 while a new sentence replaces an open one. */
   readonly count: number
-  /** A problem awaits its second look. */
+  /** A problem awaits its second check. */
   readonly isUnconfirmed: boolean
 }
 
 /** Replaced problems that stay open at most: an engine's error text may differ each time. */
 const replacedMax = 100
 
-/** Takes in one look. A problem begins at its second look in a row, so that a transfer raises no alarm. */
+/** Applies one check. A problem begins when two consecutive checks find it, so that a transfer raises no alarm. */
 export const applyDiagnosis = (
   { open, seen }: ProblemMemory,
   { faults, problems }: Diagnosis
@@ -56,7 +56,7 @@ export const applyDiagnosis = (
   const began = unreported.filter(({ sentence }) => seen.has(sentence))
   const named = [...open.filter(({ sentence }) => now.has(sentence)), ...began]
   const dropped = open.filter(({ sentence }) => !now.has(sentence))
-  // When `status` says ok, events must agree, even if nobody can tell about some replica.
+  // When `status` says ok, events must agree, even if the state of some replica is unknown.
   const replaced = dropped
     .filter((trouble) => now.size > 0 && trouble.faults.some((key) => faults.has(key)))
     .slice(-replacedMax)
