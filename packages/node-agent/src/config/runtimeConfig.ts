@@ -85,7 +85,7 @@ export const electionKeys = {
   lease: withDefault(
     durationBetween("500ms", "10m"),
     "4s",
-    "`leased`, `lease`: how long a vote or the lease is lent, and so how long nobody leads after a leader crashed. Use the same on every node."
+    "`leased`, `lease`: duration of the leader's lease, and so the time without a leader after a crash. Use the same value on every node."
   ),
   cooldown: withDefault(
     durationBetween("0s", "1d"),

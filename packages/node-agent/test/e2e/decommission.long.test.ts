@@ -51,7 +51,7 @@ on(
     const [other = "", third = ""] = voters.filter((id) => id !== old)
     assert.include(
       await fleet.coterie(other, "decommission n9", 5),
-      "n9 is no agent (n1, n2 and n3) and no member of an engine"
+      "n9 is neither an agent (n1, n2 and n3) nor a member of an engine"
     )
     assert.match(
       await fleet.coterie(other, `decommission ${old} --dead`, 5),

@@ -124,7 +124,7 @@ const afterCancel = ({ groups, replacement, valkey }: Operation): ReadonlyArray<
       ]),
   ...(groups.length === 0 && valkey === undefined
     ? []
-    : ["look at coterie store: data that has moved, and members that were removed, are not brought back"])
+    : ["check coterie store: data that has moved, and members that were removed, are not brought back"])
 ]
 
 const bulletinOf = (

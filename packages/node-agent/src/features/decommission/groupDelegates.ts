@@ -140,7 +140,7 @@ const anyOf = Effect.fnUntraced(function* <A>(
     if (Result.isSuccess(result)) return result.success
     failures.push(`${agent}: ${result.failure}`)
   }
-  const causes = failures.length === 0 ? "no living agent has it" : failures.slice(0, 3).join("; ")
+  const causes = failures.length === 0 ? "no live agent has it" : failures.slice(0, 3).join("; ")
   return yield* Effect.fail(`group ${group} cannot be read (${causes})`)
 })
 

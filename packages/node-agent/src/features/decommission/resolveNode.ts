@@ -39,7 +39,7 @@ export const resolveNode = Effect.fnUntraced(function* (wanted: Wanted) {
   if (hasNothing && agent === undefined && earlier === undefined) {
     const known = fewOf(members.map(({ id }) => id).toSorted())
     return yield* new NotThere({
-      detail: `${node} is no agent (${known}) and no member of an engine (coterie store lists them)`
+      detail: `${node} is neither an agent (${known}) nor a member of an engine (coterie store lists them)`
     })
   }
   const wasDrained = (yield* (yield* Overrides).latest()).drained.includes(node)
@@ -83,7 +83,7 @@ const replacementMisfit = (
   if (valkey !== undefined)
     return { problem: "replace adds no Valkey server", remedy: `start ${name} as a replica, ${then}` }
   if (hasNothing)
-    return { problem: `${node} is no member of any group of an engine`, remedy: `start ${name}, ${then}` }
+    return { problem: `${node} is not a member of any group of an engine`, remedy: `start ${name}, ${then}` }
   return (
     (peerPort ?? clientPort) !== undefined &&
     groups.length > 1 && {
@@ -104,7 +104,7 @@ const resolveGroups = Effect.fnUntraced(function* (wanted: Wanted, members: Read
       ? [
           {
             problem: `the agent ${agent} cannot take part: ${groups.failure}`,
-            remedy: "mend that, or stop it"
+            remedy: "fix that, or stop the agent"
           }
         ]
       : []

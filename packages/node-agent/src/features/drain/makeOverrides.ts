@@ -66,7 +66,9 @@ const openDecisions = Effect.gen(function* () {
   const config = yield* CurrentConfig
   const { election, note } = yield* AgentElection
   if (election === undefined || note === undefined)
-    return Result.fail("this needs election.strategy: leased or lease, which keep what operators decide")
+    return Result.fail(
+      "this needs election.strategy: leased or lease, which can store drains, pins and pauses"
+    )
   if (!arePeersProven(config) && !isAlone(config))
     return Result.fail(
       "agents without keys do not accept commands from each other; set membership.keys_file on all nodes"

@@ -102,7 +102,7 @@ describe("coterie decommission", () => {
           yield* n2.run("decommission n1"),
           /only 0 of the agents' 1 voters would be left; add a voter/
         )
-        assert.match(yield* n2.run("replace n2 --with n3"), /n2 is no member of any group of an engine/)
+        assert.match(yield* n2.run("replace n2 --with n3"), /n2 is not a member of any group of an engine/)
 
         yield* n1.runRooms
         yield* eventually(check, (said) => said.startsWith("0: "))
@@ -113,7 +113,7 @@ describe("coterie decommission", () => {
 
         yield* n1.run("undrain n2")
         yield* eventually(n1.run("drain"), (said) => said.includes("drained: n2"))
-        assert.strictEqual(yield* n1.run("recommission n2"), "0: n2 takes work again")
+        assert.strictEqual(yield* n1.run("recommission n2"), "0: n2 is back in service")
         yield* eventually(n2.health.drainState, ({ _tag }) => _tag === "Serving")
         assert.strictEqual(yield* n1.run("decommission"), "0: no node is decommissioned")
       }).pipe(quietly)

@@ -61,7 +61,7 @@ export const operate = Effect.fnUntraced(function* (node: string, { cancel, deta
   const last = detach || payload.dryRun === true ? first : yield* watch(first)
   yield* printReport(DecommissionReport, last, () => [describeState(last), ...followUps(last)])
   if (last.state === "cancelled" && !cancel)
-    return yield* new CliFailure({ code: exitCode.internal, detail: "somebody cancelled the operation" })
+    return yield* new CliFailure({ code: exitCode.internal, detail: "the operation was cancelled" })
 })
 
 /** Like `operate`, with a replacement. */
@@ -73,7 +73,7 @@ export const replace = Effect.fnUntraced(function* (
   if (wanted.cancel) return yield* operate(old, wanted)
   if (given.name === undefined) return yield* usage("--with NEW names the node that takes its place")
   const replacement = yield* Effect.mapError(Schema.decodeUnknownEffect(Replacement)(given), ({ message }) =>
-    usage(`the new node is given wrongly: ${message.replaceAll(/\s+/g, " ")}`)
+    usage(`invalid new node: ${message.replaceAll(/\s+/g, " ")}`)
   )
   return yield* operate(old, { ...wanted, replacement })
 })
@@ -96,7 +96,7 @@ export const recommission = Effect.fnUntraced(function* (node: string) {
   const params = { id: yield* nodeId(node) }
   const report = yield* ask((routes) => routes.recommission({ params }))
   yield* printReport(DecommissionReport, report, () => [
-    `${params.id} takes work again`,
+    `${params.id} is back in service`,
     ...followUps(report)
   ])
 })

@@ -85,7 +85,7 @@ const lastingBlockers = ({ blockers, sent }: Turn, stalledMillis: number): Reado
   if (sent === undefined) return stalledMillis >= blockedAfterMillis ? blockers : []
   if (sent.outcome !== "Refused" && stalledMillis < repeatingAfterMillis) return []
   const problem = `cannot ${sent.summary}: ${sent.detail ?? "the engine accepts it, and nothing changes"}`
-  return [{ problem, remedy: "the agents keep trying; mend the cause, or cancel with --cancel" }]
+  return [{ problem, remedy: "the agents keep trying; fix the cause, or cancel with --cancel" }]
 }
 
 const waitOf = ({ blockers: [blocker], sent, waitsFor }: Turn): string | undefined => {
