@@ -116,7 +116,8 @@ const commandsScript: Plugin = {
 
 export default defineConfig({
   ...sources,
-  input: "src/bin.ts",
+  // The planner's thread looks for its file beside the chunks.
+  input: { bin: "src/bin.ts", "program/plannerWorker": "@coterie/rebalancer/plannerWorker" },
   // Nothing else stays outside: the program runs wherever its files are copied to.
   plugins: [
     builtins(),
