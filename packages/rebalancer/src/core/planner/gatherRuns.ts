@@ -10,7 +10,7 @@ import { type Layout, place, restore, type Standing, standingOf } from "./layout
 import { relieve } from "./relieve.ts"
 import { type Mended, repair } from "./repair.ts"
 import { mayHold } from "./rules.ts"
-import type { Search } from "./search.ts"
+import { bestHome, type Search } from "./search.ts"
 import type { PlannerSettings } from "./settings.ts"
 import { shed } from "./shed.ts"
 import { unease } from "./trigger.ts"
@@ -57,6 +57,7 @@ export const gatherRuns = (search: Search, { initial, isBalancing, settings }: S
     if (flows.length === 0) break
     restore(layout, base)
     moveRuns(layout, flows)
+    moveLeftovers(search)
     base = standingOf(layout)
     consider()
     correct(correcting, settings)
@@ -116,6 +117,18 @@ const moveRuns = (layout: Layout, flows: ReadonlyArray<Flow>): void => {
       hasRoom &&= mayHold(layout, shard, to)
       place(layout, shard, hasRoom ? to : from)
     }
+  }
+}
+
+/** What a full target left on a node that must be emptied goes on as a run: a shard follows the one before it while there is room. */
+const moveLeftovers = (search: Search): void => {
+  const { layout } = search
+  const { closing, home, nodes } = layout
+  let target = -1
+  for (let shard = 0; shard < home.length; shard++) {
+    if (closing[home[shard]!] !== 1) continue
+    if (target < 0 || !mayHold(layout, shard, target)) target = bestHome(search, shard, nodes)
+    if (target >= 0) place(layout, shard, target)
   }
 }
 
