@@ -1,7 +1,7 @@
 /** Starts the feature `decommission`. Every agent takes requests, and hands them to the agent that leads. */
 import { askLeader, type Election } from "@coterie/election"
-import { Membership, NodeId, PeerCall } from "@coterie/membership"
-import { Effect, Layer, Schema } from "effect"
+import { CallFailed, Membership, NodeId, PeerCall } from "@coterie/membership"
+import { Effect, Layer, Schedule, Schema } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
 import { Caller } from "../../api/Caller.ts"
@@ -73,6 +73,28 @@ const requestCall = PeerCall.make({
   replyBytesMax: 4_194_304
 })
 
+/** A leader that was killed never answers, and a check may take too long for a timeout to notice that. */
+const untilDeposed = ({ leadership }: Election["Service"]): typeof requestCall => ({
+  ...requestCall,
+  call: Effect.fnUntraced(function* (calls, peer, request) {
+    const { term } = yield* leadership
+    const deposed = Effect.repeat(leadership, {
+      schedule: Schedule.spaced("250 millis"),
+      until: (now) => now.leader !== peer || now.term !== term
+    })
+    const failure = new CallFailed({
+      peer,
+      name: requestCall.name,
+      kind: "timeout",
+      detail: "it no longer leads"
+    })
+    return yield* Effect.raceFirst(
+      requestCall.call(calls, peer, request),
+      Effect.andThen(deposed, Effect.fail(failure))
+    )
+  })
+})
+
 /** Leads the operations whenever this agent is elected. Returns how any agent puts a request to the one that leads. */
 const leaderRequests = Effect.fnUntraced(function* (ledger: Ledger, election: Election["Service"]) {
   const { between, duty, forget, progress } = yield* makeCoordinator(ledger, election)
@@ -113,7 +135,13 @@ const leaderRequests = Effect.fnUntraced(function* (ledger: Ledger, election: El
   yield* (yield* AgentElection).whileLeading(Effect.provideContext(duty, services))
   // Every request may be repeated.
   const isTransient = Schema.is(LeaderUnavailable)
-  const ask = askLeader(requestCall, { election, calls, here, patience: "10 seconds", isTransient })
+  const ask = askLeader(untilDeposed(election), {
+    election,
+    calls,
+    here,
+    patience: "10 seconds",
+    isTransient
+  })
   return (request: Request) =>
     Effect.catchTag(ask(request), "NoLeader", (error) => Effect.fail(leaderUnavailable(error)))
 })
