@@ -60,7 +60,8 @@ export const makeSlotBalance = Effect.fnUntraced(function* (
       const { members } = surroundings.membership
       const { draining } = slotIntent(
         { shards: yield* cluster.shards, members: yield* members },
-        yield* surroundings.overrides.current
+        // This node's copy may still hold a drain that was just taken back at another agent.
+        yield* surroundings.overrides.latest()
       )
       return yield* mover.drainRefusal(new Set([...draining, shard]))
     }),
