@@ -8,7 +8,7 @@ import { bestRun, type Flow } from "./bestRun.ts"
 import { fillEmpty } from "./fill.ts"
 import { type Layout, place, restore, type Standing, standingOf } from "./layout.ts"
 import { relieve } from "./relieve.ts"
-import { type Mended, repair } from "./repair.ts"
+import { isEmptying, type Mended, repair } from "./repair.ts"
 import { mayHold } from "./rules.ts"
 import { bestHome, type Search } from "./search.ts"
 import type { PlannerSettings } from "./settings.ts"
@@ -42,6 +42,8 @@ export const gatherRuns = (search: Search, { initial, isBalancing, settings }: S
   if (layout.copies > 1) return false
   const scattered = standingOf(layout)
   const correcting = { ...search, layout: isBalancing ? layout : onlyMovedShards(layout) }
+  // A drain's runs hold only its own shards. A move that needs another's room is left out of the plan, and the sweep then adds it alone.
+  const gathering = isEmptying(layout) ? correcting.layout : layout
   const misplaced = countMisplaced(layout)
   // Runs take idle shards along. Where a wave holds few moves, that would make one plan's work last many.
   const movesMax = Math.max(settings.movesPerNode, 1.5 * countMoves(layout))
@@ -56,7 +58,7 @@ export const gatherRuns = (search: Search, { initial, isBalancing, settings }: S
     const flows = flowsSince(layout, base)
     if (flows.length === 0) break
     restore(layout, base)
-    moveRuns(layout, flows)
+    moveRuns(gathering, flows)
     moveLeftovers(search)
     base = standingOf(layout)
     consider()
@@ -143,7 +145,7 @@ const movableAt = ({ closing, home, rules }: Layout, node: number): ReadonlyArra
 
 /** Mends with single shards what the runs left open. Nothing is pruned: that would take the idle shards out of each run. */
 const correct = (search: Search, { start }: PlannerSettings): void => {
-  repair(search)
+  repair(search, true)
   shed(search)
   relieve(search)
   fillEmpty(search, 1 - 2 * start, 1 - start)

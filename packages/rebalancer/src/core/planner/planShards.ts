@@ -13,7 +13,7 @@ import { handOverLeads } from "./leads.ts"
 import type { ExplainedPlan } from "./plan.ts"
 import { prune } from "./prune.ts"
 import { relieve } from "./relieve.ts"
-import { repair } from "./repair.ts"
+import { isEmptying, repair } from "./repair.ts"
 import type { Search } from "./search.ts"
 import { defaultSettings, type PlannerSettings } from "./settings.ts"
 import { shed } from "./shed.ts"
@@ -64,13 +64,12 @@ export const planLayout = (
     seed: settings.seed,
     roomy: new Int32Array()
   }
-  const mended = repair(search)
+  const prefersRuns = snapshot.prefersRuns === true
+  // A drain's moves come first, and alone in a pause. So its runs must fit without the room that other moves would make: those wait for the next plan.
+  const mended = repair(search, prefersRuns)
   const isCertain = isStuck || isHotBeyondDoubt()
   const isUncertain = !isCertain && isHot()
-  const prefersRuns = snapshot.prefersRuns === true
-  // A drain's moves come first, and alone in a pause. So its runs must fit without the room that balancing would make: the next plan balances.
-  const isDraining =
-    prefersRuns && layout.start.some((node, row) => layout.closing[node] === 1 && layout.home[row] !== node)
+  const isDraining = prefersRuns && isEmptying(layout)
   const isBalancing = isCertain && !isStuck && !isDraining
   if (isBalancing) balance(search, settings)
   const hasRuns = prefersRuns && gatherRuns(search, { initial, isBalancing, settings })

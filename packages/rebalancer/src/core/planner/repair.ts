@@ -13,8 +13,8 @@ const samples = 48
 /** Shards that moved because of a constraint, with the first one that they broke. */
 export type Mended = ReadonlyMap<number, "tenant" | "domain" | "limit">
 
-/** Mends what can be mended, the most urgent first. */
-export const repair = (search: Search): Mended => {
+/** Mends what can be mended, the most urgent first. With `isDrainAlone`, nodes above a limit wait while other nodes are being emptied. */
+export const repair = (search: Search, isDrainAlone = false): Mended => {
   findRoomy(search)
   rehome(search)
   followPins(search)
@@ -22,6 +22,7 @@ export const repair = (search: Search): Mended => {
   const mended = new Map<number, "tenant" | "domain" | "limit">()
   const phases = { tenant: obeyTenants, domain: spreadOverDomains, limit: respectLimits } as const
   for (const cause of ["tenant", "domain", "limit"] as const) {
+    if (cause === "limit" && isDrainAlone && isEmptying(search.layout)) continue
     for (const row of phases[cause](search)) {
       const shard = Math.floor(row / copies)
       if (!mended.has(shard)) mended.set(shard, cause)
@@ -29,6 +30,10 @@ export const repair = (search: Search): Mended => {
   }
   return mended
 }
+
+/** Whether a shard has left a node that must be emptied. */
+export const isEmptying = ({ closing, home, start }: Layout): boolean =>
+  start.some((node, row) => closing[node] === 1 && home[row] !== node)
 
 /** Gives homes to shards without an owner and to copies on nodes that must be emptied; leaders first, then large before small. */
 export const rehome = (search: Search): void => {

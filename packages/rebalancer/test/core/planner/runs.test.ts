@@ -108,8 +108,12 @@ describe("a planner that prefers runs", () => {
         }
       })
     })
-    const { moves, stranded } = planShards({ ...snapshot, prefersRuns: true }, whole)
-    assert.isEmpty(stranded)
+    const { moves } = planShards({ ...snapshot, prefersRuns: true }, whole)
+    // In a pause no other move would make room.
+    assert.deepStrictEqual(
+      moves.map(({ from, wave }) => `${from} in wave ${wave}`),
+      Array.from({ length: 4096 }, () => "n0 in wave 0")
+    )
     assert.isAtMost(rangesAfter(snapshot, moves), 50)
   })
 
@@ -170,11 +174,14 @@ describe("a planner that prefers runs", () => {
           assert.isAtMost(runs.stranded.length, singles.stranded.length)
           const owners = ownersAfter(snapshot, runs.moves)
           assert.strictEqual(owners[pin], "a")
-          const keysAtB = owners.reduce(
-            (sum, owner, slot) => sum + (owner === "b" ? (snapshot.shards.load[2 * slot + 1] ?? 0) : 0),
-            0
-          )
-          assert.isAtMost(keysAtB, limit + 1e-6)
+          const keysAtB = (ids) =>
+            ids.reduce((sum, id, slot) => sum + (id === "b" ? snapshot.shards.load[2 * slot + 1] : 0), 0)
+          assert.isAtMost(keysAtB(owners), Math.max(limit, keysAtB(ownersAfter(snapshot, []))) + 1e-6)
+          // While a node drains, a node above its limit is relieved by the next plan.
+          const replicas = Int32Array.from(owners, (owner) => "abc".indexOf(owner))
+          const next = { ...snapshot, shards: { ...snapshot.shards, replicas } }
+          const last = isDraining ? ownersAfter(next, planShards(next, whole).moves) : owners
+          assert.isAtMost(keysAtB(last), limit + 1e-6)
         }
       ),
       { numRuns: 60, seed: 24 }
