@@ -11,6 +11,7 @@ import { Clock, Duration, Effect, Layer, Schedule, Schema, Stream, SubscriptionR
 
 import { nothingDecided } from "./core/decided.ts"
 import { Decided, Decision, DecisionRefused, Decisions, DecisionsUnavailable, endPause } from "./Decisions.ts"
+import { basicForm, newerForm } from "./overrides/core/publishedForms.ts"
 import { decideAsLeader, type DecisionAnswer, type DecisionRequest } from "./overrides/decideAsLeader.ts"
 import { readDecided } from "./overrides/overridesText.ts"
 
@@ -150,26 +151,34 @@ const decisionsSince = (
 
 /** What this node knows to be decided; the leader's copy spreads to all nodes. */
 const makeCopy = Effect.gen(function* () {
+  const basic = yield* makeDocument("decisions")
+  const full = yield* makeDocument("decisions-full")
+  const adopt = (text: string) =>
+    Effect.gen(function* () {
+      const decided = yield* readDecided(text)
+      if (decided.drainedServers !== undefined) yield* full.publish(decided)
+      yield* basic.publish(basicForm(decided))
+    }).pipe(Effect.catch((error) => Effect.logWarning("what operators decided could not be told", error)))
+  const changes = Stream.merge(basic.changes, full.changes).pipe(
+    Stream.mapEffect(() => Effect.zipWith(basic.current, full.current, newerForm)),
+    Stream.changes
+  )
+  return { adopt, changes }
+})
+
+const makeDocument = Effect.fnUntraced(function* (name: string) {
   const document = yield* VersionedDocument.make({
-    name: "decisions",
+    name,
     schema: Decided,
     initial: { value: nothingDecided, version: nothingDecided.version }
   }).pipe(Effect.orDie)
-  const adopt = (text: string) =>
-    Effect.flatMap(readDecided(text), (decided) => document.replace(decided, decided.version)).pipe(
-      // A new leader begins with what all may know already.
-      Effect.catchTag("VersionNotNewer", () => Effect.void),
-      Effect.catch((error) => Effect.logWarning("what operators decided could not be told", error))
-    )
+  const publish = (decided: Decided) =>
+    // A new leader begins with what all may know already.
+    Effect.catchTag(document.replace(decided, decided.version), "VersionNotNewer", () => Effect.void)
   const changes = Effect.gen(function* () {
     // Listening starts before the copy is read, so that no change falls between.
     const later = yield* Stream.toQueue(document.changes, { capacity: 16 })
     return Stream.concat(Stream.fromEffect(document.current), Stream.fromQueue(later))
-  }).pipe(
-    Stream.unwrap,
-    // What came between was heard and read.
-    Stream.changesWith((one, other) => one.version === other.version),
-    Stream.map(({ value }) => value)
-  )
-  return { adopt, changes }
+  }).pipe(Stream.unwrap)
+  return { publish, changes, current: Effect.map(document.current, ({ value }) => value) }
 })

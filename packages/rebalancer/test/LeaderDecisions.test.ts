@@ -13,7 +13,7 @@ import {
   StoreNote,
   VotersNote
 } from "@coterie/election"
-import { HeartbeatMembership } from "@coterie/membership"
+import { HeartbeatMembership, VersionedDocument } from "@coterie/membership"
 import { makeMemoryNetwork } from "@coterie/membership/testing"
 import { assert, describe, it } from "@effect/vitest"
 import {
@@ -27,6 +27,7 @@ import {
   Option,
   References,
   Schedule,
+  Schema,
   Scope,
   Stream
 } from "effect"
@@ -54,15 +55,16 @@ const makeCluster = Effect.gen(function* () {
   const network = yield* makeMemoryNetwork
   const outer = yield* Effect.scope
   const peers = ids.map((id) => ({ id, address: id }))
-  const start = Effect.fnUntraced(function* (self: string, aheadMillis: number = 0) {
-    const scope = yield* Scope.fork(outer)
-    const ground = HeartbeatMembership.layer({
+  const membershipOf = (self: string) =>
+    HeartbeatMembership.layer({
       cluster: "test",
       self,
       peers,
       interval: "100 millis",
       deadAfter: "1 second"
     }).pipe(Layer.provide(network.layer(self)))
+  const start = Effect.fnUntraced(function* (self: string, aheadMillis: number = 0) {
+    const scope = yield* Scope.fork(outer)
     // Several times what a slow disk takes to keep a promise.
     const election = LeasedQuorumElection.layer({ lease: "2 seconds", defer: "50 millis" }).pipe(
       Layer.provide([
@@ -73,7 +75,7 @@ const makeCluster = Effect.gen(function* () {
     const services = yield* LeaderDecisions.layer.pipe(
       Layer.provide(VotersNote.layer({ file: join(folder, self, "decisions.json") })),
       Layer.provideMerge(election),
-      Layer.provide(ground),
+      Layer.provide(membershipOf(self)),
       Layer.buildWithScope(scope),
       withClockAhead(aheadMillis)
     )
@@ -87,7 +89,7 @@ const makeCluster = Effect.gen(function* () {
       stop: Scope.close(scope, Exit.void)
     }
   })
-  return { start, startAll: Effect.forEach(ids, (id) => start(id)) }
+  return { membershipOf, start, startAll: Effect.forEach(ids, (id) => start(id)) }
 })
 
 type Agent = Effect.Success<ReturnType<Effect.Success<typeof makeCluster>["start"]>>
@@ -130,7 +132,54 @@ for (const [place, made] of Object.entries(places)) {
   })
 }
 
+const Asked = { by: Schema.optionalKey(Schema.String), reason: Schema.optionalKey(Schema.String) }
+
+/** What the first release with overrides knows of their document, as far as drains go. */
+const EarlyDecided = Schema.Struct({
+  version: Schema.Natural,
+  drained: Schema.Array(Schema.String),
+  pins: Schema.Array(Schema.Json),
+  paused: Schema.Null,
+  record: Schema.Array(
+    Schema.Struct({
+      atMillis: Schema.Natural,
+      decision: Schema.Struct({ _tag: Schema.Literal("drain"), node: Schema.String, ...Asked })
+    })
+  )
+})
+
 describe("decisions on the voters' disks", () => {
+  it.live("reach a node of an early release in a form whose digest it accepts, and other nodes whole", () =>
+    Effect.gen(function* () {
+      const { membershipOf, start } = yield* makeCluster
+      const agents = [yield* start("a"), yield* start("b")]
+      const early = yield* VersionedDocument.make({
+        name: "decisions",
+        schema: Schema.Json,
+        initial: { value: null, version: 0 }
+      }).pipe(Effect.provideContext(yield* Layer.build(membershipOf("c"))))
+      const { decisions } = yield* leaderOf(agents)
+      yield* decisions.decide({ _tag: "drain", node: "c", servers: ["s1"], by: "ann" })
+      const decided = yield* decisions.decide({ _tag: "drainServers", node: "c", servers: ["s1", "s2"] })
+
+      const { value } = yield* Effect.repeat(early.current, {
+        until: ({ version }) => version === decided.version,
+        schedule: Schedule.spaced("10 millis")
+      })
+      // That release takes the digest of what it has decoded and encoded again.
+      const known = yield* Schema.decodeUnknownEffect(EarlyDecided)(value)
+      assert.deepStrictEqual(yield* Schema.encodeEffect(EarlyDecided)(known), value)
+      assert.deepStrictEqual([known.drained, known.record.length], [["c"], 2])
+      for (const agent of agents)
+        yield* Stream.runHead(
+          Stream.filter(
+            agent.decisions.changes,
+            ({ drainedServers }) => drainedServers?.[0]?.servers.length === 2
+          )
+        )
+    }).pipe(quietly)
+  )
+
   it.live(
     "are made at any node, known at all, and hold under the next leader and after a restart of all",
     () =>
