@@ -68,17 +68,17 @@ const read = (shard: number) => service.read(keys[shard] ?? "", null, { level: "
 const clients = hasClients
   ? [startClients("Call", shards, call), ...(hasState ? [startClients("Read", shards, read)] : [])]
   : []
-report({ _tag: "Ready" })
 
-// Only `kill -9` needs to know the coordinator, and the cost at rest must not include this.
-if (hasClients) {
-  setInterval(() => {
-    const isLeader = /^\w*election_is_leader(\{.*\})? 1$/m.test(service.metrics())
-    if (isLeader === coordinates) return
-    coordinates = isLeader
-    reportOwned()
-  }, 1000).unref()
+const reportCoordinator = (): void => {
+  const isLeader = /^\w*election_is_leader(\{.*\})? 1$/m.test(service.metrics())
+  if (isLeader === coordinates) return
+  coordinates = isLeader
+  reportOwned()
 }
+// Before `Ready`, because `kill -9` may choose its victim at once. The cost at rest must not include the polling.
+reportCoordinator()
+if (hasClients) setInterval(reportCoordinator, 1000).unref()
+report({ _tag: "Ready" })
 
 // As an HTTP service does: it finishes its requests, and then hands its shards over.
 await once(process, "SIGTERM")
