@@ -221,10 +221,13 @@ export class NodeCopies {
       (next: Action): Waiter =>
       (succeeded, now) =>
         succeeded ? isCurrent() && next(now) : again(1000)
+    // Writes and fences wait for the row's lock, so an old owner's write is often still under way when the next owner starts.
     const statement = (run: () => void, next: Action) =>
-      this.#ask(
-        () => (run(), true),
-        (result, now) => onSuccess(next)(result === true, now)
+      this.#owner.after(this.#data.isWild ? this.#data.random.between(0, 600) : 0, () =>
+        this.#ask(
+          () => (run(), true),
+          (result, now) => onSuccess(next)(result === true, now)
+        )
       )
     const fence = (next: Action) => statement(() => this.#data.fence(shard, token), next)
     const catchUp =
