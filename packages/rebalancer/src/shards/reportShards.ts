@@ -50,7 +50,7 @@ export const reportShards = Effect.fnUntraced(function* (
         ...(usage && { usage }),
         failingCount: failing.length,
         failing: failing.slice(0, failingMax),
-        ...(reportCopies && { copies: yield* reportCopies })
+        ...(reportCopies && { copies: yield* reportCopies() })
       }
     })
   })

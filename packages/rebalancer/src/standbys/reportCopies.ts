@@ -62,7 +62,8 @@ export const makeCopiesReport = Effect.fnUntraced(function* (name: string, { cop
       for (const gauge of [oldest, ...counts.map(({ gauge }) => gauge)]) Metric.removeUnsafe(gauge, context)
     })
   )
-  return Effect.map(nowMillis, (now): CopiesReport => {
+  return Effect.fnUntraced(function* (): Effect.fn.Return<CopiesReport> {
+    const now = yield* nowMillis
     const all = [...copies.values()]
     const ages = all
       .filter(hasCaughtUp)
