@@ -20,7 +20,10 @@ const openPool = Effect.fnUntraced(function* (isolation = "read\\ committed") {
 })
 
 /** A schema with a table of payments, of which the first is there. */
-const makeWorld = Effect.fnUntraced(function* (schema: string, options = {}) {
+const makeWorld = Effect.fnUntraced(function* (
+  schema: string,
+  options: Parameters<typeof postgresFence>[1] = {}
+) {
   const { query } = yield* Server
   yield* query(`CREATE SCHEMA ${schema}; CREATE TABLE ${schema}.payment(id int PRIMARY KEY)`)
   yield* query(`INSERT INTO ${schema}.payment VALUES(1)`)

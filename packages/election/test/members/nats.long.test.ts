@@ -21,14 +21,14 @@ const asking =
 type Ask = ReturnType<typeof asking>
 
 /** Ten messages with their only copy on the server that has the tag; with `isTied` they may be nowhere else. */
-const streamOn = Effect.fnUntraced(function* (ask: Ask, name: string, server: string, isTied = false) {
+const streamOn = Effect.fnUntraced(function* (ask: Ask, name: string, server: string, isTied?: boolean) {
   yield* ask(`$JS.API.STREAM.CREATE.${name}`, {
     name,
     num_replicas: 1,
     placement: { tags: [`node:${server}`] }
   })
   for (let message = 0; message < 10; message++) yield* ask(name)
-  if (!isTied) yield* untie(ask, name)
+  if (isTied !== true) yield* untie(ask, name)
 })
 
 const untie = (ask: Ask, name: string) => ask(`$JS.API.STREAM.UPDATE.${name}`, { name, num_replicas: 1 })
