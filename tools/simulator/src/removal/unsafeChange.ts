@@ -71,9 +71,17 @@ const removalRules = (
       !isLiving || removal.replacement === undefined || newcomer?.isCaughtUp === true,
     "three voters are left":
       voters.length >= 3 || removal.replacement !== undefined || removal.allowsFewer === true,
-    "a living member holds nothing":
-      !isLiving || replicaSets?.some(({ holders }) => holders.includes(id)) !== true,
-    "the loss of a dead member's data is accepted":
-      isLiving || replicaSets === undefined || removal.acceptsLoss === true
+    ...dataRules(isLiving, removal, replicaSets)
   }
 }
+
+const dataRules = (
+  isLiving: boolean,
+  { acceptsLoss, old }: MemberRemoval,
+  replicaSets: MembersReading["replicaSets"]
+): Rules => ({
+  "a living member holds nothing":
+    !isLiving || replicaSets?.some(({ holders }) => holders.includes(old.id)) !== true,
+  "the loss of a dead member's data is accepted":
+    isLiving || replicaSets === undefined || acceptsLoss === true
+})
