@@ -118,7 +118,7 @@ export const makeGroupDelegates = Effect.gen(function* () {
 })
 
 /** What the survey says of an agent without the feature. */
-export const notEnabled = "decommission.enabled is not set there, or it is of an older release"
+const notEnabled = "decommission.enabled is not set there, or it is of an older release"
 
 /** The agents that have this group. */
 export const agentsWith = (
