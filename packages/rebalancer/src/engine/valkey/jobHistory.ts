@@ -52,7 +52,8 @@ export const makeJobHistory = (rules: JobRules): JobHistory => {
       if (failure !== undefined) {
         const setback = afterFailure(setbacks.get(route), explainFailure(job, failure), nowMillis)
         setbacks.set(route, setback)
-        if (setback.failures > 1) failing = setback.problem
+        // One failure may be a fail-over, but a missing right does not pass.
+        if (setback.failures > 1 || /NOPERM|NOAUTH|WRONGPASS/.test(failure)) failing = setback.problem
         return
       }
       if (setbacks.get(route)?.problem === failing) failing = undefined
