@@ -2,7 +2,7 @@ import { Effect, type FileSystem, Layer, type Types } from "effect"
 
 import type { AgentFailed } from "./AgentFailed.ts"
 import type { ApiServer } from "./api/ApiServer.ts"
-import { commandLine } from "./cli/commandLine.ts"
+import { commandLine, type Program } from "./cli/commandLine.ts"
 import { runMain } from "./cli/process/runMain.ts"
 import type { ConfigInvalid } from "./config/ConfigInvalid.ts"
 import { type ConfigOf, type ConfigSchema, configSchema } from "./config/configSchema.ts"
@@ -25,8 +25,8 @@ export interface CustomAgent<F> {
     config: ConfigOf<F>,
     parts?: GivenTransports & Types.UnionToIntersection<TypesOf<F>["parts"]>
   ): Layer.Layer<ApiServer | Runtime | TypesOf<F>["provides"], AgentFailed>
-  /** Runs the command line, whose `agent` command is the daemon, and ends the process. */
-  main(): void
+  /** Runs the command line, whose `agent` command is the daemon, and ends the process. `program` is what `--help` shows. */
+  main(program?: Program): void
 }
 
 /** The services that a feature of the list needs and no earlier one provides. */
@@ -55,6 +55,6 @@ export function makeAgent(features: ReadonlyArray<Feature>): object {
           (await import("./runtime/startAgent.ts")).agentLayer(features, config, parts)
         )
       ),
-    main: () => runMain(commandLine(features))
+    main: (program?: Program) => runMain(commandLine(features, program))
   }
 }

@@ -7,6 +7,7 @@ import { NodeServices } from "@effect/platform-node"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Redacted, References, Schema } from "effect"
 import { HttpServerResponse } from "effect/http"
+import { HttpApiEndpoint, HttpApiGroup } from "effect/http-api"
 
 import { commandLine } from "../src/cli/commandLine.ts"
 import {
@@ -19,7 +20,9 @@ import {
   makeAgent,
   optional,
   required,
+  type Runtime,
   Secret,
+  serve,
   servePlain,
   Status,
   statusField
@@ -49,6 +52,21 @@ const quiet = Effect.provideService(References.MinimumLogLevel, "None")
 
 const claiming = (section: string, key: string) =>
   defineFeature({ name: "mine", config: { [section]: { [key]: optional(Schema.String, "Mine.") } } })
+
+const starting = (name: string, start: Effect.Effect<void, never, Runtime>) =>
+  defineFeature({ name, layer: () => Layer.effectDiscard(start) })
+
+const listAt = (path: `/${string}`) =>
+  serve(HttpApiGroup.make("admin").add(HttpApiEndpoint.get("list", path, { success: Schema.String })), {
+    list: () => Effect.succeed(path)
+  })
+
+describe("an agent's command line", () => {
+  it("takes the name and the description that it is given", () => {
+    const { description, name } = commandLine([], { name: "keeper", description: "Keeps backups" })
+    assert.deepStrictEqual([name, description], ["keeper", "Keeps backups"])
+  })
+})
 
 describe("a feature", () => {
   it.live("has its secret read from a file beside the configuration, and its keys checked", () =>
@@ -103,6 +121,66 @@ describe("a feature", () => {
         assert.include(String(exit), refusal)
       }
     }).pipe(Effect.scoped, quiet)
+  )
+
+  it.live("cannot remove another's route by taking its path or its endpoint's name", () =>
+    Effect.gen(function* () {
+      const page = servePlain("GET", "/page", Effect.succeed(HttpServerResponse.text("page")))
+      for (const [first, second, refusal] of [
+        [page, page, "GET /page is served twice"],
+        [listAt("/v1/a"), listAt("/v1/b"), "GET /v1/a and GET /v1/b are both the endpoint"],
+        [listAt("/v1/a"), listAt("/v1/a"), "Success"]
+      ] as const) {
+        const custom = makeAgent([starting("a", first), starting("b", second)])
+        const exit = yield* Layer.build(custom.layer(yield* custom.configFrom(alone))).pipe(
+          Effect.asVoid,
+          Effect.exit
+        )
+        assert.include(String(exit), refusal)
+      }
+    }).pipe(Effect.scoped, quiet)
+  )
+
+  it.live(
+    "that throws or hangs degrades the status, and is still watched",
+    () =>
+      Effect.gen(function* () {
+        const field = (name: string) => statusField({ name, schema: Schema.Int, line: String })
+        let isBroken = true
+        const flaky = Effect.suspend(() => (isBroken ? Effect.die(new Error("boom")) : Effect.void))
+        const faulty = defineFeature({
+          name: "faulty",
+          status: ["throws", "hangs", "works"].map(field),
+          layer: () =>
+            Layer.effectDiscard(
+              Effect.gen(function* () {
+                const status = yield* Status
+                yield* status.show(field("throws"), Effect.as(flaky, 1))
+                yield* status.show(field("hangs"), Effect.never)
+                yield* status.show(field("works"), Effect.succeed(7))
+                yield* status.reportProblems("throws", { read: Effect.as(flaky, { problems: [] }) })
+                yield* status.reportProblems("hangs", { read: Effect.never })
+              })
+            )
+        })
+        const custom = makeAgent([faulty])
+        const agent = yield* Layer.build(custom.layer(yield* custom.configFrom(alone)))
+        assert.deepInclude(JSON.parse((yield* request(agent, "/v1/status")).text), {
+          status: "degraded",
+          works: 7,
+          problems: [
+            'the problems of "throws" cannot be read: Error: boom',
+            'the problems of "hangs" cannot be read: no answer within 9s',
+            'the status field "throws" cannot be read: Error: boom',
+            'the status field "hangs" cannot be read: no answer within 9s'
+          ]
+        })
+        isBroken = false
+        yield* eventually(Context.get(agent, EventLog).recent({ limit: 10 }), (events) =>
+          /TroubleEnded.*boom/.test(JSON.stringify(events))
+        )
+      }).pipe(Effect.scoped, quiet),
+    60_000
   )
 
   it.live("has its problems shown in the status and in the events, and its routes guarded", () =>

@@ -25,7 +25,7 @@ export interface ServedGroup {
 /** A route that `/openapi.json` does not list. */
 export type PlainRoute = HttpRouter.Route<unknown>
 
-/** What has been added so far. A later endpoint replaces an earlier one of the same group and name, a plain route one of the same method and path. */
+/** What has been added so far. A later endpoint replaces an earlier one of the same group, name, method and path. Other clashes are defects, which stop the start. */
 export class Routes extends Context.Service<
   Routes,
   {
@@ -40,9 +40,28 @@ export class Routes extends Context.Service<
 export const makeRoutes = (): Routes["Service"] => {
   const groups: Array<ServedGroup> = []
   const plain = new Map<string, PlainRoute>()
+  const routeOfEndpoint = new Map<string, string>()
   return {
-    add: (served) => Effect.sync(() => void groups.push(served)),
-    addPlain: (route) => Effect.sync(() => void plain.set(`${route.method} ${route.path}`, route)),
+    add: (served) =>
+      Effect.sync(() => {
+        // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the constraint hides the method and path that every endpoint has
+        const { endpoints, identifier } = served.group as HttpApiGroup.Top
+        for (const [name, { method, path }] of Object.entries(endpoints)) {
+          const endpoint = `"${name}" of the group "${identifier}"`
+          const route = `${method} ${path}`
+          const earlier = routeOfEndpoint.get(endpoint) ?? route
+          if (earlier !== route)
+            throw new Error(`${earlier} and ${route} are both the endpoint ${endpoint}; rename one of them`)
+          routeOfEndpoint.set(endpoint, route)
+        }
+        groups.push(served)
+      }),
+    addPlain: (added) =>
+      Effect.sync(() => {
+        const route = `${added.method} ${added.path}`
+        if (plain.has(route)) throw new Error(`${route} is served twice; give one of the routes another path`)
+        plain.set(route, added)
+      }),
     groups: Effect.succeed(groups),
     plain: Effect.sync(() => [...plain.values()])
   }

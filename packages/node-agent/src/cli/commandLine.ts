@@ -9,8 +9,20 @@ import { globalOptions } from "./options.ts"
 import type { StopSignal } from "./StopSignal.ts"
 import { token } from "./tokenCommand.ts"
 
+/** How `--help` and the completions present the program. */
+export interface Program {
+  readonly name?: string
+  readonly description?: string
+}
+
 /** The root command for these features. Throws if a feature adds subcommands to a command that does not exist. */
-export const commandLine = (features: ReadonlyArray<Feature>) => {
+export const commandLine = (
+  features: ReadonlyArray<Feature>,
+  {
+    description = "Keeps the leaders, slots and shards of a cluster well placed, and shows why",
+    name: program = "coterie"
+  }: Program = {}
+) => {
   const first = [
     agentCommand(features),
     statusCommand(features),
@@ -37,8 +49,8 @@ export const commandLine = (features: ReadonlyArray<Feature>) => {
       all.flatMap(({ subcommands }) => subcommands?.[command.name] ?? [])
     )
   )
-  return Command.make("coterie").pipe(
-    Command.withDescription("Keeps the leaders, slots and shards of a cluster well placed, and shows why"),
+  return Command.make(program).pipe(
+    Command.withDescription(description),
     Command.withSubcommands(commands),
     Command.withGlobalFlags(globalOptions)
   )

@@ -49,7 +49,7 @@ export const statusReport = Effect.gen(function* () {
     [status.fields, Effect.forEach(yield* status.sources, ({ read }) => read, { concurrency: "unbounded" })],
     { concurrency: 2 }
   )
-  const problems = findings.flatMap((found) => found.problems)
+  const problems = [...findings, fields].flatMap((found) => found.problems)
   const notes = findings.flatMap((found) => found.notes ?? [])
   return {
     schema: "status/v1",
@@ -63,7 +63,7 @@ export const statusReport = Effect.gen(function* () {
     notes: findings.some((found) => found.notes !== undefined) ? notes : undefined,
     membership: { mode: config.membership.mode, ...countStates(yield* (yield* Membership).members) },
     election: yield* electionReport,
-    ...fields
+    ...fields.values
   } satisfies StatusReport
 })
 
