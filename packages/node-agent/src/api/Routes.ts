@@ -25,12 +25,17 @@ export interface ServedGroup {
 /** A route that `/openapi.json` does not list. */
 export type PlainRoute = HttpRouter.Route<unknown>
 
+interface PlainOptions {
+  /** Takes the place of an earlier plain route of the same method and path, instead of stopping the start. */
+  readonly replace?: boolean
+}
+
 /** What has been added so far. A later endpoint replaces an earlier one of the same group, name, method and path. Other clashes are defects, which stop the start. */
 export class Routes extends Context.Service<
   Routes,
   {
     add(served: ServedGroup): Effect.Effect<void>
-    addPlain(route: PlainRoute): Effect.Effect<void>
+    addPlain(route: PlainRoute, options?: PlainOptions): Effect.Effect<void>
     readonly groups: Effect.Effect<ReadonlyArray<ServedGroup>>
     readonly plain: Effect.Effect<ReadonlyArray<PlainRoute>>
   }
@@ -56,10 +61,11 @@ export const makeRoutes = (): Routes["Service"] => {
         }
         groups.push(served)
       }),
-    addPlain: (added) =>
+    addPlain: (added, options) =>
       Effect.sync(() => {
         const route = `${added.method} ${added.path}`
-        if (plain.has(route)) throw new Error(`${route} is served twice; give one of the routes another path`)
+        if (plain.has(route) && options?.replace !== true)
+          throw new Error(`${route} is served twice; give one of the routes another path`)
         plain.set(route, added)
       }),
     groups: Effect.succeed(groups),
@@ -97,10 +103,11 @@ export const serveNotThere = (group: HttpApiGroup.Constraint, detail: string) =>
 export const servePlain = Effect.fnUntraced(function* <E, R>(
   method: "GET" | "OPTIONS" | "POST",
   path: `/${string}`,
-  respond: Effect.Effect<HttpServerResponse.HttpServerResponse, E, R | HttpRouter.Provided>
+  respond: Effect.Effect<HttpServerResponse.HttpServerResponse, E, R | HttpRouter.Provided>,
+  options?: PlainOptions
 ) {
   const provide = yield* provideCallersServices<Exclude<R, HttpRouter.Provided>>()
-  yield* (yield* Routes).addPlain(HttpRouter.route(method, path, provide(respond)))
+  yield* (yield* Routes).addPlain(HttpRouter.route(method, path, provide(respond)), options)
 })
 
 /** Captures the services of the start. Those of a request, such as its scope and its caller, win over them. */

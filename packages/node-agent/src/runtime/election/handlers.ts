@@ -52,10 +52,11 @@ export const serveLeader = Effect.fnUntraced(function* <R>(
     HttpServerRequest.schemaSearchParams(Schema.Struct({ group: Schema.optional(Schema.String) })),
     probe
   )
-  yield* servePlain("OPTIONS", "/leader", alias)
+  // The feature `groups` serves these again, with a probe that knows its groups.
+  yield* servePlain("OPTIONS", "/leader", alias, { replace: true })
   for (const path of ["/primary", "/read-write"] as const) {
-    yield* servePlain("GET", path, alias)
-    yield* servePlain("OPTIONS", path, alias)
+    yield* servePlain("GET", path, alias, { replace: true })
+    yield* servePlain("OPTIONS", path, alias, { replace: true })
   }
 })
 
