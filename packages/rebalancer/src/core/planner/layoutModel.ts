@@ -52,6 +52,8 @@ export interface Rules {
   readonly resting: Uint8Array
   /** N x D: the most load that a node may be given; undefined without limits. */
   readonly limits: Float64Array | undefined
+  /** D: whether the dimension is an amount. A node above its limit of an amount takes no shard, not even an empty one. */
+  readonly isAmount?: ReadonlyArray<boolean>
   /** Undefined without tenants. */
   readonly tenants: Tenants | undefined
 }

@@ -18,6 +18,7 @@ export const makeRules = (snapshot: ClusterSnapshot): Rules => {
     limits: hasLimits
       ? Float64Array.from(nodes.flatMap(({ limit }) => dimensions.map((_, d) => limit?.[d] ?? Infinity)))
       : undefined,
+    isAmount: dimensions.map((dimension) => snapshot.amounts?.includes(dimension) === true),
     tenants: makeTenants(snapshot)
   }
 }
@@ -56,12 +57,13 @@ export const mayHold = (layout: Layout, row: number, node: number): boolean => {
 }
 
 const exceeds = (layout: Layout, limits: Float64Array, row: number, node: number): boolean => {
-  const { copies, dimensions, follow, lead, load } = layout
+  const { copies, dimensions, follow, lead, load, rules } = layout
   const loads = row % copies === 0 ? lead : follow
   const first = Math.floor(row / copies) * dimensions
   for (let d = 0; d < dimensions; d++) {
     const index = node * dimensions + d
-    if (loads[first + d]! > 0 && load[index]! + loads[first + d]! > limits[index]!) return true
+    const added = loads[first + d]!
+    if (load[index]! + added > limits[index]! && (added > 0 || rules.isAmount?.[d] === true)) return true
   }
   return false
 }

@@ -83,7 +83,7 @@ export interface ClusterSnapshot {
   readonly pending?: ReadonlyArray<PendingMove>
   /** Shards that balance leaves alone for now, for instance because they moved a minute ago. */
   readonly resting?: ReadonlyArray<number>
-  /** Dimensions that are an amount, such as memory, and no rate. The planner takes their latest reading instead of an average. */
+  /** Dimensions that are an amount, such as memory, and no rate. The planner takes their latest reading instead of an average, and gives a node above its limit nothing. */
   readonly amounts?: ReadonlyArray<string>
   /** Move runs of neighbouring shards where they serve about as well as single ones, because clients load the owners as ranges. One copy per shard only. */
   readonly prefersRuns?: boolean

@@ -207,6 +207,13 @@ describe("the planner with a memory", () => {
     assert.deepStrictEqual(new Set(moves.map(({ to }) => to)), new Set(["a"]))
   })
 
+  it("gives a node that is over its limit no empty slot either: the mover would wait for room", () => {
+    const nodes = [{ id: "a" }, { id: "b", limit: [Infinity, 19] }, drainingC[2]]
+    const snapshot = cluster((_, owner) => [0, owner === "c" ? 0 : 1], nodes, 60)
+    const { moves } = makeSteadyPlanner(whole)({ ...snapshot, amounts: ["keys"] })
+    assert.deepStrictEqual(new Set(moves.map(({ to }) => to)), new Set(["a"]))
+  })
+
   it("names a hot key from its first reading on, and does not call it noise", () => {
     const { hot } = makeSteadyPlanner(whole)(cluster((slot) => [slot === 7 ? 120 : 1, 1], undefined, 60))
     assert.deepInclude(hot[0]?.reason, { _tag: "oneShard", shard: 7 })
