@@ -96,6 +96,7 @@ describe.for(modes)("streams in mode $mode", (keys) => {
     assert.deepStrictEqual(told, {
       _tag: "Refused",
       reason: "told",
+      told: "label",
       detail: "the other side refused: label"
     })
   })
