@@ -28,7 +28,7 @@ describe("steering the cluster", () => {
         assert.deepStrictEqual(drained, ["n1"])
         assert.isString(pausedUntil)
         assert.strictEqual(record[0]?.decision, "ann@127.0.0.1 drained n1: new disk")
-        assert.match(record[1]?.decision ?? "", /^nothing moves by itself until \d{4}-.*Z, as ann/)
+        assert.match(record[1]?.decision ?? "", /^ann@127\.0\.0\.1 paused automatic moves until \d{4}-.*Z/)
         const undrain = Effect.map(
           send("/v1/members/n1/drain", json("DELETE")),
           ({ body }) => (body as NodeDrainReport).undrained
@@ -69,7 +69,7 @@ describe("steering the cluster", () => {
       Effect.gen(function* () {
         const stranger = yield* send("/v1/members/n9/drain", json("POST"))
         assert.strictEqual(stranger.status, 404)
-        assert.include(JSON.stringify(stranger.body), "n9 is no member; there are n1")
+        assert.include(JSON.stringify(stranger.body), "n9 is not a member; there are n1")
         for (const forMs of [0, -1, 1.5, "2h", 9e12])
           assert.strictEqual((yield* send("/v1/pause", json("POST", { forMs }))).status, 400, String(forMs))
         assert.deepInclude((yield* send("/v1/steering")).body, { drained: [], record: [] })

@@ -121,7 +121,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
       yield* Context.get(at("n2"), Health).drain
       const { events } = Context.get(at("n4"), AgentBlocks)
       yield* eventually(events.recent({ limit: 1000 }), (all) =>
-        all.some((event) => event._tag === "notice" && event.reason === "n2 drains")
+        all.some((event) => event._tag === "notice" && event.reason === "n2 is draining")
       )
       const refused = yield* run("n4", "leader", "orders", "--transfer", "db2")
       assert.include(

@@ -70,7 +70,7 @@ describe("coterie pin shard", () => {
       assert.match(pinned.out, /^shard 2 of rooms (goes to|stays on) n\d/)
       yield* eventually(ownerOf("2"), (node) => node === other)
       assert.strictEqual((yield* run("n1", "pin")).out, `shard 2 of rooms is pinned to ${other}`)
-      assert.match((yield* run("n1", "drain")).out, /shard 2 of rooms is pinned to n\d, as .+: its cache$/m)
+      assert.match((yield* run("n1", "drain")).out, /\S+ pinned shard 2 of rooms to n\d: its cache$/m)
 
       assert.match(
         failureOf((yield* run("n1", "pin", "shard", "2", "n9", "--number")).exit),

@@ -30,7 +30,7 @@ describe("right after a fault", () => {
       assert.match(plan, /^db +no quorum +no quorum +none +waits for voters\n!/m)
       assert.include(plan, problem)
       const groups = (yield* run(["groups"])).out
-      assert.match(groups, /^db +nobody .* no quorum$/m)
+      assert.match(groups, /^db +none .* no quorum$/m)
       assert.include(groups, problem)
       assert.include(
         (yield* run(["why", "group", "db"])).out,

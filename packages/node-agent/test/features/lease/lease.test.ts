@@ -98,7 +98,7 @@ describe("election.strategy: lease", () => {
         const first = yield* start(led.id, byLease)
         assert.match(
           yield* first.run("drain"),
-          new RegExp(`^drained: ${drained}\nnothing moves by itself until`)
+          new RegExp(`^drained: ${drained}\nautomatic moves are paused until`)
         )
         const rest = yield* Effect.forEach([drained, other, "n4"], (id) => start(id, byLease), {
           concurrency: 3

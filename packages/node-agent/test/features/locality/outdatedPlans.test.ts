@@ -1,7 +1,7 @@
 import type { Election, Leadership } from "@coterie/election"
 import { Decisions } from "@coterie/rebalancer"
 import { assert, describe, it } from "@effect/vitest"
-import { Duration, Effect, SubscriptionRef } from "effect"
+import { Duration, Effect, Stream, SubscriptionRef } from "effect"
 import { TestClock } from "effect/testing"
 
 import { spreadLeaders, type Surroundings } from "../../../src/features/locality/spread/spreadLeaders.ts"
@@ -26,6 +26,7 @@ const startFollower = Effect.gen(function* () {
       whileLeader: () => Effect.never
     } as unknown as Election["Service"],
     locality: {
+      decisions: Stream.never,
       latest: Effect.succeed(new Map([["g", { self: "r1" }]])),
       wantLeaders: (now: ReadonlyMap<string, string>) => Effect.sync(() => void (wanted = now.get("g")))
     }

@@ -89,7 +89,7 @@ describe("news after two changes between two observations", () => {
   const byHand = { group: "a", from: "r3", to: "r2", term: 3, cause: { kind: "operator", who: "ann" } }
   const byDrain = { group: "a", from: "r2", to: "r1", term: 4, cause: { kind: "drain" } }
   const first = "r2 leads group a, which r3 led before: ann requested it"
-  const second = "r1 leads group a, which r2 led before: r2 drains"
+  const second = "r1 leads group a, which r2 led before: r2 is draining"
 
   it("name the leader in between, and the node that really drains", () => {
     assert.deepStrictEqual(news(before, now, [byDrain, byHand]), [first, second])
