@@ -143,7 +143,7 @@ const EarlyDecided = Schema.Struct({
   record: Schema.Array(
     Schema.Struct({
       atMillis: Schema.Natural,
-      decision: Schema.Struct({ _tag: Schema.Literal("drain"), node: Schema.String, ...Asked })
+      decision: Schema.TaggedStruct("drain", { node: Schema.String, ...Asked })
     })
   )
 })

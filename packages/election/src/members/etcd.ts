@@ -183,7 +183,7 @@ const read = <A>({ client }: Cluster, origin: string, request: Request, reply: S
     Effect.mapError(unreadable),
     Effect.flatMap((body) =>
       Effect.mapError(
-        Schema.decodeUnknownEffect(Schema.fromJsonString(reply))(body),
+        Schema.decodeEffect(Schema.fromJsonString(reply))(body),
         ({ message }) => new ProtocolViolation({ detail: `POST ${request.path}: ${message.slice(0, 200)}` })
       )
     )

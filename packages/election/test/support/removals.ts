@@ -7,7 +7,7 @@ import {
   startWriter
 } from "@coterie/tools-engines"
 import { assert, describe, layer } from "@effect/vitest"
-import { Context, Effect, Layer, Schedule, Scope } from "effect"
+import { Context, Data, Effect, Layer, Schedule, Scope } from "effect"
 
 import type { GroupMembers, MembersView } from "../../src/GroupMembers.ts"
 import { isHealthyVoter, type MemberRemoval } from "../../src/members/core/MemberRemoval.ts"
@@ -17,6 +17,9 @@ import { groupOf, membersAt } from "./membersDrivers.ts"
 import { present } from "./present.ts"
 
 const patiently = Schedule.upTo(Schedule.spaced("100 millis"), { duration: "90 seconds" })
+
+/** The group is not yet where the test wants it, so the attempt is repeated. */
+class NotYet extends Data.TaggedError("NotYet")<{ readonly message: string }> {}
 
 /** A step in one line. */
 export const said = (step: RemovalStep): string => {
@@ -63,7 +66,7 @@ const makeOperator = Effect.fnUntraced(function* (cluster: ChangingCluster) {
     Effect.filterOrFail(
       read,
       ({ reading }) => reading.members.length === 3 && reading.members.every(isHealthyVoter),
-      ({ reading }) => new Error(JSON.stringify(reading))
+      ({ reading }) => new NotYet({ message: JSON.stringify(reading) })
     ),
     patiently
   )
@@ -80,11 +83,11 @@ const makeOperator = Effect.fnUntraced(function* (cluster: ChangingCluster) {
         yield* cluster.start(step.newcomer, view.startCommand(step.newcomer).command)
       }
       if (step._tag !== "Change")
-        return yield* Effect.fail(new Error(`${said(step)}\n${JSON.stringify(view.reading)}`))
+        return yield* new NotYet({ message: `${said(step)}\n${JSON.stringify(view.reading)}` })
       if (!changes.includes(step.summary)) changes.push(step.summary)
       const outcome = yield* view.send(step.change)
       yield* afterChange?.(view, step) ?? Effect.void
-      return yield* Effect.fail(new Error(`${step.summary}: ${JSON.stringify(outcome)}`))
+      return yield* new NotYet({ message: `${step.summary}: ${JSON.stringify(outcome)}` })
     }).pipe(Effect.retry(patiently))
   }
 

@@ -26,8 +26,9 @@ for (const make of makes) {
           ...cluster.primaries,
           ...cluster.replicas
         ] as Array<EngineNode> & Record<0 | 1 | 2 | 3 | 4 | 5, EngineNode>
+        const run = Effect.runPromiseWith(yield* Effect.context())
         const command = (node: EngineNode, ...words: [string, ...Array<string>]) =>
-          Effect.runPromise(cluster.command(node, ...words))
+          run(cluster.command(node, ...words))
         const listedAt = async (node: EngineNode) =>
           String(await command(node, "CLUSTER", "NODES"))
             .trim()
@@ -61,7 +62,7 @@ for (const make of makes) {
           assert.lengthOf(await listedAt(third), 5)
           assert.strictEqual((await fleet.agent("n1").ended).code, 0)
 
-          await Effect.runPromise(dead.kill)
+          await run(dead.kill)
           assert.include(await fleet.coterie("boss", `decommission ${addressOf(dead)}`, 5), "add --dead")
           await fleet.coterie("boss", `decommission ${addressOf(dead)} --dead`)
 

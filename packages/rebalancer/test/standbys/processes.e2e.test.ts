@@ -45,7 +45,7 @@ type Process = Awaited<ReturnType<typeof startProcess>>
 
 /** A database and ready processes. `raiseAll` fails if a counter has lost a step. */
 const startCluster = async <const Names extends ReadonlyArray<string>>(names: Names, options: object) => {
-  const scope = Effect.runSync(Scope.make())
+  const scope = Scope.makeUnsafe()
   onTestFinished(() => Effect.runPromise(Scope.close(scope, Exit.void)))
   const { node, query, url } = await Effect.runPromise(Scope.provide(startPostgres(), scope))
   await Effect.runPromise(

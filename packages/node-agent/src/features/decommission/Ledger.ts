@@ -28,7 +28,7 @@ export const makeLedger = (changeIntent: NonNullable<Decisions["Service"]["chang
     change((intent) => intent),
     (intent) =>
       Effect.mapError(
-        Schema.decodeUnknownEffect(Stored)(intent ?? []),
+        Schema.decodeEffect(Stored)(intent ?? []),
         ({ message }) =>
           new MutationRefused({ detail: `the stored operations are of a later release: ${message}` })
       )

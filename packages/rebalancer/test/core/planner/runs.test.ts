@@ -174,7 +174,7 @@ describe("a planner that prefers runs", () => {
           assert.isAtMost(runs.stranded.length, singles.stranded.length)
           const owners = ownersAfter(snapshot, runs.moves)
           assert.strictEqual(owners[pin], "a")
-          const keysAtB = (ids) =>
+          const keysAtB = (ids: ReadonlyArray<string | undefined>) =>
             ids.reduce((sum, id, slot) => sum + (id === "b" ? snapshot.shards.load[2 * slot + 1] : 0), 0)
           assert.isAtMost(keysAtB(owners), Math.max(limit, keysAtB(ownersAfter(snapshot, []))) + 1e-6)
           // While a node drains, a node above its limit is relieved by the next plan.

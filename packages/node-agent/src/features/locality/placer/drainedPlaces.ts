@@ -12,7 +12,7 @@ export const drainedPlaces = Effect.gen(function* () {
   const overrides = yield* Overrides
   const membership = yield* Membership
   const { observer } = yield* Groups
-  return Effect.gen(function* () {
+  const draining = Effect.gen(function* () {
     const { drained } = yield* overrides.current
     if (drained.length === 0) return new Set<string>()
     const nodesOf = nodesOfReplica(yield* membership.members)
@@ -21,4 +21,5 @@ export const drainedPlaces = Effect.gen(function* () {
       replicas.filter((replica) => nodesOf(replica).some((node) => drained.includes(node))).map(placeOf)
     )
   })
+  return { draining }
 })

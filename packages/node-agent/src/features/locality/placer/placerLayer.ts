@@ -72,10 +72,7 @@ const buildLocality = Effect.fnUntraced(function* (
     cause: transferCause(yield* Health, yield* Overrides),
     self: config.node.id
   })
-  const layer = LeaderLocality.layer(
-    { ...keys, ...localityOptions },
-    { draining: yield* drainedPlaces }
-  ).pipe(
+  const layer = LeaderLocality.layer({ ...keys, ...localityOptions }, yield* drainedPlaces).pipe(
     Layer.provide([rttProbe ?? probes[probe], HeartbeatRowExchange.layer]),
     Layer.provide(Layer.succeed(ConsensusGroups, decidedHere))
   )

@@ -73,8 +73,10 @@ export const makeSlotProblems = Effect.fnUntraced(function* (
       return (yield* own) ?? (yield* askOtherLeader(surroundings, problemCall, null)) ?? undefined
     }),
     leaderMode: askOtherLeader(surroundings, modeCall, config.rebalancer.mode),
-    largeKeySlots: Effect.flatMap(ownLargeKeys, (ranges) =>
-      ranges.length > 0 ? Effect.succeed(ranges) : askOtherLeader(surroundings, largeKeysCall, [])
+    largeKeySlots: Effect.filterOrElse(
+      ownLargeKeys,
+      (ranges) => ranges.length > 0,
+      () => askOtherLeader(surroundings, largeKeysCall, [])
     ),
     retry: Effect.andThen(retryHere, askOtherLeader(surroundings, retryCall, undefined)),
     retries: Stream.fromPubSub(retried),
