@@ -56,6 +56,8 @@ const claiming = (section: string, key: string) =>
 const starting = (name: string, start: Effect.Effect<void, never, Runtime>) =>
   defineFeature({ name, layer: () => Layer.effectDiscard(start) })
 
+const field = (name: string) => statusField({ name, schema: Schema.Int, line: String })
+
 const listAt = (path: `/${string}`) =>
   serve(HttpApiGroup.make("admin").add(HttpApiEndpoint.get("list", path, { success: Schema.String })), {
     list: () => Effect.succeed(path)
@@ -145,7 +147,6 @@ describe("a feature", () => {
     "that throws or hangs degrades the status, and is still watched",
     () =>
       Effect.gen(function* () {
-        const field = (name: string) => statusField({ name, schema: Schema.Int, line: String })
         let isBroken = true
         const flaky = Effect.suspend(() => (isBroken ? Effect.die(new Error("boom")) : Effect.void))
         const faulty = defineFeature({
