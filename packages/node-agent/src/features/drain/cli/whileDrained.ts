@@ -30,8 +30,10 @@ export const whileDrained = <E, R>(
     const confirmed = yield* Effect.orElseSucceed(steering, () => undefined)
     if (confirmed === undefined || confirmed.drained.includes(member)) return report
     const undrained = describeDecision({ _tag: "undrain", node: member })
-    return yield* ended(
-      confirmed.record.findLast(({ decision }) => decision.startsWith(undrained))?.decision ?? undrained
+    // The operator's name may precede the action, and a reason may follow it.
+    const entry = confirmed.record.findLast(({ decision }) =>
+      ` ${decision.split(": ")[0]}`.endsWith(` ${undrained}`)
     )
+    return yield* ended(entry?.decision ?? undrained)
   })
 }
