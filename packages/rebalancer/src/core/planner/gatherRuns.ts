@@ -4,11 +4,12 @@
  * The search picks shards by load alone, so a drain deals them out like cards. Clients that load the owners as ranges pay for each range. This
  * phase keeps how much load goes from which node to which, and chooses anew which shards carry it.
  */
+import { isEmptying } from "../../planner/core/isEmptying.ts"
 import { bestRun, type Flow } from "./bestRun.ts"
 import { fillEmpty } from "./fill.ts"
 import { type Layout, place, restore, type Standing, standingOf } from "./layout.ts"
 import { relieve } from "./relieve.ts"
-import { isEmptying, type Mended, repair } from "./repair.ts"
+import { type Mended, repair } from "./repair.ts"
 import { mayHold } from "./rules.ts"
 import { bestHome, type Search } from "./search.ts"
 import type { PlannerSettings } from "./settings.ts"

@@ -4,6 +4,7 @@
  * Its aims in their order: no broken constraint, no node above a limit, the fullest node as little full as possible, few moves. It looks at
  * the fullest kind of load of each node and never adds up different kinds.
  */
+import { isEmptying } from "../../planner/core/isEmptying.ts"
 import { type Bounds, lowerBounds } from "./bounds.ts"
 import { fillEmpty } from "./fill.ts"
 import { gatherRuns, mendedByRuns } from "./gatherRuns.ts"
@@ -13,7 +14,7 @@ import { handOverLeads } from "./leads.ts"
 import type { ExplainedPlan } from "./plan.ts"
 import { prune } from "./prune.ts"
 import { relieve } from "./relieve.ts"
-import { isEmptying, repair } from "./repair.ts"
+import { repair } from "./repair.ts"
 import type { Search } from "./search.ts"
 import { defaultSettings, type PlannerSettings } from "./settings.ts"
 import { shed } from "./shed.ts"

@@ -2,6 +2,7 @@
  * What comes before any balance: shards that nobody owns, nodes that must be emptied, pins, tenants, failure domains, limits. Only what is
  * broken moves; what cannot be mended stays as it is and is reported.
  */
+import { isEmptying } from "../../planner/core/isEmptying.ts"
 import { copiesAt, firstLoadOf, fullnessWith, handLead, type Layout, loadsOf, place } from "./layout.ts"
 import { companions, type DomainLevel, mayHold } from "./rules.ts"
 import { bestHome, candidates, findRoomy, type Search } from "./search.ts"
@@ -30,10 +31,6 @@ export const repair = (search: Search, isDrainAlone = false): Mended => {
   }
   return mended
 }
-
-/** Whether a shard has left a node that must be emptied. */
-export const isEmptying = ({ closing, home, start }: Layout): boolean =>
-  start.some((node, row) => closing[node] === 1 && home[row] !== node)
 
 /** Gives homes to shards without an owner and to copies on nodes that must be emptied; leaders first, then large before small. */
 export const rehome = (search: Search): void => {
