@@ -131,7 +131,7 @@ describe("agents on SWIM", () => {
     )
     await eventually(
       () => coterie(agent("n1"), "events"),
-      ({ stdout }) => stdout.includes("n2 is no longer drained, as")
+      ({ stdout }) => stdout.includes(" undrained n2")
     )
   })
 
@@ -230,13 +230,13 @@ describe("agents on SWIM", () => {
   })
 
   it("do not start with a file of keys that holds none", async () => {
-    const keys = await configFile("not a key\n")
+    const keys = await configFile("hunter2\n")
     const file = await configFile(
       `cluster: e2e\nnode: { id: n1 }\nmembership: { keys_file: "${keys}", peers: [{ id: n1 }] }\n`
     )
     const { code, stderr } = await run(["agent", "-c", file])
     assert.strictEqual(code, 9)
     assert.include(stderr, `membership.keys_file: ${keys} line 1 is not a key`)
-    assert.notInclude(stderr, "not a key")
+    assert.notInclude(stderr, "hunter2")
   })
 })
