@@ -135,7 +135,8 @@ rebalancer: { enableSlotStats: true }
           drained.stdout,
           /still there: \d+ slots\nrebalancer.mode is advise: coterie rebalance apply/
         )
-        assert.strictEqual((yield* coterie("rebalance", "apply")).code, 0)
+        const emptied = yield* coterie("rebalance", "apply")
+        assert.strictEqual(emptied.code, 0, emptied.stderr)
         const empty = yield* coterie("drain", hot, "--wait", "--json")
         assert.deepInclude(JSON.parse(empty.stdout), { decided: true, holds: [] })
       }),
