@@ -35,7 +35,11 @@ for (const make of makes)
           assert.match(healthy.notes?.join("\n") ?? "", /^valkey: all primaries are on host 127.0.0.1/)
 
           const ofPrimary = yield* at("n2").coterie("drain", "n1", "--dry-run")
-          assert.match(ofPrimary.stdout, /would move .*5462 slots[^]*become replicas[^]*2 primaries remain/)
+          assert.match(
+            ofPrimary.stdout,
+            /would move .*5462 slots[^]*become replicas[^]*2 primaries remain/,
+            ofPrimary.stderr
+          )
           // The other primaries have room for 2 MB each at most, and n1's has 10 MB of data.
           yield* cluster.command(servers[1], "SETRANGE", "{c}", "10000000", "x")
           const limit = (bytes: string) =>
