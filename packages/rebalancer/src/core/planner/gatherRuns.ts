@@ -25,7 +25,10 @@ const shardsPerRange = 10
 /** A whole fair share out of balance, or above a limit, costs as much as this many ranges: 1 % is worth 20. The next plan goes on from there. */
 const rangesPerShare = 2000
 
-/** A few new ranges are cheap and hundreds are not: each costs twice as much once a plan has added this many for each node. */
+/**
+ * Balance needs single hot shards, and so ranges. Other plans don't: there each range costs twice as much once the plan has added this many for
+ * each node.
+ */
 const cheapRangesPerNode = 8
 
 /** How the search came to its layout. */
@@ -48,9 +51,9 @@ export const gatherRuns = (search: Search, { initial, isBalancing, settings }: S
   const misplaced = countMisplaced(layout)
   // Runs take idle shards along. Where a wave holds few moves, that would make one plan's work last many.
   const movesMax = Math.max(settings.movesPerNode, 1.5 * countMoves(layout))
-  let best = { standing: scattered, cost: costOf(layout, settings) }
+  let best = { standing: scattered, cost: costOf(layout, settings, isBalancing) }
   const consider = (): void => {
-    const cost = costOf(layout, settings)
+    const cost = costOf(layout, settings, isBalancing)
     const isAllowed = countMisplaced(layout) <= misplaced && countMoves(layout) <= movesMax
     if (isAllowed && cost < best.cost) best = { standing: standingOf(layout), cost }
   }
@@ -156,7 +159,7 @@ const correct = (search: Search, { start }: PlannerSettings): void => {
  * What the moves cost, and what they leave: ranges, imbalance and load above limits. Moving a shard of average size costs 2, or 1 where sizes
  * are not known.
  */
-const costOf = (layout: Layout, settings: PlannerSettings): number => {
+const costOf = (layout: Layout, settings: PlannerSettings, isBalancing: boolean): number => {
   const { cost, home, load, nodes, perShare, rules, start } = layout
   const rangeCost = shardsPerRange * (cost === undefined ? 1 : 2)
   const excess = rules.limits?.reduce(
@@ -164,7 +167,7 @@ const costOf = (layout: Layout, settings: PlannerSettings): number => {
     0
   )
   const added = countRanges(home) - countRanges(start)
-  const ranges = added * (1 + Math.max(0, added) / (cheapRangesPerNode * nodes))
+  const ranges = isBalancing ? added : added * (1 + Math.max(0, added) / (cheapRangesPerNode * nodes))
   const moves = home.reduce(
     (sum, node, shard) => (node === start[shard] ? sum : sum + (cost?.[shard] ?? 1)),
     0
