@@ -84,7 +84,8 @@ const sources = {
   platform: "node",
   // The oldest Node that is supported cannot parse `await using`.
   transform: { target: "node22.19" },
-  resolve: { conditionNames: ["@coterie/source", "node", "import", "default"] }
+  // Rolldown adds "import" or "require" for each import. Listed here, "import" would give the `require` of `pg` an ES module.
+  resolve: { conditionNames: ["@coterie/source", "node", "default"] }
 } satisfies InputOptions
 
 /** What only daemons import: the agent, the layers of its features, and the demo. */
