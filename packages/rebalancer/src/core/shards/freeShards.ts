@@ -38,6 +38,7 @@ export const expireHosts = ({ nowMillis, state }: CoordinatorTurn, space: Space)
     }
     if (nowMillis > host.seenAtMillis + state.timing.waitMillis) {
       for (const shard of host.incoming.keys()) clearTarget(space, shard)
+      space.forgottenVersion = Math.max(space.forgottenVersion ?? 0, host.listing.version)
       space.hosts.delete(host.run)
       space.slots[host.slot] = undefined
     }

@@ -126,6 +126,8 @@ export interface Space {
   hostsSeen: string
   /** Whether a host could be given shards when somebody last looked. */
   hasTakers: boolean
+  /** The highest version in the listing of any host that was forgotten. Such a host may come back, and its first renewal may be an old one. */
+  forgottenVersion?: number
   /** Undefined until a host reports that the shards have state. */
   copies?: SpaceCopies
 }
@@ -176,7 +178,7 @@ export const hostOf = (space: Space, node: string, renewal: Renewal, nowMillis: 
     heardMillis: Number.NEGATIVE_INFINITY,
     heardAtMillis: nowMillis,
     listedAtMillis: Number.NEGATIVE_INFINITY,
-    listing: emptyListing(renewal.heard?.version ?? 0),
+    listing: emptyListing(Math.max(renewal.heard?.version ?? 0, space.forgottenVersion ?? 0)),
     capacity: renewal.capacity,
     draining: renewal.draining,
     ending: new Set(renewal.ending),

@@ -155,6 +155,24 @@ describe("the coordinator", () => {
     assert.isTrue(mayResign(cluster.coordinator))
   })
 
+  it("gives shards to a host that it had forgotten, also when an old renewal of that host comes first", () => {
+    const cluster = clusterOf(["a", "b"])
+    const [late] = cluster.effects.filter((effect) => effect._tag === "Renew" && effect.node === "b")
+    const host = cluster.hosts.get("b")
+    if (late?._tag !== "Renew" || host === undefined) throw new Error("b has not renewed")
+    // Each move raises the version of its listing.
+    for (const drained of [["b"], []]) {
+      cluster.decide({ drained })
+      cluster.pass(2000)
+    }
+    cluster.crash("b")
+    cluster.pass(10_000)
+    cluster.coordinate({ _tag: "Renewed", from: "b", renewal: late.renewal })
+    cluster.hosts.set("b", host)
+    cluster.pass(5000)
+    assert.deepStrictEqual(cluster.counts(), { a: 6, b: 6 })
+  })
+
   it("tells processes that all stop at once that nobody is left, and can stop with them", () => {
     const cluster = clusterOf(["a", "b", "c"])
     // It has not waited for further hosts yet.
