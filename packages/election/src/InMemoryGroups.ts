@@ -313,7 +313,7 @@ const groupOf = (world: World, name: string): Group => {
 
 const elect = (group: Group, leader: string | undefined): void => {
   if (leader !== undefined && !group.voters.includes(leader)) {
-    throw new Error(`${leader} is no voter of ${group.name}, so it cannot lead it`)
+    throw new Error(`${leader} is not a voter of ${group.name}, so it cannot lead it`)
   }
   group.leader = leader
   group.term += 1

@@ -23,7 +23,7 @@ export class AddressInvalid extends Schema.TaggedError<AddressInvalid>()("Addres
   address: Schema.String
 }) {
   override get message(): string {
-    return `${this.address} is no address of this cluster's transport; over UDP 203.0.113.7:7946 would be one`
+    return `${this.address} is not an address of this cluster's transport; over UDP, give one such as 203.0.113.7:7946`
   }
 }
 

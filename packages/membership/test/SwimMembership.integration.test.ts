@@ -62,7 +62,7 @@ describe("SwimMembership over UDP", () => {
         assert.deepStrictEqual(yield* statesOf(b), { a: "alive", b: "alive" })
         for (const address of ["nowhere", "0.0.0.0:7946"]) {
           const error = yield* Effect.flip(a.swim.setAddress(address))
-          assert.include(error.message, `${address} is no address`)
+          assert.include(error.message, `${address} is not an address`)
         }
       })
     )

@@ -65,7 +65,7 @@ export const makeSwimNode = Effect.fnUntraced(function* (parts: SwimNodeParts) {
     self,
     sizes: packetSizes(packets.overheadBytes(self.id)),
     admit: ({ address }) =>
-      transport.isAddress(address) ? undefined : `${address} is no address of this cluster's transport`,
+      transport.isAddress(address) ? undefined : `${address} is not an address of this cluster's transport`,
     nowMillis: monotonicMillisOf(clock),
     random
   })

@@ -36,7 +36,7 @@ export class ListenFailed extends Schema.TaggedError<ListenFailed>()("ListenFail
       case "EACCES":
         return `cannot listen: ${where} needs more rights; configure a port of 1024 or higher`
       case "EADDRNOTAVAIL":
-        return `cannot listen: ${this.host} is no address of this machine; configure one that is`
+        return `cannot listen: ${this.host} is not an address of this machine; configure a local address`
       default:
         return `cannot listen: opening ${where} failed with ${this.code}`
     }

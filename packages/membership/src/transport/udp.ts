@@ -98,7 +98,7 @@ const build = Effect.fnUntraced(function* ({
   const bound = udp.address().port
   const address = (advertise ?? formatHostPort({ host, port: bound })).replace(/:0$/, `:${bound}`)
   const parsed = parseIpAddress(address)
-  if (parsed === undefined) return yield* failed(`${address} is no address; 203.0.113.7:7946 would be one`)
+  if (parsed === undefined) return yield* failed(`${address} is not an address such as 203.0.113.7:7946`)
   if (isWildcard(parsed.host)) {
     return yield* failed(
       `other nodes cannot reach this node at ${address}; set advertise to one of its addresses`

@@ -327,7 +327,7 @@ describe("the listener", () => {
       Effect.gen(function* () {
         const listen = { host: "192.0.2.1", port: 0 }
         const error = yield* Effect.flip(Layer.build(HttpTransport.layerListening({ listen })))
-        assert.include(error.message, "192.0.2.1 is no address of this machine")
+        assert.include(error.message, "192.0.2.1 is not an address of this machine")
       })
     )
   )

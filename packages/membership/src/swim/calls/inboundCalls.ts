@@ -79,7 +79,7 @@ export const makeInboundCalls = (parts: InboundCallsParts): ((heard: HeardCall) 
     if (!isMe(state, call.target))
       return no("not_me", `this is a process of ${state.self.id}, and another one`)
     if (caller === undefined) {
-      return no("unknown_caller", `${from.id} is no living member in the view of ${state.self.id}`)
+      return no("unknown_caller", `${from.id} is not a live member in the view of ${state.self.id}`)
     }
     const handler = answers.find(call.name)
     if (handler === undefined) return no("no_answer", nobodyAnswers(call.name))
