@@ -9,6 +9,7 @@ import type { EngineNode } from "../EngineNode.ts"
 import { freePorts } from "../freePorts.ts"
 import { httpAnswer } from "../httpAnswer.ts"
 import { launchCluster, type LaunchOptions } from "../launchCluster.ts"
+import type { NotYet } from "../pollUntil.ts"
 
 /** Where one NATS server runs; like an rqlite placement. */
 export interface NatsPlacement {
@@ -58,8 +59,8 @@ const user: NatsUser = { username: "app", password: "app" }
 const systemUser: NatsUser = { username: "sys", password: "sys" }
 
 /**
- * Starts a cluster and waits until every server's JetStream is healthy: the meta group has a leader and the
- * server is current. Ends with the scope.
+ * Starts a cluster and waits until every server's JetStream is healthy: the meta group has a leader, and the
+ * server is current and has a route to every other. Ends with the scope.
  */
 export const startNatsCluster = (
   options: NatsClusterOptions = {}
@@ -90,7 +91,8 @@ export const startNatsCluster = (
             return status === 200 ? undefined : `/healthz answered ${status} ${body.trim()}`
           }
         }
-      })
+      }),
+      ready: () => missingRoute(servers)
     }
   }).pipe(
     Effect.map(({ directory, nodes }) => ({
@@ -124,6 +126,16 @@ const placeServers = async (options: NatsClusterOptions) => {
 }
 
 type Server = Awaited<ReturnType<typeof placeServers>>[number]
+
+/** A server is healthy as soon as it reaches the meta group's leader; its routes to the others may come a second later. */
+const missingRoute = async (servers: ReadonlyArray<Server>): Promise<NotYet> => {
+  for (const { controlHost, id, monitorPort } of servers) {
+    const { body } = await httpAnswer(`http://${controlHost}:${monitorPort}/routez`)
+    const missing = servers.find((other) => other.id !== id && !body.includes(`"remote_name": "${other.id}"`))
+    if (missing !== undefined) return `${id} has no route to ${missing.id}`
+  }
+  return undefined
+}
 
 interface ConfigurationParts {
   readonly server: Server
