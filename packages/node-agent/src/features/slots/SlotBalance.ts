@@ -83,7 +83,7 @@ export interface SlotBalance {
   whatIf(assumptions: ReadonlyArray<string>): Effect.Effect<SlotPlan, PlacementUnavailable | EditRefused>
   /** The command lines that carry the plan out by hand. */
   commands(plan: SlotPlan): Effect.Effect<ReadonlyArray<string>>
-  /** Begins to carry out the last plan for the cluster as it is; `id` must be its id. Fails with `RunRefused`, also while a run is under way. */
+  /** Begins to carry out the recent plan with this id. Fails with `RunRefused`, also while a run is under way. */
   apply(id: string): Effect.Effect<SlotRun, RunRefused>
   /** The run under way or the last one; undefined before the first. */
   readonly run: Effect.Effect<SlotRun | undefined>

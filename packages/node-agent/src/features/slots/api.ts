@@ -48,7 +48,7 @@ export const BalanceGroup = HttpApiGroup.make("balance")
       payload: Schema.Struct({ plan: Schema.String.check(Schema.isMaxLength(128)) }),
       success: BalanceRunReport.pipe(HttpApiSchema.status(202)),
       error: [MutationRefused, NotThere, BalanceRefused]
-    }).annotateMerge(describe("Starts the plan that /v1/balance returned last.")),
+    }).annotateMerge(describe("Starts a plan that /v1/balance has just returned.")),
     HttpApiEndpoint.delete("stopBalance", "/v1/balance/run", {
       success: BalanceRunReport,
       error: [MutationRefused, NotThere]

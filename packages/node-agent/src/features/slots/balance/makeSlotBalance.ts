@@ -83,11 +83,11 @@ interface ApplyParts {
   readonly runs: Effect.Success<ReturnType<typeof makeSlotRuns>>
 }
 
-/** Starts a run of the last plan, for an operator who has seen that plan. */
-const makeApply = ({ cluster, placement, plans: { forget, latest, movesOf }, runs }: ApplyParts) =>
+/** Starts a run of a recent plan, for an operator who has seen that plan. */
+const makeApply = ({ cluster, placement, plans: { byId, forget, movesOf }, runs }: ApplyParts) =>
   Effect.fn("SlotBalance.apply")(function* (id: string) {
-    const wanted = yield* latest
-    if (wanted?.plan.id !== id)
+    const wanted = yield* byId(id)
+    if (wanted === undefined)
       return yield* new RunRefused({
         detail: "the cluster was measured again since that plan; review the new plan"
       })

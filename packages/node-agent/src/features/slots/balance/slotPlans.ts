@@ -19,15 +19,32 @@ import { primaryNames, renameNodes, renamePlan } from "./primaryNames.ts"
 /** Loads as old as this still explain a plan. */
 const recentMillis = 30_000
 
+/** Each plan holds a snapshot of 16,384 slots. */
+const keptMax = 3
+
 /** A plan has every move that is worth making. The engine itself sees to it that no node has too much to do at a time. */
 export const slotPlanning = { maxMoves: 16_384, movesPerNode: 16_384 }
 
-/** Makes plans and remembers the last one. */
-export const makeSlotPlans = (cluster: ValkeyCluster["Service"], placement: OrderedPlacement) => {
+interface Kept {
+  readonly made: SlotPlan
+  readonly at: number
+}
+
+/** Newest first. Earlier plans stay for a while: the agent, or another operator, may plan again between `rebalance apply`'s plan and its order. */
+const keep = (kept: ReadonlyArray<Kept>, newest: Kept): ReadonlyArray<Kept> =>
+  [
+    newest,
+    ...kept.filter(({ at, made }) => made.basis === newest.made.basis && newest.at - at < recentMillis)
+  ].slice(0, keptMax)
+
+/** Makes plans, and remembers the recent ones for the cluster as it is. */
+export const makeSlotPlans = (
+  cluster: Pick<ValkeyCluster["Service"], "shards" | "commands">,
+  placement: Pick<OrderedPlacement, "read" | "basis">
+) => {
   // It remembers earlier readings, so that a cluster that was balanced a minute ago is not balanced again for noise.
   const planSteadily = makeSteadyPlanner(slotPlanning)
-  let latest: SlotPlan | undefined
-  let latestAt = 0
+  let kept: ReadonlyArray<Kept> = []
 
   const names = Effect.mapBoth(cluster.shards, {
     onFailure: ({ message }) => new PlacementUnavailable({ detail: message }),
@@ -37,17 +54,25 @@ export const makeSlotPlans = (cluster: ValkeyCluster["Service"], placement: Orde
     const { basis, premises, snapshot } = yield* placement.read
     const found = yield* names
     // Planned with the shards' own ids: their primaries change with each fail-over.
-    const [took, made] = yield* Effect.timed(Effect.sync(() => planSteadily(snapshot)))
+    const [took, planned] = yield* Effect.timed(Effect.sync(() => planSteadily(snapshot)))
     yield* reportPlanning(took)
-    latest = { snapshot: renameNodes(snapshot, found), plan: renamePlan(made, found), premises, basis }
-    latestAt = yield* monotonicMillis
-    yield* reportPlan(latest)
-    return latest
+    const made: SlotPlan = {
+      snapshot: renameNodes(snapshot, found),
+      plan: renamePlan(planned, found),
+      premises,
+      basis
+    }
+    kept = keep(kept, { made, at: yield* monotonicMillis })
+    yield* reportPlan(made)
+    return made
   })
   const recent = Effect.gen(function* () {
     const basis = yield* placement.basis
-    const age = (yield* monotonicMillis) - latestAt
-    return latest !== undefined && age < recentMillis && latest.basis === basis ? latest : yield* plan
+    const now = yield* monotonicMillis
+    const [last] = kept
+    return last !== undefined && now - last.at < recentMillis && last.made.basis === basis
+      ? last.made
+      : yield* plan
   })
 
   /** Moves of a plan as the mover takes them, with the ids of the shards. */
@@ -61,19 +86,13 @@ export const makeSlotPlans = (cluster: ValkeyCluster["Service"], placement: Orde
   return {
     plan,
     recent,
-    latest: Effect.sync(() => latest),
-    /** Forgets the last plan, for instance because it is being carried out. */
-    forget: Effect.sync(() => void (latest = undefined)),
-    whatIf: Effect.fn("SlotBalance.whatIf")(function* (assumptions: ReadonlyArray<string>) {
-      const { premises, snapshot } = yield* recent
-      const edit = readEdits(
-        assumptions,
-        snapshot.nodes.map(({ id }) => id)
-      )
-      if ("text" in edit) return yield* new EditRefused(edit)
-      const imagined = whatIf(snapshot, edit)
-      return { snapshot: imagined, plan: planShards(imagined, slotPlanning), premises }
-    }),
+    latest: Effect.sync(() => kept[0]?.made),
+    /** The plan with this id, unless a later one found other slots, drains or pins, or came 30 s after it. */
+    byId: (id: string) => Effect.sync(() => kept.find(({ made }) => made.plan.id === id)?.made),
+    /** Forgets all plans, for instance because one is being carried out. */
+    forget: Effect.sync(() => void (kept = [])),
+    whatIf: (assumptions: ReadonlyArray<string>) =>
+      Effect.flatMap(recent, (real) => planIf(real, assumptions)),
     movesOf,
     /** A later wave needs the room that the earlier ones make, so no line mixes waves. The warning that begins each wave's lines stands once. */
     commands: ({ plan: { moves } }: SlotPlan) =>
@@ -85,3 +104,17 @@ export const makeSlotPlans = (cluster: ValkeyCluster["Service"], placement: Orde
       )
   }
 }
+
+/** A plan for the cluster that the assumptions describe, from the loads of a real plan. */
+const planIf = Effect.fn("SlotBalance.whatIf")(function* (
+  { premises, snapshot }: SlotPlan,
+  assumptions: ReadonlyArray<string>
+) {
+  const edit = readEdits(
+    assumptions,
+    snapshot.nodes.map(({ id }) => id)
+  )
+  if ("text" in edit) return yield* new EditRefused(edit)
+  const imagined = whatIf(snapshot, edit)
+  return { snapshot: imagined, plan: planShards(imagined, slotPlanning), premises }
+})
