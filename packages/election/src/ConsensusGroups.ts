@@ -157,7 +157,17 @@ export class ProtocolViolation extends Schema.TaggedError<ProtocolViolation>()("
 /** Why a call to an engine failed; match one case with `Effect.catchReason("ConsensusError", "NotLeader", ...)`. */
 export class ConsensusError extends Schema.TaggedError<ConsensusError>()("ConsensusError", {
   group: Schema.String,
-  operation: Schema.Literals(["list", "status", "reachability", "probe", "transfer", "stepDown", "rttRows"]),
+  operation: Schema.Literals([
+    "list",
+    "status",
+    "reachability",
+    "probe",
+    "transfer",
+    "stepDown",
+    "rttRows",
+    "confirmed",
+    "readable"
+  ]),
   reason: Schema.Union([
     UnknownGroup,
     NotLeader,
@@ -198,11 +208,24 @@ export type StepDown = (
   options?: StepDownOptions
 ) => Effect.Effect<TransferOutcome, ConsensusError>
 
+/** What a read at the local replica would see. */
+export interface ReadableState {
+  /** Reads see the log up to this position. Undefined while the replica reports none, as when it is starting. */
+  readonly position: number | undefined
+  /** Identifies the replica's process. What one run has applied says nothing about the next. */
+  readonly run: string
+  /** Changes whenever the data changes. Undefined if the engine does not report that. */
+  readonly lastChange: string | undefined
+  /** The replica never answers from older data after a restart, so a read needs no check of `run`. */
+  readonly survivesRestarts: boolean
+}
+
 /** What an engine can do beside what every engine can. */
 export interface EngineAbilities {
   readonly capabilities: ConsensusCapabilities
   readonly stepDown?: StepDown | undefined
   readonly rttRows?: ReadRttRows | undefined
+  readonly readsAnyReplica?: boolean | undefined
 }
 
 /** The leadership of the groups that one engine runs. */
@@ -240,6 +263,15 @@ export class ConsensusGroups extends Context.Service<
      * without a usable value are left out. Fails with `Unsupported` on versions that measure nothing, or nothing that means anything.
      */
     readonly rttRows?: ReadRttRows | undefined
+    /**
+     * A position that a majority confirms: every write that was acknowledged before the call began is at or below it. Takes a round trip, also at
+     * the leader, and needs the right to read data.
+     */
+    readonly confirmed?: ((group: string) => Effect.Effect<number, ConsensusError>) | undefined
+    /** How far the local replica has come, in the positions of `confirmed`. Asks no other replica. */
+    readonly readable?: ((group: string) => Effect.Effect<ReadableState, ConsensusError>) | undefined
+    /** The engine chooses the replica that answers a read, so the local replica's age says nothing about the answer. */
+    readonly readsAnyReplica?: boolean | undefined
     /** Where this is several engines, see `combineGroups`: what the one that runs the group can do. */
     engineOf?(group: string): EngineAbilities | undefined
   }

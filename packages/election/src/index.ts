@@ -11,6 +11,7 @@ export {
   ProtocolViolation,
   type Replica,
   type ReplicaReachability,
+  type ReadableState,
   type ReadRttRows,
   type RttRows,
   StaleTerm,

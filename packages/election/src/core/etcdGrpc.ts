@@ -16,7 +16,7 @@ export interface GrpcAnswer {
 /** A field's name in JSON, and what it holds; `many` of them are a list. */
 interface Field {
   readonly name: string
-  readonly holds: "uint64" | "bool" | "text" | Fields
+  readonly holds: "uint64" | "bool" | "text" | "base64" | Fields
   readonly many?: true
 }
 
@@ -115,13 +115,16 @@ export const gatewayAnswer = (
 
 const bigEndian = (length: number) => [24, 16, 8, 0].map((shift) => (length >>> shift) & 0xff)
 
-/** A flag, an id as decimal text, other text, or a list of them; what is missing, false or empty is left out. */
+/** A flag, an id as decimal text, other text, bytes in base64, or a list of them; what is missing, false or empty is left out. */
 const encode = (number: number, holds: Field["holds"], value: unknown): ReadonlyArray<number> => {
   if (Array.isArray(value)) return value.flatMap((item) => encode(number, holds, item))
   if (value === true) return [...varint(BigInt(number << 3)), 1]
   if (typeof value !== "string" || value === "") return []
   if (holds === "uint64") return [...varint(BigInt(number << 3)), ...varint(BigInt(value))]
-  const text = new TextEncoder().encode(value)
+  const text =
+    holds === "base64"
+      ? Uint8Array.from(atob(value), (byte) => byte.charCodeAt(0))
+      : new TextEncoder().encode(value)
   return [...varint(BigInt((number << 3) | 2)), ...varint(BigInt(text.length)), ...text]
 }
 

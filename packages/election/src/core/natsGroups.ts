@@ -36,7 +36,7 @@ export type NatsRequest =
   | { readonly _tag: "StreamList"; readonly offset: number }
   | { readonly _tag: "ConsumerList"; readonly stream: string; readonly offset: number }
   | { readonly _tag: "Info"; readonly group: Exclude<NatsGroup, { readonly _tag: "Meta" }> }
-  /** The Raft state that one server has of a group; undefined stands for the system account. */
+  /** The Raft state that one server has of a group, or with the id `PING` every server; undefined stands for the system account. */
   | {
       readonly _tag: "RaftState"
       readonly serverId: string

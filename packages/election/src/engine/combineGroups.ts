@@ -7,7 +7,7 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Context, Duration, Effect, Fiber, Layer, Option, type Scope } from "effect"
 
-import { ConsensusError, ConsensusGroups, TimedOut, UnknownGroup } from "../ConsensusGroups.ts"
+import { ConsensusError, ConsensusGroups, TimedOut, UnknownGroup, Unsupported } from "../ConsensusGroups.ts"
 
 type Groups = ConsensusGroups["Service"]
 
@@ -86,16 +86,29 @@ const combine = (engines: ReadonlyMap<string, Groups>): Groups => {
     probe: (group, replica) => on("probe", group, (engine) => engine.probe(group, replica)),
     transferLeadership: (group, target, options) =>
       on("transfer", group, (engine) => engine.transferLeadership(group, target, options)),
+    confirmed: (group) =>
+      on("confirmed", group, (engine) => engine.confirmed?.(group) ?? unsupported("confirmed", group)),
+    readable: (group) =>
+      on("readable", group, (engine) => engine.readable?.(group) ?? unsupported("readable", group)),
     engineOf
   })
 }
+
+const unsupported = (operation: ConsensusError["operation"], group: string) =>
+  Effect.fail(
+    new ConsensusError({
+      operation,
+      group,
+      reason: new Unsupported({ detail: "its driver reports no positions" })
+    })
+  )
 
 /** The engine, with its name before the ids of its groups; `list` never fails. */
 const makeEngine = (name: string, groups: Groups, scope: Scope.Scope): Groups => {
   let listed: ReadonlyArray<string> = []
   let failure: { readonly reason: ConsensusError["reason"]; readonly untilMillis: number } | undefined
 
-  const { rttRows, stepDown } = groups
+  const { confirmed, readable, readsAnyReplica, rttRows, stepDown } = groups
   const outer = (group: string) => `${name}/${group}`
   const inner = (group: string) => group.slice(name.length + 1)
   const call = <A>(
@@ -147,7 +160,10 @@ const makeEngine = (name: string, groups: Groups, scope: Scope.Scope): Groups =>
     transferLeadership: (group, target, options) =>
       call("transfer", group, (own) => groups.transferLeadership(own, target, options)),
     stepDown: stepDown && ((group, options) => call("stepDown", group, (own) => stepDown(own, options))),
-    rttRows: rttRows && ((group) => call("rttRows", group, rttRows))
+    rttRows: rttRows && ((group) => call("rttRows", group, rttRows)),
+    confirmed: confirmed && ((group) => call("confirmed", group, confirmed)),
+    readable: readable && ((group) => call("readable", group, readable)),
+    readsAnyReplica
   })
 }
 

@@ -2,7 +2,8 @@
  * `ConsensusGroups` over etcd, version 3.4 or newer, one group to a cluster, through the JSON gateway of the members, or gRPC where that cannot be used.
  * A replica's id is its member's name, or the member's hexadecimal id while it has no name of its own; a transfer takes that id for any member.
  *
- * Asks for status, the list of members, metrics, a token and a transfer, and nothing else. A transfer needs a user with the role `root` from 3.4.42, 3.5.28
+ * Asks for status, the list of members, metrics, a token and a transfer; `confirmed` and `readable` also count the key `coterie/reads`.
+ * A transfer needs a user with the role `root` from 3.4.42, 3.5.28
  * and 3.6.0 on; before that, etcd lets anybody transfer leadership, even with authentication on.
  */
 import { checkOptions } from "@coterie/membership/options"
@@ -12,6 +13,7 @@ import { ConsensusGroups } from "../ConsensusGroups.ts"
 import { type EngineHooks, makeEngineHttp } from "./EngineHttp.ts"
 import { find, makeDriver, probeMember, reachability } from "./etcd/driver.ts"
 import { EtcdOptions } from "./etcd/EtcdOptions.ts"
+import { makePositions } from "./etcd/positions.ts"
 import { makeRttRows } from "./etcd/rttRows.ts"
 import { transfer } from "./etcd/transfer.ts"
 import { withGrpc } from "./etcd/withGrpc.ts"
@@ -35,6 +37,7 @@ const makeGroups = Effect.fnUntraced(function* (options: EtcdOptions, hooks: Eng
   const http = withGrpc(yield* makeEngineHttp({ ...hooks, engine: "etcd", responseBytesMax }))
   const driver = yield* makeDriver(options, http)
   const rttRows = makeRttRows(driver, http)
+  const { confirmed, readable } = yield* makePositions(options, hooks)
   return ConsensusGroups.of({
     engine: "etcd",
     capabilities: { targeted: true, waits: true, ownRtt: "matrix", term: true },
@@ -52,6 +55,8 @@ const makeGroups = Effect.fnUntraced(function* (options: EtcdOptions, hooks: Eng
       probeMember(driver, group, replica).pipe(during("probe", group))
     ),
     rttRows: Effect.fn("etcd.rttRows")((group: string) => rttRows(group).pipe(during("rttRows", group))),
+    confirmed: (group) => confirmed(group).pipe(during("confirmed", group)),
+    readable: (group) => readable(group).pipe(during("readable", group)),
     transferLeadership: Effect.fn("etcd.transferLeadership")(
       (group: string, target: string, settings?: { readonly term?: number | undefined }) =>
         transfer(driver, group, { target, term: settings?.term }).pipe(during("transfer", group))

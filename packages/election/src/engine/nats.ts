@@ -2,7 +2,7 @@
  * `ConsensusGroups` over NATS JetStream: one group to each replicated stream and consumer of an account, and `meta`. Names are `stream/ORDERS`,
  * `consumer/ORDERS/worker` and `meta`; replicas are server names. Targeted from nats-server 2.11 on; before that, `transferLeadership` is `Unsupported` and `stepDown` is what is left.
  *
- * The account needs `$JS.API.STREAM.{LIST,INFO.*,LEADER.STEPDOWN.*}` and the same of `CONSUMER`. Terms, `meta` and round trips of the servers need the system account.
+ * The account needs `$JS.API.STREAM.{LIST,INFO.*,LEADER.STEPDOWN.*}` and the same of `CONSUMER`. Terms, `meta`, positions and round trips of the servers need the system account.
  * Servers that want TLS before they say anything (`handshake_first`) are not supported.
  */
 import { checkOptions } from "@coterie/membership/options"
@@ -16,6 +16,7 @@ import { makeDriver, probeReplica, reachability, readAccount, readGroup, reasone
 import { listGroups } from "./nats/listGroups.ts"
 import { makeNatsClient, type NatsHooks } from "./nats/NatsClient.ts"
 import { NatsOptions } from "./nats/NatsOptions.ts"
+import { makePositions } from "./nats/positions.ts"
 import { makePromptList } from "./nats/promptList.ts"
 import { rttRows } from "./nats/rttRows.ts"
 import { makeServerDirectory } from "./nats/serverDirectory.ts"
@@ -54,14 +55,12 @@ const makeGroups = Effect.fnUntraced(function* (options: NatsOptions, hooks: Nat
     isAwake: Effect.isSuccess(client.ping(options.url, awakeTimeout)),
     patience: listPatience
   })
-  const named = <A>(effect: Effect.Effect<A, Reason>) =>
-    Effect.catchTag(effect, "UnknownGroup", () =>
-      (listed.length > 0 ? Effect.succeed(listed) : Effect.orElseSucceed(list, () => listed)).pipe(
-        Effect.flatMap((known) =>
-          Effect.fail<Reason>(new UnknownGroup({ known: known.slice(0, knownShown) }))
-        )
-      )
+  const { confirmed, readable } = yield* makePositions(driver)
+  const named = namingKnownGroups(
+    Effect.suspend(() =>
+      listed.length > 0 ? Effect.succeed(listed) : Effect.orElseSucceed(list, () => listed)
     )
+  )
   const status = (group: string) =>
     Effect.map(readGroup(driver, group), (reading) => {
       isTargeted = obeysTarget(reading.version)
@@ -93,6 +92,9 @@ const makeGroups = Effect.fnUntraced(function* (options: NatsOptions, hooks: Nat
     rttRows: Effect.fn("nats.rttRows")((group: string) =>
       rttRows(driver, group).pipe(named, during("rttRows", group))
     ),
+    confirmed: (group) => confirmed(group).pipe(named, during("confirmed", group)),
+    readable: (group) => readable(group).pipe(named, during("readable", group)),
+    readsAnyReplica: true,
     stepDown: Effect.fn("nats.stepDown")((group: string, { deadline, term }: StepDownOptions = {}) =>
       transfer(driver, group, { target: undefined, term }).pipe(
         deadline === undefined ? identity : within(deadline),
@@ -102,3 +104,13 @@ const makeGroups = Effect.fnUntraced(function* (options: NatsOptions, hooks: Nat
     )
   })
 })
+
+/** Has an `UnknownGroup` list the groups that there are. */
+const namingKnownGroups =
+  (groups: Effect.Effect<ReadonlyArray<string>>) =>
+  <A>(effect: Effect.Effect<A, Reason>) =>
+    Effect.catchTag(effect, "UnknownGroup", () =>
+      Effect.flatMap(groups, (known) =>
+        Effect.fail<Reason>(new UnknownGroup({ known: known.slice(0, knownShown) }))
+      )
+    )

@@ -1,7 +1,8 @@
 /**
  * `ConsensusGroups` over rqlite, version 8.41 or newer, one Raft group to a local node.
  *
- * Asks `GET /status`, `/nodes`, `/readyz` and `POST /leader`, and nothing else. Users need the permissions `status`, `ready`, `leader-ops`.
+ * Asks `GET /status`, `/nodes`, `/readyz` and `POST /leader`. Users need the permissions `status`, `ready`, `leader-ops`. Only `confirmed` sends a
+ * query, `SELECT 1`, and needs the permission `query`.
  */
 import { checkOptions } from "@coterie/membership/options"
 import { Effect, Layer } from "effect"
@@ -11,6 +12,7 @@ import { timesNodes } from "../core/rqliteAnswers.ts"
 import { type EngineHooks } from "./EngineHttp.ts"
 import { makeDriver, probeReplica, readNodes, readStatus, rttRows } from "./rqlite/driver.ts"
 import { makeGroupDirectory } from "./rqlite/groupDirectory.ts"
+import { makePositions } from "./rqlite/positions.ts"
 import { makeRqliteClient } from "./rqlite/RqliteClient.ts"
 import { RqliteOptions } from "./rqlite/RqliteOptions.ts"
 import { transfer } from "./rqlite/transfer.ts"
@@ -35,6 +37,7 @@ const makeGroups = Effect.fnUntraced(function* (options: RqliteOptions, hooks: E
   const client = yield* makeRqliteClient(options, hooks)
   const directory = yield* makeGroupDirectory(options)
   const driver = yield* makeDriver({ options, client, directory })
+  const { confirmed, readable } = yield* makePositions(driver, hooks)
   let isTimed = false
   return ConsensusGroups.of({
     engine: "rqlite",
@@ -61,6 +64,8 @@ const makeGroups = Effect.fnUntraced(function* (options: RqliteOptions, hooks: E
     rttRows: Effect.fn("rqlite.rttRows")((group: string) =>
       rttRows(driver, group).pipe(during("rttRows", group))
     ),
+    confirmed: (group) => confirmed(group).pipe(during("confirmed", group)),
+    readable: (group) => readable(group).pipe(during("readable", group)),
     transferLeadership: Effect.fn("rqlite.transferLeadership")(
       (group: string, target: string, settings?: { readonly term?: number | undefined }) =>
         transfer(driver, group, { target, term: settings?.term }).pipe(during("transfer", group))

@@ -4,7 +4,7 @@
  * Users need the permissions `execute` and `query`.
  */
 import { checkOptions, duration, timeProblem } from "@coterie/membership/options"
-import { Effect, Layer, Redacted, Result, Schema } from "effect"
+import { Duration, Effect, Layer, Redacted, Result, Schema } from "effect"
 
 import { ProtocolViolation, Unauthorized, Unavailable } from "../ConsensusGroups.ts"
 import { type HttpAnswer, makeEngineHttp, type Silence } from "../engine/EngineHttp.ts"
@@ -54,38 +54,54 @@ type Failure = LeaseStoreError["reason"]
 const makeSql = Effect.fnUntraced(function* ({ auth, timeout, tls, urls }: typeof RqliteLeaseOptions.Type) {
   const http = yield* makeEngineHttp({ engine: "rqlite", responseBytesMax: 262_144 })
   const atNode = makeEndpoints(urls)
-  const ask = (path: string, query: string, { parameters, sql }: SqlStatement) =>
-    atNode((origin) =>
-      http
-        .ask(
-          { origin, tls },
-          {
-            method: "POST",
-            path,
-            query,
-            headers: {
-              "content-type": "application/json",
-              ...(auth === undefined ? {} : { authorization: `Basic ${basicToken(auth)}` })
-            },
-            body: JSON.stringify([[sql, ...parameters]]),
-            isRead: path === "/db/query",
-            timeout
-          }
-        )
-        .pipe(
-          Effect.mapError((silence: Silence): Failure => silence),
-          Effect.flatMap(readResult)
-        )
-    )
+  const ask = (origin: string, path: string, query: string, { parameters, sql }: SqlStatement) =>
+    http
+      .ask(
+        { origin, tls },
+        {
+          method: "POST",
+          path,
+          query,
+          headers: {
+            "content-type": "application/json",
+            ...(auth === undefined ? {} : { authorization: `Basic ${basicToken(auth)}` })
+          },
+          body: JSON.stringify([[sql, ...parameters]]),
+          isRead: path === "/db/query",
+          timeout
+        }
+      )
+      .pipe(
+        Effect.mapError((silence: Silence): Failure => silence),
+        Effect.flatMap(readResult)
+      )
+  const patienceMillis = Math.ceil(Duration.toMillis(timeout) / 8)
+  const read = (origin: string, level: string, statement: SqlStatement) =>
+    ask(origin, "/db/query", `level=${level}&linearizable_timeout=${patienceMillis}ms&associative`, statement)
   return {
     /** Rows changed. */
     execute: (statement: SqlStatement) =>
-      Effect.map(ask("/db/execute", "", statement), ({ rows_affected }) => rows_affected ?? 0),
+      Effect.map(
+        atNode((origin) => ask(origin, "/db/execute", "", statement)),
+        ({ rows_affected }) => rows_affected ?? 0
+      ),
     /** Rows found. */
     query: (statement: SqlStatement) =>
-      Effect.map(ask("/db/query", "level=linearizable&associative", statement), ({ rows }) => rows ?? [])
+      atNode((origin) =>
+        read(origin, "linearizable", statement).pipe(
+          Effect.catchIf(awaitsNextWrite, () => read(origin, "strong", statement)),
+          Effect.map(({ rows }) => rows ?? [])
+        )
+      )
   }
 })
+
+/**
+ * After a change of members, rqlite's linearizable read waits for a log entry that the database never applies, until the next write. A strong
+ * read goes through the log, so it succeeds, and it ends the wait for later reads too.
+ */
+const awaitsNextWrite = (failure: Failure): boolean =>
+  failure._tag === "Unavailable" && failure.detail.includes("timeout waiting for fsm")
 
 const basicToken = ({ password, username }: RqliteAuth): string =>
   Buffer.from(`${username}:${Redacted.value(password)}`).toString("base64")

@@ -14,6 +14,7 @@ import { DecisionsApi, LocalityGroup } from "../features/locality/api.ts"
 import { LocalityEvent } from "../features/locality/events.ts"
 import { localityStatus } from "../features/locality/status.ts"
 import { MemberListApi, MembersGroup } from "../features/members/api.ts"
+import { ReadsGroup } from "../features/reads/api.ts"
 import { rebalancerStatus } from "../features/rebalancer/status.ts"
 import { ShardPinsApi } from "../features/shards/api.ts"
 import { BalanceGroup, SlotPinsApi, ValkeyStoreApi } from "../features/slots/api.ts"
@@ -58,5 +59,6 @@ export const AgentApi = apiOf(
   KeyringGroup,
   steering,
   ShardsGroup,
-  DecommissionGroup
+  DecommissionGroup,
+  ReadsGroup
 )

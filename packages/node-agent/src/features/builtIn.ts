@@ -6,6 +6,7 @@ import { keyring } from "./keyring/feature.ts"
 import { lease } from "./lease/feature.ts"
 import { locality } from "./locality/feature.ts"
 import { members } from "./members/feature.ts"
+import { reads } from "./reads/feature.ts"
 import { rebalancer } from "./rebalancer/feature.ts"
 import { shards } from "./shards/feature.ts"
 import { slots } from "./slots/feature.ts"
@@ -17,6 +18,7 @@ export const builtInFeatures = [
   drain,
   groups,
   locality,
+  reads,
   rebalancer,
   slots,
   shards,

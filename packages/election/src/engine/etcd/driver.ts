@@ -56,7 +56,7 @@ export const makeDriver = (options: EtcdOptions, http: EngineHttp): Effect.Effec
 const knownShown = 20
 
 /** The cluster of this name. */
-export const find = (clusters: Driver["clusters"], group: string): Effect.Effect<Cluster, UnknownGroup> => {
+export const find = <A>(clusters: ReadonlyMap<string, A>, group: string): Effect.Effect<A, UnknownGroup> => {
   const cluster = clusters.get(group)
   return cluster === undefined
     ? Effect.fail(new UnknownGroup({ known: [...clusters.keys()].slice(0, knownShown) }))
@@ -176,7 +176,8 @@ const expectMember = Effect.fnUntraced(function* (
   })
 })
 
-const reasonOf = (error: EtcdRefused | Silence): Reason =>
+/** The error for a request that etcd refused or did not answer. */
+export const reasonOf = (error: EtcdRefused | Silence): Reason =>
   error._tag === "EtcdRefused" ? etcdReason(error.failure) : error
 
 /** The error for a failure that etcd's answer stands for; what only a transfer may be told is none of its business elsewhere. */

@@ -56,6 +56,22 @@ export interface EtcdReading {
 export const decodeToken = (body: string): Effect.Effect<string, ProtocolViolation> =>
   Effect.map(decoded("/v3/auth/authenticate", decodeTokenReply(body)), ({ token }) => token)
 
+const decodeRangeReply = Schema.decodeUnknownResult(
+  Schema.fromJsonString(
+    Schema.Struct({
+      header: Schema.Struct({ cluster_id: Id, member_id: Id, revision: Schema.optionalKey(Id) })
+    })
+  )
+)
+
+/** The header of an answer to `/v3/kv/range`. */
+export const decodeRangeHeader = (body: string) =>
+  Effect.map(decoded("/v3/kv/range", decodeRangeReply(body)), ({ header }) => header)
+
+/** The version of the member that answered `/v3/maintenance/status`. */
+export const decodeVersion = (body: string): Effect.Effect<string | undefined, ProtocolViolation> =>
+  Effect.map(decoded("/v3/maintenance/status", decodeStatusReply(body)), ({ version }) => version)
+
 /** The id of the member that answered `/v3/maintenance/status`. */
 export const decodeMemberId = (body: string): Effect.Effect<string, ProtocolViolation> =>
   Effect.map(decoded("/v3/maintenance/status", decodeStatusReply(body)), ({ header }) => header.member_id)

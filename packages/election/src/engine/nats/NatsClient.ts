@@ -4,7 +4,7 @@ import { Duration, Effect, Metric, type Scope } from "effect"
 
 import { ProtocolViolation } from "../../ConsensusGroups.ts"
 import { encodeRequest, type NatsRequest } from "../../core/natsGroups.ts"
-import { makeConnections, type NatsSilence } from "./connections.ts"
+import { type Connections, makeConnections, type NatsSilence } from "./connections.ts"
 import { decodeServerInfo, type ServerInfo } from "./greeting.ts"
 import type { NatsOptions } from "./NatsOptions.ts"
 
@@ -18,6 +18,12 @@ export interface NatsHooks {
 export interface NatsClient {
   /** Asks by way of the local server, and answers with the text of the reply. */
   readonly ask: (request: NatsRequest, timeout: Duration.Duration) => Effect.Effect<string, NatsSilence>
+  /** Like `ask`, for a request that many servers answer. Ends when the replies so far are enough, or after `timeout`. */
+  readonly survey: (
+    request: NatsRequest,
+    timeout: Duration.Duration,
+    isEnough: (replies: ReadonlyArray<string>) => boolean
+  ) => Effect.Effect<ReadonlyArray<string>, NatsSilence>
   /** What the local server says about itself and the account; from the connection, so it may be a moment old. */
   readonly local: Effect.Effect<ServerInfo, NatsSilence>
   /** Time of a ping to the server at this address, and the server's name. */
@@ -74,6 +80,7 @@ export const makeNatsClient = (
 
     return {
       ask,
+      survey: makeSurvey(connections, options, hooks),
       ping,
       local: connections
         .use({ address: local, account: "own" }, options.statusTimeout, async ({ info }, account) => ({
@@ -83,6 +90,27 @@ export const makeNatsClient = (
         .pipe(Effect.flatMap(decodeServerInfo))
     }
   })
+
+const makeSurvey =
+  (connections: Connections, options: NatsOptions, hooks: NatsHooks): NatsClient["survey"] =>
+  (request, timeout, isEnough) => {
+    const { account, payload, subject } = encodeRequest(request)
+    const maxWait = Math.ceil(Duration.toMillis(timeout))
+    // Silent peers are no fault of the connection, so its deadline comes later.
+    const collect = connections.use(
+      { address: options.url, account },
+      Duration.times(timeout, 2),
+      async (connection) => {
+        const replies: Array<string> = []
+        for await (const reply of await connection.requestMany(subject, payload, { maxWait })) {
+          if (reply.data.length <= options.responseBytesMax) replies.push(reply.string())
+          if (isEnough(replies)) break
+        }
+        return replies
+      }
+    )
+    return Effect.andThen(note(hooks, request._tag, subject, options.url), collect)
+  }
 
 const note = (
   hooks: NatsHooks,

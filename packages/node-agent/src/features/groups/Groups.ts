@@ -1,11 +1,16 @@
 /** The engine's groups, as other features use them. */
 import type { ConsensusGroups } from "@coterie/election"
-import { Context, type Effect } from "effect"
+import { Context, type Effect, type Ref } from "effect"
 
 import type { LeaderHistory } from "./history/LeaderHistory.ts"
 import type { LeaderPlacer } from "./LeaderPlacer.ts"
 import type { ObserverUpdates, GroupObserver } from "./observe/GroupObserver.ts"
 import type { GroupsReport } from "./responses.ts"
+
+/** Asks these agents how far the replicas beside them may be behind: ms by agent and group. */
+export type ReadReplicaAges = (
+  agents: ReadonlyArray<string>
+) => Effect.Effect<ReadonlyMap<string, ReadonlyMap<string, number>>>
 
 /** The groups of the engine beside this agent, and of those beside the others. */
 export class Groups extends Context.Service<
@@ -21,5 +26,7 @@ export class Groups extends Context.Service<
     /** Undefined unless a feature of this agent places leaders. */
     readonly placer: Effect.Effect<LeaderPlacer | undefined>
     setPlacer(placer: LeaderPlacer): Effect.Effect<void>
+    /** Holds undefined unless a feature of this agent tracks the age of replicas. */
+    readonly replicaAges: Ref.Ref<ReadReplicaAges | undefined>
   }
 >()("@coterie/node-agent/features/groups/Groups") {}

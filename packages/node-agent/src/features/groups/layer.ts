@@ -15,7 +15,7 @@ import { openStateFolder } from "../../runtime/stateFolder.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { Workloads } from "../drain/Workloads.ts"
 import { engineGroups } from "./engines/engineGroups.ts"
-import { Groups } from "./Groups.ts"
+import { Groups, type ReadReplicaAges } from "./Groups.ts"
 import { groupWorkloads } from "./groupWorkloads.ts"
 import { serveGroups } from "./handlers.ts"
 import { openHistoryFile } from "./history/historyFile.ts"
@@ -73,7 +73,8 @@ const makeGroups = Effect.fnUntraced(function* (
   })
   const { get: report } = yield* makeSteadyCache(groupsReport(membership.self, engine, placer), reportMaxAge)
   const setPlacer = (next: LeaderPlacer) => Effect.andThen(Ref.set(placerRef, next), observer.forget)
-  return Groups.of({ engine, observer, history, report, placer, setPlacer })
+  const replicaAges = yield* Ref.make<ReadReplicaAges | undefined>(undefined)
+  return Groups.of({ engine, observer, history, report, placer, setPlacer, replicaAges })
 })
 
 /** Undefined where this agent keeps nothing on disk. */

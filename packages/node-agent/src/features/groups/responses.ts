@@ -25,7 +25,9 @@ export const StoreReplica = Schema.Struct({
   /** The last log entry that it has applied, if the engine reports it. */
   position: Schema.optional(Schema.Finite),
   /** Log entries behind the leader. The agents' readings are up to about a second apart. */
-  lag: Schema.optional(Schema.Finite)
+  lag: Schema.optional(Schema.Finite),
+  /** With `reads.enabled`: it has every write that was acknowledged this long ago. Absent if unknown. */
+  stalenessMs: Schema.optional(Schema.Finite)
 })
 /** One replica of a group. */
 export type StoreReplica = typeof StoreReplica.Type

@@ -47,7 +47,7 @@ export const isReading = (method: string): boolean => ["GET", "HEAD", "OPTIONS"]
 /** These answer with a status and the names of checks, to orchestrators that can send no token. */
 const forEverybody = /^\/(health\/(live|startup|ready)|livez|liveness|startupz|healthz|readyz|readiness)$/
 /** These tell load balancers and monitoring what they need. */
-const forProbes = /^\/(health\/drain|leader|primary|read-write|metrics)$/
+const forProbes = /^\/(health\/drain|leader|primary|read-write|replica|near|metrics)$/
 
 /** The role that a request needs; undefined when it needs none. A route that is not named here needs more, never less. */
 export const neededRole = ({ method, route }: Pick<Asking, "method" | "route">): Role | undefined => {

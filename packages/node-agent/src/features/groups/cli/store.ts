@@ -3,7 +3,7 @@ import { Effect, Option } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
 import { note, type Paint, printReport } from "../../../cli/print/output.ts"
-import { shortMillis, tableLines } from "../../../cli/print/table.ts"
+import { shortDuration, shortMillis, tableLines } from "../../../cli/print/table.ts"
 import { GroupsApi } from "../api.ts"
 import { explainCause } from "../core/leaderChanges.ts"
 import { HistoryReport, type StoreReplica, StoreReport } from "../responses.ts"
@@ -46,19 +46,25 @@ export const describeHistory = ({ changes }: HistoryReport, paint: Paint): Reado
     ])
   )
 
-/** One line for each replica. */
-export const describeReplicas = (groups: StoreReport["groups"], paint: Paint): ReadonlyArray<string> =>
-  tableLines(
-    ["GROUP", "REPLICA", "ROLE", "ANSWERS", "POSITION", "LAG", "WRITE", "VERSION", "AGENT"].map(paint.strong),
+/** One line for each replica. The column BEHIND is there if an agent tracks the age of its replica. */
+export const describeReplicas = (groups: StoreReport["groups"], paint: Paint): ReadonlyArray<string> => {
+  const hasAges = groups.some(({ replicas }) => replicas.some(({ stalenessMs }) => stalenessMs !== undefined))
+  const behind = hasAges ? ["BEHIND"] : []
+  return tableLines(
+    ["GROUP", "REPLICA", "ROLE", "ANSWERS", "POSITION", "LAG", ...behind, "WRITE", "VERSION", "AGENT"].map(
+      paint.strong
+    ),
     groups.flatMap(({ group, replicas }) =>
-      replicas.map((replica, index) => [index === 0 ? group : "", ...replicaRow(replica, paint)])
+      replicas.map((replica, index) => [index === 0 ? group : "", ...replicaRow(replica, hasAges, paint)])
     )
   )
+}
 
 const roles = { leader: "leader", voter: "voter", nonVoter: "no vote" } as const
 
 const replicaRow = (
-  { agents, answers, draining, id, lag, position, role, version, writeMs }: StoreReplica,
+  { agents, answers, draining, id, lag, position, role, stalenessMs, version, writeMs }: StoreReplica,
+  hasAges: boolean,
   paint: Paint
 ): ReadonlyArray<string> => [
   id,
@@ -66,6 +72,7 @@ const replicaRow = (
   answers === undefined ? "?" : answers ? paint.good("yes") : paint.bad("no"),
   position === undefined ? none : String(position),
   lag === undefined ? none : String(lag),
+  ...(hasAges ? [stalenessMs === undefined ? "?" : shortDuration(stalenessMs)] : []),
   writeMs === undefined ? none : shortMillis(writeMs),
   version ?? none,
   agents.length === 0 ? none : agents.join(",")

@@ -1,6 +1,6 @@
 /** The whole engine in the shape of the API. */
 import { Membership, monotonicMillis } from "@coterie/membership"
-import { DateTime, Effect } from "effect"
+import { DateTime, Effect, Ref } from "effect"
 
 import { NotThere } from "../../../api/problems.ts"
 import { Overrides } from "../../drain/Overrides.ts"
@@ -15,16 +15,21 @@ import type { HistoryReport, StoreReplica, StoreReport } from "../responses.ts"
 /** Every group and replica; undefined when no agent has an engine with groups. */
 export const storeReport = Effect.gen(function* () {
   const { members, self } = yield* Membership
-  const { groups, sights } = yield* (yield* Groups).observer.situation
+  const { observer, replicaAges } = yield* Groups
+  const { groups, sights } = yield* observer.situation
   if (groups.length === 0 && sights.every(({ trouble }) => trouble === undefined)) return undefined
   const draining = yield* (yield* Overrides).drainingNodes
   const nodesOf = nodesOfReplica(yield* members)
   const drains = (replica: ReplicaView) => nodesOf(replica).some((node) => draining.has(node))
+  const agents = sights.filter((sight) => sight.groups.length > 0).map(({ agent }) => agent)
+  const ages = yield* (yield* Ref.get(replicaAges))?.(agents) ?? Effect.undefined
+  const ageOf = (group: string, replica: ReplicaView) =>
+    Math.min(...replica.agents.map((agent) => ages?.get(agent)?.get(group) ?? Infinity))
   return {
     schema: "store/v1",
     node: self,
     asOf: yield* asOfObservations(sights),
-    groups: groups.map((view) => groupReport(view, drains))
+    groups: groups.map((view) => groupReport(view, drains, ageOf))
   } satisfies StoreReport
 })
 
@@ -33,7 +38,8 @@ export const noEngine = Effect.fail(new NotThere({ detail: "no agent manages an 
 
 const groupReport = (
   view: GroupView,
-  drains: (replica: ReplicaView) => boolean
+  drains: (replica: ReplicaView) => boolean,
+  ageOf: (group: string, replica: ReplicaView) => number
 ): StoreReport["groups"][number] => {
   const { group, leader, replicas, term } = view
   const { alive, needed } = countVoters(view)
@@ -43,14 +49,19 @@ const groupReport = (
     term,
     alive,
     needed,
-    replicas: replicas.map((replica) => replicaReport(replica, drains(replica)))
+    replicas: replicas.map((replica) => replicaReport(replica, drains(replica), ageOf(group, replica)))
   }
 }
 
-const replicaReport = ({ costMillis, ...replica }: ReplicaView, draining: boolean): StoreReplica => ({
+const replicaReport = (
+  { costMillis, ...replica }: ReplicaView,
+  draining: boolean,
+  ageMillis: number
+): StoreReplica => ({
   writeMs: costMillis,
   ...replica,
-  ...(draining ? { draining } : {})
+  ...(draining ? { draining } : {}),
+  ...(Number.isFinite(ageMillis) ? { stalenessMs: Math.ceil(ageMillis) } : {})
 })
 
 /** The latest changes of leaders, of one group or of all and of the agents. */

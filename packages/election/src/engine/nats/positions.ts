@@ -1,0 +1,96 @@
+/**
+ * The Raft indexes of a JetStream group, from `RAFTZ` of the system account.
+ *
+ * Stream info confirms nothing, because a cut-off server answers it alone. But every committed entry is in the logs of a majority, so the
+ * highest index among any majority is at or above it.
+ */
+import { Cache, Duration, Effect, Exit, Option, Schema } from "effect"
+
+import { type ReadableState, Unavailable, Unsupported } from "../../ConsensusGroups.ts"
+import type { NatsRequest } from "../../core/natsGroups.ts"
+import type { Reason } from "../transferLeadership.ts"
+import { type Driver, groupOf, readCluster, reasoned } from "./driver.ts"
+
+type RaftGroup = Pick<Extract<NatsRequest, { readonly _tag: "RaftState" }>, "account" | "raftGroup">
+
+/** Makes `confirmed` and `readable`. */
+export const makePositions = Effect.fnUntraced(function* (driver: Driver) {
+  const { client, options } = driver
+  const raftGroups = yield* Cache.makeWith((name: string) => findRaftGroup(driver, name), {
+    capacity: 4096,
+    timeToLive: (exit) => (Exit.isSuccess(exit) ? Duration.infinity : Duration.zero)
+  })
+  return {
+    confirmed: Effect.fnUntraced(function* (name: string): Effect.fn.Return<number, Reason> {
+      const request = {
+        _tag: "RaftState",
+        serverId: "PING",
+        ...(yield* Cache.get(raftGroups, name))
+      } as const
+      const replies = yield* reasoned(
+        client.survey(request, options.probeTimeout, (replies) => majorityIndex(replies) !== undefined)
+      )
+      return (
+        majorityIndex(replies) ?? (yield* new Unavailable({ detail: "no majority of the replicas answers" }))
+      )
+    }),
+    readable: Effect.fnUntraced(function* (name: string): Effect.fn.Return<ReadableState, Reason> {
+      const group = yield* Cache.get(raftGroups, name)
+      const { server_id: serverId } = yield* reasoned(client.local)
+      const [log] = logsIn(
+        yield* reasoned(client.ask({ _tag: "RaftState", serverId, ...group }, options.statusTimeout))
+      )
+      // A stream that was created again, or scaled, has another Raft group.
+      if (log === undefined) yield* Cache.invalidate(raftGroups, name)
+      return {
+        position: log?.applied,
+        run: `${serverId}/${group.raftGroup}`,
+        lastChange: undefined,
+        survivesRestarts: false
+      }
+    })
+  }
+})
+
+const findRaftGroup = Effect.fnUntraced(function* (
+  driver: Driver,
+  name: string
+): Effect.fn.Return<RaftGroup, Reason> {
+  if (driver.options.system === undefined) {
+    return yield* new Unsupported({ detail: "the positions of replicas need the system account" })
+  }
+  const group = yield* groupOf(driver, name)
+  if (group._tag === "Meta") return { account: undefined, raftGroup: "_meta_" }
+  const { raftGroup } = yield* readCluster(driver, group)
+  const account = (yield* reasoned(driver.client.local)).remote_account ?? (yield* driver.account)
+  if (raftGroup !== undefined && account !== undefined) return { account, raftGroup }
+  return yield* new Unsupported({ detail: "the server does not name the Raft group or its account" })
+})
+
+const Log = Schema.Struct({
+  id: Schema.String,
+  quorum_needed: Schema.Natural,
+  /** The last entry in the log. */
+  pindex: Schema.Natural,
+  applied: Schema.Natural
+})
+const decodeReply = Schema.decodeUnknownOption(
+  Schema.fromJsonString(
+    Schema.Struct({ data: Schema.Record(Schema.String, Schema.Record(Schema.String, Log)) })
+  )
+)
+
+/** Empty for a server that is no replica, or whose answer cannot be read. */
+const logsIn = (reply: string): ReadonlyArray<typeof Log.Type> =>
+  Option.toArray(decodeReply(reply)).flatMap(({ data }) =>
+    Object.values(data).flatMap((logs) => Object.values(logs))
+  )
+
+/** The highest index in these replies, if they come from a majority by every replica's count. */
+const majorityIndex = (replies: ReadonlyArray<string>): number | undefined => {
+  const logs = replies.flatMap(logsIn)
+  const needed = Math.max(1, ...logs.map(({ quorum_needed }) => quorum_needed))
+  return new Set(logs.map(({ id }) => id)).size < needed
+    ? undefined
+    : Math.max(...logs.map(({ pindex }) => pindex))
+}

@@ -1,0 +1,99 @@
+/** The positions of an rqlite group: the one that a majority confirms, and the one that local reads see. */
+import { Duration, Effect, Result, Schema } from "effect"
+
+import { ProtocolViolation, type ReadableState, Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
+import { readFailure } from "../../core/rqliteAnswers.ts"
+import { type EngineHooks, type HttpAnswer, makeEngineHttp } from "../EngineHttp.ts"
+import { failureReason } from "../failureReason.ts"
+import type { Reason } from "../transferLeadership.ts"
+import type { Driver } from "./driver.ts"
+import { rqliteHeaders } from "./RqliteClient.ts"
+
+/** Makes `confirmed` and `readable`. */
+export const makePositions = Effect.fnUntraced(function* (
+  { client, directory, options }: Driver,
+  hooks: EngineHooks
+) {
+  const { responseBytesMax, statusTimeout: timeout } = options
+  // Behind a cut these queries hang. They have connections of their own, so that no status waits behind them.
+  const http = yield* makeEngineHttp({ ...hooks, engine: "rqlite", responseBytesMax })
+  // Only a strong query reports its index. The local node forwards it to the leader, which appends it to the log.
+  const query = `q=SELECT%201&level=strong&raft_index&timeout=${Math.ceil(Duration.toMillis(timeout))}ms`
+  return {
+    confirmed: Effect.fnUntraced(function* (group: string): Effect.fn.Return<number, Reason> {
+      const endpoint = yield* directory.find(group)
+      const headers = rqliteHeaders(endpoint.auth, false)
+      return yield* indexIn(
+        yield* http.ask(endpoint, { method: "GET", path: "/db/query", query, headers, timeout })
+      )
+    }),
+    readable: Effect.fnUntraced(function* (group: string): Effect.fn.Return<ReadableState, Reason> {
+      const endpoint = yield* directory.find(group)
+      const answer = yield* client.ask(endpoint, { method: "GET", path: "/status", timeout })
+      return stateIn(yield* decoded("/status", answer, decodeStatus))
+    })
+  }
+})
+
+const decodeQuery = Schema.decodeUnknownResult(
+  Schema.fromJsonString(
+    Schema.Struct({
+      raft_index: Schema.optionalKey(Schema.Natural),
+      error: Schema.optionalKey(Schema.String)
+    })
+  )
+)
+
+const indexIn = Effect.fnUntraced(function* (answer: HttpAnswer) {
+  if (answer.status === 401 || answer.status === 403) {
+    return yield* new Unauthorized({ detail: "SELECT 1 was refused; the user needs the permission query" })
+  }
+  const { error, raft_index: index = 0 } = yield* decoded("/db/query", answer, decodeQuery)
+  if (error !== undefined) return yield* new Unavailable({ detail: error.slice(0, 200) })
+  if (index > 0) return index
+  return yield* new ProtocolViolation({
+    detail: "GET /db/query gave no raft_index; use rqlite 8.41 or newer"
+  })
+})
+
+const Status = Schema.Struct({
+  node: Schema.Struct({ start_time: Schema.String }),
+  store: Schema.Struct({
+    /** `raft.applied_index` will not do: it runs ahead of the data. */
+    fsm_index: Schema.optionalKey(Schema.Natural),
+    db_applied_index: Schema.optionalKey(Schema.Natural),
+    sqlite3: Schema.optionalKey(
+      Schema.NullOr(
+        Schema.Struct({
+          last_modified: Schema.optionalKey(Schema.String),
+          wal_size: Schema.optionalKey(Schema.Natural)
+        })
+      )
+    )
+  })
+})
+const decodeStatus = Schema.decodeUnknownResult(Schema.fromJsonString(Status))
+
+const stateIn = ({ node, store }: typeof Status.Type): ReadableState => {
+  // `db_applied_index` misses a write with RETURNING that came through /db/request. The files show that one too.
+  const marks = [store.db_applied_index, store.sqlite3?.last_modified, store.sqlite3?.wal_size]
+  return {
+    position: store.fsm_index,
+    run: node.start_time,
+    lastChange: marks.includes(undefined) ? undefined : marks.join(" "),
+    survivesRestarts: false
+  }
+}
+
+const decoded = <A>(
+  path: string,
+  answer: HttpAnswer,
+  decode: (body: string) => Result.Result<A, { readonly message: string }>
+): Effect.Effect<A, Reason> => {
+  const failure = readFailure(path, answer)
+  if (failure !== undefined) return Effect.fail(failureReason(failure))
+  const reply = decode(answer.body)
+  if (Result.isSuccess(reply)) return Effect.succeed(reply.success)
+  const problem = reply.failure.message.slice(0, 200).replaceAll(/\s+/gu, " ")
+  return Effect.fail(new ProtocolViolation({ detail: `GET ${path}: ${problem}` }))
+}

@@ -1,0 +1,90 @@
+/**
+ * Reads at a nearby replica of rqlite or etcd, with a bound on how old they are.
+ *
+ * A read with `bounded_staleness:S` sees every write that was acknowledged to anybody more than S seconds before the read began. If the replica
+ * cannot prove that, the read becomes a strong one.
+ */
+import { layerSuspendClock, type ReadLevel } from "@coterie/election"
+import { Context, Duration, Effect, Layer } from "effect"
+
+import { type CacheLimits, checkCache, checkRead, type ReadOptions } from "./reads/checkRead.ts"
+import { gatedRead, type ServedBy } from "./reads/gatedRead.ts"
+import { openEngine, type ReadTarget } from "./reads/openEngine.ts"
+import { makeReadCache, type ReadCache } from "./reads/readCache.ts"
+import { ReadFailed } from "./reads/ReadFailed.ts"
+import { ageMillisAt } from "./reads/readRoute.ts"
+import { trackReplica } from "./reads/trackReplica.ts"
+import { checkReadsOptions, type ReadsOptions, type ReadsOptionsInput } from "./ReadsOptions.ts"
+
+/** An answer, where it came from, and how old it may be. */
+export interface ReadResult<A> {
+  readonly value: A
+  readonly servedBy: ServedBy
+  /** In seconds: the answer holds every write that was acknowledged this long before the read began. Infinite for a plain `eventual` read. */
+  readonly age: number
+}
+
+/** Reads at the nearby replica. */
+export class Reads extends Context.Service<
+  Reads,
+  {
+    /**
+     * Runs `read` against the replica if the level allows, and otherwise as a strong read. `read` may run twice, so it must only read. Fails
+     * with its error, or with `ReadFailed`.
+     */
+    run<A, E, R>(
+      level: ReadLevel,
+      read: (target: ReadTarget) => Effect.Effect<A, E, R>,
+      options?: ReadOptions
+    ): Effect.Effect<ReadResult<A>, E | ReadFailed, R>
+    /** Makes a cache whose values keep the level's bound. `load` runs like the `read` of `run`. A wrong option is a defect, `OptionInvalid`. */
+    cache<Key, A, E, R>(
+      options: CacheLimits & { readonly load: (key: Key, target: ReadTarget) => Effect.Effect<A, E, R> }
+    ): Effect.Effect<ReadCache<Key, A, E | ReadFailed>, never, R>
+  }
+>()("@coterie/locality/Reads") {
+  /** Tracks the replica that `store` names. A wrong option is a defect, `OptionInvalid`; a store that is down is none. */
+  static readonly layer = (options: ReadsOptionsInput): Layer.Layer<Reads> =>
+    Layer.effect(Reads, Effect.flatMap(checkReadsOptions(options), make)).pipe(
+      Layer.provide(layerSuspendClock)
+    )
+}
+
+/** Rounds cost the engine a request each, so they stop in a process that does not read. */
+const idleAfter = Duration.minutes(1)
+
+const make = Effect.fnUntraced(function* (options: typeof ReadsOptions.Type) {
+  const { confirmed, readable, targets } = yield* openEngine(options)
+  const { interval, store, timeout } = options
+  const replica = yield* trackReplica({ group: store, confirmed, readable, interval, idleAfter })
+  const timedOut = () => {
+    const reason = replica.problem()?.reason.message
+    const detail = `no answer from ${store} within ${Duration.format(timeout)}${reason === undefined ? "" : `; ${reason}`}`
+    return Effect.fail(new ReadFailed({ code: "timeout", detail }))
+  }
+  const inTime = <A, E, R>(read: Effect.Effect<A, E, R>) =>
+    Effect.timeoutOrElse(read, { duration: timeout, orElse: timedOut })
+
+  return Reads.of({
+    run: Effect.fnUntraced(function* (level, read, readOptions) {
+      const askedAtMillis = replica.nowMillis()
+      const demand = { ...(yield* checkRead(level, readOptions)), askedAtMillis }
+      const answer = yield* inTime(gatedRead(replica, demand, (servedBy) => read(targets[servedBy])))
+      const age = ageMillisAt(answer.closedMillis, askedAtMillis) / 1000
+      return { value: answer.value, servedBy: answer.servedBy, age }
+    }),
+    cache: (cacheOptions) =>
+      Effect.flatMap(checkCache(cacheOptions), (limits) =>
+        makeReadCache({
+          ...limits,
+          replica,
+          load: (key: Parameters<typeof cacheOptions.load>[0], stalenessMillis) =>
+            inTime(
+              gatedRead(replica, { stalenessMillis, askedAtMillis: replica.nowMillis() }, (servedBy) =>
+                cacheOptions.load(key, targets[servedBy])
+              )
+            )
+        })
+      )
+  })
+})

@@ -1,0 +1,95 @@
+/** Reads at a nearby replica for programs that do not use Effect. They need no agent. */
+import type { ReadLevel } from "@coterie/election"
+import { Context, Data, Effect, Exit, Layer, References, Scope } from "effect"
+
+import { Reads, type ReadResult } from "./Reads.ts"
+import { type CacheLimits, checkCache, type ReadOptions } from "./reads/checkRead.ts"
+import type { ReadTarget } from "./reads/openEngine.ts"
+import { ReadFailed } from "./reads/ReadFailed.ts"
+import type { ReadsOptionsInput } from "./ReadsOptions.ts"
+
+/** Where and how to read. */
+export interface AbortableTarget extends ReadTarget {
+  /** Aborted when the read times out. */
+  readonly signal: AbortSignal
+}
+
+/** Values by key, each within the cache's bound. Objects and arrays as keys are compared by value. */
+export interface OpenCache<Key, A> {
+  /** The cached value, or a newly loaded one. Concurrent calls share a load. Failures are not cached. */
+  readonly get: (key: Key) => Promise<A>
+  /** Drops the entry and any load under way, and makes the next load strong. Call it after your write. It acts in this process only. */
+  readonly invalidate: (key: Key) => void
+}
+
+/** Reads at one replica. */
+export interface OpenReads extends AsyncDisposable {
+  /**
+   * Runs `read` against the replica if the level allows, and otherwise as a strong read. `read` may run twice, so it must only read. Rejects
+   * with what `read` throws, or with `ReadFailed`.
+   */
+  readonly run: <A>(
+    level: ReadLevel,
+    read: (target: AbortableTarget) => Promise<A> | A,
+    options?: ReadOptions
+  ) => Promise<ReadResult<A>>
+  /** Makes a cache whose values keep the level's bound. `load` runs like the `read` of `run`. Throws `OptionInvalid` for a wrong option. */
+  readonly cache: <Key, A>(
+    options: CacheLimits & { readonly load: (key: Key, target: AbortableTarget) => Promise<A> | A }
+  ) => OpenCache<Key, A>
+  /** Stops the rounds and closes their connections, so that the process can end. Reads under way finish; later ones are refused. */
+  readonly close: () => Promise<void>
+}
+
+/**
+ * Starts to track the replica that `store` names. Rejects with `OptionInvalid` for a wrong option. It does not wait for the store: until the first
+ * round has ended, bounded reads are strong.
+ */
+export const openReads = async (options: ReadsOptionsInput): Promise<OpenReads> => {
+  const scope = Scope.makeUnsafe()
+  const context = await Layer.buildWithScope(Reads.layer(options), scope).pipe(
+    // A program without Effect has no logger of its own, so only problems are printed.
+    Effect.provideService(References.MinimumLogLevel, "Warn"),
+    Effect.runPromise
+  )
+  const reads = Context.get(context, Reads)
+  let isClosed = false
+  const settle = <A>(effect: Effect.Effect<A, ReadFailed | Thrown>): Promise<A> =>
+    isClosed
+      ? Promise.reject(new ReadFailed({ code: "closed", detail: "these reads were closed" }))
+      : Effect.runPromise(effect).catch(rethrow)
+  const close = () => {
+    isClosed = true
+    return Effect.runPromise(Scope.close(scope, Exit.void))
+  }
+  return {
+    run: (level, read, readOptions) => settle(reads.run(level, (target) => call(read, target), readOptions)),
+    cache: <Key, A>(
+      given: CacheLimits & { readonly load: (key: Key, target: AbortableTarget) => Promise<A> | A }
+    ): OpenCache<Key, A> => {
+      const load = (key: Key, target: ReadTarget) => call((abortable) => given.load(key, abortable), target)
+      // Here too, because the service sees only the wrapper of `load`.
+      Effect.runSync(checkCache(given))
+      const cache = Effect.runSync(reads.cache({ ...given, load }))
+      return {
+        get: (key) => settle(cache.get(key)),
+        invalidate: (key) => Effect.runSync(cache.invalidate(key))
+      }
+    },
+    close,
+    [Symbol.asyncDispose]: close
+  }
+}
+
+/** What the program's own function threw. */
+class Thrown extends Data.TaggedError("Thrown")<{ readonly cause: unknown }> {}
+
+const call = <A>(read: (target: AbortableTarget) => Promise<A> | A, target: ReadTarget) =>
+  Effect.tryPromise({
+    try: async (signal) => read({ ...target, signal }),
+    catch: (cause) => new Thrown({ cause })
+  })
+
+const rethrow = (error: unknown): never => {
+  throw error instanceof Thrown ? error.cause : error
+}

@@ -1,0 +1,159 @@
+/** Runs the rounds of `core/closedTime.ts` against an engine, for as long as somebody asks. */
+import { type ConsensusError, leaseTimeReader, type ReadableState } from "@coterie/election"
+import { Duration, Effect, FiberSet, Latch, Metric, type Scope } from "effect"
+
+import { awaitsObservation, confirm, observe, type Tracker, untracked } from "./core/closedTime.ts"
+import { replicaAge, roundsLoop } from "./readMetrics.ts"
+import { ageMillisAt } from "./readRoute.ts"
+import { makeSharedCall } from "./sharedCall.ts"
+
+/** Which replica to track. */
+export interface TrackOptions {
+  /** Names the replica's group in the metric and in logs. */
+  readonly group: string
+  /** `confirmed` of `ConsensusGroups`, for that group. */
+  readonly confirmed: Effect.Effect<number, ConsensusError>
+  /** `readable` of `ConsensusGroups`, for that group. */
+  readonly readable: Effect.Effect<ReadableState, ConsensusError>
+  /** Time between the starts of two rounds. */
+  readonly interval: Duration.Duration
+  /** Rounds stop when nobody has asked for this long. Default: they never stop. */
+  readonly idleAfter?: Duration.Duration
+}
+
+/** What is known about the local replica. */
+export interface TrackedReplica {
+  /** The clock of `state`: monotonic ms, suspends included. */
+  readonly nowMillis: () => number
+  /** What is known now. Asking keeps the rounds running. */
+  readonly state: () => Tracker
+  /** How far the replica may be behind now, in ms. Infinite until it has caught up once since it started. */
+  readonly ageMillis: () => number
+  /** Observes the replica after this call began, and says whether it answered. Concurrent callers share one request. */
+  readonly refresh: Effect.Effect<boolean>
+  /** Whether a restart could make the replica answer from older data. */
+  readonly mayRewind: () => boolean
+  /** Why the latest round failed; undefined if it succeeded. */
+  readonly problem: () => ConsensusError | undefined
+}
+
+/** Rounds that wait for a majority at the same time. */
+const roundsMax = 4
+
+/** Pause between two observations of a replica that has yet to apply a position. */
+export const pollInterval = Duration.millis(40)
+
+/** A failure is logged when this many rounds in a row have failed, so an election is not. */
+const failuresToWarn = 6
+
+/** Tracks how far a replica is behind in time, until the scope closes. It starts at once and never fails: errors only close nothing. */
+export const trackReplica = Effect.fnUntraced(function* (
+  options: TrackOptions
+): Effect.fn.Return<TrackedReplica, never, Scope.Scope> {
+  const nowMillis = yield* leaseTimeReader
+  const intervalMillis = Duration.toMillis(options.interval)
+  const failures = makeFailures(options.group)
+  let tracker = untracked
+  let mayRewind = true
+  let observationError: ConsensusError | undefined
+
+  const refresh = yield* makeSharedCall(
+    Effect.match(options.readable, {
+      onSuccess: (state) => {
+        tracker = observe(tracker, state)
+        mayRewind = !state.survivesRestarts
+        observationError = undefined
+        return true
+      },
+      onFailure: (error) => {
+        observationError = error
+        return false
+      }
+    }),
+    false
+  )
+
+  const round = Effect.gen(function* () {
+    const beganMillis = nowMillis()
+    // Observes after a failure too, to notice a restart behind a cut.
+    const position = yield* Effect.tapError(options.confirmed, () => refresh)
+    tracker = confirm(tracker, { beganMillis, position })
+    // The next round goes on from there.
+    const untilMillis = nowMillis() + intervalMillis
+    while ((yield* refresh) && awaitsObservation(tracker) && nowMillis() < untilMillis) {
+      if (tracker.open.length > 0) yield* Effect.sleep(pollInterval)
+    }
+    if (observationError !== undefined) return yield* observationError
+  }).pipe(roundsLoop.iteration, Effect.matchEffect({ onSuccess: failures.clear, onFailure: failures.add }))
+
+  const ageMillis = () => ageMillisAt(tracker.closedMillis, nowMillis())
+  const noteDemand = yield* runRounds(options, round, { nowMillis, ageMillis })
+  return {
+    nowMillis,
+    state: () => {
+      noteDemand()
+      return tracker
+    },
+    ageMillis,
+    refresh,
+    mayRewind: () => mayRewind,
+    problem: failures.latest
+  }
+})
+
+/** Starts a round every interval. Returns the function that says that somebody has asked. */
+const runRounds = Effect.fnUntraced(function* (
+  { group, idleAfter = Duration.infinity, interval }: TrackOptions,
+  round: Effect.Effect<void>,
+  { ageMillis, nowMillis }: Pick<TrackedReplica, "ageMillis" | "nowMillis">
+) {
+  const rounds = yield* FiberSet.make()
+  const age = Metric.withAttributes(replicaAge, { group })
+  const wanted = Latch.makeUnsafe(true)
+  let wasAsked = true
+  let askedMillis = 0
+  const tick = Effect.gen(function* () {
+    if (wasAsked) askedMillis = nowMillis()
+    wasAsked = false
+    if (nowMillis() - askedMillis > Duration.toMillis(idleAfter)) {
+      wanted.closeUnsafe()
+      return yield* Metric.remove(age)
+    }
+    yield* Metric.update(age, ageMillis() / 1000)
+    if ((yield* FiberSet.size(rounds)) < roundsMax) yield* FiberSet.run(rounds, round)
+    yield* Effect.sleep(interval)
+  })
+  yield* roundsLoop.register
+  yield* Effect.addFinalizer(() => Metric.remove(age))
+  yield* Effect.forkScoped(roundsLoop.whileRunning(Effect.forever(wanted.whenOpen(tick))))
+  return (): void => {
+    wasAsked = true
+    wanted.openUnsafe()
+  }
+})
+
+/** Counts failed rounds, and logs once when they keep failing. */
+const makeFailures = (group: string) => {
+  let latest: ConsensusError | undefined
+  let count = 0
+  return {
+    latest: () => latest,
+    add: Effect.fnUntraced(function* (error: ConsensusError) {
+      latest = error
+      count += 1
+      if (count === failuresToWarn) {
+        yield* Effect.logWarning("the replica's age cannot be confirmed, so it serves no bounded reads", {
+          group,
+          reason: error.reason.message
+        })
+      }
+      yield* roundsLoop.failed(error.reason._tag)
+    }),
+    clear: () => {
+      const wasLogged = count >= failuresToWarn
+      latest = undefined
+      count = 0
+      return wasLogged ? Effect.logInfo("the replica's age is confirmed again", { group }) : Effect.void
+    }
+  }
+}

@@ -1,0 +1,31 @@
+/** The keys of `reads`. */
+import { Schema } from "effect"
+
+import { durationBetween, listOf, optional, Switch, withDefault } from "../../config/configValues.ts"
+import type { ConfigWith } from "../../config/runtimeConfig.ts"
+
+/** Groups that one agent tracks at most. Each costs the engine a few requests per round. */
+export const groupsMax = 64
+
+/** The feature's section. */
+export const readsSections = {
+  reads: {
+    enabled: withDefault(
+      Switch,
+      false,
+      "Track how far the local replica is behind in time, and serve `/replica` and `/near`. The engine's user then needs the right to read."
+    ),
+    interval: withDefault(
+      durationBetween("50ms", "1m"),
+      "500ms",
+      "Time between two confirmations of the replica's age. The age is up to this plus a round trip."
+    ),
+    groups: optional(
+      listOf(Schema.NonEmptyString, groupsMax),
+      `The groups to track, as \`coterie groups\` names them. Default: all, up to ${groupsMax}.`
+    )
+  }
+}
+
+/** A configuration with this section. */
+export type ReadsConfig = ConfigWith<typeof readsSections>

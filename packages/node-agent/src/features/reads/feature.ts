@@ -1,0 +1,17 @@
+/** Tracks how far the replicas beside this agent are behind in time, and answers load balancers that route reads. */
+import type { Layer } from "effect"
+
+import type { AgentFailed } from "../../AgentFailed.ts"
+import { defineFeature, type Runtime } from "../../Feature.ts"
+import type { Groups } from "../groups/Groups.ts"
+import { readsSections } from "./config.ts"
+
+/** The probes `/replica` and `/near`, and the ages in `coterie store`. Needs `drain` and `groups`. */
+export const reads = defineFeature({
+  name: "reads",
+  config: readsSections,
+  layer: async (config): Promise<Layer.Layer<never, AgentFailed, Groups | Runtime>> =>
+    config.reads.enabled
+      ? (await import("./layer.ts")).readsLayer(config)
+      : (await import("./offLayer.ts")).offLayer
+})
