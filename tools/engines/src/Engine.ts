@@ -4,7 +4,16 @@
  */
 
 /** The engines that tests and trials can start. `redis` is any Redis from 7.0 on; `redis8` moves slots atomically. */
-export type EngineName = "rqlite" | "etcd" | "nats" | "redis" | "redis8" | "valkey" | "postgres" | "pgbouncer"
+export type EngineName =
+  | "rqlite"
+  | "etcd"
+  | "nats"
+  | "redis"
+  | "redis8"
+  | "valkey"
+  | "postgres"
+  | "pgbouncer"
+  | "haproxy"
 
 /** What is known of one engine's server program. */
 export interface EngineProgram {
@@ -86,6 +95,13 @@ export const engines: Readonly<Record<EngineName, EngineProgram>> = {
     versionArgument: "--version",
     debianPackage: "pgbouncer",
     goTool: false
+  },
+  haproxy: {
+    binary: "haproxy",
+    variable: "HAPROXY",
+    versionArgument: "-v",
+    debianPackage: "haproxy",
+    goTool: false
   }
 }
 
@@ -98,5 +114,6 @@ export const engineNames: ReadonlyArray<EngineName> = [
   "redis8",
   "valkey",
   "postgres",
-  "pgbouncer"
+  "pgbouncer",
+  "haproxy"
 ]

@@ -25,6 +25,7 @@ export {
   type EtcdPlacement,
   startEtcdCluster
 } from "./engine/etcd.ts"
+export { startHaproxy } from "./engine/haproxy.ts"
 export {
   type NatsCluster,
   type NatsClusterOptions,

@@ -35,7 +35,7 @@ export const locate = (engine: EngineName, world: LocateWorld = {}): string | un
     world.cacheFolder ?? cacheFolder,
     ...(engine === "postgres" ? postgresFolders(world.postgresFolder ?? "/usr/lib/postgresql") : []),
     // Where Debian puts servers, and only root's PATH leads.
-    ...(engine === "pgbouncer" ? ["/usr/sbin"] : [])
+    ...(engine === "pgbouncer" || engine === "haproxy" ? ["/usr/sbin"] : [])
   ]
   return findIn(folders, binary)
 }

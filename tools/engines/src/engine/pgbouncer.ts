@@ -1,6 +1,5 @@
 /** Starts PgBouncer in front of a PostgreSQL server. */
 import { writeFileSync } from "node:fs"
-import { createConnection } from "node:net"
 import { join } from "node:path"
 
 import { Effect, type Scope } from "effect"
@@ -8,7 +7,7 @@ import { Effect, type Scope } from "effect"
 import type { EngineStartError } from "../EngineError.ts"
 import { freePorts } from "../freePorts.ts"
 import { launchCluster, type LaunchOptions } from "../launchCluster.ts"
-import type { NotYet } from "../pollUntil.ts"
+import { listens } from "../listens.ts"
 import { type Postgres, unprivilegedUser } from "./postgres.ts"
 
 /** Options of a pooler. */
@@ -59,10 +58,3 @@ auth_file = users.txt
 pool_mode = ${poolMode}
 default_pool_size = 2
 `
-
-const listens = (port: number): Promise<NotYet> =>
-  new Promise((resolve) => {
-    const socket = createConnection({ port, host: "127.0.0.1" })
-    socket.once("connect", () => resolve(undefined)).once("error", ({ message }) => resolve(message))
-    socket.once("connect", () => socket.destroy())
-  })

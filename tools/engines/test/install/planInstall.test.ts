@@ -3,7 +3,17 @@ import { assert, describe, it } from "@effect/vitest"
 import { type Findings, isOlder, planInstall } from "../../src/install/planInstall.ts"
 
 const nothing: Findings = {
-  engines: { rqlite: {}, etcd: {}, nats: {}, redis: {}, redis8: {}, valkey: {}, postgres: {}, pgbouncer: {} },
+  engines: {
+    rqlite: {},
+    etcd: {},
+    nats: {},
+    redis: {},
+    redis8: {},
+    valkey: {},
+    postgres: {},
+    pgbouncer: {},
+    haproxy: {}
+  },
   others: {},
   ip: {},
   ethtool: {},
@@ -20,7 +30,8 @@ const everything: Findings = {
     redis8: { path: "/x/redis-server-8" },
     valkey: { path: "/x/valkey-server" },
     postgres: { path: "/x/postgres" },
-    pgbouncer: { path: "/x/pgbouncer" }
+    pgbouncer: { path: "/x/pgbouncer" },
+    haproxy: { path: "/x/haproxy" }
   },
   others: { "etcd-3.7": { path: "/x/etcd-3.7" }, "nats-server-2.11": { path: "/x/nats-server-2.11" } },
   ip: { path: "/x/ip" },
@@ -53,6 +64,7 @@ describe("planInstall", () => {
       "valkey-server": "conda",
       postgres: "debian",
       pgbouncer: "debian",
+      haproxy: "debian",
       ip: "debian",
       ethtool: "debian",
       cc: "debian"
