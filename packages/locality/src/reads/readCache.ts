@@ -14,9 +14,9 @@ import type { TrackedReplica } from "./trackReplica.ts"
 /** Values by key, each within the cache's bound. Keys are compared by value, as `Equal.equals` does. */
 export interface ReadCache<Key, A, E> {
   /** The cached value, or a newly loaded one. Concurrent calls share a load. Failures are not cached. */
-  get(key: Key): Effect.Effect<A, E>
+  readonly get: (key: Key) => Effect.Effect<A, E>
   /** Drops the entry and any load under way, and makes the next load strong. Call it after your write. It acts in this process only. */
-  invalidate(key: Key): Effect.Effect<void>
+  readonly invalidate: (key: Key) => Effect.Effect<void>
 }
 
 interface ReadCacheParts<Key, A, E, R> {

@@ -1,0 +1,165 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Fiber } from "effect"
+import { TestClock } from "effect/testing"
+
+import { scriptedReplica } from "../support/scriptedReplica.ts"
+
+const twoSeconds = { stalenessMillis: 2000 }
+
+/** Runs the effect while this much time passes. */
+const within = <A, E>(millis: number, effect: Effect.Effect<A, E>) =>
+  Effect.flatMap(Effect.forkChild(effect, { startImmediately: true }), (fiber) =>
+    Effect.andThen(TestClock.adjust(millis), Fiber.join(fiber))
+  )
+
+const warm = Effect.tap(scriptedReplica, TestClock.adjust(1000))
+
+describe("a bounded read", () => {
+  it.effect(
+    "is strong until a round has ended, then local, and strong again once a cut outlasts the bound",
+    () =>
+      Effect.gen(function* () {
+        const { read, world } = yield* scriptedReplica
+        assert.strictEqual((yield* within(1000, read(twoSeconds))).servedBy, "leader")
+        world.isCut = true
+        assert.strictEqual((yield* within(2000, read(twoSeconds))).servedBy, "replica")
+        assert.strictEqual((yield* within(100, read(twoSeconds))).servedBy, "leader")
+      })
+  )
+
+  it.effect("is strong while the replica hears the majority but does not apply its log", () =>
+    Effect.gen(function* () {
+      const { read, world } = yield* warm
+      Object.assign(world, { stuckAt: 1, committed: 2 })
+      yield* TestClock.adjust(2100)
+      assert.include(yield* within(100, read(twoSeconds)), { servedBy: "leader", value: 2 })
+    })
+  )
+
+  it.effect.each([
+    { name: "restarts", change: { run: "b" } },
+    { name: "stops answering", change: { isDown: true } }
+  ])("runs again at the leader if the replica $name meanwhile, also after an error", ({ change }) =>
+    Effect.gen(function* () {
+      for (const outcome of [Effect.succeed("stale"), Effect.fail("no such table")]) {
+        const { read, world } = yield* warm
+        const answer = read<string, string>(twoSeconds, (servedBy) =>
+          servedBy === "leader"
+            ? Effect.succeed("fresh")
+            : Effect.suspend(() => (Object.assign(world, change), outcome))
+        )
+        assert.strictEqual((yield* within(100, answer)).value, "fresh")
+      }
+    })
+  )
+
+  it.effect("fails with its own error, without a second run, while the replica runs on", () =>
+    Effect.gen(function* () {
+      const { read } = yield* warm
+      assert.strictEqual(yield* within(100, Effect.flip(read(twoSeconds, Effect.fail))), "replica")
+    })
+  )
+
+  it.effect("shares its check with the reads that end together", () =>
+    Effect.gen(function* () {
+      const { read, world } = yield* warm
+      const before = world.observations
+      const reads = Effect.all(
+        Array.from({ length: 100 }, () => read(twoSeconds)),
+        { concurrency: "unbounded" }
+      )
+      assert.isTrue((yield* within(50, reads)).every(({ servedBy }) => servedBy === "replica"))
+      assert.isAtMost(world.observations - before, 2)
+    })
+  )
+
+  it.effect("waits for `after`, and becomes strong if the replica does not get there within a second", () =>
+    Effect.gen(function* () {
+      const { read, world } = yield* warm
+      Object.assign(world, { stuckAt: 1, committed: 3 })
+      yield* Effect.forkChild(
+        Effect.delay(
+          Effect.sync(() => (world.stuckAt = 2)),
+          300
+        )
+      )
+      const demand = { stalenessMillis: Infinity }
+      assert.include(yield* within(400, read({ ...demand, after: 2 })), { servedBy: "replica", value: 2 })
+      assert.include(yield* within(1100, read({ ...demand, after: 3 })), { servedBy: "leader", value: 3 })
+    })
+  )
+})
+
+describe("rounds", () => {
+  it.effect("overlap, four at most", () =>
+    Effect.gen(function* () {
+      const { world } = yield* warm
+      Object.assign(world, { isCut: true, rounds: 0 })
+      yield* TestClock.adjust(10_000)
+      assert.strictEqual(world.rounds, 4)
+    })
+  )
+
+  it.effect("stop after a minute without a read, and the next read starts them", () =>
+    Effect.gen(function* () {
+      const { read, world } = yield* warm
+      yield* TestClock.adjust(61_000)
+      world.rounds = 0
+      yield* TestClock.adjust(60_000)
+      assert.strictEqual(world.rounds, 0)
+      assert.strictEqual((yield* within(300, read(twoSeconds))).servedBy, "leader")
+      assert.strictEqual((yield* within(100, read(twoSeconds))).servedBy, "replica")
+    })
+  )
+})
+
+describe("the cache", () => {
+  it.effect("shares a load, renews its entries while nothing is written, and loads again after a write", () =>
+    Effect.gen(function* () {
+      const { cache, world } = yield* warm
+      const { get } = yield* cache()
+      assert.deepStrictEqual(yield* within(200, Effect.all([get("k"), get("k")], { concurrency: 2 })), [1, 1])
+      for (let second = 0; second < 100; second++) yield* within(1000, get("k"))
+      assert.deepStrictEqual(world.loads, ["k replica"])
+      world.committed = 2
+      yield* TestClock.adjust(2000)
+      assert.strictEqual(yield* within(200, get("k")), 2)
+    })
+  )
+
+  it.effect("counts an entry's age from the replica's, not from the load", () =>
+    Effect.gen(function* () {
+      const { cache, world } = yield* warm
+      const { get } = yield* cache()
+      Object.assign(world, { stuckAt: 1, committed: 2 })
+      yield* TestClock.adjust(1200)
+      assert.strictEqual(yield* within(900, get("k")), 1)
+      assert.strictEqual(yield* within(200, get("k")), 2)
+    })
+  )
+
+  it.effect(
+    "discards a load under way at `invalidate`, and loads strongly even if that entry is evicted",
+    () =>
+      Effect.gen(function* () {
+        const { cache, world } = yield* warm
+        const { get, invalidate } = yield* cache(1)
+        yield* Effect.forkChild(get("k"), { startImmediately: true })
+        Object.assign(world, { stuckAt: 1, committed: 2 })
+        yield* invalidate("k")
+        yield* TestClock.adjust(150)
+        const values = yield* within(400, Effect.all([get("k"), get("other"), get("k")]))
+        assert.deepStrictEqual(values, [2, 1, 2])
+        assert.deepStrictEqual(world.loads, ["k replica", "k leader", "other replica", "k leader"])
+      })
+  )
+
+  it.effect("keeps no failure", () =>
+    Effect.gen(function* () {
+      const { cache, world } = yield* warm
+      const { get } = yield* cache()
+      yield* within(100, Effect.all([Effect.flip(get("bad")), Effect.flip(get("bad"))]))
+      assert.lengthOf(world.loads, 2)
+    })
+  )
+})
