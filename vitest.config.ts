@@ -15,7 +15,10 @@ const endToEnd = files(".e2e")
 /** The same, for minutes: only with COTERIE_LONG=1, which also gives simulations all their seeds. */
 const long = files(".long")
 
-/** Engines need the machine for themselves. Without any, their suites only say so, and are soon done. */
+/** Trials and the tools' own suites have tight deadlines, or share network namespaces. */
+const alone = "tools/*/test/**/*.integration.test.ts"
+
+/** Without engines, their suites only say so, and are soon done. */
 const hasEngines = existsSync(new URL("tools/engines/.cache/bin", import.meta.url))
 
 export default defineConfig({
@@ -54,9 +57,20 @@ export default defineConfig({
         test: {
           name: "integration",
           include: [integration],
-          maxWorkers: hasEngines ? 1 : availableParallelism(),
+          exclude: [alone],
+          maxWorkers: availableParallelism(),
           isolate: hasEngines,
           sequence: { groupOrder: 2 }
+        }
+      },
+      {
+        extends: true,
+        test: {
+          name: "alone",
+          include: [alone],
+          maxWorkers: hasEngines ? 1 : availableParallelism(),
+          isolate: hasEngines,
+          sequence: { groupOrder: 3 }
         }
       }
     ],
