@@ -17,7 +17,7 @@ export const makeStoreReporter = () => {
     if (problem === before) return
     yield* error === undefined
       ? Effect.logInfo("the lease store answers again")
-      : Effect.logWarning("calls to the lease store are failing, so no node can lead", {
+      : Effect.logWarning("calls to the lease store are failing, so this node cannot lead", {
           reason: error.message
         })
   })

@@ -2,6 +2,8 @@
  * Is it them or me? When the last rounds failed against different members and the helpers are silent too, this node is the likelier
  * one to be cut off. Then its verdicts wait for one more minimum, which spares a burst of false failures when the network comes back.
  */
+import { isPresent } from "./memberKey.ts"
+import { shownAs } from "./memberTable.ts"
 import { emit, type SwimState, type Turn } from "./swimState.ts"
 
 /** Rounds that are looked at. */
@@ -10,6 +12,8 @@ const roundsMax = 4
 /** Notes how a round ended, and whether that changes the answer. */
 export const noteOutcome = (turn: Turn, outcome: SwimState["outcomes"][number]): void => {
   const { state } = turn
+  // Its target was declared dead meanwhile. With one member fewer, this round alone could count as a majority of failures.
+  if (!isPresent(shownAs(state.table, outcome.slot))) return
   state.outcomes.push(outcome)
   if (state.outcomes.length > roundsMax) state.outcomes.shift()
   const isolated = state.options.isolation && seemsIsolated(state)

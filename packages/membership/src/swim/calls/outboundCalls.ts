@@ -97,7 +97,7 @@ export const makeOutboundCalls = ({
   const exchange = Effect.fnUntraced(function* (peer: NodeId, question: Question) {
     if (isGone(state)) return yield* failure("left", `this node is ${state.phase}`)
     const record = reachable(state, peer)
-    if (record === undefined) return yield* failure("no_address", "it is no other member with an address")
+    if (record === undefined) return yield* failure("no_address", whyUnreachable(state, peer))
     return yield* parseAnswer(yield* send(record, yield* prepare(question)))
   })
 
@@ -188,4 +188,11 @@ export const isGone = ({ phase }: SwimState): boolean =>
 const reachable = (state: SwimState, peer: NodeId): MemberRecord | undefined => {
   const view = peer === state.self.id ? undefined : memberView(state, peer)
   return view?.standing === "left" ? undefined : view?.record
+}
+
+const whyUnreachable = (state: SwimState, peer: NodeId): string => {
+  if (peer === state.self.id) return "a node cannot call itself"
+  return memberView(state, peer)?.standing === "left"
+    ? "it has left the cluster"
+    : "this node knows no address for it"
 }

@@ -78,6 +78,18 @@ describe("faults", () => {
     )
   })
 
+  it("the death of one in three does not make the others think that they are cut off, also when helpers are slow", () => {
+    for (let seed = 1; seed <= 20; seed++) {
+      const world = new SwimWorld({}, seed)
+      world.startMany(3)
+      world.run(37 * seed)
+      world.weather = { ...world.weather, delayMillis: [1, 100] }
+      world.kill("n3")
+      world.run(20_000)
+      assert.notInclude([...reasons(world, "n1"), ...reasons(world, "n2")], "Isolated", `seed ${seed}`)
+    }
+  })
+
   it("a node that hears nobody doubts itself, and tells of each member at most once", () => {
     const world = new SwimWorld()
     const ids = world.startMany(16)

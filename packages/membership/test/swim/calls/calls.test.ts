@@ -139,8 +139,11 @@ describe("calls of a node", () => {
       told(state, "b", "left", recordOf("c"))
       told(state, "b", "dead", recordOf("d"))
       const { call, posted } = yield* startAsking(state)
-      for (const peer of ["z", "c", "a"]) {
-        assert.strictEqual(kindOf(yield* Fiber.join(yield* call(peer))), "no_address", peer)
+      const reasons = { z: "knows no address", c: "has left the cluster", a: "cannot call itself" }
+      for (const [peer, reason] of Object.entries(reasons)) {
+        const result = yield* Fiber.join(yield* call(peer))
+        assert.strictEqual(kindOf(result), "no_address", peer)
+        assert.include(JSON.stringify(result), reason)
       }
       yield* call("d")
       assert.deepStrictEqual(
