@@ -12,6 +12,7 @@ import { layerLogger } from "./calls/userLogger.ts"
 import { RunOptions } from "./runShards/meet.ts"
 import { metricsText } from "./runShards/metricsText.ts"
 import { shardsAt } from "./runShards/shardsAt.ts"
+import { standAside } from "./runShards/standAside.ts"
 import { ClusterShards } from "./shards/clusterShards.ts"
 import type { ShardOwner } from "./ShardsService.ts"
 import { promiseCode, type RunFunction } from "./standbys/promiseCode.ts"
@@ -119,7 +120,7 @@ export const runShards = async <
     const quiet = Effect.all([caller.quietFor(quietTime), reader.quietFor(quietTime)], { concurrency: 2 })
     const linger = Effect.raceFirst(Deferred.await(stopCalled), Effect.asVoid(quiet))
     return Effect.onInterrupt(Effect.never, () =>
-      leave(duty?.programListens() === true ? linger : Effect.void)
+      Effect.andThen(standAside, leave(duty?.programListens() === true ? linger : Effect.void))
     )
   }).pipe(
     Effect.provide(Layer.provideMerge(shardsAt(options, promiseCode(input, ended)), layerLogger(logger)))

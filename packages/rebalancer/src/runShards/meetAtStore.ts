@@ -10,6 +10,7 @@ import { Context, type Duration, Effect, Layer } from "effect"
 
 import { followHolder } from "./followHolder.ts"
 import { sharedByProcess } from "./sharedByProcess.ts"
+import { withStandAside } from "./standAside.ts"
 import { makeStoreSecret } from "./storeSecret.ts"
 
 /** Where and how processes meet. */
@@ -33,7 +34,7 @@ export const meetAtStore = (meeting: StoreMeeting) =>
     Effect.gen(function* () {
       const { lease, name, sealed, self } = meeting
       const transport = yield* openPort(meeting)
-      const store = yield* LeaseStore
+      const { standAside, store } = withStandAside(yield* LeaseStore, lease)
       const secret = yield* makeStoreSecret(name, sealed)
       const holding = LeaseElection.layer({ self: `${self}@${transport.address}`, name, ttl: lease }).pipe(
         // A coordinator overwrites the sign that an earlier release began the cluster, so it must know the secret first.
@@ -44,7 +45,11 @@ export const meetAtStore = (meeting: StoreMeeting) =>
           })
         )
       )
-      return Layer.effect(Election, followHolder({ lease, name, secret, self })).pipe(
+      const following = followHolder({ lease, name, secret, self })
+      return Layer.effect(
+        Election,
+        Effect.map(following, (election) => ({ ...election, standAside }))
+      ).pipe(
         Layer.provide(holding),
         Layer.provideMerge(SwimMembership.layer({ cluster: name, self, currentKey: secret.currentKey })),
         Layer.provide(Layer.succeed(SwimTransport, transport))

@@ -1,4 +1,5 @@
 /** The layers behind `runShards`: the place where processes meet, the shards, and the port for `coterie shards`. */
+import type { Election } from "@coterie/election"
 import { Duration, Effect, Layer, Struct } from "effect"
 
 import { ShardDirectory } from "../ShardDirectory.ts"
@@ -12,7 +13,7 @@ import { meet, type RunOptions } from "./meet.ts"
 export const shardsAt = <State>(
   options: RunOptions,
   code: ShardCode<State, ShardOwn, never>
-): Layer.Layer<ClusterShards, unknown> => {
+): Layer.Layer<ClusterShards | Election, unknown> => {
   const { lease, ops } = options
   const running = ClusterShards.layer({
     ...Struct.pick(options, ["name", "shards", "capacity", "load", "backpressureCpu", "handOver", "expect"]),
@@ -22,7 +23,7 @@ export const shardsAt = <State>(
   })
   const asked =
     ops === undefined ? Layer.empty : Layer.provide(serving(ops), [ShardDirectory.layer(), asShards])
-  return Layer.provideMerge(asked, running).pipe(Layer.provide(meet(options)))
+  return Layer.provideMerge(asked, running).pipe(Layer.provideMerge(meet(options)))
 }
 
 const asShards = Layer.effect(
