@@ -54,7 +54,8 @@ export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(inpu
       endCalls: Effect.andThen(
         linger,
         Effect.all([caller.finish, reader.finish], { concurrency: 2, discard: true })
-      )
+      ),
+      closeCopies: joined.copies?.stop ?? Effect.void
     }).pipe(
       Effect.ensuring(Deferred.succeed(left, undefined)),
       Effect.when(Deferred.succeed(leaving, undefined)),

@@ -192,12 +192,15 @@ const placeOf = (standing: ShardStanding): ShardPlace => {
     shard,
     ...(owner === undefined ? {} : { owner: owner.node, token: owner.token }),
     ageMs: Math.round(ageMillis),
-    reason: owner === undefined ? "it has no owner" : reasonOf(standing),
+    reason: owner === undefined ? whyUnowned(standing) : reasonOf(standing),
     ...(next === undefined ? {} : { next: next.node }),
     loads,
     ...(failing === undefined ? {} : { failing: Struct.omit(failing, ["shard"]) })
   }
 }
+
+const whyUnowned = ({ cause }: ShardStanding): string =>
+  cause === "first" ? "no process has reported it to this coordinator" : "it has no owner"
 
 const unknown = ({ spaces }: CoordinatorState, name: string) =>
   Result.fail(

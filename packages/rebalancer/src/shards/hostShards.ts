@@ -10,7 +10,7 @@ import { Duration, Effect, SubscriptionRef } from "effect"
 import { hostDeadlineMillis, startHost, stepHost } from "../core/shards/host.ts"
 import type { HostEffect, HostEvent, HostOptions, HostState } from "../core/shards/hostState.ts"
 import { leaseLeftMillis } from "../core/shards/leaseShards.ts"
-import type { Answer, Renewal } from "../core/shards/messages.ts"
+import type { Answer, RefusalReason, Renewal } from "../core/shards/messages.ts"
 import { countDropped } from "./shardMessages.ts"
 import type { ShardWork } from "./shardWork.ts"
 
@@ -37,6 +37,7 @@ export const hostShards = Effect.fnUntraced(function* (
   { onAnswer, renew, work }: HostDependencies
 ) {
   const scope = yield* Effect.scope
+  const context = yield* Effect.context()
   const nowMillis = yield* leaseClock
   const state = startHost(options, yield* nowMillis)
   const owned = yield* SubscriptionRef.make<ReadonlyArray<number>>([])
@@ -77,9 +78,7 @@ export const hostShards = Effect.fnUntraced(function* (
         )
       }
       case "Refused":
-        return Effect.logError(
-          `this process gets no shards of ${options.space.name}: it was started with ${effect.reason.shards} of them, the others with ${effect.reason.expected}. Give all processes the same number`
-        )
+        return logRefusal(options.space.name, effect.reason)
       case "Dropped":
         return countDropped(effect.reason)
     }
@@ -90,10 +89,16 @@ export const hostShards = Effect.fnUntraced(function* (
     step: (event, now) => stepHost(state, event, now),
     deadlineMillis: () => hostDeadlineMillis(state),
     tick: { _tag: "Tick" },
-    perform
+    // A promise of the user's starts a fiber without this context, and so without the logger.
+    perform: (effect) => Effect.provideContext(perform(effect), context)
   })
   return { ...driver, state, owned } satisfies ShardHost
 })
+
+const logRefusal = (name: string, { expected, shards }: RefusalReason): Effect.Effect<void> =>
+  Effect.logError(
+    `this process gets no shards of ${name}: it was started with ${shards} of them, the others with ${expected}. Give all processes the same number`
+  )
 
 const ownedShards = ({ shards }: HostState): ReadonlyArray<number> =>
   [...shards]

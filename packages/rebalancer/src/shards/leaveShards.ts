@@ -37,10 +37,11 @@ export const drainShards = Effect.fnUntraced(function* (
   if (!isHandedOver(host)) yield* stopShards(host)
 })
 
-/** Hands over or stops all shards, then waits for `endCalls`, all in less than twice `handOver`. A process that coordinates stays until `mayStop` returns. */
+/** Hands over or stops all shards, then waits for `endCalls` and `closeCopies`, all in less than twice `handOver`. A process that coordinates stays until `mayStop` returns. */
 export const leaveShards = (
   host: ShardHost,
   {
+    closeCopies,
     endCalls,
     handOver,
     mayStop
@@ -48,6 +49,7 @@ export const leaveShards = (
     readonly handOver: Duration.Duration
     readonly mayStop: Effect.Effect<void>
     readonly endCalls: Effect.Effect<void>
+    readonly closeCopies: Effect.Effect<void>
   }
 ): Effect.Effect<void> =>
   Effect.raceFirst(moveShards(host), untilNobodyLeads(host)).pipe(
@@ -55,6 +57,7 @@ export const leaveShards = (
     Effect.andThen(stopShards(host)),
     Effect.andThen(mayStop),
     Effect.andThen(Effect.raceFirst(endCalls, Effect.andThen(untilAlone(host), Effect.sleep(patience)))),
+    Effect.andThen(closeCopies),
     Effect.timeoutOption(stopTime(handOver)),
     Effect.asVoid
   )

@@ -96,6 +96,8 @@ export const ShardSpace = Schema.Struct({
   moving: Schema.Natural,
   /** Every shard has an owner and stays there. */
   isSettled: Schema.Boolean,
+  /** Present while a new coordinator waits for reports, so that processes and owners may be missing here: how much longer it waits at most. */
+  collectingMs: Schema.optionalKey(Schema.Finite),
   /** Kinds of load: `shards` until the processes measure others. */
   dimensions: Schema.Array(Schema.String),
   processes: Schema.Array(ShardProcess),

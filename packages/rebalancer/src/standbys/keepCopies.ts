@@ -40,6 +40,8 @@ export interface Copies<State = unknown> {
   readonly use: (shard: number) => Effect.Effect<OpenCopy<State>, never, Scope.Scope>
   /** Opens whenever the states or roles have changed; the one who reports them closes it. */
   readonly hasChanged: Latch.Latch
+  /** Closes all copies for good, and waits for that without a limit. */
+  readonly stop: Effect.Effect<void>
 }
 
 /** One `open` and what follows from it. */
@@ -50,6 +52,8 @@ interface Held<State> {
   readonly isUnused: Latch.Latch
   open: OpenCopy<State> | undefined
   step: Fiber.Fiber<unknown> | undefined
+  /** What the latest step threw, for the log. */
+  cause: Cause.Cause<unknown> | undefined
   /** For those who wait for the catch-up under way, and for the one after it. */
   current: Deferred.Deferred<number, CatchUpFailed> | undefined
   next: Deferred.Deferred<number, CatchUpFailed> | undefined
@@ -68,7 +72,7 @@ interface Keeper<State> {
   readonly hasChanged: Latch.Latch
 }
 
-/** How long the next `open` of a shard, or a process that stops, waits for a copy to close. */
+/** How long the next `open` of a shard, or a scope that closes without `stop`, waits for a copy to close. */
 const closeTime = "2 seconds"
 
 /** No copies yet. All are closed with the scope. */
@@ -78,6 +82,7 @@ export const keepCopies = Effect.fnUntraced(function* <State>(
   source: ShardState<State>
 ) {
   const state = startCopies(options)
+  const context = yield* Effect.context()
   let isStopped = false
   const keeper: Keeper<State> = {
     name,
@@ -89,19 +94,20 @@ export const keepCopies = Effect.fnUntraced(function* <State>(
     events: yield* makeCopyEvents(name),
     hasChanged: Latch.makeUnsafe(true)
   }
-  yield* Effect.addFinalizer(
-    Effect.fnUntraced(function* () {
-      isStopped = true
-      for (const shard of keeper.held.keys()) yield* close(keeper, shard, "this process has stopped")
-      yield* Effect.timeoutOption(Fiber.awaitAll([...keeper.closing.values()]), closeTime)
-    })
-  )
+  const stop = Effect.gen(function* () {
+    if (isStopped) return
+    isStopped = true
+    for (const shard of keeper.held.keys()) yield* close(keeper, shard, "this process has stopped")
+    yield* Fiber.awaitAll([...keeper.closing.values()])
+  })
+  yield* Effect.addFinalizer(() => Effect.timeoutOption(stop, closeTime))
   const driver = yield* driveCore<CopiesEvent, CopiesEffect>({
     nowMillis: yield* leaseClock,
     step: (event, nowMillis) => (isStopped ? [] : stepCopies(state, event, nowMillis)),
-    deadlineMillis: () => state.tickAtMillis,
+    deadlineMillis: () => (isStopped ? Infinity : state.tickAtMillis),
     tick: { _tag: "Tick" },
-    perform: (effect) => perform(keeper, effect)
+    // A promise of the user's starts a fiber without this context, and so without the logger.
+    perform: (effect) => Effect.provideContext(perform(keeper, effect), context)
   })
   return {
     state,
@@ -109,7 +115,8 @@ export const keepCopies = Effect.fnUntraced(function* <State>(
     apply: keeper.apply,
     find: (shard) => keeper.held.get(shard)?.open,
     use: (shard) => use(keeper, shard),
-    hasChanged: keeper.hasChanged
+    hasChanged: keeper.hasChanged,
+    stop
   } satisfies Copies<State>
 })
 
@@ -126,7 +133,7 @@ const perform = <State>(keeper: Keeper<State>, effect: CopiesEffect): Effect.Eff
       return held?.current === undefined ? Effect.void : Deferred.succeed(held.current, effect.position)
     case "Failed":
       return Effect.andThen(
-        keeper.events.failed(shard, effect.error),
+        keeper.events.failed(shard, effect.error, held?.cause),
         failWaiting(
           [held?.current],
           () => new CatchUpFailed({ name: keeper.name, shard, detail: effect.error })
@@ -147,6 +154,7 @@ const open = Effect.fnUntraced(function* <State>(keeper: Keeper<State>, step: St
     isUnused: Latch.makeUnsafe(true),
     open: undefined,
     step: undefined,
+    cause: undefined,
     current: undefined,
     next: undefined
   }
@@ -170,6 +178,7 @@ const open = Effect.fnUntraced(function* <State>(keeper: Keeper<State>, step: St
 const catchUp = <State>(keeper: Keeper<State>, held: Held<State>, state: State, step: Step) => {
   held.current = held.next
   held.next = undefined
+  held.cause = undefined
   keeper.opened.get(step.shard)?.openUnsafe()
   const catchingUp = Effect.suspend(() => keeper.source.catchUp(state, step.shard))
   return runStep(keeper, held, step, Effect.map(catchingUp, resultOf))
@@ -191,9 +200,10 @@ const runStep = <State>(
   running: Effect.Effect<StepResult, unknown>
 ) =>
   running.pipe(
-    Effect.catchCause((cause) =>
-      Effect.succeed<StepResult>({ _tag: "Failed", error: describeThrown(Cause.squash(cause)) })
-    ),
+    Effect.catchCause((cause) => {
+      held.cause = cause
+      return Effect.succeed<StepResult>({ _tag: "Failed", error: describeThrown(Cause.squash(cause)) })
+    }),
     Effect.flatMap((result) => apply({ _tag: "Ended", shard, step, result })),
     Effect.forkDetach,
     Effect.map((fiber) => (held.step = fiber))

@@ -87,7 +87,10 @@ const readsMade = (space: string, outcome: string) =>
   })
 
 /** A reader. When the scope closes, it ends the open reads at once. */
-export const makeReader = Effect.fnUntraced(function* (route: ReadRoute) {
+export const makeReader = Effect.fnUntraced(function* (given: ReadRoute) {
+  // One request for news serves all reads that wait. No read may interrupt it for the others.
+  const refresh = Effect.uninterruptible(yield* Effect.cachedWithTTL(given.refresh, "50 millis"))
+  const route = { ...given, refresh }
   const { count, local, name } = route
   const context = yield* Effect.context()
   const answered = readsMade(name, "answered")

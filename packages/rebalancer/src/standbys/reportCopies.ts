@@ -1,7 +1,7 @@
 /** Tells operators how the copies of this process are doing: in the log, as metrics, and by way of the coordinator. */
 import { replicaAgeMillis } from "@coterie/election"
 import { leaseClock } from "@coterie/election/driveCore"
-import { Effect, Metric } from "effect"
+import { Cause, Effect, Metric } from "effect"
 
 import type { CopiesReport } from "../core/shards/copyMessages.ts"
 import { type CopiesState, hasCaughtUp, stateOfCopy } from "../core/shards/hostCopies.ts"
@@ -37,13 +37,17 @@ export const makeCopyEvents = Effect.fnUntraced(function* (name: string) {
   let logged = { atMillis: -Infinity, since: 0 }
   return {
     opening: Metric.update(loads, 1),
-    failed: Effect.fnUntraced(function* (shard: number, error: string) {
+    failed: Effect.fnUntraced(function* (
+      shard: number,
+      error: string,
+      cause: Cause.Cause<unknown> = Cause.empty
+    ) {
       yield* Metric.update(failures, 1)
       const now = yield* nowMillis
       if (now - logged.atMillis < logEveryMillis) return void logged.since++
       const fields = { name, shard, error, failuresNotLogged: logged.since }
       logged = { atMillis: now, since: 0 }
-      yield* Effect.logWarning("a copy of a shard could not load or catch up, and tries again", fields)
+      yield* Effect.logWarning("a copy of a shard could not load or catch up, and tries again", fields, cause)
     })
   }
 })

@@ -57,6 +57,16 @@ describe("shards with a standby", () => {
     })
   )
 
+  it.effect("have copies in proportion to the capacity of each process", () =>
+    Effect.gen(function* () {
+      const { loaded, start } = yield* makeCluster(["a", "b", "c", "d", "e"])
+      const a = yield* start("a", { standbys: 1, capacity: 2 })
+      for (const self of ["b", "c", "d", "e"]) yield* start(self, { standbys: 1 })
+      yield* finish(a.shards.ready)
+      for (const [self, copies] of loaded) assert.closeTo(copies, self === "a" ? 8 : 4, 1, self)
+    })
+  )
+
   it.effect("are read at the next copy while one does not answer, and count as exposed", () =>
     Effect.gen(function* () {
       const { cutOff, start } = yield* makeCluster()
@@ -93,6 +103,58 @@ describe("a process that cannot load", () => {
       const [, [space]] = yield* finish(a.directory.spaces)
       assert.deepInclude(space?.processes[2], { node: "c", shards: 0 })
       assert.include(space?.copies?.errors[0], { node: "c", lastError: "no disk" })
+    })
+  )
+})
+
+describe("a process that cannot catch up", () => {
+  it.effect("loses the shards that it runs to their warm standbys, and says why", () =>
+    Effect.gen(function* () {
+      const { start } = yield* makeCluster()
+      let catchUp: Effect.Effect<number, string> = Effect.succeed(0)
+      const a = yield* start("a", { standbys: 1 })
+      yield* start("b", { standbys: 1 })
+      yield* start("c", { standbys: 1, state: { open: () => Effect.void, catchUp: () => catchUp } })
+      yield* finish(a.shards.ready)
+      catchUp = Effect.fail("corrupt")
+      yield* finish(Effect.sleep("20 seconds"))
+      const [, [space]] = yield* finish(a.directory.spaces)
+      assert.deepInclude(space?.processes[2], { node: "c", shards: 0 })
+      assert.include(space?.copies?.errors[0], { node: "c", lastError: "corrupt" })
+      assert.strictEqual(space?.unowned, 0)
+    })
+  )
+
+  it.effect("quickly enough holds up `ready` for `warmUp`, and no longer", () =>
+    Effect.gen(function* () {
+      const { start } = yield* makeCluster()
+      const options = { standbys: 10, warmUp: "15 seconds", loadsAtOnce: count }
+      const a = yield* start("a", options)
+      yield* start("b", options)
+      yield* finish(a.shards.ready)
+      const slow = { open: () => Effect.void, catchUp: () => Effect.delay(Effect.succeed(0), "3 seconds") }
+      const c = yield* start("c", { ...options, state: slow })
+      const [tookMillis] = yield* finish(c.shards.ready)
+      assert.closeTo(tookMillis, 19_000, 4000)
+    })
+  )
+})
+
+describe("a process that stops", () => {
+  it.effect.each([
+    { closeTime: "5 seconds", closed: count, tookMillisMax: 6000 },
+    { closeTime: "1 hour", closed: 0, tookMillisMax: 20_000 }
+  ] as const)("waits within twice `handOver` for states that take $closeTime to close", (expected) =>
+    Effect.gen(function* () {
+      const { start } = yield* makeCluster(["a"])
+      let closed = 0
+      const close = Effect.map(Effect.sleep(expected.closeTime), () => closed++)
+      const state = { open: () => Effect.addFinalizer(() => close), catchUp: () => Effect.succeed(0) }
+      const a = yield* start("a", { state })
+      yield* finish(a.shards.ready)
+      const [tookMillis] = yield* finish(a.end())
+      assert.strictEqual(closed, expected.closed)
+      assert.isBelow(tookMillis, expected.tookMillisMax)
     })
   )
 })

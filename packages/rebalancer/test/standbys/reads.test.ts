@@ -3,19 +3,22 @@ import { setImmediate } from "node:timers"
 
 import { describe, expect, it, onTestFinished, vi } from "vitest"
 
-import { runShards, type StateOptions } from "../../src/runShards.ts"
+import { runShards, type ShardsLogger, type StateOptions } from "../../src/runShards.ts"
 import { testShards } from "../../src/testShards.ts"
 
 const quiet = { info: () => {}, warn: () => {}, error: () => {} }
 
 /** One shard whose state is a copy of a list; `change` replaces some of its functions. */
-const startList = async (change: Partial<StateOptions<{ items: Array<string> }, unknown, unknown>> = {}) => {
+const startList = async (
+  change: Partial<StateOptions<{ items: Array<string> }, unknown, unknown>> = {},
+  logger: ShardsLogger = quiet
+) => {
   const database: Array<string> = []
   const steps: Array<string> = []
   const cluster = await testShards({
     shards: 1,
     hosts: 2,
-    logger: quiet,
+    logger,
     state: {
       open: () => (steps.push("open"), { items: [] as Array<string> }),
       catchUp: (state) => (steps.push("catchUp"), (state.items = [...database]).length),
@@ -141,6 +144,16 @@ describe("an owner", () => {
     expect(steps.filter((step) => step !== "catchUp").join(" ")).toBe(
       "open fence run end close open fence run"
     )
+  })
+
+  it("warns in the user's logger, with the stack, also when a handler began the catch-up that failed", async () => {
+    const [warn, catchUp] = [vi.fn<ShardsLogger["warn"]>(), vi.fn<() => number>(() => 0)]
+    const { other } = await startList({ catchUp }, { ...quiet, warn })
+    await other.call("key", "apples")
+    const err = new Error("no database")
+    catchUp.mockRejectedValue(err)
+    await expect(other.call("key", "pears")).rejects.toThrow("no database")
+    expect(warn).toHaveBeenCalledWith(expect.objectContaining({ err }), expect.stringContaining("catch up"))
   })
 
   it("tells callers that catchUp gives no number", async () => {

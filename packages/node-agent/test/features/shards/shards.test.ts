@@ -5,7 +5,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit, Layer, Runtime } from "effect"
 
 import { AgentBlocks } from "../../../src/AgentBlocks.ts"
-import { describeMissing } from "../../../src/features/shards/cli/shards.ts"
+import { describeCollecting, describeMissing } from "../../../src/features/shards/cli/shards.ts"
 import { withAgent } from "../../api/withAgent.ts"
 import { runCommand } from "../../cli/localityFleet.ts"
 
@@ -52,7 +52,7 @@ describe("coterie shards and coterie shard", () => {
                 "n1 +active +4 +0 +0",
                 "",
                 "SINCE +OWNER +SHARDS +WHY",
-                "1s +n1 +0,1,2,3 +the shard had not run anywhere yet$"
+                "1s +n1 +0,1,2,3 +no process had the shard when this coordinator began$"
               ].join("\n")
             )
           )
@@ -89,6 +89,11 @@ describe("coterie shards and coterie shard", () => {
       { membership: { interval: "500ms", deadAfter: "3s" } }
     )
   )
+
+  it("say that the view of a new coordinator may be incomplete", () => {
+    assert.isEmpty(describeCollecting({}))
+    assert.match(describeCollecting({ collectingMs: 4200 }).join(), /is new .* up to 4\.2s more; .* missing/)
+  })
 
   it("say when shards may not run: without an owner, or at one that is silent", () => {
     const processes = [

@@ -18,6 +18,8 @@ export interface SpaceStanding {
   readonly moving: number
   /** Whether every shard has an owner and none is to move. */
   readonly isSettled: boolean
+  /** Set while a new coordinator waits for reports: how much longer it waits at most. */
+  readonly collectingMs?: number
   /** The kinds of load, in the order of all `loads`: `shards` until loads are measured. */
   readonly dimensions: ReadonlyArray<string>
   readonly hosts: ReadonlyArray<HostStanding>
@@ -65,12 +67,15 @@ export const describeSpace = (
   if (space === undefined) return undefined
   const { dimensions, ofHost } = loadsOf(space)
   const hosts = [...space.hosts.values()]
+  const collectingMs = Math.ceil(state.unreportedAreFreeAtMillis - nowMillis)
+  const isCollecting = collectingMs > 0 && (space.tokens.includes(0) || space.copies?.isInformed === false)
   return {
     name,
     shards: space.settings.shards,
     unowned: space.unowned,
     moving: space.moving.size,
     isSettled: isAtRest(space) && !awaitsCopies(space, nowMillis),
+    ...(isCollecting ? { collectingMs } : {}),
     dimensions,
     hosts: hosts.map((host) => ({
       node: host.node,

@@ -6,12 +6,14 @@ import type { CoordinatorState } from "./coordinatorState.ts"
 import { type ShardStanding, shardsAt } from "./describeSpace.ts"
 import { isFree } from "./freeShards.ts"
 import { conditionOf } from "./hostCondition.ts"
-import { ownerOfShard, type Space, type SpaceHost } from "./space.ts"
+import { ownerOfShard, type PlacementCause, type Space, type SpaceHost } from "./space.ts"
 
 /** One shard at this moment, with the same for people. */
 export interface ShardExplained extends ShardStanding {
   readonly sentences: ReadonlyArray<string>
 }
+
+const unreported = "no process has reported it to this coordinator"
 
 /** Explains a shard; undefined when there is no such space or shard. */
 export const explainShard = (
@@ -23,7 +25,7 @@ export const explainShard = (
   if (space === undefined || !Number.isInteger(shard) || shard < 0 || shard >= space.settings.shards)
     return undefined
   const standing = shardsAt(space, nowMillis)(shard)
-  const { next } = standing
+  const { cause, next } = standing
   const owner = ownerOfShard(space, shard)
   const ofCopies = isStateful(space) ? explainCopies(state, space, shard, nowMillis) : []
   return {
@@ -31,7 +33,7 @@ export const explainShard = (
     sentences:
       owner === undefined
         ? [
-            `shard ${shard} has no owner: ${reasonOf(standing)}`,
+            `shard ${shard} has no owner: ${cause === "first" ? unreported : reasonOf(standing)}`,
             whyUnowned(state, space, shard, nowMillis),
             ...ofCopies
           ]
@@ -53,7 +55,7 @@ export const reasonOf = ({ cause, former = "the previous owner" }: ShardStanding
     case "found":
       return "it had the shard when this coordinator began"
     case "first":
-      return "the shard had not run anywhere yet"
+      return "no process had the shard when this coordinator began"
     case "orphaned":
       return `${former} stopped it`
     case "dead":
@@ -98,12 +100,18 @@ const percent = (part: number): string => `${Math.floor(part * 100 + 1e-6)} %`
 const whyUnowned = (state: CoordinatorState, space: Space, shard: number, nowMillis: number): string => {
   if (!isFree(state, space, shard, nowMillis)) {
     const left = state.unreportedAreFreeAtMillis - nowMillis
-    return `no process has reported it to the new coordinator; ${seconds(left)} from now every earlier lease will have expired, and it gets an owner`
+    return `the coordinator is new; ${seconds(left)} from now every earlier lease will have expired, and it gets an owner`
   }
   const target = space.slots[space.targets[shard]!]
   if (target !== undefined) return `${target.node} gets it with its next renewal`
   if (space.isPlanDue || space.isPlanning) return "the planner is choosing its next owner"
   return "no process can take it: start one, or undrain a node"
+}
+
+const moveReasons: Partial<Record<PlacementCause, string>> = {
+  draining: "its node is drained",
+  pinned: "it is pinned there",
+  orphaned: "its owner cannot serve it"
 }
 
 const whyItMoves = (
@@ -112,8 +120,7 @@ const whyItMoves = (
   { cause, node }: NonNullable<ShardStanding["next"]>,
   nowMillis: number
 ): string => {
-  const why =
-    cause === "draining" ? "its node is drained" : cause === "pinned" ? "it is pinned there" : "for balance"
+  const why = moveReasons[cause] ?? "for balance"
   const awaited = isStateful(space) ? whatMoveAwaits(space, shard, nowMillis) : undefined
   if (awaited !== undefined) return `it will move to ${node} (${why}) ${awaited}`
   return space.stopping[shard] === 1

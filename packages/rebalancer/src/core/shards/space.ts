@@ -68,6 +68,8 @@ export interface SpaceCopies {
     number,
     { readonly host: SpaceHost; readonly atMillis: number; readonly isDrain: boolean }
   >
+  /** By shard: since when its owner has been behind while another copy is warm. */
+  readonly overtaken: Map<number, number>
   /** When to ask the planner again for moves that had to be put off. */
   planAtMillis: number
   /** The version of the table in which a shard last got an owner. */

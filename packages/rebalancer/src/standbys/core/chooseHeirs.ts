@@ -4,7 +4,7 @@ import type { CoordinatorTurn } from "../../core/shards/coordinatorState.ts"
 import { copyState } from "../../core/shards/copyMessages.ts"
 import { conditionOf, mayTake } from "../../core/shards/hostCondition.ts"
 import { type Learner, ownerOfShard, setTarget, type SpaceHost } from "../../core/shards/space.ts"
-import { isWarmAt, stateAt, type StatefulSpace } from "./spaceCopies.ts"
+import { isLoadedAt, isWarmAt, stateAt, type StatefulSpace } from "./spaceCopies.ts"
 import { setLearner } from "./warmMoves.ts"
 
 /** The higher, the sooner a host can run the shard. */
@@ -23,14 +23,15 @@ interface Choice {
   readonly added: Map<SpaceHost, number>
 }
 
-/** Looks at every shard whose owner is gone, draining, suspect or unable to load it. A choice stands until another host is strictly readier. */
+/** Looks at every shard whose owner is gone, draining, suspect or unable to serve it. A choice stands until another host is strictly readier. */
 export const chooseHeirs = (turn: CoordinatorTurn, space: StatefulSpace): void => {
   const { nowMillis, state } = turn
   const hosts = [...space.hosts.values()]
   const isTroubled = (host: SpaceHost) =>
     conditionOf(state, host, nowMillis) !== "active" ||
-    host.copies?.states.includes(copyState.failing) === true
+    [copyState.failing, copyState.behind].some((letter) => host.copies?.states.includes(letter) === true)
   const troubled = new Set(hosts.filter((host) => host.held > 0 && isTroubled(host)))
+  forgetRecovered(space)
   if (space.unowned + troubled.size === 0) return
   const takers = hosts.filter((host) => mayTake(state, host, nowMillis))
   const choice: Choice = { space, takers, added: new Map() }
@@ -47,6 +48,10 @@ const adopt = (turn: CoordinatorTurn, choice: Choice, shard: number, target: Spa
   const { space } = choice
   const heir = readier(choice, shard, target)
   if (heir === undefined) return
+  // The target and its standby are told to load at the same time. If the first to report got the shard, one host would take them all.
+  const isTargetAboutToLoad =
+    target !== undefined && !space.copies.isPlacementDue && stateAt(target, shard) !== copyState.failing
+  if (isTargetAboutToLoad && !isLoadedAt(heir, shard)) return
   setTarget(space, shard, heir, "orphaned")
   space.copies.isPlacementDue = true
   want(turn, heir.node)
@@ -62,11 +67,12 @@ const prepare = (turn: CoordinatorTurn, choice: Choice, shard: number, owner: Sp
 }
 
 const chooseLearner = (
-  { nowMillis, state }: CoordinatorTurn,
+  turn: CoordinatorTurn,
   choice: Choice,
   shard: number,
   owner: SpaceHost
 ): Omit<Learner, "sinceMillis"> | undefined => {
+  const { nowMillis, state } = turn
   const { space, takers } = choice
   const present = space.copies.learners.get(shard)?.host
   const heir = readier(choice, shard, present)
@@ -74,8 +80,7 @@ const chooseLearner = (
     case "draining":
       return heir && { host: heir, cause: "draining" }
     case "active":
-      // An owner that cannot load the shard serves nobody.
-      return heir !== undefined && isWarmAt(heir, shard) && stateAt(owner, shard) === copyState.failing
+      return heir !== undefined && isWarmAt(heir, shard) && mustYield(turn, space, shard, owner)
         ? { host: heir, cause: "orphaned" }
         : undefined
     case "suspect": {
@@ -87,6 +92,31 @@ const chooseLearner = (
       )
       return host && { host, cause: "dead" }
     }
+  }
+}
+
+/**
+ * Whether an owner gives way to a warm copy: it serves nobody if it cannot load the shard or catch up. After an outage of the database a standby
+ * may recover first, so an owner that is behind gets the time of a lease.
+ */
+const mustYield = (
+  { nowMillis, state }: CoordinatorTurn,
+  { copies }: StatefulSpace,
+  shard: number,
+  owner: SpaceHost
+): boolean => {
+  if (stateAt(owner, shard) !== copyState.behind) return stateAt(owner, shard) === copyState.failing
+  const sinceMillis = copies.overtaken.get(shard) ?? nowMillis
+  copies.overtaken.set(shard, sinceMillis)
+  return nowMillis - sinceMillis >= state.timing.leaseMillis
+}
+
+const forgetRecovered = (space: StatefulSpace): void => {
+  const { overtaken } = space.copies
+  for (const shard of overtaken.keys()) {
+    const owner = ownerOfShard(space, shard)
+    const isBehind = owner !== undefined && stateAt(owner, shard) === copyState.behind
+    if (!isBehind || ![...space.hosts.values()].some((host) => isWarmAt(host, shard))) overtaken.delete(shard)
   }
 }
 

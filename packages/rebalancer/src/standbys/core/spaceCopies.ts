@@ -35,6 +35,7 @@ const noCopies = ({ settings }: Space, nowMillis: number): SpaceCopies => ({
   isPlacementDue: true,
   learners: new Map(),
   givenUp: new Map(),
+  overtaken: new Map(),
   planAtMillis: Number.POSITIVE_INFINITY,
   ownersVersion: 0,
   withoutWarmStandby: 0,

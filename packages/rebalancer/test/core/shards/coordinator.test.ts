@@ -157,7 +157,7 @@ describe("the coordinator", () => {
 
   it("gives shards to a host that it had forgotten, also when an old renewal of that host comes first", () => {
     const cluster = clusterOf(["a", "b"])
-    const [late] = cluster.effects.filter((effect) => effect._tag === "Renew" && effect.node === "b")
+    const late = cluster.effects.find((effect) => effect._tag === "Renew" && effect.node === "b")
     const host = cluster.hosts.get("b")
     if (late?._tag !== "Renew" || host === undefined) throw new Error("b has not renewed")
     // Each move raises the version of its listing.
@@ -219,7 +219,7 @@ describe("the coordinator", () => {
       explainShard(cluster.coordinator, { space: "rooms", shard }, cluster.nowMillis)
     const [shard = 0] = cluster.hosts.get("a")?.shards.keys() ?? []
     assert.deepStrictEqual(explain(shard)?.sentences, [
-      `a owns shard ${shard}: the shard had not run anywhere yet`,
+      `a owns shard ${shard}: no process had the shard when this coordinator began`,
       "it stays: no other node would be a better place"
     ])
     cluster.held.add("a")
@@ -228,6 +228,32 @@ describe("the coordinator", () => {
     const moving = [...(cluster.hosts.get("a")?.shards ?? [])].find(([, { phase }]) => phase === "stopping")
     assert.match(explain(moving?.[0] ?? -1)?.sentences[1] ?? "", /moves to b \(its node is drained\)/)
     assert.isUndefined(explain(12))
+  })
+
+  it("says that it is still collecting reports, and claims nothing about the time before it", () => {
+    const cluster = clusterOf(["a", "b"])
+    const [shard = 0] = cluster.hosts.get("b")?.shards.keys() ?? []
+    const collectingMs = () => describeSpace(cluster.coordinator, "rooms", cluster.nowMillis)?.collectingMs
+    const explain = () =>
+      explainShard(cluster.coordinator, { space: "rooms", shard }, cluster.nowMillis)?.sentences[0]
+    cluster.replaceCoordinator(2)
+    cluster.pass(500)
+    assert.isUndefined(collectingMs())
+
+    cluster.crash("b")
+    cluster.replaceCoordinator(3)
+    cluster.pass(500)
+    assert.strictEqual(collectingMs(), 7000)
+    assert.strictEqual(
+      explain(),
+      `shard ${shard} has no owner: no process has reported it to this coordinator`
+    )
+    cluster.pass(8000)
+    assert.isUndefined(collectingMs())
+    assert.strictEqual(
+      explain(),
+      `a owns shard ${shard}: no process had the shard when this coordinator began`
+    )
   })
 
   it("says who died and left a shard, before and after another node has it", () => {

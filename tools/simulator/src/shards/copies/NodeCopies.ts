@@ -46,6 +46,9 @@ interface Work {
   readonly token: number
 }
 
+/** Longer than the catch-up of a warm copy may take. */
+const slowMillis = 3000
+
 const stalenesses = [0, 300, 1000, 2500, Number.POSITIVE_INFINITY]
 
 /** The copies of one process. One of the last release loads a shard when it gets it, and tells the coordinator nothing. */
@@ -175,17 +178,18 @@ export class NodeCopies {
     held.current = held.next
     held.next = []
     if (this.#goesWrong(0.0003)) return
-    const from = held.position
-    this.#ask(
-      () => this.#data.position(shard),
-      (position, now) => {
-        if (position === undefined) return ended({ _tag: "Failed", error: "catchUp failed" }, now)
-        held.value += position - from
-        held.position = position
-        if (held.value !== position) this.#data.fail(`a copy of shard ${shard} is no prefix of the log`)
-        ended({ _tag: "CaughtUp", position: this.#goesWrong(0.001) ? "reopen" : position }, now)
-      }
-    )
+    const [data, from] = [this.#data, held.position]
+    const apply = (position: number | undefined, now: number): void => {
+      if (position === undefined || data.failing.has(this.id))
+        return ended({ _tag: "Failed", error: "catchUp failed" }, now)
+      held.value += position - from
+      held.position = position
+      if (held.value !== position) data.fail(`a copy of shard ${shard} is no prefix of the log`)
+      ended({ _tag: "CaughtUp", position: this.#goesWrong(0.001) ? "reopen" : position }, now)
+    }
+    const ask = () => this.#ask(() => data.position(shard), apply)
+    if (data.slow.has(this.id)) this.#owner.after(slowMillis, ask)
+    else ask()
   }
 
   /** Runs a statement. The result is undefined when it failed, before or after it ran. */

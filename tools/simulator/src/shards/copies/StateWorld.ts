@@ -58,6 +58,9 @@ export class StateWorld {
   isDown = false
   /** Nodes at which `open` never ends. */
   readonly stuck = new Set<string>()
+  /** Nodes at which every `catchUp` fails, and nodes at which it is too slow for a copy to get warm. */
+  readonly failing = new Set<string>()
+  readonly slow = new Set<string>()
   counts: CopyCounts = { opens: 0, closes: 0, abandoned: 0, coldStarts: 0, gapMillis: 0 }
   /** When a copy was last opened or closed, or a shard's work started. */
   changedAtMillis = 0

@@ -1,4 +1,7 @@
 /** What can happen to shards that have state, and what it may cost them. */
+import type { HostState } from "@coterie/rebalancer/core/shards/hostState"
+
+import { startAll } from "../../faults.ts"
 import { chaos } from "../chaos.ts"
 import { restartInTurn, stop } from "../restarts.ts"
 import { coordinatorOf, type ShardScenario, type Stage } from "../Stage.ts"
@@ -56,6 +59,21 @@ const scripted = (
 const resign = ({ world }: Stage): void =>
   world.tell(coordinatorOf(world), (node, now) => node.stepDown(now, undefined))
 
+const hostAt = ({ world }: Stage, id: string): HostState | undefined =>
+  world.seats.find((seat) => seat.id === id)?.node?.host
+
+/** Fails unless the process is told within the time that a rolling restart may go on. */
+const expectReady = (stage: Stage, id: string, withinMillis: number): void => {
+  const { watch, world } = stage
+  const untilMillis = world.now + withinMillis
+  const poll = (): void => {
+    if (hostAt(stage, id)?.isSettled === true) return
+    if (world.now > untilMillis) watch.fail(`${id} is not ready`)
+    else world.at(world.now + 250, poll)
+  }
+  poll()
+}
+
 const drain = ({ world }: Stage, id: string): void => world.tell(id, (node, now) => node.drain(now, true))
 
 /** Random faults to processes and to the users' code, with processes of the last release in half of the runs. */
@@ -74,6 +92,10 @@ const chaosWithCopies = (name: string, atStore: boolean): ShardScenario => ({
     const { calmFromMillis, endMillis } = chaos(stage)
     stage.data.isWild = true
     stage.world.at(calmFromMillis, () => (stage.data.isWild = false))
+    // A clone that a restart has revived would live on, and it is not calm while two processes have one name.
+    stage.world.at(calmFromMillis + 1, () => {
+      for (const { id, nodeId } of stage.world.seats) if (id !== nodeId) stage.world.crash(id)
+    })
     // A step that has just begun to hang has its time, and a move that was given up rests.
     return { calmFromMillis, endMillis: endMillis + 120_000 }
   }
@@ -136,12 +158,47 @@ export const copyScenarios: ReadonlyArray<ShardScenario> = [
     })
     return { opens: 0, closes: 0 }
   }),
+  scripted("copies lose the data", {}, ({ data, world }) => {
+    data.isDown = true
+    world.at(world.now + world.random.between(5000, 30_000), () => (data.isDown = false))
+    // Copies get warm again one after the other, and no shard may move for that.
+    return { opens: 0, closes: 0, gapMillis: 0 }
+  }),
+  scripted("owner cannot catch up", { forMillis: 160_000 }, (stage) => {
+    const { data, leaseMillis, watch, world } = stage
+    const broken = world.random.pick(world.members)
+    data.failing.add(broken)
+    world.at(world.now + 3 * leaseMillis, () => {
+      if (hostAt(stage, broken)?.shards.size !== 0) watch.fail(`${broken} keeps shards that it cannot serve`)
+    })
+    world.at(world.now + 50_000, () => data.failing.clear())
+    return { coldStarts: 0 }
+  }),
+  scripted("learner is slow", { absent: "c", forMillis: 220_000 }, (stage) => {
+    const { data, world } = stage
+    data.slow.add("c")
+    world.start("c")
+    expectReady(stage, "c", 2 * data.setup.warmUpMillis)
+    world.at(world.now + 100_000, () => data.slow.clear())
+    return { coldStarts: 0, gapMillis: warmGapMillis }
+  }),
+  scripted("too many standbys", { absent: "c", setup: { standbys: 10 } }, (stage) => {
+    stage.world.start("c")
+    // It loads every shard, two at a time.
+    expectReady(stage, "c", (stage.data.shards / 2 + 2) * stage.data.setup.openMillis)
+    return { ...warm, opens: stage.data.shards, closes: 0 }
+  }),
+  scripted("cold start", { atStore: true }, ({ data, world }) => {
+    for (const id of world.members) world.crash(id)
+    startAll(world, 1000)
+    return { abandoned: 0, opens: 2 * data.shards }
+  }),
   scripted("learner hangs", { setup: { standbys: 0 }, forMillis: 200_000 }, (stage) => {
     const { data, watch, world } = stage
     const drained = world.random.pick(world.members)
     for (const id of world.members) data.stuck.add(id)
     drain(stage, drained)
-    const held = () => world.seats.find(({ id }) => id === drained)?.node?.host.shards.size ?? 0
+    const held = () => hostAt(stage, drained)?.shards.size ?? 0
     const [before, { warmUpMillis }] = [held(), data.setup]
     world.at(
       world.now + 0.9 * warmUpMillis,

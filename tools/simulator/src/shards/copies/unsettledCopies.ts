@@ -18,8 +18,6 @@ export const unsettledCopies = (data: StateWorld, nodes: ReadonlyArray<CopyHolde
   if (data.now - data.changedAtMillis < quietMillis) return "copies still move"
   // A coordinator of the last release places no standbys.
   if (nodes.some(({ coordinates, copies }) => coordinates && copies.isOldRelease)) return undefined
-  // Nor is it calm while two processes have one name: they get no copies of one shard, and one of them may follow no coordinator.
-  if (new Set(nodes.map(({ copies }) => copies.id)).size < nodes.length) return undefined
   for (let shard = 0; shard < data.shards; shard++) {
     const problem = problemOf(data, nodes, shard)
     if (problem !== undefined) return `shard ${shard} ${problem}`

@@ -23,7 +23,10 @@ export const showShards = Effect.fnUntraced(function* (name: Option.Option<strin
   const space = Option.isSome(name) ? name.value : yield* onlySpace
   const listed = yield* isHot ? listHottest(space) : listAll(space)
   const report = { schema: "shard-list/v1" as const, ...listed }
-  yield* printReport(ShardListReport, report, (paint) => describeShards(listed, isHot, paint))
+  yield* printReport(ShardListReport, report, (paint) => [
+    ...describeCollecting(listed.space),
+    ...describeShards(listed, isHot, paint)
+  ])
 })
 
 const showSpaces = Effect.gen(function* () {
@@ -117,6 +120,16 @@ export const describeMissing = (
   return parts.length === 0 ? undefined : parts.join(", ")
 }
 
+/** Warns that the picture may be incomplete. */
+export const describeCollecting = ({
+  collectingMs
+}: Pick<ShardSpace, "collectingMs">): ReadonlyArray<string> =>
+  collectingMs === undefined
+    ? []
+    : [
+        `the coordinator is new and is collecting reports for up to ${shortDuration(collectingMs)} more; processes and owners may be missing here`
+      ]
+
 /** One line about all shards of a name, then a table of the processes. */
 const describeSpace = (space: ShardSpace, paint: Paint): ReadonlyArray<string> => {
   const { dimensions, failing, moving, name, processes, shards, unowned } = space
@@ -135,6 +148,7 @@ const describeSpace = (space: ShardSpace, paint: Paint): ReadonlyArray<string> =
   ]
   return [
     `${paint.strong(name)}: ${shards} shards, ${missing === undefined ? "all have an owner" : paint.bad(missing)}${moving === 0 ? "" : `, ${moving} moving`}${failing === undefined ? "" : `, ${paint.bad(`${failing.count} failing`)}`}${summarizeCopies(space, paint)}`,
+    ...describeCollecting(space),
     ...tableLines(
       [
         "PROCESS",
