@@ -61,20 +61,19 @@ const catchUp = async (carts: Carts, shard: number): Promise<number> => {
 }
 
 /** The owner's row gives out the positions. Its lock makes writes commit in that order, and its token refuses an owner that was replaced. */
-const serveShard = (
-  shard: number,
-  { answer, catchUp, token }: OwnedShardWithState<Carts, Change, number>
-): void =>
+const serveShard = (shard: number, { answer, token }: OwnedShardWithState<Carts, Change, number>): void =>
   answer(async ({ key: cart, question: { count, item } }) => {
-    const { rowCount } = await db.query(
+    const { rows } = await db.query<{ seq: string }>(
       `WITH next AS (UPDATE cart_owners SET seq = seq + 1 WHERE shard = $1 AND token = $2 RETURNING seq)
-       INSERT INTO cart_log SELECT $1, seq, $3, $4, $5 FROM next`,
+       INSERT INTO cart_log SELECT $1, seq, $3, $4, $5 FROM next RETURNING seq`,
       [shard, token, cart, item, count]
     )
-    if (rowCount === 0) throw new Error(`shard ${shard} has a newer owner`)
-    return catchUp()
+    if (rows[0] === undefined) throw new Error(`shard ${shard} has a newer owner`)
+    // Every copy applies the write with its next catch-up. A reader that passes this position as `after` sees it at once.
+    return Number(rows[0].seq)
   })
 
+const stopping = new AbortController()
 const carts = await runShards({
   name: "carts",
   shards,
@@ -82,6 +81,7 @@ const carts = await runShards({
   host: "127.0.0.1",
   self: `carts-${port}`,
   ops: Number(process.env["OPS_PORT"] ?? 7480),
+  signal: stopping.signal,
   standbys: 1,
   state: {
     // A real service loads a snapshot here, and catches up from its position.
@@ -139,8 +139,9 @@ const server = createServer((request, response) => {
 })
 await once(server.listen(port, "127.0.0.1"), "listening")
 
-// On the signal, `runShards` starts to hand the shards to their standbys. Open requests can still call and read meanwhile.
+// Open requests end first, while this process still has its shards. Then it hands the shards to their standbys.
 await Promise.race([once(process, "SIGTERM"), once(process, "SIGINT")])
 await once(server.close(), "close")
-await carts.stop()
+stopping.abort()
+await carts.ended
 await db.end()
