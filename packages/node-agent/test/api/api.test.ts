@@ -266,6 +266,8 @@ describe("everything else", () => {
           "/health/ready",
           "/health/drain",
           "/leader",
+          "/replica",
+          "/near",
           "/v1/status",
           "/v1/store",
           "/v1/history",

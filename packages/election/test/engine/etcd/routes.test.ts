@@ -17,19 +17,20 @@ const literals = (source: string): ReadonlyArray<string> =>
     ([, quoted, template]) => quoted ?? template ?? ""
   )
 
-it("the driver knows five paths of etcd and two methods: none changes a cluster's members", () => {
+it("the driver knows six paths of etcd and two methods: none changes a cluster's members or its keys", () => {
   const all = sources().flatMap(literals)
   const paths = new Set(all.filter((text) => /^\/(v\d|[a-z]+$)/.test(text)))
   assert.deepStrictEqual([...paths].toSorted(), [
     "/metrics",
     "/v3/auth/authenticate",
     "/v3/cluster/member/list",
+    "/v3/kv/range",
     "/v3/maintenance/status",
     "/v3/maintenance/transfer-leadership"
   ])
   const methods = new Set(all.filter((text) => /^(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)$/.test(text)))
   assert.deepStrictEqual([...methods].toSorted(), ["GET", "POST"])
-  assert.isFalse(all.some((text) => /member\/(add|remove|update|promote)|\/kv\/|\/lease\//.test(text)))
+  assert.isFalse(all.some((text) => /member\/(add|remove|update|promote)|\/kv\/(?!range)|\/lease\//.test(text)))
 })
 
 it("requests leave through the shared client only", () => {

@@ -37,9 +37,9 @@ it("the driver knows ten subjects of NATS: none changes a group's members", () =
   ])
 })
 
-it("messages leave in one place only", () => {
+it("messages leave in two places only: to one server, and to all", () => {
   const calls = sources()
     .join("\n")
     .match(/\.(request|requestMany|publish|respond)\(/g)
-  assert.deepStrictEqual(calls, [".request("])
+  assert.deepStrictEqual(calls, [".request(", ".requestMany("])
 })
