@@ -24,6 +24,7 @@ import { makeLeaderWork } from "./leadership/whileLeader.ts"
 import { countLeader } from "./lease/countLeader.ts"
 import { leaseElectionLoop } from "./lease/leaseElectionMetrics.ts"
 import { makeLeaseElectionNode } from "./lease/leaseElectionNode.ts"
+import { withEpochsAbove } from "./lease/withEpochsAbove.ts"
 import {
   failOverOf,
   LeaseElectionOptions,
@@ -43,9 +44,9 @@ export const LeaseElection = {
 }
 
 const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.Type) {
-  const { self } = options
+  const { self, termsAbove = 0 } = options
   const timing = timingOf(options)
-  const store = yield* LeaseStore
+  const store = withEpochsAbove(yield* LeaseStore, termsAbove)
   const holder = holderName(self, yield* randomRun)
   // Outlives the hand-over at the end, which needs the node to go on renewing.
   const scope = yield* Scope.fork(yield* Effect.scope)
@@ -58,9 +59,9 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
       Effect.map(node.query(leaseLeftMillis(term)), Duration.millis),
     termIsFencingToken: true,
     smallTerm: (term): Effect.Effect<number | undefined> =>
-      countLeader(store, options.name, { holder, epoch: term }),
+      countLeader(store, options.name, { holder, epoch: term }, termsAbove),
     smallTermAbove: (term, floor): Effect.Effect<number | undefined> =>
-      countLeader(store, options.name, { holder, epoch: term }, floor),
+      countLeader(store, options.name, { holder, epoch: term }, Math.max(floor, termsAbove)),
     overlap: Effect.suspend((): Effect.Effect<Duration.Duration> =>
       Effect.map(node.query(overlapLeftMillis), Duration.millis)
     )
@@ -74,7 +75,7 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
       // In a fiber of the node: work that resigns is itself interrupted, and must not take the release with it.
       stopWork: (stopped) => Effect.asVoid(Effect.forkIn(work.afterWork(stopped), scope))
     }
-  ).pipe(Scope.provide(scope))
+  ).pipe(Effect.provideService(LeaseStore, store), Scope.provide(scope))
 
   const view = { self, isLeader: node.query(isLeader), leadership: node.leadership }
   const stepDown = mustLead(view).pipe(

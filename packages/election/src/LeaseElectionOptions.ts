@@ -32,7 +32,12 @@ export const LeaseElectionOptions = Schema.Struct({
    * How long a leader that resigns renews its lease for work that does not end; then the lease runs out while the work still stops.
    * Default 10 s.
    */
-  drain: duration(10_000)
+  drain: duration(10_000),
+  /**
+   * This node leads only in terms above this one, such as the last term of an earlier election whose fencing tokens are still in use. Default 0.
+   * etcd chooses the terms itself, so the first leader takes the lease over and over until they have risen that far.
+   */
+  termsAbove: Schema.optionalKey(Schema.Natural)
 }).check(
   Schema.makeFilter((options) => {
     const { guardMillis, pollMillis, ttlMillis } = timingOf(options)

@@ -415,3 +415,20 @@ const refusal = (options: Partial<Parameters<typeof LeaseElection.layer>[0]>) =>
 const pollOf = (ttl: Duration.Input, options: { readonly poll?: Duration.Duration } = {}) =>
   timingOf(LeaseElectionOptions.make({ self: "a", ttl: Duration.fromInputUnsafe(ttl), ...options }))
     .pollMillis
+
+describe("LeaseElection with termsAbove", () => {
+  it.effect("leads above that term, also by its small term, and so does a successor without the option", () =>
+    Effect.gen(function* () {
+      const { start } = yield* makeCluster
+      const terms = LeaderLease.use(({ smallTerm, term }) =>
+        Effect.all([Effect.succeed(term), present(smallTerm)])
+      )
+      const first = yield* start("a", { termsAbove: 70 })
+      assert.deepStrictEqual(yield* first.whileLeader(terms), [71, 71])
+      const second = yield* start("b")
+      yield* first.stop
+      yield* millisUntilLeads(second)
+      assert.deepStrictEqual(yield* second.whileLeader(terms), [72, 72])
+    })
+  )
+})

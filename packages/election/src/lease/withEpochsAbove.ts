@@ -1,0 +1,21 @@
+import { Effect } from "effect"
+
+import type { LeaseStore, TakeOver } from "../LeaseStore.ts"
+
+/** The same store, in which a take-over ends only with an epoch above `floor`. */
+export const withEpochsAbove = (store: LeaseStore["Service"], floor: number): LeaseStore["Service"] => {
+  if (floor === 0) return store
+  const takeOver = Effect.fnUntraced(function* (name: string, first: TakeOver) {
+    const { holder, ttlMillis } = first
+    const epochMin = Math.max(first.epochMin, floor + 1)
+    let { from } = first
+    for (;;) {
+      const epoch = yield* store.takeOver(name, { from, holder, ttlMillis, epochMin })
+      if (epoch === undefined || epoch > floor) return epoch
+      // The store chooses epochs itself, and each take-over raises them.
+      from = yield* store.read(name)
+      if (from?.holder !== holder) return undefined
+    }
+  })
+  return { ...store, takeOver }
+}
