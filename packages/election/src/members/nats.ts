@@ -165,13 +165,16 @@ const startCommand = (addresses: ReadonlyArray<AddressReport>, newcomer: Newcome
       `--port=${port}`,
       `--cluster=nats://${newcomer.peerAddress}`,
       `--routes=${[...new Set(routes)]
+        // The new server answers a moment before it is a member.
+        .filter((route) => route !== newcomer.peerAddress)
         .toSorted()
         .map((route) => `nats://${route}`)
         .join(",")}`
     ],
     notes: [
-      "nats.conf is a copy of the old server's file, with an empty store_dir and without its advertised addresses.",
-      `Keep its server_tags but ${fenceTag}, and add a tag such as node:${newcomer.name}, so that streams move to this server.`,
+      "nats.conf is a copy of the old server's file, without its advertised addresses; store_dir must be an empty folder.",
+      `Of its server_tags, keep those that streams are placed by, and drop ${fenceTag}. Add a tag that no other server has, such as node:${newcomer.name}.`,
+      "If a server of this name was removed, NATS 2.15 lets it join only five minutes after that.",
       "If routes need a password, leave out --cluster and --routes, and put both into the file."
     ]
   }

@@ -113,6 +113,7 @@ describeFaults("nats", [
       const { removal, replacement } = yield* plan("follower")
       const { last, view } = yield* drive(removal, { until: /^move / })
       const step = nextRemovalStep(removal, view.reading)
+      assert.notInclude(view.startCommand(replacement).command.at(-1), replacement.peerAddress)
       yield* hang(replacement.name)
       if (step._tag !== "Change") return assert.fail(last)
       yield* view.send(step.change)

@@ -226,12 +226,18 @@ export const commonFaults: ReadonlyArray<Fault> = [
     })
   ]),
   [
-    "the new member never starts, and a cancel leaves the group as it was",
+    "a cancel leaves the group as it was until the new member votes; at each later step it keeps all four, and the operation can go on",
     Effect.fnUntraced(function* ({ drive, plan, settled }) {
       const before = namesIn(yield* settled)
-      const { removal } = yield* plan("follower")
-      yield* drive(removal, { until: /^start / })
-      assert.deepStrictEqual(namesIn((yield* drive({ ...removal, isCancelled: true })).view), before)
+      const { old, removal, replacement } = yield* plan("leader")
+      const cancelAt = Effect.fnUntraced(function* (until: RegExp) {
+        yield* drive(removal, { until })
+        return namesIn((yield* drive({ ...removal, isCancelled: true })).view)
+      })
+      for (const step of [/./, /^start /]) assert.deepStrictEqual(yield* cancelAt(step), before)
+      for (const step of [/^(move|hand|remove) /, /to move$|^(hand|remove) /, /^(hand|remove) /, /^remove /])
+        assert.sameMembers(yield* cancelAt(step), [...before, replacement.name])
+      assert.notInclude(yield* cancelAt(/^done$/), old.name)
     })
   ]
 ]

@@ -32,8 +32,6 @@ export const setup = async ({ config }: TestProject): Promise<() => Promise<void
     ...shipped,
     cwd: root,
     input: programs,
-    // Bundled under our conditions, its `require` of pg-pool would get an ES module.
-    external: ["pg"],
     output: { ...output, dir: folder },
     logLevel: "warn"
   })

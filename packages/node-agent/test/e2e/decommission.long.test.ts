@@ -102,6 +102,11 @@ on(
     const seed = cluster.node(other)
     const { ports } = cluster.node(old)
     await Effect.runPromise(cluster.node(old).kill)
+    await eventually(
+      () => fleet.agent(old).text("/v1/groups"),
+      (text) => text.includes('"error"')
+    )
+    assert.notInclude((await fleet.status(old)).problems.join(), "cannot read its engine")
     const again = {
       name: old,
       clientAddress: `127.0.0.1:${ports["http"]}`,
@@ -142,7 +147,13 @@ on("etcd", "a cancel takes the learner and the drain back, and a dead node is re
   await fleet.leader()
   assert.include(await fleet.coterie("n1", replace, 5), "n3 does not answer; start it, or add --dead")
   const second = fleet.begin("n1", `${replace} --dead`)
-  await Effect.runPromise(cluster.start(place, await printedCommand(second)))
+  const command = await printedCommand(second)
+  await fleet.untilStatusSays("n2", /"dead":1/)
+  await fleet.untilStatusSays(
+    "n2",
+    new RegExp(`"problems":\\["[^"]*the new member at ${place.peerAddress} [^"]*"\\]`)
+  )
+  await Effect.runPromise(cluster.start(place, command))
   const { code, stderr } = await second.ended
   assert.strictEqual(code, 0, stderr)
   assert.match(stderr, /\nremove n3\n[^]*add n4 as a learner\n[^]*promote n4\n/)

@@ -44,6 +44,11 @@ for (const make of makes) {
             (text) => text.includes("over to a replica")
           )
 
+          assert.include(
+            await fleet.coterie("boss", "replace n1 --with n9", 5),
+            "start n9 as a replica in the same shard, then run coterie decommission n1"
+          )
+
           const leaving = fleet.begin("boss", "decommission n1")
           await fleet.untilStatusSays(
             "boss",
@@ -62,9 +67,29 @@ for (const make of makes) {
           assert.lengthOf(await listedAt(third), 5)
           assert.strictEqual((await fleet.agent("n1").ended).code, 0)
 
+          // A server that comes back empty has a new id, and the cluster lists the old one without an address.
+          const untilListed = (pattern: RegExp) =>
+            eventually(
+              () => Promise.all([second, third, heir, dead, last].map(listedAt)),
+              (lists) => lists.every((lines) => lines.some((line) => pattern.test(line)))
+            )
+          await command(first, "CLUSTER", "RESET", "HARD")
+          const ghost = String(await command(first, "CLUSTER", "MYID")).slice(0, 8)
+          await command(second, "CLUSTER", "MEET", ...addressOf(first).split(":"))
+          await untilListed(new RegExp(`^${ghost}`))
+          await command(first, "CLUSTER", "RESET", "HARD")
+          await untilListed(/noaddr/)
+          assert.include(
+            await fleet.coterie("boss", `decommission ${addressOf(dead)}`, 5),
+            `node ${ghost} does not answer`
+          )
+          await fleet.coterie("boss", `decommission ${ghost} --dead`)
+
           await run(dead.kill)
           assert.include(await fleet.coterie("boss", `decommission ${addressOf(dead)}`, 5), "add --dead")
           await fleet.coterie("boss", `decommission ${addressOf(dead)} --dead`)
+
+          assert.deepStrictEqual((await fleet.status("boss")).decided?.drained, ["n1"])
 
           const shard = `decommission ${addressOf(third)} --shard`
           assert.include(await fleet.coterie("boss", shard, 5), "only 2 primaries would be left")

@@ -63,7 +63,10 @@ export const makeValkeyMembers = Effect.fnUntraced(function* (
       ) {
         yield* Effect.forEach(
           new Map(found.map(({ address, id }) => [id, address])),
-          ([id, address]) => Effect.map(viewOf(ask(address), id), (view) => views.set(id, view)),
+          ([id, address]) =>
+            Effect.map(hasPort(address) ? viewOf(ask(address), id) : Effect.undefined, (view) =>
+              views.set(id, view)
+            ),
           { concurrency: 16 }
         )
       }
@@ -110,6 +113,9 @@ const viewOf = (ask: Effect.Effect<View, ValkeyCommandFailed>, id: string) =>
     )
   )
 
+/** The cluster drops the address of a server once another one answers there, and lists it without a port. */
+const hasPort = (address: string): boolean => /:[1-9]\d*$/.test(address)
+
 const nodesIn = (views: ReadonlyArray<View | undefined>) =>
   views
     .flatMap((view) => view?.shards ?? [])
@@ -122,7 +128,7 @@ const serversIn = (views: ReadonlyMap<string, View | undefined>): ReadonlyArray<
     const roles = [own, ...views.values()].flatMap((view) => view?.roles.get(id) ?? [])
     return {
       id,
-      address: listings[0]?.address ?? "",
+      address: listings.map(({ address }) => address).find(hasPort) ?? `node ${id.slice(0, 8)}`,
       primaryId: roles[0]?.primaryId,
       shardPeers: [...new Set(listings.flatMap(({ shard }) => shard.nodes.map((node) => node.id)))].filter(
         (peer) => peer !== id

@@ -53,6 +53,10 @@ const warningsOf = (removal: MemberRemoval, { joinsAs }: MembersReading, roles: 
   const votesAtOnce = name !== undefined && joinsAs === "voter" && newcomer === undefined
   return [
     ...when(
+      removal.replacement?.wasListed === true && newcomer?.isVoter === true,
+      `${name} is a member already: no member is added, and its addresses stay as they are`
+    ),
+    ...when(
       old?.isVoter === true && left > 0 && left % 2 === 0,
       `${left} voters will be left, which survive no more failures than ${left - 1}`
     ),

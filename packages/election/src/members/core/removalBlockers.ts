@@ -71,10 +71,11 @@ const tooFewVoters: Rule = (facts) => {
   const left = votersAfter(removal, facts)
   if (old?.isVoter !== true || left >= votersMin || removal.replacement?.wasListed === false) return undefined
   if (left === 0) return { problem: `${old.name} is the only voter`, remedy: "replace it instead" }
+  const listed = removal.replacement === undefined ? "" : ` (${removal.replacement.name} is a member already)`
   return (
     removal.allowsFewer !== true && {
       problem: `only ${left === 1 ? "1 voter" : `${left} voters`} would be left, so that any failure stops the group`,
-      remedy: `replace ${old.name} with a new node, or add --allow-fewer`
+      remedy: `replace ${old.name} with a new node${listed}, or add --allow-fewer`
     }
   )
 }
@@ -112,14 +113,21 @@ const nameIsTaken: Rule = (facts) => {
 
 const addressIsTaken: Rule = (facts) => {
   const { newcomer, old, others, removal } = facts
-  const address = removal.replacement?.peerAddress
+  if (newcomer !== undefined || removal.replacement === undefined) return undefined
   const staying = old === undefined || isGone(facts) ? others : [old, ...others]
-  const owner = staying.find(({ peerAddress }) => peerAddress === address)
-  if (newcomer !== undefined || owner === undefined) return undefined
-  return {
-    problem: `${owner.peerAddress} is the address of ${owner.name}`,
-    remedy: "give the new node another --host or --peer-port"
+  for (const [kind, flag] of [
+    ["peerAddress", "--peer-port"],
+    ["clientAddress", "--client-port"]
+  ] as const) {
+    const address = removal.replacement[kind]
+    const owner = staying.find((member) => member[kind] === address && address !== "")
+    if (owner !== undefined)
+      return {
+        problem: `${address} is the address of ${owner.name}`,
+        remedy: `give the new node another --host or ${flag}`
+      }
   }
+  return undefined
 }
 
 const copiesHaveNoRoom: Rule = (facts) => {

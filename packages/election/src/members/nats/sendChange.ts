@@ -101,7 +101,8 @@ const outcomeOf = (subject: string, text: string): ChangeOutcome => {
   if (reply === undefined) return { _tag: "Unknown", detail: `${subject} answered no JSON` }
   if (reply.error === undefined) return accepted
   const { description = "", err_code: code = 0 } = reply.error
-  const tag = outcomes.get(code) ?? "Unknown"
+  // A new server counts as offline for placement until its first statistics have arrived.
+  const tag = description.includes("peer offline") ? "NotYet" : (outcomes.get(code) ?? "Unknown")
   const detail = `${subject} answered ${code} ${description.slice(0, 200).replaceAll(/[\p{Cc}\s]+/gu, " ")}`
   return tag === "Accepted" ? accepted : { _tag: tag, detail }
 }

@@ -21,7 +21,7 @@ const member = (name: string, change: Partial<GroupMember> = {}): GroupMember =>
 
 const silent = { answers: false, isCaughtUp: false }
 const named = (name: string, wasListed = false) => ({
-  replacement: { ...member(name), peerAddress: "new:1", wasListed }
+  replacement: { ...member(name), peerAddress: "new:1", clientAddress: "new:2", wasListed }
 })
 
 const check = (
@@ -60,7 +60,9 @@ it("lists every blocker, not only the first", () => {
 })
 
 it("a member that was there before is no replacement for the count of voters", () => {
-  assert.match(problems(three, named("n2", true), "voter").join(), /only 2 voters/)
+  const { blockers, warnings } = check(three, named("n2", true), "voter")
+  assert.match(JSON.stringify(blockers), /only 2 voters.*n2 is a member already/)
+  assert.match(warnings.join(), /n2 is a member already: no member is added/)
 })
 
 it("the only voter can be replaced but not removed, whatever is allowed", () => {
@@ -77,6 +79,15 @@ it("the old name is free only for a learner, and once its member is dead", () =>
   assert.deepStrictEqual(problems(withDead, { ...named("n1"), isDead: true }, "voter"), [
     "the engine would take a new n1 for the old one"
   ])
+})
+
+it("a new member may not listen where another one does", () => {
+  const { replacement } = named("n4")
+  for (const taken of [{ peerAddress: "n2:1" }, { clientAddress: "n2:2" }])
+    assert.match(
+      problems(three, { replacement: { ...replacement, ...taken } }, "voter").join(),
+      /is the address of n2/
+    )
 })
 
 it("warns of an even number of voters", () => {

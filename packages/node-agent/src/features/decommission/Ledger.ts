@@ -38,8 +38,9 @@ export const makeLedger = (changeIntent: NonNullable<Decisions["Service"]["chang
     write: Effect.fnUntraced(function* (node, operation) {
       const others = (yield* read).filter((other) => other.node !== node)
       const kept = others.filter((other, index) => isUnderWay(other) || index >= others.length - finishedMax)
-      const stored = yield* Effect.orDie(
-        Schema.encodeEffect(Stored)(operation === undefined ? kept : [...kept, operation])
+      const stored = yield* Effect.mapError(
+        Schema.encodeEffect(Stored)(operation === undefined ? kept : [...kept, operation]),
+        ({ message }) => new MutationRefused({ detail: `the operation cannot be stored: ${message}` })
       )
       yield* change(() => stored)
     })

@@ -18,7 +18,9 @@ export const GroupIntent = Schema.Struct({
     })
   ),
   /** Peer addresses of some members. They tell the group from one of the same name in another cluster. */
-  witnesses: Strings
+  witnesses: Strings,
+  /** Agents that stay, though their `backend.url` leads to the old member. */
+  agents: Schema.optionalKey(Strings)
 })
 /** The node's member of one group. */
 export type GroupIntent = typeof GroupIntent.Type

@@ -1,5 +1,6 @@
 /** One turn of the operation under way: the first part that is not done takes one step, or the operation ends. */
-import { Effect } from "effect"
+import { Membership } from "@coterie/membership"
+import { Effect, Struct } from "effect"
 
 import { leaderUnavailable } from "../../api/problems.ts"
 import { EventLog } from "../../runtime/events/EventLog.ts"
@@ -45,13 +46,16 @@ export const advance = Effect.fnUntraced(function* (
 
 /** The drain ends first, so that a crash in between leaves the operation to be finished again. */
 const finish = Effect.fnUntraced(function* (ledger: Ledger, operation: Operation, wasCancelling: boolean) {
-  const { drain, node, replacement, state } = operation
-  if ((state === "cancelled" || replacement?.name === node) && drain?.wasDrained === false)
-    yield* undrain(node, operation.by)
+  const { by, drain, node, replacement, state, valkey } = operation
+  const isAgent = (yield* (yield* Membership).members).some(({ id }) => id === node)
+  // A drain by address would empty the next server that gets this address.
+  const freesAddress = state === "done" && valkey !== undefined && !isAgent
+  const stays = state === "cancelled" || replacement?.name === node
+  if (freesAddress || (stays && drain?.wasDrained === false)) yield* undrain(node, by)
+  const kept: Operation = freesAddress ? Struct.omit(operation, ["drain"]) : operation
   // A replacement that was cancelled never came.
-  const { replacement: _, ...alone } = operation
-  yield* ledger.write(node, wasCancelling && state === "done" ? alone : operation)
-  yield* record(operation, state === "done" ? "done" : "cancelled")
+  yield* ledger.write(node, wasCancelling && state === "done" ? Struct.omit(kept, ["replacement"]) : kept)
+  yield* record(operation, state)
 })
 
 /** Lets the node take work again. */

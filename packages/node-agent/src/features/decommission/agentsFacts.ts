@@ -1,9 +1,10 @@
 /** Reads what `core/agentsOutlook.ts` needs, and what else is left for the operator at the end. */
-import { Membership } from "@coterie/membership"
+import { type Member, Membership } from "@coterie/membership"
 import { Effect, Predicate, Redacted } from "effect"
 
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { votersOf } from "../../config/voters.ts"
+import { listed } from "../../core/listed.ts"
 import { versionLabel } from "../../runtime/cluster/memberLabels.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import { agentEdits, type AgentsFacts } from "./core/agentsOutlook.ts"
@@ -13,20 +14,29 @@ import { hasLeft, type Operation } from "./Operation.ts"
 export const listedVoters = (config: RuntimeConfig): ReadonlyArray<string> =>
   config.election.strategy === "leased" ? votersOf(config) : []
 
-/** The facts about an operation among all stored ones. */
-export const agentsFacts = Effect.fnUntraced(function* (operation: Operation, all: ReadonlyArray<Operation>) {
-  const { node, replacement } = operation
-  const config = yield* CurrentConfig
-  const members = yield* (yield* Membership).members
-  const living = members
+/** Ids of the agents that are alive or suspect. Other members, such as processes that only run shards, have no version label. */
+export const livingAgents = (members: ReadonlyArray<Member>): ReadonlyArray<string> =>
+  members
     .filter(
       ({ metadata, state }) =>
         (state === "alive" || state === "suspect") && metadata[versionLabel] !== undefined
     )
     .map(({ id }) => id)
+
+/** The facts about an operation among all stored ones. `answering` are the agents that have just answered, if they were asked. */
+export const agentsFacts = Effect.fnUntraced(function* (
+  operation: Operation,
+  all: ReadonlyArray<Operation>,
+  answering?: ReadonlyArray<string>
+) {
+  const { node, replacement } = operation
+  const config = yield* CurrentConfig
+  const members = yield* (yield* Membership).members
+  const living = answering ?? livingAgents(members)
   const leaving = [...all.filter((other) => other.node !== node && hasLeft(other)), operation]
   const groups = leaving.flatMap((one) => one.groups)
-  const reused = groups.map((intent) => intent.replacement?.clientAddress === intent.old.clientAddress)
+  const moved = groups.filter(({ old, replacement: next }) => next?.clientAddress !== old.clientAddress)
+  const address = members.find(({ id }) => id === node)?.address
   return {
     node,
     replacement: replacement?.name,
@@ -36,7 +46,11 @@ export const agentsFacts = Effect.fnUntraced(function* (operation: Operation, al
     isDead: members.some(({ id, state }) => id === node && state === "dead"),
     isListedPeer: config.membership.peers.some(({ id }) => id === node),
     storeAddresses: storeAddresses(config),
-    leavingAddresses: groups.filter((_, index) => reused[index] !== true).map(({ old }) => old.clientAddress)
+    leavingAddresses: moved.map(({ old }) => old.clientAddress),
+    newAddresses: new Map(
+      moved.flatMap(({ old, replacement: next }) => (next ? [[old.clientAddress, next.clientAddress]] : []))
+    ),
+    seed: config.membership.seeds?.find((seed) => seed === address)
   } satisfies AgentsFacts
 })
 
@@ -49,15 +63,27 @@ const storeAddresses = ({ election }: RuntimeConfig): ReadonlyArray<string> => {
 }
 
 /** What the operator must do once the operation is done. */
-export const followUpsOf = Effect.fnUntraced(function* (operation: Operation, all: ReadonlyArray<Operation>) {
+export const followUpsOf = (operation: Operation, facts: AgentsFacts): ReadonlyArray<string> => {
   const { groups, node, replacement, valkey } = operation
-  const what = valkey?.isWholeShard === true ? `the servers of the shard of ${node}` : `the engine on ${node}`
+  const members = [...new Set(groups.map(({ old }) => old.name))]
+  const what =
+    valkey?.isWholeShard === true
+      ? `the servers of the shard of ${node}`
+      : valkey === undefined
+        ? `the old member ${listed(members)}`
+        : `the engine on ${node}`
   const stop =
     replacement?.name === node
       ? `never start ${what} on its old data again`
-      : `stop ${what} for good: started again on its data, it may rejoin`
+      : `stop ${what} for good, and never start it on its data again`
+  const blind = groups
+    .filter(({ old, replacement: next }) => next?.name !== old.name)
+    .flatMap(({ agents = [] }) => agents)
   return [
+    ...[...new Set(blind)].map(
+      (agent) => `point backend.url of the agent ${agent} at a member that stays, and restart the agent`
+    ),
     ...(groups.length === 0 && valkey === undefined ? [] : [stop]),
-    ...agentEdits(yield* agentsFacts(operation, all))
+    ...agentEdits(facts)
   ]
-})
+}

@@ -1,11 +1,12 @@
 /** What the agent that leads tells all others about the operations, and what a node does when it has been decommissioned. */
-import { VersionedDocument } from "@coterie/membership"
+import { Membership, VersionedDocument } from "@coterie/membership"
 import { Effect, Schema, Stream } from "effect"
 
+import { AgentFailed } from "../../AgentFailed.ts"
 import { Health } from "../../Health.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import { Status } from "../../runtime/status/Status.ts"
-import { listedVoters } from "./agentsFacts.ts"
+import { listedVoters, livingAgents } from "./agentsFacts.ts"
 import { decommissionStatus } from "./status.ts"
 
 const Bulletin = Schema.Struct({
@@ -29,11 +30,28 @@ const farewell = "3 seconds"
 /** Shows the bulletin in `status` until the scope closes. Returns how the leader of a term publishes it. */
 export const openBulletin = Effect.gen(function* () {
   const status = yield* Status
-  const document = yield* Effect.orDie(
-    VersionedDocument.make({ name: "decommission", schema: Bulletin, initial: { value: empty, version: 0 } })
+  const { members } = yield* Membership
+  const voters = listedVoters(yield* CurrentConfig)
+  const document = yield* Effect.mapError(
+    VersionedDocument.make({ name: "decommission", schema: Bulletin, initial: { value: empty, version: 0 } }),
+    ({ message }) => new AgentFailed({ key: "decommission.enabled", detail: message })
   )
   const current = Effect.map(document.current, ({ value }) => value)
-  yield* status.reportProblems("decommission", { read: current })
+  yield* status.retireMembers(
+    Effect.map(current, ({ decommissioned, leaving }) =>
+      leaving === undefined ? decommissioned : [...decommissioned, leaving]
+    )
+  )
+  yield* status.reportProblems("decommission", {
+    read: Effect.zipWith(
+      current,
+      Effect.map(members, livingAgents),
+      ({ decommissioned, notes, problems }, living) => {
+        const lost = decommissioned.filter((node) => voters.includes(node) && !living.includes(node))
+        return { notes, problems: [...problems, ...lost.map(stillListed)] }
+      }
+    )
+  })
   yield* status.show(
     decommissionStatus,
     Effect.map(current, ({ decommissioned, leaving }) =>
@@ -52,6 +70,9 @@ export const openBulletin = Effect.gen(function* () {
   })
 })
 
+const stillListed = (voter: string): string =>
+  `${voter} is decommissioned and down, but still a listed voter; take it out of membership.peers and election.voters on every agent`
+
 /**
  * Only a process that saw itself leave stops: one that is started again afterwards stays up and not ready, or its supervisor would restart it for
  * ever. A listed voter stays too, as the others still count on its vote.
@@ -62,11 +83,9 @@ const stopOnceDecommissioned = Effect.fnUntraced(function* (bulletins: Stream.St
   const self = config.node.id
   if (listedVoters(config).includes(self)) return
   yield* bulletins.pipe(
-    Stream.zipWithPrevious,
-    Stream.filter(
-      ([before, now]) =>
-        before._tag === "Some" && before.value.leaving === self && now.decommissioned.includes(self)
-    ),
+    // Not by `leaving`: a node pulls only the latest bulletin, and may never see that of a short operation.
+    Stream.dropWhile(({ decommissioned }) => decommissioned.includes(self)),
+    Stream.filter(({ decommissioned }) => decommissioned.includes(self)),
     Stream.take(1),
     Stream.runForEach(() => Effect.delay(health.requestStop?.("decommissioned") ?? Effect.void, farewell))
   )

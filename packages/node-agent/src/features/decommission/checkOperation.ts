@@ -1,9 +1,9 @@
 /** The check of a whole operation, which changes nothing: every blocker, and the steps. */
-import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import { agentsFacts, followUpsOf } from "./agentsFacts.ts"
 import { agentBlockers } from "./core/agentsOutlook.ts"
+import type { Survey } from "./groupDelegates.ts"
 import { hasLeft, type Operation } from "./Operation.ts"
 import { partsOf } from "./parts/partsOf.ts"
 import type { Progress } from "./responses.ts"
@@ -16,39 +16,52 @@ export const blankProgress = ({ node, replacement, state, stepCounts }: Operatio
   return { member: node, replacement: replacement?.name, state, stepsDone, stepsTotal, ...lists }
 }
 
-/** Returns the plan, and the operation with its counts of steps. `all` are the stored operations. */
+/** What an operation is checked against, besides its parts. */
+export interface Circumstances {
+  /** The stored operations. */
+  readonly all: ReadonlyArray<Operation>
+  readonly survey: Survey
+  /** Why the operation may lack parts that the node has. */
+  readonly unresolved?: Progress["blockers"]
+}
+
+/** Returns the plan, and the operation with its counts of steps. */
 export const checkOperation = Effect.fnUntraced(function* (
   unchecked: Operation,
-  all: ReadonlyArray<Operation>
+  { all, survey, unresolved = [] }: Circumstances
 ) {
   const { consent, node, replacement } = unchecked
   const reports = yield* Effect.all(partsOf(unchecked, "check"), { concurrency: 8 })
   const operation = { ...unchecked, stepCounts: reports.map(({ steps }) => steps.length) }
-  const presences = new Set(reports.map(({ presence }) => presence))
-  const agent = (yield* (yield* Membership).members).find(({ id }) => id === node)
-  const answers = presences.has("answers") || (agent?.state === "alive" && !presences.has("removed"))
-  const isFalselyDead = consent.isDead === true && answers && !presences.has("silent")
-  const retired = all.find((other) => hasLeft(other) && other.node === replacement?.name)
+  const facts = yield* agentsFacts(operation, all, [...survey.keys()])
+  // The first part is the drain.
+  const presences = reports.slice(1).map(({ presence }) => presence)
+  const isComplete = unresolved.length === 0 && !presences.includes(undefined)
+  // An agent that answers says nothing about the engine beside it.
+  const answers =
+    presences.length === 0 ? facts.isAlive : presences.includes("answers") && !presences.includes("silent")
+  const isFalselyDead = consent.isDead === true && isComplete && answers
+  const retired = all.filter((other) => hasLeft(other) && other.node === replacement?.name)
   const blockers = [
+    ...unresolved,
     ...(isFalselyDead ? [{ problem: `${node} answers`, remedy: "leave --dead out" }] : []),
-    ...(retired === undefined
-      ? []
-      : [
-          {
-            problem: `${retired.node} is decommissioned`,
-            remedy: `run coterie recommission ${retired.node} first`
-          }
-        ]),
-    ...agentBlockers(yield* agentsFacts(operation, all)),
+    ...retired.map((other) => ({
+      problem: `${other.node} is decommissioned`,
+      remedy: `run coterie recommission ${other.node} first`
+    })),
+    ...agentBlockers(facts),
     ...reports.flatMap((report) => report.blockers)
   ]
   const plan: Progress = {
     ...blankProgress(operation),
     state: "planned",
-    steps: reports.flatMap(({ steps }) => steps),
     blockers,
     warnings: reports.flatMap(({ warnings }) => warnings),
-    followUps: yield* followUpsOf(operation, all)
+    // The steps of some parts alone would mislead.
+    ...(isComplete && {
+      steps: reports.flatMap(({ steps }) => steps),
+      followUps: followUpsOf(operation, facts)
+    })
   }
   return { operation, plan }
 })

@@ -27,7 +27,10 @@ const shared = {
   cancel: onOff("cancel", "Stop the operation, and undo what can be undone"),
   detach: onOff("detach", "Return once the operation has begun"),
   isDead: onOff("dead", "The node does not answer, and is gone for good"),
-  allowsFewer: onOff("allow-fewer", "Accept fewer than three voters or primaries"),
+  allowsFewer: onOff(
+    "allow-fewer",
+    "Accept fewer than three voters or primaries, or fewer copies than wanted"
+  ),
   acceptsLoss: onOff("accept-loss", "With --dead: accept the loss of NATS streams that depend on that server")
 }
 

@@ -5,7 +5,7 @@ import { Effect, Latch, Semaphore, Stream } from "effect"
 
 import { Overrides } from "../drain/Overrides.ts"
 import { advance, record } from "./advance.ts"
-import { followUpsOf } from "./agentsFacts.ts"
+import { agentsFacts, followUpsOf } from "./agentsFacts.ts"
 import { type Bulletin, openBulletin } from "./bulletin.ts"
 import { blankProgress } from "./checkOperation.ts"
 import { track, type Tracking, untracked } from "./core/tracking.ts"
@@ -15,7 +15,7 @@ import type { PartReport } from "./parts/PartReport.ts"
 import type { Progress } from "./responses.ts"
 import { watchDecommissioned } from "./returnedNodes.ts"
 
-/** Time between two looks for decommissioned nodes that are back. */
+/** Time between two checks for decommissioned nodes that are back. */
 const watchMillis = 10_000
 
 /** The latest turn of an operation. */
@@ -45,7 +45,7 @@ export const makeCoordinator = Effect.fnUntraced(function* (ledger: Ledger, elec
     const operation = all.find(isUnderWay)
     returned = operation === undefined ? yield* watchDecommissioned(all) : []
     if (operation !== undefined) {
-      // Its node must hear that it is leaving before it hears that it has left.
+      // A turn may be slow, and `status` should show the operation from its start.
       yield* announce
       latest = yield* takeTurn(ledger, operation, all, latest?.node === operation.node ? latest : undefined)
     }
@@ -65,12 +65,15 @@ export const makeCoordinator = Effect.fnUntraced(function* (ledger: Ledger, elec
       ),
     between: <A, E, R>(order: Effect.Effect<A, E, R>) =>
       lock.withPermits(1)(Effect.ensuring(order, ordered.open)),
-    /** Forgets the last operation's turns, as a new one has begun. */
+    /** Forgets the last operation's turns, as a new one has begun or this one is turned round. */
     forget: Effect.sync(() => void (latest = undefined)),
     progress: (operation: Operation, all: ReadonlyArray<Operation>) =>
       progressOf(operation, all, latest?.node === operation.node ? latest : undefined)
   }
 })
+
+/** What `makeCoordinator` returns. */
+export type Coordinator = Effect.Success<ReturnType<typeof makeCoordinator>>
 
 const takeTurn = Effect.fnUntraced(function* (
   ledger: Ledger,
@@ -108,7 +111,10 @@ const progressOf = Effect.fnUntraced(function* (
   const blank = blankProgress(operation)
   const { blockers, changes, etaMs, stepsLeft = blank.stepsTotal, waitsFor } = latest?.tracking ?? untracked
   if (!isUnderWay(operation)) {
-    const followUps = operation.state === "done" ? yield* followUpsOf(operation, all) : afterCancel(operation)
+    const followUps =
+      operation.state === "done"
+        ? followUpsOf(operation, yield* agentsFacts(operation, all))
+        : afterCancel(operation)
     return { ...blank, changes, followUps } satisfies Progress
   }
   const stepsDone = Math.max(0, blank.stepsTotal - stepsLeft)
@@ -120,7 +126,7 @@ const afterCancel = ({ groups, replacement, valkey }: Operation): ReadonlyArray<
   ...(replacement === undefined
     ? []
     : [
-        `if coterie store still lists ${replacement.name}, it stays a member until you decommission it; otherwise stop it`
+        `stop ${replacement.name} if you have started it, unless coterie store lists it: a new member that votes stays until you decommission it`
       ]),
   ...(groups.length === 0 && valkey === undefined
     ? []

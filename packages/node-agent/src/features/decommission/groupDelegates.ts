@@ -2,15 +2,12 @@
  * The groups of all agents' engines. The agent that leads may have no engine, or a dead one, so it hands a group's work to any agent that can read
  * the group.
  */
-import { GroupMembers } from "@coterie/election"
-import { Membership, PeerCall } from "@coterie/membership"
-import { Context, Effect, Layer, Result, Schema } from "effect"
+import { type CallFailed, Membership, PeerCall, PeerCalls } from "@coterie/membership"
+import { Effect, Result, Schema, Stream } from "effect"
 
-import { enginesOf } from "../../config/sections/backendSchema.ts"
-import { versionLabel } from "../../runtime/cluster/memberLabels.ts"
-import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
-import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
-import { Engines } from "../../runtime/engines/Engines.ts"
+import { abandonWhen } from "./abandonCall.ts"
+import { livingAgents } from "./agentsFacts.ts"
+import { localGroups } from "./localGroups.ts"
 import { GroupIntent } from "./Operation.ts"
 import { type GroupOrder, stepInGroup } from "./parts/groupPart.ts"
 import { Mode, PartReport } from "./parts/PartReport.ts"
@@ -54,10 +51,12 @@ const stepCall = PeerCall.make({
   ...slow
 })
 
+/** The agents that answer now, this one first, each with its groups or why it names none. Membership lists a killed agent as alive for seconds. */
+export type Survey = ReadonlyMap<string, Result.Result<ReadonlyArray<string>, string>>
+
 /** Failures are sentences. */
 export interface GroupDelegates {
-  /** The groups of each live agent, or why it names none. */
-  readonly survey: Effect.Effect<ReadonlyMap<string, Result.Result<ReadonlyArray<string>, string>>>
+  readonly survey: Effect.Effect<Survey>
   /** Asks the first of these agents that can read the group. */
   members(group: string, agents: ReadonlyArray<string>): Effect.Effect<MemberList, string>
   step(order: GroupOrder): Effect.Effect<PartReport, string>
@@ -65,38 +64,33 @@ export interface GroupDelegates {
 
 /** Serves this agent's groups to the others until the scope closes. */
 export const makeGroupDelegates = Effect.gen(function* () {
-  const { members, self } = yield* Membership
-  const { calls } = yield* PeerNetwork
+  const membership = yield* Membership
+  // Without the circuit breaker: a check must know whether an agent answers now, not whether it did 10 s ago.
+  const calls = yield* PeerCalls
   const local = yield* localGroups
   const serve = Effect.fnUntraced(function* <Request, Reply>(
     peerCall: PeerCall<Request, Reply, string>,
     handler: (request: Request) => Effect.Effect<Reply, string>
   ) {
     yield* peerCall.serve(calls, handler)
-    return (agent: string, request: Request) =>
-      Effect.mapError(agent === self ? handler(request) : peerCall.call(calls, agent, request), (error) =>
-        typeof error === "string" ? error : error.reason === "no_answer" ? notEnabled : error.message
-      )
+    const { call } = abandonWhen(peerCall, (agent) => untilGone(membership, agent))
+    return (agent: string, request: Request): Effect.Effect<Reply, CallFailed | string> =>
+      agent === membership.self ? handler(request) : call(calls, agent, request)
   })
-  const list = yield* serve(listCall, () => local.list)
+  const listAt = yield* serve(listCall, () => local.list)
   const membersAt = yield* serve(membersCall, (group) =>
     Effect.map(local.read(group), ({ reading }) => reading)
   )
   const stepAt = yield* serve(stepCall, (order) =>
     Effect.flatMap(local.read(order.intent.group), (view) => stepInGroup(view, order))
   )
+  const living = Effect.map(membership.members, livingAgents)
   const survey = Effect.gen(function* () {
-    const agents = (yield* members).filter(
-      ({ metadata, state }) => state === "alive" && metadata[versionLabel] !== undefined
-    )
-    const ids = [self, ...agents.map(({ id }) => id).filter((id) => id !== self)]
-    return new Map(
-      yield* Effect.forEach(
-        ids,
-        (id) => Effect.map(Effect.result(list(id, undefined)), (found) => [id, found] as const),
-        { concurrency: 16 }
-      )
-    )
+    const agents = new Set([membership.self, ...(yield* living)])
+    const entries = yield* Effect.forEach(agents, (agent) => entryOf(agent, listAt(agent, undefined)), {
+      concurrency: 16
+    })
+    return new Map(entries.flat())
   })
   /** A delegate is kept while it can read, as it counts how long a member has been silent. */
   const delegates = new Map<string, string>()
@@ -106,7 +100,8 @@ export const makeGroupDelegates = Effect.gen(function* () {
     delegates.delete(group)
     const at = (agent: string) =>
       Effect.tap(stepAt(agent, order), () => Effect.sync(() => delegates.set(group, agent)))
-    const first = known === undefined ? undefined : yield* Effect.result(at(known))
+    const isThere = known !== undefined && (yield* living).includes(known)
+    const first = isThere ? yield* Effect.result(at(known)) : undefined
     if (first?._tag === "Success") return first.success
     return yield* anyOf(group, agentsWith(group, yield* survey), at)
   })
@@ -117,61 +112,51 @@ export const makeGroupDelegates = Effect.gen(function* () {
   } satisfies GroupDelegates
 })
 
-/** What the survey says of an agent without the feature. */
+const untilGone = ({ changes }: Membership["Service"], agent: string) =>
+  changes.pipe(
+    Stream.filter(
+      ({ kind, member }) => member.id === agent && ["failed", "left", "restarted"].includes(kind)
+    ),
+    Stream.runHead,
+    Effect.as("its process has ended")
+  )
+
 const notEnabled = "decommission.enabled is not set there, or it is of an older release"
 
+/** The agent's entry in a survey; none if it is silent. */
+const entryOf = (agent: string, list: Effect.Effect<ReadonlyArray<string>, CallFailed | string>) =>
+  Effect.match(list, {
+    onSuccess: (groups): Array<SurveyEntry> => [[agent, Result.succeed(groups)]],
+    onFailure: (error): Array<SurveyEntry> => {
+      if (typeof error === "string") return [[agent, Result.fail(error)]]
+      return error.reason === "no_answer" ? [[agent, Result.fail(notEnabled)]] : []
+    }
+  })
+
+type SurveyEntry = readonly [string, Result.Result<ReadonlyArray<string>, string>]
+
 /** The agents that have this group. */
-export const agentsWith = (
-  group: string,
-  survey: Effect.Success<GroupDelegates["survey"]>
-): ReadonlyArray<string> =>
+export const agentsWith = (group: string, survey: Survey): ReadonlyArray<string> =>
   [...survey]
     .filter(([, groups]) => Result.isSuccess(groups) && groups.success.includes(group))
     .map(([agent]) => agent)
 
+/** What to do about a group that no agent can read. */
+export const unreadableRemedy =
+  "if it has lost its quorum, start the voters that coterie store shows as silent: no member can be changed without one"
+
 const anyOf = Effect.fnUntraced(function* <A>(
   group: string,
   agents: ReadonlyArray<string>,
-  ask: (agent: string) => Effect.Effect<A, string>
+  ask: (agent: string) => Effect.Effect<A, CallFailed | string>
 ) {
   const failures: Array<string> = []
   for (const agent of agents) {
     const result = yield* Effect.result(ask(agent))
     if (Result.isSuccess(result)) return result.success
-    failures.push(`${agent}: ${result.failure}`)
+    const { failure } = result
+    failures.push(`${agent}: ${typeof failure === "string" ? failure : failure.message}`)
   }
   const causes = failures.length === 0 ? "no live agent has it" : failures.slice(0, 3).join("; ")
   return yield* Effect.fail(`group ${group} cannot be read (${causes})`)
-})
-
-/** This agent's drivers. With several engines, a group's name begins with its engine's, as everywhere else. */
-const localGroups = Effect.gen(function* () {
-  const kinds = yield* Engines
-  const engines = enginesOf(yield* CurrentConfig).filter(
-    ({ engine }) => kinds[engine.kind]?.groups !== undefined
-  )
-  const drivers = yield* Effect.forEach(
-    engines,
-    Effect.fnUntraced(function* ({ engine, path }) {
-      const layer = kinds[engine.kind]?.members?.(engine, path.join("."))
-      const driver = layer && Context.get(yield* Layer.build(layer), GroupMembers)
-      return { prefix: engines.length > 1 ? `${engine.name ?? engine.kind}/` : "", kind: engine.kind, driver }
-    })
-  )
-  const listOf = ({ driver, kind, prefix }: (typeof drivers)[number]) =>
-    driver === undefined
-      ? Effect.fail(`the members of an engine of kind ${kind} cannot be changed`)
-      : Effect.mapBoth(driver.list, {
-          onSuccess: (groups) => groups.map((group) => prefix + group),
-          onFailure: ({ message }) => message
-        })
-  return {
-    list: Effect.map(Effect.forEach(drivers, listOf), (groups) => groups.flat()),
-    read: (group: string) => {
-      const { driver, prefix = "" } = drivers.find((found) => group.startsWith(found.prefix)) ?? {}
-      return driver === undefined
-        ? Effect.fail("it has no such group")
-        : Effect.mapError(driver.read(group.slice(prefix.length)), ({ reason }) => reason.message)
-    }
-  }
 })

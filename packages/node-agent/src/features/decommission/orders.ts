@@ -7,6 +7,7 @@ import { DecommissionRefused } from "./api.ts"
 import { blankProgress, checkOperation } from "./checkOperation.ts"
 import { describeBlockers } from "./cli/describeProgress.ts"
 import type { Ledger } from "./Ledger.ts"
+import { MemberDrivers } from "./MemberDrivers.ts"
 import { commandOf, hasLeft, isUnderWay, type Operation } from "./Operation.ts"
 import { resolveNode } from "./resolveNode.ts"
 import type { Consent, DecommissionRequest, Progress } from "./responses.ts"
@@ -44,22 +45,19 @@ export const begin = Effect.fnUntraced(function* (
   if (replacement !== undefined && stored?.replacement?.name === replacement.name && hasLeft(stored))
     return undefined
   const earlier = stored !== undefined && hasLeft(stored) ? stored : undefined
-  const { blockers, ...found } = yield* resolveNode({ ...request, node, earlier })
-  if (
-    earlier !== undefined &&
-    found.groups.length === 0 &&
-    found.valkey === undefined &&
-    blockers.length === 0
-  )
-    return undefined
+  const survey = yield* (yield* MemberDrivers).groups.survey
+  const found = yield* resolveNode({ ...request, node, earlier }, survey)
+  if (earlier !== undefined && found.isEmpty) return undefined
   const consent = { isDead, allowsFewer, acceptsLoss }
-  const wanted = { node, by, consent, ...found, ...(replacement && { replacement }), stepCounts: [] }
-  const checked = yield* checkOperation({ ...wanted, state: "running" }, all)
-  const plan = { ...checked.plan, blockers: [...blockers, ...checked.plan.blockers] }
+  const wanted = { node, by, consent, ...found.parts, ...(replacement && { replacement }), stepCounts: [] }
+  const { operation, plan } = yield* checkOperation(
+    { ...wanted, state: "running" },
+    { all, survey, unresolved: found.blockers }
+  )
   if (dryRun === true) return plan
   yield* refuseIfBlocked(plan)
-  yield* ledger.write(node, checked.operation)
-  yield* record(checked.operation, "begun")
+  yield* ledger.write(node, operation)
+  yield* record(operation, "begun")
   return plan
 })
 
@@ -82,7 +80,8 @@ const repeat = Effect.fnUntraced(function* (
   )
   if (more.length === 0) return undefined
   const consent: Consent = { ...running.consent, ...Object.fromEntries(more.map((key) => [key, true])) }
-  const { plan } = yield* checkOperation({ ...running, consent }, yield* ledger.read)
+  const survey = yield* (yield* MemberDrivers).groups.survey
+  const { plan } = yield* checkOperation({ ...running, consent }, { all: yield* ledger.read, survey })
   if (request.dryRun === true) return plan
   yield* refuseIfBlocked(plan)
   yield* ledger.write(running.node, { ...running, consent, by: request.by })
@@ -103,7 +102,7 @@ export const cancel = Effect.fnUntraced(function* (ledger: Ledger, { by, node }:
   const operation = yield* find(ledger, node)
   if (operation.state === "done")
     return yield* refuse(
-      `${commandOf(operation)} is done; coterie recommission ${node} lets the node take work again`
+      `${commandOf(operation)} is done; coterie recommission ${node} takes the decision back, but adds no member`
     )
   if (operation.state !== "running") return
   yield* ledger.write(node, { ...operation, state: "cancelling", by })
@@ -122,7 +121,9 @@ export const recommission = Effect.fnUntraced(function* (ledger: Ledger, { by, n
   yield* record({ ...operation, by }, "taken back")
   const wasMember = operation.groups.length > 0 || operation.valkey !== undefined
   const followUps = wasMember
-    ? [`join the engine on ${node} to its cluster again, unless it is back: recommission adds no member`]
+    ? [
+        `if the engine on ${node} is to be a member again, join it to its cluster: recommission adds no member`
+      ]
     : []
   return { ...blankProgress({ ...operation, state: "cancelled" }), followUps }
 })

@@ -12,7 +12,7 @@ import type { GroupView } from "../groups/core/groupView.ts"
 import { Groups } from "../groups/Groups.ts"
 import { listedVoters } from "./agentsFacts.ts"
 import { hostIn, replacementAddress } from "./core/replacementAddress.ts"
-import { agentsWith, type MemberList } from "./groupDelegates.ts"
+import { agentsWith, type MemberList, type Survey, unreadableRemedy } from "./groupDelegates.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
 import type { GroupIntent, Operation, ValkeyIntent } from "./Operation.ts"
 import type { Blocker, DecommissionRequest, Replacement } from "./responses.ts"
@@ -26,11 +26,11 @@ export interface Wanted extends DecommissionRequest {
 }
 
 /** Fails with `NotThere` when neither the agents nor any engine knows the name. */
-export const resolveNode = Effect.fnUntraced(function* (wanted: Wanted) {
+export const resolveNode = Effect.fnUntraced(function* (wanted: Wanted, survey: Survey) {
   const { earlier, node } = wanted
   const members = yield* (yield* Membership).members
   const agent = members.find(({ id }) => id === node)
-  const inGroups = yield* resolveGroups(wanted, members)
+  const inGroups = yield* resolveGroups(wanted, members, survey)
   const inValkey = yield* resolveValkey(wanted, agent)
   const groups = inGroups.flatMap((found) => ("group" in found ? [found] : []))
   const valkey = inValkey !== undefined && "servers" in inValkey ? inValkey : undefined
@@ -42,26 +42,38 @@ export const resolveNode = Effect.fnUntraced(function* (wanted: Wanted) {
       detail: `${node} is neither an agent (${known}) nor a member of an engine (coterie store lists them)`
     })
   }
-  const wasDrained = (yield* (yield* Overrides).latest()).drained.includes(node)
+  const answers = survey.has(node) || isOtherProcess(agent)
+  const drain = earlier?.drain ?? (yield* drainOf(node, agent ?? valkey))
+  const blockers = [...unresolved, ...misfits(wanted, { groups, valkey, hasNothing, answers })]
   return {
-    groups,
-    ...(valkey && { valkey }),
-    ...((agent ?? valkey ?? earlier?.drain) && { drain: earlier?.drain ?? { wasDrained } }),
-    blockers: [...unresolved, ...misfits(wanted, { groups, valkey, hasNothing, agent })]
+    parts: { groups, ...(valkey && { valkey }), ...(drain && { drain }) },
+    blockers,
+    /** No engine has anything of the node, and nothing is in doubt. */
+    isEmpty: hasNothing && blockers.length === 0
   }
 })
+
+/** A name that only an engine's group knows cannot be drained. */
+const drainOf = Effect.fnUntraced(function* (node: string, drainable: Member | ValkeyIntent | undefined) {
+  return drainable && { wasDrained: (yield* (yield* Overrides).latest()).drained.includes(node) }
+})
+
+/** A live member that is no agent, such as a process that only runs shards, takes no part in a survey. */
+const isOtherProcess = (member: Member | undefined): boolean =>
+  member?.state === "alive" && member.metadata[versionLabel] === undefined
 
 interface Found {
   readonly groups: ReadonlyArray<GroupIntent>
   readonly valkey: ValkeyIntent | undefined
   readonly hasNothing: boolean
-  readonly agent: Member | undefined
+  /** Whether its agent answers. */
+  readonly answers: boolean
 }
 
 /** What the request asks for that the node doesn't have. */
 const misfits = ({ earlier, isDead, node, replacement, wholeShard }: Wanted, found: Found) => {
-  const { agent, hasNothing, valkey } = found
-  const isUnknown = hasNothing && agent?.state !== "alive" && earlier === undefined
+  const { answers, hasNothing, valkey } = found
+  const isUnknown = hasNothing && !answers && earlier === undefined
   return [
     replacement !== undefined && replacementMisfit(node, replacement, found),
     wholeShard === true &&
@@ -81,7 +93,10 @@ const replacementMisfit = (
 ) => {
   const then = `then run coterie decommission ${node}`
   if (valkey !== undefined)
-    return { problem: "replace adds no Valkey server", remedy: `start ${name} as a replica, ${then}` }
+    return {
+      problem: "replace adds no Valkey server",
+      remedy: `start ${name} as a replica in the same shard, ${then}`
+    }
   if (hasNothing)
     return { problem: `${node} is not a member of any group of an engine`, remedy: `start ${name}, ${then}` }
   return (
@@ -93,12 +108,15 @@ const replacementMisfit = (
   )
 }
 
-const resolveGroups = Effect.fnUntraced(function* (wanted: Wanted, members: ReadonlyArray<Member>) {
+const resolveGroups = Effect.fnUntraced(function* (
+  wanted: Wanted,
+  members: ReadonlyArray<Member>,
+  survey: Survey
+) {
   const delegates = (yield* MemberDrivers).groups
-  const survey = yield* delegates.survey
   const { groups: views } = yield* (yield* Groups).observer.fresh
   const voters = listedVoters(yield* CurrentConfig)
-  // Any voter may have to go on with the operation.
+  // Any voter may have to go on with the operation. A silent one is like a dead one: `agentBlockers` counts those.
   const unable = [...survey].flatMap(([agent, groups]): ReadonlyArray<Blocker> =>
     Result.isFailure(groups) && (voters.length === 0 || voters.includes(agent) || agent === wanted.node)
       ? [
@@ -119,10 +137,7 @@ const resolveGroups = Effect.fnUntraced(function* (wanted: Wanted, members: Read
       )
       return Effect.match(delegates.members(group, agents), {
         onSuccess: (list) => resolveMember(wanted, { group, list, view, members }),
-        onFailure: (problem): Blocker => ({
-          problem,
-          remedy: "coterie store shows the group and its members"
-        })
+        onFailure: (problem): Blocker => ({ problem, remedy: unreadableRemedy })
       })
     },
     { concurrency: 8 }
@@ -165,17 +180,24 @@ const resolveMember = (
   const left = replacement && earlier?.groups.find((one) => one.group === group)?.old
   const old = findMember(node, seen) ?? (left && { ...left, peerAddress: "" })
   if (old === undefined || "problem" in old) return old
-  const others = list.members.filter(({ id }) => id !== old.id)
+  const others = list.members.filter((member) => member.id !== old.id)
   const witnesses = [...others, old]
     .map(({ peerAddress }) => peerAddress)
     .filter((address) => address !== "")
     .slice(0, 3)
-  const intent = { group, old: { id: old.id, name: old.name, clientAddress: old.clientAddress }, witnesses }
+  const { clientAddress, id, name } = old
+  const intent = { group, old: { id, name, clientAddress }, witnesses, ...otherAgents(node, name, seen) }
   if (replacement === undefined) return intent
   const newcomer = placeNewcomer(replacement, old, seen)
   return "problem" in newcomer
     ? newcomer
     : { ...intent, replacement: newcomer, witnesses: [...witnesses, newcomer.peerAddress] }
+}
+
+const otherAgents = (node: string, member: string, { view }: Seen): Pick<GroupIntent, "agents"> => {
+  const agents =
+    view?.replicas.find(({ id }) => id === member)?.agents.filter((agent) => agent !== node) ?? []
+  return agents.length === 0 ? {} : { agents }
 }
 
 const placeNewcomer = (
@@ -190,7 +212,9 @@ const placeNewcomer = (
   const agent = members.find(({ id, metadata }) => id === name && metadata[versionLabel] !== undefined)
   const host = given ?? (name === old.name ? hostIn(old.peerAddress) : undefined) ?? hostIn(agent?.address)
   if (host === undefined) return { problem: `the address of ${name} is not known`, remedy: "add --host HOST" }
-  const addresses = replacementAddress({ host, ...ports }, [old, ...others])
+  const addresses = replacementAddress({ host, ...ports }, old, others)
+  if ("missing" in addresses)
+    return { problem: `the ports of ${old.name} are not known`, remedy: `add ${listed(addresses.missing)}` }
   const owner =
     list.joinsAs === "learner"
       ? others.find(({ peerAddress }) => peerAddress === addresses.peerAddress)
@@ -216,7 +240,9 @@ const resolveValkey = Effect.fnUntraced(function* (
   const read = yield* Effect.result(valkey.read())
   if (Result.isFailure(read))
     return { problem: read.failure.message, remedy: "coterie store shows the servers" }
-  const server = read.success.find(({ address, id }) => id === name || address === name)
+  const server = read.success.find(
+    ({ address, id }) => id === name || address === name || address === `node ${name}`
+  )
   if (server === undefined) return undefined
   const isWholeShard = wholeShard === true || (server.slots > 0 && server.shardPeers.length === 0)
   const servers = isWholeShard ? [server.id, ...server.shardPeers] : [server.id]

@@ -30,7 +30,7 @@ export type Replacement = typeof Replacement.Type
 export const Consent = Schema.Struct({
   /** What does not answer on the node is gone for good. */
   isDead: Schema.optional(Schema.Boolean),
-  /** Fewer than three voters or primaries may be left. */
+  /** Fewer than three voters or primaries may be left, and fewer copies than wanted. */
   allowsFewer: Schema.optional(Schema.Boolean),
   /** Streams that depend on a dead NATS server may be lost. */
   acceptsLoss: Schema.optional(Schema.Boolean)
@@ -64,7 +64,7 @@ export const Progress = Schema.Struct({
   state: Schema.Literals(["planned", "running", "cancelling", "done", "cancelled"]),
   stepsDone: Schema.Natural,
   stepsTotal: Schema.Natural,
-  /** With `planned`, all steps. */
+  /** With `planned`, all steps; none while a blocker hides some of them. */
   steps: Lines,
   /** The changes that the engines accepted from the agent that leads now, oldest first; 100 at most. */
   changes: Lines,

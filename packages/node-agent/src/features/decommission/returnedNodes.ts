@@ -33,7 +33,7 @@ export const watchDecommissioned = Effect.fnUntraced(function* (all: ReadonlyArr
 const listedIds = Effect.fnUntraced(function* (left: ReadonlyArray<Operation>) {
   const { groups: delegates, valkey } = yield* MemberDrivers
   const names = new Set(left.flatMap(({ groups }) => groups.map(({ group }) => group)))
-  const survey = names.size === 0 ? new Map() : yield* delegates.survey
+  const survey = names.size === 0 ? new Map<string, never>() : yield* delegates.survey
   const groups = yield* Effect.forEach(names, (group) =>
     Effect.match(delegates.members(group, agentsWith(group, survey)), {
       onSuccess: ({ members }) => [group, members.map(({ id }) => id)] as const,

@@ -6,8 +6,8 @@ import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import type { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { missingLeader } from "../../runtime/election/missingLeader.ts"
 import type { EventLog } from "../../runtime/events/EventLog.ts"
-import type { Diagnosis } from "../../runtime/status/core/problemChanges.ts"
-import type { ProblemSource } from "../../runtime/status/Status.ts"
+import { type Diagnosis, fault } from "../../runtime/status/core/problemChanges.ts"
+import { type ProblemSource, Status } from "../../runtime/status/Status.ts"
 import { judge, type ClusterView } from "./core/diagnosis.ts"
 import { hasProblem } from "./core/replicaHealth.ts"
 import { countEarlyChecks, restAfterCheck } from "./core/watchPace.ts"
@@ -19,7 +19,7 @@ import type { GroupsReport } from "./responses.ts"
 
 /** The source of these problems. */
 export const groupProblems = Effect.map(
-  Effect.context<AgentElection | CurrentConfig | EventLog | Groups | Membership>(),
+  Effect.context<AgentElection | CurrentConfig | EventLog | Groups | Membership | Status>(),
   (services): ProblemSource => ({
     read: Effect.provideContext(findProblems, services),
     watch: (report) => Effect.provideContext(watchGroups(report), services)
@@ -45,7 +45,11 @@ const diagnoseCluster = Effect.fnUntraced(function* (view: ClusterView) {
   const isRejected = view.sights.some(({ outsiders = [] }) =>
     outsiders.some(({ id, instead }) => id === self || instead === self)
   )
-  return judge(view, isRejected ? undefined : yield* missingLeader(view.gone))
+  const { faults, problems } = judge(view, isRejected ? undefined : yield* missingLeader(view.gone))
+  // Nobody should start a retired agent, or the engine beside it.
+  const retired = yield* (yield* Status).retiredMembers
+  const expected = new Set(retired.flatMap((id) => [fault("goneAgent", id), fault("unreadEngine", id)]))
+  return { faults, problems: problems.filter((problem) => !problem.faults.some((one) => expected.has(one))) }
 })
 
 /** Diagnoses after each piece of news, at the pace of `core/watchPace.ts`. The same view tells who leads each group. */

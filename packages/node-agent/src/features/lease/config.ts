@@ -1,28 +1,51 @@
-/** The key `election.store`. */
-import { Redacted } from "effect"
+/** The keys `election.store` and `store_file`. */
+import { Redacted, Schema } from "effect"
 
-import { optional, Secret } from "../../config/configValues.ts"
+import { FilePath, optional, Secret } from "../../config/configValues.ts"
 import type { ConfigWith } from "../../config/runtimeConfig.ts"
 
-/** The feature's key. It is a secret, as a URL may hold a password. */
+/** An address is a secret only if it may hold a password. `lengthMin` makes `store_file` its twin, as for a plain `Secret`. */
+const Store = Schema.Union([
+  Schema.String.check(Schema.isPattern(/^(?![^]*(@|password))/i)),
+  Secret
+]).annotate({
+  message: "expected text",
+  lengthMin: 0
+})
+
+/** The feature's keys. */
 export const leaseSections = {
   election: {
     store: optional(
-      Secret,
-      "`lease`: the database that all agents reach: `etcd:http://10.0.0.1:2379` or `rqlite:http://10.0.0.1:4001`, further nodes after commas; `postgres://user:password@host/database`; or `sqlite:/path/lease.db` for agents of one machine."
-    )
+      Store,
+      "`lease`: the database that all agents reach: `etcd:http://10.0.0.1:2379` or `rqlite:http://10.0.0.1:4001`, further nodes after commas; `postgres://user:password@host/database`; or `sqlite:/path/lease.db` for agents of one machine. With a password, prefer `store_file`."
+    ),
+    store_file: optional(FilePath, "`lease`: file that holds the address of the store.")
   }
 }
 
 /** A configuration with `election.store`. */
 export type LeaseConfig = ConfigWith<typeof leaseSections>
 
-/** What is wrong with `election.store`, if anything. */
-export const storeProblem = ({ election: { store, strategy } }: LeaseConfig): string | undefined => {
+/** The address of the store; empty without one, and until `store_file` has been read. */
+export const storeOf = ({ store = "" }: Pick<LeaseConfig["election"], "store">): string =>
+  typeof store === "string" ? store : Redacted.value(store)
+
+/** What is wrong with the keys as they are written, if anything. */
+export const storeProblem = ({ election }: LeaseConfig): string | undefined => {
+  const { store, store_file: file, strategy } = election
   if (strategy !== "lease")
-    return store && `is not used by strategy "${strategy}"; set election.strategy: lease, or drop it`
-  if (store === undefined) return 'is required by strategy "lease"'
-  return /^(sqlite:.|postgres(ql)?:\/\/.|(etcd|rqlite):https?:\/\/.)/.test(Redacted.value(store))
+    return (store ?? file) === undefined
+      ? undefined
+      : `is not used by strategy "${strategy}"; set election.strategy: lease, or drop it`
+  if (store === undefined) return file === undefined ? 'is required by strategy "lease"' : undefined
+  return file === undefined
+    ? addressProblem(storeOf(election))
+    : "cannot be combined with store_file; keep the file"
+}
+
+/** What is wrong with the address of a store, if anything. */
+export const addressProblem = (address: string): string | undefined =>
+  /^(sqlite:.|postgres(ql)?:\/\/.|(etcd|rqlite):https?:\/\/.)/.test(address)
     ? undefined
     : "must begin with etcd:http, rqlite:http, postgres:// or sqlite:"
-}

@@ -2,22 +2,37 @@
 import { readFile } from "node:fs/promises"
 import { join } from "node:path"
 
-import { layerSuspendClock, LeaderNote, LeaseElection, StoreNote } from "@coterie/election"
+import {
+  FilePromiseStore,
+  layerSuspendClock,
+  LeaderNote,
+  LeaseElection,
+  type LeaseStore,
+  PromiseStore,
+  StoreNote
+} from "@coterie/election"
 import { openStore } from "@coterie/election/lead/openStore"
-import { Cause, Effect, Layer, Predicate, Redacted, Schema } from "effect"
+import { Cause, Context, Effect, Layer, Predicate, Schema } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
 import { openStateFolder } from "../../runtime/stateFolder.ts"
-import type { LeaseConfig } from "./config.ts"
+import { addressProblem, type LeaseConfig, storeOf } from "./config.ts"
 
 /** Several clusters may share a store. */
 const leaseName = ({ cluster }: LeaseConfig) => `coterie/${cluster}`
 
 /** The election. Fails with `AgentFailed` when the store's address can never work; a store that is down is waited for. */
 export const leaseElection = (config: LeaseConfig) =>
-  LeaseElection.layer({ self: config.node.id, name: leaseName(config), ttl: config.election.lease }).pipe(
-    Layer.provide([storeOf(config), layerSuspendClock])
-  )
+  Layer.unwrap(
+    Effect.map(formerTerm(config), (termsAbove) =>
+      LeaseElection.layer({
+        self: config.node.id,
+        name: leaseName(config),
+        ttl: config.election.lease,
+        termsAbove
+      })
+    )
+  ).pipe(Layer.provide([storeLayer(config), layerSuspendClock]))
 
 /** The leader's note. A leader that finds it empty fills it with what this agent kept as a voter of `leased`. */
 export const leaseNote = (config: LeaseConfig) =>
@@ -30,16 +45,38 @@ export const leaseNote = (config: LeaseConfig) =>
         open: Effect.tap(open, (note) => note.change((text) => Effect.succeed(text === "" ? former : text)))
       }
     })
-  ).pipe(Layer.provide(StoreNote.layer({ name: leaseName(config) })), Layer.provide(storeOf(config)))
+  ).pipe(Layer.provide(StoreNote.layer({ name: leaseName(config) })), Layer.provide(storeLayer(config)))
 
-const storeOf = ({ election: { store } }: LeaseConfig) =>
-  Layer.unwrap(openStore(store === undefined ? "" : Redacted.value(store))).pipe(
-    Layer.catchCause((cause) => {
-      const error = Cause.squash(cause)
-      const detail = error instanceof Error ? error.message : String(error)
-      return Layer.effectContext(new AgentFailed({ key: "election.store", detail }))
-    })
+const storeLayer = ({ election }: LeaseConfig) => {
+  const address = storeOf(election)
+  const problem = addressProblem(address)
+  if (problem !== undefined) return unusable(problem)
+  return Layer.catchCause(Layer.unwrap(openStore(address)), (cause) => {
+    const error = Cause.squash(cause)
+    return unusable(error instanceof Error ? error.message : String(error))
+  })
+}
+
+const unusable = (detail: string): Layer.Layer<LeaseStore, AgentFailed> =>
+  Layer.effectContext(new AgentFailed({ key: "election.store", detail }))
+
+/** The highest term that this agent voted in under `leased`; 0 if it never did. Fencing tokens of that time may still be in users' databases. */
+const formerTerm = Effect.fnUntraced(function* (config: LeaseConfig) {
+  const path = join(yield* openStateFolder(config), "promise.json")
+  return yield* Effect.mapError(
+    Effect.scoped(
+      Effect.flatMap(
+        Layer.build(FilePromiseStore.layer(path)),
+        (built) => Context.get(built, PromiseStore).load
+      )
+    ),
+    ({ message }) =>
+      new AgentFailed({
+        key: "node.stateFolder",
+        detail: `${message}; put another voter's copy in its place, or delete it if an agent has led by the lease already`
+      })
   )
+})
 
 const decodeNote = Schema.decodeUnknownEffect(Schema.fromJsonString(Schema.Struct({ text: Schema.String })))
 

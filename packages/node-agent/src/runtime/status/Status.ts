@@ -43,6 +43,9 @@ export class Status extends Context.Service<
     reportProblems(name: string, source: ProblemSource): Effect.Effect<void>
     /** Adds fields to the daemon's log line `agent.started`. */
     logAtStart(fields: Readonly<Record<string, string>>): Effect.Effect<void>
+    /** Names the members that have left for good, so that no source asks the operator to start them. */
+    retireMembers(read: Effect.Effect<ReadonlyArray<string>>): Effect.Effect<void>
+    readonly retiredMembers: Effect.Effect<ReadonlyArray<string>>
     readonly fields: Effect.Effect<Fields>
     readonly sources: Effect.Effect<ReadonlyArray<ProblemSource>>
     readonly startFields: Effect.Effect<Readonly<Record<string, string>>>
@@ -84,10 +87,13 @@ export const makeStatus = (): Status["Service"] => {
   const fields = new Map<string, Effect.Effect<Fields>>()
   const sources = new Map<string, ProblemSource>()
   const startFields = {}
+  let retired: Effect.Effect<ReadonlyArray<string>> = Effect.succeed([])
   return {
     show: ({ name }, read) => Effect.sync(() => void fields.set(name, readField(name, read))),
     reportProblems: (name, source) => Effect.sync(() => void sources.set(name, guardSource(name, source))),
     logAtStart: (more) => Effect.sync(() => void Object.assign(startFields, more)),
+    retireMembers: (read) => Effect.sync(() => void (retired = read)),
+    retiredMembers: Effect.suspend(() => retired),
     fields: Effect.map(
       Effect.suspend(() => Effect.all([...fields.values()], { concurrency: "unbounded" })),
       (all) => ({

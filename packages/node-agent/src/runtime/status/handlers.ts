@@ -19,7 +19,7 @@ import type { StatusField } from "./StatusField.ts"
 
 /** Serves the status with these fields of features. */
 export const serveStatus = Effect.fnUntraced(function* (fields: ReadonlyArray<StatusField>) {
-  const services = yield* Effect.context<AgentElection | CurrentConfig | Membership>()
+  const services = yield* Effect.context<AgentElection | CurrentConfig | Membership | Status>()
   yield* (yield* Status).reportProblems("agents", { read: Effect.provideContext(agentProblems, services) })
   yield* serve(statusApi(statusSchema(fields)), {
     status: () => Effect.map(statusReport, (report) => jsonAnswer(report))
@@ -32,10 +32,13 @@ const agentProblems = Effect.gen(function* () {
     ({ state }) => state === "dead" || state === "left"
   )
   const noLeader = yield* missingLeader(gone)
+  const retired = yield* (yield* Status).retiredMembers
   return {
     problems: [
       ...(noLeader === undefined ? [] : leaderless(noLeader, [])),
-      ...gone.flatMap(({ id, state }) => (state === "dead" ? [`agent ${id} is dead: start it`] : []))
+      ...gone.flatMap(({ id, state }) =>
+        state === "dead" && !retired.includes(id) ? [`agent ${id} is dead: start it`] : []
+      )
     ]
   }
 })

@@ -1,74 +1,15 @@
-import { Election } from "@coterie/election"
-import { Membership, PeerCalls } from "@coterie/membership"
-import { makeSwimMemoryNetwork } from "@coterie/membership/testing"
-import { Shards } from "@coterie/rebalancer"
 import { assert, describe, it } from "@effect/vitest"
-import { Cause, Context, Effect, Exit, Layer, References, Runtime } from "effect"
+import { Effect, Latch } from "effect"
 
-import { AgentBlocks } from "../../../src/AgentBlocks.ts"
-import { configFrom } from "../../../src/AgentConfig.ts"
-import { ApiServer } from "../../../src/api/ApiServer.ts"
-import { Agent } from "../../../src/compat/Agent.ts"
-import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import { describeStart } from "../../../src/features/decommission/cli/describeProgress.ts"
-import { Health } from "../../../src/Health.ts"
 import { withAgent } from "../../api/withAgent.ts"
-import { runCommand } from "../../cli/localityFleet.ts"
-import { eventually, stopTogether } from "../../swimFleet.ts"
-import { temporaryFolder } from "../../temporaryFolder.ts"
+import { eventually } from "../../swimFleet.ts"
+import { coterie, makeFleet, quietly } from "./fleet.ts"
 
-/** Runs a command; returns its exit code, and all that it printed. */
-const coterie = (url: string, line: string) =>
-  Effect.map(runCommand([...line.split(" "), "--endpoint", url]), ({ err, exit, out }) => {
-    const error = Exit.isFailure(exit) ? Cause.squash(exit.cause) : undefined
-    return error instanceof Error
-      ? `${Runtime.getErrorExitCode(error)}: ${error.message}`
-      : `0: ${[err, out].join("\n").trim()}`
-  })
-
-const quietly = Effect.provideService(References.MinimumLogLevel, "None")
-
-/** Agents without an engine, of which n1 alone votes. */
-const makeFleet = Effect.gen(function* () {
-  const network = yield* makeSwimMemoryNetwork
-  const stateFolder = yield* temporaryFolder
-  const together = yield* stopTogether
-  const keys = [newSwimKey()]
-  return Effect.fnUntraced(function* (id: string, enabled = true) {
-    const config = yield* configFrom({
-      cluster: "test",
-      node: { id, stateFolder },
-      api: { ops: "127.0.0.1:0" },
-      peer: { listen: "127.0.0.1:0" },
-      membership: { mode: "swim", seeds: ["127.0.0.1:1"], keys, interval: "200ms", deadAfter: "5s" },
-      election: { voters: ["n1"] },
-      decommission: { enabled }
-    })
-    const swimTransport = network.layer(`127.0.0.1:${id.slice(1)}`)
-    const agent = yield* together(Layer.build(Agent.layerWith({ config, swimTransport })))
-    const {
-      election = assert.fail("no election"),
-      membership,
-      reachability
-    } = Context.get(agent, AgentBlocks)
-    const rooms = Shards.layer({
-      name: "rooms",
-      shards: 4,
-      interval: "200 millis",
-      run: () => Effect.never
-    }).pipe(
-      Layer.provide([
-        Layer.succeed(Election, election),
-        Layer.succeed(Membership, membership),
-        Layer.succeed(PeerCalls, reachability.calls)
-      ])
-    )
-    return {
-      run: (line: string) => coterie(Context.get(agent, ApiServer).url, line),
-      health: Context.get(agent, Health),
-      runRooms: Effect.flatMap(Layer.build(rooms), (built) => Context.get(built, Shards).ready)
-    }
-  })
+const withState = (open: Effect.Effect<void>) => ({
+  standbys: 1,
+  warmUp: "1 second",
+  state: { open: () => open, catchUp: () => Effect.succeed(0) }
 })
 
 describe("coterie decommission", () => {
@@ -91,9 +32,9 @@ describe("coterie decommission", () => {
     "takes a node out only when another can run its shards, and keeps it drained until it is recommissioned",
     () =>
       Effect.gen(function* () {
-        const start = yield* makeFleet
+        const { start } = yield* makeFleet()
         const [n1, n2] = [yield* start("n1"), yield* start("n2")]
-        yield* n2.runRooms
+        yield* (yield* n2.runRooms()).ready
         const check = n1.run("decommission n2 --dry-run")
         yield* eventually(check, (said) =>
           said.includes("5: blocked: no other process can run the shards of rooms")
@@ -104,7 +45,7 @@ describe("coterie decommission", () => {
         )
         assert.match(yield* n2.run("replace n2 --with n3"), /n2 is not a member of any group of an engine/)
 
-        yield* n1.runRooms
+        yield* (yield* n1.runRooms()).ready
         yield* eventually(check, (said) => said.startsWith("0: "))
         assert.match(yield* n2.run("decommission n2"), /^0: [^]*n2 is decommissioned$/)
         assert.match(yield* n1.run("shards"), /\nn1 +active +4 /)
@@ -113,17 +54,38 @@ describe("coterie decommission", () => {
 
         yield* n1.run("undrain n2")
         yield* eventually(n1.run("drain"), (said) => said.includes("drained: n2"))
-        assert.strictEqual(yield* n1.run("recommission n2"), "0: n2 is back in service")
+        assert.strictEqual(yield* n1.run("recommission n2"), "0: n2 is no longer decommissioned or drained")
         yield* eventually(n2.health.drainState, ({ _tag }) => _tag === "Serving")
         assert.strictEqual(yield* n1.run("decommission"), "0: no node is decommissioned")
       }).pipe(quietly)
   )
 
+  it.live("keeps the number of a shard's copies, and waits until the new ones are warm", () =>
+    Effect.gen(function* () {
+      const { start } = yield* makeFleet()
+      const [n1, n2, n3] = [yield* start("n1"), yield* start("n2"), yield* start("n3")]
+      for (const agent of [n1, n2]) yield* agent.runRooms(withState(Effect.void))
+      yield* n1.until("shards", /all have a warm standby/)
+      assert.match(yield* n1.run("decommission n2"), /^5: [^]*rooms would keep 1 of their 2 copies/)
+      assert.match(yield* n1.run("decommission n2 --allow-fewer --dry-run"), /^0: /)
+
+      const loaded = yield* Latch.make()
+      yield* n3.runRooms(withState(loaded.await))
+      yield* n1.until("decommission n2 --detach", /^0: /)
+      // A drain alone gives the wait up after `warmUp`.
+      assert.match(yield* n1.run("drain n2 --wait"), /^0: /)
+      yield* n1.until("decommission", /waiting for rooms standbys to leave n2/)
+      yield* loaded.open
+      assert.match(yield* n1.run("decommission n2"), /n2 is decommissioned$/)
+      assert.match(yield* n1.run("shards"), /all have a warm standby[^]*\nn3 .* 4 warm/)
+    }).pipe(quietly)
+  )
+
   it.live("refuses a node whose own agent does not allow it", () =>
     Effect.gen(function* () {
-      const start = yield* makeFleet
+      const { start } = yield* makeFleet()
       const n1 = yield* start("n1")
-      yield* start("n2", false)
+      yield* start("n2", { enabled: false })
       yield* eventually(n1.run("decommission n2 --dry-run"), (said) =>
         said.includes("n2 cannot take part: decommission.enabled is not set")
       )

@@ -49,6 +49,10 @@ const makeFleet = Effect.gen(function* () {
     return {
       id,
       leads: Context.get(agent, AgentBlocks).election?.isLeader ?? Effect.succeed(false),
+      term: Effect.map(
+        Context.get(agent, AgentBlocks).election?.leadership ?? Effect.never,
+        ({ term }) => term
+      ),
       health: Context.get(agent, Health),
       stop: Scope.close(scope, Exit.void),
       run: (line: string) =>
@@ -90,6 +94,7 @@ describe("election.strategy: lease", () => {
         const [drained = "", other = ""] = voters.filter((id) => id !== led.id)
         yield* eventually(led.run(`drain ${drained}`), (said) => said.includes("is drained"))
         yield* led.run("pause --for 1h")
+        const formerTerm = yield* led.term
         yield* Effect.forEach(before, ({ id, stop }) => (id === led.id ? Effect.void : stop), {
           concurrency: 3
         })
@@ -100,13 +105,14 @@ describe("election.strategy: lease", () => {
           yield* first.run("drain"),
           new RegExp(`^drained: ${drained}\nautomatic moves are paused until`)
         )
+        assert.isAbove(yield* first.term, formerTerm)
         const rest = yield* Effect.forEach([drained, other, "n4"], (id) => start(id, byLease), {
           concurrency: 3
         })
         yield* eventually(first.run("members"), (said) => said.match(/alive/g)?.length === 4)
         assert.strictEqual(yield* leaderAmong([first, ...rest]), first)
 
-        assert.strictEqual(yield* first.run(`decommission ${first.id}`), `${first.id} is decommissioned`)
+        assert.include(yield* first.run(`decommission ${first.id}`), `${first.id} is decommissioned`)
         yield* first.health.stopRequested ?? Effect.void
         yield* first.stop
         const next = yield* leaderAmong(rest)

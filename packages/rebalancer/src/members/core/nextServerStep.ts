@@ -7,6 +7,7 @@
 /** A server, as all servers that answer describe it together. */
 export interface ClusterServer {
   readonly id: string
+  /** host:port; `node` and the first 8 digits of its id when the cluster has dropped its address. */
   readonly address: string
   /** Whom it replicates; undefined for a primary. */
   readonly primaryId: string | undefined

@@ -45,6 +45,8 @@ const ask = <A, E extends { readonly _tag: string; readonly message: string }>(
 
 const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
 
+const goesOn = "\nthe operation goes on: the same command shows it again, and --cancel stops it"
+
 /** Checks, begins or cancels an operation, and watches it to its end. */
 export const operate = Effect.fnUntraced(function* (node: string, { cancel, detach, ...payload }: Wanted) {
   if (cancel && payload.dryRun === true) return yield* usage("--cancel has no --dry-run")
@@ -58,7 +60,8 @@ export const operate = Effect.fnUntraced(function* (node: string, { cancel, deta
     return yield* new CliFailure({ code: exitCode.refused, detail: describeBlockers(first).join("\n") })
   }
   for (const warning of first.warnings) yield* note(`warning: ${warning}`)
-  const last = detach || payload.dryRun === true ? first : yield* watch(first)
+  const last =
+    detach || payload.dryRun === true ? first : yield* Effect.onInterrupt(watch(first), () => note(goesOn))
   yield* printReport(DecommissionReport, last, () => [describeState(last), ...followUps(last)])
   if (last.state === "cancelled" && !cancel)
     return yield* new CliFailure({ code: exitCode.internal, detail: "the operation was cancelled" })
@@ -86,7 +89,11 @@ export const listOperations = Effect.fnUntraced(function* (wanted: Wanted) {
     report.operations.length === 0
       ? ["no node is decommissioned"]
       : report.operations.flatMap((one) =>
-          [describeState(one)].concat(describeStart(one), describeBlockers(one))
+          [describeState(one)].concat(
+            describeStart(one),
+            describeBlockers(one),
+            one === report.operations.at(-1) ? followUps(one) : []
+          )
         )
   )
 })
@@ -96,7 +103,7 @@ export const recommission = Effect.fnUntraced(function* (node: string) {
   const params = { id: yield* nodeId(node) }
   const report = yield* ask((routes) => routes.recommission({ params }))
   yield* printReport(DecommissionReport, report, () => [
-    `${params.id} is back in service`,
+    `${params.id} is no longer decommissioned or drained`,
     ...followUps(report)
   ])
 })
@@ -108,6 +115,7 @@ const outage = Schedule.upTo(Schedule.spaced("1 second"), { duration: "1 minute"
 const watch = Effect.fnUntraced(function* (first: DecommissionReport) {
   const line = makeProgressLine()
   const printed = new Set<string>()
+  let lastStart = ""
   const read = ask((routes) => routes.progress({ params: { id: first.member } })).pipe(
     Effect.retry({ while: ({ code }) => code === exitCode.unreachable, schedule: outage }),
     Effect.mapError(
@@ -117,16 +125,20 @@ const watch = Effect.fnUntraced(function* (first: DecommissionReport) {
   )
   for (let report = first; ; report = yield* Effect.delay(read, "300 millis")) {
     const start = describeStart(report).join("\n")
-    const news = [...report.changes, start, ...describeBlockers(report)].filter(
-      (text) => text !== "" && !printed.has(text)
-    )
+    const news = [
+      ...report.changes.filter((text) => !printed.has(text)),
+      ...(start === "" || start === lastStart ? [] : [lastStart === "" ? start : `${outdated}\n${start}`]),
+      ...describeBlockers(report).filter((text) => !printed.has(text))
+    ]
+    lastStart = start || lastStart
     if (news.length > 0) yield* line.end
-    for (const text of news)
-      yield* Effect.andThen(
-        note(text),
-        Effect.sync(() => printed.add(text))
-      )
-    if (report.state !== "running" && report.state !== "cancelling") return yield* Effect.as(line.end, report)
+    for (const text of news) printed.add(text)
+    yield* Effect.forEach(news, note, { discard: true })
+    if (!isUnderWay(report)) return yield* Effect.as(line.end, report)
     yield* line.show(progressBar(report))
   }
 })
+
+const outdated = "the members have changed, so the earlier start command is out of date"
+
+const isUnderWay = ({ state }: DecommissionReport): boolean => state === "running" || state === "cancelling"

@@ -4,7 +4,9 @@ import type { Progress } from "../responses.ts"
 
 /** The dry run: steps, warnings and what the operator must do afterwards. */
 export const describePlan = (plan: Progress): ReadonlyArray<string> => [
-  `${titleOf(plan)} takes these steps:`,
+  plan.steps.length === 0 && plan.blockers.length > 0
+    ? `${titleOf(plan)} cannot be planned yet`
+    : `${titleOf(plan)} takes these steps:`,
   ...numbered(plan.steps),
   ...plan.warnings.map((warning) => `warning: ${warning}`),
   ...followUps(plan)

@@ -17,6 +17,10 @@ export interface AgentsFacts {
   /** The addresses of the lease store, host:port, and those of all engine members that leave or have left. */
   readonly storeAddresses: ReadonlyArray<string>
   readonly leavingAddresses: ReadonlyArray<string>
+  /** For leaving addresses, those of the members that replace them. */
+  readonly newAddresses: ReadonlyMap<string, string>
+  /** The address of the node's agent, if `membership.seeds` lists it. */
+  readonly seed: string | undefined
 }
 
 /** A decommissioned voter stays up and votes, but it doesn't count here: its machine may be switched off at any time. */
@@ -54,12 +58,51 @@ export const agentBlockers = ({
 }
 
 /** The edits that remain, in a safe order: a list of voters changes by one at a time, and a dead voter goes first. */
-export const agentEdits = (facts: AgentsFacts): ReadonlyArray<string> => {
-  const { isAlive, isListedPeer, leavingAddresses, node, replacement, storeAddresses, voters } = facts
-  const rolling = "on every agent, and restart them one at a time"
-  const stale = storeAddresses.filter((address) => leavingAddresses.includes(address))
-  const store = stale.length === 0 ? [] : [`take ${listed(stale)} out of election.store ${rolling}`]
-  if (replacement === node) return store
+export const agentEdits = (facts: AgentsFacts): ReadonlyArray<string> =>
+  facts.replacement === facts.node
+    ? storeEdits(facts)
+    : [...storeEdits(facts), ...seedEdits(facts), ...listEdits(facts), ...newAgent(facts)]
+
+const rolling = "on every agent, and restart them one at a time"
+
+/** Voters with different lists give each other no vote. */
+const leaderless = "the agents may have no leader until most of them have the new list"
+
+const storeEdits = ({ leavingAddresses, newAddresses, storeAddresses }: AgentsFacts): ReadonlyArray<string> =>
+  storeAddresses
+    .filter((address) => leavingAddresses.includes(address))
+    .map((address) =>
+      newAddresses.has(address)
+        ? `replace ${address} with ${newAddresses.get(address)} in election.store ${rolling}`
+        : `take ${address} out of election.store ${rolling}`
+    )
+
+/** For a listed voter, the edit of the list says it. */
+const newAgent = ({
+  isAlive,
+  isDead,
+  node,
+  replacement,
+  staying,
+  voters
+}: AgentsFacts): ReadonlyArray<string> =>
+  replacement === undefined || !(isAlive || isDead) || staying.includes(replacement) || voters.includes(node)
+    ? []
+    : [`start an agent beside ${replacement}, with a node.id of its own: that of ${node} stays drained`]
+
+const seedEdits = ({ seed }: AgentsFacts): ReadonlyArray<string> =>
+  seed === undefined
+    ? []
+    : [`replace ${seed} in membership.seeds with the address of an agent that stays; that needs no restart`]
+
+const listEdits = ({
+  isAlive,
+  isDead,
+  isListedPeer,
+  node,
+  replacement,
+  voters
+}: AgentsFacts): ReadonlyArray<string> => {
   const isVoter = voters.includes(node)
   const add =
     isVoter && replacement !== undefined && !voters.includes(replacement)
@@ -72,11 +115,12 @@ export const agentEdits = (facts: AgentsFacts): ReadonlyArray<string> => {
     isVoter || isListedPeer
       ? [`take ${node} out of ${lists} on every other agent, and restart them one at a time`]
       : []
-  const forget = facts.isDead && drop.length === 0 ? [`run coterie force-leave ${node}`] : []
+  const forget = isDead && drop.length === 0 ? [`run coterie force-leave ${node}`] : []
   return [
-    ...store,
     ...forget,
-    ...(isAlive ? [...add, ...drop] : [...drop, ...add]),
+    ...(isAlive ? [...add, ...drop] : [...drop, ...add]).map((edit) =>
+      isVoter ? `${edit}; ${leaderless}` : edit
+    ),
     ...(isVoter && isAlive ? [`stop the agent of ${node}`] : [])
   ]
 }

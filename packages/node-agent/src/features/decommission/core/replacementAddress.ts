@@ -12,18 +12,30 @@ export interface GivenAddress {
   readonly clientPort?: number | undefined
 }
 
-/** Ports default to those of the first member that tells them: list the old one first. */
+/**
+ * Ports default to the old member's. A dead member may not tell its ports; the port that all others have then stands in. Returns the flags that
+ * are missing if the others differ.
+ */
 export const replacementAddress = (
-  { clientPort, host, peerPort }: GivenAddress,
-  members: ReadonlyArray<Addresses>
-): Addresses => {
-  const portIn = (kind: keyof Addresses) =>
-    members.map((member) => /:(\d+)$/.exec(member[kind])?.[1]).find((port) => port !== undefined)
-  return {
-    peerAddress: `${host}:${peerPort ?? portIn("peerAddress")}`,
-    clientAddress: `${host}:${clientPort ?? portIn("clientAddress")}`
+  given: GivenAddress,
+  old: Addresses,
+  others: ReadonlyArray<Addresses>
+): Addresses | { readonly missing: ReadonlyArray<string> } => {
+  const usualPort = (kind: keyof Addresses) => {
+    const ports = [...new Set(others.flatMap((member) => portIn(member[kind]) ?? []))]
+    return portIn(old[kind]) ?? (ports.length === 1 ? ports[0] : undefined)
   }
+  const { clientPort = usualPort("clientAddress"), host, peerPort = usualPort("peerAddress") } = given
+  const missing = [
+    ...(peerPort === undefined ? ["--peer-port"] : []),
+    ...(clientPort === undefined ? ["--client-port"] : [])
+  ]
+  return missing.length > 0
+    ? { missing }
+    : { peerAddress: `${host}:${peerPort}`, clientAddress: `${host}:${clientPort}` }
 }
+
+const portIn = (address: string): string | undefined => /:(\d+)$/.exec(address)?.[1]
 
 /** The host of `host:port` or of a URL, IPv6 in brackets; undefined for none and for "all addresses". */
 export const hostIn = (address = ""): string | undefined => {

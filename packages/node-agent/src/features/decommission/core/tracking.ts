@@ -50,7 +50,7 @@ export const untracked: Tracking = {
 const blockedAfterMillis = 3000
 const repeatingAfterMillis = 20_000
 
-/** Takes a turn in. Problem is reported as a blocker once it has lasted; until then the operation is waiting. */
+/** Records a turn. A problem is reported as a blocker once it has lasted; until then the operation is waiting. */
 export const track = (before: Tracking, turn: Turn, nowMillis: number): Tracking => {
   const { sent, stepsLeft } = turn
   const stall = stallAfter(before.stall, turn, nowMillis)

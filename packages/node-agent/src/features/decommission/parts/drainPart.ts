@@ -6,9 +6,11 @@ import { Effect, Option, Result } from "effect"
 
 import { describeWorkloads } from "../../drain/cli/awaitEmpty.ts"
 import { Overrides } from "../../drain/Overrides.ts"
+import type { Workload } from "../../drain/responses.ts"
 import { Workloads } from "../../drain/Workloads.ts"
+import { shardBlockers, spacesWithCopies } from "../core/shardRoom.ts"
 import { commandOf, type Operation } from "../Operation.ts"
-import { blocked, type Mode, type PartReport, pending } from "./PartReport.ts"
+import { type Mode, type PartReport, pending } from "./PartReport.ts"
 
 /** Takes the next step of the drain. */
 export const stepInDrain = Effect.fnUntraced(function* (operation: Operation, mode: Mode) {
@@ -17,10 +19,12 @@ export const stepInDrain = Effect.fnUntraced(function* (operation: Operation, mo
   const workloads = yield* Workloads
   const decided = yield* (yield* Overrides).latest()
   const movesSlots = valkey?.isWholeShard === true
+  const shards = yield* shardsOutlook(operation, decided)
   // The other parts hand over what an engine's member leads, also where its agent is dead or only advises.
-  const held = (yield* workloads.on(node, asDrained(decided, operation))).filter(
+  const drainable = (yield* workloads.on(node, asDrained(decided, operation))).filter(
     ({ kind }) => kind !== "group" && (kind !== "slots" || movesSlots)
   )
+  const held = withCopies(drainable, shards.copies)
   const isDrained =
     decided.drained.includes(node) &&
     coversTheRightServers(
@@ -35,10 +39,7 @@ export const stepInDrain = Effect.fnUntraced(function* (operation: Operation, mo
   )
   // In mode advise, the operator moves the slots once the drain is there.
   const blockers = stuck.filter(({ kind }) => mode === "act" || kind !== "slots")
-  const noRoom = [
-    ...(yield* shardsWithoutRoom(node, decided)),
-    ...(isDrained ? [] : yield* refusals(operation, decided))
-  ]
+  const noRoom = [...shards.blockers, ...(isDrained ? [] : yield* refusals(operation, decided))]
   const report: PartReport = {
     steps: [
       ...(isDrained ? [] : [`drain ${node}`]),
@@ -54,6 +55,10 @@ export const stepInDrain = Effect.fnUntraced(function* (operation: Operation, mo
   const waitsFor = `${describeWorkloads(held)} to leave ${node}${cause === undefined ? "" : `: ${cause}`}`
   return { ...report, waitsFor, etaMs: yield* workloads.eta(node, held) }
 })
+
+/** Copies are named only when the drain itself waits for nothing more. */
+const withCopies = (drainable: ReadonlyArray<Workload>, copies: ReadonlyArray<Workload>) =>
+  drainable.length > 0 ? drainable : copies
 
 /** Drains the node in the operator's name. */
 export const orderDrain = Effect.fnUntraced(function* (operation: Operation) {
@@ -111,20 +116,19 @@ const refusals = Effect.fnUntraced(function* (operation: Operation, decided: Dec
 })
 
 /** An unreadable directory blocks too: to a drain it looks like a node without shards. */
-const shardsWithoutRoom = Effect.fnUntraced(function* (node: string, { drained }: Decided) {
+const shardsOutlook = Effect.fnUntraced(function* ({ consent, node }: Operation, { drained }: Decided) {
   const directory = yield* Effect.serviceOption(ShardDirectory)
-  if (Option.isNone(directory)) return []
-  const spaces = yield* Effect.result(directory.value.spaces)
-  if (Result.isFailure(spaces))
-    return blocked(`the shards cannot be listed: ${spaces.failure.message}`, "try again").blockers
-  const members = yield* (yield* Membership).members
-  const living = new Set(members.filter(({ state }) => state === "alive").map(({ id }) => id))
-  const canTake = (other: string) => other !== node && living.has(other) && !drained.includes(other)
-  return spaces.success
-    .filter(({ processes }) => processes.some((process) => process.node === node && process.shards > 0))
-    .filter(({ processes }) => !processes.some((process) => canTake(process.node) && process.capacity > 0))
-    .map(({ name }) => ({
-      problem: `no other process can run the shards of ${name}`,
-      remedy: "start one, or undrain one"
-    }))
+  const spaces = yield* Effect.result(Option.isNone(directory) ? Effect.succeed([]) : directory.value.spaces)
+  if (Result.isFailure(spaces)) {
+    const problem = `the shards cannot be listed: ${spaces.failure.message}`
+    return { blockers: [{ problem, remedy: "try again" }], copies: [] }
+  }
+  const takers = (yield* (yield* Membership).members)
+    .filter(({ id, state }) => state === "alive" && id !== node && !drained.includes(id))
+    .map(({ id }) => id)
+  const departure = { node, takers, allowsFewer: consent.allowsFewer === true }
+  return {
+    blockers: shardBlockers(spaces.success, departure),
+    copies: spacesWithCopies(spaces.success, departure).map((name) => ({ kind: "standbys", name }))
+  }
 })

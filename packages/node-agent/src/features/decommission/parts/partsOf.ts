@@ -1,6 +1,7 @@
 /** The parts of an operation, in the order in which they run. */
 import { Effect } from "effect"
 
+import { unreadableRemedy } from "../groupDelegates.ts"
 import { MemberDrivers } from "../MemberDrivers.ts"
 import type { Operation } from "../Operation.ts"
 import { stepInDrain } from "./drainPart.ts"
@@ -13,9 +14,7 @@ export const partsOf = (operation: Operation, mode: Mode) => {
   const inGroups = groups.map((intent) =>
     MemberDrivers.use((drivers) => drivers.groups.step({ intent, consent, mode })).pipe(
       Effect.map((report) => (groups.length > 1 ? named(intent.group, report) : report)),
-      Effect.catch((problem) =>
-        Effect.succeed(blocked(problem, "coterie store shows the group and its members"))
-      )
+      Effect.catch((problem) => Effect.succeed(blocked(problem, unreadableRemedy)))
     )
   )
   const inValkey =

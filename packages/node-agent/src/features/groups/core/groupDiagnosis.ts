@@ -87,8 +87,22 @@ const findingsOf = (view: GroupView): ReadonlyArray<Finding> => {
       }
     ]
   const readers = replicas.filter(({ answers, role }) => role === "nonVoter" && answers === false)
-  return [...silent(missing, spare === 0), ...silent(readers, false)]
+  const started = readers.filter((replica) => !isUnstarted(replica))
+  return [
+    ...silent(missing, spare === 0),
+    ...silent(started, false),
+    ...readers.filter(isUnstarted).map(unstarted)
+  ]
 }
+
+/** An etcd learner has no name until it has started, so only its address tells the operator which one it is. */
+const isUnstarted = ({ detail }: ReplicaView): boolean => detail?.includes("has not started") === true
+
+const unstarted = (learner: ReplicaView): Finding => ({
+  predicate: () =>
+    `: the new member at ${learner.address} (id ${learner.id}) has not started: start it, or remove it`,
+  faults: silentFaults([learner])
+})
 
 const silent = (replicas: ReadonlyArray<ReplicaView>, isLastLoss: boolean): ReadonlyArray<Finding> => {
   if (replicas.length === 0) return []

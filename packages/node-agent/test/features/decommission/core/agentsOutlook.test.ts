@@ -15,7 +15,9 @@ const facts: AgentsFacts = {
   isDead: false,
   isListedPeer: true,
   storeAddresses: [],
-  leavingAddresses: ["a:2379"]
+  leavingAddresses: ["a:2379"],
+  newAddresses: new Map(),
+  seed: undefined
 }
 
 const problems = (change: Partial<AgentsFacts>) =>
@@ -41,6 +43,18 @@ it("the last address of the lease store stays, and any other is an edit", () => 
   assert.match(problems({ voters: [], storeAddresses: ["a:2379"] }).join(), /lease store only at a:2379/)
   const spare = { voters: [], isListedPeer: false, storeAddresses: ["a:2379", "b:2379"] }
   assert.deepStrictEqual([problems(spare), verbs(spare)], [[], ["take a:2379"]])
+})
+
+it("the lists of the store's addresses and of seeds do not shrink with a replacement", () => {
+  const lists = {
+    storeAddresses: ["a:2379", "b:2379"],
+    newAddresses: new Map([["a:2379", "d:2379"]]),
+    seed: "a:7483"
+  }
+  assert.match(
+    agentEdits({ ...facts, voters: [], isListedPeer: false, replacement: "n4", ...lists }).join("\n"),
+    /^replace a:2379 with d:2379 in election.store .*\nreplace a:7483 in membership.seeds .*\nstart an agent beside n4[^\n]*$/
+  )
 })
 
 it("a living voter leaves the list after its replacement has joined it, a dead one before", () => {

@@ -1,0 +1,99 @@
+/** How an operator's request gets from any agent to the one that leads, and how that one answers it. */
+import { askLeader, type Election } from "@coterie/election"
+import { NodeId, PeerCall, PeerCalls } from "@coterie/membership"
+import { Effect, Schedule, Schema } from "effect"
+
+import { leaderUnavailable, LeaderUnavailable, MutationRefused, NotThere } from "../../api/problems.ts"
+import { AgentElection } from "../../runtime/election/AgentElection.ts"
+import { abandonWhen } from "./abandonCall.ts"
+import { DecommissionRefused } from "./api.ts"
+import { type Coordinator, makeCoordinator } from "./coordinator.ts"
+import type { Ledger } from "./Ledger.ts"
+import { begin, cancel, find, recommission } from "./orders.ts"
+import { DecommissionRequest, Progress } from "./responses.ts"
+
+const order = { node: NodeId, by: Schema.String }
+const Request = Schema.TaggedUnion({
+  list: {},
+  show: { node: NodeId },
+  begin: { ...order, request: DecommissionRequest },
+  cancel: order,
+  recommission: order
+})
+/** A request about the operations. Each may be repeated. */
+export type Request = typeof Request.Type
+
+const Refusal = Schema.Union([DecommissionRefused, LeaderUnavailable, MutationRefused, NotThere])
+
+/** Puts a request to the agent that leads. Only `list` is answered with more or fewer reports than one. */
+export type AskLeader = (request: Request) => Effect.Effect<ReadonlyArray<Progress>, typeof Refusal.Type>
+
+const requestCall = PeerCall.make({
+  name: "decommission.request",
+  request: Request,
+  reply: Schema.Array(Progress),
+  error: Refusal,
+  timeout: "80 seconds",
+  isSlow: true,
+  replyBytesMax: 4_194_304
+})
+
+/** Answers requests and carries the operations out whenever this agent leads, until the scope closes. */
+export const makeLeaderRequests = Effect.fnUntraced(function* (
+  ledger: Ledger,
+  election: Election["Service"]
+) {
+  const coordinator = yield* makeCoordinator(ledger, election)
+  const services = yield* Effect.context<Effect.Services<ReturnType<typeof answer> | Coordinator["duty"]>>()
+  const here: AskLeader = (request) => Effect.provideContext(answer(ledger, coordinator, request), services)
+  // Without the circuit breaker: it would refuse an operator for 10 s after the leader is back.
+  const calls = yield* PeerCalls
+  yield* requestCall.serve(calls, here)
+  yield* (yield* AgentElection).whileLeading(Effect.provideContext(coordinator.duty, services))
+  const ask = askLeader(
+    abandonWhen(requestCall, (leader) => untilDeposed(election, leader)),
+    { election, calls, here, patience: "10 seconds", isTransient: Schema.is(LeaderUnavailable) }
+  )
+  return (request: Request) =>
+    Effect.catchTag(ask(request), "NoLeader", (error) => Effect.fail(leaderUnavailable(error)))
+})
+
+const untilDeposed = Effect.fnUntraced(function* ({ leadership }: Election["Service"], leader: string) {
+  const { term } = yield* leadership
+  yield* Effect.repeat(leadership, {
+    schedule: Schedule.spaced("250 millis"),
+    until: (now) => now.leader !== leader || now.term !== term
+  })
+  return "it no longer leads"
+})
+
+const answer = Effect.fnUntraced(function* (ledger: Ledger, coordinator: Coordinator, request: Request) {
+  const { between, forget, progress } = coordinator
+  const show = Effect.fnUntraced(function* (node: string) {
+    return yield* progress(yield* find(ledger, node), yield* ledger.read)
+  })
+  switch (request._tag) {
+    case "list": {
+      const all = yield* ledger.read
+      return yield* Effect.forEach(all, (operation) => progress(operation, all))
+    }
+    case "show":
+      return [yield* show(request.node)]
+    case "begin": {
+      const isDryRun = request.request.dryRun === true
+      const plan = yield* between(
+        Effect.tap(begin(ledger, request, request.request), (made) =>
+          made === undefined || isDryRun ? Effect.void : forget
+        )
+      )
+      if (isDryRun && plan !== undefined) return [plan]
+      return [{ ...(yield* show(request.node)), warnings: plan?.warnings ?? [] }]
+    }
+    case "cancel":
+      return [
+        yield* Effect.andThen(between(Effect.andThen(cancel(ledger, request), forget)), show(request.node))
+      ]
+    case "recommission":
+      return [yield* between(recommission(ledger, request))]
+  }
+})
