@@ -8,7 +8,13 @@ import { Context, Duration, Effect, FileSystem, Layer, Ref, Schema } from "effec
 import type { ChildProcessSpawner } from "effect/process"
 
 import { newSwimKey } from "../config/sections/swimKey.ts"
-import { type DemoEvent, type DemoState, emptyDemo, observe } from "./core/demoState.ts"
+import {
+  type DemoEvent,
+  type DemoState,
+  emptyDemo,
+  observe,
+  whyFirstLeaderNotMeasured
+} from "./core/demoState.ts"
 import { demoTiming } from "./core/demoTiming.ts"
 import { farthestNode, type Latencies } from "./core/latencies.ts"
 import { freePorts } from "./fleet/freePorts.ts"
@@ -85,6 +91,8 @@ const make = Effect.fnUntraced(function* (program: NodeProgram, { latencies, mem
         return record({ _tag: "Seen", node, status: report.status })
       case "Decided":
         return record({ _tag: "Decided", decision: seenDecision(node, report.decision) })
+      case "Read":
+        return record({ _tag: "Read", sample: report })
       case "Written":
         return writes.end(report.request, { millis: report.millis, failure: report.failure })
       case "Loaded":
@@ -100,6 +108,12 @@ const make = Effect.fnUntraced(function* (program: NodeProgram, { latencies, mem
     stateFolder,
     swimKey: membership === "swim" ? newSwimKey() : undefined
   })
+  // On a busy machine the agent could otherwise move the leader before there is anything to compare with.
+  yield* Effect.delay(Ref.get(state), "20 millis").pipe(
+    Effect.repeat({ until: (now) => whyFirstLeaderNotMeasured(now) === undefined }),
+    Effect.andThen(fleet.tell(firstLeader, { _tag: "AllowTransfer" })),
+    Effect.forkScoped
+  )
   return Demo.of({
     latencies,
     state: Ref.get(state),
@@ -148,7 +162,16 @@ const startAll = Effect.fnUntraced(
     const starts = new Map(
       ids.map((self): [string, Start] => [
         self,
-        { _tag: "Start", self, nodes, rttMillis: latencies[self] ?? {}, timing, stateFolder, swimKey }
+        {
+          _tag: "Start",
+          self,
+          nodes,
+          rttMillis: latencies[self] ?? {},
+          timing,
+          stateFolder,
+          swimKey,
+          reader: bootstrapLeader
+        }
       ])
     )
     const together = { concurrency: "unbounded", discard: true } as const

@@ -1,8 +1,8 @@
 /**
  * The consensus group that the demo's nodes host themselves: `LeasedQuorumElection` says who leads, and a majority acknowledges each write.
  *
- * Its messages are calls between members, so they take the same delayed links as heartbeats. The value is in memory only and nobody reads it,
- * so a new leader does not look for the newest one.
+ * Its messages are calls between members, so they take the same delayed links as heartbeats. The value is in memory only, and the demo only
+ * times its reads, so a new leader does not look for the newest one.
  */
 import {
   askLeader,
@@ -45,6 +45,10 @@ export class EmbeddedGroup extends Context.Service<
     readonly election: Election["Service"]
     /** What this voter holds now. */
     readonly value: Effect.Effect<string>
+    /** The position of `value` in the order of all versions. */
+    readonly position: Effect.Effect<number>
+    /** A strong read: the leader has a majority store its value again. Answers that value and its new position. */
+    readonly confirm: Effect.Effect<{ readonly position: number; readonly value: string }, WriteFailed>
     /** Returns once `first` leads the new group: whoever is elected before hands leadership to it. */
     begin(first: NodeId): Effect.Effect<void>
     /** Writes through this voter, which forwards to the leader when it does not lead; done once a majority holds it. */
@@ -69,6 +73,8 @@ const valueLengthMax = 256
 const Value = Schema.String.check(Schema.isMaxLength(valueLengthMax))
 const Version = Schema.Struct({ term: Schema.Int, index: Schema.Int, value: Value })
 
+const positionOf = ({ index, term }: typeof Version.Type): number => term * 2 ** 32 + index
+
 const storeCall = PeerCall.make({ name: "group.store", request: Version, reply: Schema.Boolean })
 const pingCall = PeerCall.make({ name: "group.ping" })
 
@@ -85,10 +91,11 @@ const make = Effect.fnUntraced(function* (options: EmbeddedGroupOptions) {
   const calls = yield* PeerCalls
   const election = yield* Election
   const { beatNow = Effect.never, configured: voters } = yield* Heartbeats
-  const { lead, value } = yield* makeReplica(timeout)
+  const { held, lead } = yield* makeReplica(timeout)
   const writeCall = PeerCall.make({
     name: "group.write",
-    request: Schema.String,
+    request: Schema.NullOr(Schema.String),
+    reply: Version,
     error: WriteFailed,
     timeout
   })
@@ -96,17 +103,23 @@ const make = Effect.fnUntraced(function* (options: EmbeddedGroupOptions) {
   yield* pingCall.serve(calls, () => Effect.void)
 
   const writeAtLeader = askLeader(writeCall, { election, calls, here: lead })
-  const writeOnce = Effect.fn("EmbeddedGroup.write")(function* (payload: string) {
+  const writeOnce = Effect.fn("EmbeddedGroup.write")(function* (payload: string | null) {
     // `NoLeader` alone does not say whether the write may have happened.
     if ((yield* election.leadership).leader === undefined) return yield* notLeading()
-    yield* Effect.catchTag(writeAtLeader(payload), "NoLeader", ({ detail }) => Effect.fail(failed(detail)))
+    return yield* Effect.catchTag(writeAtLeader(payload), "NoLeader", ({ detail }) =>
+      Effect.fail(failed(detail))
+    )
   })
+  const write = (payload: string | null) =>
+    Effect.retry(writeOnce(payload), { ...untilLed, while: ({ refused }) => refused })
 
   return EmbeddedGroup.of({
     options,
     voters,
     election,
-    value,
+    value: Effect.map(held, ({ value }) => value),
+    position: Effect.map(held, positionOf),
+    confirm: Effect.map(write(null), (version) => ({ position: positionOf(version), value: version.value })),
     begin: (first) => {
       const leads = Stream.runDrain(Stream.takeUntil(election.changes, ({ leader }) => leader === first))
       const handOver = Effect.retry(election.transfer(first), Schedule.spaced("50 millis"))
@@ -114,7 +127,7 @@ const make = Effect.fnUntraced(function* (options: EmbeddedGroupOptions) {
       const hurry = Effect.forever(beatNow)
       return Effect.raceAllFirst([leads, hurry, Effect.andThen(Effect.ignore(handOver), Effect.never)])
     },
-    write: (payload) => Effect.retry(writeOnce(payload), { ...untilLed, while: ({ refused }) => refused }),
+    write: (payload) => Effect.asVoid(write(payload)),
     ping: Effect.fn("EmbeddedGroup.ping")(function* (peer) {
       const [roundTrip] = yield* Effect.timed(pingCall.call(calls, peer, undefined, { timeout }))
       return roundTrip
@@ -139,8 +152,9 @@ const makeReplica = Effect.fnUntraced(function* (timeout: Duration.Duration) {
   }
   yield* storeCall.serve(calls, (version) => Effect.sync(() => store(version)))
 
-  /** Writes as the leader; done once a majority holds the value. */
-  const lead = Effect.fnUntraced(function* (value: string) {
+  /** Writes as the leader; done once a majority holds the value. Null writes the value that it has. */
+  const lead = Effect.fnUntraced(function* (given: string | null) {
+    const value = given ?? held.value
     if (!Schema.is(Value)(value)) return yield* failed(`a value has at most ${valueLengthMax} characters`)
     const { leader, term } = yield* election.leadership
     if (leader !== self) return yield* notLeading()
@@ -164,6 +178,7 @@ const makeReplica = Effect.fnUntraced(function* (timeout: Duration.Duration) {
       Stream.runCount
     )
     if (acknowledged !== needed) return yield* failed("no majority answered")
+    return payload
   })
-  return { lead, value: Effect.sync(() => held.value) }
+  return { lead, held: Effect.sync(() => held) }
 })

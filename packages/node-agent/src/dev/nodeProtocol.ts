@@ -38,8 +38,12 @@ export const NodeCommand = Schema.TaggedUnion({
     /** The key of the agents' SWIM; absent where they know each other by heartbeats. */
     swimKey: Schema.optional(Schema.String),
     /** Who leads the new group; absent after a restart. */
-    bootstrapLeader: Schema.optional(Schema.String)
+    bootstrapLeader: Schema.optional(Schema.String),
+    /** The node that times its reads. */
+    reader: Schema.optional(Schema.String)
   },
+  /** To the first leader: it has been measured, so its agent may move the group now. */
+  AllowTransfer: {},
   Write: { request: Schema.Int, value: Schema.String }
 })
 /** A command to a node. */
@@ -66,6 +70,8 @@ export const NodeReport = Schema.TaggedUnion({
   Failed: { detail: Schema.String },
   Status: { status: NodeStatus },
   Decided: { decision: Decision },
+  /** A strong read and then a bounded one, both under this leader. */
+  Read: { leader: Schema.String, strongMillis: Millis, boundedMillis: Millis },
   /** A write ended; `failure` says why it was not acknowledged. */
   Written: { request: Schema.Int, millis: Millis, failure: Schema.optional(Schema.String) }
 })

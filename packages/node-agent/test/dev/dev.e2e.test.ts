@@ -28,6 +28,9 @@ describe("coterie dev --once", () => {
     // Through e a write goes there and back twice, 256 ms each time; afterwards not even once.
     assert.isAtLeast(before.writeP50Millis ?? 0, 2 * 255)
     assert.isBelow(after.writeP50Millis ?? Infinity, 256)
+    // A strong read at e takes the round trip whoever leads; a bounded one does not.
+    for (const { strongReadP50Millis } of [before, after]) assert.isAtLeast(strongReadP50Millis ?? 0, 255)
+    assert.isBelow(after.boundedReadP50Millis ?? Infinity, 255)
     assert.isAtLeast(Math.min(...Object.values(before.rttRowMillis)), 255)
     assert.isBelow(Math.min(...Object.values(after.rttRowMillis)), 255)
     assert.match(report.decisions.at(-1) ?? "", /^[a-d]: stay: no other voter is better$/)

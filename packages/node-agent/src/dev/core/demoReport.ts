@@ -1,14 +1,24 @@
-/** The demo in numbers: writes and round trips under the first leader, and under the one that leads in the end. */
-import { agreedLeader, decisionLine, type DemoState, type SeenTransfer, writesLedBy } from "./demoState.ts"
+/** The demo in numbers: writes, reads and round trips under the first leader, and under the one that leads in the end. */
+import {
+  agreedLeader,
+  decisionLine,
+  type DemoState,
+  readsUnder,
+  type SeenTransfer,
+  writesLedBy
+} from "./demoState.ts"
 import { percentile } from "./percentile.ts"
 
-/** How writes went under one leader. */
+/** How writes and reads went under one leader. */
 export interface Placement {
   readonly leader: string | null
   /** Acknowledged writes that were measured. */
   readonly writes: number
   readonly writeP50Millis: number | null
   readonly writeP95Millis: number | null
+  /** Of reads at the node that led first: strong ones, and those with a bound on their age. To 1 us. */
+  readonly strongReadP50Millis: number | null
+  readonly boundedReadP50Millis: number | null
   /** Round trips from the leader, as its agent measured them. */
   readonly rttRowMillis: Readonly<Record<string, number>>
 }
@@ -56,11 +66,20 @@ export const demoReport = (
 
 const placementOf = (state: DemoState, leader: string | undefined): Placement => {
   const writes = writesLedBy(state, leader)
+  const readP50 = (kind: "strongMillis" | "boundedMillis") => {
+    const p50 = percentile(
+      readsUnder(state, leader).map((read) => read[kind]),
+      0.5
+    )
+    return p50 === undefined ? null : Math.round(p50 * 1000) / 1000
+  }
   return {
     leader: leader ?? null,
     writes: writes.length,
     writeP50Millis: roundOrNull(percentile(writes, 0.5)),
     writeP95Millis: roundOrNull(percentile(writes, 0.95)),
+    strongReadP50Millis: readP50("strongMillis"),
+    boundedReadP50Millis: readP50("boundedMillis"),
     rttRowMillis: Object.fromEntries(
       Object.entries(rttRow(state, leader)).map(([id, millis]) => [id, round(millis)])
     )

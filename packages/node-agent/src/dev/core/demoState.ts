@@ -50,6 +50,17 @@ export interface WriteSample {
   readonly atMillis: number
 }
 
+/** A strong read and a bounded read at the node that led first. */
+export interface ReadSample {
+  /** Who led during both. */
+  readonly leader: string
+  readonly strongMillis: number
+  readonly boundedMillis: number
+}
+
+/** How old the demo's bounded reads may be. */
+export const stalenessSeconds = 2
+
 /** One node of the demo. */
 export interface DemoNode {
   readonly id: string
@@ -67,6 +78,8 @@ export interface DemoState {
   readonly firstLeader: string
   /** The latest writes, oldest first. */
   readonly writes: ReadonlyArray<WriteSample>
+  /** The latest reads, oldest first. */
+  readonly reads: ReadonlyArray<ReadSample>
   /** Writes that were not acknowledged, since the start. */
   readonly failedWrites: number
   /** The latest decisions of agents beside the leader, oldest first; one that says the same again is left out. */
@@ -82,9 +95,11 @@ export type DemoEvent =
   | { readonly _tag: "Seen"; readonly node: string; readonly status: SeenStatus }
   | { readonly _tag: "Died"; readonly node: string; readonly lastWords: string }
   | { readonly _tag: "Decided"; readonly decision: SeenDecision }
+  | { readonly _tag: "Read"; readonly sample: ReadSample }
   | { readonly _tag: "Wrote"; readonly sample: WriteSample }
 
 const writesKept = 5000
+const readsKept = 1000
 const decisionsKept = 200
 
 /** A demo of which nothing is known yet. */
@@ -92,6 +107,7 @@ export const emptyDemo = (ids: ReadonlyArray<string>, firstLeader: string): Demo
   nodes: ids.map((id) => ({ id, phase: "starting", opsUrl: undefined, status: undefined, lastWords: "" })),
   firstLeader,
   writes: [],
+  reads: [],
   failedWrites: 0,
   decisions: [],
   newest: {}
@@ -110,6 +126,8 @@ export const observe = (state: DemoState, event: DemoEvent): DemoState => {
       return changeNode(state, event.node, { phase: "dead", status: undefined, lastWords: event.lastWords })
     case "Decided":
       return decide(state, event.decision)
+    case "Read":
+      return { ...state, reads: [...state.reads, event.sample].slice(-readsKept) }
     case "Wrote":
       return {
         ...state,
@@ -170,6 +188,10 @@ export const writesLedBy = (state: DemoState, leader: string | undefined): Reado
     leader !== undefined && write.leader === leader && write.failure === undefined ? [write.millis] : []
   )
 
+/** The reads that ran while this node led. */
+export const readsUnder = ({ reads }: DemoState, leader: string | undefined): ReadonlyArray<ReadSample> =>
+  reads.filter((read) => read.leader === leader)
+
 /** The newest decision of the agent beside this node. */
 export const newestDecision = ({ newest }: DemoState, node: string | undefined): SeenDecision | undefined =>
   node === undefined ? undefined : newest[node]
@@ -179,6 +201,16 @@ export const decisionLine = ({ node, sentence }: SeenDecision): string => `${nod
 
 /** Fewest writes by which a leader is judged. */
 const writesNeeded = { before: 3, after: 20 } as const
+const readsNeeded = 3
+
+/** Why the first leader must stay for now, or undefined when it can be compared with the next. */
+export const whyFirstLeaderNotMeasured = (state: DemoState): string | undefined => {
+  const { firstLeader } = state
+  const writes = writesLedBy(state, firstLeader).length
+  if (writes < writesNeeded.before) return `${firstLeader} led for too few writes to compare: ${writes}`
+  const reads = readsUnder(state, firstLeader).length
+  return reads < readsNeeded ? `${firstLeader} led for too few reads to compare: ${reads}` : undefined
+}
 
 /** Why the demo is not done yet, or undefined when its leader is well placed and measured. */
 export const whyNotPlaced = (state: DemoState): string | undefined => {
@@ -201,10 +233,12 @@ const whyLeaderNotPlaced = (state: DemoState): string | undefined => {
   if (decision === undefined) return `the agent of the leader ${leader} has not decided anything yet`
   if (decision.term !== latestTerm(state) || !decision.wellPlaced)
     return `${leader} leads: ${decision.sentence}`
-  const [before, after] = [state.firstLeader, leader].map((node) => writesLedBy(state, node).length)
-  if ((before ?? 0) < writesNeeded.before)
-    return `${state.firstLeader} led for too few writes to compare: ${before}`
-  return (after ?? 0) < writesNeeded.after
-    ? `only ${after} writes were measured with ${leader} as leader`
-    : undefined
+  return whyFirstLeaderNotMeasured(state) ?? whyNextLeaderNotMeasured(state, leader)
+}
+
+const whyNextLeaderNotMeasured = (state: DemoState, leader: string): string | undefined => {
+  const writes = writesLedBy(state, leader).length
+  if (writes < writesNeeded.after) return `only ${writes} writes were measured with ${leader} as leader`
+  const reads = readsUnder(state, leader).length
+  return reads < readsNeeded ? `only ${reads} reads were measured with ${leader} as leader` : undefined
 }

@@ -49,23 +49,10 @@ export const makeNodeFleet = Effect.fnUntraced(function* (
   const running = new Map<string, Running>()
 
   /** The life of one process, from its start to its end. */
-  const live = Effect.fnUntraced(function* (node: string, { loaded, started }: Running) {
-    const progress = (report: NodeReport, self: NodeProcess): Effect.Effect<unknown> => {
-      switch (report._tag) {
-        case "Loaded":
-          return Deferred.succeed(loaded, self)
-        case "Started":
-          return Deferred.succeed(started, undefined)
-        case "Failed":
-          return Deferred.fail(started, new NodeFailed({ node, detail: report.detail }))
-        case "Status":
-        case "Decided":
-        case "Written":
-          return Effect.void
-      }
-    }
+  const live = Effect.fnUntraced(function* (node: string, entry: Running) {
+    const { loaded, started } = entry
     const process = yield* spawnNode(program, (report, self) =>
-      Effect.andThen(onReport(node, report), progress(report, self))
+      Effect.andThen(onReport(node, report), progress(node, entry, report, self))
     )
     const lastWords = yield* process.ended
     running.delete(node)
@@ -108,3 +95,25 @@ export const makeNodeFleet = Effect.fnUntraced(function* (
 
   return { isRunning: (node) => running.has(node), load, begin, tell, kill }
 })
+
+/** Takes note of a report that ends a step of the start. */
+const progress = (
+  node: string,
+  { loaded, started }: Running,
+  report: NodeReport,
+  self: NodeProcess
+): Effect.Effect<unknown> => {
+  switch (report._tag) {
+    case "Loaded":
+      return Deferred.succeed(loaded, self)
+    case "Started":
+      return Deferred.succeed(started, undefined)
+    case "Failed":
+      return Deferred.fail(started, new NodeFailed({ node, detail: report.detail }))
+    case "Status":
+    case "Decided":
+    case "Read":
+    case "Written":
+      return Effect.void
+  }
+}

@@ -27,16 +27,21 @@ type Embedded = EmbeddedGroup["Service"]
 type Operation = ConsensusError["operation"]
 type Reason = ConsensusError["reason"]
 
-/** The embedded group as an engine with one group; `addressOf` says where a voter listens, for people. */
+/** The embedded group as an engine with one group; `addressOf` says where a voter listens, for people. A transfer waits for `mayTransfer`. */
 export const layerEmbeddedConsensusGroups = (
-  addressOf: (voter: string) => string
+  addressOf: (voter: string) => string,
+  mayTransfer: Effect.Effect<void> = Effect.void
 ): Layer.Layer<ConsensusGroups, never, EmbeddedGroup> =>
   Layer.effect(
     ConsensusGroups,
-    Effect.map(EmbeddedGroup, (embedded) => asEngine(embedded, addressOf))
+    Effect.map(EmbeddedGroup, (embedded) => asEngine(embedded, addressOf, mayTransfer))
   )
 
-const asEngine = (embedded: Embedded, addressOf: (voter: string) => string): ConsensusGroups["Service"] => {
+const asEngine = (
+  embedded: Embedded,
+  addressOf: (voter: string) => string,
+  mayTransfer: Effect.Effect<void>
+): ConsensusGroups["Service"] => {
   const { election, voters } = embedded
   const status = Effect.map(election.leadership, ({ leader, term }): GroupStatus => ({
     group: embeddedGroupName,
@@ -67,7 +72,11 @@ const asEngine = (embedded: Embedded, addressOf: (voter: string) => string): Con
     reachability: (group) => on("reachability", group, reachability(embedded)),
     probe: (group, replica) => on("probe", group, probe(embedded, replica)),
     transferLeadership: (group, target, options) =>
-      on("transfer", group, transfer(embedded, status, { target, term: options?.term }))
+      on(
+        "transfer",
+        group,
+        Effect.andThen(mayTransfer, transfer(embedded, status, { target, term: options?.term }))
+      )
   })
 }
 

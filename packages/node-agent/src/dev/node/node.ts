@@ -1,6 +1,6 @@
 import { LeaderLocality } from "@coterie/locality"
 import { Membership } from "@coterie/membership"
-import { type Cause, Context, Deferred, Duration, Effect, Layer, Queue, Stdio, Stream } from "effect"
+import { type Cause, Context, Deferred, Duration, Effect, Latch, Layer, Queue, Stdio, Stream } from "effect"
 
 import { ApiServer } from "../../api/ApiServer.ts"
 import { builtInFeatures } from "../../features/builtIn.ts"
@@ -23,6 +23,7 @@ import {
   peerAddress,
   type StartNode
 } from "./nodeConfig.ts"
+import { timeReads } from "./timeReads.ts"
 
 type Write = Extract<NodeCommand, { _tag: "Write" }>
 type Group = EmbeddedGroup["Service"]
@@ -36,12 +37,25 @@ export const runNode = Effect.gen(function* () {
   const reports = yield* Queue.sliding<NodeReport, Cause.Done>(1000)
   const report: Report = (next) => Queue.offer(reports, next)
   const group = yield* Deferred.make<Group>()
-  const obey = (command: NodeCommand) =>
-    command._tag === "Start"
-      ? Effect.tapError(start(command, group, report), ({ message }) =>
-          report({ _tag: "Failed", detail: message })
+  const mayTransfer = yield* Latch.make()
+  const obey = (command: NodeCommand) => {
+    switch (command._tag) {
+      case "Start":
+        return Effect.tapError(
+          start(
+            command,
+            group,
+            report,
+            command.bootstrapLeader === command.self ? mayTransfer.await : Effect.void
+          ),
+          ({ message }) => report({ _tag: "Failed", detail: message })
         )
-      : Effect.forkScoped(write(command, group, report))
+      case "AllowTransfer":
+        return Effect.asVoid(mayTransfer.open)
+      case "Write":
+        return Effect.asVoid(Effect.forkScoped(write(command, group, report)))
+    }
+  }
 
   const reporting = Stream.fromQueue(reports).pipe(Stream.mapEffect(reportLine), Stream.run(stdio.stdout()))
   const obeying = report({ _tag: "Loaded" }).pipe(
@@ -55,14 +69,15 @@ export const runNode = Effect.gen(function* () {
 const start = Effect.fnUntraced(function* (
   command: StartNode,
   ready: Deferred.Deferred<Group>,
-  report: Report
+  report: Report,
+  mayTransfer: Effect.Effect<void>
 ) {
   const config = yield* agentConfig(command)
   const context = yield* Layer.build(
     makeAgent(builtInFeatures).layer(config, {
       localityOptions,
       ...delayedTransports(command, config),
-      consensusGroups: layerEmbeddedConsensusGroups((id) => peerAddress(command, id)).pipe(
+      consensusGroups: layerEmbeddedConsensusGroups((id) => peerAddress(command, id), mayTransfer).pipe(
         // The agent builds its engine; the node's own writes go to the same one.
         Layer.tap(() => Effect.flatMap(EmbeddedGroup, (group) => Deferred.succeed(ready, group))),
         Layer.provide(embeddedGroup(command))
@@ -76,6 +91,7 @@ const start = Effect.fnUntraced(function* (
   yield* Effect.flatMap(Effect.provideContext(statusOf(group), context), (status) =>
     report({ _tag: "Status", status })
   ).pipe(Effect.andThen(Effect.sleep(statusInterval)), Effect.forever, Effect.forkScoped)
+  if (command.reader === command.self) yield* Effect.forkScoped(timeReads(group, report))
   if (locality !== undefined) {
     const decided = Stream.runForEach(locality.decisions, (decision) => report({ _tag: "Decided", decision }))
     yield* Effect.forkScoped(decided)

@@ -1,21 +1,26 @@
 /** The report as a person reads it: a table of before and after, and why. */
 import { tableLines } from "../../cli/print/table.ts"
 import type { DemoReport, Placement } from "../core/demoReport.ts"
+import { stalenessSeconds } from "../core/demoState.ts"
 
 /** The report as text, without colours. */
 export const renderReport = (report: DemoReport): string => {
   const columns = [report.before, report.after]
+  const far = report.before.leader
   const rows = [
     ["leader", ...columns.map(({ leader }) => leader ?? "none")],
     ["write p50", ...columns.map(({ writeP50Millis }) => millis(writeP50Millis))],
     ["write p95", ...columns.map(({ writeP95Millis }) => millis(writeP95Millis))],
     ["writes measured", ...columns.map(({ writes }) => String(writes))],
+    [`strong read at ${far}`, ...columns.map(({ strongReadP50Millis }) => millis(strongReadP50Millis))],
+    [`bounded read at ${far}`, ...columns.map(({ boundedReadP50Millis }) => millis(boundedReadP50Millis))],
     ["nearest voter", ...columns.map(nearest)]
   ]
   return [
     ...tableLines(["", "BEFORE", "AFTER"], rows),
     "",
     verdict(report),
+    ...(report.ok ? [readsVerdict(report)] : []),
     `Transfers: ${report.transfers.length}; failed writes: ${report.failedWrites}; longest gap between writes: ${millis(report.longestGapMillis)}.`,
     "",
     "DECISIONS",
@@ -28,6 +33,9 @@ const verdict = ({ after, before, ok, reason, seconds, writers }: DemoReport): s
   const ratio = (before.writeP50Millis ?? 0) / (after.writeP50Millis ?? 1)
   return `Writes through ${writers.join(", ")} are ${ratio.toFixed(1)} times as fast after ${seconds} s.`
 }
+
+const readsVerdict = ({ after, before }: DemoReport): string =>
+  `A read at ${before.leader} takes ${millis(after.boundedReadP50Millis)} instead of ${millis(after.strongReadP50Millis)} if it may be ${stalenessSeconds} s old.`
 
 const millis = (value: number | null): string => (value === null ? "-" : `${value.toFixed(1)} ms`)
 

@@ -1,4 +1,4 @@
-/** The live view as text: nodes, the leader's round trips, writes, decisions with their reasons. */
+/** The live view as text: nodes, the leader's round trips, writes, reads, decisions with their reasons. */
 import { tableLines } from "../../cli/print/table.ts"
 import {
   agreedLeader,
@@ -8,13 +8,15 @@ import {
   type DemoState,
   newestDecision,
   latestTerm,
+  readsUnder,
   reportingNodes,
+  stalenessSeconds,
   writerNode,
   writesLedBy
 } from "../core/demoState.ts"
 import { percentile } from "../core/percentile.ts"
 
-/** Writes of which the view shows the median. */
+/** Writes and reads of which the view shows the median. */
 const recentWrites = 50
 
 const decisionsShown = 8
@@ -35,6 +37,7 @@ export const renderView = (state: DemoState, elapsedMillis: number, footer: stri
     "",
     leaderLine(state),
     writeLine(state),
+    ...readLines(state),
     "",
     "DECISIONS",
     ...(decisions.length === 0 ? ["  none yet"] : decisions.map((decision) => `  ${decisionLine(decision)}`)),
@@ -80,6 +83,23 @@ const writeLine = (state: DemoState): string => {
   return p50 === undefined || p95 === undefined
     ? "No write was acknowledged under this leader yet."
     : `Writes: p50 ${millis(p50)}, p95 ${millis(p95)} over the last ${writes.length}; ${state.failedWrites} failed since the start.`
+}
+
+const readLines = (state: DemoState): ReadonlyArray<string> => {
+  const reads = readsUnder(state, agreedLeader(state)).slice(-recentWrites)
+  const strong = percentile(
+    reads.map(({ strongMillis }) => strongMillis),
+    0.5
+  )
+  const bounded = percentile(
+    reads.map(({ boundedMillis }) => boundedMillis),
+    0.5
+  )
+  return strong === undefined || bounded === undefined
+    ? []
+    : [
+        `Reads at ${state.firstLeader}: p50 ${millis(strong)} strong, ${millis(bounded)} with bounded_staleness:${stalenessSeconds}.`
+      ]
 }
 
 const millis = (value: number): string => `${value.toFixed(1)} ms`

@@ -7,7 +7,7 @@ import {
   writerNode,
   writesLedBy
 } from "../../../src/dev/core/demoState.ts"
-import { after, allSee, decision, story, writes } from "./demoStory.ts"
+import { after, allSee, decision, reads, story, writes } from "./demoStory.ts"
 
 describe("whether the leader is well placed", () => {
   it.for([
@@ -53,6 +53,17 @@ describe("whether the leader is well placed", () => {
       "only 0 writes were measured with a as leader"
     )
     assert.isUndefined(whyNotPlaced(after(story.placed)))
+  })
+})
+
+describe("the reads at the far node", () => {
+  it("are measured under both leaders before the demo ends", () => {
+    const none = story.placed.filter((event) => event._tag !== "Read")
+    assert.strictEqual(whyNotPlaced(after(none)), "e led for too few reads to compare: 0")
+    assert.strictEqual(
+      whyNotPlaced(after([...none, ...reads("e", 3)])),
+      "only 0 reads were measured with a as leader"
+    )
   })
 })
 

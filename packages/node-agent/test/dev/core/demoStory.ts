@@ -54,6 +54,13 @@ export const writes = (
     }
   }))
 
+/** Reads at e under this leader. */
+export const reads = (leader: string, count: number): ReadonlyArray<DemoEvent> =>
+  Array.from({ length: count }, (_, index) => ({
+    _tag: "Read",
+    sample: { leader, strongMillis: 260 + index, boundedMillis: 0.125 }
+  }))
+
 const handOver: ReadonlyArray<DemoEvent> = [
   {
     _tag: "Decided",
@@ -103,6 +110,8 @@ export const story = {
     ...handOver,
     ...allSee("a", 4),
     ...writes("a", 20, 12, 6000),
+    ...reads("e", 3),
+    ...reads("a", 5),
     ...placed
   ]
 } as const
