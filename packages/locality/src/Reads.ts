@@ -59,7 +59,7 @@ const make = Effect.fnUntraced(function* (options: typeof ReadsOptions.Type) {
   const replica = yield* trackReplica({ group: store, confirmed, readable, interval, idleAfter })
   const timedOut = () => {
     const reason = replica.problem()?.reason.message
-    const detail = `no answer from ${store} within ${Duration.format(timeout)}${reason === undefined ? "" : `; ${reason}`}`
+    const detail = `the read took longer than ${Duration.format(timeout)}${reason === undefined ? "" : `; ${reason}`}`
     return Effect.fail(new ReadFailed({ code: "timeout", detail }))
   }
   const inTime = <A, E, R>(read: Effect.Effect<A, E, R>) =>

@@ -122,6 +122,24 @@ describe.each(engines)("openReads on $gate.name", ({ client, engine, gate }) => 
   )
 })
 
+describe.each(engines.slice(0, 2))("with a voter, openReads on $engine", ({ client, engine, gate }) => {
+  it.live.skipIf(!gate.available)("goes on reading when the node nearby dies", () =>
+    Effect.gen(function* () {
+      const [voter, , near] = yield* startThree(engine, gate.program)
+      const reads = yield* scopedReads({
+        store: `${engine}:${near.url}`,
+        voter: voter.url,
+        timeout: "60 seconds"
+      })
+      yield* Effect.promise(() => client.write(voter.url, "1").then(() => untilLocal(reads)))
+      // It hands leadership over first, if it leads.
+      yield* near.stop
+      const answer = yield* Effect.promise(() => reads.run("bounded_staleness:60", client.read))
+      assert.include(answer, { value: "1", servedBy: "leader" })
+    })
+  )
+})
+
 describe.skipIf(!requireEngine("rqlite", "openReads").available)("openReads on rqlite", () => {
   it.live("discards an answer from a node that restarted during the read", () =>
     Effect.gen(function* () {
@@ -173,7 +191,10 @@ describe.skipIf(!requireEngine("rqlite", "openReads").available)("openReads on r
       const place = { store: `rqlite:${nodes[0]?.url}`, tls: { ca: certificate } }
       const reads = yield* scopedReads({ ...place, auth: { username: "reader", password: "r" } })
       yield* Effect.promise(() => untilLocal(reads))
-      yield* warning({ ...place, auth: { username: "agent", password: "a" } }, /needs the permission query/)
+      yield* warning(
+        { ...place, auth: { username: "agent", password: "a" } },
+        /the password, and that the user has the permission query/
+      )
     })
   )
 })

@@ -1,6 +1,6 @@
 /** One read through the gate: at the local replica if that is fresh enough, and otherwise at the leader. */
 import type { ReadDemand } from "@coterie/election"
-import { Effect, Metric } from "effect"
+import { Effect, Exit, Metric } from "effect"
 
 import type { Stamp } from "./core/closedTime.ts"
 import { readsServedBy } from "./readMetrics.ts"
@@ -19,7 +19,7 @@ export interface GatedAnswer<A> extends Stamp {
 /** How long a read waits for the replica to apply `after`. Then it becomes strong. */
 const afterWaitMillis = 1000
 
-/** Runs `read` where the demand allows. It runs a second time, as a strong read, if the replica restarted meanwhile. */
+/** Runs `read` where the demand allows. It runs a second time, as a strong read, if the replica restarted or died meanwhile. */
 export const gatedRead = Effect.fnUntraced(function* <A, E, R>(
   replica: TrackedReplica,
   demand: ReadDemand,
@@ -37,9 +37,9 @@ export const gatedRead = Effect.fnUntraced(function* <A, E, R>(
     route = readRoute(before, demand)
   }
   if (route === "replica") {
-    // A failure is checked too: a restarted replica may not have the table yet.
+    // A failure is always checked: the replica may be down, or have restarted and not have the table yet.
     const exit = yield* Effect.exit(read("replica"))
-    const isChecked = !replica.mayRewind() || (yield* replica.refresh)
+    const isChecked = (Exit.isSuccess(exit) && !replica.mayRewind()) || (yield* replica.refresh)
     if (isChecked && replica.state().life === before.life) {
       return yield* stamped(exit, "replica", before)
     }

@@ -35,10 +35,16 @@ export const makeReadCache = Effect.fnUntraced(function* <Key, A, E, R>(
   const isWithinBound = (closedMillis: number, atMillis: number) =>
     ageMillisAt(closedMillis, atMillis) <= stalenessMillis
   const invalidated = makeInvalidations<Key>((atMillis) => isWithinBound(atMillis, replica.nowMillis()))
-  const entries = yield* Cache.makeWith(
-    (key: Key) => load(key, invalidated.needsStrongLoad(key) ? 0 : stalenessMillis),
-    { capacity: max, timeToLive: (exit) => (Exit.isSuccess(exit) ? Duration.infinity : Duration.zero) }
-  )
+  // Loads under way are kept apart from the entries, so that they stay shared when a full cache evicts their keys.
+  const loads = yield* Cache.make({
+    lookup: (key: Key) => load(key, invalidated.needsStrongLoad(key) ? 0 : stalenessMillis),
+    capacity: Number.POSITIVE_INFINITY,
+    timeToLive: Duration.zero
+  })
+  const entries = yield* Cache.makeWith((key: Key) => Cache.get(loads, key), {
+    capacity: max,
+    timeToLive: (exit) => (Exit.isSuccess(exit) ? Duration.infinity : Duration.zero)
+  })
   return {
     get: Effect.fnUntraced(function* (key) {
       const askedAtMillis = replica.nowMillis()
@@ -62,7 +68,7 @@ export const makeReadCache = Effect.fnUntraced(function* <Key, A, E, R>(
     invalidate: (key) =>
       Effect.suspend(() => {
         invalidated.add(key, replica.nowMillis())
-        return Cache.invalidate(entries, key)
+        return Effect.andThen(Cache.invalidate(loads, key), Cache.invalidate(entries, key))
       })
   }
 })

@@ -143,17 +143,20 @@ const makeFailures = (group: string) => {
       count += 1
       if (count === failuresToWarn) {
         yield* Effect.logWarning("the replica's age cannot be confirmed, so it serves no bounded reads", {
-          group,
+          replicaOf: group,
           reason: error.reason.message
         })
       }
       yield* roundsLoop.failed(error.reason._tag)
     }),
     clear: () => {
+      // At the level of the warning, so that whoever saw that sees this too.
       const wasLogged = count >= failuresToWarn
       latest = undefined
       count = 0
-      return wasLogged ? Effect.logInfo("the replica's age is confirmed again", { group }) : Effect.void
+      return wasLogged
+        ? Effect.logWarning("the replica's age is confirmed again", { replicaOf: group })
+        : Effect.void
     }
   }
 }

@@ -154,6 +154,16 @@ describe("the cache", () => {
       })
   )
 
+  it.effect("shares loads also when more keys are loading than it has room for", () =>
+    Effect.gen(function* () {
+      const { cache, world } = yield* warm
+      const { get } = yield* cache(2)
+      const keys = Array.from({ length: 90 }, (_, index) => String(index % 3))
+      yield* within(200, Effect.forEach(keys, get, { concurrency: "unbounded" }))
+      assert.lengthOf(world.loads, 3)
+    })
+  )
+
   it.effect("keeps no failure", () =>
     Effect.gen(function* () {
       const { cache, world } = yield* warm

@@ -45,9 +45,6 @@ const decodeQuery = Schema.decodeUnknownResult(
 )
 
 const indexIn = Effect.fnUntraced(function* (answer: HttpAnswer) {
-  if (answer.status === 401 || answer.status === 403) {
-    return yield* new Unauthorized({ detail: "SELECT 1 was refused; the user needs the permission query" })
-  }
   const { error, raft_index: index = 0 } = yield* decoded("/db/query", answer, decodeQuery)
   if (error !== undefined) return yield* new Unavailable({ detail: error.slice(0, 200) })
   if (index > 0) return index
@@ -91,6 +88,12 @@ const decoded = <A>(
   decode: (body: string) => Result.Result<A, { readonly message: string }>
 ): Effect.Effect<A, Reason> => {
   const failure = readFailure(path, answer)
+  if (failure?._tag === "Unauthorized") {
+    // rqlite answers a wrong password and a missing permission alike.
+    const permission = path === "/status" ? "status" : "query"
+    const detail = `${failure.detail}; check the username and the password, and that the user has the permission ${permission}`
+    return Effect.fail(new Unauthorized({ detail }))
+  }
   if (failure !== undefined) return Effect.fail(failureReason(failure))
   const reply = decode(answer.body)
   if (Result.isSuccess(reply)) return Effect.succeed(reply.success)

@@ -14,6 +14,7 @@ export const stalenessMillisOf = (level: unknown): number | string => {
   if (level === "eventual") return Number.POSITIVE_INFINITY
   const seconds = typeof level === "string" ? Number(bounded.exec(level)?.[1]) : Number.NaN
   if (seconds > 0) return seconds * 1000
-  const given = typeof level === "string" ? JSON.stringify(level.slice(0, 100)) : `a ${typeof level}`
+  const given =
+    typeof level === "string" ? JSON.stringify(level.slice(0, 100)) : `a value of type ${typeof level}`
   return `${given} is not a read level; use "strong", "eventual", or "bounded_staleness:<seconds>" with seconds above 0, such as "bounded_staleness:2"`
 }
