@@ -1,9 +1,9 @@
 /**
- * `npm run sim -- election ...`, `locality ...`, `membership ...` and `shards ...`; without a valid command it says how it is called.
+ * `npm run sim -- election ...`, `locality ...`, `membership ...`, `reads ...` and `shards ...`; without a valid command it says how it is called.
  *
  * Fails, and prints the command that replays it, when a strategy that promises so much had two leaders, broke an invariant or fooled a fenced
- * resource; when agents moved a leader as they must not; when the membership core broke an invariant or gave up who it must not; or when a
- * shard ran in two processes or in none.
+ * resource; when agents moved a leader as they must not; when the membership core broke an invariant or gave up who it must not; when a
+ * read was older than its bound; or when a shard ran in two processes or in none.
  */
 import {
   readCommand as readElection,
@@ -26,6 +26,13 @@ import {
   usage as membershipUsage
 } from "./membership/cli.ts"
 import { membershipReport } from "./membership/report.ts"
+import {
+  readCommand as readReads,
+  readsReport,
+  replay as replayReads,
+  table as readsTable,
+  usage as readsUsage
+} from "./reads/cli.ts"
 import {
   readCommand as readShards,
   replay as replayShards,
@@ -81,6 +88,10 @@ if (args[0] === "membership") {
     const { json } = command
     print(localityReport(command), { json, table: localityTable, replay: replayLocality })
   }
+} else if (args[0] === "reads") {
+  const command = readReads(args)
+  if (typeof command === "string") refuse(command, readsUsage)
+  else print([readsReport(command)], { json: command.json, table: readsTable, replay: replayReads })
 } else if (args[0] === "shards") {
   const command = readShards(args)
   if (typeof command === "string") refuse(command, shardUsage)
@@ -92,7 +103,8 @@ if (args[0] === "membership") {
   }
 } else {
   const command = readElection(args)
-  if (typeof command === "string") refuse(command, electionUsage, localityUsage, membershipUsage, shardUsage)
+  if (typeof command === "string")
+    refuse(command, electionUsage, localityUsage, membershipUsage, readsUsage, shardUsage)
   else {
     const { json } = command
     print(electionReport(command), { json, table: electionTable, replay: replayElection })
