@@ -43,6 +43,13 @@ export const Decision = Schema.TaggedUnion({
 /** One decision, with who decides and why; each can be repeated without harm. */
 export type Decision = typeof Decision.Type
 
+/** Decisions that are made together, in this order. */
+export interface DecisionBatch {
+  readonly decisions: ReadonlyArray<Decision>
+  /** The version of `Decided` against which they were checked. At any other version the batch is refused. */
+  readonly expectedVersion: number
+}
+
 const Recorded = Schema.Struct({ atMillis: Schema.Natural, decision: Decision })
 const isRecorded = Schema.is(Recorded)
 
@@ -86,7 +93,9 @@ export class DecisionsUnavailable extends Schema.TaggedError<DecisionsUnavailabl
 
 /** A decision was refused, and nothing has changed; repeated it would be refused again. */
 export class DecisionRefused extends Schema.TaggedError<DecisionRefused>()("DecisionRefused", {
-  detail: Schema.String
+  detail: Schema.String,
+  /** The current version, if a batch was refused because it expected another. */
+  currentVersion: Schema.optionalKey(Schema.Natural)
 }) {
   override get message(): string {
     return this.detail
@@ -101,6 +110,8 @@ export class Decisions extends Context.Service<
     readonly read: Effect.Effect<Decided, DecisionsUnavailable>
     /** Decides, and returns what is decided then; it is confirmed. */
     decide(decision: Decision): Effect.Effect<Decided, DecisionsUnavailable | DecisionRefused>
+    /** Like `decide`, in one write: all of the batch takes effect or none of it, also after `DecisionsUnavailable`. Absent where that is impossible. */
+    decideAll?(batch: DecisionBatch): Effect.Effect<Decided, DecisionsUnavailable | DecisionRefused>
     /** What this node knows to be decided, then every change; a slow reader may miss all but the latest. Nothing is decided until it has heard. */
     readonly changes: Stream.Stream<Decided>
     /** Each decision that changed something since this service started, as far as the record keeps them; absent where that is not known. */
@@ -124,10 +135,28 @@ export class Decisions extends Context.Service<
         Effect.flatMap(Clock.currentTimeMillis, (now) =>
           SubscriptionRef.updateAndGet(decided, (before) => decide(before, decision, now))
         ),
+      decideAll: (batch) =>
+        SubscriptionRef.updateAndGetEffect(decided, (before) => applyBatch(before, batch)),
       changes: endPauses(SubscriptionRef.changes(decided))
     }))
   )
 }
+
+/** What is decided after the batch. The version rises with each decision that changes something, because readers count the record by it. */
+export const applyBatch = (
+  decided: Decided,
+  { decisions, expectedVersion }: DecisionBatch
+): Effect.Effect<Decided, DecisionRefused> =>
+  decided.version === expectedVersion
+    ? Effect.map(Clock.currentTimeMillis, (now) =>
+        decisions.reduce((before: Decided, decision) => decide(before, decision, now), decided)
+      )
+    : Effect.fail(
+        new DecisionRefused({
+          detail: `the decisions are at version ${decided.version}, not ${expectedVersion}`,
+          currentVersion: decided.version
+        })
+      )
 
 /** The same without a pause that is over. */
 export const endPause = (decided: Decided): Effect.Effect<Decided> =>

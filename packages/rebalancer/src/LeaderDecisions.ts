@@ -4,15 +4,29 @@
  *
  * Provide `VotersNote` with `LeasedQuorumElection`, `StoreNote` with `LeaseElection`.
  */
-import { askLeader, Election } from "@coterie/election"
+import { askLeader, Election, type NoLeader } from "@coterie/election"
 import { monotonicMillis, PeerCall, PeerCalls, VersionedDocument } from "@coterie/membership"
 import { OptionInvalid } from "@coterie/membership/options"
-import { Clock, Duration, Effect, Layer, Schedule, Schema, Stream, SubscriptionRef } from "effect"
+import { Clock, Duration, Effect, Layer, Random, Schedule, Schema, Stream, SubscriptionRef } from "effect"
 
 import { nothingDecided } from "./core/decided.ts"
-import { Decided, Decision, DecisionRefused, Decisions, DecisionsUnavailable, endPause } from "./Decisions.ts"
+import {
+  Decided,
+  Decision,
+  type DecisionBatch,
+  DecisionRefused,
+  Decisions,
+  DecisionsUnavailable,
+  endPause
+} from "./Decisions.ts"
 import { basicForm, newerForm } from "./overrides/core/publishedForms.ts"
-import { decideAsLeader, type DecisionAnswer, type DecisionRequest } from "./overrides/decideAsLeader.ts"
+import {
+  decideAsLeader,
+  type DecisionAnswer,
+  type DecisionRequest,
+  lastPauseOf,
+  SentBatch
+} from "./overrides/decideAsLeader.ts"
 import { readDecided } from "./overrides/overridesText.ts"
 
 /** Decisions in the leader's note. */
@@ -27,10 +41,11 @@ export const LeaderDecisions = {
 /** How long a question waits for a leader that can answer: longer than most changes of leadership. */
 const patience = Duration.seconds(10)
 
+const Wanted = Schema.Union([Decision, SentBatch])
 const Ages = Schema.Array(Schema.Struct({ version: Schema.Natural, ageMillis: Schema.Finite }))
 const decisionsCall = PeerCall.make({
   name: "decisions",
-  request: Schema.Struct({ decision: Schema.NullOr(Decision), forMillis: Schema.optionalKey(Schema.Finite) }),
+  request: Schema.Struct({ decision: Schema.NullOr(Wanted), forMillis: Schema.optionalKey(Schema.Finite) }),
   reply: Schema.Struct({ ...Decided.fields, ages: Schema.optionalKey(Ages) }),
   error: Schema.Union([DecisionsUnavailable, DecisionRefused]),
   // Includes a write to the voters' disks.
@@ -76,24 +91,50 @@ const make = Effect.fnUntraced(function* () {
   return Decisions.of({
     read: Effect.withSpan(read, "LeaderDecisions.read"),
     decide: Effect.fn("LeaderDecisions.decide")(ask, Effect.flatMap(decidedIn)),
+    decideAll: Effect.fn("LeaderDecisions.decideAll")(sendBatch(askLeader(decisionsCall, route))),
     changes,
     changeIntent,
     decisionsMade: decisionsSince(yield* monotonicMillis, changes, answer)
   })
 })
 
+/** Sends a batch until a leader answers. Its id makes a repeat harmless, and the answer to a repeat true. */
+const sendBatch = (
+  send: (
+    request: DecisionRequest
+  ) => Effect.Effect<DecisionAnswer, DecisionRefused | DecisionsUnavailable | NoLeader>
+) =>
+  Effect.fnUntraced(function* (batch: DecisionBatch) {
+    const id = (yield* Random.nextIntBetween(0, Number.MAX_SAFE_INTEGER)).toString(36)
+    const request = yield* requestFor({ _tag: "batch", id, ...batch })
+    let mayBeStored = false
+    return yield* send(request).pipe(
+      Effect.tapError(({ _tag }) => Effect.sync(() => (mayBeStored ||= _tag !== "DecisionRefused"))),
+      Effect.retry({
+        while: ({ _tag }) => _tag !== "DecisionRefused",
+        schedule: Schedule.upTo(Schedule.spaced("200 millis"), { duration: patience })
+      }),
+      Effect.mapError((error) =>
+        // A leader that compared versions has looked for the id. One of an earlier release refuses without looking.
+        error._tag === "DecisionRefused" && (!mayBeStored || error.currentVersion !== undefined)
+          ? error
+          : new DecisionsUnavailable({ detail: error.detail })
+      ),
+      Effect.flatMap(decidedIn)
+    )
+  })
+
 /** Refuses an invalid decision at once. The length of a pause travels, as the leader's clock may differ from ours. */
 const requestFor = Effect.fnUntraced(function* (
-  decision: Decision | null
+  decision: DecisionRequest["decision"]
 ): Effect.fn.Return<DecisionRequest, DecisionRefused> {
   if (decision === null) return { decision }
   yield* Effect.mapError(
-    Schema.decodeEffect(Decision)(decision),
+    Schema.decodeEffect(Wanted)(decision),
     ({ message }) => new DecisionRefused({ detail: `the decision is invalid: ${message}` })
   )
-  return decision._tag === "pause"
-    ? { decision, forMillis: decision.untilMillis - (yield* Clock.currentTimeMillis) }
-    : { decision }
+  const pause = lastPauseOf(decision)
+  return pause ? { decision, forMillis: pause.untilMillis - (yield* Clock.currentTimeMillis) } : { decision }
 })
 
 /** A leader of an earlier release leaves it to each node to end a pause, by its own clock. */

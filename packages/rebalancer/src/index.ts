@@ -87,6 +87,7 @@ export { explainSkip, SkipReason, SweepAction, SweepDecision, SweepTrigger } fro
 export {
   Decided,
   Decision,
+  type DecisionBatch,
   DecisionRefused,
   Decisions,
   Decisions as Overrides,

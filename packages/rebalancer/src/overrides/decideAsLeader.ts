@@ -1,12 +1,20 @@
 /** The leader's side of operators' overrides: only the leader reads and changes the note that stores them, and ends a pause that has expired. */
 import { type Election, LeaderNote, type OpenNote } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
-import { Clock, Effect, type Schema, Stream } from "effect"
+import { Clock, Effect, Schema, Stream } from "effect"
 
 import { decide } from "../core/decided.ts"
-import { type Decided, type Decision, type DecisionRefused, DecisionsUnavailable } from "../Decisions.ts"
 import {
+  applyBatch,
+  type Decided,
+  Decision,
+  type DecisionRefused,
+  DecisionsUnavailable
+} from "../Decisions.ts"
+import {
+  addBatchId,
   type PauseLeft,
+  readBatchIds,
   readDecided,
   readIntent,
   readPauseLeft,
@@ -14,17 +22,30 @@ import {
   writeIntent
 } from "./overridesText.ts"
 
+/** A batch as it travels. It takes the place of a decision, so a leader of an earlier release refuses it whole. */
+export const SentBatch = Schema.TaggedStruct("batch", {
+  id: Schema.String.check(Schema.isMaxLength(32)),
+  decisions: Schema.Array(Decision),
+  expectedVersion: Schema.Natural
+})
+
+type Wanted = Decision | typeof SentBatch.Type
+
+/** The pause that holds after it, if it sets one. */
+export const lastPauseOf = (wanted: Wanted | null) =>
+  (wanted?._tag === "batch" ? wanted.decisions : [wanted]).findLast((decision) => decision?._tag === "pause")
+
 /** A request to the leader. */
 export interface DecisionRequest {
   /** Null reads the overrides without changing them. */
-  readonly decision: Decision | null
+  readonly decision: Wanted | null
   /** How long a pause lasts from now on. Earlier releases send none. */
   readonly forMillis?: number
 }
 
 /** What the leader answers. */
 export interface DecisionAnswer extends Decided {
-  /** The latest versions that this leader made, oldest first. Earlier releases send none, and don't end pauses. */
+  /** The latest versions that this leader made, oldest first; of a batch, the first. Earlier releases send none, and don't end pauses. */
   readonly ages?: ReadonlyArray<{ readonly version: number; readonly ageMillis: number }>
 }
 
@@ -41,12 +62,17 @@ export const decideAsLeader = Effect.fnUntraced(function* (
   let note: OpenNote | undefined
   let made: ReadonlyArray<{ readonly version: number; readonly atMillis: number }> = []
 
-  const apply = Effect.fnUntraced(function* (text: string, decision: Decision, pauseLeft?: PauseLeft) {
+  const apply = Effect.fnUntraced(function* (text: string, wanted: Wanted, pauseLeft?: PauseLeft) {
+    const isBatch = wanted._tag === "batch"
+    if (isBatch && readBatchIds(text).includes(wanted.id)) return text
     const before = yield* readDecided(text)
-    const after = decide(before, decision, yield* Clock.currentTimeMillis)
+    const after = isBatch
+      ? yield* applyBatch(before, wanted)
+      : decide(before, wanted, yield* Clock.currentTimeMillis)
     if (after === before) return text
-    made = [...made, { version: after.version, atMillis: yield* monotonicMillis }].slice(-agesMax)
-    return yield* writeDecided(text, after, pauseLeft)
+    const next = yield* writeDecided(isBatch ? yield* addBatchId(text, wanted.id) : text, after, pauseLeft)
+    made = [...made, { version: before.version + 1, atMillis: yield* monotonicMillis }].slice(-agesMax)
+    return next
   })
 
   const lead = Effect.gen(function* () {
@@ -73,10 +99,9 @@ export const decideAsLeader = Effect.fnUntraced(function* (
   )
 
   const decideHere = Effect.fnUntraced(function* ({ decision, forMillis }: DecisionRequest) {
+    const pause = lastPauseOf(decision)
     const pauseLeft =
-      decision?._tag === "pause" && forMillis !== undefined
-        ? { untilMillis: decision.untilMillis, leftMillis: forMillis }
-        : undefined
+      pause && forMillis !== undefined ? { untilMillis: pause.untilMillis, leftMillis: forMillis } : undefined
     const text = yield* change((before) =>
       decision === null ? Effect.succeed(before) : apply(before, decision, pauseLeft)
     )

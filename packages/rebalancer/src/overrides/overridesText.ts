@@ -91,3 +91,20 @@ export const writeIntent = Effect.fnUntraced(function* (
   const document = { ...(yield* readDocument(text)), [intentKey(name)]: after ?? undefined }
   return yield* writeDecided(JSON.stringify(document), yield* readDecided(text))
 })
+
+const decodeBatchIds = Schema.decodeUnknownOption(
+  Schema.fromJsonString(Schema.Struct({ batchIds: Schema.Array(Schema.String) }))
+)
+
+/** Far more batches than operators store in the seconds for which one is sent again. */
+const batchIdsMax = 32
+
+/** The ids of the latest batches, oldest first. By them a leader recognizes a batch that its predecessor stored but did not confirm. */
+export const readBatchIds = (text: string): ReadonlyArray<string> =>
+  Option.getOrUndefined(decodeBatchIds(text))?.batchIds ?? []
+
+/** The text with one more id of a batch. */
+export const addBatchId = (text: string, id: string): Effect.Effect<string, DecisionsUnavailable> =>
+  Effect.map(readDocument(text), (document) =>
+    JSON.stringify({ ...document, batchIds: [...readBatchIds(text), id].slice(-batchIdsMax) })
+  )

@@ -104,6 +104,31 @@ export const decisionsContract: ReadonlyArray<ContractCase<Decisions>> = [
     })
   },
   {
+    name: "a batch takes effect whole at the version that it expects, and not at all at another",
+    run: Effect.gen(function* () {
+      const service = yield* Decisions
+      if (service.decideAll === undefined) return
+      const { version } = yield* decide({ _tag: "drain", node: "a" })
+      const decisions = [
+        { _tag: "undrain", node: "a" },
+        { _tag: "drain", node: "b" },
+        { _tag: "drain", node: "c" }
+      ] as const
+      const late = yield* Effect.result(service.decideAll({ decisions, expectedVersion: version - 1 }))
+      const refusal =
+        late._tag === "Failure" && late.failure._tag === "DecisionRefused" ? late.failure : undefined
+      yield* expect(refusal?.currentVersion === version, "a refusal that names the version", late)
+      yield* expectDecided({ drained: ["a"] })
+      const stored = yield* Effect.result(service.decideAll({ decisions, expectedVersion: version }))
+      yield* expect(
+        stored._tag === "Success" && stored.success.version === version + 3,
+        "three more versions",
+        stored
+      )
+      yield* expectDecided({ drained: ["b", "c"] })
+    })
+  },
+  {
     name: "changes begin with what is decided, and tell of later decisions",
     run: Effect.gen(function* () {
       const { changes } = yield* Decisions
