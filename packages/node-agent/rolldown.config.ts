@@ -4,8 +4,9 @@
  *
  * The library beside it in dist/ comes from tsc; this replaces tsc's dist/bin.js.
  */
-import { rmSync } from "node:fs"
-import { join } from "node:path"
+import { cpSync, globSync, rmSync } from "node:fs"
+import { createRequire } from "node:module"
+import { basename, dirname, join } from "node:path"
 
 import { build, defineConfig, type InputOptions, type OutputOptions, type Plugin } from "rolldown"
 
@@ -88,8 +89,8 @@ const sources = {
   resolve: { conditionNames: ["@coterie/source", "node", "default"] }
 } satisfies InputOptions
 
-/** What only daemons import: the agent, the layers of its features, and the demo. */
-const ofDaemons = /\/(runAgent|startAgent|dev|node|layer|\w+Layer)\.ts$/
+/** What only daemons import: the agent, the layers of its features, the demo, and the SQL console with its tables. */
+const ofDaemons = /\/(runAgent|startAgent|dev|node|layer|\w+Layer|runConsole|tables)\.ts$/
 
 /** Writes the script of short commands. It leaves out the daemons, which `launch` never starts from it. */
 const commandsScript: Plugin = {
@@ -115,6 +116,24 @@ const commandsScript: Plugin = {
   }
 }
 
+/** The files of PGlite that the SQL console runs: 17 MB of its 27. */
+const pgliteFiles = ["index.js", "chunk-*.js", "*.wasm", "pglite.data", "file_fdw.tar.gz", "../LICENSE"]
+
+/** Puts the console's child process and PGlite beside the chunks, where `features/sql/engine/Engine.ts` looks for them. */
+const sqlEngine: Plugin = {
+  name: "add the SQL engine",
+  async writeBundle({ dir = "dist" }) {
+    await build({
+      ...sources,
+      input: join(import.meta.dirname, "src/features/sql/engine/engineProcess.ts"),
+      output: { file: join(dir, "program/engineProcess.js"), format: "esm" }
+    })
+    const cwd = dirname(createRequire(import.meta.url).resolve("@electric-sql/pglite"))
+    for (const file of globSync(pgliteFiles, { cwd }))
+      cpSync(join(cwd, file), join(dir, "program/pglite", basename(file)))
+  }
+}
+
 export default defineConfig({
   ...sources,
   // The planner's thread looks for its file beside the chunks.
@@ -123,6 +142,7 @@ export default defineConfig({
   plugins: [
     builtins(),
     commandsScript,
+    sqlEngine,
     {
       name: "remove the chunks of earlier builds",
       renderStart: ({ dir = "dist" }) => rmSync(join(dir, "program"), { recursive: true, force: true })

@@ -16,6 +16,7 @@ import type { EventKind } from "./runtime/events/AgentEvent.ts"
 import type { EventLog } from "./runtime/events/EventLog.ts"
 import type { Status } from "./runtime/status/Status.ts"
 import type { StatusField } from "./runtime/status/StatusField.ts"
+import type { FeatureTables } from "./tables/Table.ts"
 
 /** What a feature brings. Every part but the name is optional. */
 export interface Feature {
@@ -30,12 +31,16 @@ export interface Feature {
   readonly elections?: Readonly<Record<string, ElectionStrategy>>
   /** A command replaces an earlier one of the same name. */
   readonly commands?: ReadonlyArray<Command.Command.Any>
+  /** More commands, which need to know all features of the program. */
+  commandsFor?(features: ReadonlyArray<Feature>): ReadonlyArray<Command.Command.Any>
   /** Subcommands of commands that several features share, such as `why`. */
   readonly subcommands?: Readonly<Record<string, ReadonlyArray<Command.Command.Any>>>
   /** Its fields of `/v1/status`, each with its line in `coterie status`. */
   readonly status?: ReadonlyArray<StatusField>
   /** Loads its own kinds of event. Most features record a `notice` and need none. */
   readonly events?: () => Promise<ReadonlyArray<EventKind>>
+  /** Loads its tables for `coterie sql`. */
+  readonly tables?: () => Promise<FeatureTables>
   /** What runs in the agent. Import the code here, so that commands and agents that don't need it never load it. */
   layer?(config: RuntimeConfig, parts: object): FeatureLayer<never, unknown>
 }

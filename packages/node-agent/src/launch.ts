@@ -18,7 +18,9 @@ export const launch = (): void => {
   const words = process.argv.slice(2).filter((word) => /^[a-z]+$/.test(word))
   const mayBeDaemon = words.includes("agent") || words.includes("dev")
   const folder = mayBeDaemon ? undefined : cacheFolder()
-  if (folder === undefined || !existsSync(script)) void import("./main.ts").then(({ main }) => main())
+  // The script leaves the SQL console out, so that other commands need not read it.
+  if (folder === undefined || words.includes("sql") || !existsSync(script))
+    void import("./main.ts").then(({ main }) => main())
   else runCachedScript({ file: script, cacheFile: join(folder, "coterie-commands"), use: words[0] ?? "" })
 }
 

@@ -36,7 +36,9 @@ export const commandLine = (
     { name: "runtime", commands: [token, configCommand(features)] }
   ]
   const byName = new Map(
-    all.flatMap(({ commands = [] }) => commands).map((command) => [command.name, command])
+    all
+      .flatMap((feature) => [...(feature.commands ?? []), ...(feature.commandsFor?.(features) ?? [])])
+      .map((command) => [command.name, command])
   )
   for (const { name, subcommands = {} } of features) {
     const parent = Object.keys(subcommands).find((command) => !byName.has(command))

@@ -10,6 +10,7 @@ import { reads } from "./reads/feature.ts"
 import { rebalancer } from "./rebalancer/feature.ts"
 import { shards } from "./shards/feature.ts"
 import { slots } from "./slots/feature.ts"
+import { sql } from "./sql/feature.ts"
 
 /** All built-in features, each after those that it needs. */
 export const builtInFeatures = [
@@ -23,5 +24,6 @@ export const builtInFeatures = [
   slots,
   shards,
   decommission,
-  lease
+  lease,
+  sql
 ] as const

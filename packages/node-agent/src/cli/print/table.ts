@@ -7,7 +7,9 @@ export const tableLines = (
   rows: ReadonlyArray<ReadonlyArray<string>>
 ): ReadonlyArray<string> => {
   const lines = [headings, ...rows].map((line) => line.map(printable))
-  const widths = headings.map((_, column) => Math.max(...lines.map((line) => widthOf(line[column] ?? ""))))
+  const widths = headings.map((_, column) =>
+    lines.reduce((widest, line) => Math.max(widest, widthOf(line[column] ?? "")), 0)
+  )
   return lines.map((line) =>
     line
       .map((cell, column) => pad(cell, widths[column] ?? 0))

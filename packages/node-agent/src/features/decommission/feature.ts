@@ -16,6 +16,7 @@ export const decommission = defineFeature({
   config: decommissionSections,
   commands: [decommissionCommand, replaceCommand, recommissionCommand],
   status: [decommissionStatus],
+  tables: async () => (await import("./tables.ts")).decommissionTables,
   layer: async (config): Promise<Layer.Layer<never, AgentFailed, Groups | Overrides | Runtime | Workloads>> =>
     config.decommission.enabled
       ? (await import("./layer.ts")).decommissionLayer(config)

@@ -3,6 +3,7 @@ import type { Decided } from "@coterie/rebalancer"
 import { Context, type Effect } from "effect"
 
 import type { NotThere } from "../../api/problems.ts"
+import type { Place } from "./batch/Batch.ts"
 import type { Workload } from "./responses.ts"
 
 /** What a drain would lead to. */
@@ -15,6 +16,14 @@ export interface DrainOutlook {
   readonly servers?: ReadonlyArray<string> | undefined
 }
 
+/** A pin that may be stored. */
+export interface CheckedPin {
+  /** The name that the pin stores for its node, such as that of a replica. */
+  readonly node: string
+  /** What the operator should know, one sentence each. */
+  readonly notes?: ReadonlyArray<string>
+}
+
 /** One kind of workload. */
 export interface WorkloadSource {
   /** The `kind` of its workloads in the API and in metrics. */
@@ -25,6 +34,11 @@ export interface WorkloadSource {
   on(node: string, decided: Decided): Effect.Effect<ReadonlyArray<Workload>>
   /** Asked before a drain, which it may refuse, and for each report on one. */
   outlook?(node: string, decided: Decided): Effect.Effect<DrainOutlook>
+  /** Checks a pin of a batch against what is decided with the batch; undefined for another kind of workload. A failure refuses the batch. */
+  checkPin?(
+    pin: Place & { readonly node: string },
+    decided: Decided
+  ): Effect.Effect<CheckedPin | undefined, { readonly _tag: string; readonly message: string }>
   /** Runs after each request to drain, also a repeated one. */
   readonly afterDrain?: Effect.Effect<void>
   /** Other names under which the node is drained, such as the address that its server had. */

@@ -1,19 +1,17 @@
 /** Routes for operators' overrides: drains, pins and pauses. */
 import { NodeId } from "@coterie/membership"
 import { Schema } from "effect"
-import { HttpApiEndpoint, HttpApiGroup, HttpApiSchema, OpenApi } from "effect/http-api"
+import { HttpApi, HttpApiEndpoint, HttpApiGroup, HttpApiSchema, OpenApi } from "effect/http-api"
 
 import { describe } from "../../api/parameters.ts"
 import { BalanceRefused, LeaderUnavailable, MutationRefused, NotThere } from "../../api/problems.ts"
-import { NodeDrainReport, OverridesReport } from "./responses.ts"
+import { Batch, BatchRefused, BatchReport, BatchUnconfirmed, PauseMillis } from "./batch/Batch.ts"
+import { NodeDrainReport, OverridesReport, VersionsReport } from "./responses.ts"
 
 /** What every change of the overrides may fail with. */
 export const overrideRefusals = [MutationRefused, NotThere, LeaderUnavailable] as const
 const member = { id: NodeId }
 const drainPath = "/v1/members/:id/drain"
-
-/** 30 days, so that a forgotten pause ends. */
-const pauseMillisMax = 2_592_000_000
 
 /** Operators' overrides: drains, pins and pauses. */
 export const OverridesApi = HttpApiGroup.make("steering")
@@ -22,6 +20,24 @@ export const OverridesApi = HttpApiGroup.make("steering")
       success: OverridesReport,
       error: [NotThere, LeaderUnavailable]
     }).annotateMerge(describe("Drained nodes, pins, the current pause, and recent changes by operators.")),
+    HttpApiEndpoint.get("localCopy", "/v1/steering/local", {
+      success: OverridesReport,
+      error: NotThere
+    }).annotateMerge(describe("The same from this node's copy, which may be behind but needs no leader.")),
+    HttpApiEndpoint.get("versions", "/v1/steering/versions", {
+      success: VersionsReport,
+      error: NotThere
+    }).annotateMerge(describe("The version of operators' decisions at each agent.")),
+    HttpApiEndpoint.post("batch", "/v1/steering/batch", {
+      payload: Batch,
+      success: BatchReport,
+      error: [BatchRefused, BatchUnconfirmed, LeaderUnavailable, MutationRefused]
+    })
+      // A misspelt `expectedVersion` must not be ignored.
+      .annotate(HttpApi.PayloadParseOptions, { onExcessProperty: "error" })
+      .annotateMerge(
+        describe("Check a list of drains, pins and pauses as a whole, and store all of them or none.")
+      ),
     HttpApiEndpoint.get("nodeDrain", drainPath, {
       params: member,
       success: NodeDrainReport,
@@ -42,9 +58,7 @@ export const OverridesApi = HttpApiGroup.make("steering")
       error: overrideRefusals
     }).annotateMerge(describe("End a node's drain, so that it gets work again.")),
     HttpApiEndpoint.post("pause", "/v1/pause", {
-      payload: Schema.Struct({
-        forMs: Schema.Int.check(Schema.isBetween({ minimum: 1000, maximum: pauseMillisMax }))
-      }),
+      payload: Schema.Struct({ forMs: PauseMillis }),
       success: OverridesReport,
       error: overrideRefusals
     }).annotateMerge(

@@ -8,7 +8,7 @@ import { jsonAnswer } from "../../api/jsonAnswer.ts"
 import { leaderUnavailable, MutationRefused, NotThere } from "../../api/problems.ts"
 import { asOf } from "../../api/responses.ts"
 import { listed } from "../../core/listed.ts"
-import { nameOfPin } from "./core/pins.ts"
+import { nameOfPin, type Pin } from "./core/pins.ts"
 import { describeDecision } from "./describeOverride.ts"
 import { Overrides } from "./Overrides.ts"
 import type { OverridesReport } from "./responses.ts"
@@ -19,12 +19,7 @@ type Wanted = Decision extends infer D ? (D extends Decision ? Omit<D, "by" | "r
 /** What is decided then; it is confirmed. */
 export const decide = Effect.fnUntraced(function* (wanted: Wanted) {
   const decisions = yield* changeableDecisions
-  const { reason, who } = yield* Caller
-  const asked = {
-    by: who.slice(0, 128),
-    ...(reason === undefined ? {} : { reason: reason.slice(0, 256) })
-  }
-  return yield* decisions.decide({ ...wanted, ...asked }).pipe(
+  return yield* decisions.decide({ ...wanted, ...(yield* askedBy) }).pipe(
     Effect.catchTags({
       DecisionRefused: ({ detail }) => Effect.fail(new MutationRefused({ detail })),
       DecisionsUnavailable: (error) => Effect.fail(leaderUnavailable(error))
@@ -32,7 +27,14 @@ export const decide = Effect.fnUntraced(function* (wanted: Wanted) {
   )
 })
 
-const changeableDecisions = Overrides.use(({ required }) =>
+/** Who asks and why, as a decision records it. */
+export const askedBy = Caller.useSync(({ reason, who }) => ({
+  by: who.slice(0, 128),
+  ...(reason === undefined ? {} : { reason: reason.slice(0, 256) })
+}))
+
+/** The decisions. Fails with `MutationRefused` where the agents keep none. */
+export const changeableDecisions = Overrides.use(({ required }) =>
   Effect.mapError(required, (detail) => new MutationRefused({ detail }))
 )
 
@@ -41,20 +43,26 @@ export const override = (wanted: Wanted) => Effect.flatMap(decide(wanted), overr
 
 /** Removes a pin, and answers like `override`. Fails with `NotThere` if there is no such pin. */
 export const unpin = Effect.fnUntraced(function* (place: { readonly space: string; readonly shard: number }) {
-  const { pins } = yield* Effect.mapError((yield* changeableDecisions).read, leaderUnavailable)
-  if (pins.some(({ shard, space }) => space === place.space && shard === place.shard))
-    return yield* override({ _tag: "unpin", ...place })
-  const others = pins.length === 0 ? "there are no pins" : `current pins: ${listed(pins.map(nameOfPin))}`
-  return yield* new NotThere({ detail: `${nameOfPin(place)} is not pinned; ${others}` })
+  const decided = yield* Effect.mapError((yield* changeableDecisions).read, leaderUnavailable)
+  return yield* decided.pins.some(({ shard, space }) => space === place.space && shard === place.shard)
+    ? override({ _tag: "unpin", ...place })
+    : notPinned(place, decided)
 })
+
+/** Says that there is no such pin, and which pins there are. */
+export const notPinned = (place: Omit<Pin, "node">, { pins }: Decided): NotThere => {
+  const others = pins.length === 0 ? "there are no pins" : `current pins: ${listed(pins.map(nameOfPin))}`
+  return new NotThere({ detail: `${nameOfPin(place)} is not pinned; ${others}` })
+}
 
 /** The overrides as an answer of the API. */
 export const overridesAnswer = Effect.fnUntraced(function* (decided: Decided) {
-  const { drained, paused, pins, record } = decided
+  const { drained, paused, pins, record, version } = decided
   return jsonAnswer({
     schema: "steering/v1",
     node: (yield* Membership).self,
     asOf: yield* asOf,
+    version,
     drained,
     pins,
     ...(paused === null ? {} : { pausedUntil: timeOf(paused.untilMillis) }),

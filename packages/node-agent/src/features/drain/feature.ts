@@ -15,5 +15,6 @@ export const drain = defineFeature({
   name: "drain",
   commands: [drainCommand, undrainCommand, pinCommand, unpinCommand, pauseCommand, resumeCommand],
   status: [overridesStatus],
+  tables: async () => (await import("./tables.ts")).drainTables,
   layer: async () => (await import("./layer.ts")).drainLayer
 })

@@ -8,35 +8,39 @@ import { leaderUnavailable, NotThere } from "../../api/problems.ts"
 import { asOf } from "../../api/responses.ts"
 import { serve } from "../../api/Routes.ts"
 import { arePeersProven } from "../../config/peerTrust.ts"
-import { listed } from "../../core/listed.ts"
 import { Health } from "../../Health.ts"
 import { isDraining, versionLabel } from "../../runtime/cluster/memberLabels.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import { OverridesApi } from "./api.ts"
+import { storeBatch } from "./batch/storeBatch.ts"
 import { decide, override, overridesAnswer } from "./decide.ts"
+import { drainedAs, findNode } from "./nodeNames.ts"
 import { joinNotes, orderDrain, outlookOf, overridesForDrain } from "./orderDrain.ts"
 import { Overrides } from "./Overrides.ts"
 import type { NodeDrainReport } from "./responses.ts"
+import { versionsReport } from "./versionsReport.ts"
 import { Workloads } from "./Workloads.ts"
 
 /** Serves the routes of `api.ts`. */
 export const serveOverrides = serve(OverridesApi, {
   steering: Effect.fnUntraced(function* () {
-    const decisions = yield* Effect.mapError(
-      (yield* Overrides).required,
-      (detail) => new NotThere({ detail })
-    )
-    return yield* overridesAnswer(yield* Effect.mapError(decisions.read, leaderUnavailable))
+    return yield* overridesAnswer(yield* Effect.mapError((yield* keptDecisions).read, leaderUnavailable))
   }),
+  localCopy: Effect.fnUntraced(function* () {
+    yield* keptDecisions
+    return yield* overridesAnswer(yield* (yield* Overrides).current)
+  }),
+  versions: () => Effect.andThen(keptDecisions, Effect.map(versionsReport, jsonAnswer)),
+  batch: ({ payload }) => Effect.map(storeBatch(payload), jsonAnswer),
   nodeDrain: Effect.fnUntraced(function* ({ params: { id } }) {
     const config = yield* CurrentConfig
-    const member = yield* findNode(id)
+    const member = yield* memberNamed(id)
     // The node's own agent knows best what stays there, and why.
     if (id !== config.node.id && hasLivingAgent(member) && arePeersProven(config)) return yield* forwardTo(id)
     return jsonAnswer(yield* drainReport(id, yield* overridesForDrain))
   }),
   drainNode: Effect.fnUntraced(function* ({ params: { id } }) {
-    yield* findNode(id)
+    yield* memberNamed(id)
     const decided = (yield* isLocalOnly(id))
       ? yield* Effect.andThen((yield* Health).drain, overridesForDrain)
       : yield* orderDrain(id)
@@ -55,6 +59,10 @@ export const serveOverrides = serve(OverridesApi, {
     Effect.flatMap(Clock.currentTimeMillis, (now) => override({ _tag: "pause", untilMillis: now + forMs })),
   resume: () => override({ _tag: "resume" })
 })
+
+const keptDecisions = Overrides.use(({ required }) =>
+  Effect.mapError(required, (detail) => new NotThere({ detail }))
+)
 
 /** Where the agents keep no overrides, an agent can still drain its own node, until it restarts. */
 const isLocalOnly = Effect.fnUntraced(function* (node: string) {
@@ -77,29 +85,8 @@ const orderUndrain = Effect.fnUntraced(function* (node: string) {
   return { decided, undrained }
 })
 
-const drainedAs = Effect.fnUntraced(function* (node: string, decided: Decided) {
-  const sources = yield* (yield* Workloads).sources
-  return (yield* Effect.forEach(
-    sources,
-    (source) => source.drainedAs?.(node, decided) ?? Effect.succeed([])
-  )).flat()
-})
-
-/** The member of this name; undefined for another name that can be drained. Fails with `NotThere` for any other. */
-const findNode = Effect.fnUntraced(function* (id: string) {
-  const members = yield* (yield* Membership).members
-  const member = members.find((known) => known.id === id)
-  if (member !== undefined) return member
-  // A drained node may be gone by now, and must still be found to undrain it.
-  if ((yield* (yield* Overrides).current).drained.includes(id)) return undefined
-  const others = (yield* (yield* Workloads).sources).flatMap(({ otherNodes }) => otherNodes ?? [])
-  for (const nodes of others) if (yield* nodes.has(id)) return undefined
-  const known = [
-    `there are ${listed(members.map((other) => other.id).toSorted())}`,
-    ...others.map(({ hint }) => hint)
-  ]
-  return yield* new NotThere({ detail: `${id} is not a member; ${known.join(", and ")}` })
-})
+const memberNamed = (id: string) =>
+  Overrides.use(({ current }) => Effect.flatMap(current, (decided) => findNode(id, decided)))
 
 const hasLivingAgent = (member: Member | undefined): member is Member =>
   member?.state === "alive" && member.metadata[versionLabel] !== undefined

@@ -46,6 +46,8 @@ export const OverridesReport = Schema.Struct({
   schema: Schema.Literal("steering/v1"),
   node: Schema.String,
   asOf: Schema.String,
+  /** Rises with each decision that changes something; absent from an agent of an earlier release. */
+  version: Schema.optional(Schema.Natural),
   drained: Schema.Array(Schema.String),
   pins: Schema.Array(Schema.Struct({ space: Schema.String, shard: Schema.Int, node: Schema.String })),
   /** Until then nothing moves by itself; absent when nothing is paused. */
@@ -55,3 +57,22 @@ export const OverridesReport = Schema.Struct({
 })
 /** What operators decided about the cluster and have not taken back. */
 export type OverridesReport = typeof OverridesReport.Type
+
+/** The version of operators' decisions at each agent. */
+export const VersionsReport = Schema.Struct({
+  schema: Schema.Literal("steering-versions/v1"),
+  node: Schema.String,
+  asOf: Schema.String,
+  /** The newest version. */
+  version: Schema.Natural,
+  agents: Schema.Array(
+    Schema.Struct({
+      node: Schema.String,
+      version: Schema.optional(Schema.Natural),
+      /** Why the version is not known. */
+      detail: Schema.optional(Schema.String)
+    })
+  )
+})
+/** The version of operators' decisions at each agent. */
+export type VersionsReport = typeof VersionsReport.Type

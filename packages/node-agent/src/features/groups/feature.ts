@@ -29,6 +29,7 @@ export const groups = defineFeature({
   commands: [storeCommand, groupsCommand, historyCommand, groupLeaderCommand],
   subcommands: { pin: [pinGroupCommand], unpin: [unpinGroupCommand] },
   status: [backendStatus],
+  tables: async () => (await import("./tables.ts")).groupsTables,
   layer: async (config, parts: GroupsParts) =>
     (await import("./layer.ts")).groupsLayer(config, parts.consensusGroups)
 })

@@ -4,6 +4,7 @@ import { Effect } from "effect"
 
 import type { Workload } from "../drain/responses.ts"
 import type { WorkloadSource } from "../drain/Workloads.ts"
+import { checkGroupPin } from "./checkGroupPin.ts"
 import { nodesOfReplica } from "./core/planNodes.ts"
 import { Groups } from "./Groups.ts"
 
@@ -28,5 +29,13 @@ export const groupWorkloads = Effect.gen(function* () {
       return [{ kind, name: group, ...(staysHere ? { stays: byHand } : {}) }]
     })
   })
-  return { kind, on } satisfies WorkloadSource
+  const services = yield* Effect.context<Groups | Membership>()
+  return {
+    kind,
+    on,
+    checkPin: (pin, decided) =>
+      "group" in pin
+        ? Effect.provideContext(checkGroupPin(pin.group, pin.node, decided), services)
+        : Effect.undefined
+  } satisfies WorkloadSource
 })

@@ -14,5 +14,6 @@ export const locality = defineFeature({
   subcommands: { why: [whyGroupCommand] },
   status: [localityStatus],
   events: async () => [(await import("./events.ts")).localityEvents],
+  tables: async () => (await import("./tables.ts")).localityTables,
   layer: async (config, parts: LocalityParts) => (await import("./layer.ts")).localityLayer(config, parts)
 })

@@ -6,5 +6,6 @@ import { membersCommand } from "./commands.ts"
 export const members = defineFeature({
   name: "members",
   commands: [membersCommand],
+  tables: async () => (await import("./tables.ts")).membersTables,
   layer: async () => (await import("./layer.ts")).membersLayer
 })

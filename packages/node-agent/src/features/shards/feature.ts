@@ -7,5 +7,6 @@ export const shards = defineFeature({
   name: "shards",
   commands: [shardsCommand, shardCommand],
   subcommands: { pin: [pinShardCommand], unpin: [unpinShardCommand] },
+  tables: async () => (await import("./tables.ts")).shardsTables,
   layer: async (config) => (await import("./layer.ts")).shardsLayer(config)
 })

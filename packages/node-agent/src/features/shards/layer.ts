@@ -36,7 +36,9 @@ export const shardsLayer = (config: RuntimeConfig) =>
       yield* (yield* Workloads).register({
         kind: "shards",
         isCounted: true,
-        on: (node) => shardsOn(directory ?? noDirectory, node)
+        on: (node) => shardsOn(directory ?? noDirectory, node),
+        checkPin: (pin) =>
+          "space" in pin ? Effect.as(mayPin(directory, pin), { node: pin.node }) : Effect.undefined
       })
       const provided: Context.Context<never> =
         directory === undefined ? Context.empty() : Context.make(ShardDirectory, directory)

@@ -10,6 +10,7 @@ import type { Overrides } from "../drain/Overrides.ts"
 import type { SlotsConfig } from "./config.ts"
 import type { UnreadableEdit } from "./core/clusterEdit.ts"
 import type { Premises } from "./core/premises.ts"
+import type { Drains } from "./core/shardDrains.ts"
 import type { ServerWatch } from "./health/watchServers.ts"
 
 /** What the balance needs from the agent. */
@@ -72,7 +73,7 @@ export interface SlotBalance {
   /** Has the elected agent forget what failed, and try drains and pins again at once. */
   readonly retry?: Effect.Effect<void>
   /** Why the shard cannot give its slots away beside those that are draining, with the bytes that are missing; undefined when it can. */
-  drainRefusal?(shard: string): Effect.Effect<string | undefined, ClusterUnreachable>
+  drainRefusal?(shard: string, drains: Drains): Effect.Effect<string | undefined, ClusterUnreachable>
   /** The last plan of this node for the cluster as it is; undefined before the first. */
   readonly latest: Effect.Effect<SlotPlan | undefined>
   /** Measures the cluster, which takes up to 15 s, and plans. */

@@ -27,6 +27,7 @@ export const slots = defineFeature({
   commands: [rebalanceCommand, valkeyStoreCommand],
   subcommands: { why: [whySlotCommand, whyNodeCommand], pin: [pinSlotCommand], unpin: [unpinSlotCommand] },
   status: [valkeyStatus, rebalancerStatus],
+  tables: async () => (await import("./tables.ts")).slotsTables,
   layer: async (
     config
   ): Promise<Layer.Layer<never, AgentFailed, Groups | Overrides | Runtime | Workloads>> => {

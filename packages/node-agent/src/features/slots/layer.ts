@@ -16,7 +16,7 @@ import { serveSlots } from "./handlers.ts"
 import { clusterHealth, slotFindings } from "./health/clusterHealth.ts"
 import { valkeySummary } from "./health/valkeyReport.ts"
 import { recordDrains } from "./overrides/recordDrains.ts"
-import { drainedAs, drainOutlook, isServer, undrainOutlook } from "./overrides/slotOverrides.ts"
+import { drainedAs, drainOutlook, isServer, slotPin, undrainOutlook } from "./overrides/slotOverrides.ts"
 import { slotWorkloads } from "./overrides/slotWorkloads.ts"
 import { Slots } from "./Slots.ts"
 import { valkeyStatus } from "./status.ts"
@@ -94,6 +94,8 @@ const registerWorkloads = Effect.gen(function* () {
     isCounted: true,
     on: (node, decided) => provide(slotWorkloads(decided, node)),
     outlook: (node, decided) => provide(drainOutlook(decided, node)),
+    checkPin: (pin, decided) =>
+      "slot" in pin ? provide(slotPin(pin.slot, pin.node, decided)) : Effect.undefined,
     // The operator may have fixed what made this drain fail, and repeats it.
     afterDrain: (yield* Slots).retry ?? Effect.void,
     drainedAs: (node, decided) => provide(drainedAs(decided, node)),

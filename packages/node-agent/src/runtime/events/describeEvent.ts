@@ -7,11 +7,14 @@ import { AgentEvent, type AnyEvent, type EventGap, type EventKind } from "./Agen
 /** One event: its time, kind, subject, and what happened and why. */
 export const describeEvent = (kinds: ReadonlyArray<EventKind>, event: AnyEvent | EventGap): string => {
   if (!("id" in event)) return "gap  some events are no longer retained"
-  const cells = isAgentEvent(event)
+  return printable([event.at, event._tag.padEnd(8), ...eventCells(kinds, event)].join("  "))
+}
+
+/** The subject of an event, and what happened and why. */
+export const eventCells = (kinds: ReadonlyArray<EventKind>, event: AnyEvent): ReadonlyArray<string> =>
+  isAgentEvent(event)
     ? describeHappening(event)
     : (kinds.find(({ schema }) => Schema.is(schema)(event))?.describe(event) ?? [])
-  return printable([event.at, event._tag.padEnd(8), ...cells].join("  "))
-}
 
 const isAgentEvent = Schema.is(AgentEvent)
 

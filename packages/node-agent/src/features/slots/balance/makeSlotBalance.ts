@@ -7,13 +7,13 @@ import { AgentFailed } from "../../../AgentFailed.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import type { ValkeyEngine } from "../config.ts"
 import { largeKeyNotes } from "../core/largeKeyNotes.ts"
+import { drainingShards, type Drains } from "../core/shardDrains.ts"
 import { makeSlotProblems } from "../health/slotProblems.ts"
 import { watchServers } from "../health/watchServers.ts"
 import { type BalanceSurroundings, RunRefused, type SlotBalance } from "../SlotBalance.ts"
 import { balanceDuty } from "./balanceDuty.ts"
 import { noteMigrations } from "./migrationNotice.ts"
 import { type OrderedPlacement, orderedPlacement } from "./orderedPlacement.ts"
-import { slotIntent } from "./slotIntent.ts"
 import { makeSlotPlans } from "./slotPlans.ts"
 import { makeSlotRuns } from "./slotRuns.ts"
 import { valkeyOptions } from "./valkeyOptions.ts"
@@ -56,13 +56,9 @@ export const makeSlotBalance = Effect.fnUntraced(function* (
     ),
     largeKeyNotes: (slot) => Effect.map(problems.largeKeySlots, (ranges) => largeKeyNotes(ranges, slot)),
     retry: problems.retry,
-    drainRefusal: Effect.fnUntraced(function* (shard: string) {
+    drainRefusal: Effect.fnUntraced(function* (shard: string, drains: Drains) {
       const { members } = surroundings.membership
-      const { draining } = slotIntent(
-        { shards: yield* cluster.shards, members: yield* members },
-        // This node's copy may still hold a drain that was just taken back at another agent.
-        yield* surroundings.overrides.latest()
-      )
+      const draining = drainingShards({ shards: yield* cluster.shards, members: yield* members }, drains)
       return yield* mover.drainRefusal(new Set([...draining, shard]))
     }),
     latest,

@@ -66,7 +66,7 @@ const drainRefusal = Effect.fnUntraced(function* (topology: Topology, drains: Dr
     return "no other primary could take the slots; add a primary, or undrain one"
   // While a primary does not answer, its room is unknown. Each job checks it again.
   const refusals = yield* Effect.forEach(added, ({ id }) =>
-    Effect.orElseSucceed(balance.drainRefusal?.(id) ?? Effect.undefined, () => undefined)
+    Effect.orElseSucceed(balance.drainRefusal?.(id, drains) ?? Effect.undefined, () => undefined)
   )
   return refusals.find((refusal) => refusal !== undefined)
 })
@@ -94,8 +94,8 @@ const fitReplicas = Effect.map(
 
 const serverClient = Slots.use(({ servers }) => servers?.client ?? Effect.succeed("valkey-cli" as const))
 
-/** The pin that keeps a slot on the shard of a node, or without one where it is. */
-export const slotPin = Effect.fnUntraced(function* (slot: number, name: string | undefined) {
+/** The pin that keeps a slot on the shard of a node, or without one where it is. `drains` are by default the leader's. */
+export const slotPin = Effect.fnUntraced(function* (slot: number, name: string | undefined, drains?: Drains) {
   if (slot >= slotCount)
     return yield* new NotThere({ detail: `there is no slot ${slot}; slots are 0 to ${slotCount - 1}` })
   const topology = yield* currentTopology
@@ -106,7 +106,7 @@ export const slotPin = Effect.fnUntraced(function* (slot: number, name: string |
     const primaries = topology.shards.flatMap((known) => known.primary ?? []).toSorted()
     return yield* new NotThere({ detail: `${wrong}; the primaries are ${fewOf(primaries)}` })
   }
-  if (drainingShards(topology, yield* (yield* Overrides).latest()).has(shard.id))
+  if (drainingShards(topology, drains ?? (yield* (yield* Overrides).latest())).has(shard.id))
     return yield* new BalanceRefused({
       detail: `${primary.address} is drained and keeps no slots; undrain it, or choose another primary`
     })

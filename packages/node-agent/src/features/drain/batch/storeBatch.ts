@@ -1,0 +1,70 @@
+/** Checks a batch against the leader's decisions, and has the leader store it if they are still the same. */
+import { Membership } from "@coterie/membership"
+import { Effect, Schedule } from "effect"
+
+import { leaderUnavailable, MutationRefused } from "../../../api/problems.ts"
+import { asOf } from "../../../api/responses.ts"
+import { Health } from "../../../Health.ts"
+import { askedBy, changeableDecisions } from "../decide.ts"
+import { Workloads } from "../Workloads.ts"
+import { type Batch, BatchRefused, type BatchReport, BatchUnconfirmed } from "./Batch.ts"
+import { checkBatch } from "./checkBatch.ts"
+
+/** Another operator's change may come between the check and the write. The batch is then checked again. */
+const recheck = Schedule.upTo(Schedule.jittered(Schedule.spaced("50 millis")), { duration: "5 seconds" })
+
+/** Returns when the batch is stored. Only after `BatchUnconfirmed` may a failed batch have been stored. */
+export const storeBatch = Effect.fnUntraced(function* (batch: Batch) {
+  const { decisions, notes, version } = yield* Effect.retry(checkAndStore(batch), {
+    schedule: recheck,
+    while: (error) =>
+      error._tag === "BatchRefused" &&
+      error.reason === "versionChanged" &&
+      batch.expectedVersion === undefined
+  })
+  const { self } = yield* Membership
+  if (decisions.some((decision) => decision._tag === "undrain" && decision.node === self))
+    yield* (yield* Health).cancelDrain
+  if (decisions.some(({ _tag }) => _tag === "drain"))
+    for (const { afterDrain } of yield* (yield* Workloads).sources) yield* afterDrain ?? Effect.void
+  return { schema: "batch/v1", node: self, asOf: yield* asOf, version, notes } satisfies BatchReport
+})
+
+const checkAndStore = Effect.fnUntraced(function* ({ changes, expectedVersion }: Batch) {
+  const overrides = yield* changeableDecisions
+  if (overrides.decideAll === undefined)
+    return yield* new MutationRefused({
+      detail: "the decisions of this agent cannot store several changes at once"
+    })
+  const before = yield* Effect.mapError(overrides.read, leaderUnavailable)
+  if (expectedVersion !== undefined && expectedVersion !== before.version)
+    return yield* versionChanged(expectedVersion, before.version)
+  const { decisions, notes } = yield* checkBatch(changes, before)
+  const asked = yield* askedBy
+  const { version } = yield* overrides
+    .decideAll({
+      decisions: decisions.map((decision) => Object.assign({}, decision, asked)),
+      expectedVersion: before.version
+    })
+    .pipe(
+      Effect.mapError((error) => {
+        if (error._tag === "DecisionsUnavailable")
+          return new BatchUnconfirmed({
+            detail: `${error.detail}; the changes are stored all together or not at all, and coterie drain shows which`
+          })
+        return error.currentVersion === undefined
+          ? new BatchRefused({
+              reason: "unfit",
+              detail: `the leader stored none of the changes: ${error.detail}`
+            })
+          : versionChanged(before.version, error.currentVersion)
+      })
+    )
+  return { decisions, notes, version }
+})
+
+const versionChanged = (expected: number, current: number) =>
+  new BatchRefused({
+    reason: "versionChanged",
+    detail: `the decisions are at version ${current}, not ${expected}; read them and try again`
+  })

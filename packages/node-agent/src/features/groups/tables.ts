@@ -1,0 +1,102 @@
+/** The engine's groups as tables for `coterie sql`. */
+import { askForRows } from "../../tables/askForRows.ts"
+import { defineTable, type FeatureTables } from "../../tables/Table.ts"
+import { GroupsApi } from "./api.ts"
+import { LeaderCause } from "./history/LeaderChange.ts"
+import { HistoryReport, StoreReplica, StoreReport } from "./responses.ts"
+
+/** An agent keeps its observation, those of the others, and their combination for 1 s each. */
+const cachedMillis = 3000
+
+const fromGroups = <Row>(rowsOf: (group: StoreReport["groups"][number]) => ReadonlyArray<Row>) => ({
+  cachedMillis,
+  read: askForRows(
+    GroupsApi,
+    (agent) => agent.state.store(),
+    (report) => ({ rows: report.groups.flatMap(rowsOf) })
+  )
+})
+
+const groupFields = StoreReport.fields.groups.value.fields
+
+const groups = defineTable({
+  name: "groups",
+  comment: "The consensus groups of the engine, combined from all agents' observations",
+  fields: groupFields,
+  columns: {
+    group: { name: "id", comment: "The group's id" },
+    leader: "The replica that leads",
+    term: { type: "bigint", comment: "The leader's term" },
+    alive: { type: "integer", comment: "Voters that answer" },
+    needed: { type: "integer", comment: "Voters that a quorum needs" }
+  },
+  ...fromGroups((group) => [group])
+})
+
+const replicas = defineTable({
+  name: "replicas",
+  comment: "Every replica of every group",
+  fields: { ...StoreReplica.fields, group: groupFields.group },
+  columns: {
+    group: { name: "group_id", comment: "Its group" },
+    id: "The replica's id in the engine",
+    role: "leader, voter or nonVoter",
+    address: "Its replication address",
+    answers: "Whether it answers; NULL if that is not known",
+    draining: "Whether its node is draining",
+    agents: "The live agents beside it",
+    position: { type: "bigint", comment: "The last log entry that it has applied" },
+    lag: { type: "bigint", comment: "Log entries behind the leader" },
+    writeMs: "Expected time of a write with this replica as leader",
+    version: "The engine's version",
+    detail: "Why it does not answer"
+  },
+  ...fromGroups(({ group, replicas }) =>
+    replicas.map((replica) => ({ ...replica, group, draining: replica.draining ?? false }))
+  )
+})
+
+const history = defineTable({
+  name: "history",
+  comment: "The latest changes of leaders, 1,000 at most",
+  fields: { ...HistoryReport.fields.changes.value.fields, ...LeaderCause.fields },
+  columns: {
+    at: { type: "timestamptz", comment: "When the change was seen" },
+    group: { name: "group_id", comment: "The group; NULL for the agents' own leader" },
+    from: { name: "old_leader", comment: "Who led before" },
+    to: { name: "new_leader", comment: "Who led afterwards" },
+    term: { type: "bigint", comment: "The new leader's term" },
+    kind: {
+      name: "cause",
+      comment: "operator, locality, drain or pin; NULL if the leader was lost or resigned"
+    },
+    who: "Who asked for the transfer",
+    reason: "The reason that was given"
+  },
+  read: askForRows(
+    GroupsApi,
+    (agent) => agent.state.history({ query: { limit: 1000 } }),
+    ({ changes }) => ({ rows: changes.map((change) => ({ ...change, ...change.cause })) })
+  )
+})
+
+/** Engines whose one group serves every key. */
+const unsharded: ReadonlySet<string | undefined> = new Set(["etcd", "rqlite"])
+
+/** `groups`, `replicas` and `history` */
+export const groupsTables: FeatureTables = {
+  tables: [groups, replicas, history],
+  ranges: fromGroups(({ group, leader }) => [{ kind: "group", name: group, owner: leader }]),
+  routing: () => ({
+    cachedMillis,
+    read: askForRows(
+      GroupsApi,
+      (agent) => agent.state.groups(),
+      (report) => ({
+        rows: unsharded.has(report.engine)
+          ? report.groups.map(({ group, leader }) => ({ kind: "group", name: group, owner: leader }))
+          : []
+      })
+    )
+  })
+}

@@ -1,0 +1,249 @@
+/** Parses the console's own statements. Every other statement is PostgreSQL's to parse. */
+import { type SqlProblem, sqlState } from "./SqlProblem.ts"
+import { charactersIn, literal, nameOf, splitStatements, type StatementTokens, type Token } from "./tokens.ts"
+
+/** One SQL literal or parameter, as written. PostgreSQL evaluates it, so escapes and parameters work as everywhere else. */
+export type Operand = string
+
+/** What a pin keeps in place. */
+export type Pinned =
+  | { readonly kind: "group"; readonly group: Operand }
+  | { readonly kind: "shard"; readonly shard: Operand; readonly space: Operand }
+  | { readonly kind: "slot"; readonly slot: Operand }
+
+/** A statement that the console handles, or looks at before PostgreSQL does. */
+export type Statement =
+  | { readonly _tag: "ShowRanges" }
+  | { readonly _tag: "ShowRouting"; readonly key: Operand }
+  | { readonly _tag: "ShowSchemaVersion" }
+  | { readonly _tag: "Drain"; readonly node: Operand; readonly ifExists: boolean }
+  | { readonly _tag: "Undrain"; readonly node: Operand; readonly ifExists: boolean }
+  | { readonly _tag: "Pin"; readonly pinned: Pinned; readonly node: Operand; readonly ifNotExists: boolean }
+  | { readonly _tag: "Unpin"; readonly pinned: Pinned; readonly ifExists: boolean }
+  | { readonly _tag: "Pause"; readonly duration: Operand | undefined; readonly ifNotExists: boolean }
+  | { readonly _tag: "Resume" }
+  /** `SET coterie.NAME`; the value is undefined for `DEFAULT`. */
+  | { readonly _tag: "Set"; readonly name: string; readonly value: string | undefined }
+  /** The beginning of `COPY table (columns) TO`, before `TO`. */
+  | { readonly _tag: "CopyTable"; readonly table: string; readonly columns: string }
+  /** A statement that would send a transaction's changes before its end. */
+  | { readonly _tag: "EarlyCommit"; readonly name: string }
+
+/** A statement and where it stands in the text. */
+export interface Located {
+  readonly statement: Statement
+  readonly start: number
+  readonly end: number
+}
+
+/** The console's statements in a text, or the first syntax error in one of them. */
+export const parseStatements = (text: string): ReadonlyArray<Located> | SqlProblem => {
+  const found: Array<Located> = []
+  for (const source of splitStatements(text)) {
+    const reader = makeReader(source.tokens)
+    const statement = readStatement(reader)
+    if (statement === undefined) continue
+    if (statement._tag !== "CopyTable" && reader.peek() !== undefined) reader.fail("the end of the statement")
+    const failure = reader.failure()
+    if (failure !== undefined) return syntaxError(text, source, failure)
+    found.push({ statement, start: source.tokens[0]?.start ?? 0, end: reader.end() })
+  }
+  return found
+}
+
+interface Failure {
+  readonly token: Token | undefined
+  readonly expected: string
+}
+
+const syntaxError = (
+  text: string,
+  { semicolon }: StatementTokens,
+  { expected, token = semicolon }: Failure
+): SqlProblem => {
+  const where =
+    token === undefined ? "at end of input" : `at or near "${token.text.slice(0, 40).toWellFormed()}"`
+  const what = token?.kind === "unterminated" ? "the quote or comment is not closed" : `expected ${expected}`
+  return {
+    code: sqlState.syntaxError,
+    message: `syntax error ${where}: ${what}`,
+    position: charactersIn(text.slice(0, token?.start)) + 1
+  }
+}
+
+type Reader = ReturnType<typeof makeReader>
+
+/** Reads tokens in order. It notes the first failure and goes on, so that the grammar below needs no checks. */
+const makeReader = (tokens: ReadonlyArray<Token>) => {
+  let at = 0
+  let failure: Failure | undefined
+  const fail = (expected: string): "" => {
+    failure ??= { token: tokens[at], expected }
+    return ""
+  }
+  const sees = (...words: ReadonlyArray<string>): boolean =>
+    words.every((word, index) => {
+      const token = tokens[at + index]
+      return (token?.kind === "word" || token?.kind === "symbol") && nameOf(token) === word
+    })
+  const takes = (...words: ReadonlyArray<string>): boolean => {
+    if (!sees(...words)) return false
+    at += words.length
+    return true
+  }
+  const take = (...kinds: ReadonlyArray<Token["kind"]>): Token | undefined => {
+    const token = tokens[at]
+    if (token === undefined || !kinds.includes(token.kind)) return undefined
+    at += 1
+    return token
+  }
+  return {
+    fail,
+    sees,
+    take,
+    takes,
+    expect: (...words: ReadonlyArray<string>): void => {
+      for (const word of words) if (!takes(word)) fail(word.toUpperCase())
+    },
+    rest: (): ReadonlyArray<Token> => tokens.slice(at, (at = tokens.length)),
+    peek: (): Token | undefined => tokens[at],
+    end: (): number => tokens[at - 1]?.end ?? 0,
+    failure: (): Failure | undefined => failure
+  }
+}
+
+const readStatement = (reader: Reader): Statement | undefined => {
+  const first = reader.take("word")
+  return first && readers.get(nameOf(first))?.(reader)
+}
+
+const readers = new Map<string, (reader: Reader) => Statement | undefined>([
+  ["show", (reader) => readShow(reader)],
+  ["drain", (reader) => ({ _tag: "Drain", ...readNode(reader) })],
+  ["undrain", (reader) => ({ _tag: "Undrain", ...readNode(reader) })],
+  ["pin", (reader) => readPin(reader)],
+  ["unpin", (reader) => readUnpin(reader)],
+  ["pause", (reader) => readPause(reader)],
+  ["resume", () => ({ _tag: "Resume" })],
+  [
+    "set",
+    (reader) => (reader.takes("constraints") ? earlyCommit(reader, "SET CONSTRAINTS") : readSet(reader))
+  ],
+  [
+    "prepare",
+    (reader) =>
+      reader.takes("transaction") && reader.peek()?.kind === "string"
+        ? earlyCommit(reader, "PREPARE TRANSACTION")
+        : undefined
+  ],
+  ["copy", (reader) => readCopy(reader)]
+])
+
+const readShow = (reader: Reader): Statement | undefined => {
+  if (reader.takes("ranges")) return { _tag: "ShowRanges" }
+  if (reader.takes("routing")) {
+    reader.takes("for")
+    return { _tag: "ShowRouting", key: readText(reader, "a key in single quotes") }
+  }
+  if (!reader.takes("schema")) return undefined
+  reader.expect("version")
+  return { _tag: "ShowSchemaVersion" }
+}
+
+const readNode = (reader: Reader) => {
+  reader.expect("node")
+  const ifExists = readIf(reader, "exists")
+  return { node: readName(reader, "a node"), ifExists }
+}
+
+const readPin = (reader: Reader): Statement => {
+  const [pinned, ifNotExists] = readPinned(reader, "not", "exists")
+  reader.expect("to")
+  reader.takes("node")
+  return { _tag: "Pin", pinned, node: readName(reader, "a node"), ifNotExists }
+}
+
+const readUnpin = (reader: Reader): Statement => {
+  const [pinned, ifExists] = readPinned(reader, "exists")
+  return { _tag: "Unpin", pinned, ifExists }
+}
+
+const readPinned = (reader: Reader, ...condition: ReadonlyArray<string>): readonly [Pinned, boolean] => {
+  const kind =
+    ["group", "shard", "slot"].find((word) => reader.takes(word)) ?? reader.fail("GROUP, SHARD or SLOT")
+  const hasCondition = readIf(reader, ...condition)
+  if (kind === "group") return [{ kind, group: readName(reader, "a group") }, hasCondition]
+  const number = reader.take("number", "parameter", "string")?.text ?? reader.fail(`the number of a ${kind}`)
+  if (kind === "slot") return [{ kind, slot: number }, hasCondition]
+  reader.expect("of")
+  return [{ kind: "shard", shard: number, space: readName(reader, "the shards") }, hasCondition]
+}
+
+const readPause = (reader: Reader): Statement => {
+  const ifNotExists = readIf(reader, "not", "exists")
+  if (!reader.takes("for")) return { _tag: "Pause", duration: undefined, ifNotExists }
+  reader.takes("interval")
+  return { _tag: "Pause", duration: readText(reader, "a duration such as '30m'"), ifNotExists }
+}
+
+const readIf = (reader: Reader, ...condition: ReadonlyArray<string>): boolean => {
+  if (!reader.takes("if")) return false
+  reader.expect(...condition)
+  return true
+}
+
+const readText = (reader: Reader, expected: string): Operand =>
+  reader.take("string", "parameter")?.text ?? reader.fail(expected)
+
+/** As in SQL, a name without quotes is folded to lower case. */
+const readName = (reader: Reader, of: string): Operand => {
+  const name = reader.sees("to") ? undefined : reader.take("word", "identifier")
+  return name === undefined ? readText(reader, `the name of ${of} in single quotes`) : literal(nameOf(name))
+}
+
+const earlyCommit = (reader: Reader, name: string): Statement => {
+  reader.rest()
+  return { _tag: "EarlyCommit", name }
+}
+
+/** The parts of a name such as `public.members`. */
+const readDotted = (reader: Reader): ReadonlyArray<Token> => {
+  const parts: Array<Token> = []
+  do {
+    const part = reader.take("word", "identifier")
+    if (part === undefined) return []
+    parts.push(part)
+  } while (reader.takes("."))
+  return parts
+}
+
+const readSet = (reader: Reader): Statement | undefined => {
+  if (!reader.takes("session")) reader.takes("local")
+  const name = readDotted(reader).map(nameOf).join(".").toLowerCase()
+  if (!name.startsWith("coterie.")) return undefined
+  if (!reader.takes("to") && !reader.takes("=")) reader.fail("TO or =")
+  if (reader.takes("default")) return { _tag: "Set", name, value: undefined }
+  if (reader.peek() === undefined || reader.peek()?.kind === "unterminated") reader.fail("a value")
+  return { _tag: "Set", name, value: reader.rest().map(valueOf).join("") }
+}
+
+/** Escapes stay as they are: no valid value needs one. */
+const valueOf = (token: Token): string =>
+  token.kind === "string"
+    ? token.text.replace(/^(?:[eE]?'|\$[^$]*\$)/, "").replace(/(?:'|\$[^$]*\$)$/, "")
+    : nameOf(token)
+
+const readCopy = (reader: Reader): Statement | undefined => {
+  const table = readDotted(reader)
+    .map(({ text }) => text)
+    .join(".")
+  const columns: Array<string> = []
+  if (reader.takes("(")) {
+    do columns.push(reader.take("word", "identifier")?.text ?? "")
+    while (reader.takes(","))
+    if (!reader.takes(")")) return undefined
+  }
+  return table === "" || columns.includes("") || !reader.sees("to")
+    ? undefined
+    : { _tag: "CopyTable", table, columns: columns.join(", ") || "*" }
+}

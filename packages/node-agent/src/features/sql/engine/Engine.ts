@@ -1,0 +1,79 @@
+/**
+ * The console's end of a child process that runs PostgreSQL.
+ *
+ * | to the child | from the child |
+ * | --- | --- |
+ * | `M` make a database with these statements | `S` its snapshot |
+ * | `L` load this snapshot | `Z` ready for the next message |
+ * | `Q` run these bytes of a client | `O` bytes for the client, `A` a question, and at last `Z` |
+ * | `R` the answer to a question, or `F` for a failure | |
+ */
+import { spawn } from "node:child_process"
+import { existsSync } from "node:fs"
+import { createRequire } from "node:module"
+import { dirname, extname, join } from "node:path"
+
+import { Effect, type Scope } from "effect"
+
+import { encodeMessages, type Message } from "../core/framing.ts"
+import { sqlState } from "../core/SqlProblem.ts"
+import { messageReader } from "../messageReader.ts"
+import { type SqlError, sqlError } from "../SqlError.ts"
+import type { EngineOptions } from "./engineProcess.ts"
+
+/** A child process. */
+export interface Engine {
+  send(type: "F" | "L" | "M" | "Q" | "R", body: Buffer): Effect.Effect<void>
+  /** Fails when the process has ended. Do not use the engine again after interrupting this. */
+  readonly receive: Effect.Effect<Message, SqlError>
+}
+
+/** The folder of PGlite's files: the bundled program has a copy beside it, and the library has the package. */
+export const pgliteFolder = (): string => {
+  const copy = join(import.meta.dirname, "pglite")
+  return existsSync(copy) ? copy : dirname(createRequire(import.meta.url).resolve("@electric-sql/pglite"))
+}
+
+/** Starts a process, and kills it when the scope closes. */
+export const spawnEngine = Effect.fnUntraced(function* (
+  options: Omit<EngineOptions, "pgliteFolder">
+): Effect.fn.Return<Engine, never, Scope.Scope> {
+  const script = join(import.meta.dirname, `engineProcess${extname(import.meta.filename)}`)
+  const folder = pgliteFolder()
+  const flags = [
+    // The optimizing compiler would double the memory and slow the start.
+    "--liftoff-only",
+    "--no-warnings",
+    "--permission",
+    `--allow-fs-read=${script}`,
+    `--allow-fs-read=${folder}`
+  ]
+  const child = yield* Effect.acquireRelease(
+    // The environment stays here, because it may hold the token.
+    Effect.sync(() =>
+      spawn(process.execPath, [...flags, script, JSON.stringify({ ...options, pgliteFolder: folder })], {
+        env: {}
+      })
+    ),
+    (started) => Effect.sync(() => started.kill("SIGKILL"))
+  )
+  let lastWords = ""
+  child.stderr.on("data", (chunk: Buffer) => (lastWords = `${lastWords}${chunk.toString()}`.slice(-300)))
+  child.on("error", ({ message }) => (lastWords = message))
+  // `receive` reports that the process has ended.
+  child.stdin.on("error", () => undefined)
+  const closed = new Promise<string>((resolve) => {
+    child.on("close", (code, signal) => resolve(lastWords.trim() || (signal ?? `exit code ${code}`)))
+  })
+  const ended = Effect.flatMap(
+    Effect.promise(() => closed),
+    (cause) => sqlError(sqlState.engineEnded, `the SQL engine has ended: ${cause}`)
+  )
+  const read = messageReader(child.stdout)
+  return {
+    send: (type, body) => Effect.sync(() => void child.stdin.write(encodeMessages([{ type, body }]))),
+    receive: Effect.flatMap(read({ types: "AOSZ", bytesMax: 2 ** 31 }), (message) =>
+      message === undefined ? ended : Effect.succeed(message)
+    )
+  }
+})

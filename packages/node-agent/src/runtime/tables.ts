@@ -1,0 +1,70 @@
+/** The runtime's tables for `coterie sql`. */
+import { Schema } from "effect"
+
+import { askForRows } from "../tables/askForRows.ts"
+import { defineTable, type FeatureTables } from "../tables/Table.ts"
+import { AgentEvent, type EventKind, eventSchema } from "./events/AgentEvent.ts"
+import { eventsApi } from "./events/api.ts"
+import { eventCells } from "./events/describeEvent.ts"
+import { statusApi } from "./status/api.ts"
+import { StatusReport } from "./status/responses.ts"
+
+const events = (kinds: ReadonlyArray<EventKind>) =>
+  defineTable({
+    name: "events",
+    comment: "The latest events at the agent that answers, 10,000 at most",
+    fields: {
+      ...AgentEvent.cases.notice.fields,
+      description: Schema.String,
+      data: Schema.Json,
+      kind: Schema.String
+    },
+    columns: {
+      id: "Rises from event to event",
+      at: { type: "timestamptz", comment: "When it happened, by the agent's clock" },
+      kind: "member, leader, notice, or a feature's own kind",
+      notice: "Which notice, such as Decision or PeerRefused",
+      member: "The other node that it concerns",
+      description: "What happened, in words",
+      data: "The whole event"
+    },
+    read: askForRows(
+      eventsApi(eventSchema(kinds)),
+      (agent) => agent.events.recentEvents({ query: { limit: 10_000 } }),
+      (report) => ({
+        rows: report.events.map((event) => ({
+          ...event,
+          kind: event._tag,
+          description: eventCells(kinds, event).join(" "),
+          data: { ...event }
+        }))
+      })
+    )
+  })
+
+const problems = defineTable({
+  name: "problems",
+  comment: "What coterie status reports",
+  fields: { severity: Schema.String, description: StatusReport.fields.problems.value },
+  columns: {
+    severity: "problem, or note for what is worth knowing though nothing is wrong",
+    description: "What is wrong, and the remedy"
+  },
+  // The diagnosis of the engine comes from the agents' observations.
+  cachedMillis: 3000,
+  read: askForRows(
+    statusApi(StatusReport),
+    (agent) => agent.state.status(),
+    ({ notes = [], problems }) => ({
+      rows: [
+        ...problems.map((description) => ({ severity: "problem", description })),
+        ...notes.map((description) => ({ severity: "note", description }))
+      ]
+    })
+  )
+})
+
+/** `events`, with these kinds of the features, and `problems`. */
+export const runtimeTables = (kinds: ReadonlyArray<EventKind>): FeatureTables => ({
+  tables: [events(kinds), problems]
+})
