@@ -26,7 +26,7 @@ export interface ReadsEngine {
   readonly start: (
     wan: Wan
   ) => Effect.Effect<{ readonly nodes: ReadonlyArray<EngineNode> }, EngineStartError, Scope.Scope>
-  /** Whether the node leads. If not, it asks for leadership. */
+  /** Whether the node leads. If not, all nodes are asked to hand leadership to it; only the leader can. */
   readonly lead: (node: EngineNode, nodes: ReadonlyArray<EngineNode>) => Promise<boolean>
   /** Raises the value, and answers the new one once it is acknowledged. */
   readonly write: (url: string) => Promise<number>
@@ -85,9 +85,9 @@ const rqlite: ReadsEngine = {
       raftLeaderLease: "1500 millis",
       startTimeoutMillis: 120_000
     }),
-  lead: async ({ id, url }) => {
+  lead: async ({ id, url }, nodes) => {
     const leads = (await httpAnswer(`${url}/status?key=store.raft.state`)).body.includes("Leader")
-    if (!leads) await post(`${url}/leader?wait`, { id })
+    if (!leads) await Promise.any(nodes.map((node) => post(`${node.url}/leader?wait`, { id })))
     return leads
   },
   write: async (url) => {
@@ -128,7 +128,6 @@ const etcd: ReadsEngine = {
     const status = await post(`${url}/v3/maintenance/status`, {})
     const { header, leader } = JSON.parse(status) as { header: { member_id: string }; leader?: string }
     if (leader === header.member_id) return true
-    // Only the leader accepts it.
     const wish = { targetID: header.member_id }
     await Promise.any(nodes.map((node) => post(`${node.url}/v3/maintenance/transfer-leadership`, wish)))
     return false
