@@ -1,4 +1,6 @@
 /** What happens to the far node. Each fault ends with the node back in the cluster. */
+import { execFileSync } from "node:child_process"
+
 import type { EngineNode } from "@coterie/tools-engines"
 import type { Wan } from "@coterie/tools-wan"
 import { Effect, Fiber } from "effect"
@@ -17,6 +19,14 @@ export interface Stage {
   readonly withoutWrites: (effect: Effect.Effect<unknown>) => Effect.Effect<unknown>
 }
 
+/** Has the nodes' TCP slow down under loss, whatever the machine's default is; BBR would not. Call it before they connect. */
+export const useReno = ({ nodes }: Wan): void => {
+  for (const {
+    execPrefix: [command, ...words]
+  } of nodes)
+    execFileSync(command, [...words, "sh", "-c", "echo reno > /proc/sys/net/ipv4/tcp_congestion_control"])
+}
+
 const seconds = (count: number) => Effect.sleep(count * 1000)
 
 /** The faults by name, in the order in which they happen. */
@@ -28,7 +38,7 @@ export const faultsOn = ({ farNode, lead, wan, withoutWrites, writeLarge }: Stag
     // The rest lets the cache renew its entry, which the cut must then end.
     "cut off": Effect.all([withoutWrites(Effect.andThen(seconds(4), cut(true))), seconds(6), cut(false)]),
     // At this distance and loss, TCP carries about 30 kB/s. Heartbeats still pass, on a connection of their own.
-    slowed: Effect.all([lose(0.05), writeLarge, seconds(8), lose(0)]),
+    slowed: Effect.all([lose(0.05), seconds(2), writeLarge, seconds(8), lose(0)]),
     stopped: Effect.all([farNode.pause, seconds(5), farNode.resume]),
     // It wakes behind the cut and still believes that it leads.
     "deposed as leader": Effect.all([

@@ -8,7 +8,7 @@ import { Effect, Latch, Schedule } from "effect"
 
 import { startAgents } from "../trial/agents.ts"
 import type { ReadsEngine } from "./engines.ts"
-import { far, faultsOn } from "./faults.ts"
+import { far, faultsOn, useReno } from "./faults.ts"
 import { type Acknowledged, judge } from "./judge.ts"
 import { keepReading, makeReaders, type Reader } from "./readers.ts"
 import { type ReadsReport, servedMin } from "./report.ts"
@@ -25,6 +25,7 @@ const say = (line: string) => Effect.sync(() => console.error(line))
 /** Takes about three minutes. */
 export const runReadsTrial = Effect.fnUntraced(function* (engine: ReadsEngine) {
   const wan = yield* startWan({ nodes: 3, rttMillis })
+  useReno(wan)
   const { nodes } = yield* engine.start(wan)
   const [near, , farNode] = nodes
   if (near === undefined || farNode === undefined) return yield* Effect.die("the trial needs three nodes")
