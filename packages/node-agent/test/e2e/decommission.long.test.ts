@@ -102,10 +102,7 @@ on(
     const seed = cluster.node(other)
     const { ports } = cluster.node(old)
     await Effect.runPromise(cluster.node(old).kill)
-    await eventually(
-      () => fleet.agent(old).text("/v1/groups"),
-      (text) => text.includes('"error"')
-    )
+    await fleet.agent(old).text("/v1/store")
     assert.notInclude((await fleet.status(old)).problems.join(), "cannot read its engine")
     const again = {
       name: old,

@@ -75,7 +75,7 @@ for (const make of makes) {
             )
           await command(first, "CLUSTER", "RESET", "HARD")
           const ghost = String(await command(first, "CLUSTER", "MYID")).slice(0, 8)
-          await command(second, "CLUSTER", "MEET", ...addressOf(first).split(":"))
+          await command(second, "CLUSTER", "MEET", ...addressOf(first).split(":"), String(first.ports["bus"]))
           await untilListed(new RegExp(`^${ghost}`))
           await command(first, "CLUSTER", "RESET", "HARD")
           await untilListed(/noaddr/)

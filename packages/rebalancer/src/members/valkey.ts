@@ -72,12 +72,18 @@ export const makeValkeyMembers = Effect.fnUntraced(function* (
       }
       return serversIn(views)
     }),
-    send: ({ at, command, words }) =>
-      Effect.forEach(at, (address) => Effect.result(send(address, command, ...words)), {
-        concurrency: 16
-      }).pipe(Effect.flatMap((results) => Effect.forEach(results, Effect.fromResult, { discard: true })))
+    send: (command) => sendAll(send, command)
   }
 })
+
+const sendAll = (
+  send: Send,
+  { at, command, next, words }: ServerCommand
+): Effect.Effect<void, ValkeyCommandFailed> =>
+  Effect.forEach(at, (address) => Effect.result(send(address, command, ...words)), { concurrency: 16 }).pipe(
+    Effect.flatMap((results) => Effect.forEach(results, Effect.fromResult, { discard: true })),
+    Effect.flatMap(() => (next === undefined ? Effect.void : sendAll(send, next)))
+  )
 
 /** What one server says. */
 interface View {
@@ -135,7 +141,8 @@ const serversIn = (views: ReadonlyMap<string, View | undefined>): ReadonlyArray<
       ),
       slots: Math.max(0, ...roles.map(({ slots }) => slots)),
       answers: own !== undefined,
-      isFailed: listings.every(({ isOnline }) => !isOnline),
+      // Redis never marks a server without an address as failed, as nobody pings it.
+      isFailed: listings.every(({ address, isOnline }) => !isOnline || !hasPort(address)),
       isInSync: own?.isInSync === true,
       knows: known.map((node) => node.id).filter((other) => other !== id)
     }

@@ -69,6 +69,8 @@ describe("coterie decommission", () => {
       assert.match(yield* n1.run("decommission n2"), /^5: [^]*rooms would keep 1 of their 2 copies/)
       assert.match(yield* n1.run("decommission n2 --allow-fewer --dry-run"), /^0: /)
 
+      // Otherwise moves for balance to a process that never gets warm keep the shards from settling.
+      yield* n1.run("pause")
       const loaded = yield* Latch.make()
       yield* n3.runRooms(withState(loaded.await))
       yield* n1.until("decommission n2 --detach", /^0: /)

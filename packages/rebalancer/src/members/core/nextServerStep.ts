@@ -16,7 +16,7 @@ export interface ClusterServer {
   /** The most that any server takes it to own. */
   readonly slots: number
   readonly answers: boolean
-  /** The cluster has marked it as failed, or it is still loading. */
+  /** The cluster has marked it as failed or dropped its address, or it is still loading. */
   readonly isFailed: boolean
   /** A replica whose link to its primary is up. */
   readonly isInSync: boolean
@@ -41,6 +41,8 @@ export interface ServerCommand {
   readonly at: ReadonlyArray<string>
   readonly command: "CLUSTER FAILOVER" | "CLUSTER FORGET" | "CLUSTER RESET"
   readonly words: ReadonlyArray<string>
+  /** Sent once all those addresses have accepted this one. */
+  readonly next?: ServerCommand
 }
 
 interface Blocker {
@@ -88,8 +90,19 @@ export const nextServerStep = (removal: ServerRemoval, all: Servers): ServerStep
     return wait(`the replicas of ${next.address} to follow another primary`)
   if (next.knows.length > 0) return change([next], "CLUSTER RESET", ["SOFT"], `reset ${next.address}`)
   const knowing = all.filter(({ knows }) => knows.includes(next.id))
-  return change(knowing, "CLUSTER FORGET", [next.id], `have the cluster forget ${next.address}`)
+  return { _tag: "Change", change: forget(next, knowing), summary: `have the cluster forget ${next.address}` }
 }
+
+/**
+ * Valkey 9 sends a MEET to a server that was reset, which then knows the cluster again and rejoins it. That can happen until the last server has
+ * forgotten it, and no later reading finds it. So it is reset once more.
+ */
+const forget = ({ address, answers, id }: ClusterServer, knowing: Servers): ServerCommand => ({
+  at: knowing.map((server) => server.address),
+  command: "CLUSTER FORGET",
+  words: [id],
+  ...(answers && { next: { at: [address], command: "CLUSTER RESET", words: ["SOFT"] } })
+})
 
 /** What the removal would do, and whether it may. */
 export const checkServerRemoval = (removal: ServerRemoval, all: Servers) => {

@@ -70,3 +70,16 @@ it("a whole shard waits for its slots to move, and its replica goes first", () =
   assert.strictEqual(step({}, removal), "wait for the slots of a to move")
   assert.strictEqual(step({ a: { slots: 0 } }, removal), "reset a2")
 })
+
+it("a server that answers is reset once more after it is forgotten, as a MEET may have reached it meanwhile", () => {
+  const removal = { servers: ["a2"], isWholeShard: false, isDead: true }
+  const after = (a2: Partial<ClusterServer>) => {
+    const next = nextServerStep(removal, cluster({ a2 }))
+    return next._tag === "Change" ? [next.change.command, next.change.next] : []
+  }
+  assert.deepStrictEqual(after({ knows: [], primaryId: undefined }), [
+    "CLUSTER FORGET",
+    { at: ["a2"], command: "CLUSTER RESET", words: ["SOFT"] }
+  ])
+  assert.deepStrictEqual(after({ ...dead, isFailed: true }), ["CLUSTER FORGET", undefined])
+})

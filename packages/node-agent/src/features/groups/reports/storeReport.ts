@@ -58,7 +58,8 @@ const replicaReport = (
   draining: boolean,
   ageMillis: number
 ): StoreReplica => ({
-  writeMs: costMillis,
+  // Placement gives 1e9 to a replica that must not lead.
+  writeMs: costMillis !== undefined && costMillis < 1e9 ? costMillis : undefined,
   ...replica,
   ...(draining ? { draining } : {}),
   ...(Number.isFinite(ageMillis) ? { stalenessMs: Math.ceil(ageMillis) } : {})
