@@ -2,6 +2,7 @@
 import { setTimeout as pause } from "node:timers/promises"
 
 import { Effect, type Scope } from "effect"
+import { Redis } from "ioredis"
 
 import { httpAnswer } from "../httpAnswer.ts"
 import { pollUntil } from "../pollUntil.ts"
@@ -17,9 +18,14 @@ export interface WriteReport {
   readonly longestGapMillis: number
 }
 
+/** The cluster that is written to. */
+export interface Written extends Pick<ChangingCluster, "nodes"> {
+  readonly engine: ChangingEngine | "valkey"
+}
+
 /** Writes about 20 times a second, to one running node until a write fails. Yields what stops it and reports. */
 export const startWriter = (
-  cluster: ChangingCluster
+  cluster: Written
 ): Effect.Effect<{ readonly stop: Effect.Effect<WriteReport> }, never, Scope.Scope> =>
   Effect.gen(function* () {
     const store = stores[cluster.engine]
@@ -94,7 +100,43 @@ const post = async (url: string, body: unknown, timeoutMillis = 3000): Promise<s
 const numbersIn = (text: string, pattern: RegExp) =>
   [...text.matchAll(pattern)].map(([, digits]) => Number(digits))
 
-const stores: Readonly<Record<ChangingEngine, Store>> = {
+/** One command on a connection of its own; follows one redirection. */
+const askValkey = async (
+  url: string,
+  words: readonly [string, ...Array<string>],
+  mayFollow = true
+): Promise<unknown> => {
+  const client = new Redis(url, {
+    lazyConnect: true,
+    retryStrategy: null,
+    commandTimeout: writeTimeoutMillis
+  })
+  client.on("error", () => undefined)
+  try {
+    await client.connect()
+    return await client.call(...words)
+  } catch (error) {
+    const owner = /MOVED \d+ (\S+)/.exec(String(error))?.[1]
+    if (owner === undefined || !mayFollow) throw error
+    return await askValkey(`redis://${owner}`, words, false)
+  } finally {
+    client.disconnect()
+  }
+}
+
+/** One key in each third of the slots. */
+const valkeyKeys = ["b", "c", "a"]
+
+const stores: Readonly<Record<Written["engine"], Store>> = {
+  valkey: {
+    prepare: async () => undefined,
+    write: (url, value) => askValkey(url, ["SADD", valkeyKeys[value % 3] ?? "", String(value)]),
+    read: async (url) =>
+      numbersIn(
+        String(await Promise.all(valkeyKeys.map((key) => askValkey(url, ["SMEMBERS", key])))),
+        /(\d+)/g
+      )
+  },
   rqlite: {
     prepare: (url) => post(`${url}/db/execute`, ["CREATE TABLE IF NOT EXISTS writes (value INTEGER)"]),
     write: (url, value) =>

@@ -128,7 +128,7 @@ class World {
     const { old, isCancelled, replacement } = this.removal
     const voters = this.engine.nodes.filter(({ isListed, isVoter }) => isListed && isVoter)
     if (last?._tag === "Done") {
-      if (isCancelled === true) return { broken: undefined, end: "cancelled" }
+      if (isCancelled === true) return { broken: this.#leftByCancel(), end: "cancelled" }
       const isWhole = replacement === undefined || voters.some(({ name }) => name === replacement.name)
       const isOut = !this.#isPrompt || voters.every(({ id }) => id !== old.id)
       return { broken: isWhole && isOut ? undefined : "done too early", end: "done" }
@@ -139,6 +139,14 @@ class World {
       replacement === undefined && this.engine.streams.some(({ copies }) => copies.size === voters.length)
     if (last?._tag === "Blocked" && hasNoRoom) return { broken: undefined, end: "room for a copy" }
     return { broken: `it does not end: ${JSON.stringify(last)}`, end: "" }
+  }
+
+  /** A request that arrives late may still add a learner or begin a move, so only prompt runs are judged. */
+  #leftByCancel(): string | undefined {
+    const { nodes, streams } = this.engine
+    if (!this.#isPrompt) return undefined
+    if (nodes.some(({ isListed, isVoter }) => isListed && !isVoter)) return "a cancel leaves its learner"
+    return streams.some(({ move }) => move !== undefined) ? "a cancel leaves a move" : undefined
   }
 
   #misbehave(): void {

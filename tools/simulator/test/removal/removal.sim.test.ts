@@ -29,6 +29,9 @@ describe("a removal under faults", () => {
 const blindTo = (blind: (reading: Parameters<typeof nextRemovalStep>[1]) => typeof reading) =>
   ((removal, reading) => nextRemovalStep(removal, blind(reading))) satisfies typeof nextRemovalStep
 
+const neverUndoes: typeof nextRemovalStep = (removal, reading) =>
+  removal.isCancelled === true ? { _tag: "Done" } : nextRemovalStep(removal, reading)
+
 describe("the simulation notices a step function that", () => {
   it("overlooks a member that hangs", () => {
     const step = blindTo((reading) => ({
@@ -36,6 +39,13 @@ describe("the simulation notices a step function that", () => {
       members: reading.members.map((member) => ({ ...member, answers: true, isCaughtUp: true }))
     }))
     assert.isNotEmpty(brokenIn(runs(100, { engine: "etcd", step })))
+  })
+
+  it("undoes nothing at a cancel", () => {
+    assert.include(
+      brokenIn(runs(500, { engine: "etcd", step: neverUndoes })).join(),
+      "a cancel leaves its learner"
+    )
   })
 
   it("overlooks the streams of a server", () => {
