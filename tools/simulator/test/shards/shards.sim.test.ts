@@ -1,5 +1,5 @@
 /**
- * Shards under faults, with the real election under them; a failure prints the command that replays it. `COTERIE_LONG=1` runs ten times the
+ * Shards under faults, with the real election under them; a failure prints the command that replays it. `COTERIE_LONG=1` runs twenty times the
  * seeds, and `npm run sim -- shards --runs 10000` as many as you like.
  */
 import { assert, describe, it } from "vitest"
@@ -27,6 +27,10 @@ describe("every shard runs in exactly one process", () => {
         assert.isUndefined(row.failure, replay(row))
     })
   }
+
+  it("and has a standby after it went to its standby in place of a host that still ran its finalizers", () => {
+    assert.isUndefined(runShards({ scenario: named("chaos with copies"), seed: 8108 }).broken)
+  })
 
   it("in the same course of events for the same seed", () => {
     const [first, second] = [7, 7].map((seed) => runShards({ scenario: named("chaos"), seed }))

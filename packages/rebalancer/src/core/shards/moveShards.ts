@@ -89,6 +89,8 @@ const sendElsewhere = (turn: CoordinatorTurn, space: Space, shard: number): void
   }
   if (best === undefined) return
   setTarget(space, shard, best, "orphaned")
+  // The standbys were chosen for another owner, and this host may be one of them.
+  if (space.copies !== undefined) space.copies.isPlacementDue = true
   want(turn, best.node)
 }
 
