@@ -8,13 +8,14 @@ import { layerSuspendClock, type ReadLevel } from "@coterie/election"
 import { Context, Duration, Effect, Layer } from "effect"
 
 import { type CacheLimits, checkCache, checkRead, type ReadOptions } from "./reads/checkRead.ts"
+import { makeDeadline } from "./reads/deadline.ts"
 import { gatedRead, type ServedBy } from "./reads/gatedRead.ts"
 import { openEngine, type ReadTarget } from "./reads/openEngine.ts"
 import { makeReadCache, type ReadCache } from "./reads/readCache.ts"
 import { ReadFailed } from "./reads/ReadFailed.ts"
 import { ageMillisAt } from "./reads/readRoute.ts"
 import { trackReplica } from "./reads/trackReplica.ts"
-import { checkReadsOptions, type ReadsOptions, type ReadsOptionsInput } from "./ReadsOptions.ts"
+import { checkReadsOptions, type ReadsOptionsInput } from "./ReadsOptions.ts"
 
 /** An answer, where it came from, and how old it may be. */
 export interface ReadResult<A> {
@@ -45,34 +46,45 @@ export class Reads extends Context.Service<
 >()("@coterie/locality/Reads") {
   /** Tracks the replica that `store` names. A wrong option is a defect, `OptionInvalid`; a store that is down is none. */
   static readonly layer = (options: ReadsOptionsInput): Layer.Layer<Reads> =>
-    Layer.effect(Reads, Effect.flatMap(checkReadsOptions(options), make)).pipe(
-      Layer.provide(layerSuspendClock)
+    Layer.effect(
+      Reads,
+      Effect.map(makeReads(options), ({ service }) => service)
     )
 }
 
 /** Rounds cost the engine a request each, so they stop in a process that does not read. */
 const idleAfter = Duration.minutes(1)
 
-const make = Effect.fnUntraced(function* (options: typeof ReadsOptions.Type) {
+/** The service, and its `run` apart from the deadline, so that `openReads` needs only one fiber for a read. */
+export const makeReads = Effect.fnUntraced(function* (input: ReadsOptionsInput) {
+  const options = yield* checkReadsOptions(input)
   const { confirmed, readable, targets } = yield* openEngine(options)
   const { interval, store, timeout } = options
-  const replica = yield* trackReplica({ group: store, confirmed, readable, interval, idleAfter })
+  const replica = yield* Effect.provide(
+    trackReplica({ group: store, confirmed, readable, interval, idleAfter }),
+    yield* Layer.build(layerSuspendClock)
+  )
   const timedOut = () => {
     const reason = replica.problem()?.reason.message
     const detail = `the read took longer than ${Duration.format(timeout)}${reason === undefined ? "" : `; ${reason}`}`
-    return Effect.fail(new ReadFailed({ code: "timeout", detail }))
+    return new ReadFailed({ code: "timeout", detail })
   }
-  const inTime = <A, E, R>(read: Effect.Effect<A, E, R>) =>
-    Effect.timeoutOrElse(read, { duration: timeout, orElse: timedOut })
-
-  return Reads.of({
-    run: Effect.fnUntraced(function* (level, read, readOptions) {
+  const { inTime, watch } = yield* makeDeadline(timeout, timedOut)
+  const runUntimed: Reads["Service"]["run"] = (level, read, readOptions) =>
+    Effect.flatMap(checkRead(level, readOptions), ({ after, stalenessMillis }) => {
       const askedAtMillis = replica.nowMillis()
-      const demand = { ...(yield* checkRead(level, readOptions)), askedAtMillis }
-      const answer = yield* inTime(gatedRead(replica, demand, (servedBy) => read(targets[servedBy])))
-      const age = ageMillisAt(answer.closedMillis, askedAtMillis) / 1000
-      return { value: answer.value, servedBy: answer.servedBy, age }
-    }),
+      return Effect.map(
+        gatedRead(replica, { stalenessMillis, after, askedAtMillis }, (servedBy) => read(targets[servedBy])),
+        ({ closedMillis, servedBy, value }) => ({
+          value,
+          servedBy,
+          age: ageMillisAt(closedMillis, askedAtMillis) / 1000
+        })
+      )
+    })
+
+  const service = Reads.of({
+    run: (level, read, readOptions) => inTime(runUntimed(level, read, readOptions)),
     cache: (cacheOptions) =>
       Effect.flatMap(checkCache(cacheOptions), (limits) =>
         makeReadCache({
@@ -87,4 +99,5 @@ const make = Effect.fnUntraced(function* (options: typeof ReadsOptions.Type) {
         })
       )
   })
+  return { service, runUntimed, watch }
 })

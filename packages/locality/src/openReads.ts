@@ -1,8 +1,8 @@
 /** Reads at a nearby replica for programs that do not use Effect. They need no agent. */
 import type { ReadLevel } from "@coterie/election"
-import { Context, Data, Effect, Exit, Layer, References, Scope } from "effect"
+import { Cause, Data, Effect, Exit, References, Scope } from "effect"
 
-import { Reads, type ReadResult } from "./Reads.ts"
+import { makeReads, type ReadResult } from "./Reads.ts"
 import { type CacheLimits, checkCache, type ReadOptions } from "./reads/checkRead.ts"
 import type { ReadTarget } from "./reads/openEngine.ts"
 import { ReadFailed } from "./reads/ReadFailed.ts"
@@ -47,32 +47,36 @@ export interface OpenReads extends AsyncDisposable {
  */
 export const openReads = async (options: ReadsOptionsInput): Promise<OpenReads> => {
   const scope = Scope.makeUnsafe()
-  const context = await Layer.buildWithScope(Reads.layer(options), scope).pipe(
+  const { runUntimed, service, watch } = await makeReads(options).pipe(
+    Scope.provide(scope),
     // A program without Effect has no logger of its own, so only problems are printed.
     Effect.provideService(References.MinimumLogLevel, "Warn"),
     Effect.runPromise
   )
-  const reads = Context.get(context, Reads)
   let isClosed = false
-  const settle = <A>(effect: Effect.Effect<A, ReadFailed | Thrown>): Promise<A> =>
-    isClosed
-      ? Promise.reject(new ReadFailed({ code: "closed", detail: "these reads were closed" }))
-      : Effect.runPromise(effect).catch(rethrow)
+  const settle = <A>(start: (onExit: (exit: Exit.Exit<A, ReadFailed | Thrown>) => void) => void) =>
+    new Promise<A>((resolve, reject) => {
+      if (isClosed) throw new ReadFailed({ code: "closed", detail: "these reads were closed" })
+      start((exit) => (Exit.isSuccess(exit) ? resolve(exit.value) : reject(thrownIn(exit.cause))))
+    })
   const close = () => {
     isClosed = true
     return Effect.runPromise(Scope.close(scope, Exit.void))
   }
   return {
-    run: (level, read, readOptions) => settle(reads.run(level, (target) => call(read, target), readOptions)),
+    run: (level, read, readOptions) =>
+      settle((onExit) =>
+        watch(Effect.runFork(runUntimed(level, (target) => call(read, target), readOptions)), onExit)
+      ),
     cache: <Key, A>(
       given: CacheLimits & { readonly load: (key: Key, target: AbortableTarget) => Promise<A> | A }
     ): OpenCache<Key, A> => {
       const load = (key: Key, target: ReadTarget) => call((abortable) => given.load(key, abortable), target)
       // Here too, because the service sees only the wrapper of `load`.
       Effect.runSync(checkCache(given))
-      const cache = Effect.runSync(reads.cache({ ...given, load }))
+      const cache = Effect.runSync(service.cache({ ...given, load }))
       return {
-        get: (key) => settle(cache.get(key)),
+        get: (key) => settle((onExit) => Effect.runFork(cache.get(key)).addObserver(onExit)),
         invalidate: (key) => Effect.runSync(cache.invalidate(key))
       }
     },
@@ -84,12 +88,29 @@ export const openReads = async (options: ReadsOptionsInput): Promise<OpenReads> 
 /** What the program's own function threw. */
 class Thrown extends Data.TaggedError("Thrown")<{ readonly cause: unknown }> {}
 
-const call = <A>(read: (target: AbortableTarget) => Promise<A> | A, target: ReadTarget) =>
-  Effect.tryPromise({
-    try: async (signal) => read({ ...target, signal }),
-    catch: (cause) => new Thrown({ cause })
+/** Runs the program's function. `signal` is a getter, because Node only creates it at its first use. */
+const call = <A>(
+  read: (target: AbortableTarget) => Promise<A> | A,
+  { level, serializable, url }: ReadTarget
+) =>
+  Effect.callback<A, Thrown>((resume) => {
+    const controller = new AbortController()
+    const target = {
+      url,
+      level,
+      serializable,
+      get signal() {
+        return controller.signal
+      }
+    }
+    new Promise<A>((resolve) => resolve(read(target))).then(
+      (value) => resume(Effect.succeed(value)),
+      (cause: unknown) => resume(Effect.fail(new Thrown({ cause })))
+    )
+    return Effect.sync(() => controller.abort())
   })
 
-const rethrow = (error: unknown): never => {
-  throw error instanceof Thrown ? error.cause : error
+const thrownIn = (cause: Cause.Cause<unknown>): unknown => {
+  const error = Cause.squash(cause)
+  return error instanceof Thrown ? error.cause : error
 }

@@ -1,9 +1,8 @@
 /** One read through the gate: at the local replica if that is fresh enough, and otherwise at the leader. */
 import type { ReadDemand } from "@coterie/election"
-import { Effect, Exit, Metric } from "effect"
+import { Effect, Exit } from "effect"
 
 import type { Stamp } from "./core/closedTime.ts"
-import { readsServedBy } from "./readMetrics.ts"
 import { readRoute } from "./readRoute.ts"
 import { pollInterval, type TrackedReplica } from "./trackReplica.ts"
 
@@ -54,9 +53,7 @@ const stamped = <A, E, R>(
   servedBy: ServedBy,
   { closedMillis, dataVersion }: Stamp
 ): Effect.Effect<GatedAnswer<A>, E, R> =>
-  Effect.flatMap(read, (value) =>
-    Effect.as(Metric.update(readsServedBy[servedBy], 1), { value, servedBy, closedMillis, dataVersion })
-  )
+  Effect.map(read, (value) => ({ value, servedBy, closedMillis, dataVersion }))
 
 const untilApplied = Effect.fnUntraced(function* (replica: TrackedReplica, demand: ReadDemand) {
   while ((yield* replica.refresh) && readRoute(replica.state(), demand) === "wait") {

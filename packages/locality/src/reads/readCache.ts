@@ -3,11 +3,10 @@
  *
  * An entry's age counts from the closed timestamp before its load, not from the load: a time to live would add to the replica's own lag.
  */
-import { Cache, Duration, Effect, Exit, Metric, MutableHashMap, Option } from "effect"
+import { Cache, Duration, Effect, Exit, MutableHashMap, Option } from "effect"
 
 import { closedMillisOf } from "./core/closedTime.ts"
 import type { GatedAnswer } from "./gatedRead.ts"
-import { readsServedBy } from "./readMetrics.ts"
 import { ageMillisAt } from "./readRoute.ts"
 import type { TrackedReplica } from "./trackReplica.ts"
 
@@ -51,10 +50,7 @@ export const makeReadCache = Effect.fnUntraced(function* <Key, A, E, R>(
       const isValid = (entry: GatedAnswer<A>) =>
         isWithinBound(closedMillisOf(entry, replica.state()), askedAtMillis)
       const cached = yield* Cache.getSuccess(entries, key)
-      if (Option.isSome(cached) && isValid(cached.value)) {
-        yield* Metric.update(readsServedBy.cache, 1)
-        return cached.value.value
-      }
+      if (Option.isSome(cached) && isValid(cached.value)) return cached.value.value
       // A shared load may have begun too long ago. One that begins after this call is always valid.
       for (;;) {
         const entry = yield* Cache.get(entries, key)

@@ -10,15 +10,3 @@ export const replicaAge = Metric.gauge("reads_replica_age_seconds", {
   description:
     "How far the local replica may be behind in time, by group; infinite until it has caught up once"
 })
-
-const reads = Metric.counter("reads_total", {
-  description: "Reads that were answered, by who served them",
-  incremental: true
-})
-
-/** Reads by who served them. */
-export const readsServedBy = {
-  replica: Metric.withAttributes(reads, { served_by: "replica" }),
-  leader: Metric.withAttributes(reads, { served_by: "leader" }),
-  cache: Metric.withAttributes(reads, { served_by: "cache" })
-}

@@ -57,7 +57,7 @@ export const brokenPromises = ({
 }
 
 const seconds = (millis: number): string => `${(millis / 1000).toFixed(1)} s`
-const millis = (value: number): string => `${value.toPrecision(3)} ms`
+const millis = (value: number): string => `${Number(value.toPrecision(3))} ms`
 
 /** The report as Markdown. */
 export const describeReport = ({

@@ -39,7 +39,7 @@ const thrice = (read: Work) => async () => [await read(), await read(), await re
 
 const inBatch = (read: Work) => () => Promise.all(Array.from({ length: batchSize }, read))
 
-/** Takes about 15 s. */
+/** Takes about 30 s. */
 export const measureSpeed = async (engine: ReadsEngine, reads: OpenReads, farUrl: string): Promise<Speed> => {
   const plain = () => engine.read(farUrl, local)
   const gated = () => reads.run(level, (target) => engine.read(target.url, target))
@@ -53,7 +53,9 @@ export const measureSpeed = async (engine: ReadsEngine, reads: OpenReads, farUrl
     10_000,
     thrice(() => cache.get("value"))
   )
-  const [plainRead = 0, gatedRead = 0] = await medians(1000, plain, gated)
+  // A process optimises this code during its first few thousand reads, which are slower.
+  await medians(4000, plain, gated)
+  const [plainRead = 0, gatedRead = 0] = await medians(2000, plain, gated)
   const [plainBatch = 0, gatedBatch = 0] = await medians(30, inBatch(plain), inBatch(gated))
   return {
     strongRequest,

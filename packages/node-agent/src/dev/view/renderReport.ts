@@ -37,7 +37,8 @@ const verdict = ({ after, before, ok, reason, seconds, writers }: DemoReport): s
 const readsVerdict = ({ after, before }: DemoReport): string =>
   `A read at ${before.leader} takes ${millis(after.boundedReadP50Millis)} instead of ${millis(after.strongReadP50Millis)} if it may be ${stalenessSeconds} s old.`
 
-const millis = (value: number | null): string => (value === null ? "-" : `${value.toFixed(1)} ms`)
+const millis = (value: number | null): string =>
+  value === null ? "-" : `${value.toFixed(value > 0 && value < 0.1 ? 2 : 1)} ms`
 
 const nearest = ({ rttRowMillis }: Placement): string => {
   const [first] = Object.entries(rttRowMillis).toSorted(([, left], [, right]) => left - right)
