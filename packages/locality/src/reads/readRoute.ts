@@ -2,7 +2,7 @@
 import { mayServeRead, type ReadDemand, replicaAgeMillis, type ReplicaProgress } from "@coterie/election"
 
 /** How much slower than real time this process's clock may run, as a part of 1. */
-export const clockDrift = 0.025
+const clockDrift = 0.025
 
 /** `wait`: the replica is fresh enough, but has not applied `after` yet. */
 export type ReadRoute = "replica" | "wait" | "leader"

@@ -16,7 +16,7 @@ export interface Answer {
 }
 
 /** How long before the read began the first write that it missed was acknowledged; 0 if it missed none. */
-export const stalenessMillis = (
+const stalenessMillis = (
   writes: ReadonlyArray<Acknowledged>,
   { beganMillis, value }: Answer
 ): number => {
