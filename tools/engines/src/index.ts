@@ -14,6 +14,7 @@ export {
   missingFor,
   requireCapability,
   requireEngine,
+  requirePsycopg,
   requireVersions,
   type VersionGate
 } from "./requireEngine.ts"

@@ -10,6 +10,7 @@ import { installDebianPackages } from "./install/debianPackages.ts"
 import { buildGoTools, goToolsAreCurrent } from "./install/goTools.ts"
 import { type Findings, type Found, planInstall, type Step } from "./install/planInstall.ts"
 import { cacheFolder, locate, locateCommand, locateOther, version } from "./locate.ts"
+import { locatePsycopg } from "./locatePsycopg.ts"
 
 const inspectEngine = (engine: EngineName, path: string | undefined): Found => {
   const stated = version(engine, path)
@@ -22,7 +23,9 @@ const inspectEngine = (engine: EngineName, path: string | undefined): Found => {
 }
 
 const inspectProgram = (...names: ReadonlyArray<string>): Found => {
-  const path = names.map(locateCommand).find((found) => found !== undefined)
+  const path = names
+    .map((name) => (name === "psycopg" ? locatePsycopg() : locateCommand(name)))
+    .find((found) => found !== undefined)
   return path === undefined ? {} : { path }
 }
 
@@ -38,6 +41,7 @@ const inspect = (): Findings => ({
   ),
   ip: inspectProgram("ip"),
   ethtool: inspectProgram("ethtool"),
+  psycopg: inspectProgram("psycopg"),
   cc: inspectProgram("cc", "gcc"),
   go: inspectProgram("go"),
   micromamba: inspectProgram("micromamba")

@@ -8,6 +8,7 @@ import { spawnSync } from "node:child_process"
 import { type EngineName, engines } from "./Engine.ts"
 import { isOlder } from "./install/planInstall.ts"
 import { locate, locateCommand, locateOther, version } from "./locate.ts"
+import { locatePsycopg } from "./locatePsycopg.ts"
 
 /** Whether the suite can run. */
 export interface Gate {
@@ -51,6 +52,16 @@ export const requireVersions = (engine: EngineName, suite: string): ReadonlyArra
       name: program === undefined ? name : `${engine} ${stated}`,
       program
     }))
+}
+
+/** A Python with psycopg; gated like `requireEngine`. */
+export const requirePsycopg = (suite: string): VersionGate => {
+  const program = locatePsycopg()
+  return {
+    ...gate(program === undefined ? "CLIENT MISSING: psycopg" : undefined, suite),
+    name: "psycopg",
+    program
+  }
 }
 
 /** Whether the machine can do something; like `requireEngine`. */

@@ -21,6 +21,8 @@ export interface Findings {
   readonly others: Readonly<Record<string, Found>>
   readonly ip: Found
   readonly ethtool: Found
+  /** Python with psycopg, a client in the tests of the SQL console. */
+  readonly psycopg: Found
   /** A C compiler, which rqlite's SQLite needs. */
   readonly cc: Found
   readonly go: Found
@@ -57,6 +59,7 @@ export const planInstall = (findings: Findings, machine: Machine): ReadonlyArray
     ...steps,
     planProgram({ item: "ip", found: findings.ip, packages: ["iproute2"] }, machine),
     planProgram({ item: "ethtool", found: findings.ethtool, packages: ["ethtool"] }, machine),
+    planProgram({ item: "psycopg", found: findings.psycopg, packages: ["python3-psycopg"] }, machine),
     ...(builds
       ? [planProgram({ item: "cc", found: findings.cc, packages: ["gcc", "libc6-dev"] }, machine)]
       : [])

@@ -17,6 +17,7 @@ const nothing: Findings = {
   others: {},
   ip: {},
   ethtool: {},
+  psycopg: {},
   cc: {},
   go: {},
   micromamba: {}
@@ -36,6 +37,7 @@ const everything: Findings = {
   others: { "etcd-3.7": { path: "/x/etcd-3.7" }, "nats-server-2.11": { path: "/x/nats-server-2.11" } },
   ip: { path: "/x/ip" },
   ethtool: { path: "/x/ethtool" },
+  psycopg: { path: "/x/python3" },
   cc: { path: "/x/cc" },
   go: { path: "/x/go" },
   micromamba: { path: "/x/micromamba" }
@@ -67,6 +69,7 @@ describe("planInstall", () => {
       haproxy: "debian",
       ip: "debian",
       ethtool: "debian",
+      psycopg: "debian",
       cc: "debian"
     })
   })
