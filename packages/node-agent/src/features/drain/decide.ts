@@ -68,7 +68,11 @@ export const overridesAnswer = Effect.fnUntraced(function* (decided: Decided) {
     ...(paused === null ? {} : { pausedUntil: timeOf(paused.untilMillis) }),
     record: record.map(({ atMillis, decision }) => ({
       at: timeOf(atMillis),
-      decision: describeDecision(decision)
+      decision: describeDecision(decision),
+      action: decision._tag,
+      node: "node" in decision ? decision.node : undefined,
+      who: decision.by,
+      reason: decision.reason
     }))
   } satisfies OverridesReport)
 })

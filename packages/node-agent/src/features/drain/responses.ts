@@ -53,7 +53,17 @@ export const OverridesReport = Schema.Struct({
   /** Until then nothing moves by itself; absent when nothing is paused. */
   pausedUntil: Schema.optional(Schema.String),
   /** The latest decisions in words, newest last. */
-  record: Schema.Array(Schema.Struct({ at: Schema.String, decision: Schema.String }))
+  record: Schema.Array(
+    Schema.Struct({
+      at: Schema.String,
+      decision: Schema.String,
+      /** Its parts, as far as it has them; absent from an agent of an earlier release. */
+      action: Schema.optional(Schema.String),
+      node: Schema.optional(Schema.String),
+      who: Schema.optional(Schema.String),
+      reason: Schema.optional(Schema.String)
+    })
+  )
 })
 /** What operators decided about the cluster and have not taken back. */
 export type OverridesReport = typeof OverridesReport.Type

@@ -19,9 +19,10 @@ const pinRow = (pin: Pin) => {
   const { node, shard, space } = pin
   const group = groupOfPin(pin)
   if (group !== undefined) return { action: "pin", node, kind: "group", space: group }
+  // The pin of a slot has its server's id after the address.
   return slotOfPin(pin) === undefined
     ? { action: "pin", node, kind: "shard", space, shard }
-    : { action: "pin", node, kind: "slot", shard }
+    : { action: "pin", node: node.replace(/#.*/, ""), kind: "slot", shard }
 }
 
 const { pausedUntil, pins, record } = OverridesReport.fields
@@ -32,7 +33,7 @@ const overrides = defineTable({
   fields: { ...pins.value.fields, action: Schema.String, kind: Schema.String, pausedUntil },
   columns: {
     action: "drain, pin or pause",
-    node: "The drained node, or where the pin keeps its work",
+    node: "The drained node, or the pin's target: for a group replicas.id, for a slot servers.address, else members.id",
     kind: "What is pinned: group, shard or slot",
     space: { name: "name", comment: "The pinned group, or the name of the shards" },
     shard: { name: "number", type: "integer", comment: "The pinned shard or slot" },
@@ -51,7 +52,11 @@ const overrideHistory = defineTable({
   fields: record.value.fields,
   columns: {
     at: { type: "timestamptz", comment: "When the leader stored it" },
-    decision: "Who decided what, and why"
+    action: "drain, undrain, pin, unpin, pause, resume, or drainServers when the agents update a drain",
+    node: "The drained node, or the pin's target",
+    who: "Who decided it",
+    reason: "The reason that was given",
+    decision: "All of it in words"
   },
   ...fromOverrides((report) => report.record)
 })

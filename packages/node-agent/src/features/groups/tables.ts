@@ -70,7 +70,7 @@ const history = defineTable({
       name: "cause",
       comment: "operator, locality, drain or pin; NULL if the leader was lost or resigned"
     },
-    who: "Who asked for the transfer",
+    who: "With the cause operator, who asked; for a drain or a pin see override_history",
     reason: "The reason that was given"
   },
   read: askForRows(

@@ -23,7 +23,7 @@ const roundTrips = defineTable({
     loss: "The share of lost probes, 0 to 1",
     ageMs: "Time since the newest measurement",
     unusable: "Whether it is too old or has too few rounds for a decision",
-    asymmetric: "Whether the two ends contradict each other",
+    asymmetric: { name: "contradictory", comment: "Whether the two ends contradict each other" },
     estimated: "Whether it is estimated from other links"
   },
   read: askForRows(

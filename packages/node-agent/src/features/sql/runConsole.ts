@@ -1,11 +1,12 @@
 /** `coterie sql`: chooses between the prompt, a script and the listener. Only this command loads this file. */
 import { readFile } from "node:fs/promises"
-import { text } from "node:stream/consumers"
+import { buffer } from "node:stream/consumers"
 
 import { type Duration, Effect, Option } from "effect"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { Json } from "../../cli/options.ts"
+import { decodeText } from "../../config/files/decodeText.ts"
 import type { Feature } from "../../Feature.ts"
 import { loadCatalog } from "./catalog.ts"
 import { openClient } from "./client/Client.ts"
@@ -58,13 +59,14 @@ const readQueries = Effect.fnUntraced(function* ({ command, file }: Wanted) {
   if (Option.isSome(command)) return [{ text: command.value, line: 1 }]
   if (Option.isNone(file) && process.stdin.isTTY) return undefined
   const path = Option.getOrElse(file, () => "-")
+  const bytes = yield* Effect.tryPromise({
+    try: () => (path === "-" ? buffer(process.stdin) : readFile(path)),
+    catch: (cause) =>
+      usage(
+        `cannot read the file (${cause instanceof Error ? cause.message : String(cause)}); to run SQL, use -c`
+      )
+  })
   return queriesOf(
-    yield* Effect.tryPromise({
-      try: () => (path === "-" ? text(process.stdin) : readFile(path, "utf8")),
-      catch: (cause) =>
-        usage(
-          `cannot read the file (${cause instanceof Error ? cause.message : String(cause)}); to run SQL, use -c`
-        )
-    })
+    yield* Effect.mapError(Effect.fromResult(decodeText(bytes)), (detail) => usage(`${path} ${detail}`))
   )
 })

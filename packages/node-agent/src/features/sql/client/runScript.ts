@@ -29,6 +29,6 @@ export const runQueries = Effect.fnUntraced(function* (
 
 /** The statements of a file, each by itself as in psql. The last one needs no semicolon. */
 export const queriesOf = (text: string): ReadonlyArray<Piece> => {
-  const { complete, rest } = cutScript({ text: text.replace(/^\ufeff/, "").trimEnd(), line: 1 })
+  const { complete, rest } = cutScript({ text: text.trimEnd(), line: 1 })
   return rest.text === "" ? complete : [...complete, rest]
 }

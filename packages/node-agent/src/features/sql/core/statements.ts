@@ -198,7 +198,8 @@ const readText = (reader: Reader, expected: string): Operand =>
 /** As in SQL, a name without quotes is folded to lower case. */
 const readName = (reader: Reader, of: string): Operand => {
   const name = reader.sees("to") ? undefined : reader.take("word", "identifier")
-  return name === undefined ? readText(reader, `the name of ${of} in single quotes`) : literal(nameOf(name))
+  if (name === undefined) return readText(reader, `the name of ${of} in single quotes`)
+  return `${/^u&/i.test(name.text) ? "U&" : ""}${literal(nameOf(name))}`
 }
 
 const earlyCommit = (reader: Reader, name: string): Statement => {

@@ -36,7 +36,7 @@ export const splitStatements = (text: string): ReadonlyArray<StatementTokens> =>
 /** The name that a word or a quoted identifier stands for. PostgreSQL folds only ASCII letters. */
 export const nameOf = ({ kind, text }: Token): string =>
   kind === "identifier"
-    ? text.slice(1, -1).replaceAll('""', '"')
+    ? text.slice(text.indexOf('"') + 1, -1).replaceAll('""', '"')
     : text.replaceAll(/[A-Z]/g, (letter) => letter.toLowerCase())
 
 /** A text as an SQL string. */
@@ -58,6 +58,7 @@ const plain: ReadonlyArray<readonly [Scanned[0], RegExp]> = [
   ["parameter", /\$\d+/y]
 ]
 
+const openingQuote = /[eE]'|(?:[uU]&)?['"]/y
 const dollarTag = /\$(?:[A-Za-z_\u0080-\uffff][\w\u0080-\uffff]*)?\$/y
 
 const endOfMatch = (pattern: RegExp, text: string, start: number): number | undefined => {
@@ -68,11 +69,11 @@ const endOfMatch = (pattern: RegExp, text: string, start: number): number | unde
 const scan = (text: string, start: number): Scanned => {
   const closed = (kind: Scanned[0], end: number | undefined): Scanned =>
     end === undefined ? ["unterminated", text.length] : [kind, end]
-  const first = text[start]
-  if (first === "'" || first === '"')
-    return closed(first === "'" ? "string" : "identifier", endOfQuote(text, start))
-  if ((first === "e" || first === "E") && text[start + 1] === "'")
-    return closed("string", endOfEscapeString(text, start + 1))
+  const afterQuote = endOfMatch(openingQuote, text, start)
+  if (afterQuote !== undefined)
+    return text[afterQuote - 1] === '"'
+      ? closed("identifier", endOfIdentifier(text, afterQuote))
+      : closed("string", endOfString(text, afterQuote, afterQuote === start + 2))
   if (text.startsWith("/*", start)) return closed("blank", endOfComment(text, start))
   const tagEnd = endOfMatch(dollarTag, text, start)
   if (tagEnd !== undefined) {
@@ -86,19 +87,18 @@ const scan = (text: string, start: number): Scanned => {
   return ["symbol", start + 1]
 }
 
-const endOfQuote = (text: string, start: number): number | undefined => {
-  const quote = text.charAt(start)
-  let at = text.indexOf(quote, start + 1)
-  while (at >= 0 && text[at + 1] === quote) at = text.indexOf(quote, at + 2)
+const endOfIdentifier = (text: string, start: number): number | undefined => {
+  let at = text.indexOf('"', start)
+  while (at >= 0 && text[at + 1] === '"') at = text.indexOf('"', at + 2)
   return at < 0 ? undefined : at + 1
 }
 
-/** A string goes on in the next one if a line break is between them, and an escape string stays one. */
+/** A string goes on in the next one if a line break is between them. */
 const continuation = /[ \t\f\v]*(?:--[^\n\r]*)?[\n\r](?:[ \t\n\r\f\v]|--[^\n\r]*[\n\r])*'/y
 
-const endOfEscapeString = (text: string, start: number): number | undefined => {
-  for (let at = start + 1; at < text.length; at += 1) {
-    if (text[at] === "\\" || text.startsWith("''", at)) at += 1
+const endOfString = (text: string, start: number, hasEscapes: boolean): number | undefined => {
+  for (let at = start; at < text.length; at += 1) {
+    if ((hasEscapes && text[at] === "\\") || text.startsWith("''", at)) at += 1
     else if (text[at] === "'") {
       const next = endOfMatch(continuation, text, at + 1)
       if (next === undefined) return at + 1

@@ -37,8 +37,10 @@ const connectionsMax = 4
 const loginBytesMax = 10_000
 const loginTimeout = "10 seconds"
 
-/** Query, the messages of the extended protocol, and Terminate. No table takes COPY FROM. */
+/** Query, the messages of the extended protocol, and Terminate. */
 const clientTypes = "QPBDECHSX"
+/** No table takes COPY FROM. As in PostgreSQL, data that follows a refused one is dropped. */
+const copyTypes = "dcf"
 
 type Client = ReturnType<typeof clientOf>
 
@@ -101,18 +103,19 @@ const converse = Effect.fnUntraced(function* (client: Client, listener: Listener
       { type: "K", body: secret },
       { type: "Z", body: Buffer.from("I") }
     ])
-    return yield* Effect.forever(
-      Effect.flatMap(Queue.take(inbox), (message) => session.run(message, client.send))
-    )
+    for (let message = yield* Queue.take(inbox); message.type !== "X"; message = yield* Queue.take(inbox))
+      yield* session.run(message, client.send)
   })
   yield* Effect.raceFirst(serve, receive(client, inbox))
 })
 
 const receive = Effect.fnUntraced(function* (client: Client, inbox: Queue.Queue<Message>) {
   for (;;) {
-    const message = yield* client.read({ types: clientTypes, bytesMax: messageBytesMax })
-    if (message === undefined || message.type === "X") return
-    yield* Queue.offer(inbox, message)
+    const message = yield* client.read({ types: clientTypes + copyTypes, bytesMax: messageBytesMax })
+    if (message === undefined) return
+    if (!copyTypes.includes(message.type)) yield* Queue.offer(inbox, message)
+    // What came before a Terminate still runs, also if the client does not wait for it.
+    if (message.type === "X") return yield* Effect.never
   }
 })
 

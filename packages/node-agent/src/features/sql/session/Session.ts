@@ -19,9 +19,7 @@ import { type SqlProblem, sqlState } from "../core/SqlProblem.ts"
 import type { Engine } from "../engine/Engine.ts"
 import { SqlError } from "../SqlError.ts"
 import { checkLevel, makeAnswerer, type Sources } from "./answerEngine.ts"
-
-/** Takes messages for the client. */
-export type Emit = (messages: ReadonlyArray<Message>) => Effect.Effect<void, SqlError>
+import { type Emit, syncBeforeQuery } from "./syncBeforeQuery.ts"
 
 /** A connection to the console. */
 export interface Session {
@@ -76,7 +74,7 @@ export const makeSession = (engine: Engine, options: SessionOptions): Session =>
       if ("code" in next) return yield* new SqlError({ problem: next })
       if (next.type === "E" && problemIn(next).severity !== "ERROR")
         return yield* new SqlError({ problem: problemIn(next) })
-      if (next.type === "Z" && next.body.toString() === "I") answerer.endTransaction()
+      if (endsTransaction(next)) answerer.endTransaction()
       messages.push(forClient(next, exchange))
     }
     yield* emit(messages)
@@ -84,21 +82,21 @@ export const makeSession = (engine: Engine, options: SessionOptions): Session =>
 
   const reply = Effect.fnUntraced(function* (question: Buffer, exchange: Exchange, emit: Emit) {
     const result = yield* Effect.result(answerer.answer(question))
+    // A commit's outcome matters more than a cancel request that came too late for it.
+    if (result._tag === "Failure" || result.success.hasCommitted === true) cancelled = Deferred.makeUnsafe()
     if (result._tag === "Failure") {
       exchange.problem = result.failure.problem
       return yield* engine.send("F", Buffer.alloc(0))
     }
     const { body, change, hasCommitted = false, notices = [] } = result.success
     if (change !== undefined) exchange.changes.push(change)
-    // It is too late to cancel what is stored.
-    if (hasCommitted) cancelled = Deferred.makeUnsafe()
     exchange.hasCommitted ||= hasCommitted
     yield* emit(notices)
     yield* engine.send("R", body)
   })
 
-  const run = Effect.fnUntraced(function* (message: Message, emit: Emit) {
-    const exchange: Exchange = { changes: [], hasCommitted: false }
+  const run = Effect.fnUntraced(function* (message: Message, emit: Emit, problem?: SqlProblem) {
+    const exchange: Exchange = { changes: [], hasCommitted: false, problem }
     cancelled = Deferred.makeUnsafe()
     if (message.type === "Q" || message.type === "B") answerer.beginStatement(yield* monotonicMillis)
     yield* engine.send("Q", encodeMessages([forEngine(message, exchange)]))
@@ -120,8 +118,15 @@ export const makeSession = (engine: Engine, options: SessionOptions): Session =>
     }
   })
 
-  return { run, cancel: Effect.suspend(() => Effect.asVoid(Deferred.succeed(cancelled, undefined))) }
+  return {
+    run: syncBeforeQuery(run),
+    cancel: Effect.suspend(() => Effect.asVoid(Deferred.succeed(cancelled, undefined)))
+  }
 }
+
+/** ReadyForQuery outside a transaction, or the end of a COMMIT, after which the next transaction may begin at once. */
+const endsTransaction = ({ body, type }: Message): boolean =>
+  (type === "Z" && body.toString() === "I") || (type === "C" && stringsOf(body)[0] === "COMMIT")
 
 const stopped = (message: string, { hasCommitted }: Exchange): SqlError =>
   new SqlError({
@@ -135,7 +140,7 @@ const stopped = (message: string, { hasCommitted }: Exchange): SqlError =>
 const forEngine = (message: Message, exchange: Exchange): Message => {
   const query = queryIn(message)
   if (query === undefined) return message
-  const rewritten = rewrite(query.text, checkLevel)
+  const rewritten = exchange.problem ?? rewrite(query.text, checkLevel)
   if ("code" in rewritten) {
     exchange.problem = rewritten
     return query.withText(refusedQuery)
@@ -149,6 +154,11 @@ const forClient = (message: Message, exchange: Exchange): Message => {
     return stringsMessage("C", exchange.changes.shift() ?? "CALL")
   if (message.type !== "E") return message
   const { originalPosition, problem } = exchange
-  if (problem !== undefined) return problemMessage("ERROR", problem)
+  // A DO block may have caught the error about the file, and failed later for another reason.
+  if (
+    problem !== undefined &&
+    (originalPosition === undefined || problemIn(message).message.includes("/coterie/"))
+  )
+    return problemMessage("ERROR", problem)
   return originalPosition === undefined ? message : withPosition(message, originalPosition)
 }

@@ -49,7 +49,7 @@ const whatIsWrong = (change: Readonly<Record<string, Schema.Json>>): string => {
   )
   if (broken === undefined) return "this is no change that the console knows"
   const [field, , rule] = broken
-  return `invalid value ${JSON.stringify(change[field]).slice(0, 100)}${field === "forMs" ? " ms" : ""}: ${rule}`
+  return `invalid value ${JSON.stringify(change[field]).slice(0, 100)}${field === "forMs" && change[field] !== null ? " ms" : ""}: ${rule}`
 }
 
 /** The agent may wait 10 s for a leader to read from, and as long again to write. */
