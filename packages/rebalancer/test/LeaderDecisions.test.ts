@@ -6,6 +6,8 @@ import {
   Election,
   FilePromiseStore,
   HeartbeatLeaseTransport,
+  LeaderNote,
+  LeadershipLost,
   LeaseElection,
   LeasedQuorumElection,
   LeaseStore,
@@ -13,7 +15,7 @@ import {
   StoreNote,
   VotersNote
 } from "@coterie/election"
-import { HeartbeatMembership, VersionedDocument } from "@coterie/membership"
+import { HeartbeatMembership, PeerCall, PeerCalls, VersionedDocument } from "@coterie/membership"
 import { makeMemoryNetwork } from "@coterie/membership/testing"
 import { assert, describe, it } from "@effect/vitest"
 import {
@@ -32,7 +34,8 @@ import {
   Stream
 } from "effect"
 
-import { Decisions } from "../src/Decisions.ts"
+import { nothingDecided } from "../src/core/decided.ts"
+import { Decision, DecisionRefused, Decisions, DecisionsUnavailable } from "../src/Decisions.ts"
 import { LeaderDecisions } from "../src/LeaderDecisions.ts"
 import { decisionsContract } from "../src/testing/index.ts"
 
@@ -218,6 +221,96 @@ describe("decisions on the voters' disks", () => {
       assert.include(
         Exit.isFailure(exit) ? Cause.pretty(exit.cause) : "",
         "needs an election with fencing tokens"
+      )
+    }).pipe(quietly)
+  )
+})
+
+describe("a batch", () => {
+  const decisions = [
+    { _tag: "drain", node: "x" },
+    { _tag: "pin", space: "rooms", shard: 1, node: "y" }
+  ] as const
+
+  it.live("whose write was not confirmed is recognized when it is sent again, and stored once", () =>
+    Effect.gen(function* () {
+      let confirms = false
+      const unconfirming = Layer.effect(
+        LeaderNote,
+        LeaderNote.useSync(({ open }) => ({
+          open: Effect.map(open, (note) => ({
+            texts: note.texts,
+            change: (next) =>
+              Effect.tap(note.change(next), (text) => {
+                if (confirms || text === "") return Effect.void
+                confirms = true
+                return new LeadershipLost({ node: "a", term: 1, leader: undefined })
+              })
+          }))
+        }))
+      )
+      const services = yield* LeaderDecisions.layer.pipe(
+        Layer.provide(Layer.provide(unconfirming, LeaderNote.layerMemory)),
+        Layer.provide(LeaseElection.layer({ self: "a" })),
+        Layer.provide(LeaseStore.layerMemory),
+        Layer.provide(HeartbeatMembership.layer({ cluster: "test", self: "a", peers: [] })),
+        Layer.provide((yield* makeMemoryNetwork).layer("a")),
+        Layer.build
+      )
+      const decided = yield* Context.get(services, Decisions).decideAll({ decisions, expectedVersion: 0 })
+      assert.deepStrictEqual([confirms, decided.version, decided.drained], [true, 2, ["x"]])
+    }).pipe(quietly)
+  )
+
+  it.live("that does not fit into the note is refused whole", () =>
+    Effect.gen(function* () {
+      const service = Context.get(yield* besideLease, Decisions)
+      yield* service.read
+      const many = Array.from({ length: 300 }, (_, index) => ({
+        _tag: "drain",
+        node: `${index}`.padEnd(128, "x")
+      }))
+      const refused = yield* Effect.flip(service.decideAll({ decisions: many, expectedVersion: 0 }))
+      assert.strictEqual(refused._tag, "DecisionRefused")
+      assert.strictEqual((yield* service.read).version, 0)
+    }).pipe(quietly)
+  )
+
+  it.live("is refused whole by a leader of an earlier release", () =>
+    Effect.gen(function* () {
+      const { membershipOf } = yield* makeCluster
+      const store = yield* Layer.build(LeaseStore.layerMemory)
+      const electionOf = (self: string) =>
+        LeaseElection.layer({ self }).pipe(
+          Layer.provide(Layer.succeedContext(store)),
+          Layer.provideMerge(membershipOf(self))
+        )
+      const early = yield* Layer.build(electionOf("a"))
+      yield* Effect.repeat(Context.get(early, Election).isLeader, {
+        until: Boolean,
+        schedule: Schedule.spaced("10 millis")
+      })
+      // The call as that release declares and serves it.
+      yield* PeerCall.make({
+        name: "decisions",
+        request: Schema.Struct({ decision: Schema.NullOr(Decision) }),
+        reply: Schema.Json,
+        error: Schema.Union([DecisionsUnavailable, DecisionRefused])
+      }).serve(
+        Context.get(early, PeerCalls),
+        ({ decision }) =>
+          decision === null ? Effect.succeed(nothingDecided) : Effect.die("a part of the batch arrived"),
+        () => Effect.fail(new DecisionRefused({ detail: "is it of an older release?" }))
+      )
+      const services = yield* Layer.build(
+        LeaderDecisions.layer.pipe(Layer.provide([LeaderNote.layerMemory, electionOf("b")]))
+      )
+      const service = Context.get(services, Decisions)
+      yield* service.read
+      const refused = yield* Effect.flip(service.decideAll({ decisions, expectedVersion: 0 }))
+      assert.deepStrictEqual(
+        [refused._tag, refused.detail],
+        ["DecisionRefused", "is it of an older release?"]
       )
     }).pipe(quietly)
   )

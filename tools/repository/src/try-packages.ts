@@ -123,6 +123,14 @@ const tryPackages = async (): Promise<void> => {
   const agentFolder = install(["node-agent"], effectRange("node-agent"), files)
   await tryCustomAgent(compile(agentFolder, [read("examples/custom-agent.ts")]))
   console.log("examples/custom-agent.ts: compiles, runs, and loads only what it chose")
+  const [withSql = ""] = compile(agentFolder, [
+    `import { makeAgent } from "@coterie/node-agent/compose"
+     import { builtInFeatures } from "@coterie/node-agent/features"
+     makeAgent(builtInFeatures).main()`
+  ])
+  for (const program of [withSql, join(agentFolder, "node_modules/@coterie/node-agent/dist/bin.js")])
+    trySql(process.execPath, program)
+  console.log("@coterie/node-agent: sql works in its program and in a custom agent")
   const shown = pages().flatMap(examplesOf)
   const programs = compile(
     install(names, effectRange("node-agent"), files),
@@ -145,12 +153,25 @@ const tryPackages = async (): Promise<void> => {
   tryProgram(files.get("coterie") ?? "", supported, oldestNode)
 }
 
+/** The console needs WebAssembly and a child process from beside its own files. The query asks no agent. */
+const trySql = (node: string, program: string): void => {
+  process.env["XDG_CACHE_HOME"] = join(home, "cache")
+  const { stderr, stdout } = run(
+    node,
+    [program, "sql", "--csv", "-c", "SELECT 'members'::regclass AS found"],
+    home
+  )
+  if (stdout !== "found\nmembers\n" || stderr !== "") throw new Error(`coterie sql wrote: ${stdout}${stderr}`)
+}
+
 const tryProgram = (file: string, supported: string, oldestNode: string): void => {
   const folder = installInto(join(home, "program"), { coterie: `file:${file}` })
   const bin = join(folder, "node_modules/coterie/packages/node-agent/dist/bin.js")
   const demo: Written = run("npx", ["coterie", "dev", "--once", "--deadline-seconds", "120"], folder)
   console.log(`npx coterie dev --once: ${/Writes through .*/.exec(demo.stdout)?.[0] ?? demo.stdout}`)
   run(supported, [bin, "--version"], folder)
+  trySql(supported, bin)
+  console.log(`coterie sql: PostgreSQL answers on Node ${oldestNode}`)
   // A command loads only its own files, so a syntax that is too new for this Node may hide in any other.
   const files = globSync("program/*.{js,cjs}", { cwd: dirname(bin) })
   if (files.length === 0) throw new Error(`no files of the program beside ${bin}`)

@@ -17,11 +17,11 @@ it(
   () => expect(tryCustomAgent(fromSources("examples/custom-agent.ts"))).resolves.toBeUndefined()
 )
 
-it("coterie agent without a backend loads no driver, and neither the placer of leaders nor the balancer of slots", async () => {
+it("coterie agent without a backend loads no driver, no SQL console, and neither the placer of leaders nor the balancer of slots", async () => {
   const modules = await withDaemon(coterie, {}, () => undefined)
   assert.isTrue(modules.some((url) => url.endsWith("/features/slots/offLayer.ts")))
   const off =
-    /src\/engine\/(rqlite|etcd|nats|valkey)|ioredis|@nats-io|\/locality\/(placer|spread)\/|\/(slots|rebalancer)\/layer\.ts/
+    /src\/engine\/(rqlite|etcd|nats|valkey)|pglite|tables\.ts|\/sql\/(?!feature|commands)|ioredis|@nats-io|\/locality\/(placer|spread)\/|\/(slots|rebalancer)\/layer\.ts/
   assert.deepStrictEqual(
     modules.filter((url) => off.test(url)),
     []
@@ -32,7 +32,11 @@ it("coterie --help loads no library and no feature's layer", () => {
   const modules = run(process.execPath, [...listModules, ...coterie, "--help"], root).stdout.split("\n")
   assert.isTrue(modules.some((url) => url.endsWith("/features/builtIn.ts")))
   assert.deepStrictEqual(
-    modules.filter((url) => /packages\/\w+\/src\/index\.ts|\/layer\.ts|startAgent/.test(url)),
+    modules.filter((url) =>
+      /packages\/\w+\/src\/index\.ts|\/layer\.ts|startAgent|pglite|tables\.ts|\/sql\/(?!feature|commands)/.test(
+        url
+      )
+    ),
     []
   )
 })

@@ -28,14 +28,14 @@ export interface Running {
   readonly stderr: () => string
 }
 
-/** Starts `coterie` with these arguments; `within` are words to put before the command, such as those that enter a network namespace. */
+/** Starts `coterie` with these arguments; `within` are words to put before the command, such as those that enter a network namespace. The variable `PROGRAM` names another program. */
 export const start = (
   args: ReadonlyArray<string>,
   environment: Readonly<Record<string, string>> = {},
   atEnd = lifetimeNow(),
   within: ReadonlyArray<string> = []
 ): Running => {
-  const [command = "", ...words] = [...within, process.execPath, program, ...args]
+  const [command = "", ...words] = [...within, process.execPath, environment["PROGRAM"] ?? program, ...args]
   const child = spawn(command, words, {
     env: {
       PATH: process.env["PATH"] ?? "",

@@ -1,9 +1,12 @@
-/** `npm run fuzz -- swim [--packets N] [--seed N]`: fails, and prints the command that replays it, when a promise was broken. */
+/** `npm run fuzz -- TARGET [--packets N] [--seed N]`: fails, and prints the command that replays it, when a promise was broken. */
 import { readFuzzCommand, usage } from "./readFuzzCommand.ts"
+import { fuzzSqlFraming, fuzzSqlParser } from "./sqlFuzz.ts"
 import { fuzzSwim } from "./swimFuzz.ts"
 
 /** More than a node of these bounds, its packets and the compiler need. */
 const grownMibMax = 256
+
+const fuzzers = { swim: fuzzSwim, "sql-parser": fuzzSqlParser, "sql-framing": fuzzSqlFraming }
 
 const mib = (bytes: number): number => Math.round(bytes / 2 ** 20)
 
@@ -15,7 +18,7 @@ if (typeof command === "string") {
   const started = performance.now()
   const before = process.memoryUsage().rss
   let most = before
-  const report = fuzzSwim({
+  const report = fuzzers[command.target]({
     ...command,
     onProgress: () => {
       most = Math.max(most, process.memoryUsage().rss)
@@ -24,7 +27,7 @@ if (typeof command === "string") {
   const seconds = (performance.now() - started) / 1000
   most = Math.max(most, process.memoryUsage().rss)
   console.log(
-    `swim: ${report.packets} packets, ${report.decoded} of them messages, ${Math.round(report.packets / seconds)}/s, ` +
+    `${command.target}: ${report.packets} packets, ${report.decoded} of them valid, ${Math.round(report.packets / seconds)}/s, ` +
       `seed ${command.seed}, RSS ${mib(before)} MiB before, ${mib(most)} MiB at most`
   )
   const grown = mib(most - before)
@@ -36,7 +39,7 @@ if (typeof command === "string") {
       : `${report.failure.detail}\npacket ${report.failure.hex}`
   if (broken !== undefined) {
     console.error(
-      `FAILED: ${broken}\nreplay with: npm run fuzz -- swim --packets ${report.packets} --seed ${command.seed}`
+      `FAILED: ${broken}\nreplay with: npm run fuzz -- ${command.target} --packets ${report.packets} --seed ${command.seed}`
     )
     process.exitCode = 1
   }

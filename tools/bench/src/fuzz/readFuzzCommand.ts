@@ -1,11 +1,14 @@
 /** Reads the command line of `npm run fuzz`. */
 import { parseArgs } from "node:util"
 
-/** How the command is called. */
-export const usage = "usage: npm run fuzz -- swim [--packets N] [--seed N]"
+const targets = ["swim", "sql-parser", "sql-framing"] as const
 
-/** How many packets, and from which seed. */
+/** How the command is called. */
+export const usage = `usage: npm run fuzz -- ${targets.join("|")} [--packets N] [--seed N]`
+
+/** What to fuzz, with how many packets, and from which seed. */
 export interface FuzzCommand {
+  readonly target: (typeof targets)[number]
   readonly packets: number
   readonly seed: number
 }
@@ -14,8 +17,9 @@ export interface FuzzCommand {
 export const readFuzzCommand = (args: ReadonlyArray<string>): FuzzCommand | string => {
   try {
     const { positionals, values } = parseArgs({ args: [...args], allowPositionals: true, options: flags })
-    if (positionals.join(" ") !== "swim") return `expected the command "swim"`
-    return { packets: whole("packets", values.packets, 1), seed: whole("seed", values.seed, 0) }
+    const target = targets.find((name) => name === positionals.join(" "))
+    if (target === undefined) return `expected the command ${targets.join(", or ")}`
+    return { target, packets: whole("packets", values.packets, 1), seed: whole("seed", values.seed, 0) }
   } catch (cause) {
     return cause instanceof Error ? cause.message : String(cause)
   }

@@ -20,7 +20,7 @@ describe("the wire of SWIM", () => {
 
 describe("the command line", () => {
   it("has defaults", () => {
-    assert.deepStrictEqual(readFuzzCommand(["swim"]), { packets: 10_000_000, seed: 1 })
+    assert.deepStrictEqual(readFuzzCommand(["swim"]), { target: "swim", packets: 10_000_000, seed: 1 })
   })
 
   it("says what is wrong with a value", () => {
