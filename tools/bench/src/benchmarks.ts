@@ -14,6 +14,7 @@ import { plannerBenchmark, plannerTables } from "./plannerBenchmark.ts"
 import { commandTable, slowCommands } from "./rest/commandTimes.ts"
 import { brokenAtRest, restBenchmark, restTable } from "./restBenchmark.ts"
 import { shardsBenchmark, shardsTables } from "./shardsBenchmark.ts"
+import { sqlBenchmark } from "./sqlBenchmark.ts"
 import { timingTable } from "./timingTable.ts"
 
 /** What a benchmark found. */
@@ -104,5 +105,6 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
   shards: async ({ full, rounds = full ? 10 : 2 }) => {
     const { broken, ...data } = await shardsBenchmark(rounds, say)
     return { tables: shardsTables({ ...data, broken }), data, broken }
-  }
+  },
+  sql: ({ rounds = 5 }) => sqlBenchmark(rounds)
 }
