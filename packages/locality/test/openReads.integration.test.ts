@@ -146,7 +146,8 @@ describe.skipIf(!requireEngine("rqlite", "openReads").available)("openReads on r
       const [node] = (yield* startRqliteCluster({ voters: 1 })).nodes
       if (node === undefined) return assert.fail()
       const reads = yield* scopedReads({ store: `rqlite:${node.url}`, timeout: "60 seconds" })
-      const restart = () => Effect.runPromise(Effect.andThen(node.kill, node.restart))
+      const run = Effect.runPromiseWith(yield* Effect.context())
+      const restart = () => run(Effect.andThen(node.kill, node.restart))
       yield* Effect.promise(async () => {
         await untilLocal(reads)
         const { servedBy, value } = await reads.run("bounded_staleness:60", async ({ level }) => {

@@ -2,13 +2,13 @@
 import { Deferred, Effect, Latch, type Scope } from "effect"
 
 /**
- * Returns an effect that waits for a run of `call` that begins after it. Runs never overlap. Once the scope has closed, every caller gets
+ * `ask` waits for a run of `call` that begins after it. Runs never overlap. Once the scope has closed, every caller gets
  * `whenClosed`.
  */
 export const makeSharedCall = Effect.fnUntraced(function* <A>(
   call: Effect.Effect<A>,
   whenClosed: A
-): Effect.fn.Return<Effect.Effect<A>, never, Scope.Scope> {
+): Effect.fn.Return<{ readonly ask: Effect.Effect<A> }, never, Scope.Scope> {
   const wanted = Latch.makeUnsafe(false)
   let next = Deferred.makeUnsafe<A>()
   let running = next
@@ -22,9 +22,10 @@ export const makeSharedCall = Effect.fnUntraced(function* <A>(
     return Effect.flatMap(call, (answer) => Deferred.succeed(running, answer))
   })
   yield* Effect.forkScoped(Effect.forever(wanted.whenOpen(runOnce)))
-  return Effect.suspend(() => {
+  const ask = Effect.suspend(() => {
     const answer = next
     wanted.openUnsafe()
     return Deferred.await(answer)
   })
+  return { ask }
 })

@@ -57,7 +57,7 @@ export const trackReplica = Effect.fnUntraced(function* (
   let mayRewind = true
   let observationError: ConsensusError | undefined
 
-  const refresh = yield* makeSharedCall(
+  const { ask: refresh } = yield* makeSharedCall(
     Effect.match(options.readable, {
       onSuccess: (state) => {
         tracker = observe(tracker, state)

@@ -141,9 +141,9 @@ describe.skipIf(!requireEngine("nats", suite).available)("an agent that tracks N
           "sends a read to any replica"
         )
       })
-      yield* Effect.all(others.map(({ pause }) => pause))
+      yield* Effect.forEach(others, ({ pause }) => pause)
       yield* Effect.promise(() => eventually(ageOf("stream/ORDERS"), (age) => age > 3 && age < Infinity))
-      yield* Effect.all(others.map(({ resume }) => resume))
+      yield* Effect.forEach(others, ({ resume }) => resume)
       yield* Effect.promise(() => eventually(ageOf("stream/ORDERS"), (age) => age < 2))
     })
   )

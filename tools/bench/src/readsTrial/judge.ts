@@ -16,10 +16,7 @@ export interface Answer {
 }
 
 /** How long before the read began the first write that it missed was acknowledged; 0 if it missed none. */
-const stalenessMillis = (
-  writes: ReadonlyArray<Acknowledged>,
-  { beganMillis, value }: Answer
-): number => {
+const stalenessMillis = (writes: ReadonlyArray<Acknowledged>, { beganMillis, value }: Answer): number => {
   const missed = writes.find((write) => write.value > value)
   return Math.max(0, beganMillis - (missed?.atMillis ?? Infinity))
 }

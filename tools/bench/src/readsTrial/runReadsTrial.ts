@@ -45,7 +45,6 @@ export const runReadsTrial = Effect.fnUntraced(function* (engine: ReadsEngine) {
 
   yield* say(`${engine.name}: timing reads`)
   const speed = yield* Effect.promise(() => measureSpeed(engine, reads, farNode.url))
-  yield* say(`${engine.name}: ${JSON.stringify(speed)}`)
   const faults: Array<{ readonly name: string; readonly fromMillis: number; readonly toMillis: number }> = []
   const calmLocalShare = yield* Effect.gen(function* () {
     yield* Effect.forEach(readers, keepReading)

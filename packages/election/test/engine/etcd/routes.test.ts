@@ -30,7 +30,9 @@ it("the driver knows six paths of etcd and two methods: none changes a cluster's
   ])
   const methods = new Set(all.filter((text) => /^(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)$/.test(text)))
   assert.deepStrictEqual([...methods].toSorted(), ["GET", "POST"])
-  assert.isFalse(all.some((text) => /member\/(add|remove|update|promote)|\/kv\/(?!range)|\/lease\//.test(text)))
+  assert.isFalse(
+    all.some((text) => /member\/(add|remove|update|promote)|\/kv\/(?!range)|\/lease\//.test(text))
+  )
 })
 
 it("requests leave through the shared client only", () => {
