@@ -13,7 +13,7 @@ import { existsSync } from "node:fs"
 import { createRequire } from "node:module"
 import { dirname, extname, join } from "node:path"
 
-import { Effect, type Scope } from "effect"
+import { Effect, Predicate, type Scope } from "effect"
 
 import { encodeMessages, type Message } from "../core/framing.ts"
 import { sqlState } from "../core/SqlProblem.ts"
@@ -72,8 +72,10 @@ export const spawnEngine = Effect.fnUntraced(function* (
   const read = messageReader(child.stdout)
   return {
     send: (type, body) => Effect.sync(() => void child.stdin.write(encodeMessages([{ type, body }]))),
-    receive: Effect.flatMap(read({ types: "AOSZ", bytesMax: 2 ** 31 }), (message) =>
-      message === undefined ? ended : Effect.succeed(message)
+    receive: Effect.filterOrElse(
+      read({ types: "AOSZ", bytesMax: 2 ** 31 }),
+      Predicate.isNotUndefined,
+      () => ended
     )
   }
 })

@@ -102,14 +102,11 @@ export const makeSession = (engine: Engine, options: SessionOptions): Session =>
     yield* engine.send("Q", encodeMessages([forEngine(message, exchange)]))
     for (let leftMillis = Duration.toMillis(options.deadline); ;) {
       const beganMillis = yield* monotonicMillis
-      const stop = Effect.raceFirst(
-        Effect.as(Deferred.await(cancelled), "canceling statement due to user request"),
-        Effect.as(
-          Effect.sleep(Math.max(0, leftMillis)),
-          `canceling statement after its deadline of ${formatDuration(options.deadline)}; --deadline sets another`
-        )
-      )
-      const next = yield* Effect.raceFirst(stop, engine.receive)
+      const cancel = Effect.as(Deferred.await(cancelled), "canceling statement due to user request")
+      const next = yield* Effect.timeoutOrElse(Effect.raceFirst(cancel, engine.receive), {
+        duration: Math.max(0, leftMillis),
+        orElse: () => Effect.succeed(tooLate(options.deadline))
+      })
       if (typeof next === "string") return yield* stopped(next, exchange)
       if (next.type === "Z") return
       if (next.type === "O") yield* forward(next.body, exchange, emit)
@@ -127,6 +124,9 @@ export const makeSession = (engine: Engine, options: SessionOptions): Session =>
 /** ReadyForQuery outside a transaction, or the end of a COMMIT, after which the next transaction may begin at once. */
 const endsTransaction = ({ body, type }: Message): boolean =>
   (type === "Z" && body.toString() === "I") || (type === "C" && stringsOf(body)[0] === "COMMIT")
+
+const tooLate = (deadline: Duration.Duration): string =>
+  `canceling statement after its deadline of ${formatDuration(deadline)}; --deadline sets another`
 
 const stopped = (message: string, { hasCommitted }: Exchange): SqlError =>
   new SqlError({

@@ -1,11 +1,14 @@
 import { monotonicMillis } from "@coterie/membership"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber, Schema } from "effect"
+import { Context, Effect, Fiber, Schema } from "effect"
 import { TestClock } from "effect/testing"
 
 import { CliFailure } from "../../../../src/cli/exit.ts"
 import { makeTableCache } from "../../../../src/features/sql/session/tableCache.ts"
-import { defineTable } from "../../../../src/tables/Table.ts"
+import { type Asking, defineTable } from "../../../../src/tables/Table.ts"
+
+/** The table below needs neither flags nor a client. */
+const unused = Context.makeUnsafe<Asking>(new Map())
 
 /** A table whose one row says when the agent was asked. */
 const setUp = (more: object = {}) => {
@@ -22,7 +25,9 @@ const setUp = (more: object = {}) => {
   })
   const cache = makeTableCache()
   const read = (stalenessMillis: number) =>
-    Effect.flatMap(monotonicMillis, (beganMillis) => cache.read(table, { beganMillis, stalenessMillis }))
+    Effect.flatMap(monotonicMillis, (beganMillis) =>
+      cache.read(table, { beganMillis, stalenessMillis })
+    ).pipe(Effect.provideContext(unused))
   return {
     agent,
     cache,
