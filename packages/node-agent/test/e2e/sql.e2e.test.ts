@@ -196,7 +196,11 @@ describe.skipIf(!isThere)("the SQL console", { timeout: 180_000 }, () => {
             "paused"
           ])
           assert.deepStrictEqual(
-            await rowsOf(other, "SELECT action, kind, number, until > now() FROM overrides"),
+            // At the level eventual, the agent's own copy answers, and it may be a moment behind the leader.
+            await eventually(
+              () => rowsOf(other, "SELECT action, kind, number, until > now() FROM overrides"),
+              (found) => found.length > 0
+            ),
             [
               ["drain", null, null, null],
               ["pin", "group", null, null],
