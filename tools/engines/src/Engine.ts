@@ -3,7 +3,7 @@
  * the installer gets it. Data only; imports nothing, so that the installer can use it on a bare clone.
  */
 
-/** The engines that tests and trials can start. `redis` is any Redis from 7.0 on; `redis8` moves slots atomically. */
+/** The engines and other programs that tests and trials can start. `redis` is any Redis from 7.0 on; `redis8` moves slots atomically. */
 export type EngineName =
   | "rqlite"
   | "etcd"
@@ -14,6 +14,12 @@ export type EngineName =
   | "postgres"
   | "pgbouncer"
   | "haproxy"
+  | "kubernetes"
+  | "kubectl"
+  | "helm"
+  | "prometheus"
+  | "systemd"
+  | "chromium"
 
 /** What is known of one engine's server program. */
 export interface EngineProgram {
@@ -21,7 +27,7 @@ export interface EngineProgram {
   readonly binary: string
   /** Environment variable that, when set, names the program's path and overrides every other place. */
   readonly variable: string
-  /** Argument that makes the program print its version and end. */
+  /** Arguments, separated by spaces, that make the program print its version and end. */
   readonly versionArgument: string
   /** Debian package that brings it, where there is one. */
   readonly debianPackage?: string
@@ -102,18 +108,50 @@ export const engines: Readonly<Record<EngineName, EngineProgram>> = {
     versionArgument: "-v",
     debianPackage: "haproxy",
     goTool: false
+  },
+  kubernetes: {
+    binary: "kube-apiserver",
+    variable: "KUBE_APISERVER",
+    versionArgument: "--version",
+    goTool: false,
+    conda: { package: "kubernetes-server", version: "1.34.3", links: { "kube-apiserver": "kube-apiserver" } }
+  },
+  kubectl: {
+    binary: "kubectl",
+    variable: "KUBECTL",
+    versionArgument: "version --client",
+    goTool: false,
+    conda: { package: "kubernetes-client", version: "1.34.3", links: { kubectl: "kubectl" } }
+  },
+  helm: {
+    binary: "helm",
+    variable: "HELM",
+    versionArgument: "version",
+    goTool: false,
+    conda: { package: "kubernetes-helm", version: "4.2.0", links: { helm: "helm" } }
+  },
+  prometheus: {
+    binary: "prometheus",
+    variable: "PROMETHEUS",
+    versionArgument: "--version",
+    debianPackage: "prometheus",
+    goTool: false
+  },
+  systemd: {
+    binary: "systemd-analyze",
+    variable: "SYSTEMD_ANALYZE",
+    versionArgument: "--version",
+    debianPackage: "systemd",
+    goTool: false
+  },
+  chromium: {
+    binary: "chromium-headless-shell",
+    variable: "CHROMIUM",
+    versionArgument: "--version",
+    debianPackage: "chromium-headless-shell",
+    goTool: false
   }
 }
 
 /** The engines' names, in the order the installer reports them. */
-export const engineNames: ReadonlyArray<EngineName> = [
-  "rqlite",
-  "etcd",
-  "nats",
-  "redis",
-  "redis8",
-  "valkey",
-  "postgres",
-  "pgbouncer",
-  "haproxy"
-]
+export const engineNames = Object.keys(engines) as ReadonlyArray<EngineName>

@@ -63,7 +63,8 @@ export const locateOther = (engine: EngineName): string | undefined => {
 /** The engine's version as its program states it (`8.43.4`), or `undefined` when it is missing or mute. */
 export const version = (engine: EngineName, program = locate(engine)): string | undefined => {
   if (program === undefined) return undefined
-  const answer = spawnSync(program, [engines[engine].versionArgument], { encoding: "utf8", timeout: 10_000 })
+  const words = engines[engine].versionArgument.split(" ")
+  const answer = spawnSync(program, words, { encoding: "utf8", timeout: 10_000 })
   return /\d+\.\d+(?:\.\d+)?/.exec(answer.stdout + answer.stderr)?.[0]
 }
 

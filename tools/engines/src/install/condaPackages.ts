@@ -1,6 +1,6 @@
 /**
  * Installs servers from conda-forge with `micromamba`. Debian's Valkey and Redis are too old to move slots atomically.
- * Each engine gets a prefix of its own in `.cache`, because the two packages conflict.
+ * Each engine gets a prefix of its own in `.cache`, because some packages conflict.
  */
 import { mkdirSync, realpathSync, rmSync, symlinkSync } from "node:fs"
 import { dirname, join } from "node:path"

@@ -26,7 +26,7 @@ export interface Findings {
   /** A C compiler, which rqlite's SQLite needs. */
   readonly cc: Found
   readonly go: Found
-  /** Fetches Valkey and Redis 8 from conda-forge. */
+  /** Fetches Valkey, Redis 8 and Kubernetes from conda-forge. */
   readonly micromamba: Found
 }
 

@@ -12,7 +12,13 @@ const nothing: Findings = {
     valkey: {},
     postgres: {},
     pgbouncer: {},
-    haproxy: {}
+    haproxy: {},
+    kubernetes: {},
+    kubectl: {},
+    helm: {},
+    prometheus: {},
+    systemd: {},
+    chromium: {}
   },
   others: {},
   ip: {},
@@ -32,7 +38,13 @@ const everything: Findings = {
     valkey: { path: "/x/valkey-server" },
     postgres: { path: "/x/postgres" },
     pgbouncer: { path: "/x/pgbouncer" },
-    haproxy: { path: "/x/haproxy" }
+    haproxy: { path: "/x/haproxy" },
+    kubernetes: { path: "/x/kube-apiserver" },
+    kubectl: { path: "/x/kubectl" },
+    helm: { path: "/x/helm" },
+    prometheus: { path: "/x/prometheus" },
+    systemd: { path: "/x/systemd-analyze" },
+    chromium: { path: "/x/chromium-headless-shell" }
   },
   others: { "etcd-3.7": { path: "/x/etcd-3.7" }, "nats-server-2.11": { path: "/x/nats-server-2.11" } },
   ip: { path: "/x/ip" },
@@ -53,7 +65,7 @@ describe("planInstall", () => {
     assert.isTrue(steps.every(({ kind }) => kind === "present"))
   })
 
-  it("builds rqlite, etcd 3.7 and NATS with Go and a C compiler, fetches Valkey and Redis 8 from conda-forge, takes the rest from Debian", () => {
+  it("builds rqlite, etcd 3.7 and NATS with Go and a C compiler, fetches Valkey, Redis 8 and Kubernetes from conda-forge, takes the rest from Debian", () => {
     const tools = { go: { path: "/x/go" }, micromamba: { path: "/x/micromamba" } }
     assert.deepStrictEqual(kinds({ ...nothing, ...tools }, debianRoot), {
       rqlited: "go",
@@ -67,6 +79,12 @@ describe("planInstall", () => {
       postgres: "debian",
       pgbouncer: "debian",
       haproxy: "debian",
+      "kube-apiserver": "conda",
+      kubectl: "conda",
+      helm: "conda",
+      prometheus: "debian",
+      "systemd-analyze": "debian",
+      "chromium-headless-shell": "debian",
       ip: "debian",
       ethtool: "debian",
       psycopg: "debian",
