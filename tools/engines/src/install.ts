@@ -47,7 +47,7 @@ const inspect = (): Findings => ({
   micromamba: inspectProgram("micromamba")
 })
 
-const say = (item: string, text: string): void => console.log(`${item.padEnd(18)}${text}`)
+const say = (item: string, text: string): void => console.log(`${item.padEnd(25)}${text}`)
 
 /** Does the work of one kind of step; a failure is told at each of the items it concerns. */
 const perform = async (

@@ -5,12 +5,19 @@ import { platform } from "node:process"
 export const freeze = (pid: number): void => {
   process.kill(pid, "SIGSTOP")
   if (platform !== "linux") return
-  for (let look = 0; look < 100_000; look++) if (standsStill(pid)) return
-  throw new Error(`process ${pid} goes on after SIGSTOP`)
+  // A thread that waits for the disk stops only when its write is done.
+  const deadline = performance.now() + 60_000
+  while (!readdirSync(`/proc/${pid}/task`).every((thread) => standsStill(pid, thread))) {
+    if (performance.now() > deadline) throw new Error(`process ${pid} goes on after SIGSTOP`)
+  }
 }
 
-const standsStill = (pid: number): boolean =>
-  readdirSync(`/proc/${pid}/task`).every((thread) => {
+/** A thread that has ended never shows as stopped: it is gone, or a zombie while its parent is frozen. */
+const standsStill = (pid: number, thread: string): boolean => {
+  try {
     const stat = readFileSync(`/proc/${pid}/task/${thread}/stat`, "utf8")
-    return stat.slice(stat.lastIndexOf(")")).startsWith(") T")
-  })
+    return /^\) [TZX]/.test(stat.slice(stat.lastIndexOf(")")))
+  } catch {
+    return true
+  }
+}

@@ -44,8 +44,12 @@ export const urlsOf = (nodes: ReadonlyArray<EngineNode>) =>
 /** Stops all processes of the engine in their tracks, children included; what comes back lets them go on. */
 export const hangEngine = ({ nodes }: LeaseEngine) =>
   Effect.sync(() => {
-    const pids = nodes.flatMap(({ pid }) => (pid === undefined ? [] : [pid, ...childrenOf(pid)]))
-    for (const pid of pids) freeze(pid)
+    const parents = nodes.flatMap(({ pid }) => pid ?? [])
+    for (const pid of parents) freeze(pid)
+    // Listed only now: a frozen parent neither starts nor reaps a child.
+    const children = parents.flatMap(childrenOf)
+    for (const pid of children) freeze(pid)
+    const pids = [...parents, ...children]
     return Effect.sync(() => {
       for (const pid of pids) process.kill(pid, "SIGCONT")
     })
