@@ -19,6 +19,7 @@ import { CurrentConfig } from "./CurrentConfig.ts"
 import { electionLayer } from "./election/electionLayer.ts"
 import { Engines } from "./engines/Engines.ts"
 import { EventLog, makeEventLog } from "./events/EventLog.ts"
+import { listenForProbes } from "./health/listenForProbes.ts"
 import { processMetrics } from "./processMetrics.ts"
 import { serveRuntime } from "./serveRuntime.ts"
 import { makeStatus, Status } from "./status/Status.ts"
@@ -32,7 +33,7 @@ export const agentLayer = (
   parts: GivenTransports
 ): Layer.Layer<ApiServer | Runtime, AgentFailed> => {
   const config = { ...given, membership: withMode(given.membership) }
-  return Layer.merge(listen(config), processMetrics(config)).pipe(
+  return Layer.mergeAll(listen(config), listenForProbes(config), processMetrics(config)).pipe(
     Layer.provideMerge(Layer.effectContext(startFeatures(features, config, parts))),
     Layer.provideMerge(runtimeLayer(features, config, parts)),
     watchLoops,

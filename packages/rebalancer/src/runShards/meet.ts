@@ -76,6 +76,8 @@ export const RunOptions = Schema.Struct({
    * of them answers for all.
    */
   ops: Schema.optionalKey(Port),
+  /** A port on `host`, or on this peer's address, that answers `/health/live` and `/health/ready` and nothing else. Kinds of shards may share it. */
+  probes: Schema.optionalKey(Port),
   name,
   shards,
   capacity,

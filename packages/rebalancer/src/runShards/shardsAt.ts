@@ -8,6 +8,7 @@ import { ClusterShards } from "../shards/clusterShards.ts"
 import type { ShardOwn } from "../shards/shardWork.ts"
 import type { ShardCode } from "../standbys/hostWork.ts"
 import { meet, type RunOptions } from "./meet.ts"
+import { serveProbes } from "./serveProbes.ts"
 
 /** Takes part at the place that the options name. Fails when a port or a file cannot be opened. */
 export const shardsAt = <State>(
@@ -23,7 +24,9 @@ export const shardsAt = <State>(
   })
   const asked =
     ops === undefined ? Layer.empty : Layer.provide(serving(ops), [ShardDirectory.layer(), asShards])
-  return Layer.provideMerge(asked, running).pipe(Layer.provideMerge(meet(options)))
+  return Layer.provideMerge(Layer.merge(asked, serveProbes(options)), running).pipe(
+    Layer.provideMerge(meet(options))
+  )
 }
 
 const asShards = Layer.effect(

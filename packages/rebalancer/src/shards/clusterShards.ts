@@ -24,6 +24,8 @@ export class ClusterShards extends Context.Service<
     readonly shards: ShardsService
     readonly caller: Caller
     readonly reader: Reader
+    /** Whether this process is draining or stopping. */
+    readonly isWithdrawing: () => boolean
     /** Does now what closing the scope would do first. Between the hand-over and the end of calls it waits for `linger`. */
     readonly leave: (linger: Effect.Effect<void>) => Effect.Effect<void>
   }
@@ -87,7 +89,8 @@ export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(inpu
         Effect.catch(() => Effect.sync(() => ownAccount(shard, ownerOfShard(shard))))
       )
   }
-  return { shards, caller, reader, leave }
+  const isWithdrawing = () => host.state.draining || Deferred.isDoneUnsafe(leaving)
+  return { shards, caller, reader, isWithdrawing, leave }
 })
 
 /** Takes the calls and reads of other processes, and makes those of this one. */

@@ -36,7 +36,7 @@ const bodyMax = ByteSize.kibibytes(64)
 const gracefulShutdownTimeout = Duration.seconds(2)
 
 /** Slow or huge requests are cut by the server itself, before anything of ours runs. */
-const limits = {
+export const limits = {
   connectionsCheckingInterval: 1_000,
   headersTimeout: 5_000,
   requestTimeout: 10_000,
@@ -73,17 +73,18 @@ const announce = Effect.fnUntraced(function* (isEncrypted: boolean) {
 })
 
 const listener = ({ ops, tls }: RuntimeConfig["api"]) => {
-  if (tls === undefined) return serveOn(createServer(limits), ops)
+  if (tls === undefined) return serveOn(createServer(limits), ops, "api.ops")
   const server = createTlsServer(limits)
   const followed = followFiles({
     key: "api.tls",
     paths: [tls.cert, tls.key],
     use: ([cert = "", key = ""]) => useCertificate(server, tls, { cert, key })
   })
-  return Layer.unwrap(Effect.as(followed, serveOn(server, ops)))
+  return Layer.unwrap(Effect.as(followed, serveOn(server, ops, "api.ops")))
 }
 
-const serveOn = (server: Server, ops: HostPort) => {
+/** Opens the address of the configuration's `key`. Fails with `AgentFailed` when it cannot. */
+export const serveOn = (server: Server, address: HostPort, key: string) => {
   server.maxConnections = connectionsMax
   server.on("drop", () => {
     Effect.runSync(Metric.update(droppedConnections, 1))
@@ -95,10 +96,10 @@ const serveOn = (server: Server, ops: HostPort) => {
     Effect.addFinalizer(() => Effect.sync(() => server.closeAllConnections()))
   )
   return closeConnections.pipe(
-    Layer.provideMerge(
-      NodeHttpServer.layerServer(() => server, { host: ops.host, port: ops.port, gracefulShutdownTimeout })
-    ),
-    Layer.catch((error) => Layer.effect(HttpServer.HttpServer, Effect.fail(listenFailed(ops, error))))
+    Layer.provideMerge(NodeHttpServer.layerServer(() => server, { ...address, gracefulShutdownTimeout })),
+    Layer.catch((error) =>
+      Layer.effect(HttpServer.HttpServer, Effect.fail(listenFailed(address, key, error)))
+    )
   )
 }
 
@@ -107,10 +108,9 @@ const droppedConnections = Metric.counter("http_dropped_connections_total", {
   incremental: true
 })
 
-const listenFailed = (ops: HostPort, { cause }: HttpServerError.ServeError): AgentFailed => {
-  const where = formatHostPort(ops)
+const listenFailed = (address: HostPort, key: string, { cause }: HttpServerError.ServeError): AgentFailed => {
+  const where = formatHostPort(address)
   const code = cause instanceof Error && "code" in cause ? String(cause.code) : String(cause)
-  const key = "api.ops"
   switch (code) {
     case "EADDRINUSE":
       return new AgentFailed({
@@ -123,7 +123,7 @@ const listenFailed = (ops: HostPort, { cause }: HttpServerError.ServeError): Age
     case "ENOTFOUND":
       return new AgentFailed({
         key,
-        detail: `${ops.host} is not an address of this machine; choose a local address`
+        detail: `${address.host} is not an address of this machine; choose a local address`
       })
     default:
       return new AgentFailed({ key, detail: `listening on ${where} failed with ${code}` })

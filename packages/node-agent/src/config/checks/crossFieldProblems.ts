@@ -60,10 +60,20 @@ const voters: Rule = ({ election: { strategy, voters = [] }, membership, node })
   })
 }
 
+const sharedAddresses: Rule = ({ api, peer }) => {
+  const opened = Object.entries({
+    "api.ops": api.ops,
+    "peer.listen": peer.listen,
+    "api.probes": api.probes
+  }).flatMap(([key, at]) => (at === undefined || at.port === 0 ? [] : [{ key, address: formatHostPort(at) }]))
+  return opened.flatMap(({ address, key }) => {
+    const first = opened.find((other) => other.address === address)?.key
+    return first === key ? [] : [issueAt(key.split("."), `is the same address as ${first} (${address})`)]
+  })
+}
+
 const listeners: Rule = (config) => [
-  ...(config.api.ops.port !== 0 && formatHostPort(config.api.ops) === formatHostPort(config.peer.listen)
-    ? [issueAt(["peer", "listen"], `is the same address as api.ops (${formatHostPort(config.api.ops)})`)]
-    : []),
+  ...sharedAddresses(config),
   ...(config.membership.mode === "swim" ? [] : reachable(config)),
   ...(config.node.advertise !== undefined && isWildcard(advertisedHost(config.node.advertise))
     ? [issueAt(["node", "advertise"], "must name an address that peers can dial, not a wildcard")]

@@ -15,6 +15,10 @@ import {
 
 const fields = {
   ops: withDefault(HostPort, "127.0.0.1:7480", "Address of the HTTP API: probes, state, metrics."),
+  probes: optional(
+    HostPort,
+    "A second address that answers only `/health/live`, `/health/startup` and `/health/ready`, over plain HTTP and without a token. Open it to an orchestrator or a load balancer, and keep `ops` on loopback."
+  ),
   tls: optional(
     section({
       cert: required(PemFile, "PEM file of the certificate and its intermediate certificates."),

@@ -69,6 +69,11 @@ const aliases = {
   ready: ["/healthz", "/readyz", "/readiness"]
 } as const
 
+/** Every path of a probe. */
+export const probePaths: ReadonlySet<string> = new Set(
+  Object.entries(aliases).flatMap(([name, others]) => [`/health/${name}`, ...others])
+)
+
 /** Serves the probes and the drain of this node. Probes also answer under their other names, and to OPTIONS, which some load balancers send. */
 export const serveHealth = Effect.gen(function* () {
   const probes = yield* makeProbes
