@@ -12,7 +12,7 @@ import type { PlanNode } from "./core/assumptions.ts"
 import type { LatencyMatrix } from "./core/latencyMatrix.ts"
 import type { QuorumView } from "./core/QuorumView.ts"
 import type { GroupExplanation, NotDecided } from "./GroupExplanation.ts"
-import { LocalityOptions, type LocalityOptionsInput } from "./LocalityOptions.ts"
+import { type AdjustableOption, LocalityOptions, type LocalityOptionsInput } from "./LocalityOptions.ts"
 import type { AssumptionInvalid, GroupPlanReport } from "./LocalityPlan.ts"
 import type { LocalityStance } from "./LocalityStance.ts"
 import type { PlacementDecision } from "./PlacementDecision.ts"
@@ -80,6 +80,11 @@ export class LeaderLocality extends Context.Service<
       maxDetour: Duration.Input,
       pinned?: ReadonlySet<string>
     ): Effect.Effect<void>
+    /**
+     * Changes these options at once, and keeps measurements, cooldowns and a transfer that has begun. A transfer that has not begun is judged
+     * again. Options that are left out keep their values. A wrong option is a defect, `OptionInvalid`.
+     */
+    reconfigure?(options: Pick<LocalityOptionsInput, AdjustableOption>): Effect.Effect<void>
     /** Forgets the group's attempts, back-offs and cooldown on this node, and so ends `frozen`. */
     forgetAttempts(group: string): Effect.Effect<void>
   }

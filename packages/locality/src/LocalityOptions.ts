@@ -103,3 +103,17 @@ export const LocalityOptions = Schema.Struct({
 export type LocalityOptions = typeof LocalityOptions.Type
 /** The options as a caller gives them: everything may be left out. */
 export type LocalityOptionsInput = (typeof LocalityOptions)["~type.make.in"]
+
+/** The options that may change while the reconciler runs. */
+export const adjustableOptions = [
+  "mode",
+  "interval",
+  "cooldown",
+  "persistence",
+  "settle",
+  "minGain",
+  "rttThreshold",
+  "preference"
+] as const
+/** Name of such an option. */
+export type AdjustableOption = (typeof adjustableOptions)[number]

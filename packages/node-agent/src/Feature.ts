@@ -25,6 +25,8 @@ export interface Feature {
   readonly config?: Sections
   /** Rules that relate several keys. They run once each key is valid by itself. */
   check?(config: RuntimeConfig): ReadonlyArray<Schema.FilterIssue>
+  /** Keys that a reload may change, such as `locality.mode`, or whole sections. Its layer applies them with `onReload`. All others need a restart. */
+  readonly reloadable?: ReadonlyArray<string>
   /** Further values of `backend.kind`. */
   readonly engines?: Readonly<Record<string, EngineKind>>
   /** Further values of `election.strategy`. */

@@ -31,6 +31,7 @@ export type DrainState =
 
 /** A loop, and how it shows that it goes on. */
 export interface WatchedLoop {
+  /** A later loop of the same name replaces an earlier one. */
   readonly name: string
   /** Time between two steps. */
   readonly interval: Duration.Duration
@@ -158,7 +159,11 @@ const makeHealth = Effect.fnUntraced(function* (readinessDelay: Duration.Duratio
           intervalMillis: Duration.toMillis(interval),
           stepMillisMax: Duration.toMillis(stepTimeout)
         }
-        watched.push({ counters, observation: watchLoop(name, bounds, now) })
+        const earlier = watched.findIndex(({ observation }) => observation.name === name)
+        watched[earlier < 0 ? watched.length : earlier] = {
+          counters,
+          observation: watchLoop(name, bounds, now)
+        }
       }),
     ...makeDrain(readinessDelay),
     requestStop: (reason) => Effect.asVoid(Deferred.succeed(stopRequested, reason)),

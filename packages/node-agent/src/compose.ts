@@ -23,6 +23,7 @@ export { AgentElection, type ElectionStrategy } from "./runtime/election/AgentEl
 export { defineEngine } from "./runtime/engines/Engines.ts"
 export type { AnyEvent, EventKind } from "./runtime/events/AgentEvent.ts"
 export { EventLog } from "./runtime/events/EventLog.ts"
+export { onReload } from "./runtime/reload/Reloader.ts"
 export { type Findings, type ProblemSource, Status } from "./runtime/status/Status.ts"
 export { statusField } from "./runtime/status/StatusField.ts"
 export { defineTable, type FeatureTables } from "./tables/Table.ts"

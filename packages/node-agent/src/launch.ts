@@ -9,6 +9,7 @@ import { enableCompileCache, getCompileCacheDir } from "node:module"
 import { join } from "node:path"
 
 import { runCachedScript } from "./cli/process/cachedScript.ts"
+import { surviveHangUps } from "./cli/process/surviveHangUps.ts"
 
 /** The build writes it beside this file. The sources have none. */
 const script = join(import.meta.dirname, "commands.cjs")
@@ -17,6 +18,7 @@ const script = join(import.meta.dirname, "commands.cjs")
 export const launch = (): void => {
   const words = process.argv.slice(2).filter((word) => /^[a-z]+$/.test(word))
   const mayBeDaemon = words.includes("agent") || words.includes("dev")
+  if (words[0] === "agent") surviveHangUps()
   const folder = mayBeDaemon ? undefined : cacheFolder()
   // The script leaves the SQL console out, so that other commands need not read it.
   if (folder === undefined || words.includes("sql") || !existsSync(script))

@@ -13,11 +13,15 @@ import { forgive } from "./transferGuards.ts"
 type Happened<Tag extends PlacementEvent["_tag"]> = Extract<PlacementEvent, { readonly _tag: Tag }>
 
 /** An input from outside the evaluation loop. */
-export type PlacementInput = Happened<"Seen" | "Told" | "Assigned" | "Forgiven">
+export type PlacementInput = Happened<"Seen" | "Told" | "Configured" | "Assigned" | "Forgiven">
 
 /** Whether the event is such an input. */
 export const isInput = (event: PlacementEvent): event is PlacementInput =>
-  event._tag === "Seen" || event._tag === "Told" || event._tag === "Assigned" || event._tag === "Forgiven"
+  event._tag === "Seen" ||
+  event._tag === "Told" ||
+  event._tag === "Configured" ||
+  event._tag === "Assigned" ||
+  event._tag === "Forgiven"
 
 /** Applies an input. */
 export const applyInput = (state: PlacementState, event: PlacementInput): Step => {
@@ -26,6 +30,8 @@ export const applyInput = (state: PlacementState, event: PlacementInput): Step =
       return [seen(state, event), nothing]
     case "Told":
       return publish({ ...state, stance: event.stance })
+    case "Configured":
+      return [configured(state, event), nothing]
     case "Assigned":
       return [assigned(state, event), nothing]
     case "Forgiven":
@@ -40,6 +46,17 @@ const seen = (state: PlacementState, { nowMillis, status }: Happened<"Seen">): P
   const { leader, term } = reading.status
   if (leader === status.leader && term === status.term) return state
   return withGroup(state, status.group, { reading: { ...reading, status }, lookAgainMillis: nowMillis })
+}
+
+/** Every group is evaluated soon under the new limits. A new interval counts from now. */
+const configured = (state: PlacementState, { limits, nowMillis }: Happened<"Configured">): PlacementState => {
+  const dueMillis = nowMillis + limits.intervalMillis
+  const beat =
+    limits.intervalMillis === state.limits.intervalMillis ? state.beat : { dueMillis, atMillis: dueMillis }
+  const groups = new Map(
+    [...state.groups].map(([group, known]) => [group, { ...known, lookAgainMillis: nowMillis }])
+  )
+  return { ...state, beat, groups, limits }
 }
 
 /** A group whose assigned leader changed is evaluated soon. */

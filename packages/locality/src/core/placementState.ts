@@ -208,6 +208,8 @@ export type PlacementEvent =
   /** Somebody read the group for an answer. */
   | { readonly _tag: "Seen"; readonly nowMillis: number; readonly status: GroupStatus }
   | { readonly _tag: "Told"; readonly nowMillis: number; readonly stance: LocalityStance }
+  /** An operator has changed the options; the policy stays the same. */
+  | { readonly _tag: "Configured"; readonly nowMillis: number; readonly limits: PlacementLimits }
   /** A balancer says where it wants leaders; this takes the place of what it said before. */
   | ({ readonly _tag: "Assigned"; readonly nowMillis: number } & Assignments)
   /** An operator knows why the group's attempts happened: they count no more. */

@@ -4,7 +4,7 @@
  * It does not use `driveCore`, because a caller that requests a pass waits for all the answers that follow from it.
  */
 import { monotonicMillis } from "@coterie/membership"
-import { DateTime, Duration, Effect, Fiber, Metric, Random, Semaphore } from "effect"
+import { DateTime, Duration, Effect, Fiber, Latch, Metric, Random, Semaphore } from "effect"
 
 import { wakeMillis } from "../core/passes.ts"
 import { stepPlacement } from "../core/placement.ts"
@@ -36,6 +36,7 @@ export const makePlacementNode = Effect.fnUntraced(function* (
   const scope = yield* Effect.scope
   const eventTurn = yield* Semaphore.make(1)
   const passTurn = yield* Semaphore.make(1)
+  const rescheduled = yield* Latch.make()
   const random = yield* Random.next
   let state = startPlacement(placementLimits(options), { nowMillis: yield* monotonicMillis, random })
   const reports = makeReports(log)
@@ -83,21 +84,26 @@ export const makePlacementNode = Effect.fnUntraced(function* (
   const dropPass = () => Effect.sync(() => void (state = { ...state, pass: undefined, open: new Set() }))
 
   const watch = Effect.gen(function* () {
+    yield* rescheduled.close
     // Read after any running pass, since the end of a pass sets the next time.
     const nextMillis = yield* passTurn.withPermits(1)(Effect.sync(() => wakeMillis(state)))
-    yield* Effect.sleep(Math.max(0, Math.ceil(nextMillis - (yield* monotonicMillis))))
+    yield* Effect.raceFirst(sleepUntil(nextMillis), rescheduled.await)
     yield* wake(false)
   })
   yield* loop.register
   yield* Effect.forkScoped(loop.whileRunning(Effect.forever(watch)))
   return {
     apply,
+    reschedule: rescheduled.open,
     /** The state of this moment. */
     state: Effect.sync((): PlacementState => state),
     /** In the layer's scope: a caller that gives up must not leave a transfer half observed. */
     evaluateNow: Effect.flatMap(Effect.forkIn(wake(true), scope), Fiber.join)
   }
 })
+
+const sleepUntil = (atMillis: number) =>
+  Effect.flatMap(monotonicMillis, (now) => Effect.sleep(Math.max(0, Math.ceil(atMillis - now))))
 
 /** Reports what the core decides, and keeps the decisions of the newest pass. */
 const makeReports = (log: DecisionLog) => {

@@ -1,31 +1,49 @@
 /** The `LeaderLocality` service: the placement core, the log of its decisions, and queries about them. */
 import { ConsensusGroups, type GroupStatus } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
-import { Duration, Effect, Option } from "effect"
+import { checkOptions } from "@coterie/membership/options"
+import { Duration, Effect, Option, Struct } from "effect"
 
 import type { PlanNode } from "../core/assumptions.ts"
 import { presumedScores } from "../core/evaluations.ts"
 import type { PlacementState } from "../core/placementState.ts"
 import { policies } from "../core/policies.ts"
 import { NotDecided } from "../GroupExplanation.ts"
-import type { LocalityOptions } from "../LocalityOptions.ts"
+import {
+  type AdjustableOption,
+  adjustableOptions,
+  LocalityOptions,
+  type LocalityOptionsInput
+} from "../LocalityOptions.ts"
 import type { LocalityStance } from "../LocalityStance.ts"
 import type { PlacementDecision } from "../PlacementDecision.ts"
 import { callEngine } from "./callEngine.ts"
 import { makeDecisionLog } from "./DecisionLog.ts"
 import { explain, plan } from "./inspect.ts"
+import { placementLimits } from "./matrixLimits.ts"
 import { makePlacementNode } from "./placementNode.ts"
 
 /** Starts the agent in the scope of the caller and returns what readers see of it. */
 export const makeReconciler = Effect.fnUntraced(function* (
-  options: LocalityOptions,
+  first: LocalityOptions,
   draining: Effect.Effect<ReadonlySet<string>>
 ) {
+  let options = first
   const groups = yield* ConsensusGroups
   const log = yield* makeDecisionLog(options.history)
-  const { evaluateNow, state, apply } = yield* makePlacementNode(options, log, draining)
+  const { evaluateNow, state, apply, reschedule } = yield* makePlacementNode(options, log, draining)
   return {
-    options,
+    get options() {
+      return options
+    },
+    reconfigure: Effect.fnUntraced(function* (changes: Pick<LocalityOptionsInput, AdjustableOption>) {
+      options = yield* checkOptions("LeaderLocality", LocalityOptions, {
+        ...options,
+        ...Struct.pick(changes, adjustableOptions)
+      })
+      yield* apply({ _tag: "Configured", limits: placementLimits(options) })
+      yield* reschedule
+    }),
     decisions: log.stream,
     recent: log.recent,
     latest: log.latest,

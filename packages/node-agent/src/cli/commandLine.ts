@@ -3,6 +3,7 @@ import { Command } from "effect/cli"
 import type { Feature } from "../Feature.ts"
 import { leaderCommand, whyCommand, whyLeaderCommand } from "../runtime/election/commands.ts"
 import { eventsCommand } from "../runtime/events/commands.ts"
+import { reloadCommand } from "../runtime/reload/commands.ts"
 import { statusCommand } from "../runtime/status/commands.ts"
 import { agentCommand, configCommand } from "./commands.ts"
 import { globalOptions } from "./options.ts"
@@ -33,7 +34,7 @@ export const commandLine = (
   const all: ReadonlyArray<Feature> = [
     { name: "runtime", commands: first, subcommands: { why: [whyLeaderCommand] } },
     ...features,
-    { name: "runtime", commands: [token, configCommand(features)] }
+    { name: "runtime", commands: [token, configCommand(features), reloadCommand] }
   ]
   const byName = new Map(
     all

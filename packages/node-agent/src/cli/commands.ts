@@ -6,6 +6,7 @@ import type { ConfigSources } from "../config/loadConfig.ts"
 import type { Feature } from "../Feature.ts"
 import { environment } from "./process/environment.ts"
 import { keepMemorySmall } from "./process/keepMemorySmall.ts"
+import { surviveHangUps } from "./process/surviveHangUps.ts"
 
 const file = Flag.String("config").pipe(
   Flag.withAlias("c"),
@@ -21,6 +22,7 @@ const sources = ({ config }: { readonly config: Option.Option<string> }): Config
 
 const loadAgent = () => {
   keepMemorySmall()
+  surviveHangUps()
   return import("../runtime/runAgent.ts")
 }
 
@@ -28,7 +30,7 @@ const loadAgent = () => {
 export const agentCommand = (features: ReadonlyArray<Feature>) =>
   Command.make("agent", { config: file }, (flags) =>
     Effect.flatMap(Effect.promise(loadAgent), ({ runAgent }) => runAgent(features, sources(flags)))
-  ).pipe(Command.withDescription("Run an agent until SIGTERM or SIGINT, then drain and stop"))
+  ).pipe(Command.withDescription("Run an agent until SIGTERM or SIGINT, then drain and stop; SIGHUP reloads"))
 
 const configCommands = Effect.promise(() => import("./configCommands.ts"))
 

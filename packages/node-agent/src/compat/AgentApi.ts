@@ -23,6 +23,7 @@ import { LeaderApi, LeadershipGroup } from "../runtime/election/api.ts"
 import { AgentEvent } from "../runtime/events/AgentEvent.ts"
 import { eventsApi } from "../runtime/events/api.ts"
 import { HealthGroup } from "../runtime/health/api.ts"
+import { ReloadGroup } from "../runtime/reload/api.ts"
 import { statusApi } from "../runtime/status/api.ts"
 import { StatusReport } from "../runtime/status/responses.ts"
 
@@ -60,5 +61,6 @@ export const AgentApi = apiOf(
   steering,
   ShardsGroup,
   DecommissionGroup,
-  ReadsGroup
+  ReadsGroup,
+  ReloadGroup
 )

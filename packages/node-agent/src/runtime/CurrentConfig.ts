@@ -3,7 +3,7 @@ import { Context } from "effect"
 
 import type { RuntimeConfig } from "../config/runtimeConfig.ts"
 
-/** The runtime's keys. A feature gets its own keys as the argument of its `layer`. */
+/** The runtime's keys as they were at the start. A feature gets its own keys as the argument of its `layer`. */
 export class CurrentConfig extends Context.Service<CurrentConfig, RuntimeConfig>()(
   "@coterie/node-agent/runtime/CurrentConfig"
 ) {}

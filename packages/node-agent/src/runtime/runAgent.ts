@@ -6,8 +6,7 @@ import { configFailure } from "../cli/configCommands.ts"
 import { CliFailure, exitCode } from "../cli/exit.ts"
 import { StopSignal } from "../cli/StopSignal.ts"
 import { insecureNotices } from "../config/checks/insecureNotices.ts"
-import { configSchema } from "../config/configSchema.ts"
-import { type ConfigSources, readConfig } from "../config/loadConfig.ts"
+import type { ConfigSources } from "../config/loadConfig.ts"
 import type { RuntimeConfig } from "../config/runtimeConfig.ts"
 import { hasVote } from "../config/voters.ts"
 import type { Feature } from "../Feature.ts"
@@ -17,7 +16,12 @@ import { awaitBreakdown } from "./awaitBreakdown.ts"
 import { CurrentConfig } from "./CurrentConfig.ts"
 import { drain } from "./drain.ts"
 import { AgentElection } from "./election/AgentElection.ts"
+import type { EventLog } from "./events/EventLog.ts"
 import { jsonLogs } from "./logging/jsonLogs.ts"
+import { reloadAndReport } from "./reload/handlers.ts"
+import { listenForHangUps } from "./reload/hangUps.ts"
+import { makeReloader } from "./reload/makeReloader.ts"
+import { Reloader } from "./reload/Reloader.ts"
 import { agentLayer } from "./startAgent.ts"
 import { Status } from "./status/Status.ts"
 
@@ -26,14 +30,24 @@ export const runAgent = Effect.fnUntraced(function* (
   features: ReadonlyArray<Feature>,
   sources: ConfigSources
 ) {
-  const { config } = yield* readConfig(configSchema(features), sources).pipe(
+  const nextHangUp = yield* listenForHangUps
+  const { config, reloader } = yield* makeReloader(features, sources).pipe(
     Effect.catch(({ problems }) => configFailure(problems))
   )
-  // The daemon exports no traces.
-  yield* run(features, config).pipe(Effect.provide(jsonLogs(config)), Effect.withTracerEnabled(false))
-})
+  const reloadOnHangUps = Effect.forever(Effect.andThen(nextHangUp, Effect.ignore(reloadAndReport(reloader))))
+  yield* run(features, config, reloadOnHangUps).pipe(
+    Effect.provide(jsonLogs(config)),
+    Effect.provideService(Reloader, reloader),
+    // The daemon exports no traces.
+    Effect.withTracerEnabled(false)
+  )
+}, Effect.scoped)
 
-const run = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, config: RuntimeConfig) {
+const run = Effect.fnUntraced(function* (
+  features: ReadonlyArray<Feature>,
+  config: RuntimeConfig,
+  reloadOnHangUps: Effect.Effect<never, never, EventLog>
+) {
   const stop = yield* StopSignal
   const stopAsked = yield* stop.claim
   const scope = yield* Scope.make()
@@ -41,6 +55,8 @@ const run = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, confi
     Effect.mapError((error) => new CliFailure({ code: exitCode.internal, detail: error.message }))
   )
   yield* sayStarted.pipe(Effect.provide(agent))
+  // Only now has every feature registered its part. A SIGHUP that came during the start has waited.
+  yield* reloadOnHangUps.pipe(Effect.provide(agent), Effect.forkIn(scope))
   const health = Context.get(agent, Health)
   const close = Effect.andThen(health.stop, Scope.close(scope, Exit.void))
   const cause = Effect.raceFirst(

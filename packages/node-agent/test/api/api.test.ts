@@ -269,6 +269,7 @@ describe("everything else", () => {
           "/replica",
           "/near",
           "/v1/status",
+          "/v1/reload",
           "/v1/store",
           "/v1/history",
           "/v1/members",

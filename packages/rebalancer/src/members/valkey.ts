@@ -37,7 +37,7 @@ export const makeValkeyMembers = Effect.fnUntraced(function* (
   input: (typeof ValkeyOptions)["~type.make.in"]
 ): Effect.fn.Return<ValkeyMembers, ValkeyClientMissing, Scope.Scope> {
   const options = yield* checkOptions("members/valkey", ValkeyOptions, input)
-  const send = yield* makeSend(options)
+  const send = yield* makeSend(() => options)
   const ask = (address: string) => readView(send, address, options.tls !== undefined)
   const clusterAt = (address: string) =>
     Effect.filterOrFail(

@@ -51,6 +51,9 @@ export const tlsKeys = {
   )
 }
 
+/** The keys of a login with a user, and of TLS: a reload may change them. */
+export const loginKeyNames: ReadonlyArray<string> = Object.keys({ ...userKeys, ...tlsKeys })
+
 /** Describes `url`. */
 export const localNode =
   "Address of the local engine node. With rqlite and etcd its group is called `default`."

@@ -1,8 +1,10 @@
 /** Starts the feature `decommission`. Every agent takes requests, and hands them to the agent that leads. */
+import type { ValkeyMembers } from "@coterie/rebalancer/members/valkey"
 import { Effect, Layer } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
+import { followLogin } from "../../runtime/engines/followLogin.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { valkeyOptions } from "../slots/balance/valkeyOptions.ts"
 import { valkeyEngine } from "../slots/config.ts"
@@ -34,10 +36,17 @@ const unusable = (detail: string) => new AgentFailed({ key: "decommission.enable
 
 const openValkey = Effect.fnUntraced(function* (config: DecommissionConfig) {
   const engine = valkeyEngine(config)
-  if (engine === undefined || config.rebalancer === undefined) return undefined
+  const { rebalancer } = config
+  if (engine === undefined || rebalancer === undefined) return undefined
   const { makeValkeyMembers } = yield* Effect.promise(() => import("@coterie/rebalancer/members/valkey"))
-  return yield* Effect.mapError(
-    makeValkeyMembers(yield* valkeyOptions(engine, config.rebalancer)),
-    ({ message }) => new AgentFailed({ key: engine.path.join("."), detail: message })
+  const key = engine.path.join(".")
+  const current = yield* followLogin(config, key, (now) =>
+    Effect.flatMap(valkeyOptions(valkeyEngine(now) ?? engine, rebalancer), (options) =>
+      Effect.mapError(makeValkeyMembers(options), ({ message }) => new AgentFailed({ key, detail: message }))
+    )
   )
+  return {
+    read: (seeds) => current().read(seeds),
+    send: (command) => current().send(command)
+  } satisfies ValkeyMembers
 })

@@ -83,6 +83,21 @@ const keys = {
 /** The section `locality`. */
 export const localitySections = { locality: keys }
 
+/** The keys that a reload may change. The others decide what is measured, and how. */
+export const localityReloadable: ReadonlyArray<string> = (
+  [
+    "mode",
+    "interval",
+    "cooldown",
+    "persistence",
+    "settle",
+    "minGain",
+    "maxDetour",
+    "rttThreshold",
+    "preference"
+  ] satisfies Array<keyof typeof keys>
+).map((key) => `locality.${key}`)
+
 /** A configuration with that section. */
 export type LocalityConfig = ConfigWith<typeof localitySections>
 

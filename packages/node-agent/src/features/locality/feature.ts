@@ -1,7 +1,7 @@
 /** Places the leader of each group where its quorum answers soonest. */
 import { defineFeature } from "../../Feature.ts"
 import { decisionsCommand, localityCommand, rttCommand, whyGroupCommand } from "./commands.ts"
-import { type LocalityParts, localitySections } from "./config.ts"
+import { type LocalityParts, localityReloadable, localitySections } from "./config.ts"
 import { localityProblems } from "./configProblems.ts"
 import { localityStatus } from "./status.ts"
 
@@ -9,6 +9,7 @@ import { localityStatus } from "./status.ts"
 export const locality = defineFeature({
   name: "locality",
   config: localitySections,
+  reloadable: localityReloadable,
   check: localityProblems,
   commands: [decisionsCommand, rttCommand, localityCommand],
   subcommands: { why: [whyGroupCommand] },

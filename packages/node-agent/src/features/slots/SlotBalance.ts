@@ -3,7 +3,7 @@ import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
 import type { ClusterSnapshot, ExplainedPlan, PlacementUnavailable } from "@coterie/rebalancer"
 import type { ClusterUnreachable, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
-import { Data, type Effect } from "effect"
+import { Data, type Effect, type SubscriptionRef } from "effect"
 
 import type { EventLog } from "../../runtime/events/EventLog.ts"
 import type { Overrides } from "../drain/Overrides.ts"
@@ -16,6 +16,8 @@ import type { ServerWatch } from "./health/watchServers.ts"
 /** What the balance needs from the agent. */
 export interface BalanceSurroundings {
   readonly config: SlotsConfig
+  /** The section `rebalancer` as of the last reload. */
+  readonly settings: SubscriptionRef.SubscriptionRef<SlotsConfig["rebalancer"]>
   readonly calls: PeerCalls["Service"]
   readonly events: EventLog["Service"]
   readonly election: Election["Service"] | undefined

@@ -14,7 +14,7 @@ import {
 } from "../../config/configValues.ts"
 import type { ConfigWith, RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { type EngineAt, enginesOf } from "../../config/sections/backendSchema.ts"
-import { clusteredKeys, tlsKeys, userKeys } from "../../config/sections/engineKeys.ts"
+import { clusteredKeys, loginKeyNames, tlsKeys, userKeys } from "../../config/sections/engineKeys.ts"
 import { defineEngine } from "../../runtime/engines/Engines.ts"
 import { rebalancerKeys } from "../rebalancer/config.ts"
 
@@ -54,6 +54,9 @@ const keys = {
 /** The keys of `rebalancer` that concern slots. */
 export const slotsSections = { rebalancer: keys }
 
+/** A reload may change all of them. */
+export const slotsReloadable: ReadonlyArray<string> = Object.keys(keys).map((key) => `rebalancer.${key}`)
+
 /** A configuration with these keys. */
 export type SlotsConfig = ConfigWith<typeof slotsSections>
 
@@ -70,6 +73,7 @@ const ValkeyUrl = engineUrl(
 /** `backend.kind: valkey` */
 export const valkey = defineEngine({
   keys: { ...clusteredKeys(ValkeyUrl), ...userKeys, ...tlsKeys },
+  reloadable: loginKeyNames,
   // `requirepass` is a password without a user.
   check: (engine) => loginProblems(engine, { isUserOptional: true })
 })

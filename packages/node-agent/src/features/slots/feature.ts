@@ -15,13 +15,14 @@ import {
   whyNodeCommand,
   whySlotCommand
 } from "./commands.ts"
-import { oneValkey, slotsSections, valkey, valkeyEngine } from "./config.ts"
+import { oneValkey, slotsReloadable, slotsSections, valkey, valkeyEngine } from "./config.ts"
 import { valkeyStatus } from "./status.ts"
 
 /** The engine `valkey`, and `coterie rebalance`, `why shard`, `why node` and `pin slot`. Needs `drain` and `groups`. Shares the key `rebalancer.interval` and its line of the status with `rebalancer`. */
 export const slots = defineFeature({
   name: "slots",
   config: slotsSections,
+  reloadable: slotsReloadable,
   check: oneValkey,
   engines: { valkey },
   commands: [rebalanceCommand, valkeyStoreCommand],

@@ -1,5 +1,5 @@
 import { Membership } from "@coterie/membership"
-import { Duration, Effect, Layer } from "effect"
+import { Duration, Effect, Layer, SubscriptionRef } from "effect"
 
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
@@ -18,23 +18,30 @@ import { valkeySummary } from "./health/valkeyReport.ts"
 import { recordDrains } from "./overrides/recordDrains.ts"
 import { drainedAs, drainOutlook, isServer, slotPin, undrainOutlook } from "./overrides/slotOverrides.ts"
 import { slotWorkloads } from "./overrides/slotWorkloads.ts"
+import type { BalanceSurroundings } from "./SlotBalance.ts"
 import { Slots } from "./Slots.ts"
 import { valkeyStatus } from "./status.ts"
 
 /** Provides `Slots`, reports on them, and serves their routes. */
 export const slotsLayer = (engine: ValkeyEngine, config: SlotsConfig) =>
-  Layer.effectDiscard(
-    Effect.gen(function* () {
-      yield* reportSlots(config)
-      yield* registerWorkloads
-      yield* recordDrains
-      yield* serveSlots
-    })
-  ).pipe(Layer.provideMerge(Layer.effect(Slots, startBalance(engine, config))))
+  Layer.unwrap(
+    Effect.map(SubscriptionRef.make(config.rebalancer), (settings) =>
+      Layer.effectDiscard(
+        Effect.gen(function* () {
+          yield* reportSlots({ config, settings })
+          yield* registerWorkloads
+          yield* recordDrains
+          yield* serveSlots
+        })
+      ).pipe(Layer.provideMerge(Layer.effect(Slots, startBalance(engine, { config, settings }))))
+    )
+  )
 
-const startBalance = Effect.fnUntraced(function* (engine: ValkeyEngine, config: SlotsConfig) {
+type Configured = Pick<BalanceSurroundings, "config" | "settings">
+
+const startBalance = Effect.fnUntraced(function* (engine: ValkeyEngine, configured: Configured) {
   return yield* makeSlotBalance(engine, {
-    config,
+    ...configured,
     calls: (yield* PeerNetwork).calls,
     events: yield* EventLog,
     election: (yield* AgentElection).election,
@@ -59,15 +66,17 @@ const wantedMoves = Effect.gen(function* () {
   return last.basis === basis ? last.plan.moves.length : undefined
 }).pipe(Effect.orElseSucceed(() => undefined))
 
-const reportSlots = Effect.fnUntraced(function* ({ membership, rebalancer }: SlotsConfig) {
-  const { mode } = yield* Slots
+const reportSlots = Effect.fnUntraced(function* ({ config: { membership }, settings }: Configured) {
   const status = yield* Status
-  yield* status.logAtStart({ backend: "valkey", rebalancer: mode })
+  yield* status.logAtStart({ backend: "valkey", rebalancer: (yield* Slots).mode })
   const provide = yield* captureServices
-  const intervalMs = Duration.toMillis(rebalancer.interval)
   yield* status.show(
     rebalancerStatus,
-    provide(Effect.map(wantedMoves, (wanted) => ({ intervalMs, mode, wanted })))
+    Effect.zipWith(provide(wantedMoves), SubscriptionRef.get(settings), (wanted, { interval, mode }) => ({
+      intervalMs: Duration.toMillis(interval),
+      mode,
+      wanted
+    }))
   )
   yield* status.show(
     valkeyStatus,

@@ -8,6 +8,8 @@ import type { ClusterServices } from "../cluster/startCluster.ts"
 /** A kind of engine: its keys in `backend`, and its driver. */
 export interface EngineKind<Keys extends Schema.Struct.Fields = Schema.Struct.Fields, Values = object> {
   readonly keys: Keys
+  /** Those of its keys that a reload may change, such as `password`. The agent then builds the drivers anew. */
+  readonly reloadable?: ReadonlyArray<string>
   /** Rules that relate several of its keys. */
   check?(engine: Values): ReadonlyArray<Schema.FilterIssue>
   /** The driver of its consensus groups, if it has any. `key` is the path of its section, for `AgentFailed`. */

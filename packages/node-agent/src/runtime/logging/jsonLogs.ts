@@ -11,6 +11,7 @@ import { Cause, Effect, Layer, Logger, type LogLevel, Metric, References } from 
 import { type DestinationStream, type Level, type Logger as Pino, pino, stdTimeFunctions } from "pino"
 
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
+import { onReload } from "../reload/Reloader.ts"
 import { type LineKind, type LogQueueOptions, makeLogQueue } from "./logQueue.ts"
 
 const standardError = 2
@@ -29,8 +30,6 @@ const pinoLevels: Readonly<Record<LogLevel.LogLevel, Level>> = {
   None: "fatal"
 }
 
-const effectLevels = { trace: "Trace", debug: "Debug", info: "Info", warn: "Warn", error: "Error" } as const
-
 const droppedLines = Metric.counter("log_dropped_lines_total", {
   description: "Log lines that were lost because the output failed or was too slow, by kind",
   incremental: true
@@ -39,7 +38,7 @@ const droppedLines = Metric.counter("log_dropped_lines_total", {
 /** How long the last lines may take when the agent stops. */
 const flushMillis = 1000
 
-/** Replaces all other loggers; lines below `telemetry.log.level` are not even made. Logging never waits and never fails: lost lines are counted. */
+/** Replaces all other loggers; lines below `telemetry.log.level` are not formatted. Logging never waits and never fails: lost lines are counted. */
 export const jsonLogs = (config: RuntimeConfig, output?: DestinationStream): Layer.Layer<never> => {
   const logger = Effect.gen(function* () {
     const context = yield* Effect.context()
@@ -60,11 +59,15 @@ export const jsonLogs = (config: RuntimeConfig, output?: DestinationStream): Lay
       output ?? { write: (line) => queue.add(line, isAudit(line) ? "audit" : "other") }
     )
     yield* Effect.addFinalizer(() => Effect.promise(() => queue.flush(flushMillis)))
+    yield* onReload(({ telemetry }) =>
+      Effect.succeed(Effect.sync(() => void (log.level = telemetry.log.level)))
+    )
     return makeLogger(config, log, onDrop)
   })
   return Layer.merge(
     Logger.layer([logger]),
-    Layer.succeed(References.MinimumLogLevel, effectLevels[config.telemetry.log.level])
+    // A fiber keeps its minimum level for life, so the logger itself filters: a reload can then change the level.
+    Layer.succeed(References.MinimumLogLevel, "Trace")
   )
 }
 
@@ -96,6 +99,7 @@ const makePino = ({ telemetry }: RuntimeConfig, output: DestinationStream): Pino
 
 const makeLogger = (config: RuntimeConfig, log: Pino, onDrop: (kind: LineKind) => void) =>
   Logger.make<unknown, void>(({ cause, fiber, logLevel, message }) => {
+    if (!log.isLevelEnabled(pinoLevels[logLevel])) return
     const fields: Record<string, unknown> = {
       ...identity(config),
       ...fiber.getRef(References.CurrentLogAnnotations)

@@ -1,5 +1,5 @@
-/** Sends single commands to single servers, each over one connection that is opened when first used and replaced when it broke. */
-import { Duration, Effect, Redacted, Schema, type Scope } from "effect"
+/** Sends single commands to single servers, each over one connection that is opened when first used and replaced when it broke or the login changed. */
+import { Duration, Effect, Equal, Redacted, Schema, type Scope } from "effect"
 import type { Redis } from "ioredis"
 
 import { parseAddress } from "./core/replies.ts"
@@ -38,53 +38,67 @@ export type Send = (
 
 interface Connection {
   readonly client: Redis
+  readonly openedWith: ValkeyOptions
   /** Why it broke: the commands that fail with it say only that it did. */
   problem: string | undefined
 }
 
 /** Makes the connections; they close with the scope. Fails when `ioredis` is missing. */
-export const makeSend: (options: ValkeyOptions) => Effect.Effect<Send, ValkeyClientMissing, Scope.Scope> =
-  Effect.fnUntraced(function* (options) {
-    const { Redis } = yield* Effect.tryPromise({
-      try: () => import("ioredis"),
-      catch: () => new ValkeyClientMissing()
-    })
-    const connections = new Map<string, Connection>()
-    const connect = (address: string): Connection => {
-      const known = connections.get(address)
-      if (known !== undefined) return known
-      const client = new Redis({ ...parseAddress(address), ...connectionOptions(options) })
-      const connection: Connection = { client, problem: undefined }
-      connections.set(address, connection)
-      client.on("error", (cause: unknown) => void (connection.problem = describe(cause)))
-      client.once("end", () => forget(address, connection))
-      return connection
-    }
-    const forget = (address: string, connection: Connection): void => {
-      if (connections.get(address) === connection) connections.delete(address)
-      connection.client.disconnect()
-    }
-    yield* Effect.addFinalizer(() =>
-      Effect.sync(() => {
-        for (const { client } of connections.values()) client.disconnect()
-      })
-    )
-    return (address, command, ...words) =>
-      Effect.suspend(() => {
-        const connection = connect(address)
-        const [name = "", ...rest] = [...command.split(" "), ...words]
-        return Effect.tryPromise({
-          try: () => connection.client.call(name, ...rest),
-          catch: (cause) => {
-            const isRefusal = cause instanceof Error && cause.name === "ReplyError"
-            // A server that was frozen, or cut off, never says that its connection is gone.
-            if (!isRefusal) forget(address, connection)
-            const detail = isRefusal ? cause.message : (connection.problem ?? describe(cause))
-            return new ValkeyCommandFailed({ address, command, isRefusal, detail })
-          }
-        })
-      })
+export const makeSend: (
+  options: () => ValkeyOptions
+) => Effect.Effect<Send, ValkeyClientMissing, Scope.Scope> = Effect.fnUntraced(function* (options) {
+  const { Redis } = yield* Effect.tryPromise({
+    try: () => import("ioredis"),
+    catch: () => new ValkeyClientMissing()
   })
+  const connections = new Map<string, Connection>()
+  const connect = (address: string): Connection => {
+    const known = connections.get(address)
+    const openedWith = options()
+    if (known !== undefined && hasSameLogin(known.openedWith, openedWith)) return known
+    if (known !== undefined) retire(known.client)
+    const client = new Redis({ ...parseAddress(address), ...connectionOptions(openedWith) })
+    const connection: Connection = { client, openedWith, problem: undefined }
+    connections.set(address, connection)
+    client.on("error", (cause: unknown) => void (connection.problem = describe(cause)))
+    client.once("end", () => forget(address, connection))
+    return connection
+  }
+  const forget = (address: string, connection: Connection): void => {
+    if (connections.get(address) === connection) connections.delete(address)
+    connection.client.disconnect()
+  }
+  yield* Effect.addFinalizer(() =>
+    Effect.sync(() => {
+      for (const { client } of connections.values()) client.disconnect()
+    })
+  )
+  return (address, command, ...words) =>
+    Effect.suspend(() => {
+      const connection = connect(address)
+      const [name = "", ...rest] = [...command.split(" "), ...words]
+      return Effect.tryPromise({
+        try: () => connection.client.call(name, ...rest),
+        catch: (cause) => {
+          const isRefusal = cause instanceof Error && cause.name === "ReplyError"
+          // A server that was frozen, or cut off, never says that its connection is gone.
+          if (!isRefusal) forget(address, connection)
+          const detail = isRefusal ? cause.message : (connection.problem ?? describe(cause))
+          return new ValkeyCommandFailed({ address, command, isRefusal, detail })
+        }
+      })
+    })
+})
+
+const hasSameLogin = (one: ValkeyOptions, other: ValkeyOptions): boolean =>
+  one === other ||
+  (["username", "password", "tls", "timeout"] as const).every((key) => Equal.equals(one[key], other[key]))
+
+/** Closes the connection after the commands that it has sent are answered, or have timed out. */
+const retire = (client: Redis): void => {
+  const close = () => client.disconnect()
+  client.quit().then(close, close)
+}
 
 const connectionOptions = ({ password, timeout, tls, username }: ValkeyOptions) => ({
   protocol: 2 as const,

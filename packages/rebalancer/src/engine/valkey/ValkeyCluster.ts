@@ -4,6 +4,7 @@ import { Context, type Effect, type Stream } from "effect"
 import type { PlannedMove } from "../../MigrationDispatcher.ts"
 import type { ClusterUnreachable } from "./observe.ts"
 import type { ValkeyEvent } from "./ValkeyEvent.ts"
+import type { ValkeyOptions } from "./ValkeyOptions.ts"
 
 /** One server, as the cluster lists it. */
 export interface ValkeyServer {
@@ -44,5 +45,10 @@ export class ValkeyCluster extends Context.Service<
     commands(moves: ReadonlyArray<PlannedMove>): Effect.Effect<ReadonlyArray<string>, ClusterUnreachable>
     /** What happens while slots move, from now on; a reader that is 1000 events behind loses the oldest. */
     readonly events: Stream.Stream<ValkeyEvent>
+    /**
+     * Replaces the options, and keeps what was measured. New limits apply from the next job on, and a new login or TLS from the next command on.
+     * Options that break a rule are a defect. `layerValkey` always gives it.
+     */
+    reconfigure?(options: (typeof ValkeyOptions)["~type.make.in"]): Effect.Effect<void>
   }
 >()("@coterie/rebalancer/engine/valkey/ValkeyCluster") {}

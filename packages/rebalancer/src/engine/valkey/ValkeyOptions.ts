@@ -60,3 +60,9 @@ export const ValkeyOptions = Schema.Struct({
 )
 /** The options with every default filled in. */
 export type ValkeyOptions = typeof ValkeyOptions.Type
+
+/** The options as the cores read them. */
+export const rulesOf = (options: ValkeyOptions) => ({
+  ...options,
+  pauseMaxMillis: Duration.toMillis(options.pauseMax)
+})

@@ -32,7 +32,7 @@ export interface JobHistory extends Experience {
 }
 
 /** Remembers nothing at first. */
-export const makeJobHistory = (rules: JobRules): JobHistory => {
+export const makeJobHistory = (rules: () => JobRules): JobHistory => {
   const keys = new Map<string, number>()
   const trust = new Map<string, Trust>()
   const setbacks = new Map<string, Setback>()
@@ -59,13 +59,13 @@ export const makeJobHistory = (rules: JobRules): JobHistory => {
       if (setbacks.get(route)?.problem === failing) failing = undefined
       setbacks.delete(route)
       stuck = undefined
-      const allowed = keys.get(job.from) ?? firstJobKeys(rules.pauseMaxMillis)
-      keys.set(job.from, nextJobKeys(allowed, { keys: job.keys, pauseMillis }, rules.pauseMaxMillis))
+      const allowed = keys.get(job.from) ?? firstJobKeys(rules().pauseMaxMillis)
+      keys.set(job.from, nextJobKeys(allowed, { keys: job.keys, pauseMillis }, rules().pauseMaxMillis))
     },
     noteGrowth: ({ bytes, from, target }, after) => {
       const usage = after.primaries.find(({ id }) => id === target.id)?.usage
       // A server that evicts to make room does not grow.
-      if (usage === undefined || roomOf(target.usage, rules) === Infinity) return undefined
+      if (usage === undefined || roomOf(target.usage, rules()) === Infinity) return undefined
       const ratio = growthRatio(bytes, usage.dataBytes - target.usage.dataBytes)
       trust.set(from, nextTrust(trust.get(from) ?? firstTrust, ratio))
       return ratio

@@ -1,4 +1,5 @@
 /** What the ports of a cluster share: connections, the way to see the whole cluster, and its events. */
+import { checkOptions } from "@coterie/membership/options"
 import { Effect, PubSub, type Scope, Stream } from "effect"
 
 import { type ClusterView, findObstacle, findOldServer } from "./core/clusterView.ts"
@@ -14,11 +15,12 @@ import { makeSlotReader } from "./readCounters.ts"
 import { makeSend, type Send, type ValkeyClientMissing, type ValkeyCommandFailed } from "./ValkeyClient.ts"
 import type { ValkeyCluster } from "./ValkeyCluster.ts"
 import type { ValkeyEvent } from "./ValkeyEvent.ts"
-import type { ValkeyOptions } from "./ValkeyOptions.ts"
+import { ValkeyOptions } from "./ValkeyOptions.ts"
 
 /** A cluster as its ports use it. */
 export interface Cluster {
-  readonly options: ValkeyOptions
+  /** The options in force: `reconfigure` replaces them. */
+  readonly options: () => ValkeyOptions
   readonly send: Send
   readonly shards: Effect.Effect<ReadonlyArray<Shard>, ClusterUnreachable>
   /** Asks every primary what it sees. */
@@ -48,10 +50,16 @@ const nodesMax = 16
 /** Opens connections when they are needed; they close with the scope. */
 export const makeCluster: (
   options: ValkeyOptions
-) => Effect.Effect<Cluster, ValkeyClientMissing, Scope.Scope> = Effect.fnUntraced(function* (options) {
-  const send = yield* makeSend(options)
+) => Effect.Effect<Cluster, ValkeyClientMissing, Scope.Scope> = Effect.fnUntraced(function* (first) {
+  let options = first
+  const send = yield* makeSend(() => options)
   const published = yield* PubSub.sliding<ValkeyEvent>(eventsMax)
-  const asking = { send, isTls: options.tls !== undefined }
+  const asking = {
+    send,
+    get isTls() {
+      return options.tls !== undefined
+    }
+  }
   let found: ReadonlyArray<string> = []
   const shards = Effect.suspend(() => findShards(asking, [...new Set([...options.nodes, ...found])])).pipe(
     Effect.tap((all) =>
@@ -70,7 +78,7 @@ export const makeCluster: (
     Effect.map(refusal(view), (reason) => reason ?? findObstacle(view))
 
   return {
-    options,
+    options: () => options,
     send,
     shards,
     observe: look,
@@ -94,7 +102,9 @@ export const makeCluster: (
             )
           )
         ),
-      events: Stream.fromPubSub(published)
+      events: Stream.fromPubSub(published),
+      reconfigure: (next) =>
+        Effect.map(checkOptions("engine/valkey", ValkeyOptions, next), (checked) => void (options = checked))
     }
   }
 })

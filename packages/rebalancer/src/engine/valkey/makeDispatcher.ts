@@ -16,6 +16,7 @@ import { moveSlots, type MoveWorld } from "./moveSlots.ts"
 import { makeNoteResumes } from "./noteResumes.ts"
 import { ClusterUnreachable } from "./observe.ts"
 import type { SlotMover } from "./SlotMover.ts"
+import { rulesOf } from "./ValkeyOptions.ts"
 
 /** The three services. */
 export interface ClusterDispatcher {
@@ -33,15 +34,21 @@ export const makeDispatcher = (
   const turn = Semaphore.makeUnsafe(1)
   let moving = 0
   const noteResumes = makeNoteResumes()
-  const rules = { ...options, pauseMaxMillis: Duration.toMillis(options.pauseMax) }
+  const rules = () => rulesOf(options())
   const history = makeJobHistory(rules)
   const inspect = makeInspector(cluster, noteResumes)
-  const world = { ...cluster, rules, history, inspect, patienceMillis: Duration.toMillis(options.patience) }
+  const world = { ...cluster, rules, history, inspect }
 
   const move: SlotMover["Service"]["move"] = Effect.fn("Valkey.move")((moves, stillWanted) =>
     Effect.acquireUseRelease(
       Effect.sync(() => void (moving += moves.length)),
-      () => turn.withPermits(1)(moveAll(world, moves, { stillWanted, settled })),
+      () =>
+        turn.withPermits(1)(
+          moveAll({ ...world, patienceMillis: Duration.toMillis(options().patience) }, moves, {
+            stillWanted,
+            settled
+          })
+        ),
       () => Effect.sync(() => void (moving -= moves.length))
     )
   )
@@ -65,7 +72,7 @@ export const makeDispatcher = (
                 findDrainRefusal(
                   primaries.filter(({ shard }) => !shards.has(shard) || owners.includes(shard)),
                   shards,
-                  options
+                  options()
                 )
               )
             : Effect.fail(new ClusterUnreachable({ detail }))

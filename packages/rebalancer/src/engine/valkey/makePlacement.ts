@@ -10,6 +10,7 @@ import { snapshotOf } from "./core/snapshotOf.ts"
 import type { Cluster } from "./makeCluster.ts"
 import { reportPredictionError } from "./migrationMetrics.ts"
 import { askNodes, explainError } from "./observe.ts"
+import { rulesOf } from "./ValkeyOptions.ts"
 
 /** The port, and a way to begin anew. */
 export interface ClusterPlacement {
@@ -37,7 +38,7 @@ export const makePlacement = (cluster: Cluster): ClusterPlacement => {
     last ??= (yield* take).reading
     const age = (yield* monotonicMillis) - last.atMillis
     yield* Effect.raceFirst(
-      Effect.sleep(Math.max(0, Duration.toMillis(options.window) - age)),
+      Effect.sleep(Math.max(0, Duration.toMillis(options().window) - age)),
       Effect.delay(hurried.await, Math.max(0, hurriedMillis - age))
     )
     const { reading, view } = yield* take
@@ -51,7 +52,7 @@ export const makePlacement = (cluster: Cluster): ClusterPlacement => {
     // After a move, a fail-over or a restart it takes another reading to compare with.
     const { loads, view } = first.loads._tag === "Known" ? first : yield* compare
     if (loads._tag === "Known") {
-      const rules = { ...options, pauseMaxMillis: Duration.toMillis(options.pauseMax) }
+      const rules = rulesOf(options())
       const snapshot = snapshotOf(view, loads.load, rules, cluster.slotsWithLargeKeys())
       yield* judge.take(snapshot.shards.load)
       return snapshot
@@ -88,7 +89,7 @@ const takeReading = Effect.fnUntraced(function* (cluster: Cluster) {
   const reading = yield* cluster.readCounters(view)
   const off = view.primaries.find(({ address }) => address === reading.keysOnly.toSorted()[0])
   if (off !== undefined) {
-    if (!cluster.options.enableSlotStats)
+    if (!cluster.options().enableSlotStats)
       return yield* new PlacementUnavailable({ detail: explainStatsOff(off) })
     yield* enableSlotStats(cluster)
   }

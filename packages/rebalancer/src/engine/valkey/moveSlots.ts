@@ -16,7 +16,7 @@ const retryInterval = Duration.millis(500)
 
 /** What moving takes. */
 export interface MoveWorld extends JobWorld {
-  readonly rules: JobRules
+  readonly rules: () => JobRules
   /** How long moves wait while nothing moves. */
   readonly patienceMillis: number
   readonly history: JobHistory
@@ -78,7 +78,7 @@ const decideStep = Effect.fnUntraced(function* (world: MoveWorld, moves: Readonl
       isWanted
     )
   }
-  return nextStep(found.success.view, moves, jobLimits(found.success, world.history, world.rules), isWanted)
+  return nextStep(found.success.view, moves, jobLimits(found.success, world.history, world.rules()), isWanted)
 })
 
 /** Runs the jobs at the same time, learns from them, and returns the slots that moved. */

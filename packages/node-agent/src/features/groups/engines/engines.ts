@@ -2,7 +2,7 @@
 import { Effect, Layer, type Schema } from "effect"
 
 import { loginProblems } from "../../../config/checks/backendProblems.ts"
-import type { Login } from "../../../config/sections/engineKeys.ts"
+import { type Login, loginKeyNames, tokenKeys } from "../../../config/sections/engineKeys.ts"
 import { defineEngine } from "../../../runtime/engines/Engines.ts"
 import { etcdKeys, natsKeys, rqliteKeys } from "./config.ts"
 
@@ -25,6 +25,7 @@ const drivers = Effect.promise(() => import("./driverLayer.ts"))
 /** `backend.kind: rqlite` */
 export const rqlite = defineEngine({
   keys: rqliteKeys,
+  reloadable: loginKeyNames,
   check: (engine) => groupedProblems(engine, "one of url, groups or dataFolder"),
   groups: (engine, key) =>
     Layer.unwrap(Effect.flatMap(drivers, ({ rqliteDriver }) => rqliteDriver(engine, key))),
@@ -35,6 +36,7 @@ export const rqlite = defineEngine({
 /** `backend.kind: etcd` */
 export const etcd = defineEngine({
   keys: etcdKeys,
+  reloadable: loginKeyNames,
   check: (engine) => groupedProblems(engine, "url or groups"),
   groups: (engine, key) => Layer.unwrap(Effect.flatMap(drivers, ({ etcdDriver }) => etcdDriver(engine, key))),
   members: (engine, key) =>
@@ -44,6 +46,7 @@ export const etcd = defineEngine({
 /** `backend.kind: nats` */
 export const nats = defineEngine({
   keys: natsKeys,
+  reloadable: [...loginKeyNames, ...Object.keys(tokenKeys), "system"],
   check: (engine) => loginProblems(engine),
   groups: (engine, key) => Layer.unwrap(Effect.flatMap(drivers, ({ natsDriver }) => natsDriver(engine, key))),
   members: (engine, key) =>

@@ -24,7 +24,9 @@ export const followDrainsAndPauses = Effect.fnUntraced(function* (
       Object.assign(wanted, change)
       return stance() === before ? Effect.void : locality.setStance(stance())
     })
-  const evacuate = transfersLeaders(locality) ? Effect.asVoid(locality.evaluateNow) : Effect.void
+  const evacuate = Effect.suspend(() =>
+    transfersLeaders(locality) ? Effect.asVoid(locality.evaluateNow) : Effect.void
+  )
   const timeLeft = Duration.subtract(drain.deadline, Duration.sum(drain.readinessDelay, stopTime))
   yield* (
     (yield* Health).onDrain?.({

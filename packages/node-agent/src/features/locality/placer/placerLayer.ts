@@ -1,12 +1,13 @@
 /** Runs `LeaderLocality` over the groups that this agent decides about. */
 import { ConsensusGroups } from "@coterie/election"
 import { EngineProbe, HeartbeatRowExchange, LeaderLocality, TcpConnectProbe } from "@coterie/locality"
-import { Context, Duration, Effect, Layer, Stream } from "effect"
+import { Context, Duration, Effect, Layer, Stream, Struct } from "effect"
 
 import { Health } from "../../../Health.ts"
 import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
+import { onReload } from "../../../runtime/reload/Reloader.ts"
 import { Status } from "../../../runtime/status/Status.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { Groups } from "../../groups/Groups.ts"
@@ -35,7 +36,9 @@ export const placerLayer = (
       const { election } = yield* AgentElection
       const locality = yield* buildLocality(config, parts, engine)
       yield* groups.setPlacer({
-        evacuates: transfersLeaders(locality),
+        get evacuates() {
+          return transfersLeaders(locality)
+        },
         latest: locality.latest,
         scores: (status) => locality.scores?.(status) ?? Effect.undefined,
         nextMove: (group, leader) => leaderAfter(locality, group, leader)
@@ -44,23 +47,37 @@ export const placerLayer = (
       yield* followDrainsAndPauses(locality, config)
       yield* recordTransfers(locality)
       yield* reportLocality(locality)
+      yield* followReloads(locality, parts)
       return Context.make(LeaderLocality, locality)
     })
   )
 
+const optionsOf = ({ locality }: LocalityConfig, { localityOptions }: LocalityParts) => ({
+  ...Struct.omit(locality, ["enabled", "maxDetour", "probe", "probeKey", "probeKey_file"]),
+  ...localityOptions
+})
+
+const followReloads = Effect.fnUntraced(function* (
+  locality: LeaderLocality["Service"],
+  parts: LocalityParts
+) {
+  const health = yield* Health
+  yield* onReload((next: LocalityConfig, changed) =>
+    Effect.succeed(
+      changed.some((key) => key.startsWith("locality."))
+        ? Effect.andThen(locality.reconfigure?.(optionsOf(next, parts)) ?? Effect.void, () =>
+            watchPasses(health, locality)
+          )
+        : Effect.void
+    )
+  )
+})
+
 const buildLocality = Effect.fnUntraced(function* (
   config: LocalityConfig,
-  { localityOptions, rttProbe }: LocalityParts,
+  parts: LocalityParts,
   engine: ConsensusGroups["Service"]
 ) {
-  const {
-    enabled: _on,
-    maxDetour: _detour,
-    probe,
-    probeKey: _key,
-    probeKey_file: _file,
-    ...keys
-  } = config.locality
   const probes = {
     engine: EngineProbe.layer,
     tcp: TcpConnectProbe.layer(),
@@ -72,8 +89,8 @@ const buildLocality = Effect.fnUntraced(function* (
     cause: transferCause(yield* Health, yield* Overrides),
     self: config.node.id
   })
-  const layer = LeaderLocality.layer({ ...keys, ...localityOptions }, yield* drainedPlaces).pipe(
-    Layer.provide([rttProbe ?? probes[probe], HeartbeatRowExchange.layer]),
+  const layer = LeaderLocality.layer(optionsOf(config, parts), yield* drainedPlaces).pipe(
+    Layer.provide([parts.rttProbe ?? probes[config.locality.probe], HeartbeatRowExchange.layer]),
     Layer.provide(Layer.succeed(ConsensusGroups, decidedHere))
   )
   return Context.get(yield* Layer.build(layer), LeaderLocality)
@@ -91,19 +108,23 @@ const recordTransfers = Effect.fnUntraced(function* (locality: LeaderLocality["S
   }).pipe(Effect.forkScoped({ startImmediately: true }))
 })
 
-const reportLocality = Effect.fnUntraced(function* ({ options, recent }: LeaderLocality["Service"]) {
-  const { evaluationTimeout, interval, mode, policy, transferTimeout } = options
-  const intervalMs = Duration.toMillis(interval)
+const reportLocality = Effect.fnUntraced(function* (locality: LeaderLocality["Service"]) {
   yield* (yield* Status).show(
     localityStatus,
-    Effect.map(recent, ({ length }) => ({ mode, policy, intervalMs, decisions: length }))
+    Effect.map(locality.recent, ({ length }) => {
+      const { interval, mode, policy } = locality.options
+      return { mode, policy, intervalMs: Duration.toMillis(interval), decisions: length }
+    })
   )
-  yield* (yield* Health).watchLoop({
+  yield* watchPasses(yield* Health, locality)
+})
+
+const watchPasses = (health: Health["Service"], { options }: LeaderLocality["Service"]) =>
+  health.watchLoop({
     name: "locality",
-    interval,
+    interval: options.interval,
     // The list, the status and the two checks before a transfer may each take the whole timeout.
-    stepTimeout: Duration.sum(Duration.times(evaluationTimeout, 4), transferTimeout),
+    stepTimeout: Duration.sum(Duration.times(options.evaluationTimeout, 4), options.transferTimeout),
     // Each decision counts as a step, because one round may cover many groups.
     counters: ["locality_loop_iterations_total", "locality_decisions_total"]
   })
-})

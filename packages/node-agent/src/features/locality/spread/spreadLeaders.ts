@@ -6,13 +6,14 @@ import { askLeader, campaign, Election } from "@coterie/election"
 import type { LeaderLocality } from "@coterie/locality"
 import { PeerCall, type PeerCalls } from "@coterie/membership"
 import { type Decisions, makeLeaderPlanner } from "@coterie/rebalancer"
-import { Duration, Effect, Schedule, Schema, Stream } from "effect"
+import { Duration, Effect, Schedule, Schema, ScopedRef, Stream } from "effect"
 
+import { onReload } from "../../../runtime/reload/Reloader.ts"
 import { pinnedLeaders } from "../../drain/core/pins.ts"
 import type { GroupObserver } from "../../groups/observe/GroupObserver.ts"
 import type { LocalityConfig } from "../config.ts"
 import { leaderReading, type LogEnds } from "./leaderReading.ts"
-import { makeWantedLeaders } from "./wantedLeaders.ts"
+import { makeWantedLeaders, type WantedLeaders } from "./wantedLeaders.ts"
 
 /** What the plan rests on, and who carries it out. */
 export interface Surroundings {
@@ -48,9 +49,28 @@ const planCall = PeerCall.make({
  * the elected agent's plan.
  */
 export const spreadLeaders = Effect.fnUntraced(function* (surroundings: Surroundings) {
-  const { calls, config, decisions, election, locality } = surroundings
+  const { config, decisions, locality } = surroundings
   const wantedLeaders = yield* makeWantedLeaders(locality, decisions)
-  const { maxDetour } = config.locality
+  const spreading = yield* ScopedRef.fromAcquire(
+    followPlans(surroundings, wantedLeaders, config.locality.maxDetour)
+  )
+  const startAgain = Effect.fnUntraced(function* (maxDetour: Duration.Duration | undefined) {
+    // First the old one ends, since only one may answer `leaders.plan`.
+    yield* ScopedRef.set(spreading, Effect.void)
+    if (maxDetour === undefined) yield* wantedLeaders.plan(new Map(), 0)
+    yield* ScopedRef.set(spreading, followPlans(surroundings, wantedLeaders, maxDetour))
+  })
+  yield* onReload((next: LocalityConfig, changed) =>
+    Effect.succeed(changed.includes("locality.maxDetour") ? startAgain(next.locality.maxDetour) : Effect.void)
+  )
+})
+
+const followPlans = Effect.fnUntraced(function* (
+  surroundings: Surroundings,
+  wantedLeaders: WantedLeaders,
+  maxDetour: Duration.Duration | undefined
+) {
+  const { calls, decisions, election, locality } = surroundings
   if (locality === undefined || maxDetour === undefined || election === undefined) return
   let current: typeof Plan.Type = null
   const here = () => Effect.sync(() => current)

@@ -8,8 +8,9 @@ import {
   type SweepAction
 } from "@coterie/rebalancer"
 import type { SlotMover } from "@coterie/rebalancer/engine/valkey"
-import { Cause, Context, Effect, Exit, Schedule } from "effect"
+import { Cause, Context, Effect, Exit, Schedule, Semaphore, Stream, SubscriptionRef } from "effect"
 
+import type { SlotsConfig } from "../config.ts"
 import type { Premises } from "../core/premises.ts"
 import type { SlotProblems } from "../health/slotProblems.ts"
 import type { BalanceSurroundings } from "../SlotBalance.ts"
@@ -26,11 +27,30 @@ export interface DutyParts {
   readonly plan: Effect.Effect<unknown, PlacementUnavailable>
 }
 
-/** Runs until it is interrupted. */
-export const balanceDuty = (parts: DutyParts, surroundings: BalanceSurroundings): Effect.Effect<void> => {
+/** Runs until it is interrupted. After a reload it begins again, once the slots that are on their way have arrived. */
+export const balanceDuty = (parts: DutyParts, surroundings: BalanceSurroundings): Effect.Effect<void> =>
+  Effect.gen(function* () {
+    const { settings } = surroundings
+    const moving = yield* Semaphore.make(1)
+    const begun = yield* SubscriptionRef.get(settings)
+    const isOutdated = SubscriptionRef.changes(settings).pipe(
+      Stream.filter((now) => now !== begun),
+      Stream.runHead,
+      Effect.andThen(moving.take(1))
+    )
+    yield* Effect.raceFirst(dutyWith(begun, { ...parts, moving }, surroundings), isOutdated)
+  }).pipe(Effect.forever)
+
+/** `moving` is held while slots move. */
+type RunningParts = DutyParts & { readonly moving: Semaphore.Semaphore }
+
+const dutyWith = (
+  { interval, mode }: SlotsConfig["rebalancer"],
+  parts: RunningParts,
+  surroundings: BalanceSurroundings
+): Effect.Effect<void> => {
   const { mover, plan, problems } = parts
-  const { config, overrides } = surroundings
-  const { interval, mode } = config.rebalancer
+  const { overrides } = surroundings
   const advise = Effect.match(plan, {
     onFailure: ({ message }) => problems.notePlanning(message),
     onSuccess: () => problems.notePlanning(undefined)
@@ -53,7 +73,10 @@ export const balanceDuty = (parts: DutyParts, surroundings: BalanceSurroundings)
 }
 
 /** A sweep dispatches right after it has read, so the premises of its moves are those of the last reading. */
-const portsOf = ({ gate, mover, placement }: DutyParts, { election }: BalanceSurroundings) => {
+const portsOf = (
+  { gate, mover, moving, placement }: RunningParts,
+  { election, settings }: BalanceSurroundings
+) => {
   let planned: Premises | undefined
   const read = Effect.map(placement.read, ({ premises, snapshot }) => {
     // Unlike an operator's `rebalance apply`, the agent's own balance ends with any pause.
@@ -62,11 +85,14 @@ const portsOf = ({ gate, mover, placement }: DutyParts, { election }: BalanceSur
   })
   const stillWanted = Effect.fnUntraced(function* (premises: Premises) {
     const isWanted = yield* placement.stillWanted(premises)
+    if ((yield* SubscriptionRef.get(settings)).mode !== "act") return () => false
     // A process that was stopped for a while gets here before it hears that it no longer leads.
     return (yield* election?.isLeader ?? Effect.succeed(true)) ? isWanted : () => false
   })
   const dispatchAll = (moves: ReadonlyArray<PlannedMove>) =>
-    planned === undefined ? Effect.die("moves without a reading") : mover.move(moves, stillWanted(planned))
+    planned === undefined
+      ? Effect.die("moves without a reading")
+      : moving.withPermits(1)(mover.move(moves, stillWanted(planned)))
   return Context.make(ElectionGate, gate).pipe(
     Context.add(Placement, { read }),
     Context.add(MigrationDispatcher, {

@@ -1,11 +1,13 @@
 /** Builds the balance of a Valkey Cluster: the engine, its plans, the runs that operators start, and the duty of the elected node. */
 import { ElectionGate, Placement } from "@coterie/rebalancer"
 import { layerValkey, SlotMover, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
-import { Context, Effect, Layer } from "effect"
+import { Context, Effect, Layer, SubscriptionRef } from "effect"
 
 import { AgentFailed } from "../../../AgentFailed.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
-import type { ValkeyEngine } from "../config.ts"
+import { onReload } from "../../../runtime/reload/Reloader.ts"
+import { isWithin } from "../../../runtime/reload/settings.ts"
+import { type SlotsConfig, type ValkeyEngine, valkeyEngine } from "../config.ts"
 import { largeKeyNotes } from "../core/largeKeyNotes.ts"
 import { drainingShards, type Drains } from "../core/shardDrains.ts"
 import { makeSlotProblems } from "../health/slotProblems.ts"
@@ -23,7 +25,7 @@ export const makeSlotBalance = Effect.fnUntraced(function* (
   engine: ValkeyEngine,
   surroundings: BalanceSurroundings
 ) {
-  const { config, events } = surroundings
+  const { config, events, settings } = surroundings
   const options = yield* valkeyOptions(engine, config.rebalancer)
   const engineParts = yield* Effect.mapError(
     Layer.build(layerValkey(options)),
@@ -43,9 +45,12 @@ export const makeSlotBalance = Effect.fnUntraced(function* (
   const gate = Context.get(engineParts, ElectionGate)
   const duty = balanceDuty({ gate, mover, placement, problems, plan: planAtRest }, surroundings)
   yield* (yield* AgentElection).whileLeading(duty)
+  yield* followReloads(engine, cluster, settings)
 
   return {
-    mode: config.rebalancer.mode,
+    get mode() {
+      return SubscriptionRef.getUnsafe(settings).mode
+    },
     leaderMode: problems.leaderMode,
     shards: cluster.shards,
     servers: yield* watchServers(engineParts, surroundings, options),
@@ -71,6 +76,23 @@ export const makeSlotBalance = Effect.fnUntraced(function* (
     stop: runs.stop
   } satisfies SlotBalance
 })
+
+const followReloads = (
+  engine: ValkeyEngine,
+  cluster: ValkeyCluster["Service"],
+  settings: BalanceSurroundings["settings"]
+) =>
+  onReload(
+    Effect.fnUntraced(function* (next: SlotsConfig, changed: ReadonlyArray<string>) {
+      if (!changed.some((key) => isWithin(key, "rebalancer") || isWithin(key, engine.path.join("."))))
+        return Effect.void
+      const options = yield* valkeyOptions(valkeyEngine(next) ?? engine, next.rebalancer)
+      return Effect.andThen(
+        cluster.reconfigure?.(options) ?? Effect.void,
+        SubscriptionRef.set(settings, next.rebalancer)
+      )
+    })
+  )
 
 interface ApplyParts {
   readonly cluster: ValkeyCluster["Service"]

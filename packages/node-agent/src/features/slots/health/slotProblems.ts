@@ -3,7 +3,7 @@ import { askLeader } from "@coterie/election"
 import { PeerCall } from "@coterie/membership"
 import type { ClusterSnapshot, Plan } from "@coterie/rebalancer"
 import { howToMakeRoom, type MoveProblem, type SlotMover } from "@coterie/rebalancer/engine/valkey"
-import { Effect, PubSub, Schedule, Schema, Stream } from "effect"
+import { Effect, PubSub, Schedule, Schema, Stream, SubscriptionRef } from "effect"
 
 import { findUnmetOrder, type UnmetOrder } from "../core/unmetOrders.ts"
 import type { BalanceSurroundings } from "../SlotBalance.ts"
@@ -45,7 +45,8 @@ export const makeSlotProblems = Effect.fnUntraced(function* (
   mover: SlotMover["Service"],
   surroundings: BalanceSurroundings
 ) {
-  const { calls, config, overrides } = surroundings
+  const { calls, overrides, settings } = surroundings
+  const mode = Effect.map(SubscriptionRef.get(settings), (now) => now.mode)
   const retried = yield* PubSub.sliding<void>(1)
   const found: Partial<Record<"planning" | "openSlots" | "unmetOrder", string | undefined>> = {}
   const own = Effect.map(mover.problem, (moving): MoveProblem | undefined => {
@@ -58,7 +59,7 @@ export const makeSlotProblems = Effect.fnUntraced(function* (
     return mover.forgetFailures
   })
   const retryHere = Effect.andThen(forget, PubSub.publish(retried, undefined))
-  yield* modeCall.serve(calls, () => Effect.succeed(config.rebalancer.mode))
+  yield* modeCall.serve(calls, () => mode)
   const ownLargeKeys = mover.largeKeySlots ?? Effect.succeed([])
   yield* largeKeysCall.serve(calls, () => ownLargeKeys)
   yield* problemCall.serve(calls, () => Effect.map(own, (problem) => problem ?? null))
@@ -68,11 +69,15 @@ export const makeSlotProblems = Effect.fnUntraced(function* (
     Stream.runForEach(() => forget),
     Effect.forkScoped
   )
+  // The operator may have raised the limit at which moves failed.
+  yield* Effect.forkScoped(
+    Stream.runForEach(Stream.drop(SubscriptionRef.changes(settings), 1), () => retryHere)
+  )
   return {
     current: Effect.gen(function* () {
       return (yield* own) ?? (yield* askOtherLeader(surroundings, problemCall, null)) ?? undefined
     }),
-    leaderMode: askOtherLeader(surroundings, modeCall, config.rebalancer.mode),
+    leaderMode: Effect.flatMap(mode, (own) => askOtherLeader(surroundings, modeCall, own)),
     largeKeySlots: Effect.filterOrElse(
       ownLargeKeys,
       (ranges) => ranges.length > 0,

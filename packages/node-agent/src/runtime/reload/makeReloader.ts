@@ -1,0 +1,114 @@
+/** Reloads in two phases: every part prepares, and only then does any of them change. */
+import { Effect, type FileSystem, Redacted, Semaphore } from "effect"
+
+import { configSchema } from "../../config/configSchema.ts"
+import { type ConfigSources, readConfig } from "../../config/loadConfig.ts"
+import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
+import type { Feature } from "../../Feature.ts"
+import { reloadableKeys } from "./reloadableKeys.ts"
+import { type PrepareReload, type Reloader, ReloadFailed } from "./Reloader.ts"
+import { type Change, changesBetween, isWithin, type Settings, settingsOf } from "./settings.ts"
+
+/** Shorter than a command waits. */
+const prepareSeconds = 8
+
+const invalid = (...problems: ReadonlyArray<string>) => new ReloadFailed({ reason: "invalid", problems })
+
+/** Reads the configuration that the agent starts with. Fails with `ConfigInvalid`. */
+export const makeReloader = Effect.fnUntraced(function* (
+  features: ReadonlyArray<Feature>,
+  sources: ConfigSources
+) {
+  const schema = configSchema(features)
+  const read = Effect.gen(function* () {
+    const { config } = yield* readConfig(schema, sources)
+    return { config, settings: yield* settingsOf(schema, config) }
+  }).pipe(Effect.provideContext(yield* Effect.context<FileSystem.FileSystem>()))
+  const first = yield* read
+  const reloadable = reloadableKeys(features, first.config)
+  const parts: Array<PrepareReload<RuntimeConfig>> = []
+  const turn = yield* Semaphore.make(1)
+  let running = first.settings
+  let lastFailure: ReloadFailed | undefined
+
+  /** Reads until two readings agree, so that it does not mix the files of before and after a deployment. */
+  const readAtRest = Effect.gen(function* () {
+    let before = yield* read
+    for (;;) {
+      const now = yield* Effect.delay(read, "100 millis")
+      if (changesBetween(before.settings, now.settings).length === 0) return now
+      before = now
+    }
+  }).pipe(Effect.mapError(({ problems }) => invalid(...problems)))
+
+  const prepare = Effect.gen(function* () {
+    const { config, settings } = yield* readAtRest
+    const { changes, notes } = withoutClusterKeys(changesBetween(running, settings), config)
+    const changed = changes.map(({ key }) => key)
+    yield* refuseRestart(changed.filter((key) => !reloadable.some((section) => isWithin(key, section))))
+    yield* refuseEmptySecrets(settings, changed)
+    const commits = yield* Effect.forEach(changed.length === 0 ? [] : parts, (part) =>
+      Effect.mapError(part(config, changed), ({ message }) => invalid(message))
+    )
+    return { changes, commits, notes, settings }
+  }).pipe(
+    Effect.catchDefect((defect) =>
+      Effect.fail(invalid(`a feature failed to prepare the reload: ${String(defect)}`))
+    ),
+    Effect.timeoutOrElse({
+      duration: `${prepareSeconds} seconds`,
+      orElse: () => Effect.fail(invalid(`the configuration could not be loaded within ${prepareSeconds} s`))
+    })
+  )
+
+  const reloader: Reloader = {
+    register: (part) => void parts.push(part),
+    lastFailure: Effect.sync(() => lastFailure),
+    reload: Effect.gen(function* () {
+      const { changes, commits, notes, settings } = yield* prepare
+      yield* Effect.all(commits, { discard: true }).pipe(Effect.catchDefect(halfApplied))
+      running = settings
+      lastFailure = undefined
+      return { changes, notes }
+    }).pipe(
+      Effect.tapError((failure) => Effect.sync(() => void (lastFailure = failure))),
+      Effect.scoped,
+      turn.withPermits(1)
+    )
+  }
+  return { config: first.config, reloader }
+})
+
+/** A feature broke its promise not to fail. The settings still count as changed, so the next reload applies them again. */
+const halfApplied = (defect: unknown) =>
+  Effect.fail(invalid(`a feature failed to apply the reload, so restart the agent: ${String(defect)}`))
+
+/** After `coterie keyring` has rotated the keys, operators update `keys_file` for the next start. That must not block every later reload. */
+const withoutClusterKeys = (all: ReadonlyArray<Change>, { membership }: RuntimeConfig) => {
+  const changes = all.filter(({ key }) => key !== "membership.keys" || membership.keys_file === undefined)
+  const note = "the keys in membership.keys_file apply at the next start; coterie keyring changes them now"
+  return { changes, notes: changes.length < all.length ? [note] : [] }
+}
+
+const refuseRestart = (keys: ReadonlyArray<string>) =>
+  keys.length === 0
+    ? Effect.void
+    : Effect.fail(
+        new ReloadFailed({
+          reason: "needsRestart",
+          problems: [
+            `${keys.join(", ")} cannot change while the agent runs: restart it, or undo ${keys.length === 1 ? "that change" : "those changes"}`
+          ]
+        })
+      )
+
+/** A file is empty for a moment while a tool overwrites it. */
+const refuseEmptySecrets = (settings: Settings, changed: ReadonlyArray<string>) => {
+  const problems = changed.flatMap((key) => {
+    const file = settings.get(`${key}_file`)
+    const value = settings.get(key)?.value
+    const isEmpty = Redacted.isRedacted(value) && Redacted.value(value) === ""
+    return file !== undefined && isEmpty ? [`${key}_file: ${file.shown} is empty`] : []
+  })
+  return problems.length === 0 ? Effect.void : Effect.fail(invalid(...problems))
+}
