@@ -7,8 +7,11 @@
 import { cpSync, globSync, rmSync } from "node:fs"
 import { createRequire } from "node:module"
 import { basename, dirname, join } from "node:path"
+import { pathToFileURL } from "node:url"
 
 import { build, defineConfig, type InputOptions, type OutputOptions, type Plugin } from "rolldown"
+
+import { builtPageModule } from "../rebalancer/page/bundle.ts"
 
 /** The files of a build and their names. */
 export const output = {
@@ -81,6 +84,15 @@ const lateHttps: Plugin = {
       : null
 }
 
+/** Puts the bundled web page in the place of the module that would bundle it. */
+const builtPages: Plugin = {
+  name: "bundle the web pages",
+  load(id) {
+    const [, packageFolder] = /^(.*)[/\\]src[/\\].*builtPage\.ts$/.exec(id) ?? []
+    return packageFolder === undefined ? null : builtPageModule(pathToFileURL(join(packageFolder, "page/")))
+  }
+}
+
 const sources = {
   platform: "node",
   // The oldest Node that is supported cannot parse `await using`.
@@ -141,6 +153,7 @@ export default defineConfig({
   // Nothing else stays outside: the program runs wherever its files are copied to.
   plugins: [
     builtins(),
+    builtPages,
     commandsScript,
     sqlEngine,
     {

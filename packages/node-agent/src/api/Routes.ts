@@ -1,4 +1,4 @@
-/** The routes of the operators' API. The runtime and the features add theirs while the agent starts; all are served behind one guard. */
+/** The routes of the operators' API. The runtime and the features add theirs while the agent starts; all but static files are served behind one guard. */
 import { Context, Effect, type Layer, Record } from "effect"
 import { HttpRouter, type HttpServerResponse } from "effect/http"
 import type { HttpApiEndpoint, HttpApiGroup } from "effect/http-api"
@@ -36,8 +36,11 @@ export class Routes extends Context.Service<
   {
     add(served: ServedGroup): Effect.Effect<void>
     addPlain(route: PlainRoute, options?: PlainOptions): Effect.Effect<void>
+    /** Adds a GET route that tells nothing of the cluster, and so needs no token. Any other route of its path takes its place. */
+    addStatic(route: PlainRoute): Effect.Effect<void>
     readonly groups: Effect.Effect<ReadonlyArray<ServedGroup>>
     readonly plain: Effect.Effect<ReadonlyArray<PlainRoute>>
+    readonly static: Effect.Effect<ReadonlyArray<PlainRoute>>
   }
 >()("@coterie/node-agent/api/Routes") {}
 
@@ -45,6 +48,7 @@ export class Routes extends Context.Service<
 export const makeRoutes = (): Routes["Service"] => {
   const groups: Array<ServedGroup> = []
   const plain = new Map<string, PlainRoute>()
+  const files: Array<PlainRoute> = []
   const routeOfEndpoint = new Map<string, string>()
   return {
     add: (served) =>
@@ -68,8 +72,14 @@ export const makeRoutes = (): Routes["Service"] => {
           throw new Error(`${route} is served twice; give one of the routes another path`)
         plain.set(route, added)
       }),
+    addStatic: (added) => Effect.sync(() => void files.push(added)),
     groups: Effect.succeed(groups),
-    plain: Effect.sync(() => [...plain.values()])
+    plain: Effect.sync(() => [...plain.values()]),
+    static: Effect.sync(() => {
+      // The router ignores a slash at the end.
+      const taken = [...plain.keys(), ...routeOfEndpoint.values()].map((route) => route.replace(/\/$/, ""))
+      return files.filter(({ path }) => !taken.includes(`GET ${path}`.replace(/\/$/, "")))
+    })
   }
 }
 

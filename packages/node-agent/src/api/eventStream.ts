@@ -12,6 +12,7 @@ export const eventStream = (events: Stream.Stream<string>, stopping: Effect.Effe
   const body = Stream.merge(events, pings).pipe(Stream.interruptWhen(stopping), Stream.encodeText)
   return HttpServerResponse.stream(body, {
     contentType: "text/event-stream",
-    headers: { "cache-control": "no-store" }
+    // The second header keeps nginx from holding events back.
+    headers: { "cache-control": "no-store", "x-accel-buffering": "no" }
   })
 }

@@ -12,12 +12,14 @@ import {
   type DemoEvent,
   type DemoState,
   emptyDemo,
+  type Fault,
   observe,
   whyFirstLeaderNotMeasured
 } from "./core/demoState.ts"
 import { demoTiming } from "./core/demoTiming.ts"
 import { farthestNode, type Latencies } from "./core/latencies.ts"
 import { freePorts } from "./fleet/freePorts.ts"
+import { makeSetFault } from "./fleet/makeSetFault.ts"
 import { makeNodeFleet, type NodeFleet } from "./fleet/nodeFleet.ts"
 import type { NodeProgram } from "./fleet/NodeProcess.ts"
 import { makePendingWrites, type WriteReport } from "./fleet/pendingWrites.ts"
@@ -36,6 +38,10 @@ export interface DemoPlan {
   readonly latencies: Latencies
   /** How the agents find each other. */
   readonly membership: "swim" | "heartbeat"
+  /** The nodes have zones and run shards, for the page. */
+  readonly hasShards: boolean
+  /** The agents leave the leader where it is. */
+  readonly onlyAdvises: boolean
 }
 
 /** The five nodes of the demo. */
@@ -53,6 +59,8 @@ export class Demo extends Context.Service<
     kill(node: string): Effect.Effect<void>
     /** Starts a dead node again; it remembers what it promised, nothing else. Does nothing when it runs. */
     restart(node: string): Effect.Effect<void>
+    /** Begins or ends a fault of a node. */
+    setFault(node: string, fault: Fault, isOn: boolean): Effect.Effect<void>
     /** Ms since the demo began. */
     readonly elapsedMillis: Effect.Effect<number>
   }
@@ -70,7 +78,10 @@ const startTimeout = Duration.seconds(20)
 /** Another program may take a port between finding it free and using it. */
 const startAttempts = 3
 
-const make = Effect.fnUntraced(function* (program: NodeProgram, { latencies, membership }: DemoPlan) {
+const make = Effect.fnUntraced(function* (
+  program: NodeProgram,
+  { latencies, membership, ...shown }: DemoPlan
+) {
   const ids = Object.keys(latencies)
   const firstLeader = farthestNode(latencies)
   const beganMillis = yield* monotonicMillis
@@ -104,6 +115,7 @@ const make = Effect.fnUntraced(function* (program: NodeProgram, { latencies, mem
   const stateFolder = yield* temporaryFolder
   const load = (node: string) => Effect.andThen(record({ _tag: "Spawned", node }), fleet.load(node))
   const starts = yield* startAll({ ...fleet, load }, latencies, {
+    ...shown,
     bootstrapLeader: firstLeader,
     stateFolder,
     swimKey: membership === "swim" ? newSwimKey() : undefined
@@ -114,6 +126,20 @@ const make = Effect.fnUntraced(function* (program: NodeProgram, { latencies, mem
     Effect.andThen(fleet.tell(firstLeader, { _tag: "AllowTransfer" })),
     Effect.forkScoped
   )
+  const revive = Effect.fnUntraced(function* (node: string) {
+    const command = starts.get(node)
+    if (command === undefined || fleet.isRunning(node)) return
+    // A node that does not start ends, and its last words are in the state.
+    yield* Effect.ignore(Effect.andThen(load(node), fleet.begin(node, command)))
+  })
+  const setFault = yield* makeSetFault({
+    fleet,
+    latencies,
+    record,
+    revive,
+    state: Ref.get(state),
+    stateFolder
+  })
   return Demo.of({
     latencies,
     state: Ref.get(state),
@@ -122,13 +148,9 @@ const make = Effect.fnUntraced(function* (program: NodeProgram, { latencies, mem
       fleet.isRunning(node)
         ? writes.wait(node, (request) => fleet.tell(node, { _tag: "Write", request, value }))
         : Effect.succeed({ millis: 0, failure: `${node} is dead` }),
-    kill: (node) => fleet.kill(node),
-    restart: Effect.fnUntraced(function* (node) {
-      const command = starts.get(node)
-      if (command === undefined || fleet.isRunning(node)) return
-      // A node that does not start ends, and its last words are in the state.
-      yield* Effect.ignore(Effect.andThen(load(node), fleet.begin(node, command)))
-    }),
+    kill: (node) => setFault(node, "killed", true),
+    restart: (node) => setFault(node, "killed", false),
+    setFault,
     elapsedMillis: Effect.map(monotonicMillis, (now) => now - beganMillis)
   })
 })
@@ -141,7 +163,7 @@ const temporaryFolder = Effect.flatMap(FileSystem.FileSystem, (files) =>
 type Start = Extract<NodeCommand, { _tag: "Start" }>
 
 /** What a new group starts with besides its nodes. */
-interface Beginning {
+interface Beginning extends Pick<DemoPlan, "hasShards" | "onlyAdvises"> {
   readonly bootstrapLeader: string
   readonly stateFolder: string
   /** New for each run of the demo; undefined for heartbeats. */
@@ -150,7 +172,7 @@ interface Beginning {
 
 /** Starts a new group of all nodes, and returns what to tell a node that is started again. */
 const startAll = Effect.fnUntraced(
-  function* (fleet: NodeFleet, latencies: Latencies, { bootstrapLeader, stateFolder, swimKey }: Beginning) {
+  function* (fleet: NodeFleet, latencies: Latencies, { bootstrapLeader, ...same }: Beginning) {
     const ids = Object.keys(latencies)
     const ports = yield* freePorts(2 * ids.length)
     const nodes = ids.map((id, index) => ({
@@ -168,8 +190,7 @@ const startAll = Effect.fnUntraced(
           nodes,
           rttMillis: latencies[self] ?? {},
           timing,
-          stateFolder,
-          swimKey,
+          ...same,
           reader: bootstrapLeader
         }
       ])

@@ -38,7 +38,7 @@ export const readLatencies = (
     }
   )
 
-/** The transport below, delayed; `rttMillis` gives the round trip to an address, 0 for none. */
+/** The transport below, delayed; `rttMillis` gives the round trip to an address, 0 for none, and `Infinity` for a link that is cut. */
 export const layerDelayed = (
   rttMillis: (address: string) => number
 ): Layer.Layer<HeartbeatTransport, never, HeartbeatTransport> =>
@@ -48,7 +48,12 @@ export const layerDelayed = (
       HeartbeatTransport.of({
         serve: (handler) => transport.serve(handler),
         send: Effect.fnUntraced(function* (address, request, options) {
-          const oneWay = Effect.sleep(Duration.millis(rttMillis(address) / 2))
+          // The caller has a deadline, so it notices a cut link as it would in a real network.
+          const oneWay = Effect.suspend(() =>
+            rttMillis(address) === Infinity
+              ? Effect.never
+              : Effect.sleep(Duration.millis(rttMillis(address) / 2))
+          )
           yield* oneWay
           const answer = yield* Effect.exit(transport.send(address, request, options))
           yield* oneWay

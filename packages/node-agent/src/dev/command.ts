@@ -14,6 +14,11 @@ const flags = {
     Flag.withDescription("How the agents find each other (default swim)"),
     Flag.withDefault("swim")
   ),
+  advise: Flag.Boolean("advise").pipe(
+    Flag.withDescription("The agents only advise, so that you can move the leader yourself"),
+    Flag.withDefault(false),
+    Flag.withoutNegation
+  ),
   once: Flag.Boolean("once").pipe(
     Flag.withDescription(
       "Stop when the leader is well placed and print before and after; exit code 1 on timeout"
@@ -35,6 +40,7 @@ const flags = {
 export interface DevFlags {
   readonly latency: ReadonlyArray<string>
   readonly membership: "swim" | "heartbeat"
+  readonly advise: boolean
   readonly once: boolean
   readonly deadlineSeconds: number
 }
@@ -55,7 +61,7 @@ export const devCommand = Command.make("dev", flags, (read: DevFlags) =>
   )
 ).pipe(
   Command.withDescription(
-    "Run five agents on this machine with slow links between them, and watch a badly placed leader move"
+    "Run five agents on this machine with slow links between them, and watch a badly placed leader move, also on a web page"
   ),
   Command.withSubcommands([node])
 )

@@ -10,6 +10,7 @@ import { Demo } from "./Demo.ts"
 import { thisProgram } from "./fleet/NodeProcess.ts"
 import { readLatencies } from "./Latency.ts"
 import { runOnce } from "./once.ts"
+import { serveShowroom } from "./showroom.ts"
 import { runLive } from "./view/live.ts"
 import { renderReport } from "./view/renderReport.ts"
 
@@ -17,16 +18,22 @@ const nodes = ["a", "b", "c", "d", "e"]
 
 /** Runs the demo. Fails with `CliFailure` when the leader is not well placed in time, and with `LatencyInvalid`. */
 export const runDev = Effect.fn("runDev")(function* ({
+  advise,
   deadlineSeconds,
   latency,
   membership,
   once
 }: DevFlags) {
   const latencies = yield* readLatencies(nodes, latency)
-  const demo = Demo.layer(yield* thisProgram, { latencies, membership })
+  const demo = Demo.layer(yield* thisProgram, {
+    latencies,
+    membership,
+    hasShards: !once,
+    onlyAdvises: advise
+  })
   yield* note(`starting nodes ${nodes.join(", ")}; ${farthestNode(latencies)} is far away and leads`)
   if (once) return yield* Effect.provide(printOnce(Duration.seconds(deadlineSeconds)), demo)
-  return yield* Effect.provide(runLive, demo)
+  return yield* Effect.provide(Effect.scoped(Effect.flatMap(serveShowroom, runLive)), demo)
 })
 
 const printOnce = Effect.fnUntraced(function* (deadline: Duration.Duration) {

@@ -40,8 +40,20 @@ export const NodeCommand = Schema.TaggedUnion({
     /** Who leads the new group; absent after a restart. */
     bootstrapLeader: Schema.optional(Schema.String),
     /** The node that times its reads. */
-    reader: Schema.optional(Schema.String)
+    reader: Schema.optional(Schema.String),
+    /** The node has a zone and runs shards, for the page. */
+    hasShards: Schema.optional(Schema.Boolean),
+    /** Its agent only advises, and leaves the leader where it is. */
+    onlyAdvises: Schema.optional(Schema.Boolean)
   },
+  /** The node's links and the load of shards from now on. */
+  Conditions: {
+    rttMillis: Schema.Record(Schema.String, Millis),
+    cut: Schema.Array(Schema.String),
+    busyShards: Schema.Array(Schema.Int)
+  },
+  /** The process stands still for as long as this file exists. */
+  Freeze: { file: Schema.String },
   /** To the first leader: it has been measured, so its agent may move the group now. */
   AllowTransfer: {},
   Write: { request: Schema.Int, value: Schema.String }
@@ -56,7 +68,9 @@ export const NodeStatus = Schema.Struct({
   master: Schema.optional(Schema.String),
   /** Leader and term of the group. */
   leader: Schema.optional(Schema.String),
-  term: Schema.Int
+  term: Schema.Int,
+  /** The shards that this node owns. */
+  shards: Schema.optional(Schema.Array(Schema.Int))
 })
 /** What one node sees. */
 export type NodeStatus = typeof NodeStatus.Type

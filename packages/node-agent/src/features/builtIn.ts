@@ -11,6 +11,7 @@ import { rebalancer } from "./rebalancer/feature.ts"
 import { shards } from "./shards/feature.ts"
 import { slots } from "./slots/feature.ts"
 import { sql } from "./sql/feature.ts"
+import { ui } from "./ui/feature.ts"
 
 /** All built-in features, each after those that it needs. */
 export const builtInFeatures = [
@@ -25,5 +26,6 @@ export const builtInFeatures = [
   shards,
   decommission,
   lease,
-  sql
+  sql,
+  ui
 ] as const

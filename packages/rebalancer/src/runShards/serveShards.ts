@@ -1,4 +1,4 @@
-/** Lets `coterie shards` and Prometheus ask a program that `runShards` runs, on this machine only. */
+/** Lets `coterie shards`, a browser and Prometheus ask a program that `runShards` runs, on this machine only. */
 import { once } from "node:events"
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http"
 import { isIP } from "node:net"
@@ -7,6 +7,7 @@ import { Effect, Layer, Schedule } from "effect"
 import { HttpRouter } from "effect/http"
 
 import { shardRoutes } from "../api/shardsHandlers.ts"
+import { pagePaths, servePage } from "../servePage.ts"
 import { ShardDirectory } from "../ShardDirectory.ts"
 import { Shards } from "../Shards.ts"
 import { combineDirectories } from "./combineDirectories.ts"
@@ -60,7 +61,9 @@ const isTaken = ({ cause }: { readonly cause?: unknown }): boolean =>
 type Handler = (request: Request) => Promise<Response>
 
 const listen = async (port: number, handler: Handler): Promise<Server> => {
-  const server = createServer((message, response) => void answer(handler, message, response))
+  const server = createServer((message, response) => {
+    answer(handler, message, response).catch(() => response.destroy())
+  })
   server.listen(port, "127.0.0.1")
   await once(server, "listening")
   return server
@@ -81,6 +84,8 @@ const onlyShows = {
     "this is a program with runShards, whose API is read-only: it drains when it calls drain(), or when it is stopped with SIGTERM"
 }
 
+const page = servePage(async () => (await import("../page/builtPage.ts")).builtPage)
+
 const answer = async (
   handler: Handler,
   { headers, method, url = "/" }: IncomingMessage,
@@ -99,6 +104,11 @@ const answer = async (
     return void response
       .writeHead(200, { "content-type": "text/plain; version=0.0.4; charset=utf-8" })
       .end(metricsText())
+  const pagePath = pagePaths.find((path) => path === wanted.pathname)
+  if (pagePath !== undefined) {
+    const file = await page(pagePath, headers)
+    return void response.writeHead(file.status, file.headers).end(file.body)
+  }
   const answered = await handler(new Request(wanted))
   response.writeHead(answered.status, Object.fromEntries(answered.headers)).end(await answered.text())
 }

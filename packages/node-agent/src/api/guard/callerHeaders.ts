@@ -5,3 +5,12 @@ export const userHeader = "coterie-user"
 
 /** Why the change is made. */
 export const reasonHeader = "coterie-reason"
+
+/** The agent's own page sends its origin in this header. A browser lets no page of another origin send it, because the API allows no CORS. */
+export const pageHeader = "coterie-page"
+
+/** Carries a token where a proxy uses `Authorization` for a login of its own. */
+export const tokenHeader = "coterie-token"
+
+/** In answers to the agent's own page: why its user may not change anything, percent-encoded. Absent if the user may. */
+export const readOnlyHeader = "coterie-read-only"

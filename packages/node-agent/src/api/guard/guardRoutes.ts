@@ -16,7 +16,8 @@ import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { Caller } from "../Caller.ts"
 import { MutationRefused } from "../problems.ts"
 import { followFiles } from "../server/followFiles.ts"
-import { isReading, type Refusal, refusalOf } from "./core/access.ts"
+import { readOnlyHeader } from "./callerHeaders.ts"
+import { type AccessRules, type Asking, isReading, type Refusal, refusalOf } from "./core/access.ts"
 import { readAsking } from "./readCaller.ts"
 
 /** Guards every route that it is provided to. Fails with `AgentFailed` when the tokens cannot be read. */
@@ -27,6 +28,7 @@ export const guardRoutes = ({ api }: RuntimeConfig, secretRoutes: ReadonlySet<st
       const rules = {
         allowRemoteChanges: api.allowRemoteChanges || api.allowRemoteDrain,
         hasTokens: api.tokens_file !== undefined,
+        hosts: api.hosts,
         secretRoutes
       }
       return (handler) =>
@@ -38,12 +40,24 @@ export const guardRoutes = ({ api }: RuntimeConfig, secretRoutes: ReadonlySet<st
           if (given.via !== undefined) return yield* audited(handler, given, secretRoutes.has(route.path))
           const { asking, caller } = readAsking(request, route.path, tokens())
           const refusal = refusalOf(asking, rules)
-          return yield* refusal === undefined
-            ? audited(handler, caller, secretRoutes.has(route.path))
-            : refuse(refusal)
+          if (refusal !== undefined) return yield* refuse(refusal)
+          const response = yield* audited(handler, caller, secretRoutes.has(route.path))
+          return asking.ownPage === undefined ? response : markReadOnly(response, asking, rules)
         })
     })
   ).layer
+
+/** Tells the agent's own page whether a change would be refused, so that it can say so before its user tries. */
+const markReadOnly = (
+  response: HttpServerResponse.HttpServerResponse,
+  asking: Asking,
+  rules: AccessRules
+) => {
+  const refusal = refusalOf({ ...asking, method: "POST", route: "*", isPage: true }, rules)
+  return refusal === undefined
+    ? response
+    : HttpServerResponse.setHeader(response, readOnlyHeader, encodeURIComponent(refusal.detail))
+}
 
 /** The tokens as the file has them now; undefined without a file. */
 const followTokens = Effect.fnUntraced(function* (file: string | undefined) {

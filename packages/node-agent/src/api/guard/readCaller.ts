@@ -8,7 +8,7 @@ import type { HttpServerRequest } from "effect/http"
 
 import { type ApiTokens, hashToken, type TokenHolder } from "../../config/files/apiTokens.ts"
 import type { Caller } from "../Caller.ts"
-import { reasonHeader, userHeader } from "./callerHeaders.ts"
+import { pageHeader, reasonHeader, tokenHeader, userHeader } from "./callerHeaders.ts"
 import type { Asking } from "./core/access.ts"
 
 /** A request on a connection of its own, and whose token came with it. */
@@ -27,7 +27,7 @@ export const readAsking = (
   const { socket } = NodeHttpServerRequest.toIncomingMessage(request)
   const from = plainAddress(socket.remoteAddress)
   const host = hostOf(headers["host"] ?? "")
-  const holder = holderOf(headers["authorization"], tokens)
+  const holder = holderOf(headers, tokens)
   return {
     asking: {
       method,
@@ -37,6 +37,7 @@ export const readAsking = (
       host,
       isOwnHost: isLoopback(host) || isIP(host) !== 0,
       isPage: headers["origin"] !== undefined,
+      ownPage: ownPageOf(headers),
       token: typeof holder === "object" ? holder.role : holder,
       isEncrypted: socket instanceof TLSSocket
     },
@@ -45,6 +46,17 @@ export const readAsking = (
       reason: readClaim(headers[reasonHeader])
     }
   }
+}
+
+type RequestHeaders = Readonly<Record<string, string | undefined>>
+
+/** Undefined unless the request comes from a page that this server has served, directly or through a proxy. */
+export const ownPageOf = (headers: RequestHeaders): Asking["ownPage"] => {
+  const claimed = headers[pageHeader]
+  // Browsers send no `Origin` with a GET, and `Sec-Fetch-Site` only over HTTPS and loopback.
+  const { origin = claimed, "sec-fetch-site": site = "same-origin" } = headers
+  if (claimed === undefined || origin !== claimed || site !== "same-origin") return undefined
+  return { isLoopback: isLoopback(hostOf(URL.parse(claimed)?.host ?? "unknown")) }
 }
 
 const whoIs = (name: string | undefined, from: string): string =>
@@ -58,10 +70,10 @@ const hostOf = (header: string): string =>
 
 /** Other schemes are left to a proxy before this node, which may pass its own login on. */
 const holderOf = (
-  header: string | undefined,
+  headers: RequestHeaders,
   tokens: ApiTokens | undefined
 ): TokenHolder | "unknown" | undefined => {
-  const [, token] = /^bearer +(\S+)$/i.exec(header ?? "") ?? []
+  const token = headers[tokenHeader] ?? /^bearer +(\S+)$/i.exec(headers["authorization"] ?? "")?.[1]
   return token === undefined || tokens === undefined ? undefined : (tokens.get(hashToken(token)) ?? "unknown")
 }
 

@@ -153,5 +153,8 @@ const guardedRoutes = Effect.fnUntraced(function* (config: RuntimeConfig) {
     forwardedRequests(config),
     PrometheusMetrics.layerHttp({ prefix: "coterie" }),
     unknownPaths
-  ).pipe(Layer.provide(guardRoutes(config, secretRoutesIn(groups))))
+  ).pipe(
+    Layer.provide(guardRoutes(config, secretRoutesIn(groups))),
+    Layer.merge(HttpRouter.addAll(yield* routes.static))
+  )
 })

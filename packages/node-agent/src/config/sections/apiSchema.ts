@@ -5,6 +5,7 @@ import { Schema } from "effect"
 import {
   FilePath,
   HostPort,
+  listOf,
   optional,
   PemFile,
   required,
@@ -12,6 +13,12 @@ import {
   Switch,
   withDefault
 } from "../configValues.ts"
+
+const HostName = Schema.String.check(
+  Schema.isPattern(/^(\*\.)?[\w-]+(\.[\w-]+)*$/, {
+    message: "must be a host name such as coterie.example.com or *.example.com, without scheme, port or path"
+  })
+)
 
 const fields = {
   ops: withDefault(HostPort, "127.0.0.1:7480", "Address of the HTTP API: probes, state, metrics."),
@@ -29,6 +36,10 @@ const fields = {
   tokens_file: optional(
     FilePath,
     "File with hashes of tokens, written by `coterie token create`. Callers on other machines need such a token. It is read again when it changes."
+  ),
+  hosts: optional(
+    listOf(HostName, 64),
+    "Names under which the API answers, such as `coterie.example.com` or `*.example.com`. It then refuses all other names, against DNS rebinding; IP addresses and `localhost` always work."
   ),
   allowPlaintext: withDefault(
     Switch,

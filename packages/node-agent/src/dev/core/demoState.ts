@@ -12,6 +12,7 @@ export interface SeenStatus {
   readonly master?: string | undefined
   readonly leader?: string | undefined
   readonly term: number
+  readonly shards?: ReadonlyArray<number> | undefined
 }
 
 /** A decision of one node's agent about the group, in the terms of the view. */
@@ -61,6 +62,12 @@ export interface ReadSample {
 /** How old the demo's bounded reads may be. */
 export const stalenessSeconds = 2
 
+/** `stopped` freezes the process, `cut` and `slow` act on its links, and `busy` loads the shards that it owns at that moment. */
+export const faults = ["killed", "stopped", "cut", "slow", "busy"] as const
+
+/** One of `faults`. */
+export type Fault = (typeof faults)[number]
+
 /** One node of the demo. */
 export interface DemoNode {
   readonly id: string
@@ -69,6 +76,8 @@ export interface DemoNode {
   readonly status: SeenStatus | undefined
   /** What a dead process wrote last; empty for nothing. */
   readonly lastWords: string
+  /** Without `killed`, which is its phase. */
+  readonly faults: ReadonlyArray<Fault>
 }
 
 /** Everything the demo knows. */
@@ -94,6 +103,7 @@ export type DemoEvent =
   | { readonly _tag: "Started"; readonly node: string; readonly opsUrl: string }
   | { readonly _tag: "Seen"; readonly node: string; readonly status: SeenStatus }
   | { readonly _tag: "Died"; readonly node: string; readonly lastWords: string }
+  | { readonly _tag: "Hurt"; readonly node: string; readonly faults: ReadonlyArray<Fault> }
   | { readonly _tag: "Decided"; readonly decision: SeenDecision }
   | { readonly _tag: "Read"; readonly sample: ReadSample }
   | { readonly _tag: "Wrote"; readonly sample: WriteSample }
@@ -104,7 +114,14 @@ const decisionsKept = 200
 
 /** A demo of which nothing is known yet. */
 export const emptyDemo = (ids: ReadonlyArray<string>, firstLeader: string): DemoState => ({
-  nodes: ids.map((id) => ({ id, phase: "starting", opsUrl: undefined, status: undefined, lastWords: "" })),
+  nodes: ids.map((id) => ({
+    id,
+    phase: "starting",
+    opsUrl: undefined,
+    status: undefined,
+    lastWords: "",
+    faults: []
+  })),
   firstLeader,
   writes: [],
   reads: [],
@@ -124,6 +141,8 @@ export const observe = (state: DemoState, event: DemoEvent): DemoState => {
       return changeNode(state, event.node, { status: event.status })
     case "Died":
       return changeNode(state, event.node, { phase: "dead", status: undefined, lastWords: event.lastWords })
+    case "Hurt":
+      return changeNode(state, event.node, { faults: event.faults })
     case "Decided":
       return decide(state, event.decision)
     case "Read":
@@ -136,6 +155,10 @@ export const observe = (state: DemoState, event: DemoEvent): DemoState => {
       }
   }
 }
+
+/** Whether the node runs and can reach the others. */
+export const isPresent = ({ faults, phase }: DemoNode): boolean =>
+  phase === "running" && !faults.includes("stopped") && !faults.includes("cut")
 
 const decide = (state: DemoState, decision: SeenDecision): DemoState => {
   const repeated = state.newest[decision.node]?.gist === decision.gist
@@ -157,12 +180,12 @@ export const reportingNodes = ({
   nodes
 }: DemoState): ReadonlyArray<DemoNode & { readonly status: SeenStatus }> =>
   nodes.flatMap((node) =>
-    node.phase === "running" && node.status !== undefined ? [{ ...node, status: node.status }] : []
+    isPresent(node) && node.status !== undefined ? [{ ...node, status: node.status }] : []
   )
 
 /** Through whom writes go: the first running node that was not the first leader, or that one when no other runs. */
 export const writerNode = ({ firstLeader, nodes }: DemoState): string | undefined => {
-  const running = nodes.filter(({ phase }) => phase === "running").map(({ id }) => id)
+  const running = nodes.filter(isPresent).map(({ id }) => id)
   return running.find((id) => id !== firstLeader) ?? running[0]
 }
 

@@ -5,7 +5,7 @@
 import { type SwimStream, SwimTransport } from "@coterie/membership"
 import { Duration, Effect, FiberSet, Layer } from "effect"
 
-/** The transport below, delayed; `rttMillis` gives the round trip to an address, 0 for none. */
+/** The transport below, delayed; `rttMillis` gives the round trip to an address, 0 for none, and `Infinity` for a link that is cut. */
 export const layerDelayedSwim = (
   rttMillis: (address: string) => number
 ): Layer.Layer<SwimTransport, never, SwimTransport> =>
@@ -15,16 +15,14 @@ export const layerDelayedSwim = (
       const transport = yield* SwimTransport
       const run = yield* FiberSet.makeRuntime()
       const lineTo = (address: string) => {
-        const delay = Duration.millis(rttMillis(address) / 2)
         const waiting: Array<() => void> = []
         // Which timer ends does not matter: what was said first arrives first.
-        const arrive = Effect.delay(
-          Effect.sync(() => waiting.shift()?.()),
-          delay
-        )
-        return (act: () => void): void => {
+        const arrive = Effect.sync(() => waiting.shift()?.())
+        return (act: () => void, whenCut?: () => void): void => {
+          const rtt = rttMillis(address)
+          if (rtt === Infinity) return whenCut?.()
           waiting.push(act)
-          run(arrive)
+          run(Effect.delay(arrive, Duration.millis(rtt / 2)))
         }
       }
       const packetLines = new Map<string, ReturnType<typeof lineTo>>()
@@ -37,7 +35,20 @@ export const layerDelayedSwim = (
           line(() => transport.send(address, packet))
         },
         connect: (address, handler): SwimStream => {
-          const [there, back] = [lineTo(address), lineTo(address)]
+          // A stream cannot go on after bytes were lost.
+          const breakOff = () =>
+            queueMicrotask(
+              whileOpen(() => {
+                isOpen = false
+                stream.destroy()
+                handler.onClosed("the link is cut")
+              })
+            )
+          const direction = () => {
+            const line = lineTo(address)
+            return (act: () => void) => line(act, breakOff)
+          }
+          const [there, back] = [direction(), direction()]
           let isOpen = true
           const whileOpen = (act: () => void) => () => {
             if (isOpen) act()

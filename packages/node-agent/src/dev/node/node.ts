@@ -1,3 +1,5 @@
+import { existsSync } from "node:fs"
+
 import { LeaderLocality } from "@coterie/locality"
 import { Membership } from "@coterie/membership"
 import { type Cause, Context, Deferred, Duration, Effect, Latch, Layer, Queue, Stdio, Stream } from "effect"
@@ -23,9 +25,11 @@ import {
   peerAddress,
   type StartNode
 } from "./nodeConfig.ts"
+import { runRooms } from "./runRooms.ts"
 import { timeReads } from "./timeReads.ts"
 
 type Write = Extract<NodeCommand, { _tag: "Write" }>
+type Conditions = Omit<Extract<NodeCommand, { _tag: "Conditions" }>, "_tag">
 type Group = EmbeddedGroup["Service"]
 type Report = (report: NodeReport) => Effect.Effect<unknown>
 
@@ -38,18 +42,23 @@ export const runNode = Effect.gen(function* () {
   const report: Report = (next) => Queue.offer(reports, next)
   const group = yield* Deferred.make<Group>()
   const mayTransfer = yield* Latch.make()
+  const conditions: Conditions = { rttMillis: {}, cut: [], busyShards: [] }
   const obey = (command: NodeCommand) => {
     switch (command._tag) {
       case "Start":
         return Effect.tapError(
-          start(
-            command,
-            group,
+          start(command, {
+            ready: group,
             report,
-            command.bootstrapLeader === command.self ? mayTransfer.await : Effect.void
-          ),
+            conditions: Object.assign(conditions, { rttMillis: command.rttMillis }),
+            mayTransfer: command.bootstrapLeader === command.self ? mayTransfer.await : Effect.void
+          }),
           ({ message }) => report({ _tag: "Failed", detail: message })
         )
+      case "Conditions":
+        return Effect.sync(() => void Object.assign(conditions, command))
+      case "Freeze":
+        return Effect.sync(() => freezeWhile(command.file))
       case "AllowTransfer":
         return Effect.asVoid(mayTransfer.open)
       case "Write":
@@ -66,17 +75,32 @@ export const runNode = Effect.gen(function* () {
   yield* Effect.all([reporting, obeying], { concurrency: 2, discard: true })
 })
 
+/** Not SIGSTOP: a process that is stopped by a signal would outlive a demo that is killed. */
+const freezeWhile = (file: string): void => {
+  const demo = process.ppid
+  const never = new Int32Array(new SharedArrayBuffer(4))
+  while (existsSync(file) && process.ppid === demo) Atomics.wait(never, 0, 0, 50)
+}
+
+interface Surroundings {
+  readonly ready: Deferred.Deferred<Group>
+  readonly report: Report
+  /** Changes while the node runs. */
+  readonly conditions: Conditions
+  readonly mayTransfer: Effect.Effect<void>
+}
+
 const start = Effect.fnUntraced(function* (
   command: StartNode,
-  ready: Deferred.Deferred<Group>,
-  report: Report,
-  mayTransfer: Effect.Effect<void>
+  { conditions, mayTransfer, ready, report }: Surroundings
 ) {
   const config = yield* agentConfig(command)
   const context = yield* Layer.build(
     makeAgent(builtInFeatures).layer(config, {
       localityOptions,
-      ...delayedTransports(command, config),
+      ...delayedTransports(command, config, (node) =>
+        conditions.cut.includes(node) ? Infinity : (conditions.rttMillis[node] ?? 0)
+      ),
       consensusGroups: layerEmbeddedConsensusGroups((id) => peerAddress(command, id), mayTransfer).pipe(
         // The agent builds its engine; the node's own writes go to the same one.
         Layer.tap(() => Effect.flatMap(EmbeddedGroup, (group) => Deferred.succeed(ready, group))),
@@ -87,9 +111,15 @@ const start = Effect.fnUntraced(function* (
   const locality = Context.getOrUndefined(context, LeaderLocality)
   const group = yield* Deferred.await(ready)
   if (command.bootstrapLeader !== undefined) yield* group.begin(command.bootstrapLeader)
+  const owned = new Set<number>()
+  if (command.hasShards === true)
+    yield* Effect.provideContext(
+      runRooms(command, owned, (shard) => conditions.busyShards.includes(shard)),
+      context
+    )
   yield* report({ _tag: "Started", opsUrl: Context.get(context, ApiServer).url })
   yield* Effect.flatMap(Effect.provideContext(statusOf(group), context), (status) =>
-    report({ _tag: "Status", status })
+    report({ _tag: "Status", status: { ...status, shards: [...owned] } })
   ).pipe(Effect.andThen(Effect.sleep(statusInterval)), Effect.forever, Effect.forkScoped)
   if (command.reader === command.self) yield* Effect.forkScoped(timeReads(group, report))
   if (locality !== undefined) {

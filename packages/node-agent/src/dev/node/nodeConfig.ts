@@ -26,7 +26,7 @@ export const agentConfig = (start: StartNode): Effect.Effect<AgentConfig, AgentF
   const { opsPort, peerPort } = nodes.find(({ id }) => id === self) ?? { opsPort: 0, peerPort: 0 }
   const input = {
     cluster: "dev",
-    node: { id: self, stateFolder },
+    node: { id: self, stateFolder, ...(start.hasShards === true && { zone: zoneOf(self) }) },
     peer: { listen: authority(peerPort) },
     membership: {
       interval: `${timing.memberHeartbeatMillis}ms`,
@@ -35,7 +35,7 @@ export const agentConfig = (start: StartNode): Effect.Effect<AgentConfig, AgentF
     },
     election: { lease: `${timing.leaseMillis}ms`, cooldown: `${timing.masterCooldownMillis}ms` },
     locality: {
-      mode: "act",
+      mode: start.onlyAdvises === true ? "advise" : "act",
       interval: `${timing.localityIntervalMillis}ms`,
       cooldown: `${timing.localityCooldownMillis}ms`,
       persistence: "0s",
@@ -48,6 +48,10 @@ export const agentConfig = (start: StartNode): Effect.Effect<AgentConfig, AgentF
     Effect.mapError(({ message }) => new AgentFailed({ key: "dev", detail: message }))
   )
 }
+
+/** The zones that go with the default round trips. */
+export const zoneOf = (node: string): string =>
+  node === "e" ? "singapore" : node < "c" ? "frankfurt" : "amsterdam"
 
 /** Round trips up to which the probes of one data centre have their answers in time. */
 const nearMillisMax = 400
@@ -79,11 +83,12 @@ export const embeddedGroup = ({ self, stateFolder, timing }: StartNode) =>
 
 /** The transports of a node's agent: every word to a peer takes one of them, and so the delay of the link. */
 export const delayedTransports = (
-  { nodes, rttMillis }: StartNode,
-  { peer }: AgentConfig
+  { nodes }: StartNode,
+  { peer }: AgentConfig,
+  rttTo: (node: string) => number
 ): GivenTransports => {
-  const byAddress = new Map(nodes.map(({ id, peerPort }) => [authority(peerPort), rttMillis[id] ?? 0]))
-  const delayOf = (address: string) => byAddress.get(address.replace(/^http:\/\//, "")) ?? 0
+  const byAddress = new Map(nodes.map(({ id, peerPort }) => [authority(peerPort), id]))
+  const delayOf = (address: string) => rttTo(byAddress.get(address.replace(/^http:\/\//, "")) ?? "")
   return {
     heartbeatTransport: layerDelayed(delayOf).pipe(
       Layer.provide(HttpTransport.layerListening({ listen: peer.listen })),

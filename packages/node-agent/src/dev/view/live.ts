@@ -18,21 +18,23 @@ const homeAndClear = "\u001B[H\u001B[J"
 type Pending = Ref.Ref<PendingKey>
 
 /** Runs until q is pressed. */
-export const runLive = Effect.gen(function* () {
+export const runLive = Effect.fnUntraced(function* (pageUrl: string) {
   const { stdinIsTerminal, stdoutIsTerminal } = yield* Stdio.Stdio
   const pending = yield* Ref.make<PendingKey>(undefined)
   if ((yield* stdinIsTerminal) && (yield* stdoutIsTerminal)) {
-    return yield* Effect.raceAllFirst([pressKeys(pending), draw(pending), writeForEver])
+    return yield* Effect.raceAllFirst([pressKeys(pending), draw(pending, pageUrl), writeForEver])
   }
+  yield* Console.log(`page: ${pageUrl}`)
   return yield* Effect.raceAllFirst([typeKeys(pending), tell, writeForEver])
 })
 
-const draw = Effect.fnUntraced(function* (pending: Pending) {
+const draw = Effect.fnUntraced(function* (pending: Pending, pageUrl: string) {
   const demo = yield* Demo
   const terminal = yield* Terminal.Terminal
   const frame = Effect.gen(function* () {
     const state = yield* demo.state
-    const footer = keyHelp(yield* Ref.get(pending), Object.keys(demo.latencies))
+    const keys = keyHelp(yield* Ref.get(pending), Object.keys(demo.latencies))
+    const footer = `Open ${pageUrl} to watch, and to break things.\n${keys}`
     yield* terminal.display(`${homeAndClear}${renderView(state, yield* demo.elapsedMillis, footer)}`)
   })
   return yield* Effect.acquireUseRelease(

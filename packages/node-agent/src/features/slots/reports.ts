@@ -1,5 +1,6 @@
 /** The balance of a Valkey Cluster in the shapes of the API. */
 import {
+  type ClusterSnapshot,
   explainNode,
   explainShard,
   type PlacementUnavailable,
@@ -57,7 +58,7 @@ export const balanceReport = Effect.fnUntraced(function* (assumptions: ReadonlyA
       after,
       bound
     })),
-    moves: byWay(plan.moves),
+    moves: byWay(plan.moves, decided.snapshot),
     hot: [
       ...plan.hot.map((node) => sayHotNode(Object.assign({ unit: "slot" }, node))),
       ...explainFullPrimaries(decided.snapshot, plan, howToMakeRoom({ evicts: true })),
@@ -71,15 +72,25 @@ export const balanceReport = Effect.fnUntraced(function* (assumptions: ReadonlyA
 })
 
 /** One entry for each pair of nodes, the most slots first. */
-const byWay = (moves: ReadonlyArray<PlannedShardMove>): BalanceReport["moves"] =>
+const byWay = (moves: ReadonlyArray<PlannedShardMove>, snapshot: ClusterSnapshot): BalanceReport["moves"] =>
   [...Map.groupBy(moves, ({ from = "nobody", to }) => JSON.stringify([from, to])).values()]
     .map((group) => ({
       from: group[0]?.from ?? "nobody",
       to: group[0]?.to ?? "",
       count: group.length,
-      slots: formatSlots(group.map(({ shard }) => shard).toSorted((a, b) => a - b))
+      slots: formatSlots(group.map(({ shard }) => shard).toSorted((a, b) => a - b)),
+      bytes: memoryOf(group, snapshot)
     }))
     .toSorted((a, b) => b.count - a.count)
+
+const memoryOf = (moves: ReadonlyArray<PlannedShardMove>, { dimensions, shards }: ClusterSnapshot) => {
+  const column = dimensions.indexOf("memory")
+  const bytes = moves.reduce(
+    (sum, { shard }) => sum + (shards.load[shard * dimensions.length + column] ?? 0),
+    0
+  )
+  return column >= 0 && bytes > 0 ? Math.round(bytes) : undefined
+}
 
 const recentPlan = Effect.flatMap(Slots, ({ recent }) => Effect.mapError(recent, unavailable))
 

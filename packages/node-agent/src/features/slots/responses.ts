@@ -11,7 +11,9 @@ const SlotMove = Schema.Struct({
   to: Schema.String,
   count: Count,
   /** Such as `0-99, 105`. */
-  slots: Schema.String
+  slots: Schema.String,
+  /** The memory that they are estimated to take; absent where memory plays no part in the plan. */
+  bytes: Schema.optional(Schema.Finite)
 })
 
 /** A plan for the slots. Nodes go by the addresses of their primaries. */

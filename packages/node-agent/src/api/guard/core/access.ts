@@ -19,6 +19,8 @@ export interface Asking {
   readonly isOwnHost: boolean
   /** A browser sent it for a page: it names the page in `Origin`. */
   readonly isPage: boolean
+  /** Present if that page is the agent's own. `isLoopback`: the browser loaded it from its own machine, by a name that nobody else can have. */
+  readonly ownPage?: { readonly isLoopback: boolean } | undefined
   /** The role of its token; `unknown` for a token that is not among ours, undefined without one. */
   readonly token: Role | "unknown" | undefined
   /** It came over TLS. */
@@ -31,6 +33,8 @@ export interface AccessRules {
   readonly allowRemoteChanges: boolean
   /** Callers on other machines need a token. */
   readonly hasTokens: boolean
+  /** The names in `Host` that are answered besides this machine's own; undefined for all. */
+  readonly hosts?: ReadonlyArray<string> | undefined
   /** Routes whose changes carry secrets, such as the cluster's keys. */
   readonly secretRoutes: ReadonlySet<string>
 }
@@ -60,7 +64,36 @@ export const neededRole = ({ method, route }: Pick<Asking, "method" | "route">):
 export const refusalOf = (asking: Asking, rules: AccessRules): Refusal | undefined => {
   const needed = neededRole(asking)
   if (needed === undefined) return undefined
-  if (needed === "operator" && asking.isPage) return forbidden("web pages may not change this node")
+  return (
+    refuseHost(asking, rules) ??
+    (needed === "operator" && asking.isPage ? refusePage(asking, rules) : undefined) ??
+    refuseCaller(asking, needed, rules)
+  )
+}
+
+/** A page that had its own name point here (DNS rebinding) is known by that name. */
+const refuseHost = ({ host, isOwnHost }: Asking, { hosts }: AccessRules) =>
+  isOwnHost || hosts === undefined || hosts.some((listed) => isNamed(host, listed.toLowerCase()))
+    ? undefined
+    : forbidden(`this agent does not answer under the name "${host}"; add the name to api.hosts`)
+
+const isNamed = (host: string, listed: string): boolean => {
+  const name = host.replace(/\.$/, "")
+  return listed.startsWith("*.") ? name.endsWith(listed.slice(1)) : name === listed
+}
+
+/** A proxy on this machine makes every browser look local, so the page's own address decides whether it needs a token. */
+const refusePage = ({ isLocal, ownPage, token }: Asking, { hasTokens }: AccessRules) => {
+  if (ownPage === undefined) return forbidden("web pages may not change this node")
+  if (token !== undefined || (ownPage.isLoopback && isLocal)) return undefined
+  return hasTokens
+    ? unauthorized("to change something from this page, sign in with a token that has the role operator")
+    : forbidden(
+        "without tokens, the page can change something only at 127.0.0.1 on the node's own machine; set api.tokens_file"
+      )
+}
+
+const refuseCaller = (asking: Asking, needed: Role, rules: AccessRules): Refusal | undefined => {
   if (asking.token === undefined) return withoutToken(asking, needed, rules)
   if (asking.token === "unknown")
     return unauthorized(
@@ -84,7 +117,6 @@ const withoutToken = (asking: Asking, needed: Role, rules: AccessRules) => {
   const staysHere = changesSecrets(asking, rules)
   if (allowRemoteChanges && !staysHere) return undefined
   const orElse = hasTokens ? ", or send a token with the role operator" : orElseOpen(staysHere)
-  // A page that had its own name point here (DNS rebinding) is known by that name.
   if (!asking.isOwnHost)
     return forbidden(`"${asking.host}" is not a name of this machine; use 127.0.0.1${orElse}`)
   return asking.isLocal

@@ -1,0 +1,122 @@
+/** Everything that happened, from the three places where the API tells of it, as one list and as lanes over time. */
+import type { ShardsReport } from "@coterie/rebalancer/api/ShardsApi"
+
+import type { HistoryReport } from "../../src/features/groups/responses.ts"
+import type { MemberReport } from "../../src/features/members/responses.ts"
+import type { AgentEvent } from "../../src/runtime/events/AgentEvent.ts"
+import { describeArrival, type Tone } from "../kit.ts"
+
+/** One line of the timeline. */
+export interface Happening {
+  readonly key: string
+  /** By the agent's clock, in ms since 1970. */
+  readonly atMs: number
+  readonly kind: "member" | "leader" | "shards" | "notice"
+  readonly tone: Tone
+  readonly what: string
+  readonly why: string
+}
+
+const memberChanges = {
+  joined: ["good", "joined"],
+  updated: ["idle", "changed"],
+  restarted: ["info", "restarted"],
+  suspected: ["warn", "is suspect"],
+  recovered: ["good", "is alive again"],
+  failed: ["bad", "is dead"],
+  left: ["idle", "left"]
+} as const
+
+/** The events of members, and notices. Changes of leaders come from the history, which has their causes; `withLeaders` is for an agent without one. */
+export const fromEvents = (
+  events: ReadonlyArray<AgentEvent>,
+  withLeaders: boolean
+): ReadonlyArray<Happening> =>
+  events.flatMap((event): ReadonlyArray<Happening> => {
+    const head = { key: `event ${event.id}`, atMs: Date.parse(event.at), why: "" }
+    if (event._tag === "member") {
+      const [tone, words] = memberChanges[event.change]
+      return [{ ...head, kind: "member", tone, what: `${event.member} ${words}`, why: event.reason }]
+    }
+    if (event._tag === "notice") return [{ ...head, kind: "notice", tone: "idle", what: event.reason }]
+    // Features have further kinds of event.
+    if (!("term" in event)) return []
+    if (event.leader === undefined)
+      return [
+        {
+          ...head,
+          kind: "leader",
+          tone: "warn",
+          what: "The agents have no leader",
+          why: `term ${event.term} ended`
+        }
+      ]
+    return withLeaders
+      ? [{ ...head, kind: "leader", tone: "info", what: `${event.leader} leads the agents` }]
+      : []
+  })
+
+type Change = HistoryReport["changes"][number]
+
+const causes: Record<string, string> = {
+  operator: "an operator asked for it",
+  locality: "the agents found a better place",
+  drain: "its node is draining",
+  pin: "it is pinned there"
+}
+
+const describeCause = ({ cause, from }: Change): string => {
+  if (cause === undefined)
+    return from === undefined ? "the first leader seen" : "elected, because the leader was lost or resigned"
+  const asked = cause.who === undefined ? (causes[cause.kind] ?? cause.kind) : `${cause.who} asked for it`
+  return cause.reason === undefined ? asked : `${asked}: ${cause.reason}`
+}
+
+/** Changes of leaders, with their causes. */
+export const fromHistory = (changes: ReadonlyArray<Change>): ReadonlyArray<Happening> =>
+  changes.map((change, index) => ({
+    key: `leader ${change.group} ${change.term ?? index} ${change.to}`,
+    atMs: Date.parse(change.at),
+    kind: "leader",
+    tone: "info",
+    what: `${change.to} leads ${change.group ?? "the agents"}${change.from === undefined ? "" : `, after ${change.from}`}`,
+    why: describeCause(change)
+  }))
+
+/** Moves of shards. `readAtMs` is the agent's time of the answer. */
+export const fromShards = (spaces: ShardsReport["spaces"], readAtMs: number): ReadonlyArray<Happening> =>
+  spaces.flatMap(({ arrivals, name }) =>
+    arrivals.map((arrival) => ({
+      key: `shards ${name} ${arrival.owner} ${arrival.shards.join()}`,
+      atMs: readAtMs - arrival.ageMs,
+      kind: "shards",
+      tone: arrival.owner === undefined ? "warn" : "info",
+      what: `${name}: ${describeArrival(arrival)}`,
+      why: arrival.reason
+    }))
+  )
+
+/** From `fromMs` until the next stretch, a lane has this value. */
+export interface Stretch<Value extends string> {
+  readonly fromMs: number
+  readonly value: Value
+  readonly why: string
+}
+
+/** The states of a member, oldest first, as far back as the events go. */
+export const stretchesOfMember = (
+  { id, reason = "", sinceMs, state }: MemberReport,
+  events: ReadonlyArray<AgentEvent>,
+  readAtMs: number
+): ReadonlyArray<Stretch<MemberReport["state"]>> => {
+  const changes = events.flatMap((event) =>
+    event._tag === "member" && event.member === id && event.from !== event.to
+      ? { fromMs: Date.parse(event.at), value: event.to, why: event.reason }
+      : []
+  )
+  return changes.length > 0 ? changes : [{ fromMs: readAtMs - sinceMs, value: state, why: reason }]
+}
+
+/** The leaders of one group, oldest first. */
+export const stretchesOfLeaders = (changes: ReadonlyArray<Change>): ReadonlyArray<Stretch<string>> =>
+  changes.map((change) => ({ fromMs: Date.parse(change.at), value: change.to, why: describeCause(change) }))

@@ -1,0 +1,42 @@
+/** Where a group's leader is, against where it could be. */
+import type { Group, Replica } from "./readings.ts"
+
+/** A group's leader and its best place, as far as they are known. */
+export interface Placement {
+  readonly leader: Replica | undefined
+  readonly best: Replica | undefined
+  /** A write takes clearly longer than at the best place: by a fifth and by 5 ms. */
+  readonly isFar: boolean
+}
+
+/** Whether leadership can be handed to the replica. */
+export const mayLead = ({ answers, draining, role }: Replica): boolean =>
+  role !== "nonVoter" && answers !== false && draining !== true
+
+/** The placement of one group. */
+export const placementOf = ({ replicas }: Group): Placement => {
+  const leader = replicas.find(({ role }) => role === "leader")
+  const [best] = replicas
+    .filter((replica) => mayLead(replica) && replica.writeMs !== undefined)
+    .toSorted((a, b) => (a.writeMs ?? 0) - (b.writeMs ?? 0))
+  const [now, least] = [leader?.writeMs ?? 0, best?.writeMs ?? Infinity]
+  return { leader, best, isFar: now - least > Math.max(5, now / 5) }
+}
+
+/** People know a replica by its node. */
+export const nameOf = ({ agents, id }: Replica): string => agents[0] ?? id
+
+/** How many groups each node leads. */
+export const leadersByNode = (
+  groups: ReadonlyArray<Group>
+): ReadonlyMap<string, { leads: number; replicas: number }> => {
+  const counts = new Map<string, { leads: number; replicas: number }>()
+  for (const replica of groups.flatMap(({ replicas }) => replicas)) {
+    const { leads = 0, replicas = 0 } = counts.get(nameOf(replica)) ?? {}
+    counts.set(nameOf(replica), {
+      leads: leads + (replica.role === "leader" ? 1 : 0),
+      replicas: replicas + 1
+    })
+  }
+  return counts
+}

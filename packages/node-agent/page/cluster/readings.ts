@@ -1,0 +1,50 @@
+/** The answers that several views read, typed by the API's contract. */
+import type { ShardsReport } from "@coterie/rebalancer/api/ShardsApi"
+
+import type { decommissionStatus } from "../../src/features/decommission/status.ts"
+import type { OverridesReport } from "../../src/features/drain/responses.ts"
+import type { overridesStatus } from "../../src/features/drain/status.ts"
+import type { backendStatus } from "../../src/features/groups/status.ts"
+import type { localityStatus } from "../../src/features/locality/status.ts"
+import type { MembersReport } from "../../src/features/members/responses.ts"
+import type { ValkeyStoreReport } from "../../src/features/slots/responses.ts"
+import type { valkeyStatus } from "../../src/features/slots/status.ts"
+import type { StatusReport } from "../../src/runtime/status/responses.ts"
+import { type Reading, useReading } from "../kit.ts"
+
+/** The status with the fields of the built-in features. */
+export interface Status extends StatusReport {
+  readonly backend?: typeof backendStatus.schema.Type
+  readonly locality?: typeof localityStatus.schema.Type
+  readonly valkey?: typeof valkeyStatus.schema.Type
+  readonly decided?: typeof overridesStatus.schema.Type
+  readonly decommission?: typeof decommissionStatus.schema.Type
+}
+
+/** One group of the engine. */
+export type Group = ValkeyStoreReport["groups"][number]
+
+/** One replica of a group. */
+export type Replica = Group["replicas"][number]
+
+/** The agent at a glance. */
+export const useStatus = () => useReading<Status>("v1/status")
+
+/** Every member. */
+export const useMembers = () => useReading<MembersReport>("v1/members", 5000)
+
+/** The engine's groups, or the Valkey Cluster. */
+export const useStore = () => useReading<ValkeyStoreReport>("v1/store", 5000)
+
+/** What operators decided, from the agent's own copy, which needs no leader. */
+export const useSteering = () => useReading<OverridesReport>("v1/steering/local", 10_000)
+
+/** The shards of users' programs. Only an election with fencing tokens coordinates any. */
+export const useShards = (): Reading<ShardsReport> => {
+  const { election } = useStatus().data ?? {}
+  const canHave = election?.strategy === "leased" || election?.strategy === "lease"
+  return useReading<ShardsReport>(canHave ? "v1/shards" : undefined, 5000)
+}
+
+/** The path of a node's drain. */
+export const drainPath = (node: string): string => `v1/members/${encodeURIComponent(node)}/drain`

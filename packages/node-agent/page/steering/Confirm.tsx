@@ -1,0 +1,245 @@
+/** Every change goes through this dialog: it shows what will happen and the command that does the same, and then does exactly that. */
+import { signal } from "@preact/signals"
+import type { ComponentChildren } from "preact"
+import { useEffect, useRef, useState } from "preact/hooks"
+
+import { readOnlyHeader, reasonHeader } from "../../src/api/guard/callerHeaders.ts"
+import {
+  ask,
+  type Failure,
+  failureOf,
+  lastHeaders,
+  Note,
+  type Question,
+  readAgain,
+  sentence,
+  type Tone
+} from "../kit.ts"
+import { Dialog } from "./Dialog.tsx"
+import { isSigningIn } from "./SignIn.tsx"
+
+/** How a change ended. */
+export interface Outcome {
+  readonly tone: Tone
+  readonly text: string
+}
+
+/** Sends a request that changes something, with the operator's reason. */
+export type Send = <Answer>(method: "POST" | "DELETE", path: string, body?: object) => Promise<Answer>
+
+/** A change, fixed when it is shown: later updates of the page do not alter it. */
+export interface Preview {
+  readonly effects: ComponentChildren
+  /** The arguments of `coterie`. */
+  readonly command: ReadonlyArray<string>
+  /** Why it cannot be done now. */
+  readonly obstacle?: string | undefined
+  readonly carryOut: (send: Send) => Promise<Outcome>
+}
+
+/** What a button proposes. */
+export interface Change {
+  readonly title: string
+  /** The label of the button that confirms. */
+  readonly verb: string
+  /** One choice that the operator makes first. The first value is the default. */
+  readonly choice?: { readonly label: string; readonly values: ReadonlyArray<string> }
+  readonly preview: (chosen: string) => Preview | Promise<Preview>
+}
+
+/** The change whose dialog is open. */
+export const proposed = signal<Change | undefined>(undefined)
+
+/** How the latest change ended. */
+export const latestOutcome = signal<Outcome | undefined>(undefined)
+
+/** Why this user may not change anything, or undefined. */
+export const whyReadOnly = (): string | undefined => {
+  const reason = lastHeaders.value.get(readOnlyHeader)
+  return reason === null ? undefined : decodeURIComponent(reason)
+}
+
+interface ProposeProps {
+  readonly change: Change
+  /** Its full name, where the label alone does not say what it acts on. */
+  readonly name?: string
+  readonly isPrimary?: boolean
+  readonly children: string
+}
+
+/** A button that opens the dialog. */
+export const Propose = ({ change, children, isPrimary = false, name }: ProposeProps) => (
+  <button
+    class={isPrimary ? "primary" : undefined}
+    aria-label={name}
+    onClick={() => (proposed.value = change)}
+  >
+    {children}
+  </button>
+)
+
+const close = () => void (proposed.value = undefined)
+
+/** A word as a shell takes it. */
+const quoted = (word: string): string =>
+  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`
+
+/** The second click of a double click must not confirm a dialog that the first one opened. */
+const readingTimeMs = 400
+
+const usePreview = (change: Change, chosen: string, attempt: number) => {
+  const [state, setState] = useState<{ preview?: Preview; failure?: Failure; isRead?: boolean }>({})
+  useEffect(() => {
+    let isCurrent = true
+    const show = (next: typeof state) => isCurrent && setState(next)
+    const load = async () => {
+      const preview = await change.preview(chosen)
+      show({ preview })
+      setTimeout(() => show({ preview, isRead: true }), readingTimeMs)
+    }
+    setState({})
+    load().catch((error: unknown) => show({ failure: failureOf(error) }))
+    return () => void (isCurrent = false)
+  }, [change, chosen, attempt])
+  return state
+}
+
+const sendWith =
+  (reason: string): Send =>
+  (method, path, body) => {
+    const headers = { [reasonHeader]: encodeURIComponent(reason.toWellFormed()) }
+    const question: Question = { method, headers, timeoutMs: 45_000, ...(body && { body }) }
+    return ask(path, question)
+  }
+
+const describeFailure = ({ message, status }: Failure): string =>
+  status === 0 ? `The change may or may not have happened: ${sentence(message)}` : sentence(message)
+
+/** The dialog of one change. */
+export const Confirm = ({ change }: { readonly change: Change }) => {
+  const [chosen, choose] = useState(change.choice?.values[0] ?? "")
+  const [reason, setReason] = useState("")
+  const [attempt, setAttempt] = useState(0)
+  const [sent, setSent] = useState<"waiting" | Failure>()
+  const isSending = useRef(false)
+  const { failure, isRead = false, preview } = usePreview(change, chosen, attempt)
+  const readOnly = whyReadOnly()
+  const isReady = isRead && preview?.obstacle === undefined && readOnly === undefined && sent === undefined
+
+  const submit = async () => {
+    if (!isReady || preview === undefined || isSending.current) return
+    isSending.current = true
+    setSent("waiting")
+    try {
+      latestOutcome.value = await preview.carryOut(sendWith(reason.trim()))
+      if (proposed.peek() === change) close()
+    } catch (error) {
+      setSent(failureOf(error))
+      if (proposed.peek() !== change)
+        latestOutcome.value = { tone: "bad", text: describeFailure(failureOf(error)) }
+    }
+    isSending.current = false
+    readAgain()
+  }
+  const error = typeof sent === "object" ? describeFailure(sent) : failure && sentence(failure.message)
+
+  return (
+    <Dialog title={change.title} onClose={close} onSubmit={() => void submit()} isBusy={sent === "waiting"}>
+      <Choice choice={change.choice} chosen={chosen} choose={choose} />
+      {preview === undefined ? (
+        failure === undefined && <p class="why">Asking the agent what would happen…</p>
+      ) : (
+        <Effects preview={preview} />
+      )}
+      <label>
+        Reason, for the audit log (optional)
+        <input
+          maxLength={256}
+          value={reason}
+          onInput={({ currentTarget }) => setReason(currentTarget.value)}
+        />
+      </label>
+      {preview !== undefined && <Command words={preview.command} reason={reason.trim()} />}
+      <Obstacles readOnly={readOnly} error={error} />
+      <footer>
+        {readOnly !== undefined && (
+          <button type="button" onClick={() => (isSigningIn.value = true)}>
+            Sign in
+          </button>
+        )}
+        {error !== undefined && (
+          <button type="button" onClick={() => (setSent(undefined), setAttempt(attempt + 1))}>
+            Check again
+          </button>
+        )}
+        <button type="button" onClick={close}>
+          {sent === undefined ? "Cancel" : "Close"}
+        </button>
+        <button class="primary" aria-disabled={!isReady}>
+          {sent === "waiting" ? "Working…" : change.verb}
+        </button>
+      </footer>
+    </Dialog>
+  )
+}
+
+interface ChoiceProps {
+  readonly choice: Change["choice"]
+  readonly chosen: string
+  readonly choose: (value: string) => void
+}
+
+const Choice = ({ choice, choose, chosen }: ChoiceProps) =>
+  choice === undefined ? null : (
+    <label>
+      {choice.label}
+      <select value={chosen} onChange={({ currentTarget }) => choose(currentTarget.value)}>
+        {choice.values.map((value) => (
+          <option key={value}>{value}</option>
+        ))}
+      </select>
+    </label>
+  )
+
+const Effects = ({ preview: { effects, obstacle } }: { readonly preview: Preview }) => (
+  <div class="body">
+    {effects}
+    {obstacle !== undefined && <Note tone="bad">{sentence(obstacle)}</Note>}
+  </div>
+)
+
+const Command = ({ reason, words }: { readonly words: ReadonlyArray<string>; readonly reason: string }) => (
+  <div>
+    <h3>The same on the command line</h3>
+    <pre>{["coterie", ...words, ...(reason === "" ? [] : ["--reason", reason])].map(quoted).join(" ")}</pre>
+  </div>
+)
+
+const Obstacles = ({ error, readOnly }: Record<"error" | "readOnly", string | undefined>) => (
+  <div role="alert">
+    {readOnly !== undefined && <Note tone="info">Read-only: {sentence(readOnly)}</Note>}
+    {error !== undefined && <Note tone="bad">{error}</Note>}
+  </div>
+)
+
+/** Says how the latest change ended. Good news goes away by itself. */
+export const Toast = () => {
+  const outcome = latestOutcome.value
+  const dismiss = () => void (latestOutcome.value = undefined)
+  useEffect(() => {
+    const timer = outcome?.tone === "good" ? setTimeout(dismiss, 8000) : undefined
+    return () => clearTimeout(timer)
+  }, [outcome])
+  return (
+    <div role="status">
+      {outcome !== undefined && (
+        <div class="toast">
+          <Note tone={outcome.tone}>{outcome.text}</Note>
+          <button class="quiet" onClick={dismiss}>
+            Dismiss
+          </button>
+        </div>
+      )}
+    </div>
+  )
+}

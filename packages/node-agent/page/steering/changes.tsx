@@ -1,0 +1,237 @@
+/** The changes that the page offers. */
+import { listed } from "../../src/core/listed.ts"
+import type { NodeDrainReport, Workload } from "../../src/features/drain/responses.ts"
+import type { GroupTransferReport } from "../../src/features/groups/responses.ts"
+import type { BalanceReport } from "../../src/features/slots/responses.ts"
+import { nameOf, placementOf } from "../cluster/placement.ts"
+import { drainPath, type Group, type Replica } from "../cluster/readings.ts"
+import { ask, bytes, counted, duration, millis, Note, sentence, sum, whole } from "../kit.ts"
+import type { Change, Outcome, Send } from "./Confirm.tsx"
+
+/** Sends one request, whose success needs no reading. */
+const simply =
+  (text: string, ...request: Parameters<Send>) =>
+  async (send: Send): Promise<Outcome> => {
+    await send(...request)
+    return { tone: "good", text }
+  }
+
+const [unpinned, pinned] = ["Let the agents move it again", "Pin it there"]
+
+/** Hands a group's leadership to a replica. */
+export const handOver = (group: Group, to: Replica, agentsAct: boolean): Change => ({
+  title: `Hand ${group.group} over to ${nameOf(to)}`,
+  verb: "Hand over",
+  ...(agentsAct && { choice: { label: "Afterwards", values: [unpinned, pinned] } }),
+  preview: (chosen) => {
+    const { leader } = placementOf(group)
+    const stay = chosen === pinned
+    const [now, then] = [leader?.writeMs, to.writeMs]
+    return {
+      effects: (
+        <>
+          <p>
+            {nameOf(to)} takes over{leader && ` from ${nameOf(leader)}`}. Writes pause until it leads.
+          </p>
+          {now !== undefined && then !== undefined && (
+            <Note tone={then > 1.25 * now + 5 ? "warn" : "info"}>
+              A write is expected to take {millis(then)} instead of {millis(now)}.
+            </Note>
+          )}
+        </>
+      ),
+      command: ["leader", group.group, "--transfer", to.id, ...(stay ? ["--stay"] : [])],
+      carryOut: async (send) => {
+        const path = `v1/groups/${encodeURIComponent(group.group)}/transfer`
+        return describeTransfer(group, await send("POST", path, { to: to.id, ...(stay && { stay }) }))
+      }
+    }
+  }
+})
+
+const describeTransfer = (
+  { group, replicas }: Group,
+  { leader, next, outcome, to }: GroupTransferReport
+): Outcome => {
+  const named = (id = "no node") => replicas.filter((replica) => replica.id === id).map(nameOf)[0] ?? id
+  if (outcome === "unknown")
+    return { tone: "warn", text: `${group} has no known leader yet. The transfer may still succeed.` }
+  if (outcome !== "moved")
+    return { tone: "warn", text: `${named(leader)} leads ${group} instead of ${named(to)}.` }
+  const later = next === undefined ? "" : ` ${named(next.leader)} takes over again in ${duration(next.inMs)}.`
+  return { tone: "good", text: `${named(leader)} now leads ${group}.${later}` }
+}
+
+/** Hands the agents' own leadership to one of these nodes. */
+export const handOverAgents = (candidates: ReadonlyArray<string>): Change => ({
+  title: "Hand over the agents' leadership",
+  verb: "Hand over",
+  choice: { label: "To", values: candidates },
+  preview: (to) => ({
+    effects: (
+      <p>
+        The agents' leader resigns in favour of {to}, which then coordinates moves. The engine's leaders stay
+        where they are.
+      </p>
+    ),
+    command: ["leader", "--transfer", to],
+    carryOut: simply(`The agents' leader is handing over to ${to}.`, "POST", "v1/leader/transfer", { to })
+  })
+})
+
+/** "the agents' leadership", "the leader of group orders", "shards: 8 of rooms". */
+export const describeWorkload = ({ count, kind, name }: Workload): string => {
+  if (kind === "leadership") return "the agents' leadership"
+  if (kind === "group") return `the leader of group ${name}`
+  if (kind === "slots" && count !== undefined) return counted(count, "slot")
+  return kind === "shards"
+    ? name.replace(/^\d+/, (digits) => counted(Number(digits), "shard"))
+    : `${kind} of ${name}`
+}
+
+/** What is on a node, in part of a sentence. */
+export const describeHolds = (holds: ReadonlyArray<Workload>): string => {
+  const groups = holds.filter(({ kind }) => kind === "group")
+  const isMany = groups.length > 3
+  const single = isMany ? holds.filter(({ kind }) => kind !== "group") : holds
+  return listed([
+    ...(isMany ? [`the leaders of ${whole(groups.length)} groups`] : []),
+    ...single.map(describeWorkload)
+  ])
+}
+
+/** Why work stays on a node, and what a drain leads to. */
+export const DrainNotes = ({ report: { holds, notes = [] } }: { readonly report: NodeDrainReport }) => (
+  <>
+    {[...new Set(holds.flatMap(({ stays, waitsFor }) => stays ?? waitsFor ?? []))]
+      .slice(0, 5)
+      .map((reason) => (
+        <Note key={reason} tone="warn">
+          {sentence(reason)}
+        </Note>
+      ))}
+    {notes.map((note) => (
+      <Note key={note} tone="info">
+        {sentence(note)}
+      </Note>
+    ))}
+  </>
+)
+
+/** Moves a node's work to other nodes. */
+export const drain = (node: string): Change => ({
+  title: `Drain ${node}`,
+  verb: "Drain",
+  preview: async () => {
+    const report = await ask<NodeDrainReport>(drainPath(node))
+    return {
+      effects: (
+        <>
+          <p>
+            {report.holds.length === 0
+              ? `Nothing is on ${node} now.`
+              : `This moves ${describeHolds(report.holds)} to other nodes.`}{" "}
+            The node gets no work until you undrain it.
+          </p>
+          <DrainNotes report={report} />
+        </>
+      ),
+      obstacle: report.refusal,
+      command: ["drain", node],
+      carryOut: simply(`${node} is draining. Operations shows its progress.`, "POST", drainPath(node))
+    }
+  }
+})
+
+/** Lets a node have work again. */
+export const undrain = (node: string): Change => ({
+  title: `Undrain ${node}`,
+  verb: "Undrain",
+  preview: () => ({
+    effects: <p>{node} may get leaders, slots and shards again.</p>,
+    command: ["undrain", node],
+    carryOut: simply(`${node} is no longer drained.`, "DELETE", drainPath(node))
+  })
+})
+
+const pauses: Record<string, number> = {
+  "30m": 1_800_000,
+  "2h": 7_200_000,
+  "8h": 28_800_000,
+  "1d": 86_400_000
+}
+
+/** Stops automatic moves for a while. */
+export const pause: Change = {
+  title: "Pause automatic moves",
+  verb: "Pause",
+  choice: { label: "For", values: Object.keys(pauses) },
+  preview: (length) => ({
+    effects: (
+      <p>
+        The agents move no leader, slot or shard to improve its place. Fail-overs, drains and moves by hand
+        continue.
+      </p>
+    ),
+    command: ["pause", "--for", length],
+    carryOut: simply("Automatic moves are paused.", "POST", "v1/pause", { forMs: pauses[length] })
+  })
+}
+
+/** Ends the pause. */
+export const resume: Change = {
+  title: "Resume automatic moves",
+  verb: "Resume",
+  preview: () => ({
+    effects: <p>The agents may move leaders, slots and shards again.</p>,
+    command: ["resume"],
+    carryOut: simply("Automatic moves have resumed.", "DELETE", "v1/pause")
+  })
+}
+
+/** Measures the Valkey Cluster for some seconds, and plans. */
+export const askForPlan = () => ask<BalanceReport>("v1/balance", { timeoutMs: 60_000 })
+
+/** Plans anew, because plans expire, and applies the plan that the dialog shows by its id. */
+export const applyPlan: Change = {
+  title: "Apply the plan",
+  verb: "Move the slots",
+  preview: async () => {
+    const { moves, obstacle, plan } = await askForPlan()
+    const slots = counted(sum(moves.map(({ count }) => count)), "slot")
+    return {
+      effects: (
+        <>
+          <p>As measured just now, the plan moves {slots}. Clients are redirected as each slot arrives.</p>
+          <ul class="moves" tabIndex={0} aria-label="Moves">
+            {moves.map(({ bytes: size, count, from, to }) => (
+              <li key={`${from} ${to}`}>
+                {counted(count, "slot")}
+                {size !== undefined && ` (${bytes(size)})`} from {from} to {to}
+              </li>
+            ))}
+          </ul>
+        </>
+      ),
+      obstacle: obstacle ?? (moves.length === 0 ? "No slot needs to move" : undefined),
+      command: ["rebalance", "apply"],
+      carryOut: simply(`Moving ${slots}. Operations shows the progress.`, "POST", "v1/balance/run", { plan })
+    }
+  }
+}
+
+/** Stops the plan that is being carried out. */
+export const stopPlan: Change = {
+  title: "Stop moving slots",
+  verb: "Stop",
+  preview: () => ({
+    effects: (
+      <p>
+        Migrations in progress finish, and the other slots stay where they are. On the command line, Ctrl-C
+        stops the command below.
+      </p>
+    ),
+    command: ["rebalance", "apply"],
+    carryOut: simply("The plan is stopping.", "DELETE", "v1/balance/run")
+  })
+}

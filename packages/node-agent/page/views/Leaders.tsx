@@ -1,0 +1,212 @@
+/** Where each group's leader sits, what a write costs there and at every other place, and why it stays. */
+import { useRef, useState } from "preact/hooks"
+
+import type { ExplainGroupReport } from "../../src/features/locality/responses.ts"
+import { mayLead, nameOf, placementOf } from "../cluster/placement.ts"
+import { type Group, type Replica, type Status, useMembers, type useStore } from "../cluster/readings.ts"
+import {
+  Badge,
+  Bar,
+  byName,
+  Card,
+  type Column,
+  counted,
+  Empty,
+  largest,
+  millis,
+  Name,
+  sentence,
+  State,
+  Table,
+  useReading,
+  whole
+} from "../kit.ts"
+import { handOver } from "../steering/changes.tsx"
+import { Propose } from "../steering/Confirm.tsx"
+
+interface LeadersProps {
+  readonly status: Status
+  readonly store: ReturnType<typeof useStore>
+}
+
+const needsLook = (group: Group): boolean => group.leader === undefined || placementOf(group).isFar
+
+/** One group in detail; with several, also the list to choose from. */
+export const Leaders = ({ status, store }: LeadersProps) => {
+  const groups = store.data?.groups ?? []
+  const [chosen, choose] = useState<string>()
+  // The first choice is kept, so that the detail does not change under its reader.
+  const first = useRef<string>(undefined)
+  first.current ??= (groups.find(needsLook) ?? groups[0])?.group
+  const group = groups.find(({ group }) => group === (chosen ?? first.current)) ?? groups[0]
+  if (group === undefined)
+    return (
+      <Card title="Leaders" from={store}>
+        <Empty>The engine has no groups yet.</Empty>
+      </Card>
+    )
+  const detail = <Places status={status} store={store} group={group} />
+  return groups.length === 1 ? (
+    detail
+  ) : (
+    <div class="pair">
+      <GroupList store={store} groups={groups} chosen={group} choose={choose} />
+      {detail}
+    </div>
+  )
+}
+
+interface GroupListProps {
+  readonly store: LeadersProps["store"]
+  readonly groups: ReadonlyArray<Group>
+  readonly chosen: Group
+  readonly choose: (group: string) => void
+}
+
+const GroupList = ({ choose, chosen, groups, store }: GroupListProps) => {
+  const [isNarrowed, narrow] = useState(false)
+  const misplaced = groups.filter(needsLook)
+  const rows = (isNarrowed ? misplaced : groups)
+    .map((group) => ({ name: group.group, ...placementOf(group) }))
+    .toSorted((a, b) => byName(a.name, b.name))
+  return (
+    <Card
+      title="Leaders"
+      about={counted(groups.length, "group")}
+      from={store}
+      actions={
+        <button aria-pressed={isNarrowed} onClick={() => narrow(!isNarrowed)}>
+          Far or leaderless: {whole(misplaced.length)}
+        </button>
+      }
+    >
+      <Table
+        of="groups"
+        rows={rows}
+        pageSize={6}
+        keyOf={({ name }) => name}
+        textOf={({ leader, name }) => `${name} ${leader && nameOf(leader)}`}
+        columns={[
+          {
+            title: "Group",
+            cell: ({ name }) => (
+              <button aria-pressed={name === chosen.group} onClick={() => choose(name)}>
+                <Name>{name}</Name>
+              </button>
+            )
+          },
+          {
+            title: "Leader",
+            cell: ({ leader }) =>
+              leader === undefined ? <State tone="bad">none</State> : <Name>{nameOf(leader)}</Name>
+          },
+          {
+            title: "A write",
+            kind: "number",
+            cell: ({ isFar, leader }) => (
+              <>
+                {isFar && <Badge tone="warn">far</Badge>} {costOf(leader)}
+              </>
+            )
+          },
+          { title: "At best", kind: "number minor", cell: ({ best }) => costOf(best) }
+        ]}
+      />
+    </Card>
+  )
+}
+
+const costOf = (replica: Replica | undefined): string =>
+  replica?.writeMs === undefined ? "–" : millis(replica.writeMs)
+
+const Places = ({ group, status, store }: LeadersProps & { readonly group: Group }) => {
+  const path = `v1/explain/group?group=${encodeURIComponent(group.group)}`
+  const why = useReading<ExplainGroupReport>(status.locality === undefined ? undefined : path, 5000)
+  const zones = new Map(useMembers().data?.members.map(({ id, zone }) => [id, zone]))
+  return (
+    <Card
+      title={
+        <>
+          Leader of <Name>{group.group}</Name>
+        </>
+      }
+      about={`${group.alive} of ${counted(group.replicas.filter(({ role }) => role !== "nonVoter").length, "voter")} answer, ${group.needed} needed`}
+      from={store}
+    >
+      <Table
+        of={`replicas of ${group.group}`}
+        rows={group.replicas.toSorted((a, b) => byName(nameOf(a), nameOf(b)))}
+        keyOf={({ id }) => id}
+        columns={placeColumns(group, zones, status.locality?.mode === "act")}
+      />
+      {why.data !== undefined && why.failure === undefined && (
+        <p class="foot">
+          <strong>Why here:</strong> {sentence(why.data.explanation.summary)}
+        </p>
+      )}
+    </Card>
+  )
+}
+
+const placeColumns = (
+  group: Group,
+  zones: ReadonlyMap<string, string | undefined>,
+  agentsAct: boolean
+): ReadonlyArray<Column<Replica>> => {
+  const { best, isFar, leader } = placementOf(group)
+  const max = largest(group.replicas.map(({ writeMs = 0 }) => writeMs))
+  const isAdvised = (replica: Replica) => isFar && replica === best
+  const toneOf = (replica: Replica) =>
+    replica === leader ? (isFar ? "warn" : "info") : isAdvised(replica) ? "good" : "idle"
+  return [
+    {
+      title: "Place",
+      cell: (replica) => (
+        <>
+          <Name>{nameOf(replica)}</Name>
+          {replica === leader && <Badge tone={toneOf(replica)}>leader</Badge>}
+          {isAdvised(replica) && <Badge tone="good">best</Badge>}
+          {replica.role === "nonVoter" && <Badge tone="idle">no vote</Badge>}
+          {replica.draining === true && <Badge tone="idle">draining</Badge>}
+        </>
+      )
+    },
+    {
+      title: "Zone",
+      kind: "minor",
+      when: group.replicas.some((replica) => zones.get(nameOf(replica)) !== undefined),
+      cell: (replica) => <Name>{zones.get(nameOf(replica)) ?? ""}</Name>
+    },
+    {
+      title: "A write, if it led",
+      kind: "wide",
+      cell: (replica) =>
+        replica.answers === false ? (
+          <span title={replica.detail}>
+            <State tone="bad">does not answer</State>
+          </span>
+        ) : replica.writeMs === undefined ? (
+          <span class="why">not measured</span>
+        ) : (
+          <Bar value={replica.writeMs} max={max} tone={toneOf(replica)}>
+            {costOf(replica)}
+          </Bar>
+        )
+    },
+    {
+      title: "Actions",
+      kind: "buttons",
+      cell: (replica) =>
+        replica !== leader &&
+        mayLead(replica) && (
+          <Propose
+            change={handOver(group, replica, agentsAct)}
+            name={`Hand over to ${nameOf(replica)}`}
+            isPrimary={isAdvised(replica)}
+          >
+            Hand over
+          </Propose>
+        )
+    }
+  ]
+}

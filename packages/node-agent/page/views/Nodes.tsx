@@ -1,0 +1,164 @@
+/** Every node: its zone, its state and why, and what it carries. */
+import type { MemberReport } from "../../src/features/members/responses.ts"
+import { leadersByNode } from "../cluster/placement.ts"
+import { type Status, useMembers, useShards, useSteering, useStore } from "../cluster/readings.ts"
+import {
+  Badge,
+  byName,
+  Card,
+  type Column,
+  counted,
+  duration,
+  millis,
+  Name,
+  State,
+  Table,
+  type Tone,
+  whole
+} from "../kit.ts"
+import { drain, handOverAgents, undrain } from "../steering/changes.tsx"
+import { Propose } from "../steering/Confirm.tsx"
+
+/** How each state of a member is drawn. */
+export const memberTones: Record<MemberReport["state"], Tone> = {
+  alive: "good",
+  suspect: "warn",
+  dead: "bad",
+  left: "idle"
+}
+
+/** The card of nodes, ordered by zone and name, so that no row moves when a state changes. */
+export const Nodes = ({ status }: { readonly status: Status }) => {
+  const reading = useMembers()
+  const members =
+    reading.data?.members.toSorted((a, b) => byName(a.zone ?? "", b.zone ?? "") || byName(a.id, b.id)) ?? []
+  const zones = new Set(members.flatMap(({ zone }) => zone ?? [])).size
+  const successors = members.filter(
+    ({ draining, leader, state }) => state === "alive" && !leader && draining !== true
+  )
+  const drained = new Set(status.decided?.drained)
+  const isSteered = useSteering().data !== undefined
+  const work = useWorkColumns()
+  if (reading.failure?.status === 404) return null
+  return (
+    <Card
+      title="Nodes"
+      about={reading.data && `${whole(members.length)}${zones > 0 ? ` in ${counted(zones, "zone")}` : ""}`}
+      from={reading}
+      actions={
+        status.election?.leader !== undefined &&
+        successors.length > 0 && (
+          <Propose change={handOverAgents(successors.map(({ id }) => id))}>Change the agents' leader</Propose>
+        )
+      }
+    >
+      <Table
+        of="nodes"
+        rows={members}
+        keyOf={({ id }) => id}
+        textOf={({ id, state, zone = "" }) => `${id} ${zone} ${state} ${drained.has(id) ? "drained" : ""}`}
+        columns={[
+          {
+            title: "Node",
+            cell: ({ id, leader }) => (
+              <>
+                <Name>{id}</Name>
+                {leader && <Badge tone="info">leads the agents</Badge>}
+              </>
+            )
+          },
+          { title: "Zone", when: zones > 0, kind: "minor", cell: ({ zone = "" }) => <Name>{zone}</Name> },
+          {
+            title: "State",
+            kind: "wide",
+            cell: (member) => <MemberState member={member} isDrained={drained.has(member.id)} />
+          },
+          ...work,
+          {
+            title: `From ${status.node}`,
+            kind: "number minor",
+            when: members.some(({ rttMs }) => rttMs !== undefined),
+            cell: ({ rttMs, state }) => (rttMs === undefined || state !== "alive" ? "" : millis(rttMs))
+          },
+          {
+            title: "Version",
+            kind: "minor",
+            when: new Set(members.flatMap(({ version }) => version ?? [])).size > 1,
+            cell: ({ version = "" }) => <Name>{version}</Name>
+          },
+          {
+            title: "Actions",
+            kind: "buttons",
+            when: isSteered,
+            cell: ({ id }) => <DrainButton node={id} isDrained={drained.has(id)} />
+          }
+        ]}
+      />
+    </Card>
+  )
+}
+
+/** Drains the node, or takes its drain back. */
+export const DrainButton = ({ isDrained, node }: { readonly node: string; readonly isDrained: boolean }) => {
+  const change = isDrained ? undrain(node) : drain(node)
+  return (
+    <Propose change={change} name={change.title}>
+      {change.verb}
+    </Propose>
+  )
+}
+
+const MemberState = ({
+  isDrained,
+  member
+}: {
+  readonly member: MemberReport
+  readonly isDrained: boolean
+}) => {
+  const { draining, reach, reason, sinceMs, state, tags } = member
+  const labels = Object.entries(tags)
+    .filter(([key]) => key !== "zone")
+    .map(([key, value]) => `${key}=${value}`)
+  return (
+    <>
+      <State tone={memberTones[state]}>{state}</State>
+      {(isDrained || draining === true) && <Badge tone="info">{isDrained ? "drained" : "draining"}</Badge>}
+      {state === "alive" && reach === "unreachable" && <Badge tone="warn">unreachable</Badge>}
+      {state !== "alive" && (
+        <span class="why">
+          {" "}
+          for {duration(sinceMs)}
+          {reason !== undefined && `: ${reason}`}
+        </span>
+      )}
+      {state === "alive" && labels.length > 0 && (
+        <span class="why labels minor">
+          <Name>{labels.join(" ")}</Name>
+        </span>
+      )}
+    </>
+  )
+}
+
+/** A column for each kind of work that this deployment has. */
+const useWorkColumns = (): ReadonlyArray<Column<MemberReport>> => {
+  const { groups = [], valkey } = useStore().data ?? {}
+  const processes = useShards().data?.spaces.flatMap((space) => space.processes) ?? []
+  const leaders = leadersByNode(groups)
+  const shardsOf = (id: string) =>
+    processes.reduce((all, { node, shards }) => all + (node === id ? shards : 0), 0)
+  const slotsOf = (id: string) => {
+    const shard = valkey?.shards.find(({ servers }) => servers.some(({ agents }) => agents.includes(id)))
+    return shard && (shard.servers[0]?.agents.includes(id) === true ? whole(shard.slots) : "replica")
+  }
+  return [
+    {
+      title: "Leaders",
+      kind: "number minor",
+      when: groups.length > 0,
+      cell: ({ id }) => whole(leaders.get(id)?.leads ?? 0)
+    },
+    { title: "Slots", kind: "number", when: valkey !== undefined, cell: ({ id }) => slotsOf(id) },
+    { title: "Shards", kind: "number", when: processes.length > 0, cell: ({ id }) => whole(shardsOf(id)) }
+  ]
+}

@@ -1,0 +1,44 @@
+/** How things are, in one sentence, and below it each problem. */
+import type { ComponentChildren } from "preact"
+
+import { sentence } from "./format.ts"
+import { Icon, Note, type Tone } from "./marks.tsx"
+
+interface VerdictProps {
+  readonly tone: Tone
+  readonly headline: string
+  readonly facts: string
+  readonly problems: ReadonlyArray<string>
+  readonly children?: ComponentChildren
+}
+
+const problemsShown = 6
+
+/** The first thing on the page. */
+export const Verdict = ({ children, facts, headline, problems, tone }: VerdictProps) => {
+  const lines = [...new Set(problems)].map((problem) => (
+    <Note key={problem} tone="warn">
+      {sentence(problem)}
+    </Note>
+  ))
+  return (
+    <section class="verdict">
+      <Icon tone={tone} />
+      <div>
+        <h2 aria-live="polite">
+          <span class="earlier">Last seen: </span>
+          {headline}
+        </h2>
+        <p class="facts">{facts}</p>
+        {lines.slice(0, problemsShown)}
+        {lines.length > problemsShown && (
+          <details>
+            <summary>{lines.length - problemsShown} more</summary>
+            {lines.slice(problemsShown)}
+          </details>
+        )}
+        {children}
+      </div>
+    </section>
+  )
+}

@@ -1,0 +1,236 @@
+/** The shards of one name: which process runs which, how loaded it is, its copies, and what moved. */
+import { useState } from "preact/hooks"
+
+import type { ShardListReport } from "../../src/api/ShardsApi.ts"
+import type { ShardPlace, ShardSpace } from "../../src/shards/shardReports.ts"
+import { type Reading, useReading } from "../data/reading.ts"
+import { Card } from "../parts/Card.tsx"
+import { amount, byName, counted, duration, largest, sentence, whole } from "../parts/format.ts"
+import { Bar, Name, Note, State } from "../parts/marks.tsx"
+import { type Column, Table } from "../parts/Table.tsx"
+import { FindShard } from "./FindShard.tsx"
+
+type Process = ShardSpace["processes"][number]
+
+/** Up to this number of shards, each has a tile. */
+const tilesMax = 256
+
+/** One card. `from` is the reading that the space came from. */
+export const Space = ({ from, space }: { readonly space: ShardSpace; readonly from: Reading<unknown> }) => {
+  const [wanted, setWanted] = useState("")
+  const path = `v1/shards/${encodeURIComponent(space.name)}?limit=${tilesMax}`
+  const listed = useReading<ShardListReport>(space.shards <= tilesMax ? path : undefined)
+  // Counts and tiles must be of the same moment.
+  const current = listed.failure === undefined ? listed.data : undefined
+  const shown = current?.space ?? space
+  return (
+    <Card
+      title={
+        <>
+          Shards of <Name>{space.name}</Name>
+        </>
+      }
+      about={describeSpace(shown)}
+      from={from}
+    >
+      <Troubles space={shown} />
+      <Table
+        of={`processes of ${space.name}`}
+        rows={shown.processes.toSorted((a, b) => byName(a.node, b.node))}
+        keyOf={({ node }) => node}
+        columns={columnsOf(shown, current?.shards, (shard) => setWanted(String(shard)))}
+      />
+      <div class="halves">
+        <Arrivals space={shown} />
+        <FindShard space={space.name} wanted={wanted} onWanted={setWanted} />
+      </div>
+    </Card>
+  )
+}
+
+const describeSpace = ({ copies, isSettled, moving, processes, shards }: ShardSpace): string =>
+  [
+    `${counted(shards, "shard")} on ${counted(processes.length, "process", "processes")}`,
+    ...(copies === undefined || copies.standbys === 0 ? [] : [`${counted(copies.standbys, "standby")} each`]),
+    ...(moving > 0 ? [`${whole(moving)} moving`] : []),
+    ...(isSettled ? ["settled"] : [])
+  ].join(" · ")
+
+const tones = { active: "good", draining: "info", suspect: "warn" } as const
+
+const columnsOf = (
+  { copies, dimensions, processes }: ShardSpace,
+  shards: ReadonlyArray<ShardPlace> | undefined,
+  pick: (shard: number) => void
+): ReadonlyArray<Column<Process>> => {
+  const most = largest(processes.map((process) => process.shards))
+  const measured = [...dimensions.entries()].filter(([, name]) => name !== "shards")
+  const heatOf = heatScale(
+    shards ?? [],
+    measured.map(([index]) => index)
+  )
+  return [
+    { title: "Process", cell: ({ node }) => <Name>{node}</Name> },
+    {
+      title: "Zone",
+      kind: "minor",
+      when: processes.some(({ zone }) => zone !== undefined),
+      cell: ({ zone = "" }) => <Name>{zone}</Name>
+    },
+    {
+      title: "State",
+      kind: "minor",
+      cell: ({ condition }) => <State tone={tones[condition]}>{condition}</State>
+    },
+    { title: "Shards", kind: "number", when: shards !== undefined, cell: (process) => whole(process.shards) },
+    {
+      title:
+        shards === undefined ? "Shards" : measured.length > 0 ? "Which (the stronger, the busier)" : "Which",
+      kind: "wide",
+      cell: ({ node, shards: count }) =>
+        shards === undefined ? (
+          <Bar value={count} max={most}>
+            {whole(count)}
+          </Bar>
+        ) : (
+          <span class="tiles">
+            {shards
+              .filter(({ owner }) => owner === node)
+              .map((place) => (
+                <Tile key={place.shard} place={place} heat={heatOf(place)} pick={pick} />
+              ))}
+          </span>
+        )
+    },
+    ...measured.map(([index, name]): Column<Process> => {
+      const max = largest(processes.map(({ loads }) => loads[index] ?? 0))
+      return {
+        title: name.charAt(0).toUpperCase() + name.slice(1),
+        cell: ({ loads }) => (
+          <Bar value={loads[index] ?? 0} max={max}>
+            {amount(loads[index] ?? 0)}
+          </Bar>
+        )
+      }
+    }),
+    { title: "Copies", kind: "minor", when: copies !== undefined, cell: describeCopies }
+  ]
+}
+
+/** 0 to 4: a shard's largest load beside that of the average shard. */
+const heatScale = (shards: ReadonlyArray<ShardPlace>, dimensions: ReadonlyArray<number>) => {
+  const means = dimensions.map(
+    (index) => shards.reduce((all, { loads }) => all + (loads[index] ?? 0), 0) / shards.length
+  )
+  return ({ loads }: ShardPlace): number => {
+    const ratio = largest(dimensions.map((index, at) => (loads[index] ?? 0) / Math.max(means[at] ?? 0, 1e-9)))
+    return [1.25, 1.75, 2.5, 4].filter((step) => ratio >= step).length
+  }
+}
+
+interface TileProps {
+  readonly place: ShardPlace
+  readonly heat: number
+  readonly pick: (shard: number) => void
+}
+
+/** A shortcut for the mouse. With a keyboard, the search field does the same. */
+const Tile = ({ heat, pick, place: { failing, next, reason, shard } }: TileProps) => (
+  <span
+    class={`tile heat${heat}${next === undefined ? "" : " leaving"}${failing === undefined ? "" : " failing"}`}
+    title={`Shard ${shard}: ${reason}${next === undefined ? "" : `; moving to ${next}`}`}
+    onClick={() => pick(shard)}
+  >
+    {shard}
+  </span>
+)
+
+const describeCopies = ({ copies }: Process): string =>
+  (["warm", "behind", "loading", "waiting", "failing"] as const)
+    .flatMap((state) =>
+      copies === undefined || copies[state] === 0 ? [] : `${whole(copies[state])} ${state}`
+    )
+    .join(", ")
+
+/** What is wrong with the shards of a name, one sentence each. */
+export const troublesOf = ({
+  collectingMs,
+  copies,
+  failing,
+  name,
+  unowned
+}: ShardSpace): ReadonlyArray<string> => [
+  ...(unowned > 0 && collectingMs === undefined
+    ? [`${counted(unowned, "shard")} of ${name} ${unowned === 1 ? "has" : "have"} no owner`]
+    : []),
+  ...(failing?.shards.slice(0, 3) ?? []).map(
+    ({ failures, lastError, owner, shard }) =>
+      `shard ${shard} of ${name} failed ${counted(failures, "time")} in a row on ${owner}: ${lastError}`
+  ),
+  ...(failing !== undefined && failing.count > 3
+    ? [`${whole(failing.count)} shards of ${name} keep failing`]
+    : []),
+  ...(copies?.errors.slice(0, 3) ?? []).map(
+    ({ lastError, node, shard }) =>
+      `the copy of shard ${shard} of ${name} on ${node} is failing: ${lastError}`
+  )
+]
+
+const Troubles = ({ space }: { readonly space: ShardSpace }) => {
+  const { collectingMs, copies } = space
+  return (
+    <>
+      {collectingMs !== undefined && (
+        <Note tone="info">
+          A new coordinator is collecting reports for up to {duration(collectingMs)}. Shards keep running, but
+          some may be missing here.
+        </Note>
+      )}
+      {troublesOf(space).map((trouble) => (
+        <Note key={trouble} tone="warn">
+          {sentence(trouble)}
+        </Note>
+      ))}
+      {copies !== undefined && copies.standbys > 0 && copies.withoutWarmStandby > 0 && (
+        <Note tone="info">No warm standby yet for {counted(copies.withoutWarmStandby, "shard")}.</Note>
+      )}
+    </>
+  )
+}
+
+/** "Shard 3 went to b", "Shards 1, 2, 3 and 9 more lost their owner". */
+export const describeArrival = ({ count, owner, shards }: ShardSpace["arrivals"][number]): string => {
+  const some = shards.slice(0, count > 5 ? 3 : 5)
+  const which = `${count === 1 ? "Shard" : "Shards"} ${some.join(", ")}${count > some.length ? ` and ${whole(count - some.length)} more` : ""}`
+  return owner === undefined
+    ? `${which} lost ${count === 1 ? "its" : "their"} owner`
+    : `${which} went to ${owner}`
+}
+
+const Arrivals = ({ space: { arrivals, copies } }: { readonly space: ShardSpace }) => (
+  <div>
+    <h3>Latest moves</h3>
+    <ul class="log">
+      {copies?.moves.slice(0, 5).map(({ from, shard, state, to, waitedMs }) => (
+        <li key={`moving ${shard}`}>
+          <span class="when">now</span>
+          <span>
+            Shard {shard} is moving from {from} to {to}{" "}
+            <span class="why">
+              its copy there is {state}, after {duration(waitedMs)}
+            </span>
+          </span>
+        </li>
+      ))}
+      {arrivals.slice(0, 5).map((arrival) => (
+        <li key={`${arrival.owner} ${arrival.shards.join()}`}>
+          <span class="when">{duration(arrival.ageMs)} ago</span>
+          <span>
+            {describeArrival(arrival)} <span class="why">{arrival.reason}</span>
+          </span>
+        </li>
+      ))}
+      {arrivals.length === 0 && <li class="why">Nothing has moved yet.</li>}
+    </ul>
+  </div>
+)
