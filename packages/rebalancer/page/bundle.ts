@@ -15,7 +15,7 @@ export const bundlePage = async (folder: URL): Promise<BuiltPage> => {
   const { output } = await build({
     input: fileURLToPath(new URL("main.tsx", folder)),
     platform: "browser",
-    transform: { target: "es2023", jsx: { runtime: "automatic", importSource: "preact" } },
+    transform: { target: "es2023" },
     plugins: [
       {
         name: "collect style sheets",

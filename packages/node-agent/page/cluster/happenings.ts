@@ -4,7 +4,7 @@ import type { ShardsReport } from "@coterie/rebalancer/api/ShardsApi"
 import type { HistoryReport } from "../../src/features/groups/responses.ts"
 import type { MemberReport } from "../../src/features/members/responses.ts"
 import type { AgentEvent } from "../../src/runtime/events/AgentEvent.ts"
-import { describeArrival, type Tone } from "../kit.ts"
+import { describeArrival, movesOf, type Tone } from "../kit.ts"
 
 /** One line of the timeline. */
 export interface Happening {
@@ -27,6 +27,12 @@ const memberChanges = {
   left: ["idle", "left"]
 } as const
 
+const noticeTones = new Map<string, Tone>([
+  ["TroubleBegan", "warn"],
+  ["TroubleEnded", "good"],
+  ["ReloadFailed", "warn"]
+])
+
 /** The events of members, and notices. Changes of leaders come from the history, which has their causes; `withLeaders` is for an agent without one. */
 export const fromEvents = (
   events: ReadonlyArray<AgentEvent>,
@@ -38,7 +44,10 @@ export const fromEvents = (
       const [tone, words] = memberChanges[event.change]
       return [{ ...head, kind: "member", tone, what: `${event.member} ${words}`, why: event.reason }]
     }
-    if (event._tag === "notice") return [{ ...head, kind: "notice", tone: "idle", what: event.reason }]
+    if (event._tag === "notice")
+      return event.notice === "StoreLeader" && !withLeaders
+        ? []
+        : [{ ...head, kind: "notice", tone: noticeTones.get(event.notice) ?? "idle", what: event.reason }]
     // Features have further kinds of event.
     if (!("term" in event)) return []
     if (event.leader === undefined)
@@ -85,13 +94,13 @@ export const fromHistory = (changes: ReadonlyArray<Change>): ReadonlyArray<Happe
 
 /** Moves of shards. `readAtMs` is the agent's time of the answer. */
 export const fromShards = (spaces: ShardsReport["spaces"], readAtMs: number): ReadonlyArray<Happening> =>
-  spaces.flatMap(({ arrivals, name }) =>
-    arrivals.map((arrival) => ({
-      key: `shards ${name} ${arrival.owner} ${arrival.shards.join()}`,
+  spaces.flatMap((space) =>
+    movesOf(space).map((arrival) => ({
+      key: `shards ${space.name} ${arrival.owner} ${arrival.shards.join()}`,
       atMs: readAtMs - arrival.ageMs,
       kind: "shards",
       tone: arrival.owner === undefined ? "warn" : "info",
-      what: `${name}: ${describeArrival(arrival)}`,
+      what: describeArrival(arrival, space.name),
       why: arrival.reason
     }))
   )
@@ -117,6 +126,22 @@ export const stretchesOfMember = (
   return changes.length > 0 ? changes : [{ fromMs: readAtMs - sinceMs, value: state, why: reason }]
 }
 
-/** The leaders of one group, oldest first. */
-export const stretchesOfLeaders = (changes: ReadonlyArray<Change>): ReadonlyArray<Stretch<string>> =>
-  changes.map((change) => ({ fromMs: Date.parse(change.at), value: change.to, why: describeCause(change) }))
+/** The leaders of one group, oldest first. The leader before the first change is drawn from `startMs` on. */
+export const stretchesOfLeaders = (
+  changes: ReadonlyArray<Change>,
+  startMs: number
+): ReadonlyArray<Stretch<string>> => {
+  const [first] = changes
+  const before =
+    first?.from === undefined || Date.parse(first.at) < startMs
+      ? []
+      : [{ fromMs: startMs, value: first.from, why: "the first leader seen" }]
+  return [
+    ...before,
+    ...changes.map((change) => ({
+      fromMs: Date.parse(change.at),
+      value: change.to,
+      why: describeCause(change)
+    }))
+  ]
+}

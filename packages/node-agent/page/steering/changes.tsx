@@ -20,7 +20,7 @@ const [unpinned, pinned] = ["Let the agents move it again", "Pin it there"]
 
 /** Hands a group's leadership to a replica. */
 export const handOver = (group: Group, to: Replica, agentsAct: boolean): Change => ({
-  title: `Hand ${group.group} over to ${nameOf(to)}`,
+  title: `Hand group ${group.group} over to node ${nameOf(to)}`,
   verb: "Hand over",
   ...(agentsAct && { choice: { label: "Afterwards", values: [unpinned, pinned] } }),
   preview: (chosen) => {
@@ -31,7 +31,8 @@ export const handOver = (group: Group, to: Replica, agentsAct: boolean): Change 
       effects: (
         <>
           <p>
-            {nameOf(to)} takes over{leader && ` from ${nameOf(leader)}`}. Writes pause until it leads.
+            Node {nameOf(to)} takes over{leader && ` from node ${nameOf(leader)}`}. Writes pause until it
+            leads.
           </p>
           {now !== undefined && then !== undefined && (
             <Note tone={then > 1.25 * now + 5 ? "warn" : "info"}>
@@ -59,7 +60,7 @@ const describeTransfer = (
   if (outcome !== "moved")
     return { tone: "warn", text: `${named(leader)} leads ${group} instead of ${named(to)}.` }
   const later = next === undefined ? "" : ` ${named(next.leader)} takes over again in ${duration(next.inMs)}.`
-  return { tone: "good", text: `${named(leader)} now leads ${group}.${later}` }
+  return { tone: "good", text: `Node ${named(leader)} now leads ${group}.${later}` }
 }
 
 /** Hands the agents' own leadership to one of these nodes. */
@@ -138,7 +139,7 @@ export const drain = (node: string): Change => ({
       ),
       obstacle: report.refusal,
       command: ["drain", node],
-      carryOut: simply(`${node} is draining. Operations shows its progress.`, "POST", drainPath(node))
+      carryOut: simply(`Node ${node} is draining. Operations shows its progress.`, "POST", drainPath(node))
     }
   }
 })
@@ -148,9 +149,9 @@ export const undrain = (node: string): Change => ({
   title: `Undrain ${node}`,
   verb: "Undrain",
   preview: () => ({
-    effects: <p>{node} may get leaders, slots and shards again.</p>,
+    effects: <p>Node {node} may get leaders, slots and shards again.</p>,
     command: ["undrain", node],
-    carryOut: simply(`${node} is no longer drained.`, "DELETE", drainPath(node))
+    carryOut: simply(`Node ${node} is no longer drained.`, "DELETE", drainPath(node))
   })
 })
 

@@ -141,7 +141,7 @@ const Places = ({ group, status, store }: LeadersProps & { readonly group: Group
       />
       {why.data !== undefined && why.failure === undefined && (
         <p class="foot">
-          <strong>Why here:</strong> {sentence(why.data.explanation.summary)}
+          <strong>Placement:</strong> {sentence(why.data.explanation.summary)}
         </p>
       )}
     </Card>
@@ -178,7 +178,7 @@ const placeColumns = (
       cell: (replica) => <Name>{zones.get(nameOf(replica)) ?? ""}</Name>
     },
     {
-      title: "A write, if it led",
+      title: "Expected write if it leads",
       kind: "wide",
       cell: (replica) =>
         replica.answers === false ? (

@@ -29,8 +29,12 @@ export const Load = ({ status }: { readonly status: Status }) => {
       {spaces.map((space) => (
         <Space key={space.name} space={space} from={shards} />
       ))}
-      {isShowroom && <Showroom />}
-      {status.backend !== undefined && <LeadersPerNode isPlanned={status.locality !== undefined} />}
+      {status.backend !== undefined && (
+        <div class={isShowroom ? "pair wider-first" : "pair"}>
+          <LeadersPerNode isPlanned={status.locality !== undefined} />
+          {isShowroom && <Showroom />}
+        </div>
+      )}
       {spaces.length === 0 && (status.valkey ?? status.backend) === undefined && (
         <Empty>This cluster has no groups, slots or shards.</Empty>
       )}

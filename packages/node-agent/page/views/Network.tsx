@@ -16,7 +16,7 @@ export const Network = ({ status }: { readonly status: Status }) => (
 )
 
 /** The round trips in ms at which the colour changes. They are fixed, so that a colour always means the same. */
-const steps = [2, 20, 80, 200]
+const steps = [2, 30, 100, 200]
 
 const heatOf = (ms: number): string => `heat${steps.filter((step) => ms >= step).length}`
 
@@ -57,7 +57,7 @@ const Matrix = () => {
           {[0, ...steps].map((step, index) => (
             <span key={step}>
               <i class={heatOf(step)} />
-              {index === 0 ? `under ${steps[0]}` : `${step}+`} ms
+              {index === 0 ? `< ${steps[0]}` : `${step}+`}
             </span>
           ))}
           <span>≈ estimated or old</span>

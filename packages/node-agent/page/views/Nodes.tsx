@@ -75,7 +75,7 @@ export const Nodes = ({ status }: { readonly status: Status }) => {
           },
           ...work,
           {
-            title: `From ${status.node}`,
+            title: "Round trip",
             kind: "number minor",
             when: members.some(({ rttMs }) => rttMs !== undefined),
             cell: ({ rttMs, state }) => (rttMs === undefined || state !== "alive" ? "" : millis(rttMs))
@@ -128,7 +128,7 @@ const MemberState = ({
         <span class="why">
           {" "}
           for {duration(sinceMs)}
-          {reason !== undefined && `: ${reason}`}
+          {reason !== undefined && <span class="minor">: {reason}</span>}
         </span>
       )}
       {state === "alive" && labels.length > 0 && (

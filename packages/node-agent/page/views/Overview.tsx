@@ -1,5 +1,5 @@
 /** The verdict, the leaders' places, and the nodes. */
-import { nameOf, placementOf } from "../cluster/placement.ts"
+import { placementOf } from "../cluster/placement.ts"
 import { type Group, type Status, useShards, useStore } from "../cluster/readings.ts"
 import {
   counted,
@@ -50,8 +50,14 @@ export const Overview = ({ status }: { readonly status: Status }) => {
       ) : (
         leaders
       )}
-      <Nodes status={status} />
-      {isShowroom && <Showroom />}
+      {isShowroom ? (
+        <div class="pair wider-first">
+          <Nodes status={status} />
+          <Showroom />
+        </div>
+      ) : (
+        <Nodes status={status} />
+      )}
     </>
   )
 }
@@ -81,7 +87,7 @@ const verdictOf = (
   const saving = millis((leader?.writeMs ?? 0) - (best?.writeMs ?? 0))
   return [
     "info",
-    `Healthy, but a write would take ${saving} less if ${best && nameOf(best)} led ${first.group}`
+    `Healthy, but the leader of ${first.group} is far away: moving it would save ${saving} per write`
   ]
 }
 
@@ -96,10 +102,12 @@ const factsOf = ({
   [
     `${whole(alive)} of ${counted(alive + suspect + dead, "node")} alive`,
     election &&
-      (election.leader === undefined ? "the agents have no leader" : `${election.leader} leads the agents`),
+      (election.leader === undefined
+        ? "the agents have no leader"
+        : `node ${election.leader} leads the agents`),
     backend && `${counted(backend.groups, `${backend.engine} group`)}`,
     valkey && `${counted(valkey.slots, "slot")} on ${counted(valkey.primaries, "primary", "primaries")}`,
-    `seen from ${node}, version ${version}`
+    `seen from node ${node} · version ${version}`
   ]
     .filter((fact) => fact !== undefined)
     .join(" · ")

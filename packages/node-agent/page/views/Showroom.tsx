@@ -14,11 +14,11 @@ export const isShowroom = "showroom" in document.body.dataset
 const useShowroom = () => useReading<ShowroomReport>("dev/state", 1000)
 
 const buttons: ReadonlyArray<readonly [Fault, label: string, title: string]> = [
-  ["killed", "Kill", "End its process"],
-  ["stopped", "Stop", "Freeze its process"],
-  ["cut", "Cut", "Cut its links"],
-  ["slow", "Slow", "Add 120 ms"],
-  ["busy", "Heat", "Load its shards"]
+  ["killed", "Kill", "Process"],
+  ["stopped", "Stop", "Freeze"],
+  ["cut", "Cut", "Links"],
+  ["slow", "Slow", "+120 ms"],
+  ["busy", "Heat", "Load"]
 ]
 
 const set = (node: string, fault: Fault, isOn: boolean) =>
@@ -33,7 +33,7 @@ const set = (node: string, fault: Fault, isOn: boolean) =>
 export const Showroom = () => {
   const reading = useShowroom()
   return (
-    <Card title="Break something" about="Only in coterie dev. Click again to undo." from={reading}>
+    <Card title="Break something" about="click again to undo" from={reading}>
       <Table
         of="nodes of the demo"
         rows={reading.data?.nodes ?? []}
@@ -66,7 +66,7 @@ export const Writes = () => {
   return (
     <Card
       title="Real writes"
-      about={`median of each second${failedWrites > 0 ? ` · ${failedWrites} failed` : ""}`}
+      about={`from a near node, to the leader and back${failedWrites > 0 ? ` · ${failedWrites} failed` : ""}`}
       actions={<strong class="figure">{latest === undefined ? "none acknowledged" : millis(latest)}</strong>}
       from={reading}
     >
@@ -104,7 +104,10 @@ const optionsFor = (element: HTMLElement): Plot.Options => {
     height: element.clientHeight,
     legend: { show: false },
     cursor: { show: false },
-    scales: { x: { time: false }, y: { range: (_, __, max) => [0, Math.max(10, max * 1.1)] } },
+    scales: {
+      x: { time: false, range: (_, oldest) => [Math.min(-20, oldest), 0] },
+      y: { range: (_, __, max) => [0, Math.max(10, max * 1.1)] }
+    },
     axes: [
       {
         ...axis,

@@ -113,7 +113,10 @@ const Lanes = ({ changes, events, uptimeMs }: LanesProps) => {
       .map((group) => ({
         name: group === undefined ? "Agents' leader" : `Leader of ${group}`,
         isLeader: true,
-        stretches: stretchesOfLeaders(changes.filter((change) => change.group === group))
+        stretches: stretchesOfLeaders(
+          changes.filter((change) => change.group === group),
+          nowMs - uptimeMs
+        )
       })),
     ...(members.data?.members.toSorted((a, b) => byName(a.id, b.id)) ?? []).map((member) => ({
       name: member.id,

@@ -2,6 +2,7 @@
 import { useState } from "preact/hooks"
 
 import type { ShardListReport } from "../../src/api/ShardsApi.ts"
+import { foundInPlace } from "../../src/shards/core/foundInPlace.ts"
 import type { ShardPlace, ShardSpace } from "../../src/shards/shardReports.ts"
 import { type Reading, useReading } from "../data/reading.ts"
 import { Card } from "../parts/Card.tsx"
@@ -84,8 +85,7 @@ const columnsOf = (
     },
     { title: "Shards", kind: "number", when: shards !== undefined, cell: (process) => whole(process.shards) },
     {
-      title:
-        shards === undefined ? "Shards" : measured.length > 0 ? "Which (the stronger, the busier)" : "Which",
+      title: shards === undefined ? "Shards" : measured.length > 0 ? "Which (busy ones stand out)" : "Which",
       kind: "wide",
       cell: ({ node, shards: count }) =>
         shards === undefined ? (
@@ -198,20 +198,30 @@ const Troubles = ({ space }: { readonly space: ShardSpace }) => {
   )
 }
 
-/** "Shard 3 went to b", "Shards 1, 2, 3 and 9 more lost their owner". */
-export const describeArrival = ({ count, owner, shards }: ShardSpace["arrivals"][number]): string => {
+/** "Shard 3 went to b", "Shards 1, 2, 3 and 9 more of rooms have no owner". */
+export const describeArrival = (
+  { count, owner, shards }: ShardSpace["arrivals"][number],
+  space?: string
+): string => {
   const some = shards.slice(0, count > 5 ? 3 : 5)
-  const which = `${count === 1 ? "Shard" : "Shards"} ${some.join(", ")}${count > some.length ? ` and ${whole(count - some.length)} more` : ""}`
-  return owner === undefined
-    ? `${which} lost ${count === 1 ? "its" : "their"} owner`
-    : `${which} went to ${owner}`
+  return [
+    count === 1 ? "Shard" : "Shards",
+    some.join(", "),
+    ...(count > some.length ? [`and ${whole(count - some.length)} more`] : []),
+    ...(space === undefined ? [] : [`of ${space}`]),
+    owner === undefined ? `${count === 1 ? "has" : "have"} no owner` : `went to ${owner}`
+  ].join(" ")
 }
 
-const Arrivals = ({ space: { arrivals, copies } }: { readonly space: ShardSpace }) => (
+/** A new coordinator lists every shard that it found in place as an arrival, though none of them has moved. */
+export const movesOf = ({ arrivals }: ShardSpace): ShardSpace["arrivals"] =>
+  arrivals.filter(({ reason }) => reason !== foundInPlace)
+
+const Arrivals = ({ space }: { readonly space: ShardSpace }) => (
   <div>
     <h3>Latest moves</h3>
     <ul class="log">
-      {copies?.moves.slice(0, 5).map(({ from, shard, state, to, waitedMs }) => (
+      {space.copies?.moves.slice(0, 5).map(({ from, shard, state, to, waitedMs }) => (
         <li key={`moving ${shard}`}>
           <span class="when">now</span>
           <span>
@@ -222,15 +232,17 @@ const Arrivals = ({ space: { arrivals, copies } }: { readonly space: ShardSpace 
           </span>
         </li>
       ))}
-      {arrivals.slice(0, 5).map((arrival) => (
-        <li key={`${arrival.owner} ${arrival.shards.join()}`}>
-          <span class="when">{duration(arrival.ageMs)} ago</span>
-          <span>
-            {describeArrival(arrival)} <span class="why">{arrival.reason}</span>
-          </span>
-        </li>
-      ))}
-      {arrivals.length === 0 && <li class="why">Nothing has moved yet.</li>}
+      {movesOf(space)
+        .slice(0, 5)
+        .map((arrival) => (
+          <li key={`${arrival.owner} ${arrival.shards.join()}`}>
+            <span class="when">{duration(arrival.ageMs)} ago</span>
+            <span>
+              {describeArrival(arrival)} <span class="why">{arrival.reason}</span>
+            </span>
+          </li>
+        ))}
+      {movesOf(space).length === 0 && <li class="why">Nothing has moved under this coordinator.</li>}
     </ul>
   </div>
 )

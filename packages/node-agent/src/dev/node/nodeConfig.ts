@@ -51,7 +51,7 @@ export const agentConfig = (start: StartNode): Effect.Effect<AgentConfig, AgentF
 
 /** The zones that go with the default round trips. */
 export const zoneOf = (node: string): string =>
-  node === "e" ? "singapore" : node < "c" ? "frankfurt" : "amsterdam"
+  node === "e" ? "singapore" : node < "c" ? "amsterdam" : "frankfurt"
 
 /** Round trips up to which the probes of one data centre have their answers in time. */
 const nearMillisMax = 400

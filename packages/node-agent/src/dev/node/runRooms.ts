@@ -1,7 +1,7 @@
 /** The shards of the demo: chat rooms that do nothing. Their leases, standbys and moves are real; their load is a number that the demo sets. */
 import { Election } from "@coterie/election"
 import { PeerCalls, Reachability } from "@coterie/membership"
-import { ShardLease, Shards } from "@coterie/rebalancer"
+import { Planner, ShardLease, Shards } from "@coterie/rebalancer"
 import { Duration, Effect, Layer } from "effect"
 
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
@@ -26,8 +26,6 @@ export const runRooms = Effect.fnUntraced(function* (
     zone: zoneOf(self),
     standbys: 1,
     load: (shard) => ({ users: isBusy(shard) ? usersPerBusyRoom : usersPerRoom }),
-    // Five nodes share one machine, so a busy event loop says nothing about one of them.
-    backpressureCpu: 1,
     state: { open: () => Effect.void, catchUp: () => Effect.succeed(0) },
     run: () =>
       ShardLease.use(({ shard }) =>
@@ -37,7 +35,12 @@ export const runRooms = Effect.fnUntraced(function* (
         )
       )
   })
+  // Without a planner of its own, a hot shard moves after a minute of overload. An audience does not wait so long.
   yield* Layer.build(
-    Layer.provide(rooms, [Layer.succeed(Election, election), Layer.succeed(PeerCalls, calls)])
+    Layer.provide(rooms, [
+      Planner.layer(),
+      Layer.succeed(Election, election),
+      Layer.succeed(PeerCalls, calls)
+    ])
   )
 })

@@ -1,4 +1,5 @@
 /** Answers to "where is this shard, why, and what is to become of it", from what the coordinator knows. */
+import { foundInPlace } from "../../shards/core/foundInPlace.ts"
 import { hotShardsOf, usageOf } from "../../shards/core/spaceUsage.ts"
 import { explainCopies, whatMoveAwaits } from "../../standbys/core/describeCopies.ts"
 import { isStateful } from "../../standbys/core/spaceCopies.ts"
@@ -53,7 +54,7 @@ export const explainShard = (
 export const reasonOf = ({ cause, former = "the previous owner" }: ShardStanding): string => {
   switch (cause) {
     case "found":
-      return "it had the shard when this coordinator began"
+      return foundInPlace
     case "first":
       return "no process had the shard when this coordinator began"
     case "orphaned":

@@ -100,3 +100,40 @@ describe("reading", () => {
     assert.deepStrictEqual(allowed("/v1/status"), ["viewer", "operator"])
   })
 })
+
+describe("the agent's own page", () => {
+  const page = { ...local, isPage: true, ownPage: { isLoopback: true } }
+  const proxied = { ...page, ownPage: { isLoopback: false } }
+
+  it("may change something without a token only on this machine and under a loopback name", () => {
+    for (const rules of all) {
+      assert.isUndefined(reasonOf(page, rules))
+      assert.isDefined(reasonOf(proxied, rules))
+      assert.isDefined(reasonOf({ ...page, isLocal: false }, rules))
+    }
+  })
+
+  it("needs an operator's token elsewhere", () => {
+    assert.strictEqual(reasonOf(proxied, withTokens), "unauthorized")
+    assert.strictEqual(reasonOf({ ...proxied, token: "viewer" }, withTokens), "forbidden")
+    assert.isUndefined(reasonOf({ ...proxied, token: "operator" }, withTokens))
+  })
+})
+
+describe("api.hosts", () => {
+  const rules = { ...closed, hosts: ["Ops.example.com", "*.svc.local"] }
+  const under = (host: string) => ({ ...local, ...reading, host, isOwnHost: false })
+
+  it("lets the listed names and this machine's own through, and refuses all others", () => {
+    for (const host of ["ops.example.com", "ops.example.com.", "n1.agents.svc.local"])
+      assert.isUndefined(reasonOf(under(host), rules), host)
+    assert.isUndefined(reasonOf({ ...local, ...reading }, rules))
+    for (const host of ["example.com", "xops.example.com", "svc.local", "xsvc.local", ""])
+      assert.match(refusalOf(under(host), rules)?.detail ?? "", /api\.hosts/, host)
+  })
+
+  it("does not concern the probes of orchestrators, or an agent without the key", () => {
+    assert.isUndefined(reasonOf({ ...under("other"), route: "/health/live" }, rules))
+    assert.isUndefined(reasonOf(under("other"), closed))
+  })
+})
