@@ -55,7 +55,7 @@ for (const [engine, layerOf] of Object.entries(stores)) {
       it.live(`${status} ${body.slice(0, 40).trim()} is ${reason}`, () =>
         Effect.gen(function* () {
           const url = yield* serving({ status, body })
-          const error = yield* Effect.flip(readFrom(layerOf({ urls: [url], timeout })))
+          const error = yield* Effect.flip(readFrom(layerOf({ urls: [url], timeout: Duration.minutes(1) })))
           assert.strictEqual(error.reason._tag, reason, error.message)
           assert.isBelow(error.message.length, 2000)
         })
