@@ -36,6 +36,7 @@ export {
 } from "./engine/nats.ts"
 export { type PgBouncerOptions, startPgBouncer } from "./engine/pgbouncer.ts"
 export { type Postgres, type PostgresOptions, startPostgres } from "./engine/postgres.ts"
+export { type PrometheusOptions, startPrometheus } from "./engine/prometheus.ts"
 export {
   type RqliteCluster,
   type RqliteClusterOptions,

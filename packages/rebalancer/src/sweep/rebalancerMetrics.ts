@@ -35,6 +35,9 @@ const lowerBound = Metric.gauge("rebalancer_lower_bound", {
 const gap = Metric.gauge("rebalancer_gap", {
   description: "The part by which the fullest node carries more than that least, by dimension."
 })
+const plannedMoves = Metric.gauge("rebalancer_planned_moves", {
+  description: "Moves in the latest plan; 0 when no move is worth its cost."
+})
 const unplaced = Metric.gauge("rebalancer_drain_remaining", {
   description: "Copies of shards on nodes that are draining, dead or removed."
 })
@@ -62,6 +65,7 @@ export const reportPlan: (decided: DecidedPlan) => Effect.Effect<void> = Effect.
   snapshot
 }) {
   const { nodes, shards } = snapshot
+  yield* Metric.update(plannedMoves, plan.moves.length)
   const closing = nodes.map(({ condition }) => mustBeEmptied(condition))
   yield* Metric.update(unplaced, shards.replicas.filter((node) => closing[node] === true).length)
   for (const condition of ["joining", "suspect"] as const) {

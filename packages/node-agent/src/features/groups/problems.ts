@@ -13,7 +13,7 @@ import { hasProblem } from "./core/replicaHealth.ts"
 import { countEarlyChecks, restAfterCheck } from "./core/watchPace.ts"
 import { Groups } from "./Groups.ts"
 import { groupLeaderRecorder } from "./history/recordLeaders.ts"
-import { reportGroupMetrics } from "./observe/groupMetrics.ts"
+import { makeGroupMetrics } from "./observe/groupMetrics.ts"
 import { asOfObservations } from "./reports/storeReport.ts"
 import type { GroupsReport } from "./responses.ts"
 
@@ -58,6 +58,7 @@ const watchGroups = Effect.fnUntraced(function* (report: (diagnosis: Diagnosis) 
   const { members } = yield* Membership
   const heartbeatMillis = Duration.toMillis((yield* CurrentConfig).membership.interval)
   const recordLeaders = yield* groupLeaderRecorder
+  const reportGroupMetrics = makeGroupMetrics()
   let hasNewProblem = false
   let earlyChecks = 0
   const round = Effect.gen(function* () {

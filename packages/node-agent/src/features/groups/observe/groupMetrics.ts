@@ -17,18 +17,48 @@ const votersAlive = Metric.gauge("store_voters_alive", {
 const votersNeeded = Metric.gauge("store_voters_needed", {
   description: "Voters that this group needs"
 })
-
-/** Updates the metrics; nothing where the agent manages no engine. */
-export const reportGroupMetrics = Effect.fnUntraced(function* (
-  own: AgentObservation | undefined,
-  groups: ReadonlyArray<GroupView>
-) {
-  if (own === undefined || (own.groups.length === 0 && own.trouble === undefined)) return
-  const isUp = own.trouble === undefined && own.groups.every(({ trouble }) => trouble === undefined)
-  yield* Metric.update(engineUp, isUp ? 1 : 0)
-  yield* Metric.update(leaderless, groups.filter(({ leader }) => leader === undefined).length)
-  const [worst] = groups.map(countVoters).toSorted((a, b) => a.alive - a.needed - (b.alive - b.needed))
-  if (worst === undefined) return
-  yield* Metric.update(votersAlive, worst.alive)
-  yield* Metric.update(votersNeeded, worst.needed)
+const atRisk = Metric.gauge("store_groups_at_risk", {
+  description: "Groups that have lost a voter, and that one more loss would stop"
 })
+const allGroups = Metric.gauge("store_groups", { description: "Groups of the engine" })
+const ledHere = Metric.gauge("store_groups_led", {
+  description: "Groups that the engine node beside this agent leads"
+})
+const leaderChanges = Metric.counter("store_leader_changes_total", {
+  description: "Times that this agent saw another replica lead a group",
+  incremental: true
+})
+
+/** Makes what updates the metrics from each view. It reports nothing where the agent manages no engine. */
+export const makeGroupMetrics = () => {
+  let lastLeaders = new Map<string, string | undefined>()
+  return Effect.fnUntraced(function* (own: AgentObservation | undefined, groups: ReadonlyArray<GroupView>) {
+    if (own === undefined || (own.groups.length === 0 && own.trouble === undefined)) return
+    const isUp = own.trouble === undefined && own.groups.every(({ trouble }) => trouble === undefined)
+    yield* Metric.update(engineUp, isUp ? 1 : 0)
+    yield* Metric.update(allGroups, groups.length)
+    yield* Metric.update(leaderless, groups.filter(({ leader }) => leader === undefined).length)
+    yield* Metric.update(atRisk, groups.filter(isAtRisk).length)
+    yield* Metric.update(ledHere, groups.filter((group) => isLedBeside(group, own.agent)).length)
+
+    const changed = groups.filter(
+      ({ group, leader }) => leader !== undefined && leader !== (lastLeaders.get(group) ?? leader)
+    )
+    yield* Metric.update(leaderChanges, changed.length)
+    lastLeaders = new Map(groups.map(({ group, leader }) => [group, leader ?? lastLeaders.get(group)]))
+
+    const [worst] = groups.map(countVoters).toSorted((a, b) => a.alive - a.needed - (b.alive - b.needed))
+    if (worst === undefined) return
+    yield* Metric.update(votersAlive, worst.alive)
+    yield* Metric.update(votersNeeded, worst.needed)
+  })
+}
+
+/** A whole group of one or two voters has none to spare either, but it was built so. */
+const isAtRisk = (group: GroupView): boolean => {
+  const { alive, needed } = countVoters(group)
+  return alive === needed && alive < group.replicas.filter(({ role }) => role !== "nonVoter").length
+}
+
+const isLedBeside = ({ replicas }: GroupView, agent: string): boolean =>
+  replicas.some(({ agents, role }) => role === "leader" && agents.includes(agent))

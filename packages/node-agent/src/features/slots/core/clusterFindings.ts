@@ -56,7 +56,8 @@ const outage = (sentence: string): Finding => ({ level: "outage", sentence })
 const problem = (sentence: string): Finding => ({ level: "problem", sentence })
 const note = (sentence: string): Finding => ({ level: "note", sentence })
 
-const isDown = ({ failure }: ServerRow): boolean => failure?.isRefusal === false
+/** A server that does not answer. One that refuses the agent is up. */
+export const isDown = ({ failure }: ServerRow): boolean => failure?.isRefusal === false
 
 /** A replica that could take over now, and that operators have not taken out of service. */
 export const isFit = ({ drainedAs, info }: ServerRow): boolean =>

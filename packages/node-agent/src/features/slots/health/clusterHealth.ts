@@ -7,6 +7,7 @@ import { clusterFindings, repeatsRefusal } from "../core/clusterFindings.ts"
 import { clusterTable, type ShardRow } from "../core/clusterTable.ts"
 import { lostPins } from "../core/slotPins.ts"
 import { Slots } from "../Slots.ts"
+import { reportSlotMetrics } from "./slotMetrics.ts"
 
 /** The shards, which are empty when no server answers, and what is wrong with them. */
 export interface ClusterHealth {
@@ -44,7 +45,7 @@ export const clusterHealth = Effect.fnUntraced(function* (
   }
 })
 
-/** The problems and notes of the cluster and of its moves, for the status. */
+/** The problems and notes of the cluster and of its moves, for the status. The metrics follow the same reading. */
 export const slotFindings = Effect.fnUntraced(function* (survey: "survey" | "recentSurvey") {
   const { hasOutage = false, notes = [], problems = [], table = [] } = (yield* clusterHealth(survey)) ?? {}
   const slots = yield* Slots
@@ -53,6 +54,7 @@ export const slotFindings = Effect.fnUntraced(function* (survey: "survey" | "rec
     [hasOutage ? Effect.undefined : slots.trouble, slots.largeKeyNotes?.() ?? Effect.succeed([])],
     { concurrency: 2 }
   )
+  yield* reportSlotMetrics(table, moves !== undefined)
   const isNews = moves !== undefined && !repeatsRefusal(table, moves)
   return {
     problems: [...problems, ...(isNews ? [moves] : [])].map(aboutValkey),

@@ -1,0 +1,234 @@
+# Alerts for Coterie. Give each cluster a scrape job of its own: the rules tell clusters apart by the label `job`.
+# `critical`: requests fail, or nothing steers the cluster. `warning`: look at it today. `command` is what to run next.
+# Every `for` outlasts a rolling restart in which a node is back within five minutes.
+groups:
+  - name: coterie-agents
+    rules:
+      - alert: CoterieNoLeader
+        # While a majority is alive, the leader may be the agent that cannot be scraped.
+        expr: |
+          max by (job) (coterie_election_is_leader and on (job, instance) coterie_info) == 0
+          unless on (job) (max by (job) (coterie_election_quorum) == 1 and on (job) up == 0)
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The agents of {{ $labels.job }} have no leader, so no drain, pin or pause can be stored."
+          command: coterie why leader
+
+      - alert: CoterieTwoLeaders
+        expr: sum by (job) (coterie_election_is_leader and on (job, instance) coterie_info) > 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} agents of {{ $labels.job }} lead at once, or the job has several clusters."
+          command: coterie why leader
+
+      - alert: CoterieElectionConfigDiffers
+        expr: max by (job) (coterie_election_other_configs) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The nodes of {{ $labels.job }} differ in their voters, strategy or lease."
+          command: coterie why leader
+
+      - alert: CoterieTargetDown
+        expr: up == 0 and on (job) last_over_time(coterie_membership_members{state="alive"}[1d])
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Prometheus cannot scrape {{ $labels.instance }} of {{ $labels.job }}."
+          command: coterie status
+
+      - alert: CoterieMemberDead
+        expr: max by (job) (coterie_membership_members{state="dead"} and on (job, instance) coterie_info) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} of the agents of {{ $labels.job }} died or cannot be reached by the others."
+          command: coterie members --wide
+
+      - alert: CoterieAgentRestarting
+        expr: changes(coterie_start_time_seconds[15m]) > 3
+        labels: { severity: warning }
+        annotations:
+          summary: "The agent at {{ $labels.instance }} keeps restarting. Its log has the cause."
+          command: journalctl --unit coterie --grep agent.failed
+
+      - alert: CoterieReloadFailed
+        expr: coterie_config_last_reload_successful == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The agent at {{ $labels.instance }} refused its changed configuration, and runs with the old one."
+          command: coterie status
+
+      - alert: CoterieLogLinesDropped
+        expr: increase(coterie_log_dropped_lines_total[15m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The agent at {{ $labels.instance }} loses log lines ({{ $labels.kind }}): the disk is full, or the reader is slow or gone."
+          command: coterie events --since 15m
+
+      - alert: CoterieDrainStuck
+        expr: |
+          sum by (job, node) (coterie_drain_remaining) > 0
+          and sum by (job, node) (coterie_drain_remaining) >= sum by (job, node) (coterie_drain_remaining offset 10m)
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.node }} of {{ $labels.job }} is drained, but its work is not leaving."
+          command: "coterie drain {{ $labels.node }} --dry-run"
+
+      - alert: CoterieDegraded
+        # Everything that `coterie status` reports, also what has no alert of its own.
+        expr: max by (job) (coterie_troubles) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }} has a lasting problem."
+          command: coterie status
+
+  - name: coterie-leaders
+    rules:
+      - alert: CoterieGroupWithoutLeader
+        # `min`: an agent that is cut off sees no leader, though the others have one.
+        expr: min by (job) (coterie_store_groups_without_leader) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} of the groups of {{ $labels.job }} have no leader and take no writes."
+          command: coterie status
+
+      - alert: CoterieQuorumAtRisk
+        expr: max by (job) (coterie_store_groups_at_risk) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} of the groups of {{ $labels.job }} have lost a voter, and one more loss stops them."
+          command: coterie store
+
+      - alert: CoterieEngineDown
+        expr: coterie_store_engine_up == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The engine beside {{ $labels.instance }} does not answer, or refuses the agent."
+          command: coterie status
+
+      - alert: CoterieReplicaBehind
+        expr: max by (job, instance) (coterie_reads_replica_age_seconds) > 10
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The replica beside {{ $labels.instance }} is more than 10 s behind, so reads go to other nodes."
+          command: coterie store
+
+      - alert: CoterieLeaderFlapping
+        # A rolling restart changes a group's leader about once per voter.
+        expr: max by (job) (increase(coterie_store_leader_changes_total[15m]) / (coterie_store_groups > 0)) > 8
+        labels: { severity: warning }
+        annotations:
+          summary: "The leaders of {{ $labels.job }} keep changing."
+          command: coterie history
+
+      - alert: CoterieLeaderFarAway
+        expr: max by (job) (coterie_locality_regret_seconds / (coterie_store_groups_led > 0)) > 0.02
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "A write to {{ $labels.job }} takes {{ $value | humanizeDuration }} longer than under the best leader."
+          command: coterie groups
+
+  - name: coterie-slots
+    rules:
+      - alert: CoterieSlotsUnserved
+        expr: min by (job) (coterie_slots_unserved) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} slots of {{ $labels.job }} have no primary that answers."
+          command: coterie status
+
+      - alert: CoterieValkeyUnreachable
+        expr: max by (job) (coterie_slots_cluster_up) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "No agent of {{ $labels.job }} can read the cluster: its servers are down, or refuse the login."
+          command: coterie status
+
+      - alert: CoterieValkeyServerDown
+        expr: max by (job) (coterie_slots_servers{state="down"}) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} of the servers of {{ $labels.job }} do not answer."
+          command: coterie store
+
+      - alert: CoterieSlotMovesBlocked
+        expr: max by (job) (coterie_slots_moves_blocked) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The slots of {{ $labels.job }} cannot be planned or moved."
+          command: coterie status
+
+      - alert: CoterieSlotsUneven
+        # A former leader still reports its last plan.
+        expr: |
+          max by (job) (
+            coterie_rebalancer_planned_moves
+            and on (job, instance) coterie_election_is_leader == 1
+            and on (job, instance) coterie_slots_cluster_up == 1
+          ) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "Moving {{ $value }} slots would even out the load of {{ $labels.job }}."
+          command: coterie rebalance
+
+  - name: coterie-shards
+    rules:
+      - alert: CoterieShardsStopped
+        # No process coordinates then, so none counts the shards without an owner.
+        expr: sum by (job, space) (coterie_shards_owned) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "No shard of {{ $labels.space }} runs. Check the store, or that most peers are up."
+          command: coterie shards
+
+      - alert: CoterieShardsWithoutOwner
+        expr: max by (job, space) (coterie_shards_without_owner) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} of the shards of {{ $labels.space }} run in no process."
+          command: "coterie shards {{ $labels.space }}"
+
+      - alert: CoterieShardsFailing
+        expr: sum by (job, space) (coterie_shards_failing) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The work of {{ $value }} of the shards of {{ $labels.space }} keeps failing."
+          command: coterie shards
+
+      - alert: CoterieShardCallsFailing
+        # `failed` is left out: the handler ran, and its error may be an ordinary answer.
+        expr: |
+          sum by (job, space) (rate(coterie_shards_calls_total{outcome=~"notRun|unknown"}[5m]))
+          / sum by (job, space) (rate(coterie_shards_calls_total[5m])) > 0.05
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the calls to {{ $labels.space }} get no answer."
+          command: coterie shards --hot
+
+      - alert: CoterieShardsWithoutStandby
+        expr: max by (job, space) (coterie_shards_without_warm_standby) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} of the shards of {{ $labels.space }} have no warm standby, and must load after a crash."
+          command: "coterie shards {{ $labels.space }}"

@@ -1,0 +1,152 @@
+/** deploy/systemd/coterie.service under a real systemd, beside a real etcd. */
+import { spawnSync } from "node:child_process"
+import { chmodSync, cpSync, mkdirSync, readFileSync, symlinkSync } from "node:fs"
+import { dirname, join } from "node:path"
+
+import { locate, requireCapability, requireEngine } from "@coterie/tools-engines"
+import { assert, beforeAll, beforeEach, describe, it } from "@effect/vitest"
+
+import { eventually } from "../AgentProcess.ts"
+import { program } from "../program.ts"
+import { bootSystemd, type Shell } from "./Systemd.ts"
+
+const suite = "the systemd unit"
+const unitFile = join(import.meta.dirname, "../../../../../deploy/systemd/coterie.service")
+const unit = readFileSync(unitFile, "utf8")
+const haveSystemd = requireEngine("systemd", suite).available
+const canBoot =
+  haveSystemd &&
+  requireEngine("etcd", suite).available &&
+  requireCapability("network-namespaces", suite).available
+
+const endpoint = "--endpoint 127.0.0.1:7470"
+const configuration = `
+cluster: unit
+node: { id: n1 }
+api: { ops: "127.0.0.1:7470" }
+membership: { mode: swim, keys_file: swim.keys, peers: [{ id: n1 }] }
+backend: { kind: etcd, url: "http://localhost:2379" }
+drain: { readinessDelay: 1s }
+`
+
+const files = {
+  "etc/coterie/original.yaml": configuration,
+  "units/coterie.service": unit,
+  "units/etcd.service": "[Service]\nType=notify\nExecStart=/opt/etcd --data-dir /var/lib/etcd\n",
+  // The console is a command of its own. It needs WebAssembly and a child process.
+  "units/console.service": `${unit}
+[Service]
+Type=oneshot
+Restart=no
+Environment=XDG_CACHE_HOME=/tmp
+ExecStart=
+ExecStart=/usr/bin/env coterie sql ${endpoint} --timeout 100s --csv -c "SELECT 'found ' || count(*) FROM members"`
+}
+
+/** The program, Node and etcd, where the manual puts them. */
+const install = (root: string) => {
+  const [home, bin] = [join(root, "opt/coterie"), join(root, "opt/coterie/node_modules/.bin")]
+  mkdirSync(bin, { recursive: true })
+  cpSync(join(dirname(program), "program"), join(home, "program"), { recursive: true })
+  cpSync(program, join(home, "coterie.js"))
+  chmodSync(join(home, "coterie.js"), 0o755)
+  cpSync(join(import.meta.dirname, "../../../package.json"), join(home, "package.json"))
+  symlinkSync("../../coterie.js", join(bin, "coterie"))
+  cpSync(process.execPath, join(bin, "node"), { dereference: true })
+  cpSync(locate("etcd") ?? "", join(root, "opt/etcd"), { dereference: true })
+}
+
+it.skipIf(!haveSystemd)("passes systemd-analyze verify", () => {
+  const { status, stderr } = spawnSync(locate("systemd") ?? "", ["verify", unitFile], { encoding: "utf8" })
+  assert.strictEqual(status, 0, stderr)
+  // An unknown key is only a warning.
+  assert.notInclude(stderr, "coterie.service")
+})
+
+describe.skipIf(!canBoot)(suite, () => {
+  let shell: Shell
+  const must = async (line: string) => {
+    const { code, output } = await shell(line)
+    if (code !== 0) assert.fail(`${line}: ${output}\n${(await shell("journalctl -n 30 -o cat")).output}`)
+    return output
+  }
+  const shows = (line: string, pattern: RegExp) =>
+    eventually(
+      () => shell(line),
+      ({ output }) => pattern.test(output)
+    )
+  const property = (name: string) => must(`systemctl show coterie --value -p ${name}`)
+  const isWell = () => shows(`coterie status ${endpoint} --json`, /"status": ?"ok"/)
+  const ownLog = "journalctl -o cat _SYSTEMD_INVOCATION_ID=$(systemctl show coterie --value -p InvocationID)"
+
+  beforeAll(async () => {
+    shell = await bootSystemd(files, install)
+    await must(
+      "cd /etc/coterie && umask 077 && coterie keyring generate > swim.keys && chown coterie swim.keys"
+    )
+  })
+  beforeEach(async () => {
+    await must("cp /etc/coterie/original.yaml /etc/coterie/coterie.yaml && systemctl start etcd coterie")
+    await isWell()
+  })
+
+  it("runs the agent without privileges, and lets it write only its state", async () => {
+    const pid = await property("MainPID")
+    assert.match(
+      await must(`cat /proc/${pid}/status`),
+      /Uid:\t900\b.*CapBnd:\t0+\n.*NoNewPrivs:\t1\nSeccomp:\t2/s
+    )
+    await shows("ls /var/lib/coterie/unit/n1", /promise\.json/)
+    const { output } = await shell(`nsenter --target ${pid} --mount touch /etc/coterie/swim.keys`)
+    assert.include(output, "Read-only file system")
+  })
+
+  it("does not stop the SQL console", async () => {
+    await must("systemctl start console")
+    await shows("journalctl -o cat --unit console", /found 1/)
+  })
+
+  it("reloads a right file and refuses a wrong one, in the same process", async () => {
+    const pid = await property("MainPID")
+    await must("echo 'locality: { mode: act }' >> /etc/coterie/coterie.yaml && systemctl reload coterie")
+    await shows(`coterie groups ${endpoint} --json`, /"mode": ?"act"/)
+    await must("echo 'colour: red' >> /etc/coterie/coterie.yaml")
+    assert.notStrictEqual((await shell("systemctl reload coterie")).code, 0)
+    assert.strictEqual(await property("MainPID"), pid)
+  })
+
+  it("starts a killed agent again", async () => {
+    const pid = await property("MainPID")
+    await must("systemctl kill --signal KILL coterie")
+    await shows("systemctl show coterie --value -p MainPID", new RegExp(`^(?!${pid}$)[1-9]`))
+    await isWell()
+  })
+
+  it("does not start an agent again whose configuration is wrong", async () => {
+    await must("echo 'colour: red' >> /etc/coterie/coterie.yaml && systemctl restart coterie")
+    await shows("systemctl is-active coterie", /^failed$/)
+    assert.strictEqual(await property("ExecMainStatus"), "9")
+    await shows(ownLog, /colour/)
+  })
+
+  it("drains the agent before its engine stops", async () => {
+    await must("systemctl restart coterie etcd")
+    const time = async (name: string, of: string) =>
+      Number(await must(`systemctl show ${name} --value -p ${of}TimestampMonotonic`))
+    assert.isAtMost(await time("coterie", "InactiveEnter"), await time("etcd", "ActiveExit"))
+    await isWell()
+    await must("systemctl stop coterie")
+    await shows("journalctl -o cat --unit coterie -n 3", /drain\.done.*agent\.stopped.*Stopped/s)
+    assert.strictEqual(await must("systemctl is-failed coterie || true"), "inactive")
+  })
+
+  it("takes a secret from LoadCredential", async () => {
+    await must(`mkdir -p /run/test/units/coterie.service.d && cd /run/test/units/coterie.service.d &&
+      install -m 600 /etc/coterie/swim.keys /etc/keys-of-root &&
+      printf '[Service]\nLoadCredential=swim.keys:/etc/keys-of-root\n' > keys.conf &&
+      sed -i s,swim.keys,/run/credentials/coterie.service/swim.keys, /etc/coterie/coterie.yaml &&
+      systemctl daemon-reload && systemctl restart coterie`)
+    await isWell()
+    await must("systemctl reload coterie")
+  })
+})

@@ -1,0 +1,41 @@
+/** What the trial needs of a cluster. */
+import { pollUntil } from "@coterie/tools-engines"
+import { Effect, type Scope } from "effect"
+
+/** Something that goes wrong, and the alerts that must fire for it. */
+export interface Fault {
+  readonly name: string
+  readonly alerts: ReadonlyArray<string>
+  /** Critical alerts that may fire as well; any other one is a false alarm. */
+  readonly mayFire?: ReadonlyArray<string>
+  /** Whether CI runs it: it needs no event to fall within a window of time. */
+  readonly isQuick?: boolean
+  /** Causes the fault; it is mended when the scope closes. */
+  readonly cause: Effect.Effect<unknown, never, Scope.Scope>
+}
+
+/** A running, healthy cluster. */
+export interface Cluster {
+  /** What Prometheus scrapes, each as `host:port`. */
+  readonly targets: ReadonlyArray<string>
+  /** Restarts every node as the manual says, and gives the promises that this broke. */
+  readonly rollingRestart: Effect.Effect<ReadonlyArray<string>>
+  readonly faults: ReadonlyArray<Fault>
+}
+
+/** Does the first now, and the second when the scope closes. */
+export const during = <E>(begin: Effect.Effect<unknown>, end: Effect.Effect<unknown, E>) =>
+  Effect.acquireRelease(begin, () => Effect.orDie(end))
+
+/** Waits until the condition holds; after five minutes that is a defect, which names what was awaited. */
+export const until = (awaited: string, holds: () => Promise<boolean>): Effect.Effect<void> =>
+  Effect.promise((signal) =>
+    pollUntil(async () => ((await holds()) ? undefined : awaited), {
+      timeoutMillis: 300_000,
+      intervalMillis: 250,
+      signal
+    })
+  )
+
+/** Tells the person who runs the trial how far it is. */
+export const say = (line: string): Effect.Effect<void> => Effect.sync(() => console.error(line))

@@ -1,0 +1,105 @@
+/** Three agents beside a Valkey Cluster of three primaries with a replica each. */
+import { type EngineNode, freePorts, startValkeyCluster, type ValkeyCluster } from "@coterie/tools-engines"
+import { Effect, Schedule } from "effect"
+
+import { type Agent, awaitRecovery, startAgents } from "./Agent.ts"
+import { type Cluster, during, type Fault, until } from "./Scenario.ts"
+
+/** Starts the cluster; it ends with the scope. */
+export const startSlots = Effect.fnUntraced(function* (bin: string) {
+  const cluster = yield* startValkeyCluster({
+    replicasPerPrimary: 1,
+    // Longer than a restart, so that every primary stays one.
+    nodeTimeout: "15 seconds",
+    startTimeoutMillis: 120_000,
+    extraConfiguration: () => "user coterie on >secret +@all\ncluster-slot-stats-enabled yes"
+  })
+  const { command, primaries, replicas } = cluster
+  const ports = yield* Effect.promise(() => freePorts(6))
+  const places = primaries.map(({ ports: { client } }, index) => ({
+    id: `n${index + 1}`,
+    ops: `127.0.0.1:${ports[index]}`,
+    peer: `127.0.0.1:${ports[index + 3]}`,
+    settings: {
+      backend: {
+        kind: "valkey",
+        url: `valkey://127.0.0.1:${client}`,
+        username: "coterie",
+        password: "secret"
+      },
+      rebalancer: { interval: "2s" }
+    }
+  }))
+  const agents = yield* startAgents(bin, places)
+  const [[agent], [first, second], [replica]] = [agents, primaries, replicas]
+  if (!agent || !first || !second || !replica) return yield* Effect.die("the trial needs three shards")
+
+  const setRights = (rule: string) =>
+    Effect.forEach([...primaries, ...replicas], (server) =>
+      command(server, "ACL", "SETUSER", "coterie", rule)
+    )
+  const openSlot = Effect.flatMap(command(second, "CLUSTER", "MYID"), (id) =>
+    command(first, "CLUSTER", "SETSLOT", "0", "MIGRATING", String(id))
+  )
+  const faults: ReadonlyArray<Fault> = [
+    {
+      name: "a slot is left open",
+      alerts: ["CoterieSlotMovesBlocked"],
+      cause: during(openSlot, command(first, "CLUSTER", "SETSLOT", "0", "STABLE"))
+    },
+    {
+      name: "the agents' user loses its rights",
+      alerts: ["CoterieValkeyUnreachable"],
+      cause: during(setRights("-@all"), setRights("+@all"))
+    },
+    {
+      name: "a replica is killed",
+      alerts: ["CoterieValkeyServerDown"],
+      cause: during(replica.kill, replica.restart)
+    },
+    {
+      name: "a primary and its replica are killed",
+      alerts: ["CoterieSlotsUnserved"],
+      isQuick: true,
+      cause: during(
+        Effect.all([replica.kill, first.kill]),
+        Effect.all([first.restart, replica.restart], { concurrency: 2 })
+      )
+    },
+    {
+      name: "one primary gets all writes",
+      alerts: ["CoterieSlotsUneven"],
+      cause: Effect.andThen(writeOnlyTo(first, cluster), during(Effect.void, applyPlan(agent)))
+    }
+  ]
+  const restartInTurn = Effect.forEach(agents, (each, index) =>
+    Effect.all([each.stop, replicas[index]?.restart ?? Effect.void, each.start(), awaitRecovery(each)])
+  )
+  return {
+    targets: places.map(({ ops }) => ops),
+    rollingRestart: Effect.as(Effect.orDie(restartInTurn), []),
+    faults
+  } satisfies Cluster
+})
+
+/** Writes keys of the first third of the slots until the scope closes. A key that has moved away is skipped. */
+const writeOnlyTo = Effect.fnUntraced(function* (server: EngineNode, { command }: ValkeyCluster) {
+  const keys = yield* Effect.filter(
+    Array.from({ length: 300 }, (_, index) => `key${index}`),
+    (key) => Effect.map(command(server, "CLUSTER", "KEYSLOT", key), (slot) => Number(slot) < 5000)
+  )
+  const write = Effect.forEach(keys, (key) => Effect.exit(command(server, "SET", key, "x".repeat(1000))), {
+    concurrency: "unbounded"
+  })
+  yield* Effect.forkScoped(Effect.repeat(write, Schedule.spaced("50 millis")))
+})
+
+/** What `coterie rebalance apply` does. */
+const applyPlan = ({ ask }: Agent) =>
+  Effect.andThen(
+    until("a plan is accepted", async () => {
+      const { plan } = JSON.parse((await ask("/v1/balance")).body) as { plan: string }
+      return (await ask("/v1/balance/run", { method: "POST", body: JSON.stringify({ plan }) })).status === 202
+    }),
+    until("the slots have moved", async () => !(await ask("/v1/balance/run")).body.includes('"running"'))
+  )
