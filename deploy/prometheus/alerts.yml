@@ -174,12 +174,12 @@ groups:
           command: coterie status
 
       - alert: CoterieSlotsUneven
-        # A former leader still reports its last plan.
+        # A former leader still reports its last plan. The range bridges an election.
         expr: |
           max by (job) (
             coterie_rebalancer_planned_moves
-            and on (job, instance) coterie_election_is_leader == 1
-            and on (job, instance) coterie_slots_cluster_up == 1
+            and on (job, instance) max_over_time(coterie_election_is_leader[5m]) == 1
+            and on (job, instance) coterie_slots_cluster_up
           ) > 0
         for: 1h
         labels: { severity: warning }

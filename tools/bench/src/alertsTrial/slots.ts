@@ -27,7 +27,7 @@ export const startSlots = Effect.fnUntraced(function* (bin: string) {
         username: "coterie",
         password: "secret"
       },
-      rebalancer: { interval: "2s" }
+      rebalancer: { interval: "10s" }
     }
   }))
   const agents = yield* startAgents(bin, places)

@@ -17,6 +17,8 @@ mount -t tmpfs -o mode=755 tmpfs /run/dev
 mkdir /run/dev/pts /run/dev/shm /run/dev/mqueue
 cp -a /dev/null /dev/zero /dev/full /dev/random /dev/urandom /dev/tty /run/dev
 mount --bind /run/dev /dev
+mount -t devpts -o newinstance devpts /dev/pts
+ln -s pts/ptmx /dev/ptmx
 
 mount -t sysfs -o ro sysfs /sys
 mount -t cgroup2 cgroup2 /sys/fs/cgroup

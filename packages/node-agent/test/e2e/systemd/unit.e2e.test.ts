@@ -65,16 +65,18 @@ it.skipIf(!haveSystemd)("passes systemd-analyze verify", () => {
 
 describe.skipIf(!canBoot)(suite, () => {
   let shell: Shell
+  const fail = async (what: string) =>
+    assert.fail(`${what}\n${(await shell("journalctl -n 15 -o cat --unit coterie --unit console")).output}`)
   const must = async (line: string) => {
     const { code, output } = await shell(line)
-    if (code !== 0) assert.fail(`${line}: ${output}\n${(await shell("journalctl -n 30 -o cat")).output}`)
+    if (code !== 0) await fail(`${line}: ${output}`)
     return output
   }
   const shows = (line: string, pattern: RegExp) =>
     eventually(
       () => shell(line),
       ({ output }) => pattern.test(output)
-    )
+    ).catch((error: unknown) => fail(`${line}: ${String(error)}`))
   const property = (name: string) => must(`systemctl show coterie --value -p ${name}`)
   const isWell = () => shows(`coterie status ${endpoint} --json`, /"status": ?"ok"/)
   const ownLog = "journalctl -o cat _SYSTEMD_INVOCATION_ID=$(systemctl show coterie --value -p InvocationID)"
