@@ -1,6 +1,7 @@
 /** Clients that read through a real HAProxy with the configuration of docs/reads.md, and never retry. */
 import { readFileSync } from "node:fs"
-import { setTimeout as sleep } from "node:timers/promises"
+import { type IncomingMessage, request } from "node:http"
+import { text } from "node:stream/consumers"
 
 import { type EngineNode, httpAnswer, startHaproxy } from "@coterie/tools-engines"
 import { Effect, Schedule } from "effect"
@@ -32,11 +33,14 @@ const countRetries = async (proxy: string): Promise<number> => {
   return Number(sums[names.indexOf("wretr")]) + Number(sums[names.indexOf("wredis")])
 }
 
-async function* slowQuery(millis: number) {
-  yield Buffer.from('["SELECT v ')
-  await sleep(millis)
-  yield Buffer.from('FROM t"]')
-}
+/** A read that occupies its server for this long, as its last byte comes late. */
+const query = (proxy: string, millis: number) =>
+  new Promise<IncomingMessage>((resolve, reject) => {
+    const headers = { "content-type": "application/json" }
+    const sent = request(`${proxy}/db/query?level=none`, { method: "POST", headers }, resolve)
+    sent.on("error", reject).write('["SELECT v FROM t"')
+    setTimeout(() => sent.end("]"), millis)
+  })
 
 /** Reads while `work` runs, and gives the promises that were broken: every read is answered at the first attempt, within the bound. */
 export const readThroughHaproxy = (nodes: ReadonlyArray<EngineNode>, work: Effect.Effect<unknown>) =>
@@ -46,15 +50,10 @@ export const readThroughHaproxy = (nodes: ReadonlyArray<EngineNode>, work: Effec
     const read = async (millis: number): Promise<string> => {
       const dueMillis = performance.now() - boundMillis
       const due = acknowledged.findLast(({ atMillis }) => atMillis < dueMillis)?.value ?? 0
-      const response = await fetch(`${proxy}/db/query?level=none`, {
-        method: "POST",
-        headers: { "content-type": "application/json" },
-        body: ReadableStream.from(slowQuery(millis)),
-        duplex: "half"
-      })
-      const [server, body] = [response.headers.get("x-server"), await response.text()]
+      const response = await query(proxy, millis)
+      const [server, body] = [String(response.headers["x-server"]), await text(response)]
       const value = Number(/"values":\[\[(\d+)/.exec(body)?.[1] ?? Number.NaN)
-      if (Number.isNaN(value)) return `failed with ${response.status} ${body.slice(0, 80)}`
+      if (Number.isNaN(value)) return `failed with ${response.statusCode} ${body.slice(0, 80)}`
       return value < due ? `got a stale answer from ${server}` : `answered by ${server}`
     }
     yield* until("HAProxy answers", async () => (await read(0)).startsWith("answered"))

@@ -3,7 +3,13 @@ import { spawnSync } from "node:child_process"
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
 
-import { freePorts, locateCompanion, pollUntil, requireCapability, requireEngine } from "@coterie/tools-engines"
+import {
+  freePorts,
+  locateCompanion,
+  pollUntil,
+  requireCapability,
+  requireEngine
+} from "@coterie/tools-engines"
 import { Effect, Exit, Scope } from "effect"
 import { afterAll, assert, beforeAll, describe, it } from "vitest"
 
@@ -46,21 +52,36 @@ describe.skipIf(!gates.every(({ available }) => available))(suite, () => {
     }
   })
 
-  it("are quiet for healthy clusters, fire for a fault of each job, and fill the panels", { timeout: 600_000 }, async () => {
-    const watch = Effect.fnUntraced(function* (start) {
-      const { faults, targets } = yield* start(bin)
-      const monitor = yield* startMonitor(targets, { divisor: 60, secondsMax: 5 })
-      yield* awaitQuiet(monitor)
-      return { monitor, fault: faults.find(({ isQuick }) => isQuick) }
-    })
-    await Effect.gen(function* () {
-      const watched = yield* Effect.forEach(Object.values(clusters), watch, { concurrency: "unbounded" })
-      const emptyPanels = async () => {
-        const filled = (await Promise.all(watched.map(({ monitor }) => monitor.panelsWithData()))).flat()
-        return panelQueries.map(({ name }) => name).filter((name) => !filled.includes(name) && !needsAnEvent.test(name))
-      }
-      yield* Effect.promise(() => pollUntil(async () => (await emptyPanels()).join(", ") || undefined, { timeoutMillis: 300_000, intervalMillis: 2000 }))
-      yield* Effect.forEach(watched, ({ fault, monitor }) => Effect.andThen(fault.cause, awaitAlerts(monitor, fault)), { concurrency: "unbounded" })
-    }).pipe(Effect.scoped, Effect.runPromise)
-  })
+  it(
+    "are quiet for healthy clusters, fire for a fault of each job, and fill the panels",
+    { timeout: 600_000 },
+    async () => {
+      const watch = Effect.fnUntraced(function* (start) {
+        const { faults, targets } = yield* start(bin)
+        const monitor = yield* startMonitor(targets, { divisor: 60, secondsMax: 5 })
+        yield* awaitQuiet(monitor)
+        return { monitor, fault: faults.find(({ isQuick }) => isQuick) }
+      })
+      await Effect.gen(function* () {
+        const watched = yield* Effect.forEach(Object.values(clusters), watch, { concurrency: "unbounded" })
+        const emptyPanels = async () => {
+          const filled = (await Promise.all(watched.map(({ monitor }) => monitor.panelsWithData()))).flat()
+          return panelQueries
+            .map(({ name }) => name)
+            .filter((name) => !filled.includes(name) && !needsAnEvent.test(name))
+        }
+        yield* Effect.promise(() =>
+          pollUntil(async () => (await emptyPanels()).join(", ") || undefined, {
+            timeoutMillis: 300_000,
+            intervalMillis: 2000
+          })
+        )
+        yield* Effect.forEach(
+          watched,
+          ({ fault, monitor }) => Effect.andThen(fault.cause, awaitAlerts(monitor, fault)),
+          { concurrency: "unbounded" }
+        )
+      }).pipe(Effect.scoped, Effect.runPromise)
+    }
+  )
 })

@@ -11,6 +11,7 @@ cp -an /etc/ld.so.* /etc/os-release /etc/alternatives /run/test/etc 2>/dev/null 
 mount --bind /run/test/etc /etc
 mount --bind /run/test/opt /opt
 for folder in /tmp /var /home /root; do mount -t tmpfs -o mode=755 tmpfs $folder; done
+mkdir -m 755 /var/lib
 mkdir -m 1777 /var/tmp
 
 mount -t tmpfs -o mode=755 tmpfs /run/dev

@@ -38,6 +38,7 @@ const files = {
 [Service]
 Type=oneshot
 Restart=no
+RestartForceExitStatus=
 Environment=XDG_CACHE_HOME=/tmp
 ExecStart=
 ExecStart=/usr/bin/env coterie sql ${endpoint} --timeout 100s --csv -c "SELECT 'found ' || count(*) FROM members"`
