@@ -11,6 +11,7 @@ import { existsSync, globSync, mkdtempSync, readFileSync, rmSync } from "node:fs
 import { tmpdir } from "node:os"
 import { dirname, join } from "node:path"
 
+import { checkPacked } from "./checkPacked.ts"
 import { examplesOf, pages } from "./pageExamples.ts"
 import { read, root } from "./Sources.ts"
 import { tryCustomAgent } from "./tryCustomAgent.ts"
@@ -117,8 +118,12 @@ const timeHelp = (bin: string): number => {
 const tryPackages = async (): Promise<void> => {
   const files = pack()
   for (const name of names) {
-    runExamples([name], install([name], effectRange(name), files))
-    console.log(`@coterie/${name}: installs alone, types resolve, its examples run`)
+    const folder = install([name], effectRange(name), files)
+    checkPacked(name, folder)
+    runExamples([name], folder)
+    console.log(
+      `@coterie/${name}: installs alone with its README and licence, types resolve, its examples run`
+    )
   }
   const agentFolder = install(["node-agent"], effectRange("node-agent"), files)
   await tryCustomAgent(compile(agentFolder, [read("examples/custom-agent.ts")]))
