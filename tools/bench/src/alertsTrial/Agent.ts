@@ -33,6 +33,13 @@ export const startAgents = Effect.fnUntraced(function* (bin: string, places: Rea
   return agents
 })
 
+/** What is wrong with an agent from its start. */
+interface Mishap {
+  /** Sections that replace those of its configuration. */
+  readonly changes?: object
+  readonly isDiskFull?: boolean
+}
+
 interface Shared {
   readonly bin: string
   readonly folder: string
@@ -57,7 +64,7 @@ const makeAgent = Effect.fnUntraced(function* (place: AgentPlace, { bin, folder,
   const ask = (path: string, question?: HttpQuestion) =>
     httpAnswer(`http://${ops}${path}`, { timeoutMillis: 30_000, ...question })
   const kill = Effect.promise(() => program.kill())
-  const start = Effect.fnUntraced(function* ({ changes = {}, isDiskFull = false } = {}) {
+  const start = Effect.fnUntraced(function* ({ changes = {}, isDiskFull = false }: Mishap = {}) {
     yield* kill
     yield* configure(changes)
     program = isDiskFull ? onFullDisk : usual

@@ -14,7 +14,7 @@ export const startSlots = Effect.fnUntraced(function* (bin: string) {
     startTimeoutMillis: 120_000,
     extraConfiguration: () => "user coterie on >secret +@all\ncluster-slot-stats-enabled yes"
   })
-  const { command, primaries, replicas } = cluster
+  const { primaries, replicas } = cluster
   const ports = yield* Effect.promise(() => freePorts(6))
   const places = primaries.map(({ ports: { client } }, index) => ({
     id: `n${index + 1}`,
@@ -31,8 +31,20 @@ export const startSlots = Effect.fnUntraced(function* (bin: string) {
     }
   }))
   const agents = yield* startAgents(bin, places)
+  const restartInTurn = Effect.forEach(agents, (each, index) =>
+    Effect.all([each.stop, replicas[index]?.restart ?? Effect.void, each.start(), awaitRecovery(each)])
+  )
+  return {
+    targets: places.map(({ ops }) => ops),
+    rollingRestart: Effect.as(Effect.orDie(restartInTurn), []),
+    faults: faultsOf(cluster, agents)
+  } satisfies Cluster
+})
+
+const faultsOf = (cluster: ValkeyCluster, agents: ReadonlyArray<Agent>): ReadonlyArray<Fault> => {
+  const { command, primaries, replicas } = cluster
   const [[agent], [first, second], [replica]] = [agents, primaries, replicas]
-  if (!agent || !first || !second || !replica) return yield* Effect.die("the trial needs three shards")
+  if (!agent || !first || !second || !replica) throw new Error("the trial needs three shards")
 
   const setRights = (rule: string) =>
     Effect.forEach([...primaries, ...replicas], (server) =>
@@ -41,7 +53,7 @@ export const startSlots = Effect.fnUntraced(function* (bin: string) {
   const openSlot = Effect.flatMap(command(second, "CLUSTER", "MYID"), (id) =>
     command(first, "CLUSTER", "SETSLOT", "0", "MIGRATING", String(id))
   )
-  const faults: ReadonlyArray<Fault> = [
+  return [
     {
       name: "a slot is left open",
       alerts: ["CoterieSlotMovesBlocked"],
@@ -72,15 +84,7 @@ export const startSlots = Effect.fnUntraced(function* (bin: string) {
       cause: Effect.andThen(writeOnlyTo(first, cluster), during(Effect.void, applyPlan(agent)))
     }
   ]
-  const restartInTurn = Effect.forEach(agents, (each, index) =>
-    Effect.all([each.stop, replicas[index]?.restart ?? Effect.void, each.start(), awaitRecovery(each)])
-  )
-  return {
-    targets: places.map(({ ops }) => ops),
-    rollingRestart: Effect.as(Effect.orDie(restartInTurn), []),
-    faults
-  } satisfies Cluster
-})
+}
 
 /** Writes keys of the first third of the slots until the scope closes. A key that has moved away is skipped. */
 const writeOnlyTo = Effect.fnUntraced(function* (server: EngineNode, { command }: ValkeyCluster) {

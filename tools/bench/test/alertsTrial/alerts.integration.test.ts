@@ -13,9 +13,10 @@ import {
 import { Effect, Exit, Scope } from "effect"
 import { afterAll, assert, beforeAll, describe, it } from "vitest"
 
-import { startMonitor } from "../../src/alertsTrial/Monitor.ts"
+import { type Monitor, startMonitor } from "../../src/alertsTrial/Monitor.ts"
 import { bundleAgent } from "../../src/alertsTrial/Program.ts"
 import { awaitAlerts, awaitQuiet, clusters } from "../../src/alertsTrial/runAlertsTrial.ts"
+import type { Cluster } from "../../src/alertsTrial/Scenario.ts"
 import { alertNames, panelQueries } from "../../src/alertsTrial/shipped.ts"
 
 const suite = "the shipped alerts and dashboard"
@@ -29,7 +30,24 @@ const gates = [
 /** Only the whole trial drains a node and moves slots. */
 const needsAnEvent = /^(Work left on drained nodes|Jobs that moved slots|Pause of clients)/
 
-describe.skipIf(!gates.every(({ available }) => available))(suite, () => {
+const together = { concurrency: "unbounded" } as const
+
+const watch = ({ faults, targets }: Cluster) =>
+  Effect.map(startMonitor(targets, { divisor: 60, secondsMax: 5 }), (monitor) => ({
+    monitor,
+    quick: faults.filter(({ isQuick }) => isQuick === true)
+  }))
+
+/** Undefined when every panel has data in one of the clusters. */
+const emptyPanels = async (monitors: ReadonlyArray<Monitor>) => {
+  const filled = new Set((await Promise.all(monitors.map(({ panelsWithData }) => panelsWithData()))).flat())
+  const empty = panelQueries
+    .map(({ name }) => name)
+    .filter((name) => !filled.has(name) && !needsAnEvent.test(name))
+  return empty.length === 0 ? undefined : `no data for ${empty.join(", ")}`
+}
+
+describe.skipIf(!gates.every(({ available }) => available))("the shipped alerts and dashboard", () => {
   const scope = Scope.makeUnsafe()
   let bin = ""
   beforeAll(async () => void (bin = await Effect.runPromise(Scope.provide(bundleAgent, scope))))
@@ -37,7 +55,11 @@ describe.skipIf(!gates.every(({ available }) => available))(suite, () => {
 
   it("pass promtool test rules", () => {
     const promtool = locateCompanion("prometheus", "promtool") ?? ""
-    const { status, stderr, stdout } = spawnSync(promtool, ["test", "rules", join(folder, "alerts.test.yml")])
+    const { status, stderr, stdout } = spawnSync(
+      promtool,
+      ["test", "rules", join(folder, "alerts.test.yml")],
+      { encoding: "utf8" }
+    )
     assert.strictEqual(status, 0, `${stdout}${stderr}`)
   })
 
@@ -53,35 +75,25 @@ describe.skipIf(!gates.every(({ available }) => available))(suite, () => {
   })
 
   it(
-    "are quiet for healthy clusters, fire for a fault of each job, and fill the panels",
+    "fill the panels, are quiet for healthy clusters, and fire for a fault of each job",
     { timeout: 600_000 },
-    async () => {
-      const watch = Effect.fnUntraced(function* (start) {
-        const { faults, targets } = yield* start(bin)
-        const monitor = yield* startMonitor(targets, { divisor: 60, secondsMax: 5 })
-        yield* awaitQuiet(monitor)
-        return { monitor, fault: faults.find(({ isQuick }) => isQuick) }
-      })
-      await Effect.gen(function* () {
-        const watched = yield* Effect.forEach(Object.values(clusters), watch, { concurrency: "unbounded" })
-        const emptyPanels = async () => {
-          const filled = (await Promise.all(watched.map(({ monitor }) => monitor.panelsWithData()))).flat()
-          return panelQueries
-            .map(({ name }) => name)
-            .filter((name) => !filled.includes(name) && !needsAnEvent.test(name))
-        }
+    () =>
+      Effect.gen(function* () {
+        const running = yield* Effect.forEach(Object.values(clusters), (start) => start(bin), together)
+        const watched = yield* Effect.forEach(running, watch, together)
         yield* Effect.promise(() =>
-          pollUntil(async () => (await emptyPanels()).join(", ") || undefined, {
+          pollUntil(() => emptyPanels(watched.map(({ monitor }) => monitor)), {
             timeoutMillis: 300_000,
             intervalMillis: 2000
           })
         )
-        yield* Effect.forEach(
-          watched,
-          ({ fault, monitor }) => Effect.andThen(fault.cause, awaitAlerts(monitor, fault)),
-          { concurrency: "unbounded" }
+        yield* Effect.forEach(watched, ({ monitor }) => awaitQuiet(monitor))
+
+        const faults = watched.flatMap(({ monitor, quick }) =>
+          quick.map((fault) => Effect.andThen(fault.cause, awaitAlerts(monitor, fault)))
         )
+        assert.lengthOf(faults, 3)
+        yield* Effect.all(faults, together)
       }).pipe(Effect.scoped, Effect.runPromise)
-    }
   )
 })

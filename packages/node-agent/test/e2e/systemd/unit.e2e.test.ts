@@ -64,7 +64,7 @@ it.skipIf(!haveSystemd)("passes systemd-analyze verify", () => {
   assert.notInclude(stderr, "coterie.service")
 })
 
-describe.skipIf(!canBoot)(suite, () => {
+describe.skipIf(!canBoot)("the unit under a real systemd", () => {
   let shell: Shell
   const fail = async (what: string) =>
     assert.fail(`${what}\n${(await shell("journalctl -n 15 -o cat --unit coterie --unit console")).output}`)
@@ -111,6 +111,10 @@ describe.skipIf(!canBoot)(suite, () => {
 
   it("does not stop the SQL console", async () => {
     await must("systemctl start console")
+    assert.strictEqual(
+      await must("systemctl show console --value -p SystemCallFilter"),
+      await property("SystemCallFilter")
+    )
     await shows("journalctl -o cat --unit console", /found 1/)
   })
 
@@ -125,6 +129,7 @@ describe.skipIf(!canBoot)(suite, () => {
     await must("systemctl kill --signal KILL coterie")
     await shows("systemctl show coterie --value -p MainPID", new RegExp(`^(?!${pid}$)[1-9]`))
     await isWell()
+    assert.isAbove(Number(await property("NRestarts")), 0)
   })
 
   it("does not start an agent again whose configuration is wrong", async () => {
@@ -152,5 +157,6 @@ describe.skipIf(!canBoot)(suite, () => {
       systemctl daemon-reload && systemctl restart coterie`)
     await isWell()
     await reloadToAct()
+    assert.include(await must("cat /etc/coterie/coterie.yaml"), "/run/credentials/")
   })
 })
