@@ -4,7 +4,8 @@
  *
  * The library beside it in dist/ comes from tsc; this replaces tsc's dist/bin.js.
  */
-import { cpSync, globSync, rmSync } from "node:fs"
+import { execFileSync } from "node:child_process"
+import { cpSync, globSync, rmSync, writeFileSync } from "node:fs"
 import { createRequire } from "node:module"
 import { basename, dirname, join } from "node:path"
 import { pathToFileURL } from "node:url"
@@ -101,8 +102,8 @@ const sources = {
   resolve: { conditionNames: ["@coterie/source", "node", "default"] }
 } satisfies InputOptions
 
-/** What only daemons import: the agent, the layers of its features, the demo, and the SQL console with its tables. */
-const ofDaemons = /\/(runAgent|startAgent|dev|node|layer|\w+Layer|runConsole|tables)\.ts$/
+/** What only daemons import: the agent, the layers of its features, the demo, the SQL console with its tables, `check` and `init`. */
+const ofDaemons = /\/(runAgent|startAgent|dev|node|layer|\w+Layer|runConsole|runCheck|runInit|tables)\.ts$/
 
 /** Writes the script of short commands. It leaves out the daemons, which `launch` never starts from it. */
 const commandsScript: Plugin = {
@@ -146,6 +147,17 @@ const sqlEngine: Plugin = {
   }
 }
 
+/** Has the program that was just built write the JSON Schema of its configuration. */
+const configSchema: Plugin = {
+  name: "write the JSON Schema of the configuration",
+  writeBundle({ dir = "dist" }, bundle) {
+    // The tests' bundles have other entries.
+    if (!("bin.js" in bundle)) return
+    const schema = execFileSync(process.execPath, [join(dir, "bin.js"), "config", "schema"])
+    writeFileSync(join(dir, "coterie.schema.json"), schema)
+  }
+}
+
 export default defineConfig({
   ...sources,
   // The planner's thread looks for its file beside the chunks.
@@ -156,6 +168,7 @@ export default defineConfig({
     builtPages,
     commandsScript,
     sqlEngine,
+    configSchema,
     {
       name: "remove the chunks of earlier builds",
       renderStart: ({ dir = "dist" }) => rmSync(join(dir, "program"), { recursive: true, force: true })

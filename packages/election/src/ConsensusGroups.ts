@@ -270,6 +270,13 @@ export class ConsensusGroups extends Context.Service<
     readonly confirmed?: ((group: string) => Effect.Effect<number, ConsensusError>) | undefined
     /** How far the local replica has come, in the positions of `confirmed`. Asks no other replica. */
     readonly readable?: ((group: string) => Effect.Effect<ReadableState, ConsensusError>) | undefined
+    /**
+     * The URL at which each node takes clients, by replica id. etcd lists every member that has started, rqlite those that answer the local node,
+     * and NATS all servers of the cluster that answer this process, whatever the group.
+     */
+    readonly clientUrls?:
+      | ((group: string) => Effect.Effect<ReadonlyMap<string, string>, ConsensusError>)
+      | undefined
     /** The engine chooses the replica that answers a read, so the local replica's age says nothing about the answer. */
     readonly readsAnyReplica?: boolean | undefined
     /** Where this is several engines, see `combineGroups`: what the one that runs the group can do. */

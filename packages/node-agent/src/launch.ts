@@ -20,8 +20,9 @@ export const launch = (): void => {
   const mayBeDaemon = words.includes("agent") || words.includes("dev")
   if (words[0] === "agent") surviveHangUps()
   const folder = mayBeDaemon ? undefined : cacheFolder()
-  // The script leaves the SQL console out, so that other commands need not read it.
-  if (folder === undefined || words.includes("sql") || !existsSync(script))
+  // The script leaves out the SQL console and the engines' drivers, so that other commands need not read them.
+  const asksEngine = words[0] !== "config" && (words.includes("check") || words.includes("init"))
+  if (folder === undefined || words.includes("sql") || asksEngine || !existsSync(script))
     void import("./main.ts").then(({ main }) => main())
   else runCachedScript({ file: script, cacheFile: join(folder, "coterie-commands"), use: words[0] ?? "" })
 }

@@ -32,6 +32,18 @@ export const nextPeerRtt = (known: PeerRtt | undefined, records: PeerRecords): P
   return { records, millis: millis >= 0 && millis <= millisMax ? millis : undefined }
 }
 
+/** From this many records on, some five minutes, the wrong first ones lower the mean by less than a tenth. */
+const meanCountMin = 20
+
+/** The mean over all records, for a caller that reads only once. */
+export const meanPeerRtt = (records: PeerRecords): PeerRtt => {
+  const millis = (records.sumSeconds / records.count) * 1000
+  return {
+    records,
+    millis: records.count >= meanCountMin && millis >= 0 && millis <= millisMax ? millis : undefined
+  }
+}
+
 const millisMax = 600_000
 
 /** Peers that one member may have in its metrics; more are not looked at. */

@@ -11,7 +11,7 @@ import { Cache, Effect, Layer } from "effect"
 
 import { ConsensusGroups } from "../ConsensusGroups.ts"
 import { type EngineHooks, makeEngineHttp } from "./EngineHttp.ts"
-import { find, makeDriver, probeMember, reachability } from "./etcd/driver.ts"
+import { clientUrls, find, makeDriver, probeMember, reachability } from "./etcd/driver.ts"
 import { EtcdOptions } from "./etcd/EtcdOptions.ts"
 import { makePositions } from "./etcd/positions.ts"
 import { makeRttRows } from "./etcd/rttRows.ts"
@@ -55,6 +55,8 @@ const makeGroups = Effect.fnUntraced(function* (options: EtcdOptions, hooks: Eng
       probeMember(driver, group, replica).pipe(during("probe", group))
     ),
     rttRows: Effect.fn("etcd.rttRows")((group: string) => rttRows(group).pipe(during("rttRows", group))),
+    clientUrls: (group) =>
+      find(driver.clusters, group).pipe(Effect.flatMap(clientUrls), during("reachability", group)),
     confirmed: (group) => confirmed(group).pipe(during("confirmed", group)),
     readable: (group) => readable(group).pipe(during("readable", group)),
     transferLeadership: Effect.fn("etcd.transferLeadership")(

@@ -92,6 +92,7 @@ const makeGroups = Effect.fnUntraced(function* (options: NatsOptions, hooks: Nat
     rttRows: Effect.fn("nats.rttRows")((group: string) =>
       rttRows(driver, group).pipe(named, during("rttRows", group))
     ),
+    clientUrls: (group) => servers.all.pipe(during("reachability", group)),
     confirmed: (group) => confirmed(group).pipe(named, during("confirmed", group)),
     readable: (group) => readable(group).pipe(named, during("readable", group)),
     readsAnyReplica: true,

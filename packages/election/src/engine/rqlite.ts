@@ -10,7 +10,7 @@ import { Effect, Layer } from "effect"
 import { ConsensusGroups } from "../ConsensusGroups.ts"
 import { timesNodes } from "../core/rqliteAnswers.ts"
 import { type EngineHooks } from "./EngineHttp.ts"
-import { makeDriver, probeReplica, readNodes, readStatus, rttRows } from "./rqlite/driver.ts"
+import { clientUrls, makeDriver, probeReplica, readNodes, readStatus, rttRows } from "./rqlite/driver.ts"
 import { makeGroupDirectory } from "./rqlite/groupDirectory.ts"
 import { makePositions } from "./rqlite/positions.ts"
 import { makeRqliteClient } from "./rqlite/RqliteClient.ts"
@@ -64,6 +64,7 @@ const makeGroups = Effect.fnUntraced(function* (options: RqliteOptions, hooks: E
     rttRows: Effect.fn("rqlite.rttRows")((group: string) =>
       rttRows(driver, group).pipe(during("rttRows", group))
     ),
+    clientUrls: (group) => clientUrls(driver, group).pipe(during("reachability", group)),
     confirmed: (group) => confirmed(group).pipe(during("confirmed", group)),
     readable: (group) => readable(group).pipe(during("readable", group)),
     transferLeadership: Effect.fn("rqlite.transferLeadership")(

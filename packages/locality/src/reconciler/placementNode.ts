@@ -83,13 +83,9 @@ export const makePlacementNode = Effect.fnUntraced(function* (
   /** Forgets a pass that died. Its answers never come, and no other pass could begin while it counts as running. */
   const dropPass = () => Effect.sync(() => void (state = { ...state, pass: undefined, open: new Set() }))
 
-  const watch = Effect.gen(function* () {
-    yield* rescheduled.close
-    // Read after any running pass, since the end of a pass sets the next time.
-    const nextMillis = yield* passTurn.withPermits(1)(Effect.sync(() => wakeMillis(state)))
-    yield* Effect.raceFirst(sleepUntil(nextMillis), rescheduled.await)
-    yield* wake(false)
-  })
+  // Read after any running pass, since the end of a pass sets the next time.
+  const nextMillis = passTurn.withPermits(1)(Effect.sync(() => wakeMillis(state)))
+  const watch = Effect.andThen(sleepUntil(nextMillis, rescheduled), wake(false))
   yield* loop.register
   yield* Effect.forkScoped(loop.whileRunning(Effect.forever(watch)))
   return {
@@ -102,8 +98,12 @@ export const makePlacementNode = Effect.fnUntraced(function* (
   }
 })
 
-const sleepUntil = (atMillis: number) =>
-  Effect.flatMap(monotonicMillis, (now) => Effect.sleep(Math.max(0, Math.ceil(atMillis - now))))
+/** Sleeps until that time, or until the latch opens. */
+const sleepUntil = Effect.fnUntraced(function* (atMillis: Effect.Effect<number>, rescheduled: Latch.Latch) {
+  yield* rescheduled.close
+  const waitMillis = (yield* atMillis) - (yield* monotonicMillis)
+  yield* Effect.raceFirst(Effect.sleep(Math.max(0, Math.ceil(waitMillis))), rescheduled.await)
+})
 
 /** Reports what the core decides, and keeps the decisions of the newest pass. */
 const makeReports = (log: DecisionLog) => {

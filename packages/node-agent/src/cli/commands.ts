@@ -37,13 +37,16 @@ const configCommands = Effect.promise(() => import("./configCommands.ts"))
 /** `coterie config` */
 export const configCommand = (features: ReadonlyArray<Feature>) =>
   Command.make("config").pipe(
-    Command.withDescription("Check a configuration, or show every value"),
+    Command.withDescription("Check a configuration, show every value, or print its JSON Schema"),
     Command.withSubcommands([
       Command.make("check", { config: file }, (flags) =>
         Effect.flatMap(configCommands, ({ checkConfig }) => checkConfig(features, sources(flags)))
       ).pipe(Command.withDescription("List all errors in the configuration; exit code 9 if there are any")),
       Command.make("show", { config: file }, (flags) =>
         Effect.flatMap(configCommands, ({ showConfig }) => showConfig(features, sources(flags)))
-      ).pipe(Command.withDescription("Print every value and where it comes from; secrets are ***"))
+      ).pipe(Command.withDescription("Print every value and where it comes from; secrets are ***")),
+      Command.make("schema", {}, () =>
+        Effect.flatMap(configCommands, ({ showSchema }) => showSchema(features))
+      ).pipe(Command.withDescription("Print the JSON Schema of the configuration, for editors"))
     ])
   )

@@ -1,9 +1,10 @@
 /** Commands about configuration files. They contact no agent. */
-import { Effect, Schema } from "effect"
+import { Console, Effect, Schema } from "effect"
 
 import { secretFileNotices } from "../config/checks/secretFileNotices.ts"
 import { configSchema } from "../config/configSchema.ts"
 import { describeConfig } from "../config/describeConfig.ts"
+import { jsonSchemaText } from "../config/jsonSchema.ts"
 import { type ConfigSources, type LoadedConfig, readConfig } from "../config/loadConfig.ts"
 import type { RuntimeConfig } from "../config/runtimeConfig.ts"
 import { manyVotersNotice, noVoteNotice } from "../config/voters.ts"
@@ -79,6 +80,10 @@ export const showConfig = Effect.fnUntraced(function* (
     )
   )
 })
+
+/** `coterie config schema` */
+export const showSchema = (features: ReadonlyArray<Feature>) =>
+  Console.log(jsonSchemaText(configSchema(features)).trimEnd())
 
 /** Fails with every problem on a line of its own. */
 export const configFailure = (problems: ReadonlyArray<string>) =>

@@ -207,7 +207,10 @@ export const optional = <S extends Schema.Top>(schema: S, description: string) =
 
 /** Documents a key and gives it the default that applies when it is left out, as an operator would write it. */
 export const withDefault = <S extends Schema.Top>(schema: S, fallback: S["Encoded"], description: string) =>
-  schema.pipe(Schema.withDecodingDefaultKey(Effect.succeed(fallback)), Schema.annotateKey({ description }))
+  schema.pipe(
+    Schema.withDecodingDefaultKey(Effect.succeed(fallback)),
+    Schema.annotateKey({ description, fallback })
+  )
 
 /** How the message on a key that a section does not know begins; its keys follow. */
 export const unknownKey = "unknown key; known here: "

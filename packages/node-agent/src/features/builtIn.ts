@@ -8,6 +8,7 @@ import { locality } from "./locality/feature.ts"
 import { members } from "./members/feature.ts"
 import { reads } from "./reads/feature.ts"
 import { rebalancer } from "./rebalancer/feature.ts"
+import { setup } from "./setup/feature.ts"
 import { shards } from "./shards/feature.ts"
 import { slots } from "./slots/feature.ts"
 import { sql } from "./sql/feature.ts"
@@ -15,6 +16,7 @@ import { ui } from "./ui/feature.ts"
 
 /** All built-in features, each after those that it needs. */
 export const builtInFeatures = [
+  setup,
   members,
   keyring,
   drain,

@@ -1,5 +1,5 @@
 /** The options of the etcd driver: which clusters, how they are reached, and how long each call may take. */
-import { duration } from "@coterie/membership/options"
+import { duration, withDefault } from "@coterie/membership/options"
 import { Schema } from "effect"
 
 import { count, engineGroups, engineOptionProblem, EngineTls } from "../optionFields.ts"
@@ -30,6 +30,8 @@ export const EtcdOptions = Schema.Struct({
   verifyWindow: duration("15 seconds"),
   /** Pause between two looks while watching. Default 100 ms. */
   verifyInterval: duration("100 millis"),
+  /** `rttRows` gives the mean since each member started, which needs no earlier reading but is slow to follow a change. Default false. */
+  rttSinceStart: withDefault(Schema.Boolean, false),
   /** Largest answer that is read, 1 KiB to 64 MiB. Default 1 MiB. */
   responseBytesMax: count(1_048_576, 1024, 67_108_864)
 }).check(Schema.makeFilter(engineOptionProblem))

@@ -103,6 +103,19 @@ export const reachability = (
     )
   })
 
+/** The client URL that each member advertises; of several, the first that is not less safe than the local one. */
+export const clientUrls = (cluster: Cluster): Effect.Effect<ReadonlyMap<string, string>, Reason> =>
+  Effect.map(
+    readCluster(cluster),
+    ({ members }) =>
+      new Map(
+        [...members].flatMap(([id, { origins }]) => {
+          const origin = origins.find((candidate) => !isDowngrade(cluster.local, candidate)) ?? origins[0]
+          return origin === undefined ? [] : [[id, origin]]
+        })
+      )
+  )
+
 /** One request to a member, not timed, so that it waits for no probe. */
 const greet = (cluster: Cluster, reading: EtcdReading, id: string): Effect.Effect<void, Reason> =>
   Effect.gen(function* () {

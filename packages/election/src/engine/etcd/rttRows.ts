@@ -2,7 +2,7 @@
 import { Duration, Effect, Result } from "effect"
 
 import { type RttRows, Unavailable } from "../../ConsensusGroups.ts"
-import { nextPeerRtt, type PeerRtt, readPeerRecords } from "../../core/etcdPeerRtt.ts"
+import { meanPeerRtt, nextPeerRtt, type PeerRtt, readPeerRecords } from "../../core/etcdPeerRtt.ts"
 import type { EngineHttp } from "../EngineHttp.ts"
 import type { Reason } from "../transferLeadership.ts"
 import { type Cluster, type Driver, find, originOf, readCluster } from "./driver.ts"
@@ -28,7 +28,10 @@ export const makeRttRows = (
     )
     if (status !== 200) return yield* new Unavailable({ detail: `${origin}/metrics answered ${status}` })
     return new Map(
-      [...readPeerRecords(body)].map(([id, records]) => [id, nextPeerRtt(known?.get(id), records)])
+      [...readPeerRecords(body)].map(([id, records]) => [
+        id,
+        cluster.options.rttSinceStart ? meanPeerRtt(records) : nextPeerRtt(known?.get(id), records)
+      ])
     )
   })
 

@@ -11,6 +11,8 @@ import type { NatsOptions } from "./NatsOptions.ts"
 export interface ServerDirectory {
   /** The server's address; asks all addresses that nobody is known at when the server is not known yet. */
   readonly find: (server: string) => Effect.Effect<string, Reason>
+  /** The URL of every server that answers, by name; the one that it advertises, if that answers. */
+  readonly all: Effect.Effect<ReadonlyMap<string, string>, Reason>
   /** Looks the server up anew next time. */
   readonly forget: (server: string) => Effect.Effect<void>
 }
@@ -48,7 +50,27 @@ export const makeServerDirectory = (
     return unknownServers.length
   })
 
+  const all = Effect.gen(function* () {
+    const { connect_urls = [], server_name } = yield* local
+    const urls = connect_urls
+      .filter(isAddress)
+      .slice(0, unknownServersMax)
+      .map((address) => `${new URL(options.url).protocol}//${address}`)
+    const met = yield* Effect.forEach(
+      urls,
+      (url) =>
+        greet(url).pipe(
+          within(patience),
+          Effect.match({ onSuccess: (info) => [[info.server_name, url] as const], onFailure: () => [] })
+        ),
+      { concurrency }
+    )
+    // Of a server's several addresses, the first wins.
+    return new Map([[server_name, options.url], ...met.flat().toReversed()])
+  })
+
   return {
+    all,
     find: (server) =>
       Effect.gen(function* () {
         const known = addresses.get(server)

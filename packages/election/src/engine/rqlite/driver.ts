@@ -63,6 +63,17 @@ export const readNodes = (
 ): Effect.Effect<ReadonlyMap<string, NodeReading>, Reason> =>
   askNodes(driver, group, Duration.times(driver.options.nodesTimeout, 0.8))
 
+/** The HTTP origin of each node that answers the local node. */
+export const clientUrls = (
+  driver: Driver,
+  group: string
+): Effect.Effect<ReadonlyMap<string, string>, Reason> =>
+  Effect.map(
+    Effect.flatMap(Cache.get(driver.nodes, group), ({ get }) => get),
+    (nodes) =>
+      new Map([...nodes].flatMap(([id, { apiOrigin }]) => (apiOrigin === undefined ? [] : [[id, apiOrigin]])))
+  )
+
 /** The row of the local node: how long each other one that answered took. */
 export const rttRows = (driver: Driver, group: string): Effect.Effect<RttRows, Reason> =>
   Effect.gen(function* () {

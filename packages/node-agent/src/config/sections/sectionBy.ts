@@ -87,7 +87,11 @@ export const sectionBy = <
   }
   const codec = (fields: Fields) => Schema.make<Schema.Codec<object>>(section(fields).ast)
   const { ast } = Schema.declareConstructor<object>()(
-    [codec(unknown), ...names.map((name) => codec(fieldsOf(name)))],
+    // `infersTag` is for the JSON Schema: whether a section with other keys may leave the tag out.
+    [
+      codec(unknown).annotate({ infersTag: untagged?.({ other: true }) !== undefined }),
+      ...names.map((name) => codec(fieldsOf(name)))
+    ],
     (codecs) => (written, _, options) => {
       const name = (Predicate.hasProperty(written, tag) ? written[tag] : undefined) ?? untagged?.(written)
       const chosen = codecs[names.findIndex((known) => known === name) + 1] ?? codecs[0]

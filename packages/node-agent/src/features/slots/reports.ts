@@ -1,13 +1,5 @@
 /** The balance of a Valkey Cluster in the shapes of the API. */
-import {
-  type ClusterSnapshot,
-  explainNode,
-  explainShard,
-  type PlacementUnavailable,
-  type PlannedShardMove,
-  sayHotNode
-} from "@coterie/rebalancer"
-import { formatSlots, howToMakeRoom } from "@coterie/rebalancer/engine/valkey"
+import { explainNode, explainShard, type PlacementUnavailable } from "@coterie/rebalancer"
 import { Effect } from "effect"
 
 import { AssumptionUnreadable, BalanceRefused, EngineUnavailable, NotThere } from "../../api/problems.ts"
@@ -15,7 +7,7 @@ import { asOf } from "../../api/responses.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { Workloads } from "../drain/Workloads.ts"
-import { explainFullPrimaries } from "./core/fullPrimaries.ts"
+import { planReport } from "./balance/planReport.ts"
 import type { BalanceReport, BalanceRunReport, ExplainBalanceReport } from "./responses.ts"
 import type { EditRefused, SlotRun } from "./SlotBalance.ts"
 import { Slots } from "./Slots.ts"
@@ -43,25 +35,18 @@ export const balanceReport = Effect.fnUntraced(function* (assumptions: ReadonlyA
   const decided = yield* (isReal ? balance.plan : balance.whatIf(assumptions)).pipe(
     Effect.mapError((error) => (error._tag === "EditRefused" ? unreadable(error) : unavailable(error)))
   )
-  const { plan } = decided
+  const planned = planReport(decided)
   const obstacle = isReal ? yield* balance.obstacle : undefined
   const stuck = isReal ? yield* balance.stuck ?? Effect.undefined : undefined
   return {
     schema: "balance/v1",
     ...(yield* head),
     mode: balance.mode,
-    plan: plan.id,
+    plan: decided.plan.id,
     assumptions,
-    balance: plan.balance.map(({ after, before, bound, dimension }) => ({
-      load: dimension,
-      before,
-      after,
-      bound
-    })),
-    moves: byWay(plan.moves, decided.snapshot),
+    ...planned,
     hot: [
-      ...plan.hot.map((node) => sayHotNode(Object.assign({ unit: "slot" }, node))),
-      ...explainFullPrimaries(decided.snapshot, plan, howToMakeRoom({ evicts: true })),
+      ...planned.hot,
       ...(yield* balance.largeKeyNotes?.() ?? Effect.succeed([])),
       ...(stuck === undefined || stuck === obstacle ? [] : [stuck])
     ],
@@ -70,27 +55,6 @@ export const balanceReport = Effect.fnUntraced(function* (assumptions: ReadonlyA
     commands: isReal ? yield* balance.commands(decided) : []
   } satisfies BalanceReport
 })
-
-/** One entry for each pair of nodes, the most slots first. */
-const byWay = (moves: ReadonlyArray<PlannedShardMove>, snapshot: ClusterSnapshot): BalanceReport["moves"] =>
-  [...Map.groupBy(moves, ({ from = "nobody", to }) => JSON.stringify([from, to])).values()]
-    .map((group) => ({
-      from: group[0]?.from ?? "nobody",
-      to: group[0]?.to ?? "",
-      count: group.length,
-      slots: formatSlots(group.map(({ shard }) => shard).toSorted((a, b) => a - b)),
-      bytes: memoryOf(group, snapshot)
-    }))
-    .toSorted((a, b) => b.count - a.count)
-
-const memoryOf = (moves: ReadonlyArray<PlannedShardMove>, { dimensions, shards }: ClusterSnapshot) => {
-  const column = dimensions.indexOf("memory")
-  const bytes = moves.reduce(
-    (sum, { shard }) => sum + (shards.load[shard * dimensions.length + column] ?? 0),
-    0
-  )
-  return column >= 0 && bytes > 0 ? Math.round(bytes) : undefined
-}
 
 const recentPlan = Effect.flatMap(Slots, ({ recent }) => Effect.mapError(recent, unavailable))
 

@@ -101,7 +101,7 @@ const ValkeyServerReport = Schema.Struct({
 export type ValkeyServerReport = typeof ValkeyServerReport.Type
 
 /** A primary of a Valkey Cluster with its replicas. */
-const ValkeyShardReport = Schema.Struct({
+export const ValkeyShardReport = Schema.Struct({
   id: Schema.String,
   /** How many slots it owns, and which. */
   slots: Schema.Natural,

@@ -45,6 +45,8 @@ export const ValkeyOptions = Schema.Struct({
   backpressureCpu: withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })), 0.8),
   /** Whether to switch load statistics by slot on where they are off, also after a restart of a node. Default false. */
   enableSlotStats: withDefault(Schema.Boolean, false),
+  /** Where those statistics are off, plan from keys and memory alone instead of failing. Default false. */
+  acceptKeysOnly: withDefault(Schema.Boolean, false),
   /** Shortest time between two readings from which loads are computed. Default 5 s. */
   window: duration("5 seconds"),
   /** How long moves wait for a cluster that is not ready, such as during a fail-over, before they are given up. Default 1 minute. */

@@ -71,6 +71,8 @@ export const makeCluster: (
   )
   const look = Effect.flatMap(shards, (all) => observe(asking, all))
 
+  const { keysOnly, ...reader } = makeSlotReader(send)
+
   const refusal = (view: ClusterView) =>
     Effect.map(findRiskIn(send, view), (risk) => risk ?? findOldServer(view))
 
@@ -84,7 +86,7 @@ export const makeCluster: (
     observe: look,
     obstacleIn,
     refusal,
-    ...makeSlotReader(send),
+    ...reader,
     publish: (event) => Effect.andThen(PubSub.publish(published, event), countMigration(event)),
     service: {
       shards: Effect.map(shards, (all) => all.map(describeShard)),
@@ -102,6 +104,7 @@ export const makeCluster: (
             )
           )
         ),
+      keysOnly,
       events: Stream.fromPubSub(published),
       reconfigure: (next) =>
         Effect.map(checkOptions("engine/valkey", ValkeyOptions, next), (checked) => void (options = checked))

@@ -88,7 +88,7 @@ const takeReading = Effect.fnUntraced(function* (cluster: Cluster) {
   const view = yield* cluster.observe
   const reading = yield* cluster.readCounters(view)
   const off = view.primaries.find(({ address }) => address === reading.keysOnly.toSorted()[0])
-  if (off !== undefined) {
+  if (off !== undefined && !cluster.options().acceptKeysOnly) {
     if (!cluster.options().enableSlotStats)
       return yield* new PlacementUnavailable({ detail: explainStatsOff(off) })
     yield* enableSlotStats(cluster)

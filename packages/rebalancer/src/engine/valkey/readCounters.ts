@@ -23,15 +23,18 @@ const concurrency = 4
 /** Takes readings in which each slot has its memory, and keeps the estimates from one reading to the next. */
 export const makeSlotReader = (send: Send) => {
   let slots: Reading["slots"] = []
+  let keysOnly: Reading["keysOnly"] = []
   let large: ReadonlyArray<LargeKeys> = []
   return {
     readCounters: (view: ClusterView): Effect.Effect<Reading, ValkeyCommandFailed> =>
       Effect.map(readCounters(send, view), (reading) => {
+        keysOnly = reading.keysOnly
         slots = estimateMemory(slots, reading.slots, view.primaries)
         // A reading that lacks a primary says nothing about that primary's slots.
         if (view.silent.length === 0) large = large.filter((keys) => areStillLarge(keys, slots))
         return { ...reading, slots }
       }),
+    keysOnly: Effect.sync(() => keysOnly.toSorted()),
     correctMemory: (moved: ReadonlyArray<number>, ratio: number): void => {
       slots = rescale(slots, moved, ratio)
     },

@@ -64,10 +64,11 @@ export const rqliteDriver = Effect.fnUntraced(function* (
 /** The driver of etcd. */
 export const etcdDriver = Effect.fnUntraced(function* (
   engine: Schema.Struct.Type<typeof etcdKeys>,
-  key: string
+  key: string,
+  more?: { readonly rttSinceStart: boolean }
 ) {
   const { layerEtcd } = yield* Effect.promise(() => import("@coterie/election/engine/etcd"))
-  return layerEtcd(yield* groupOptions(engine, key))
+  return layerEtcd({ ...(yield* groupOptions(engine, key)), ...more })
 })
 
 /** The driver of NATS. */

@@ -92,7 +92,8 @@ export const colocatedSelf = ({ members, self }: Membership["Service"]): Effect.
     return { agent: self, ...(address === undefined ? {} : { address }) }
   })
 
-const observeGroup = (
+/** A reading of a group, as agents exchange it. */
+export const observeGroup = (
   { applied, electing, group, leader, nonVoters, self, term, version, voters }: GroupStatus,
   costs: GroupObservation["costs"]
 ): GroupObservation => ({

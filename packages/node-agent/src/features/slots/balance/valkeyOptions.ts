@@ -9,7 +9,7 @@ const isSecure = (url: string): boolean => /^(valkeys|rediss):/.test(url)
 
 /** Fails with `AgentFailed` when a file cannot be read. */
 export const valkeyOptions = Effect.fnUntraced(function* (
-  { engine, path }: ValkeyEngine,
+  engine: ValkeyEngine,
   {
     acceptEvictions,
     backpressureCpu,
@@ -19,18 +19,25 @@ export const valkeyOptions = Effect.fnUntraced(function* (
     pauseMax
   }: SlotsConfig["rebalancer"]
 ) {
+  return {
+    ...(yield* valkeyConnection(engine)),
+    pauseMax: Duration.toMillis(pauseMax),
+    memoryReserve,
+    acceptEvictions,
+    backpressureCpu,
+    // Acting needs the statistics; advising changes no setting of a server unless it is told to.
+    enableSlotStats: enableSlotStats ?? mode === "act"
+  }
+})
+
+/** The addresses, the login and TLS. Fails with `AgentFailed` when a file cannot be read. */
+export const valkeyConnection = Effect.fnUntraced(function* ({ engine, path }: ValkeyEngine) {
   const key = path.join(".")
   const urls = [engine.url, ...(engine.servers ?? [])]
   const login = yield* userOf(engine, key)
   const tls = engine.tls === undefined ? undefined : yield* readTls(engine.tls, key)
   return {
     nodes: urls.map(addressIn),
-    pauseMax: Duration.toMillis(pauseMax),
-    memoryReserve,
-    acceptEvictions,
-    backpressureCpu,
-    // Acting needs the statistics; advising changes no setting of a server unless it is told to.
-    enableSlotStats: enableSlotStats ?? mode === "act",
     ...loginOf(engine, login),
     ...(tls !== undefined || urls.some(isSecure) ? { tls: tls ?? {} } : {})
   }

@@ -7,7 +7,13 @@ import type { BalanceReport, BalanceRunReport } from "../responses.ts"
 
 /** How full the busiest node is, the moves, and what no move can mend. */
 export const describeBalance = (
-  { balance, drains = [], hot, moves, obstacle }: BalanceReport,
+  {
+    balance,
+    drains = [],
+    hot,
+    moves,
+    obstacle
+  }: Pick<BalanceReport, "balance" | "drains" | "hot" | "moves" | "obstacle">,
   paint: Paint
 ): ReadonlyArray<string> => [
   ...tableLines(

@@ -81,12 +81,22 @@ const takeSurvey = Effect.fnUntraced(function* (
     duration: stepTimeout,
     orElse: () => Effect.fail(new ClusterUnreachable({ detail }))
   })
+  return yield* askServers(shards, servers, stepTimeout)
+})
+
+/** Asks each server of the shards about itself, and waits at most `timeout`. */
+export const askServers = Effect.fnUntraced(function* (
+  shards: ReadonlyArray<ValkeyShard>,
+  servers: ValkeyServers["Service"],
+  timeout: Duration.Duration
+) {
+  const detail = `no answer within ${Duration.format(timeout)}`
   const answers = yield* Effect.forEach(
     serversIn(shards),
     ({ server }) =>
       servers.info(server.address).pipe(
         Effect.timeoutOrElse({
-          duration: stepTimeout,
+          duration: timeout,
           orElse: () => Effect.fail({ isRefusal: false, detail })
         }),
         Effect.match({

@@ -1,0 +1,84 @@
+import { Effect } from "effect"
+import { Argument, Command, Flag } from "effect/cli"
+
+import { identifier } from "../../config/configValues.ts"
+import type { Feature } from "../../Feature.ts"
+
+const text = (name: string, metavar: string, description: string) =>
+  Flag.String(name).pipe(Flag.withMetavar(metavar), Flag.withDescription(description), Flag.optional)
+
+/** They are named after the keys of `backend`. */
+const engineFlags = {
+  url: Argument.String("url").pipe(
+    Argument.withDescription("Any node of rqlite, etcd, NATS, Valkey or Redis: HOST:PORT, or a URL")
+  ),
+  username: text("username", "NAME", "User name for the engine"),
+  passwordFile: text(
+    "password-file",
+    "FILE",
+    "File with the password; for NATS without a user, with the token"
+  ),
+  credentialsFile: text("credentials-file", "FILE", "NATS: file with a JWT and its key"),
+  systemUsername: text("system-username", "NAME", "NATS: user of the system account"),
+  systemPasswordFile: text("system-password-file", "FILE", "NATS: file with that user's password"),
+  systemCredentialsFile: text("system-credentials-file", "FILE", "NATS: credentials of the system account"),
+  tlsCa: text("tls-ca", "FILE", "PEM file of the authority that signed the engine's certificate"),
+  tlsCert: text("tls-cert", "FILE", "PEM file of the client certificate"),
+  tlsKey: text("tls-key", "FILE", "PEM file of its key")
+}
+
+/** Where the engine is, and how to log in. */
+export type EngineFlags = Command.Command.Config.Infer<typeof engineFlags>
+
+/** `coterie check` */
+export const checkCommand = Command.make("check", engineFlags, (flags) =>
+  Effect.flatMap(
+    Effect.promise(() => import("./check/runCheck.ts")),
+    ({ runCheck }) => runCheck(flags)
+  )
+).pipe(
+  Command.withDescription(
+    "Show an engine's health and what Coterie could gain; needs no agent and changes nothing"
+  )
+)
+
+const initFlags = {
+  ...engineFlags,
+  folder: Flag.String("folder").pipe(
+    Flag.withMetavar("FOLDER"),
+    Flag.withDescription("Where to write the files (default: the current folder)"),
+    Flag.withDefault(".")
+  ),
+  cluster: Flag.String("cluster").pipe(
+    Flag.withMetavar("NAME"),
+    Flag.withDescription("Name of the agents' cluster (default: the kind of engine)"),
+    Flag.withSchema(identifier(64)),
+    Flag.optional
+  ),
+  port: Flag.Int("port").pipe(
+    Flag.withDescription(
+      "Port of an agent's API; peers use the next one, and each further agent of a host adds 10 (default 7480)"
+    ),
+    Flag.withDefault(7480),
+    Flag.filter(
+      (port) => port >= 1 && port <= 64_000,
+      (port) => `expected 1 to 64000, got ${port}`
+    )
+  )
+}
+
+/** What `coterie init` is given. */
+export type InitFlags = Command.Command.Config.Infer<typeof initFlags>
+
+/** `coterie init` */
+export const initCommand = (features: ReadonlyArray<Feature>) =>
+  Command.make("init", initFlags, (flags) =>
+    Effect.flatMap(
+      Effect.promise(() => import("./init/runInit.ts")),
+      ({ runInit }) => runInit(features, flags)
+    )
+  ).pipe(
+    Command.withDescription(
+      "Write a configuration for each member of an engine, and a key file; overwrites nothing"
+    )
+  )

@@ -1,0 +1,122 @@
+/** Finds out which kind of server listens at an address. It sends no credentials. */
+import { connect, isIP, type Socket } from "node:net"
+import { connect as connectSecurely, type ConnectionOptions } from "node:tls"
+
+import { Duration, Effect } from "effect"
+
+import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { isEnough, question, recognize, type Server } from "../core/recognize.ts"
+import { type Target, usualPorts } from "../core/target.ts"
+
+/** What a server said until it had said enough, hung up, or the time was over. */
+interface Heard {
+  readonly answer: string
+  /** The system's code if the connection failed; `ETIMEDOUT` when the time was over. */
+  readonly error: string | undefined
+  readonly isConnected: boolean
+}
+
+interface Call {
+  readonly tls: ConnectionOptions | undefined
+  readonly request: string
+  readonly patience: Duration.Duration
+}
+
+const answerLengthMax = 262_144
+
+const listen = ({ host, port }: Target, { patience, request, tls }: Call) =>
+  Effect.callback<Heard>((resume) => {
+    const began = performance.now()
+    const socket: Socket = tls
+      ? connectSecurely({ host, port, ...tls, ...(isIP(host) === 0 && { servername: host }) })
+      : connect({ host, port })
+    let answer = ""
+    let isConnected = false
+    const timers = [setTimeout(() => end("ETIMEDOUT"), Duration.toMillis(patience))]
+    const hangUp = () => {
+      for (const timer of timers) clearTimeout(timer)
+      socket.destroy()
+    }
+    const end = (error?: string) => {
+      hangUp()
+      resume(Effect.succeed({ answer, error, isConnected }))
+    }
+    socket.setEncoding("utf8")
+    socket.on("connect", () => {
+      isConnected = true
+      // NATS speaks first, and would log our request as an error.
+      const greetingMillis = 100 + 2 * (performance.now() - began)
+      timers.push(setTimeout(() => socket.write(request), tls ? 0 : greetingMillis))
+    })
+    socket.on("data", (chunk: string) => {
+      answer += chunk
+      if (isEnough(answer) || answer.length > answerLengthMax) end()
+    })
+    socket.on("error", (error: NodeJS.ErrnoException) => end(error.code ?? error.message))
+    socket.on("close", () => end())
+    return Effect.sync(hangUp)
+  })
+
+/** A server that nothing identified, though it is there. */
+export interface Stranger {
+  readonly kind: undefined
+  readonly isSecure: boolean
+  /** What to tell the operator. */
+  readonly failure: CliFailure
+}
+
+/** Tries plain text and TLS, the likelier one first. Fails if nothing listens, or the certificate is not trusted. */
+export const identify = Effect.fnUntraced(function* (
+  target: Target,
+  { patience, tls }: { readonly patience: Duration.Duration; readonly tls: ConnectionOptions }
+): Effect.fn.Return<Server | Stranger, CliFailure> {
+  const isTlsFirst = target.scheme?.isSecure === true && !target.scheme.kinds.includes("nats")
+  const attempts: Array<Heard & { readonly isSecure: boolean }> = []
+  for (const isSecure of [isTlsFirst, !isTlsFirst]) {
+    const call = { patience, request: question(), tls: isSecure ? tls : undefined }
+    const first = yield* listen(target, call)
+    if (!first.isConnected) return yield* unreachable(explainNoConnection(target, first.error))
+    const distrust = isSecure ? explainTls(target, first.error) : undefined
+    if (distrust !== undefined) return yield* refused(distrust)
+    // A reverse proxy needs the host's name.
+    const needsHost = first.answer.startsWith("HTTP/") && recognize(first.answer, isSecure) === undefined
+    const heard = needsHost ? yield* listen(target, { ...call, request: question(target.address) }) : first
+    const server = recognize(heard.answer, isSecure)
+    if (server !== undefined) return server
+    attempts.push({ ...heard, isSecure })
+  }
+  const isSecure = attempts.some(
+    (attempt) => attempt.isSecure && !/^(ERR_SSL|ETIMEDOUT|ECONNRESET)/.test(attempt.error ?? "")
+  )
+  return { kind: undefined, isSecure, failure: explainStranger(target, attempts) }
+})
+
+const unreachable = (detail: string) => new CliFailure({ code: exitCode.unreachable, detail })
+const refused = (detail: string) => new CliFailure({ code: exitCode.refused, detail })
+
+const explainNoConnection = ({ address, host }: Target, code: string | undefined): string => {
+  if (code === "ECONNREFUSED") return `nothing listens at ${address}; ${usualPorts}`
+  return code === "ENOTFOUND" || code === "EAI_AGAIN"
+    ? `the name ${host} cannot be resolved; check its spelling`
+    : `${address} cannot be reached (${code}); check the address and the firewall`
+}
+
+const explainTls = ({ address }: Target, code = ""): string | undefined => {
+  if (/ALERT_(CERTIFICATE_REQUIRED|BAD_CERTIFICATE|UNKNOWN_CA|HANDSHAKE_FAILURE)/.test(code))
+    return `${address} requires a client certificate that it trusts; give one with --tls-cert and --tls-key`
+  if (code === "ERR_TLS_CERT_ALTNAME_INVALID")
+    return `the certificate of ${address} is for another host; use a name or address that it lists`
+  if (code === "CERT_HAS_EXPIRED") return `the certificate of ${address} has expired; renew it`
+  return /CERT|SIGNATURE/.test(code)
+    ? `the certificate of ${address} is not trusted (${code}); give its authority with --tls-ca`
+    : undefined
+}
+
+const explainStranger = ({ address }: Target, attempts: ReadonlyArray<Heard>): CliFailure =>
+  attempts.every(({ answer, error }) => answer === "" && error === "ETIMEDOUT")
+    ? unreachable(
+        `${address} accepts connections but does not answer; check whether its process hangs, or raise --timeout`
+      )
+    : refused(
+        `the server at ${address} is not the client port of rqlite, etcd, NATS, Valkey or Redis; ${usualPorts}`
+      )

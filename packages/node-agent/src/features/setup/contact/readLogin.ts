@@ -1,0 +1,98 @@
+/** The login and TLS of the command line, as the keys of `backend` hold them. */
+import { resolve } from "node:path"
+
+import { Effect, Option, Redacted, type Schema } from "effect"
+
+import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { readArmoured } from "../../../config/files/readArmoured.ts"
+import { readSecret } from "../../../config/files/readSecret.ts"
+import type { Login, tlsKeys } from "../../../config/sections/engineKeys.ts"
+import type { EngineFlags } from "../commands.ts"
+import { type Kind, kindNames, type Target } from "../core/target.ts"
+
+/** Everything of `backend` but its kind and URL. Paths are absolute. */
+export type Access = Login & Schema.Struct.Type<typeof tlsKeys> & { readonly system?: Login }
+
+const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
+
+/** The absolute path, once the file is known to hold PEM. */
+const pemFile = Effect.fnUntraced(function* (flag: string, file: Option.Option<string>) {
+  if (Option.isNone(file)) return undefined
+  yield* Effect.mapError(readArmoured(file.value), (detail) => usage(`--${flag}: ${file.value} ${detail}`))
+  return resolve(file.value)
+})
+
+const readOne = Effect.fnUntraced(function* (
+  prefix: string,
+  flags: Pick<EngineFlags, "credentialsFile" | "passwordFile" | "username">,
+  inUrl?: Target
+) {
+  const username = Option.getOrElse(flags.username, () => inUrl?.username)
+  const file = Option.getOrUndefined(flags.passwordFile)
+  const password =
+    file === undefined
+      ? inUrl?.password
+      : yield* Effect.mapError(readSecret(file), (detail) =>
+          usage(`--${prefix}password-file: ${file} ${detail}`)
+        )
+  const credentials = yield* pemFile(`${prefix}credentials-file`, flags.credentialsFile)
+  if (credentials !== undefined && (username ?? password) !== undefined)
+    return yield* usage(`--${prefix}credentials-file cannot be combined with a user or a password`)
+  const login: Login = {
+    ...(username !== undefined && { username }),
+    ...(password !== undefined && { password: Redacted.make(password) }),
+    ...(file !== undefined && { password_file: resolve(file) }),
+    ...(credentials !== undefined && { credentials_file: credentials })
+  }
+  return login
+})
+
+/** Reads the files that the flags name. A flag wins over the URL. */
+export const readAccess = Effect.fnUntraced(function* (target: Target, flags: EngineFlags) {
+  const system = yield* readOne("system-", {
+    username: flags.systemUsername,
+    passwordFile: flags.systemPasswordFile,
+    credentialsFile: flags.systemCredentialsFile
+  })
+  if ((system.username === undefined) !== (system.password === undefined))
+    return yield* usage("--system-username and --system-password-file go together")
+  const ca = yield* pemFile("tls-ca", flags.tlsCa)
+  const cert = yield* pemFile("tls-cert", flags.tlsCert)
+  const key = yield* pemFile("tls-key", flags.tlsKey)
+  if ((cert === undefined) !== (key === undefined))
+    return yield* usage("--tls-cert and --tls-key go together")
+  const files = {
+    ...(ca !== undefined && { ca }),
+    ...(cert !== undefined && key !== undefined && { cert, key })
+  }
+  const access: Access = {
+    ...(yield* readOne("", flags, target)),
+    ...(Object.keys(system).length > 0 && { system }),
+    ...(Object.keys(files).length > 0 && { tls: { ...files, verify: true } })
+  }
+  return access
+})
+
+/** The login as this kind of engine takes it. Fails if half of it is missing. */
+export const accessFor = (kind: Kind, access: Access, target: Target): Effect.Effect<Access, CliFailure> => {
+  const { password, password_file, username, ...rest } = access
+  if (kind !== "nats" && (rest.system ?? rest.credentials_file) !== undefined)
+    return Effect.fail(
+      usage(`${target.address} is ${kindNames[kind]}; --credentials-file and --system-... are for NATS`)
+    )
+  if ((username === undefined) === (password === undefined)) return Effect.succeed(access)
+  if (kind === "nats" && password !== undefined)
+    return Effect.succeed({
+      ...rest,
+      token: password,
+      ...(password_file !== undefined && { token_file: password_file })
+    })
+  // `nats://TOKEN@host` is how NATS writes a token.
+  if (kind === "nats" && username !== undefined && username === target.username)
+    return Effect.succeed({ ...rest, token: Redacted.make(username) })
+  if (password === undefined)
+    return Effect.fail(usage("the user needs a password; give it with --password-file"))
+  return kind === "valkey"
+    ? Effect.succeed(access)
+    : Effect.fail(usage("the password needs a user; give it with --username"))
+}

@@ -1,0 +1,10 @@
+/** First contact with an engine: commands that need neither an agent nor a configuration. */
+import { defineFeature } from "../../Feature.ts"
+import { checkCommand, initCommand } from "./commands.ts"
+
+/** `coterie check` and `coterie init`. The files of `init` need an agent with `groups`, `locality` and `slots`. */
+export const setup = defineFeature({
+  name: "setup",
+  commands: [checkCommand],
+  commandsFor: (features) => [initCommand(features)]
+})
