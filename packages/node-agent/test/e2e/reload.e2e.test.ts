@@ -15,23 +15,23 @@ const config = (more = "", readinessDelay = "0s") =>
 describe("a reload", () => {
   it("by coterie reload names what changed, is audited, and leaves the environment's values in force", async () => {
     const agent = await startAgent(config(), { COTERIE_LOCALITY__COOLDOWN: "1m" })
-    await writeFile(fileOf(agent), config("locality: { mode: act, cooldown: 2m, preference: [a, b] }"))
+    await writeFile(fileOf(agent), config("locality: { mode: act, cooldown: 2m, minGain: 20ms }"))
     const { code, stdout } = await run(["reload", "--endpoint", agent.url, "--reason", "go live"])
     expect([code, stdout]).toEqual([
       0,
-      'n1 reloaded its configuration\n  locality.mode: advise -> act\n  locality.preference: [] -> ["a","b"]\n'
+      'n1 reloaded its configuration\n  locality.mode: advise -> act\n  locality.minGain: 5ms -> 20ms\n'
     ])
     expect(await awaitLogged(agent, "audit")).toMatchObject([
       { change: "POST /v1/reload", reason: "go live" }
     ])
 
-    await writeFile(fileOf(agent), config("locality: { mode: advise, preference: [a, b] }", "1s"))
+    await writeFile(fileOf(agent), config("locality: { mode: advise, minGain: 20ms }", "1s"))
     const refused = await run(["reload", "--endpoint", agent.url])
     expect(refused.code).toBe(5)
     expect(refused.stderr).toContain("drain.readinessDelay cannot change while the agent runs: restart it")
 
     // The refused reload has not applied its other change.
-    await writeFile(fileOf(agent), config("locality: { mode: advise, preference: [a, b] }"))
+    await writeFile(fileOf(agent), config("locality: { mode: advise, minGain: 20ms }"))
     const both = await Promise.all([reload(agent), reload(agent)])
     expect(both.flatMap(({ changes }) => changes)).toEqual([
       { key: "locality.mode", from: "act", to: "advise" }
