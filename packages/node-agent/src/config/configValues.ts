@@ -32,7 +32,7 @@ const unitMillis: Readonly<Record<string, number>> = {
   s: 1000,
   ms: 1
 }
-const durationPattern = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/
+const durationPattern = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/u
 
 const parseDuration = (text: string): Duration.Duration => {
   const [, amount = "0", unit = "ms"] = durationPattern.exec(text) ?? []
@@ -79,7 +79,7 @@ const parsePart = (text: string): number => Number.parseFloat(text) / (text.ends
 /** A part of a whole up to `most` percent, written as 10% or 0.1. Its value is from 0 to 1. */
 export const percentUpTo = (most: number) => {
   const expected = `a percentage from 0% to ${most}%, such as 10%`
-  return matching(/^\d+(\.\d+)?( ?%)?$/, expected)
+  return matching(/^\d+(\.\d+)?( ?%)?$/u, expected)
     .check(
       Schema.makeFilter((text: string) =>
         parsePart(text) <= most / 100 ? undefined : `expected ${expected}`

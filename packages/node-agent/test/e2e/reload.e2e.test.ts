@@ -64,7 +64,7 @@ describe("a reload", () => {
       problems: [expect.stringMatching(/^the last reload failed.*locality\.mode/)]
     })
     expect(await metric()).toBe("0")
-    expect(await agent.text("/v1/events")).toContain("ReloadFailed")
+    expect(await agent.text("/v1/events/recent")).toContain("ReloadFailed")
     expect((await awaitLogged(agent, "config.reload_failed"))[0].level).toBe("error")
 
     await writeFile(fileOf(agent), config())

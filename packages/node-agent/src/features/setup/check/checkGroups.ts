@@ -22,10 +22,12 @@ export const checkGroups = (
   }))
   const views = viewGroups(sights, healthsOf(contact, nodes, viewGroups(sights, new Map())))
   const distances = {
-    fromHere: new Map(nodes.flatMap(({ name, probes }) => {
-      const bounds = boundsOf(probes)
-      return bounds === undefined ? [] : [[name, bounds] as const]
-    })),
+    fromHere: new Map(
+      nodes.flatMap(({ name, probes }) => {
+        const bounds = boundsOf(probes)
+        return bounds === undefined ? [] : [[name, bounds] as const]
+      })
+    ),
     between: mergedRows(nodes)
   }
   const groups = views.map((view) => groupReport(view, distances))

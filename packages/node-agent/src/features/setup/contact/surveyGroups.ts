@@ -116,8 +116,7 @@ const surveyNode = Effect.fnUntraced(function* (contact: Contact, driver: Driver
   const problem = readings.find(Result.isFailure)?.failure
   // The group `meta` of NATS has all servers.
   const [widest] = groups.toSorted((a, b) => b.voters.length - a.voters.length)
-  if (widest === undefined)
-    return { ...node, groups, problem, probes: [], rows: [] } satisfies NodeSurvey
+  if (widest === undefined) return { ...node, groups, problem, probes: [], rows: [] } satisfies NodeSurvey
   if (widest.self !== node.name)
     return unread(node, { kind: "Unavailable", detail: `from here, that is the address of ${widest.self}` })
   return { ...node, groups, problem, ...(yield* measure(contact, driver, widest)) } satisfies NodeSurvey

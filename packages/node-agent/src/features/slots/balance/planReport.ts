@@ -44,4 +44,3 @@ const memoryOf = (moves: ReadonlyArray<PlannedShardMove>, { dimensions, shards }
   )
   return column >= 0 && bytes > 0 ? Math.round(bytes) : undefined
 }
-

@@ -1,0 +1,298 @@
+/** The README's way in, with real engines: check, init, start, advise, reload to act. */
+import { readFile, stat, writeFile } from "node:fs/promises"
+import { type AddressInfo, createServer, type Socket } from "node:net"
+import { dirname, join } from "node:path"
+
+import {
+  type EngineName,
+  EngineProcess,
+  locate,
+  requireEngine,
+  selfSigned,
+  startEtcdCluster,
+  startNatsCluster,
+  startRqliteCluster,
+  startValkeyCluster
+} from "@coterie/tools-engines"
+import { expect, it } from "@effect/vitest"
+import { Effect, type Scope } from "effect"
+
+import type { CheckReport } from "../../src/features/setup/check/CheckReport.ts"
+import { configFile, eventually, freePorts, run, start } from "./AgentProcess.ts"
+import { createStream } from "./createStream.ts"
+import { lifetimeNow } from "./lifetime.ts"
+import { awaitLogged } from "./reloading.ts"
+
+const withEngine = <E>(engine: EngineName, name: string, story: () => Effect.Effect<void, E, Scope.Scope>) =>
+  it.live.skipIf(!requireEngine(engine, `first contact with ${engine}`).available)(name, story, 300_000)
+
+const patient = ["--timeout", "60s"]
+const addressOf = ({ url }: { readonly url: string }) => url.replace(/^\w+:\/\//, "")
+
+/** Checks until the report satisfies the condition: an engine may be electing, or slow to notice a death. */
+const check = (args: ReadonlyArray<string>, holds: (report: CheckReport) => boolean) =>
+  eventually(async () => {
+    const { code, stderr, stdout } = await run(["check", "--json", ...patient, ...args])
+    if (stdout === "") throw new Error(stderr)
+    return { code, stdout, ...(JSON.parse(stdout) as CheckReport) }
+  }, holds)
+
+const isWhole = ({ groups, status }: CheckReport) =>
+  status === "ok" &&
+  groups.length > 0 &&
+  groups.every(({ replicas }) => replicas.every(({ version }) => version !== undefined))
+
+const expectSentence = async (args: ReadonlyArray<string>, code: number, sentence: string) => {
+  const { stderr, ...rest } = await run(["check", ...(args.includes("--timeout") ? [] : patient), ...args])
+  expect({ ...rest, lines: stderr.trimEnd().split("\n") }).toEqual({
+    code,
+    stdout: "",
+    lines: [expect.stringContaining(sentence)]
+  })
+  expect(stderr).not.toContain("s3cr3t")
+}
+
+/** Runs `init`, and starts an agent from each file. The peers' ports are replaced by free ones. */
+const initAndStart = async (args: ReadonlyArray<string>) => {
+  const folder = join(dirname(await configFile("")), "new folder")
+  const { code, stderr, stdout } = await run(["init", "--json", "--folder", folder, ...patient, ...args])
+  expect([code, stderr]).toEqual([0, ""])
+  expect(stdout).not.toContain("s3cr3t")
+  expect((await stat(join(folder, "coterie.keys"))).mode & 0o777).toBe(0o600)
+  const written = (JSON.parse(stdout) as { agents: Array<{ id: string; file: string }> }).agents
+  expect(written).toHaveLength(3)
+  const ports = await freePorts(3)
+  const agents = await Promise.all(
+    written.map(async ({ file, id }) => {
+      const edit = async (change: (text: string) => string) =>
+        writeFile(file, change(await readFile(file, "utf8")))
+      await edit((text) =>
+        text.replaceAll(/:(7481|7491|7501)"/g, (_, port) => `:${ports[(Number(port) - 7481) / 10]}"`)
+      )
+      const running = start(["agent", "-c", file], {
+        COTERIE_API__OPS: "127.0.0.1:0",
+        COTERIE_NODE__STATE_FOLDER: join(folder, "state")
+      })
+      const url = String((await awaitLogged(running, "agent.started"))[0]["api"])
+      const get = (path: string) => fetch(url + path).then((response) => response.text())
+      const coterie = (...words: ReadonlyArray<string>) => run([...words, "--endpoint", url, ...patient])
+      const shows = (path: string, pattern: RegExp) =>
+        eventually(
+          () => get(path),
+          (text) => pattern.test(text)
+        )
+      return { id, edit, coterie, get, shows, hangUp: () => running.child.kill("SIGHUP") }
+    })
+  )
+  for (const { shows } of agents) await shows("/v1/status", /"status": ?"ok"/)
+  return { agents, folder }
+}
+
+type Agents = Awaited<ReturnType<typeof initAndStart>>["agents"]
+
+const setMode = async (agents: Agents, mode: string) => {
+  for (const { edit, hangUp, shows } of agents) {
+    await edit((text) => text.replace(/mode: \w+/, `mode: ${mode}`))
+    hangUp()
+    await shows("/v1/status", new RegExp(`"mode": ?"${mode}"`))
+  }
+}
+
+/** On one machine no leader is badly placed, so a drain gives the agents something to advise. */
+const adviseThenAct = async (agents: Agents, args: ReadonlyArray<string>) => {
+  const [{ group, leader }] = (await check(args, isWhole)).groups
+  const beside = agents.find(({ id }) => id === leader) ?? expect.fail(`no agent beside ${leader}`)
+  await eventually(
+    () => beside.coterie("drain", beside.id),
+    ({ code }) => code === 0
+  )
+  await beside.edit((text) => `${text}  interval: 500ms\n  settle: 0s\n`)
+  expect((await beside.coterie("reload")).stdout).toContain("locality.interval: 90s -> 500ms")
+  await beside.shows(`/v1/explain/group?group=${group}`, /"advised"/)
+  await setMode(agents, "act")
+  await beside.shows("/v1/decisions", /"Transfer"/)
+  await check(args, (report) => isWhole(report) && report.groups[0].leader !== leader)
+}
+
+withEngine("rqlite", "rqlite with TLS and a password; a new password and authority need no restart", () =>
+  Effect.gen(function* () {
+    const [own, stranger] = [yield* selfSigned, yield* selfSigned]
+    const users = [{ username: "admin", password: "s3cr3t@/#", perms: ["all"] }]
+    const { nodes } = yield* startRqliteCluster({ tls: { ...own.files, authority: own.files.certificate }, users })
+    const address = addressOf(nodes[0])
+    const authority = yield* Effect.promise(() => configFile(own.certificate))
+    const args = [`admin:s3cr3t@/#@${address}`, "--tls-ca", authority]
+    yield* Effect.promise(async () => {
+      await expectSentence([address], 5, "is not trusted")
+      await expectSentence([address, "--tls-ca", authority], 5, "requires a login")
+      await expectSentence([`admin:s3cr3t@${address}`, "--tls-ca", authority], 5, "refuses the login")
+      expect((await check(args, isWhole)).stdout).not.toContain("s3cr3t")
+      const { agents, folder } = await initAndStart(args)
+      await adviseThenAct(agents, args)
+
+      const [{ coterie, shows }] = agents
+      for (const [file, wrong, key, problem] of [
+        [join(folder, "coterie.password"), "wrong", "backend.password", /refuses the login of agent/],
+        [authority, stranger.certificate, "backend.tls.ca", /"unreadable": ?1/]
+      ] as const) {
+        const right = await readFile(file)
+        await writeFile(file, wrong)
+        expect((await coterie("reload")).stdout).toContain(`${key}: changed`)
+        await shows("/v1/status", problem)
+        await writeFile(file, right)
+        expect((await coterie("reload")).code).toBe(0)
+        await shows("/v1/status", /"unreadable": ?0/)
+      }
+    })
+    yield* Effect.all([nodes[1].kill, nodes[2].kill])
+    yield* Effect.promise(async () => {
+      expect((await check(args, ({ problems }) => problems.join().includes("no quorum"))).code).toBe(4)
+      const { code, stderr } = await run(["init", "--folder", dirname(authority), ...patient, ...args])
+      expect([code, stderr]).toEqual([3, expect.stringContaining("the address of 2 and 3 is unknown")])
+    })
+  })
+)
+
+withEngine("etcd", "etcd, also with a member that is down", () =>
+  Effect.gen(function* () {
+    const { nodes } = yield* startEtcdCluster()
+    const args = [nodes[0].url]
+    yield* Effect.promise(async () => {
+      await expectSentence([`redis://${addressOf(nodes[0])}`], 5, "is etcd, not Valkey or Redis")
+      await expectSentence([`https://admin:s3cr3t@${addressOf(nodes[0])}`], 5, "does not offer TLS")
+      await adviseThenAct((await initAndStart(args)).agents, args)
+    })
+    yield* nodes[2].kill
+    const { unmeasured } = yield* Effect.promise(() =>
+      check(args, ({ problems }) => problems.join().includes("n3 does not answer"))
+    )
+    expect(unmeasured[0]).toContain(`n3 could not be read at ${nodes[2].clientUrl}`)
+  })
+)
+
+withEngine("nats", "NATS, also without a quorum", () =>
+  Effect.gen(function* () {
+    const { nodes, systemUser } = yield* startNatsCluster()
+    const args = [addressOf(nodes[0])]
+    yield* Effect.promise(async () => {
+      await expectSentence([`nats://nobody:s3cr3t@${args[0]}`], 5, "refuses the login")
+      await expectSentence([`127.0.0.1:${nodes[0].ports["cluster"]}`], 5, "give the port for clients")
+      await createStream(nodes[0].url, "ORDERS")
+      const system = [
+        "--system-username",
+        systemUser.username,
+        "--system-password-file",
+        await configFile(systemUser.password)
+      ]
+      const { groups } = await check([...args, ...system], isWhole)
+      expect(groups.map(({ group }) => group)).toEqual(["meta", "stream/ORDERS"])
+      await adviseThenAct((await initAndStart(args)).agents, args)
+    })
+    yield* Effect.all([nodes[1].kill, nodes[2].kill])
+    yield* Effect.promise(() => check(args, ({ problems }) => problems.join().includes("quorum")))
+  })
+)
+
+withEngine(
+  "valkey",
+  "a Valkey Cluster, checked by a user who may only read; a new password needs no restart",
+  () =>
+    Effect.gen(function* () {
+      const rights =
+        "+info +config|get +cluster|shards +cluster|nodes +cluster|info +cluster|slot-stats +cluster|getslotmigrations"
+      const { command, primaries } = yield* startValkeyCluster({
+        password: "s3cr3t",
+        extraConfiguration: () => `user reader on >s3cr3t ${rights}\nuser agent on >s3cr3t +@all`
+      })
+      const address = addressOf(primaries[0])
+      // These tags hash to slots of the first primary.
+      for (const tag of ["b", "f", "j", "n", "s", "w"])
+        yield* command(
+          primaries[0],
+          "MSET",
+          ...Array.from({ length: 2000 }, (_, index) => [`{${tag}}${index}`, "1"]).flat()
+        )
+      const { agents, folder } = yield* Effect.promise(async () => {
+        await expectSentence([`valkey://:no-s3cr3t@${address}`], 5, "refuses the login")
+        const { plan, unmeasured } = await check(
+          [`reader:s3cr3t@${address}`],
+          (report) => report.plan !== undefined
+        )
+        expect(plan?.balance.find(({ load }) => load === "keys")).toMatchObject({ before: 3 })
+        expect(new Set(plan?.moves.map(({ from }) => from))).toEqual(new Set([address]))
+        expect(unmeasured).toEqual([expect.stringContaining("cluster-slot-stats-enabled is off")])
+        return initAndStart([`redis://agent:s3cr3t@${address}`])
+      })
+      for (const server of primaries) {
+        yield* command(server, "ACL", "SETUSER", "agent", "resetpass", ">second")
+        yield* command(server, "CLIENT", "KILL", "USER", "agent")
+      }
+      yield* Effect.promise(async () => {
+        await agents[0].shows("/v1/status", /WRONGPASS/)
+        await writeFile(join(folder, "coterie.password"), "second")
+        for (const { coterie, edit } of agents) {
+          await edit((text) => `${text}  interval: 1s\n`)
+          expect((await coterie("reload")).stdout).toContain("backend.password: changed")
+        }
+        await agents[0].shows("/v1/balance", /"from"/)
+      })
+      const keysLeft = () => Effect.runPromise(command(primaries[0], "DBSIZE"))
+      expect(yield* Effect.promise(keysLeft)).toBe(12_000)
+      yield* Effect.promise(async () => {
+        await setMode(agents, "act")
+        await eventually(keysLeft, (count) => Number(count) < 12_000)
+        await setMode(agents, "advise")
+      })
+    })
+)
+
+for (const [engine, scheme, flags, sentence] of [
+  [
+    "valkey",
+    "valkey",
+    ["--save", "", "--bind", "127.0.0.1", "--port"],
+    "is a standalone Valkey or Redis server"
+  ],
+  ["nats", "nats", ["--addr", "127.0.0.1", "--port"], "is NATS without JetStream"]
+] as const)
+  withEngine(engine, `a single ${engine} server gets one sentence`, () =>
+    Effect.promise(async () => {
+      const [port] = await freePorts(1)
+      const logPath = await configFile("")
+      const server = new EngineProcess({
+        id: engine,
+        command: [locate(engine) ?? "", ...flags, String(port)],
+        logPath,
+        directory: dirname(logPath)
+      })
+      server.start()
+      lifetimeNow()(() => server.kill())
+      await eventually(
+        () => readFile(logPath, "utf8"),
+        (log) => /ready/i.test(log)
+      )
+      await expectSentence([`${scheme}://127.0.0.1:${port}`], 5, sentence)
+    })
+  )
+
+it("a closed port, a server that hangs and a server of another kind get one sentence each, and no password", async () => {
+  let received = ""
+  const listen = async (greet: (socket: Socket) => void) => {
+    const server = createServer((socket) =>
+      greet(socket.on("error", () => {}).on("data", (chunk) => (received += String(chunk))))
+    )
+    await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve))
+    lifetimeNow()(async () => server.close())
+    return `u:s3cr3t@127.0.0.1:${(server.address() as AddressInfo).port}`
+  }
+  await Promise.all([
+    expectSentence([`u:s3cr3t@127.0.0.1:${(await freePorts(1))[0]}`], 3, "nothing listens at"),
+    expectSentence([await listen(() => {}), "--timeout", "4s"], 3, "accepts connections but does not answer"),
+    expectSentence(
+      [await listen((socket) => socket.end("SSH-2.0-OpenSSH_9.2\r\n"))],
+      5,
+      "is not the client port of"
+    )
+  ])
+  expect(received).not.toMatch(/s3cr3t|authorization/i)
+})
