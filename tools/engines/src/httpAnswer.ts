@@ -20,6 +20,8 @@ export interface HttpQuestion {
   readonly body?: string
   /** Basic authentication. */
   readonly user?: { readonly username: string; readonly password: string }
+  /** Bearer token. */
+  readonly bearer?: string
   /** Server's certificate authority, and the client certificate when the server wants one. */
   readonly tls?: TlsFiles
   /** Milliseconds to wait for the whole answer. Default 2000. */
@@ -47,6 +49,7 @@ export const httpAnswer = (url: string, question: HttpQuestion = {}): Promise<Ht
         : { headers: { "content-type": "application/json", "content-length": Buffer.byteLength(body) } }),
       ...(secure && tls !== undefined ? tlsOptions(tls) : {})
     })
+    if (question.bearer !== undefined) request.setHeader("authorization", `Bearer ${question.bearer}`)
     request.once("error", reject)
     request.once("response", (response) => {
       const chunks: Array<Buffer> = []

@@ -28,6 +28,13 @@ export {
 } from "./engine/etcd.ts"
 export { startHaproxy } from "./engine/haproxy.ts"
 export {
+  type Kubernetes,
+  type KubernetesAccount,
+  type KubernetesOptions,
+  requireKubernetes,
+  startKubernetes
+} from "./engine/kubernetes.ts"
+export {
   type NatsCluster,
   type NatsClusterOptions,
   type NatsPlacement,

@@ -21,7 +21,7 @@ export interface HttpNode {
 
 /** What to ask. */
 export interface HttpQuestion {
-  readonly method: "GET" | "POST" | "DELETE"
+  readonly method: "GET" | "POST" | "PUT" | "DELETE"
   readonly path: string
   /** Without the question mark. */
   readonly query?: string
@@ -39,6 +39,8 @@ export interface HttpAnswer {
   readonly body: string
   /** The `Location` header of a redirect. */
   readonly location?: string | undefined
+  /** The `Retry-After` header of a server that is overloaded. */
+  readonly retryAfter?: string | undefined
   /** What a gRPC server says; its `body` is empty. */
   readonly grpc?: GrpcAnswer
 }
@@ -66,6 +68,8 @@ export interface EngineHttp {
 export interface EngineHttpOptions extends EngineHooks {
   readonly engine: string
   readonly responseBytesMax: number
+  /** Never use the proxy that the environment names. Default false. */
+  readonly isDirect?: boolean
 }
 
 /** Makes the client; its connections close with the scope, unused ones after a few minutes. */
@@ -78,7 +82,7 @@ export const makeEngineHttp = (options: EngineHttpOptions): Effect.Effect<Engine
     // Here, so that loading counts against no request's deadline.
     const undici = yield* loadUndici
     const lines = yield* RcMap.make({
-      lookup: (key: LineKey) => openLine(undici, key, options.responseBytesMax),
+      lookup: (key: LineKey) => openLine(undici, key, options),
       idleTimeToLive: "5 minutes",
       capacity: linesMax
     })
@@ -142,11 +146,17 @@ interface Line {
 const openLine = Effect.fnUntraced(function* (
   undici: Undici,
   key: LineKey,
-  answerBytesMax: number
+  { isDirect = false, responseBytesMax: answerBytesMax }: EngineHttpOptions
 ): Effect.fn.Return<Line, never, Scope.Scope> {
   const tls = key.tls && connectOptions(key.tls)
   const connections = key.purpose === "time" ? 1 : 4
-  const overHttp = yield* makeHttpChannel(undici, { origin: key.origin, tls, connections, answerBytesMax })
+  const overHttp = yield* makeHttpChannel(undici, {
+    origin: key.origin,
+    tls,
+    isDirect,
+    connections,
+    answerBytesMax
+  })
   const overGrpc = yield* makeGrpcChannel(key.origin, tls)
   return {
     turn: Semaphore.makeUnsafe(1),

@@ -9,7 +9,7 @@ import type { Election } from "../Election.ts"
 import { LeaseElection } from "../LeaseElection.ts"
 import { layerSuspendClock } from "../SuspendClock.ts"
 import { placeOptions, placeProblem } from "./meetingPlace.ts"
-import { openStore } from "./openStore.ts"
+import { isKubernetes, kubernetesLease, openStore } from "./openStore.ts"
 
 const Options = Schema.Struct({
   ...placeOptions,
@@ -48,7 +48,8 @@ const warnOfUnknown = (input: object): Effect.Effect<void> => {
 }
 
 const choose = (options: typeof Options.Type): Effect.Effect<Layer.Layer<Election, unknown>> => {
-  const { lease, name, peers, self, stateFile, store = "" } = options
+  const { name, peers, self, stateFile, store = "" } = options
+  const { lease = isKubernetes(store) ? kubernetesLease : undefined } = options
   if (peers !== undefined && self !== undefined && stateFile !== undefined) {
     return Effect.map(
       Effect.promise(() => import("./electionAmong.ts")),

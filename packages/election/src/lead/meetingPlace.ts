@@ -20,7 +20,8 @@ const leaseRange = { minimum: Duration.millis(500), maximum: Duration.days(1) }
 export const placeOptions = {
   /**
    * The database that all processes reach: `sqlite:app.db` for processes of one machine, `postgres://user:password@host/database` (install
-   * `pg`), `rqlite:http://10.0.0.1:4001` or `etcd:http://10.0.0.1:2379`, where further nodes may follow after commas.
+   * `pg`), `rqlite:http://10.0.0.1:4001` or `etcd:http://10.0.0.1:2379`, where further nodes may follow after commas. In a pod,
+   * `kubernetes:` uses a Lease.
    */
   store: Schema.optionalKey(Schema.NonEmptyString),
   /**
@@ -32,7 +33,7 @@ export const placeOptions = {
   self: Schema.optionalKey(NodeId),
   /** Needed with `peers`: the file in which this process keeps what it promised to others. Without it two could lead after a restart. */
   stateFile: Schema.optionalKey(Schema.NonEmptyString),
-  /** How long the others wait for a leader that is silent, 500 ms to 1 day. Default 10 s with a store, 4 s with peers. */
+  /** How long the others wait for a leader that is silent, 500 ms to 1 day. Default 10 s with a store, 15 s with `kubernetes:`, 4 s with peers. */
   lease: Schema.optionalKey(Time)
 }
 
@@ -46,7 +47,7 @@ export const placeProblem = (options: Place) => {
     return "set store to a database that all processes reach, such as sqlite:app.db, or peers to the processes themselves"
   }
   if (store !== undefined && !storeName.test(store)) {
-    return wrongOption(options, "store", "must begin with sqlite:, postgres:, rqlite: or etcd:")
+    return wrongOption(options, "store", "must begin with sqlite:, postgres:, rqlite:, etcd: or kubernetes:")
   }
   if (lease !== undefined && !Duration.between(lease, leaseRange)) {
     return wrongOption(options, "lease", "must be 500 ms to 1 day")

@@ -1,11 +1,17 @@
 /** Lease stores by a name in one line, such as `sqlite:app.db`; only the code of that store is loaded. */
 import { OptionInvalid } from "@coterie/membership/options"
-import { Effect, type Layer, Redacted } from "effect"
+import { Duration, Effect, type Layer, Redacted } from "effect"
 
 import type { LeaseStore, LeaseStoreError } from "../LeaseStore.ts"
 
 /** What a store's name looks like. */
-export const storeName = /^(sqlite|postgres|postgresql|rqlite|etcd):(.+)$/
+export const storeName = /^(sqlite|postgres|postgresql|rqlite|etcd|kubernetes):(.+|(?<=kubernetes:))$/
+
+/** Whether the store is a Lease of Kubernetes. Many accounts may read one, so it keeps no secret. */
+export const isKubernetes = (name: string | undefined): boolean => name?.startsWith("kubernetes:") === true
+
+/** The default lease in Kubernetes, as in its own controllers: API servers pause for longer than databases. */
+export const kubernetesLease = Duration.seconds(15)
 
 /** The store of this name; a defect where its package is not installed. */
 export const openStore = (name: string): Effect.Effect<Layer.Layer<LeaseStore, LeaseStoreError>> =>
@@ -14,12 +20,26 @@ export const openStore = (name: string): Effect.Effect<Layer.Layer<LeaseStore, L
     if (kind === "sqlite") return (await import("../store/sqlite.ts")).layerSqlite({ path: place })
     if (kind === "rqlite") return (await import("../store/rqlite.ts")).layerRqlite({ urls: urlsIn(place) })
     if (kind === "etcd") return (await import("../store/etcd.ts")).layerEtcd({ urls: urlsIn(place) })
+    if (kind === "kubernetes")
+      return (await import("../store/kubernetes.ts")).layerKubernetes(accessIn(place))
     return (await importPostgres()).layerPostgres({ url: Redacted.make(name) })
   })
 
 const urlsIn = (place: string): readonly [string, ...ReadonlyArray<string>] => {
   const [first = "", ...others] = place.split(",")
   return [first, ...others]
+}
+
+const accessOptions = ["namespace", "tokenFile", "caFile"]
+
+/** Reads `URL?namespace=NAME&tokenFile=PATH&caFile=PATH`, of which every part may be left out. */
+const accessIn = (place: string): Readonly<Record<string, string>> => {
+  const [url = "", ...query] = place.split("?")
+  const options = Object.fromEntries(new URLSearchParams(query.join("?").replaceAll("+", "%2B")))
+  const unknown = Object.keys(options).find((key) => !accessOptions.includes(key))
+  if (unknown === undefined) return url === "" ? options : { ...options, url }
+  const detail = `${unknown} is not an option; the options are ${accessOptions.join(", ")}`
+  throw new OptionInvalid({ of: "store/kubernetes", option: unknown, detail })
 }
 
 const importPostgres = async () => {

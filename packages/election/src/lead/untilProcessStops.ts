@@ -1,4 +1,5 @@
 /** Lets a process that is told to stop do its last duties first, and then stop as it would have without them. */
+import { constants } from "node:os"
 import process from "node:process"
 import { clearTimeout, setTimeout } from "node:timers"
 
@@ -48,7 +49,10 @@ const end = (): void => {
   const { deadline, isHandled, signal } = stopping
   stopping = undefined
   clearTimeout(deadline)
-  if (!isHandled && process.listenerCount(signal) === 0) process.kill(process.pid, signal)
+  if (isHandled || process.listenerCount(signal) > 0) return
+  // The first process of a container is immune to signals for which it has no listener.
+  if (process.pid === 1) process.exit(128 + constants.signals[signal])
+  process.kill(process.pid, signal)
 }
 
 /** What a process does before it stops. */

@@ -5,10 +5,11 @@ import process from "node:process"
 
 import { type Election, layerSuspendClock } from "@coterie/election"
 import { placeOptions, placeProblem } from "@coterie/election/lead/meetingPlace"
+import { isKubernetes, kubernetesLease } from "@coterie/election/lead/openStore"
 import type { Membership, PeerCalls } from "@coterie/membership"
 import { formatHostPort, parseHostPort } from "@coterie/membership/hostPort"
-import { duration } from "@coterie/membership/options"
-import { Effect, Layer, Schema } from "effect"
+import { Time } from "@coterie/membership/options"
+import { Duration, Effect, Layer, Schema } from "effect"
 
 import { ShardsOptions } from "../ShardsOptions.ts"
 
@@ -32,11 +33,34 @@ const Port = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 65_535 }))
 const withPort = (address: string): string =>
   isIP(address) > 0 ? formatHostPort({ host: address, port: 0 }) : address
 
+/** A database keeps the secret itself, and a Lease must not. */
+const secretProblem = (options: {
+  readonly store?: string
+  readonly secret?: string
+  readonly sealed?: boolean
+}) => {
+  const { sealed, secret, store } = options
+  if (!isKubernetes(store))
+    return secret === undefined
+      ? undefined
+      : {
+          path: ["secret"],
+          issue: "secret is for peers and kubernetes:; any other store keeps the secret itself"
+        }
+  if (secret === undefined)
+    return {
+      path: ["secret"],
+      issue:
+        "secret is needed with kubernetes:, because many accounts may read a Lease; pass the same text from a Secret to every pod"
+    }
+  return sealed === false ? { path: ["sealed"], issue: "sealed cannot be false with kubernetes:" } : undefined
+}
+
 /** Where the processes meet, and what they run shards of. */
 export const RunOptions = Schema.Struct({
   ...placeOptions,
-  /** How long the others wait for a silent process that coordinates, 500 ms to 1 day; shards of a dead process are elsewhere after about twice as long. Default 4 s. */
-  lease: duration("4 seconds"),
+  /** How long the others wait for a silent process that coordinates, 500 ms to 1 day; shards of a dead process are elsewhere after about twice as long. Default 4 s, and 15 s with `kubernetes:`. */
+  lease: Schema.optionalKey(Time),
   /**
    * With a store: the IP address at which this process listens and, without `advertise`, at which the others reach it. Default 127.0.0.1 with
    * `sqlite:`, whose processes are on one machine; needed with other stores.
@@ -63,7 +87,7 @@ export const RunOptions = Schema.Struct({
    * cluster is sealed, and an existing one stays as it is.
    */
   sealed: Schema.optionalKey(Schema.Boolean),
-  /** With `peers`: a random text of 16 characters or more, the same in all, that seals what they say. Without it any process can take part. */
+  /** With `peers` or `kubernetes:`: a random text of 16 characters or more, the same in all, that seals what they say. Among peers without it, any process can take part. */
   secret: Schema.optionalKey(
     Schema.String.check(
       Schema.makeFilter(
@@ -93,7 +117,7 @@ export const RunOptions = Schema.Struct({
   Schema.makeFilter((options) => {
     const problem = placeProblem(options)
     if (problem !== undefined) return problem
-    const { host, secret, store } = options
+    const { host, store } = options
     if (store === undefined) {
       const misplaced = (["port", "advertise", "sealed"] as const).find((option) => option in options)
       return (
@@ -103,8 +127,8 @@ export const RunOptions = Schema.Struct({
         }
       )
     }
-    if (secret !== undefined)
-      return { path: ["secret"], issue: "secret is for peers; with a store, the store keeps the secret" }
+    const aboutSecret = secretProblem(options)
+    if (aboutSecret !== undefined) return aboutSecret
     if (store.startsWith("sqlite:") || host !== undefined) return undefined
     return {
       path: ["host"],
@@ -115,6 +139,10 @@ export const RunOptions = Schema.Struct({
 /** The options with every default filled in. */
 export type RunOptions = typeof RunOptions.Type
 
+/** The option `lease`, or its default at this place. */
+export const leaseOf = ({ lease, store }: RunOptions): Duration.Duration =>
+  lease ?? (isKubernetes(store) ? kubernetesLease : Duration.seconds(4))
+
 /** Meets the other processes. Fails when a port or a file cannot be opened. */
 export const meet = (options: RunOptions): Layer.Layer<Election | Membership | PeerCalls, unknown> =>
   Layer.unwrap(choose(options)).pipe(Layer.provide(layerSuspendClock))
@@ -122,8 +150,9 @@ export const meet = (options: RunOptions): Layer.Layer<Election | Membership | P
 const choose = (
   options: RunOptions
 ): Effect.Effect<Layer.Layer<Election | Membership | PeerCalls, unknown>> => {
-  const { advertise, host = "127.0.0.1", lease, name, peers, port = 0, sealed, secret, stateFile } = options
+  const { advertise, host = "127.0.0.1", name, peers, port = 0, sealed, secret, stateFile } = options
   const { self = `${hostname()}-${process.pid}`, store = "" } = options
+  const lease = leaseOf(options)
   if (peers !== undefined && stateFile !== undefined) {
     return Effect.map(
       Effect.promise(() => import("./meetAmongPeers.ts")),
@@ -141,7 +170,8 @@ const choose = (
         port,
         advertise: advertise === undefined ? undefined : withPort(advertise),
         lease,
-        sealed
+        sealed,
+        secret
       })
   )
 }

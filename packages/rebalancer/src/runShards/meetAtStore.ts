@@ -11,7 +11,7 @@ import { Context, type Duration, Effect, Layer } from "effect"
 import { followHolder } from "./followHolder.ts"
 import { sharedByProcess } from "./sharedByProcess.ts"
 import { withStandAside } from "./standAside.ts"
-import { makeStoreSecret } from "./storeSecret.ts"
+import { givenSecret, makeStoreSecret } from "./storeSecret.ts"
 
 /** Where and how processes meet. */
 export interface StoreMeeting {
@@ -26,6 +26,8 @@ export interface StoreMeeting {
   readonly advertise: string | undefined
   readonly lease: Duration.Duration
   readonly sealed: boolean | undefined
+  /** Used instead of a secret in the store. */
+  readonly secret: string | undefined
 }
 
 /** Leads or follows at the store, and finds the others through the leader. */
@@ -35,7 +37,8 @@ export const meetAtStore = (meeting: StoreMeeting) =>
       const { lease, name, sealed, self } = meeting
       const transport = yield* openPort(meeting)
       const { standAside, store } = withStandAside(yield* LeaseStore, lease)
-      const secret = yield* makeStoreSecret(name, sealed)
+      const secret =
+        meeting.secret === undefined ? yield* makeStoreSecret(name, sealed) : givenSecret(meeting.secret)
       const holding = LeaseElection.layer({ self: `${self}@${transport.address}`, name, ttl: lease }).pipe(
         // A coordinator overwrites the sign that an earlier release began the cluster, so it must know the secret first.
         Layer.provide(

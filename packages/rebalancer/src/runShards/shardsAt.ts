@@ -7,7 +7,7 @@ import { Shards } from "../Shards.ts"
 import { ClusterShards } from "../shards/clusterShards.ts"
 import type { ShardOwn } from "../shards/shardWork.ts"
 import type { ShardCode } from "../standbys/hostWork.ts"
-import { meet, type RunOptions } from "./meet.ts"
+import { leaseOf, meet, type RunOptions } from "./meet.ts"
 import { serveProbes } from "./serveProbes.ts"
 
 /** Takes part at the place that the options name. Fails when a port or a file cannot be opened. */
@@ -15,12 +15,12 @@ export const shardsAt = <State>(
   options: RunOptions,
   code: ShardCode<State, ShardOwn, never>
 ): Layer.Layer<ClusterShards | Election, unknown> => {
-  const { lease, ops } = options
+  const { ops } = options
   const running = ClusterShards.layer({
     ...Struct.pick(options, ["name", "shards", "capacity", "load", "backpressureCpu", "handOver", "expect"]),
     ...Struct.pick(options, ["standbys", "zone", "warmUp", "loadsAtOnce"]),
     ...code,
-    interval: Duration.divideUnsafe(lease, 4)
+    interval: Duration.divideUnsafe(leaseOf(options), 4)
   })
   const asked =
     ops === undefined ? Layer.empty : Layer.provide(serving(ops), [ShardDirectory.layer(), asShards])

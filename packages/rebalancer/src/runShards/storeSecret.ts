@@ -23,6 +23,12 @@ export interface StoreSecret {
   readonly known: Effect.Effect<void>
 }
 
+/** A secret that the store never sees. */
+export const givenSecret = (secret: string): StoreSecret => {
+  const key = secretKey(secret)
+  return { currentKey: () => key, refresh: Effect.void, known: Effect.void }
+}
+
 /** The secret of the shards of this name; `wanted` is the option `sealed`. */
 export const makeStoreSecret = Effect.fnUntraced(function* (name: string, wanted: boolean | undefined) {
   const store = yield* LeaseStore

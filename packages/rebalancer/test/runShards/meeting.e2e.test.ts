@@ -203,6 +203,8 @@ describe("lead and runShards with one name and store", () => {
 
 it.each([
   [{ secret: "a secret of the right length" }, "secret is for peers"],
+  [{ store: "kubernetes:", host: "127.0.0.1" }, "secret is needed with kubernetes:"],
+  [{ store: "kubernetes:", secret: "a secret of the right length", sealed: false }, "sealed cannot be false"],
   [{ advertise: "example.org" }, "advertise must be an IP address"],
   [{ port: 70_000 }, "port must be"]
 ])("refuses %j", async (options, sentence) => {

@@ -1,7 +1,7 @@
 import { freePorts } from "@coterie/tools-engines"
 import { assert, expect, it } from "vitest"
 
-import { hostsHere, until } from "../support/hostsHere.ts"
+import { hostsHere } from "../support/hostsHere.ts"
 
 const status = async (port: number, path: string, method = "GET") =>
   (await fetch(`http://127.0.0.1:${port}${path}`, { method })).status
@@ -10,9 +10,12 @@ const untilStatus = (port: number, path: string, wanted: number) =>
   expect.poll(() => status(port, path), { timeout: 60_000 }).toBe(wanted)
 
 it("a process is ready from its first placement until it drains, and its port answers nothing else", async () => {
-  const [probes = 0] = await freePorts(1)
-  const { runs, start } = hostsHere()
-  const a = await start("a", { probes, expect: 2 })
+  const [probes = 0, ...ports] = await freePorts(4)
+  const peers = Object.fromEntries(
+    ["a", "b", "c"].map((id, index) => [id, `http://127.0.0.1:${ports[index]}`])
+  )
+  const { start } = hostsHere()
+  const a = await start("a", { probes, peers })
   assert.deepStrictEqual(
     [await status(probes, "/health/live"), await status(probes, "/health/ready")],
     [200, 503]
@@ -20,16 +23,15 @@ it("a process is ready from its first placement until it drains, and its port an
   for (const path of ["/", "/metrics", "/v1/shards"]) assert.strictEqual(await status(probes, path), 404)
   assert.strictEqual(await status(probes, "/health/live", "POST"), 404)
 
-  await start("b", { expect: 2 })
+  await start("b", { peers })
   await untilStatus(probes, "/health/ready", 200)
-  await until(() => runs("a") === 2)
   await a.drain()
   assert.deepStrictEqual(
     [await status(probes, "/health/live"), await status(probes, "/health/ready")],
     [200, 503]
   )
   await a.stop()
-  await expect(status(probes, "/health/live")).rejects.toThrow()
+  await expect(status(probes, "/health/live")).rejects.toThrow("fetch failed")
 })
 
 it("kinds of shards share the port, and another process is refused", async () => {

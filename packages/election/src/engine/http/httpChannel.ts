@@ -19,7 +19,7 @@ interface HttpChannelOptions extends HttpServer {
 }
 
 interface HttpRequest {
-  readonly method: "GET" | "POST" | "DELETE"
+  readonly method: "GET" | "POST" | "PUT" | "DELETE"
   /** With the query. */
   readonly path: string
   readonly headers: Readonly<Record<string, string>>
@@ -29,7 +29,9 @@ interface HttpRequest {
 }
 
 /** Sends one request. It sets no deadline: the caller interrupts, which closes the connection. */
-export type HttpChannel = (request: HttpRequest) => Effect.Effect<PooledAnswer, HttpFailure>
+export type HttpChannel = (
+  request: HttpRequest
+) => Effect.Effect<PooledAnswer & { readonly retryAfter: string | undefined }, HttpFailure>
 
 /** Makes a channel. It connects at the first request, and closes with the scope. */
 export const makeHttpChannel = Effect.fnUntraced(function* (
@@ -80,8 +82,10 @@ const poolOptions = {
 
 const exchange = async (dispatcher: Dispatcher, request: Dispatcher.RequestOptions) => {
   const { body, headers, statusCode: status } = await dispatcher.request(request)
-  const { location } = headers
-  return { status, body: await body.text(), location: typeof location === "string" ? location : undefined }
+  const [location, retryAfter] = [headers["location"], headers["retry-after"]].map((value) =>
+    typeof value === "string" ? value : undefined
+  )
+  return { status, body: await body.text(), location, retryAfter }
 }
 
 /** A server that restarted, or a firewall that forgot the connection, says so only when the next request comes. */

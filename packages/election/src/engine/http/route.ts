@@ -15,6 +15,8 @@ export interface HttpServer {
   readonly tls:
     | Pick<ConnectionOptions, "ca" | "cert" | "key" | "rejectUnauthorized" | "servername">
     | undefined
+  /** Never use a proxy. */
+  readonly isDirect: boolean
 }
 
 const proxyVariables = ["http_proxy", "HTTP_PROXY", "https_proxy", "HTTPS_PROXY"]
@@ -28,7 +30,7 @@ const wrongProxy: HttpFailure = {
 /** Gives each request its dispatcher: the direct one, or the one that follows the environment. `factory` makes the pools of both. */
 export const makeRoute = Effect.fnUntraced(function* (
   undici: Undici,
-  { origin, tls }: HttpServer,
+  { isDirect, origin, tls }: HttpServer,
   factory: (origin: string | URL, options: object) => Pool
 ) {
   const connect = { ...tls, allowH2: false }
@@ -36,11 +38,10 @@ export const makeRoute = Effect.fnUntraced(function* (
   let proxied: Dispatcher | undefined
   yield* Effect.addFinalizer(() => Effect.promise(() => Promise.all([direct.destroy(), proxied?.destroy()])))
 
-  let way: "direct" | "proxied" | "unknown" = proxyVariables.some((name) => (process.env[name] ?? "") !== "")
-    ? "unknown"
-    : "direct"
-  return Effect.fnUntraced(function* (
-    send: (dispatcher: Dispatcher) => Effect.Effect<PooledAnswer, HttpFailure>
+  let way: "direct" | "proxied" | "unknown" =
+    !isDirect && proxyVariables.some((name) => (process.env[name] ?? "") !== "") ? "unknown" : "direct"
+  return Effect.fnUntraced(function* <Answer extends PooledAnswer>(
+    send: (dispatcher: Dispatcher) => Effect.Effect<Answer, HttpFailure>
   ) {
     if (way === "unknown") way = (yield* isPrivateHost(new URL(origin).hostname)) ? "direct" : "proxied"
     if (way === "direct") return yield* send(direct)

@@ -21,8 +21,8 @@ export type Bulletin = typeof Bulletin.Type
 
 const empty: Bulletin = { decommissioned: [], problems: [], notes: [] }
 
-/** Versions begin with the leader's term, so a later leader's always win. */
-const versionsPerTerm = 2 ** 20
+/** Versions begin with the leader's term, so a later leader's win. Terms of Kubernetes have 41 bits, and a version has room for 53. */
+const firstVersionOf = (term: number): number => term * (term < 2 ** 33 ? 2 ** 20 : 2 ** 10)
 
 /** Time for a command that watches through this agent to see the end. */
 const farewell = "3 seconds"
@@ -63,8 +63,8 @@ export const openBulletin = Effect.gen(function* () {
   })
   return Effect.fnUntraced(function* (term: number, bulletin: Bulletin) {
     const { value, version } = yield* document.current
-    if (Schema.toEquivalence(Bulletin)(value, bulletin) && version >= term * versionsPerTerm) return
-    yield* Effect.ignore(document.replace(bulletin, Math.max(version + 1, term * versionsPerTerm)), {
+    if (Schema.toEquivalence(Bulletin)(value, bulletin) && version >= firstVersionOf(term)) return
+    yield* Effect.ignore(document.replace(bulletin, Math.max(version + 1, firstVersionOf(term))), {
       log: "Warn"
     })
   })

@@ -7,19 +7,20 @@ import {
   layerSuspendClock,
   LeaderNote,
   LeaseElection,
-  type LeaseStore,
+  LeaseStore,
   PromiseStore,
   StoreNote
 } from "@coterie/election"
-import { openStore } from "@coterie/election/lead/openStore"
-import { Cause, Context, Effect, Layer, Predicate, Schema } from "effect"
+import { isKubernetes, openStore } from "@coterie/election/lead/openStore"
+import { Cause, Context, Effect, Layer, Option, Predicate, Schema } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
 import { openStateFolder } from "../../runtime/stateFolder.ts"
 import { addressProblem, type LeaseConfig, storeOf } from "./config.ts"
 
-/** Several clusters may share a store. */
-const leaseName = ({ cluster }: LeaseConfig) => `coterie/${cluster}`
+/** Several clusters may share a store. Kubernetes allows no slash in a name. */
+const leaseName = ({ cluster, election }: LeaseConfig) =>
+  isKubernetes(storeOf(election)) ? `coterie-${cluster}` : `coterie/${cluster}`
 
 /** The election. Fails with `AgentFailed` when the store's address can never work; a store that is down is waited for. */
 export const leaseElection = (config: LeaseConfig) =>
@@ -32,7 +33,7 @@ export const leaseElection = (config: LeaseConfig) =>
         termsAbove
       })
     )
-  ).pipe(Layer.provide([storeLayer(config), layerSuspendClock]))
+  ).pipe(Layer.provideMerge(storeLayer(config)), Layer.provide(layerSuspendClock))
 
 /** The leader's note. A leader that finds it empty fills it with what this agent kept as a voter of `leased`. */
 export const leaseNote = (config: LeaseConfig) =>
@@ -45,7 +46,17 @@ export const leaseNote = (config: LeaseConfig) =>
         open: Effect.tap(open, (note) => note.change((text) => Effect.succeed(text === "" ? former : text)))
       }
     })
-  ).pipe(Layer.provide(StoreNote.layer({ name: leaseName(config) })), Layer.provide(storeLayer(config)))
+  ).pipe(Layer.provide(StoreNote.layer({ name: leaseName(config) })), Layer.provide(noteStore(config)))
+
+/** The note has connections of its own, except in Kubernetes: there the election's store puts it back into a deleted Lease, and must have seen it. */
+const noteStore = (config: LeaseConfig) =>
+  Layer.unwrap(
+    Effect.map(Effect.serviceOption(LeaseStore), (store) =>
+      Option.isSome(store) && isKubernetes(storeOf(config.election))
+        ? Layer.succeed(LeaseStore, store.value)
+        : storeLayer(config)
+    )
+  )
 
 const storeLayer = ({ election }: LeaseConfig) => {
   const address = storeOf(election)

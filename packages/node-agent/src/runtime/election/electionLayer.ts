@@ -35,7 +35,8 @@ const noElection: AgentElection["Service"] = {
 const startElection = Effect.fnUntraced(function* (config: RuntimeConfig, strategy: ElectionStrategy) {
   const notice = noVoteNotice(config)
   if (notice !== undefined) yield* Effect.logWarning(notice, { event: "election.no_vote" })
-  const election = Context.get(yield* Layer.build(strategy.layer(config)), Election)
+  const built = yield* Layer.build(strategy.layer(config))
+  const election = Context.get(built, Election)
   const { calls } = yield* PeerNetwork
   yield* Effect.forkScoped(withholdLeadership(election, { config, membership: yield* Membership }))
   const clusterLeader = yield* makeClusterLeader(election, calls, hasVote(config))
@@ -45,7 +46,7 @@ const startElection = Effect.fnUntraced(function* (config: RuntimeConfig, strate
     election,
     clusterLeader,
     ...(yield* timeLeaderless(election)),
-    note: strategy.note?.(config).pipe(Layer.provide(Layer.succeed(Election, election))),
+    note: strategy.note?.(config).pipe(Layer.provide(Layer.succeedContext(built))),
     whileLeading: (duty) =>
       campaign(duty).pipe(Effect.provideService(Election, election), Effect.forkScoped, Effect.asVoid)
   }

@@ -70,9 +70,10 @@ const aliases = {
 } as const
 
 /** Every path of a probe. */
-export const probePaths: ReadonlySet<string> = new Set(
-  Object.entries(aliases).flatMap(([name, others]) => [`/health/${name}`, ...others])
-)
+export const probePaths: ReadonlySet<string> = new Set([
+  ...Object.keys(aliases).map((name) => `/health/${name}`),
+  ...Object.values(aliases).flat()
+])
 
 /** Serves the probes and the drain of this node. Probes also answer under their other names, and to OPTIONS, which some load balancers send. */
 export const serveHealth = Effect.gen(function* () {
