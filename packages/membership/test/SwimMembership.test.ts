@@ -6,7 +6,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Fiber, Layer, Redacted, Stream } from "effect"
 import { TestClock } from "effect/testing"
 
-import { SwimMembership, type SwimNotice, type SwimOptionsInput } from "../src/index.ts"
+import { SwimMembership, type SwimNotice, type SwimOptionsInput, SwimTransport } from "../src/index.ts"
 import { makeSwimMemoryNetwork, type SwimMemoryNetwork } from "../src/testing/index.ts"
 import { isolated } from "./support/isolated.ts"
 import { jumpingClock } from "./support/jumpingClock.ts"
@@ -394,6 +394,29 @@ describe("SwimMembership", () => {
         yield* startSwimMember(network.layer(addressOf("late")), { self: "late" })
         yield* pass(20)
         assert.deepStrictEqual(yield* statesOf(early), { early: "alive", late: "alive" })
+      })
+    )
+  )
+
+  it.effect("finds the members that joined another address of its seed's name", () =>
+    onNetwork((network) =>
+      Effect.gen(function* () {
+        const members: Array<SwimMember> = []
+        // A resolver puts near addresses first.
+        for (const [self = "", ...others] of ["abcd", "bacd", "cdab", "dcab"]) {
+          const withName = Layer.effect(
+            SwimTransport,
+            SwimTransport.useSync((transport) => ({
+              ...transport,
+              isAddress: (seed) => seed !== "pods",
+              resolve: () => Effect.succeed(others.map(addressOf))
+            }))
+          ).pipe(Layer.provide(network.layer(addressOf(self))))
+          members.push(yield* startSwimMember(withName, { self, seeds: ["pods"] }))
+        }
+        yield* pass(140)
+        for (const member of members)
+          assert.deepStrictEqual(yield* statesOf(member), { a: "alive", b: "alive", c: "alive", d: "alive" })
       })
     )
   )

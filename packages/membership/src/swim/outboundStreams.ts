@@ -3,6 +3,7 @@ import { Effect, Result } from "effect"
 
 import { instanceHash } from "../core/swim/messages.ts"
 import type { SwimEffect } from "../core/swim/swimState.ts"
+import { memberViews } from "../core/swim/view.ts"
 import type { StreamMessage } from "../core/swimWire/streamCodec.ts"
 import { ask, type Talk } from "./outboundTalk.ts"
 import { lingerMillis, type StreamNet } from "./streamNet.ts"
@@ -64,12 +65,19 @@ export const makeOutboundStreams = (net: StreamNet): OutboundStreams => {
 
   const isOther = (address: string): boolean => address !== net.state.self.address
 
+  /** Only an address that is not a living member's can lead to another part of the cluster. */
+  const strangersFirst = (addresses: ReadonlyArray<string>): ReadonlyArray<string> => {
+    const living = memberViews(net.state).filter(({ standing }) => standing === "alive")
+    const known = new Set(living.map(({ record }) => record?.address))
+    return addresses.toSorted((one, other) => Number(known.has(one)) - Number(known.has(other)))
+  }
+
   const syncWithSeed = (effect: OpenSync): void => {
     const { address, exchange, timeoutMillis } = effect
     net.run(
       Effect.map(Effect.result(net.transport.resolve(address)), (resolved) => {
         if (Result.isFailure(resolved)) return failed(exchange, resolved.failure.message)
-        const candidates = resolved.success.filter(isOther).slice(0, candidatesMax)
+        const candidates = strangersFirst(resolved.success.filter(isOther)).slice(0, candidatesMax)
         const eachMillis = timeoutMillis / Math.max(1, candidates.length)
         return syncWith(candidates, { ...effect, timeoutMillis: eachMillis })
       })

@@ -19,19 +19,26 @@ export const onHealDue = (turn: Turn): void => {
   if (lost !== undefined) openSync(turn, lost.address, "heal")
 }
 
-/** Tries one seed that is not known to be alive. */
+/** How many members of a cluster ask a name again in one interval, on average. */
+const askersOfName = 8
+
+/** Tries one seed that is not known to be alive, or a name: its other addresses may have formed a cluster of their own. */
 export const onSeedsDue = (turn: Turn): void => {
   const { nowMillis, random, state } = turn
   state.due.seeds = nowMillis + state.options.seedIntervalMillis
   if (state.phase !== "member") return
-  const missing = state.seeds.filter((seed) => !isAlive(state, seed))
-  const seed = missing[Math.floor(random() * missing.length)]
+  const wanted = state.seeds.filter((seed) => {
+    const address = livingAddressOf(state, seed)
+    return address === undefined || (address !== seed && random() < askersOfName / state.table.present)
+  })
+  const seed = wanted[Math.floor(random() * wanted.length)]
   if (seed !== undefined) openSync(turn, seed, "seed")
 }
 
-const isAlive = ({ seedIds, self, table }: SwimState, seed: string): boolean => {
-  if (seed === self.address) return true
+/** The address of the member that last answered for the seed, while that member is alive. */
+const livingAddressOf = ({ seedIds, self, table }: SwimState, seed: string): string | undefined => {
+  if (seed === self.address) return seed
   const id = seedIds.get(seed)
   const slot = id === undefined ? undefined : slotOf(table, id)
-  return slot !== undefined && shownAs(table, slot) === "alive"
+  return slot !== undefined && shownAs(table, slot) === "alive" ? recordAt(table, slot)?.address : undefined
 }
