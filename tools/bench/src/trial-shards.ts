@@ -1,6 +1,6 @@
 /**
  * `npm run trial:shards -- --seed N`: real processes that use only `runShards` go through the faults of a seed, over PostgreSQL and over
- * `peers` at once. Needs PostgreSQL, and root for network namespaces. Fails when the checker finds a broken promise or too little happened.
+ * `peers` at once, or `--over kubernetes`. Needs PostgreSQL, and root for network namespaces. Fails when the checker finds a broken promise or too little happened.
  */
 import { parseArgs } from "node:util"
 
@@ -12,7 +12,7 @@ import { runShardsTrial, type ShardsTrialOptions } from "./shardsTrial/runShards
 import { wholeNumber } from "./wholeNumber.ts"
 
 const usage =
-  "usage: npm run trial:shards -- [--seed N | --seed FIRST-LAST] [--over postgres|peers] [--calm SECONDS]"
+  "usage: npm run trial:shards -- [--seed N | --seed FIRST-LAST] [--over postgres|peers|kubernetes] [--calm SECONDS]"
 
 const readCommand = () => {
   try {
@@ -22,10 +22,10 @@ const readCommand = () => {
     const [first = 1, last = first, ...more] = values.seed.split("-").map((text) => wholeNumber("seed", text))
     if (last < first || more.length > 0)
       return `--seed is a number or a range such as 1-50, not "${values.seed}"`
-    const places = (["postgres", "peers"] satisfies Array<Place>).filter(
-      (place) => (values.over ?? place) === place
+    const places = (["postgres", "peers", "kubernetes"] satisfies Array<Place>).filter((place) =>
+      values.over === undefined ? place !== "kubernetes" : values.over === place
     )
-    if (places.length === 0) return `--over is postgres or peers, not "${values.over}"`
+    if (places.length === 0) return `--over is postgres, peers or kubernetes, not "${values.over}"`
     const seeds = Array.from({ length: last - first + 1 }, (_, index) => first + index)
     return { seeds, places, calmSeconds: values.calm === undefined ? 0 : wholeNumber("calm", values.calm) }
   } catch (cause) {

@@ -2,12 +2,11 @@
 import { Effect } from "effect"
 
 import type { Fault } from "./planFaults.ts"
-import { shardOptions } from "./protocol.ts"
 import { allHosts, type Cluster, recover, waitFor } from "./startCluster.ts"
 
 /** Injects the fault, during a burst of calls. */
 export const injectFault = Effect.fnUntraced(function* (cluster: Cluster, fault: Fault) {
-  const { hosts, place } = cluster
+  const { hosts, store } = cluster
   const { kind, millis, variant } = fault
   const victim = victimOf(cluster, fault)
   const strike = (what: string) => announce(cluster, fault, victim, what)
@@ -43,17 +42,18 @@ export const injectFault = Effect.fnUntraced(function* (cluster: Cluster, fault:
       hosts.send(victim, { _tag: "Burst", prefix: kind, count: 100, kinds: [kind], timeoutMillis: millis })
       return yield* Effect.sleep(200)
     case "storeDown":
-      yield* strike(
-        `${place === "peers" ? "all peers but HOST stopped" : "PostgreSQL down"} for ${millis} ms`
-      )
+      yield* strike(`${store?.outage ?? "all peers but HOST stopped"} for ${millis} ms`)
       return yield* takeStoreDown(cluster, victim, millis)
     case "emptied":
-      yield* strike("lease table emptied")
-      return yield* forget(cluster, "DELETE FROM coterie_lease")
+      yield* strike("lease deleted")
+      return yield* forget(cluster, store?.empty)
     case "restored":
       yield* outdateBackup(cluster)
-      yield* strike("lease table restored from the start of the run")
-      return yield* forget(cluster, "DELETE FROM coterie_lease; INSERT INTO coterie_lease TABLE backup")
+      yield* strike("lease restored from the start of the run")
+      return yield* forget(cluster, store?.restore)
+    case "rotated":
+      yield* strike("token rotated, and the old one revoked")
+      return yield* store?.rotateToken ?? Effect.void
   }
 })
 
@@ -71,10 +71,6 @@ const announce = Effect.fnUntraced(function* (
   const role = victim === hosts.coordinator() ? " (coordinator)" : ""
   hosts.record({ _tag: "Fault", description: what.replace("HOST", `${hosts.names[victim]}${role}`) })
 })
-
-/** Copies the lease table, for the fault `restored`. */
-export const backUpLeases = ({ place, postgres }: Cluster): Effect.Effect<unknown> =>
-  place === "postgres" ? postgres.query("CREATE TABLE backup AS TABLE coterie_lease") : Effect.void
 
 const victimOf = ({ hosts }: Cluster, { victim }: Fault): number => {
   const coordinator = hosts.coordinator() ?? 0
@@ -124,19 +120,13 @@ const setCut = Effect.fnUntraced(function* (
 /** With `peers`, the majority of the hosts is the store. */
 const takeStoreDown = Effect.fnUntraced(function* (cluster: Cluster, survivor: number, millis: number) {
   const majority = allHosts.filter((host) => host !== survivor)
-  if (cluster.place === "peers") return yield* pause(cluster, majority, millis)
-  yield* cluster.postgres.node.stop
-  yield* Effect.sleep(millis)
-  yield* cluster.postgres.node.restart
+  yield* cluster.store?.takeDown(millis) ?? pause(cluster, majority, millis)
 })
-
-const termIn = (table: string): string =>
-  `(SELECT coalesce(max(epoch), 0) FROM ${table} WHERE name = '${shardOptions.name}')`
 
 /** A backup with the present term has forgotten nothing, so a new coordinator must take over first. */
 const outdateBackup = Effect.fnUntraced(function* (cluster: Cluster) {
-  const { hosts, postgres } = cluster
-  if ((yield* postgres.query(`SELECT ${termIn("coterie_lease")} > ${termIn("backup")}`)) === "t") return
+  const { hosts, store } = cluster
+  if (store === undefined || (yield* store.isBackupOutdated)) return
   const coordinator = hosts.coordinator() ?? 0
   hosts.record({ _tag: "Fault", description: `SIGTERM to ${hosts.names[coordinator]}, for a new term` })
   yield* Effect.promise(() => hosts.terminate(coordinator))
@@ -145,11 +135,11 @@ const outdateBackup = Effect.fnUntraced(function* (cluster: Cluster) {
 })
 
 /**
- * Only the lease table forgets; the fenced data stays. No other fault follows until the old leases have run out and the shards run again,
+ * Only the store forgets; the fenced data stays. No other fault follows until the old leases have run out and the shards run again,
  * because tokens are safe only while a process that remembers them reaches the new coordinator.
  */
-const forget = Effect.fnUntraced(function* (cluster: Cluster, sql: string) {
-  yield* cluster.postgres.query(sql)
+const forget = Effect.fnUntraced(function* (cluster: Cluster, loss: Effect.Effect<unknown> = Effect.void) {
+  yield* loss
   yield* Effect.sleep(2500)
   yield* recover(cluster)
 })

@@ -2,10 +2,12 @@
 import { type Draw, drawFrom } from "../fuzz/randomNumbers.ts"
 
 /** Where the processes meet. */
-export type Place = "postgres" | "peers"
+export type Place = "postgres" | "peers" | "kubernetes"
 
-/** Faults that need a lease table. */
+/** Faults that need a store. */
 const forgetting = ["emptied", "restored"] as const
+
+const faultsOfStore = { peers: [], postgres: forgetting, kubernetes: [...forgetting, "rotated"] } as const
 
 const others = [
   "kill",
@@ -21,7 +23,7 @@ const others = [
 
 /** One fault. Each kind reads the details that apply to it. */
 export interface Fault {
-  readonly kind: (typeof forgetting | typeof others)[number]
+  readonly kind: (typeof forgetting | typeof others)[number] | "rotated"
   /** The coordinator, or the first or second of the other hosts. */
   readonly victim: "coordinator" | 0 | 1
   readonly millis: number
@@ -34,7 +36,7 @@ export interface Fault {
 /** Plans a run. The durations suit a lease of 1 s: most faults outlast the shards' leases, and some end near that limit. */
 export const planFaults = (seed: number, place: Place): ReadonlyArray<Fault> => {
   const draw = drawFrom(2 * seed + (place === "peers" ? 1 : 0))
-  const kinds = shuffle([...others, ...(place === "postgres" ? forgetting : [])], draw)
+  const kinds = shuffle([...others, ...faultsOfStore[place]], draw)
   // Every run loses a coordinator for good.
   const deposing = draw.pick(["kill", "terminate"])
   return kinds.map((kind) => ({
@@ -52,7 +54,7 @@ export const planFaults = (seed: number, place: Place): ReadonlyArray<Fault> => 
  * combinations. Most runs have one standby.
  */
 export const planStandbys = (seed: number, place: Place): number | undefined =>
-  (seed % 2 === 1) === (place === "postgres") ? [2, 1, 1, 0, 1][seed % 5] : undefined
+  (seed % 2 === 1) === (place !== "peers") ? [2, 1, 1, 0, 1][seed % 5] : undefined
 
 const shuffle = <A>(items: ReadonlyArray<A>, draw: Draw): ReadonlyArray<A> =>
   items

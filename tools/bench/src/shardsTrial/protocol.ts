@@ -21,7 +21,7 @@ export interface HostSettings {
   /** What the program does on SIGTERM. With `nothing` it has no listener, and `runShards` ends the process. */
   readonly onSigterm: "nothing" | "stop" | "drainAndStop"
   readonly meeting:
-    | { readonly self: string; readonly store: string; readonly host: string }
+    | { readonly self: string; readonly store: string; readonly host: string; readonly secret?: string }
     | {
         readonly self: string
         readonly peers: Readonly<Record<string, string>>

@@ -8,7 +8,7 @@ import { Effect } from "effect"
 import { checkHistory } from "./core/checkHistory.ts"
 import { type Coverage, coverageOf, gapsIn } from "./core/coverage.ts"
 import { eventsOf, type History } from "./core/History.ts"
-import { backUpLeases, injectFault } from "./injectFault.ts"
+import { injectFault } from "./injectFault.ts"
 import { readLedger } from "./ledger.ts"
 import { planFaults, planStandbys } from "./planFaults.ts"
 import { now, shardOptions } from "./protocol.ts"
@@ -35,7 +35,7 @@ export interface ShardsTrialResult {
   readonly failure: ReadonlyArray<string>
 }
 
-/** Runs the trial. Fails only when the machine cannot: PostgreSQL or network namespaces are missing. */
+/** Runs the trial. Fails only when the machine cannot: a server or network namespaces are missing. */
 export const runShardsTrial = Effect.fnUntraced(function* (options: ShardsTrialOptions) {
   const { place, seed } = options
   const startedAt = now()
@@ -68,7 +68,7 @@ const goThroughFaults = Effect.fnUntraced(function* (
   { calmSeconds = 0, place, seed }: ShardsTrialOptions
 ) {
   yield* recover(cluster)
-  yield* backUpLeases(cluster)
+  yield* cluster.store?.backUp ?? Effect.void
   for (const fault of planFaults(seed, place)) {
     if (fault.awaitsRecovery) yield* recover(cluster)
     yield* injectFault(cluster, fault)

@@ -1,4 +1,4 @@
-/** The machinery of one run: three hosts in network namespaces, and a PostgreSQL server. */
+/** The machinery of one run: three hosts in network namespaces, a PostgreSQL server for their data, and the store of their lease. */
 import { randomBytes } from "node:crypto"
 import { join } from "node:path"
 
@@ -11,6 +11,7 @@ import { boundToUs } from "../boundToUs.ts"
 import { drawFrom } from "../fuzz/randomNumbers.ts"
 import { missingService, recoveryMillis } from "./core/missingService.ts"
 import { type HostPlan, Hosts } from "./Hosts.ts"
+import { kubernetesStore, postgresStore, type TrialStore } from "./leaseStores.ts"
 import { createLedger } from "./ledger.ts"
 import { type Place, planStandbys } from "./planFaults.ts"
 import { shardOptions } from "./protocol.ts"
@@ -33,7 +34,9 @@ export interface Cluster {
   readonly hosts: Hosts
   readonly wan: Wan
   readonly postgres: Postgres
-  /** Each host's way to the lease table; none with `peers`. */
+  /** Undefined with `peers`. */
+  readonly store: TrialStore | undefined
+  /** Each host's way to the store; none with `peers`. */
   readonly relays: ReadonlyArray<Relay>
 }
 
@@ -58,22 +61,27 @@ export const startCluster = Effect.fnUntraced(function* (
   // A socket file is reachable from every namespace, so a host that is cut off can still try to write.
   const database = `${postgres.url}?host=${yield* postgres.query("SHOW unix_socket_directories")}`
   const wan = yield* startWan({ nodes: allHosts.length, rttMillis: 0 })
+  const secret = randomBytes(32).toString("base64")
+  const store: TrialStore | undefined =
+    place === "peers"
+      ? undefined
+      : place === "postgres"
+        ? postgresStore(postgres)
+        : yield* kubernetesStore(wan, secret)
   const relays =
-    place === "peers" ? [] : yield* Effect.forEach(wan.nodes, (node) => startRelay(node, postgres.url))
+    store === undefined ? [] : yield* Effect.forEach(wan.nodes, (node) => startRelay(node, store.url))
   const peers = Object.fromEntries(
     wan.nodes.map(({ address, index }) => [nameOf(index), `http://${address}:7070`])
   )
-  const secret = randomBytes(32).toString("base64")
   const draw = drawFrom(seed)
   const standbys = planStandbys(seed, place)
   const plan = (host: number): HostPlan => {
     const { address, execPrefix } = wan.node(host)
     const self = nameOf(host)
-    const store = relays[host]?.url
     const meeting =
       store === undefined
         ? { self, peers, secret, stateFile: join(folder, `${self}.state`) }
-        : { self, store, host: address }
+        : { self, host: address, ...store.optionsAt(relays[host]?.url ?? "") }
     const onSigterm = draw.pick(["nothing", "stop", "drainAndStop"] as const)
     const command = [...execPrefix, ...boundToUs, process.execPath, program]
     return { command, settings: { seed: draw.below(2 ** 32), database, keys, standbys, onSigterm, meeting } }
@@ -83,7 +91,7 @@ export const startCluster = Effect.fnUntraced(function* (
     (started) => Effect.promise(() => started.close())
   )
   for (const host of allHosts) hosts.start(host)
-  return { place, hosts, wan, postgres, relays } satisfies Cluster
+  return { place, hosts, wan, postgres, store, relays } satisfies Cluster
 })
 
 /** Polls until `missing` gives undefined. */

@@ -1,4 +1,4 @@
-/** A host's way from its network namespace to PostgreSQL, which listens on the machine's loopback only. */
+/** A host's way from its network namespace to the store, which listens on the machine's loopback only. */
 import { once } from "node:events"
 import { type AddressInfo, connect, createServer, type Socket } from "node:net"
 
@@ -12,6 +12,9 @@ export interface Relay {
   /** While it is cut, bytes wait in both directions. They arrive late afterwards, as retransmitted packets do. */
   readonly setCut: (isCut: boolean) => void
 }
+
+/** The machine's end of the node's underlay link. */
+export const relayAddress = (node: WanNode): string => node.underlayAddress.replace(/\.2$/, ".1")
 
 /** Relays to the database at `url` until the scope closes. */
 export const startRelay = Effect.fnUntraced(function* (
@@ -43,8 +46,7 @@ export const startRelay = Effect.fnUntraced(function* (
       for (const socket of sockets) socket.destroy()
     })
   )
-  // The machine's end of the node's underlay link.
-  const address = node.underlayAddress.replace(/\.2$/, ".1")
+  const address = relayAddress(node)
   yield* Effect.promise(() => once(server.listen(0, address), "listening"))
   return {
     url: url.replace(database.host, `${address}:${(server.address() as AddressInfo).port}`),

@@ -35,7 +35,7 @@ export interface KubernetesAccount {
 export interface Kubernetes {
   readonly node: EngineNode
   /** The server's certificate, which is its own authority. */
-  readonly caFile: string
+  readonly tls: Required<Omit<TlsFiles, "verifyClient">>
   /** Runs kubectl against this server, with `input` as its standard input. */
   readonly kubectl: (words: ReadonlyArray<string>, input?: string) => Promise<string>
   /** Runs Helm with this server's kubeconfig. */
@@ -80,7 +80,7 @@ export const startKubernetes = Effect.fnUntraced(function* ({
   const kubectl: Kubernetes["kubectl"] = (words, input) => run("kubectl", words, directory, input)
   return {
     node,
-    caFile: tls.certificate,
+    tls,
     kubectl,
     helm: (words) => run("helm", words, directory),
     account: async (namespace, leases = []) => {
