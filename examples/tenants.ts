@@ -8,6 +8,7 @@
  *     curl 127.0.0.1:8002/tenants/acme
  *
  * A booking with the same `id` counts once, so a client may repeat a request whose outcome is unknown.
+ * deploy/kubernetes/tenants.yaml runs it on Kubernetes.
  */
 import { once } from "node:events"
 import { createServer, type IncomingMessage } from "node:http"
@@ -90,10 +91,17 @@ const serveShard = (shard: number, { answer, token }: OwnedShard<Question, Accou
   })
 }
 
+/** In a pod the processes meet at a Lease, and elsewhere at the database. */
+const { POD_IP: podIp, SHARDS_SECRET: secret = "" } = process.env
+const meeting =
+  podIp === undefined
+    ? { store: "sqlite:tenants.db" }
+    : { store: "kubernetes:", host: podIp, port: 7946, probes: 7482, secret }
+
 const tenants = await runShards<Question, Account, Overdrawn | Error>({
   name: "tenants",
   shards: 32,
-  store: "sqlite:tenants.db",
+  ...meeting,
   schema: Question,
   logger,
   run: serveShard
@@ -148,7 +156,7 @@ const server = createServer((request, response) => {
       .end(typeof body === "string" ? body : JSON.stringify(body))
   )
 })
-await once(server.listen(port, "127.0.0.1"), "listening")
+await once(server.listen(port, podIp === undefined ? "127.0.0.1" : undefined), "listening")
 logger.info("listening")
 
 // On the signal, `runShards` starts to hand the shards over. Open requests can still call meanwhile.

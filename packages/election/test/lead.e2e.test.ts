@@ -3,7 +3,7 @@ import { once } from "node:events"
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
 
-import { pollUntil, requireEngine, startPostgres } from "@coterie/tools-engines"
+import { pollUntil, requireCapability, requireEngine, startPostgres } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
@@ -46,6 +46,30 @@ const start = (...words: Array<string>) =>
   )
 
 describe("a process that leads", () => {
+  it.skipIf(!requireCapability("network-namespaces", "the first process of a container").available)(
+    "ends after SIGTERM also as the first process of a container, which the signal itself cannot end",
+    async ({ onTestFinished }) => {
+      // The shell prints its id outside the container, and then becomes the program.
+      const container = [
+        "--pid",
+        "--kill-child",
+        "sh",
+        "-c",
+        'read pid rest </proc/self/stat; echo $pid; exec "$@"',
+        "sh"
+      ]
+      const node = [process.execPath, "--conditions=@coterie/source", program, "sqlite::memory:"]
+      const child = spawn("unshare", [...container, ...node], { stdio: ["ignore", "pipe", "inherit"] })
+      onTestFinished(() => void child.kill("SIGKILL"))
+      let printed = ""
+      child.stdout.on("data", (text) => (printed += text))
+      await pollUntil(() => (printed.includes("leads") ? undefined : printed), { timeoutMillis: 100_000 })
+      process.kill(Number.parseInt(printed), "SIGTERM")
+      assert.deepStrictEqual(await once(child, "close"), [143, null])
+      assert.include(printed, "tidied up")
+    }
+  )
+
   it.live(
     "finishes its work and hands over when it is told to stop, and then ends by the signal as ever",
     () =>

@@ -3,6 +3,7 @@
  *
  * - Each alone with the newest `effect` that it allows, and all with the oldest: types, the README's example, the API of an embedded agent.
  * - `examples/custom-agent.ts` as a daemon and a command line.
+ * - The install and start commands of `deploy/Dockerfile`.
  * - Every program of the READMEs and of `docs/` on the oldest Node that is supported.
  * - The program `coterie` as `npm install git+...` brings it, on the oldest Node that is supported and on an older one; `coterie --help` is timed.
  */
@@ -15,6 +16,7 @@ import { checkPacked } from "./checkPacked.ts"
 import { examplesOf, pages } from "./pageExamples.ts"
 import { read, root } from "./Sources.ts"
 import { tryCustomAgent } from "./tryCustomAgent.ts"
+import { tryDockerfile } from "./tryDockerfile.ts"
 import { compile, installInto, run, type Written } from "./UserFolder.ts"
 
 const names = ["membership", "election", "locality", "rebalancer", "node-agent"] as const
@@ -136,6 +138,8 @@ const tryPackages = async (): Promise<void> => {
   for (const program of [withSql, join(agentFolder, "node_modules/@coterie/node-agent/dist/bin.js")])
     trySql(process.execPath, program)
   console.log("@coterie/node-agent: sql works in its program and in a custom agent")
+  await tryDockerfile(home)
+  console.log("deploy/Dockerfile: the agent and the tenants' example install, answer and stop")
   const shown = pages().flatMap(examplesOf)
   const programs = compile(
     install(names, effectRange("node-agent"), files),

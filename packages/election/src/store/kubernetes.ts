@@ -184,6 +184,6 @@ const warnOfLoss = (name: string, before: LeaseObject, now: LeaseObject): Effect
   Object.keys(notesOf(before)).every((key) => key in notesOf(now))
     ? Effect.void
     : Effect.logWarning(
-        "the Lease has lost its notes, which hold operators' drains, pins and pauses; restart all agents together, then decide again",
+        "the Lease has lost its notes. If agents use it, stop all of them, start them again, and repeat your drains, pins and pauses",
         { lease: objectName(name) }
       )

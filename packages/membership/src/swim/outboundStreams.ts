@@ -65,19 +65,12 @@ export const makeOutboundStreams = (net: StreamNet): OutboundStreams => {
 
   const isOther = (address: string): boolean => address !== net.state.self.address
 
-  /** Only an address that is not a living member's can lead to another part of the cluster. */
-  const strangersFirst = (addresses: ReadonlyArray<string>): ReadonlyArray<string> => {
-    const living = memberViews(net.state).filter(({ standing }) => standing === "alive")
-    const known = new Set(living.map(({ record }) => record?.address))
-    return addresses.toSorted((one, other) => Number(known.has(one)) - Number(known.has(other)))
-  }
-
   const syncWithSeed = (effect: OpenSync): void => {
     const { address, exchange, timeoutMillis } = effect
     net.run(
       Effect.map(Effect.result(net.transport.resolve(address)), (resolved) => {
         if (Result.isFailure(resolved)) return failed(exchange, resolved.failure.message)
-        const candidates = strangersFirst(resolved.success.filter(isOther)).slice(0, candidatesMax)
+        const candidates = strangersFirst(net, resolved.success.filter(isOther)).slice(0, candidatesMax)
         const eachMillis = timeoutMillis / Math.max(1, candidates.length)
         return syncWith(candidates, { ...effect, timeoutMillis: eachMillis })
       })
@@ -97,6 +90,13 @@ export const makeOutboundStreams = (net: StreamNet): OutboundStreams => {
     },
     ping: (effect) => ping(net, effect)
   }
+}
+
+/** Only an address that is not a living member's can lead to another part of the cluster. */
+const strangersFirst = (net: StreamNet, addresses: ReadonlyArray<string>): ReadonlyArray<string> => {
+  const living = memberViews(net.state).filter(({ standing }) => standing === "alive")
+  const known = new Set(living.map(({ record }) => record?.address))
+  return addresses.toSorted((one, other) => Number(known.has(one)) - Number(known.has(other)))
 }
 
 const ping = (net: StreamNet, { address, seq, target, timeoutMillis }: StreamPing): void => {

@@ -1,6 +1,7 @@
 /** Makes one fault happen, and returns when it is over. The cluster may still be recovering then. */
 import { Effect } from "effect"
 
+import type { TrialStore } from "./leaseStores.ts"
 import type { Fault } from "./planFaults.ts"
 import { allHosts, type Cluster, recover, waitFor } from "./startCluster.ts"
 
@@ -42,18 +43,32 @@ export const injectFault = Effect.fnUntraced(function* (cluster: Cluster, fault:
       hosts.send(victim, { _tag: "Burst", prefix: kind, count: 100, kinds: [kind], timeoutMillis: millis })
       return yield* Effect.sleep(200)
     case "storeDown":
-      yield* strike(`${store?.outage ?? "all peers but HOST stopped"} for ${millis} ms`)
+      yield* strike(`${outageOf(cluster)} for ${millis} ms`)
       return yield* takeStoreDown(cluster, victim, millis)
     case "emptied":
-      yield* strike("lease deleted")
-      return yield* forget(cluster, store?.empty)
     case "restored":
-      yield* outdateBackup(cluster)
+    case "rotated":
+      if (store !== undefined) yield* changeStore(cluster, store, kind, strike)
+  }
+})
+
+const changeStore = Effect.fnUntraced(function* (
+  cluster: Cluster,
+  store: TrialStore,
+  kind: "emptied" | "restored" | "rotated",
+  strike: (what: string) => Effect.Effect<void>
+) {
+  switch (kind) {
+    case "emptied":
+      yield* strike("lease deleted")
+      return yield* forget(cluster, store.empty)
+    case "restored":
+      if (!(yield* store.isBackupOutdated)) yield* beginNewTerm(cluster)
       yield* strike("lease restored from the start of the run")
-      return yield* forget(cluster, store?.restore)
+      return yield* forget(cluster, store.restore)
     case "rotated":
       yield* strike("token rotated, and the old one revoked")
-      return yield* store?.rotateToken ?? Effect.void
+      return yield* store.rotateToken ?? Effect.void
   }
 })
 
@@ -117,6 +132,8 @@ const setCut = Effect.fnUntraced(function* (
   }
 })
 
+const outageOf = ({ store }: Cluster): string => store?.outage ?? "all peers but HOST stopped"
+
 /** With `peers`, the majority of the hosts is the store. */
 const takeStoreDown = Effect.fnUntraced(function* (cluster: Cluster, survivor: number, millis: number) {
   const majority = allHosts.filter((host) => host !== survivor)
@@ -124,9 +141,8 @@ const takeStoreDown = Effect.fnUntraced(function* (cluster: Cluster, survivor: n
 })
 
 /** A backup with the present term has forgotten nothing, so a new coordinator must take over first. */
-const outdateBackup = Effect.fnUntraced(function* (cluster: Cluster) {
-  const { hosts, store } = cluster
-  if (store === undefined || (yield* store.isBackupOutdated)) return
+const beginNewTerm = Effect.fnUntraced(function* (cluster: Cluster) {
+  const { hosts } = cluster
   const coordinator = hosts.coordinator() ?? 0
   hosts.record({ _tag: "Fault", description: `SIGTERM to ${hosts.names[coordinator]}, for a new term` })
   yield* Effect.promise(() => hosts.terminate(coordinator))
@@ -138,7 +154,7 @@ const outdateBackup = Effect.fnUntraced(function* (cluster: Cluster) {
  * Only the store forgets; the fenced data stays. No other fault follows until the old leases have run out and the shards run again,
  * because tokens are safe only while a process that remembers them reaches the new coordinator.
  */
-const forget = Effect.fnUntraced(function* (cluster: Cluster, loss: Effect.Effect<unknown> = Effect.void) {
+const forget = Effect.fnUntraced(function* (cluster: Cluster, loss: Effect.Effect<unknown>) {
   yield* loss
   yield* Effect.sleep(2500)
   yield* recover(cluster)

@@ -11,22 +11,31 @@ const gates = [requireEngine("postgres", suite), requireCapability("network-name
 
 const isAvailable = gates.every(({ available }) => available)
 
-const passes = async (place: Place, seed: number) => {
+/** Empty when the run passed. Otherwise its command and what went wrong. */
+const failureOf = async (place: Place, seed: number) => {
   const trial = Effect.flatMap(bundleHost, (program) => runShardsTrial({ place, seed, program }))
   const { failure } = await Effect.runPromise(Effect.scoped(trial))
-  assert.isEmpty(failure, [`npm run trial:shards -- --seed ${seed} --over ${place}`, ...failure].join("\n"))
+  return failure.length === 0
+    ? ""
+    : [`npm run trial:shards -- --seed ${seed} --over ${place}`, ...failure].join("\n")
 }
 
 describe.skipIf(!isAvailable).each([1, 2])(`${suite}, seed %i`, (seed) => {
   it.concurrent.each(["postgres", "peers"] as const)(
     "breaks no promise over %s",
     { timeout: 300_000 },
-    (place) => passes(place, seed)
+    async (place) => {
+      const failure = await failureOf(place, seed)
+      assert.isEmpty(failure, failure)
+    }
   )
 })
 
 it.skipIf(!isAvailable || !requireKubernetes(suite).available)(
   `${suite} breaks no promise over Kubernetes`,
-  { timeout: 400_000 },
-  () => passes("kubernetes", 1)
+  { timeout: 600_000 },
+  async () => {
+    const failure = await failureOf("kubernetes", 1)
+    assert.isEmpty(failure, failure)
+  }
 )

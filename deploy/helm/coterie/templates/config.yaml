@@ -1,0 +1,21 @@
+{{- $own := dict
+  "cluster" (include "coterie.cluster" .)
+  "node" (dict "stateFolder" "/var/lib/coterie")
+  "membership" (dict
+    "mode" "swim"
+    "seeds" (list (printf "%s.%s.svc:7481" (include "coterie.name" .) .Release.Namespace))
+    "keys_file" "/etc/coterie/keys/keys")
+  "election" (dict "strategy" "lease" "store" "kubernetes:")
+  "drain" (dict "deadline" (printf "%ds" (int .Values.stopSeconds)))
+}}
+{{- $config := mustMergeOverwrite (deepCopy $own) (deepCopy .Values.config) }}
+{{- if ne (toJson $config) (toJson (mustMergeOverwrite (deepCopy $config) $own)) }}
+  {{- fail "config must not set cluster, node.stateFolder, membership.mode, membership.seeds, membership.keys_file, election.strategy, election.store or drain.deadline: the chart sets them" }}
+{{- end }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "coterie.metadata" . | nindent 2 }}
+data:
+  coterie.yaml: |
+    {{- toYaml $config | nindent 4 }}

@@ -1,0 +1,92 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  {{- include "coterie.metadata" . | nindent 2 }}
+spec:
+  replicas: {{ .Values.replicas }}
+  strategy:
+    rollingUpdate: { maxSurge: 1, maxUnavailable: 0 }
+  selector:
+    matchLabels:
+      {{- include "coterie.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- include "coterie.selector" . | nindent 8 }}
+      annotations:
+        checksum/config: {{ include (print .Template.BasePath "/config.yaml") . | sha256sum | quote }}
+        {{- with .Values.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+    spec:
+      serviceAccountName: {{ include "coterie.name" . }}
+      enableServiceLinks: false
+      # No preStop hook: on SIGTERM the agent reports "not ready", hands its leadership over and ends.
+      terminationGracePeriodSeconds: {{ add .Values.stopSeconds 5 }}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000
+        seccompProfile: { type: RuntimeDefault }
+      containers:
+        - name: agent
+          image: {{ required "image is required: build one from deploy/Dockerfile, and pass --set image=NAME:TAG" .Values.image | quote }}
+          args: [agent, --config, /etc/coterie/config/coterie.yaml]
+          env:
+            - { name: COTERIE_NODE__ID, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+            - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
+            # The brackets suit IPv4 and IPv6.
+            - { name: COTERIE_PEER__LISTEN, value: "[$(POD_IP)]:7481" }
+            - { name: COTERIE_API__PROBES, value: "[$(POD_IP)]:7482" }
+          ports:
+            - { name: peer-tcp, containerPort: 7481 }
+            - { name: peer-udp, containerPort: 7481, protocol: UDP }
+            - { name: probes, containerPort: 7482 }
+            # On loopback unless config.api opens it.
+            - { name: ops, containerPort: 7480 }
+          # Not /health/startup: an agent that the others refuse should stay up, not ready, and say why.
+          startupProbe:
+            httpGet: { path: /health/live, port: probes }
+            periodSeconds: 2
+            failureThreshold: 60
+          livenessProbe:
+            httpGet: { path: /health/live, port: probes }
+            timeoutSeconds: 5
+          readinessProbe:
+            httpGet: { path: /health/ready, port: probes }
+            periodSeconds: 2
+            timeoutSeconds: 2
+          resources: {{ toJson .Values.resources }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: config, mountPath: /etc/coterie/config, readOnly: true }
+            - { name: keys, mountPath: /etc/coterie/keys, readOnly: true }
+            - { name: state, mountPath: /var/lib/coterie }
+            - { name: tmp, mountPath: /tmp }
+            {{- range $index, $secret := .Values.secrets }}
+            - { name: secret-{{ $index }}, mountPath: /etc/coterie/secrets/{{ $secret }}, readOnly: true }
+            {{- end }}
+      volumes:
+        - { name: config, configMap: { name: {{ include "coterie.name" . }} } }
+        - { name: keys, secret: { secretName: {{ .Values.keysSecret | default (include "coterie.name" .) | quote }} } }
+        - { name: state, emptyDir: {} }
+        - { name: tmp, emptyDir: {} }
+        {{- range $index, $secret := .Values.secrets }}
+        - { name: secret-{{ $index }}, secret: { secretName: {{ $secret | quote }} } }
+        {{- end }}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              {{- include "coterie.selector" . | nindent 14 }}
+      {{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" "affinity" }}
+      {{- with get $.Values $key }}
+      {{ $key }}: {{ toJson . }}
+      {{- end }}
+      {{- end }}

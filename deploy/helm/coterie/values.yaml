@@ -1,0 +1,29 @@
+# The image that you built from deploy/Dockerfile, with its tag.
+image: ""
+imagePullSecrets: []
+
+replicas: 3
+
+# The Secret whose entry `keys` holds the output of `coterie keyring generate`. Default: coterie-RELEASE.
+keysSecret: ""
+
+# Further Secrets, such as the engine's password. Each is a folder below /etc/coterie/secrets.
+secrets: []
+
+# Keys of coterie.yaml: see docs/configuration.md. The chart sets the cluster's name, the addresses, the
+# membership, the store and drain.deadline.
+config:
+  election:
+    # Nobody leads for this long after a crash. An API server that pauses for longer ends the leadership.
+    lease: 15s
+
+# How long an agent may take to stop. The pod's grace period is 5 s longer.
+stopSeconds: 25
+
+resources:
+  requests: { cpu: 50m, memory: 128Mi }
+
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+affinity: {}

@@ -1,0 +1,239 @@
+/** What deploy/ has for Kubernetes: a real API server accepts it, and its pods do their work with the accounts that it gives them. */
+import { randomBytes } from "node:crypto"
+import { globSync, readFileSync } from "node:fs"
+import { join } from "node:path"
+
+import {
+  type Kubernetes,
+  requireCapability,
+  requireEngine,
+  requireKubernetes,
+  startKubernetes
+} from "@coterie/tools-engines"
+import { Effect, Exit, Schema, Scope } from "effect"
+import { assert, beforeAll, describe, expect, it, type TestContext } from "vitest"
+
+import { newSwimKey } from "../../src/config/sections/swimKey.ts"
+import { GroupsReport } from "../../src/features/groups/responses.ts"
+import { MembersReport } from "../../src/features/members/responses.ts"
+import { LeaderReport } from "../../src/runtime/election/responses.ts"
+import { start } from "./AgentProcess.ts"
+import { type Lifetime, lifetimeNow } from "./lifetime.ts"
+import { connectMachines, type Machine } from "./Machines.ts"
+import { startKubelet, until } from "./pods/startKubelet.ts"
+
+const suite = "manifests for Kubernetes"
+const deploy = join(import.meta.dirname, "../../../../deploy")
+const chart = join(deploy, "helm/coterie")
+const manifest = (name: string) => readFileSync(join(deploy, "kubernetes", name), "utf8")
+
+/** The address of the first machine, where pods reach the API server. */
+const nodeAddress = "10.88.0.1"
+
+let server: Kubernetes
+
+/** A namespace that warns of whatever the profile `restricted` forbids. Returns kubectl for it, which fails on a warning. */
+const restricted = async (name: string) => {
+  const labels = { "pod-security.kubernetes.io/warn": "restricted" }
+  await server.kubectl(
+    ["create", "--filename=-"],
+    JSON.stringify({ apiVersion: "v1", kind: "Namespace", metadata: { name, labels } })
+  )
+  return (words: string, input?: string) =>
+    server.kubectl([`--namespace=${name}`, "--warnings-as-errors", ...words.split(" ")], input)
+}
+
+const helm = (words: string) => server.helm([...words.split(" "), chart, "--set=image=coterie:local"])
+
+describe.skipIf(!requireKubernetes(suite).available)("manifests for Kubernetes", () => {
+  beforeAll(async () => {
+    const scope = Scope.makeUnsafe()
+    lifetimeNow()(() => Effect.runPromise(Scope.close(scope, Exit.void)))
+    server = await Effect.runPromise(Scope.provide(startKubernetes({ addresses: [nodeAddress] }), scope))
+  })
+
+  it("pass a strict dry run under the profile restricted, which refuses a misspelt field and a privilege", async () => {
+    const kubectl = await restricted("dry")
+    const dryRun = (text: string) => kubectl("apply --dry-run=server --validate=strict --filename=-", text)
+    const everyValue = [
+      "--set=replicas=1,stopSeconds=60,keysSecret=keys,secrets={valkey,tls.example},imagePullSecrets[0].name=pull",
+      "--set=podAnnotations.team=blue,nodeSelector.disk=ssd,tolerations[0].operator=Exists,resources.limits.memory=1Gi",
+      '--set-json=affinity={"nodeAffinity":{}},config.backend={"kind":"valkey","url":"valkey://valkey:6379"}'
+    ].join(" ")
+    const texts = [
+      await helm("template --namespace=dry prod"),
+      await helm(`template --namespace=dry ${everyValue} 1.${"x".repeat(51)}`),
+      ...globSync("*.yaml", { cwd: join(deploy, "kubernetes") }).map(manifest)
+    ]
+    assert.isAtLeast(texts.length, 4)
+    for (const text of texts)
+      assert.match(await dryRun(text), /(deployment|statefulset).apps\S+ created \(server dry run\)/)
+
+    const tenants = manifest("tenants.yaml")
+    await expect(dryRun(tenants.replace("workingDir", "workDir"))).rejects.toThrow("workDir")
+    await expect(dryRun(tenants.replace("Escalation: false", "Escalation: true"))).rejects.toThrow(
+      "restricted"
+    )
+  })
+
+  it("refuse a misspelt value, and a key that the chart sets itself", async () => {
+    await expect(helm("template --set=replica=2 prod")).rejects.toThrow("replica")
+    await expect(helm("template --set=config.cluster=other prod")).rejects.toThrow(
+      "config must not set cluster"
+    )
+  })
+
+  const gates = [requireCapability("network-namespaces", suite), requireEngine("rqlite", suite)]
+  describe.skipIf(!gates.every(({ available }) => available))(
+    "as pods",
+    { concurrent: true, timeout: 600_000 },
+    () => {
+      let kubelet: Awaited<ReturnType<typeof startKubelet>>
+      let machines: Array<Machine>
+      beforeAll(async () => {
+        const [node = assert.fail(), ...others] = connectMachines(10, lifetimeNow())
+        machines = others
+        kubelet = await startKubelet(server, node, lifetimeNow())
+      })
+
+      /** Starts pods of a workload, each at a new address, and runs commands in them. */
+      const podsOf = (
+        namespace: string,
+        kind: "deployment" | "statefulset",
+        workload: string,
+        { onTestFailed, onTestFinished }: TestContext
+      ) => {
+        const atEnd: Lifetime = (end) => onTestFinished(async () => void (await end()))
+        return async (name: string) => {
+          const machine = machines.shift() ?? assert.fail()
+          const pod = await kubelet({ namespace, kind, workload, name, machine }, atEnd)
+          onTestFailed(
+            () => void process.stderr.write(`${name}:\n${pod.containers.map(({ log }) => log()).join("")}`)
+          )
+          const coterie = (words: string) =>
+            start([...words.split(" "), "--endpoint", "http://127.0.0.1:7480"], {}, atEnd, machine.within)
+              .ended
+          const read = async <A>(schema: Schema.Codec<A, unknown>, command: string) =>
+            Schema.decodeUnknownSync(Schema.fromJsonString(schema))(
+              (await coterie(`${command} --json`)).stdout
+            )
+          return { ...pod, coterie, read }
+        }
+      }
+
+      it("the chart's agents elect a leader, and keep operators' decisions through a deleted Lease and a stop", async (context) => {
+        const kubectl = await restricted("agents")
+        await helm("install --namespace=agents --set=config.decommission.enabled=true prod")
+        await kubectl(`create secret generic coterie-prod --from-literal=keys=${newSwimKey()}`)
+        const startPod = podsOf("agents", "deployment", "coterie-prod", context)
+        const holder = async () =>
+          (await kubectl("get lease coterie-prod --output=jsonpath={.spec.holderIdentity}")).split("#")[0]
+        const first = await startPod("first")
+        await until(holder, (name) => name === "first")
+        const [second, third] = await Promise.all([startPod("second"), startPod("third")])
+        for (const pod of [first, second, third]) await pod.ready()
+        assert.strictEqual((await first.ask("probes", "/v1/status")).status, 404)
+        await expect(first.ask("ops", "/v1/status")).rejects.toThrow("refused")
+        const { term = 0 } = await until(
+          () => second.read(LeaderReport, "leader"),
+          ({ leader }) => leader !== undefined
+        )
+        assert.isAbove(term, 1e12)
+
+        // The node learns of its decommission from a document whose version begins with the term.
+        await until(
+          () => second.coterie("decommission third"),
+          ({ code }) => code === 0
+        )
+        assert.strictEqual(await third.containers[0]?.ended, 0)
+
+        await until(
+          () => second.coterie("pause --for 1h"),
+          ({ code }) => code === 0
+        )
+        await kubectl("delete lease coterie-prod")
+        await until(
+          () => second.read(LeaderReport, "leader"),
+          (now) => now.leader !== undefined && (now.term ?? 0) > term
+        )
+        const isPaused = async () =>
+          /"paused":\{/.test(
+            await kubectl(
+              "get lease coterie-prod --output=jsonpath={.metadata.annotations.note\\.coterie/text}"
+            )
+          )
+        await until(isPaused, (is) => is)
+
+        assert.strictEqual(await first.containers[0]?.stop(), 0)
+        await until(holder, (name) => name === "second")
+        await until(
+          () => second.coterie("drain"),
+          ({ stdout }) => stdout.includes("paused until")
+        )
+      })
+
+      it("an agent beside rqlite hands the engine's leadership over before the engine stops, and returns at a new address", async (context) => {
+        const kubectl = await restricted("sidecar")
+        await kubectl(`create secret generic coterie-rqlite --from-literal=keys=${newSwimKey()}`)
+        await kubectl("apply --filename=-", manifest("sidecar.yaml"))
+        const startPod = podsOf("sidecar", "statefulset", "rqlite", context)
+        const pods = await Promise.all(["rqlite-0", "rqlite-1", "rqlite-2"].map((name) => startPod(name)))
+        for (const pod of pods) await pod.ready()
+        const [any = assert.fail()] = pods
+        const { groups } = await until(
+          () => any.read(GroupsReport, "groups"),
+          ({ groups: [group] }) => group?.leader !== undefined
+        )
+        const leader =
+          pods.find(({ name }) => name === groups[0]?.leader) ?? assert.fail(JSON.stringify(groups))
+        const other = pods.find((pod) => pod !== leader) ?? assert.fail()
+
+        const [agent, engine] = leader.containers
+        assert.strictEqual(await agent?.stop(), 0)
+        await until(
+          () => other.read(GroupsReport, "groups"),
+          ({ groups: [group] }) => ![undefined, leader.name].includes(group?.leader)
+        )
+        await engine?.stop()
+        leader.forget()
+
+        const again = await startPod(leader.name)
+        await again.ready()
+        await until(
+          () => other.read(MembersReport, "members"),
+          ({ members }) =>
+            members.some(
+              ({ address = "", state }) =>
+                address.startsWith(`${again.machine.address}:`) && state === "alive"
+            )
+        )
+      })
+
+      it("the tenants' pods share their shards, and the Lease does not hold their secret", async (context) => {
+        const kubectl = await restricted("tenants")
+        const secret = randomBytes(16).toString("hex")
+        await kubectl(`create secret generic tenants --from-literal=secret=${secret}`)
+        await kubectl("apply --filename=-", manifest("tenants.yaml"))
+        const startPod = podsOf("tenants", "deployment", "tenants", context)
+        const [a, b] = await Promise.all([startPod("a"), startPod("b")])
+        for (const pod of [a, b]) await pod.ready()
+        const tenants = ["acme", "globex", "initech", "umbrella"].map((name) => `/tenants/${name}`)
+        for (const path of tenants)
+          await until(
+            () => a.ask("http", path, '{"id":"in","amount":100}'),
+            ({ status }) => status === 200
+          )
+        const leases = await kubectl("get leases --output=json")
+        assert.lengthOf((JSON.parse(leases) as { items: Array<unknown> }).items, 1)
+        assert.notInclude(leases, secret)
+
+        assert.strictEqual(await a.containers[0]?.stop(), 0)
+        for (const path of tenants)
+          await until(
+            () => b.ask("http", path),
+            ({ body }) => body.includes('"balance":100')
+          )
+      })
+    }
+  )
+})
