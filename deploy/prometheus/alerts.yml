@@ -52,7 +52,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The agent at {{ $labels.instance }} keeps restarting. Its log has the cause."
-          command: journalctl --unit coterie --grep agent.failed
+          command: journalctl --unit coterie --lines 50
 
       - alert: CoterieReloadFailed
         expr: coterie_config_last_reload_successful == 0
@@ -132,6 +132,7 @@ groups:
           command: coterie history
 
       - alert: CoterieLeaderFarAway
+        # If you keep leaders far away on purpose, with pins or `locality.maxDetour`, raise the 20 ms.
         expr: max by (job) (coterie_locality_regret_seconds / (coterie_store_groups_led > 0)) > 0.02
         for: 1h
         labels: { severity: warning }
