@@ -19,6 +19,7 @@ export {
   fromTo,
   largest,
   millis,
+  moment,
   sentence,
   sum,
   whole

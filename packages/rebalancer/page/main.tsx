@@ -39,7 +39,7 @@ const Page = () => {
           <Verdict
             tone={tone}
             headline={headline}
-            facts={`${counted(sum(spaces.map((space) => space.shards)), "shard")} on ${counted(processes.size, "process", "processes")}.`}
+            facts={`${counted(sum(spaces.map((space) => space.shards)), "shard")} on ${counted(processes.size, "process", "processes")} · read-only`}
             problems={[]}
           />
         )}

@@ -16,6 +16,7 @@ import { brokenAtRest, restBenchmark, restTable } from "./restBenchmark.ts"
 import { shardsBenchmark, shardsTables } from "./shardsBenchmark.ts"
 import { sqlBenchmark } from "./sqlBenchmark.ts"
 import { timingTable } from "./timingTable.ts"
+import { uiBenchmark } from "./uiBenchmark.ts"
 
 /** What a benchmark found. */
 export interface BenchmarkReport {
@@ -106,5 +107,6 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     const { broken, ...data } = await shardsBenchmark(rounds, say)
     return { tables: shardsTables({ ...data, broken }), data, broken }
   },
-  sql: ({ rounds = 5 }) => sqlBenchmark(rounds)
+  sql: ({ rounds = 5 }) => sqlBenchmark(rounds),
+  ui: ({ seconds = 15 }) => uiBenchmark(seconds)
 }

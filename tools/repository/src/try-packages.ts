@@ -17,7 +17,9 @@ import { examplesOf, pages } from "./pageExamples.ts"
 import { read, root } from "./Sources.ts"
 import { tryCustomAgent } from "./tryCustomAgent.ts"
 import { tryDockerfile } from "./tryDockerfile.ts"
+import { tryPage, tryShardsPage } from "./tryPage.ts"
 import { compile, installInto, run, type Written } from "./UserFolder.ts"
+import { withDaemon } from "./withDaemon.ts"
 
 const names = ["membership", "election", "locality", "rebalancer", "node-agent"] as const
 const helpBudgetMillis = 150
@@ -135,9 +137,14 @@ const tryPackages = async (): Promise<void> => {
      import { builtInFeatures } from "@coterie/node-agent/features"
      makeAgent(builtInFeatures).main()`
   ])
-  for (const program of [withSql, join(agentFolder, "node_modules/@coterie/node-agent/dist/bin.js")])
+  for (const program of [withSql, join(agentFolder, "node_modules/@coterie/node-agent/dist/bin.js")]) {
     trySql(process.execPath, program)
-  console.log("@coterie/node-agent: sql works in its program and in a custom agent")
+    await withDaemon([program], {}, (_, endpoint) => tryPage(endpoint))
+  }
+  await tryShardsPage(agentFolder)
+  console.log(
+    "@coterie/node-agent: sql and /ui work in its program and in a custom agent; so does /ui of runShards"
+  )
   await tryDockerfile(home)
   console.log("deploy/Dockerfile: the agent and the tenants' example install, answer and stop")
   const shown = pages().flatMap(examplesOf)
@@ -159,7 +166,7 @@ const tryPackages = async (): Promise<void> => {
     runExamples(packages, install(packages, oldest, files), supported)
     console.log(`${packages.join(", ")}: the same with effect ${oldest} on Node ${oldestNode}`)
   }
-  tryProgram(files.get("coterie") ?? "", supported, oldestNode)
+  await tryProgram(files.get("coterie") ?? "", supported, oldestNode)
 }
 
 /** The console needs WebAssembly and a child process from beside its own files. The query asks no agent. */
@@ -173,11 +180,13 @@ const trySql = (node: string, program: string): void => {
   if (stdout !== "found\nmembers\n" || stderr !== "") throw new Error(`coterie sql wrote: ${stdout}${stderr}`)
 }
 
-const tryProgram = (file: string, supported: string, oldestNode: string): void => {
+const tryProgram = async (file: string, supported: string, oldestNode: string): Promise<void> => {
   const folder = installInto(join(home, "program"), { coterie: `file:${file}` })
   const bin = join(folder, "node_modules/coterie/packages/node-agent/dist/bin.js")
   const demo: Written = run("npx", ["coterie", "dev", "--once", "--deadline-seconds", "120"], folder)
   console.log(`npx coterie dev --once: ${/Writes through .*/.exec(demo.stdout)?.[0] ?? demo.stdout}`)
+  await withDaemon([bin], {}, (_, endpoint) => tryPage(endpoint))
+  console.log("coterie agent: serves /ui")
   run(supported, [bin, "--version"], folder)
   trySql(supported, bin)
   console.log(`coterie sql: PostgreSQL answers on Node ${oldestNode}`)

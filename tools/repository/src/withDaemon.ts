@@ -20,12 +20,12 @@ export const listModules: ReadonlyArray<string> = [
 
 /**
  * Starts `node PROGRAM agent` as the only node of a cluster. Once it leads, calls `use` with a function that runs the program's commands against
- * it. Then stops it, and returns the URLs of the modules that it loaded. Throws unless it ends with exit code 0.
+ * it, and with its address. Then stops it, and returns the URLs of the modules that it loaded. Throws unless it ends with exit code 0.
  */
 export const withDaemon = async (
   program: ReadonlyArray<string>,
   environment: Readonly<Record<string, string>>,
-  use: (command: (...words: ReadonlyArray<string>) => string) => void
+  use: (command: (...words: ReadonlyArray<string>) => string, endpoint: string) => void | Promise<void>
 ): Promise<ReadonlyArray<string>> => {
   const folder = mkdtempSync(join(tmpdir(), "coterie-daemon-"))
   const env = { ...alone, COTERIE_NODE__STATE_FOLDER: folder, ...environment }
@@ -40,10 +40,11 @@ export const withDaemon = async (
     const endpoint = await endpointIn(daemon.stderr)
     daemon.stderr.resume()
     while (!(await fetch(`${endpoint}/leader`)).ok) await setTimeout(50)
-    use(
+    await use(
       (...words) =>
         run(process.execPath, [...program, ...words, "--endpoint", endpoint, "--timeout", "60s"], folder)
-          .stdout
+          .stdout,
+      endpoint
     )
   } finally {
     daemon.kill("SIGTERM")

@@ -4,6 +4,7 @@ import type { ComponentChildren } from "preact"
 import { useEffect, useRef, useState } from "preact/hooks"
 
 import { readOnlyHeader, reasonHeader } from "../../src/api/guard/callerHeaders.ts"
+import { shellLine } from "../../src/core/shellLine.ts"
 import {
   ask,
   type Failure,
@@ -80,10 +81,6 @@ export const Propose = ({ change, children, isPrimary = false, name }: ProposePr
 
 const close = () => void (proposed.value = undefined)
 
-/** A word as a shell takes it. */
-const quoted = (word: string): string =>
-  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`
-
 /** The second click of a double click must not confirm a dialog that the first one opened. */
 const readingTimeMs = 400
 
@@ -115,42 +112,49 @@ const sendWith =
 const describeFailure = ({ message, status }: Failure): string =>
   status === 0 ? `The change may or may not have happened: ${sentence(message)}` : sentence(message)
 
-/** The dialog of one change. */
-export const Confirm = ({ change }: { readonly change: Change }) => {
-  const [chosen, choose] = useState(change.choice?.values[0] ?? "")
-  const [reason, setReason] = useState("")
-  const [attempt, setAttempt] = useState(0)
+/** Carries a preview out once, however often it is asked to. */
+const useSending = (change: Change) => {
   const [sent, setSent] = useState<"waiting" | Failure>()
   const isSending = useRef(false)
-  const { failure, isRead = false, preview } = usePreview(change, chosen, attempt)
-  const readOnly = whyReadOnly()
-  const isReady = isRead && preview?.obstacle === undefined && readOnly === undefined && sent === undefined
-
-  const submit = async () => {
-    if (!isReady || preview === undefined || isSending.current) return
+  const send = async (preview: Preview, reason: string) => {
+    if (isSending.current) return
     isSending.current = true
     setSent("waiting")
     try {
-      latestOutcome.value = await preview.carryOut(sendWith(reason.trim()))
+      latestOutcome.value = await preview.carryOut(sendWith(reason))
       if (proposed.peek() === change) close()
     } catch (error) {
       setSent(failureOf(error))
       if (proposed.peek() !== change)
         latestOutcome.value = { tone: "bad", text: describeFailure(failureOf(error)) }
+      isSending.current = false
     }
-    isSending.current = false
     readAgain()
   }
+  return { sent, send, forget: () => setSent(undefined) }
+}
+
+/** The dialog of one change. */
+export const Confirm = ({ change }: { readonly change: Change }) => {
+  const [chosen, choose] = useState(change.choice?.values[0] ?? "")
+  const [reason, setReason] = useState("")
+  const [attempt, setAttempt] = useState(0)
+  const { forget, send, sent } = useSending(change)
+  const { failure, isRead = false, preview } = usePreview(change, chosen, attempt)
+  const readOnly = whyReadOnly()
+  const isReady = isRead && preview?.obstacle === undefined && readOnly === undefined && sent === undefined
+
   const error = typeof sent === "object" ? describeFailure(sent) : failure && sentence(failure.message)
 
   return (
-    <Dialog title={change.title} onClose={close} onSubmit={() => void submit()} isBusy={sent === "waiting"}>
+    <Dialog
+      title={change.title}
+      onClose={close}
+      onSubmit={() => isReady && preview !== undefined && void send(preview, reason.trim())}
+      isBusy={sent === "waiting"}
+    >
       <Choice choice={change.choice} chosen={chosen} choose={choose} />
-      {preview === undefined ? (
-        failure === undefined && <p class="why">Asking the agent what would happen…</p>
-      ) : (
-        <Effects preview={preview} />
-      )}
+      {failure === undefined && <Effects preview={preview} />}
       <label>
         Reason, for the audit log (optional)
         <input
@@ -162,16 +166,7 @@ export const Confirm = ({ change }: { readonly change: Change }) => {
       {preview !== undefined && <Command words={preview.command} reason={reason.trim()} />}
       <Obstacles readOnly={readOnly} error={error} />
       <footer>
-        {readOnly !== undefined && (
-          <button type="button" onClick={() => (isSigningIn.value = true)}>
-            Sign in
-          </button>
-        )}
-        {error !== undefined && (
-          <button type="button" onClick={() => (setSent(undefined), setAttempt(attempt + 1))}>
-            Check again
-          </button>
-        )}
+        <Remedies mayRetry={error !== undefined} retry={() => (forget(), setAttempt(attempt + 1))} />
         <button type="button" onClick={close}>
           {sent === undefined ? "Cancel" : "Close"}
         </button>
@@ -201,18 +196,33 @@ const Choice = ({ choice, choose, chosen }: ChoiceProps) =>
     </label>
   )
 
-const Effects = ({ preview: { effects, obstacle } }: { readonly preview: Preview }) => (
+const Effects = ({ preview }: { readonly preview: Preview | undefined }) => (
   <div class="body">
-    {effects}
-    {obstacle !== undefined && <Note tone="bad">{sentence(obstacle)}</Note>}
+    {preview?.effects ?? <p class="why">Asking the agent what would happen…</p>}
+    {preview?.obstacle !== undefined && <Note tone="bad">{sentence(preview.obstacle)}</Note>}
   </div>
 )
 
 const Command = ({ reason, words }: { readonly words: ReadonlyArray<string>; readonly reason: string }) => (
   <div>
     <h3>The same on the command line</h3>
-    <pre>{["coterie", ...words, ...(reason === "" ? [] : ["--reason", reason])].map(quoted).join(" ")}</pre>
+    <pre>{shellLine(["coterie", ...words, ...(reason === "" ? [] : ["--reason", reason])])}</pre>
   </div>
+)
+
+const Remedies = ({ mayRetry, retry }: { readonly mayRetry: boolean; readonly retry: () => void }) => (
+  <>
+    {whyReadOnly() !== undefined && (
+      <button type="button" onClick={() => (isSigningIn.value = true)}>
+        Sign in
+      </button>
+    )}
+    {mayRetry && (
+      <button type="button" onClick={retry}>
+        Check again
+      </button>
+    )}
+  </>
 )
 
 const Obstacles = ({ error, readOnly }: Record<"error" | "readOnly", string | undefined>) => (

@@ -18,6 +18,7 @@ import {
   sentence,
   State,
   Table,
+  type Tone,
   useReading,
   whole
 } from "../kit.ts"
@@ -67,7 +68,7 @@ const GroupList = ({ choose, chosen, groups, store }: GroupListProps) => {
   const [isNarrowed, narrow] = useState(false)
   const misplaced = groups.filter(needsLook)
   const rows = (isNarrowed ? misplaced : groups)
-    .map((group) => ({ name: group.group, ...placementOf(group) }))
+    .map((group) => Object.assign(placementOf(group), { name: group.group }))
     .toSorted((a, b) => byName(a.name, b.name))
   return (
     <Card
@@ -148,6 +149,27 @@ const Places = ({ group, status, store }: LeadersProps & { readonly group: Group
   )
 }
 
+const Cost = ({
+  max,
+  replica,
+  tone
+}: {
+  readonly replica: Replica
+  readonly max: number
+  readonly tone: Tone
+}) =>
+  replica.answers === false ? (
+    <span title={replica.detail}>
+      <State tone="bad">does not answer</State>
+    </span>
+  ) : replica.writeMs === undefined ? (
+    <span class="why">not measured</span>
+  ) : (
+    <Bar value={replica.writeMs} max={max} tone={tone}>
+      {costOf(replica)}
+    </Bar>
+  )
+
 const placeColumns = (
   group: Group,
   zones: ReadonlyMap<string, string | undefined>,
@@ -180,18 +202,7 @@ const placeColumns = (
     {
       title: "Expected write if it leads",
       kind: "wide",
-      cell: (replica) =>
-        replica.answers === false ? (
-          <span title={replica.detail}>
-            <State tone="bad">does not answer</State>
-          </span>
-        ) : replica.writeMs === undefined ? (
-          <span class="why">not measured</span>
-        ) : (
-          <Bar value={replica.writeMs} max={max} tone={toneOf(replica)}>
-            {costOf(replica)}
-          </Bar>
-        )
+      cell: (replica) => <Cost replica={replica} max={max} tone={toneOf(replica)} />
     },
     {
       title: "Actions",

@@ -60,7 +60,7 @@ const Matrix = () => {
               {index === 0 ? `< ${steps[0]}` : `${step}+`}
             </span>
           ))}
-          <span>≈ estimated or old</span>
+          <span>≈ uncertain</span>
           <span>! loses probes</span>
         </p>
       </Card>
@@ -176,6 +176,7 @@ const FromHere = ({ node }: { readonly node: string }) => {
     >
       <Table
         of="measured agents"
+        pageSize={10}
         rows={others.toSorted((a, b) => byName(a.zone ?? "", b.zone ?? "") || byName(a.id, b.id))}
         keyOf={({ id }) => id}
         textOf={({ id, zone = "" }) => `${id} ${zone}`}

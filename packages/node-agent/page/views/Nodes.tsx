@@ -1,4 +1,6 @@
 /** Every node: its zone, its state and why, and what it carries. */
+import { useState } from "preact/hooks"
+
 import type { MemberReport } from "../../src/features/members/responses.ts"
 import { leadersByNode } from "../cluster/placement.ts"
 import { type Status, useMembers, useShards, useSteering, useStore } from "../cluster/readings.ts"
@@ -20,12 +22,14 @@ import { drain, handOverAgents, undrain } from "../steering/changes.tsx"
 import { Propose } from "../steering/Confirm.tsx"
 
 /** How each state of a member is drawn. */
-export const memberTones: Record<MemberReport["state"], Tone> = {
+const memberTones: Record<MemberReport["state"], Tone> = {
   alive: "good",
   suspect: "warn",
   dead: "bad",
   left: "idle"
 }
+
+const pageSize = 12
 
 /** The card of nodes, ordered by zone and name, so that no row moves when a state changes. */
 export const Nodes = ({ status }: { readonly status: Status }) => {
@@ -33,12 +37,11 @@ export const Nodes = ({ status }: { readonly status: Status }) => {
   const members =
     reading.data?.members.toSorted((a, b) => byName(a.zone ?? "", b.zone ?? "") || byName(a.id, b.id)) ?? []
   const zones = new Set(members.flatMap(({ zone }) => zone ?? [])).size
-  const successors = members.filter(
-    ({ draining, leader, state }) => state === "alive" && !leader && draining !== true
-  )
   const drained = new Set(status.decided?.drained)
   const isSteered = useSteering().data !== undefined
   const work = useWorkColumns()
+  const [isNarrowed, narrow] = useState(false)
+  const unwell = members.filter(({ id, state }) => state !== "alive" || drained.has(id))
   if (reading.failure?.status === 404) return null
   return (
     <Card
@@ -46,27 +49,24 @@ export const Nodes = ({ status }: { readonly status: Status }) => {
       about={reading.data && `${whole(members.length)}${zones > 0 ? ` in ${counted(zones, "zone")}` : ""}`}
       from={reading}
       actions={
-        status.election?.leader !== undefined &&
-        successors.length > 0 && (
-          <Propose change={handOverAgents(successors.map(({ id }) => id))}>Change the agents' leader</Propose>
-        )
+        <>
+          {(members.length > pageSize || isNarrowed) && (
+            <button aria-pressed={isNarrowed} onClick={() => narrow(!isNarrowed)}>
+              Down or drained: {unwell.length}
+            </button>
+          )}
+          <AgentsLeaderButton members={members} />
+        </>
       }
     >
       <Table
         of="nodes"
-        rows={members}
+        rows={isNarrowed ? unwell : members}
+        pageSize={pageSize}
         keyOf={({ id }) => id}
         textOf={({ id, state, zone = "" }) => `${id} ${zone} ${state} ${drained.has(id) ? "drained" : ""}`}
         columns={[
-          {
-            title: "Node",
-            cell: ({ id, leader }) => (
-              <>
-                <Name>{id}</Name>
-                {leader && <Badge tone="info">leads the agents</Badge>}
-              </>
-            )
-          },
+          { title: "Node", cell: nameCell },
           { title: "Zone", when: zones > 0, kind: "minor", cell: ({ zone = "" }) => <Name>{zone}</Name> },
           {
             title: "State",
@@ -74,18 +74,7 @@ export const Nodes = ({ status }: { readonly status: Status }) => {
             cell: (member) => <MemberState member={member} isDrained={drained.has(member.id)} />
           },
           ...work,
-          {
-            title: "Round trip",
-            kind: "number minor",
-            when: members.some(({ rttMs }) => rttMs !== undefined),
-            cell: ({ rttMs, state }) => (rttMs === undefined || state !== "alive" ? "" : millis(rttMs))
-          },
-          {
-            title: "Version",
-            kind: "minor",
-            when: new Set(members.flatMap(({ version }) => version ?? [])).size > 1,
-            cell: ({ version = "" }) => <Name>{version}</Name>
-          },
+          ...agentColumns(members),
           {
             title: "Actions",
             kind: "buttons",
@@ -96,6 +85,22 @@ export const Nodes = ({ status }: { readonly status: Status }) => {
       />
     </Card>
   )
+}
+
+const nameCell = ({ id, leader }: MemberReport) => (
+  <>
+    <Name>{id}</Name>
+    {leader && <Badge tone="info">leads the agents</Badge>}
+  </>
+)
+
+const AgentsLeaderButton = ({ members }: { readonly members: ReadonlyArray<MemberReport> }) => {
+  const successors = members.filter(
+    ({ draining, leader, state }) => state === "alive" && !leader && draining !== true
+  )
+  return members.some(({ leader }) => leader) && successors.length > 0 ? (
+    <Propose change={handOverAgents(successors.map(({ id }) => id))}>Change the agents' leader</Propose>
+  ) : null
 }
 
 /** Drains the node, or takes its drain back. */
@@ -162,3 +167,19 @@ const useWorkColumns = (): ReadonlyArray<Column<MemberReport>> => {
     { title: "Shards", kind: "number", when: processes.length > 0, cell: ({ id }) => whole(shardsOf(id)) }
   ]
 }
+
+/** Versions get a column only while they differ. */
+const agentColumns = (members: ReadonlyArray<MemberReport>): ReadonlyArray<Column<MemberReport>> => [
+  {
+    title: "Round trip",
+    kind: "number minor",
+    when: members.some(({ rttMs }) => rttMs !== undefined),
+    cell: ({ rttMs, state }) => (rttMs === undefined || state !== "alive" ? "" : millis(rttMs))
+  },
+  {
+    title: "Version",
+    kind: "minor",
+    when: new Set(members.flatMap(({ version }) => version ?? [])).size > 1,
+    cell: ({ version = "" }) => <Name>{version}</Name>
+  }
+]

@@ -2,6 +2,7 @@
 import type { ComponentChildren } from "preact"
 import { useRef } from "preact/hooks"
 
+import { shellLine } from "../../src/core/shellLine.ts"
 import type { DecommissionsReport, Progress } from "../../src/features/decommission/responses.ts"
 import { nameOfPin } from "../../src/features/drain/core/pins.ts"
 import type { NodeDrainReport } from "../../src/features/drain/responses.ts"
@@ -154,20 +155,7 @@ export const SlotRun = ({
 )
 
 const Leaving = ({ operation }: { readonly operation: Progress }) => {
-  const {
-    blockers,
-    changes,
-    etaMs,
-    followUps,
-    member,
-    replacement,
-    start,
-    state,
-    stepsDone,
-    stepsTotal,
-    waitsFor,
-    warnings
-  } = operation
+  const { changes, etaMs, member, replacement, state, stepsDone, stepsTotal } = operation
   return (
     <Card
       title={
@@ -187,33 +175,7 @@ const Leaving = ({ operation }: { readonly operation: Progress }) => {
         <Advance done={stepsDone} total={stepsTotal} etaMs={etaMs}>
           {stepsDone} of {counted(stepsTotal, "step")}
         </Advance>
-        {waitsFor !== undefined && <Note tone="info">Waiting: {sentence(waitsFor)}</Note>}
-        {blockers.map(({ problem, remedy }) => (
-          <Note key={problem} tone="bad">
-            {problem}: {sentence(remedy)}
-          </Note>
-        ))}
-        {warnings.map((warning) => (
-          <Note key={warning} tone="warn">
-            {sentence(warning)}
-          </Note>
-        ))}
-        {start !== undefined && (
-          <>
-            <p>Start {start.name} with this command:</p>
-            <pre>{start.command.join("\n")}</pre>
-            {start.notes.map((note) => (
-              <p key={note} class="why">
-                {sentence(note)}
-              </p>
-            ))}
-          </>
-        )}
-        {followUps.map((step) => (
-          <Note key={step} tone="idle">
-            Left for you: {sentence(step)}
-          </Note>
-        ))}
+        <NextSteps operation={operation} />
         {changes.length > 0 && (
           <details>
             <summary>{counted(changes.length, "change")} so far</summary>
@@ -226,6 +188,42 @@ const Leaving = ({ operation }: { readonly operation: Progress }) => {
     </Card>
   )
 }
+
+const NextSteps = ({
+  operation: { blockers, followUps, start, waitsFor, warnings }
+}: {
+  readonly operation: Progress
+}) => (
+  <>
+    {waitsFor !== undefined && <Note tone="info">Waiting: {sentence(waitsFor)}</Note>}
+    {blockers.map(({ problem, remedy }) => (
+      <Note key={problem} tone="bad">
+        {problem}: {sentence(remedy)}
+      </Note>
+    ))}
+    {warnings.map((warning) => (
+      <Note key={warning} tone="warn">
+        {sentence(warning)}
+      </Note>
+    ))}
+    {start !== undefined && (
+      <>
+        <p>Start {start.name} with this command:</p>
+        <pre>{shellLine(start.command)}</pre>
+        {start.notes.map((note) => (
+          <p key={note} class="why">
+            {sentence(note)}
+          </p>
+        ))}
+      </>
+    )}
+    {followUps.map((step) => (
+      <Note key={step} tone="idle">
+        Left for you: {sentence(step)}
+      </Note>
+    ))}
+  </>
+)
 
 const Decisions = () => {
   const steering = useSteering()

@@ -43,7 +43,7 @@ export const Overview = ({ status }: { readonly status: Status }) => {
         ))}
       </Verdict>
       {isShowroom ? (
-        <div class="pair">
+        <div class="pair wider-first">
           {leaders}
           <Writes />
         </div>
@@ -105,7 +105,7 @@ const factsOf = ({
       (election.leader === undefined
         ? "the agents have no leader"
         : `node ${election.leader} leads the agents`),
-    backend && `${counted(backend.groups, `${backend.engine} group`)}`,
+    backend && counted(backend.groups, `${backend.engine} group`),
     valkey && `${counted(valkey.slots, "slot")} on ${counted(valkey.primaries, "primary", "primaries")}`,
     `seen from node ${node} · version ${version}`
   ]

@@ -66,7 +66,7 @@ export const Writes = () => {
   return (
     <Card
       title="Real writes"
-      about={`from a near node, to the leader and back${failedWrites > 0 ? ` · ${failedWrites} failed` : ""}`}
+      about={`from a near node${failedWrites > 0 ? ` · ${failedWrites} failed` : ""}`}
       actions={<strong class="figure">{latest === undefined ? "none acknowledged" : millis(latest)}</strong>}
       from={reading}
     >
@@ -112,7 +112,7 @@ const optionsFor = (element: HTMLElement): Plot.Options => {
       {
         ...axis,
         size: 26,
-        space: 70,
+        space: 80,
         grid: { show: false },
         values: (_, seconds) => seconds.map((at) => (at === 0 ? "now" : `${-at} s ago`))
       },

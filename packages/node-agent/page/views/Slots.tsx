@@ -31,6 +31,7 @@ import {
 import { applyPlan, askForPlan } from "../steering/changes.tsx"
 import { Propose } from "../steering/Confirm.tsx"
 import { SlotRun } from "./Operations.tsx"
+import { Ago } from "./Timeline.tsx"
 
 interface Planned {
   readonly plan?: BalanceReport
@@ -63,48 +64,60 @@ export const Slots = () => {
   const shards = store.data?.valkey?.shards.toSorted((a, b) => byName(addressOf(a), addressOf(b))) ?? []
   const isMoving = run?.state === "running"
   const layout = shards.map((shard) => `${addressOf(shard)} ${shard.slots} ${shard.draining}`).join()
-  const [{ failure, plan }, planAgain] = usePlan(isMoving || shards.length === 0 ? undefined : layout)
-  const slots = sum(plan?.moves.map(({ count }) => count) ?? [])
+  const [planned, planAgain] = usePlan(isMoving || shards.length === 0 ? undefined : layout)
   return (
     <>
-      {isMoving ? (
-        <SlotRun run={run} />
-      ) : (
-        <Card
-          title="Plan"
-          about={
-            plan &&
-            `${slots === 0 ? "no slot needs to move" : `moves ${counted(slots, "slot")}`} · measured at ${new Date(plan.asOf).toLocaleTimeString()}`
-          }
-          actions={
-            <>
-              <button onClick={planAgain}>Measure again</button>
-              {slots > 0 && (
-                <Propose change={applyPlan} isPrimary>
-                  Apply the plan
-                </Propose>
-              )}
-            </>
-          }
-        >
-          {failure !== undefined && <Note tone="warn">No plan: {sentence(failure.message)}</Note>}
-          {plan === undefined ? (
-            failure === undefined && <Empty>Measuring the servers. This takes a few seconds…</Empty>
-          ) : (
-            <Balance plan={plan} />
-          )}
-        </Card>
-      )}
+      {isMoving ? <SlotRun run={run} /> : <Plan planned={planned} planAgain={planAgain} />}
       <Card title="Slots" about={counted(shards.length, "primary", "primaries")} from={store}>
         <Table
           of="primaries"
           rows={shards}
           keyOf={({ id }) => id}
           textOf={(shard) => `${addressOf(shard)} ${shard.servers[0]?.agents.join(" ")}`}
-          columns={columnsOf(shards, plan?.moves ?? [])}
+          columns={columnsOf(shards, planned.plan?.moves ?? [])}
         />
       </Card>
     </>
+  )
+}
+
+const Plan = ({
+  planAgain,
+  planned: { failure, plan }
+}: {
+  readonly planned: Planned
+  readonly planAgain: () => void
+}) => {
+  const slots = sum(plan?.moves.map(({ count }) => count) ?? [])
+  return (
+    <Card
+      title="Plan"
+      about={
+        plan && (
+          <>
+            {slots === 0 ? "no slot needs to move" : `moves ${counted(slots, "slot")}`} · measured{" "}
+            <Ago atMs={Date.parse(plan.asOf)} />
+          </>
+        )
+      }
+      actions={
+        <>
+          <button onClick={planAgain}>Measure again</button>
+          {slots > 0 && (
+            <Propose change={applyPlan} isPrimary>
+              Apply the plan
+            </Propose>
+          )}
+        </>
+      }
+    >
+      {failure !== undefined && <Note tone="warn">No plan: {sentence(failure.message)}</Note>}
+      {plan === undefined ? (
+        failure === undefined && <Empty>Measuring the servers. This takes a few seconds…</Empty>
+      ) : (
+        <Balance plan={plan} />
+      )}
+    </Card>
   )
 }
 
@@ -129,7 +142,11 @@ const Balance = ({ plan: { balance, hot, obstacle } }: { readonly plan: BalanceR
       {balance.map(({ after, before, load }) => (
         <p key={load}>
           <span class="why">{loadNames[load] ?? load}</span>
-          <strong>{fromTo(percent(before), percent(after))}</strong>
+          {before === 0 ? (
+            <strong class="why">negligible</strong>
+          ) : (
+            <strong>{fromTo(percent(before), percent(after))}</strong>
+          )}
         </p>
       ))}
     </div>
@@ -137,10 +154,8 @@ const Balance = ({ plan: { balance, hot, obstacle } }: { readonly plan: BalanceR
   </>
 )
 
-const columnsOf = (
-  shards: ReadonlyArray<ValkeyShardReport>,
-  moves: BalanceReport["moves"]
-): ReadonlyArray<Column<ValkeyShardReport>> => {
+/** What the moves add to each primary; negative where they take away. */
+const gainsBy = (moves: BalanceReport["moves"]) => {
   const gains = new Map<string, { slots: number; bytes: number }>()
   for (const { bytes: size = 0, count, from, to } of moves)
     for (const [node, sign] of [
@@ -150,7 +165,14 @@ const columnsOf = (
       const before = gains.get(node) ?? { slots: 0, bytes: 0 }
       gains.set(node, { slots: before.slots + sign * count, bytes: before.bytes + sign * size })
     }
-  const gainOf = (shard: ValkeyShardReport) => gains.get(addressOf(shard)) ?? { slots: 0, bytes: 0 }
+  return (shard: ValkeyShardReport) => gains.get(addressOf(shard)) ?? { slots: 0, bytes: 0 }
+}
+
+const columnsOf = (
+  shards: ReadonlyArray<ValkeyShardReport>,
+  moves: BalanceReport["moves"]
+): ReadonlyArray<Column<ValkeyShardReport>> => {
+  const gainOf = gainsBy(moves)
   const slotsMax = largest(shards.map((shard) => shard.slots + Math.max(0, gainOf(shard).slots)))
   const memoryMax = largest(shards.map(({ servers: [primary] }) => primary?.usedBytes ?? 0))
   const planned = moves.length > 0 ? ", now → planned" : ""

@@ -14,7 +14,7 @@ import {
 } from "../cluster/happenings.ts"
 import { nameOf } from "../cluster/placement.ts"
 import { type Status, useMembers, useShards, useStore } from "../cluster/readings.ts"
-import { byName, Card, duration, Name, Note, serverTime, Table, tick, useReading } from "../kit.ts"
+import { byName, Card, duration, moment, Name, Note, serverTime, Table, tick, useReading } from "../kit.ts"
 
 /** The page holds the latest events and nothing else, so its memory does not grow. */
 const eventsMax = 300
@@ -34,11 +34,11 @@ export const Timeline = ({ status }: { readonly status: Status }) => {
   )
   const named = (id: string) => names.get(id) ?? id
   const events = recent.data?.events ?? []
-  const changes = (history.data?.changes ?? []).map((change) =>
+  const withNames = (change: HistoryReport["changes"][number]) =>
     change.group === undefined
       ? change
       : { ...change, to: named(change.to), ...(change.from !== undefined && { from: named(change.from) }) }
-  )
+  const changes = (history.data?.changes ?? []).map(withNames)
   const happenings = [
     ...fromEvents(events, history.data === undefined),
     ...fromHistory(changes),
@@ -56,7 +56,7 @@ export const Timeline = ({ status }: { readonly status: Status }) => {
 
 /** "40 s ago", with the agent's time on hover. */
 export const Ago = ({ atMs }: { readonly atMs: number }) => (
-  <span class="when" title={new Date(atMs).toLocaleString()}>
+  <span class="when" title={moment(atMs)}>
     {duration(serverTime(tick.value) - atMs)} ago
   </span>
 )
@@ -175,7 +175,7 @@ const Strip = ({
               key={index}
               class={isLeader ? `heat${1 + (index % 2)}` : `is-${value}`}
               style={{ left: `${left}%`, width: `${right - left}%` }}
-              title={`${value} from ${new Date(startMs).toLocaleTimeString()}: ${why}`}
+              title={`${value} from ${moment(startMs)}: ${why}`}
             >
               <span class={right - left < 6 ? "unseen" : undefined}>{value}</span>
             </span>

@@ -77,8 +77,10 @@ export const makeRoutes = (): Routes["Service"] => {
     plain: Effect.sync(() => [...plain.values()]),
     static: Effect.sync(() => {
       // The router ignores a slash at the end.
-      const taken = [...plain.keys(), ...routeOfEndpoint.values()].map((route) => route.replace(/\/$/, ""))
-      return files.filter(({ path }) => !taken.includes(`GET ${path}`.replace(/\/$/, "")))
+      const taken = new Set(
+        [...plain.keys(), ...routeOfEndpoint.values()].map((route) => route.replace(/\/$/, ""))
+      )
+      return files.filter(({ path }) => !taken.has(`GET ${path}`.replace(/\/$/, "")))
     })
   }
 }

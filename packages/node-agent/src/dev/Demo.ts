@@ -89,28 +89,10 @@ const make = Effect.fnUntraced(function* (
   const record = (event: DemoEvent) => Ref.update(state, (before) => observe(before, event))
   const writes = makePendingWrites()
   const fleet = yield* makeNodeFleet(program, {
-    onReport: (node, report) => hear(node, report),
+    onReport: listenerFor(record, writes),
     onDeath: (node, lastWords) =>
       Effect.andThen(writes.abandon(node), record({ _tag: "Died", node, lastWords }))
   })
-
-  const hear = (node: string, report: NodeReport): Effect.Effect<void> => {
-    switch (report._tag) {
-      case "Started":
-        return record({ _tag: "Started", node, opsUrl: report.opsUrl })
-      case "Status":
-        return record({ _tag: "Seen", node, status: report.status })
-      case "Decided":
-        return record({ _tag: "Decided", decision: seenDecision(node, report.decision) })
-      case "Read":
-        return record({ _tag: "Read", sample: report })
-      case "Written":
-        return writes.end(report.request, { millis: report.millis, failure: report.failure })
-      case "Loaded":
-      case "Failed":
-        return Effect.void
-    }
-  }
 
   const stateFolder = yield* temporaryFolder
   const load = (node: string) => Effect.andThen(record({ _tag: "Spawned", node }), fleet.load(node))
@@ -154,6 +136,27 @@ const make = Effect.fnUntraced(function* (
     elapsedMillis: Effect.map(monotonicMillis, (now) => now - beganMillis)
   })
 })
+
+/** Takes note of what a node reports. */
+const listenerFor =
+  (record: Demo["Service"]["record"], writes: ReturnType<typeof makePendingWrites>) =>
+  (node: string, report: NodeReport): Effect.Effect<void> => {
+    switch (report._tag) {
+      case "Started":
+        return record({ _tag: "Started", node, opsUrl: report.opsUrl })
+      case "Status":
+        return record({ _tag: "Seen", node, status: report.status })
+      case "Decided":
+        return record({ _tag: "Decided", decision: seenDecision(node, report.decision) })
+      case "Read":
+        return record({ _tag: "Read", sample: report })
+      case "Written":
+        return writes.end(report.request, { millis: report.millis, failure: report.failure })
+      case "Loaded":
+      case "Failed":
+        return Effect.void
+    }
+  }
 
 /** A folder that is gone with the demo; a demo that is killed leaves it to the system, which clears temporary files. */
 const temporaryFolder = Effect.flatMap(FileSystem.FileSystem, (files) =>

@@ -8,7 +8,7 @@ import { pipeline } from "node:stream"
 
 import { isLoopback } from "@coterie/membership/hostPort"
 import { pagePaths } from "@coterie/rebalancer/servePage"
-import { Effect, FiberSet, Predicate } from "effect"
+import { Effect, FiberSet } from "effect"
 
 import { ownPageOf } from "../api/guard/readCaller.ts"
 import { agentPage } from "../features/ui/agentPage.ts"
@@ -33,7 +33,7 @@ export const serveShowroom = Effect.gen(function* () {
     () => Effect.sync(() => server.close().closeAllConnections())
   )
   const address = server.address()
-  return `http://127.0.0.1:${Predicate.isObject(address) ? address.port : 0}/ui`
+  return `http://127.0.0.1:${typeof address === "object" ? address?.port : 0}/ui`
 })
 
 interface Showroom {
@@ -111,4 +111,6 @@ const forward = (opsUrl: string, asked: IncomingMessage, response: ServerRespons
 }
 
 const sendJson = (response: ServerResponse, status: number, body: object): void =>
-  void response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body))
+  void response
+    .writeHead(status, { "content-type": status === 200 ? "application/json" : "application/problem+json" })
+    .end(JSON.stringify(body))

@@ -48,7 +48,7 @@ export const askForText = async (path: string, question: Question = {}): Promise
       const isLate = error instanceof Error && error.name === "TimeoutError"
       throw new Failure(0, isLate ? `no answer within ${timeoutMs / 1000} s` : "the connection failed")
     })
-  if (response.headers.get("content-type")?.includes("json") !== true)
+  if (response.headers.get("content-type")?.includes(response.ok ? "json" : "problem+json") !== true)
     throw new Failure(0, `the answer was not the API's (status ${response.status}); a proxy may have sent it`)
   noteServerDate(response.headers.get("date"))
   if (!response.ok) throw new Failure(response.status, detailOf(text) ?? `status ${response.status}`)

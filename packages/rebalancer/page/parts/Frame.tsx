@@ -26,7 +26,7 @@ interface FrameProps {
 
 /** The page. */
 export const Frame = ({ alarm, children, navigation, pulse, server, subject, tools }: FrameProps) => {
-  const isAnswered = pulse.failure !== undefined && pulse.failure.status !== 0
+  const isAnswered = pulse.failure !== undefined && ![0, 500].includes(pulse.failure.status)
   const isSilent = !isAnswered && isStale(pulse, tick.value)
   const age = pulse.atMs === undefined ? undefined : duration(tick.value - pulse.atMs)
   useTitle([isSilent ? "No answer" : alarm, subject, "Coterie"].filter(Boolean).join(" · "))

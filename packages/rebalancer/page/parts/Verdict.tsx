@@ -25,7 +25,7 @@ export const Verdict = ({ children, facts, headline, problems, tone }: VerdictPr
     <section class="verdict">
       <Icon tone={tone} />
       <div>
-        <h2 aria-live="polite">
+        <h2>
           <span class="earlier">Last seen: </span>
           {headline}
         </h2>

@@ -24,6 +24,11 @@ export const duration = (ms: number): string => {
   return seconds < 172_800 ? `${Math.round(seconds / 3600)} h` : `${Math.round(seconds / 86_400)} d`
 }
 
+const dateAndTime = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "long" })
+
+/** A time in ms since 1970, in the browser's language and time zone. */
+export const moment = (atMs: number): string => dateAndTime.format(atMs)
+
 /** "512 B", "1.2 GiB". */
 export const bytes = (count: number): string => {
   const power = Math.min(4, Math.floor(Math.log2(Math.max(1, count)) / 10))

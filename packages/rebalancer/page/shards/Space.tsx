@@ -105,7 +105,7 @@ const columnsOf = (
     ...measured.map(([index, name]): Column<Process> => {
       const max = largest(processes.map(({ loads }) => loads[index] ?? 0))
       return {
-        title: name.charAt(0).toUpperCase() + name.slice(1),
+        title: name === "cpu" ? "CPU" : name.charAt(0).toUpperCase() + name.slice(1),
         cell: ({ loads }) => (
           <Bar value={loads[index] ?? 0} max={max}>
             {amount(loads[index] ?? 0)}

@@ -1,5 +1,6 @@
 /** An operation in words. */
 import { toGo } from "../../../cli/print/progressLine.ts"
+import { shellLine } from "../../../core/shellLine.ts"
 import type { Progress } from "../responses.ts"
 
 /** The dry run: steps, warnings and what the operator must do afterwards. */
@@ -20,11 +21,7 @@ export const describeBlockers = ({ blockers }: Pick<Progress, "blockers">): Read
 export const describeStart = ({ start }: Pick<Progress, "start">): ReadonlyArray<string> =>
   start === undefined
     ? []
-    : [
-        `start ${start.name} now:`,
-        `  ${start.command.map(quoted).join(" ")}`,
-        ...start.notes.map((note) => `  ${note}`)
-      ]
+    : [`start ${start.name} now:`, `  ${shellLine(start.command)}`, ...start.notes.map((note) => `  ${note}`)]
 
 /** Such as "[####------] 2/5 waiting for n4 to catch up, about 8s to go". */
 export const progressBar = ({ blockers, etaMs, stepsDone, stepsTotal, waitsFor }: Progress): string => {
@@ -53,7 +50,3 @@ const titleOf = ({ member, replacement }: Progress): string =>
   replacement === undefined ? `decommissioning ${member}` : `replacing ${member} with ${replacement}`
 
 const numbered = (lines: ReadonlyArray<string>) => lines.map((line, index) => `  ${index + 1}. ${line}`)
-
-/** Names and addresses come from the engine, so they must not reach a shell as syntax. */
-const quoted = (word: string): string =>
-  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`

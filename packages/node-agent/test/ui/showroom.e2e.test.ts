@@ -1,0 +1,112 @@
+/** `coterie dev` in a real browser: five agents, real writes and real shards. */
+import type { ShardsReport } from "@coterie/rebalancer/api/ShardsApi"
+import { assert, describe, it } from "@effect/vitest"
+import type { Page } from "playwright-core"
+
+import { answers, DevProcess, until } from "../dev/DevProcess.ts"
+import { eventually } from "../e2e/AgentProcess.ts"
+import { assertAccessible, card, click, confirm, hasBrowser, open, sees, show } from "./Browser.ts"
+
+const openShowroom = async (dev: DevProcess) => {
+  const [, url = ""] = await dev.line(/^page: (\S+)$/, 120_000)
+  const rooms = async () =>
+    ((await (await fetch(new URL("v1/shards", url))).json()) as ShardsReport).spaces[0]
+  await eventually(rooms, (space) => space?.isSettled === true && space.processes.length === 5)
+  return open(url)
+}
+
+const writeMillis = async (page: Page) =>
+  Number.parseFloat(await card(page, "Real writes").locator("strong").innerText())
+
+const tilesOf = (page: Page, node: string) =>
+  card(page, /^Shards of/)
+    .getByRole("row")
+    .filter({ has: page.getByRole("rowheader", { name: node, exact: true }) })
+    .locator(".tile")
+
+describe.skipIf(!hasBrowser)("the showroom", { timeout: 300_000 }, () => {
+  it("shows the far leader; after a hand-over writes are fast, and a drain takes a node's last shard", async () => {
+    await using dev = new DevProcess("--advise")
+    const page = await openShowroom(dev)
+    await sees(page, /the leader of demo is far away: moving it would save \d+ ms/)
+    await eventually(
+      () => writeMillis(page),
+      (millis) => millis >= 510
+    )
+    await assertAccessible(page)
+    await show(page, "Network")
+    await sees(card(page, "Round trips").locator(".heat4"), /\d{3}/)
+    await assertAccessible(page)
+
+    await show(page, "Overview")
+    await click(page, "Hand over to a")
+    await sees(page, "coterie leader demo --transfer a")
+    await page.getByLabel("Reason").fill("<b>too far</b>")
+    await confirm(page, "Hand over")
+    // Not even one round trip to e.
+    await eventually(
+      () => writeMillis(page),
+      (millis) => millis < 256
+    )
+
+    await click(page, "Drain c")
+    await sees(page, /This moves .*\d+ shards of rooms/)
+    await confirm(page, "Drain")
+    await show(page, "Operations")
+    await sees(page, "Nothing is left on c.")
+    await assertAccessible(page)
+    await show(page, "Load")
+    await sees(page, /\d+ warm/)
+    await eventually(
+      async () => [await tilesOf(page, "c").count(), await page.locator(".tile").count()].join(),
+      (counts) => counts === "0,40"
+    )
+    await assertAccessible(page)
+    await show(page, "Timeline")
+    await sees(page, /a leads demo, after e.*<b>too far<\/b>/)
+    assert.strictEqual(await page.locator("main b").count(), 0)
+    await assertAccessible(page)
+  })
+
+  it("moves shards off a busy node, shows each fault and its end, and leaves no stopped node behind", async () => {
+    await using dev = new DevProcess()
+    const page = await openShowroom(dev)
+    await show(page, "Load")
+    await eventually(
+      () => tilesOf(page, "b").count(),
+      (count) => count > 4
+    )
+    const busy = await tilesOf(page, "b").allInnerTexts()
+    await click(page, "Heat b")
+    await sees(card(page, /^Shards of/), /went to [acde].*b (had more than its share|was overloaded)/)
+    await eventually(
+      () => tilesOf(page, "b").allInnerTexts(),
+      (shards) => busy.some((shard) => !shards.includes(shard))
+    )
+
+    const foreign = { method: "POST", headers: { origin: "http://127.0.0.1:1" } }
+    assert.strictEqual((await fetch(new URL("dev/nodes/a/killed", page.url()), foreign)).status, 403)
+
+    await show(page, "Overview")
+    await click(page, "Slow d")
+    await sees(card(page, "Nodes").getByRole("row", { name: /^d / }), /^\d{3} ms$/)
+    // The page has been reading from a.
+    for (const button of ["Stop a", "Cut c"]) await click(page, button)
+    await sees(page, "3 of 5 nodes alive")
+    await sees(page, /a and c do not answer.*start a and c/)
+    for (const button of ["Stop a", "Cut c"]) await click(page, button)
+    await sees(page, "5 of 5 nodes alive")
+    await click(page, "Kill e")
+    await dev.line(/^e: dead$/)
+
+    await click(page, "Stop b")
+    await page.getByRole("button", { name: "Stop b", pressed: true }).waitFor()
+    dev.signal("SIGKILL")
+    await until(
+      async () => !(await Promise.all(dev.urls.map(answers))).includes(true),
+      30_000,
+      () => "a node still listens"
+    )
+    assert.lengthOf(dev.urls, 5)
+  })
+})

@@ -1,0 +1,15 @@
+/** Debian's headless Chromium. */
+import { locate } from "@coterie/tools-engines"
+import { Effect } from "effect"
+
+import { CommandError } from "../CommandError.ts"
+
+/** A browser that is closed with the scope. */
+export const launchBrowser = Effect.acquireRelease(
+  Effect.promise(async () => {
+    const executablePath = locate("chromium")
+    if (executablePath === undefined) throw new CommandError("this needs Chromium: npm run engines:install")
+    return (await import("playwright-core")).chromium.launch({ executablePath })
+  }),
+  (browser) => Effect.promise(() => browser.close())
+)
