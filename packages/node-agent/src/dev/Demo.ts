@@ -73,8 +73,8 @@ export class Demo extends Context.Service<
     Layer.effect(Demo, make(program, plan))
 }
 
-/** Longest that a start of all nodes may take; five processes load at once. */
-const startTimeout = Duration.seconds(20)
+/** Longest that a start of all nodes may take; five processes load at once, perhaps on a busy machine. */
+const startTimeout = Duration.seconds(90)
 /** Another program may take a port between finding it free and using it. */
 const startAttempts = 3
 

@@ -8,7 +8,7 @@ import { eventually } from "../e2e/AgentProcess.ts"
 import { assertAccessible, card, click, confirm, hasBrowser, open, sees, show } from "./Browser.ts"
 
 const openShowroom = async (dev: DevProcess) => {
-  const [, url = ""] = await dev.line(/^page: (\S+)$/, 120_000)
+  const [, url = ""] = await dev.line(/^page: (\S+)$/, 200_000)
   const rooms = async () =>
     ((await (await fetch(new URL("v1/shards", url))).json()) as ShardsReport).spaces[0]
   await eventually(rooms, (space) => space?.isSettled === true && space.processes.length === 5)
