@@ -9,8 +9,8 @@ import { type Cluster, during, type Fault, until } from "./Scenario.ts"
 export const startSlots = Effect.fnUntraced(function* (bin: string) {
   const cluster = yield* startValkeyCluster({
     replicasPerPrimary: 1,
-    // Longer than a restart, so that every primary stays one.
-    nodeTimeout: "15 seconds",
+    // Longer than a restart, so that every primary stays one. From 10 s on, the agent refuses to move slots.
+    nodeTimeout: "9 seconds",
     startTimeoutMillis: 120_000,
     extraConfiguration: () => "user coterie on >secret +@all\ncluster-slot-stats-enabled yes"
   })
@@ -95,7 +95,7 @@ const writeOnlyTo = Effect.fnUntraced(function* (server: EngineNode, { command }
   const write = Effect.forEach(keys, (key) => Effect.exit(command(server, "SET", key, "x".repeat(1000))), {
     concurrency: "unbounded"
   })
-  yield* Effect.forkScoped(Effect.repeat(write, Schedule.spaced("50 millis")))
+  yield* Effect.forkScoped(Effect.repeat(write, Schedule.spaced("200 millis")))
 })
 
 /** What `coterie rebalance apply` does. */
