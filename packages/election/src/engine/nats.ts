@@ -56,10 +56,9 @@ const makeGroups = Effect.fnUntraced(function* (options: NatsOptions, hooks: Nat
     patience: listPatience
   })
   const { confirmed, readable } = yield* makePositions(driver)
+  const listAgain = Effect.orElseSucceed(list, () => listed)
   const named = namingKnownGroups(
-    Effect.suspend(() =>
-      listed.length > 0 ? Effect.succeed(listed) : Effect.orElseSucceed(list, () => listed)
-    )
+    Effect.suspend(() => (listed.length > 0 ? Effect.succeed(listed) : listAgain))
   )
   const status = (group: string) =>
     Effect.map(readGroup(driver, group), (reading) => {

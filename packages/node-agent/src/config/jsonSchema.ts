@@ -90,7 +90,7 @@ const sectionByTag = ([shared, ...cases]: ReadonlyArray<SchemaAST.AST>): Json =>
         ? []
         : [when({ minProperties: 1 }, { required: [name] })]),
       ...sections.map((section) => {
-        const [literal] = section.propertySignatures.map(({ type }) => type).filter(SchemaAST.isLiteral)
+        const literal = section.propertySignatures.map(({ type }) => type).find(SchemaAST.isLiteral)
         return when(
           { properties: { [name]: { const: literal?.literal } }, required: [name] },
           sectionOf(section)
@@ -100,11 +100,11 @@ const sectionByTag = ([shared, ...cases]: ReadonlyArray<SchemaAST.AST>): Json =>
   }
 }
 
-const when = (condition: Json, consequence: Json): Json =>
-  Object.fromEntries([
-    ["if", { type: "object", ...condition }],
-    ["then", consequence]
-  ])
+const when = (condition: Json, consequence: Json): Json => ({
+  if: { type: "object", ...condition },
+  // oxlint-disable-next-line unicorn/no-thenable -- a keyword of JSON Schema
+  then: consequence
+})
 
 const oneOrAny = (values: ReadonlyArray<Json>): Json => {
   const distinct = [...new Map(values.map((value) => [JSON.stringify(value), value])).values()]

@@ -14,17 +14,22 @@ import {
   startRqliteCluster,
   startValkeyCluster
 } from "@coterie/tools-engines"
-import { expect, it } from "@effect/vitest"
 import { Effect, type Scope } from "effect"
+import { expect, it, type TestContext } from "vitest"
 
 import type { CheckReport } from "../../src/features/setup/check/CheckReport.ts"
-import { configFile, eventually, freePorts, run, start } from "./AgentProcess.ts"
+import { configFile, type Ended, eventually, freePorts, run, start } from "./AgentProcess.ts"
 import { createStream } from "./createStream.ts"
 import { lifetimeNow } from "./lifetime.ts"
 import { awaitLogged } from "./reloading.ts"
 
-const withEngine = <E>(engine: EngineName, name: string, story: () => Effect.Effect<void, E, Scope.Scope>) =>
-  it.live.skipIf(!requireEngine(engine, `first contact with ${engine}`).available)(name, story, 300_000)
+const lacks = (engine: EngineName) => !requireEngine(engine, `first contact with ${engine}`).available
+
+/** Runs a test whose engines stop with it, also when it times out. */
+const withEngines = <E>({ signal }: TestContext, story: Effect.Effect<void, E, Scope.Scope>) =>
+  Effect.runPromise(Effect.scoped(story), { signal })
+
+const long = { timeout: 400_000 }
 
 const patient = ["--timeout", "60s"]
 const addressOf = ({ url }: { readonly url: string }) => url.replace(/^\w+:\/\//, "")
@@ -52,8 +57,18 @@ const expectSentence = async (args: ReadonlyArray<string>, code: number, sentenc
   expect(stderr).not.toContain("s3cr3t")
 }
 
+interface Agent {
+  readonly id: string
+  readonly edit: (change: (text: string) => string) => Promise<void>
+  readonly coterie: (...words: ReadonlyArray<string>) => Promise<Ended>
+  /** Waits until the answer of the route matches. */
+  readonly shows: (path: string, pattern: RegExp) => Promise<string>
+  readonly hangUp: () => void
+}
+type Agents = ReadonlyArray<Agent>
+
 /** Runs `init`, and starts an agent from each file. The peers' ports are replaced by free ones. */
-const initAndStart = async (args: ReadonlyArray<string>) => {
+const initAndStart = async (args: ReadonlyArray<string>): Promise<{ agents: Agents; folder: string }> => {
   const folder = join(dirname(await configFile("")), "new folder")
   const { code, stderr, stdout } = await run(["init", "--json", "--folder", folder, ...patient, ...args])
   expect([code, stderr]).toEqual([0, ""])
@@ -81,14 +96,12 @@ const initAndStart = async (args: ReadonlyArray<string>) => {
           () => get(path),
           (text) => pattern.test(text)
         )
-      return { id, edit, coterie, get, shows, hangUp: () => running.child.kill("SIGHUP") }
+      return { id, edit, coterie, shows, hangUp: () => running.child.kill("SIGHUP") }
     })
   )
   for (const { shows } of agents) await shows("/v1/status", /"status": ?"ok"/)
   return { agents, folder }
 }
-
-type Agents = Awaited<ReturnType<typeof initAndStart>>["agents"]
 
 const setMode = async (agents: Agents, mode: string) => {
   for (const { edit, hangUp, shows } of agents) {
@@ -114,136 +127,154 @@ const adviseThenAct = async (agents: Agents, args: ReadonlyArray<string>) => {
   await check(args, (report) => isWhole(report) && report.groups[0].leader !== leader)
 }
 
-withEngine("rqlite", "rqlite with TLS and a password; a new password and authority need no restart", () =>
-  Effect.gen(function* () {
-    const [own, stranger] = [yield* selfSigned, yield* selfSigned]
-    const users = [{ username: "admin", password: "s3cr3t@/#", perms: ["all"] }]
-    const { nodes } = yield* startRqliteCluster({ tls: { ...own.files, authority: own.files.certificate }, users })
-    const address = addressOf(nodes[0])
-    const authority = yield* Effect.promise(() => configFile(own.certificate))
-    const args = [`admin:s3cr3t@/#@${address}`, "--tls-ca", authority]
-    yield* Effect.promise(async () => {
-      await expectSentence([address], 5, "is not trusted")
-      await expectSentence([address, "--tls-ca", authority], 5, "requires a login")
-      await expectSentence([`admin:s3cr3t@${address}`, "--tls-ca", authority], 5, "refuses the login")
-      expect((await check(args, isWhole)).stdout).not.toContain("s3cr3t")
-      const { agents, folder } = await initAndStart(args)
-      await adviseThenAct(agents, args)
+it.skipIf(lacks("rqlite"))(
+  "rqlite with TLS and a password; a new password and authority need no restart",
+  long,
+  (context) =>
+    withEngines(
+      context,
+      Effect.gen(function* () {
+        const [own, stranger] = [yield* selfSigned, yield* selfSigned]
+        const users = [{ username: "admin", password: "s3cr3t@/#", perms: ["all"] }]
+        const { nodes } = yield* startRqliteCluster({
+          tls: { ...own.files, authority: own.files.certificate },
+          users
+        })
+        const address = addressOf(nodes[0])
+        const authority = yield* Effect.promise(() => configFile(own.certificate))
+        const args = [`admin:s3cr3t@/#@${address}`, "--tls-ca", authority]
+        yield* Effect.promise(async () => {
+          await expectSentence([address], 5, "is not trusted")
+          await expectSentence([address, "--tls-ca", authority], 5, "requires a login")
+          await expectSentence([`admin:s3cr3t@${address}`, "--tls-ca", authority], 5, "refuses the login")
+          expect((await check(args, isWhole)).stdout).not.toContain("s3cr3t")
+          const { agents, folder } = await initAndStart(args)
+          await adviseThenAct(agents, args)
 
-      const [{ coterie, shows }] = agents
-      for (const [file, wrong, key, problem] of [
-        [join(folder, "coterie.password"), "wrong", "backend.password", /refuses the login of agent/],
-        [authority, stranger.certificate, "backend.tls.ca", /"unreadable": ?1/]
-      ] as const) {
-        const right = await readFile(file)
-        await writeFile(file, wrong)
-        expect((await coterie("reload")).stdout).toContain(`${key}: changed`)
-        await shows("/v1/status", problem)
-        await writeFile(file, right)
-        expect((await coterie("reload")).code).toBe(0)
-        await shows("/v1/status", /"unreadable": ?0/)
-      }
-    })
-    yield* Effect.all([nodes[1].kill, nodes[2].kill])
-    yield* Effect.promise(async () => {
-      expect((await check(args, ({ problems }) => problems.join().includes("no quorum"))).code).toBe(4)
-      const { code, stderr } = await run(["init", "--folder", dirname(authority), ...patient, ...args])
-      expect([code, stderr]).toEqual([3, expect.stringContaining("the address of 2 and 3 is unknown")])
-    })
-  })
-)
-
-withEngine("etcd", "etcd, also with a member that is down", () =>
-  Effect.gen(function* () {
-    const { nodes } = yield* startEtcdCluster()
-    const args = [nodes[0].url]
-    yield* Effect.promise(async () => {
-      await expectSentence([`redis://${addressOf(nodes[0])}`], 5, "is etcd, not Valkey or Redis")
-      await expectSentence([`https://admin:s3cr3t@${addressOf(nodes[0])}`], 5, "does not offer TLS")
-      await adviseThenAct((await initAndStart(args)).agents, args)
-    })
-    yield* nodes[2].kill
-    const { unmeasured } = yield* Effect.promise(() =>
-      check(args, ({ problems }) => problems.join().includes("n3 does not answer"))
+          const { coterie, shows }: Agent = agents[0]
+          for (const [file, wrong, key, problem] of [
+            [join(folder, "coterie.password"), "wrong", "backend.password", /refuses the login of agent/],
+            [authority, stranger.certificate, "backend.tls.ca", /"unreadable": ?1/]
+          ] as const) {
+            const right = await readFile(file)
+            await writeFile(file, wrong)
+            expect((await coterie("reload")).stdout).toContain(`${key}: changed`)
+            await shows("/v1/status", problem)
+            await writeFile(file, right)
+            expect((await coterie("reload")).code).toBe(0)
+            await shows("/v1/status", /"unreadable": ?0/)
+          }
+        })
+        yield* Effect.all([nodes[1].kill, nodes[2].kill])
+        yield* Effect.promise(async () => {
+          expect((await check(args, ({ problems }) => problems.join().includes("no quorum"))).code).toBe(4)
+          const { code, stderr } = await run(["init", "--folder", dirname(authority), ...patient, ...args])
+          expect([code, stderr]).toEqual([3, expect.stringContaining("the address of 2 and 3 is unknown")])
+        })
+      })
     )
-    expect(unmeasured[0]).toContain(`n3 could not be read at ${nodes[2].clientUrl}`)
-  })
 )
 
-withEngine("nats", "NATS, also without a quorum", () =>
-  Effect.gen(function* () {
-    const { nodes, systemUser } = yield* startNatsCluster()
-    const args = [addressOf(nodes[0])]
-    yield* Effect.promise(async () => {
-      await expectSentence([`nats://nobody:s3cr3t@${args[0]}`], 5, "refuses the login")
-      await expectSentence([`127.0.0.1:${nodes[0].ports["cluster"]}`], 5, "give the port for clients")
-      await createStream(nodes[0].url, "ORDERS")
-      const system = [
-        "--system-username",
-        systemUser.username,
-        "--system-password-file",
-        await configFile(systemUser.password)
-      ]
-      const { groups } = await check([...args, ...system], isWhole)
-      expect(groups.map(({ group }) => group)).toEqual(["meta", "stream/ORDERS"])
-      await adviseThenAct((await initAndStart(args)).agents, args)
-    })
-    yield* Effect.all([nodes[1].kill, nodes[2].kill])
-    yield* Effect.promise(() => check(args, ({ problems }) => problems.join().includes("quorum")))
-  })
-)
-
-withEngine(
-  "valkey",
-  "a Valkey Cluster, checked by a user who may only read; a new password needs no restart",
-  () =>
+it.skipIf(lacks("etcd"))("etcd, also with a member that is down", long, (context) =>
+  withEngines(
+    context,
     Effect.gen(function* () {
-      const rights =
-        "+info +config|get +cluster|shards +cluster|nodes +cluster|info +cluster|slot-stats +cluster|getslotmigrations"
-      const { command, primaries } = yield* startValkeyCluster({
-        password: "s3cr3t",
-        extraConfiguration: () => `user reader on >s3cr3t ${rights}\nuser agent on >s3cr3t +@all`
-      })
-      const address = addressOf(primaries[0])
-      // These tags hash to slots of the first primary.
-      for (const tag of ["b", "f", "j", "n", "s", "w"])
-        yield* command(
-          primaries[0],
-          "MSET",
-          ...Array.from({ length: 2000 }, (_, index) => [`{${tag}}${index}`, "1"]).flat()
-        )
-      const { agents, folder } = yield* Effect.promise(async () => {
-        await expectSentence([`valkey://:no-s3cr3t@${address}`], 5, "refuses the login")
-        const { plan, unmeasured } = await check(
-          [`reader:s3cr3t@${address}`],
-          (report) => report.plan !== undefined
-        )
-        expect(plan?.balance.find(({ load }) => load === "keys")).toMatchObject({ before: 3 })
-        expect(new Set(plan?.moves.map(({ from }) => from))).toEqual(new Set([address]))
-        expect(unmeasured).toEqual([expect.stringContaining("cluster-slot-stats-enabled is off")])
-        return initAndStart([`redis://agent:s3cr3t@${address}`])
-      })
-      for (const server of primaries) {
-        yield* command(server, "ACL", "SETUSER", "agent", "resetpass", ">second")
-        yield* command(server, "CLIENT", "KILL", "USER", "agent")
-      }
+      const { nodes } = yield* startEtcdCluster()
+      const args = [nodes[0].url]
       yield* Effect.promise(async () => {
-        await agents[0].shows("/v1/status", /WRONGPASS/)
-        await writeFile(join(folder, "coterie.password"), "second")
-        for (const { coterie, edit } of agents) {
-          await edit((text) => `${text}  interval: 1s\n`)
-          expect((await coterie("reload")).stdout).toContain("backend.password: changed")
-        }
-        await agents[0].shows("/v1/balance", /"from"/)
+        await expectSentence([`redis://${addressOf(nodes[0])}`], 5, "is etcd, not Valkey or Redis")
+        await expectSentence([`https://admin:s3cr3t@${addressOf(nodes[0])}`], 5, "does not offer TLS")
+        await adviseThenAct((await initAndStart(args)).agents, args)
       })
-      const keysLeft = () => Effect.runPromise(command(primaries[0], "DBSIZE"))
-      expect(yield* Effect.promise(keysLeft)).toBe(12_000)
-      yield* Effect.promise(async () => {
-        await setMode(agents, "act")
-        await eventually(keysLeft, (count) => Number(count) < 12_000)
-        await setMode(agents, "advise")
-      })
+      yield* nodes[2].kill
+      const { unmeasured } = yield* Effect.promise(() =>
+        check(args, ({ problems }) => problems.join().includes("n3 does not answer"))
+      )
+      expect(unmeasured[0]).toContain(`n3 could not be read at ${nodes[2].clientUrl}`)
     })
+  )
+)
+
+it.skipIf(lacks("nats"))("NATS, also without a quorum", long, (context) =>
+  withEngines(
+    context,
+    Effect.gen(function* () {
+      const { nodes, systemUser } = yield* startNatsCluster()
+      const args = [addressOf(nodes[0])]
+      yield* Effect.promise(async () => {
+        await expectSentence([`nats://nobody:s3cr3t@${args[0]}`], 5, "refuses the login")
+        await expectSentence([`127.0.0.1:${nodes[0].ports["cluster"]}`], 5, "give the port for clients")
+        await createStream(nodes[0].url, "ORDERS")
+        const system = [
+          "--system-username",
+          systemUser.username,
+          "--system-password-file",
+          await configFile(systemUser.password)
+        ]
+        const { groups } = await check([...args, ...system], isWhole)
+        expect(groups.map(({ group }) => group)).toEqual(["meta", "stream/ORDERS"])
+        await adviseThenAct((await initAndStart(args)).agents, args)
+      })
+      yield* Effect.all([nodes[1].kill, nodes[2].kill])
+      yield* Effect.promise(() => check(args, ({ problems }) => problems.join().includes("quorum")))
+    })
+  )
+)
+
+it.skipIf(lacks("valkey"))(
+  "a Valkey Cluster, checked by a user who may only read; a new password needs no restart",
+  long,
+  (context) =>
+    withEngines(
+      context,
+      Effect.gen(function* () {
+        const rights =
+          "+info +config|get +cluster|shards +cluster|nodes +cluster|info +cluster|slot-stats +cluster|getslotmigrations"
+        const { command, primaries } = yield* startValkeyCluster({
+          password: "s3cr3t",
+          extraConfiguration: () => `user reader on >s3cr3t ${rights}\nuser agent on >s3cr3t +@all`
+        })
+        const address = addressOf(primaries[0])
+        // These tags hash to slots of the first primary.
+        for (const tag of ["b", "f", "j", "n", "s", "w"])
+          yield* command(
+            primaries[0],
+            "MSET",
+            ...Array.from({ length: 2000 }, (_, index) => [`{${tag}}${index}`, "1"]).flat()
+          )
+        const { agents, folder } = yield* Effect.promise(async () => {
+          await expectSentence([`valkey://:no-s3cr3t@${address}`], 5, "refuses the login")
+          const { plan, unmeasured } = await check(
+            [`reader:s3cr3t@${address}`],
+            (report) => report.plan !== undefined
+          )
+          expect(plan?.balance.find(({ load }) => load === "keys")).toMatchObject({ before: 3 })
+          expect(new Set(plan?.moves.map(({ from }) => from))).toEqual(new Set([address]))
+          expect(unmeasured).toEqual([expect.stringContaining("cluster-slot-stats-enabled is off")])
+          return initAndStart([`redis://agent:s3cr3t@${address}`])
+        })
+        for (const server of primaries) {
+          yield* command(server, "ACL", "SETUSER", "agent", "resetpass", ">second")
+          yield* command(server, "CLIENT", "KILL", "USER", "agent")
+        }
+        yield* Effect.promise(async () => {
+          await agents[0].shows("/v1/status", /WRONGPASS/)
+          await writeFile(join(folder, "coterie.password"), "second")
+          for (const { coterie, edit } of agents) {
+            await edit((text) => `${text}  interval: 1s\n`)
+            expect((await coterie("reload")).stdout).toContain("backend.password: changed")
+          }
+          await agents[0].shows("/v1/balance", /"from"/)
+        })
+        const keysLeft = () => Effect.runPromise(command(primaries[0], "DBSIZE"))
+        expect(yield* Effect.promise(keysLeft)).toBe(12_000)
+        yield* Effect.promise(async () => {
+          await setMode(agents, "act")
+          await eventually(keysLeft, (count) => Number(count) < 12_000)
+          await setMode(agents, "advise")
+        })
+      })
+    )
 )
 
 for (const [engine, scheme, flags, sentence] of [
@@ -255,24 +286,30 @@ for (const [engine, scheme, flags, sentence] of [
   ],
   ["nats", "nats", ["--addr", "127.0.0.1", "--port"], "is NATS without JetStream"]
 ] as const)
-  withEngine(engine, `a single ${engine} server gets one sentence`, () =>
-    Effect.promise(async () => {
-      const [port] = await freePorts(1)
-      const logPath = await configFile("")
-      const server = new EngineProcess({
-        id: engine,
-        command: [locate(engine) ?? "", ...flags, String(port)],
-        logPath,
-        directory: dirname(logPath)
+  it.skipIf(lacks(engine))(`a single ${engine} server gets one sentence`, long, (context) =>
+    withEngines(
+      context,
+      Effect.promise(async () => {
+        const [port] = await freePorts(1)
+        const logPath = await configFile("")
+        const server = new EngineProcess({
+          id: engine,
+          command: [locate(engine) ?? "", ...flags, String(port)],
+          logPath,
+          directory: dirname(logPath)
+        })
+        server.start()
+        lifetimeNow()(() => server.kill())
+        await eventually(
+          () => readFile(logPath, "utf8"),
+          (log) => /ready/i.test(log)
+        )
+        expect(await run(["check", ...patient, `${scheme}://127.0.0.1:${port}`])).toMatchObject({
+          code: 5,
+          stderr: expect.stringContaining(sentence) as string
+        })
       })
-      server.start()
-      lifetimeNow()(() => server.kill())
-      await eventually(
-        () => readFile(logPath, "utf8"),
-        (log) => /ready/i.test(log)
-      )
-      await expectSentence([`${scheme}://127.0.0.1:${port}`], 5, sentence)
-    })
+    )
   )
 
 it("a closed port, a server that hangs and a server of another kind get one sentence each, and no password", async () => {

@@ -19,7 +19,7 @@ describe("a reload", () => {
     const { code, stdout } = await run(["reload", "--endpoint", agent.url, "--reason", "go live"])
     expect([code, stdout]).toEqual([
       0,
-      'n1 reloaded its configuration\n  locality.mode: advise -> act\n  locality.minGain: 5ms -> 20ms\n'
+      "n1 reloaded its configuration\n  locality.mode: advise -> act\n  locality.minGain: 5ms -> 20ms\n"
     ])
     expect(await awaitLogged(agent, "audit")).toMatchObject([
       { change: "POST /v1/reload", reason: "go live" }

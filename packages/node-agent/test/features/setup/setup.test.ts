@@ -1,9 +1,9 @@
 import { readdir, readFile, symlink, writeFile } from "node:fs/promises"
 import { join } from "node:path"
 
-import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import fc from "fast-check"
+import * as fc from "fast-check"
+import { describe, expect, it } from "vitest"
 import { parse } from "yaml"
 
 import { agentPlaces, type Member } from "../../../src/features/setup/core/agentPlaces.ts"
@@ -90,7 +90,8 @@ describe("the gain from another leader", () => {
           Math.floor(places.length / 2) - 1
         ]
         const { least, most } = writeTime("0", votersOf(Object.keys(fromHere)), seen(fromHere))
-        return least <= real && real <= most
+        expect(least).toBeLessThanOrEqual(real)
+        expect(most).toBeGreaterThanOrEqual(real)
       })
     )
   })
@@ -114,28 +115,26 @@ describe("the files of init", () => {
     ])
   })
 
-  it.effect.each([1, 3, 9, 10, 11, 64])(
-    "are valid for %i members at names, IPv4 and IPv6 addresses",
-    (count) =>
-      Effect.gen(function* () {
-        const hosts = ["db.example", "10.0.0.1", "[fd00::1]"]
-        const members = Array.from({ length: count }, (_, index) => member(`1.${index}0`, hosts[index % 3]))
-        const places = agentPlaces(members, 7480, isLocal)
-        const access = { username: 'a"#b', password_file: "/run/it's here: x" }
-        for (const own of places.slice(0, 3)) {
-          const config = yield* configFrom(
-            parse(configText({ cluster: "1", kind: "rqlite", access, places }, own)) as never
-          )
-          expect(config).toMatchObject({
-            node: { id: own.id },
-            backend: { ...access, url: own.url },
-            locality: { mode: "advise" }
-          })
-        }
-      })
+  it.each([1, 3, 9, 10, 11, 64])("are valid for %i members at names, IPv4 and IPv6 addresses", (count) =>
+    Effect.gen(function* () {
+      const hosts = ["db.example", "10.0.0.1", "[fd00::1]"]
+      const members = Array.from({ length: count }, (_, index) => member(`1.${index}0`, hosts[index % 3]))
+      const places = agentPlaces(members, 7480, isLocal)
+      const access = { username: 'a"#b', password_file: "/run/it's here: x" }
+      for (const own of places.slice(0, 3)) {
+        const config = yield* configFrom(
+          parse(configText({ cluster: "1", kind: "rqlite", access, places }, own)) as never
+        )
+        expect(config).toMatchObject({
+          node: { id: own.id },
+          backend: { ...access, url: own.url },
+          locality: { mode: "advise" }
+        })
+      }
+    }).pipe(Effect.runPromise)
   )
 
-  it.live("are written all or none, and overwrite nothing", () =>
+  it("are written all or none, and overwrite nothing", () =>
     Effect.gen(function* () {
       const folder = yield* temporaryFolder
       const file = (name: string) => ({ path: join(folder, name), text: "new" })
@@ -150,6 +149,5 @@ describe("the files of init", () => {
         expect(yield* Effect.flip(writeAll([file("first"), file(obstacle)]))).toMatchObject({ code })
       expect((yield* Effect.promise(() => readdir(folder))).toSorted()).toEqual(["link", "old"])
       expect(yield* Effect.promise(() => readFile(join(folder, "old"), "utf8"))).toBe("old")
-    })
-  )
+    }).pipe(Effect.scoped, Effect.runPromise))
 })

@@ -2,8 +2,8 @@ import { writeFile } from "node:fs/promises"
 import { join } from "node:path"
 
 import { NodeFileSystem } from "@effect/platform-node"
-import { expect, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
+import { expect, it } from "vitest"
 
 import { AgentFailed, defineFeature, onReload, withDefault } from "../../../src/compose.ts"
 import { makeReloader } from "../../../src/runtime/reload/makeReloader.ts"
@@ -17,7 +17,7 @@ const jobs = defineFeature({
   reloadable: ["jobs.target"]
 })
 
-it.live("a custom feature that refuses or throws keeps every other feature from changing", () =>
+it("a custom feature that refuses or throws keeps every other feature from changing", () =>
   Effect.gen(function* () {
     const file = join(yield* temporaryFolder, "coterie.yaml")
     const write = (text: string) => Effect.promise(() => writeFile(file, `cluster: c\njobs: { ${text} }`))
@@ -55,5 +55,4 @@ it.live("a custom feature that refuses or throws keeps every other feature from 
     yield* write("target: new")
     expect((yield* reloader.reload).changes).toEqual([{ key: "jobs.target", from: "old", to: "new" }])
     expect(steps).toEqual(["released", "released", "applied new", "released"])
-  }).pipe(Effect.provide(NodeFileSystem.layer))
-)
+  }).pipe(Effect.provide(NodeFileSystem.layer), Effect.scoped, Effect.runPromise))

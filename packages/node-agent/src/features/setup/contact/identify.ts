@@ -2,7 +2,7 @@
 import { connect, isIP, type Socket } from "node:net"
 import { connect as connectSecurely, type ConnectionOptions } from "node:tls"
 
-import { Duration, Effect } from "effect"
+import { Deferred, Duration, Effect, Latch } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { isEnough, question, recognize, type Server } from "../core/recognize.ts"
@@ -24,38 +24,44 @@ interface Call {
 
 const answerLengthMax = 262_144
 
-const listen = ({ host, port }: Target, { patience, request, tls }: Call) =>
-  Effect.callback<Heard>((resume) => {
-    const began = performance.now()
-    const socket: Socket = tls
-      ? connectSecurely({ host, port, ...tls, ...(isIP(host) === 0 && { servername: host }) })
-      : connect({ host, port })
-    let answer = ""
-    let isConnected = false
-    const timers = [setTimeout(() => end("ETIMEDOUT"), Duration.toMillis(patience))]
-    const hangUp = () => {
-      for (const timer of timers) clearTimeout(timer)
-      socket.destroy()
-    }
-    const end = (error?: string) => {
-      hangUp()
-      resume(Effect.succeed({ answer, error, isConnected }))
-    }
-    socket.setEncoding("utf8")
-    socket.on("connect", () => {
-      isConnected = true
-      // NATS speaks first, and would log our request as an error.
-      const greetingMillis = 100 + 2 * (performance.now() - began)
-      timers.push(setTimeout(() => socket.write(request), tls ? 0 : greetingMillis))
-    })
-    socket.on("data", (chunk: string) => {
-      answer += chunk
-      if (isEnough(answer) || answer.length > answerLengthMax) end()
-    })
-    socket.on("error", (error: NodeJS.ErrnoException) => end(error.code ?? error.message))
-    socket.on("close", () => end())
-    return Effect.sync(hangUp)
+const listen = Effect.fnUntraced(function* ({ host, port }: Target, { patience, request, tls }: Call) {
+  const socket = yield* Effect.acquireRelease(
+    Effect.sync((): Socket =>
+      tls
+        ? connectSecurely({ host, port, ...tls, ...(isIP(host) === 0 && { servername: host }) })
+        : connect({ host, port })
+    ),
+    (open) => Effect.sync(() => open.destroy())
+  )
+  const connected = Latch.makeUnsafe()
+  const ended = Deferred.makeUnsafe<string | undefined>()
+  const end = (error?: string) => void Deferred.doneUnsafe(ended, Effect.succeed(error))
+  let answer = ""
+  let isConnected = false
+  socket.setEncoding("utf8")
+  socket.on("connect", () => {
+    isConnected = true
+    connected.openUnsafe()
   })
+  socket.on("data", (chunk: string) => {
+    answer += chunk
+    if (isEnough(answer) || answer.length > answerLengthMax) end()
+  })
+  socket.on("error", (error: NodeJS.ErrnoException) => end(error.code ?? error.message))
+  socket.on("close", () => end())
+  yield* Effect.gen(function* () {
+    const [roundTrip] = yield* Effect.timed(connected.await)
+    // NATS speaks first, and would log our request as an error.
+    if (!tls) yield* Effect.sleep(100 + 2 * Duration.toMillis(roundTrip))
+    socket.write(request)
+  }).pipe(Effect.forkScoped)
+  const error = yield* Effect.timeoutOrElse(Deferred.await(ended), {
+    duration: patience,
+    orElse: () => Effect.succeed("ETIMEDOUT")
+  })
+  const heard: Heard = { answer, error, isConnected }
+  return heard
+}, Effect.scoped)
 
 /** A server that nothing identified, though it is there. */
 export interface Stranger {

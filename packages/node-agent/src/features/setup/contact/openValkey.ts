@@ -33,8 +33,9 @@ export const openValkey = Effect.fnUntraced(function* (contact: Contact) {
   return { parts, cluster, servers: Context.get(parts, ValkeyServers), shards }
 })
 
+const refused = (sentence: string) => new CliFailure({ code: exitCode.refused, detail: sentence })
+
 const explain = (contact: Contact, detail: string): CliFailure => {
-  const refused = (sentence: string) => new CliFailure({ code: exitCode.refused, detail: sentence })
   if (/NOAUTH|WRONGPASS/.test(detail)) return loginRefused(contact)
   if (/cluster support disabled|unknown command/i.test(detail))
     return refused(

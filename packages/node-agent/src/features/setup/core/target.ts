@@ -48,7 +48,7 @@ export const parseTarget = (text: string): Target | string => {
   if (name !== undefined && scheme === undefined)
     return `the URL must begin with one of ${[...schemes.keys()].join(", ")}; or give only HOST:PORT`
   const url = URL.parse(`tcp://${rest}`)
-  if (url === null || url.hostname === "" || url.port === "0" || !URL.canParse(`http://${url.host}`))
+  if (url === null || !isDialable(url))
     return "expected the address of one node, such as 10.0.0.1:4001, [fd00::1]:2379 or nats://10.0.0.1:4222"
   if (!/^\/?0?$/.test(url.pathname + url.search + url.hash)) return "the address must end after the port"
   const port = url.port === "" ? scheme?.port : Number(url.port)
@@ -63,6 +63,9 @@ export const parseTarget = (text: string): Target | string => {
     password: unescaped(password.join(":"))
   }
 }
+
+const isDialable = ({ host, hostname, port }: URL): boolean =>
+  hostname !== "" && port !== "0" && URL.canParse(`http://${host}`)
 
 const unescaped = (text: string | undefined): string | undefined => {
   if (text === undefined || text === "") return undefined

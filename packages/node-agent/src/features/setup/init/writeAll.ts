@@ -42,7 +42,11 @@ const createAll = async (files: ReadonlyArray<NewFile>): Promise<void> => {
       await mkdir(dirname(path), { recursive: true })
       const file = await open(path, "wx", isSecret ? 0o600 : 0o644)
       created.push(path)
-      await file.writeFile(text).finally(() => file.close())
+      try {
+        await file.writeFile(text)
+      } finally {
+        await file.close()
+      }
     }
   } catch (cause) {
     await Promise.allSettled(created.map((path) => rm(path)))
