@@ -204,6 +204,11 @@ it.skipIf(lacks("nats"))("NATS, also without a quorum", long, (context) =>
       yield* Effect.promise(async () => {
         await expectSentence([`nats://nobody:s3cr3t@${args[0]}`], 5, "refuses the login")
         await expectSentence([`127.0.0.1:${nodes[0].ports["cluster"]}`], 5, "give the port for clients")
+        await expectSentence(
+          [`${systemUser.username}:${systemUser.password}@${args[0]}`],
+          5,
+          "this account has no JetStream"
+        )
         await createStream(nodes[0].url, "ORDERS")
         const system = [
           "--system-username",

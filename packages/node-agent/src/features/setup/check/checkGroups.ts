@@ -32,6 +32,8 @@ export const checkGroups = (
   }
   const groups = views.map((view) => groupReport(view, distances))
   const unread = nodes.filter(({ problem }) => problem !== undefined)
+  const named = new Set(views.flatMap(({ replicas }) => replicas.map(({ id }) => id)))
+  const unlocated = [...named].filter((id) => !nodes.some(({ name }) => name === id))
   const isMute = groups.length === 0 && unread.length > 0
   return {
     problems: isMute
@@ -42,6 +44,9 @@ export const checkGroups = (
     notes: isMute ? [] : notesOn(views),
     unmeasured: [
       ...unread.map(({ name, problem, url }) => `${name} could not be read at ${url} (${problem?.detail})`),
+      ...(unlocated.length === 0 || contact.kind !== "nats"
+        ? []
+        : [`${fewOf(unlocated)}: no advertised address answers from here`]),
       ...(groups.some(({ gain, leader }) => leader !== undefined && gain.verdict === "unknown")
         ? [whyUnknown(contact)]
         : [])

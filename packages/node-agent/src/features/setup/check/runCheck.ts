@@ -5,7 +5,6 @@ import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { printReport } from "../../../cli/print/output.ts"
 import { plural } from "../../../core/listed.ts"
 import type { EngineFlags } from "../commands.ts"
-import { type Contact, loginRefused } from "../contact/Contact.ts"
 import { makeContact } from "../contact/makeContact.ts"
 import { surveyNodes } from "../contact/surveyGroups.ts"
 import { checkGroups } from "./checkGroups.ts"
@@ -17,7 +16,10 @@ import { describeCheck } from "./describeCheck.ts"
 export const runCheck = Effect.fnUntraced(
   function* (flags: EngineFlags) {
     const contact = yield* makeContact(flags)
-    const findings: Findings = yield* contact.kind === "valkey" ? checkValkey(contact) : findGroups(contact)
+    const findings: Findings =
+      contact.kind === "valkey"
+        ? yield* checkValkey(contact)
+        : checkGroups(contact, yield* surveyNodes(contact))
     const { length } = findings.problems
     const report: CheckReport = {
       schema: "check/v1",
@@ -34,9 +36,3 @@ export const runCheck = Effect.fnUntraced(
   // The report says what the drivers would log.
   Effect.provideService(References.MinimumLogLevel, "None")
 )
-
-const findGroups = Effect.fnUntraced(function* (contact: Contact) {
-  const nodes = yield* surveyNodes(contact)
-  if (nodes.every(({ problem }) => problem?.kind === "Unauthorized")) return yield* loginRefused(contact)
-  return checkGroups(contact, nodes)
-})

@@ -9,6 +9,8 @@ import type { Access } from "./readLogin.ts"
 export interface Contact {
   readonly kind: Kind
   readonly isSecure: boolean
+  /** The node's own name, if it greeted with it. */
+  readonly name: string | undefined
   /** host:port */
   readonly address: string
   /** Without a login. */

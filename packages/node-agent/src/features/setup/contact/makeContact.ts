@@ -22,16 +22,17 @@ export const makeContact = Effect.fnUntraced(function* (flags: EngineFlags) {
   // A server that hangs costs three requests.
   const patience = Duration.divideUnsafe(yield* Timeout, 4)
   const found = yield* identify(target, { patience, tls: yield* tlsOptions(given) })
-  const server =
+  const server: Server =
     found.kind === undefined ? yield* etcdOverGrpc(target, found, { access: given, patience }) : found
   const wrong = whyUnfit(target, server, given)
   if (wrong !== undefined)
     return yield* new CliFailure({ code: exitCode.refused, detail: `${target.address} ${wrong}` })
-  const { isSecure, kind } = server
+  const { isSecure, kind, name } = server
   const access = yield* accessFor(kind, given, target)
   return {
     kind,
     isSecure,
+    name,
     address: target.address,
     url: urlOf(kind, isSecure, target.address),
     access,

@@ -53,9 +53,14 @@ export const findNodes = Effect.fnUntraced(function* (contact: Contact) {
 })
 
 /** One sentence about a node that does not tell its state. */
-export const explainProblem = (contact: Contact, { detail, kind }: EngineProblem): CliFailure => {
+const explainProblem = (contact: Contact, { detail, kind }: EngineProblem): CliFailure => {
   if (kind === "Unauthorized") return loginRefused(contact)
   const engine = `${kindNames[contact.kind]} at ${contact.address}`
+  if (isWithoutJetStream({ detail, kind }))
+    return new CliFailure({
+      code: exitCode.refused,
+      detail: `this account has no JetStream on ${engine}; log in as a user of the account that has the streams`
+    })
   if (/certificate/i.test(detail))
     return new CliFailure({
       code: exitCode.refused,
@@ -72,16 +77,16 @@ export const explainProblem = (contact: Contact, { detail, kind }: EngineProblem
       })
 }
 
-/** Every node whose address is known. */
+/** Every node whose address is known. Fails with one sentence if the named node refuses, or shows no group and no other node does. */
 export const surveyNodes = Effect.fnUntraced(function* (contact: Contact) {
   const { driver, status, urls } = yield* findNodes(contact)
   const nodes = new Map(status === undefined ? urls : [[status.self, contact.url], ...urls])
+  const self = status?.self ?? contact.name
   const surveys = yield* Effect.forEach(
     nodes,
     Effect.fnUntraced(function* ([name, url]) {
       // The named node answers at the address that the operator gave, whatever it advertises.
-      if (name === status?.self || url === contact.url)
-        return yield* surveyNode(contact, driver, { name, url })
+      if (name === self || url === contact.url) return yield* surveyNode(contact, driver, { name, url })
       if (isDowngrade(contact.url, url))
         return unread(
           { name, url },
@@ -91,8 +96,18 @@ export const surveyNodes = Effect.fnUntraced(function* (contact: Contact) {
     }),
     { concurrency: 16 }
   )
+  const { problem } = surveys.find(({ name }) => name === self) ?? surveys[0] ?? {}
+  const isBlind = surveys.every(({ groups }) => groups.length === 0)
+  if (problem !== undefined && isBlind && !isWaitingForQuorum(contact, problem))
+    return yield* explainProblem(contact, problem)
   return surveys
 })
+
+/** Without a quorum, the servers of NATS answer and JetStream does not. */
+const isWaitingForQuorum = ({ kind }: Contact, problem: EngineProblem): boolean =>
+  kind === "nats" && ["TimedOut", "Unavailable"].includes(problem.kind) && !isWithoutJetStream(problem)
+
+const isWithoutJetStream = ({ detail }: EngineProblem): boolean => /not enabled/i.test(detail)
 
 type Named = Pick<NodeSurvey, "name" | "url">
 

@@ -9,6 +9,8 @@ export const question = (host?: string): string =>
 export interface Server {
   readonly kind: Kind
   readonly isSecure: boolean
+  /** The name with which NATS greets. */
+  readonly name?: string | undefined
   /** Why Coterie cannot work with it, as the end of a sentence that begins with its address. */
   readonly unfit?: string | undefined
 }
@@ -27,7 +29,8 @@ export const recognize = (answer: string, isSecure: boolean): Server | undefined
 /** NATS greets in plain text, and says whether TLS follows. */
 const recognizeNats = (greeting: string): Server => {
   const says = (flag: string) => greeting.includes(`"${flag}":true`)
-  const server = { kind: "nats", isSecure: says("tls_required") || says("tls_available") } as const
+  const [, name] = /"server_name":"([^"\\]+)"/.exec(greeting) ?? []
+  const server = { kind: "nats", name, isSecure: says("tls_required") || says("tls_available") } as const
   if (/"(gateway|leafnode_urls|route_pool_size|info_on_connect)":/.test(greeting))
     return {
       ...server,

@@ -5,7 +5,7 @@ import { Effect } from "effect"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { hostOf } from "../../../core/hostOf.ts"
 import { fewOf } from "../../../core/listed.ts"
-import { type Contact, loginRefused } from "../contact/Contact.ts"
+import type { Contact } from "../contact/Contact.ts"
 import { openValkey } from "../contact/openValkey.ts"
 import { findNodes, surveyNodes } from "../contact/surveyGroups.ts"
 import type { Member } from "../core/agentPlaces.ts"
@@ -59,8 +59,6 @@ const raftMembers = Effect.fnUntraced(function* (contact: Contact) {
 /** A server that is down shows only in the groups of the others. */
 const natsMembers = Effect.fnUntraced(function* (contact: Contact) {
   const nodes = yield* surveyNodes(contact)
-  const [problem] = nodes.flatMap((node) => node.problem ?? [])
-  if (problem?.kind === "Unauthorized") return yield* loginRefused(contact)
   const members = nodes.map(({ name, url }) => memberAt(name, url))
   const replicas = new Set(
     nodes.flatMap(({ groups }) => groups.flatMap(({ voters }) => voters.map(({ id }) => id)))

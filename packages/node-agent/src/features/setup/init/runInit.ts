@@ -73,6 +73,11 @@ export const runInit = Effect.fnUntraced(
               `only the first ${agentsMax} of ${members.length} members have an agent; more need SWIM (membership.seeds)`
             ]
           : []),
+        ...(kind === "nats" && access.system === undefined
+          ? [
+              `without the system account, init sees only the ${plural(members.length, "server")} that it can reach now; make sure that none is missing`
+            ]
+          : []),
         ...(kind === "valkey"
           ? ["the agents will turn on cluster-slot-stats-enabled on the servers (rebalancer.enableSlotStats)"]
           : [])
