@@ -12,6 +12,9 @@
 {{- if ne (toJson $config) (toJson (mustMergeOverwrite (deepCopy $config) $own)) }}
   {{- fail "config must not set cluster, node.stateFolder, membership.mode, membership.seeds, membership.keys_file, election.strategy, election.store or drain.deadline: the chart sets them" }}
 {{- end }}
+{{- if or (dig "node" "id" "" $config) (dig "peer" "listen" "" $config) (dig "api" "probes" "" $config) }}
+  {{- fail "config must not set node.id, peer.listen or api.probes: each pod has its own" }}
+{{- end }}
 apiVersion: v1
 kind: ConfigMap
 metadata:

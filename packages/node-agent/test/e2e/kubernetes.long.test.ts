@@ -78,6 +78,7 @@ describe.skipIf(!requireKubernetes(suite).available)("manifests for Kubernetes",
 
   it("refuse a misspelt value, and a key that the chart sets itself", async () => {
     await expect(helm("template --set=replica=2 prod")).rejects.toThrow("replica")
+    await expect(helm("template --set=config.node.id=n1 prod")).rejects.toThrow("each pod has its own")
     await expect(helm("template --set=config.cluster=other prod")).rejects.toThrow(
       "config must not set cluster"
     )
