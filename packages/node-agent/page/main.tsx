@@ -32,7 +32,7 @@ const useViews = (status: Status | undefined): ReadonlyArray<View> => {
   const isSteered = useSteering().data !== undefined
   if (status === undefined) return []
   const { backend, decided, decommission, locality, membership, valkey } = status
-  const underWay = (decided?.drained.length ?? 0) + (decommission?.leaving === undefined ? 0 : 1)
+  const underWay = new Set([decided?.drained ?? [], decommission?.leaving ?? []].flat()).size
   const views: ReadonlyArray<View> = [
     { name: "Overview", Content: Overview },
     { name: "Network", Content: Network, isThere: locality !== undefined || membership.mode === "swim" },

@@ -128,7 +128,7 @@ const Places = ({ group, status, store }: LeadersProps & { readonly group: Group
     <Card
       title={
         <>
-          Leader of <Name>{group.group}</Name>
+          Leader of group <Name>{group.group}</Name>
         </>
       }
       about={`${group.alive} of ${counted(group.replicas.filter(({ role }) => role !== "nonVoter").length, "voter")} answer, ${group.needed} needed`}

@@ -46,7 +46,7 @@ export const Nodes = ({ status }: { readonly status: Status }) => {
   return (
     <Card
       title="Nodes"
-      about={reading.data && `${whole(members.length)}${zones > 0 ? ` in ${counted(zones, "zone")}` : ""}`}
+      about={zones > 0 ? `${whole(members.length)} in ${counted(zones, "zone")}` : undefined}
       from={reading}
       actions={
         <>

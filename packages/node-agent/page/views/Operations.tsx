@@ -195,7 +195,7 @@ const NextSteps = ({
   readonly operation: Progress
 }) => (
   <>
-    {waitsFor !== undefined && <Note tone="info">Waiting: {sentence(waitsFor)}</Note>}
+    {waitsFor !== undefined && <Note tone="info">Waiting for {sentence(waitsFor)}</Note>}
     {blockers.map(({ problem, remedy }) => (
       <Note key={problem} tone="bad">
         {problem}: {sentence(remedy)}

@@ -87,7 +87,7 @@ const verdictOf = (
   const saving = millis((leader?.writeMs ?? 0) - (best?.writeMs ?? 0))
   return [
     "info",
-    `Healthy, but the leader of ${first.group} is far away: moving it would save ${saving} per write`
+    `Healthy, but the leader of group ${first.group} is far away: moving it would save ${saving} per write`
   ]
 }
 
