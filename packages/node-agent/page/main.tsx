@@ -127,19 +127,13 @@ const Upgraded = ({ version }: { readonly version: string }) =>
 /** Instead of the views, while there is no status. */
 const Closed = ({ failure }: { readonly failure: Failure | undefined }) => {
   if (failure === undefined) return <Empty>Loading…</Empty>
-  if (failure.status === 0) return null
+  // The frame's banner says that the agent does not answer.
+  if ([0, 500].includes(failure.status)) return null
   const hasToken = token.value !== ""
   const wantsToken = failure.status === 401 || hasToken
+  const unauthorized = hasToken ? "Your token is no longer accepted" : "This agent needs a token"
   return (
-    <Card
-      title={
-        wantsToken
-          ? hasToken
-            ? "Your token is no longer accepted"
-            : "This agent needs a token"
-          : "The agent refused"
-      }
-    >
+    <Card title={failure.status === 401 ? unauthorized : "The agent refused"}>
       <Note tone="info">{sentence(failure.message)}</Note>
       {wantsToken && (
         <p class="foot">

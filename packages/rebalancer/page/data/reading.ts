@@ -51,7 +51,7 @@ const refresh = async (source: Source): Promise<void> => {
     source.reading.value = { data: parse(text), atMs, staleAtMs }
   } catch (error) {
     const failure = failureOf(error)
-    source.restMs = failure.status === 404 ? 30_000 : 0
+    source.restMs = failure.status === 404 ? 10_000 : 0
     const isGone = [401, 403, 404].includes(failure.status)
     source.reading.value = isGone ? { failure } : { ...source.reading.peek(), failure }
   }
