@@ -156,6 +156,7 @@ const Dialogs = () => (
   </>
 )
 
+document.body.replaceChildren()
 render(
   <>
     <Page />

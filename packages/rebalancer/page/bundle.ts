@@ -15,6 +15,8 @@ export const bundlePage = async (folder: URL): Promise<BuiltPage> => {
   const { output } = await build({
     input: fileURLToPath(new URL("main.tsx", folder)),
     platform: "browser",
+    // The other packages may not have been built.
+    resolve: { conditionNames: ["@coterie/source", "browser", "import", "default"] },
     transform: { target: "es2023" },
     plugins: [
       {
@@ -29,7 +31,9 @@ export const bundlePage = async (folder: URL): Promise<BuiltPage> => {
     write: false,
     output: { format: "esm", minify: true, charset: "ascii", postBanner: credits }
   })
-  const [{ code, moduleIds }] = output
+  const [{ code, imports, moduleIds }] = output
+  if (imports.length > 0)
+    throw new Error(`the page imports ${imports.join(", ")}, which cannot be bundled for a browser`)
   return { script: code, style: moduleIds.flatMap((id) => sheets.get(id) ?? []).join("\n") }
 }
 

@@ -51,4 +51,5 @@ const Page = () => {
   )
 }
 
+document.body.replaceChildren()
 render(<Page />, document.body)

@@ -12,6 +12,10 @@ const nodesEnd = async (urls: ReadonlyArray<string>): Promise<boolean> => {
   return urls.length >= 5
 }
 
+/** What the agent of a well placed leader says, at first perhaps with noise in what it measured. */
+const staysWhereItIs =
+  /^([a-d]): stay: (?:no other voter is better|. would save [\d.]+ ms; a move needs at least [\d.]+ ms)$/
+
 describe("coterie dev --once", () => {
   it("moves the leader away from the far node, once, and writes no longer go there", async () => {
     await using dev = new DevProcess("--once", "--json")
@@ -33,7 +37,7 @@ describe("coterie dev --once", () => {
     assert.isBelow(after.boundedReadP50Millis ?? Infinity, 255)
     assert.isAtLeast(Math.min(...Object.values(before.rttRowMillis)), 255)
     assert.isBelow(Math.min(...Object.values(after.rttRowMillis)), 255)
-    assert.match(report.decisions.at(-1) ?? "", /^[a-d]: stay: no other voter is better$/)
+    assert.match(report.decisions.at(-1) ?? "", staysWhereItIs)
   })
 
   it("that is not done in time says why and exits with 1", async () => {
@@ -55,10 +59,6 @@ describe("coterie dev --once", () => {
     assert.deepStrictEqual(dev.stdout, [])
   })
 })
-
-/** What the agent of a well placed leader says, at first perhaps with noise in what it measured. */
-const staysWhereItIs =
-  /^([a-d]): stay: (?:no other voter is better|. would save [\d.]+ ms; a move needs at least [\d.]+ ms)$/
 
 describe("coterie dev, live", () => {
   it("with --membership heartbeat runs the agents on heartbeats", async () => {
