@@ -11,11 +11,8 @@ keysSecret: ""
 secrets: []
 
 # Keys of coterie.yaml: see docs/configuration.md. The chart sets the cluster's name, the addresses, the
-# membership, the store and drain.deadline.
-config:
-  election:
-    # Nobody leads for this long after a crash. An API server that pauses for longer ends the leadership.
-    lease: 15s
+# membership, the store and drain.deadline. Here election.lease is 15s by default.
+config: {}
 
 # How long an agent may take to stop. The pod's grace period is 5 s longer.
 stopSeconds: 25

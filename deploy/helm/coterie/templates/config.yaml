@@ -8,7 +8,7 @@
   "election" (dict "strategy" "lease" "store" "kubernetes:")
   "drain" (dict "deadline" (printf "%ds" (int .Values.stopSeconds)))
 }}
-{{- $config := mustMergeOverwrite (deepCopy $own) (deepCopy .Values.config) }}
+{{- $config := mustMergeOverwrite (dict "election" (dict "lease" "15s")) (deepCopy $own) (deepCopy (.Values.config | default dict)) }}
 {{- if ne (toJson $config) (toJson (mustMergeOverwrite (deepCopy $config) $own)) }}
   {{- fail "config must not set cluster, node.stateFolder, membership.mode, membership.seeds, membership.keys_file, election.strategy, election.store or drain.deadline: the chart sets them" }}
 {{- end }}

@@ -44,7 +44,7 @@ spec:
             - { name: peer-udp, containerPort: 7481, protocol: UDP }
             - { name: probes, containerPort: 7482 }
             # On loopback unless config.api opens it.
-            - { name: ops, containerPort: 7480 }
+            - { name: ops, containerPort: {{ .Values.config | default dict | dig "api" "ops" ":7480" | regexFind "[0-9]+$" }} }
           # Not /health/startup: an agent that the others refuse should stay up, not ready, and say why.
           startupProbe:
             httpGet: { path: /health/live, port: probes }

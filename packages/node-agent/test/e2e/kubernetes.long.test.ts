@@ -76,6 +76,14 @@ describe.skipIf(!requireKubernetes(suite).available)("manifests for Kubernetes",
     )
   })
 
+  it("keep the lease of 15 s without any config, and name the port that config opens", async () => {
+    assert.include(await helm("template --set=config=null prod"), "lease: 15s")
+    assert.include(
+      await helm("template --set=config.api.ops=0.0.0.0:9000 prod"),
+      "name: ops, containerPort: 9000"
+    )
+  })
+
   it("refuse a misspelt value, and a key that the chart sets itself", async () => {
     await expect(helm("template --set=replica=2 prod")).rejects.toThrow("replica")
     await expect(helm("template --set=config.node.id=n1 prod")).rejects.toThrow("each pod has its own")
