@@ -59,6 +59,7 @@ const expectSentence = async (args: ReadonlyArray<string>, code: number, sentenc
 
 interface Agent {
   readonly id: string
+  readonly url: string
   readonly edit: (change: (text: string) => string) => Promise<void>
   readonly coterie: (...words: ReadonlyArray<string>) => Promise<Ended>
   /** Waits until the answer of the route matches. */
@@ -96,7 +97,7 @@ const initAndStart = async (args: ReadonlyArray<string>): Promise<{ agents: Agen
           () => get(path),
           (text) => pattern.test(text)
         )
-      return { id, edit, coterie, shows, hangUp: () => running.child.kill("SIGHUP") }
+      return { id, url, edit, coterie, shows, hangUp: () => running.child.kill("SIGHUP") }
     })
   )
   for (const { shows } of agents) await shows("/v1/status", /"status": ?"ok"/)
@@ -184,7 +185,9 @@ it.skipIf(lacks("etcd"))("etcd, also with a member that is down", long, (context
       yield* Effect.promise(async () => {
         await expectSentence([`redis://${addressOf(nodes[0])}`], 5, "is etcd, not Valkey or Redis")
         await expectSentence([`https://admin:s3cr3t@${addressOf(nodes[0])}`], 5, "does not offer TLS")
-        await adviseThenAct((await initAndStart(args)).agents, args)
+        const { agents } = await initAndStart(args)
+        await expectSentence([agents[0].url], 5, "is a Coterie agent")
+        await adviseThenAct(agents, args)
       })
       yield* nodes[2].kill
       const { unmeasured } = yield* Effect.promise(() =>
@@ -333,7 +336,7 @@ it("a closed port, a server that hangs and a server of another kind get one sent
     expectSentence(
       [await listen((socket) => socket.end("SSH-2.0-OpenSSH_9.2\r\n"))],
       5,
-      "is not the client port of"
+      "is not a client port of"
     )
   ])
   expect(received).not.toMatch(/s3cr3t|authorization/i)

@@ -61,7 +61,7 @@ describe("a reload", () => {
     expect(stderr).toMatch(/coterie\.yaml:\d+:\d+.*locality\.mode/)
     expect(await agent.read(StatusReport, "/v1/status")).toMatchObject({
       status: "degraded",
-      problems: [expect.stringMatching(/^the last reload failed.*locality\.mode/)]
+      problems: [expect.stringMatching(/^the last reload of agent n1 failed.*locality\.mode/)]
     })
     expect(await metric()).toBe("0")
     expect(await agent.text("/v1/events/recent")).toContain("ReloadFailed")

@@ -42,8 +42,8 @@ const unchanged = "the previous configuration stays in use"
 const summary = ({ problems: [first = "", ...others] }: ReloadFailed): string =>
   others.length === 0 ? first : `${first} (and ${others.length} more)`
 
-const problemOf = (failure: ReloadFailed): string =>
-  `the last reload failed, and ${unchanged} until coterie reload succeeds: ${summary(failure)}`
+const problemOf = (node: string, failure: ReloadFailed): string =>
+  `the last reload of agent ${node} failed, and ${unchanged} until coterie reload succeeds: ${summary(failure)}`
 
 /** Serves `/v1/reload`, and shows a failed reload in the status. */
 export const serveReload = Effect.gen(function* () {
@@ -54,7 +54,9 @@ export const serveReload = Effect.gen(function* () {
   const scope = yield* Effect.scope
   yield* Metric.update(lastReloadSuccessful, 1)
   yield* (yield* Status).reportProblems("reload", {
-    read: Effect.map(reloader.lastFailure, (failure) => ({ problems: failure ? [problemOf(failure)] : [] }))
+    read: Effect.map(reloader.lastFailure, (failure) => ({
+      problems: failure ? [problemOf(node.id, failure)] : []
+    }))
   })
   yield* serve(ReloadGroup, {
     reload: () =>

@@ -10,10 +10,7 @@ import { boundsOf, type Distances, findGain, writeTime } from "../core/gain.ts"
 import type { Findings } from "./CheckReport.ts"
 
 /** The groups, their problems, and what could not be measured. */
-export const checkGroups = (
-  contact: Pick<Contact, "access" | "kind">,
-  nodes: ReadonlyArray<NodeSurvey>
-): Findings => {
+export const checkGroups = (contact: Contact, nodes: ReadonlyArray<NodeSurvey>): Findings => {
   const sights = nodes.map(({ groups, name }) => ({
     agent: name,
     seenAtMillis: 0,
@@ -41,7 +38,7 @@ export const checkGroups = (
           `JetStream does not answer on ${fewOf(unread.map(({ name }) => name))}, probably for lack of a quorum: start the other servers`
         ]
       : judgeGroups(views),
-    notes: isMute ? [] : notesOn(views),
+    notes: isMute ? [] : [...notesOn(views), ...peerPortNotes(contact, views)],
     unmeasured: [
       ...unread.map(({ name, problem, url }) => `${name} could not be read at ${url} (${problem?.detail})`),
       ...(unlocated.length === 0 || contact.kind !== "nats"
@@ -125,6 +122,12 @@ const notesOn = (views: ReadonlyArray<GroupView>): ReadonlyArray<string> => {
     ? ["there is only one voter, so leadership has nowhere to go; Coterie helps from three voters on"]
     : []
 }
+
+/** etcd answers some requests at its peer port too. */
+const peerPortNotes = ({ address, kind }: Contact, views: ReadonlyArray<GroupView>): ReadonlyArray<string> =>
+  kind === "etcd" && views.some(({ replicas }) => replicas.some((replica) => replica.address === address))
+    ? [`${address} is the port for etcd's peers; clients and agents use another one, usually 2379`]
+    : []
 
 const whyUnknown = ({ access, kind }: Pick<Contact, "access" | "kind">): string => {
   const sooner =

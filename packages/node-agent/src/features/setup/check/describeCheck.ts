@@ -30,7 +30,9 @@ export const describeCheck = (report: CheckReport, paint: Paint): ReadonlyArray<
       ...unmeasured.map((sentence) => `${paint.weak("not measured:")} ${printable(sentence)}`)
     ]
   ]
-  return paragraphs
+  const next =
+    status === "ok" ? [`Next: coterie init ${url}, with the same login, writes the agents' files.`] : []
+  return [...paragraphs, next]
     .filter((lines) => lines.length > 0)
     .flatMap((lines, index) => (index === 0 ? lines : [""].concat(lines)))
 }
@@ -41,7 +43,7 @@ const isTroubled = ({ leader, replicas }: Group): boolean =>
 
 const groupTable = (groups: ReadonlyArray<Group>, paint: Paint): ReadonlyArray<string> => [
   ...tableLines(
-    ["GROUP", "REPLICA", "ROLE", "ANSWERS", "POSITION", "LAG", "FROM HERE", "WRITE", "VERSION"].map(
+    ["GROUP", "REPLICA", "ROLE", "ANSWERS", "POSITION", "LAG", "FROM HERE", "WRITE IF IT LED", "VERSION"].map(
       paint.strong
     ),
     groups

@@ -118,11 +118,12 @@ const explainTls = ({ address }: Target, code = ""): string | undefined => {
     : undefined
 }
 
-const explainStranger = ({ address }: Target, attempts: ReadonlyArray<Heard>): CliFailure =>
-  attempts.every(({ answer, error }) => answer === "" && error === "ETIMEDOUT")
+const explainStranger = ({ address }: Target, attempts: ReadonlyArray<Heard>): CliFailure => {
+  if (attempts.some(({ answer }) => answer.includes("/openapi.json lists them")))
+    return refused(`${address} is a Coterie agent, not an engine; use coterie status --endpoint ${address}`)
+  return attempts.every(({ answer, error }) => answer === "" && error === "ETIMEDOUT")
     ? unreachable(
         `${address} accepts connections but does not answer; check whether its process hangs, or raise --timeout`
       )
-    : refused(
-        `the server at ${address} is not the client port of rqlite, etcd, NATS, Valkey or Redis; ${usualPorts}`
-      )
+    : refused(`${address} is not a client port of rqlite, etcd, NATS, Valkey or Redis; ${usualPorts}`)
+}
