@@ -59,8 +59,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The agent at {{ $labels.instance }} refused its changed configuration, and runs with the old one."
-          command: coterie status
+          summary: "The agent at {{ $labels.instance }} refused its changed configuration, and runs with the old one. Only that agent knows why."
+          command: "coterie status --endpoint {{ $labels.instance }}"
 
       - alert: CoterieLogLinesDropped
         expr: increase(coterie_log_dropped_lines_total[15m]) > 0

@@ -68,7 +68,10 @@ describe.skipIf(!gates.every(({ available }) => available))("the shipped alerts 
     assert.lengthOf(commands, alertNames.length)
     const [port] = await freePorts(1)
     for (const command of new Set(commands.filter((each) => each.startsWith("coterie ")))) {
-      const [, ...words] = command.replaceAll(/{{.*?}}/g, "name").split(" ")
+      const [, ...words] = command
+        .replace(/ --endpoint .*/, "")
+        .replaceAll(/{{.*?}}/g, "name")
+        .split(" ")
       const { status } = spawnSync(process.execPath, [bin, ...words, "--endpoint", `127.0.0.1:${port}`])
       assert.strictEqual(status, 3, `${command} should get as far as asking the agent`)
     }
