@@ -360,7 +360,7 @@ describe("LeaseElection", () => {
       b.fault({ _tag: "None" })
       yield* TestClock.adjust("20 seconds")
       assert.deepStrictEqual(logged, [
-        "Warn: calls to the lease store are failing, so this node cannot lead",
+        "Warn: calls to the lease store are failing, so this node cannot take or renew the lease",
         "Info: this node no longer leads",
         "Info: the lease store answers again",
         "Info: this node leads"

@@ -101,7 +101,7 @@ describe("a process that leads", () => {
         const { node, url } = yield* startPostgres()
         yield* node.kill
         const leader = yield* start(url)
-        yield* leader.prints("so this node cannot lead")
+        yield* leader.prints("so this node cannot take or renew the lease")
         yield* node.restart
         yield* leader.prints("leads with token 1")
       }).pipe(Effect.scoped)

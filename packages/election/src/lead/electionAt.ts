@@ -61,5 +61,5 @@ const choose = (options: typeof Options.Type): Effect.Effect<Layer.Layer<Electio
     name,
     ...(lease === undefined ? {} : { ttl: lease })
   })
-  return Effect.map(openStore(store), (opened) => Layer.provide(election, opened))
+  return Effect.map(openStore(store, lease), (opened) => Layer.provide(election, opened))
 }

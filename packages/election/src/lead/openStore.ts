@@ -13,15 +13,21 @@ export const isKubernetes = (name: string | undefined): boolean => name?.startsW
 /** The default lease in Kubernetes, as in its own controllers: API servers pause for longer than databases. */
 export const kubernetesLease = Duration.seconds(15)
 
-/** The store of this name; a defect where its package is not installed. */
-export const openStore = (name: string): Effect.Effect<Layer.Layer<LeaseStore, LeaseStoreError>> =>
+/** The store of this name; a defect where its package is not installed. In Kubernetes, a call may take a third of `lease`, and 5 s at least. */
+export const openStore = (
+  name: string,
+  lease: Duration.Duration = kubernetesLease
+): Effect.Effect<Layer.Layer<LeaseStore, LeaseStoreError>> =>
   Effect.promise(async () => {
     const [, kind, place = ""] = storeName.exec(name) ?? []
     if (kind === "sqlite") return (await import("../store/sqlite.ts")).layerSqlite({ path: place })
     if (kind === "rqlite") return (await import("../store/rqlite.ts")).layerRqlite({ urls: urlsIn(place) })
     if (kind === "etcd") return (await import("../store/etcd.ts")).layerEtcd({ urls: urlsIn(place) })
     if (kind === "kubernetes")
-      return (await import("../store/kubernetes.ts")).layerKubernetes(accessIn(place))
+      return (await import("../store/kubernetes.ts")).layerKubernetes({
+        ...accessIn(place),
+        timeout: Math.max(5000, Math.round(Duration.toMillis(lease) / 3))
+      })
     return (await importPostgres()).layerPostgres({ url: Redacted.make(name) })
   })
 

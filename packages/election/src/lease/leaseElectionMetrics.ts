@@ -17,9 +17,12 @@ export const makeStoreReporter = () => {
     if (problem === before) return
     yield* error === undefined
       ? Effect.logInfo("the lease store answers again")
-      : Effect.logWarning("calls to the lease store are failing, so this node cannot lead", {
-          reason: error.message
-        })
+      : Effect.logWarning(
+          "calls to the lease store are failing, so this node cannot take or renew the lease",
+          {
+            reason: error.message
+          }
+        )
   })
 }
 

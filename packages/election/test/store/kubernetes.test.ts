@@ -8,11 +8,13 @@ import { join } from "node:path"
 import { monotonicMillis } from "@coterie/membership"
 import { selfSigned } from "@coterie/tools-engines"
 import { assert, it } from "@effect/vitest"
-import { Context, Effect, Layer } from "effect"
+import { Context, Duration, Effect, Fiber, Layer } from "effect"
+import { TestClock } from "effect/testing"
 import { afterEach, beforeEach, expect, vi } from "vitest"
 
 import { LeaseStore } from "../../src/index.ts"
 import { lead } from "../../src/lead.ts"
+import { openStore } from "../../src/lead/openStore.ts"
 import { layerKubernetes } from "../../src/store/kubernetes.ts"
 import { close, listen } from "../../src/testing/fakeServer.ts"
 import { temporaryFolder } from "../support/temporaryFolder.ts"
@@ -59,6 +61,25 @@ it.live("after 429 the store is unavailable, and sends nothing for as long as Re
     assert.include(message, "429: Too many requests")
     yield* Effect.flip(store.read("jobs"))
     assert.isAbove((yield* monotonicMillis) - startMillis, 900)
+  })
+)
+
+it.effect("a longer lease gives a slow API server more time", () =>
+  Effect.gen(function* () {
+    const asked = Promise.withResolvers<unknown>()
+    const port = yield* portOf(createServer(asked.resolve))
+    const store = yield* openStore(`kubernetes:http://127.0.0.1:${port}?namespace=test`, Duration.seconds(45))
+    const reading = yield* Effect.forkChild(
+      Effect.flip(
+        Effect.provide(
+          LeaseStore.use((opened) => opened.read("jobs")),
+          store
+        )
+      )
+    )
+    yield* Effect.promise(() => asked.promise)
+    yield* TestClock.adjust("15 seconds")
+    assert.include((yield* Fiber.join(reading)).message, "no answer within 15000 ms")
   })
 )
 

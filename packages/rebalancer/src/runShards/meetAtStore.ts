@@ -58,7 +58,7 @@ export const meetAtStore = (meeting: StoreMeeting) =>
         Layer.provide(Layer.succeed(SwimTransport, transport))
       )
     })
-  ).pipe(Layer.provide(Layer.unwrap(openStore(meeting.store))))
+  ).pipe(Layer.provide(Layer.unwrap(openStore(meeting.store, meeting.lease))))
 
 const ports = sharedByProcess<(cluster: string) => SwimTransport["Service"]>()
 

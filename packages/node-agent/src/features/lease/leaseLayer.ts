@@ -62,7 +62,7 @@ const storeLayer = ({ election }: LeaseConfig) => {
   const address = storeOf(election)
   const problem = addressProblem(address)
   if (problem !== undefined) return unusable(problem)
-  return Layer.catchCause(Layer.unwrap(openStore(address)), (cause) => {
+  return Layer.catchCause(Layer.unwrap(openStore(address, election.lease)), (cause) => {
     const error = Cause.squash(cause)
     return unusable(error instanceof Error ? error.message : String(error))
   })
