@@ -38,6 +38,8 @@ tests:
         values: 0x9
       - series: 'up{job="other", instance="n1"}'
         values: 0x9
+      - series: 'up{job="a", instance="n1"}'
+        values: 1x9
     promql_expr_test:
       - expr: *firing
         eval_time: 4m
@@ -59,6 +61,7 @@ tests:
         eval_time: 2h
         exp_samples:
           - { labels: '{alertname="CoterieTargetDown", job="a"}', value: 1 }
+          - { labels: '{alertname="CoterieAllTargetsDown", job="a"}', value: 1 }
 
   - name: a hand-over between two scrapes is not two leaders
     interval: 1m

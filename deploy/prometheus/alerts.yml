@@ -31,8 +31,17 @@ groups:
           summary: "The nodes of {{ $labels.job }} differ in their voters, strategy or lease."
           command: coterie why leader
 
+      - alert: CoterieAllTargetsDown
+        # No other critical rule can fire then. A job counts as Coterie's for a week after its last metric.
+        expr: max by (job) (up) == 0 and on (job) last_over_time(coterie_membership_members{state="alive"}[7d])
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "Prometheus can scrape no process of {{ $labels.job }}."
+          command: coterie status
+
       - alert: CoterieTargetDown
-        expr: up == 0 and on (job) last_over_time(coterie_membership_members{state="alive"}[1d])
+        expr: up == 0 and on (job) last_over_time(coterie_membership_members{state="alive"}[7d])
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -1,4 +1,4 @@
-/** `npm run trial:alerts [-- --job leaders|slots|shards] [--only TEXT]`: the shipped alerts and dashboard against real faults; needs root and ip netns. */
+/** `npm run trial:alerts [-- --job leaders|slots|shards] [--only PATTERN]`: the shipped alerts and dashboard against real faults; needs root and ip netns. */
 import { parseArgs } from "node:util"
 
 import { Effect } from "effect"
@@ -17,7 +17,7 @@ if (chosen.length === 0) {
 const reports = await Effect.gen(function* () {
   const bin = yield* bundleAgent
   const trials = chosen.map(([, start]) =>
-    Effect.scoped(Effect.flatMap(start(bin), (cluster) => runAlertsTrial(cluster, only ?? "")))
+    Effect.scoped(Effect.flatMap(start(bin), (cluster) => runAlertsTrial(cluster, new RegExp(only ?? ""))))
   )
   return yield* Effect.all(trials, { concurrency: "unbounded" })
 }).pipe(Effect.scoped, Effect.runPromise)

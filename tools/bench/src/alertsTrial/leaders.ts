@@ -67,7 +67,7 @@ export const startLeaders = Effect.fnUntraced(function* (bin: string) {
       alerts: ["CoterieDrainStuck"],
       cause: Effect.andThen(lead("n1"), during(drain(n1, "POST"), drain(n1, "DELETE")))
     },
-    ...agentFaults(n2, n3)
+    ...agentFaults(n1, n2, n3)
   ]
   return {
     targets: places.map(({ ops }) => ops),
@@ -76,7 +76,7 @@ export const startLeaders = Effect.fnUntraced(function* (bin: string) {
   } satisfies Cluster
 })
 
-const agentFaults = (n2: Agent, n3: Agent): ReadonlyArray<Fault> => [
+const agentFaults = (n1: Agent, n2: Agent, n3: Agent): ReadonlyArray<Fault> => [
   {
     name: "an agent is killed",
     alerts: ["CoterieTargetDown", "CoterieMemberDead"],
@@ -86,6 +86,15 @@ const agentFaults = (n2: Agent, n3: Agent): ReadonlyArray<Fault> => [
     name: "two agents are killed",
     alerts: ["CoterieNoLeader"],
     cause: during(Effect.all([n2.kill, n3.kill]), Effect.all([n2.start(), n3.start()], { concurrency: 2 }))
+  },
+  {
+    name: "all agents are killed",
+    alerts: ["CoterieAllTargetsDown"],
+    mayFire: ["CoterieNoLeader"],
+    cause: during(
+      Effect.all([n1.kill, n2.kill, n3.kill]),
+      Effect.all([n1.start(), n2.start(), n3.start()], { concurrency: 3 })
+    )
   },
   {
     name: "an agent is its own only voter",

@@ -34,8 +34,8 @@ export const awaitAlerts = ({ alerts }: Monitor, fault: Fault): Effect.Effect<vo
     }
   )
 
-/** Runs the steps whose names contain `only`. An alert that does not fire, or does not end, is a defect. */
-export const runAlertsTrial = Effect.fnUntraced(function* (cluster: Cluster, only: string) {
+/** Runs the steps whose names match `only`. An alert that does not fire, or does not end, is a defect. */
+export const runAlertsTrial = Effect.fnUntraced(function* (cluster: Cluster, only: RegExp) {
   const monitor = yield* startMonitor(cluster.targets, scale)
   const broken: Array<string> = []
   const fired: Array<string> = []
@@ -45,7 +45,7 @@ export const runAlertsTrial = Effect.fnUntraced(function* (cluster: Cluster, onl
     "a healthy cluster": Effect.as(Effect.sleep(`${scale.secondsMax + 5} seconds`), []),
     "a rolling restart": cluster.rollingRestart
   }
-  for (const [name, step] of Object.entries(calmSteps).filter(([each]) => each.includes(only))) {
+  for (const [name, step] of Object.entries(calmSteps).filter(([each]) => only.test(each))) {
     const sinceMillis = Date.now()
     broken.push(...(yield* step))
     yield* awaitQuiet(monitor)
@@ -54,7 +54,7 @@ export const runAlertsTrial = Effect.fnUntraced(function* (cluster: Cluster, onl
     yield* say(`${name}: ${alerts.join(", ") || "no alert"}`)
   }
 
-  for (const fault of cluster.faults.filter(({ name }) => name.includes(only))) {
+  for (const fault of cluster.faults.filter(({ name }) => only.test(name))) {
     const sinceMillis = Date.now()
     yield* Effect.scoped(Effect.andThen(fault.cause, awaitAlerts(monitor, fault)))
     yield* awaitQuiet(monitor)
