@@ -98,12 +98,7 @@ const Tools = ({ status }: { readonly status: Status }) => {
   return (
     <>
       {useSteering().data !== undefined && (
-        <Propose
-          change={isPaused ? resume : pause}
-          name={isPaused ? "Resume automatic moves" : "Pause automatic moves"}
-        >
-          {isPaused ? "Resume" : "Pause"}
-        </Propose>
+        <Propose change={isPaused ? resume : pause}>{isPaused ? "Resume moves" : "Pause moves"}</Propose>
       )}
       {token.value === "" ? (
         whyReadOnly() !== undefined && <button onClick={() => (isSigningIn.value = true)}>Sign in</button>

@@ -4,7 +4,6 @@ import { render } from "preact"
 import type { ShardsReport } from "../src/api/ShardsApi.ts"
 import { useReading } from "./data/reading.ts"
 import { Card, Empty } from "./parts/Card.tsx"
-import { counted, sum } from "./parts/format.ts"
 import { Frame, Guarded } from "./parts/Frame.tsx"
 import { Verdict } from "./parts/Verdict.tsx"
 import { Space, troublesOf } from "./shards/Space.tsx"
@@ -15,14 +14,16 @@ const Page = () => {
   const troubles = spaces.flatMap(troublesOf).length
   const isCoordinated = shards.failure === undefined || shards.failure.status === 0
   const isSettled = spaces.every((space) => space.isSettled)
-  const processes = new Set(spaces.flatMap((space) => space.processes.map(({ node }) => node)))
   const [tone, headline] = !isCoordinated
     ? (["warn", "No coordinator answers"] as const)
     : troubles > 0
-      ? (["warn", counted(troubles, "problem")] as const)
+      ? ([
+          "warn",
+          troubles === 1 ? "1 problem needs attention" : `${troubles} problems need attention`
+        ] as const)
       : isSettled
         ? (["good", "Every shard has an owner"] as const)
-        : (["info", "Shards are finding their places"] as const)
+        : (["info", "Shards are being assigned"] as const)
   return (
     <Frame
       subject="shards"
@@ -39,7 +40,7 @@ const Page = () => {
           <Verdict
             tone={tone}
             headline={headline}
-            facts={`${counted(sum(spaces.map((space) => space.shards)), "shard")} on ${counted(processes.size, "process", "processes")} · read-only`}
+            facts="This page is read-only. Any process of the program shows the same."
             problems={[]}
           />
         )}

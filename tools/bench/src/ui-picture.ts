@@ -36,7 +36,7 @@ const takePicture = Effect.gen(function* () {
     await page.getByText("is far away").waitFor({ timeout: 120_000 })
     // The chart needs some seconds of writes on either side of the hand-over.
     await page.waitForTimeout(12_000)
-    await page.getByRole("button", { name: "Hand over to a" }).click()
+    await page.getByRole("button", { name: "Make leader: a" }).click()
     await page.getByRole("dialog").getByRole("button", { name: "Hand over" }).click()
     await page.getByText("The cluster is healthy").waitFor()
     await page.waitForTimeout(16_000)

@@ -125,13 +125,16 @@ export const drain = (node: string): Change => ({
   verb: "Drain",
   preview: async () => {
     const report = await ask<NodeDrainReport>(drainPath(node))
+    const moving = report.holds.filter(({ stays }) => stays === undefined)
+    const staying = report.holds.filter(({ stays }) => stays !== undefined)
     return {
       effects: (
         <>
           <p>
-            {report.holds.length === 0
-              ? `Nothing is on ${node} now.`
-              : `This moves ${describeHolds(report.holds)} to other nodes.`}{" "}
+            {moving.length === 0
+              ? `Nothing on ${node} will move.`
+              : `This moves ${describeHolds(moving)} to other nodes.`}{" "}
+            {staying.length > 0 && `It cannot move ${describeHolds(staying)}. `}
             The node gets no work until you undrain it.
           </p>
           <DrainNotes report={report} />

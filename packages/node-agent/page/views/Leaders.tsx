@@ -182,7 +182,7 @@ const placeColumns = (
     replica === leader ? (isFar ? "warn" : "info") : isAdvised(replica) ? "good" : "idle"
   return [
     {
-      title: "Place",
+      title: "Node",
       cell: (replica) => (
         <>
           <Name>{nameOf(replica)}</Name>
@@ -212,10 +212,10 @@ const placeColumns = (
         mayLead(replica) && (
           <Propose
             change={handOver(group, replica, agentsAct)}
-            name={`Hand over to ${nameOf(replica)}`}
+            name={`Make leader: ${nameOf(replica)}`}
             isPrimary={isAdvised(replica)}
           >
-            Hand over
+            Make leader
           </Propose>
         )
     }

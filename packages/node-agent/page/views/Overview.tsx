@@ -1,5 +1,5 @@
 /** The verdict, the leaders' places, and the nodes. */
-import { placementOf } from "../cluster/placement.ts"
+import { nameOf, placementOf } from "../cluster/placement.ts"
 import { type Group, type Status, useShards, useStore } from "../cluster/readings.ts"
 import {
   counted,
@@ -23,11 +23,7 @@ export const Overview = ({ status }: { readonly status: Status }) => {
   const store = useStore()
   const groups = store.data?.groups ?? []
   const problems = [...status.problems, ...(useShards().data?.spaces.flatMap(troublesOf) ?? [])]
-  const [tone, headline] = verdictOf(
-    status,
-    problems.length,
-    groups.filter((group) => placementOf(group).isFar)
-  )
+  const [tone, headline] = alarmOf(status, problems.length, groups) ?? calmVerdictOf(status, groups)
   const leaders = (groups.length > 0 || status.backend !== undefined) && (
     <Leaders status={status} store={store} />
   )
@@ -69,25 +65,41 @@ export const Paused = ({ until }: { readonly until: string }) => (
   </Note>
 )
 
-const verdictOf = (
+type Headline = readonly [Tone, string]
+
+/** Undefined while nothing is wrong. */
+const alarmOf = (
   { node, status }: Status,
   problems: number,
-  far: ReadonlyArray<Group>
-): readonly [Tone, string] => {
+  groups: ReadonlyArray<Group>
+): Headline | undefined => {
   if (status === "failed") return ["bad", `The agent on ${node} has failed`]
   if (status === "starting") return ["info", `The agent on ${node} is starting`]
-  if (problems > 0)
-    return ["warn", `${counted(problems, "problem")} ${problems === 1 ? "needs" : "need"} attention`]
-  if (status === "draining") return ["info", `${node} is draining, and the cluster is healthy`]
-  const [first] = far
-  if (first === undefined) return ["good", "The cluster is healthy"]
-  if (far.length > 1)
-    return ["info", `Healthy, but ${whole(far.length)} leaders are far from their best places`]
-  const { best, leader } = placementOf(first)
-  const saving = millis((leader?.writeMs ?? 0) - (best?.writeMs ?? 0))
+  if (problems === 0) return undefined
+  const [stopped, ...others] = groups.filter(({ alive, needed }) => alive < needed)
+  if (stopped === undefined)
+    return [
+      "warn",
+      problems === 1 ? "1 problem needs attention" : `${whole(problems)} problems need attention`
+    ]
+  const which = others.length === 0 ? `Group ${stopped.group} has` : `${whole(others.length + 1)} groups have`
+  return ["bad", `${which} no quorum, so writes fail`]
+}
+
+const calmVerdictOf = ({ node, status }: Status, groups: ReadonlyArray<Group>): Headline => {
+  const placed = groups.map((group) => Object.assign(placementOf(group), { name: group.group }))
+  const held = placed.find(({ leader }) => leader?.draining === true)
+  if (held?.leader !== undefined)
+    return ["warn", `Node ${nameOf(held.leader)} is draining, but still leads group ${held.name}`]
+  if (status === "draining") return ["info", `Node ${node} is draining, and the cluster is healthy`]
+  const [far, ...others] = placed.filter(({ isFar }) => isFar)
+  if (far === undefined) return ["good", "The cluster is healthy"]
+  if (others.length > 0)
+    return ["info", `Healthy, but ${whole(others.length + 1)} leaders are far from their best places`]
+  const saving = millis((far.leader?.writeMs ?? 0) - (far.best?.writeMs ?? 0))
   return [
     "info",
-    `Healthy, but the leader of group ${first.group} is far away: moving it would save ${saving} per write`
+    `Healthy, but the leader of group ${far.name} is far away: moving it would save ${saving} per write`
   ]
 }
 
@@ -100,7 +112,7 @@ const factsOf = ({
   version
 }: Status): string =>
   [
-    `${whole(alive)} of ${counted(alive + suspect + dead, "node")} alive`,
+    `${whole(alive)} of ${counted(alive + suspect + dead, "agent")} alive`,
     election &&
       (election.leader === undefined
         ? "the agents have no leader"

@@ -14,11 +14,11 @@ export const isShowroom = "showroom" in document.body.dataset
 const useShowroom = () => useReading<ShowroomReport>("dev/state", 1000)
 
 const buttons: ReadonlyArray<readonly [Fault, label: string, title: string]> = [
-  ["killed", "Kill", "Process"],
+  ["killed", "Kill", "Crash"],
   ["stopped", "Stop", "Freeze"],
-  ["cut", "Cut", "Links"],
+  ["cut", "Cut", "Isolate"],
   ["slow", "Slow", "+120 ms"],
-  ["busy", "Heat", "Load"]
+  ["busy", "Heat", "6 × load"]
 ]
 
 const set = (node: string, fault: Fault, isOn: boolean) =>
@@ -66,7 +66,7 @@ export const Writes = () => {
   return (
     <Card
       title="Real writes"
-      about={`from a near node${failedWrites > 0 ? ` · ${failedWrites} failed` : ""}`}
+      about={`with the trip from a near node${failedWrites > 0 ? ` · ${failedWrites} failed` : ""}`}
       actions={<strong class="figure">{latest === undefined ? "none acknowledged" : millis(latest)}</strong>}
       from={reading}
     >

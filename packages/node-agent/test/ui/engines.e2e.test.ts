@@ -52,7 +52,7 @@ describe.skipIf(!hasBrowser)("the page", { timeout: 240_000 }, () => {
     "shows how far a replacement is, and the command that it waits for",
     () =>
       Effect.gen(function* () {
-        const { nodes, place } = yield* startChangingCluster("etcd")
+        const { node, nodes, place } = yield* startChangingCluster("etcd")
         const { clientAddress, name, peerAddress } = yield* place
         yield* Effect.promise(async () => {
           const voters = ["n1", "n2", "n3"]
@@ -74,6 +74,8 @@ describe.skipIf(!hasBrowser)("the page", { timeout: 240_000 }, () => {
           await assertAccessible(page)
           await show(page, "Overview")
           await sees(card(page, /^Leader of/), "no vote")
+          for (const id of ["n2", "n3"]) await Effect.runPromise(node(id).kill)
+          await sees(page, "Group default has no quorum")
         })
       })
   )
@@ -106,6 +108,6 @@ describe.skipIf(!hasBrowser)("the page", { timeout: 240_000 }, () => {
     assert.strictEqual(await page.locator("main button").count(), 0)
 
     for (const child of processes) child.kill("SIGKILL")
-    await sees(page, "The program does not answer.")
+    await sees(page, "The program does not answer")
   })
 })

@@ -82,12 +82,12 @@ describe.skipIf(!hasBrowser)("the agent's page", () => {
     ])
 
     agent.child.kill("SIGSTOP")
-    await sees(page, "The agent on n1 does not answer.")
+    await sees(page, "The agent on n1 does not answer")
     agent.child.kill("SIGCONT")
     await sees(page, /^Live$/)
 
     agent.child.kill("SIGKILL")
-    await sees(page, /What you see is \d+ s old.*the connection failed/)
+    await sees(page, /the connection failed\. What you see is \d+ s old/)
     await sees(page, "Last seen:")
     assert.match(await page.title(), /^No answer/)
     await assertAccessible(page)
@@ -109,7 +109,7 @@ describe.skipIf(!hasBrowser)("the agent's page", () => {
     await sees(page, `rack=${markup}`)
     await assertAccessible(page)
 
-    await page.getByRole("button", { name: "Pause automatic moves" }).focus()
+    await page.getByRole("button", { name: "Pause moves" }).focus()
     await page.keyboard.press("Enter")
     await page.getByLabel("Reason").fill(`it's ${markup}`)
     await sees(page, `coterie pause --for 30m --reason 'it'\\''s ${markup}'`)
@@ -121,7 +121,7 @@ describe.skipIf(!hasBrowser)("the agent's page", () => {
       (await decided(agent)).map(({ reason }) => reason),
       [`it's ${markup}`]
     )
-    assert.strictEqual(await page.evaluate("document.activeElement.textContent"), "Resume")
+    assert.strictEqual(await page.evaluate("document.activeElement.textContent"), "Resume moves")
 
     await show(page, "Operations")
     await sees(card(page, "What operators decided"), markup)
@@ -144,7 +144,7 @@ describe.skipIf(!hasBrowser)("the agent's page", () => {
     page.on("request", (sent) => addresses.push(sent.url()))
     await page.goto(`http://proxy.test:${port}/ops/`)
 
-    await click(page, "Pause automatic moves")
+    await click(page, "Pause moves")
     await sees(page, /Read-only: .*sign in with a token/)
     await signIn(page, "wrong")
     await sees(page, "this node does not know the token")
@@ -159,7 +159,7 @@ describe.skipIf(!hasBrowser)("the agent's page", () => {
     )
 
     await run(["resume", "--endpoint", agent.url])
-    await sees(page, /^Pause$/)
+    await sees(page, /^Pause moves$/)
     isUpgraded = true
     await sees(page, "The agent now runs version 9.0.0")
     await click(page, "Reload")
@@ -218,7 +218,7 @@ describe.skipIf(!hasBrowser)("the agent's page", () => {
       async () => streams.size,
       (size) => size === 1
     )
-    await click(first, "Resume automatic moves")
+    await click(first, "Resume moves")
     await confirm(first, "Resume")
     assert.lengthOf(await decided(agent), 2)
   })

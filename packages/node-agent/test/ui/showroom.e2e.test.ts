@@ -39,7 +39,10 @@ describe.skipIf(!hasBrowser)("the showroom", { timeout: 300_000 }, () => {
     await assertAccessible(page)
 
     await show(page, "Overview")
-    await click(page, "Hand over to a")
+    await click(page, "Drain e")
+    await sees(page, "It cannot move the leader of group demo.")
+    await click(page, "Cancel")
+    await click(page, "Make leader: a")
     await sees(page, "coterie leader demo --transfer a")
     await page.getByLabel("Reason").fill("<b>too far</b>")
     await confirm(page, "Hand over")
@@ -78,7 +81,7 @@ describe.skipIf(!hasBrowser)("the showroom", { timeout: 300_000 }, () => {
     )
     const busy = await tilesOf(page, "b").allInnerTexts()
     await click(page, "Heat b")
-    await sees(card(page, /^Shards of/), /went to [acde].*b (had more than its share|was overloaded)/)
+    await sees(card(page, /^Shards of/), /went to process [acde].*b (had more than its share|was overloaded)/)
     await eventually(
       () => tilesOf(page, "b").allInnerTexts(),
       (shards) => busy.some((shard) => !shards.includes(shard))
@@ -92,10 +95,10 @@ describe.skipIf(!hasBrowser)("the showroom", { timeout: 300_000 }, () => {
     await sees(card(page, "Nodes").getByRole("row", { name: /^d / }), /^\d{3} ms$/)
     // The page has been reading from a.
     for (const button of ["Stop a", "Cut c"]) await click(page, button)
-    await sees(page, "3 of 5 nodes alive")
+    await sees(page, "3 of 5 agents alive")
     await sees(page, /a and c do not answer.*start a and c/)
     for (const button of ["Stop a", "Cut c"]) await click(page, button)
-    await sees(page, "5 of 5 nodes alive")
+    await sees(page, "5 of 5 agents alive")
     await click(page, "Kill e")
     await dev.line(/^e: dead$/)
 

@@ -56,10 +56,10 @@ export const Frame = ({ alarm, children, navigation, pulse, server, subject, too
           <div class="banner" role="alert">
             <Icon tone="bad" />
             <p>
-              <strong>{server} does not answer.</strong>{" "}
+              <strong>{server} does not answer</strong>
+              {pulse.failure === undefined ? "." : `: ${sentence(pulse.failure.message)}`}{" "}
               <span aria-live="off">{age !== undefined && `What you see is ${age} old. `}</span>
-              The page keeps trying
-              {pulse.failure === undefined ? "." : `: ${sentence(pulse.failure.message)}`}
+              The page keeps trying.
             </p>
           </div>
         )}

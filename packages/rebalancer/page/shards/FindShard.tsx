@@ -35,6 +35,7 @@ export const FindShard = ({ onWanted, space, wanted }: FindShardProps) => {
       />
       <div class="answer">
         {failure !== undefined && <Note tone="warn">{sentence(failure.message)}</Note>}
+        {data !== undefined && "key" in queryOf(wanted) && <p>This key belongs to shard {data.shard}.</p>}
         {data?.sentences.map((text) => (
           <p key={text}>{sentence(text)}</p>
         ))}

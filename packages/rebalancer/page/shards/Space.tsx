@@ -22,7 +22,7 @@ export const Space = ({ from, space }: { readonly space: ShardSpace; readonly fr
   const path = `v1/shards/${encodeURIComponent(space.name)}?limit=${tilesMax}`
   const listed = useReading<ShardListReport>(space.shards <= tilesMax ? path : undefined)
   // Counts and tiles must be of the same moment.
-  const current = listed.failure === undefined ? listed.data : undefined
+  const current = listed.data
   const shown = current?.space ?? space
   return (
     <Card
@@ -32,7 +32,7 @@ export const Space = ({ from, space }: { readonly space: ShardSpace; readonly fr
         </>
       }
       about={describeSpace(shown)}
-      from={from}
+      from={listed.data === undefined ? from : listed}
     >
       <Troubles space={shown} />
       <Table
@@ -49,9 +49,9 @@ export const Space = ({ from, space }: { readonly space: ShardSpace; readonly fr
   )
 }
 
-const describeSpace = ({ copies, isSettled, moving, processes, shards }: ShardSpace): string =>
+const describeSpace = ({ copies, isSettled, moving, processes, shards, unowned }: ShardSpace): string =>
   [
-    `${counted(shards, "shard")} on ${counted(processes.length, "process", "processes")}`,
+    `${unowned > 0 ? `${whole(shards - unowned)} of ` : ""}${counted(shards, "shard")} on ${counted(processes.length, "process", "processes")}`,
     ...(copies === undefined || copies.standbys === 0 ? [] : [`${counted(copies.standbys, "standby")} each`]),
     ...(moving > 0 ? [`${whole(moving)} moving`] : []),
     ...(isSettled ? ["settled"] : [])
@@ -80,12 +80,17 @@ const columnsOf = (
     },
     {
       title: "State",
-      kind: "minor",
       cell: ({ condition }) => <State tone={tones[condition]}>{condition}</State>
     },
-    { title: "Shards", kind: "number", when: shards !== undefined, cell: (process) => whole(process.shards) },
     {
-      title: shards === undefined ? "Shards" : measured.length > 0 ? "Which (busy ones stand out)" : "Which",
+      title: "Count",
+      kind: "number minor",
+      when: shards !== undefined,
+      cell: (process) => whole(process.shards)
+    },
+    {
+      title:
+        shards === undefined ? "Shards" : measured.length > 0 ? "Shards, shaded by load" : "Shards by number",
       kind: "wide",
       cell: ({ node, shards: count }) =>
         shards === undefined ? (
@@ -102,19 +107,30 @@ const columnsOf = (
           </span>
         )
     },
-    ...measured.map(([index, name]): Column<Process> => {
-      const max = largest(processes.map(({ loads }) => loads[index] ?? 0))
-      return {
-        title: name === "cpu" ? "CPU" : name.charAt(0).toUpperCase() + name.slice(1),
-        cell: ({ loads }) => (
-          <Bar value={loads[index] ?? 0} max={max}>
-            {amount(loads[index] ?? 0)}
-          </Bar>
-        )
-      }
-    }),
+    ...measured.map(([index]) => loadColumn(dimensions, index, processes)),
     { title: "Copies", kind: "minor", when: copies !== undefined, cell: describeCopies }
   ]
+}
+
+/** Calls and CPU are the loads that processes measure by default. The units of other loads are the user's own. */
+const loadColumn = (
+  dimensions: ReadonlyArray<string>,
+  index: number,
+  processes: ReadonlyArray<Process>
+): Column<Process> => {
+  const name = dimensions[index] ?? ""
+  const isDefault = dimensions.includes("calls") && dimensions.includes("cpu")
+  const isCpu = isDefault && name === "cpu"
+  const max = Math.max(isCpu ? 1 : 0, largest(processes.map(({ loads }) => loads[index] ?? 0)))
+  const unit = isDefault && name === "calls" ? "/s" : ""
+  return {
+    title: isCpu ? "CPU" : name.charAt(0).toUpperCase() + name.slice(1),
+    cell: ({ loads: { [index]: load = 0 } }) => (
+      <Bar value={load} max={max}>
+        {isCpu ? `${(100 * load).toFixed(1)} %` : amount(load) + unit}
+      </Bar>
+    )
+  }
 }
 
 /** 0 to 4: a shard's largest load beside that of the average shard. */
@@ -160,8 +176,10 @@ export const troublesOf = ({
   name,
   unowned
 }: ShardSpace): ReadonlyArray<string> => [
-  ...(unowned > 0 && collectingMs === undefined
-    ? [`${counted(unowned, "shard")} of ${name} ${unowned === 1 ? "has" : "have"} no owner`]
+  ...(unowned > 0
+    ? [
+        `${counted(unowned, "shard")} of ${name} ${unowned === 1 ? "has" : "have"} no ${collectingMs === undefined ? "" : "known "}owner`
+      ]
     : []),
   ...(failing?.shards.slice(0, 3) ?? []).map(
     ({ failures, lastError, owner, shard }) =>
@@ -182,8 +200,9 @@ const Troubles = ({ space }: { readonly space: ShardSpace }) => {
     <>
       {collectingMs !== undefined && (
         <Note tone="info">
-          A new coordinator is collecting reports for up to {duration(collectingMs)}. Shards keep running, but
-          some may be missing here.
+          A new coordinator is waiting for the processes to report
+          {collectingMs >= 1000 && `, for up to ${duration(collectingMs)}`}. It then gives the shards of
+          silent processes to others.
         </Note>
       )}
       {troublesOf(space).map((trouble) => (
@@ -198,20 +217,18 @@ const Troubles = ({ space }: { readonly space: ShardSpace }) => {
   )
 }
 
-/** "Shard 3 went to b", "Shards 1, 2, 3 and 9 more of rooms have no owner". */
+/** "Shard 3 went to process b", "12 shards (1, 2, 3, …) of rooms have no owner". */
 export const describeArrival = (
   { count, owner, shards }: ShardSpace["arrivals"][number],
   space?: string
-): string => {
-  const some = shards.slice(0, count > 5 ? 3 : 5)
-  return [
-    count === 1 ? "Shard" : "Shards",
-    some.join(", "),
-    ...(count > some.length ? [`and ${whole(count - some.length)} more`] : []),
+): string =>
+  [
+    count > 4
+      ? `${whole(count)} shards (${shards.slice(0, 3).join(", ")}, …)`
+      : `${count === 1 ? "Shard" : "Shards"} ${shards.join(", ")}`,
     ...(space === undefined ? [] : [`of ${space}`]),
-    owner === undefined ? `${count === 1 ? "has" : "have"} no owner` : `went to ${owner}`
+    owner === undefined ? `${count === 1 ? "has" : "have"} no owner` : `went to process ${owner}`
   ].join(" ")
-}
 
 /** A new coordinator lists every shard that it found in place as an arrival, though none of them has moved. */
 export const movesOf = ({ arrivals }: ShardSpace): ShardSpace["arrivals"] =>

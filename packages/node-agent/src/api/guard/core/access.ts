@@ -118,7 +118,9 @@ const withoutToken = (asking: Asking, needed: Role, rules: AccessRules) => {
   if (allowRemoteChanges && !staysHere) return undefined
   const orElse = hasTokens ? ", or send a token with the role operator" : orElseOpen(staysHere)
   if (!asking.isOwnHost)
-    return forbidden(`"${asking.host}" is not a name of this machine; use 127.0.0.1${orElse}`)
+    return forbidden(
+      `"${asking.host}" is not a name of this machine${rules.hosts === undefined ? "" : ", and api.hosts allows only reads without a token"}; use 127.0.0.1${orElse}`
+    )
   return asking.isLocal
     ? undefined
     : (hasTokens ? unauthorized : forbidden)(
