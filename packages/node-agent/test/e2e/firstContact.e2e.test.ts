@@ -155,7 +155,7 @@ it.skipIf(lacks("rqlite"))(
           const { coterie, shows }: Agent = agents[0]
           for (const [file, wrong, key, problem] of [
             [join(folder, "coterie.password"), "wrong", "backend.password", /refuses the login of agent/],
-            [authority, stranger.certificate, "backend.tls.ca", /"unreadable": ?1/]
+            [authority, stranger.certificate, "backend.tls.ca", /do not accept each other's certificate/]
           ] as const) {
             const right = await readFile(file)
             await writeFile(file, wrong)

@@ -79,6 +79,9 @@ const explain = (
 ): CliFailure => {
   if (error instanceof HttpClientError.HttpClientError && error.reason._tag === "TransportError")
     return unreachable(explainSilence(endpoint, codeOf(error.reason.cause)))
+  // The listener answers so until its routes are mounted.
+  if (error instanceof HttpClientError.HttpClientError && error.response?.status === 503)
+    return unreachable(`the agent at ${endpoint} is starting or stopping; try again in a moment`)
   if (error._tag === "HttpClientError" || error._tag === "SchemaError")
     return unreachable(
       `${endpoint} did not answer with this version's API; is it a Coterie agent? A program with runShards supports only the commands shards and shard`

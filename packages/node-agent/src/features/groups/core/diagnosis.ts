@@ -106,6 +106,14 @@ const unreadable = (
     return [
       `the engine refuses the login of agent ${agent}: correct backend.username and backend.password there`
     ]
+  // The node looks silent then, though it may be running.
+  const distrust = problems.find(
+    (problem) => problem?.kind === "Unavailable" && /certificate/i.test(problem.detail)
+  )
+  if (distrust !== undefined)
+    return [
+      `agent ${agent} and its engine do not accept each other's certificate: correct backend.tls there, and run coterie reload (${distrust.detail})`
+    ]
   const found = trouble ?? groups.find(({ self }) => self === undefined)?.trouble
   return found === undefined || placeOf(agent).some(isSilent)
     ? []

@@ -38,7 +38,7 @@ export const checkGroups = (contact: Contact, nodes: ReadonlyArray<NodeSurvey>):
           `JetStream does not answer on ${fewOf(unread.map(({ name }) => name))}, probably for lack of a quorum: start the other servers`
         ]
       : judgeGroups(views),
-    notes: isMute ? [] : [...notesOn(views), ...peerPortNotes(contact, views)],
+    notes: isMute ? [] : [...notesOn(views, nodes), ...peerPortNotes(contact, views)],
     unmeasured: [
       ...unread.map(({ name, problem, url }) => `${name} could not be read at ${url} (${problem?.detail})`),
       ...(unlocated.length === 0 || contact.kind !== "nats"
@@ -115,9 +115,14 @@ const groupReport = (
   }
 }
 
-const notesOn = (views: ReadonlyArray<GroupView>): ReadonlyArray<string> => {
+const notesOn = (
+  views: ReadonlyArray<GroupView>,
+  nodes: ReadonlyArray<NodeSurvey>
+): ReadonlyArray<string> => {
   if (views.length === 0)
-    return ["this account has no stream with several replicas, so there is no leader to place yet"]
+    return [
+      `found ${fewOf(nodes.map(({ name }) => name))}; this account has no stream with several replicas, so there is no leader to place yet`
+    ]
   return views.every(({ replicas }) => replicas.filter(({ role }) => role !== "nonVoter").length === 1)
     ? ["there is only one voter, so leadership has nowhere to go; Coterie helps from three voters on"]
     : []

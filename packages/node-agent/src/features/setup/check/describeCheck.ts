@@ -24,7 +24,7 @@ export const describeCheck = (report: CheckReport, paint: Paint): ReadonlyArray<
     ],
     groups.length === 0 ? [] : groupTable(groups, paint),
     shards.length === 0 ? [] : describeShards(shards, paint),
-    plan === undefined ? gainLines(groups).map(printable) : describeBalance(plan, paint),
+    plan === undefined ? gainLines(groups).map(printable) : planLines(plan, paint),
     [
       ...noteLines(notes, paint),
       ...unmeasured.map((sentence) => `${paint.weak("not measured:")} ${printable(sentence)}`)
@@ -35,6 +35,20 @@ export const describeCheck = (report: CheckReport, paint: Paint): ReadonlyArray<
   return [...paragraphs, next]
     .filter((lines) => lines.length > 0)
     .flatMap((lines, index) => (index === 0 ? lines : [""].concat(lines)))
+}
+
+/** A kind of load of which no node has much is 0 %, and the plan ignores it. An obstacle is no fault of the engine, so it is a note. */
+const planLines = (
+  { balance, obstacle, ...plan }: NonNullable<CheckReport["plan"]>,
+  paint: Paint
+): ReadonlyArray<string> => {
+  const counted = balance.filter(({ before }) => before > 0)
+  return [
+    ...(counted.length === 0
+      ? ["the cluster has too little load and data to need balancing"]
+      : describeBalance({ ...plan, balance: counted }, paint)),
+    ...noteLines(obstacle === undefined ? [] : [`slots cannot move yet: ${obstacle}`], paint)
+  ]
 }
 
 const saving = ({ gain }: Group): number => (gain.verdict === "betterLeader" ? gain.savesMs : 0)

@@ -20,7 +20,7 @@ export const isLocal = (host: string): boolean => isLoopback(bare(host)) || isWi
 /** Fails if the address of a member is unknown: agents whose lists differ cannot elect a leader safely. */
 export const findMembers = Effect.fnUntraced(function* (contact: Contact) {
   const finders = { valkey: valkeyMembers, nats: natsMembers, rqlite: raftMembers, etcd: raftMembers }
-  const { members, missing } = yield* finders[contact.kind](contact)
+  const { members, missing, obstacle } = yield* finders[contact.kind](contact)
   if (missing.length > 0)
     return yield* new CliFailure({
       code: exitCode.unreachable,
@@ -32,12 +32,14 @@ export const findMembers = Effect.fnUntraced(function* (contact: Contact) {
       code: exitCode.refused,
       detail: `${fewOf(local.map(({ name }) => name))} has only an address that other machines cannot reach, so no file was written; have the engine advertise another one`
     })
-  return members
+  return { members, obstacle }
 })
 
 interface Found {
   readonly members: ReadonlyArray<Member>
   readonly missing: ReadonlyArray<string>
+  /** Why the agents could not act yet. */
+  readonly obstacle?: string | undefined
 }
 
 const memberAt = (name: string, url: string, address = url): Member => {
@@ -74,7 +76,7 @@ const natsMembers = Effect.fnUntraced(function* (contact: Contact) {
 })
 
 const valkeyMembers = Effect.fnUntraced(function* (contact: Contact) {
-  const { shards } = yield* openValkey(contact)
+  const { cluster, shards } = yield* openValkey(contact)
   const addresses = shards
     .flatMap(({ servers = [], slots }) => servers.filter(({ isOnline }) => isOnline || slots > 0))
     .map(({ address }) => address)
@@ -85,7 +87,8 @@ const valkeyMembers = Effect.fnUntraced(function* (contact: Contact) {
     members: [...new Set(addresses)].map((address) =>
       memberAt(address, urlOf("valkey", contact.isSecure, address))
     ),
-    missing: []
+    missing: [],
+    obstacle: yield* cluster.obstacle
   }
   return found
 })

@@ -44,7 +44,7 @@ export const runInit = Effect.fnUntraced(
   function* (features: ReadonlyArray<Feature>, flags: InitFlags) {
     const contact = yield* makeContact(flags)
     const { kind } = contact
-    const members = yield* findMembers(contact)
+    const { members, obstacle } = yield* findMembers(contact)
     const places = agentPlaces(members.slice(0, agentsMax), flags.port, isLocal)
     const { access, secrets } = withSecretsInFiles(contact.access)
     const fleet = { cluster: Option.getOrElse(flags.cluster, () => kind), kind, access, places }
@@ -78,6 +78,7 @@ export const runInit = Effect.fnUntraced(
               `without the system account, init sees only the ${plural(members.length, "server")} that it can reach now; make sure that none is missing`
             ]
           : []),
+        ...(obstacle === undefined ? [] : [`slots cannot move yet: ${obstacle}`]),
         ...(kind === "valkey"
           ? ["the agents will turn on cluster-slot-stats-enabled on the servers (rebalancer.enableSlotStats)"]
           : [])
@@ -120,6 +121,7 @@ const describeInit = (
   const at = `--endpoint ${agents[0]?.endpoint}`
   return [
     `wrote ${plural(agents.length, "configuration")}, ${keysFile} and ${schemaFile}`,
+    ...noteLines(notes, paint),
     "",
     ...tableLines(
       ["FILE", "HOST", "BESIDE", "ENDPOINT"].map(paint.strong),
@@ -133,7 +135,6 @@ const describeInit = (
     "Then see what they advise:",
     `  coterie ${at} status`,
     `  coterie ${at} ${engine === "valkey" ? "rebalance" : "decisions"}`,
-    'To let them act, set "mode: act" in each file, and run coterie reload for each agent.',
-    ...noteLines(notes, paint)
+    'To let them act, set "mode: act" in each file, and run coterie reload for each agent.'
   ]
 }

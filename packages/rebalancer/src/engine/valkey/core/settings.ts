@@ -76,12 +76,12 @@ export const findRisk = (settings: ServerSettings): string | undefined => {
   if (writePauseTimeout !== undefined) {
     return noticingFactor * nodeTimeout < writePauseTimeout
       ? undefined
-      : `${risk} two thirds of cluster-slot-migration-write-pause-timeout (${writePauseTimeout} ms)`
+      : `${risk} two thirds of cluster-slot-migration-write-pause-timeout (${writePauseTimeout} ms); lower cluster-node-timeout on every server`
   }
   if (manualFailoverTimeout === undefined) return unknownSettings
   return nodeTimeout < 2 * manualFailoverTimeout
     ? undefined
-    : `${risk} twice cluster-manual-failover-timeout (${manualFailoverTimeout} ms)`
+    : `${risk} twice cluster-manual-failover-timeout (${manualFailoverTimeout} ms); lower cluster-node-timeout on every server`
 }
 
 const unknownSettings =

@@ -50,7 +50,7 @@ describe("findRisk", () => {
     assert.strictEqual(
       findRisk({ ...settings, nodeTimeout: 15_000 }),
       "a network failure during a move could lose writes: cluster-node-timeout (15000 ms) must be less than twice " +
-        "cluster-manual-failover-timeout (5000 ms)"
+        "cluster-manual-failover-timeout (5000 ms); lower cluster-node-timeout on every server"
     )
     assert.isDefined(findRisk({ ...settings, nodeTimeout: 10_000 }))
   })
@@ -58,7 +58,7 @@ describe("findRisk", () => {
   it("names Redis's own timeout, with which its defaults lose writes too", () => {
     assert.include(
       findRisk(redis("15000")),
-      "two thirds of cluster-slot-migration-write-pause-timeout (10000 ms)"
+      "two thirds of cluster-slot-migration-write-pause-timeout (10000 ms); lower cluster-node-timeout on every server"
     )
     assert.isDefined(findRisk(redis("7000")))
     assert.isUndefined(findRisk(redis("5000")))
