@@ -16,7 +16,9 @@ export class LeaseStoreError extends Schema.TaggedError<LeaseStoreError>()("Leas
   reason: Schema.Union([Unavailable, TimedOut, Unauthorized, ProtocolViolation])
 }) {
   override get message(): string {
-    return `${this.operation} of a lease in ${this.store}: ${this.reason.message}`
+    const { operation, reason, store } = this
+    const why = reason._tag === "Unauthorized" ? `access was refused: ${reason.detail}` : reason.message
+    return `${operation} of a lease in ${store}: ${why}`
   }
 }
 

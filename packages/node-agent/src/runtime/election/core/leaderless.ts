@@ -25,7 +25,7 @@ export const leaderless = (
 ): ReadonlyArray<string> => {
   if (electsByStore && alive < needed)
     return [
-      "the agents have no leader, as their lease store does not answer: start it, or correct election.store"
+      "the agents have no leader, as their lease store does not answer or refuses them: run coterie why leader, which shows the error"
     ]
   const inquire = "run coterie why leader, which shows what each voter is waiting for"
   if (alive >= needed) return [`the agents have no leader, though enough of them answer: ${inquire}`]
