@@ -79,6 +79,11 @@ export const runInit = Effect.fnUntraced(
             ]
           : []),
         ...(obstacle === undefined ? [] : [`slots cannot move yet: ${obstacle}`]),
+        ...(kind === "valkey" && access.password !== undefined
+          ? [
+              "before you set mode: act, give every server primaryauth and this user the right to move slots; docs/valkey.md lists both"
+            ]
+          : []),
         ...(kind === "valkey"
           ? ["the agents will turn on cluster-slot-stats-enabled on the servers (rebalancer.enableSlotStats)"]
           : [])
