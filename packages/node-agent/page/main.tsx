@@ -100,6 +100,7 @@ const Tools = ({ status }: { readonly status: Status }) => {
       {useSteering().data !== undefined && (
         <Propose change={isPaused ? resume : pause}>{isPaused ? "Resume moves" : "Pause moves"}</Propose>
       )}
+      {whyReadOnly() !== undefined && <Badge tone="idle">read-only</Badge>}
       {token.value === "" ? (
         whyReadOnly() !== undefined && <button onClick={() => (isSigningIn.value = true)}>Sign in</button>
       ) : (

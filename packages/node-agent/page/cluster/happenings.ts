@@ -33,10 +33,10 @@ const noticeTones = new Map<string, Tone>([
   ["ReloadFailed", "warn"]
 ])
 
-/** The events of members, and notices. Changes of leaders come from the history, which has their causes; `withLeaders` is for an agent without one. */
+/** The events of members, and notices. Changes of leaders are left to the history, which has their causes, as far as it knows them. */
 export const fromEvents = (
   events: ReadonlyArray<AgentEvent>,
-  withLeaders: boolean
+  changes: ReadonlyArray<Change> | undefined
 ): ReadonlyArray<Happening> =>
   events.flatMap((event): ReadonlyArray<Happening> => {
     const head = { key: `event ${event.id}`, atMs: Date.parse(event.at), why: "" }
@@ -45,7 +45,7 @@ export const fromEvents = (
       return [{ ...head, kind: "member", tone, what: `${event.member} ${words}`, why: event.reason }]
     }
     if (event._tag === "notice")
-      return event.notice === "StoreLeader" && !withLeaders
+      return event.notice === "StoreLeader" && changes !== undefined
         ? []
         : [{ ...head, kind: "notice", tone: noticeTones.get(event.notice) ?? "idle", what: event.reason }]
     // Features have further kinds of event.
@@ -60,9 +60,9 @@ export const fromEvents = (
           why: `term ${event.term} ended`
         }
       ]
-    return withLeaders
-      ? [{ ...head, kind: "leader", tone: "info", what: `${event.leader} leads the agents` }]
-      : []
+    return changes?.some(({ group, term }) => group === undefined && term === event.term) === true
+      ? []
+      : [{ ...head, kind: "leader", tone: "info", what: `${event.leader} leads the agents` }]
   })
 
 type Change = HistoryReport["changes"][number]
@@ -145,3 +145,11 @@ export const stretchesOfLeaders = (
     }))
   ]
 }
+
+/** The agents' leaders as this agent saw them, with the times in which there was none. */
+export const stretchesOfAgentsLeaders = (events: ReadonlyArray<AgentEvent>): ReadonlyArray<Stretch<string>> =>
+  events.flatMap((event) =>
+    event._tag === "leader"
+      ? { fromMs: Date.parse(event.at), value: event.leader ?? "no leader", why: `term ${event.term}` }
+      : []
+  )

@@ -3,8 +3,9 @@ import { signal } from "@preact/signals"
 import type { ComponentChildren } from "preact"
 import { useEffect, useRef, useState } from "preact/hooks"
 
-import { readOnlyHeader, reasonHeader } from "../../src/api/guard/callerHeaders.ts"
+import { clusterHeader, readOnlyHeader, reasonHeader } from "../../src/api/guard/callerHeaders.ts"
 import { shellLine } from "../../src/core/shellLine.ts"
+import { useStatus } from "../cluster/readings.ts"
 import {
   ask,
   type Failure,
@@ -102,9 +103,12 @@ const usePreview = (change: Change, chosen: string, attempt: number) => {
 }
 
 const sendWith =
-  (reason: string): Send =>
+  (cluster: string, reason: string): Send =>
   (method, path, body) => {
-    const headers = { [reasonHeader]: encodeURIComponent(reason.toWellFormed()) }
+    const headers = {
+      [clusterHeader]: encodeURIComponent(cluster),
+      [reasonHeader]: encodeURIComponent(reason.toWellFormed())
+    }
     const question: Question = { method, headers, timeoutMs: 45_000, ...(body && { body }) }
     return ask(path, question)
   }
@@ -113,7 +117,7 @@ const describeFailure = ({ message, status }: Failure): string =>
   status === 0 ? `The change may or may not have happened: ${sentence(message)}` : sentence(message)
 
 /** Carries a preview out once, however often it is asked to. */
-const useSending = (change: Change) => {
+const useSending = (change: Change, cluster: string) => {
   const [sent, setSent] = useState<"waiting" | Failure>()
   const isSending = useRef(false)
   const send = async (preview: Preview, reason: string) => {
@@ -121,7 +125,7 @@ const useSending = (change: Change) => {
     isSending.current = true
     setSent("waiting")
     try {
-      latestOutcome.value = await preview.carryOut(sendWith(reason))
+      latestOutcome.value = await preview.carryOut(sendWith(cluster, reason))
       if (proposed.peek() === change) close()
     } catch (error) {
       setSent(failureOf(error))
@@ -139,7 +143,9 @@ export const Confirm = ({ change }: { readonly change: Change }) => {
   const [chosen, choose] = useState(change.choice?.values[0] ?? "")
   const [reason, setReason] = useState("")
   const [attempt, setAttempt] = useState(0)
-  const { forget, send, sent } = useSending(change)
+  // The agent refuses the change if this address has led to another cluster since the dialog opened.
+  const [cluster] = useState(useStatus().data?.cluster ?? "")
+  const { forget, send, sent } = useSending(change, cluster)
   const { failure, isRead = false, preview } = usePreview(change, chosen, attempt)
   const readOnly = whyReadOnly()
   const isReady = isRead && preview?.obstacle === undefined && readOnly === undefined && sent === undefined
@@ -153,6 +159,7 @@ export const Confirm = ({ change }: { readonly change: Change }) => {
       onSubmit={() => isReady && preview !== undefined && void send(preview, reason.trim())}
       isBusy={sent === "waiting"}
     >
+      <p class="why">In cluster {cluster}</p>
       <Choice choice={change.choice} chosen={chosen} choose={choose} />
       {failure === undefined && <Effects preview={preview} />}
       <label>
@@ -203,10 +210,15 @@ const Effects = ({ preview }: { readonly preview: Preview | undefined }) => (
   </div>
 )
 
+const endpoint = new URL(".", location.href).href.replace(/\/$/, "")
+const endpointFlag = /^http:\/\/(127\.0\.0\.1|localhost):7480$/.test(endpoint) ? [] : ["--endpoint", endpoint]
+
 const Command = ({ reason, words }: { readonly words: ReadonlyArray<string>; readonly reason: string }) => (
   <div>
     <h3>The same on the command line</h3>
-    <pre>{shellLine(["coterie", ...words, ...(reason === "" ? [] : ["--reason", reason])])}</pre>
+    <pre>
+      {shellLine(["coterie", ...words, ...(reason === "" ? [] : ["--reason", reason]), ...endpointFlag])}
+    </pre>
   </div>
 )
 

@@ -40,9 +40,9 @@ export const SignIn = () => {
   return (
     <Dialog title="Sign in" onClose={close} onSubmit={() => void submit()}>
       <p>
-        A token with the role viewer shows the cluster. The role operator can also change it. To make a token:
+        Ask the operator of this cluster for a token. The role viewer shows the cluster, and the role operator
+        can also change it.
       </p>
-      <pre>coterie token create NAME --role operator</pre>
       {!isSecureContext && (
         <Note tone="warn">This connection is not encrypted, so others may read the token. Set api.tls.</Note>
       )}

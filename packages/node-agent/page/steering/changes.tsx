@@ -4,7 +4,7 @@ import type { NodeDrainReport, Workload } from "../../src/features/drain/respons
 import type { GroupTransferReport } from "../../src/features/groups/responses.ts"
 import type { BalanceReport } from "../../src/features/slots/responses.ts"
 import { nameOf, placementOf } from "../cluster/placement.ts"
-import { drainPath, type Group, type Replica } from "../cluster/readings.ts"
+import { drainPath, type Group, type Replica, useStore } from "../cluster/readings.ts"
 import { ask, bytes, counted, duration, millis, Note, sentence, sum, whole } from "../kit.ts"
 import type { Change, Outcome, Send } from "./Confirm.tsx"
 
@@ -34,9 +34,11 @@ export const handOver = (group: Group, to: Replica, agentsAct: boolean): Change 
             Node {nameOf(to)} takes over{leader && ` from node ${nameOf(leader)}`}. Writes pause until it
             leads.
           </p>
+          <LeaderChanged shown={group} />
           {now !== undefined && then !== undefined && (
             <Note tone={then > 1.25 * now + 5 ? "warn" : "info"}>
-              A write is expected to take {millis(then)} instead of {millis(now)}.
+              A write is expected to take {millis(then)}
+              {millis(then) === millis(now) ? ", as it does now" : ` instead of ${millis(now)}`}.
             </Note>
           )}
         </>
@@ -49,6 +51,17 @@ export const handOver = (group: Group, to: Replica, agentsAct: boolean): Change 
     }
   }
 })
+
+const LeaderChanged = ({ shown }: { readonly shown: Group }) => {
+  const current = useStore().data?.groups.find(({ group }) => group === shown.group) ?? shown
+  const { leader } = placementOf(current)
+  return current.leader === shown.leader ? null : (
+    <Note tone="warn">
+      The leader has changed since this dialog opened:{" "}
+      {leader === undefined ? "no node" : `node ${nameOf(leader)}`} leads now.
+    </Note>
+  )
+}
 
 const describeTransfer = (
   { group, replicas }: Group,

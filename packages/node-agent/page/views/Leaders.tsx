@@ -11,6 +11,7 @@ import {
   Card,
   type Column,
   counted,
+  duration,
   Empty,
   largest,
   millis,
@@ -140,11 +141,15 @@ const Places = ({ group, status, store }: LeadersProps & { readonly group: Group
         keyOf={({ id }) => id}
         columns={placeColumns(group, zones, status.locality?.mode === "act")}
       />
-      {why.data !== undefined && why.failure === undefined && (
-        <p class="foot">
-          <strong>Placement:</strong> {sentence(why.data.explanation.summary)}
-        </p>
-      )}
+      {why.data !== undefined &&
+        why.failure === undefined &&
+        why.data.explanation.leader === group.leader && (
+          <p class="foot">
+            <strong>Placement:</strong> {sentence(why.data.explanation.summary)}
+            {why.data.explanation.decidedAgoMillis > 10_000 &&
+              ` Decided ${duration(why.data.explanation.decidedAgoMillis)} ago.`}
+          </p>
+        )}
     </Card>
   )
 }
@@ -208,6 +213,8 @@ const placeColumns = (
       title: "Actions",
       kind: "buttons",
       cell: (replica) =>
+        leader !== undefined &&
+        group.alive >= group.needed &&
         replica !== leader &&
         mayLead(replica) && (
           <Propose

@@ -11,7 +11,7 @@ import { Bar, byName, Card, counted, Empty, largest, millis, Name, Table, useRea
 export const Network = ({ status }: { readonly status: Status }) => (
   <div class="pair">
     {status.locality !== undefined && <Matrix />}
-    <FromHere node={status.node} />
+    {status.membership.mode === "swim" && <FromHere node={status.node} />}
   </div>
 )
 

@@ -3,7 +3,7 @@ import { useState } from "preact/hooks"
 
 import type { MemberReport } from "../../src/features/members/responses.ts"
 import { leadersByNode } from "../cluster/placement.ts"
-import { type Status, useMembers, useShards, useSteering, useStore } from "../cluster/readings.ts"
+import { type Status, useMembers, useShards, useStatus, useSteering, useStore } from "../cluster/readings.ts"
 import {
   Badge,
   byName,
@@ -31,11 +31,10 @@ const memberTones: Record<MemberReport["state"], Tone> = {
 
 const pageSize = 12
 
-/** The card of nodes, ordered by zone and name, so that no row moves when a state changes. */
+/** The card of nodes, ordered by name, so that no row moves when a state changes. */
 export const Nodes = ({ status }: { readonly status: Status }) => {
   const reading = useMembers()
-  const members =
-    reading.data?.members.toSorted((a, b) => byName(a.zone ?? "", b.zone ?? "") || byName(a.id, b.id)) ?? []
+  const members = reading.data?.members.toSorted((a, b) => byName(a.id, b.id)) ?? []
   const zones = new Set(members.flatMap(({ zone }) => zone ?? [])).size
   const drained = new Set(status.decided?.drained)
   const isSteered = useSteering().data !== undefined
@@ -120,15 +119,14 @@ const MemberState = ({
   readonly member: MemberReport
   readonly isDrained: boolean
 }) => {
-  const { draining, reach, reason, sinceMs, state, tags } = member
+  const { reason, sinceMs, state, tags } = member
   const labels = Object.entries(tags)
     .filter(([key]) => key !== "zone")
     .map(([key, value]) => `${key}=${value}`)
   return (
     <>
       <State tone={memberTones[state]}>{state}</State>
-      {(isDrained || draining === true) && <Badge tone="info">{isDrained ? "drained" : "draining"}</Badge>}
-      {state === "alive" && reach === "unreachable" && <Badge tone="warn">unreachable</Badge>}
+      <Flags member={member} isDrained={isDrained} />
       {state !== "alive" && (
         <span class="why">
           {" "}
@@ -141,6 +139,34 @@ const MemberState = ({
           <Name>{labels.join(" ")}</Name>
         </span>
       )}
+    </>
+  )
+}
+
+/** The state is that of the agent. These say what else is the matter with the node. */
+const Flags = ({
+  isDrained,
+  member: { draining, id, reach, state }
+}: {
+  readonly member: MemberReport
+  readonly isDrained: boolean
+}) => {
+  const { groups = [], valkey } = useStore().data ?? {}
+  const engine = useStatus().data?.backend?.engine ?? "its server"
+  const isHere = ({ agents }: { readonly agents: ReadonlyArray<string> }) => agents.includes(id)
+  const replicas = groups.flatMap((group) => group.replicas.filter(isHere))
+  const servers = [...replicas, ...(valkey?.shards.flatMap((shard) => shard.servers.filter(isHere)) ?? [])]
+  const stillLeads = replicas.some(({ role }) => role === "leader")
+  return (
+    <>
+      {servers.some(({ answers }) => answers === false) && <Badge tone="bad">{engine} does not answer</Badge>}
+      {(isDrained || draining === true) &&
+        (stillLeads ? (
+          <Badge tone="warn">draining, still leads</Badge>
+        ) : (
+          <Badge tone="info">{isDrained ? "drained" : "draining"}</Badge>
+        ))}
+      {state === "alive" && reach === "unreachable" && <Badge tone="warn">unreachable</Badge>}
     </>
   )
 }

@@ -106,6 +106,7 @@ const calmVerdictOf = ({ node, status }: Status, groups: ReadonlyArray<Group>): 
 const factsOf = ({
   backend,
   election,
+  locality,
   membership: { alive, dead, suspect },
   node,
   valkey,
@@ -119,7 +120,8 @@ const factsOf = ({
         : `node ${election.leader} leads the agents`),
     backend && counted(backend.groups, `${backend.engine} group`),
     valkey && `${counted(valkey.slots, "slot")} on ${counted(valkey.primaries, "primary", "primaries")}`,
+    locality?.mode === "advise" && "mode advise: no leader moves by itself",
     `seen from node ${node} · version ${version}`
   ]
-    .filter((fact) => fact !== undefined)
+    .filter(Boolean)
     .join(" · ")

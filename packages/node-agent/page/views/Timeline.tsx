@@ -9,6 +9,7 @@ import {
   fromShards,
   type Happening,
   type Stretch,
+  stretchesOfAgentsLeaders,
   stretchesOfLeaders,
   stretchesOfMember
 } from "../cluster/happenings.ts"
@@ -40,7 +41,7 @@ export const Timeline = ({ status }: { readonly status: Status }) => {
       : { ...change, to: named(change.to), ...(change.from !== undefined && { from: named(change.from) }) }
   const changes = (history.data?.changes ?? []).map(withNames)
   const happenings = [
-    ...fromEvents(events, history.data === undefined),
+    ...fromEvents(events, history.data?.changes),
     ...fromHistory(changes),
     ...fromShards(shards.data?.spaces ?? [], serverTime(shards.atMs ?? 0))
   ]
@@ -106,6 +107,7 @@ const Lanes = ({ changes, events, uptimeMs }: LanesProps) => {
   const [chosenMs, choose] = useState(uptimeMs < 600_000 ? windows["5 min"] : windows["1 h"])
   const nowMs = serverTime(members.atMs ?? 0)
   const spanMs = Math.min(chosenMs, Math.max(60_000, nowMs - Date.parse(changes[0]?.at ?? "") || 0, uptimeMs))
+  const seen = stretchesOfAgentsLeaders(events)
   const groups = [...new Set(changes.map(({ group }) => group).toReversed())].slice(0, groupLanesMax)
   const lanes: ReadonlyArray<Lane> = [
     ...groups
@@ -113,10 +115,13 @@ const Lanes = ({ changes, events, uptimeMs }: LanesProps) => {
       .map((group) => ({
         name: group === undefined ? "Agents' leader" : `Leader of ${group}`,
         isLeader: true,
-        stretches: stretchesOfLeaders(
-          changes.filter((change) => change.group === group),
-          nowMs - uptimeMs
-        )
+        stretches:
+          group === undefined && seen.length > 0
+            ? seen
+            : stretchesOfLeaders(
+                changes.filter((change) => change.group === group),
+                nowMs - uptimeMs
+              )
       })),
     ...(members.data?.members.toSorted((a, b) => byName(a.id, b.id)) ?? []).map((member) => ({
       name: member.id,
@@ -173,7 +178,7 @@ const Strip = ({
           endMs > fromMs && (
             <span
               key={index}
-              class={isLeader ? `heat${1 + (index % 2)}` : `is-${value}`}
+              class={isLeader ? (value === "no leader" ? "is-suspect" : "is-leader") : `is-${value}`}
               style={{ left: `${left}%`, width: `${right - left}%` }}
               title={`${value} from ${moment(startMs)}: ${why}`}
             >

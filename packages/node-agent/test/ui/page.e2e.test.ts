@@ -202,6 +202,28 @@ describe.skipIf(!hasBrowser)("the agent's page", () => {
     assert.isEmpty(await decided(agent))
   })
 
+  it("changes no other cluster than the one of its dialog, and says when a proxy wants a new login", async () => {
+    const [first, other] = await Promise.all([
+      startAlone(),
+      startAlone(agentConfig("n1").replace("e2e", "production"))
+    ])
+    const page = await open(`${first.url}/ui`)
+    await click(page, "Drain n1")
+    await sees(page, "In cluster e2e")
+    // As when a tunnel is opened anew.
+    await page.route("**/v1/members/n1/drain", async (route) =>
+      route.fulfill({ response: await route.fetch({ url: `${other.url}/v1/members/n1/drain` }) })
+    )
+    await click(page.getByRole("dialog"), "Drain")
+    await sees(page, "meant for cluster e2e, but this agent belongs to cluster production")
+    assert.isEmpty(await decided(other))
+
+    await page.route("**/v1/status", (route) =>
+      route.fulfill({ status: 302, headers: { location: "/login" } })
+    )
+    await sees(page, "Your login there may have expired")
+  })
+
   it("stays live in eight tabs, which share one stream of events", async () => {
     const agent = await startAlone()
     const first = await newTab()

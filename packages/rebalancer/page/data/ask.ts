@@ -41,6 +41,7 @@ export const askForText = async (path: string, question: Question = {}): Promise
     headers: { ...ownHeaders(), ...headers, ...(body && { "content-type": "application/json" }) },
     body: body === undefined ? null : JSON.stringify(body),
     cache: "no-store",
+    redirect: "manual",
     signal: AbortSignal.timeout(timeoutMs)
   })
     .then(async (response) => ({ response, text: await response.text() }))
@@ -49,7 +50,7 @@ export const askForText = async (path: string, question: Question = {}): Promise
       throw new Failure(0, isLate ? `no answer within ${timeoutMs / 1000} s` : "the connection failed")
     })
   if (response.headers.get("content-type")?.includes(response.ok ? "json" : "problem+json") !== true)
-    throw new Failure(0, `the answer was not the API's (status ${response.status}); a proxy may have sent it`)
+    throw new Failure(0, describeStranger(response))
   noteServerDate(response.headers.get("date"))
   if (!response.ok) throw new Failure(response.status, detailOf(text) ?? `status ${response.status}`)
   lastHeaders.value = response.headers
@@ -70,6 +71,11 @@ export const parse = <Answer>(text: string): Answer => {
     throw new Failure(0, "the answer was not valid JSON")
   }
 }
+
+const describeStranger = ({ status }: Response): string =>
+  status >= 500
+    ? `a proxy answered with status ${status}`
+    : "a proxy answered instead. Your login there may have expired, so reload the page"
 
 const detailOf = (text: string) => parse<{ readonly detail?: string } | null>(text)?.detail
 

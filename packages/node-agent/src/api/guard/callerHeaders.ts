@@ -14,3 +14,6 @@ export const tokenHeader = "coterie-token"
 
 /** In answers to the agent's own page: why its user may not change anything, percent-encoded. Absent if the user may. */
 export const readOnlyHeader = "coterie-read-only"
+
+/** The cluster that a request is meant for. A tunnel or a proxy may lead to another cluster by the time the request is sent. */
+export const clusterHeader = "coterie-cluster"

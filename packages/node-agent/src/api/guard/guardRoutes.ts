@@ -21,13 +21,14 @@ import { type AccessRules, type Asking, isReading, type Refusal, refusalOf } fro
 import { readAsking } from "./readCaller.ts"
 
 /** Guards every route that it is provided to. Fails with `AgentFailed` when the tokens cannot be read. */
-export const guardRoutes = ({ api }: RuntimeConfig, secretRoutes: ReadonlySet<string>) =>
+export const guardRoutes = ({ api, cluster }: RuntimeConfig, secretRoutes: ReadonlySet<string>) =>
   HttpRouter.middleware(
     Effect.gen(function* () {
       const tokens = yield* followTokens(api.tokens_file)
       const rules = {
         allowRemoteChanges: api.allowRemoteChanges || api.allowRemoteDrain,
         hasTokens: api.tokens_file !== undefined,
+        cluster,
         hosts: api.hosts,
         secretRoutes
       }

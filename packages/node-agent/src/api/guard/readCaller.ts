@@ -8,7 +8,7 @@ import type { HttpServerRequest } from "effect/http"
 
 import { type ApiTokens, hashToken, type TokenHolder } from "../../config/files/apiTokens.ts"
 import type { Caller } from "../Caller.ts"
-import { pageHeader, reasonHeader, tokenHeader, userHeader } from "./callerHeaders.ts"
+import { clusterHeader, pageHeader, reasonHeader, tokenHeader, userHeader } from "./callerHeaders.ts"
 import type { Asking } from "./core/access.ts"
 
 /** A request on a connection of its own, and whose token came with it. */
@@ -37,6 +37,7 @@ export const readAsking = (
       host,
       isOwnHost: isLoopback(host) || isIP(host) !== 0,
       isPage: headers["origin"] !== undefined,
+      cluster: readClaim(headers[clusterHeader]),
       ownPage: ownPageOf(headers),
       token: typeof holder === "object" ? holder.role : holder,
       isEncrypted: socket instanceof TLSSocket

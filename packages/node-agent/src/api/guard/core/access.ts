@@ -21,6 +21,8 @@ export interface Asking {
   readonly isPage: boolean
   /** Present if that page is the agent's own. `isLoopback`: the browser loaded it from its own machine, by a name that nobody else can have. */
   readonly ownPage?: { readonly isLoopback: boolean } | undefined
+  /** The cluster that it is meant for, if it says so. */
+  readonly cluster?: string | undefined
   /** The role of its token; `unknown` for a token that is not among ours, undefined without one. */
   readonly token: Role | "unknown" | undefined
   /** It came over TLS. */
@@ -33,6 +35,8 @@ export interface AccessRules {
   readonly allowRemoteChanges: boolean
   /** Callers on other machines need a token. */
   readonly hasTokens: boolean
+  /** The name of this cluster. */
+  readonly cluster?: string
   /** The names in `Host` that are answered besides this machine's own; undefined for all. */
   readonly hosts?: ReadonlyArray<string> | undefined
   /** Routes whose changes carry secrets, such as the cluster's keys. */
@@ -67,9 +71,15 @@ export const refusalOf = (asking: Asking, rules: AccessRules): Refusal | undefin
   return (
     refuseHost(asking, rules) ??
     (needed === "operator" && asking.isPage ? refusePage(asking, rules) : undefined) ??
-    refuseCaller(asking, needed, rules)
+    refuseCaller(asking, needed, rules) ??
+    refuseCluster(asking, rules)
   )
 }
+
+const refuseCluster = ({ cluster: meant }: Asking, { cluster }: AccessRules) =>
+  meant === undefined || meant === cluster
+    ? undefined
+    : forbidden(`this request is meant for cluster ${meant}, but this agent belongs to cluster ${cluster}`)
 
 /** A page that had its own name point here (DNS rebinding) is known by that name. */
 const refuseHost = ({ host, isOwnHost }: Asking, { hosts }: AccessRules) =>
