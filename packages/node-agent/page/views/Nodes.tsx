@@ -128,10 +128,8 @@ const MemberState = ({
       <State tone={memberTones[state]}>{state}</State>
       <Flags member={member} isDrained={isDrained} />
       {state !== "alive" && (
-        <span class="why">
-          {" "}
+        <span class="why labels since" title={reason}>
           for {duration(sinceMs)}
-          {reason !== undefined && <span class="minor">: {reason}</span>}
         </span>
       )}
       {state === "alive" && labels.length > 0 && (

@@ -17,9 +17,13 @@ const buttons: ReadonlyArray<readonly [Fault, label: string, title: string]> = [
   ["killed", "Kill", "Crash"],
   ["stopped", "Stop", "Freeze"],
   ["cut", "Cut", "Isolate"],
-  ["slow", "Slow", "+120 ms"],
+  ["slow", "Slow", "+120\u00A0ms"],
   ["busy", "Heat", "6 × load"]
 ]
+
+/** The page tells its reader to start a dead node. */
+const labelOf = (label: string, faults: ReadonlyArray<Fault>): string =>
+  label === "Kill" && faults.includes("killed") ? "Start" : label
 
 const set = (node: string, fault: Fault, isOn: boolean) =>
   ask(`dev/nodes/${node}/${fault}`, { method: isOn ? "POST" : "DELETE" }).then(
@@ -44,11 +48,11 @@ export const Showroom = () => {
             title,
             cell: ({ faults, id }: ShowroomReport["nodes"][number]) => (
               <button
-                aria-label={`${label} ${id}`}
+                aria-label={`${labelOf(label, faults)} ${id}`}
                 aria-pressed={faults.includes(fault)}
                 onClick={() => void set(id, fault, !faults.includes(fault))}
               >
-                {label}
+                {labelOf(label, faults)}
               </button>
             )
           }))
