@@ -117,7 +117,9 @@ const describeFailure = ({ message, status }: Failure): string =>
   status === 0 ? `The change may or may not have happened: ${sentence(message)}` : sentence(message)
 
 /** Carries a preview out once, however often it is asked to. */
-const useSending = (change: Change, cluster: string) => {
+const useSending = (change: Change) => {
+  // The agent refuses the change if this address has led to another cluster since the dialog opened.
+  const [cluster] = useState(useStatus().data?.cluster ?? "")
   const [sent, setSent] = useState<"waiting" | Failure>()
   const isSending = useRef(false)
   const send = async (preview: Preview, reason: string) => {
@@ -135,7 +137,7 @@ const useSending = (change: Change, cluster: string) => {
     }
     readAgain()
   }
-  return { sent, send, forget: () => setSent(undefined) }
+  return { cluster, sent, send, forget: () => setSent(undefined) }
 }
 
 /** The dialog of one change. */
@@ -143,9 +145,7 @@ export const Confirm = ({ change }: { readonly change: Change }) => {
   const [chosen, choose] = useState(change.choice?.values[0] ?? "")
   const [reason, setReason] = useState("")
   const [attempt, setAttempt] = useState(0)
-  // The agent refuses the change if this address has led to another cluster since the dialog opened.
-  const [cluster] = useState(useStatus().data?.cluster ?? "")
-  const { forget, send, sent } = useSending(change, cluster)
+  const { cluster, forget, send, sent } = useSending(change)
   const { failure, isRead = false, preview } = usePreview(change, chosen, attempt)
   const readOnly = whyReadOnly()
   const isReady = isRead && preview?.obstacle === undefined && readOnly === undefined && sent === undefined

@@ -52,7 +52,8 @@ describe.skipIf(!hasBrowser)("the page", { timeout: 240_000 }, () => {
     "shows how far a replacement is, and the command that it waits for",
     () =>
       Effect.gen(function* () {
-        const { node, nodes, place } = yield* startChangingCluster("etcd")
+        const cluster = yield* startChangingCluster("etcd")
+        const { nodes, place } = cluster
         const { clientAddress, name, peerAddress } = yield* place
         yield* Effect.promise(async () => {
           const voters = ["n1", "n2", "n3"]
@@ -74,7 +75,7 @@ describe.skipIf(!hasBrowser)("the page", { timeout: 240_000 }, () => {
           await assertAccessible(page)
           await show(page, "Overview")
           await sees(card(page, /^Leader of/), "no vote")
-          for (const id of ["n2", "n3"]) await Effect.runPromise(node(id).kill)
+          for (const id of ["n2", "n3"]) await Effect.runPromise(cluster.node(id).kill)
           await sees(page, "Group default has no quorum")
         })
       })
