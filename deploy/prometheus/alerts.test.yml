@@ -30,8 +30,6 @@ tests:
         values: 1x9
       - series: 'coterie_election_is_leader{job="a", instance="n1"}'
         values: 0x9
-      - series: 'coterie_election_quorum{job="a", instance="n1"}'
-        values: 1x9
       - series: 'coterie_membership_members{job="a", instance="n1", state="alive"}'
         values: 3x9
       - series: 'up{job="a", instance="n2"}'
@@ -277,3 +275,19 @@ tests:
         eval_time: 1m
         exp_samples:
           - { labels: '{alertname="CoterieShardsStopped", job="a"}', value: 1 }
+
+  - name: a job whose targets have all left service discovery is down, until it counts as removed
+    interval: 1m
+    input_series:
+      - series: 'coterie_membership_members{job="a", instance="n1", state="alive"}'
+        values: 1 stale
+      - series: 'up{job="a", instance="n1"}'
+        values: 1 stale
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 7m
+        exp_samples:
+          - { labels: '{alertname="CoterieAllTargetsDown", job="a"}', value: 1 }
+      - expr: *firing
+        eval_time: 62m
+        exp_samples: []

@@ -5,10 +5,10 @@ groups:
   - name: coterie-agents
     rules:
       - alert: CoterieNoLeader
-        # While a majority is alive, the leader may be the agent that cannot be scraped.
+        # If a living agent is not scraped, it may be the leader.
         expr: |
           max by (job) (coterie_election_is_leader and on (job, instance) coterie_info) == 0
-          unless on (job) (max by (job) (coterie_election_quorum) == 1 and on (job) up == 0)
+          unless count by (job) (coterie_info) < max by (job) (coterie_membership_members{state="alive"})
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -32,8 +32,11 @@ groups:
           command: coterie why leader
 
       - alert: CoterieAllTargetsDown
-        # No other critical rule can fire then. A job counts as Coterie's for a week after its last metric.
-        expr: max by (job) (up) == 0 and on (job) last_over_time(coterie_membership_members{state="alive"}[7d])
+        # No other critical rule can fire then. A job counts as Coterie's for a week after its last metric,
+        # or for an hour once service discovery finds no target: that is also how a cluster is removed.
+        expr: |
+          (max by (job) (up) == 0 and on (job) last_over_time(coterie_membership_members{state="alive"}[7d]))
+          or (max by (job) (last_over_time(coterie_membership_members{state="alive"}[1h])) unless on (job) up)
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -53,7 +56,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} of the agents of {{ $labels.job }} died or cannot be reached by the others."
+          summary: "{{ $value }} of the agents of {{ $labels.job }} died or cannot be reached by the others. If one is gone for good, as a replaced pod is: coterie members force-leave NODE"
           command: coterie members --wide
 
       - alert: CoterieAgentRestarting

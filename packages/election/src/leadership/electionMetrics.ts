@@ -31,6 +31,8 @@ export const makeElectionReporter = (election: string) => {
   return {
     set,
     changed,
+    /** Exports `election_is_leader` before this node has ever led. It adds 0, as another node of this process may lead. */
+    start: Effect.suspend(() => Metric.modify(Metric.withAttributes(metrics.isLeader, { election }), 0)),
     /** Reports that this node won or lost leadership. */
     own: Effect.fnUntraced(function* (self: NodeId, news: OwnLeadership) {
       const leads = news._tag === "Lead"

@@ -59,6 +59,7 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
   const { keepsReleased } = yield* LeaseStore
   let state = startContender({ node: self, holder, timing, keepsReleased, nowMillis: yield* nowMillis })
   const reporter = makeElectionReporter(name)
+  yield* reporter.start
   const leadershipOf = makeLeadershipReader()
   const leadership = Effect.map(nowMillis, (millis) => leadershipOf(knownLeader(state, millis)))
 

@@ -37,6 +37,9 @@ const reportDoubled = ({ elder, id, younger }: Doubled): Effect.Effect<void> =>
 
 const reporter = makeElectionReporter("leasedQuorum")
 
+/** Reports that a node takes part, and does not lead yet. */
+export const reportStart: Effect.Effect<void> = reporter.start
+
 /** Reports the effects of the core that operators should see. */
 export const reportLease = (self: NodeId, effect: LeasedQuorumEffect): Effect.Effect<void> => {
   switch (effect._tag) {

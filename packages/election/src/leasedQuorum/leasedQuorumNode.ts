@@ -16,7 +16,7 @@ import { driveCore, leaseClock } from "../leadership/driveCore.ts"
 import { makeLeadershipReader } from "../leadership/leadershipNews.ts"
 import { LeaseTransport } from "../LeaseTransport.ts"
 import { PromiseStore, PromiseStoreFailed } from "../PromiseStore.ts"
-import { countMissedEvent, countSaveFailure, reportLease } from "./leaseMetrics.ts"
+import { countMissedEvent, countSaveFailure, reportLease, reportStart } from "./leaseMetrics.ts"
 
 /** An event without its time and random number, which the node adds. */
 export type UndatedEvent = LeasedQuorumEvent extends infer Event
@@ -41,6 +41,7 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (
   timing: LeasedQuorumTiming,
   owner: LeasedQuorumOwner
 ) {
+  yield* reportStart
   const transport = yield* LeaseTransport
   const store = yield* PromiseStore
   const nowMillis = yield* leaseClock
