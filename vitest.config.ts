@@ -12,8 +12,8 @@ const files = (kind: string) => `{packages,tools}/*/test/**/*${kind}.test.ts`
 const integration = files(".integration")
 /** Suites that start processes of our own. */
 const endToEnd = files(".e2e")
-/** The same, for minutes: only with COTERIE_LONG=1, which also gives simulations all their seeds. */
-const long = files(".long")
+/** Slow files of any kind run only with COTERIE_LONG=1, which also gives simulations all their seeds. */
+const leftOut = process.env["COTERIE_LONG"] === "1" ? [] : [files(".long*")]
 
 /** Trials and the tools' own suites have tight deadlines, or share network namespaces. */
 const alone = "tools/*/test/**/*.integration.test.ts"
@@ -28,13 +28,15 @@ export default defineConfig({
     // Only for what hangs: a busy machine may take ten times as long as an idle one.
     testTimeout: 120_000,
     hookTimeout: 120_000,
+    // Node runs the sources itself, as it does for users: modules load sooner, and calls between them are not slowed down by Vite's wrappers.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
     projects: [
       {
         extends: true,
         test: {
           name: "unit",
           include: [files("")],
-          exclude: [integration, endToEnd, long],
+          exclude: [integration, endToEnd, ...leftOut],
           maxWorkers: availableParallelism(),
           // Concurrent cases mostly wait for deadlines, which are long enough for a busy machine.
           maxConcurrency: 20,
@@ -46,7 +48,8 @@ export default defineConfig({
         extends: true,
         test: {
           name: "e2e",
-          include: process.env["COTERIE_LONG"] === "1" ? [endToEnd, long] : [endToEnd],
+          include: [endToEnd],
+          exclude: leftOut,
           globalSetup: "packages/node-agent/test/e2e/bundlePrograms.ts",
           maxWorkers: availableParallelism(),
           sequence: { groupOrder: 1 }
@@ -57,7 +60,7 @@ export default defineConfig({
         test: {
           name: "integration",
           include: [integration],
-          exclude: [alone],
+          exclude: [alone, ...leftOut],
           maxWorkers: availableParallelism(),
           isolate: hasEngines,
           sequence: { groupOrder: 2 }
@@ -68,6 +71,7 @@ export default defineConfig({
         test: {
           name: "alone",
           include: [alone],
+          exclude: leftOut,
           maxWorkers: hasEngines ? 1 : availableParallelism(),
           isolate: hasEngines,
           sequence: { groupOrder: 3 }

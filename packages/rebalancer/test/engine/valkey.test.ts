@@ -1,13 +1,19 @@
+import { registerHooks } from "node:module"
+
 import { OptionInvalid } from "@coterie/membership/options"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit, Layer } from "effect"
-import { vi } from "vitest"
 
 import { layerValkey } from "../../src/engine/valkey.ts"
 
-vi.mock("ioredis", () => {
-  throw new Error("Cannot find package 'ioredis'")
-})
+const hideIoredis = Effect.acquireRelease(
+  Effect.sync(() =>
+    registerHooks({
+      resolve: (name, context, next) => next(name === "ioredis" ? "not-installed" : name, context)
+    })
+  ),
+  (hooks) => Effect.sync(() => hooks.deregister())
+)
 
 const built = (options: Parameters<typeof layerValkey>[0]) =>
   Effect.scoped(Effect.exit(Layer.build(layerValkey(options))))
@@ -15,6 +21,7 @@ const built = (options: Parameters<typeof layerValkey>[0]) =>
 describe("layerValkey", () => {
   it.effect("names the package to install when the client is missing", () =>
     Effect.gen(function* () {
+      yield* hideIoredis
       const error = yield* Effect.flip(Effect.scoped(Layer.build(layerValkey({ nodes: ["10.0.0.1:6379"] }))))
       assert.strictEqual(
         error.message,

@@ -1,0 +1,56 @@
+/** Every program that a page shows runs. `packages:try` compiles the programs against the packed types. */
+import { execFile } from "node:child_process"
+import { mkdirSync, rmSync, writeFileSync } from "node:fs"
+import { join } from "node:path"
+import { promisify } from "node:util"
+
+import { afterAll, assert, beforeAll, describe, it } from "vitest"
+
+import { examplesOf, pages } from "../src/pageExamples.ts"
+import { read, repositoryFiles, root } from "../src/Sources.ts"
+
+const run = promisify(execFile)
+
+/** Inside the checkout, so that the packages are found by their names; each program has a folder of its own for the files that it writes. */
+const folder = join(root, ".cache/page-examples")
+const examples = pages()
+  .flatMap(examplesOf)
+  .map(({ name, source }) => ({ name, source, home: join(folder, name.replace(/[^\w]+/g, "-")) }))
+
+describe("the pages' programs", () => {
+  beforeAll(() => {
+    rmSync(folder, { recursive: true, force: true })
+    for (const { home, source } of examples) {
+      mkdirSync(home, { recursive: true })
+      writeFileSync(join(home, "program.ts"), source)
+    }
+  })
+  afterAll(() => rmSync(folder, { recursive: true, force: true }))
+
+  it("are shown by every package", () => {
+    const shown = new Set(examples.map(({ name }) => name))
+    for (const name of ["membership", "election", "locality", "rebalancer", "node-agent"])
+      assert.isTrue(shown.has(`packages/${name}/README.md 1`), name)
+  })
+
+  it("and the examples number no parameter of SQLite, which Node 22.19 and 24.6 cannot bind by position", () => {
+    const files = repositoryFiles().filter((path) => path.startsWith("examples/"))
+    for (const { name, source } of [...examples, ...files.map((name) => ({ name, source: read(name) }))])
+      assert.notMatch(source, /[ (]\?\d/, name)
+  })
+
+  it.concurrent.each(examples)(
+    "$name runs and prints what it shows",
+    { timeout: 180_000 },
+    async ({ home }) => {
+      const running = run(process.execPath, ["--conditions=@coterie/source", "program.ts"], {
+        cwd: home,
+        timeout: 170_000
+      })
+      // A program that reads what a person types ends with that.
+      running.child.stdin?.end()
+      const { stdout } = await running
+      assert.notStrictEqual(stdout.trim(), "")
+    }
+  )
+})
