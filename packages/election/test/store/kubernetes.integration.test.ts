@@ -61,6 +61,8 @@ const shared = Layer.unwrap(Effect.map(account("contract"), storeOf))
 
 afterEach(() => void vi.unstubAllEnvs())
 
+const twoStops = () => ({ a: new AbortController(), b: new AbortController() })
+
 describe.skipIf(!requireKubernetes("leases in Kubernetes").available)("leases in Kubernetes", () => {
   layer(Layer.provideMerge(shared, server), { timeout: "120 seconds", excludeTestServices: true })((it) => {
     for (const { name, run } of leaseStoreContract) it.effect(name, () => run)
@@ -195,10 +197,8 @@ describe.skipIf(!requireKubernetes("leases in Kubernetes").available)("leases in
         const { url, ...options } = yield* account("six")
         const relay = createServer((client) => {
           const upstream = connect(Number(new URL(url).port), "127.0.0.1")
-          client
-            .on("error", () => {})
-            .pipe(upstream.on("error", () => {}))
-            .pipe(client)
+          client.on("error", () => {}).pipe(upstream)
+          upstream.on("error", () => {}).pipe(client)
         })
         yield* Effect.acquireRelease(
           Effect.promise(() => once(relay.listen(0, "::1"), "listening")),
@@ -217,7 +217,7 @@ describe.skipIf(!requireKubernetes("leases in Kubernetes").available)("leases in
         const tokens: Array<number> = []
         const leading = new Set<string>()
         let most = 0
-        const stops = { a: new AbortController(), b: new AbortController() }
+        const stops = twoStops()
         const runs = Object.entries(stops).map(([self, { signal }]) =>
           lead({ store, self, signal, lease: "3 seconds" }, async ({ signal, token }) => {
             most = Math.max(most, leading.add(self).size)

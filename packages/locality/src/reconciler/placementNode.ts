@@ -102,7 +102,7 @@ export const makePlacementNode = Effect.fnUntraced(function* (
 const sleepUntil = Effect.fnUntraced(function* (atMillis: Effect.Effect<number>, rescheduled: Latch.Latch) {
   yield* rescheduled.close
   const waitMillis = (yield* atMillis) - (yield* monotonicMillis)
-  yield* Effect.raceFirst(Effect.sleep(Math.max(0, Math.ceil(waitMillis))), rescheduled.await)
+  yield* Effect.timeoutOption(rescheduled.await, Math.max(0, Math.ceil(waitMillis)))
 })
 
 /** Reports what the core decides, and keeps the decisions of the newest pass. */

@@ -94,7 +94,7 @@ export const handOverAgents = (candidates: ReadonlyArray<string>): Change => ({
 })
 
 /** "the agents' leadership", "the leader of group orders", "shards: 8 of rooms". */
-export const describeWorkload = ({ count, kind, name }: Workload): string => {
+const describeWorkload = ({ count, kind, name }: Workload): string => {
   if (kind === "leadership") return "the agents' leadership"
   if (kind === "group") return `the leader of group ${name}`
   if (kind === "slots" && count !== undefined) return counted(count, "slot")

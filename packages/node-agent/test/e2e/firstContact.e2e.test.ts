@@ -274,7 +274,8 @@ it.skipIf(lacks("valkey"))(
           }
           await agents[0].shows("/v1/balance", /"from"/)
         })
-        const keysLeft = () => Effect.runPromise(command(primaries[0], "DBSIZE"))
+        const runThere = Effect.runPromiseWith(yield* Effect.context())
+        const keysLeft = () => runThere(command(primaries[0], "DBSIZE"))
         expect(yield* Effect.promise(keysLeft)).toBe(12_000)
         yield* Effect.promise(async () => {
           await setMode(agents, "act")

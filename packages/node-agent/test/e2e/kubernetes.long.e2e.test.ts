@@ -123,9 +123,7 @@ describe.skipIf(!requireKubernetes(suite).available)("manifests for Kubernetes",
             start([...words.split(" "), "--endpoint", "http://127.0.0.1:7480"], {}, atEnd, machine.within)
               .ended
           const read = async <A>(schema: Schema.Codec<A, unknown>, command: string) =>
-            Schema.decodeUnknownSync(Schema.fromJsonString(schema))(
-              (await coterie(`${command} --json`)).stdout
-            )
+            Schema.decodeSync(Schema.fromJsonString(schema))((await coterie(`${command} --json`)).stdout)
           return { ...pod, coterie, read }
         }
       }

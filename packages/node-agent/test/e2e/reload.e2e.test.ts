@@ -59,7 +59,11 @@ describe("a reload", () => {
     const { code, stderr } = await run(["reload", "--endpoint", agent.url])
     expect(code).toBe(9)
     expect(stderr).toMatch(/coterie\.yaml:\d+:\d+.*locality\.mode/)
-    expect(await agent.read(StatusReport, "/v1/status")).toMatchObject({
+    const started = await eventually(
+      () => agent.read(StatusReport, "/v1/status"),
+      ({ status }) => status !== "starting"
+    )
+    expect(started).toMatchObject({
       status: "degraded",
       problems: [expect.stringMatching(/^the last reload of agent n1 failed.*locality\.mode/)]
     })

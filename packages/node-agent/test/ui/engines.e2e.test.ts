@@ -55,6 +55,7 @@ describe.skipIf(!hasBrowser)("the page", { timeout: 240_000 }, () => {
         const cluster = yield* startChangingCluster("etcd")
         const { nodes, place } = cluster
         const { clientAddress, name, peerAddress } = yield* place
+        const run = Effect.runPromiseWith(yield* Effect.context())
         yield* Effect.promise(async () => {
           const voters = ["n1", "n2", "n3"]
           const backends = voters.map(
@@ -75,7 +76,7 @@ describe.skipIf(!hasBrowser)("the page", { timeout: 240_000 }, () => {
           await assertAccessible(page)
           await show(page, "Overview")
           await sees(card(page, /^Leader of/), "no vote")
-          for (const id of ["n2", "n3"]) await Effect.runPromise(cluster.node(id).kill)
+          for (const id of ["n2", "n3"]) await run(cluster.node(id).kill)
           await sees(page, "Group default has no quorum")
         })
       })

@@ -29,20 +29,22 @@ export const followLogin = Effect.fnUntraced(function* <Config extends RuntimeCo
       Effect.map((driver) => ({ driver, scope }))
     )
   let current = yield* openIn(yield* Scope.fork(drivers), config)
-  yield* onReload(
-    Effect.fnUntraced(function* (next: Config, changed: ReadonlyArray<string>) {
-      if (!changed.some((key) => isWithin(key, section))) return Effect.void
-      const scope = yield* Scope.fork(drivers)
-      yield* Effect.addFinalizer(() =>
-        current.scope === scope ? Effect.void : Scope.close(scope, Exit.void)
-      )
-      const opened = yield* openIn(scope, next)
-      return Effect.suspend(() => {
-        const close = Scope.close(current.scope, Exit.void)
-        current = opened
-        return Effect.asVoid(Effect.forkIn(Effect.delay(close, lingerTime), drivers))
-      })
+  /** The new driver closes with the reload, unless it has become the current one. */
+  const prepare = Effect.fnUntraced(function* (next: Config) {
+    const scope = yield* Scope.fork(drivers)
+    yield* Effect.addFinalizer(() => (current.scope === scope ? Effect.void : Scope.close(scope, Exit.void)))
+    return yield* openIn(scope, next)
+  })
+  const switchTo = (opened: typeof current) =>
+    Effect.suspend(() => {
+      const close = Scope.close(current.scope, Exit.void)
+      current = opened
+      return Effect.asVoid(Effect.forkIn(Effect.delay(close, lingerTime), drivers))
     })
+  yield* onReload((next: Config, changed) =>
+    changed.some((key) => isWithin(key, section))
+      ? Effect.map(prepare(next), switchTo)
+      : Effect.succeed(Effect.void)
   )
   return () => current.driver
 })

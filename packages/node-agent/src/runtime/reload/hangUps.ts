@@ -8,5 +8,5 @@ export const listenForHangUps = Effect.gen(function* () {
     Effect.sync(() => process.on("SIGHUP", onSignal)),
     () => Effect.sync(() => process.off("SIGHUP", onSignal))
   )
-  return Queue.take(received)
-})
+  return received
+}).pipe(Effect.map(Queue.take))

@@ -30,9 +30,7 @@ export const settingsOf = Effect.fnUntraced(function* (
   config: RuntimeConfig
 ) {
   const settings = new Map<string, Setting>()
-  // Unchecked: a secret that was read from its file stands beside the file's name, which the rules forbid.
-  const written = Schema.encodeSync(schema, { disableChecks: true })(config)
-  for (const { path, ...setting } of leaves(written, config, [])) {
+  for (const { path, ...setting } of leaves(asWritten(schema, config), config, [])) {
     const key = path.join(".")
     const isPem = /^backends?\./.test(key) && fileContentAt(schema, path) === "pem"
     const text = isPem ? yield* Effect.orElseSucceed(readArmoured(setting.shown), () => "") : undefined
@@ -40,6 +38,10 @@ export const settingsOf = Effect.fnUntraced(function* (
   }
   return settings
 })
+
+/** Unchecked: a secret that was read from its file stands beside the file's name, which the rules forbid. */
+const asWritten = (schema: Schema.Codec<RuntimeConfig, unknown>, config: RuntimeConfig): unknown =>
+  Schema.encodeSync(schema, { disableChecks: true })(config)
 
 /** A list is one setting, except the list of engines. */
 const leaves = (written: unknown, value: unknown, path: Path): Array<Setting & { readonly path: Path }> => {

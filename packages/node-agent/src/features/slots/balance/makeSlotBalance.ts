@@ -82,16 +82,15 @@ const followReloads = (
   cluster: ValkeyCluster["Service"],
   settings: BalanceSurroundings["settings"]
 ) =>
-  onReload(
-    Effect.fnUntraced(function* (next: SlotsConfig, changed: ReadonlyArray<string>) {
-      if (!changed.some((key) => isWithin(key, "rebalancer") || isWithin(key, engine.path.join("."))))
-        return Effect.void
-      const options = yield* valkeyOptions(valkeyEngine(next) ?? engine, next.rebalancer)
-      return Effect.andThen(
-        cluster.reconfigure?.(options) ?? Effect.void,
-        SubscriptionRef.set(settings, next.rebalancer)
-      )
-    })
+  onReload((next: SlotsConfig, changed) =>
+    changed.some((key) => isWithin(key, "rebalancer") || isWithin(key, engine.path.join(".")))
+      ? Effect.map(valkeyOptions(valkeyEngine(next) ?? engine, next.rebalancer), (options) =>
+          Effect.andThen(
+            cluster.reconfigure?.(options) ?? Effect.void,
+            SubscriptionRef.set(settings, next.rebalancer)
+          )
+        )
+      : Effect.succeed(Effect.void)
   )
 
 interface ApplyParts {

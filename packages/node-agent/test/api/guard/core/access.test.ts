@@ -120,9 +120,10 @@ describe("the agent's own page", () => {
   })
 })
 
+const under = (host: string) => ({ ...local, ...reading, host, isOwnHost: false })
+
 describe("api.hosts", () => {
   const rules = { ...closed, hosts: ["Ops.example.com", "*.svc.local"] }
-  const under = (host: string) => ({ ...local, ...reading, host, isOwnHost: false })
 
   it("lets the listed names and this machine's own through, and refuses all others", () => {
     for (const host of ["ops.example.com", "ops.example.com.", "n1.agents.svc.local"])
