@@ -140,6 +140,7 @@ const describeInit = (
     "Then see what they advise:",
     `  coterie ${at} status`,
     `  coterie ${at} ${engine === "valkey" ? "rebalance" : "decisions"}`,
+    `  or open http://${agents[0]?.endpoint}/ui`,
     'To let them act, set "mode: act" in each file, and run coterie reload for each agent.'
   ]
 }
