@@ -91,7 +91,7 @@ for (const [engine, start] of leaseEngines) {
 }
 
 class Engine extends Context.Service<Engine, LeaseEngine>()(
-  "@coterie/election/test/LeaseElection.integration.test/Engine"
+  "@coterie/election/test/LeaseElection.long.integration.test/Engine"
 ) {}
 
 /** Every case has a lease of its own in the one engine. */
