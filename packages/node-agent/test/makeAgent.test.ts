@@ -3,7 +3,7 @@ import { writeFile } from "node:fs/promises"
 import { join } from "node:path"
 
 import { InMemoryGroups, QuorumElection } from "@coterie/election"
-import { NodeServices } from "@effect/platform-node"
+import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Redacted, References, Schema } from "effect"
 import { HttpServerResponse } from "effect/http"

@@ -2,7 +2,7 @@
 import { type ConsensusGroups, InMemoryGroups, type InMemoryGroupsOptions } from "@coterie/election"
 import type { LocalityOptionsInput } from "@coterie/locality"
 import { makeMemoryNetwork } from "@coterie/membership/testing"
-import { NodeServices } from "@effect/platform-node"
+import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Console, Context, Effect, Exit, Layer, Metric, Random, References, Scope } from "effect"
 import { Command } from "effect/cli"
 import { TestClock } from "effect/testing"

@@ -1,5 +1,5 @@
 /** Loads a configuration from text and returns what is wrong with it. */
-import { NodeServices } from "@effect/platform-node"
+import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, FileSystem } from "effect"
 
 import { loadConfig } from "../../src/AgentConfig.ts"

@@ -1,5 +1,5 @@
 /** One configuration as editors, Windows and copy-and-paste write it: the same values, or one problem that names the cause. */
-import { NodeServices } from "@effect/platform-node"
+import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem, Redacted } from "effect"
 

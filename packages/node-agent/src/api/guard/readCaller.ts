@@ -3,7 +3,7 @@ import { isIP } from "node:net"
 import { TLSSocket } from "node:tls"
 
 import { isLoopback } from "@coterie/membership/hostPort"
-import { NodeHttpServerRequest } from "@effect/platform-node"
+import * as NodeHttpServerRequest from "@effect/platform-node/NodeHttpServerRequest"
 import type { HttpServerRequest } from "effect/http"
 
 import { type ApiTokens, hashToken, type TokenHolder } from "../../config/files/apiTokens.ts"

@@ -3,7 +3,7 @@ import { createServer, type Server } from "node:http"
 import { createServer as createTlsServer } from "node:https"
 
 import { formatHostPort, type HostPort } from "@coterie/membership/hostPort"
-import { NodeHttpServer } from "@effect/platform-node"
+import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
 import { ByteSize, Duration, Effect, Layer, Metric } from "effect"
 import {
   HttpIncomingMessage,

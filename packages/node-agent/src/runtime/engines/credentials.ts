@@ -1,5 +1,5 @@
 /** Logins and TLS files of an engine, as its driver takes them. */
-import { NodeFileSystem } from "@effect/platform-node"
+import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { Effect, Redacted, type Schema } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"

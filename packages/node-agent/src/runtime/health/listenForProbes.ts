@@ -1,7 +1,7 @@
 /** The listener of `api.probes`. It needs no guard, because its answers name no node and change nothing. */
 import { createServer } from "node:http"
 
-import { NodeHttpServer } from "@effect/platform-node"
+import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
 import { Effect, Layer } from "effect"
 import { HttpRouter, HttpServerRequest, ProblemDetails } from "effect/http"
 

@@ -2,7 +2,7 @@
 import { type ProbeTarget, type RttProbe, UdpEchoProbe } from "@coterie/locality"
 import { Membership } from "@coterie/membership"
 import { formatHostPort } from "@coterie/membership/hostPort"
-import { NodeDatagramSocket } from "@effect/platform-node"
+import * as NodeDatagramSocket from "@effect/platform-node/NodeDatagramSocket"
 import { Effect, Layer } from "effect"
 
 import { AgentFailed } from "../../../AgentFailed.ts"
