@@ -5,6 +5,8 @@
  */
 import { Context, type Duration, type Effect, Schema } from "effect"
 
+import type { EngineReading } from "./EngineReading.ts"
+
 /** A replica of a group as the engine configures it. */
 export interface Replica {
   /** What the engine's operators call the node, unique in the group and never parsed: its id, in etcd its member's name. */
@@ -166,7 +168,8 @@ export class ConsensusError extends Schema.TaggedError<ConsensusError>()("Consen
     "stepDown",
     "rttRows",
     "confirmed",
-    "readable"
+    "readable",
+    "inspect"
   ]),
   reason: Schema.Union([
     UnknownGroup,
@@ -276,6 +279,13 @@ export class ConsensusGroups extends Context.Service<
      */
     readonly clientUrls?:
       | ((group: string) => Effect.Effect<ReadonlyMap<string, string>, ConsensusError>)
+      | undefined
+    /**
+     * Asks every member of the cluster how it is, all at once, and returns within `timeout`. A member that does not answer is part of the
+     * reading. Fails only if no member is known: the local node cannot be read, and never could.
+     */
+    readonly inspect?:
+      | ((options: { readonly timeout: Duration.Duration }) => Effect.Effect<EngineReading, ConsensusError>)
       | undefined
     /** The engine chooses the replica that answers a read, so the local replica's age says nothing about the answer. */
     readonly readsAnyReplica?: boolean | undefined

@@ -35,6 +35,17 @@ export {
   type StepDownWish,
   type TransferWish
 } from "./engine/transferLeadership.ts"
+export { silenceOf } from "./engine/core/silenceOf.ts"
+export {
+  EngineMember,
+  EngineReading,
+  Finding,
+  MemberSilence,
+  ReplicaCopy,
+  ReplicaGroup,
+  SilenceCause,
+  Unchecked
+} from "./EngineReading.ts"
 export { FilePromiseStore } from "./FilePromiseStore.ts"
 export { askLeader, NoLeader } from "./leadership/askLeader.ts"
 export { campaign } from "./leadership/campaign.ts"

@@ -1,0 +1,130 @@
+/**
+ * One reading of a whole engine: its members, where the copies of its data are, and what only that engine can know to be wrong. It has the
+ * same form for every engine, so one diagnosis serves them all. Agents send it to each other, so a later version may only add optional fields.
+ */
+import { Schema } from "effect"
+
+/** Why a member gives no usable answer. `unknown` when the reader has no evidence for any other cause. */
+export const SilenceCause = Schema.Literals([
+  "refused",
+  "timedOut",
+  "nameNotFound",
+  "certificate",
+  "login",
+  "loading",
+  "staleAddress",
+  "otherCluster",
+  "unknown"
+])
+/** Why a member gives no usable answer. */
+export type SilenceCause = typeof SilenceCause.Type
+
+/** Why a member gives no usable answer, and the reason in the words of the network or the engine. */
+export const MemberSilence = Schema.Struct({ cause: SilenceCause, detail: Schema.String })
+/** Why a member gives no usable answer. */
+export type MemberSilence = typeof MemberSilence.Type
+
+/** A node that the cluster counts as its own, running or not. */
+export const EngineMember = Schema.Struct({
+  /** Unique, and accepted by `drain`, `decommission` and `ok-to-stop`. */
+  name: Schema.String,
+  /** Other names that operators may use for it, such as its id. */
+  aliases: Schema.optional(Schema.Array(Schema.String)),
+  /** Where clients reach it, as host:port or a URL without a login. */
+  address: Schema.optional(Schema.String),
+  /** Default: the host of `address`. */
+  host: Schema.optional(Schema.String),
+  zone: Schema.optional(Schema.String),
+  version: Schema.optional(Schema.String),
+  /** Absent when it answers. */
+  silence: Schema.optional(MemberSilence),
+  /** Of a silent member: whether the other members still reach it. Absent if the engine does not tell. */
+  isReachedByPeers: Schema.optional(Schema.Boolean),
+  /** The shell command that removes it if it is gone for good, where Coterie's own `decommission` is not the way. */
+  removeCommand: Schema.optional(Schema.String)
+})
+/** A node that the cluster counts as its own. */
+export type EngineMember = typeof EngineMember.Type
+
+/** One member's copy of a replica group. */
+export const ReplicaCopy = Schema.Struct({
+  member: Schema.String,
+  /** A voter, or a replica that may be promoted. */
+  canLead: Schema.Boolean,
+  /**
+   * - `current`: it follows the leader and is caught up, or leads.
+   * - `behind`: it runs and is connected, but is still catching up.
+   * - `cutOff`: it runs, but does not follow the group's leader.
+   * - `down`: it takes no part.
+   * - `unknown`: the reader could not find out; `unchecked` says why.
+   */
+  state: Schema.Literals(["current", "behind", "cutOff", "down", "unknown"]),
+  /** Whom this copy takes for the leader, if that is not the group's `leader`. */
+  follows: Schema.optional(Schema.String)
+})
+/** One member's copy of a replica group. */
+export type ReplicaCopy = typeof ReplicaCopy.Type
+
+/** Data, or a vote, that members hold together: a Raft group, a stream with any number of replicas, a shard. */
+export const ReplicaGroup = Schema.Struct({
+  /** The noun for sentences, whose plural ends in "s": "group", "stream", "shard". */
+  kind: Schema.String,
+  /** Unique within its kind. */
+  name: Schema.String,
+  /**
+   * - `quorum`: it works while a majority of the copies that can lead is up.
+   * - `promotion`: it works while its leader is up, or a current copy that can lead takes over.
+   * - `vote`: as `quorum`, but it has neither data nor a leader, like the vote of a Valkey Cluster's primaries.
+   */
+  rule: Schema.Literals(["quorum", "promotion", "vote"]),
+  /** Absent while it has none. */
+  leader: Schema.optional(Schema.String),
+  copies: Schema.Array(ReplicaCopy),
+  /** The members that could hold a copy that can lead. Default: those that hold a copy now. */
+  candidates: Schema.optional(Schema.Array(Schema.String))
+})
+/** Data, or a vote, that members hold together. */
+export type ReplicaGroup = typeof ReplicaGroup.Type
+
+/** Something that an operator must act on, or should know. */
+export const Finding = Schema.Struct({
+  /** Names its kind in the manual, in JSON and in a metric's label, such as "etcd.noSpace". */
+  code: Schema.String,
+  /** An `outage` fails clients now. Outages and problems make the verdict degraded; notes don't. */
+  level: Schema.Literals(["outage", "problem", "note"]),
+  /** The members that it is about. */
+  members: Schema.Array(Schema.String),
+  /** What is wrong. It stays the same while the finding lasts, so it holds no figure that changes. */
+  summary: Schema.String,
+  /** What to do, only when the cause is known. With `command`, it leads up to the command. */
+  remedy: Schema.optional(Schema.String),
+  /** A shell command that mends it, to run as it stands. */
+  command: Schema.optional(Schema.String),
+  /** Of a finding about a silent member. */
+  cause: Schema.optional(SilenceCause),
+  /** Of a note about a state that should pass: it becomes a problem once it has lasted this long. */
+  problemAfterMillis: Schema.optional(Schema.Finite)
+})
+/** Something that an operator must act on, or should know. */
+export type Finding = typeof Finding.Type
+
+/** Something that a reading could not check. */
+export const Unchecked = Schema.Struct({
+  /** Such as "the servers' disk space". */
+  what: Schema.String,
+  /** The right or the setting that it needs, such as "the system account". */
+  needs: Schema.String
+})
+/** Something that a reading could not check. */
+export type Unchecked = typeof Unchecked.Type
+
+/** What an engine's members said about themselves and each other. Taking it writes nothing. */
+export const EngineReading = Schema.Struct({
+  members: Schema.Array(EngineMember),
+  groups: Schema.Array(ReplicaGroup),
+  /** What the engine's own rules found. Silent members, lost quorums, lagging copies and shared hosts follow from the fields above. */
+  findings: Schema.Array(Finding),
+  unchecked: Schema.Array(Unchecked)
+})
+/** What an engine's members said about themselves and each other. */
+export type EngineReading = typeof EngineReading.Type

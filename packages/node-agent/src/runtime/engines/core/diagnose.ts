@@ -1,0 +1,69 @@
+/** The one diagnosis of an engine: `check`, `status`, `store`, the page and SQL all show it. It names no engine. */
+import type { EngineReading, Finding, ReplicaGroup } from "@coterie/election"
+
+import { domainFindings, type Rearrange } from "./domainFindings.ts"
+import { groupFindings } from "./groupFindings.ts"
+import { memberFindings } from "./memberFindings.ts"
+import { type FailureDomain, failureDomains, lossOf } from "./survival.ts"
+
+/** What would happen now if one host or zone failed. Groups are named like "stream ORDERS". */
+export interface DomainLoss extends FailureDomain {
+  readonly stops: ReadonlyArray<string>
+  readonly loses: ReadonlyArray<string>
+}
+
+/** What a reading means. */
+export interface EngineDiagnosis {
+  /** `ok` when no finding is worse than a note. */
+  readonly verdict: "ok" | "degraded"
+  /** The worst first. */
+  readonly findings: ReadonlyArray<Finding>
+  readonly losses: ReadonlyArray<DomainLoss>
+}
+
+/** What a diagnosis may know beside the reading. */
+export interface DiagnoseOptions {
+  /** For how many ms the finding has lasted. Default 0: one look cannot tell. */
+  readonly ageOf?: ((finding: Finding) => number) | undefined
+  readonly rearrange?: Rearrange | undefined
+}
+
+const levels: ReadonlyArray<Finding["level"]> = ["outage", "problem", "note"]
+
+/** Judges a reading. */
+export const diagnose = (
+  reading: EngineReading,
+  { ageOf = () => 0, rearrange }: DiagnoseOptions = {}
+): EngineDiagnosis => {
+  const overdue = (finding: Finding): Finding =>
+    finding.level === "note" && ageOf(finding) >= (finding.problemAfterMillis ?? Infinity)
+      ? { ...finding, level: "problem" }
+      : finding
+  const findings = [
+    ...groupFindings(reading),
+    ...reading.findings,
+    ...memberFindings(reading),
+    ...domainFindings(reading, rearrange)
+  ]
+    .map(overdue)
+    .toSorted((a, b) => levels.indexOf(a.level) - levels.indexOf(b.level))
+  return {
+    verdict: findings.every(({ level }) => level === "note") ? "ok" : "degraded",
+    findings,
+    losses: failureDomains(reading).map((domain) => domainLoss(reading, domain))
+  }
+}
+
+/** A finding as one line of `status` or `check`. */
+export const sentenceOf = ({ command, remedy, summary }: Finding): string =>
+  `${summary}${remedy === undefined ? "" : `; ${remedy}`}${command === undefined ? "" : `: ${command}`}`
+
+/** Identifies a finding from one reading to the next. */
+export const findingKey = ({ code, members }: Finding): string => JSON.stringify([code, members])
+
+const domainLoss = ({ groups }: EngineReading, domain: FailureDomain): DomainLoss => {
+  const { lost, stopped } = lossOf(groups, domain.members)
+  return { ...domain, stops: stopped.map(titleOf), loses: lost.map(titleOf) }
+}
+
+const titleOf = ({ kind, name }: ReplicaGroup): string => `${kind} ${name}`

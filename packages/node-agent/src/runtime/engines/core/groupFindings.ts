@@ -1,0 +1,139 @@
+/** Replica groups that do not work, and copies that do not keep up. Groups with the same fault share one finding. */
+import type { EngineReading, Finding, ReplicaCopy, ReplicaGroup } from "@coterie/election"
+
+import { listed } from "../../../core/listed.ts"
+import { groupNames, survives, takesPart, votersOf } from "./survival.ts"
+
+/** A copy that is behind for longer than this is not catching up. */
+const behindMillisMax = 30_000
+
+/** A finding about one group, whose summary can name several. */
+interface GroupFault extends Omit<Finding, "summary"> {
+  readonly describe: (groups: string, has: "has" | "have") => string
+}
+
+/** The findings about the groups and their copies. */
+export const groupFindings = (reading: EngineReading): ReadonlyArray<Finding> => {
+  const silent = new Set(
+    reading.members.filter(({ silence }) => silence !== undefined).map(({ name }) => name)
+  )
+  // The engine's own finding about a member knows the cause, and has the better remedy.
+  const explained = new Set(
+    reading.findings.filter(({ level }) => level !== "note").flatMap(({ members }) => members)
+  )
+  const isNews = ({ member }: ReplicaCopy) => !silent.has(member) && !explained.has(member)
+  const found = reading.groups.flatMap((group) => faultsOf(group, isNews).map((fault) => ({ fault, group })))
+  return [...Map.groupBy(found, ({ fault }) => fault.describe("", "has")).values()].flatMap(
+    ([first, ...others]) => {
+      if (first === undefined) return []
+      const { describe, ...finding } = first.fault
+      const names = groupNames([first, ...others].map(({ group }) => group))
+      return [{ ...finding, summary: describe(names, others.length === 0 ? "has" : "have") }]
+    }
+  )
+}
+
+const faultsOf = (group: ReplicaGroup, isNews: (copy: ReplicaCopy) => boolean): ReadonlyArray<GroupFault> => {
+  const outage = outageOf(group)
+  if (outage !== undefined) return [outage]
+  return group.rule === "vote" ? [] : group.copies.filter(isNews).flatMap((copy) => copyFaults(group, copy))
+}
+
+const outageOf = (group: ReplicaGroup): GroupFault | undefined => {
+  const { copies, leader, rule } = group
+  const missing = copies.filter((copy) => !takesPart(group, copy))
+  if (copies.length > 0 && copies.every(({ state }) => state === "down") && rule !== "vote")
+    return outage(
+      "group.noCopy",
+      copies,
+      (groups, has) => `${groups} ${has} no copy that serves: ${absence(copies)}`
+    )
+  if (rule === "promotion") {
+    const isServed = copies.some((copy) => copy.member === leader && takesPart(group, copy))
+    const primary = copies.filter(({ member }) => member === leader)
+    return isServed
+      ? undefined
+      : outage(
+          "group.noLeader",
+          primary,
+          (groups, has) =>
+            `${groups} ${has} no primary that serves${primary.length === 0 ? "" : `: ${absence(primary)}, and no replica has taken over`}`
+        )
+  }
+  if (copies.length > 0 && !survives(group, new Set())) {
+    const voters = missing.filter(({ canLead }) => canLead)
+    return outage("group.noQuorum", voters, (groups, has) => `${groups} ${has} no quorum: ${absence(voters)}`)
+  }
+  if (leader !== undefined || rule === "vote") return undefined
+  return {
+    ...outage(
+      "group.noLeader",
+      [],
+      (groups, has) => `${groups} ${has} no leader, though enough voters answer`
+    ),
+    remedy: `if this persists, check the network between ${listed(namesOf(votersOf(group)))}, and their logs`
+  }
+}
+
+const copyFaults = (
+  { leader }: ReplicaGroup,
+  { follows, member, state }: ReplicaCopy
+): ReadonlyArray<GroupFault> => {
+  const about = { level: "problem", members: [member] } as const
+  if (follows !== undefined)
+    return [
+      {
+        ...about,
+        code: "group.twoLeaders",
+        describe: (groups) =>
+          `${member} takes ${follows} for the leader of ${groups}, and the others take ${leader}`,
+        remedy: `if this persists, check the network between ${member} and ${leader}`
+      }
+    ]
+  if (state === "cutOff" || state === "down")
+    return [
+      {
+        ...about,
+        code: "copy.cutOff",
+        describe: (groups) => `${member} runs, but does not follow the leader of ${groups}`,
+        remedy: `check its log, and the network between ${member} and the other members`
+      }
+    ]
+  if (state !== "behind") return []
+  return [
+    {
+      ...about,
+      level: "note",
+      code: "copy.behind",
+      problemAfterMillis: behindMillisMax,
+      describe: (groups) => `${member} has not caught up with ${groups}`,
+      remedy: "if this persists, check its disk, its processor and its log"
+    }
+  ]
+}
+
+const outage = (
+  code: string,
+  copies: ReadonlyArray<ReplicaCopy>,
+  describe: GroupFault["describe"]
+): GroupFault => ({
+  code,
+  level: "outage",
+  members: namesOf(copies),
+  describe
+})
+
+const namesOf = (copies: ReadonlyArray<ReplicaCopy>): ReadonlyArray<string> =>
+  copies.map(({ member }) => member)
+
+const absences: Readonly<Record<string, string>> = {
+  down: "down",
+  cutOff: "cut off",
+  unknown: "of unknown state"
+}
+
+/** Such as "n2 and n3 are down, and n1 is cut off". */
+const absence = (copies: ReadonlyArray<ReplicaCopy>): string =>
+  [...Map.groupBy(copies, ({ state }) => absences[state] ?? state)]
+    .map(([state, same]) => `${listed(namesOf(same))} ${same.length === 1 ? "is" : "are"} ${state}`)
+    .join(", and ")

@@ -1,0 +1,84 @@
+/** Members that give no usable answer: one finding for each, with the remedy that fits its cause. */
+import type { EngineMember, EngineReading, Finding, MemberSilence, SilenceCause } from "@coterie/election"
+
+import { groupNames, survives, takesPart, votersOf } from "./survival.ts"
+
+type Explanation = Pick<Finding, "remedy" | "summary">
+type Silent = EngineMember & { readonly at: string; readonly detail: string }
+
+const explanations: Readonly<Record<SilenceCause, (member: Silent) => Explanation>> = {
+  refused: ({ at, isReachedByPeers, name }) =>
+    isReachedByPeers === true
+      ? {
+          summary: `${name} refuses connections${at}, though the other members still count it as up`,
+          remedy: "unless it has just stopped, check the address that it announces to clients"
+        }
+      : { summary: `${name} does not answer: it refuses connections${at}`, remedy: `start ${name}` },
+  timedOut: ({ at, isReachedByPeers, name }) => ({
+    summary: `${name} does not answer in time${at}${isReachedByPeers === true ? ", though the other members still count it as up" : ""}`,
+    remedy: "check its host, its process and the network to it"
+  }),
+  nameNotFound: ({ at, name }) => ({
+    summary: `${name} does not answer${at}: that host name is not found`,
+    remedy: "check DNS, and the address that it announces"
+  }),
+  certificate: ({ at, detail, name }) => ({
+    summary: `${name} runs${at}, but TLS to it fails over a certificate (${detail})`,
+    remedy: "correct its certificate, or the CA and client certificate that Coterie uses"
+  }),
+  login: ({ at, detail, name }) => ({
+    summary: `${name} runs${at}, but refuses the login (${detail})`,
+    remedy: "give Coterie's user the same password and rights on every member"
+  }),
+  loading: ({ name }) => ({ summary: `${name} is still loading its data` }),
+  staleAddress: ({ at, detail, name }) => ({
+    summary: `${name} is no longer${at === "" ? " at its address" : at} (${detail})`,
+    remedy: "have it announce the address that it has now, or remove it"
+  }),
+  otherCluster: ({ at, detail, name }) => ({
+    summary: `the node${at} that should be ${name} belongs to another cluster (${detail})`,
+    remedy: "keep clients away from it, and add it to this cluster again"
+  }),
+  unknown: ({ at, name }) => ({ summary: `${name} does not answer${at}`, remedy: "check that it runs" })
+}
+
+/** The findings about silent members. */
+export const memberFindings = (reading: EngineReading): ReadonlyArray<Finding> =>
+  reading.members.flatMap((member) =>
+    member.silence === undefined ? [] : [silentMember(reading, member, member.silence)]
+  )
+
+const silentMember = (
+  reading: EngineReading,
+  member: EngineMember,
+  { cause, detail }: MemberSilence
+): Finding => {
+  const { address, name, removeCommand } = member
+  const at = address === undefined || address === name ? "" : ` at ${address}`
+  const { remedy, summary } = explanations[cause]({ ...member, at, detail })
+  const isGone = member.isReachedByPeers !== true && ["refused", "staleAddress", "timedOut"].includes(cause)
+  const removal = isGone && removeCommand !== undefined ? `, or if it is gone for good: ${removeCommand}` : ""
+  // While it loads, its clients fail, so even a short wait is no "ok".
+  return {
+    code: "member.silent",
+    level: "problem",
+    members: [name],
+    cause,
+    summary: summary + riskOf(reading, name),
+    remedy: remedy === undefined ? undefined : remedy + removal
+  }
+}
+
+/** Names the groups that work without the member, and have no voter to spare. */
+const riskOf = ({ groups }: EngineReading, name: string): string => {
+  const exposed = groups.filter((group) => {
+    const voters = votersOf(group)
+    const isMissing = voters.some((copy) => copy.member === name && !takesPart(group, copy))
+    return (
+      isMissing &&
+      survives(group, new Set()) &&
+      voters.some(({ member }) => !survives(group, new Set([member])))
+    )
+  })
+  return exposed.length === 0 ? "" : `; one more loss stops ${groupNames(exposed)}`
+}

@@ -1,0 +1,73 @@
+/** What a replica group needs in order to work, and what becomes of an engine's groups when some members stop. */
+import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
+
+import { hostOf } from "../../../core/hostOf.ts"
+import { fewOf } from "../../../core/listed.ts"
+
+/** What the loss of some members would do. */
+export interface Loss {
+  /** The groups that would not work, including those of `lost`. */
+  readonly stopped: ReadonlyArray<ReplicaGroup>
+  /** The groups that have no copy on any other member. */
+  readonly lost: ReadonlyArray<ReplicaGroup>
+}
+
+/** Members that fail together. */
+export interface FailureDomain {
+  readonly kind: "host" | "zone"
+  readonly name: string
+  readonly members: ReadonlyArray<string>
+}
+
+/** The copies that vote, or that may be promoted. */
+export const votersOf = ({ copies }: ReplicaGroup): ReadonlyArray<ReplicaCopy> =>
+  copies.filter(({ canLead }) => canLead)
+
+/** The smallest majority of `count`. */
+export const majorityOf = (count: number): number => Math.floor(count / 2) + 1
+
+/** Whether a copy counts towards a quorum. A copy of unknown state counts while the group has a leader, which proves a majority. */
+export const takesPart = ({ leader, rule }: ReplicaGroup, { state }: ReplicaCopy): boolean =>
+  state === "unknown" ? leader !== undefined || rule === "vote" : state === "current" || state === "behind"
+
+/** Whether the group would work without these members, after a fail-over if it needs one. */
+export const survives = (group: ReplicaGroup, gone: ReadonlySet<string>): boolean => {
+  const remaining = group.copies.filter((copy) => !gone.has(copy.member) && takesPart(group, copy))
+  if (group.rule === "promotion")
+    return remaining.some(
+      ({ canLead, member, state }) => member === group.leader || (canLead && state === "current")
+    )
+  return remaining.filter(({ canLead }) => canLead).length >= majorityOf(votersOf(group).length)
+}
+
+/** What would stop, and what would be lost, if these members were gone. Groups that have stopped already count too. */
+export const lossOf = (groups: ReadonlyArray<ReplicaGroup>, members: ReadonlyArray<string>): Loss => {
+  const gone = new Set(members)
+  const stopped = groups.filter((group) => group.copies.length > 0 && !survives(group, gone))
+  return {
+    stopped,
+    lost: stopped.filter(
+      ({ copies, rule }) => rule !== "vote" && copies.every(({ member }) => gone.has(member))
+    )
+  }
+}
+
+/** The host or the zone of a member, if it is known. */
+export const placeOf = (kind: FailureDomain["kind"], member: EngineMember): string | undefined =>
+  kind === "zone" ? member.zone : (member.host ?? hostOf(member.address))
+
+/** Every known host, then every known zone, each sorted by name. */
+export const failureDomains = ({ members }: Pick<EngineReading, "members">): ReadonlyArray<FailureDomain> =>
+  (["host", "zone"] as const).flatMap((kind) =>
+    [...Map.groupBy(members, (member) => placeOf(kind, member))]
+      .flatMap(([name, within]) =>
+        name === undefined ? [] : [{ kind, name, members: within.map((member) => member.name) }]
+      )
+      .toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }))
+  )
+
+/** Such as "group default", "streams A, B and C", or "group meta and stream A". */
+export const groupNames = (groups: ReadonlyArray<ReplicaGroup>): string =>
+  [...Map.groupBy(groups, ({ kind }) => kind)]
+    .map(([kind, same]) => `${kind}${same.length === 1 ? "" : "s"} ${fewOf(same.map(({ name }) => name))}`)
+    .join(" and ")
