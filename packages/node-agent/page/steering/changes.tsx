@@ -2,7 +2,7 @@
 import { listed } from "../../src/core/listed.ts"
 import type { NodeDrainReport, Workload } from "../../src/features/drain/responses.ts"
 import type { GroupTransferReport } from "../../src/features/groups/responses.ts"
-import type { BalanceReport } from "../../src/features/slots/responses.ts"
+import type { BalanceReport } from "../../src/features/rebalancer/responses.ts"
 import { nameOf, placementOf } from "../cluster/placement.ts"
 import { drainPath, type Group, type Replica, useStore } from "../cluster/readings.ts"
 import { ask, bytes, counted, duration, millis, Note, sentence, sum, whole } from "../kit.ts"

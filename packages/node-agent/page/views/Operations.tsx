@@ -6,7 +6,7 @@ import { shellLine } from "../../src/core/shellLine.ts"
 import type { DecommissionsReport, Progress } from "../../src/features/decommission/responses.ts"
 import { nameOfPin } from "../../src/features/drain/core/pins.ts"
 import type { NodeDrainReport } from "../../src/features/drain/responses.ts"
-import type { BalanceRunReport } from "../../src/features/slots/responses.ts"
+import type { BalanceRunReport } from "../../src/features/rebalancer/responses.ts"
 import { drainPath, type Status, useSteering } from "../cluster/readings.ts"
 import {
   Bar,

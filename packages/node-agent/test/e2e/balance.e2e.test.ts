@@ -10,7 +10,7 @@ import { Effect, Fiber, Option, Schedule } from "effect"
 import { Cluster } from "ioredis"
 
 import { NodeDrainReport } from "../../src/features/drain/responses.ts"
-import { BalanceReport } from "../../src/features/slots/responses.ts"
+import { BalanceReport } from "../../src/features/rebalancer/responses.ts"
 import { StatusReport } from "../builtIn.ts"
 import { agentConfig, run, startAgent } from "./AgentProcess.ts"
 

@@ -1,60 +1,14 @@
 /** Routes about the slots of a Valkey Cluster. */
 import { NodeId } from "@coterie/membership"
 import { Schema } from "effect"
-import { HttpApiEndpoint, HttpApiGroup, HttpApiSchema, OpenApi } from "effect/http-api"
+import { HttpApiEndpoint, HttpApiGroup } from "effect/http-api"
 
-import { assumptions, describe, Index } from "../../api/parameters.ts"
-import {
-  AssumptionUnreadable,
-  BalanceRefused,
-  EngineUnavailable,
-  MutationRefused,
-  NotThere
-} from "../../api/problems.ts"
+import { describe, Index } from "../../api/parameters.ts"
+import { BalanceRefused, EngineUnavailable, NotThere } from "../../api/problems.ts"
 import { overrideRefusals } from "../drain/api.ts"
 import { OverridesReport } from "../drain/responses.ts"
 import { GroupsApi } from "../groups/api.ts"
-import { BalanceReport, BalanceRunReport, ExplainBalanceReport, ValkeyStoreReport } from "./responses.ts"
-
-const planFailures = [NotThere, EngineUnavailable, AssumptionUnreadable] as const
-
-/** Which node of a Valkey Cluster carries which slots. */
-export const BalanceGroup = HttpApiGroup.make("balance")
-  .add(
-    HttpApiEndpoint.get("balance", "/v1/balance", {
-      query: { if: assumptions },
-      success: BalanceReport,
-      error: planFailures
-    }).annotateMerge(
-      describe(
-        "Measures the Valkey Cluster for some seconds and plans which slots should move; with ?if=add 2 nodes, ?if=drain NODE or ?if=lose NODE for such a cluster."
-      )
-    ),
-    HttpApiEndpoint.get("explainSlot", "/v1/explain/slot", {
-      query: { slot: Schema.NumberFromString.check(Schema.isInt()) },
-      success: ExplainBalanceReport,
-      error: planFailures
-    }).annotateMerge(describe("Why a slot is where it is.")),
-    HttpApiEndpoint.get("explainNode", "/v1/explain/node", {
-      query: { node: Schema.String.check(Schema.isMaxLength(256)) },
-      success: ExplainBalanceReport,
-      error: planFailures
-    }).annotateMerge(describe("Why a primary carries what it carries, and what would help.")),
-    HttpApiEndpoint.get("balanceRun", "/v1/balance/run", {
-      success: BalanceRunReport,
-      error: NotThere
-    }).annotateMerge(describe("How far the last plan has been carried out.")),
-    HttpApiEndpoint.post("applyBalance", "/v1/balance/run", {
-      payload: Schema.Struct({ plan: Schema.String.check(Schema.isMaxLength(128)) }),
-      success: BalanceRunReport.pipe(HttpApiSchema.status(202)),
-      error: [MutationRefused, NotThere, BalanceRefused]
-    }).annotateMerge(describe("Starts a plan that /v1/balance has just returned.")),
-    HttpApiEndpoint.delete("stopBalance", "/v1/balance/run", {
-      success: BalanceRunReport,
-      error: [MutationRefused, NotThere]
-    }).annotateMerge(describe("Stops the run; migrations in progress finish."))
-  )
-  .annotateMerge(OpenApi.annotations({ description: "Which node of a Valkey Cluster carries which slots." }))
+import { ValkeyStoreReport } from "./responses.ts"
 
 const slot = { slot: Index }
 const slotPinPath = "/v1/slots/:slot/pin"

@@ -6,10 +6,10 @@ import { defineFeature, type Runtime } from "../../Feature.ts"
 import type { Overrides } from "../drain/Overrides.ts"
 import type { Workloads } from "../drain/Workloads.ts"
 import type { Groups } from "../groups/Groups.ts"
+import { rebalanceCommand } from "../rebalancer/commands.ts"
 import { rebalancerStatus } from "../rebalancer/status.ts"
 import {
   pinSlotCommand,
-  rebalanceCommand,
   unpinSlotCommand,
   valkeyStoreCommand,
   whyNodeCommand,

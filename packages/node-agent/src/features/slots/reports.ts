@@ -8,7 +8,7 @@ import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { Workloads } from "../drain/Workloads.ts"
 import { planReport } from "./balance/planReport.ts"
-import type { BalanceReport, BalanceRunReport, ExplainBalanceReport } from "./responses.ts"
+import type { BalanceReport, BalanceRunReport, ExplainBalanceReport } from "../rebalancer/responses.ts"
 import type { EditRefused, SlotRun } from "./SlotBalance.ts"
 import { Slots } from "./Slots.ts"
 

@@ -2,7 +2,8 @@
 import { Schema, Struct } from "effect"
 
 import { StoreReplica } from "../../groups/responses.ts"
-import { BalanceReport, ValkeyShardReport } from "../../slots/responses.ts"
+import { BalanceReport } from "../../rebalancer/responses.ts"
+import { ValkeyShardReport } from "../../slots/responses.ts"
 
 const Replica = Schema.Struct({
   ...Struct.pick(StoreReplica.fields, ["id", "address", "role", "answers", "version", "position", "lag"]),

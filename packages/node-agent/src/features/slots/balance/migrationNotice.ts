@@ -4,7 +4,7 @@ import { Effect, Stream } from "effect"
 
 import type { Happening } from "../../../runtime/events/AgentEvent.ts"
 import type { EventLog } from "../../../runtime/events/EventLog.ts"
-import { shortenSlots } from "../core/shortenSlots.ts"
+import { shortenSlots } from "../../rebalancer/core/shortenSlots.ts"
 
 /** Records what happens while slots move, until it is interrupted. */
 export const noteMigrations = (

@@ -3,7 +3,7 @@ import { type ClusterSnapshot, type PlannedShardMove, sayHotNode } from "@coteri
 import { formatSlots, howToMakeRoom } from "@coterie/rebalancer/engine/valkey"
 
 import { explainFullPrimaries } from "../core/fullPrimaries.ts"
-import type { BalanceReport } from "../responses.ts"
+import type { BalanceReport } from "../../rebalancer/responses.ts"
 import type { SlotPlan } from "../SlotBalance.ts"
 
 /** The loads before and after, the moves, and what no move mends. */

@@ -11,7 +11,7 @@ import {
 import type { ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { Effect } from "effect"
 
-import { readEdits } from "../core/clusterEdit.ts"
+import { readEdits } from "../../rebalancer/core/clusterEdit.ts"
 import { EditRefused, type SlotPlan } from "../SlotBalance.ts"
 import type { OrderedPlacement } from "./orderedPlacement.ts"
 import { primaryNames, renameNodes, renamePlan } from "./primaryNames.ts"

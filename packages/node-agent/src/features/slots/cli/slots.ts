@@ -10,7 +10,7 @@ import { slotOfPin } from "../../drain/core/pins.ts"
 import { OverridesReport } from "../../drain/responses.ts"
 import { SlotPinsApi } from "../api.ts"
 import { keySlot, slotCount } from "../core/keySlot.ts"
-import { whyPlaced } from "./rebalance.ts"
+import { whyPlaced } from "../../rebalancer/cli/rebalance.ts"
 
 /** A slot as the command line names it: by its number, or by a key. */
 export interface WantedSlot {

@@ -1,5 +1,5 @@
 /** Slots that balancing leaves alone, because a very large key hides among them. */
-import { shortenSlots } from "./shortenSlots.ts"
+import { shortenSlots } from "../../rebalancer/core/shortenSlots.ts"
 import type { Shard } from "./topology.ts"
 
 /** One sentence if there are such slots; with `slot`, only if that slot is among them. */

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { readEdits } from "../../../../src/features/slots/core/clusterEdit.ts"
+import { readEdits } from "../../../../src/features/rebalancer/core/clusterEdit.ts"
 
 const known = ["10.0.0.1:6379", "10.0.0.2:6379"]
 

@@ -1,0 +1,32 @@
+/** The command that shows and carries out a plan. The features `rebalancer` and `slots` both have it. */
+import { Command, Flag } from "effect/cli"
+
+import { asking } from "../../cli/runCommand.ts"
+
+const rebalanceModule = () => import("./cli/rebalance.ts")
+
+/** `coterie rebalance` */
+export const rebalanceCommand = Command.make(
+  "rebalance",
+  {
+    assumptions: Flag.String("if").pipe(
+      Flag.withMetavar("ASSUMPTION"),
+      Flag.withDescription('Such as "add 2 nodes", "drain NODE" or "lose NODE"; may be repeated'),
+      Flag.atLeast(0)
+    ),
+    commands: Flag.Boolean("commands").pipe(
+      Flag.withDescription("Print only the commands for moving the slots manually"),
+      Flag.withDefault(false),
+      Flag.withoutNegation
+    )
+  },
+  ({ assumptions, commands }) =>
+    asking(rebalanceModule, ({ showBalance }) => showBalance(assumptions, commands))
+).pipe(
+  Command.withDescription("Measure a Valkey Cluster and print which slots should move, and what that gains"),
+  Command.withSubcommands([
+    Command.make("apply", {}, () => asking(rebalanceModule, ({ applyBalance }) => applyBalance)).pipe(
+      Command.withDescription("Move the slots; Ctrl-C stops, and the next call continues from there")
+    )
+  ])
+)
