@@ -15,6 +15,10 @@
 {{- if or (dig "node" "id" "" $config) (dig "peer" "listen" "" $config) (dig "api" "probes" "" $config) }}
   {{- fail "config must not set node.id, peer.listen or api.probes: each pod has its own" }}
 {{- end }}
+{{- /* The pods run apart from every server, so a drain of one must not empty the primary that a Service chose for it. */}}
+{{- if contains "\"kind\":\"valkey\"" (toJson (pick $config "backend" "backends")) }}
+  {{- $_ := set $config.node "colocated" false }}
+{{- end }}
 apiVersion: v1
 kind: ConfigMap
 metadata:

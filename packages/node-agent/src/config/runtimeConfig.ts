@@ -18,6 +18,7 @@ import {
   PeerAddress,
   required,
   section,
+  Switch,
   withDefault
 } from "./configValues.ts"
 import { Api } from "./sections/apiSchema.ts"
@@ -61,6 +62,10 @@ const Node = section({
     ).check(Schema.makeFilter(badLabels)),
     {},
     `Labels that the other members see: at most ${tagsMax}.`
+  ),
+  colocated: optional(
+    Switch,
+    "Valkey Cluster: set it to false if `backend.url` is a load balancer or a Service. The agent then belongs to no server, and draining it moves no slots. Default: true."
   ),
   stateFolder: optional(
     FilePath,

@@ -4,7 +4,7 @@ import { Effect, Result } from "effect"
 
 import { NotThere } from "../../api/problems.ts"
 import { fewOf, listed } from "../../core/listed.ts"
-import { serverLabel } from "../../runtime/cluster/core/labels.ts"
+import { noServer, serverLabel } from "../../runtime/cluster/core/labels.ts"
 import { versionLabel } from "../../runtime/cluster/memberLabels.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import { Overrides } from "../drain/Overrides.ts"
@@ -234,7 +234,7 @@ const resolveValkey = Effect.fnUntraced(function* (
 ): Effect.fn.Return<ValkeyIntent | Blocker | undefined, never, MemberDrivers> {
   const { valkey } = yield* MemberDrivers
   const name = agent === undefined ? node : agent.metadata[serverLabel]
-  if (name === undefined || (valkey === undefined && agent === undefined)) return undefined
+  if (name === undefined || name === noServer || (valkey === undefined && agent === undefined)) return undefined
   if (valkey === undefined)
     return { problem: "the agent that leads has no Valkey backend", remedy: "give every voter the backend" }
   const read = yield* Effect.result(valkey.read())

@@ -5,7 +5,7 @@ import { Effect, Layer } from "effect"
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
 import { NotThere } from "../../api/problems.ts"
 import { serve, serveNotThere } from "../../api/Routes.ts"
-import { serverLabel } from "../../runtime/cluster/core/labels.ts"
+import { noServer, serverLabel } from "../../runtime/cluster/core/labels.ts"
 import { pinOfSlot } from "../drain/core/pins.ts"
 import { unpin } from "../drain/decide.ts"
 import { Workloads } from "../drain/Workloads.ts"
@@ -40,7 +40,7 @@ export const offLayer = Layer.effectDiscard(
     })
     // A node with a Valkey server must not be taken for empty.
     const on = Effect.fnUntraced(function* (node: string) {
-      const hasServer = (yield* members).some(({ id, metadata }) => id === node && serverLabel in metadata)
+      const hasServer = (yield* members).some(({ id, metadata }) => id === node && (metadata[serverLabel] ?? noServer) !== noServer)
       return hasServer ? unknownSlots(`${self} has no Valkey backend; ask ${node}'s agent`) : []
     })
     yield* (yield* Workloads).register({ kind: "slots", isCounted: true, on })

@@ -5,7 +5,7 @@ import { Effect, Semaphore } from "effect"
 
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { version } from "../../version.ts"
-import { serverLabel } from "./core/labels.ts"
+import { noServer, serverLabel } from "./core/labels.ts"
 
 /** The label that names the version of the agent. */
 export const versionLabel = "coterie/version"
@@ -13,10 +13,11 @@ export const versionLabel = "coterie/version"
 /** The label of a node that withdraws. */
 export const drainingLabel = "coterie/draining"
 
-/** The labels of a node: its tags, its zone, and the version of its agent. */
-export const memberLabels = ({ node: { tags, zone } }: Pick<RuntimeConfig, "node">): Metadata => ({
+/** The labels of a node: its tags, its zone, the version of its agent, and whether it runs apart from all servers. */
+export const memberLabels = ({ node: { colocated, tags, zone } }: Pick<RuntimeConfig, "node">): Metadata => ({
   ...tags,
   ...(zone === undefined ? {} : { zone }),
+  ...(colocated === false ? { [serverLabel]: noServer } : {}),
   [versionLabel]: version
 })
 
@@ -26,6 +27,8 @@ const changingLabels = Semaphore.makeUnsafe(1)
 export const setLabel = Effect.fnUntraced(
   function* (membership: Membership["Service"], label: string, value: string | undefined) {
     const own = (yield* membership.members).find(({ id }) => id === membership.self)?.metadata ?? {}
+    // Such an agent reaches another server with each connection.
+    if (label === serverLabel && own[label] === noServer) return
     const wanted = Object.entries({ ...own, [label]: value }).filter(
       (entry): entry is [string, string] => entry[1] !== undefined
     )

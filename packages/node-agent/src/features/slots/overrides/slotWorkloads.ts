@@ -2,7 +2,7 @@
 import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
-import { serverLabel } from "../../../runtime/cluster/core/labels.ts"
+import { noServer, serverLabel } from "../../../runtime/cluster/core/labels.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import type { Workload } from "../../drain/responses.ts"
@@ -22,6 +22,7 @@ export const slotWorkloads = Effect.fnUntraced(function* (
   const membership = yield* Membership
   const members = yield* membership.members
   const server = members.find(({ id }) => id === name)?.metadata[serverLabel]
+  if (server === noServer && recordedServers(drains, name) === undefined) return []
   const shards = yield* Effect.result(balance.shards)
   if (shards._tag === "Failure") return unknownSlots(shards.failure.message)
   const topology = { shards: shards.success, members }

@@ -2,3 +2,6 @@
 
 /** The label in which an agent names the node id of the server at its `backend.url`. Until that server has answered, it holds the address. */
 export const serverLabel = "coterie/server"
+
+/** The value of `serverLabel` for an agent that belongs to no server. It matches no server in earlier releases either. */
+export const noServer = "none"
