@@ -1,5 +1,9 @@
+# For a parent chart: give the dependency `condition: coterie.enabled`.
+enabled: true
+
 # The image that you built from deploy/Dockerfile, with its tag.
 image: ""
+imagePullPolicy: ""
 imagePullSecrets: []
 
 replicas: 3
@@ -20,7 +24,20 @@ stopSeconds: 25
 resources:
   requests: { cpu: 50m, memory: 128Mi }
 
+# Added to the chart's own, in the forms of a pod's manifest.
+env: []
+envFrom: []
+volumes: []
+volumeMounts: []
+
+# Each field replaces the chart's, and null removes it. By default the pods meet the profile `restricted`, as
+# user and group 1000. On OpenShift, set runAsUser, runAsGroup and fsGroup to null.
+podSecurityContext: {}
+securityContext: {}
+
+podLabels: {}
 podAnnotations: {}
+priorityClassName: ""
 nodeSelector: {}
 tolerations: []
 affinity: {}

@@ -19,3 +19,13 @@ namespace: {{ .Release.Namespace | quote }}
 labels:
   {{- include "coterie.selector" . | nindent 2 }}
 {{- end }}
+
+{{/* Takes a list of defaults and overrides, and gives JSON. An override replaces a whole field, and null removes it. */}}
+{{- define "coterie.override" -}}
+{{- $fields := deepCopy (first .) }}
+{{- range $key, $value := last . }}
+{{- $_ := unset $fields $key }}
+{{- if not (kindIs "invalid" $value) }}{{ $_ := set $fields $key $value }}{{ end }}
+{{- end }}
+{{- toJson $fields }}
+{{- end }}

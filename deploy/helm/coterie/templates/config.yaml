@@ -1,3 +1,6 @@
+{{- if eq (toString .Values.enabled) "false" }}
+  {{- fail "enabled: false takes effect only in a parent chart whose dependency has condition: coterie.enabled" }}
+{{- end }}
 {{- $own := dict
   "cluster" (include "coterie.cluster" .)
   "node" (dict "stateFolder" "/var/lib/coterie")

@@ -1,3 +1,6 @@
+{{- /* These defaults are not in values.yaml, because helm upgrade --reuse-values does not read new defaults from there. */ -}}
+{{- $podSecurity := dict "runAsNonRoot" true "runAsUser" 1000 "runAsGroup" 1000 "fsGroup" 1000 "seccompProfile" (dict "type" "RuntimeDefault") }}
+{{- $security := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -13,6 +16,12 @@ spec:
     metadata:
       labels:
         {{- include "coterie.selector" . | nindent 8 }}
+        {{- range $key, $value := .Values.podLabels }}
+        {{- if hasKey (include "coterie.selector" $ | fromYaml) $key }}
+          {{- fail (printf "podLabels must not set %s: the chart selects its pods by it" $key) }}
+        {{- end }}
+        {{ $key | quote }}: {{ $value | quote }}
+        {{- end }}
       annotations:
         checksum/config: {{ include (print .Template.BasePath "/config.yaml") . | sha256sum | quote }}
         {{- with .Values.podAnnotations }}
@@ -23,15 +32,13 @@ spec:
       enableServiceLinks: false
       # No preStop hook: on SIGTERM the agent reports "not ready", hands its leadership over and ends.
       terminationGracePeriodSeconds: {{ add .Values.stopSeconds 5 }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        runAsGroup: 1000
-        fsGroup: 1000
-        seccompProfile: { type: RuntimeDefault }
+      securityContext: {{ include "coterie.override" (list $podSecurity .Values.podSecurityContext) }}
       containers:
         - name: agent
           image: {{ required "image is required: build one from deploy/Dockerfile, and pass --set image=NAME:TAG" .Values.image | quote }}
+          {{- with .Values.imagePullPolicy }}
+          imagePullPolicy: {{ . }}
+          {{- end }}
           args: [agent, --config, /etc/coterie/config/coterie.yaml]
           env:
             - { name: COTERIE_NODE__ID, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
@@ -39,6 +46,15 @@ spec:
             # The brackets suit IPv4 and IPv6.
             - { name: COTERIE_PEER__LISTEN, value: "[$(POD_IP)]:7481" }
             - { name: COTERIE_API__PROBES, value: "[$(POD_IP)]:7482" }
+            {{- range .Values.env }}
+            {{- if has .name (list "COTERIE_NODE__ID" "POD_IP" "COTERIE_PEER__LISTEN" "COTERIE_API__PROBES") }}
+              {{- fail (printf "env must not set %s: each pod has its own" .name) }}
+            {{- end }}
+            - {{ toJson . }}
+            {{- end }}
+          {{- with .Values.envFrom }}
+          envFrom: {{ toJson . }}
+          {{- end }}
           ports:
             - { name: peer-tcp, containerPort: 7481 }
             - { name: peer-udp, containerPort: 7481, protocol: UDP }
@@ -58,10 +74,7 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
           resources: {{ toJson .Values.resources }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
+          securityContext: {{ include "coterie.override" (list $security .Values.securityContext) }}
           volumeMounts:
             - { name: config, mountPath: /etc/coterie/config, readOnly: true }
             - { name: keys, mountPath: /etc/coterie/keys, readOnly: true }
@@ -69,6 +82,9 @@ spec:
             - { name: tmp, mountPath: /tmp }
             {{- range $index, $secret := .Values.secrets }}
             - { name: secret-{{ $index }}, mountPath: /etc/coterie/secrets/{{ $secret }}, readOnly: true }
+            {{- end }}
+            {{- range .Values.volumeMounts }}
+            - {{ toJson . }}
             {{- end }}
       volumes:
         - { name: config, configMap: { name: {{ include "coterie.name" . }} } }
@@ -78,6 +94,9 @@ spec:
         {{- range $index, $secret := .Values.secrets }}
         - { name: secret-{{ $index }}, secret: { secretName: {{ $secret | quote }} } }
         {{- end }}
+        {{- range .Values.volumes }}
+        - {{ toJson . }}
+        {{- end }}
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -85,7 +104,7 @@ spec:
           labelSelector:
             matchLabels:
               {{- include "coterie.selector" . | nindent 14 }}
-      {{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" "affinity" }}
+      {{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
       {{- with get $.Values $key }}
       {{ $key }}: {{ toJson . }}
       {{- end }}

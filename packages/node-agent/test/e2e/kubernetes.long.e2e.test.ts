@@ -58,6 +58,9 @@ describe.skipIf(!requireKubernetes(suite).available)("manifests for Kubernetes",
     const everyValue = [
       "--set=replicas=1,stopSeconds=60,keysSecret=keys,secrets={valkey,tls.example},imagePullSecrets[0].name=pull",
       "--set=podAnnotations.team=blue,nodeSelector.disk=ssd,tolerations[0].operator=Exists,resources.limits.memory=1Gi",
+      "--set=enabled=true,imagePullPolicy=Always,priorityClassName=high,podLabels.client=true,envFrom[0].secretRef.name=more",
+      "--set=env[0].name=TZ,env[0].value=UTC,volumes[0].name=ca,volumes[0].configMap.name=ca,volumeMounts[0].name=ca,volumeMounts[0].mountPath=/ca",
+      "--set=podSecurityContext.runAsUser=2000,securityContext.readOnlyRootFilesystem=false",
       '--set-json=affinity={"nodeAffinity":{}},config.backend={"kind":"valkey","url":"valkey://valkey:6379"}'
     ].join(" ")
     const texts = [
@@ -68,6 +71,26 @@ describe.skipIf(!requireKubernetes(suite).available)("manifests for Kubernetes",
     assert.isAtLeast(texts.length, 4)
     for (const text of texts)
       assert.match(await dryRun(text), /(deployment|statefulset).apps\S+ created \(server dry run\)/)
+
+    const rendered = await kubectl("apply --dry-run=server --output=json --filename=-", texts[1])
+    const pod = JSON.parse(rendered).items.find(({ kind }) => kind === "Deployment").spec.template
+    expect(pod).toMatchObject({
+      metadata: { labels: { client: "true", "app.kubernetes.io/name": "coterie" } },
+      spec: {
+        priorityClassName: "high",
+        securityContext: { runAsUser: 2000, runAsNonRoot: true },
+        volumes: expect.arrayContaining([expect.objectContaining({ name: "ca" })]),
+        containers: [
+          {
+            imagePullPolicy: "Always",
+            env: expect.arrayContaining([{ name: "TZ", value: "UTC" }]),
+            envFrom: [{ secretRef: { name: "more" } }],
+            volumeMounts: expect.arrayContaining([{ name: "ca", mountPath: "/ca" }]),
+            securityContext: { readOnlyRootFilesystem: false, allowPrivilegeEscalation: false }
+          }
+        ]
+      }
+    })
 
     const tenants = manifest("tenants.yaml")
     await expect(dryRun(tenants.replace("workingDir", "workDir"))).rejects.toThrow("workDir")
@@ -84,7 +107,20 @@ describe.skipIf(!requireKubernetes(suite).available)("manifests for Kubernetes",
     )
   })
 
+  it("give agents of Valkey no server, and let null remove a default user", async () => {
+    assert.include(await helm("template --set=config.backend.kind=valkey prod"), "colocated: false")
+    assert.notMatch(
+      await helm("template --set=podSecurityContext.runAsUser=null prod"),
+      /colocated|runAsUser/
+    )
+  })
+
   it("refuse a misspelt value, and a key that the chart sets itself", async () => {
+    await expect(helm("template --set=enabled=false prod")).rejects.toThrow("condition: coterie.enabled")
+    await expect(helm("template --set=env[0].name=POD_IP prod")).rejects.toThrow("env must not set")
+    await expect(helm("template --set=podLabels.app\\.kubernetes\\.io/name=x prod")).rejects.toThrow(
+      "podLabels must not set"
+    )
     await expect(helm("template --set=replica=2 prod")).rejects.toThrow("replica")
     await expect(helm("template --set=config.node.id=n1 prod")).rejects.toThrow("each pod has its own")
     await expect(helm("template --set=config.cluster=other prod")).rejects.toThrow(
