@@ -19,7 +19,13 @@ import {
   Schema
 } from "effect"
 
-import { judgeLiveness, type LoopObservation, seeLoop, watchLoop } from "./runtime/health/core/liveness.ts"
+import {
+  excuseLag,
+  judgeLiveness,
+  type LoopObservation,
+  seeLoop,
+  watchLoop
+} from "./runtime/health/core/liveness.ts"
 
 /** What a process does before it serves, in this order; `join` ends as `completeJoin` says. */
 export type StartupPhase = "bind" | "join"
@@ -127,13 +133,14 @@ const makeHealth = Effect.fnUntraced(function* (readinessDelay: Duration.Duratio
   let dueMillis = nextBeat(startedMillis, watchPeriodMillis)
   const alarm = makeAlarm(clock, (wokeMillis) => {
     const now = Math.floor(wokeMillis)
-    lagSeconds.updateUnsafe(Math.max(0, now - dueMillis) / 1000, context)
+    const lagMillis = Math.max(0, now - dueMillis)
+    lagSeconds.updateUnsafe(lagMillis / 1000, context)
     const counts = readCounters(
       context,
       watched.flatMap(({ counters }) => counters)
     )
     for (const loop of watched)
-      loop.observation = seeLoop(loop.observation, sumOf(counts, loop.counters), now)
+      loop.observation = seeLoop(excuseLag(loop.observation, lagMillis), sumOf(counts, loop.counters), now)
     dueMillis = nextBeat(now, watchPeriodMillis)
     alarm.set(dueMillis)
   })

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Duration, Effect, Fiber, Metric } from "effect"
+import { Clock, Duration, Effect, Fiber, Metric } from "effect"
 import { TestClock } from "effect/testing"
 
 import { Health } from "../src/Health.ts"
@@ -40,6 +40,31 @@ describe("Health", () => {
       yield* TestClock.adjust("1 second")
       assert.isTrue(yield* isAlive)
     }).pipe(withHealth)
+  )
+
+  it.effect("does not count the time in which the whole process waited against a loop", () =>
+    Effect.gen(function* () {
+      const test = yield* Clock.Clock
+      let waitedNanos = 0n
+      const clock: Clock.Clock = Object.assign(Object.create(test), {
+        monotonicTimeNanosUnsafe: () => test.monotonicTimeNanosUnsafe() + waitedNanos,
+        monotonicTimeNanos: Effect.sync(() => test.monotonicTimeNanosUnsafe() + waitedNanos)
+      })
+      yield* Effect.gen(function* () {
+        const health = yield* Health
+        const failing = Effect.map(health.liveness, (checks) =>
+          checks.flatMap(({ name, ok }) => (ok ? [] : [name]))
+        )
+        yield* health.watchLoop({ name: "slow", interval: Duration.seconds(1), counters: ["slow_total"] })
+        for (const _ of [1, 2, 3]) {
+          waitedNanos += 4_000_000_000n
+          assert.deepStrictEqual(yield* failing, [])
+          yield* TestClock.adjust("500 millis")
+        }
+        yield* TestClock.adjust("5 seconds")
+        assert.deepStrictEqual(yield* failing, ["loop.slow"])
+      }).pipe(withHealth, Effect.provideService(Clock.Clock, clock))
+    })
   )
 
   it.effect("drains for the readiness delay, and takes it back", () =>

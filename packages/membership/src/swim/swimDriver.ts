@@ -26,7 +26,7 @@ export interface DriverParts {
   readonly drain: Effect.Effect<void>
   /** Called after every turn. */
   readonly settled: () => void
-  /** Called after every turn that the timer began, with the time that it took in ms. */
+  /** Called after every turn that a timer began, also a late one, with the time that it took in ms. */
   readonly ticked: (tookMillis: number) => void
   /** A turn died; the node goes on with the next. */
   readonly died: (defect: unknown) => void
@@ -71,12 +71,19 @@ export const makeSwimDriver = (parts: DriverParts): SwimDriver => {
     setAlarm()
   }
 
+  /** A process that stalls all the time gets only late turns, and they are progress too. */
+  const tick = (stalledMillis: number): void => {
+    const startMillis = nowMillis()
+    turn(stalledMillis > 0 ? { _tag: "Stalled", millis: stalledMillis } : { _tag: "Tick" })
+    attempt(parts, () => parts.ticked(nowMillis() - startMillis))
+  }
+
   const drainInbox = (): void => {
     isDraining = true
     alarm.clear()
     const drained = Effect.sync(() => {
       isDraining = false
-      turn({ _tag: "Tick" })
+      tick(0)
     })
     run(Effect.ensuring(parts.drain, drained))
   }
@@ -89,13 +96,12 @@ export const makeSwimDriver = (parts: DriverParts): SwimDriver => {
     const startMillis = nowMillis()
     const stalledMillis = watcher?.late(startMillis) ?? 0
     if (stalledMillis === 0 && nextDeadlineMillis(state) > startMillis) return setAlarm()
-    turn(stalledMillis > 0 ? { _tag: "Stalled", millis: stalledMillis } : { _tag: "Tick" })
-    attempt(parts, () => parts.ticked(nowMillis() - startMillis))
+    tick(stalledMillis)
   }
   const alarm = makeAlarm(clock, ring)
 
   const start = (): void => {
-    watcher = watchStalls(clock, (millis) => turn({ _tag: "Stalled", millis }))
+    watcher = watchStalls(clock, tick)
     setAlarm()
   }
 

@@ -12,6 +12,7 @@ import { AgentElection } from "../election/AgentElection.ts"
 import { leaderless } from "../election/core/leaderless.ts"
 import { missingLeader } from "../election/missingLeader.ts"
 import { quorumNow } from "../election/quorumNow.ts"
+import { type LivenessCheck, livenessProblems } from "../health/core/liveness.ts"
 import { statusApi, statusSchema } from "./api.ts"
 import type { StatusReport } from "./responses.ts"
 import { Status } from "./Status.ts"
@@ -52,11 +53,12 @@ export const statusReport = Effect.gen(function* () {
     [status.fields, Effect.forEach(yield* status.sources, ({ read }) => read, { concurrency: "unbounded" })],
     { concurrency: 2 }
   )
-  const problems = [...findings, fields].flatMap((found) => found.problems)
+  const checks = yield* health.liveness
+  const problems = [...livenessProblems(checks), ...[...findings, fields].flatMap((found) => found.problems)]
   const notes = findings.flatMap((found) => found.notes ?? [])
   return {
     schema: "status/v1",
-    status: yield* overall(health, problems),
+    status: yield* overall(health, checks, problems),
     cluster: config.cluster,
     node: config.node.id,
     version,
@@ -85,8 +87,12 @@ const countStates = (members: ReadonlyArray<Member>) => {
   return { alive: count("alive"), suspect: count("suspect"), dead: count("dead"), left: count("left") }
 }
 
-const overall = Effect.fnUntraced(function* (health: Health["Service"], problems: ReadonlyArray<string>) {
-  if (!(yield* health.liveness).every(({ ok }) => ok)) return "failed"
+const overall = Effect.fnUntraced(function* (
+  health: Health["Service"],
+  checks: ReadonlyArray<LivenessCheck>,
+  problems: ReadonlyArray<string>
+) {
+  if (!checks.every(({ ok }) => ok)) return "failed"
   if ((yield* health.startup) !== undefined) return "starting"
   if ((yield* health.drainState)._tag !== "Serving") return "draining"
   return problems.length === 0 ? "ok" : "degraded"

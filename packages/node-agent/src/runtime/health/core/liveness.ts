@@ -36,15 +36,42 @@ export const watchLoop = (
 export const seeLoop = (observation: LoopObservation, steps: number, nowMillis: number): LoopObservation =>
   steps === observation.steps ? observation : { ...observation, steps, movedAtMillis: nowMillis }
 
-/** One check for the event loop, and one for each loop. */
+/** Leaves out a time in which the whole process waited for the processor: no loop could make a step then. */
+export const excuseLag = (observation: LoopObservation, lagMillis: number): LoopObservation => ({
+  ...observation,
+  movedAtMillis: observation.movedAtMillis + lagMillis
+})
+
+/** One part of the process, and whether it works. */
+export interface LivenessCheck {
+  readonly name: string
+  readonly ok: boolean
+}
+
+/** One check for the event loop, and one for each loop. The current lag counts against the event loop alone. */
 export const judgeLiveness = (
   loops: ReadonlyArray<LoopObservation>,
   lagMillis: number,
   nowMillis: number
-): ReadonlyArray<{ readonly name: string; readonly ok: boolean }> => [
+): ReadonlyArray<LivenessCheck> => [
   { name: "event-loop", ok: lagMillis < lagMillisMax },
   ...loops.map(({ movedAtMillis, name, silenceMillisMax }) => ({
     name: `loop.${name}`,
-    ok: nowMillis - movedAtMillis <= silenceMillisMax
+    ok: nowMillis - Math.max(0, lagMillis) - movedAtMillis <= silenceMillisMax
   }))
 ]
+
+/** A sentence for each check that fails. */
+export const livenessProblems = (checks: ReadonlyArray<LivenessCheck>): ReadonlyArray<string> =>
+  checks.flatMap(({ name, ok }) => {
+    if (ok) return []
+    if (name === "event-loop")
+      return [
+        `this agent did not run for ${lagMillisMax / 1000} s or more: it was paused, blocked, or short of processor time`
+      ]
+    return name === "loops"
+      ? ["a loop of this agent died: restart the agent; its log has the cause under loop.died"]
+      : [
+          `the ${name.replace("loop.", "")} loop of this agent makes no progress: restart the agent if that lasts`
+        ]
+  })
