@@ -32,6 +32,8 @@ export type GrpcChannel = (request: GrpcRequest) => Effect.Effect<GrpcReply, Htt
 
 interface Connection {
   readonly session: ClientHttp2Session
+  /** Also ends a connection that is not established yet, which the session would wait for. */
+  readonly destroy: () => void
   /** Calls that wait for their answers. */
   calls: number
 }
@@ -42,12 +44,11 @@ export const makeGrpcChannel = Effect.fnUntraced(function* (
   tls: ConnectionOptions | undefined
 ): Effect.fn.Return<GrpcChannel, never, Scope.Scope> {
   let current: Connection | undefined
-  yield* Effect.addFinalizer(() => Effect.sync(() => current?.session.destroy()))
+  yield* Effect.addFinalizer(() => Effect.sync(() => current?.destroy()))
 
   const acquire = (): Connection => {
     if (current === undefined || current.session.closed || current.session.destroyed)
-      // Each call gets the session's error on its own stream.
-      current = { session: connect(origin, tls).on("error", () => undefined), calls: 0 }
+      current = open(origin, tls)
     current.calls += 1
     return current
   }
@@ -55,7 +56,7 @@ export const makeGrpcChannel = Effect.fnUntraced(function* (
     // The connection may be dead, which TCP takes minutes to notice.
     if (!isAnswered && current === connection) current = undefined
     connection.calls -= 1
-    if (connection.calls === 0 && current !== connection) connection.session.destroy()
+    if (connection.calls === 0 && current !== connection) connection.destroy()
   }
 
   return (request) =>
@@ -65,6 +66,18 @@ export const makeGrpcChannel = Effect.fnUntraced(function* (
       (connection, { _tag }) => Effect.sync(() => release(connection, _tag === "Success"))
     )
 })
+
+const open = (origin: string, tls: ConnectionOptions | undefined): Connection => {
+  const socket = new AbortController()
+  const options = { ...tls, signal: socket.signal }
+  // Each call gets the session's error on its own stream.
+  const session = connect(origin, options).on("error", () => undefined)
+  const destroy = () => {
+    session.destroy()
+    socket.abort()
+  }
+  return { session, destroy, calls: 0 }
+}
 
 const call = (session: ClientHttp2Session, { answerBytesMax, body, headers, path }: GrpcRequest) =>
   Effect.tryPromise({

@@ -1,9 +1,9 @@
 import { once } from "node:events"
 import { createServer, type ServerHttp2Stream } from "node:http2"
-import type { AddressInfo } from "node:net"
+import { type AddressInfo, createServer as createTcpServer } from "node:net"
 
 import { assert, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Fiber } from "effect"
 
 import { makeGrpcChannel } from "../../src/engine/grpcChannel.ts"
 
@@ -54,5 +54,28 @@ it.live("after a server hung up or stayed silent, the next call connects anew", 
     assert.isFalse((yield* call("/hello")).wasConnected)
     yield* Effect.timeoutOption(call("/silent"), "20 millis")
     assert.isFalse((yield* call("/hello")).wasConnected)
+  })
+)
+
+it.live("a call that is given up closes a connection whose TLS handshake is unanswered", () =>
+  Effect.gen(function* () {
+    const server = createTcpServer()
+    yield* Effect.promise(() => once(server.listen(0, "127.0.0.1"), "listening"))
+    yield* Effect.addFinalizer(() => Effect.sync(() => server.close()))
+    const channel = yield* makeGrpcChannel(
+      `https://127.0.0.1:${(server.address() as AddressInfo).port}`,
+      undefined
+    )
+    const calling = yield* Effect.forkChild(
+      channel({ path: "/", headers: {}, body: new Uint8Array(5), answerBytesMax: 1 })
+    )
+    const [socket] = yield* Effect.promise(() => once(server, "connection"))
+    yield* Effect.promise(() => once(socket, "data"))
+    const closed = once(socket, "close").catch(() => {})
+    yield* Fiber.interrupt(calling)
+    yield* Effect.timeout(
+      Effect.promise(() => closed),
+      "8 seconds"
+    )
   })
 )

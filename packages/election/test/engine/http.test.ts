@@ -4,7 +4,7 @@ import dns from "node:dns"
 import { once } from "node:events"
 import { createServer, type RequestListener } from "node:http"
 import { createServer as createTlsServer } from "node:https"
-import {
+import net, {
   type AddressInfo,
   connect,
   createServer as createTcpServer,
@@ -258,6 +258,52 @@ describe("a proxy in the environment", () => {
         2
       )
       assert.lengthOf(seen, 3)
+    })
+  )
+
+  for (const stage of ["request for a tunnel", "TLS handshake in a tunnel"])
+    it.live(`that leaves a ${stage} unanswered loses it with the call, and is asked again`, () =>
+      Effect.gen(function* () {
+        const { http } = yield* client
+        let arrived = yield* Deferred.make<Socket>()
+        const proxy = createTcpServer((socket) =>
+          socket.on("data", (bytes) => {
+            if (stage.startsWith("TLS") && bytes.includes("CONNECT")) socket.write("HTTP/1.1 200 OK\r\n\r\n")
+            else Deferred.doneUnsafe(arrived, Effect.succeed(socket))
+          })
+        )
+        vi.stubEnv("HTTPS_PROXY", (yield* listen(proxy)).origin)
+        for (const _ of [1, 2]) {
+          const asking = yield* Effect.forkChild(
+            http.time({ origin: "https://far.example", tls: undefined }, get)
+          )
+          const closed = once(yield* Deferred.await(arrived), "close").catch(() => {})
+          arrived = yield* Deferred.make<Socket>()
+          yield* Fiber.interrupt(asking)
+          yield* Effect.timeout(
+            Effect.promise(() => closed),
+            "8 seconds"
+          )
+        }
+      })
+    )
+
+  it.live("is left out for an address in a range of NO_PROXY", () =>
+    Effect.gen(function* () {
+      const { port } = yield* listen(createServer(hello))
+      yield* startProxy(0, 200)
+      // Whatever the address, every connection stays on loopback.
+      const { connect: real } = net
+      vi.spyOn(net, "connect").mockImplementation((options) => real({ ...options, host: "127.0.0.1" }))
+      vi.stubEnv("NO_PROXY", "near.example, 192.0.2.0/99,a/b,203.0.113.0/24,2001:db8::/48")
+      const { ask } = yield* client
+      const hosts = ["203.0.113.5", "[2001:db8::5]", "192.0.2.1", "[2001:db8:1::5]"]
+      assert.deepStrictEqual(yield* Effect.forEach(hosts, (host) => ask(`http://${host}:${port}`)), [
+        "hello",
+        "hello",
+        "proxied",
+        "proxied"
+      ])
     })
   )
 

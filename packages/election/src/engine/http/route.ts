@@ -3,9 +3,10 @@ import process from "node:process"
 import type { ConnectionOptions } from "node:tls"
 
 import type { HttpFailure, PooledAnswer } from "@coterie/membership/httpPool"
-import { Effect, Exit } from "effect"
+import { Duration, Effect, Exit, RcRef } from "effect"
 import type { Dispatcher, Pool } from "undici"
 
+import { isInRanges } from "./isInRanges.ts"
 import { isPrivateHost } from "./isPrivateHost.ts"
 import type { Undici } from "./loadUndici.ts"
 
@@ -19,6 +20,8 @@ export interface HttpServer {
   readonly isDirect: boolean
 }
 
+type PoolFactory = (origin: string | URL, options: object) => Pool
+
 const proxyVariables = ["http_proxy", "HTTP_PROXY", "https_proxy", "HTTPS_PROXY"]
 
 /** Never the variable's value, which may hold a password. */
@@ -31,25 +34,28 @@ const wrongProxy: HttpFailure = {
 export const makeRoute = Effect.fnUntraced(function* (
   undici: Undici,
   { isDirect, origin, tls }: HttpServer,
-  factory: (origin: string | URL, options: object) => Pool
+  factory: PoolFactory
 ) {
   const connect = { ...tls, allowH2: false }
   const direct = factory(origin, { connect })
-  let proxied: Dispatcher | undefined
-  yield* Effect.addFinalizer(() => Effect.promise(() => Promise.all([direct.destroy(), proxied?.destroy()])))
+  yield* Effect.addFinalizer(() => Effect.promise(() => direct.destroy()))
+  const proxied = yield* RcRef.make({
+    acquire: openProxied(undici, connect, factory),
+    idleTimeToLive: Duration.infinity
+  })
 
-  let way: "direct" | "proxied" | "unknown" =
-    !isDirect && proxyVariables.some((name) => (process.env[name] ?? "") !== "") ? "unknown" : "direct"
+  const { hostname } = new URL(origin)
+  let way: "direct" | "proxied" | "unknown" = !isDirect && mayUseProxy(hostname) ? "unknown" : "direct"
   return Effect.fnUntraced(function* <Answer extends PooledAnswer>(
     send: (dispatcher: Dispatcher) => Effect.Effect<Answer, HttpFailure>
   ) {
-    if (way === "unknown") way = (yield* isPrivateHost(new URL(origin).hostname)) ? "direct" : "proxied"
+    if (way === "unknown") way = (yield* isPrivateHost(hostname)) ? "direct" : "proxied"
     if (way === "direct") return yield* send(direct)
-    return yield* Effect.try({
-      try: () => (proxied ??= new undici.EnvHttpProxyAgent({ connect, factory })),
-      catch: () => wrongProxy
-    }).pipe(
+    return yield* RcRef.get(proxied).pipe(
       Effect.flatMap(send),
+      // undici cannot abort a request for a tunnel. So later calls get a new dispatcher, and this one ends with its last call.
+      Effect.onInterrupt(() => RcRef.invalidate(proxied)),
+      Effect.scoped,
       // The name may be a private one that did not resolve yet.
       Effect.onExit((exit) =>
         Effect.sync(() => {
@@ -58,4 +64,21 @@ export const makeRoute = Effect.fnUntraced(function* (
       )
     )
   })
+})
+
+/** undici reads the names and addresses in `NO_PROXY`, but not its ranges. As in Go, a range applies only to a host that is written as an address. */
+const mayUseProxy = (hostname: string): boolean =>
+  proxyVariables.some((name) => (process.env[name] ?? "") !== "") &&
+  !isInRanges(hostname, (process.env["no_proxy"] ?? process.env["NO_PROXY"] ?? "").split(/[,\s]/))
+
+/** The dispatcher that follows the environment. The signal also ends a TLS handshake inside a tunnel, which the dispatcher does not track. */
+const openProxied = Effect.fnUntraced(function* (undici: Undici, connect: object, factory: PoolFactory) {
+  const signal = yield* Effect.abortSignal
+  return yield* Effect.acquireRelease(
+    Effect.try({
+      try: () => new undici.EnvHttpProxyAgent({ connect: { ...connect, signal }, factory }),
+      catch: () => wrongProxy
+    }),
+    (dispatcher) => Effect.promise(() => dispatcher.destroy())
+  )
 })
