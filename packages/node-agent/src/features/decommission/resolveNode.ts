@@ -234,7 +234,8 @@ const resolveValkey = Effect.fnUntraced(function* (
 ): Effect.fn.Return<ValkeyIntent | Blocker | undefined, never, MemberDrivers> {
   const { valkey } = yield* MemberDrivers
   const name = agent === undefined ? node : agent.metadata[serverLabel]
-  if (name === undefined || name === noServer || (valkey === undefined && agent === undefined)) return undefined
+  if (name === undefined || name === noServer || (valkey === undefined && agent === undefined))
+    return undefined
   if (valkey === undefined)
     return { problem: "the agent that leads has no Valkey backend", remedy: "give every voter the backend" }
   const read = yield* Effect.result(valkey.read())

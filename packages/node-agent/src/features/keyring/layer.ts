@@ -15,6 +15,7 @@ import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { KeyringGroup } from "./api.ts"
 import { Keyring } from "./Keyring.ts"
+import { reportKeys } from "./reportKeys.ts"
 import { KeyChangeRefused, type KeyringChangeReport, type KeyringReport } from "./responses.ts"
 
 /** Provides `Keyring` and serves its routes; they answer 404 while this agent has no keys to change. */
@@ -26,6 +27,7 @@ export const keyringLayer = (config: RuntimeConfig) =>
         return yield* Effect.as(serveNotThere(KeyringGroup, whyOff(config)), Context.empty())
       const keyring = yield* makeClusterKeyring(own, yield* Membership, calls)
       yield* serveKeyring(keyring, config.node.id)
+      yield* reportKeys(keyring)
       const provided: Context.Context<never> = Context.make(Keyring, keyring)
       return provided
     })

@@ -40,7 +40,9 @@ export const offLayer = Layer.effectDiscard(
     })
     // A node with a Valkey server must not be taken for empty.
     const on = Effect.fnUntraced(function* (node: string) {
-      const hasServer = (yield* members).some(({ id, metadata }) => id === node && (metadata[serverLabel] ?? noServer) !== noServer)
+      const hasServer = (yield* members).some(
+        ({ id, metadata }) => id === node && (metadata[serverLabel] ?? noServer) !== noServer
+      )
       return hasServer ? unknownSlots(`${self} has no Valkey backend; ask ${node}'s agent`) : []
     })
     yield* (yield* Workloads).register({ kind: "slots", isCounted: true, on })
