@@ -121,10 +121,12 @@ export class TransferInProgress extends Schema.TaggedError<TransferInProgress>()
 }
 /** No answer before the deadline; the outcome is unknown. */
 export class TimedOut extends Schema.TaggedError<TimedOut>()("TimedOut", {
-  afterMillis: Schema.Finite
+  afterMillis: Schema.Finite,
+  /** What the call was waiting for, where that is known. */
+  detail: Schema.optionalKey(Schema.String)
 }) {
   override get message(): string {
-    return `no answer within ${this.afterMillis} ms`
+    return `no answer within ${this.afterMillis} ms${this.detail === undefined ? "" : `: ${this.detail}`}`
   }
 }
 /** The engine refused the credentials or the permission is missing. */

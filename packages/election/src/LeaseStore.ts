@@ -8,6 +8,7 @@ import { Context, Effect, Layer, Ref, Schema } from "effect"
 
 import { ProtocolViolation, TimedOut, Unauthorized, Unavailable } from "./ConsensusGroups.ts"
 import type { Lease } from "./core/leaseContenderState.ts"
+import { describeReason } from "./store/describeReason.ts"
 
 /** A call to a lease store failed. After a failed change it is unknown whether it was made: read the lease to find out. */
 export class LeaseStoreError extends Schema.TaggedError<LeaseStoreError>()("LeaseStoreError", {
@@ -17,8 +18,7 @@ export class LeaseStoreError extends Schema.TaggedError<LeaseStoreError>()("Leas
 }) {
   override get message(): string {
     const { operation, reason, store } = this
-    const why = reason._tag === "Unauthorized" ? `access was refused: ${reason.detail}` : reason.message
-    return `${operation} of a lease in ${store}: ${why}`
+    return `${operation} of a lease in ${store}: ${describeReason(reason)}`
   }
 }
 

@@ -33,7 +33,7 @@ export const QuorumElectionOptions = Schema.Struct({
 /** Options of `QuorumElection`. */
 export type QuorumElectionOptions = (typeof QuorumElectionOptions)["~type.make.in"]
 
-/** What a node says of itself in each beat and answer. `term` and `leader` are for people and metrics: no decision uses them (Q8). */
+/** What a node says of itself in each beat and answer. `term` and `leader` are for people and metrics: no decision uses them. */
 const Payload = Schema.Struct({
   term: Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)),
   leader: Schema.NullOr(NodeId),

@@ -1,9 +1,10 @@
+import { Heartbeats, type NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 /**
  * `LeaderNote` kept by the voters of a `LeasedQuorumElection`, each on its disk: safe as long as a majority of the disks is.
  *
  * The rules are in `core/noteVoter.ts` and `core/noteLeader.ts`. Voters of earlier releases keep nothing; until a majority does, the note does not open.
  */
-import { Heartbeats, type NodeId, PeerCall, PeerCalls } from "@coterie/membership"
+import { logSeldom } from "@coterie/membership/logSeldom"
 import { Deferred, Duration, Effect, Layer, Schema } from "effect"
 
 import { hearVoter, startNoteLeader, writeNote } from "./core/noteLeader.ts"
@@ -34,7 +35,12 @@ const noteCall = PeerCall.make({
 })
 
 const leaveUnanswered = (error: unknown) =>
-  Effect.as(Effect.logWarning("a question about the leader's note was not answered", error), null)
+  Effect.as(
+    Effect.logWarning("a question about the leader's note was not answered", error).pipe(
+      logSeldom("note not answered")
+    ),
+    null
+  )
 
 /** Longest pause between two rounds of questions without a majority: while voters are still to be upgraded. */
 const pauseMax = Duration.seconds(10)

@@ -362,11 +362,41 @@ describe("LeaseElection", () => {
       assert.deepStrictEqual(logged, [
         "Warn: calls to the lease store are failing, so this node cannot take or renew the lease",
         "Info: this node no longer leads",
-        "Info: the lease store answers again",
-        "Info: this node leads"
+        "Info: this node leads",
+        "Info: the lease store answers again"
       ])
     }).pipe(Effect.provide(Logger.layer([logger])))
   })
+
+  it.effect(
+    "a store that refuses only writes is one outage: logged seldom, and explained all the time",
+    () => {
+      const logged: Array<string> = []
+      const logger = Logger.make(({ logLevel }) => logged.push(logLevel))
+      return Effect.gen(function* () {
+        const { store } = yield* makeCluster
+        const full = makeFaultyLeaseStore(store)
+        full.set({ _tag: "Outage" })
+        const slowlyRefusing = {
+          ...store,
+          takeOver: (name, claim) => Effect.delay(full.store.takeOver(name, claim), "300 millis")
+        }
+        const election = Context.get(
+          yield* Layer.build(
+            Layer.provide(LeaseElection.layer({ self: "a" }), Layer.succeed(LeaseStore, slowlyRefusing))
+          ),
+          Election
+        )
+        yield* TestClock.adjust("1 second")
+        for (let step = 0; step < 50; step++) {
+          yield* TestClock.adjust("100 millis")
+          assert.include((yield* election.explain).members[0]?.detail, "turned it off")
+        }
+        yield* TestClock.adjust("6 minutes")
+        assert.deepStrictEqual(logged, ["Warn", "Warn"])
+      }).pipe(Effect.provide(Logger.layer([logger])))
+    }
+  )
 
   it.effect("calls that fail are counted by their reason", () =>
     Effect.gen(function* () {

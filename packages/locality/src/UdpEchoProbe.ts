@@ -1,3 +1,9 @@
+import { createHmac, hkdfSync, randomBytes, timingSafeEqual } from "node:crypto"
+import { lookup, V4MAPPED } from "node:dns"
+import { isIP } from "node:net"
+
+import { monotonicMillis } from "@coterie/membership"
+import { parseHostPort } from "@coterie/membership/hostPort"
 /**
  * `RttProbe` by an echo over UDP between agents: one packet each way, answered by the agent's process.
  *
@@ -5,12 +11,7 @@
  * HMAC-SHA256 cut to 16 bytes, a nonce, and a time of day that both ends must agree on within 5 s. Whatever is not right is dropped without an
  * answer, and counted; an answer is never longer than what it answers.
  */
-import { createHmac, hkdfSync, randomBytes, timingSafeEqual } from "node:crypto"
-import { lookup, V4MAPPED } from "node:dns"
-import { isIP } from "node:net"
-
-import { monotonicMillis } from "@coterie/membership"
-import { parseHostPort } from "@coterie/membership/hostPort"
+import { logSeldom } from "@coterie/membership/logSeldom"
 import { checkOptions, OptionInvalid } from "@coterie/membership/options"
 import { Clock, Deferred, Duration, Effect, Layer, Redacted, Result, Schedule } from "effect"
 import { NetAddress } from "effect/net"
@@ -101,7 +102,9 @@ const make = Effect.fnUntraced(function* (options: UdpEchoProbeOptions) {
     Effect.tapError((error) =>
       Effect.andThen(
         Deferred.fail(opened, error),
-        Effect.logWarning("the socket of echoes broke", { message: error.message })
+        Effect.logWarning("the socket of echoes broke", { message: error.message }).pipe(
+          logSeldom("echo socket broke")
+        )
       )
     ),
     Effect.retry(Schedule.spaced("1 second")),

@@ -77,7 +77,7 @@ const build = Effect.fnUntraced(function* (input: HeartbeatOptionsInput) {
 /** Membership over regular beats between a fixed list of peers. */
 export const HeartbeatMembership = {
   /**
-   * Starts beating one interval after the layer is built (Q5) and stops with its scope, without a goodbye:
+   * Starts beating one interval after the layer is built and stops with its scope, without a goodbye:
    * call `Membership.leave` first to be seen as `left`. Fails with `HeartbeatOptionsInvalid` before anything
    * starts.
    */

@@ -1,4 +1,5 @@
 /** The planner port: from who owns what, and how busy it is, to the moves that are worth making. */
+import { logSeldom } from "@coterie/membership/logSeldom"
 import { Context, Effect, Layer, Schema } from "effect"
 
 import type { LoadPlanOptions } from "./core/nodedbCompat/loadPlan.ts"
@@ -64,7 +65,12 @@ export const makePlanner = Effect.fnUntraced(function* (settings: Partial<Planne
       return yield* planInThread(snapshot).pipe(
         // A slow plan is better than none: the cluster may be waiting to have a dead node emptied.
         Effect.catch((error) =>
-          Effect.as(Effect.logWarning("Planning without a thread of its own", error), planHere(snapshot))
+          Effect.as(
+            Effect.logWarning("Planning without a thread of its own", error).pipe(
+              logSeldom("no planner thread")
+            ),
+            planHere(snapshot)
+          )
         )
       )
     })

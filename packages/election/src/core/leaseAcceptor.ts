@@ -1,5 +1,5 @@
 /**
- * The acceptor of a leased quorum: to whom this node lends its vote, and until when (rules R2, R3 and R7).
+ * The acceptor of a leased quorum: to whom this node lends its vote, and until when.
  *
  * Safety rests here: one unexpired grant at a time, no epoch granted to two bids, and the promise on disk before the answer leaves.
  */
@@ -23,7 +23,7 @@ export interface LeaseAcceptor {
   /** A moment kept free for the node that leadership is handed to. */
   readonly reserve: { readonly to: string; readonly untilMillis: number } | undefined
   /**
-   * Grants nothing before: a grant from before the restart may still be valid at its holder (R3). Not even a renewal: of a copied machine the other
+   * Grants nothing before: a grant from before the restart may still be valid at its holder. Not even a renewal: of a copied machine the other
    * process may have lent this vote to a later leader.
    */
   readonly bootUntilMillis: number

@@ -80,7 +80,7 @@ export const persisted = (
 export const withVote = (votes: Votes, from: string, sentAtMillis: number): Votes =>
   new Map(votes).set(from, Math.max(votes.get(from) ?? sentAtMillis, sentAtMillis))
 
-/** Until when votes make a holder: a quorum granted requests sent at or after the q-th newest send time (R4). */
+/** Until when votes make a holder: a quorum granted requests sent at or after the q-th newest send time. */
 export const validUntil = (state: LeasedQuorumState, votes: Votes): number => {
   const sendTimes = [...votes.values()].toSorted((a, b) => b - a)
   const counted = sendTimes[quorumSize(state.members.length) - 1]

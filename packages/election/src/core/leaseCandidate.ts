@@ -1,4 +1,4 @@
-/** A node that does not lead: when it bids, what becomes of the bid, and how a failed one is taken back (R5, R7). */
+/** A node that does not lead: when it bids, what becomes of the bid, and how a failed one is taken back. */
 import { acceptRelease, activeGrant, isReservedForAnother } from "./leaseAcceptor.ts"
 import { nothing, openBid, sendAll, type Step, validUntil, withVote } from "./leaseBid.ts"
 import { type Bid, isYounger, type LeasedQuorumState } from "./leasedQuorumState.ts"
@@ -43,7 +43,7 @@ export const tryToBid = (state: LeasedQuorumState, nowMillis: number): Step => {
   return [settled, [...effects, ...lead]]
 }
 
-/** Counts a vote for the bid; a vote for an earlier one comes too late (R7). */
+/** Counts a vote for the bid; a vote for an earlier one comes too late. */
 export const countCandidateVote = (
   state: LeasedQuorumState,
   bid: Bid,
@@ -113,7 +113,7 @@ const settleBid = (state: LeasedQuorumState, bid: Bid, nowMillis: number): Step 
     : becomeHolder(state, bid, validUntilMillis, nowMillis)
 }
 
-/** R7: frees the votes lent to a bid that came to nothing; its epoch is never counted again. */
+/** Frees the votes lent to a bid that came to nothing; its epoch is never counted again. */
 const abandon = (state: LeasedQuorumState, bid: Bid, nowMillis: number, backOffUntilMillis: number): Step => {
   const release: LeaseRelease = { _tag: "Release", epoch: bid.epoch, reserveFor: null, run: state.run }
   const acceptor = acceptRelease(state.acceptor, state.self, release, {

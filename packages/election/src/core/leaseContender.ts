@@ -113,8 +113,15 @@ const answered = (state: ContenderState, event: Moment & { readonly answer: Leas
     trouble: answer._tag === "Unknown" ? answer.detail : undefined
   }
   switch (answer._tag) {
-    case "Found":
-      return tick(scheduleRead(seen(idle, answer.lease, nowMillis), event, timing.pollMillis), event)
+    case "Found": {
+      const [next, effects] = tick(
+        scheduleRead(seen(idle, answer.lease, nowMillis), event, timing.pollMillis),
+        event
+      )
+      // A store that refuses writes still answers reads. Only the take-over shows whether the trouble is over.
+      const isInDoubt = state.trouble !== undefined && next.pending?.call._tag === "TakeOver"
+      return [isInDoubt ? { ...next, reachable: false, trouble: state.trouble } : next, effects]
+    }
     case "Taken":
       return taken(idle, answer.epoch, pending, event)
     case "Done":

@@ -12,7 +12,7 @@ export interface ContenderTiming {
   readonly pollMillis: number
   /** How long a node that resigned stands back, unless another has led since. */
   readonly cooldownMillis: number
-  /** How long a leader that steps down renews for work that does not stop; then it lets the lease run out (W1). */
+  /** How long a leader that steps down renews for work that does not stop; then it lets the lease run out. */
   readonly drainMillis: number
 }
 

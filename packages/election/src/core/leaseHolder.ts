@@ -1,4 +1,4 @@
-/** A node that holds the lease: renewing it, moving its epoch past a stray promise, and handing it over (R4, R6, R8, R9). */
+/** A node that holds the lease: renewing it, moving its epoch past a stray promise, and handing it over. */
 import { acceptRelease } from "./leaseAcceptor.ts"
 import {
   nothing,
@@ -39,7 +39,7 @@ export const becomeHolder = (
   return [next, [{ _tag: "Lead", epoch: bid.epoch }, ...renewal]]
 }
 
-/** Asks for the votes again; when somebody promised past our epoch, bids for a higher one while this one is valid (R6). */
+/** Asks for the votes again; when somebody promised past our epoch, bids for a higher one while this one is valid. */
 export const renew = (state: LeasedQuorumState, role: Holder, nowMillis: number): Step => {
   if (role.stopping !== undefined && nowMillis >= role.stopping.renewUntilMillis)
     return query(state, nowMillis)
@@ -54,7 +54,7 @@ export const renew = (state: LeasedQuorumState, role: Holder, nowMillis: number)
   return [{ ...next, role: renewed }, [...persisted(state, next), ...sendAll(state, message)]]
 }
 
-/** Counts a vote for the epoch held, or for the higher one bid for; for any other it comes too late (R7). */
+/** Counts a vote for the epoch held, or for the higher one bid for; for any other it comes too late. */
 export const countHolderVote = (
   state: LeasedQuorumState,
   role: Holder,
@@ -79,7 +79,7 @@ export const countHolderVote = (
     : [state, nothing]
 }
 
-/** R7: an epoch whose lease ran out is closed before anything else happens, so that no late vote revives it. */
+/** An epoch whose lease ran out is closed before anything else happens, so that no late vote revives it. */
 export const closeExpired = (state: LeasedQuorumState, nowMillis: number): Step => {
   const { role } = state
   if (role._tag !== "Holder" || nowMillis < role.validUntilMillis) return [state, nothing]
@@ -118,7 +118,7 @@ export const stopLeading = (
   return [{ ...state, role: { ...role, stopping } }, [{ _tag: "StopLeading", epoch, stopping }]]
 }
 
-/** R8: the epoch is closed; then everybody is told, and asked to keep a moment free for the successor. */
+/** The epoch is closed; then everybody is told, and asked to keep a moment free for the successor. */
 export const workStopped = (state: LeasedQuorumState, nowMillis: number, epoch: number): Step => {
   const { role, timing } = state
   if (role._tag !== "Holder" || role.stopping?.epoch !== epoch) return [state, nothing]

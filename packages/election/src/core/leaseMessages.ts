@@ -10,9 +10,9 @@ export type LeaseRequest = {
   readonly kind: "bid" | "renew" | "query"
   /** 0 for a query. */
   readonly epoch: number
-  /** Sender's clock before sending, in ms, returned unread in the answer: validity counts from here (R4). */
+  /** Sender's clock before sending, in ms, returned unread in the answer: validity counts from here. */
   readonly sentAtMillis: number
-  /** The sender's `configOf`, a hash of its voters and its lease; another one than the acceptor's own is refused (R12). */
+  /** The sender's `configOf`, a hash of its voters and its lease; another one than the acceptor's own is refused. */
   readonly config: string
   /** The process that asks, see `runName`. */
   readonly run?: string
@@ -61,7 +61,7 @@ export type LeaseAnswer = {
   readonly rivalMillis?: number
 }
 
-/** The sender will never hold `epoch` again; acceptors may keep their grant for `reserveFor` for a moment (R7, R8). */
+/** The sender will never hold `epoch` again; acceptors may keep their grant for `reserveFor` for a moment. */
 export type LeaseRelease = {
   readonly _tag: "Release"
   readonly epoch: number

@@ -1,4 +1,4 @@
-/** Who should lead rather than whom: the smallest live member, willing ones first (R5). */
+/** Who should lead rather than whom: the smallest live member, willing ones first. */
 import { votes } from "./incarnations.ts"
 import { activeGrant } from "./leaseAcceptor.ts"
 import { type LeasedQuorumState, liveMembers, runTimingOf } from "./leasedQuorumState.ts"

@@ -2,7 +2,7 @@
  * Leased quorum election: the smallest live member leads while a majority lends it their vote; never two leaders.
  *
  * A leader holds votes lent for a lease by a quorum of acceptors, counted from before it asked for them; by its own clock it stops before
- * any acceptor may lend its vote elsewhere. The epoch rises with every leader and is the fencing token. Rules R1 to R12.
+ * any acceptor may lend its vote elsewhere. The epoch rises with every leader and is the fencing token.
  */
 import { predecessorLeftMillis, rivalOf, sameRuns, twoRuns, votes } from "./incarnations.ts"
 import { acceptRelease, activeGrant, isOf, reportGrant, reservedFor, startAcceptor } from "./leaseAcceptor.ts"
@@ -188,7 +188,7 @@ const receiveUncounted = (
   }
 }
 
-/** R12: notes who disagrees, and says so once until that changes. */
+/** Notes who disagrees, and says so once until that changes. */
 const configHeard = (
   state: LeasedQuorumState,
   { config, from, nowMillis }: { readonly config: string; readonly from: string; readonly nowMillis: number }
@@ -252,7 +252,7 @@ const answerTo = (
   return [state, [{ _tag: "Send", to: from, message: answer }]]
 }
 
-/** R5: just after leadership fell vacant, a preferred member is given the first move. */
+/** Just after leadership fell vacant, a preferred member is given the first move. */
 const isDeferred = (state: LeasedQuorumState, from: string, nowMillis: number): boolean =>
   reservedFor(state.acceptor, nowMillis) !== from &&
   state.openSinceMillis !== undefined &&

@@ -103,7 +103,7 @@ const whyNobody = (state: LeasedQuorumState, nowMillis: number): LeadershipRule 
   return isBehind && nowMillis < turnMillis(state, nowMillis) ? "waitingForPreferred" : "nextMove"
 }
 
-/** When this node bids, once leadership is free (R5). */
+/** When this node bids, once leadership is free. */
 const turnMillis = (state: LeasedQuorumState, nowMillis: number): number => {
   const ahead = preferredTo(state, state.self, nowMillis).length
   return Math.max(
@@ -142,7 +142,7 @@ const standingOfLeader = (state: LeasedQuorumState, leader: string, nowMillis: n
   )
 }
 
-/** R8: only the leader knows when it will hand over; others see no more than that a member comes before it. */
+/** Only the leader knows when it will hand over; others see no more than that a member comes before it. */
 const standingOfPreferred = (
   state: LeasedQuorumState,
   id: string,

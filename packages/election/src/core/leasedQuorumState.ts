@@ -10,13 +10,13 @@ import { quorumSize } from "./quorumSize.ts"
 export interface LeasedQuorumTiming extends LeaseTiming {
   readonly heartbeatMillis: number
   readonly deadAfterMillis: number
-  /** How long a candidate waits for each live member that is preferred to it (R5). */
+  /** How long a candidate waits for each live member that is preferred to it. */
   readonly deferMillis: number
-  /** How long a preferred member must have been alive before leadership is handed to it (R8). */
+  /** How long a preferred member must have been alive before leadership is handed to it. */
   readonly cooldownMillis: number
-  /** How long acceptors keep their vote for the chosen successor (R8). */
+  /** How long acceptors keep their vote for the chosen successor. */
   readonly reserveMillis: number
-  /** How long a leader that steps down renews for work that does not stop; then it lets the lease run out (W1). */
+  /** How long a leader that steps down renews for work that does not stop; then it lets the lease run out. */
   readonly drainMillis: number
 }
 
@@ -52,10 +52,10 @@ export type LeaseRole =
       /** The epoch under which this node began to lead: it has led without a gap since. */
       readonly sinceEpoch: number
       readonly votes: Votes
-      /** This node leads before this moment of its own clock, never after (R4). */
+      /** This node leads before this moment of its own clock, never after. */
       readonly validUntilMillis: number
       readonly heldSinceMillis: number
-      /** A bid for a higher epoch, when somebody promised past ours (R6). */
+      /** A bid for a higher epoch, when somebody promised past ours. */
       readonly rebid: Bid | undefined
       /** Hands over as soon as its work has stopped; it renews until then, within bounds. */
       readonly stopping: Stopping | undefined
@@ -228,7 +228,7 @@ export const liveMembers = (state: LeasedQuorumState, nowMillis: number): Readon
 export const seesQuorum = (state: LeasedQuorumState, nowMillis: number): boolean =>
   liveMembers(state, nowMillis).length >= quorumSize(state.members.length)
 
-/** Who leads as far as this node knows: itself, or the holder of the newest established grant it heard of (R11). */
+/** Who leads as far as this node knows: itself, or the holder of the newest established grant it heard of. */
 export const knownLeader = (
   state: LeasedQuorumState,
   nowMillis: number

@@ -1,5 +1,5 @@
 /**
- * What the nodes of one election must have in common, and which nodes say that they have something else (R12).
+ * What the nodes of one election must have in common, and which nodes say that they have something else.
  *
  * Votes keep two nodes of one list of voters from leading at once, and nothing keeps two that have different lists: a majority of the one
  * need not meet a majority of the other.

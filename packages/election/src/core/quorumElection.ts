@@ -3,8 +3,7 @@
  * a smaller id that returns waits out a cooldown before it takes over.
  *
  * Each node decides alone from its own view; nothing is voted or persisted. Two nodes with different views can therefore both lead: the
- * scripts under `test/testdata/quorum` show when. Rule numbers (Q1-Q8) follow the specification of the quorum manager that `exact` mode
- * reproduces.
+ * scripts under `test/testdata/quorum` show when.
  */
 import { type Contact, contact, isLive } from "./liveness.ts"
 import { quorumSize } from "./quorumSize.ts"
@@ -35,7 +34,7 @@ interface MemberContact extends Contact {
 export interface QuorumElectionState {
   readonly rules: QuorumRules
   readonly contacts: ReadonlyMap<string, MemberContact>
-  /** As of the last decision (Q3): it may lag behind `hasQuorum`. */
+  /** As of the last decision: it may lag behind `hasQuorum`. */
   readonly leader: string | undefined
   /** Rises with each change of leader, to and from none included; local, so never a fencing token. */
   readonly term: number
@@ -66,13 +65,13 @@ export type QuorumEvent =
 
 /** Why the leader changed. */
 export type ChangeCause =
-  /** There was none, and a quorum is present (Q4 b). */
+  /** There was none, and a quorum is present. */
   | "bootstrap"
-  /** Too few members are alive (Q4 a). */
+  /** Too few members are alive. */
   | "quorum-lost"
-  /** The incumbent is no longer alive (Q4 c). */
+  /** The incumbent is no longer alive. */
   | "leader-dead"
-  /** A smaller id has been alive for the whole cooldown (Q4 d). */
+  /** A smaller id has been alive for the whole cooldown. */
   | "preferred"
   /** The incumbent asked not to lead. */
   | "resigned"
@@ -110,14 +109,14 @@ export const step = (state: QuorumElectionState, event: QuorumEvent): QuorumStep
     case "Beat":
       return heard(state, event, decide)
     case "Reply":
-      // Q6: the effect of a reply shows at the next tick or beat.
+      // The effect of a reply shows at the next tick or beat.
       return heard(state, event, (marked) => [marked, []])
     case "Resign":
       return resign(state, event.nowMillis)
   }
 }
 
-/** Members alive at this moment, smallest first; self is once it was marked (Q2). */
+/** Members alive at this moment, smallest first; self is once it was marked. */
 export const liveSet = (state: QuorumElectionState, nowMillis: number): ReadonlyArray<string> => {
   const { deadAfterMillis, self } = state.rules
   return [...state.contacts]
@@ -129,7 +128,7 @@ export const liveSet = (state: QuorumElectionState, nowMillis: number): Readonly
 /** How many live members this node needs. */
 export const quorumNeeded = (state: QuorumElectionState): number => quorumSize(state.rules.members.length)
 
-/** Whether enough members are alive at this moment; unlike the leader it is never cached (Q3). */
+/** Whether enough members are alive at this moment; unlike the leader it is never cached. */
 export const hasQuorum = (state: QuorumElectionState, nowMillis: number): boolean =>
   liveSet(state, nowMillis).length >= quorumNeeded(state)
 
@@ -174,7 +173,7 @@ const mark = (
   return { ...state, contacts: new Map(state.contacts).set(id, { ...heardNow, standby }) }
 }
 
-/** Q4: who leads now. */
+/** Who leads now. */
 const decide = (state: QuorumElectionState, nowMillis: number): QuorumStep => {
   const live = liveSet(state, nowMillis)
   if (live.length < quorumNeeded(state)) return lead(state, undefined, "quorum-lost")
@@ -186,7 +185,7 @@ const decide = (state: QuorumElectionState, nowMillis: number): QuorumStep => {
   return lead(state, preferred(state, candidates, nowMillis) ?? state.leader, "preferred")
 }
 
-/** Q4 d: the first member before the incumbent that has cooled down; one still cooling is skipped, so a middle id may win before the smallest. */
+/** The first member before the incumbent that has cooled down; one still cooling is skipped, so a middle id may win before the smallest. */
 const preferred = (
   { contacts, leader = "", rules }: QuorumElectionState,
   candidates: ReadonlyArray<string>,
@@ -211,7 +210,7 @@ const resign = (state: QuorumElectionState, nowMillis: number): QuorumStep => {
 const withoutStandby = (state: QuorumElectionState, live: ReadonlyArray<string>): ReadonlyArray<string> =>
   live.filter((id) => state.contacts.get(id)?.standby !== true)
 
-/** Q4 e: a change of leader raises the term. */
+/** A change of leader raises the term. */
 const lead = (state: QuorumElectionState, leader: string | undefined, cause: ChangeCause): QuorumStep => {
   if (leader === state.leader) return [state, []]
   const term = state.term + 1

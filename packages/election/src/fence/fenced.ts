@@ -1,5 +1,5 @@
 /**
- * The guard at a resource that only the leader may change: a write with an older token than one seen before is refused (F2).
+ * The guard at a resource that only the leader may change: a write with an older token than one seen before is refused.
  *
  * It closes the last gap of every election: a leader that stood still between its check and its write. The token comes from `LeaderLease`.
  */

@@ -7,9 +7,8 @@
 import type { DatabaseSync } from "node:sqlite"
 
 import { checkOptions, duration, timeProblem } from "@coterie/membership/options"
-import { Duration, Effect, Predicate, Schema, type Scope, Semaphore } from "effect"
+import { Effect, Predicate, Schema, type Scope, Semaphore } from "effect"
 
-import { TimedOut } from "../ConsensusGroups.ts"
 import { createLeaseTable, leaseTable } from "../store/leaseSql.ts"
 import { attempt, numbered, openDatabase } from "../store/sqliteFile.ts"
 import type { FencedResource } from "./fenced.ts"
@@ -53,13 +52,7 @@ export const sqliteFence = Effect.fn("sqliteFence")(function* (
   const turn = yield* Semaphore.make(1)
   /** Waits while the file is busy. */
   const run = <A>(statements: () => A): Effect.Effect<A, FenceFailed> =>
-    attempt(statements).pipe(
-      Effect.timeoutOrElse({
-        duration: timeout,
-        orElse: () => Effect.fail(new TimedOut({ afterMillis: Duration.toMillis(timeout) }))
-      }),
-      Effect.mapError((cause) => new FenceFailed({ resource: path, cause }))
-    )
+    attempt(statements, timeout).pipe(Effect.mapError((cause) => new FenceFailed({ resource: path, cause })))
   const database = yield* Effect.acquireRelease(
     run(() => openDatabase(path, `${createFenceTable(table)}; ${createLeaseTable(leaseTable).sql}`)),
     (open) => Effect.sync(() => open.close())

@@ -20,7 +20,12 @@ export const openStore = (
 ): Effect.Effect<Layer.Layer<LeaseStore, LeaseStoreError>> =>
   Effect.promise(async () => {
     const [, kind, place = ""] = storeName.exec(name) ?? []
-    if (kind === "sqlite") return (await import("../store/sqlite.ts")).layerSqlite({ path: place })
+    if (kind === "sqlite")
+      return (await import("../store/sqlite.ts")).layerSqlite({
+        path: place,
+        // Before the election gives a call up, so that the error names the lock.
+        timeout: Math.min(2000, Math.max(1000, Math.round(Duration.toMillis(lease) / 4)))
+      })
     if (kind === "rqlite") return (await import("../store/rqlite.ts")).layerRqlite({ urls: urlsIn(place) })
     if (kind === "etcd") return (await import("../store/etcd.ts")).layerEtcd({ urls: urlsIn(place) })
     if (kind === "kubernetes")

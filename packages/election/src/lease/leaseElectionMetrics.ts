@@ -1,37 +1,53 @@
 /** Metrics and logs about the store of a lease election. */
-import { makeLoopMetrics } from "@coterie/membership"
+import { makeLoopMetrics, monotonicMillis } from "@coterie/membership"
+import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect } from "effect"
 
+import type { LeaseAnswer } from "../core/leaseContenderState.ts"
 import type { LeaseStoreError } from "../LeaseStore.ts"
 
 /** Calls to the lease store: one iteration each, errors by the reason's name. */
 export const leaseElectionLoop = makeLoopMetrics<LeaseStoreError["reason"]["_tag"]>("lease_election")
 
-/** Counts failed calls. Logs only when a problem with the store begins, changes or ends. */
-export const makeStoreReporter = () => {
-  let problem: LeaseStoreError["reason"]["_tag"] | undefined
-  return Effect.fnUntraced(function* (error: LeaseStoreError | undefined) {
-    const before = problem
-    problem = error?.reason._tag
-    if (error !== undefined) yield* leaseElectionLoop.failed(error.reason._tag)
-    if (problem === before) return
-    yield* error === undefined
-      ? Effect.logInfo("the lease store answers again")
-      : Effect.logWarning(
-          "calls to the lease store are failing, so this node cannot take or renew the lease",
-          {
-            reason: error.message
-          }
-        )
-  })
+/**
+ * Counts failed calls, and logs an outage when it begins, seldom while it lasts, and when it ends. A store that is full or read-only still
+ * answers reads, so only a write ends an outage of writes. An outage ends after `ttlMillis` without a failure, so that a flapping store is one outage.
+ */
+export const makeStoreReporter = (name: string, ttlMillis: number) => {
+  let outage: { readonly id: number; lastMillis: number; awaitsWrite: boolean } | undefined
+  return {
+    failed: Effect.fnUntraced(function* (error: LeaseStoreError) {
+      const nowMillis = yield* monotonicMillis
+      outage ??= { id: nowMillis, lastMillis: nowMillis, awaitsWrite: false }
+      outage.lastMillis = nowMillis
+      outage.awaitsWrite ||= error.operation !== "read"
+      yield* leaseElectionLoop.failed(error.reason._tag)
+      yield* Effect.logWarning(failing, { reason: error.message }).pipe(
+        logSeldom(`lease store: ${name} ${outage.id} ${error.reason._tag}`)
+      )
+    }),
+    answered: Effect.fnUntraced(function* ({ _tag }: LeaseAnswer) {
+      if (outage === undefined) return
+      if (_tag === "Taken" || _tag === "Done") outage.awaitsWrite = false
+      if (outage.awaitsWrite || (yield* monotonicMillis) - outage.lastMillis < ttlMillis) return
+      outage = undefined
+      yield* Effect.logInfo("the lease store answers again")
+    })
+  }
 }
 
+const failing = "calls to the lease store are failing, so this node cannot take or renew the lease"
+
 /** Warns that no node leads until the store's epochs have risen above those that were given out before. */
-export const warnOfOldStore = (epochs: {
-  readonly epoch: number
-  readonly highestEpoch: number
-}): Effect.Effect<void> =>
+export const warnOfOldStore = (
+  system: string,
+  epochs: {
+    readonly epoch: number
+    readonly highestEpoch: number
+  }
+): Effect.Effect<void> =>
   Effect.logWarning(
-    "the lease store was restored to an earlier state, so no node leads until its epochs have risen again; restore etcd with --bump-revision",
+    "the lease store gave an epoch that is not above an earlier one, as after a restore, so no node leads until its epochs have risen again" +
+      (system === "etcd" ? "; restore etcd with --bump-revision" : ""),
     { epoch: epochs.epoch, highestEpoch: epochs.highestEpoch }
   )

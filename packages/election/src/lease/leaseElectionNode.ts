@@ -1,5 +1,6 @@
-/** One node of a lease election: drives the core, and makes the calls to the store that the core requests. */
 import type { NodeId } from "@coterie/membership"
+/** One node of a lease election: drives the core, and makes the calls to the store that the core requests. */
+import { logSeldom } from "@coterie/membership/logSeldom"
 import { Duration, Effect, Random } from "effect"
 
 import { ProtocolViolation, TimedOut } from "../ConsensusGroups.ts"
@@ -20,6 +21,7 @@ import { driveCore, leaseClock } from "../leadership/driveCore.ts"
 import { makeElectionReporter } from "../leadership/electionMetrics.ts"
 import { makeLeadershipReader } from "../leadership/leadershipNews.ts"
 import { LeaseStore, LeaseStoreError } from "../LeaseStore.ts"
+import { describeReason } from "../store/describeReason.ts"
 import { leaseElectionLoop, makeStoreReporter, warnOfOldStore } from "./leaseElectionMetrics.ts"
 
 /** An event without its time and random number, which the node adds. */
@@ -56,7 +58,7 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
   const nowMillis = yield* leaseClock
   const scope = yield* Effect.scope
   const call = yield* makeCaller({ name, holder, ttlMillis: timing.ttlMillis })
-  const { keepsReleased } = yield* LeaseStore
+  const { keepsReleased, system } = yield* LeaseStore
   let state = startContender({ node: self, holder, timing, keepsReleased, nowMillis: yield* nowMillis })
   const reporter = makeElectionReporter(name)
   yield* reporter.start
@@ -77,7 +79,7 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
       case "Lost":
         return reporter.own(self, effect)
       case "WentBack":
-        return warnOfOldStore(effect)
+        return warnOfOldStore(system, effect)
     }
   }
 
@@ -123,7 +125,7 @@ const makeCaller = Effect.fnUntraced(function* (mine: {
   const store = yield* LeaseStore
   const { holder, name, ttlMillis } = mine
   const timeoutMillis = ttlMillis / 3
-  const reportStore = makeStoreReporter()
+  const reportStore = makeStoreReporter(name, ttlMillis)
 
   const request = (call: LeaseCall): Effect.Effect<LeaseAnswer, LeaseStoreError> => {
     switch (call._tag) {
@@ -153,23 +155,25 @@ const makeCaller = Effect.fnUntraced(function* (mine: {
       // The core makes no further call until this one is answered, so a defect must become an answer too.
       Effect.catchDefect((defect) =>
         Effect.andThen(
-          Effect.logError("a call to the lease store died", { store: store.system, defect }),
+          Effect.logError("a call to the lease store died", { store: store.system, defect }).pipe(
+            logSeldom(`lease store died: ${name}`)
+          ),
           failed(call, new ProtocolViolation({ detail: `it died: ${String(defect)}` }))
         )
       ),
       leaseElectionLoop.iteration,
-      Effect.tap(reportStore(undefined)),
+      Effect.tap(reportStore.answered),
       Effect.catchTag("LeaseStoreError", (error) =>
-        Effect.as(reportStore(error), {
+        Effect.as(reportStore.failed(error), {
           _tag: "Unknown",
-          detail: error.reason.message.slice(0, detailLengthMax)
+          detail: describeReason(error.reason).slice(0, detailLengthMax)
         } as const)
       )
     )
 })
 
 /** Keeps explanations short enough to read. */
-const detailLengthMax = 300
+const detailLengthMax = 600
 
 const operations = { Read: "read", TakeOver: "takeOver", Renew: "renew", Release: "release" } as const
 

@@ -1,5 +1,6 @@
-/** What a leased quorum election reports to metrics and logs. */
 import type { NodeId } from "@coterie/membership"
+/** What a leased quorum election reports to metrics and logs. */
+import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect, Metric } from "effect"
 
 import type { Doubled, LeasedQuorumEffect } from "../core/leasedQuorumState.ts"
@@ -63,7 +64,9 @@ export const reportLease = (self: NodeId, effect: LeasedQuorumEffect): Effect.Ef
 export const countSaveFailure = (cause: unknown): Effect.Effect<void> =>
   Effect.andThen(
     Metric.update(metrics.saveFailures, 1),
-    Effect.logError("the promised epoch could not be saved, so this node does not vote", cause)
+    Effect.logError("the promised epoch could not be saved, so this node does not vote", cause).pipe(
+      logSeldom("promise not saved")
+    )
   )
 
 /** Counts a message that was not sent or not accepted. `epoch` means that its epoch is implausibly high. */

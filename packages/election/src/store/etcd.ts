@@ -47,7 +47,7 @@ export const layerEtcd = (options: (typeof EtcdLeaseOptions)["~type.make.in"]): 
   Layer.effect(LeaseStore, Effect.flatMap(checkOptions("store/etcd", EtcdLeaseOptions, options), make))
 
 /**
- * The condition of an etcd transaction that holds while `token` is the epoch of a lease that is held (F3): put it under `compare`, and a
+ * The condition of an etcd transaction that holds while `token` is the epoch of a lease that is held: put it under `compare`, and a
  * deposed leader's transaction does nothing. `prefix` as in the store's options.
  */
 export const leaseCompare = (name: string, token: number, prefix: string = defaultPrefix): EtcdCompare =>

@@ -93,17 +93,16 @@ const leaseIn = (answer: HttpAnswer, name: string): Effect.Effect<LeaseObject, F
 const failureOf = (answer: HttpAnswer, name: string): Failure => {
   const { status } = answer
   const detail = detailOf(answer)
-  if (status === 401)
+  // Admission policies, quotas, a namespace that is being deleted and proxies answer 403 too.
+  const lacksRole = status === 403 && /cannot \w+ resource "leases"/.test(detail)
+  if (lacksRole)
     return new Unauthorized({
-      detail: `${detail}; the token has expired, or its pod or ServiceAccount is gone`
+      detail: `${detail}; the account needs a Role with get, create and update on the Lease ${name}`
     })
-  if (status === 403)
-    return new Unauthorized({
-      detail: `the account needs a Role with get, create and update on the Lease ${name}; ${detail}`
-    })
+  if (status === 401 || status === 403) return new Unauthorized({ detail })
   if (status === 429 || status >= 500) return new Unavailable({ detail })
   return new ProtocolViolation({
-    detail: status < 300 ? "the answer is not a Lease; is this an API server?" : detail
+    detail: status < 300 ? `the answer is not a Lease; ${detail}` : detail
   })
 }
 
@@ -113,6 +112,8 @@ const decodeStatus = Schema.decodeUnknownOption(
 
 /** Most refusals are a Status; 429 is plain text. */
 const detailOf = ({ body, status }: HttpAnswer): string => {
-  const message = Option.getOrUndefined(decodeStatus(body))?.message ?? body
-  return `the API server answered ${status}: ${message.trim().replaceAll(/\s+/g, " ").slice(0, 400)}`
+  const message = Option.getOrUndefined(decodeStatus(body))?.message
+  // What is no Status may come from a proxy.
+  const who = message === undefined ? "it" : "the API server"
+  return `${who} answered ${status}: ${(message ?? body).trim().replaceAll(/\s+/g, " ").slice(0, 400)}`
 }

@@ -53,21 +53,38 @@ export const objectName = (name: string, lengthMax = 253): string => {
 
 /**
  * The epoch is the time of creation in ms plus the number of transitions: `leaseTransitions` alone starts again when the Lease is deleted.
+ * Transitions that do not fit that field are in an annotation.
  * `seq` is 1 after a take-over, and then counts the microseconds up to the last renewal.
  */
 export const leaseOf = ({ metadata, spec }: LeaseObject): Lease => ({
   holder: spec.holderIdentity === "" ? undefined : spec.holderIdentity,
-  epoch: microsOf(metadata.creationTimestamp) / 1000 + (spec.leaseTransitions ?? 0),
+  epoch: microsOf(metadata.creationTimestamp) / 1000 + (spec.leaseTransitions ?? 0) + offsetOf(metadata),
   seq: microsOf(spec.renewTime) - microsOf(spec.acquireTime) + 1,
   ttlMillis: 1000 * (spec.leaseDurationSeconds ?? 15)
 })
 
-/** The Lease after a take-over. Its transitions skip numbers where `epochMin` asks for that. */
+const offsetKey = "coterie/epoch-offset"
+
+const offsetOf = ({ annotations }: LeaseObject["metadata"]): number =>
+  Number(/^\d{1,15}$/.exec(annotations?.[offsetKey] ?? "")?.[0] ?? 0)
+
+/** `leaseTransitions` has 32 bits, which are 24 days of epochs. This leaves room for other clients to count on. */
+const transitionsMax = 2e9
+
+const nextTransitions = ({ spec }: LeaseObject): number => ((spec.leaseTransitions ?? 0) + 1) % transitionsMax
+
+/**
+ * The Lease after a take-over. Its epoch skips numbers where `epochMin` asks for that, as after a restore. `leaseTransitions` always changes,
+ * and takes the whole step if it fits, because earlier releases read only that field.
+ */
 export const takenOver = (before: LeaseObject, claim: TakeOver, nowMillis: number): LeaseDraft => {
-  const { leaseTransitions = 0 } = before.spec
-  const step = Math.max(1, claim.epochMin - leaseOf(before).epoch)
-  const spec = { ...before.spec, ...claimed(claim, nowMillis), leaseTransitions: leaseTransitions + step }
-  return { ...before, spec }
+  const wanted = (before.spec.leaseTransitions ?? 0) + Math.max(1, claim.epochMin - leaseOf(before).epoch)
+  const leaseTransitions = wanted < transitionsMax ? wanted : nextTransitions(before)
+  const spec = { ...before.spec, ...claimed(claim, nowMillis), leaseTransitions }
+  if (leaseTransitions === wanted) return { ...before, spec }
+  const offset = offsetOf(before.metadata) + wanted - leaseTransitions
+  const annotations = { ...before.metadata.annotations, [offsetKey]: String(offset) }
+  return { ...before, spec, metadata: { ...before.metadata, annotations } }
 }
 
 /** A new Lease. It continues the transitions and the notes of a deleted one. */
@@ -77,7 +94,10 @@ export const created = (
   nowMillis: number
 ): LeaseDraft => ({
   metadata: { annotations: notesOf(deleted) },
-  spec: { ...claimed(claim, nowMillis), leaseTransitions: (deleted?.spec.leaseTransitions ?? -1) + 1 }
+  spec: {
+    ...claimed(claim, nowMillis),
+    leaseTransitions: deleted === undefined ? 0 : nextTransitions(deleted)
+  }
 })
 
 /** Seconds are rounded up, which only makes the others wait longer. */

@@ -101,7 +101,7 @@ export const writeNote = (
 
 /**
  * A condition that holds while `token` is the epoch of the lease and the lease is not released, to be put behind `WHERE` or `AND` of a
- * statement in the same database, with `?` for its two parameters (F3). Then a deposed leader's statement changes no row.
+ * statement in the same database, with `?` for its two parameters. Then a deposed leader's statement changes no row.
  */
 export const leaseGuard = (name: string, token: number): SqlStatement => ({
   sql: "EXISTS(SELECT 1 FROM coterie_lease WHERE name = ? AND epoch = ? AND holder IS NOT NULL)",

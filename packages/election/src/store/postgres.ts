@@ -52,7 +52,7 @@ export const layerPostgres = (
   )
 
 /**
- * A statement that finds a row while `token` is the epoch of a lease that is held, and none otherwise; roll back then (F3). Run it first
+ * A statement that finds a row while `token` is the epoch of a lease that is held, and none otherwise; roll back then. Run it first
  * in the leader's transaction: nobody takes the lease over before the transaction ends, while renewals go on. `schema` as in the store's
  * options; without it the table is the one that the connection's `search_path` finds.
  */

@@ -125,7 +125,11 @@ const create = (run: RunStatement, { role, table }: Place, schema: string): Effe
 const reasonOf = ({ detail, state }: PostgresFailed, grant?: string): Reason => {
   if (state === states.noRight) {
     return new Unauthorized({
-      detail: grant === undefined ? detail : `${detail}; its owner can run ${grant}`
+      // A row security policy refuses with the same code, and no grant helps then.
+      detail:
+        grant === undefined || /row-level security/.test(detail)
+          ? detail
+          : `${detail}; its owner can run ${grant}`
     })
   }
   if (state.startsWith("28")) return new Unauthorized({ detail })

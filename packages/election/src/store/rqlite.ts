@@ -119,12 +119,15 @@ const Reply = Schema.Struct({
 const decodeReply = Schema.decodeUnknownResult(Schema.fromJsonString(Reply))
 
 const readResult = ({ body, status }: HttpAnswer): Effect.Effect<typeof StatementResult.Type, Failure> => {
-  if (status === 401 || status === 403) {
-    return Effect.fail(new Unauthorized({ detail: `it answered ${status}; execute and query are needed` }))
-  }
+  const detail = `it answered ${status} ${excerpt(body)}`.trim()
+  // rqlite answers a wrong password and a missing permission alike, with an empty 401.
+  if (status === 401 && body === "")
+    return Effect.fail(
+      new Unauthorized({ detail: `${detail}: the login is wrong, or its user lacks execute or query` })
+    )
+  if (status === 401 || status === 403) return Effect.fail(new Unauthorized({ detail }))
   // Without a leader rqlite answers 500 or 503 with plain text.
-  if (status !== 200)
-    return Effect.fail(new Unavailable({ detail: `it answered ${status} ${excerpt(body)}` }))
+  if (status !== 200) return Effect.fail(new Unavailable({ detail }))
   const reply = decodeReply(body)
   if (Result.isFailure(reply)) return Effect.fail(new ProtocolViolation({ detail: reply.failure.message }))
   const { error, results } = reply.success

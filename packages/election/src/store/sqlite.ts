@@ -5,7 +5,7 @@
  * keeps the file locked: until it goes on, or ends, nobody leads.
  */
 import { checkOptions, duration, timeProblem } from "@coterie/membership/options"
-import { Effect, Layer, Schema } from "effect"
+import { Duration, Effect, Layer, Schema } from "effect"
 
 import { LeaseStore, type LeaseStoreError } from "../LeaseStore.ts"
 import { createLeaseTable, leaseTable } from "./leaseSql.ts"
@@ -29,19 +29,24 @@ export const layerSqlite = (
 ): Layer.Layer<LeaseStore, LeaseStoreError> =>
   Layer.effect(LeaseStore, Effect.flatMap(checkOptions("store/sqlite", SqliteLeaseOptions, options), make))
 
+/** A store that cannot open its file is not tried again, so opening waits longer than a short `timeout`. */
+const openTimeMin = Duration.seconds(2)
+
 const make = Effect.fnUntraced(function* ({ path, timeout }: typeof SqliteLeaseOptions.Type) {
   const database = yield* Effect.acquireRelease(
-    attempt(() => openDatabase(path, createLeaseTable(leaseTable).sql)).pipe(
-      makeStoreCall("sqlite", timeout)("open")
-    ),
+    attempt(
+      () => openDatabase(path, createLeaseTable(leaseTable).sql),
+      Duration.max(timeout, openTimeMin)
+    ).pipe(makeStoreCall("sqlite", Duration.infinity)("open")),
     (open) => Effect.sync(() => open.close())
   )
   return makeSqlLeaseStore({
     system: "sqlite",
-    timeout,
+    // Each statement has the deadline itself, and says what it waited for.
+    timeout: Duration.infinity,
     table: Effect.succeed(leaseTable),
-    find: ({ parameters, sql }) => attempt(() => database.prepare(sql).get(numbered(parameters))),
+    find: ({ parameters, sql }) => attempt(() => database.prepare(sql).get(numbered(parameters)), timeout),
     change: ({ parameters, sql }) =>
-      attempt(() => Number(database.prepare(sql).run(numbered(parameters)).changes) === 1)
+      attempt(() => Number(database.prepare(sql).run(numbered(parameters)).changes) === 1, timeout)
   })
 })

@@ -3,7 +3,7 @@ import { DatabaseSync } from "node:sqlite"
 
 import { Data, Duration, Effect, Schedule } from "effect"
 
-import { ProtocolViolation, Unavailable } from "../ConsensusGroups.ts"
+import { ProtocolViolation, TimedOut, Unavailable } from "../ConsensusGroups.ts"
 import type { SqlStatement, SqlValue } from "./leaseSql.ts"
 
 /** Calls block the process, so SQLite itself waits only a moment for a lock; the rest of the waiting is not done in SQLite. */
@@ -31,8 +31,11 @@ export const openDatabase = (path: string, createTables: string): DatabaseSync =
 export const numbered = (parameters: SqlStatement["parameters"]): Record<string, SqlValue> =>
   Object.fromEntries(parameters.map((value, index) => [`?${index + 1}`, value]))
 
-/** Runs a statement; while the database is busy, again and again. */
-export const attempt = <A>(run: () => A): Effect.Effect<A, Unavailable | ProtocolViolation> =>
+/** Runs a statement; while the database is busy, again and again until `timeout`. */
+export const attempt = <A>(
+  run: () => A,
+  timeout: Duration.Duration
+): Effect.Effect<A, ProtocolViolation | TimedOut | Unavailable> =>
   Effect.try({ try: run, catch: sqliteFailed }).pipe(
     Effect.retry({
       while: ({ code }) => code === codes.busy,
@@ -40,7 +43,13 @@ export const attempt = <A>(run: () => A): Effect.Effect<A, Unavailable | Protoco
     }),
     Effect.mapError(({ code, detail }) =>
       foreign.has(code) ? new ProtocolViolation({ detail }) : new Unavailable({ detail })
-    )
+    ),
+    Effect.timeoutOrElse({
+      duration: timeout,
+      // Statements are synchronous, so only a lock can make one wait.
+      orElse: () =>
+        Effect.fail(new TimedOut({ afterMillis: Duration.toMillis(timeout), detail: "database is locked" }))
+    })
   )
 
 /** What SQLite says of a statement that failed. */

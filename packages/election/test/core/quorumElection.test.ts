@@ -113,7 +113,7 @@ describe("quorum election", () => {
     assert.strictEqual(play(alone, beat("a", 5_001)).leader, "a")
   })
 
-  it("carries no decision in what peers say of term and leader (Q8)", () => {
+  it("carries no decision in what peers say of term and leader", () => {
     const claim = { ...beat("c"), term: 99, leader: "c" }
     assert.deepStrictEqual(
       play(initial(rules("b", ["a", "b", "c"])), start(), claim),

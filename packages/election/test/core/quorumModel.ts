@@ -1,5 +1,5 @@
 /**
- * The rules Q1-Q7 once more, word by word and with mutable state: the naive model that the property tests hold the core against.
+ * The rules of `QuorumElection` once more, word by word and with mutable state: the naive model that the property tests hold the core against.
  */
 export class QuorumModel {
   term = 0
@@ -18,44 +18,44 @@ export class QuorumModel {
     this.cooldown = cooldown
   }
 
-  /** Q5, both at the start and at each tick. */
+  /** A node marks itself and decides, at the start and at each tick. */
   tick(now: number): void {
     this.#mark(this.self, now)
     this.#recompute(now)
   }
 
-  /** Q6. */
+  /** A reply only marks its sender. */
   reply(from: string, now: number): void {
     this.#mark(from, now)
   }
 
-  /** Q7. */
+  /** A beat marks its sender, and decides at once. */
   beat(from: string, now: number): void {
     if (from !== "" && from !== this.self) this.#mark(from, now)
     this.#recompute(now)
   }
 
-  /** Q2. */
+  /** Who was heard within `deadAfter`. */
   liveSet(now: number): Array<string> {
     const live: Array<string> = []
     for (const [id, seen] of this.lastSeen) if (id === this.self || seen > now - this.deadAfter) live.push(id)
     return live.toSorted()
   }
 
-  /** Q3. */
+  /** A majority of the list is alive now. */
   hasQuorum(now: number): boolean {
     const needed = this.peers.length === 0 ? 1 : Math.floor(this.peers.length / 2) + 1
     return this.liveSet(now).length >= needed
   }
 
-  /** Q1. */
+  /** Contact after a longer silence starts a new streak. */
   #mark(id: string, now: number): void {
     const seen = this.lastSeen.get(id)
     if (seen === undefined || now - seen > this.deadAfter) this.liveSince.set(id, now)
     this.lastSeen.set(id, now)
   }
 
-  /** Q4. */
+  /** A change of leader raises the term. */
   #recompute(now: number): void {
     const next = this.#next(now)
     if (next === this.masterId) return

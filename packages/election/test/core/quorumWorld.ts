@@ -93,7 +93,7 @@ export class QuorumWorld {
     this.nowMillis = end
   }
 
-  /** One heartbeat round of a node: decide on what was known before the replies, then collect them (Q5, Q6). */
+  /** One heartbeat round of a node: decide on what was known before the replies, then collect them. */
   round(id: string): void {
     this.apply(id, { _tag: "Tick", nowMillis: this.nowMillis })
     for (const peer of this.node(id).state.rules.members) if (peer !== id) this.beat(id, peer)

@@ -82,7 +82,7 @@ describe.skipIf(!requireKubernetes("leases in Kubernetes").available)("leases in
         assert.strictEqual(reason._tag, "Unauthorized")
         assert.match(
           message,
-          /Role with get, create and update on the Lease other; .*403.*serviceaccount:least:app/
+          /403.*serviceaccount:least:app.*Role with get, create and update on the Lease other/
         )
       })
     )
@@ -144,6 +144,43 @@ describe.skipIf(!requireKubernetes("leases in Kubernetes").available)("leases in
     )
 
     it.effect(
+      "epochs skip further than leaseTransitions can count, as after the restore of an old backup",
+      () =>
+        Effect.gen(function* () {
+          const options = yield* account("restored")
+          const store = yield* open(options)
+          let { epoch } = yield* take(store, "a#1")
+          for (const step of [30 * 86_400_000, 1, 2e9 - 4, 1, 1, 2 ** 31]) {
+            epoch += step
+            const by = yield* take(store, "b#1", epoch)
+            assert.strictEqual(by.epoch, epoch)
+            assert.isTrue(yield* store.renew("jobs", by))
+          }
+          assert.strictEqual((yield* (yield* open(options)).read("jobs"))?.epoch, epoch)
+        })
+    )
+
+    it.effect("a refusal that no Role would mend has the server's reason, and asks for no Role", () =>
+      Effect.gen(function* () {
+        const store = yield* open(yield* account("ending"))
+        yield* kubectl("ending", "delete namespace ending --wait=false")
+        const { message } = yield* Effect.eventually(
+          Effect.flip(
+            Effect.suspend(() =>
+              store.takeOver(crypto.randomUUID(), {
+                from: undefined,
+                holder: "a#1",
+                ttlMillis: 1000,
+                epochMin: 1
+              })
+            )
+          )
+        )
+        assert.match(message, /403.*being terminated$/)
+      })
+    )
+
+    it.effect(
       "an empty Lease from a manifest is taken, and a note beyond the room of annotations is refused with the reason",
       () =>
         Effect.gen(function* () {
@@ -169,7 +206,7 @@ describe.skipIf(!requireKubernetes("leases in Kubernetes").available)("leases in
         const store = yield* open({ ...options, tokenFile, caFile })
         assert.include((yield* Effect.flip(store.read("jobs"))).message, "certificate")
         copyFileSync(options.caFile, caFile)
-        assert.match((yield* Effect.flip(store.read("jobs"))).message, /401.*the token has expired/)
+        assert.match((yield* Effect.flip(store.read("jobs"))).message, /401: Unauthorized$/)
         copyFileSync(options.tokenFile, tokenFile)
         yield* take(store, "a#1")
       })

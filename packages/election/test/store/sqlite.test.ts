@@ -48,6 +48,7 @@ describe("leases in a SQLite file", () => {
       other.exec("BEGIN IMMEDIATE")
       const error = yield* Effect.flip(store.takeOver("x", claim))
       assert.strictEqual(error.reason._tag, "TimedOut")
+      assert.include(error.message, "database is locked")
       const taking = yield* Effect.forkChild(store.takeOver("x", claim))
       other.exec("COMMIT")
       assert.strictEqual(yield* Fiber.join(taking), 1)

@@ -1,8 +1,3 @@
-/**
- * Carries out the core's requests: reads the engine, probes replicas, and transfers leadership.
- *
- * Answers are copied field by field, so that an answer of the wrong shape fails here, as an error of the engine.
- */
 import {
   abilitiesFor,
   ConsensusGroups,
@@ -11,6 +6,12 @@ import {
   type TransferOutcome
 } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
+/**
+ * Carries out the core's requests: reads the engine, probes replicas, and transfers leadership.
+ *
+ * Answers are copied field by field, so that an answer of the wrong shape fails here, as an error of the engine.
+ */
+import { logSeldom } from "@coterie/membership/logSeldom"
 import { Duration, Effect, Semaphore } from "effect"
 
 import type { PlacementEvent, PlacementQuestion } from "../core/placementState.ts"
@@ -79,10 +80,15 @@ const list = ({ groups, options }: Sources): Effect.Effect<UndatedEvent> =>
   ).pipe(
     Effect.tapError(({ kind }) => loop.failed(kind)),
     Effect.catch(({ kind, detail }) =>
-      Effect.as(Effect.logWarning("the engine did not list its groups", { kind, detail }), {
-        _tag: "NotListed",
-        detail
-      } as const)
+      Effect.as(
+        Effect.logWarning("the engine did not list its groups", { kind, detail }).pipe(
+          logSeldom(`groups not listed: ${kind}`)
+        ),
+        {
+          _tag: "NotListed",
+          detail
+        } as const
+      )
     )
   )
 

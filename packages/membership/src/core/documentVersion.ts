@@ -1,9 +1,7 @@
 /**
- * What a node does when it hears which version of a document a peer has (rule Q9 of the seed's quorum
- * manager).
+ * What a node does when it hears which version of a document a peer has.
  *
- * Beyond the seed: equal versions with different content are told apart by a digest instead of never being
- * noticed.
+ * A digest tells equal versions with different content apart.
  */
 
 /** A version of a document: its number, and the digest of its content. */

@@ -1,7 +1,7 @@
 /**
  * Liveness from heartbeats over a fixed list of peers: what each tick, beat and reply means.
  *
- * Rules Q1, Q5, Q6 and Q7 of the seed's quorum manager, with three differences: ids outside the list never
+ * A beat or a reply shows that its sender is alive. Ids outside the list never
  * count, a goodbye makes a peer `left` at once, and a stall of this process is not held against its peers.
  * In a long list a node watches only some peers: see `heartbeatRing.ts`.
  */

@@ -1,8 +1,9 @@
-/** The piggybacks of one node, called in the order of registration. One that dies is counted and skipped. */
 import { Effect, type Schema, type Scope } from "effect"
 
 import type { HeartbeatPiggyback } from "../Heartbeats.ts"
 import type { NodeId } from "../Membership.ts"
+/** The piggybacks of one node, called in the order of registration. One that dies is counted and skipped. */
+import { logSeldom } from "../platform/logSeldom.ts"
 import { isPayloadName } from "./HeartbeatMessage.ts"
 import { countRiderFailure, countUnclaimed } from "./heartbeatMetrics.ts"
 
@@ -99,6 +100,7 @@ const own = (payloads: Payloads, name: string) => (Object.hasOwn(payloads, name)
 const guarded = <A>(rider: string, effect: Effect.Effect<A>): Effect.Effect<A | undefined> =>
   Effect.catchDefect(effect, (defect) =>
     Effect.logWarning("a heartbeat rider died", { rider, defect }).pipe(
+      logSeldom(`rider died: ${rider}`),
       Effect.andThen(countRiderFailure(rider)),
       Effect.as(undefined)
     )

@@ -1,4 +1,3 @@
-/** One SWIM node: the core, its frames, its streams and its timer, and where its news goes. */
 import { Clock, type Context, Duration, Effect, Random } from "effect"
 
 import { withStreams } from "../calls/peerStreams.ts"
@@ -11,6 +10,8 @@ import type { SwimState } from "../core/swim/swimState.ts"
 import { isCallMessage, packetSizes } from "../core/swimWire/packetCodec.ts"
 import type { PeerCalls } from "../PeerCalls.ts"
 import { makeAlarm } from "../platform/alarm.ts"
+/** One SWIM node: the core, its frames, its streams and its timer, and where its news goes. */
+import { logSeldom } from "../platform/logSeldom.ts"
 import { monotonicMillisOf } from "../platform/monotonicMillis.ts"
 import type { PeerRefused } from "../Swim.ts"
 import type { SwimTransport, SwimTransportHandler } from "../SwimTransport.ts"
@@ -162,7 +163,10 @@ const makeOnPacket =
   }
 
 const reportDefect = (defect: unknown) =>
-  Effect.andThen(swimLoop.failed("defect"), Effect.logError("a turn of the protocol died", { defect }))
+  Effect.andThen(
+    swimLoop.failed("defect"),
+    Effect.logError("a turn of the protocol died", { defect }).pipe(logSeldom("SWIM turn died"))
+  )
 
 interface Hands {
   readonly parts: SwimNodeParts

@@ -4,7 +4,7 @@ import { decide } from "../../src/core/documentVersion.ts"
 
 const local = { version: 5, digest: "l" }
 
-describe("decide (rule Q9)", () => {
+describe("decide", () => {
   it("pulls from a peer with a higher version", () => {
     assert.deepStrictEqual(decide(local, { version: 6, digest: "p" }, true), { _tag: "Pull" })
   })

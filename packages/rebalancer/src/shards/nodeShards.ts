@@ -1,8 +1,9 @@
+import { type CallFailed, Membership, type NodeId, OptionInvalid, PeerCalls } from "@coterie/membership"
 /**
  * What one node says and answers about shards, for all names together: peers see one coordinator and one respondent per node, however many kinds
  * of shards its process runs.
  */
-import { type CallFailed, Membership, type NodeId, OptionInvalid, PeerCalls } from "@coterie/membership"
+import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect, RcRef, Scope } from "effect"
 
 import type { ShardTiming } from "../core/shards/coordinatorState.ts"
@@ -104,6 +105,6 @@ const countUnreadable = countDropped("unreadable")
 const noteUnanswered = (failure: CallFailed): Effect.Effect<void> => {
   if (failure.kind === "unreadable") return countUnreadable
   return failure.kind === "bad_message"
-    ? Effect.logError("a renewal of shards could not be sent", failure)
+    ? Effect.logError("a renewal of shards could not be sent", failure).pipe(logSeldom("renewal not sent"))
     : Effect.logDebug("the coordinator of shards did not answer", failure)
 }

@@ -1,4 +1,5 @@
 /** Who should run which shard: by the planner that the layer was given, or else by one for each space. */
+import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect, Option, Scope } from "effect"
 
 import type { Plan } from "../core/planner/plan.ts"
@@ -26,7 +27,10 @@ export const planSpaces = Effect.gen(function* () {
     plannerOf(name).pipe(
       Effect.flatMap((planner) => planner.plan(snapshot)),
       Effect.catchCause((cause) =>
-        Effect.as(Effect.logError("the planner failed", cause), planShards(snapshot, settings))
+        Effect.as(
+          Effect.logError("the planner failed", cause).pipe(logSeldom(`planner failed: ${name}`)),
+          planShards(snapshot, settings)
+        )
       )
     )
   return plan

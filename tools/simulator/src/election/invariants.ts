@@ -16,11 +16,11 @@ export interface LeadingUntil extends Leading {
 /** Looks at all who lead after an event; returns what is wrong, or undefined. */
 export type Invariant<L extends Leading = Leading> = (leading: ReadonlyArray<L>) => string | undefined
 
-/** R2, R4: never two leaders. */
+/** Never two leaders. */
 export const atMostOneLeader = (): Invariant => (leading) =>
   leading.length > 1 ? `${leading.map(({ id }) => id).join(" and ")} lead` : undefined
 
-/** R10: a token belongs to one node for ever. */
+/** A token belongs to one node for ever. */
 export const oneOwnerPerToken = (): Invariant => {
   const owners = new Map<number, string>()
   return (leading) => {
@@ -33,7 +33,7 @@ export const oneOwnerPerToken = (): Invariant => {
   }
 }
 
-/** R6, R10: whoever leads, its token is never below one that led before. */
+/** Whoever leads, its token is never below one that led before. */
 export const tokensNeverFall = (): Invariant => {
   let highest = 0
   return (leading) => {

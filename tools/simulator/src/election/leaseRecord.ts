@@ -55,7 +55,7 @@ export class LeaseRecord {
     return () => this.#broken
   }
 
-  /** W2: whoever leads holds the lease in the store, and leads no longer than its time to live after the last change that the store made. */
+  /** Whoever leads holds the lease in the store, and leads no longer than its time to live after the last change that the store made. */
   leadsByTheLease(): Invariant<LeadingUntil> {
     return (leading) => {
       for (const { id, nodeId, token, untilMillis } of leading) {

@@ -117,7 +117,7 @@ const changing = (nodes: number) => ({
     "abcde".split("").slice(0, starts > 1 || !"abc".includes(id) ? nodes : 3)
 })
 
-describe("voters change while nodes restart at random (R12)", () => {
+describe("voters change while nodes restart at random", () => {
   it("one voter more: never two leaders", () => {
     assert.deepStrictEqual(failuresOf(seedCount(40), changing(4)), [])
   })
