@@ -23,7 +23,18 @@ interface Field {
 /** A message's fields by number. */
 type Fields = ReadonlyMap<number, Field>
 
-const header: Field = { name: "header", holds: new Map([[2, { name: "member_id", holds: "uint64" }]]) }
+const header: Field = {
+  name: "header",
+  holds: new Map([
+    [1, { name: "cluster_id", holds: "uint64" }],
+    [2, { name: "member_id", holds: "uint64" }]
+  ])
+}
+
+const downgradeInfo: Fields = new Map<number, Field>([
+  [1, { name: "enabled", holds: "bool" }],
+  [2, { name: "targetVersion", holds: "text" }]
+])
 
 const member: Fields = new Map<number, Field>([
   [1, { name: "ID", holds: "uint64" }],
@@ -60,7 +71,10 @@ const calls: GrpcCalls = new Map<string, Call>([
     {
       method: "/etcdserverpb.Cluster/MemberList",
       request: new Map<number, Field>([[1, { name: "linearizable", holds: "bool" }]]),
-      answer: new Map<number, Field>([[2, { name: "members", holds: member, many: true }]])
+      answer: new Map<number, Field>([
+        [1, header],
+        [2, { name: "members", holds: member, many: true }]
+      ])
     }
   ],
   [
@@ -71,9 +85,16 @@ const calls: GrpcCalls = new Map<string, Call>([
       answer: new Map<number, Field>([
         [1, header],
         [2, { name: "version", holds: "text" }],
+        [3, { name: "dbSize", holds: "uint64" }],
         [4, { name: "leader", holds: "uint64" }],
+        [5, { name: "raftIndex", holds: "uint64" }],
         [6, { name: "raftTerm", holds: "uint64" }],
-        [7, { name: "raftAppliedIndex", holds: "uint64" }]
+        [7, { name: "raftAppliedIndex", holds: "uint64" }],
+        [8, { name: "errors", holds: "text", many: true }],
+        [9, { name: "dbSizeInUse", holds: "uint64" }],
+        [10, { name: "isLearner", holds: "bool" }],
+        [12, { name: "dbSizeQuota", holds: "uint64" }],
+        [13, { name: "downgradeInfo", holds: downgradeInfo }]
       ])
     }
   ],

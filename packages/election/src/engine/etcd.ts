@@ -2,7 +2,7 @@
  * `ConsensusGroups` over etcd, version 3.4 or newer, one group to a cluster, through the JSON gateway of the members, or gRPC where that cannot be used.
  * A replica's id is its member's name, or the member's hexadecimal id while it has no name of its own; a transfer takes that id for any member.
  *
- * Asks for status, the list of members, metrics, a token and a transfer; `confirmed` and `readable` also count the key `coterie/reads`.
+ * Asks for status, the list of members, metrics, a token and a transfer; `confirmed`, `readable` and `inspect` also count the key `coterie/reads`.
  * A transfer needs a user with the role `root` from 3.4.42, 3.5.28
  * and 3.6.0 on; before that, etcd lets anybody transfer leadership, even with authentication on.
  */
@@ -13,6 +13,7 @@ import { ConsensusGroups } from "../ConsensusGroups.ts"
 import { type EngineHooks, makeEngineHttp } from "./EngineHttp.ts"
 import { clientUrls, find, makeDriver, probeMember, reachability } from "./etcd/driver.ts"
 import { EtcdOptions } from "./etcd/EtcdOptions.ts"
+import { makeInspect } from "./etcd/inspect.ts"
 import { makePositions } from "./etcd/positions.ts"
 import { makeRttRows } from "./etcd/rttRows.ts"
 import { transfer } from "./etcd/transfer.ts"
@@ -57,6 +58,7 @@ const makeGroups = Effect.fnUntraced(function* (options: EtcdOptions, hooks: Eng
     rttRows: Effect.fn("etcd.rttRows")((group: string) => rttRows(group).pipe(during("rttRows", group))),
     clientUrls: (group) =>
       find(driver.clusters, group).pipe(Effect.flatMap(clientUrls), during("reachability", group)),
+    inspect: yield* makeInspect(options, hooks),
     confirmed: (group) => confirmed(group).pipe(during("confirmed", group)),
     readable: (group) => readable(group).pipe(during("readable", group)),
     transferLeadership: Effect.fn("etcd.transferLeadership")(

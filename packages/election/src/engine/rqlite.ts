@@ -12,6 +12,7 @@ import { timesNodes } from "../core/rqliteAnswers.ts"
 import { type EngineHooks } from "./EngineHttp.ts"
 import { clientUrls, makeDriver, probeReplica, readNodes, readStatus, rttRows } from "./rqlite/driver.ts"
 import { makeGroupDirectory } from "./rqlite/groupDirectory.ts"
+import { makeInspect } from "./rqlite/inspect.ts"
 import { makePositions } from "./rqlite/positions.ts"
 import { makeRqliteClient } from "./rqlite/RqliteClient.ts"
 import { RqliteOptions } from "./rqlite/RqliteOptions.ts"
@@ -65,6 +66,7 @@ const makeGroups = Effect.fnUntraced(function* (options: RqliteOptions, hooks: E
       rttRows(driver, group).pipe(during("rttRows", group))
     ),
     clientUrls: (group) => clientUrls(driver, group).pipe(during("reachability", group)),
+    inspect: yield* makeInspect(driver, hooks),
     confirmed: (group) => confirmed(group).pipe(during("confirmed", group)),
     readable: (group) => readable(group).pipe(during("readable", group)),
     transferLeadership: Effect.fn("rqlite.transferLeadership")(

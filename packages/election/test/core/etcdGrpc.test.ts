@@ -18,8 +18,13 @@ const read = (path: string, frame: Uint8Array) => gatewayAnswer(path, { code: 0,
 
 it("answers become what the JSON gateway gives", () => {
   const id = "13668033151171901709"
+  const header = { cluster_id: "15118495548433857066", member_id: id }
   assert.deepStrictEqual(JSON.parse(read(statusPath, hex(recorded[statusPath])).body), {
-    header: { member_id: id },
+    header,
+    dbSize: "20480",
+    dbSizeInUse: "16384",
+    raftIndex: "4",
+    errors: [],
     leader: id,
     version: "3.4.23",
     raftTerm: "2",
@@ -27,6 +32,7 @@ it("answers become what the JSON gateway gives", () => {
   })
   const list = "/v3/cluster/member/list"
   assert.deepStrictEqual(JSON.parse(read(list, hex(recorded[list])).body), {
+    header,
     members: [
       {
         ID: id,

@@ -4,9 +4,12 @@ import type { MemberSilence, SilenceCause } from "../../EngineReading.ts"
 /** Clients wrap the system's errors in their own, and often keep only the text. So codes and messages are searched alike. */
 const signs: ReadonlyArray<readonly [SilenceCause, RegExp]> = [
   ["certificate", /certificate|\bERR_(TLS|SSL)_|\bCERT_|_CERT\b|SSL routines/i],
-  ["nameNotFound", /\bENOTFOUND\b|\bEAI_(AGAIN|NONAME|FAIL)\b/],
+  ["nameNotFound", /\bENOTFOUND\b|\bEAI_(AGAIN|NONAME|FAIL)\b|no such host|server misbehaving/],
   ["refused", /\bECONNREFUSED\b|connection refused/i],
-  ["timedOut", /\bETIMEDOUT\b|\bE(HOST|NET)UNREACH\b|time(d )?out|no answer within/i]
+  [
+    "timedOut",
+    /\bETIMEDOUT\b|\bE(HOST|NET)UNREACH\b|time(d )?out|no answer within|no route to host|network is unreachable/i
+  ]
 ]
 
 /** Errors that wrap each other are followed this deep. */

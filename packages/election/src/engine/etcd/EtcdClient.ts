@@ -45,17 +45,30 @@ export interface EtcdClient<Route extends string = EtcdRoute> {
   ) => Effect.Effect<readonly [Duration.Duration, string], EtcdRefused | Silence>
 }
 
-/** Makes the client of the cluster that the local member belongs to. */
+/** How long the local member has to give a token before other members are asked too. */
+const localHeadStart = "500 millis"
+
+/** Makes the client of the cluster that the local member belongs to. `others` are the origins that may give a token in its place. */
 export const makeEtcdClient = <Route extends string = EtcdRoute>(
   http: EngineHttp,
-  { auth, origin: local, tls }: EtcdEndpoint
+  { auth, origin: local, tls }: EtcdEndpoint,
+  others: () => ReadonlyArray<string> = () => []
 ): EtcdClient<Route> => {
   const authenticate = (user: EtcdAuth, timeout: Duration.Duration) => {
     const path = "/v3/auth/authenticate"
     const body = { name: user.username, password: Redacted.value(user.password) }
-    return http
-      .ask({ origin: local, tls }, question({ path, body, timeout }, ""))
-      .pipe(Effect.flatMap(bodyOf(path)), Effect.flatMap(decodeToken))
+    const at = (origin: string) =>
+      http
+        .ask({ origin, tls }, question({ path, body, timeout }, ""))
+        .pipe(Effect.flatMap(bodyOf(path)), Effect.flatMap(decodeToken))
+    const standIns = others().filter((origin) => origin !== local)
+    if (standIns.length === 0) return at(local)
+    // One member's silence must not be blamed on another, so only a token or a refusal ends the race.
+    const answered = (origin: string) => Effect.catchIf(at(origin), isTransient, () => Effect.never)
+    return Effect.raceAllFirst([
+      answered(local),
+      ...standIns.map((origin) => Effect.delay(answered(origin), localHeadStart))
+    ])
   }
   const withToken = auth === undefined ? withoutToken : makeSession((timeout) => authenticate(auth, timeout))
   return {
@@ -75,6 +88,9 @@ export const makeEtcdClient = <Route extends string = EtcdRoute>(
       )
   }
 }
+
+const isTransient = (error: EtcdRefused | Silence): boolean =>
+  error._tag !== "EtcdRefused" || error.failure._tag === "Unavailable"
 
 /** Runs a call with a token; an empty one is none. */
 type WithToken = <A>(

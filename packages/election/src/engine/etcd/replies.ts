@@ -2,6 +2,7 @@
 import { Effect, Result, Schema } from "effect"
 
 import { type GroupStatus, ProtocolViolation } from "../../ConsensusGroups.ts"
+import type { EtcdStatus } from "./core/EtcdState.ts"
 
 /** 64 bits as decimal text, which a JavaScript number would round. */
 const Id = Schema.String.check(Schema.isPattern(/^\d{1,20}$/))
@@ -9,15 +10,28 @@ const Url = Schema.String.check(Schema.isMaxLength(512))
 
 /** The gateway leaves out what is zero, empty or false. */
 const StatusReply = Schema.Struct({
-  header: Schema.Struct({ member_id: Id }),
+  header: Schema.Struct({ cluster_id: Schema.optionalKey(Id), member_id: Id }),
   leader: Schema.optionalKey(Id),
   raftTerm: Schema.optionalKey(Id),
+  raftIndex: Schema.optionalKey(Id),
   raftAppliedIndex: Schema.optionalKey(Id),
-  version: Schema.optionalKey(Schema.String)
+  version: Schema.optionalKey(Schema.String),
+  isLearner: Schema.optionalKey(Schema.Boolean),
+  dbSize: Schema.optionalKey(Id),
+  dbSizeInUse: Schema.optionalKey(Id),
+  dbSizeQuota: Schema.optionalKey(Schema.String),
+  errors: Schema.optionalKey(Schema.Array(Schema.String)),
+  downgradeInfo: Schema.optionalKey(
+    Schema.Struct({
+      enabled: Schema.optionalKey(Schema.Boolean),
+      targetVersion: Schema.optionalKey(Schema.String)
+    })
+  )
 })
 const decodeStatusReply = Schema.decodeUnknownResult(Schema.fromJsonString(StatusReply))
 
 const MemberList = Schema.Struct({
+  header: Schema.optionalKey(Schema.Struct({ member_id: Schema.optionalKey(Id) })),
   members: Schema.Array(
     Schema.Struct({
       ID: Id,
@@ -34,6 +48,71 @@ const TokenReply = Schema.Struct({
   token: Schema.NonEmptyString.check(Schema.isPattern(/^[\x21-\x7e]{1,8192}$/))
 })
 const decodeTokenReply = Schema.decodeUnknownResult(Schema.fromJsonString(TokenReply))
+
+/** An entry of the list of members. */
+export interface EtcdMember {
+  /** Hexadecimal, as etcd's own tools print it. */
+  readonly id: string
+  /** Its `--name`; its id until it has started. */
+  readonly name: string
+  /** Its name if no other member has that, otherwise its id. */
+  readonly replica: string
+  readonly isLearner: boolean
+  readonly peerUrls: ReadonlyArray<string>
+  readonly clientUrls: ReadonlyArray<string>
+  /** Of the first peer URL, host:port. */
+  readonly peerAddress: string
+  /** Of the client URLs with http or https; none while it has not started. */
+  readonly origins: ReadonlyArray<string>
+}
+
+/** Reads `/v3/maintenance/status`. */
+export const decodeStatus = (body: string): Effect.Effect<EtcdStatus, ProtocolViolation> =>
+  Effect.map(decoded("/v3/maintenance/status", decodeStatusReply(body)), (reply) => {
+    const { dbSize = "0", dbSizeQuota, downgradeInfo, errors = [], header, leader = "0" } = reply
+    return {
+      id: hexOf(header.member_id),
+      clusterId: header.cluster_id,
+      version: reply.version,
+      leader: leader === "0" ? undefined : hexOf(leader),
+      term: Number(reply.raftTerm ?? 0),
+      committed: Number(reply.raftIndex ?? 0),
+      applied: Number(reply.raftAppliedIndex ?? 0),
+      isLearner: reply.isLearner === true,
+      sizeBytes: Number(dbSize),
+      usedBytes: Number(reply.dbSizeInUse ?? dbSize),
+      quotaBytes: dbSizeQuota === undefined ? undefined : Number(dbSizeQuota),
+      alarms: errors.flatMap(alarmIn),
+      downgradeTo: downgradeInfo?.enabled === true ? downgradeInfo.targetVersion : undefined
+    }
+  })
+
+/** Such as "memberID:123 alarm:NOSPACE". The status has the alarms without the entry in the log that asking for them would cost. */
+const alarmIn = (error: string): EtcdStatus["alarms"] => {
+  const [, member = "0", alarm] = /^(?:memberID:\s*(\d{1,20})\s+)?alarm:\s*(\w+)/.exec(error) ?? []
+  return alarm === undefined ? [] : [{ member: hexOf(member), alarm }]
+}
+
+/** Reads `/v3/cluster/member/list`: the members, and the id of the one that answered. */
+export const decodeMembers = (body: string) =>
+  Effect.map(decoded("/v3/cluster/member/list", decodeMemberList(body)), ({ header, members }) => {
+    const idOf = idsOf(members)
+    return {
+      self: header?.member_id === undefined ? undefined : hexOf(header.member_id),
+      members: members.map(
+        ({ clientURLs = [], ID, isLearner = false, name = "", peerURLs = [] }): EtcdMember => ({
+          id: hexOf(ID),
+          name: name === "" ? hexOf(ID) : name,
+          replica: idOf(ID),
+          isLearner,
+          peerUrls: peerURLs,
+          clientUrls: clientURLs,
+          peerAddress: hostOf(peerURLs[0]),
+          origins: clientURLs.flatMap(originOf)
+        })
+      )
+    }
+  })
 
 /** A member as etcd knows it. */
 export interface MemberReading {

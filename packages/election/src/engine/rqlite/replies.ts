@@ -8,9 +8,20 @@ import {
   Unavailable
 } from "../../ConsensusGroups.ts"
 import { goDurationMillis } from "../../core/goDuration.ts"
+import type { RqliteCounters, RqliteHealth } from "./core/RqliteState.ts"
 
 const NodeId = Schema.String.check(Schema.isMaxLength(256))
 const Address = Schema.String.check(Schema.isMaxLength(512))
+
+const Count = Schema.optionalKey(Schema.Finite)
+const Flag = Schema.optionalKey(Schema.Boolean)
+
+const Database = Schema.Struct({
+  wal_size: Count,
+  extensions: Schema.optionalKey(Schema.NullOr(Schema.Array(Schema.String))),
+  mem_stats: Schema.optionalKey(Schema.Struct({ page_count: Count, freelist_count: Count })),
+  transaction: Schema.optionalKey(Schema.Struct({ rw: Flag }))
+})
 
 const OpenStore = Schema.Struct({
   node_id: NodeId.check(Schema.isNonEmpty()),
@@ -21,8 +32,19 @@ const OpenStore = Schema.Struct({
   raft: Schema.Struct({
     state: Schema.String,
     term: Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)),
-    applied_index: Schema.optionalKey(Schema.Finite)
+    applied_index: Count,
+    commit_index: Count,
+    fsm_pending: Count,
+    last_log_index: Count,
+    last_snapshot_index: Count
   }),
+  addr: Schema.optionalKey(Address),
+  ready: Flag,
+  fsm_index: Count,
+  snapshot_threshold: Count,
+  db_conf: Schema.optionalKey(Schema.NullOr(Schema.Struct({ fk_constraints: Flag }))),
+  auto_vacuum: Schema.optionalKey(Schema.Unknown),
+  sqlite3: Schema.optionalKey(Schema.NullOr(Database)),
   election_timeout: Schema.optionalKey(Schema.String)
 })
 
@@ -31,6 +53,7 @@ const ClosedStore = Schema.Struct({ open: Schema.Literal(false) })
 
 const StatusReply = Schema.Struct({
   build: Schema.optionalKey(Schema.Struct({ version: Schema.optionalKey(Schema.String) })),
+  node: Schema.optionalKey(Schema.Struct({ uptime: Schema.optionalKey(Schema.String) })),
   store: Schema.Union([ClosedStore, OpenStore])
 })
 const decodeStatusReply = Schema.decodeUnknownResult(Schema.fromJsonString(StatusReply))
@@ -41,6 +64,7 @@ export interface StatusReading {
   readonly version: string | undefined
   /** rqlite's `-raft-election-timeout`. */
   readonly electionTimeoutMillis: number | undefined
+  readonly health: RqliteHealth
 }
 
 /**
@@ -53,7 +77,7 @@ export const decodeStatus = (
 ): Effect.Effect<StatusReading, ProtocolViolation | Unavailable> => {
   const reply = decodeStatusReply(body)
   if (Result.isFailure(reply)) return Effect.fail(violation("/status", reply.failure.message))
-  const { build, store } = reply.success
+  const { build, node, store } = reply.success
   if (!("node_id" in store)) return Effect.fail(new Unavailable({ detail: "its store is not open yet" }))
   const replicas = (votes: boolean) =>
     store.nodes
@@ -77,12 +101,64 @@ export const decodeStatus = (
       applied: store.raft.applied_index
     },
     version: build?.version,
-    electionTimeoutMillis: goDurationMillis(store.election_timeout ?? "")
+    electionTimeoutMillis: goDurationMillis(store.election_timeout ?? ""),
+    health: healthOf(store, node?.uptime)
+  })
+}
+
+const healthOf = ({ raft, sqlite3 = {}, ...store }: typeof OpenStore.Type, uptime = ""): RqliteHealth => ({
+  raftAddress: store.addr,
+  uptimeMillis: goDurationMillis(uptime),
+  isReady: store.ready !== false,
+  committed: raft.commit_index ?? 0,
+  fsmIndex: store.fsm_index,
+  fsmPending: raft.fsm_pending ?? 0,
+  lastLogIndex: raft.last_log_index ?? 0,
+  lastSnapshotIndex: raft.last_snapshot_index ?? 0,
+  snapshotThreshold: store.snapshot_threshold,
+  hasForeignKeys: store.db_conf?.fk_constraints,
+  vacuums: store.auto_vacuum !== undefined,
+  database: sqlite3 === null ? undefined : databaseOf(sqlite3)
+})
+
+const databaseOf = ({ extensions, mem_stats: pages, transaction, wal_size = 0 }: typeof Database.Type) => ({
+  usedPages: pages?.page_count === undefined ? undefined : pages.page_count - (pages.freelist_count ?? 0),
+  walBytes: wal_size,
+  extensions: extensions ?? [],
+  isInTransaction: transaction?.rw === true
+})
+
+const decodeVars = Schema.decodeUnknownResult(
+  Schema.fromJsonString(
+    Schema.Struct({
+      db: Schema.Struct({ execution_errors: Schema.Finite }),
+      store: Schema.Record(Schema.String, Schema.Unknown),
+      uploader: Schema.optionalKey(Schema.Struct({ num_uploads_ok: Count, num_uploads_fail: Count }))
+    })
+  )
+)
+
+/** Reads `GET /debug/vars`. */
+export const decodeCounters = (body: string): Effect.Effect<RqliteCounters, ProtocolViolation> => {
+  const reply = decodeVars(body)
+  if (Result.isFailure(reply)) return Effect.fail(violation("/debug/vars", reply.failure.message))
+  const { db, store, uploader } = reply.success
+  const total = (names: RegExp) =>
+    Object.entries(store).reduce((sum, [name, count]) => sum + (names.test(name) ? Number(count) : 0), 0)
+  return Effect.succeed({
+    statementErrors: db.execution_errors,
+    // By prefix: later versions count apart a start that keeps its database.
+    ranWholeLog: total(/^num_(restores|recoveries)/) === 0,
+    snapshotsFailed: total(/^num_snapshot(s|_persists)_failed$/),
+    backups: { succeeded: uploader?.num_uploads_ok ?? 0, failed: uploader?.num_uploads_fail ?? 0 }
   })
 }
 
 const NodeItem = Schema.Struct({
   api_addr: Schema.optionalKey(Address),
+  addr: Schema.optionalKey(Address),
+  voter: Flag,
+  leader: Flag,
   reachable: Schema.Boolean,
   time: Schema.optionalKey(Schema.Finite),
   error: Schema.optionalKey(Schema.String)
@@ -98,6 +174,10 @@ const decodeKeyedNodes = Schema.decodeUnknownResult(Schema.fromJsonString(Schema
 export interface NodeReading extends ReplicaReachability {
   /** Origin of its HTTP API; undefined when rqlite could not ask it. */
   readonly apiOrigin: string | undefined
+  readonly raftAddress: string
+  readonly isVoter: boolean
+  /** False also for a leader that rqlite could not ask. */
+  readonly isLeader: boolean
   /** What rqlite calls its round trip, in ms; see `timesNodes`. */
   readonly timeMillis: number | undefined
 }
@@ -115,12 +195,15 @@ export const decodeNodes = (
   if (Result.isFailure(entries)) return Effect.fail(violation("/nodes", entries.failure.message))
   return Effect.succeed(
     new Map(
-      entries.success.map(([id, { api_addr, error, reachable, time }]) => [
+      entries.success.map(([id, { addr = "", api_addr, error, leader, reachable, time, voter }]) => [
         id,
         {
           reachable,
           detail: reachable ? undefined : (error ?? "rqlite gives no reason").slice(0, 200),
           apiOrigin: originOf(api_addr),
+          raftAddress: addr,
+          isVoter: voter === true,
+          isLeader: leader === true,
           timeMillis: time === undefined ? undefined : time * 1000
         }
       ])

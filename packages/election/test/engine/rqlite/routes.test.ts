@@ -17,10 +17,17 @@ const literals = (source: string): ReadonlyArray<string> =>
     ([, quoted, template]) => quoted ?? template ?? ""
   )
 
-it("the driver knows five paths of rqlite and two methods: none changes a group's members or its data", () => {
+it("the driver knows six paths of rqlite and two methods: none changes a group's members or its data", () => {
   const all = sources().flatMap(literals)
   const paths = new Set(all.filter((text) => /^\/[a-z]/.test(text)))
-  assert.deepStrictEqual([...paths].toSorted(), ["/db/query", "/leader", "/nodes", "/readyz", "/status"])
+  assert.deepStrictEqual([...paths].toSorted(), [
+    "/db/query",
+    "/debug/vars",
+    "/leader",
+    "/nodes",
+    "/readyz",
+    "/status"
+  ])
   const methods = new Set(all.filter((text) => /^(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)$/.test(text)))
   assert.deepStrictEqual([...methods].toSorted(), ["GET", "POST"])
   assert.isFalse(all.some((text) => /\/(remove|join|boot|notify|load|db(?!\/query))\b/.test(text)))

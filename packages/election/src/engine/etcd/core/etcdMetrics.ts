@@ -1,0 +1,45 @@
+/** The facts in a member's `GET /metrics` that its status lacks. */
+
+/** Figures that a version or a platform does not report are undefined. */
+export interface EtcdMetrics {
+  /** Hexadecimal. */
+  readonly id: string
+  readonly hasLeader: boolean
+  readonly isLeader: boolean
+  readonly isDefragmenting: boolean
+  /** Negative when there is no quota. */
+  readonly quotaBytes: number | undefined
+  /** Open file descriptors, as a share of their limit. */
+  readonly descriptorShare: number | undefined
+  /** Syncs of the write-ahead log since the start, and how many of them took over 256 ms. */
+  readonly syncs: { readonly count: number; readonly slow: number }
+  /** Whether it is connected to a peer, by id. A peer that it has never reached is missing. */
+  readonly peers: ReadonlyMap<string, boolean>
+}
+
+/** Undefined if the text is not etcd's. */
+export const readEtcdMetrics = (text: string): EtcdMetrics | undefined => {
+  const id = /^etcd_server_id\{server_id="([\da-f]{1,16})"\}/m.exec(text)?.[1]
+  if (id === undefined) return undefined
+  const value = (series: string) => {
+    const start = text.indexOf(`\n${series} `)
+    const from = start + series.length + 2
+    return start < 0 ? undefined : Number.parseFloat(text.slice(from, from + 32))
+  }
+  const [open, limit] = [value("process_open_fds"), value("process_max_fds")]
+  const count = value("etcd_disk_wal_fsync_duration_seconds_count") ?? 0
+  const peers = text.matchAll(/^etcd_network_active_peers\{Local="\w+",Remote="([\da-f]{1,16})"\} (\S+)$/gm)
+  return {
+    id,
+    hasLeader: value("etcd_server_has_leader") === 1,
+    isLeader: value("etcd_server_is_leader") === 1,
+    isDefragmenting: value("etcd_disk_defrag_inflight") === 1,
+    quotaBytes: value("etcd_server_quota_backend_bytes"),
+    descriptorShare: open === undefined || limit === undefined ? undefined : open / limit,
+    syncs: {
+      count,
+      slow: count - (value('etcd_disk_wal_fsync_duration_seconds_bucket{le="0.256"}') ?? count)
+    },
+    peers: new Map([...peers].map(([, peer = "", active]) => [peer, Number(active) > 0]))
+  }
+}

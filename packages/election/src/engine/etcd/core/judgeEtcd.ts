@@ -1,0 +1,202 @@
+/** What only etcd can know to be wrong. Read in etcd 3.7, measured on 3.4.23 and 3.7.4. */
+import type { Finding, Unchecked } from "../../../EngineReading.ts"
+import type { ClusterView, RunningMember } from "../../raft/core/clusterView.ts"
+import { type EngineVerdict, listed, namesOf } from "../../raft/core/raftReading.ts"
+import type { EtcdState } from "./EtcdState.ts"
+import { type Advise, noteShare, problemShare, quotaOf, spaceFindings } from "./spaceFindings.ts"
+
+type View = ClusterView<EtcdState>
+type Member = RunningMember<EtcdState>
+
+/** Judges a cluster. Where `etcdctl` would need a login or certificates, a remedy names the call, and there is no command. */
+export const judgeEtcd = (view: View, needsCredentials: boolean): EngineVerdict => {
+  const advise: Advise = (remedy, ...calls) => {
+    const lines = calls.map(
+      ([to, call]) => `etcdctl --endpoints=${to.map(({ origin }) => origin).join(",")} ${call}`
+    )
+    const command = lines.join(" && ")
+    // A member chooses its own URL, and the command goes to a shell.
+    const isPlain = lines.every((line) => /^[\w ,./:=-]+$/.test(line))
+    return needsCredentials || !isPlain
+      ? { remedy: `${remedy} (${command}, with your credentials)` }
+      : { remedy, command }
+  }
+  return {
+    engine: "etcd",
+    series: /^\d+\.\d+/,
+    findings: [
+      ...spaceFindings(view, advise),
+      ...stalls(view),
+      ...divergence(view),
+      ...unstarted(view),
+      ...learners(view, advise),
+      ...downgrade(view),
+      ...view.running.flatMap((member) => [...busy(member), ...backlog(member, view), ...resources(member)])
+    ],
+    unchecked: unchecked(view)
+  }
+}
+
+/** Whether a read has failed that may succeed after an election, or revisions differ that may only have been read at different times. */
+export const isUnsureOfEtcd = ({ leader, running }: View): boolean =>
+  leader !== undefined &&
+  (running.some(({ last }) => last.isConfirmed === false) ||
+    (running.every(({ first, last }) => first === last) &&
+      new Set(running.flatMap(({ last }) => last.revision ?? [])).size > 1))
+
+/** A member whose disk or outgoing connections hang still shows a leader in its status. */
+const stalls = ({ leader, running }: View): ReadonlyArray<Finding> => {
+  const failing = running.filter(({ last }) => last.isConfirmed === false && last.leader === leader?.id)
+  if (leader === undefined || failing.length === 0) return []
+  if (!running.some(({ last }) => last.isConfirmed === true))
+    return [
+      {
+        code: "etcd.noCommit",
+        level: "outage",
+        members: [leader.name],
+        summary: `${leader.name} leads, but no member completes a linearizable read, so writes fail too`,
+        remedy: `check the disk of ${leader.name}, and the network to it from the other members`
+      }
+    ]
+  return failing.map(({ name }) => ({
+    code: "etcd.stalled",
+    level: "problem",
+    members: [name],
+    summary: `${name} knows the leader, but completes no linearizable read, so its clients wait`,
+    remedy: "unless it is catching up, check its disk, and the network in both directions"
+  }))
+}
+
+/** A linearizable read never returns a lower revision than one that ended before it began. */
+const divergence = ({ running }: View): ReadonlyArray<Finding> => {
+  const read = running.filter(({ first, last }) => first !== last && last.revision !== undefined)
+  const earlier = Math.max(0, ...read.map(({ first }) => first.revision ?? 0))
+  const low = read.filter(({ last }) => (last.revision ?? 0) < earlier)
+  if (low.length === 0) return []
+  const high = read.filter((member) => !low.includes(member))
+  const [few, many] = low.length > high.length ? [high, low] : [low, high]
+  return [
+    {
+      code: "etcd.diverged",
+      level: "problem",
+      members: namesOf(few),
+      summary: `the data of ${listed(namesOf(few))} differs from that of ${listed(namesOf(many))}: the same log has led to different revisions`,
+      remedy: "compare them with etcdctl endpoint hashkv --cluster, and replace the member that is wrong"
+    }
+  ]
+}
+
+/** Time for an operator to start a learner that she has added, and to promote it. */
+const learnerMillisMax = 3_600_000
+
+/** A member publishes its client URLs when it first starts. */
+const unstarted = ({ members }: View): ReadonlyArray<Finding> =>
+  members
+    .filter(({ id, name, origin }) => origin === undefined && id === name)
+    .map(({ id, isVoter, name, peerAddress }) => ({
+      code: "etcd.notStarted",
+      ...(isVoter ? { level: "problem" } : { level: "note", problemAfterMillis: learnerMillisMax }),
+      members: [name],
+      cause: "unknown",
+      summary: `${isVoter ? "voter" : "learner"} ${name} was added at ${peerAddress} and has never started${isVoter ? ", but the quorum counts it" : ""}`,
+      remedy: `start it with --initial-cluster-state=existing, or run etcdctl member remove ${id}`
+    }))
+
+const learners = ({ leader, running }: View, advise: Advise): ReadonlyArray<Finding> => {
+  const voters = running.filter(({ isVoter, state }) => isVoter && state === "current")
+  return running
+    .filter(({ isVoter, state }) => leader !== undefined && !isVoter && state === "current")
+    .map(({ id, name }) => ({
+      code: "etcd.learner",
+      level: "note",
+      problemAfterMillis: learnerMillisMax,
+      members: [name],
+      summary: `${name} has caught up, but is still a learner without a vote`,
+      ...advise("promote it", [voters, `member promote ${id}`])
+    }))
+}
+
+const downgrade = ({ running }: View): ReadonlyArray<Finding> =>
+  running
+    .flatMap(({ last }) => last.status?.downgradeTo ?? [])
+    .slice(0, 1)
+    .map((version) => ({
+      code: "etcd.downgrading",
+      level: "note",
+      problemAfterMillis: 24 * 3_600_000,
+      members: [],
+      summary: `a downgrade to ${version} is enabled`,
+      remedy: "finish it, or run etcdctl downgrade cancel"
+    }))
+
+const busy = ({ last, name }: Member): ReadonlyArray<Finding> =>
+  last.status === undefined && last.metrics?.isDefragmenting === true
+    ? [
+        {
+          code: "etcd.defragmenting",
+          level: "problem",
+          members: [name],
+          summary: `${name} is defragmenting its database, and serves no client until that ends`
+        }
+      ]
+    : []
+
+/** With more entries than this waiting to be applied, a member answers writes with "too many requests". */
+const backlogMax = 5000
+
+const backlog = ({ first, id, last, name }: Member, { leader }: View): ReadonlyArray<Finding> => {
+  const entries = Math.min(...[first, last].map(({ log }) => (log ? log.committed - log.applied : 0)))
+  if (entries < backlogMax * noteShare) return []
+  const isRefusing = entries > backlogMax
+  return [
+    {
+      code: "etcd.applyBacklog",
+      level: isRefusing && id === leader?.id ? "outage" : "problem",
+      members: [name],
+      summary: `${name} applies writes more slowly than they are committed, and refuses new ones at a backlog of ${backlogMax}`,
+      remedy: "check its disk and its processor, and look for expensive requests in its log"
+    }
+  ]
+}
+
+/** Fewer slow syncs are chance. */
+const slowSyncsMin = 10
+
+const resources = ({ last: { metrics }, name }: Member): ReadonlyArray<Finding> => {
+  if (metrics === undefined) return []
+  const { descriptorShare = 0, syncs } = metrics
+  const descriptors: Finding = {
+    code: "etcd.descriptors",
+    level: descriptorShare >= problemShare ? "problem" : "note",
+    members: [name],
+    summary: `${name} is running out of file descriptors`,
+    remedy: "raise its limit (LimitNOFILE), or find the client that leaks connections"
+  }
+  const slowDisk: Finding = {
+    code: "etcd.slowDisk",
+    level: "note",
+    members: [name],
+    summary: `since ${name} started, over 1% of the syncs of its log took more than 256 ms`,
+    remedy: "give it a faster disk, or one of its own"
+  }
+  return [
+    ...(descriptorShare >= noteShare ? [descriptors] : []),
+    ...(syncs.slow >= slowSyncsMin && syncs.slow > syncs.count / 100 ? [slowDisk] : [])
+  ]
+}
+
+const unchecked = ({ running }: View): ReadonlyArray<Unchecked> => {
+  const blind = running.filter(({ last }) => last.metrics === undefined)
+  const quota = blind.some((member) => quotaOf(member) === undefined) ? "quota, " : ""
+  const metrics = {
+    what: `the ${quota}file descriptors and peer connections of ${listed(namesOf(blind))}`,
+    needs: "/metrics at the client URL"
+  }
+  return [
+    ...(blind.length === 0 ? [] : [metrics]),
+    {
+      what: "the hashes of the members' keys",
+      needs: "etcdctl endpoint hashkv --cluster, which reads every database whole"
+    }
+  ]
+}

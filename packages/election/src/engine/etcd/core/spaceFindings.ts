@@ -1,0 +1,99 @@
+/** etcd's alarms, and databases that are close to their quota. */
+import type { Finding } from "../../../EngineReading.ts"
+import type { ClusterView, RunningMember } from "../../raft/core/clusterView.ts"
+import { listed, namesOf } from "../../raft/core/raftReading.ts"
+import type { EtcdState } from "./EtcdState.ts"
+
+type Member = RunningMember<EtcdState>
+
+/** Advice that ends in calls of `etcdctl`, each with the members that it goes to. */
+export type Advise = (
+  remedy: string,
+  ...calls: ReadonlyArray<readonly [ReadonlyArray<Member>, string]>
+) => Pick<Finding, "command" | "remedy">
+
+/** Shares of a limit from which it is a note, and a problem. */
+export const [noteShare, problemShare] = [0.8, 0.9]
+
+/** The quota in bytes; undefined if it is not known, and infinite if there is none. */
+export const quotaOf = ({ last }: Member): number | undefined => {
+  const quota = last.metrics?.quotaBytes ?? last.status?.quotaBytes
+  return quota !== undefined && quota <= 0 ? Infinity : quota
+}
+
+const shareOf = (member: Member, size: "sizeBytes" | "usedBytes"): number =>
+  (member.last.status?.[size] ?? 0) / (quotaOf(member) ?? Infinity)
+
+const makeRoom = "compact the history or delete keys and then defragment, or raise --quota-backend-bytes"
+
+/** The findings about alarms and quotas. */
+export const spaceFindings = (view: ClusterView<EtcdState>, advise: Advise): ReadonlyArray<Finding> => {
+  const { members, running } = view
+  // A member that is cut off or behind may still show an alarm that was disarmed.
+  const alarms = running
+    .filter(({ state }) => state === "current")
+    .flatMap(({ last }) => last.status?.alarms ?? [])
+  const raisers = (kind: string) =>
+    [
+      ...new Set(
+        alarms
+          .filter(({ alarm }) => alarm === kind)
+          .map(({ member }) => members.find(({ id }) => id === member)?.name ?? member)
+      )
+    ].toSorted()
+  const [full, corrupt] = [raisers("NOSPACE"), raisers("CORRUPT")]
+  return [
+    ...(corrupt.length === 0 ? [] : [corruption(corrupt.filter((name) => name !== "0"))]),
+    ...(full.length === 0
+      ? running.flatMap((member) => nearQuota(member, advise))
+      : [noSpace(full, running, advise)])
+  ]
+}
+
+const noSpace = (raisers: ReadonlyArray<string>, running: ReadonlyArray<Member>, advise: Advise): Finding => {
+  const large = running.filter((member) => shareOf(member, "sizeBytes") >= noteShare)
+  const isFull = running.some(
+    (member) => quotaOf(member) === undefined || shareOf(member, "usedBytes") >= noteShare
+  )
+  const disarm = [
+    running.filter(({ isVoter, state }) => isVoter && state === "current"),
+    "alarm disarm"
+  ] as const
+  const advice =
+    large.length === 0
+      ? advise("there is room now, so disarm the alarm", disarm)
+      : advise(`defragment ${listed(namesOf(large))}, and disarm the alarm`, [large, "defrag"], disarm)
+  return {
+    code: "etcd.noSpace",
+    level: "outage",
+    members: raisers,
+    summary: `etcd refuses writes: ${listed(raisers)} ran out of space and raised the alarm NOSPACE`,
+    ...(isFull ? { remedy: `${makeRoom}; then run etcdctl alarm disarm` } : advice)
+  }
+}
+
+/** etcd names no member if no majority has the same hash. */
+const corruption = (members: ReadonlyArray<string>): Finding => ({
+  code: "etcd.corrupt",
+  level: "outage",
+  members,
+  summary: `etcd refuses writes: the alarm CORRUPT says that ${members.length === 0 ? "the members' data differs" : `the data of ${listed(members)} differs from the others'`}`,
+  remedy: `${members.length === 0 ? "restore the cluster from a snapshot" : `replace ${listed(members)}`}; then run etcdctl alarm disarm`
+})
+
+const nearQuota = (member: Member, advise: Advise): ReadonlyArray<Finding> => {
+  const share = shareOf(member, "sizeBytes")
+  if (share < noteShare) return []
+  // etcd reuses free pages before it grows the file.
+  const isFragmented = shareOf(member, "usedBytes") < noteShare
+  const mebibytes = Number(((quotaOf(member) ?? 0) / 2 ** 20).toFixed(1))
+  return [
+    {
+      code: "etcd.nearQuota",
+      level: share >= (isFragmented ? 1 : problemShare) ? "problem" : "note",
+      members: [member.name],
+      summary: `the database of ${member.name} is close to its quota of ${mebibytes} MiB, at which the whole cluster refuses writes`,
+      ...(isFragmented ? advise("defragment it", [[member], "defrag"]) : { remedy: makeRoom })
+    }
+  ]
+}

@@ -1,0 +1,40 @@
+/** Certificates that are about to expire. */
+import type { Finding } from "../../../EngineReading.ts"
+
+/** When a certificate is valid, in ms since 1970. */
+export interface Validity {
+  readonly fromMillis: number
+  readonly toMillis: number
+}
+
+const dayMillis = 86_400_000
+
+/** A note in the last 30 days, a problem in the last 7. Short-lived certificates are renewed later: for them, the last fifth and tenth count. */
+export const expiryLevel = ({ fromMillis, toMillis }: Validity, nowMillis: number) => {
+  const [left, lifetime] = [toMillis - nowMillis, toMillis - fromMillis]
+  if (left < Math.min(7 * dayMillis, lifetime / 10)) return "problem"
+  return left < Math.min(30 * dayMillis, lifetime / 5) ? "note" : undefined
+}
+
+/** The finding about a member's chain of certificates, or without a member about Coterie's own. */
+export const certificateFindings = (
+  chain: ReadonlyArray<Validity>,
+  { engine, member }: { readonly engine: string; readonly member?: string },
+  nowMillis: number
+): ReadonlyArray<Finding> => {
+  const [first] = chain
+    .filter((validity) => expiryLevel(validity, nowMillis) !== undefined)
+    .toSorted((a, b) => a.toMillis - b.toMillis)
+  if (first === undefined) return []
+  const own = member === undefined ? "Coterie's client certificate" : `the certificate of ${member}`
+  const date = `${new Date(first.toMillis).toISOString().slice(0, 16).replace("T", " ")} UTC`
+  return [
+    {
+      code: `${engine}.certificateExpires`,
+      level: expiryLevel(first, nowMillis) ?? "note",
+      members: member === undefined ? [] : [member],
+      summary: `${first === chain[0] ? own : `a CA behind ${own}`} is valid only until ${date}`,
+      remedy: "renew it"
+    }
+  ]
+}

@@ -1,0 +1,203 @@
+/** Turns the answers of single nodes into one view: who the members are, who leads, and the state of each copy. */
+import { isDowngrade } from "../../../core/isDowngrade.ts"
+import { quorumSize } from "../../../core/quorumSize.ts"
+import type { MemberSilence, ReplicaCopy } from "../../../EngineReading.ts"
+import type { Answers, ListedMember, NodeState, RaftSurvey } from "./RaftSurvey.ts"
+
+/** A member, with its answers or the cause of its silence. `origin` is where it was asked. */
+interface AskedMember<State extends NodeState> extends ListedMember {
+  readonly answers: Answers<State> | undefined
+  readonly silence: MemberSilence | undefined
+  readonly isReachedByPeers: boolean | undefined
+}
+
+/** A member, and the state of its copy. */
+export interface MemberView<State extends NodeState> extends AskedMember<State> {
+  readonly state: ReplicaCopy["state"]
+}
+
+/** A member that answered. */
+export interface RunningMember<State extends NodeState> extends MemberView<State>, Answers<State> {
+  readonly origin: string
+}
+
+/** One cluster. */
+export interface ClusterView<State extends NodeState> {
+  /** Origin of the configured node. */
+  readonly local: string
+  /** Sorted by name; empty if no node has ever listed them. */
+  readonly members: ReadonlyArray<MemberView<State>>
+  readonly running: ReadonlyArray<RunningMember<State>>
+  readonly leader: MemberView<State> | undefined
+  /** Nodes that answered, and are not at the address of any member. */
+  readonly strays: ReadonlyArray<Answers<State>>
+}
+
+/** Judges a survey. */
+export const clusterView = <State extends NodeState>(survey: RaftSurvey<State>): ClusterView<State> => {
+  const reference = referenceOf(survey)
+  const listed = (reference?.members ?? survey.remembered).toSorted((a, b) => (a.name < b.name ? -1 : 1))
+  const own = survey.answers.filter(({ last }) => !isForeign(last, listed, reference?.clusterId))
+  const asked = listed.map((member) => askedMember(member, survey, own))
+  const leader = leaderOf(asked)
+  const members = withStates(asked, leader)
+  return {
+    local: survey.local,
+    members,
+    running: members.flatMap((member) => (member.answers ? [{ ...member, ...member.answers }] : [])),
+    leader: members.find(({ id }) => id === leader?.id),
+    strays: survey.answers.filter(
+      ({ last, origin }) =>
+        last.id !== undefined &&
+        !members.some((member) => member.origin === origin || (member.answers && isNode(member, last)))
+    )
+  }
+}
+
+/** Whether asking again could change the view: an election may be under way, or a member may be about to catch up. */
+export const isChanging = ({ leader, members, running }: ClusterView<NodeState>): boolean => {
+  if (leader === undefined) return running.filter(({ isVoter }) => isVoter).length >= quorumOf(members)
+  const isLeaderProven = leader.answers !== undefined || running.some(({ last }) => last.isConfirmed === true)
+  return !isLeaderProven || running.some(({ last, state }) => last.log !== undefined && state !== "current")
+}
+
+const quorumOf = (members: ReadonlyArray<ListedMember>): number =>
+  quorumSize(Math.max(1, members.filter(({ isVoter }) => isVoter).length))
+
+const isNode = (member: ListedMember, node: Pick<NodeState, "id" | "peerAddress">): boolean =>
+  member.id === node.id && (node.peerAddress ?? member.peerAddress) === member.peerAddress
+
+const lists = ({ members }: NodeState, node: NodeState): boolean =>
+  members.some((member) => isNode(member, node))
+
+const areOneCluster = (a: NodeState, b: NodeState): boolean =>
+  (a.clusterId ?? b.clusterId) === (b.clusterId ?? a.clusterId) &&
+  lists(a, b) &&
+  (b.members.length === 0 || lists(b, a))
+
+/**
+ * The node whose list of members counts: the most advanced one of the largest set of nodes that list each other. The local node only breaks a
+ * tie, because it may be the one that was removed, or bootstrapped anew.
+ */
+const referenceOf = ({ answers, local }: RaftSurvey<NodeState>): NodeState | undefined => {
+  const nodes = answers
+    .toSorted((a, b) => Number(b.origin === local) - Number(a.origin === local))
+    .map(({ last }) => last)
+    .filter(({ members }) => members.length > 0)
+  const [largest = []] = nodes
+    .map((node) => nodes.filter((other) => other === node || areOneCluster(node, other)))
+    .toSorted((a, b) => b.length - a.length)
+  return largest.toSorted(
+    (a, b) =>
+      Number(b.leader !== undefined) - Number(a.leader !== undefined) ||
+      (b.log?.committed ?? 0) - (a.log?.committed ?? 0)
+  )[0]
+}
+
+/** `--force-new-cluster` keeps etcd's cluster id, and rqlite has none. Such a node shares no other member with the cluster. */
+const isForeign = (node: NodeState, listed: ReadonlyArray<ListedMember>, clusterId: string | undefined) => {
+  if ((node.clusterId ?? clusterId) !== (clusterId ?? node.clusterId)) return true
+  const others = listed.filter(({ id }) => id !== node.id)
+  return (
+    node.leader !== undefined &&
+    node.members.length > 0 &&
+    others.length > 0 &&
+    !others.some((other) => node.members.some((member) => isNode(other, member)))
+  )
+}
+
+const askedMember = <State extends NodeState>(
+  member: ListedMember,
+  survey: RaftSurvey<State>,
+  own: ReadonlyArray<Answers<State>>
+): AskedMember<State> => {
+  const origin = originOf(member, survey)
+  const answers =
+    own.find(({ last }) => isNode(member, last)) ??
+    own.find((node) => node.origin === origin && node.last.id === undefined)
+  if (answers !== undefined)
+    return { ...member, origin: answers.origin, answers, silence: undefined, isReachedByPeers: undefined }
+  const links = own.flatMap(({ last }) => last.links.get(member.id) ?? [])
+  return {
+    ...member,
+    origin,
+    answers,
+    silence: silenceAt(origin, survey, own) ?? links.find((link) => link !== "up") ?? notAsked,
+    isReachedByPeers: links.length === 0 ? undefined : links.includes("up")
+  }
+}
+
+const notAsked: MemberSilence = { cause: "unknown", detail: "it has no address that can be asked" }
+
+/** rqlite lists an address only while it reaches the member, so any node's list will do, and so will the previous one. */
+const originOf = (member: ListedMember, { answers, local, remembered }: RaftSurvey<NodeState>) => {
+  const before = remembered.find((known) => isNode(member, known))?.origin
+  const isLocalNow = answers.find(({ origin }) => origin === local)?.last.id
+  if (isLocalNow === undefined ? before === local : isLocalNow === member.id && before === local) return local
+  const advertised = [member, ...answers.flatMap(({ last }) => last.members)].find(
+    (entry) => isNode(member, entry) && entry.origin !== undefined
+  )
+  return advertised?.origin ?? before
+}
+
+const silenceAt = (
+  origin: string | undefined,
+  { answers, local, silences }: RaftSurvey<NodeState>,
+  own: ReadonlyArray<Answers<NodeState>>
+): MemberSilence | undefined => {
+  if (origin === undefined) return undefined
+  if (isDowngrade(local, origin)) return notAsked
+  const other = answers.find((node) => node.origin === origin)
+  if (other === undefined) return silences.get(origin)
+  const { id, members, peerAddress } = other.last
+  if (!own.includes(other)) {
+    const detail = members.length === 1 ? "it is that cluster's only member" : "it has other members"
+    return { cause: "otherCluster", detail }
+  }
+  const name = members.find((member) => member.id === id)?.name ?? id
+  const detail = `${name} answers there${peerAddress === undefined ? "" : `, with the Raft address ${peerAddress}`}`
+  return { cause: "staleAddress", detail }
+}
+
+/** Whether a silent member may still be at work. */
+const mayTakePart = ({ isReachedByPeers, silence }: AskedMember<NodeState>): boolean => {
+  if (silence?.cause === "otherCluster" || silence?.cause === "loading") return false
+  return isReachedByPeers ?? (silence?.cause === "login" || silence?.cause === "certificate")
+}
+
+/** The leader of the latest term, unless it denies that, or is down. */
+const leaderOf = <State extends NodeState>(members: ReadonlyArray<AskedMember<State>>) =>
+  members
+    .flatMap(({ answers }) => answers?.last ?? [])
+    .toSorted((a, b) => (b.log?.term ?? 0) - (a.log?.term ?? 0))
+    .flatMap(({ isConfirmed, leader }) =>
+      members.filter((member) => {
+        if (member.id !== leader) return false
+        return member.answers ? member.answers.last.leader === leader : mayTakePart(member) || isConfirmed
+      })
+    )[0]
+
+const withStates = <State extends NodeState>(
+  members: ReadonlyArray<AskedMember<State>>,
+  leader: ListedMember | undefined
+): ReadonlyArray<MemberView<State>> => {
+  // Later answers are compared with the first ones, so steady writes leave no member behind.
+  const target = Math.max(0, ...members.map(({ answers }) => answers?.first.log?.committed ?? 0))
+  const isConfirmed = members.some(({ answers }) => answers?.last.isConfirmed === true)
+  const counted = members.filter((member) => member.isVoter && (member.answers ?? mayTakePart(member)))
+  const hidesQuorum = leader !== undefined && isConfirmed && counted.length < quorumOf(members)
+  const stateOf = (member: AskedMember<State>): ReplicaCopy["state"] => {
+    if (member.answers === undefined) {
+      // Peers notice a frozen process only after seconds.
+      const isFrozen = leader === undefined && member.silence?.cause === "timedOut"
+      return (mayTakePart(member) && !isFrozen) || hidesQuorum ? "unknown" : "down"
+    }
+    if (leader === undefined) return "current"
+    const { last } = member.answers
+    if (last.leader !== leader.id) return "cutOff"
+    if (last.log === undefined) return member.id === leader.id ? "current" : "behind"
+    if (last.log.applied < target) return "behind"
+    return isConfirmed && last.isConfirmed === false ? "cutOff" : "current"
+  }
+  return members.map((member) => ({ ...member, state: stateOf(member) }))
+}

@@ -1,0 +1,168 @@
+/** Inspects one Raft cluster: asks every node at once, and asks again for a moment while the answers may be about to change. */
+import { monotonicMillis } from "@coterie/membership"
+import { Duration, Effect, Result } from "effect"
+
+import { Unavailable } from "../../ConsensusGroups.ts"
+import { isDowngrade } from "../../core/isDowngrade.ts"
+import type { EngineReading, MemberSilence } from "../../EngineReading.ts"
+import { silenceOf } from "../core/silenceOf.ts"
+import type { EngineTls } from "../optionFields.ts"
+import type { Reason } from "../transferLeadership.ts"
+import { makeCertificateCheck } from "./certificates.ts"
+import { type ClusterView, clusterView, isChanging } from "./core/clusterView.ts"
+import { type EngineVerdict, raftReading, twinOf } from "./core/raftReading.ts"
+import type { Answers, ListedMember, NodeState } from "./core/RaftSurvey.ts"
+
+/** Asks the members that a node has listed; `self` is that node's id. */
+export type Follow = (members: ReadonlyArray<ListedMember>, self: string | undefined) => Effect.Effect<void>
+
+/** What an engine supplies. */
+export interface RaftReader<State extends NodeState> {
+  readonly engine: string
+  /** Origin of the configured node. */
+  readonly local: string
+  readonly tls: EngineTls | undefined
+  /** Asks a node everything. Runs `follow` as soon as it has the node's list, even if other requests hang. */
+  readonly ask: (origin: string, timeout: Duration.Duration, follow: Follow) => Effect.Effect<State, Reason>
+  /** Asks a node for what changes within seconds. */
+  readonly askAgain: (answers: Answers<State>, timeout: Duration.Duration) => Effect.Effect<State, Reason>
+  /** Whether one of the engine's rules needs another answer to be sure. */
+  readonly isUnsure: (view: ClusterView<State>) => boolean
+  readonly judge: (view: ClusterView<State>) => EngineVerdict
+}
+
+/** Reads a cluster within the timeout. */
+export type InspectCluster = (timeout: Duration.Duration) => Effect.Effect<EngineReading, Reason>
+
+/** Shares of the timeout at which the first answers are due, and all others. */
+const [firstShare, lastShare] = [0.65, 0.95]
+/** An election takes up to twice the default election timeout of 1 s. */
+const settleMillisMax = 2500
+const pauseMillis = 150
+/** Nodes that one inspection asks at most. */
+const nodesMax = 100
+
+/** Makes the inspection of one group. It remembers the members, so it still finds the others when the local node is down. */
+export const makeInspectCluster = <State extends NodeState>(
+  group: string,
+  reader: RaftReader<State>
+): InspectCluster => {
+  const checkCertificates = makeCertificateCheck(reader.engine, reader.tls)
+  let memory: Memory = { members: [], twins: [] }
+  return Effect.fnUntraced(function* (timeout) {
+    const start = yield* monotonicMillis
+    const due = (share: number) => start + share * Duration.toMillis(timeout)
+    const survey = makeSurvey(reader, memory)
+    yield* survey.askAll(due(firstShare))
+    if (survey.view().members.length === 0)
+      return yield* (
+        survey.failures.get(reader.local) ?? new Unavailable({ detail: "the node has not joined a cluster" })
+      )
+    const [certificates] = yield* Effect.all(
+      [checkCertificates(survey.view().running, yield* until(due(lastShare))), survey.settle(due(lastShare))],
+      { concurrency: 2 }
+    )
+    const view = survey.view()
+    memory = memoryOf(view)
+    const verdict = reader.judge(view)
+    return raftReading(group, view, {
+      ...verdict,
+      findings: [...verdict.findings, ...certificates.findings],
+      unchecked: [...verdict.unchecked, ...certificates.unchecked]
+    })
+  })
+}
+
+interface Memory {
+  readonly members: ReadonlyArray<ListedMember>
+  /** Origins of nodes that have a member's id. No list shows them. */
+  readonly twins: ReadonlyArray<string>
+}
+
+const memoryOf = (view: ClusterView<NodeState>): Memory => ({
+  members: view.members.map(({ id, isVoter, name, origin, peerAddress }) => ({
+    id,
+    name,
+    isVoter,
+    peerAddress,
+    origin
+  })),
+  twins: view.strays.filter(({ last }) => twinOf(view, last) !== undefined).map(({ origin }) => origin)
+})
+
+const until = (dueMillis: number) =>
+  Effect.map(monotonicMillis, (now) => Duration.millis(Math.max(1, Math.round(dueMillis - now))))
+
+const makeSurvey = <State extends NodeState>(reader: RaftReader<State>, memory: Memory) => {
+  const { local } = reader
+  const answers = new Map<string, Answers<State>>()
+  const failures = new Map<string, Reason>()
+  const asked = new Set<string>()
+  const keyOf = ({ id, peerAddress }: ListedMember) => `${id} ${peerAddress}`
+  const known = new Set(memory.members.map(keyOf))
+  // That member is asked at the configured URL, which may be the only one that we can reach.
+  let localId = memory.members.find(({ origin }) => origin === local)?.id
+
+  const view = () =>
+    clusterView({
+      local,
+      answers: [...answers.values()],
+      silences: new Map([...failures].map(([origin, reason]) => [origin, silenceFor(reason)])),
+      remembered: memory.members
+    })
+
+  const askEach = (origins: ReadonlyArray<string | undefined>, due: number): Effect.Effect<void> =>
+    Effect.forEach(origins, (origin) => askOne(origin, due), { concurrency: "unbounded", discard: true })
+
+  const askOne = Effect.fnUntraced(function* (origin: string | undefined, due: number) {
+    if (origin === undefined || asked.has(origin) || asked.size >= nodesMax || isDowngrade(local, origin))
+      return
+    asked.add(origin)
+    const follow: Follow = (members, self) =>
+      Effect.suspend(() => {
+        // A node of another cluster may have taken over a member's address. Our login must not go to that cluster's members.
+        if (origin !== local && members.filter((member) => known.has(keyOf(member))).length < 2)
+          return Effect.void
+        if (origin === local) localId = self ?? localId
+        for (const member of members) known.add(keyOf(member))
+        return askEach(
+          members.filter(({ id }) => id !== localId).map((member) => member.origin),
+          due
+        )
+      })
+    const answer = yield* Effect.result(reader.ask(origin, yield* until(due), follow))
+    if (Result.isFailure(answer)) failures.set(origin, answer.failure)
+    else answers.set(origin, { origin, first: answer.success, last: answer.success })
+  })
+
+  const askAgain = Effect.fnUntraced(function* (before: Answers<State>, due: number) {
+    const { origin } = before
+    const answer = yield* Effect.result(reader.askAgain(before, yield* until(due)))
+    if (Result.isSuccess(answer)) answers.set(origin, { ...before, last: answer.success })
+    // Little time was left for this answer, so a timeout proves nothing.
+    else if (answer.failure._tag !== "TimedOut" && answers.delete(origin))
+      failures.set(origin, answer.failure)
+  })
+
+  const settle = Effect.fnUntraced(function* (due: number) {
+    const end = Math.min(due, (yield* monotonicMillis) + settleMillisMax)
+    for (let now = view(); isChanging(now) || reader.isUnsure(now); now = view()) {
+      if ((yield* monotonicMillis) + 2 * pauseMillis > end) return
+      yield* Effect.sleep(pauseMillis)
+      yield* Effect.forEach([...answers.values()], (node) => askAgain(node, end), {
+        concurrency: "unbounded"
+      })
+    }
+  })
+
+  const seeds = [local, ...memory.members.map(({ origin }) => origin), ...memory.twins]
+  return { askAll: (due: number) => askEach(seeds, due), settle, view, failures }
+}
+
+const silenceFor = (reason: Reason): MemberSilence => {
+  const detail = "detail" in reason ? reason.detail : reason.message
+  if (reason._tag === "Unauthorized") return { cause: "login", detail }
+  return /store is not open|etcdserver: not capable/.test(detail)
+    ? { cause: "loading", detail }
+    : silenceOf(detail)
+}

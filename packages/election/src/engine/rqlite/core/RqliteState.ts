@@ -1,0 +1,48 @@
+/** What an rqlite node says about itself. */
+import type { NodeState } from "../../raft/core/RaftSurvey.ts"
+
+/** The facts of `GET /status` that placement does not need. Those that a version lacks are undefined. */
+export interface RqliteHealth {
+  readonly raftAddress: string | undefined
+  readonly uptimeMillis: number | undefined
+  /** It has a leader, and no restore holds it up. */
+  readonly isReady: boolean
+  readonly committed: number
+  /** The last entry that changed the database, or read it through the log. `raft.applied_index` runs ahead of it. */
+  readonly fsmIndex: number | undefined
+  /** Batches of committed entries that wait to be applied. */
+  readonly fsmPending: number
+  readonly lastLogIndex: number
+  readonly lastSnapshotIndex: number
+  readonly snapshotThreshold: number | undefined
+  readonly hasForeignKeys: boolean | undefined
+  readonly vacuums: boolean
+  /** Undefined if rqlite could not query its database. */
+  readonly database:
+    | {
+        readonly usedPages: number | undefined
+        readonly walBytes: number
+        readonly extensions: ReadonlyArray<string>
+        readonly isInTransaction: boolean
+      }
+    | undefined
+}
+
+/** Counters of `GET /debug/vars`, since the process started. */
+export interface RqliteCounters {
+  /** Statements from the log that SQLite refused, for any reason. */
+  readonly statementErrors: number
+  /** It has executed every entry of the log itself, and none came in a snapshot. */
+  readonly ranWholeLog: boolean
+  readonly snapshotsFailed: number
+  readonly backups: { readonly succeeded: number; readonly failed: number }
+}
+
+/** All that an inspection learns from one node. */
+export interface RqliteState extends NodeState {
+  /** Undefined while a long write blocks its status. */
+  readonly health: RqliteHealth | undefined
+  readonly counters: RqliteCounters | undefined
+  /** How often this inspection has asked it, and at how many of these times `statementErrors` had risen. */
+  readonly looks: { readonly count: number; readonly withNewErrors: number }
+}

@@ -1,0 +1,157 @@
+/** What only rqlite can know to be wrong. Read in rqlite 8.43.4, and checked against recorded answers of 10.2.7. */
+import type { Finding } from "../../../EngineReading.ts"
+import type { ClusterView, RunningMember } from "../../raft/core/clusterView.ts"
+import { type EngineVerdict, listed, namesOf } from "../../raft/core/raftReading.ts"
+import { divergenceFindings, mayDiverge } from "./divergence.ts"
+import type { RqliteState } from "./RqliteState.ts"
+
+type View = ClusterView<RqliteState>
+type Member = RunningMember<RqliteState>
+
+/** Judges a cluster. */
+export const judgeRqlite = (view: View): EngineVerdict => {
+  const blind = view.running.filter(({ last }) => last.counters === undefined)
+  return {
+    engine: "rqlite",
+    series: /\d+/,
+    findings: [
+      ...view.running.flatMap((member) =>
+        [...passing, ...lasting].flatMap((rule): ReadonlyArray<Finding> => {
+          const found = rule(member, view)
+          return found === undefined ? [] : [{ ...found, members: [member.name] }]
+        })
+      ),
+      ...divergenceFindings(view)
+    ],
+    unchecked:
+      blind.length === 0
+        ? []
+        : [{ what: `failed writes and backups of ${listed(namesOf(blind))}`, needs: "GET /debug/vars" }]
+  }
+}
+
+/** Whether something looks wrong that may pass in a moment. */
+export const isUnsureOfRqlite = (view: View): boolean =>
+  mayDiverge(view) || view.running.some((member) => passing.some((rule) => rule(member, view) !== undefined))
+
+type Rule = (member: Member, view: View) => Omit<Finding, "members"> | undefined
+
+/** Heartbeats need no disk, so a leader stays in office while its followers can store nothing. */
+const noCommit: Rule = ({ first, id, last, name }, { leader }) =>
+  id === leader?.id && last.health !== undefined && last.health.committed < (first.health?.lastLogIndex ?? 0)
+    ? {
+        code: "rqlite.noCommit",
+        level: "outage",
+        summary: `${name} leads, but cannot commit: no majority stores its writes`,
+        remedy: "check the disks of the other voters"
+      }
+    : undefined
+
+/** After a failure, the leader waits for up to 10 s before it sends entries to a node again. */
+const startMillisMax = 15_000
+
+const logStuck: Rule = ({ first, id, last: { health, leader: followed }, name }, { leader }) => {
+  if (health === undefined || leader === undefined || followed !== leader.id || id === leader.id)
+    return undefined
+  const isStuck =
+    health.lastLogIndex === first.health?.lastLogIndex &&
+    health.lastLogIndex < (leader.answers?.first.health?.lastLogIndex ?? 0)
+  return isStuck && (health.uptimeMillis ?? Infinity) > startMillisMax
+    ? {
+        code: "rqlite.logStuck",
+        level: "problem",
+        summary: `${name} hears from the leader, but stores none of its new entries`,
+        remedy:
+          "unless it is receiving a snapshot or has just reconnected, check whether its disk is full or read-only"
+      }
+    : undefined
+}
+
+/** The leader's own connections carry the log, so a cut in the other direction leaves the node up to date. */
+const cannotForward: Rule = ({ last, name }, { leader }) =>
+  leader !== undefined && last.leader === leader.id && (last.links.get(leader.id) ?? "up") !== "up"
+    ? {
+        code: "rqlite.cannotForward",
+        level: "problem",
+        summary: `${name} cannot connect to the leader ${leader.name} at ${leader.peerAddress}, so it cannot forward writes`,
+        remedy: `check the network from ${name} to that address, and the nodes' certificates`
+      }
+    : undefined
+
+const notReady: Rule = ({ id, last, name }, { leader }) =>
+  last.leader !== undefined && last.health?.isReady === false
+    ? {
+        code: "rqlite.notReady",
+        level: id === leader?.id ? "outage" : "problem",
+        summary: `${name} has a leader, but is not ready for requests`,
+        remedy: "wait for its automatic restore to end, or check its log"
+      }
+    : undefined
+
+const openTransaction: Rule = ({ first, id, last, name }, { leader }) =>
+  id === leader?.id && [first, last].every(({ health }) => health?.database?.isInTransaction === true)
+    ? {
+        code: "rqlite.openTransaction",
+        level: "outage",
+        summary: `a client has sent BEGIN and left the transaction open on ${name}, so no read sees later writes`,
+        remedy: "send COMMIT to keep these writes, or ROLLBACK to drop them"
+      }
+    : undefined
+
+const databaseUnreadable: Rule = ({ last, name }) =>
+  last.health !== undefined && last.health.database === undefined
+    ? {
+        code: "rqlite.databaseUnreadable",
+        level: "problem",
+        summary: `${name} cannot query its SQLite database`,
+        remedy: "check its log, its disk and its limit of file descriptors"
+      }
+    : undefined
+
+/** Rules that a healthy cluster meets for a moment. */
+const passing = [noCommit, logStuck, cannotForward, notReady, openTransaction, databaseUnreadable]
+
+/** rqlite applies one write at a time, and its status waits for that write. */
+const busy: Rule = ({ id, last, name }, { leader }) =>
+  last.health === undefined
+    ? {
+        code: "rqlite.busy",
+        ...(id === leader?.id ? { level: "problem" } : { level: "note", problemAfterMillis: 30_000 }),
+        summary: `${name} runs, but its database is busy${id === leader?.id ? ", and all writes wait" : ""}`,
+        remedy: "if this persists, look for a long write or a VACUUM, and check its disk"
+      }
+    : undefined
+
+/** By default rqlite takes a snapshot when the WAL reaches 4 MiB, and looks every 10 s. */
+const walBytesMax = 256 * 2 ** 20
+const thresholdsMax = 4
+
+const snapshotOverdue: Rule = ({ last: { counters, health }, name }) => {
+  if (health === undefined) return undefined
+  const { committed, database, lastSnapshotIndex, snapshotThreshold = Infinity } = health
+  const isOverdue =
+    committed - lastSnapshotIndex > thresholdsMax * snapshotThreshold ||
+    (database?.walBytes ?? 0) > walBytesMax
+  return isOverdue && (counters?.snapshotsFailed ?? 1) > 0
+    ? {
+        code: "rqlite.snapshotsFail",
+        level: "note",
+        problemAfterMillis: 120_000,
+        summary: `snapshots fail on ${name}, so its log and its WAL keep growing`,
+        remedy: "check its log, its free disk space, and whether a long read holds the database"
+      }
+    : undefined
+}
+
+/** Only the leader uploads. The counters do not say which upload came last. */
+const backupsFail: Rule = ({ id, last: { counters }, name }, { leader }) =>
+  id === leader?.id && counters !== undefined && counters.backups.failed > counters.backups.succeeded
+    ? {
+        code: "rqlite.backupsFail",
+        level: counters.backups.succeeded === 0 ? "problem" : "note",
+        summary: `automatic backups fail on ${name}`,
+        remedy: "check its log, and the destination and credentials in its -auto-backup file"
+      }
+    : undefined
+
+const lasting = [busy, snapshotOverdue, backupsFail]

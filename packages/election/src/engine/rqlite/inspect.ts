@@ -1,0 +1,165 @@
+/** Asks rqlite nodes for `/status`, `/nodes` and `/debug/vars`, all of which need the permission `status`. */
+import { Duration, Effect, Fiber, Option, Result } from "effect"
+
+import { readFailure } from "../../core/rqliteAnswers.ts"
+import { silenceOf } from "../core/silenceOf.ts"
+import type { EngineHooks } from "../EngineHttp.ts"
+import { failureReason } from "../failureReason.ts"
+import type { ListedMember } from "../raft/core/RaftSurvey.ts"
+import { type InspectCluster, makeInspectCluster, type RaftReader } from "../raft/inspectCluster.ts"
+import { inspectGroups } from "../raft/inspectGroups.ts"
+import { during, type Reason } from "../transferLeadership.ts"
+import { isUnsureOfRqlite, judgeRqlite } from "./core/judgeRqlite.ts"
+import type { RqliteCounters, RqliteState } from "./core/RqliteState.ts"
+import type { Driver } from "./driver.ts"
+import { decodeCounters, decodeNodes, decodeStatus, type NodeReading, type StatusReading } from "./replies.ts"
+import { makeRqliteClient, type RqliteClient, type RqliteEndpoint } from "./RqliteClient.ts"
+
+/** Makes `inspect`. A status may hang, so it has connections of its own. */
+export const makeInspect = Effect.fnUntraced(function* ({ directory, options }: Driver, hooks: EngineHooks) {
+  const client = yield* makeRqliteClient(options, hooks)
+  let known = new Map<string, { readonly origin: string; readonly inspect: InspectCluster }>()
+  const clusterOf = Effect.fnUntraced(function* (group: string) {
+    const endpoint = yield* directory.find(group)
+    const { origin } = endpoint
+    const before = known.get(group)
+    if (before?.origin === origin) return [group, before] as const
+    return [group, { origin, inspect: makeInspectCluster(group, makeReader(client, endpoint)) }] as const
+  })
+  return Effect.fnUntraced(function* ({ timeout }: { readonly timeout: Duration.Duration }) {
+    known = new Map(
+      yield* directory.list.pipe(Effect.flatMap(Effect.forEach(clusterOf)), during("inspect", "*"))
+    )
+    return yield* inspectGroups(
+      "rqlite",
+      new Map([...known].map(([group, { inspect }]) => [group, inspect])),
+      timeout
+    )
+  })
+})
+
+type Nodes = ReadonlyMap<string, NodeReading>
+
+/** rqlite answers `/nodes` only when it has given up on a hung peer, and most addresses come from that answer. */
+const peerTimeoutOf = (timeout: Duration.Duration) =>
+  Duration.min(Duration.times(timeout, 0.35), Duration.seconds(1))
+
+const makeReader = (client: RqliteClient, endpoint: RqliteEndpoint): RaftReader<RqliteState> => {
+  const get = (
+    origin: string,
+    request: { path: "/debug/vars" | "/nodes" | "/status"; query?: string },
+    timeout: Duration.Duration
+  ) =>
+    Effect.flatMap(
+      client.ask({ ...endpoint, origin }, { ...request, method: "GET", timeout }),
+      (answer): Effect.Effect<string, Reason> => {
+        const failure = readFailure(request.path, answer)
+        return failure === undefined ? Effect.succeed(answer.body) : Effect.fail(failureReason(failure))
+      }
+    )
+  const readStatus = (origin: string, timeout: Duration.Duration) =>
+    Effect.flatMap(get(origin, { path: "/status" }, timeout), (body) => decodeStatus("", body))
+  const readNodes = (origin: string, timeout: Duration.Duration) => {
+    const query = `nonvoters&ver=2&timeout=${Math.ceil(Duration.toMillis(peerTimeoutOf(timeout)))}ms`
+    return get(origin, { path: "/nodes", query }, timeout).pipe(Effect.flatMap(decodeNodes), orUndefined)
+  }
+  const readCounters = (origin: string, timeout: Duration.Duration) =>
+    get(origin, { path: "/debug/vars" }, timeout).pipe(Effect.flatMap(decodeCounters), orUndefined)
+  return {
+    engine: "rqlite",
+    local: endpoint.origin,
+    tls: endpoint.tls,
+    ask: Effect.fnUntraced(function* (origin, timeout, follow) {
+      const asking = yield* Effect.forkChild(Effect.result(readStatus(origin, timeout)))
+      const listing = Effect.gen(function* () {
+        const nodes = yield* readNodes(origin, timeout)
+        // Only the status says which of the nodes has answered.
+        const early = yield* Effect.timeoutOption(Fiber.join(asking), Duration.times(timeout, 0.1))
+        const self = Option.getOrUndefined(Option.flatMap(early, Result.getSuccess))?.status.self
+        yield* follow(membersOf(nodes), self)
+        return nodes
+      })
+      const [nodes, counters] = yield* Effect.all([listing, readCounters(origin, timeout)], {
+        concurrency: 2
+      })
+      const status = yield* Fiber.join(asking)
+      if (Result.isSuccess(status)) return stateOf(status.success, nodes, counters)
+      if (status.failure._tag === "TimedOut" && nodes !== undefined) return busyState(origin, nodes, counters)
+      return yield* status.failure
+    }),
+    askAgain: Effect.fnUntraced(function* ({ last, origin }, timeout) {
+      // A request that we abandon stays queued inside rqlite.
+      if (last.health === undefined) return last
+      const reachesLeader = last.leader === undefined || last.links.get(last.leader) === "up"
+      const nodes = reachesLeader ? undefined : yield* readNodes(origin, Duration.times(timeout, 0.5))
+      const status = yield* readStatus(origin, Duration.times(timeout, 0.3))
+      // After the status, so that the counters cover its position in the log.
+      const counters = yield* readCounters(origin, Duration.times(timeout, 0.2))
+      return stateOf(status, nodes, counters ?? last.counters, last)
+    }),
+    isUnsure: isUnsureOfRqlite,
+    judge: judgeRqlite
+  }
+}
+
+const orUndefined = Effect.orElseSucceed(() => undefined)
+
+const membersOf = (nodes: Nodes | undefined): ReadonlyArray<ListedMember> =>
+  [...(nodes ?? [])].map(([id, { apiOrigin, isVoter, raftAddress }]) => ({
+    id,
+    name: id,
+    isVoter,
+    peerAddress: raftAddress,
+    origin: apiOrigin
+  }))
+
+const linksOf = (nodes: Nodes): RqliteState["links"] =>
+  new Map([...nodes].map(([id, { detail, reachable }]) => [id, reachable ? "up" : silenceOf(detail)]))
+
+/** The state of a node that gave its status. What was not asked again is taken from `before`. */
+export const stateOf = (
+  { health, status }: StatusReading,
+  nodes: Nodes | undefined,
+  counters: RqliteCounters | undefined,
+  before?: RqliteState
+): RqliteState => {
+  const { applied = 0, leader, nonVoters, self, term = 0, version, voters } = status
+  const known = [...membersOf(nodes), ...(before?.members ?? [])]
+  const hasNewErrors = (counters?.statementErrors ?? 0) > (before?.counters?.statementErrors ?? Infinity)
+  const { count, withNewErrors } = before?.looks ?? { count: 0, withNewErrors: 0 }
+  return {
+    id: self,
+    peerAddress: health.raftAddress,
+    version,
+    members: [...voters, ...nonVoters].map((replica) => ({
+      id: replica.id,
+      name: replica.id,
+      isVoter: voters.includes(replica),
+      peerAddress: replica.address,
+      origin: known.find(({ id, origin }) => id === replica.id && origin !== undefined)?.origin
+    })),
+    leader,
+    // `fsm_index` skips the entries that hold no command, so it never reaches the commit index of a cluster at rest.
+    log: {
+      term,
+      committed: health.committed,
+      applied: health.fsmPending === 0 ? applied : (health.fsmIndex ?? 0)
+    },
+    links: nodes === undefined ? (before?.links ?? new Map()) : linksOf(nodes),
+    health,
+    counters,
+    looks: { count: count + 1, withNewErrors: withNewErrors + Number(hasNewErrors) }
+  }
+}
+
+const busyState = (origin: string, nodes: Nodes, counters: RqliteCounters | undefined): RqliteState => ({
+  id: [...nodes].find(([, { apiOrigin }]) => apiOrigin === origin)?.[0],
+  version: undefined,
+  members: membersOf(nodes),
+  leader: [...nodes].find(([, { isLeader }]) => isLeader)?.[0],
+  log: undefined,
+  links: linksOf(nodes),
+  health: undefined,
+  counters,
+  looks: { count: 1, withNewErrors: 0 }
+})

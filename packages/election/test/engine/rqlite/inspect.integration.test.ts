@@ -1,0 +1,135 @@
+import { join } from "node:path"
+
+import {
+  EngineProcess,
+  freePorts,
+  httpAnswer,
+  locate,
+  pollUntil,
+  requireEngine,
+  selfSigned,
+  startRqliteCluster
+} from "@coterie/tools-engines"
+import { assert, describe, it } from "@effect/vitest"
+import { Duration, Effect } from "effect"
+
+import { untilFaults } from "../../support/inspections.ts"
+import { present } from "../../support/present.ts"
+import { driverAt } from "../../support/rqliteDrivers.ts"
+
+const { available } = requireEngine("rqlite", "the inspection of rqlite")
+
+const start = Effect.gen(function* () {
+  const { certificate, files } = yield* selfSigned
+  const { directory, nodes } = yield* startRqliteCluster({ tls: files })
+  const [n1, n2, n3] = [present(nodes[0]), present(nodes[1]), present(nodes[2])]
+  const execute = (sql: string, query = "") =>
+    Effect.promise(() =>
+      pollUntil(
+        async () => {
+          const request = {
+            method: "POST",
+            body: JSON.stringify([sql]),
+            tls: files,
+            timeoutMillis: 30_000
+          } as const
+          const { body } = await httpAnswer(`${n2.url}/db/execute?${query}`, request)
+          return body.startsWith('{"results":[{') ? undefined : body
+        },
+        { timeoutMillis: 60_000 }
+      )
+    )
+  const rqlited = (name: string, flags: ReadonlyArray<string>) =>
+    Effect.acquireRelease(
+      Effect.sync(() => {
+        const tls = [`-http-cert=${files.certificate}`, `-http-key=${files.key}`]
+        const command = [present(locate("rqlite")), ...tls, ...flags, join(directory, name)] as const
+        const process = new EngineProcess({ id: name, logPath: join(directory, `${name}.log`), command })
+        process.start()
+        return process
+      }),
+      (process) => Effect.promise(() => process.kill())
+    )
+  const groups = yield* driverAt(n1.url, { tls: { ca: certificate } })
+  return { execute, groups, n1, n2, n3, rqlited }
+})
+type World = Effect.Success<typeof start>
+
+const healthyUnderWrites = Effect.fnUntraced(function* ({ execute, groups, n2 }: World) {
+  yield* execute("create table t (x)")
+  yield* Effect.forkScoped(
+    Effect.forever(Effect.andThen(execute("insert into t values (1)"), execute("nonsense")))
+  )
+  const { members, unchecked } = yield* untilFaults(groups, [])
+  assert.deepInclude(members[1], { name: "2", address: n2.url, host: "127.0.0.1" })
+  assert.deepStrictEqual(
+    unchecked.map(({ what }) => what),
+    ["free disk space"]
+  )
+}, Effect.scoped)
+
+const leaderIn = ({ groups }: World) =>
+  Effect.map(untilFaults(groups, []), (reading) => reading.groups[0]?.leader)
+
+const openTransaction = Effect.fnUntraced(function* (world: World) {
+  const leader = yield* leaderIn(world)
+  yield* world.execute("BEGIN")
+  yield* untilFaults(world.groups, [`rqlite.openTransaction outage ${leader}`])
+  yield* world.execute("COMMIT")
+})
+
+const endless =
+  "insert into t with recursive c(x) as (select 1 union all select x+1 from c) select max(x) from c"
+
+/** On a busy machine the write may miss the inspection, so both are repeated. */
+const longWrite = Effect.fnUntraced(function* ({ execute, groups }: World) {
+  const inspection = Effect.delay(present(groups.inspect)({ timeout: Duration.seconds(2) }), "500 millis")
+  const [{ findings, members }] = yield* Effect.repeat(
+    Effect.all([inspection, execute(endless, "db_timeout=2500ms")], { concurrency: 2 }),
+    { until: ([reading]) => reading.findings.length === 3, times: 5 }
+  )
+  assert.sameMembers(
+    findings.map(({ code, level }) => `${code} ${level}`),
+    ["rqlite.busy problem", "rqlite.busy note", "rqlite.busy note"]
+  )
+  assert.isEmpty(members.filter(({ silence }) => silence !== undefined))
+})
+
+const silences = Effect.fnUntraced(function* ({ groups, n1, n2 }: World) {
+  yield* n1.kill
+  yield* untilFaults(groups, ["1 down", "1 silent: refused"])
+  yield* n2.pause
+  yield* untilFaults(groups, ["1 down", "1 silent: refused", "2 down", "2 silent: timedOut", "no leader"])
+  yield* n2.resume
+})
+
+/** Its Raft address is new, because the leader would soon overrule it at the old one. */
+const bootstrappedAlone = Effect.fnUntraced(function* ({ groups, n1, rqlited }: World) {
+  const [port] = yield* Effect.promise(() => freePorts(1))
+  yield* rqlited("alone", ["-node-id=1", `-http-addr=${n1.httpAddress}`, `-raft-addr=127.0.0.1:${port}`])
+  yield* untilFaults(groups, ["1 down", "1 silent: otherCluster"])
+}, Effect.scoped)
+
+const oneIdTwice = Effect.fnUntraced(function* ({ groups, n1, n2, n3, rqlited }: World) {
+  yield* n1.restart
+  yield* untilFaults(groups, [])
+  const [http, raft] = yield* Effect.promise(() => freePorts(2))
+  const addresses = [`-http-addr=127.0.0.1:${http}`, `-raft-addr=127.0.0.1:${raft}`]
+  yield* rqlited("twin", ["-node-id=1", "-fk", ...addresses, `-join=${n2.raftAddress},${n3.raftAddress}`])
+  const faults = ["rqlite.duplicateId problem 1", "rqlite.settingsDiffer problem 1"]
+  yield* Effect.repeat(untilFaults(groups, faults), { times: 1 })
+}, Effect.scoped)
+
+describe.skipIf(!available)("the inspection of rqlite", () => {
+  it.live(
+    "names an open transaction, a long write, each silence, a node of another cluster and a doubled id",
+    () =>
+      Effect.flatMap(start, (world) =>
+        Effect.forEach(
+          [healthyUnderWrites, openTransaction, longWrite, silences, bootstrappedAlone, oneIdTwice],
+          (step) => step(world)
+        )
+      ),
+    240_000
+  )
+})
