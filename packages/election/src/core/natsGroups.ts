@@ -45,6 +45,10 @@ export type NatsRequest =
     }
   /** Who asks, and of which account: what a server before 2.12 does not say when one connects. */
   | { readonly _tag: "User" }
+  /** What the account uses, and its limits. */
+  | { readonly _tag: "Account" }
+  /** What every server says about itself: its streams and consumers, its addresses and limits, or its health. */
+  | { readonly _tag: "Report"; readonly report: "JSZ" | "VARZ" | "HEALTHZ" }
   /** The routes of one server, with their round trips. */
   | { readonly _tag: "Routes"; readonly serverId: string }
   /** Without `preferred`, which servers before 2.11 do not know, any healthy replica takes over. */
@@ -76,11 +80,25 @@ export const encodeRequest = (request: NatsRequest): NatsMessage => {
     }
     case "User":
       return own("$SYS.REQ.USER.INFO")
+    case "Account":
+      return own("$JS.API.INFO")
+    case "Report":
+      return {
+        ...own(`$SYS.REQ.SERVER.PING.${request.report}`, reportOptions[request.report]),
+        account: "system"
+      }
     case "Routes":
       return { account: "system", subject: `$SYS.REQ.SERVER.${request.serverId}.ROUTEZ`, payload: "" }
     case "StepDown":
       return stepDown(request.group, request.preferred)
   }
+}
+
+const reportOptions = {
+  // Without a limit, the answer ends after 1024 accounts.
+  JSZ: { accounts: true, streams: true, consumer: true, config: true, limit: 1_000_000 },
+  VARZ: undefined,
+  HEALTHZ: { details: true }
 }
 
 const stepDown = (group: NatsGroup, preferred: string | undefined): NatsMessage => {

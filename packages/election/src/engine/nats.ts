@@ -13,6 +13,7 @@ import { ConsensusGroups, type StepDownOptions, UnknownGroup } from "../Consensu
 import { obeysTarget } from "../core/natsAnswers.ts"
 import { within } from "./EngineHttp.ts"
 import { makeDriver, probeReplica, reachability, readAccount, readGroup, reasoned } from "./nats/driver.ts"
+import { makeInspect } from "./nats/inspect/makeInspect.ts"
 import { listGroups } from "./nats/listGroups.ts"
 import { makeNatsClient, type NatsHooks } from "./nats/NatsClient.ts"
 import { NatsOptions } from "./nats/NatsOptions.ts"
@@ -57,9 +58,8 @@ const makeGroups = Effect.fnUntraced(function* (options: NatsOptions, hooks: Nat
   })
   const { confirmed, readable } = yield* makePositions(driver)
   const listAgain = Effect.orElseSucceed(list, () => listed)
-  const named = namingKnownGroups(
-    Effect.suspend(() => (listed.length > 0 ? Effect.succeed(listed) : listAgain))
-  )
+  const known = Effect.suspend(() => (listed.length > 0 ? Effect.succeed(listed) : listAgain))
+  const named = namingKnownGroups(known)
   const status = (group: string) =>
     Effect.map(readGroup(driver, group), (reading) => {
       isTargeted = obeysTarget(reading.version)
@@ -91,6 +91,7 @@ const makeGroups = Effect.fnUntraced(function* (options: NatsOptions, hooks: Nat
     rttRows: Effect.fn("nats.rttRows")((group: string) =>
       rttRows(driver, group).pipe(named, during("rttRows", group))
     ),
+    inspect: makeInspect(driver),
     clientUrls: (group) => servers.all.pipe(during("reachability", group)),
     confirmed: (group) => confirmed(group).pipe(named, during("confirmed", group)),
     readable: (group) => readable(group).pipe(named, during("readable", group)),

@@ -1,9 +1,9 @@
 import type { ChangingEngine } from "@coterie/tools-engines"
 import { Context, Duration, Effect, Layer, Redacted } from "effect"
 
+import { layerNatsMembers } from "../../src/engine/nats/members.ts"
 import { GroupMembers } from "../../src/GroupMembers.ts"
 import { layerEtcdMembers } from "../../src/members/etcd.ts"
-import { layerNatsMembers } from "../../src/members/nats.ts"
 import { layerRqliteMembers } from "../../src/members/rqlite.ts"
 
 /** Shorter than the defaults, as hung members are waited for often. */

@@ -83,7 +83,10 @@ export const etcdEngine: TrialEngine = {
     "GET /metrics",
     "POST /v3/maintenance/status",
     "POST /v3/cluster/member/list",
-    "POST /v3/maintenance/transfer-leadership"
+    "POST /v3/maintenance/transfer-leadership",
+    // The same reads over gRPC, which the driver tries when a member's gateway does not answer.
+    "POST /etcdserverpb.Maintenance/Status",
+    "POST /etcdserverpb.Cluster/MemberList"
   ]),
   transferRequest: "POST /v3/maintenance/transfer-leadership",
   requestName: ({ method, path }) => `${method} ${path}`,

@@ -46,6 +46,7 @@ const requestSubjects: Readonly<Record<string, string>> = {
   StreamList: "$JS.API.STREAM.LIST",
   ConsumerList: "$JS.API.CONSUMER.LIST.*",
   Info: "$JS.API.STREAM.INFO.*",
+  Account: "$JS.API.INFO",
   StepDown: stepDown,
   Ping: "PING"
 }

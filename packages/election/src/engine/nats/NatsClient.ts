@@ -16,21 +16,26 @@ export interface NatsHooks {
 
 /** What the driver asks NATS servers. */
 export interface NatsClient {
-  /** Asks by way of the local server, and answers with the text of the reply. */
-  readonly ask: (request: NatsRequest, timeout: Duration.Duration) => Effect.Effect<string, NatsSilence>
+  /** Asks by way of the server at `address`, by default the local one, and answers with the text of the reply. */
+  readonly ask: (
+    request: NatsRequest,
+    timeout: Duration.Duration,
+    address?: string
+  ) => Effect.Effect<string, NatsSilence>
   /** Like `ask`, for a request that many servers answer. Ends when the replies so far are enough, or after `timeout`. */
   readonly survey: (
     request: NatsRequest,
     timeout: Duration.Duration,
-    isEnough: (replies: ReadonlyArray<string>) => boolean
+    isEnough: (replies: ReadonlyArray<string>) => boolean,
+    address?: string
   ) => Effect.Effect<ReadonlyArray<string>, NatsSilence>
   /** What the local server says about itself and the account; from the connection, so it may be a moment old. */
   readonly local: Effect.Effect<ServerInfo, NatsSilence>
-  /** Time of a ping to the server at this address, and the server's name. */
+  /** Time of a ping to the server at this address, and what the server says about itself. */
   readonly ping: (
     address: string,
     timeout: Duration.Duration
-  ) => Effect.Effect<{ readonly roundTrip: Duration.Duration; readonly name: string }, NatsSilence>
+  ) => Effect.Effect<{ readonly roundTrip: Duration.Duration; readonly server: ServerInfo }, NatsSilence>
 }
 
 const requests = Metric.counter("nats_requests_total", {
@@ -46,13 +51,13 @@ export const makeNatsClient = (
   Effect.gen(function* () {
     const connections = yield* makeConnections(options)
     const local = options.url
-    const ask: NatsClient["ask"] = (request, timeout) => {
+    const ask: NatsClient["ask"] = (request, timeout, address = local) => {
       const { account, payload, subject } = encodeRequest(request)
       // The client's own deadline only tidies up after ours.
       const patience = { timeout: Math.ceil(Duration.toMillis(timeout)) + 1000 }
-      return note(hooks, request._tag, subject, local).pipe(
+      return note(hooks, request._tag, subject, address).pipe(
         Effect.andThen(
-          connections.use({ address: local, account }, timeout, (connection) =>
+          connections.use({ address, account }, timeout, (connection) =>
             connection.request(subject, payload, patience)
           )
         ),
@@ -69,13 +74,13 @@ export const makeNatsClient = (
         const use = <A>(call: (connection: NatsConnection) => Promise<A>) =>
           connections.use({ address, account: "own" }, timeout, call)
         // Connecting is no part of the round trip.
-        const { server_name: name } = yield* Effect.flatMap(
+        const server = yield* Effect.flatMap(
           use(async (connection) => connection.info),
           decodeServerInfo
         )
         yield* note(hooks, "Ping", "PING", address)
         const [roundTrip] = yield* Effect.timed(use((connection) => connection.flush()))
-        return { roundTrip, name }
+        return { roundTrip, server }
       })
 
     return {
@@ -93,23 +98,21 @@ export const makeNatsClient = (
 
 const makeSurvey =
   (connections: Connections, options: NatsOptions, hooks: NatsHooks): NatsClient["survey"] =>
-  (request, timeout, isEnough) => {
+  (request, timeout, isEnough, address = options.url) => {
     const { account, payload, subject } = encodeRequest(request)
     const maxWait = Math.ceil(Duration.toMillis(timeout))
+    // A server's report has all its streams, and cannot be paged.
+    const bytesMax = request._tag === "Report" ? Infinity : options.responseBytesMax
     // Silent peers are no fault of the connection, so its deadline comes later.
-    const collect = connections.use(
-      { address: options.url, account },
-      Duration.times(timeout, 2),
-      async (connection) => {
-        const replies: Array<string> = []
-        for await (const reply of await connection.requestMany(subject, payload, { maxWait })) {
-          if (reply.data.length <= options.responseBytesMax) replies.push(reply.string())
-          if (isEnough(replies)) break
-        }
-        return replies
+    const collect = connections.use({ address, account }, Duration.times(timeout, 2), async (connection) => {
+      const replies: Array<string> = []
+      for await (const reply of await connection.requestMany(subject, payload, { maxWait })) {
+        if (reply.data.length <= bytesMax) replies.push(reply.string())
+        if (isEnough(replies)) break
       }
-    )
-    return Effect.andThen(note(hooks, request._tag, subject, options.url), collect)
+      return replies
+    })
+    return Effect.andThen(note(hooks, request._tag, subject, address), collect)
   }
 
 const note = (

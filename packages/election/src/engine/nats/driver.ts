@@ -238,13 +238,13 @@ export const probeReplica = (
 const pingServer = ({ client, options, servers }: Driver, server: string) =>
   Effect.gen(function* () {
     const address = yield* servers.find(server)
-    const { name, roundTrip } = yield* reasoned(client.ping(address, options.probeTimeout)).pipe(
+    const { roundTrip, server: found } = yield* reasoned(client.ping(address, options.probeTimeout)).pipe(
       // It may have moved: look its address up again next time.
       Effect.tapErrorTag("Unavailable", () => servers.forget(server))
     )
-    if (name === server) return roundTrip
+    if (found.server_name === server) return roundTrip
     yield* servers.forget(server)
-    return yield* new Unavailable({ detail: `${address} is ${name} now, not ${server}` })
+    return yield* new Unavailable({ detail: `${address} is ${found.server_name} now, not ${server}` })
   })
 
 /** Gives a failure to get an answer its place among the reasons of the port. */

@@ -18,6 +18,10 @@ export const ServerInfo = Schema.Struct({
   server_id: ServerId,
   server_name: ServerName,
   version: Schema.String.check(Schema.isMaxLength(256)),
+  jetstream: Schema.optionalKey(Schema.Boolean),
+  cluster: Schema.optionalKey(Schema.String.check(Schema.isMaxLength(256))),
+  /** The JetStream domain. */
+  domain: Schema.optionalKey(Schema.String.check(Schema.isMaxLength(256))),
   tls_required: Schema.optionalKey(Schema.Boolean),
   tls_available: Schema.optionalKey(Schema.Boolean),
   /** Client addresses of the cluster's servers, host:port. */

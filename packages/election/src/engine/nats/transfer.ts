@@ -3,10 +3,10 @@
  *
  * JetStream's yes means only that the leader stepped down. A target that it has lost contact with gets no request: another one does, or nobody.
  */
-import { Effect, Result } from "effect"
+import { Effect, Result, Schedule } from "effect"
 
 import { NotEligible, type TransferOutcome, Unavailable, Unsupported } from "../../ConsensusGroups.ts"
-import { isUncertain, natsFailure, obeysTarget, unfitToLead } from "../../core/natsAnswers.ts"
+import { isUncertain, lostContact, natsFailure, obeysTarget, unfitToLead } from "../../core/natsAnswers.ts"
 import { encodeRequest, type NatsGroup, type NatsRequest } from "../../core/natsGroups.ts"
 import {
   transferLeadership,
@@ -35,7 +35,7 @@ export const transfer = (
   Effect.flatMap(groupOf(driver, name), (group) =>
     transferLeadership(
       {
-        read: readGroup(driver, name),
+        read: readSettled(driver, name, wish.target),
         refuse: (reading) => refuse(reading, wish.target),
         probe: wish.target === undefined ? probeAny(driver, name) : probeReplica(driver, name, wish.target),
         send: () => send(driver, group, wish.target),
@@ -45,6 +45,17 @@ export const transfer = (
       wish
     )
   )
+
+/** Under writes, JetStream's `current` flickers, the more so the farther away the leader is. So a target counts as behind only if it stays so. */
+const readSettled = (driver: Driver, name: string, target = ""): Effect.Effect<NatsReading, Reason> =>
+  Effect.repeat(readGroup(driver, name), {
+    while: ({ health }) => {
+      const seen = health.get(target)
+      return seen !== undefined && !seen.isCurrent && lostContact(seen) === undefined
+    },
+    schedule: Schedule.spaced(driver.options.verifyInterval),
+    times: 5
+  })
 
 /** Succeeds when another replica answers: a leader that lets go while nobody does would lead again, seconds later. */
 const probeAny = (driver: Driver, name: string): Effect.Effect<unknown, Reason> =>

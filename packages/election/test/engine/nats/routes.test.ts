@@ -3,11 +3,11 @@ import { fileURLToPath } from "node:url"
 
 import { assert, it } from "@effect/vitest"
 
-/** The driver's sources: the folder, the file beside it, and the core that makes the subjects. */
+/** The driver's sources: the folder, the file beside it, and the core that makes the subjects. `members` is another driver. */
 const sources = () => {
   const folder = fileURLToPath(new URL("../../../src/", import.meta.url))
   return readdirSync(folder, { recursive: true, encoding: "utf8" })
-    .filter((name) => /^(engine|core)\/nats.*\.ts$/.test(name))
+    .filter((name) => /^(engine|core)\/nats.*\.ts$/.test(name) && !name.startsWith("engine/nats/members"))
     .map((name) => readFileSync(`${folder}${name}`, "utf8"))
 }
 
@@ -17,7 +17,7 @@ const literals = (source: string): ReadonlyArray<string> =>
     ([, quoted, template]) => (quoted ?? template ?? "").replaceAll(/\$\{[^}]*\}/g, "*")
   )
 
-it("the driver knows ten subjects of NATS: none changes a group's members", () => {
+it("the driver knows twelve subjects of NATS: none changes a group's members", () => {
   const subjects = new Set(
     sources()
       .flatMap(literals)
@@ -27,14 +27,20 @@ it("the driver knows ten subjects of NATS: none changes a group's members", () =
     "$JS.API.CONSUMER.INFO.*.*",
     "$JS.API.CONSUMER.LEADER.STEPDOWN.*.*",
     "$JS.API.CONSUMER.LIST.*",
+    "$JS.API.INFO",
     "$JS.API.META.LEADER.STEPDOWN",
     "$JS.API.STREAM.INFO.*",
     "$JS.API.STREAM.LEADER.STEPDOWN.*",
     "$JS.API.STREAM.LIST",
     "$SYS.REQ.SERVER.*.RAFTZ",
     "$SYS.REQ.SERVER.*.ROUTEZ",
+    "$SYS.REQ.SERVER.PING.*",
     "$SYS.REQ.USER.INFO"
   ])
+})
+
+it("the driver imports nothing that changes members", () => {
+  assert.notMatch(sources().join("\n"), /from "[^"]*\/members(\/|\.ts)/)
 })
 
 it("messages leave in two places only: to one server, and to all", () => {

@@ -1,10 +1,11 @@
 /** Changes of the meta group and of streams, through the system account. */
 import { Effect, Option, Schema } from "effect"
 
-import type { ChangeOutcome } from "../../GroupMembers.ts"
-import type { MemberChange } from "../core/MembersReading.ts"
-import { accepted, type ObservedMember, unsupported } from "../MembersDriver.ts"
-import type { JetStreamReport, Link } from "./surveyServers.ts"
+import type { ChangeOutcome } from "../../../GroupMembers.ts"
+import type { MemberChange } from "../../../members/core/MembersReading.ts"
+import { accepted, type ObservedMember, unsupported } from "../../../members/MembersDriver.ts"
+import type { JetStreamReport } from "../reports.ts"
+import type { Link } from "./surveyServers.ts"
 
 /** What a change was chosen from. */
 export interface Servers {

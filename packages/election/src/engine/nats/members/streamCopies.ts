@@ -1,10 +1,8 @@
 /** The streams of all accounts as replica sets, from what each server says that it holds. */
-import type { ReplicaSet } from "../core/MembersReading.ts"
-import type { ObservedMember } from "../MembersDriver.ts"
-import type { JetStreamReport } from "./surveyServers.ts"
-
-/** The tag that keeps new streams off a server. */
-export const fenceTag = "!jetstream"
+import type { ReplicaSet } from "../../../members/core/MembersReading.ts"
+import type { ObservedMember } from "../../../members/MembersDriver.ts"
+import { fits } from "../core/placement.ts"
+import type { JetStreamReport } from "../reports.ts"
 
 /** Each stream's copies by `ACCOUNT/STREAM`. A stream's name has no slash. */
 const copiesIn = (reports: ReadonlyArray<JetStreamReport>) =>
@@ -12,7 +10,7 @@ const copiesIn = (reports: ReadonlyArray<JetStreamReport>) =>
     reports.flatMap(({ data, server }) =>
       (data.account_details ?? []).flatMap((account) =>
         (account.stream_detail ?? []).map((stream) => ({
-          key: `${account.id}/${stream.name}`,
+          key: `${account.id}/${stream.config.name}`,
           server,
           stream
         }))
@@ -56,7 +54,7 @@ export const replicaSetsIn = (
       const source = leader ?? copies[0]
       if (source === undefined) return []
       const { cluster, config } = source.stream
-      const peers = (cluster?.replicas ?? []).map(({ peer }) => peer)
+      const peers = (cluster?.replicas ?? []).flatMap(({ peer }) => peer ?? [])
       const holders = [
         ...new Set([...copies.flatMap(({ server }) => byName.get(server.name)?.id ?? []), ...peers])
       ]
@@ -74,17 +72,4 @@ export const replicaSetsIn = (
       ]
     })
     .toSorted((one, other) => (one.name < other.name ? -1 : 1))
-}
-
-type Server = JetStreamReport["server"]
-
-/** Only within the stream's cluster: for want of room, NATS would move the whole stream to another one. */
-const fits = (server: Server, holder: Server, wanted: ReadonlyArray<string>): boolean => {
-  const tags = new Set((server.tags ?? []).map((tag) => tag.toLowerCase()))
-  const has = (tag: string) => tags.has(tag.toLowerCase())
-  return (
-    server.cluster === holder.cluster &&
-    !has(fenceTag) &&
-    wanted.every((tag) => (tag.startsWith("!") ? !has(tag.slice(1)) : has(tag)))
-  )
 }

@@ -8,30 +8,25 @@
 import { checkOptions } from "@coterie/membership/options"
 import { Effect, Layer, Schema } from "effect"
 
-import { Unauthorized, UnknownGroup } from "../ConsensusGroups.ts"
-import { lostContact } from "../core/natsAnswers.ts"
-import { makeConnections } from "../engine/nats/connections.ts"
-import { NatsOptions } from "../engine/nats/NatsOptions.ts"
-import { decodeAccount } from "../engine/nats/replies.ts"
-import { GroupMembers, type StartCommand } from "../GroupMembers.ts"
-import type { Newcomer } from "./core/MembersReading.ts"
+import { Unauthorized, UnknownGroup } from "../../ConsensusGroups.ts"
+import { lostContact } from "../../core/natsAnswers.ts"
+import { GroupMembers, type StartCommand } from "../../GroupMembers.ts"
+import type { Newcomer } from "../../members/core/MembersReading.ts"
 import {
   membersOver,
   noLeader,
   type Observation,
   type ObservedMember,
   untilCaughtUp
-} from "./MembersDriver.ts"
-import { sendChange } from "./nats/sendChange.ts"
-import { fenceTag, haveReached, lastSequences, replicaSetsIn } from "./nats/streamCopies.ts"
-import {
-  type AddressReport,
-  type JetStreamReport,
-  type Link,
-  metaLeaderIn,
-  surveyAddresses,
-  surveyJetStream
-} from "./nats/surveyServers.ts"
+} from "../../members/MembersDriver.ts"
+import { makeConnections } from "./connections.ts"
+import { fenceTag } from "./core/placement.ts"
+import { sendChange } from "./members/sendChange.ts"
+import { haveReached, lastSequences, replicaSetsIn } from "./members/streamCopies.ts"
+import { type Link, metaLeaderIn, surveyAddresses, surveyJetStream } from "./members/surveyServers.ts"
+import { NatsOptions } from "./NatsOptions.ts"
+import { decodeAccount } from "./replies.ts"
+import type { JetStreamReport, Peer, ServerReport } from "./reports.ts"
 
 /** The servers of a NATS cluster, with the options of `layerNats`, of which `system` is needed; a wrong option is a defect, `OptionInvalid`. */
 export const layerNatsMembers = (input: (typeof NatsOptions)["~type.make.in"]): Layer.Layer<GroupMembers> =>
@@ -93,12 +88,10 @@ const observe = Effect.fnUntraced(function* (link: Link) {
   } satisfies Observation
 })
 
-type Peer = NonNullable<NonNullable<JetStreamReport["data"]["meta_cluster"]>["replicas"]>[number]
-
 const memberOf = (
-  { active = 0, current = false, lag = 0, name, offline = false, peer }: Peer,
+  { active = 0, current = false, lag = 0, name, offline = false, peer = name }: Peer,
   reports: ReadonlyArray<JetStreamReport>,
-  addresses: ReadonlyArray<AddressReport>
+  addresses: ReadonlyArray<ServerReport>
 ): ObservedMember => {
   const report = reports.find(({ data, server }) => server.name === name && data.disabled !== true)
   const listens = addresses.find(({ server }) => server.name === name)?.data
@@ -148,7 +141,7 @@ const decodeNames = Schema.decodeUnknownEffect(
   )
 )
 
-const startCommand = (addresses: ReadonlyArray<AddressReport>, newcomer: Newcomer): StartCommand => {
+const startCommand = (addresses: ReadonlyArray<ServerReport>, newcomer: Newcomer): StartCommand => {
   const routes = addresses.flatMap(({ data: { cluster } }) =>
     // A server that listens on all addresses doesn't say which one is its own.
     cluster.addr === undefined || /^(0\.0\.0\.0|::)$/.test(cluster.addr)

@@ -1,74 +1,11 @@
 /** Asks all NATS servers at once, through the system account, what they hold and where they listen. */
-import { Duration, Effect, Option, Schema } from "effect"
+import { Duration, Effect, type Schema } from "effect"
 
-import { Unavailable } from "../../ConsensusGroups.ts"
-import type { Connections } from "../../engine/nats/connections.ts"
-import type { NatsOptions } from "../../engine/nats/NatsOptions.ts"
-import type { Unreadable } from "../MembersDriver.ts"
-
-const Name = Schema.String.check(Schema.isMaxLength(256))
-const listOf = <S extends Schema.Top>(item: S) => Schema.optionalKey(Schema.NullOr(Schema.Array(item)))
-
-const Server = Schema.Struct({ name: Name, cluster: Schema.optionalKey(Name), tags: listOf(Name) })
-
-const Peer = Schema.Struct({
-  name: Name,
-  peer: Name,
-  current: Schema.optionalKey(Schema.Boolean),
-  offline: Schema.optionalKey(Schema.Boolean),
-  /** Nanoseconds since the leader heard from it. */
-  active: Schema.optionalKey(Schema.Finite),
-  lag: Schema.optionalKey(Schema.Finite)
-})
-
-const Stream = Schema.Struct({
-  name: Name,
-  config: Schema.Struct({
-    num_replicas: Schema.Int,
-    placement: Schema.optionalKey(Schema.NullOr(Schema.Struct({ tags: listOf(Name) })))
-  }),
-  state: Schema.Struct({ last_seq: Schema.Finite }),
-  cluster: Schema.optionalKey(
-    Schema.Struct({
-      leader: Schema.optionalKey(Name),
-      replicas: listOf(Peer),
-      /** From 2.15 on, present while the stream moves. */
-      desired: Schema.optionalKey(Schema.Unknown)
-    })
-  )
-})
-
-const JetStreamReport = Schema.Struct({
-  server: Server,
-  data: Schema.Struct({
-    disabled: Schema.optionalKey(Schema.Boolean),
-    meta_cluster: Schema.optionalKey(
-      Schema.Struct({
-        leader: Schema.optionalKey(Name),
-        peer: Schema.optionalKey(Name),
-        replicas: listOf(Peer)
-      })
-    ),
-    account_details: listOf(Schema.Struct({ id: Name, stream_detail: listOf(Stream) }))
-  })
-})
-/** One server's answer to `JSZ`. */
-export type JetStreamReport = typeof JetStreamReport.Type
-
-const AddressReport = Schema.Struct({
-  server: Server,
-  data: Schema.Struct({
-    host: Name,
-    port: Schema.Int,
-    cluster: Schema.Struct({
-      addr: Schema.optionalKey(Name),
-      cluster_port: Schema.optionalKey(Schema.Int),
-      urls: listOf(Name)
-    })
-  })
-})
-/** One server's answer to `VARZ`. */
-export type AddressReport = typeof AddressReport.Type
+import { Unavailable } from "../../../ConsensusGroups.ts"
+import type { Unreadable } from "../../../members/MembersDriver.ts"
+import type { Connections } from "../connections.ts"
+import type { NatsOptions } from "../NatsOptions.ts"
+import { decoderOf, JetStreamReport, ServerReport } from "../reports.ts"
 
 /** The local server, and how it is reached. */
 export interface Link {
@@ -95,7 +32,7 @@ export const surveyAddresses = (link: Link, names: ReadonlyArray<string>) =>
   survey(link, {
     subject: "$SYS.REQ.SERVER.PING.VARZ",
     payload: "",
-    reply: AddressReport,
+    reply: ServerReport,
     isComplete: (reports) => names.every((name) => reports.some(({ server }) => server.name === name))
   })
 
@@ -115,14 +52,15 @@ const survey = <A>(
   { connections, options }: Link,
   { isComplete, payload, reply, subject }: Survey<A>
 ): Effect.Effect<ReadonlyArray<A>, Unreadable> => {
-  const decode = Schema.decodeUnknownOption(Schema.fromJsonString(reply))
+  const decode = decoderOf(reply)
   const maxWait = Math.ceil(Duration.toMillis(options.probeTimeout))
   const timeout = Duration.sum(options.statusTimeout, options.probeTimeout)
   return connections
     .use({ address: options.url, account: "system" }, timeout, async (connection) => {
       const reports: Array<A> = []
       for await (const message of await connection.requestMany(subject, payload, { maxWait })) {
-        reports.push(...Option.toArray(decode(message.string())))
+        const report = decode(message.string())
+        if (report !== undefined) reports.push(report)
         if (isComplete(reports)) break
       }
       return reports

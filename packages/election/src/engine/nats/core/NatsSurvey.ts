@@ -1,0 +1,84 @@
+/** All that the servers of a NATS cluster answered in one inspection. */
+import type { MemberSilence } from "../../../EngineReading.ts"
+import type { ServerInfo } from "../greeting.ts"
+import type {
+  AccountReport,
+  Consumer,
+  HealthReport,
+  JetStreamReport,
+  ServerReport,
+  Stream
+} from "../reports.ts"
+
+/** What came of connecting to one client address. */
+export interface Contact {
+  readonly address: string
+  /** What the server there said about itself. A server says that before it checks a login. */
+  readonly info: ServerInfo | undefined
+  /** Why no client can use it. */
+  readonly silence: MemberSilence | undefined
+}
+
+/** A stream's consumers, or the account's streams. */
+export interface Listing<A> {
+  readonly found: ReadonlyArray<A>
+  /** Those that said nothing about themselves. */
+  readonly silent: ReadonlyArray<string>
+  /** Why a server cannot run them, by name. */
+  readonly unsupported: Readonly<Record<string, string>>
+}
+
+/** Why the account's streams were not listed. */
+export interface ListFailure {
+  readonly failure: "noMetaLeader" | "noAnswer" | "noJetStream" | "forbidden"
+  readonly detail: string
+}
+
+/** What the system account shows. */
+export interface SystemReports {
+  readonly jetStream: ReadonlyArray<JetStreamReport>
+  readonly servers: ReadonlyArray<ServerReport>
+  readonly health: ReadonlyArray<HealthReport>
+}
+
+/** What JetStream answered by way of one server. */
+export interface JetStreamAnswers {
+  readonly streams: Listing<Stream> | ListFailure
+  /** By stream. Empty with `system`, whose reports have them. */
+  readonly consumers: ReadonlyMap<string, Listing<Consumer>>
+  /** The name of the own account, and its limits, where the user may ask. */
+  readonly account: string | undefined
+  readonly limits: AccountReport | undefined
+  readonly system: SystemReports | undefined
+}
+
+/** One inspection. */
+export interface NatsSurvey extends JetStreamAnswers {
+  /** The server by way of which JetStream was asked; undefined if none answers. */
+  readonly entry: ServerInfo | undefined
+  readonly contacts: ReadonlyArray<Contact>
+  /** The address that each server had in earlier inspections, by name; undefined if that was never known. */
+  readonly remembered: ReadonlyMap<string, string | undefined>
+  /** The configured route addresses at which no server answers; asked only while a missing server has no known address. */
+  readonly deadRoutes: ReadonlyArray<Contact>
+}
+
+/** The reports of the entry's own JetStream cluster. Leaf nodes and gateways that share the system account answer too. */
+export const ownReports = (
+  reports: ReadonlyArray<JetStreamReport>,
+  { cluster, domain, server_name }: ServerInfo
+): ReadonlyArray<JetStreamReport> => {
+  const inDomain = reports.filter(({ server }) => (server.domain ?? "") === (domain ?? ""))
+  const near = inDomain.filter(({ server }) =>
+    cluster === undefined ? server.name === server_name : server.cluster === cluster
+  )
+  // The clusters of a supercluster share one meta group.
+  const leaders = new Set(near.flatMap(({ data }) => data.meta_cluster?.leader ?? []))
+  const peers = new Set(near.flatMap(({ data }) => data.meta_cluster?.replicas ?? []).map(({ name }) => name))
+  return inDomain.filter(
+    (report) =>
+      near.includes(report) ||
+      peers.has(report.server.name) ||
+      leaders.has(report.data.meta_cluster?.leader ?? "")
+  )
+}

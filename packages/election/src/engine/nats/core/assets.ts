@@ -1,0 +1,126 @@
+/** The meta group, streams and consumers of an inspection, each as its leader sees it, or else as any replica does. */
+import { lostContact } from "../../../core/natsAnswers.ts"
+import type { Cluster, Consumer, JetStreamReport, Peer, Stream } from "../reports.ts"
+import type { NatsSurvey } from "./NatsSurvey.ts"
+
+/** Something that JetStream keeps on one or several servers. */
+export interface Asset {
+  readonly kind: "group" | "stream" | "consumer"
+  /** Those of other accounts begin with the account: `ACCOUNT/ORDERS`. */
+  readonly name: string
+  /** Only if the leader itself has answered. */
+  readonly leader: string | undefined
+  /** The servers that hold it, but for the leader. */
+  readonly peers: ReadonlyArray<Peer>
+  readonly stream?: Stream
+  /** Of a stream: what each server said about its own copy. */
+  readonly copies?: ReadonlyArray<Held<Stream>>
+}
+
+/** One server's word about something that it holds. */
+export interface Held<A> {
+  readonly server: JetStreamReport["server"]
+  readonly held: A
+}
+
+/** The meta group first, if the system account shows it. */
+export const assetsOf = (survey: NatsSurvey): ReadonlyArray<Asset> => {
+  const reports = survey.system?.jetStream ?? []
+  const metas = reports.flatMap(({ data, server }) =>
+    data.meta_cluster === undefined ? [] : [{ server, held: { cluster: data.meta_cluster } }]
+  )
+  const reported = reportedAssets(reports, survey.account)
+  const isReported = new Set(reported.map(({ kind, name }) => `${kind} ${name}`))
+  return [
+    ...(metas.length === 0 ? [] : [{ kind: "group" as const, name: "meta", ...leadersView(metas) }]),
+    ...reported,
+    ...listedAssets(survey).filter(({ kind, name }) => !isReported.has(`${kind} ${name}`))
+  ]
+}
+
+/** Whether the leader has just heard from the replica. */
+export const isHeard = ({ active = 0, current = false, offline = false }: Peer): boolean =>
+  (current || active > 0) &&
+  lostContact({ isCurrent: current, isOffline: offline, silentMillis: active / 1e6 }) === undefined
+
+/** The servers that hold it. */
+export const holdersOf = ({ leader, peers }: Asset): ReadonlyArray<string> =>
+  [...(leader === undefined ? [] : [leader]), ...peers.map(({ name }) => name)].toSorted()
+
+/** A consumer that expires when it is not used is a client's own business: watchers make and replace them all the time. */
+const isDurable = ({ config }: Consumer): boolean =>
+  config?.durable_name !== undefined || (config?.inactive_threshold ?? 0) === 0
+
+/** The leader puts a sentence in place of a name that it has forgotten. */
+const named = (one: Peer): Peer =>
+  one.peer !== undefined && one.name.includes(one.peer) ? { ...one, name: one.peer } : one
+
+const peersOf = (cluster: Cluster | null | undefined): ReadonlyArray<Peer> =>
+  (cluster?.replicas ?? []).map(named)
+
+const listedAssets = ({ consumers, entry, streams }: NatsSurvey): ReadonlyArray<Asset> => {
+  const assetOf = (name: string, listed: Consumer | Stream): Asset => ({
+    name,
+    ...("state" in listed ? { kind: "stream", stream: listed } : { kind: "consumer" }),
+    // A server that is not clustered names no leader.
+    leader:
+      listed.cluster === undefined || listed.cluster === null ? entry?.server_name : listed.cluster.leader,
+    peers: peersOf(listed.cluster)
+  })
+  return [
+    ...("found" in streams ? streams.found : []).map((stream) => assetOf(stream.config.name, stream)),
+    ...[...consumers].flatMap(([stream, { found }]) =>
+      found.filter(isDurable).map((one) => assetOf(`${stream}/${one.name}`, one))
+    )
+  ]
+}
+
+const reportedAssets = (
+  reports: ReadonlyArray<JetStreamReport>,
+  account: string | undefined
+): ReadonlyArray<Asset> => {
+  const all = reports.flatMap(({ data, server }) =>
+    (data.account_details ?? []).flatMap(({ id, stream_detail }) =>
+      (stream_detail ?? []).map((held) => ({ id, server, held }))
+    )
+  )
+  const own = account ?? (all.every(({ id }) => id === all[0]?.id) ? all[0]?.id : undefined)
+  const streams = Map.groupBy(all, ({ held, id }) =>
+    id === own ? held.config.name : `${id}/${held.config.name}`
+  )
+  return [...streams].flatMap(([name, copies]) => streamWithConsumers(name, copies))
+}
+
+const streamWithConsumers = (name: string, copies: ReadonlyArray<Held<Stream>>): ReadonlyArray<Asset> => {
+  const view = leadersView(copies)
+  const stream = (copies.find(({ server }) => server.name === view.leader) ?? copies[0])?.held
+  const consumers = copies.flatMap(({ held, server }) =>
+    (held.consumer_detail ?? []).filter(isDurable).map((consumer) => ({ server, held: consumer }))
+  )
+  const consumerOf = ([consumer, held]: readonly [string, typeof consumers]): Asset => ({
+    kind: "consumer",
+    name: `${name}/${consumer}`,
+    ...leadersView(held)
+  })
+  return [
+    { kind: "stream", name, copies, ...view, ...(stream && { stream }) },
+    ...[...Map.groupBy(consumers, ({ held }) => held.name)].map(consumerOf)
+  ]
+}
+
+const leadersView = (
+  views: ReadonlyArray<Held<{ readonly cluster?: Cluster | null }>>
+): Pick<Asset, "leader" | "peers"> => {
+  const heard = ({ held }: (typeof views)[number]) => peersOf(held.cluster).filter(isHeard).length
+  // A deposed leader may not know it yet, but it hears from fewer replicas than its successor.
+  const [leading] = views
+    .filter(({ held: { cluster }, server }) => cluster === undefined || cluster?.leader === server.name)
+    .toSorted((a, b) => heard(b) - heard(a))
+  if (leading !== undefined) return { leader: leading.server.name, peers: peersOf(leading.held.cluster) }
+  const names = views.flatMap(({ held: { cluster }, server }) => [
+    server.name,
+    ...(cluster?.leader === undefined ? [] : [cluster.leader]),
+    ...peersOf(cluster).map(({ name }) => name)
+  ])
+  return { leader: undefined, peers: [...new Set(names)].map((name) => ({ name })) }
+}

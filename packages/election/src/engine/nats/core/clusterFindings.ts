@@ -1,0 +1,170 @@
+/** What is wrong with JetStream as a whole, or on one server. */
+import type { EngineMember, Finding } from "../../../EngineReading.ts"
+import type { Asset } from "./assets.ts"
+import type { ListFailure, Listing, NatsSurvey } from "./NatsSurvey.ts"
+import { graceMillis, subjectOf } from "./streamFindings.ts"
+
+/** JetStream drops all waiting API requests once 10,000 wait. */
+const pendingMax = 5000
+
+/** The findings about the servers and the API. */
+export const clusterFindings = (
+  survey: NatsSurvey,
+  members: ReadonlyArray<EngineMember>,
+  assets: ReadonlyArray<Asset>
+): ReadonlyArray<Finding> => [
+  ...("failure" in survey.streams ? apiFindings(survey.streams, members, assets) : []),
+  ...silentAssets(survey, assets),
+  ...withoutJetStream(survey, members).map((name): Finding => ({
+    code: "nats.jetStreamOff",
+    level: "problem",
+    members: [name],
+    summary: `${name} runs with JetStream turned off, so it holds no copies`,
+    remedy:
+      "its log says why: a server turns it off when its disk is full or cannot be written, or when it was removed"
+  })),
+  ...duplicateNames(survey),
+  ...backlog(survey),
+  ...healthErrors(survey)
+]
+
+/** The members that run, but not JetStream. */
+export const withoutJetStream = ({ contacts, system }: NatsSurvey, members: ReadonlyArray<EngineMember>) =>
+  members
+    .filter(({ name, silence }) => {
+      const report = system?.jetStream.find(({ server }) => server.name === name)
+      const info = contacts.find((contact) => contact.info?.server_name === name)?.info
+      return (
+        silence === undefined &&
+        (report ? report.data.disabled === true : info !== undefined && info.jetstream !== true)
+      )
+    })
+    .map(({ name }) => name)
+
+const apiFindings = (
+  { detail, failure }: ListFailure,
+  members: ReadonlyArray<EngineMember>,
+  assets: ReadonlyArray<Asset>
+): ReadonlyArray<Finding> => {
+  const meta = assets.find(({ kind }) => kind === "group")
+  const about = { level: "outage", members: [] } as const
+  // The diagnosis of the group `meta` says more.
+  if (meta !== undefined && meta.leader === undefined) return []
+  if (failure === "noMetaLeader")
+    return [
+      {
+        ...about,
+        code: "nats.noMetaLeader",
+        summary: "JetStream has no meta leader, so no stream or consumer can be listed or created",
+        remedy: "it elects one once a majority of the servers run and reach each other"
+      }
+    ]
+  if (failure === "noJetStream")
+    return [
+      { ...about, code: "nats.noJetStream", summary: `JetStream does not serve this account (${detail})` }
+    ]
+  // Without the system account's reports, the list is all that is known of the streams.
+  const isExplained =
+    meta !== undefined &&
+    (members.some(({ silence }) => silence !== undefined) ||
+      assets.some(({ leader }) => leader === undefined))
+  return failure === "forbidden" || isExplained
+    ? []
+    : [
+        {
+          ...about,
+          code: "nats.noList",
+          summary:
+            "JetStream does not list the streams in time: the meta leader or a stream's leader does not answer"
+        }
+      ]
+}
+
+const silentAssets = (
+  { consumers, streams }: NatsSurvey,
+  assets: ReadonlyArray<Asset>
+): ReadonlyArray<Finding> => {
+  const known = new Set(assets.map(({ kind, name }) => `${kind} ${name}`))
+  const findingsOf = (kind: string, listings: ReadonlyArray<readonly [string, Listing<unknown>]>) => {
+    const unsupported = listings.flatMap(([prefix, listing]) =>
+      Object.entries(listing.unsupported).map(([name, reason]) => ({ name: prefix + name, reason }))
+    )
+    const silent = listings
+      .flatMap(([prefix, listing]) => listing.silent.map((name) => prefix + name))
+      .filter((name) => !known.has(`${kind} ${name}`))
+    const about = { level: "outage", members: [] } as const
+    return [
+      ...[...Map.groupBy(unsupported, ({ reason }) => reason)].map(([reason, same]): Finding => ({
+        level: "outage",
+        members: [],
+        code: "nats.unsupported",
+        summary: `${subjectOf(
+          kind,
+          same.map(({ name }) => name)
+        )} offline (${reason})`,
+        remedy: "upgrade the servers again"
+      })),
+      ...(silent.length === 0
+        ? []
+        : [
+            {
+              ...about,
+              code: "nats.noAnswer",
+              summary: `${subjectOf(kind, silent)} not answering, for lack of a leader that runs`
+            }
+          ])
+    ]
+  }
+  return [
+    ...findingsOf("stream", "found" in streams ? [["", streams]] : []),
+    ...findingsOf(
+      "consumer",
+      [...consumers].map(([stream, listing]) => [`${stream}/`, listing])
+    )
+  ]
+}
+
+const duplicateNames = ({ contacts }: NatsSurvey): ReadonlyArray<Finding> =>
+  [...Map.groupBy(contacts, ({ info }) => info?.server_name)].flatMap(([name, same]) =>
+    name === undefined || new Set(same.map(({ info }) => info?.server_id)).size < 2
+      ? []
+      : [
+          {
+            code: "nats.duplicateName",
+            level: "problem",
+            members: [name],
+            summary: `several servers are called ${name}: ${same.map(({ address }) => address).join(", ")}`,
+            remedy: "give each its own server_name"
+          } as const
+        ]
+  )
+
+const backlog = ({ system }: NatsSurvey): ReadonlyArray<Finding> =>
+  (system?.jetStream ?? [])
+    .filter(({ data }) => (data.meta_cluster?.pending ?? 0) > pendingMax)
+    .map(({ server: { name } }) => ({
+      code: "nats.apiBacklog",
+      level: "problem",
+      members: [name],
+      summary: `over ${pendingMax} API requests wait at ${name}, which drops them all at its limit`,
+      remedy: "find the clients that create or look up streams and consumers so often"
+    }))
+
+/** The states of the copies show these already, and with less flicker. */
+const aboutProgress = /current|catch|leader|lag|recovering/i
+const aboutStorage = /write error|could not be recovered|corrupt|permission denied|no space|read-only/i
+
+const healthErrors = ({ system }: NatsSurvey): ReadonlyArray<Finding> =>
+  (system?.health ?? []).flatMap(({ data, server: { name } }): ReadonlyArray<Finding> => {
+    const errors = (data.errors ?? []).flatMap(({ error }) => error ?? []).toSorted()
+    const broken = errors.find((error) => aboutStorage.test(error))
+    const other = errors.find((error) => !aboutProgress.test(error))
+    const about = {
+      code: "nats.unhealthy",
+      members: [name],
+      summary: `${name} fails its own health check (${broken ?? other})`
+    }
+    if (broken !== undefined)
+      return [{ ...about, level: "problem", remedy: "check its disk, and then restart it" }]
+    return other === undefined ? [] : [{ ...about, level: "note", problemAfterMillis: graceMillis }]
+  })

@@ -1,0 +1,181 @@
+/** Limits of servers, accounts and streams that refuse writes, or soon will. */
+import type { Finding } from "../../../EngineReading.ts"
+import type { AccountReport, JetStreamReport, ServerReport, Stream } from "../reports.ts"
+import type { Asset } from "./assets.ts"
+import type { NatsSurvey } from "./NatsSurvey.ts"
+import { isFull } from "./servers.ts"
+import { millisOf, perStream } from "./streamFindings.ts"
+
+/** The share of a limit from which it counts as nearly reached. */
+const nearly = 0.9
+
+/** A certificate that expires within this time should have been renewed. */
+const expiryMillis = 7 * 24 * 3600 * 1000
+
+const stores = [
+  { used: "storage", reserved: "reserved_storage", max: "max_storage", noun: "file storage", type: "file" },
+  { used: "memory", reserved: "reserved_memory", max: "max_memory", noun: "memory storage", type: "memory" }
+] as const
+
+/** The findings about limits. */
+export const limitFindings = (survey: NatsSurvey, assets: ReadonlyArray<Asset>): ReadonlyArray<Finding> => [
+  ...(survey.system?.jetStream ?? []).flatMap(serverStorage),
+  ...(survey.limits === undefined ? [] : accountLimits(survey.limits, assets)),
+  ...perStream(assets, streamLimit),
+  ...connectionLimits(survey),
+  ...(survey.system?.servers ?? []).flatMap(certificate)
+]
+
+/** Streams with `max_bytes` may fill what they have reserved for good, and still take messages. */
+const fill = (
+  used: number,
+  reserved: number,
+  max: number,
+  next: number
+): "full" | "nearlyFull" | undefined => {
+  if (max <= 0 || used <= reserved) return undefined
+  if (used + next > max) return "full"
+  return used >= nearly * max ? "nearlyFull" : undefined
+}
+
+const serverStorage = ({ data, server: { name } }: JetStreamReport): ReadonlyArray<Finding> =>
+  stores.flatMap(({ max, noun, reserved, type, used }): ReadonlyArray<Finding> => {
+    const state = fill(data[used] ?? 0, data[reserved] ?? 0, data.config?.[max] ?? 0, 1)
+    const about = { members: [name], remedy: `purge or limit streams, or raise its max_${type}_store` }
+    if (state === undefined) return []
+    return state === "full"
+      ? [
+          {
+            ...about,
+            code: "nats.serverFull",
+            level: "outage",
+            summary: `${name} has used all its ${noun}, and refuses messages`
+          }
+        ]
+      : [
+          {
+            ...about,
+            code: "nats.serverNearlyFull",
+            level: "problem",
+            summary: `${name} has used over 90 % of its ${noun}`
+          }
+        ]
+  })
+
+const meanSize = ({ state: { bytes = 0, messages = 0 } }: Stream): number =>
+  messages === 0 ? 0 : bytes / messages
+
+const accountLimits = (report: AccountReport, assets: ReadonlyArray<Asset>): ReadonlyArray<Finding> => {
+  const tiers = Object.entries(report.tiers ?? {})
+  const own = assets.flatMap(({ name, stream }) => (stream?.config.name === name ? [stream] : []))
+  return tiers.length === 0
+    ? tierLimits("", report, own)
+    : tiers.flatMap(([tier, usage]) => tierLimits(tier, usage, own))
+}
+
+const tierLimits = (
+  tier: string,
+  usage: AccountReport,
+  streams: ReadonlyArray<Stream>
+): ReadonlyArray<Finding> => {
+  const subject = tier === "" ? "the account" : `the account's tier ${tier}`
+  const finding = (code: string, level: Finding["level"], predicate: string): ReadonlyArray<Finding> => [
+    {
+      code,
+      level,
+      members: [],
+      summary: `${subject} ${predicate}`,
+      remedy: "purge or delete streams, or raise the account's limit"
+    }
+  ]
+  // A tier's limit is for each replica, and its usage counts them all.
+  const copies = Number(tier.slice(1)) || 1
+  const found = stores.flatMap(({ max, noun, reserved, type, used }) => {
+    // The server refuses the message that would pass the limit, so the limit itself is never reached.
+    const next = streams
+      .filter(({ config }) => config.storage === type)
+      .reduce((most, stream) => Math.max(most, meanSize(stream) * stream.config.num_replicas), 1)
+    const state = fill(
+      usage[used] ?? 0,
+      (usage[reserved] ?? 0) * copies,
+      (usage.limits?.[max] ?? 0) * copies,
+      next
+    )
+    if (state === "full")
+      return finding("nats.accountFull", "outage", `has used all its ${noun}, so its streams refuse messages`)
+    return state === undefined
+      ? []
+      : finding("nats.accountNearlyFull", "problem", `has used over 90 % of its ${noun}`)
+  })
+  const maxStreams = usage.limits?.max_streams ?? 0
+  return maxStreams <= 0 || (usage.streams ?? 0) < maxStreams
+    ? found
+    : [...found, ...finding("nats.streamLimit", "note", `has reached its limit of ${maxStreams} streams`)]
+}
+
+const streamLimit = (stream: Stream) => {
+  const { discard, max_bytes = -1, max_msgs = -1, sealed } = stream.config
+  const { bytes = 0, messages = 0 } = stream.state
+  if (sealed === true)
+    return {
+      code: "nats.streamSealed",
+      level: "note",
+      predicate: "sealed, so every message is refused"
+    } as const
+  if (discard !== "new") return undefined
+  const states = new Set([fill(messages, 0, max_msgs, 1), fill(bytes, 0, max_bytes, meanSize(stream))])
+  const remedy = "consume or purge messages, or raise max_msgs and max_bytes"
+  if (states.has("full"))
+    return {
+      code: "nats.streamFull",
+      level: "outage",
+      predicate: "full, and with discard: new every further message is refused",
+      remedy
+    } as const
+  return states.has("nearlyFull")
+    ? ({
+        code: "nats.streamNearlyFull",
+        level: "problem",
+        predicate: "over 90 % full, and with discard: new messages will be refused",
+        remedy
+      } as const)
+    : undefined
+}
+
+const connectionLimits = ({ contacts, system }: NatsSurvey): ReadonlyArray<Finding> => {
+  const shares = new Map([
+    ...(system?.servers ?? []).map(
+      ({ data: { connections = 0, max_connections = 0 }, server }) =>
+        [server.name, max_connections > 0 ? connections / max_connections : 0] as const
+    ),
+    ...contacts.filter(isFull).map(({ address, info }) => [info?.server_name ?? address, 1] as const)
+  ])
+  return [...shares]
+    .filter(([, share]) => share >= nearly)
+    .map(([name, share]) => ({
+      code: "nats.connectionLimit",
+      level: "problem",
+      members: [name],
+      summary:
+        share >= 1
+          ? `${name} has reached max_connections, and refuses new clients`
+          : `${name} has over 90 % of its max_connections`,
+      remedy: "find the clients that open so many, or raise the limit"
+    }))
+}
+
+/** Both times are the server's own. */
+const certificate = ({ data, server: { name, time = "" } }: ServerReport): ReadonlyArray<Finding> => {
+  const expiry = data.tls_cert_not_after ?? ""
+  if (!(millisOf(expiry) - millisOf(time) < expiryMillis)) return []
+  const summary = `the certificate of ${name} is valid only until ${expiry}`
+  return [
+    {
+      code: "nats.certificateExpires",
+      level: "problem",
+      members: [name],
+      summary,
+      remedy: "renew it, and reload the server"
+    }
+  ]
+}

@@ -1,0 +1,114 @@
+/** Turns what the servers answered into a reading. */
+import type {
+  EngineMember,
+  EngineReading,
+  ReplicaCopy,
+  ReplicaGroup,
+  Unchecked
+} from "../../../EngineReading.ts"
+import { type Asset, assetsOf, holdersOf, isHeard } from "./assets.ts"
+import { clusterFindings, withoutJetStream } from "./clusterFindings.ts"
+import { limitFindings } from "./limitFindings.ts"
+import type { NatsSurvey } from "./NatsSurvey.ts"
+import { fits } from "./placement.ts"
+import { membersOf, unnamedContacts } from "./servers.ts"
+import { streamFindings } from "./streamFindings.ts"
+
+/** Under writes, JetStream's `current` flickers: a replica is often a few entries behind. */
+const lagMax = 100
+
+/** The reading of a NATS cluster. */
+export const readingOf = (survey: NatsSurvey): EngineReading => {
+  const assets = assetsOf(survey)
+  const members = membersOf(survey, assets)
+  const off = withoutJetStream(survey, members)
+  const up = new Set(members.filter(isRunning).flatMap(({ name }) => (off.includes(name) ? [] : [name])))
+  const groups = assets.map((asset) => groupOf(survey, asset, up))
+  const isClustered = survey.entry === undefined || survey.entry.cluster !== undefined
+  return {
+    members,
+    groups: isClustered && assets[0]?.kind !== "group" ? [assumedMeta(members, up), ...groups] : groups,
+    findings: [
+      ...clusterFindings(survey, members, assets),
+      ...limitFindings(survey, assets),
+      ...streamFindings(assets)
+    ],
+    unchecked: uncheckedOf(survey, members)
+  }
+}
+
+/** A server that refuses only us runs all the same. */
+const isRunning = ({ isReachedByPeers, silence }: EngineMember): boolean =>
+  silence === undefined ||
+  isReachedByPeers === true ||
+  silence.cause === "login" ||
+  silence.cause === "certificate"
+
+const groupOf = (survey: NatsSurvey, asset: Asset, up: ReadonlySet<string>): ReplicaGroup => {
+  const { kind, leader, name, peers } = asset
+  const stateOf = (member: string): ReplicaCopy["state"] => {
+    const peer = peers.find((one) => one.name === member)
+    if (peer === undefined) return "current"
+    if (!up.has(member)) return "down"
+    // Without a leader, nobody knows how far a copy has come.
+    if (leader === undefined) return peer.offline === true ? "cutOff" : "behind"
+    if (!isHeard(peer)) return "cutOff"
+    return peer.current === true || (peer.lag ?? 0) <= lagMax ? "current" : "behind"
+  }
+  return {
+    kind,
+    name,
+    rule: "quorum",
+    leader,
+    copies: holdersOf(asset).map((member) => ({ member, canLead: true, state: stateOf(member) })),
+    candidates: candidatesOf(survey, asset, up)
+  }
+}
+
+const candidatesOf = (
+  { system }: NatsSurvey,
+  asset: Asset,
+  up: ReadonlySet<string>
+): ReadonlyArray<string> | undefined => {
+  if (asset.stream === undefined) return undefined
+  const wanted = asset.stream.config.placement?.tags ?? []
+  const holder = asset.copies?.[0]?.server
+  if (system === undefined || holder === undefined) return wanted.length === 0 ? [...up] : undefined
+  const fitting = system.jetStream.filter(({ server }) => up.has(server.name) && fits(server, holder, wanted))
+  return [...new Set([...holdersOf(asset), ...fitting.map(({ server }) => server.name)])]
+}
+
+/** An ordinary account cannot see the meta group, but every server with JetStream votes in it. */
+const assumedMeta = (members: ReadonlyArray<EngineMember>, up: ReadonlySet<string>): ReplicaGroup => ({
+  kind: "group",
+  name: "meta",
+  rule: "vote",
+  copies: members.map(({ name }) => ({
+    member: name,
+    canLead: true,
+    state: up.has(name) ? "current" : "down"
+  }))
+})
+
+const uncheckedOf = (survey: NatsSurvey, members: ReadonlyArray<EngineMember>): ReadonlyArray<Unchecked> => {
+  const { entry, limits, streams, system } = survey
+  if (entry === undefined) return []
+  const unreached = unnamedContacts(survey, members).map(({ address }) => address)
+  const isListed = "found" in streams
+  const candidates = [
+    system === undefined && {
+      what: "the servers' storage, health and zones, other accounts, and dead servers that hold none of this account's streams",
+      needs: "the system account, with $SYS.REQ.SERVER.PING.{JSZ,VARZ,HEALTHZ}"
+    },
+    !isListed && {
+      what: system === undefined ? "the streams" : "streams whose servers are all down",
+      needs: streams.failure === "forbidden" ? "$JS.API.{STREAM,CONSUMER}.LIST" : "an answer from JetStream"
+    },
+    isListed && limits === undefined && { what: "the account's limits", needs: "$JS.API.INFO" },
+    unreached.length > 0 && {
+      what: `whether clients can connect at ${unreached.join(", ")}`,
+      needs: "a network from which these advertised addresses answer"
+    }
+  ]
+  return candidates.filter((candidate) => candidate !== false)
+}

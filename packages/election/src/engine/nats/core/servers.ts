@@ -1,0 +1,113 @@
+/** The servers of an inspection, and why some of them are silent. */
+import type { EngineMember, MemberSilence } from "../../../EngineReading.ts"
+import { type Asset, holdersOf, isHeard } from "./assets.ts"
+import type { Contact, NatsSurvey } from "./NatsSurvey.ts"
+
+/** A server at its limit of connections runs, and has a finding of its own. */
+export const isFull = ({ silence }: Contact): boolean => /maximum connections/i.test(silence?.detail ?? "")
+
+/** The servers that run JetStream, or should, sorted by name. */
+export const membersOf = (survey: NatsSurvey, assets: ReadonlyArray<Asset>): ReadonlyArray<EngineMember> => {
+  const heard = heardFrom(survey, assets)
+  const members = namesOf(survey, assets).map((name) => memberOf(survey, name, heard.has(name)))
+  return withUnnamed(survey, members).toSorted((a, b) => (a.name < b.name ? -1 : 1))
+}
+
+/** The servers that have answered by way of the cluster, or that a leader has just heard from. */
+const heardFrom = ({ system }: NatsSurvey, assets: ReadonlyArray<Asset>): ReadonlySet<string> =>
+  new Set([
+    ...(system?.jetStream ?? []).map(({ server }) => server.name),
+    ...assets.flatMap(({ leader, peers }) =>
+      leader === undefined ? [] : [leader, ...peers.filter(isHeard).map(({ name }) => name)]
+    )
+  ])
+
+const namesOf = (
+  { contacts, entry, remembered }: NatsSurvey,
+  assets: ReadonlyArray<Asset>
+): ReadonlyArray<string> => {
+  const meta = assets.find(({ kind }) => kind === "group")
+  // The meta leader knows who belongs, and who was removed.
+  if (meta?.leader !== undefined) return holdersOf(meta)
+  const running = contacts.flatMap(({ info }) =>
+    info?.jetstream === true && info.cluster === (entry ?? info).cluster ? [info.server_name] : []
+  )
+  return [...new Set([...assets.flatMap(holdersOf), ...running, ...remembered.keys()])]
+}
+
+const memberOf = (survey: NatsSurvey, name: string, isHeardFrom: boolean): EngineMember => {
+  const { contacts, remembered, system } = survey
+  const own = contacts.filter(({ info }) => info?.server_name === name)
+  const contact =
+    own.find(({ silence }) => silence === undefined) ??
+    own[0] ??
+    contacts.find(({ address }) => address === remembered.get(name))
+  const server = system?.jetStream.find((report) => report.server.name === name)?.server
+  const silence = silenceAt(survey, name, contact, isHeardFrom)
+  return {
+    name,
+    address: contact?.address,
+    host: contact === undefined ? listeningHost(survey, name) : undefined,
+    zone: zoneOf(server?.tags ?? []),
+    version: server?.ver ?? own[0]?.info?.version,
+    ...(silence && { silence, isReachedByPeers: isHeardFrom })
+  }
+}
+
+const silenceAt = (
+  { entry }: NatsSurvey,
+  name: string,
+  contact: Contact | undefined,
+  isHeardFrom: boolean
+): MemberSilence | undefined => {
+  if (contact === undefined)
+    return isHeardFrom ? undefined : { cause: "unknown", detail: "the other servers do not hear from it" }
+  const { info, silence } = contact
+  if (info !== undefined && entry !== undefined && info.cluster !== entry.cluster && !isHeardFrom)
+    return {
+      cause: "otherCluster",
+      detail: `its cluster is ${info.cluster ?? "not set"}, not ${entry.cluster}`
+    }
+  if (info !== undefined && info.server_name !== name)
+    return isHeardFrom ? undefined : { cause: "staleAddress", detail: `${info.server_name} answers there` }
+  return isFull(contact) ? undefined : silence
+}
+
+/**
+ * A server that hangs does not say its name, and one that is dead is no longer advertised. An address at which nothing answers belongs to the
+ * server that is missing, if there is only one of each. With several, they share the cause if they agree on it.
+ */
+const withUnnamed = (
+  survey: NatsSurvey,
+  members: ReadonlyArray<EngineMember>
+): ReadonlyArray<EngineMember> => {
+  const missing = members.filter(({ address, silence }) => address === undefined && silence !== undefined)
+  const unnamed = unnamedContacts(survey, members)
+  const dead = unnamed.length > 0 ? unnamed : survey.deadRoutes
+  const [first] = dead
+  if (first?.silence === undefined || dead.length !== missing.length) return members
+  if (dead.some(({ silence }) => silence?.cause !== first.silence?.cause)) return members
+  const host = URL.parse(`tcp://${first.address.replace(/^\w+:\/\//, "")}`)?.hostname
+  const place = dead.length > 1 ? {} : unnamed.length > 0 ? { address: first.address } : { host }
+  return members.map((member) =>
+    missing.includes(member) ? { ...member, ...place, silence: first.silence } : member
+  )
+}
+
+/** The advertised addresses at which nothing answers, and that belong to no known server. */
+export const unnamedContacts = (
+  { contacts }: NatsSurvey,
+  members: ReadonlyArray<EngineMember>
+): ReadonlyArray<Contact> =>
+  contacts.filter(
+    ({ address, info }) => info === undefined && !members.some((member) => member.address === address)
+  )
+
+const listeningHost = ({ system }: NatsSurvey, name: string): string | undefined => {
+  const host = system?.servers.find(({ server }) => server.name === name)?.data.host
+  return host === "0.0.0.0" || host === "::" ? undefined : host
+}
+
+/** NATS has no zones of its own; its manual uses the tag `az:NAME`. */
+const zoneOf = (tags: ReadonlyArray<string>): string | undefined =>
+  tags.map((tag) => /^(?:az|zone):(.+)$/i.exec(tag)?.[1]).find((zone) => zone !== undefined)

@@ -1,0 +1,120 @@
+/** What is wrong with single streams, apart from their limits and from what the state of their copies shows. */
+import type { Finding } from "../../../EngineReading.ts"
+import type { Stream } from "../reports.ts"
+import { type Asset, holdersOf, isHeard } from "./assets.ts"
+
+/** What is wrong with one stream: `predicate` follows "stream ORDERS is" and "streams A and B are". */
+export interface StreamFault extends Omit<Finding, "members" | "summary"> {
+  readonly predicate: string
+  readonly members?: ReadonlyArray<string>
+}
+
+/** A state that passes by itself has passed within this time. */
+export const graceMillis = 30_000
+
+/** A copy has had time to store a message of this age. */
+const settledMillis = 10_000
+
+/** The findings about streams. */
+export const streamFindings = (assets: ReadonlyArray<Asset>): ReadonlyArray<Finding> =>
+  [tooFewReplicas, lostMessages, brokenSource, differingCopy].flatMap((rule) => perStream(assets, rule))
+
+/** Applies a rule to each stream that has a leader, and gives streams with the same fault one finding. */
+export const perStream = (
+  assets: ReadonlyArray<Asset>,
+  rule: (stream: Stream, asset: Asset) => StreamFault | undefined
+): ReadonlyArray<Finding> => {
+  const found = assets.flatMap((asset) => {
+    const fault =
+      asset.stream === undefined || asset.leader === undefined ? undefined : rule(asset.stream, asset)
+    return fault === undefined ? [] : [{ fault, name: asset.name }]
+  })
+  return [...Map.groupBy(found, ({ fault }) => fault.predicate).values()].flatMap(([first, ...others]) => {
+    if (first === undefined) return []
+    const { predicate, ...finding } = first.fault
+    const names = [first, ...others].map(({ name }) => name)
+    return [{ members: [], ...finding, summary: `${subjectOf("stream", names)} ${predicate}` }]
+  })
+}
+
+/** Such as "stream A is", or "streams A, B, C and 12 more are". */
+export const subjectOf = (kind: string, names: ReadonlyArray<string>): string => {
+  const sorted = names.toSorted()
+  if (sorted.length === 1) return `${kind} ${sorted[0]} is`
+  const last = sorted.length > 4 ? `${sorted.length - 3} more` : sorted.at(-1)
+  return `${kind}s ${sorted.slice(0, Math.min(3, sorted.length - 1)).join(", ")} and ${last} are`
+}
+
+/** A time that a server wrote, in ms; NaN if it is none. */
+// oxlint-disable-next-line no-restricted-globals -- It parses a text, and reads no clock.
+export const millisOf = (time: string): number => Date.parse(time)
+
+const tooFewReplicas = ({ cluster, config }: Stream, asset: Asset): StreamFault | undefined =>
+  holdersOf(asset).length >= config.num_replicas || cluster?.desired !== undefined
+    ? undefined
+    : {
+        code: "nats.tooFewReplicas",
+        level: "problem",
+        predicate: `on fewer than the configured ${config.num_replicas} servers`,
+        remedy: "add a server that fits the placement, or lower the number of replicas"
+      }
+
+const lostMessages = ({ state }: Stream, { copies = [], leader = "" }: Asset): StreamFault | undefined => {
+  const members = [
+    { name: leader, state },
+    ...copies.map(({ held, server }) => ({ name: server.name, state: held.state }))
+  ]
+    .filter((copy) => (copy.state.lost?.msgs ?? []).length > 0)
+    .map(({ name }) => name)
+  const [name] = members
+  return name === undefined
+    ? undefined
+    : {
+        code: "nats.lostMessages",
+        level: "problem",
+        members: [name],
+        predicate: `missing messages on ${name}, which found its files damaged`,
+        remedy: "check that disk; nats stream info lists the lost messages"
+      }
+}
+
+const brokenSource = ({ mirror, sources }: Stream): StreamFault | undefined => {
+  const broken = [mirror, ...(sources ?? [])]
+    .flatMap((source) => source ?? [])
+    .find(({ active = 0, error }) => error !== undefined || active < 0 || active > graceMillis * 1e6)
+  if (broken === undefined) return undefined
+  const isNew = broken.error === undefined && (broken.active ?? 0) < 0
+  return {
+    code: "nats.sourceBroken",
+    ...(isNew ? { level: "note", problemAfterMillis: graceMillis } : { level: "problem" }),
+    predicate: `not receiving from ${broken.name}${broken.error?.description === undefined ? "" : ` (${broken.error.description})`}`,
+    remedy: "check that this stream exists, and can be reached"
+  }
+}
+
+/** Raft calls such a copy current, and readers that it serves see other data. */
+const differingCopy = ({ state }: Stream, { copies = [], leader, peers }: Asset): StreamFault | undefined => {
+  const now = copies.find(({ server }) => server.name === leader)?.server.time ?? ""
+  if (!(millisOf(now) - millisOf(state.last_ts ?? "") > settledMillis) || state.last_seq === 0)
+    return undefined
+  const current = new Set(
+    peers.filter((peer) => peer.current === true && isHeard(peer)).map(({ name }) => name)
+  )
+  const other = copies.find(
+    ({ held, server }) =>
+      current.has(server.name) &&
+      (held.state.last_seq < state.last_seq || held.state.messages !== state.messages)
+  )
+  if (other === undefined) return undefined
+  return {
+    code: "nats.copiesDiffer",
+    // Consumers and expiry remove messages from the copies at slightly different times.
+    ...(other.held.state.last_seq < state.last_seq
+      ? { level: "problem" }
+      : { level: "note", problemAfterMillis: graceMillis }),
+    members: [other.server.name],
+    predicate: `not the same on ${other.server.name} as on the leader`,
+    remedy:
+      "if this persists, find out which copy is right, and replace the other with nats stream cluster peer-remove"
+  }
+}

@@ -1,0 +1,224 @@
+/** Asks JetStream, by way of one server, for all that the login may see. No call fails: what is missing is part of the answer. */
+import { Duration, Effect, Result } from "effect"
+
+import { isAssetName, type NatsRequest } from "../../../core/natsGroups.ts"
+import type { NatsSilence } from "../connections.ts"
+import {
+  type JetStreamAnswers,
+  type ListFailure,
+  type Listing,
+  ownReports,
+  type SystemReports
+} from "../core/NatsSurvey.ts"
+import type { Driver } from "../driver.ts"
+import type { ServerInfo } from "../greeting.ts"
+import {
+  AccountReport,
+  decoderOf,
+  HealthReport,
+  JetStreamReport,
+  ListPage,
+  ServerReport,
+  Stream
+} from "../reports.ts"
+
+/** The server to ask, and until when. */
+export interface Inquiry {
+  readonly driver: Driver
+  readonly address: string
+  readonly server: ServerInfo
+  /** The time that is left. */
+  readonly left: Effect.Effect<Duration.Duration>
+  /** Gives undefined for a request that has no answer. One that was forbidden is not sent again for a while, since the server logs each. */
+  readonly optional: <A>(kind: string, request: Effect.Effect<A, NatsSilence>) => Effect.Effect<A | undefined>
+}
+
+/** JetStream's own page size. */
+const pageSize = 256
+/** A page with a silent stream takes 4 s, so several are asked for at once. */
+const pagesAtOnce = 4
+const concurrency = 64
+/** A server that runs answers a report sooner. */
+const reportTimeout = Duration.seconds(2)
+
+const decodePage = decoderOf(ListPage)
+const decodeStream = decoderOf(Stream)
+const decodeAccount = decoderOf(AccountReport)
+const decodeJetStream = decoderOf(JetStreamReport)
+const decodeServer = decoderOf(ServerReport)
+const decodeHealth = decoderOf(HealthReport)
+
+/** `streamCount` is how many streams the last listing had. */
+export const askJetStream = Effect.fnUntraced(function* (
+  inquiry: Inquiry,
+  streamCount: number | undefined
+): Effect.fn.Return<JetStreamAnswers> {
+  const { driver, optional, server } = inquiry
+  const [streams, system, limits, account] = yield* Effect.all(
+    [
+      listStreams(inquiry, streamCount === undefined ? pagesAtOnce : Math.ceil((streamCount + 1) / pageSize)),
+      driver.options.system === undefined ? Effect.undefined : askServers(inquiry),
+      optional("INFO", ask(inquiry, { _tag: "Account" })),
+      driver.options.system === undefined || server.remote_account !== undefined
+        ? Effect.succeed(server.remote_account)
+        : Effect.flatMap(inquiry.left, (duration) =>
+            Effect.timeoutOrElse(driver.account, { duration, orElse: () => Effect.undefined })
+          )
+    ],
+    { concurrency: "unbounded" }
+  )
+  const consumed = system === undefined && driver.options.consumers && "found" in streams ? streams.found : []
+  return {
+    streams,
+    consumers: yield* listConsumers(inquiry, consumed),
+    system,
+    account,
+    limits: limits === undefined ? undefined : decodeAccount(limits)
+  }
+})
+
+const ask = ({ address, driver, left }: Inquiry, request: NatsRequest, timeoutMax = Duration.infinity) =>
+  Effect.flatMap(left, (timeout) => driver.client.ask(request, Duration.min(timeout, timeoutMax), address))
+
+const readPages = Effect.fnUntraced(function* (
+  inquiry: Inquiry,
+  request: (offset: number) => NatsRequest,
+  firstCount: number
+) {
+  const read = (from: number, to: number) =>
+    Effect.forEach(
+      Array.from({ length: Math.max(0, to - from) }, (_, index) => (from + index) * pageSize),
+      (offset) => readPage(inquiry, request(offset)),
+      { concurrency: 16 }
+    )
+  const first = yield* read(0, firstCount)
+  return [...first, ...(yield* read(firstCount, Math.ceil((first[0]?.total ?? 0) / pageSize)))]
+})
+
+const silenceFailures: Readonly<Partial<Record<NatsSilence["_tag"], ListFailure["failure"]>>> = {
+  Unauthorized: "forbidden",
+  NoResponders: "noJetStream"
+}
+const errorFailures: Readonly<Record<number, ListFailure["failure"]>> = {
+  10_008: "noMetaLeader",
+  10_039: "noJetStream",
+  10_076: "noJetStream"
+}
+
+const readPage = (inquiry: Inquiry, request: NatsRequest): Effect.Effect<ListPage, ListFailure> =>
+  ask(inquiry, request).pipe(
+    Effect.mapError((silence): ListFailure => ({
+      failure: silenceFailures[silence._tag] ?? "noAnswer",
+      detail: silence._tag === "NoResponders" ? "no server answers its API" : silence.message
+    })),
+    Effect.flatMap((text) => {
+      const page = decodePage(text)
+      if (page !== undefined && page.error === undefined) return Effect.succeed(page)
+      const failure = errorFailures[page?.error?.err_code ?? 0] ?? "noAnswer"
+      return Effect.fail({ failure, detail: page?.error?.description ?? "an answer that cannot be read" })
+    })
+  )
+
+const listingOf = <A>(
+  pages: ReadonlyArray<ListPage>,
+  found: ReadonlyArray<A>,
+  nameOf: (asset: A) => string
+): Listing<A> => {
+  const unsupported = Object.fromEntries(pages.flatMap(({ offline }) => Object.entries(offline ?? {})))
+  const described = new Set([...found.map(nameOf), ...Object.keys(unsupported)])
+  return {
+    found,
+    unsupported,
+    silent: pages.flatMap(({ missing }) => missing ?? []).filter((name) => !described.has(name))
+  }
+}
+
+const listStreams = Effect.fnUntraced(function* (
+  inquiry: Inquiry,
+  firstCount: number
+): Effect.fn.Return<Listing<Stream> | ListFailure> {
+  const listed = yield* Effect.result(
+    readPages(inquiry, (offset) => ({ _tag: "StreamList", offset }), firstCount)
+  )
+  if (Result.isFailure(listed)) return listed.failure
+  const listing = (found: ReadonlyArray<Stream>) =>
+    listingOf(listed.success, found, ({ config }) => config.name)
+  const found = listed.success.flatMap(({ streams }) => streams ?? [])
+  // While a stream has no leader, any of its replicas answers this.
+  const described = yield* Effect.forEach(
+    listing(found).silent.filter(isAssetName),
+    (stream) =>
+      ask(inquiry, { _tag: "Info", group: { _tag: "Stream", stream } }, Duration.millis(500)).pipe(
+        Effect.match({ onSuccess: (text) => decodeStream(text) ?? [], onFailure: () => [] })
+      ),
+    { concurrency }
+  )
+  return listing([...found, ...described.flat()])
+})
+
+const listConsumers = (inquiry: Inquiry, streams: ReadonlyArray<Stream>) =>
+  Effect.forEach(
+    streams.filter(
+      ({ cluster, config, state }) =>
+        (state.consumer_count ?? 0) > 0 && cluster?.leader !== undefined && isAssetName(config.name)
+    ),
+    ({ config: { name: stream } }) =>
+      readPages(inquiry, (offset) => ({ _tag: "ConsumerList", stream, offset }), 1).pipe(
+        Effect.match({
+          onSuccess: (pages) => {
+            const found = pages.flatMap(({ consumers }) => consumers ?? [])
+            return [[stream, listingOf(pages, found, ({ name }) => name)] as const]
+          },
+          onFailure: () => []
+        })
+      ),
+    { concurrency }
+  ).pipe(Effect.map((listings) => new Map(listings.flat())))
+
+const askServers = Effect.fnUntraced(function* (
+  inquiry: Inquiry
+): Effect.fn.Return<SystemReports | undefined> {
+  const all = yield* survey(inquiry, "JSZ", decodeJetStream, (reports) =>
+    haveAllAnswered(ownReports(reports, inquiry.server), inquiry.server)
+  )
+  const jetStream = ownReports(all, inquiry.server)
+  if (jetStream.length === 0) return undefined
+  const isOurs = ({ server }: HealthReport | ServerReport) =>
+    jetStream.some((own) => own.server.name === server.name && own.server.cluster === server.cluster)
+  const isComplete = (reports: ReadonlyArray<HealthReport | ServerReport>) =>
+    reports.filter(isOurs).length >= jetStream.length
+  const [servers, health] = yield* Effect.all(
+    [survey(inquiry, "VARZ", decodeServer, isComplete), survey(inquiry, "HEALTHZ", decodeHealth, isComplete)],
+    { concurrency: 2 }
+  )
+  return { jetStream, servers: servers.filter(isOurs), health: health.filter(isOurs) }
+})
+
+const haveAllAnswered = (reports: ReadonlyArray<JetStreamReport>, { cluster }: ServerInfo): boolean => {
+  const meta = reports.find(({ data, server }) => data.meta_cluster?.leader === server.name)?.data
+    .meta_cluster
+  if (meta === undefined) return cluster === undefined && reports.length > 0
+  return (meta.replicas ?? []).every(({ name }) => reports.some(({ server }) => server.name === name))
+}
+
+/** A server whose answer cannot be read counts as silent. */
+const survey = <A>(
+  { address, driver, left, optional }: Inquiry,
+  report: "HEALTHZ" | "JSZ" | "VARZ",
+  decode: (text: string) => A | undefined,
+  isEnough: (reports: ReadonlyArray<A>) => boolean
+): Effect.Effect<ReadonlyArray<A>> =>
+  Effect.flatMap(left, (timeout) => {
+    const reports: Array<A> = []
+    const add = (replies: ReadonlyArray<string>) => {
+      const decoded = decode(replies.at(-1) ?? "")
+      if (decoded !== undefined) reports.push(decoded)
+      return isEnough(reports)
+    }
+    // The client waits twice this long for a connection that is stuck.
+    const wait = Duration.min(reportTimeout, Duration.divideUnsafe(timeout, 2))
+    return Effect.as(
+      optional(report, driver.client.survey({ _tag: "Report", report }, wait, add, address)),
+      reports
+    )
+  })

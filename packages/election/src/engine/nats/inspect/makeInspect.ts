@@ -1,0 +1,224 @@
+/** Inspects a NATS cluster: connects to every server, and asks JetStream by way of one that has a meta leader. */
+import { monotonicMillis } from "@coterie/membership"
+import { Duration, Effect, Fiber, Result } from "effect"
+
+import { type ConsensusGroups, Unauthorized, Unavailable } from "../../../ConsensusGroups.ts"
+import type { EngineReading } from "../../../EngineReading.ts"
+import { silenceOf } from "../../core/silenceOf.ts"
+import { within } from "../../EngineHttp.ts"
+import { during } from "../../transferLeadership.ts"
+import type { Contact, JetStreamAnswers, NatsSurvey } from "../core/NatsSurvey.ts"
+import { readingOf } from "../core/readingOf.ts"
+import type { Driver } from "../driver.ts"
+import { greet, hostAndPort } from "../greeting.ts"
+import { askJetStream, type Inquiry } from "./askJetStream.ts"
+
+/** Addresses that one inspection tries at most. */
+const addressesMax = 1000
+/** A forbidden request is tried again after this time. */
+const forbiddenMillis = 600_000
+/** An ordinary account cannot see that a server was removed. So a silent server that holds none of its streams is forgotten after this time. */
+const forgetMillis = 900_000
+
+/** What one inspection leaves for the next. */
+interface Memory {
+  /** By name: where the server was, and when it last answered or held something. */
+  servers: ReadonlyMap<string, { readonly address: string | undefined; readonly seenAtMillis: number }>
+  streamCount: number | undefined
+  /** When each kind of request may be sent again. */
+  readonly forbiddenUntil: Map<string, number>
+}
+
+const noAnswers: JetStreamAnswers = {
+  streams: { failure: "noAnswer", detail: "no server answers" },
+  consumers: new Map(),
+  account: undefined,
+  limits: undefined,
+  system: undefined
+}
+
+/** Makes `inspect` for a driver. */
+export const makeInspect = (driver: Driver): NonNullable<ConsensusGroups["Service"]["inspect"]> => {
+  const memory: Memory = { servers: new Map(), streamCount: undefined, forbiddenUntil: new Map() }
+  return Effect.fnUntraced(
+    function* ({ timeout }: { readonly timeout: Duration.Duration }) {
+      const startMillis = yield* monotonicMillis
+      // The rest is for the rules, and for the caller.
+      const endMillis = startMillis + 0.92 * Duration.toMillis(timeout)
+      const left = Effect.map(monotonicMillis, (now) => Duration.millis(Math.max(1, endMillis - now)))
+      const survey = yield* takeSurvey(driver, memory, left)
+      const refusal = refusalOf(survey, memory)
+      if (refusal !== undefined) return yield* refusal
+      const first = readingOf(survey)
+      const isUnplaced = first.members.some(
+        ({ address, silence }) => address === undefined && silence?.cause === "unknown"
+      )
+      const reading = isUnplaced
+        ? readingOf({ ...survey, deadRoutes: yield* findDeadRoutes(survey, left) })
+        : first
+      remember(memory, survey, reading, startMillis)
+      return reading
+    },
+    during("inspect", "*")
+  )
+}
+
+/** Why there is nothing to read. */
+const refusalOf = ({ contacts: [local], entry, streams, system }: NatsSurvey, { servers }: Memory) => {
+  if (system === undefined && "failure" in streams && streams.failure === "forbidden")
+    return new Unauthorized({ detail: streams.detail })
+  if (entry !== undefined || servers.size > 0 || local?.silence === undefined) return undefined
+  return new (local.silence.cause === "login" ? Unauthorized : Unavailable)({ detail: local.silence.detail })
+}
+
+const takeSurvey = Effect.fnUntraced(function* (
+  driver: Driver,
+  memory: Memory,
+  left: Inquiry["left"]
+): Effect.fn.Return<NatsSurvey> {
+  const remembered = new Map([...memory.servers].map(([name, { address }]) => [name, address]))
+  const attempts = new Map<string, Fiber.Fiber<Contact>>()
+  const tryAll = (addresses: ReadonlyArray<string>) =>
+    Effect.forEach(addresses.flatMap(normalized), (address) =>
+      attempts.has(address) || attempts.size >= addressesMax
+        ? Effect.void
+        : Effect.map(
+            Effect.forkChild(contact(driver, address, left)),
+            (fiber) => void attempts.set(address, fiber)
+          )
+    )
+  yield* tryAll([
+    driver.options.url,
+    ...[...remembered.values()].flatMap((address) => address ?? []),
+    ...driver.options.servers
+  ])
+  const ask = (found: Pick<Inquiry, "address" | "server">) =>
+    Effect.map(
+      askJetStream({ ...found, driver, left, optional: unlessForbidden(memory) }, memory.streamCount),
+      (answers) => ({
+        ...answers,
+        entry: found.server
+      })
+    )
+  // The local server comes first, unless it hangs.
+  const firstUsable = Effect.suspend(() =>
+    Effect.result(
+      Effect.raceAll(
+        usable(attempts.values()).map((attempt, index) => Effect.delay(attempt, index === 0 ? 0 : 300))
+      )
+    )
+  )
+  let entry = yield* firstUsable
+  const greeted = Result.isSuccess(entry) ? entry.success.server : entry.failure
+  yield* tryAll(greeted?.connect_urls ?? [])
+  // A server that refuses us has still said where the others are.
+  if (Result.isFailure(entry)) entry = yield* firstUsable
+  let answers = Result.isSuccess(entry) ? yield* ask(entry.success) : { ...noAnswers, entry: undefined }
+  if (Result.isSuccess(entry) && isCutOff(answers)) {
+    const { address: tried } = entry.success
+    const others = usable([...attempts].flatMap(([address, fiber]) => (address === tried ? [] : [fiber])))
+    const served = others.map((other) =>
+      Effect.flatMap(Effect.flatMap(other, ask), (found) =>
+        isServed(found) ? Effect.succeed(found) : Effect.fail(found.entry)
+      )
+    )
+    const first = answers
+    if (served.length > 0) answers = yield* Effect.orElseSucceed(Effect.raceAll(served), () => first)
+  }
+  return { ...answers, contacts: yield* Fiber.joinAll(attempts.values()), remembered, deadRoutes: [] }
+})
+
+/** Each succeeds if its server takes requests, and otherwise fails with what the server said about itself. */
+const usable = (attempts: Iterable<Fiber.Fiber<Contact>>) =>
+  [...attempts].map((attempt) =>
+    Effect.flatMap(Fiber.join(attempt), ({ address, info, silence }) =>
+      info === undefined || silence !== undefined
+        ? Effect.fail(info)
+        : Effect.succeed({ address, server: info })
+    )
+  )
+
+const isServed = ({ streams }: JetStreamAnswers): boolean => "found" in streams
+
+/** The server that was asked may be the one that the others have lost. */
+const isCutOff = ({ streams }: JetStreamAnswers): boolean =>
+  "failure" in streams && (streams.failure === "noMetaLeader" || streams.failure === "noJetStream")
+
+/** As host:port; nothing for text that is no address. */
+const normalized = (address: string): ReadonlyArray<string> => {
+  const url = URL.parse(address.includes("://") ? address : `nats://${address}`)
+  return url === null ? [] : [`${url.hostname}:${hostAndPort(address).port}`]
+}
+
+const contact = Effect.fnUntraced(function* (
+  { client, options }: Driver,
+  address: string,
+  left: Inquiry["left"]
+): Effect.fn.Return<Contact> {
+  const timeout = Duration.min(options.probeTimeout, Duration.times(yield* left, 0.8))
+  const pinged = yield* Effect.result(within(timeout)(client.ping(address, timeout)))
+  if (Result.isSuccess(pinged)) return { address, info: pinged.success.server, silence: undefined }
+  const { failure } = pinged
+  const silence =
+    failure._tag === "Unauthorized" ? { cause: "login" as const, detail: failure.detail } : silenceOf(failure)
+  const mayGreet = !["nameNotFound", "refused", "timedOut"].includes(silence.cause)
+  const info = mayGreet
+    ? yield* Effect.orElseSucceed(within(yield* left)(greet(address)), () => undefined)
+    : undefined
+  return { address, info, silence }
+})
+
+const unlessForbidden =
+  ({ forbiddenUntil }: Memory): Inquiry["optional"] =>
+  (kind, request) =>
+    Effect.flatMap(monotonicMillis, (now) =>
+      now < (forbiddenUntil.get(kind) ?? 0)
+        ? Effect.undefined
+        : request.pipe(
+            Effect.tapErrorTag("Unauthorized", ({ detail }) =>
+              Effect.sync(() => /permission/i.test(detail) && forbiddenUntil.set(kind, now + forbiddenMillis))
+            ),
+            Effect.orElseSucceed(() => undefined)
+          )
+    )
+
+/** The others stop advertising a dead server at once, but keep the route to it that their configuration names. */
+const findDeadRoutes = Effect.fnUntraced(function* ({ system }: NatsSurvey, left: Inquiry["left"]) {
+  const routes = new Set(
+    (system?.servers ?? []).flatMap(({ data }) => data.cluster.urls ?? []).flatMap(normalized)
+  )
+  const timeout = Duration.min(Duration.seconds(1), yield* left)
+  const found = yield* Effect.forEach(
+    [...routes].slice(0, addressesMax),
+    (address) =>
+      Effect.match(within(timeout)(greet(address)), {
+        onSuccess: () => [],
+        onFailure: (failure): ReadonlyArray<Contact> =>
+          failure._tag === "ProtocolViolation"
+            ? []
+            : [{ address, info: undefined, silence: silenceOf(failure) }]
+      }),
+    { concurrency: "unbounded" }
+  )
+  return found.flat()
+})
+
+const remember = (
+  memory: Memory,
+  { streams }: NatsSurvey,
+  { groups, members }: EngineReading,
+  nowMillis: number
+): void => {
+  const holders = new Set(
+    groups.flatMap(({ copies, rule }) => (rule === "vote" ? [] : copies.map(({ member }) => member)))
+  )
+  const servers = members.map(({ address, name, silence }) => {
+    const isSeen = silence === undefined || holders.has(name) || !("found" in streams)
+    return [
+      name,
+      { address, seenAtMillis: isSeen ? nowMillis : (memory.servers.get(name)?.seenAtMillis ?? nowMillis) }
+    ] as const
+  })
+  memory.servers = new Map(servers.filter(([, { seenAtMillis }]) => nowMillis - seenAtMillis < forgetMillis))
+  if ("found" in streams) memory.streamCount = streams.found.length + streams.silent.length
+}

@@ -1,0 +1,170 @@
+/** What NATS servers report about their streams, consumers, limits and health. A field that older servers lack is optional. */
+import { Option, Schema } from "effect"
+
+const Text = Schema.String
+const optional = Schema.optionalKey
+const listOf = <S extends Schema.Top>(item: S) => optional(Schema.NullOr(Schema.Array(item)))
+
+const ApiError = Schema.Struct({
+  code: Schema.Int,
+  err_code: optional(Schema.Int),
+  description: optional(Text)
+})
+
+const Peer = Schema.Struct({
+  name: Text,
+  peer: optional(Text),
+  current: optional(Schema.Boolean),
+  offline: optional(Schema.Boolean),
+  /** Nanoseconds since the leader heard from it; 0 if it never did. */
+  active: optional(Schema.Finite),
+  lag: optional(Schema.Finite)
+})
+/** A replica as its leader sees it. */
+export type Peer = typeof Peer.Type
+
+const Cluster = Schema.Struct({
+  leader: optional(Text),
+  replicas: listOf(Peer),
+  /** From 2.15 on, present while the stream moves. */
+  desired: optional(Schema.Unknown)
+})
+/** The replicas of a stream or consumer. */
+export type Cluster = typeof Cluster.Type
+
+/** `active` is in nanoseconds, and -1 before the first contact. */
+const Source = Schema.Struct({ name: Text, active: optional(Schema.Finite), error: optional(ApiError) })
+
+const Consumer = Schema.Struct({
+  name: Text,
+  config: optional(
+    Schema.Struct({ durable_name: optional(Text), inactive_threshold: optional(Schema.Finite) })
+  ),
+  cluster: optional(Schema.NullOr(Cluster))
+})
+/** A consumer, in a list or in a server's report. */
+export type Consumer = typeof Consumer.Type
+
+/** A stream, in a list, in a server's report, or as the answer to `STREAM.INFO`. */
+export const Stream = Schema.Struct({
+  config: Schema.Struct({
+    name: Text,
+    num_replicas: Schema.Int,
+    storage: optional(Text),
+    discard: optional(Text),
+    max_msgs: optional(Schema.Finite),
+    max_bytes: optional(Schema.Finite),
+    sealed: optional(Schema.Boolean),
+    placement: optional(Schema.NullOr(Schema.Struct({ tags: listOf(Text) })))
+  }),
+  state: Schema.Struct({
+    last_seq: Schema.Finite,
+    last_ts: optional(Text),
+    messages: optional(Schema.Finite),
+    bytes: optional(Schema.Finite),
+    consumer_count: optional(Schema.Int),
+    lost: optional(Schema.NullOr(Schema.Struct({ msgs: listOf(Schema.Finite) })))
+  }),
+  cluster: optional(Schema.NullOr(Cluster)),
+  mirror: optional(Schema.NullOr(Source)),
+  sources: listOf(Schema.NullOr(Source)),
+  consumer_detail: listOf(Consumer)
+})
+/** A stream, in a list or in a server's report. */
+export type Stream = typeof Stream.Type
+
+const page = {
+  error: optional(ApiError),
+  total: optional(Schema.Int),
+  /** Names of those that did not answer in time, or whose servers are all offline. */
+  missing: listOf(Text),
+  /** Why a server cannot run them, by name. */
+  offline: optional(Schema.NullOr(Schema.Record(Text, Text)))
+}
+
+/** A page of `STREAM.LIST` or `CONSUMER.LIST`. */
+export const ListPage = Schema.Struct({ ...page, streams: listOf(Stream), consumers: listOf(Consumer) })
+/** A page of `STREAM.LIST` or `CONSUMER.LIST`. */
+export type ListPage = typeof ListPage.Type
+
+const usage = {
+  memory: optional(Schema.Finite),
+  storage: optional(Schema.Finite),
+  reserved_memory: optional(Schema.Finite),
+  reserved_storage: optional(Schema.Finite)
+}
+const byteLimits = { max_memory: optional(Schema.Finite), max_storage: optional(Schema.Finite) }
+
+const tier = {
+  ...usage,
+  streams: optional(Schema.Finite),
+  limits: optional(Schema.Struct({ ...byteLimits, max_streams: optional(Schema.Finite) }))
+}
+
+/** The answer to `$JS.API.INFO`. Tiers are named by their number of replicas: R1, R3. */
+export const AccountReport = Schema.Struct({
+  ...tier,
+  tiers: optional(Schema.NullOr(Schema.Record(Text, Schema.Struct(tier))))
+})
+/** The answer to `$JS.API.INFO`. */
+export type AccountReport = typeof AccountReport.Type
+
+const Server = Schema.Struct({
+  name: Text,
+  ver: optional(Text),
+  cluster: optional(Text),
+  domain: optional(Text),
+  tags: listOf(Text),
+  time: optional(Text)
+})
+
+/** One server's answer to `JSZ`. */
+export const JetStreamReport = Schema.Struct({
+  server: Server,
+  data: Schema.Struct({
+    ...usage,
+    disabled: optional(Schema.Boolean),
+    config: optional(Schema.Struct(byteLimits)),
+    meta_cluster: optional(
+      Schema.Struct({
+        ...Cluster.fields,
+        peer: optional(Text),
+        cluster_size: optional(Schema.Int),
+        pending: optional(Schema.Finite)
+      })
+    ),
+    account_details: listOf(Schema.Struct({ id: Text, stream_detail: listOf(Stream) }))
+  })
+})
+/** One server's answer to `JSZ`. */
+export type JetStreamReport = typeof JetStreamReport.Type
+
+/** One server's answer to `VARZ`. */
+export const ServerReport = Schema.Struct({
+  server: Server,
+  data: Schema.Struct({
+    host: Text,
+    port: Schema.Int,
+    connections: optional(Schema.Finite),
+    max_connections: optional(Schema.Finite),
+    /** From 2.12 on. */
+    tls_cert_not_after: optional(Text),
+    cluster: Schema.Struct({ addr: optional(Text), cluster_port: optional(Schema.Int), urls: listOf(Text) })
+  })
+})
+/** One server's answer to `VARZ`. */
+export type ServerReport = typeof ServerReport.Type
+
+/** One server's answer to `HEALTHZ`. */
+export const HealthReport = Schema.Struct({
+  server: Server,
+  data: Schema.Struct({ errors: listOf(Schema.Struct({ error: optional(Text) })) })
+})
+/** One server's answer to `HEALTHZ`. */
+export type HealthReport = typeof HealthReport.Type
+
+/** Reads an answer; undefined if it has another form. */
+export const decoderOf = <A>(schema: Schema.Codec<A, unknown>): ((text: string) => A | undefined) => {
+  const decode = Schema.decodeUnknownOption(Schema.fromJsonString(schema))
+  return (text) => Option.getOrUndefined(decode(text))
+}
