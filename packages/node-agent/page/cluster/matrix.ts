@@ -7,6 +7,8 @@ export interface Place {
   readonly place: string
   readonly name: string
   readonly zone: string | undefined
+  /** Its node does not answer, so its round trips are from before that. */
+  readonly isDown: boolean
 }
 
 /** A row or a column: one place, or several. */
@@ -31,6 +33,9 @@ export const bandsOf = (places: ReadonlyArray<Place>): ReadonlyArray<Band> => {
     places: run
   }))
 }
+
+/** Whether all round trips of the band are old. */
+export const isOld = ({ places }: Band): boolean => places.every(({ isDown }) => isDown)
 
 /** The links from one band to another. A link that only its other end measured counts too. */
 export const linksBetween = (links: ReadonlyArray<RttLink>) => {

@@ -2,10 +2,23 @@
 import { useMemo, useState } from "preact/hooks"
 
 import type { RttLink, RttReport } from "../../src/features/locality/responses.ts"
-import { type Band, bandsOf, linksBetween, medianOf, type Place } from "../cluster/matrix.ts"
+import { type Band, bandsOf, isOld, linksBetween, medianOf, type Place } from "../cluster/matrix.ts"
 import { nameOf } from "../cluster/placement.ts"
 import { type Status, useMembers, useStore } from "../cluster/readings.ts"
-import { Bar, byName, Card, counted, Empty, largest, millis, Name, Table, useReading, whole } from "../kit.ts"
+import {
+  Badge,
+  Bar,
+  byName,
+  Card,
+  counted,
+  Empty,
+  largest,
+  millis,
+  Name,
+  Table,
+  useReading,
+  whole
+} from "../kit.ts"
 
 /** The matrix where the agents measure one, and the round trips of this agent's own probes. */
 export const Network = ({ status }: { readonly status: Status }) => (
@@ -26,12 +39,16 @@ const Matrix = () => {
   const reading = useReading<RttReport>("v1/rtt", 5000)
   const replicas = useStore().data?.groups.flatMap((group) => group.replicas)
   const names = new Map(replicas?.map((replica) => [replica.address || replica.id, nameOf(replica)]))
+  const down = new Set(
+    replicas?.flatMap(({ address, answers, id }) => (answers === false ? [address || id] : []))
+  )
   const [zooms, setZooms] = useState<ReadonlyArray<Zoom>>([])
   const links = reading.data?.links
   const between = useMemo(() => linksBetween(links ?? []), [links])
   const places = (reading.data?.places ?? []).map(({ place, replicas: there, zone }): Place => ({
     place,
     zone,
+    isDown: down.has(place),
     name: names.get(place) ?? there[0] ?? place
   }))
   const zoom = zooms.at(-1)
@@ -95,6 +112,7 @@ const Grid = ({ between, columns, open, rows }: GridProps) => (
           <tr key={row.places[0]?.place}>
             <th scope="row">
               <Name>{row.label}</Name>
+              {isOld(row) && <Badge tone="bad">down: old values</Badge>}
               <small>
                 <Name>
                   {row.places.length > 1 ? counted(row.places.length, "place") : (row.places[0]?.zone ?? "")}
@@ -149,7 +167,7 @@ const Cell = ({
     .filter(Boolean)
     .join(", ")
   return (
-    <td class={heatOf(p50Ms)} title={details}>
+    <td class={zoom.some(isOld) ? "is-old" : heatOf(p50Ms)} title={details}>
       {row.places.length + column.places.length > 2 ? (
         <button onClick={() => open(zoom)}>{text}</button>
       ) : (

@@ -150,12 +150,40 @@ const Lanes = ({ changes, events, uptimeMs }: LanesProps) => {
           { title: "Who", cell: ({ name }) => <Name>{name}</Name> },
           {
             title: `The last ${duration(spanMs)}, until now`,
+            below: <Axis fromMs={nowMs - spanMs} toMs={nowMs} />,
             kind: "wide",
             cell: (lane) => <Strip lane={lane} fromMs={nowMs - spanMs} toMs={nowMs} />
           }
         ]}
       />
     </Card>
+  )
+}
+
+/** Seconds between two marks of the axis: the first that gives at most five marks. */
+const axisSteps = [15, 30, 60, 300, 900, 1800, 3600, 3 * 3600, 6 * 3600]
+
+/** Round times of day, in the browser's time zone. */
+const Axis = ({ fromMs, toMs }: { readonly fromMs: number; readonly toMs: number }) => {
+  const stepMs = 1000 * (axisSteps.find((step) => 5000 * step >= toMs - fromMs) ?? 6 * 3600)
+  const offsetMs = 60_000 * new Date(toMs).getTimezoneOffset()
+  const firstMs = Math.ceil((fromMs - offsetMs) / stepMs) * stepMs + offsetMs
+  const marks = Array.from(
+    { length: Math.floor((toMs - firstMs) / stepMs) + 1 },
+    (_, index) => firstMs + index * stepMs
+  )
+  const format = new Intl.DateTimeFormat(undefined, {
+    timeStyle: stepMs < 60_000 ? "medium" : "short",
+    hourCycle: "h23"
+  })
+  return (
+    <span class="axis">
+      {marks.map((atMs) => (
+        <time key={atMs} style={{ left: `${(100 * (atMs - fromMs)) / (toMs - fromMs)}%` }}>
+          {format.format(atMs)}
+        </time>
+      ))}
+    </span>
   )
 }
 

@@ -11,6 +11,8 @@ export interface Column<Row> {
   readonly cell: (row: Row) => ComponentChildren
   /** `wide` takes the spare room, `number` aligns right, `buttons` hides the title, and `minor` is left out on a phone. */
   readonly kind?: "wide" | "wide minor" | "number" | "number minor" | "buttons" | "minor"
+  /** Shown under the title, such as a scale. */
+  readonly below?: ComponentChildren
   /** False leaves the column out. */
   readonly when?: boolean
 }
@@ -82,9 +84,10 @@ const Rows = <Row,>({ columns, keyOf, of, rows }: TableProps<Row>) => (
     <table>
       <thead>
         <tr>
-          {columns.map(({ kind, title }) => (
+          {columns.map(({ below, kind, title }) => (
             <th key={title} scope="col" class={kind}>
               <span class={kind === "buttons" ? "unseen" : undefined}>{title}</span>
+              {below}
             </th>
           ))}
         </tr>
