@@ -1,8 +1,9 @@
 /** Whether members may stop now: only if everything stays available, and each remaining copy is caught up. */
 import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 
+import { fewOf, listed } from "../../../core/listed.ts"
 import { groupFindings } from "./groupFindings.ts"
-import { groupNames, lossOf, placeOf } from "./survival.ts"
+import { failureDomains, groupNames, lossOf, placeOf } from "./survival.ts"
 
 /** The members that an operator wants to stop. */
 export interface Selection {
@@ -20,6 +21,66 @@ export interface StopVerdict {
   /** What clients will notice although the answer is yes. */
   readonly notes: ReadonlyArray<string>
 }
+
+/** The answer for the members that a selection names. */
+export interface StopAnswer extends StopVerdict {
+  readonly members: ReadonlyArray<string>
+}
+
+/** Answers for all engines beside an agent together. `mistake` says why the selection cannot be answered. */
+export const answerStop = (
+  engines: ReadonlyArray<{ readonly name: string; readonly reading: EngineReading }>,
+  selection: Selection
+): StopAnswer | { readonly mistake: string } => {
+  const unread = engines.filter(({ reading }) => reading.members.length === 0)
+  if (unread.length > 0) {
+    const reasons = unread.map(({ name }) => `${name} cannot be read; coterie status says why`)
+    return { isOk: false, members: selection.nodes, reasons, notes: [] }
+  }
+  const all = engines.flatMap(({ reading }) => reading.members)
+  const { selected, unknown } = selectMembers(all, selection)
+  if (unknown.length > 0)
+    return { mistake: `the engine has no ${listed(unknown, "or")}; ${whatThereIs(all)}` }
+  if (selected.length === 0) return { mistake: `name a node, a host or a zone; ${whatThereIs(all)}` }
+  const verdicts = engines.flatMap(({ name, reading }) => {
+    const own = selectMembers(reading.members, selection).selected
+    const prefix = engines.length > 1 ? `${name}: ` : ""
+    const { notes, reasons } = own.length === 0 ? { notes: [], reasons: [] } : okToStop(reading, own)
+    const unchecked =
+      own.length === 0
+        ? []
+        : reading.unchecked.map(({ needs, what }) => `not checked: ${what}; that needs ${needs}`)
+    return {
+      reasons: [...reasons, ...unplaced(reading, selection)].map((reason) => prefix + reason),
+      notes: [...notes, ...unchecked].map((note) => prefix + note)
+    }
+  })
+  const reasons = verdicts.flatMap((verdict) => verdict.reasons)
+  return {
+    isOk: reasons.length === 0,
+    members: selected,
+    reasons,
+    notes: reasons.length === 0 ? verdicts.flatMap(({ notes }) => notes) : []
+  }
+}
+
+const whatThereIs = (members: ReadonlyArray<EngineMember>): string => {
+  const places = [...Map.groupBy(failureDomains({ members }), ({ kind }) => kind)].map(
+    ([kind, domains]) => `${kind}s: ${fewOf(domains.map(({ name }) => name))}`
+  )
+  return [`nodes: ${fewOf(members.map(({ name }) => name))}`, ...places].join("; ")
+}
+
+/** A running member of unknown place may stop with the host or zone too. */
+const unplaced = ({ members }: EngineReading, { hosts, zones }: Selection): ReadonlyArray<string> =>
+  (["host", "zone"] as const)
+    .filter((kind) => (kind === "host" ? hosts : zones).length > 0)
+    .flatMap((kind) => {
+      const names = members
+        .filter((member) => member.silence === undefined && placeOf(kind, member) === undefined)
+        .map(({ name }) => name)
+      return names.length === 0 ? [] : [`the ${kind} of ${fewOf(names)} is not known; name the nodes instead`]
+    })
 
 /** The names of the selected members, and the entries of the selection that match no member. */
 export const selectMembers = (members: ReadonlyArray<EngineMember>, { hosts, nodes, zones }: Selection) => {

@@ -1,0 +1,115 @@
+import { type EngineMember, type EngineReading, SilenceCause } from "@coterie/election"
+import { assert, describe, it } from "@effect/vitest"
+
+import { diagnose, sentenceOf } from "../../../../src/runtime/engines/core/diagnose.ts"
+import { groupOf, membersOn, readingOf } from "../../../support/engineReadings.ts"
+
+const three = membersOn("a", "b", "c")
+const current = { n1: "current", n2: "current", n3: "current" } as const
+const silent = (members: ReadonlyArray<EngineMember>, cause: SilenceCause, ...names: ReadonlyArray<string>) =>
+  members.map((member) =>
+    names.includes(member.name) ? { ...member, silence: { cause, detail: "why" } } : member
+  )
+const levelsAndCodes = (reading: EngineReading) =>
+  diagnose(reading).findings.map(({ code, level }) => `${level} ${code}`)
+const sentences = (reading: EngineReading) => diagnose(reading).findings.map(sentenceOf).join("\n")
+
+const shards = (...hosts: ReadonlyArray<string>) => {
+  const more = { kind: "shard", rule: "promotion", candidates: ["n1", "n2", "n3", "n4"] } as const
+  const groups = [
+    groupOf("1", { n1: "current", n2: "current" }, more),
+    groupOf("2", { n3: "current", n4: "current" }, more)
+  ]
+  return readingOf(membersOn(...hosts), ...groups)
+}
+
+describe("diagnose", () => {
+  it("finds nothing on three current voters on three hosts", () => {
+    const { findings, losses, verdict } = diagnose(readingOf(three, groupOf("db", current)))
+    assert.deepStrictEqual([verdict, findings, losses.flatMap(({ stops }) => stops)], ["ok", [], []])
+  })
+
+  it.for(SilenceCause.literals)("says to start a member only if nothing listens there: %s", (cause) => {
+    const reading = readingOf(silent(three, cause, "n3"), groupOf("db", { ...current, n3: "down" }))
+    const { findings, verdict } = diagnose(reading)
+    assert.deepStrictEqual(
+      [verdict, findings.map((one) => [one.members, one.cause])],
+      ["degraded", [[["n3"], cause]]]
+    )
+    assert.strictEqual(sentences(reading).includes("start n3"), cause === "refused")
+    assert.include(sentences(reading), "one more loss stops group db")
+  })
+
+  it("does not say to start a member that the others still reach", () => {
+    const members = silent(three, "refused", "n3").map((member) =>
+      Object.assign(member, { isReachedByPeers: true })
+    )
+    assert.notInclude(sentences(readingOf(members, groupOf("db", current))), "start")
+  })
+
+  it("puts a lost quorum first, once for all groups that lost it", () => {
+    const copies = { n1: "behind", n2: "down", n3: "down" } as const
+    const reading = readingOf(
+      silent(three, "refused", "n2", "n3"),
+      groupOf("a", copies),
+      groupOf("b", copies)
+    )
+    assert.strictEqual(
+      diagnose(reading).findings[0]?.summary,
+      "groups a and b have no quorum: n2 and n3 are down"
+    )
+  })
+
+  it("does not call a quorum lost while enough voters run without a leader", () => {
+    assert.deepStrictEqual(levelsAndCodes(readingOf(three, groupOf("db", current, { leader: undefined }))), [
+      "outage group.noLeader"
+    ])
+  })
+
+  it("names data whose only copy is down", () => {
+    const reading = readingOf(
+      silent(three, "refused", "n3"),
+      groupOf("SOLO", { n3: "down" }, { kind: "stream" })
+    )
+    assert.strictEqual(
+      diagnose(reading).findings[0]?.summary,
+      "stream SOLO has no copy that serves: n3 is down"
+    )
+  })
+
+  it("turns a copy that stays behind into a problem", () => {
+    const reading = readingOf(three, groupOf("db", { ...current, n3: "behind" }))
+    assert.deepStrictEqual(
+      [1000, 60_000].map((age) => diagnose(reading, { ageOf: () => age }).verdict),
+      ["ok", "degraded"]
+    )
+  })
+
+  it("calls two voters of three on one host a note, unless a free member elsewhere could take one", () => {
+    const members = membersOn("a", "a", "b", "c")
+    assert.deepStrictEqual(levelsAndCodes(readingOf(members, groupOf("db", current))), [
+      "note host.singlePointOfFailure"
+    ])
+    const movable = groupOf("db", current, { candidates: ["n1", "n2", "n3", "n4"] })
+    assert.deepStrictEqual(levelsAndCodes(readingOf(members, movable)), ["problem host.badLayout"])
+  })
+
+  it("calls a shard on one host a problem only if every shard could have a copy elsewhere", () => {
+    assert.deepStrictEqual(levelsAndCodes(shards("a", "a", "b", "c")), ["problem host.badLayout"])
+    assert.include(
+      sentences(shards("a", "a", "b", "c")),
+      "the loss of host a would lose every copy of shard 1"
+    )
+    assert.deepStrictEqual(levelsAndCodes(shards("a", "a", "a", "b")), ["note host.singlePointOfFailure"])
+  })
+
+  it("computes each host's loss from the present state", () => {
+    const { losses } = diagnose(
+      readingOf(silent(three, "refused", "n3"), groupOf("db", { ...current, n3: "down" }))
+    )
+    assert.deepStrictEqual(
+      losses.map(({ stops }) => stops),
+      [["group db"], ["group db"], []]
+    )
+  })
+})

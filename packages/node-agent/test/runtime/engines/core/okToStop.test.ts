@@ -1,0 +1,103 @@
+import { assert, describe, it } from "@effect/vitest"
+
+import { answerStop, okToStop } from "../../../../src/runtime/engines/core/okToStop.ts"
+import { groupOf, membersOn, readingOf } from "../../../support/engineReadings.ts"
+
+const five = membersOn("a", "a", "b", "b", "c")
+const current = { n1: "current", n2: "current", n3: "current", n4: "current", n5: "current" } as const
+
+const vote = (...names: ReadonlyArray<string>) =>
+  groupOf("primaries", Object.fromEntries(names.map((name) => [name, "current"] as const)), {
+    rule: "vote"
+  })
+
+describe("okToStop", () => {
+  it("lets a minority stop, and no more", () => {
+    const reading = readingOf(five, groupOf("db", current))
+    assert.deepStrictEqual(okToStop(reading, ["n2", "n3"]), { isOk: true, reasons: [], notes: [] })
+    assert.deepStrictEqual(okToStop(reading, ["n2", "n3", "n4"]).reasons, ["group db would stop"])
+  })
+
+  it("counts a member that is down already, once", () => {
+    const reading = readingOf(five, groupOf("db", { ...current, n5: "down" }))
+    assert.deepStrictEqual(
+      [["n2"], ["n2", "n5"], ["n2", "n3"]].map((names) => okToStop(reading, names).isOk),
+      [true, true, false]
+    )
+  })
+
+  it.for(["behind", "cutOff", "unknown"] as const)("waits for a remaining copy that is %s", (state) => {
+    const reading = readingOf(five, groupOf("db", { ...current, n5: state }))
+    assert.deepStrictEqual([okToStop(reading, ["n2"]).isOk, okToStop(reading, ["n5"]).isOk], [false, true])
+  })
+
+  it("says that stopping a leader pauses writes", () => {
+    assert.match(
+      okToStop(readingOf(five, groupOf("db", current)), ["n1"]).notes.join(),
+      /group db will pause/
+    )
+  })
+
+  it("lets a primary stop only if a current replica may take over, and the other primaries can vote for it", () => {
+    const shard = groupOf("1", { n1: "current", n4: "current" }, { rule: "promotion" })
+    const barred = {
+      ...shard,
+      copies: shard.copies.map((copy) => ({ ...copy, canLead: copy.member === "n1" }))
+    }
+    const readings = [
+      readingOf(five, shard, vote("n1", "n2", "n3")),
+      readingOf(five, shard, vote("n1", "n2")),
+      readingOf(five, barred)
+    ]
+    assert.deepStrictEqual(
+      readings.map((reading) => okToStop(reading, ["n1"]).isOk),
+      [true, false, false]
+    )
+  })
+
+  it("says no during an outage", () => {
+    const outage = { code: "x", level: "outage", members: [], summary: "the disk is full" } as const
+    const { reasons } = okToStop({ ...readingOf(five, groupOf("db", current)), findings: [outage] }, ["n2"])
+    assert.deepStrictEqual(reasons, ["there is an outage already: the disk is full"])
+  })
+})
+
+describe("answerStop", () => {
+  const db = { name: "db", reading: readingOf(five, groupOf("db", current)) }
+  const nothing = { nodes: [], hosts: [], zones: [] }
+
+  it("finds members by name, address and host", () => {
+    assert.deepInclude(answerStop([db], { ...nothing, nodes: ["n5", "b:4003"], hosts: ["a"] }), {
+      isOk: false,
+      members: ["n5", "n3", "n1", "n2"]
+    })
+  })
+
+  it("refuses a name that matches no member, and an empty selection", () => {
+    const there = "nodes: n1, n2, n3 and 2 more; hosts: a, b and c"
+    assert.deepStrictEqual(answerStop([db], { ...nothing, nodes: ["n2", "n9"] }), {
+      mistake: `the engine has no node n9; ${there}`
+    })
+    assert.deepStrictEqual(answerStop([db], nothing), { mistake: `name a node, a host or a zone; ${there}` })
+  })
+
+  it("says no for a zone while a member's zone is not known", () => {
+    const members = five.map((member, index) =>
+      index === 0 ? member : { name: member.name, zone: `z${index}` }
+    )
+    assert.deepInclude(
+      answerStop([{ ...db, reading: { ...db.reading, members } }], { ...nothing, zones: ["z1"] }),
+      {
+        reasons: ["the zone of n1 is not known; name the nodes instead"]
+      }
+    )
+  })
+
+  it("says no if any engine on the host would stop, or cannot be read", () => {
+    const small = { name: "small", reading: readingOf(membersOn("c"), groupOf("solo", { n1: "current" })) }
+    const hostC = { ...nothing, hosts: ["c"] }
+    assert.deepInclude(answerStop([db], hostC), { isOk: true })
+    assert.deepInclude(answerStop([db, small], hostC), { reasons: ["small: group solo would stop"] })
+    assert.deepInclude(answerStop([db, { name: "other", reading: readingOf([]) }], hostC), { isOk: false })
+  })
+})
