@@ -21,7 +21,8 @@ it("the driver knows twelve subjects of NATS: none changes a group's members", (
   const subjects = new Set(
     sources()
       .flatMap(literals)
-      .filter((text) => /\$?(JS|SYS|KV|O)\./.test(text))
+      // A list in braces names rights to the operator.
+      .filter((text) => /\$?(JS|SYS|KV|O)\./.test(text) && !text.includes("{"))
   )
   assert.deepStrictEqual([...subjects].toSorted(), [
     "$JS.API.CONSUMER.INFO.*.*",
