@@ -1,8 +1,12 @@
 import { existsSync } from "node:fs"
 import { availableParallelism } from "node:os"
+import { join } from "node:path"
 
 import { defaultServerConditions } from "vite"
-import { defineConfig } from "vitest/config"
+import { configDefaults, defineConfig } from "vitest/config"
+
+import { makeReporter } from "./tools/repository/src/makeReporter.ts"
+import { runSeed } from "./tools/repository/src/runSeed.ts"
 
 /** Resolve workspace packages to `src/` (no build needed) through the `@coterie/source` export condition. */
 const conditions = ["@coterie/source", ...defaultServerConditions]
@@ -21,10 +25,17 @@ const alone = "tools/*/test/**/*.integration.test.ts"
 /** Without engines, their suites only say so, and are soon done. */
 const hasEngines = existsSync(new URL("tools/engines/.cache/bin", import.meta.url))
 
+const seed = runSeed(process.env["COTERIE_SEED"], import.meta.dirname)
+
 export default defineConfig({
   resolve: { conditions },
   ssr: { resolve: { conditions } },
   test: {
+    // Workers and the programs that they start share compiled code.
+    env: { COTERIE_SEED: String(seed), NODE_COMPILE_CACHE: join(import.meta.dirname, ".cache/compiled") },
+    setupFiles: join(import.meta.dirname, "tools/repository/src/test-setup.ts"),
+    reporters: [...configDefaults.reporters, makeReporter(seed, process.env["COTERIE_REPORT"])],
+    silent: "passed-only",
     // Only for what hangs: a busy machine may take ten times as long as an idle one.
     testTimeout: 120_000,
     hookTimeout: 120_000,

@@ -1,60 +1,52 @@
-import { existsSync, readFileSync } from "node:fs"
-import { relative } from "node:path"
-import { fileURLToPath } from "node:url"
-
-interface Report {
-  readonly numPassedTests: number
-  readonly numPendingTests: number
-  readonly numTodoTests: number
-  readonly testResults: ReadonlyArray<{
-    readonly name: string
-    readonly status: string
-    readonly message: string
-    readonly assertionResults: ReadonlyArray<{
-      readonly status: string
-      readonly fullName: string
-      readonly failureMessages: ReadonlyArray<string>
-    }>
-  }>
-}
+/** What came of one run of the test runner. `.ci/run` starts several; each writes its report into one folder. */
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs"
+import { join } from "node:path"
 
 export interface Failure {
-  readonly file: string
-  /** A file that did not load (a required engine is missing) fails as one test without a name. */
+  /** The test, the suite whose hook failed, or what happened to the file. */
   readonly test: string
   readonly message: string
 }
 
-export interface TestReport {
+export interface Skip {
+  readonly test: string
+  /** What the test gave to `skip`. `skipIf` and `todo` give none. */
+  readonly reason?: string | undefined
+}
+
+export interface FileReport {
+  readonly file: string
   readonly passed: number
-  readonly skipped: number
   readonly failures: ReadonlyArray<Failure>
+  readonly skips: ReadonlyArray<Skip>
+  readonly seconds: number
+  readonly processorSeconds: number
 }
 
-const root = fileURLToPath(new URL("../../../", import.meta.url))
-
-/** Where `.ci/run` has the test runner write what came of each test. */
-export const reportFile = `${root}.cache/test-report.json`
-/** The same of the files that ran a second time. */
-export const secondReportFile = `${root}.cache/test-report-second.json`
-
-export const readReport = (file: string): TestReport | undefined => {
-  if (!existsSync(file)) return undefined
-  const report = JSON.parse(readFileSync(file, "utf8")) as Report
-  return {
-    passed: report.numPassedTests,
-    skipped: report.numPendingTests + report.numTodoTests,
-    failures: report.testResults.flatMap(({ assertionResults, message, name, status }) => {
-      const file = relative(root, name)
-      const failed = assertionResults.filter((result) => result.status === "failed")
-      if (failed.length === 0 && status === "failed") {
-        return [{ file, test: "did not load", message }]
-      }
-      return failed.map(({ failureMessages, fullName }) => ({
-        file,
-        test: fullName,
-        message: failureMessages.join("\n")
-      }))
-    })
-  }
+export interface TestReport {
+  readonly seed: number
+  readonly files: ReadonlyArray<FileReport>
+  /** Errors outside of any test: unhandled rejections, uncaught exceptions, a worker that died. */
+  readonly unhandled: ReadonlyArray<string>
 }
+
+const folder = ".cache/test-reports"
+
+/** The name of the report of the files that ran a second time. */
+export const secondRun = "second"
+
+export const writeReport = (name: string, report: TestReport): void => {
+  mkdirSync(folder, { recursive: true })
+  writeFileSync(join(folder, `${name}.json`), JSON.stringify(report))
+}
+
+export const readReport = (name: string): TestReport | undefined => {
+  const file = join(folder, `${name}.json`)
+  return existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as TestReport) : undefined
+}
+
+/** All reports but that of the second run. */
+export const readFirstReports = (): ReadonlyArray<TestReport> =>
+  (existsSync(folder) ? readdirSync(folder) : [])
+    .map((file) => file.replace(/\.json$/, ""))
+    .flatMap((name) => (name === secondRun ? [] : (readReport(name) ?? [])))

@@ -1,24 +1,59 @@
 /**
- * Names each failed test and prints `N passed, N failed, N skipped`, from the reports that the test runner wrote. What failed first and passed in the
- * second run (see `test-again.ts`) is named too, and counts as passed. A run without a test fails.
+ * Sums up the test runner's reports: the slowest files, each skip with its reason, each failure, the seed, and last `N passed, N failed, N skipped`.
+ * What failed first and passed in the second run (see `test-again.ts`) is named too, and counts as passed.
+ * An unhandled error counts as a failure; with `COTERIE_REQUIRE_ENGINES=1` so does a skip without a reason. A run without a test fails.
  */
-import { readReport, reportFile, secondReportFile, type Failure } from "./TestReport.ts"
+import { type FileReport, readFirstReports, readReport, secondRun } from "./TestReport.ts"
 
-const first = readReport(reportFile) ?? { passed: 0, skipped: 0, failures: [] }
-const second = readReport(secondReportFile)
+const slowestCount = 30
 
-const failed = second !== undefined && second.passed > 0 ? second.failures : first.failures
-const passedLater = first.failures.filter(
-  ({ file, test }) => !failed.some((failure) => failure.file === file && failure.test === test)
-)
+const first = readFirstReports()
+const second = readReport(secondRun)
+const firstFiles = first.flatMap(({ files }) => files)
+const secondOf = ({ file }: FileReport) => second?.files.find((again) => again.file === file)
+const files = firstFiles.map((report) => secondOf(report) ?? report)
 
-const print = (outcome: string, { file, message, test }: Failure) => {
-  const ours = message.split("\n").filter((line) => !line.includes("/node_modules/"))
-  console.log(`${outcome}: ${file} > ${test}\n${ours.slice(0, 20).join("\n")}\n`)
+const column = (seconds: number): string => seconds.toFixed(0).padStart(9)
+console.log("The slowest files:\n  seconds processor")
+for (const { file, processorSeconds, seconds } of firstFiles
+  .toSorted((a, b) => b.seconds - a.seconds)
+  .slice(0, slowestCount))
+  console.log(`${column(seconds)} ${column(processorSeconds)}  ${file}`)
+
+const skips = files.flatMap(({ file, skips }) => skips.map((skip) => ({ file, ...skip })))
+const needsReason = process.env["COTERIE_REQUIRE_ENGINES"] === "1"
+const silent = skips.filter(({ reason = "" }) => needsReason && reason === "")
+const allowed = skips.filter((skip) => !silent.includes(skip))
+for (const [reason, same] of Map.groupBy(allowed, ({ reason = "no reason given" }) => reason)) {
+  console.log(`\nSKIPPED: ${reason}`)
+  for (const { file, test } of same) console.log(`  ${file} > ${test}`)
 }
-for (const failure of passedLater) print("PASSED ONLY THE SECOND TIME, a bug to mend", failure)
-for (const failure of failed) print("FAILED", failure)
 
-const passed = first.passed + first.failures.length - failed.length
-console.log(`${passed} passed, ${failed.length} failed, ${first.skipped} skipped`)
+const print = (heading: string, message: string) => {
+  const ours = message.split("\n").filter((line) => !line.includes("/node_modules/"))
+  console.log(`\n${heading}\n${ours.slice(0, 20).join("\n")}`)
+}
+for (const report of firstFiles) {
+  if (secondOf(report)?.failures.length !== 0) continue
+  for (const { message, test } of report.failures)
+    print(`PASSED ONLY THE SECOND TIME, a bug to mend: ${report.file} > ${test}`, message)
+}
+
+const failed = [
+  ...files.flatMap(({ failures, file }) =>
+    failures.map(({ message, test }) => ({ heading: `FAILED: ${file} > ${test}`, message }))
+  ),
+  ...silent.map(({ file, test }) => ({
+    heading: `SKIPPED WITHOUT A REASON: ${file} > ${test}`,
+    message: 'Call skip(condition, "the reason") of the test\'s context in place of skipIf.'
+  })),
+  ...[...first, ...(second === undefined ? [] : [second])].flatMap(({ unhandled }) =>
+    unhandled.map((message) => ({ heading: "UNHANDLED ERROR", message }))
+  )
+]
+for (const { heading, message } of failed) print(heading, message)
+
+const passed = files.reduce((sum, { passed }) => sum + passed, 0)
+if (first[0] !== undefined) console.log(`\nCOTERIE_SEED=${first[0].seed}`)
+console.log(`${passed} passed, ${failed.length} failed, ${allowed.length} skipped`)
 process.exitCode = passed > 0 && failed.length === 0 ? 0 : 1

@@ -82,7 +82,7 @@ const evenCluster = (count: number) =>
 const anyPhases = fc.array(fc.nat(intervalMillis - 1), { minLength: 11, maxLength: 24 })
 const between = (one: string, other: string) => (from: string, to: string) =>
   (from === one && to === other) || (from === other && to === one)
-const runs = { numRuns: 60, seed: 20_261_225 }
+const runs = { numRuns: 60 }
 
 describe("beats at rest", () => {
   it("go to every peer in a list of ten", () => {

@@ -5,7 +5,7 @@ import { loadsOf } from "../support/plans.ts"
 import { type Expectation, scenarios } from "./scenarios.ts"
 import { type Round, simulateRounds } from "./simulateRounds.ts"
 
-const seed = Number(process.env["SEED"] ?? 7)
+const seed = Number(process.env["COTERIE_SEED"])
 
 const sum = (values: ReadonlyArray<number>): number => values.reduce((a, b) => a + b, 0)
 
@@ -98,7 +98,7 @@ const checks: {
   }
 }
 
-describe(`simulated clusters (SEED=${seed})`, () => {
+describe("simulated clusters", () => {
   it.each(scenarios)("$name", (scenario) => {
     const rounds = simulateRounds(scenario, seed)
     assert.lengthOf(rounds, scenario.rounds ?? 60)
