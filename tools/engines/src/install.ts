@@ -101,14 +101,19 @@ const machine = { apt: locateCommand("apt-get") !== undefined, root: process.get
 const steps = planInstall(inspect(), machine)
 const packages = steps.flatMap((step) => (step.kind === "debian" ? step.packages : []))
 const builds = steps.flatMap((step) => (step.kind === "go" ? [step.item] : []))
-const installed = await perform(packages, "installing Debian packages", () => installDebianPackages(packages))
-const built = await perform(builds, "building Go modules, which takes minutes the first time", () =>
-  buildGoTools(locateCommand("go") ?? "go")
-)
 const fetches = steps.flatMap((step) => (step.kind === "conda" ? [step.engine] : []))
-const fetched = await perform(fetches, "installing from conda-forge", () =>
-  installCondaPackages(locateCommand("micromamba") ?? "micromamba", fetches)
-)
+const installing = perform(packages, "installing Debian packages", () => installDebianPackages(packages))
+const needsCompiler = steps.some(({ item, kind }) => item === "cc" && kind === "debian")
+const outcomes = await Promise.all([
+  installing,
+  perform(builds, "building Go modules, which takes minutes the first time", async () => {
+    if (needsCompiler) await installing
+    await buildGoTools(locateCommand("go") ?? "go")
+  }),
+  perform(fetches, "installing from conda-forge", () =>
+    installCondaPackages(locateCommand("micromamba") ?? "micromamba", fetches)
+  )
+])
 const complete = steps.map(report).every(Boolean)
 const required = process.env["COTERIE_REQUIRE_ENGINES"] === "1"
-process.exitCode = installed && built && fetched && (complete || !required) ? 0 : 1
+process.exitCode = outcomes.every(Boolean) && (complete || !required) ? 0 : 1

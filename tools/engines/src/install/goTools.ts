@@ -22,15 +22,20 @@ export const goToolsAreCurrent = (): boolean => {
 /** Builds every tool of the modules. Takes minutes the first time; needs Go and a C compiler. */
 export const buildGoTools = async (go: string): Promise<void> => {
   mkdirSync(cacheFolder, { recursive: true })
-  const environment = { GOBIN: cacheFolder, GOFLAGS: "-mod=readonly -buildvcs=false", CGO_ENABLED: "1" }
-  await runProgram([go, "install", "-trimpath", "-ldflags", rqliteVersionFlag(), "tool"], {
-    directory: moduleFolder,
-    environment
-  })
+  const environment = {
+    GOBIN: cacheFolder,
+    GOFLAGS: "-mod=readonly -buildvcs=false",
+    CGO_ENABLED: "1",
+    // These and the flags shorten the build: no debug information, less optimisation of SQLite, fewer garbage collections in the compiler.
+    CGO_CFLAGS: "-O1",
+    GOGC: "400"
+  }
+  const flags = ["-trimpath", "-gcflags=all=-dwarf=false", `-ldflags=-s -w ${rqliteVersionFlag()}`]
+  await runProgram([go, "install", ...flags, "tool"], { directory: moduleFolder, environment })
   // Go names a program after the last part of its package's path.
   renameSync(join(cacheFolder, "server"), join(cacheFolder, "etcd-3.7"))
   const nats = join(cacheFolder, "nats-server-2.11")
-  await runProgram([go, "build", "-trimpath", "-o", nats, "github.com/nats-io/nats-server/v2"], {
+  await runProgram([go, "build", ...flags, "-o", nats, "github.com/nats-io/nats-server/v2"], {
     directory: oldestFolder,
     environment
   })
