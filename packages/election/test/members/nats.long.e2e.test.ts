@@ -20,7 +20,10 @@ const asking =
 
 type Ask = ReturnType<typeof asking>
 
-/** Ten messages with their only copy on the server that has the tag; with `isTied` they may be nowhere else. */
+/**
+ * Messages with their only copy on the server that has the tag; with `isTied` they may be nowhere else. Returns their number: ten, or more when an
+ * answer came late and a message was sent again.
+ */
 const streamOn = Effect.fnUntraced(function* (ask: Ask, name: string, server: string, isTied?: boolean) {
   yield* ask(`$JS.API.STREAM.CREATE.${name}`, {
     name,
@@ -29,6 +32,7 @@ const streamOn = Effect.fnUntraced(function* (ask: Ask, name: string, server: st
   })
   for (let message = 0; message < 10; message++) yield* ask(name)
   if (isTied !== true) yield* untie(ask, name)
+  return yield* messagesIn(ask, name)
 })
 
 const untie = (ask: Ask, name: string) => ask(`$JS.API.STREAM.UPDATE.${name}`, { name, num_replicas: 1 })
@@ -37,6 +41,14 @@ const messagesIn = (ask: Ask, name: string) =>
   Effect.map(
     ask<{ state: { messages: number } }>(`$JS.API.STREAM.INFO.${name}`),
     ({ state }) => state.messages
+  )
+
+/** A request that was repeated finds the stream gone. */
+const remove = (ask: Ask, name: string) =>
+  Effect.catchIf(
+    ask(`$JS.API.STREAM.DELETE.${name}`),
+    ({ cause }) => String(cause).includes("stream not found"),
+    () => Effect.void
   )
 
 /** Gives the first servers a tag each, and a second account; later servers copy the file. */
@@ -63,22 +75,25 @@ describeFaults("nats", [
       yield* reconfigure(operator)
       const { old, removal, third } = yield* plan("follower")
       const [app, other] = [asking(operator, third.name), asking(operator, third.name, "other")]
-      yield* streamOn(other, "FOREIGN", old.name)
-      yield* streamOn(app, "TIED", old.name, true)
+      const foreign = yield* streamOn(other, "FOREIGN", old.name)
+      const tied = yield* streamOn(app, "TIED", old.name, true)
       const config = { durable_name: "worker", ack_policy: "none" }
       yield* other("$JS.API.CONSUMER.CREATE.FOREIGN.worker", { stream_name: "FOREIGN", config })
-      yield* Effect.ignore(
-        Effect.tryPromise(() =>
-          natsRequest(operator.cluster.node(third.name).url, "$JS.API.CONSUMER.MSG.NEXT.FOREIGN.worker", {
-            user: "other"
-          })
-        )
+      const pending = Effect.map(
+        other<{ num_pending: number }>("$JS.API.CONSUMER.INFO.FOREIGN.worker"),
+        ({ num_pending }) => num_pending
       )
+      // A new consumer may miss the first request. An empty message is no JSON, so its delivery fails like a miss.
+      const pendingBefore = yield* Effect.tryPromise(() =>
+        natsRequest(operator.cluster.node(third.name).url, "$JS.API.CONSUMER.MSG.NEXT.FOREIGN.worker", {
+          user: "other"
+        })
+      ).pipe(Effect.ignore, Effect.andThen(pending), Effect.repeat({ until: (count) => count < foreign }))
 
       yield* drive(removal, { until: /no other member can take the copy of APP\/TIED/ })
       yield* untie(app, "TIED")
       yield* drive(removal, { until: /^remove / })
-      yield* streamOn(app, "LATE", old.name)
+      const late = yield* streamOn(app, "LATE", old.name)
       assert.deepStrictEqual((yield* drive(removal)).changes, [
         `move APP/LATE off ${old.name}`,
         `remove ${old.name}`
@@ -86,14 +101,9 @@ describeFaults("nats", [
       yield* operator.cluster.node(old.name).kill
 
       const counts = [messagesIn(other, "FOREIGN"), messagesIn(app, "TIED"), messagesIn(app, "LATE")]
-      assert.deepStrictEqual(yield* Effect.all(counts), [10, 10, 10])
-      const consumer = yield* other<{ num_pending: number }>("$JS.API.CONSUMER.INFO.FOREIGN.worker")
-      assert.strictEqual(consumer.num_pending, 9)
-      yield* Effect.all([
-        other("$JS.API.STREAM.DELETE.FOREIGN"),
-        app("$JS.API.STREAM.DELETE.TIED"),
-        app("$JS.API.STREAM.DELETE.LATE")
-      ])
+      assert.deepStrictEqual(yield* Effect.all(counts), [foreign, tied, late])
+      assert.strictEqual(yield* pending, pendingBefore)
+      yield* Effect.all([remove(other, "FOREIGN"), remove(app, "TIED"), remove(app, "LATE")])
     })
   ],
   ...commonFaults,

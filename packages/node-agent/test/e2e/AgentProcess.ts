@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process"
 import { mkdtemp, rm, writeFile } from "node:fs/promises"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
+import { setTimeout as sleep } from "node:timers/promises"
 
 import { freePorts } from "@coterie/tools-engines"
 import { Schema } from "effect"
@@ -81,6 +82,7 @@ export const eventually = async <A>(
 ): Promise<A> => {
   const deadline = performance.now() + 40_000
   for (;;) {
+    const begun = performance.now()
     const outcome = await attempt().then(
       (value) => ({ ok: satisfies(value), value: value as unknown }),
       (error: unknown) => ({ ok: false, value: error })
@@ -90,7 +92,8 @@ export const eventually = async <A>(
       throw new Error(
         `not within 40 s; last: ${outcome.value instanceof Error ? outcome.value.message : JSON.stringify(outcome.value)}`
       )
-    await new Promise((resolve) => setTimeout(resolve, 50))
+    // An attempt that starts a process is costly, and must leave the processor to what it waits for.
+    await sleep(Math.min(50 + 2 * (performance.now() - begun), 500))
   }
 }
 

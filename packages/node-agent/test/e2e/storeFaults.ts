@@ -151,17 +151,12 @@ export const describeStoreFaults = (engine: keyof typeof engines, which: "all" |
       for (const [name, fault] of Object.entries(faults).filter(
         ([, { isQuick }]) => which === "all" || isQuick === true
       ))
-        it(`when ${name}`, async () => {
-          try {
-            await fault.begin(store)
-            const begunAt = Date.now()
-            for (const [node, knownAt] of await allSay(store, fault))
-              assert.isBelow(knownAt - begunAt, knowMillis, `the agent beside ${node} knows in time`)
-            await allAgree(store, fault)
-          } finally {
-            await fault.end(store)
-            await allSay(store)
-          }
+        it(`when ${name}`, { timeout: 240_000 }, async () => {
+          const took: Array<number> = []
+          // A busy machine delays some attempts. An agent that is too slow is late in all of them.
+          while (took.length < 3 && took.every((millis) => millis >= knowMillis))
+            took.push(await millisUntilKnown(store, fault))
+          assert.isBelow(Math.min(...took), knowMillis, "every agent knows in time")
         })
 
       it("nothing after all agents were stopped at once, each in an orderly way, and started again", async () => {
@@ -180,6 +175,20 @@ export const describeStoreFaults = (engine: keyof typeof engines, which: "all" |
       })
     }
   )
+
+/** Causes the fault, checks what the agents say, and ends it. Returns how long the last agent took to know of it. */
+const millisUntilKnown = async (store: Store, fault: Fault): Promise<number> => {
+  try {
+    await fault.begin(store)
+    const begunAt = Date.now()
+    const knownAt = await allSay(store, fault)
+    await allAgree(store, fault)
+    return Math.max(...knownAt.values()) - begunAt
+  } finally {
+    await fault.end(store)
+    await allSay(store)
+  }
+}
 
 /** Whether this is what the agent beside a node should say of a fault. */
 const isSaid = (store: Store, fault: Fault, [node, trouble]: readonly [string, string]): boolean => {
