@@ -1,3 +1,4 @@
+import { skippable } from "@coterie/membership/testing"
 import { describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
@@ -16,7 +17,7 @@ const worlds = {
 for (const [name, world] of Object.entries(worlds)) {
   describe.concurrent(`ConsensusGroups ${name}`, () => {
     for (const { name: promise, run } of consensusGroupsContract) {
-      it.live(promise, () => Effect.provide(run, world))
+      it.live(promise, ({ skip }) => Effect.provide(skippable(run, skip), world))
     }
   })
 }

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 
+import { skippable } from "@coterie/membership/testing"
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 
@@ -31,7 +32,7 @@ for (const [name, storeOf] of Object.entries(stores)) {
     for (const { id, name: promise, run } of electionContract) {
       const exception = leaseExceptions[id]
       const given = Effect.provide(run, testClockWorld.pipe(Layer.provide(storeOf(id))))
-      if (exception === undefined) it.effect(promise, () => given)
+      if (exception === undefined) it.effect(promise, ({ skip }) => skippable(given, skip))
       else {
         it.effect(`NOT: ${promise} (${exception.because})`, () =>
           Effect.map(Effect.flip(given), ({ found }) => assert.strictEqual(found, exception.found))

@@ -1,3 +1,4 @@
+import { skippable } from "@coterie/membership/testing"
 import { requireEngine } from "@coterie/tools-engines"
 import { assert, describe, it, layer } from "@effect/vitest"
 import { Clock, Context, Duration, Effect, Fiber, Layer, Schedule } from "effect"
@@ -115,7 +116,12 @@ for (const [engine, start] of leaseEngines) {
         excludeTestServices: true
       })((it) => {
         for (const { id, name, run } of electionContract) {
-          if (leaseExceptions[id] === undefined) it.effect(name, () => Effect.provide(run, worldNamed(id)))
+          const exception = leaseExceptions[id]
+          it.effect(name, ({ skip }) =>
+            exception === undefined
+              ? Effect.provide(skippable(run, skip), worldNamed(id))
+              : skip(`a lease differs by design: ${exception.because}`)
+          )
         }
       })
     })

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 
+import { skippable } from "@coterie/membership/testing"
 import { afterAll, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
@@ -20,7 +21,7 @@ const stores = {
 for (const [name, store] of Object.entries(stores)) {
   describe(`LeaseStore ${name}`, () => {
     for (const { name: promise, run } of leaseStoreContract) {
-      it.effect(promise, () => Effect.provide(run, store))
+      it.effect(promise, ({ skip }) => Effect.provide(skippable(run, skip), store))
     }
   })
 }

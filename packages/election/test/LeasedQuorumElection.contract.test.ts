@@ -1,3 +1,4 @@
+import { skippable } from "@coterie/membership/testing"
 import { describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 
@@ -27,7 +28,7 @@ const worlds = { "over heartbeats": heartbeatElectionWorld, "over SWIM": swimEle
 for (const [where, world] of Object.entries(worlds)) {
   describe(`LeasedQuorumElection ${where}`, () => {
     for (const { name, run } of electionContract) {
-      it.effect(name, () => Effect.suspend(() => run.pipe(Effect.provide(world(leased())))))
+      it.effect(name, ({ skip }) => Effect.provide(skippable(run, skip), world(leased())))
     }
   })
 }

@@ -1,3 +1,4 @@
+import { skippable } from "@coterie/membership/testing"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
@@ -40,7 +41,7 @@ for (const [where, world] of Object.entries(worlds)) {
       for (const { id, name, run } of electionContract) {
         const exception = exceptions[id]
         const given = run.pipe(Effect.provide(world(() => QuorumElection.layer({ mode }))))
-        if (exception === undefined) it.effect(name, () => given)
+        if (exception === undefined) it.effect(name, ({ skip }) => skippable(given, skip))
         else {
           it.effect(`NOT: ${name} (${exception.because})`, () =>
             Effect.map(Effect.flip(given), ({ found }) => assert.strictEqual(found, exception.found))

@@ -16,6 +16,7 @@ import {
   VotersNote
 } from "@coterie/election"
 import { HeartbeatMembership, PeerCall, PeerCalls, VersionedDocument } from "@coterie/membership"
+import { skippable } from "@coterie/membership/testing"
 import { makeMemoryNetwork } from "@coterie/membership/testing"
 import { assert, describe, it } from "@effect/vitest"
 import {
@@ -130,7 +131,9 @@ const places = {
 for (const [place, made] of Object.entries(places)) {
   describe(`Decisions ${place}`, () => {
     for (const { name, run } of decisionsContract) {
-      it.live(name, () => quietly(Effect.flatMap(made, (context) => Effect.provideContext(run, context))))
+      it.live(name, ({ skip }) =>
+        quietly(Effect.flatMap(made, (context) => Effect.provideContext(skippable(run, skip), context)))
+      )
     }
   })
 }

@@ -3,7 +3,7 @@
  *
  * They wait by reading again every 50 ms: run them on the live clock unless the world answers at once.
  */
-import { type ContractCase, expect } from "@coterie/membership/testing"
+import { type ContractCase, expect, notApplicable } from "@coterie/membership/testing"
 import { Duration, Effect } from "effect"
 
 import { eventually, refusal, refusedWithoutTrace, settled, whileDown } from "./groupsScenario.ts"
@@ -166,7 +166,7 @@ const transfers: ReadonlyArray<ContractCase<GroupsWorld>> = [
     run: Effect.gen(function* () {
       const setting = yield* settled
       const { beside, group, nonVoter } = setting
-      if (nonVoter === undefined) return
+      if (nonVoter === undefined) return yield* notApplicable("the group has no replica without a vote")
       yield* refusedWithoutTrace(setting, "NotEligible", beside.transferLeadership(group, nonVoter))
     })
   },
@@ -195,7 +195,7 @@ const transfers: ReadonlyArray<ContractCase<GroupsWorld>> = [
     run: Effect.gen(function* () {
       const setting = yield* settled
       const { beside, follower, group, status } = setting
-      if (!beside.capabilities.term) return
+      if (!beside.capabilities.term) return yield* notApplicable("the engine shows no term")
       const term = (status.term ?? 0) - 1
       const call = beside.transferLeadership(group, follower, { term })
       yield* refusedWithoutTrace(setting, "StaleTerm", call)
@@ -222,7 +222,7 @@ const stepDowns: ReadonlyArray<ContractCase<GroupsWorld>> = [
     run: Effect.gen(function* () {
       const { beside, group, leader, status } = yield* settled
       const { stepDown } = beside
-      if (stepDown === undefined) return
+      if (stepDown === undefined) return yield* notApplicable("the engine has no step-down")
       const outcome = yield* stepDown(group, { term: status.term, deadline: Duration.seconds(30) })
       yield* expect(outcome._tag === "MovedElsewhere", "leadership to move", outcome)
       const after = yield* settled
@@ -238,7 +238,8 @@ const stepDowns: ReadonlyArray<ContractCase<GroupsWorld>> = [
       const { beside, besideFollower, group, leader, status } = setting
       const { stepDown } = beside
       const elsewhere = besideFollower.stepDown
-      if (stepDown === undefined || elsewhere === undefined) return
+      if (stepDown === undefined || elsewhere === undefined)
+        return yield* notApplicable("the engine has no step-down")
       const reason = yield* refusedWithoutTrace(setting, "NotLeader", elsewhere(group))
       yield* expect(reason.leader === leader, `the leader to be ${leader}`, reason)
       yield* refusal("UnknownGroup", stepDown("no such group"))
@@ -256,7 +257,7 @@ const roundTrips: ReadonlyArray<ContractCase<GroupsWorld>> = [
       const { capabilities, rttRows } = beside
       if (capabilities.ownRtt === "none" || rttRows === undefined) {
         yield* expect(capabilities.ownRtt === "none", "rttRows, as capabilities promise", capabilities)
-        return
+        return yield* notApplicable("the engine measures no round trips")
       }
       const rows = yield* rttRows(group)
       const ids = new Set([...status.voters, ...status.nonVoters].map(({ id }) => id))

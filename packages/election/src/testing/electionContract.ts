@@ -4,7 +4,7 @@
  * A strategy that breaks a case by design names the case's id in its runner and asserts that the case fails, so that the exception stays
  * visible and true.
  */
-import { broken, type ContractBroken, expect } from "@coterie/membership/testing"
+import { broken, type ContractBroken, expect, notApplicable } from "@coterie/membership/testing"
 import { Duration, Effect, Exit, Fiber, Schema, Stream } from "effect"
 
 import type { Leadership } from "../Election.ts"
@@ -226,7 +226,7 @@ const work: ReadonlyArray<ElectionContractCase> = [
       const first = yield* drawn(leader)
       if (leader.termsFence !== undefined)
         yield* expect(leader.termsFence === (first !== undefined), "tokens as announced", leader.termsFence)
-      if (first === undefined) return
+      if (first === undefined) return yield* notApplicable("the election has no fencing tokens")
       yield* world.crash(leader.self)
       yield* eventually("a new leader", someLeads(others))
       const [next = leader] = yield* Effect.filter(others, (node) => node.isLeader)

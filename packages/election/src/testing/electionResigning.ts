@@ -1,5 +1,5 @@
 /** The part of the election contract about `resign` and `transfer`. */
-import { broken, expect } from "@coterie/membership/testing"
+import { broken, expect, notApplicable } from "@coterie/membership/testing"
 import { Duration, Effect, Fiber } from "effect"
 
 import {
@@ -152,9 +152,7 @@ const stops: ReadonlyArray<ElectionContractCase> = (["closed", "interrupted"] as
   name: `a leader whose program is ${how} hands over, and is followed sooner than one that crashes`,
   run: Effect.gen(function* () {
     const world = yield* ElectionWorld
-    if (world.stop === undefined) {
-      return yield* Effect.logWarning("not tried, as this ElectionWorld has no `stop`: how a leader stops")
-    }
+    if (world.stop === undefined) return yield* notApplicable("the ElectionWorld has no `stop`")
     const { leader, others } = yield* elected
     let ledAtEnd = ""
     const noteLeaders = Effect.map(

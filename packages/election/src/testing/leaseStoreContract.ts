@@ -1,7 +1,7 @@
 /**
  * What every layer of `LeaseStore` must do. Run each case with the store as a service; cases use names of their own, so they may share one.
  */
-import { broken, type ContractCase, expect } from "@coterie/membership/testing"
+import { broken, type ContractCase, expect, notApplicable } from "@coterie/membership/testing"
 import { Effect, Random } from "effect"
 
 import { type LeaseNotes, LeaseStore } from "../LeaseStore.ts"
@@ -234,8 +234,7 @@ const withNotes = <E>(
 ) =>
   Effect.gen(function* () {
     const store = yield* LeaseStore
-    if (store.notes === undefined)
-      return yield* Effect.logWarning("not tried: this LeaseStore keeps no notes")
+    if (store.notes === undefined) return yield* notApplicable("the LeaseStore keeps no notes")
     yield* run(store.notes, store, `contract ${yield* Random.nextInt} ${yield* Random.nextInt}`)
   })
 

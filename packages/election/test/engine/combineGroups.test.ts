@@ -1,3 +1,4 @@
+import { skippable } from "@coterie/membership/testing"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Fiber, Layer } from "effect"
 import { TestClock } from "effect/testing"
@@ -50,7 +51,8 @@ const contractWorld = Layer.effect(
 ).pipe(Layer.provide(memoryWorld))
 
 describe.concurrent("ConsensusGroups of an engine among several", () => {
-  for (const { name, run } of consensusGroupsContract) it.live(name, () => Effect.provide(run, contractWorld))
+  for (const { name, run } of consensusGroupsContract)
+    it.live(name, ({ skip }) => Effect.provide(skippable(run, skip), contractWorld))
 })
 
 describe("combineGroups", () => {

@@ -1,3 +1,4 @@
+import { skippable } from "@coterie/membership/testing"
 import { type EtcdCluster, httpAnswer, requireVersions, startEtcdCluster } from "@coterie/tools-engines"
 import { assert, describe, layer } from "@effect/vitest"
 import { Context, Duration, Effect, Layer, Redacted, Schedule } from "effect"
@@ -114,7 +115,8 @@ for (const { available, name, program } of requireVersions("etcd", "the etcd dri
   describe.skipIf(!available)(`the etcd driver on ${name}`, () => {
     layer(clusterOf(program), { timeout: "90 seconds", excludeTestServices: true })((it) => {
       it.layer(etcdWorld)("ConsensusGroups", (it) => {
-        for (const { name: promise, run } of consensusGroupsContract) it.effect(promise, () => run)
+        for (const { name: promise, run } of consensusGroupsContract)
+          it.effect(promise, ({ skip }) => skippable(run, skip))
       })
 
       it.effect("a transfer at a follower is code 9, not leader", () =>

@@ -1,3 +1,4 @@
+import { skippable } from "@coterie/membership/testing"
 import { selfSigned } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Fiber, Layer, Metric, Redacted, Schedule } from "effect"
@@ -60,7 +61,7 @@ for (const [name, options] of [
   describe.concurrent(`ConsensusGroups over a fake of etcd ${name}`, () => {
     const world = fakeWorld(options)
     for (const { name: promise, run } of consensusGroupsContract) {
-      it.live(promise, () => Effect.provide(run, world))
+      it.live(promise, ({ skip }) => Effect.provide(skippable(run, skip), world))
     }
   })
 }

@@ -1,3 +1,4 @@
+import { skippable } from "@coterie/membership/testing"
 import {
   type NatsCluster,
   type NatsClusterOptions,
@@ -90,7 +91,8 @@ for (const { available, name, program } of versions) {
     })((it) => {
       for (const [kind, group, options] of contractGroups(program === versions.at(-1)?.program)) {
         it.layer(natsWorld(group, options))(`ConsensusGroups: ${kind}`, (it) => {
-          for (const { name: promise, run } of consensusGroupsContract) it.effect(promise, () => run)
+          for (const { name: promise, run } of consensusGroupsContract)
+            it.effect(promise, ({ skip }) => skippable(run, skip))
         })
       }
     })

@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 
+import { skippable } from "@coterie/membership/testing"
 import {
   requireEngine,
   type RqliteCluster,
@@ -68,7 +69,7 @@ describe.skipIf(!requireEngine("rqlite", "the rqlite driver").available)(
       timeout: "60 seconds",
       excludeTestServices: true
     })("ConsensusGroups", (it) => {
-      for (const { name, run } of consensusGroupsContract) it.effect(name, () => run)
+      for (const { name, run } of consensusGroupsContract) it.effect(name, ({ skip }) => skippable(run, skip))
     })
 
     layer(cluster, { timeout: "60 seconds", excludeTestServices: true })(

@@ -1,3 +1,4 @@
+import { skippable } from "@coterie/membership/testing"
 import { requireVersions } from "@coterie/tools-engines"
 import { assert, describe, layer } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"
@@ -21,7 +22,7 @@ for (const { start, version } of versions) {
       timeout: "60 seconds",
       excludeTestServices: true
     })((it) => {
-      for (const { name, run } of leaseStoreContract) it.effect(name, () => run)
+      for (const { name, run } of leaseStoreContract) it.effect(name, ({ skip }) => skippable(run, skip))
 
       it.effect("the engine itself refuses a write with an old token, and one after a release", () =>
         Effect.gen(function* () {

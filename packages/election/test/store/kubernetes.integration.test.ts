@@ -5,6 +5,7 @@ import { connect, createServer } from "node:net"
 import { networkInterfaces } from "node:os"
 import { join } from "node:path"
 
+import { skippable } from "@coterie/membership/testing"
 import {
   type Kubernetes,
   type KubernetesAccount,
@@ -65,7 +66,7 @@ const twoStops = () => ({ a: new AbortController(), b: new AbortController() })
 
 describe.skipIf(!requireKubernetes("leases in Kubernetes").available)("leases in Kubernetes", () => {
   layer(Layer.provideMerge(shared, server), { timeout: "120 seconds", excludeTestServices: true })((it) => {
-    for (const { name, run } of leaseStoreContract) it.effect(name, () => run)
+    for (const { name, run } of leaseStoreContract) it.effect(name, ({ skip }) => skippable(run, skip))
 
     it.effect("a Role for one Lease is enough, and a refusal names the Role that is missing", () =>
       Effect.gen(function* () {
@@ -229,8 +230,9 @@ describe.skipIf(!requireKubernetes("leases in Kubernetes").available)("leases in
     const hasIpv6 = Object.values(networkInterfaces())
       .flat()
       .some((face) => face?.address === "::1")
-    it.effect.skipIf(!hasIpv6)("the pod's address of the server may be IPv6", () =>
+    it.effect("the pod's address of the server may be IPv6", ({ skip }) =>
       Effect.gen(function* () {
+        skip(!hasIpv6, "the machine has no IPv6 on its loopback interface")
         const { url, ...options } = yield* account("six")
         const relay = createServer((client) => {
           const upstream = connect(Number(new URL(url).port), "127.0.0.1")

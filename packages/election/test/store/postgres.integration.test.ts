@@ -1,3 +1,4 @@
+import { skippable } from "@coterie/membership/testing"
 /** Leases in a real PostgreSQL: whose table it is, what a crash may not undo, and what stands in between. */
 import {
   type Postgres,
@@ -247,7 +248,7 @@ describe.skipIf(!pooled).each(["transaction", "statement"] as const)(
       }).pipe(Effect.orDie)
     )
     layer(store, { timeout: "60 seconds", excludeTestServices: true })((it) => {
-      for (const { name, run } of leaseStoreContract) it.effect(name, () => run)
+      for (const { name, run } of leaseStoreContract) it.effect(name, ({ skip }) => skippable(run, skip))
     })
   }
 )

@@ -1,5 +1,5 @@
 /** How a contract is written down: cases that any test runner can run. */
-import { Effect, Formatter, Schema, type Scope } from "effect"
+import { Context, Effect, Formatter, Schema, type Scope } from "effect"
 
 /** One promise of a port; `run` fails or dies when what it runs against breaks the promise. */
 export interface ContractCase<Port> {
@@ -27,3 +27,20 @@ export const expect = (
   expected: string,
   found: unknown
 ): Effect.Effect<void, ContractBroken> => (condition ? Effect.void : Effect.fail(broken(expected, found)))
+
+const Skip = Context.Reference<(reason: string) => Effect.Effect<void>>(
+  "@coterie/membership/testing/ContractCase/Skip",
+  {
+    defaultValue: () => (reason) =>
+      Effect.logWarning("contract.skipped").pipe(Effect.annotateLogs({ reason }))
+  }
+)
+
+/** Ends a case that has nothing to try on this layer. Under `skippable` the case is skipped; otherwise it logs a warning and succeeds. */
+export const notApplicable = (reason: string): Effect.Effect<void> => Skip.use((skip) => skip(reason))
+
+/** Runs a case, and calls the test runner's `skip` with the reason if the case does not apply to the layer. */
+export const skippable = <A, E, R>(
+  run: Effect.Effect<A, E, R>,
+  skip: (reason: string) => void
+): Effect.Effect<A, E, R> => Effect.provideService(run, Skip, (reason) => Effect.sync(() => skip(reason)))

@@ -1,4 +1,11 @@
-export { broken, ContractBroken, type ContractCase, expect } from "./ContractCase.ts"
+export {
+  broken,
+  ContractBroken,
+  type ContractCase,
+  expect,
+  notApplicable,
+  skippable
+} from "./ContractCase.ts"
 export { heartbeatsContract, HeartbeatsWorld } from "./heartbeatsContract.ts"
 export {
   heartbeatTransportContract,

@@ -1,13 +1,12 @@
 import { consensusGroupsContract, GroupsWorld } from "@coterie/election/testing"
+import { skippable } from "@coterie/membership/testing"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schedule } from "effect"
 
 import type { WriteFailed } from "../../src/dev/EmbeddedGroup.ts"
 import { EmbeddedWorld } from "./EmbeddedWorld.ts"
 
-/** The embedded engine lives in the agent's own process: there is nobody to ask when it is down. */
-const notApplicable = "a dead local engine is Unavailable, a hung one TimedOut"
-const applicable = consensusGroupsContract.filter(({ name }) => name !== notApplicable)
+const needsProcess = "a dead local engine is Unavailable, a hung one TimedOut"
 
 const contractWorld = Layer.effect(
   GroupsWorld,
@@ -21,13 +20,12 @@ const soon = (write: Effect.Effect<void, WriteFailed>) =>
   Effect.retry(write, { schedule: Schedule.spaced("20 millis"), times: 250 })
 
 describe("the contract of ConsensusGroups, kept by the embedded group", () => {
-  for (const { name, run } of applicable) {
-    it.live(name, () => run.pipe(Effect.provide(contractWorld)))
+  for (const { name, run } of consensusGroupsContract) {
+    it.live(name, ({ skip }) => {
+      skip(name === needsProcess, "the embedded engine runs in the agent's own process")
+      return Effect.provide(skippable(run, skip), contractWorld)
+    })
   }
-
-  it("is left out in one case only", () => {
-    assert.lengthOf(applicable, consensusGroupsContract.length - 1)
-  })
 })
 
 describe("writes to the embedded group", () => {

@@ -1,5 +1,11 @@
 /** What every layer of `Decisions` must do. Run each case against fresh ones, on a node that leads. */
-import { broken, type ContractBroken, type ContractCase, expect } from "@coterie/membership/testing"
+import {
+  broken,
+  type ContractBroken,
+  type ContractCase,
+  expect,
+  notApplicable
+} from "@coterie/membership/testing"
 import { Clock, Effect, Fiber, Stream } from "effect"
 
 import { type Decided, type Decision, Decisions } from "../Decisions.ts"
@@ -107,7 +113,7 @@ export const decisionsContract: ReadonlyArray<ContractCase<Decisions>> = [
     name: "a batch takes effect whole at the version that it expects, and not at all at another",
     run: Effect.gen(function* () {
       const service = yield* Decisions
-      if (service.decideAll === undefined) return
+      if (service.decideAll === undefined) return yield* notApplicable("the layer has no `decideAll`")
       const { version } = yield* decide({ _tag: "drain", node: "a" })
       const decisions = [
         { _tag: "undrain", node: "a" },
