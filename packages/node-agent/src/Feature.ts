@@ -11,7 +11,10 @@ import type { PeerNetwork } from "./runtime/cluster/PeerNetwork.ts"
 import type { ClusterServices } from "./runtime/cluster/startCluster.ts"
 import type { CurrentConfig } from "./runtime/CurrentConfig.ts"
 import type { AgentElection, ElectionStrategy } from "./runtime/election/AgentElection.ts"
-import type { EngineKind, Engines } from "./runtime/engines/Engines.ts"
+import type { EngineHealth } from "./runtime/engines/EngineHealth.ts"
+import type { EngineKind } from "./runtime/engines/EngineKind.ts"
+import type { Engines } from "./runtime/engines/Engines.ts"
+import type { OpenEngines } from "./runtime/engines/OpenEngines.ts"
 import type { EventKind } from "./runtime/events/AgentEvent.ts"
 import type { EventLog } from "./runtime/events/EventLog.ts"
 import type { Status } from "./runtime/status/Status.ts"
@@ -24,7 +27,7 @@ export interface Feature {
   /** Its keys in coterie.yaml, by section. */
   readonly config?: Sections
   /** Rules that relate several keys. They run once each key is valid by itself. */
-  check?(config: RuntimeConfig): ReadonlyArray<Schema.FilterIssue>
+  check?(config: RuntimeConfig, engines: Engines["Service"]): ReadonlyArray<Schema.FilterIssue>
   /** Keys that a reload may change, such as `locality.mode`, or whole sections. Its layer applies them with `onReload`. All others need a restart. */
   readonly reloadable?: ReadonlyArray<string>
   /** Further values of `backend.kind`. */
@@ -42,7 +45,7 @@ export interface Feature {
   /** Loads its own kinds of event. Most features record a `notice` and need none. */
   readonly events?: () => Promise<ReadonlyArray<EventKind>>
   /** Loads its tables for `coterie sql`. */
-  readonly tables?: () => Promise<FeatureTables>
+  readonly tables?: (features: ReadonlyArray<Feature>) => Promise<FeatureTables>
   /** What runs in the agent. Import the code here, so that commands and agents that don't need it never load it. */
   layer?(config: RuntimeConfig, parts: object): FeatureLayer<never, unknown>
 }
@@ -51,10 +54,12 @@ export interface Feature {
 export type Runtime =
   | AgentElection
   | CurrentConfig
+  | EngineHealth
   | Engines
   | EventLog
   | ClusterServices
   | Health
+  | OpenEngines
   | PeerNetwork
   | Reachability
   | Routes
@@ -74,7 +79,7 @@ export interface TypedFeature<
   Parts
 > extends Omit<Feature, "check" | "config" | "elections" | "engines" | "layer"> {
   readonly config?: Keys
-  check?(config: ConfigWith<NoInfer<Keys>>): ReadonlyArray<Schema.FilterIssue>
+  check?(config: ConfigWith<NoInfer<Keys>>, engines: Engines["Service"]): ReadonlyArray<Schema.FilterIssue>
   readonly engines?: Kinds
   readonly elections?: Readonly<Record<Strategy, ElectionStrategy<ConfigWith<NoInfer<Keys>>>>>
   layer?(config: ConfigWith<NoInfer<Keys>>, parts: Parts): FeatureLayer<Provides, Needs>

@@ -66,7 +66,7 @@ export function configSchema(features: ReadonlyArray<Feature>): Schema.Top {
   })
   const check = (config: RuntimeConfig) => [
     ...crossFieldProblems(config),
-    ...features.flatMap((feature) => feature.check?.(config) ?? [])
+    ...features.flatMap((feature) => feature.check?.(config, engines) ?? [])
   ]
   const schema: Schema.Top = section({
     ...clusterKeys,

@@ -17,7 +17,10 @@ import { PeerNetwork } from "./cluster/PeerNetwork.ts"
 import type { GivenTransports } from "./cluster/startCluster.ts"
 import { CurrentConfig } from "./CurrentConfig.ts"
 import { electionLayer } from "./election/electionLayer.ts"
-import { Engines } from "./engines/Engines.ts"
+import { EngineHealth } from "./engines/EngineHealth.ts"
+import { engineKindsOf, Engines } from "./engines/Engines.ts"
+import { makeEngineHealth } from "./engines/makeEngineHealth.ts"
+import { OpenEngines, openEngines } from "./engines/OpenEngines.ts"
 import { EventLog, makeEventLog } from "./events/EventLog.ts"
 import { listenForProbes } from "./health/listenForProbes.ts"
 import { processMetrics } from "./processMetrics.ts"
@@ -35,6 +38,13 @@ export const agentLayer = (
   const config = { ...given, membership: withMode(given.membership) }
   return Layer.mergeAll(listen(config), listenForProbes(config), processMetrics(config)).pipe(
     Layer.provideMerge(Layer.effectContext(startFeatures(features, config, parts))),
+    Layer.provideMerge(Layer.effect(EngineHealth, makeEngineHealth)),
+    Layer.provideMerge(
+      Layer.effect(
+        OpenEngines,
+        Engines.use((kinds) => openEngines(config, kinds))
+      )
+    ),
     Layer.provideMerge(runtimeLayer(features, config, parts)),
     watchLoops,
     Layer.provideMerge(Health.layer(config.drain.readinessDelay))
@@ -49,10 +59,7 @@ const runtimeLayer = (features: ReadonlyArray<Feature>, config: RuntimeConfig, p
     Layer.provideMerge(clusterLayer(config, parts)),
     Layer.provideMerge([
       Layer.succeed(CurrentConfig, config),
-      Layer.succeed(
-        Engines,
-        tableOf(features, "backend.kind", ({ engines }) => engines)
-      ),
+      Layer.succeed(Engines, engineKindsOf(features)),
       Layer.effect(EventLog, makeEventLog),
       Layer.sync(Routes, makeRoutes),
       Layer.sync(Status, makeStatus)

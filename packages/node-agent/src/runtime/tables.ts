@@ -1,4 +1,5 @@
 /** The runtime's tables for `coterie sql`. */
+import { Finding } from "@coterie/election"
 import { Schema } from "effect"
 
 import { askForRows } from "../tables/askForRows.ts"
@@ -64,7 +65,28 @@ const problems = defineTable({
   )
 })
 
-/** `events`, with these kinds of the features, and `problems`. */
+const findings = defineTable({
+  name: "findings",
+  comment: "What is wrong with the engine, or worth knowing; the worst first",
+  fields: Finding.fields,
+  columns: {
+    level: "outage, problem or note",
+    code: "Its kind, as the manual lists it",
+    members: "The members of the engine that it is about",
+    cause: "Why a member is silent",
+    summary: "What is wrong",
+    remedy: "What to do, if the cause is known",
+    command: "A shell command that mends it"
+  },
+  cachedMillis: 3000,
+  read: askForRows(
+    statusApi(StatusReport),
+    (agent) => agent.state.status(),
+    (status) => ({ rows: status.findings ?? [] })
+  )
+})
+
+/** `events`, with these kinds of the features, `problems` and `findings`. */
 export const runtimeTables = (kinds: ReadonlyArray<EventKind>): FeatureTables => ({
-  tables: [events(kinds), problems]
+  tables: [events(kinds), problems, findings]
 })

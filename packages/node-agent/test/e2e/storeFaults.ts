@@ -50,8 +50,10 @@ interface Fault {
   /** Also part of the usual tests. */
   readonly isQuick?: true
   readonly begin: (store: Store) => Promise<unknown>
-  /** The only trouble that each agent names; one that is not let in sees another side of it. */
+  /** The first trouble that each agent names; one that is not let in sees another side of it. */
   readonly says: (store: Store) => string | RegExp
+  /** How many troubles it names in all. Default 1. */
+  readonly count?: number
   readonly strangerSays?: RegExp
   readonly end: (store: Store) => Promise<unknown>
 }
@@ -59,25 +61,29 @@ interface Fault {
 const does = (effect: Effect.Effect<unknown, unknown>) => Effect.runPromise(effect)
 const startAgain = ({ fleet, nodes: [, , third] }: Store) => fleet.start(third.id)
 
-const thirdIsSilent = ({ group, nodes: [, , { id }] }: Store): string =>
-  `group ${group}: ${id} does not answer; one more loss stops it: start ${id}`
+/** Only a node that refuses connections is to be started. */
+const thirdIsSilent =
+  (remedy: (id: string) => string) =>
+  ({ nodes: [, , { id }] }: Store): RegExp =>
+    new RegExp(`^${id} does not answer.*; one more loss stops .+; ${remedy(id)}`)
 
 const faults: Readonly<Record<string, Fault>> = {
   "an engine node is killed": {
     isQuick: true,
     begin: ({ nodes }) => does(nodes[2].kill),
-    says: thirdIsSilent,
+    says: thirdIsSilent((id) => `start ${id}`),
     end: ({ nodes }) => does(nodes[2].restart)
   },
   "an engine node hangs": {
     begin: ({ nodes }) => does(nodes[2].pause),
-    says: thirdIsSilent,
+    says: thirdIsSilent(() => "check its host"),
     end: ({ nodes }) => does(nodes[2].resume)
   },
   "two of three engine nodes are gone": {
     isQuick: true,
     begin: ({ nodes }) => does(Effect.all([nodes[1].kill, nodes[2].kill])),
-    says: ({ group, nodes }) => `group ${group} has no quorum: start ${nodes[1].id} or ${nodes[2].id}`,
+    says: ({ nodes }) => new RegExp(` no quorum: ${nodes[1].id} and ${nodes[2].id} are down$`),
+    count: 3,
     end: ({ nodes }) => does(Effect.all([nodes[1].restart, nodes[2].restart], { concurrency: 2 }))
   },
   "an agent is gone": {
@@ -210,7 +216,7 @@ const allSay = async (store: Store, fault?: Fault): Promise<ReadonlyMap<string, 
           const isRight =
             fault === undefined
               ? problems.length === 0
-              : problems.length === 1 && isSaid(store, fault, [node, problems[0] ?? ""])
+              : problems.length === (fault.count ?? 1) && isSaid(store, fault, [node, problems[0] ?? ""])
           if (isRight && !knownAt.has(node)) knownAt.set(node, Date.parse(asOf))
           return { node, isRight, problems }
         })
@@ -242,7 +248,7 @@ const allAgree = async (store: Store, fault: Fault) => {
     )
     await eventually(
       () => agent.text("/metrics"),
-      (text) => text.includes("\ncoterie_troubles 1\n")
+      (text) => text.includes(`\ncoterie_troubles ${fault.count ?? 1}\n`)
     )
     await seesStore(store, agent)
   }

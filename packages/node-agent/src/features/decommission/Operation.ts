@@ -1,7 +1,8 @@
 /** The stored intent of an operation. Agents of different releases read it: add only optional fields. */
 import { Schema } from "effect"
 
-import { Consent, Replacement } from "./responses.ts"
+import { Consent } from "../../runtime/engines/MemberRemover.ts"
+import { Replacement } from "./responses.ts"
 
 const Strings = Schema.Array(Schema.String)
 

@@ -3,13 +3,13 @@ import { Membership } from "@coterie/membership"
 import { Effect, Struct } from "effect"
 
 import { leaderUnavailable } from "../../api/problems.ts"
+import { type PartReport, pending } from "../../runtime/engines/MemberRemover.ts"
 import { EventLog } from "../../runtime/events/EventLog.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { agentsFacts } from "./agentsFacts.ts"
 import { agentBlockers } from "./core/agentsOutlook.ts"
 import type { Ledger } from "./Ledger.ts"
 import { commandOf, type Operation } from "./Operation.ts"
-import { type PartReport, pending } from "./parts/PartReport.ts"
 import { partsOf } from "./parts/partsOf.ts"
 
 /** Returns the report of the part at work and the steps that remain; undefined when the operation has ended. */

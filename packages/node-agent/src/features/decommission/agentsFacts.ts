@@ -1,27 +1,18 @@
 /** Reads what `core/agentsOutlook.ts` needs, and what else is left for the operator at the end. */
-import { type Member, Membership } from "@coterie/membership"
+import { Membership } from "@coterie/membership"
 import { Effect, Predicate, Redacted } from "effect"
 
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { votersOf } from "../../config/voters.ts"
 import { listed } from "../../core/listed.ts"
-import { versionLabel } from "../../runtime/cluster/memberLabels.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
+import { livingAgents } from "../../runtime/peers/gather.ts"
 import { agentEdits, type AgentsFacts } from "./core/agentsOutlook.ts"
 import { hasLeft, type Operation } from "./Operation.ts"
 
 /** The fixed list of voters; empty where the election has none. */
 export const listedVoters = (config: RuntimeConfig): ReadonlyArray<string> =>
   config.election.strategy === "leased" ? votersOf(config) : []
-
-/** Ids of the agents that are alive or suspect. Other members, such as processes that only run shards, have no version label. */
-export const livingAgents = (members: ReadonlyArray<Member>): ReadonlyArray<string> =>
-  members
-    .filter(
-      ({ metadata, state }) =>
-        (state === "alive" || state === "suspect") && metadata[versionLabel] !== undefined
-    )
-    .map(({ id }) => id)
 
 /** The facts about an operation among all stored ones. `answering` are the agents that have just answered, if they were asked. */
 export const agentsFacts = Effect.fnUntraced(function* (

@@ -5,8 +5,9 @@ import { Effect, Schema, Stream } from "effect"
 import { AgentFailed } from "../../AgentFailed.ts"
 import { Health } from "../../Health.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
+import { livingAgents } from "../../runtime/peers/gather.ts"
 import { Status } from "../../runtime/status/Status.ts"
-import { listedVoters, livingAgents } from "./agentsFacts.ts"
+import { listedVoters } from "./agentsFacts.ts"
 import { decommissionStatus } from "./status.ts"
 
 const Bulletin = Schema.Struct({

@@ -5,13 +5,12 @@
 import { type CallFailed, Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { Effect, Result, Schema, Stream } from "effect"
 
+import { Consent, Mode, PartReport } from "../../runtime/engines/MemberRemover.ts"
+import { livingAgents } from "../../runtime/peers/gather.ts"
 import { abandonWhen } from "./abandonCall.ts"
-import { livingAgents } from "./agentsFacts.ts"
 import { localGroups } from "./localGroups.ts"
 import { GroupIntent } from "./Operation.ts"
 import { type GroupOrder, stepInGroup } from "./parts/groupPart.ts"
-import { Mode, PartReport } from "./parts/PartReport.ts"
-import { Consent } from "./responses.ts"
 
 const listCall = PeerCall.make({
   name: "decommission.groups",

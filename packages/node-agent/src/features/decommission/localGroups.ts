@@ -1,48 +1,33 @@
-import { GroupMembers } from "@coterie/election"
-import { Context, Effect, Layer } from "effect"
+import { Effect } from "effect"
 
-import { enginesOf } from "../../config/sections/backendSchema.ts"
-import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
-import { Engines } from "../../runtime/engines/Engines.ts"
-import { engineAt, followLogin } from "../../runtime/engines/followLogin.ts"
+import { type OpenEngine, OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 
 /** The groups of this agent's own engines. With several engines, a group's name begins with its engine's, as everywhere else. */
 export const localGroups = Effect.gen(function* () {
-  const kinds = yield* Engines
-  const config = yield* CurrentConfig
-  const engines = enginesOf(config).filter(({ engine }) => kinds[engine.kind]?.groups !== undefined)
-  const drivers = yield* Effect.forEach(
-    engines,
-    Effect.fnUntraced(function* ({ engine, path }) {
-      const key = path.join(".")
-      const current = yield* followLogin(config, key, (now) => {
-        const layer = kinds[engine.kind]?.members?.(engineAt(now, path), key)
-        return layer ? Effect.map(Layer.build(layer), Context.get(GroupMembers)) : Effect.undefined
-      })
-      return {
-        prefix: engines.length > 1 ? `${engine.name ?? engine.kind}/` : "",
-        kind: engine.kind,
-        current
-      }
-    })
-  )
-  const listOf = ({ current, kind, prefix }: (typeof drivers)[number]) => {
-    const driver = current()
-    return driver === undefined
-      ? Effect.fail(`the members of an engine of kind ${kind} cannot be changed`)
-      : Effect.mapBoth(driver.list, {
-          onSuccess: (groups) => groups.map((group) => prefix + group),
-          onFailure: ({ message }) => message
-        })
-  }
+  const engines = (yield* OpenEngines).all.filter(({ session }) => session().groups !== undefined)
+  // A driver that cannot be opened stops the start, not the first operation.
+  for (const { members } of engines) yield* members
+  const listOf = Effect.fnUntraced(function* (engine: OpenEngine) {
+    const groups = yield* Effect.mapError((yield* driverOf(engine)).list, ({ message }) => message)
+    return groups.map((group) => engine.prefix + group)
+  })
   return {
-    list: Effect.map(Effect.forEach(drivers, listOf), (groups) => groups.flat()),
-    read: (group: string) => {
-      const { current, prefix = "" } = drivers.find((found) => group.startsWith(found.prefix)) ?? {}
-      const driver = current?.()
-      return driver === undefined
-        ? Effect.fail("it has no such group")
-        : Effect.mapError(driver.read(group.slice(prefix.length)), ({ reason }) => reason.message)
-    }
+    list: Effect.map(Effect.forEach(engines, listOf), (groups) => groups.flat()),
+    read: Effect.fnUntraced(function* (group: string) {
+      const engine = engines.find(({ prefix }) => group.startsWith(prefix))
+      if (engine === undefined) return yield* Effect.fail("it has no such group")
+      const driver = yield* driverOf(engine)
+      return yield* Effect.mapError(
+        driver.read(group.slice(engine.prefix.length)),
+        ({ reason }) => reason.message
+      )
+    })
   }
 })
+
+const driverOf = ({ kind, members }: OpenEngine) =>
+  Effect.filterOrFail(
+    Effect.mapError(members, ({ message }) => message),
+    (driver) => driver !== undefined,
+    () => `the members of an engine of kind ${kind} cannot be changed`
+  )

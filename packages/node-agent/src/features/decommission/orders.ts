@@ -2,6 +2,7 @@
 import { Effect } from "effect"
 
 import { NotThere } from "../../api/problems.ts"
+import type { Consent } from "../../runtime/engines/MemberRemover.ts"
 import { record, undrain } from "./advance.ts"
 import { DecommissionRefused } from "./api.ts"
 import { blankProgress, checkOperation } from "./checkOperation.ts"
@@ -10,7 +11,7 @@ import type { Ledger } from "./Ledger.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
 import { commandOf, hasLeft, isUnderWay, type Operation } from "./Operation.ts"
 import { resolveNode } from "./resolveNode.ts"
-import type { Consent, DecommissionRequest, Progress } from "./responses.ts"
+import type { DecommissionRequest, Progress } from "./responses.ts"
 
 /** Whom an order is about, and who gave it. */
 export interface Order {

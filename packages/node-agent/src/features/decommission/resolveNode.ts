@@ -7,6 +7,7 @@ import { fewOf, listed } from "../../core/listed.ts"
 import { noServer, serverLabel } from "../../runtime/cluster/core/labels.ts"
 import { versionLabel } from "../../runtime/cluster/memberLabels.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
+import type { Blocker } from "../../runtime/engines/MemberRemover.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import type { GroupView } from "../groups/core/groupView.ts"
 import { Groups } from "../groups/Groups.ts"
@@ -15,9 +16,7 @@ import { hostIn, replacementAddress } from "./core/replacementAddress.ts"
 import { agentsWith, type MemberList, type Survey, unreadableRemedy } from "./groupDelegates.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
 import type { GroupIntent, Operation, ValkeyIntent } from "./Operation.ts"
-import type { Blocker, DecommissionRequest, Replacement } from "./responses.ts"
-
-type Blocker = typeof Blocker.Type
+import type { DecommissionRequest, Replacement } from "./responses.ts"
 
 /** A request, with the finished operation of the same node if there is one. */
 export interface Wanted extends DecommissionRequest {

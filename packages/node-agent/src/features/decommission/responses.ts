@@ -2,6 +2,8 @@
 import { NodeId } from "@coterie/membership"
 import { Schema } from "effect"
 
+import { Blocker, Consent, Start } from "../../runtime/engines/MemberRemover.ts"
+
 const Port = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 65_535 }))
 const Lines = Schema.Array(Schema.String)
 
@@ -26,18 +28,6 @@ export const Replacement = Schema.Struct({
 /** The node that takes the place of another. */
 export type Replacement = typeof Replacement.Type
 
-/** What the operator allows; a repeated request may allow more. */
-export const Consent = Schema.Struct({
-  /** What does not answer on the node is gone for good. */
-  isDead: Schema.optional(Schema.Boolean),
-  /** Fewer than three voters or primaries may be left, and fewer copies than wanted. */
-  allowsFewer: Schema.optional(Schema.Boolean),
-  /** Streams that depend on a dead NATS server may be lost. */
-  acceptsLoss: Schema.optional(Schema.Boolean)
-})
-/** What the operator allows. */
-export type Consent = typeof Consent.Type
-
 /** A request to decommission or replace a node. */
 export const DecommissionRequest = Schema.Struct({
   replacement: Schema.optional(Replacement),
@@ -49,12 +39,6 @@ export const DecommissionRequest = Schema.Struct({
 })
 /** A request to decommission or replace a node. */
 export type DecommissionRequest = typeof DecommissionRequest.Type
-
-/** Something that forbids the next change, and what to do about it. */
-export const Blocker = Schema.Struct({ problem: Schema.String, remedy: Schema.String })
-
-/** The command that the operator must run on the new node. */
-export const Start = Schema.Struct({ name: Schema.String, command: Lines, notes: Lines })
 
 /** How far an operation is. */
 export const Progress = Schema.Struct({

@@ -12,6 +12,9 @@ export type ReadReplicaAges = (
   agents: ReadonlyArray<string>
 ) => Effect.Effect<ReadonlyMap<string, ReadonlyMap<string, number>>>
 
+/** What engines add to `/v1/store`: how to read each value, by the name of its `storeField`. */
+export type StoreFields = Readonly<Record<string, Effect.Effect<unknown>>>
+
 /** The groups of the engine beside this agent, and of those beside the others. */
 export class Groups extends Context.Service<
   Groups,
@@ -28,5 +31,6 @@ export class Groups extends Context.Service<
     setPlacer(placer: LeaderPlacer): Effect.Effect<void>
     /** Holds undefined unless a feature of this agent tracks the age of replicas. */
     readonly replicaAges: Ref.Ref<ReadReplicaAges | undefined>
+    readonly storeFields: Ref.Ref<StoreFields>
   }
 >()("@coterie/node-agent/features/groups/Groups") {}

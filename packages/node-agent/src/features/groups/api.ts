@@ -4,17 +4,33 @@ import { HttpApiEndpoint, HttpApiGroup, HttpApiSchema } from "effect/http-api"
 import { describe, GroupId, limit } from "../../api/parameters.ts"
 import { EngineUnavailable, LeaderUnavailable, NotThere } from "../../api/problems.ts"
 import { Target, transferRefusals } from "../../runtime/election/api.ts"
+import type { Engines } from "../../runtime/engines/Engines.ts"
 import { overrideRefusals } from "../drain/api.ts"
 import { OverridesReport } from "../drain/responses.ts"
 import { GroupsReport, GroupTransferReport, HistoryReport, StoreReport } from "./responses.ts"
 
-/** The engine's groups, their replicas and their history. */
-export const GroupsApi = HttpApiGroup.make("state").add(
-  HttpApiEndpoint.get("store", "/v1/store", { success: StoreReport, error: NotThere }).annotateMerge(
-    describe(
-      "Every replica of the engine's groups combined from all agents' observations; the same at every node."
+/** `/v1/store`, with the schema that the kinds of engine make of it. */
+export const storeApi = <Report extends Schema.Codec<StoreReport, unknown>>(report: Report) =>
+  HttpApiGroup.make("state").add(
+    HttpApiEndpoint.get("store", "/v1/store", { success: report, error: NotThere }).annotateMerge(
+      describe(
+        "Every replica of the engine's groups combined from all agents' observations; the same at every node."
+      )
     )
-  ),
+  )
+
+/** The fields that these kinds of engine add to `/v1/store`, and the schema with them. */
+export const loadStoreFields = async (kinds: Engines["Service"]) => {
+  const fields = await Promise.all(Object.values(kinds).flatMap(({ storeField }) => storeField?.() ?? []))
+  const schema: Schema.Codec<StoreReport, unknown> = Schema.Struct({
+    ...StoreReport.fields,
+    ...Object.fromEntries(fields.map(({ name, schema }) => [name, Schema.optional(schema)] as const))
+  })
+  return { fields, schema }
+}
+
+/** The engine's groups and their history. */
+export const GroupsApi = HttpApiGroup.make("state").add(
   HttpApiEndpoint.get("history", "/v1/history", {
     query: { group: Schema.optionalKey(GroupId), limit },
     success: HistoryReport

@@ -4,19 +4,21 @@ import { Argument, Command, Flag } from "effect/cli"
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { asking, limitFlag, showing, watch } from "../../cli/runCommand.ts"
 import { leaderFlags, runLeader } from "../../runtime/election/commands.ts"
+import type { Engines } from "../../runtime/engines/Engines.ts"
 import { memberArgument } from "../drain/commands.ts"
 
 const queries = () => import("./cli/groups.ts")
 const storeModule = () => import("./cli/store.ts")
 
 /** `coterie store` */
-export const storeCommand = Command.make("store", { watch }, ({ watch }) =>
-  showing(watch, storeModule, ({ showStore }) => showStore)
-).pipe(
-  Command.withDescription(
-    "Every replica of the engine: role, reachability, log position, and the cost of a write if it led"
+export const storeCommand = (kinds: Engines["Service"]) =>
+  Command.make("store", { watch }, ({ watch }) =>
+    showing(watch, storeModule, ({ showStore }) => showStore(kinds))
+  ).pipe(
+    Command.withDescription(
+      "Every replica of the engine: role, reachability, log position, and the cost of a write if it led; for a Valkey Cluster, slots, memory and zone"
+    )
   )
-)
 
 /** `coterie groups` */
 export const groupsCommand = Command.make("groups", { watch }, ({ watch }) =>

@@ -3,8 +3,12 @@ import type { ConsensusGroups } from "@coterie/election"
 import type { Layer } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
+import { etcd } from "../../engines/etcd/engine.ts"
+import { nats } from "../../engines/nats/engine.ts"
+import { rqlite } from "../../engines/rqlite/engine.ts"
 import { defineFeature } from "../../Feature.ts"
 import type { ClusterServices } from "../../runtime/cluster/startCluster.ts"
+import { engineKindsOf } from "../../runtime/engines/Engines.ts"
 import {
   groupLeaderCommand,
   groupsCommand,
@@ -13,7 +17,6 @@ import {
   storeCommand,
   unpinGroupCommand
 } from "./commands.ts"
-import { etcd, nats, rqlite } from "./engines/engines.ts"
 import { backendStatus } from "./status.ts"
 
 /** What a program may give in code. */
@@ -26,10 +29,11 @@ export interface GroupsParts {
 export const groups = defineFeature({
   name: "groups",
   engines: { rqlite, etcd, nats },
-  commands: [storeCommand, groupsCommand, historyCommand, groupLeaderCommand],
+  commands: [groupsCommand, historyCommand, groupLeaderCommand],
+  commandsFor: (features) => [storeCommand(engineKindsOf(features))],
   subcommands: { pin: [pinGroupCommand], unpin: [unpinGroupCommand] },
   status: [backendStatus],
-  tables: async () => (await import("./tables.ts")).groupsTables,
+  tables: async (features) => (await import("./tables.ts")).groupsTables(engineKindsOf(features)),
   layer: async (config, parts: GroupsParts) =>
     (await import("./layer.ts")).groupsLayer(config, parts.consensusGroups)
 })

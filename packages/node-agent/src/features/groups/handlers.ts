@@ -14,15 +14,16 @@ import {
   targetIsDraining,
   transferLeader
 } from "../../runtime/election/handlers.ts"
+import { Engines } from "../../runtime/engines/Engines.ts"
 import { pinOf } from "../drain/core/pins.ts"
 import { unpin } from "../drain/decide.ts"
-import { GroupPinsApi, GroupsApi, GroupTransferApi } from "./api.ts"
+import { GroupPinsApi, GroupsApi, GroupTransferApi, loadStoreFields, storeApi } from "./api.ts"
 import type { Neighbour } from "./core/target.ts"
 import { Groups } from "./Groups.ts"
 import { groupLeaderReport } from "./reports/groupReports.ts"
 import { mergeGroups, withDiagnosis } from "./reports/mergedReports.ts"
 import { othersAnswers } from "./reports/peerAnswers.ts"
-import { historyReport, noEngine, storeReport } from "./reports/storeReport.ts"
+import { historyReport, storeReport } from "./reports/storeReport.ts"
 import { GroupsReport } from "./responses.ts"
 import { noteHandOver } from "./transfer/noteTransfer.ts"
 import { transferGroup } from "./transfer/transferGroup.ts"
@@ -52,11 +53,10 @@ export const serveGroups = Effect.gen(function* () {
     ),
     mergedMaxAge
   )
+  const kinds = yield* Engines
+  const { schema } = yield* Effect.promise(() => loadStoreFields(kinds))
+  yield* serve(storeApi(schema), { store: () => Effect.map(storeReport, (found) => jsonAnswer(found)) })
   yield* serve(GroupsApi, {
-    store: () =>
-      Effect.flatMap(storeReport, (found) =>
-        found === undefined ? noEngine : Effect.succeed(jsonAnswer(found))
-      ),
     history: ({ query: { group, limit = 100 } }) =>
       Effect.map(historyReport({ group, limit }), (found) => jsonAnswer(found)),
     groups: Effect.fnUntraced(function* () {

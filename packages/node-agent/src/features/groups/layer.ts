@@ -9,13 +9,15 @@ import type { AgentFailed } from "../../AgentFailed.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import type { ClusterServices } from "../../runtime/cluster/startCluster.ts"
-import { Engines } from "../../runtime/engines/Engines.ts"
+import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
+import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
+import { withDefaults } from "../../runtime/engines/openSession.ts"
+import { readerOf } from "../../runtime/engines/shareReadings.ts"
 import { EventLog } from "../../runtime/events/EventLog.ts"
 import { openStateFolder } from "../../runtime/stateFolder.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { Workloads } from "../drain/Workloads.ts"
-import { engineGroups } from "./engines/engineGroups.ts"
-import { Groups, type ReadReplicaAges } from "./Groups.ts"
+import { Groups, type ReadReplicaAges, type StoreFields } from "./Groups.ts"
 import { groupWorkloads } from "./groupWorkloads.ts"
 import { serveGroups } from "./handlers.ts"
 import { openHistoryFile } from "./history/historyFile.ts"
@@ -43,7 +45,7 @@ export const groupsLayer = (
       const status = yield* Status
       yield* status.show(backendStatus, Effect.map(report, backendReport))
       // Replaces the runtime's own source: what became of an agent and of its replica is one diagnosis.
-      yield* status.reportProblems("agents", yield* groupProblems)
+      yield* status.reportProblems("agents", yield* groupProblems(yield* enginesWithGroups(given && engine)))
       yield* status.logAtStart({ backend: engine?.engine ?? "none" })
       yield* (yield* Workloads).register(yield* groupWorkloads)
       yield* recordAgentLeaders
@@ -57,8 +59,7 @@ const makeGroups = Effect.fnUntraced(function* (
 ) {
   const membership = yield* Membership
   const { calls, swim } = yield* PeerNetwork
-  const driver = given ?? engineGroups(config, yield* Engines)
-  const engine = driver && Context.get(yield* Layer.build(driver), ConsensusGroups)
+  const engine = given ? Context.get(yield* Layer.build(given), ConsensusGroups) : (yield* OpenEngines).groups
   const history = yield* makeLeaderHistory(calls, membership, yield* historyFile(config))
   const placerRef = yield* Ref.make<LeaderPlacer | undefined>(undefined)
   const placer = Ref.get(placerRef)
@@ -74,7 +75,21 @@ const makeGroups = Effect.fnUntraced(function* (
   const { get: report } = yield* makeSteadyCache(groupsReport(membership.self, engine, placer), reportMaxAge)
   const setPlacer = (next: LeaderPlacer) => Effect.andThen(Ref.set(placerRef, next), observer.forget)
   const replicaAges = yield* Ref.make<ReadReplicaAges | undefined>(undefined)
-  return Groups.of({ engine, observer, history, report, placer, setPlacer, replicaAges })
+  const storeFields = yield* Ref.make<StoreFields>({})
+  return Groups.of({ engine, observer, history, report, placer, setPlacer, replicaAges, storeFields })
+})
+
+/** A driver that was given in code takes the place of the configured engines' readers too. */
+const enginesWithGroups = Effect.fnUntraced(function* (given: ConsensusGroups["Service"] | undefined) {
+  const configured = (yield* OpenEngines).all.filter(({ session }) => session().groups !== undefined)
+  if (given === undefined) return configured
+  const health = yield* EngineHealth
+  for (const { name } of configured) yield* health.setReader(name, { read: undefined })
+  yield* health.setReader(
+    given.engine,
+    readerOf(() => withDefaults({ groups: given }))
+  )
+  return [{ name: given.engine, prefix: "" }]
 })
 
 /** Undefined where this agent keeps nothing on disk. */

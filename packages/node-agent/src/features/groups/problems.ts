@@ -1,59 +1,87 @@
-/** What is wrong with the groups and their agents: one sentence for each problem, with its remedy. */
+/** What is wrong with the agents beside the groups: one sentence for each problem, with its remedy. */
 import { Membership } from "@coterie/membership"
+import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Duration, Effect, Option } from "effect"
 
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import type { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { missingLeader } from "../../runtime/election/missingLeader.ts"
+import { EngineHealth, type EngineReport, findingsOf } from "../../runtime/engines/EngineHealth.ts"
 import type { EventLog } from "../../runtime/events/EventLog.ts"
 import { type Diagnosis, fault } from "../../runtime/status/core/problemChanges.ts"
 import { type ProblemSource, Status } from "../../runtime/status/Status.ts"
 import { judge, type ClusterView } from "./core/diagnosis.ts"
 import { hasProblem } from "./core/replicaHealth.ts"
-import { countEarlyChecks, restAfterCheck } from "./core/watchPace.ts"
+import { countEarlyChecks, faultsIn, restAfterCheck } from "./core/watchPace.ts"
 import { Groups } from "./Groups.ts"
+import { groupsByEngine } from "./groupsReading.ts"
 import { groupLeaderRecorder } from "./history/recordLeaders.ts"
 import { makeGroupMetrics } from "./observe/groupMetrics.ts"
 import { asOfObservations } from "./reports/storeReport.ts"
 import type { GroupsReport } from "./responses.ts"
 
-/** The source of these problems. */
-export const groupProblems = Effect.map(
-  Effect.context<AgentElection | CurrentConfig | EventLog | Groups | Membership | Status>(),
-  (services): ProblemSource => ({
-    read: Effect.provideContext(findProblems, services),
-    watch: (report) => Effect.provideContext(watchGroups(report), services)
+/** The source of these problems. It also gives `EngineHealth` the groups of these engines, as it observes them anyway. */
+export const groupProblems = Effect.fnUntraced(function* (engines: Parameters<typeof groupsByEngine>[1]) {
+  const services = yield* Effect.context<
+    AgentElection | CurrentConfig | EngineHealth | EventLog | Groups | Membership | Status
+  >()
+  const { observer } = yield* Groups
+  const health = yield* EngineHealth
+  let last: ClusterView | undefined
+  const remember = (view: ClusterView) => Effect.sync(() => void (last = view))
+  const { get: fresh } = yield* makeSteadyCache(
+    Effect.provideContext(Effect.tap(freshView, remember), services),
+    0
+  )
+  const known = Effect.suspend(() => (last === undefined ? observer.known : Effect.succeed(last)))
+  const byEngine = Effect.map((view: ClusterView) => groupsByEngine(view, engines))
+  yield* health.setGroups({ fresh: byEngine(fresh), known: byEngine(known) })
+  const read = Effect.gen(function* () {
+    const [view, reports] = yield* Effect.all([fresh, health.fresh], { concurrency: 2 })
+    const { problems } = yield* diagnoseAgents(view, reports)
+    return { problems: problems.map(({ sentence }) => sentence), asOf: yield* asOfObservations(view.sights) }
   })
-)
+  return {
+    read: Effect.provideContext(read, services),
+    watch: (report) => Effect.provideContext(watchGroups(report, remember), services)
+  } satisfies ProblemSource
+})
 
-const findProblems = Effect.gen(function* () {
+const freshView = Effect.gen(function* () {
   const { observer, report } = yield* Groups
   const [groups, cached] = yield* Effect.all([report, observer.situation], { concurrency: 2 })
   // The cached view may be from just before the engine failed. The diagnosis must not miss a failure that the same status shows.
   const isOutdated = hasFailed(groups) && cached.sights.slice(0, 1).every((own) => !hasProblem(own))
-  const view = isOutdated ? yield* observer.lookAgain : cached
-  const { problems } = yield* diagnoseCluster(view)
-  return { problems: problems.map(({ sentence }) => sentence), asOf: yield* asOfObservations(view.sights) }
+  return isOutdated ? yield* observer.lookAgain : cached
 })
 
 const hasFailed = ({ error, groups }: GroupsReport): boolean =>
   error !== undefined || groups.some((group) => group.error !== undefined)
 
-const diagnoseCluster = Effect.fnUntraced(function* (view: ClusterView) {
+const diagnoseAgents = Effect.fnUntraced(function* (view: ClusterView, reports: ReadonlyArray<EngineReport>) {
   const { self } = yield* Membership
   // An agent that is rejected, or votes under a wrong name, has no leader for that reason alone.
   const isRejected = view.sights.some(({ outsiders = [] }) =>
     outsiders.some(({ id, instead }) => id === self || instead === self)
   )
-  const { faults, problems } = judge(view, isRejected ? undefined : yield* missingLeader(view.gone))
+  const { problems, ...rest } = judge(
+    view,
+    findingsOf(reports),
+    isRejected ? undefined : yield* missingLeader(view.gone)
+  )
   // Nobody should start a retired agent, or the engine beside it.
   const retired = yield* (yield* Status).retiredMembers
   const expected = new Set(retired.flatMap((id) => [fault("goneAgent", id), fault("unreadEngine", id)]))
-  return { faults, problems: problems.filter((problem) => !problem.faults.some((one) => expected.has(one))) }
+  return { ...rest, problems: problems.filter((problem) => !problem.faults.some((one) => expected.has(one))) }
 })
 
 /** Diagnoses after each piece of news, at the pace of `core/watchPace.ts`. The same view tells who leads each group. */
-const watchGroups = Effect.fnUntraced(function* (report: (diagnosis: Diagnosis) => Effect.Effect<boolean>) {
+const watchGroups = Effect.fnUntraced(function* (
+  report: (diagnosis: Diagnosis) => Effect.Effect<boolean>,
+  onView: (view: ClusterView) => Effect.Effect<void>
+) {
+  const health = yield* EngineHealth
+  let faults: string | undefined
   const { observer } = yield* Groups
   const { members } = yield* Membership
   const heartbeatMillis = Duration.toMillis((yield* CurrentConfig).membership.interval)
@@ -64,9 +92,13 @@ const watchGroups = Effect.fnUntraced(function* (report: (diagnosis: Diagnosis) 
   const round = Effect.gen(function* () {
     // A cached observation cannot confirm a problem: the hint that ends the problem may be on its way.
     const view = yield* hasNewProblem ? observer.fresh : observer.known
-    hasNewProblem = yield* report(yield* diagnoseCluster(view))
+    yield* onView(view)
     yield* reportGroupMetrics(view.sights[0], view.groups)
     yield* recordLeaders(view)
+    const before = faults
+    faults = faultsIn(view)
+    const reports = yield* hasNewProblem || faults !== before ? health.recheck : health.latest
+    hasNewProblem = yield* report(yield* diagnoseAgents(view, reports))
     const size = { heartbeatMillis, groups: view.groups.length, agents: (yield* members).length }
     const { leastMillis, mostMillis } = restAfterCheck(size, { earlyChecks, hasNewProblem })
     const news = yield* Effect.timeoutOption(Effect.delay(observer.nextNews, leastMillis), mostMillis)

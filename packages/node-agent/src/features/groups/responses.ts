@@ -1,8 +1,10 @@
+import { EngineMember, Finding } from "@coterie/election"
 /** What the API answers about the whole engine; see `responses.ts` for the conventions. */
 import { Decision } from "@coterie/locality"
 import { Schema } from "effect"
 
 import { missing } from "../../api/responses.ts"
+import { DomainLoss } from "../../runtime/engines/responses.ts"
 import { LeaderChange } from "./history/LeaderChange.ts"
 
 /** One replica of a group. */
@@ -49,7 +51,13 @@ export const StoreReport = Schema.Struct({
       needed: Schema.Natural,
       replicas: Schema.Array(StoreReplica)
     })
-  )
+  ),
+  /** The members of every engine. Agents of earlier releases send neither this nor the next two. */
+  members: Schema.optional(Schema.Array(EngineMember)),
+  /** What the loss of each host and zone would do, engine by engine. */
+  losses: Schema.optional(Schema.Array(DomainLoss)),
+  /** As in `status`. */
+  findings: Schema.optional(Schema.Array(Finding))
 })
 /** The store combined from all agents' observations. */
 export type StoreReport = typeof StoreReport.Type

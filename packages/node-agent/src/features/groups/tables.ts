@@ -1,7 +1,10 @@
+import { EngineMember, MemberSilence } from "@coterie/election"
+
+import type { Engines } from "../../runtime/engines/Engines.ts"
 /** The engine's groups as tables for `coterie sql`. */
 import { askForRows } from "../../tables/askForRows.ts"
 import { defineTable, type FeatureTables } from "../../tables/Table.ts"
-import { GroupsApi } from "./api.ts"
+import { GroupsApi, storeApi } from "./api.ts"
 import { LeaderCause } from "./history/LeaderChange.ts"
 import { HistoryReport, StoreReplica, StoreReport } from "./responses.ts"
 
@@ -11,7 +14,7 @@ const cachedMillis = 3000
 const fromGroups = <Row>(rowsOf: (group: StoreReport["groups"][number]) => ReadonlyArray<Row>) => ({
   cachedMillis,
   read: askForRows(
-    GroupsApi,
+    storeApi(StoreReport),
     (agent) => agent.state.store(),
     (report) => ({ rows: report.groups.flatMap(rowsOf) })
   )
@@ -80,12 +83,29 @@ const history = defineTable({
   )
 })
 
-/** Engines whose one group serves every key. */
-const unsharded: ReadonlySet<string | undefined> = new Set(["etcd", "rqlite"])
+const engineMembers = defineTable({
+  name: "engine_members",
+  comment: "The members of the engine",
+  fields: { ...EngineMember.fields, ...MemberSilence.fields },
+  columns: {
+    name: "Its name in the engine",
+    address: "Where clients reach it",
+    zone: "Its zone",
+    version: "Its version",
+    cause: "Why it is silent; NULL while it answers",
+    detail: "The same, in the words of the network or the engine"
+  },
+  cachedMillis,
+  read: askForRows(
+    storeApi(StoreReport),
+    (agent) => agent.state.store(),
+    ({ members = [] }) => ({ rows: members.map((member) => Object.assign({}, member, member.silence)) })
+  )
+})
 
-/** `groups`, `replicas` and `history` */
-export const groupsTables: FeatureTables = {
-  tables: [groups, replicas, history],
+/** `groups`, `replicas`, `history` and `engine_members` */
+export const groupsTables = (kinds: Engines["Service"]): FeatureTables => ({
+  tables: [groups, replicas, history, engineMembers],
   ranges: fromGroups(({ group, leader }) => [{ kind: "group", name: group, owner: leader }]),
   routing: () => ({
     cachedMillis,
@@ -93,10 +113,11 @@ export const groupsTables: FeatureTables = {
       GroupsApi,
       (agent) => agent.state.groups(),
       (report) => ({
-        rows: unsharded.has(report.engine)
-          ? report.groups.map(({ group, leader }) => ({ kind: "group", name: group, owner: leader }))
-          : []
+        rows:
+          kinds[report.engine ?? ""]?.isUnsharded === true
+            ? report.groups.map(({ group, leader }) => ({ kind: "group", name: group, owner: leader }))
+            : []
       })
     )
   })
-}
+})

@@ -2,9 +2,10 @@
 import { Redacted, type Schema } from "effect"
 
 import { issueAt } from "../../config/configValues.ts"
+import type { Engines } from "../../runtime/engines/Engines.ts"
 import { type LocalityConfig, probeKeyLengthMin } from "./config.ts"
 
-type Rule = (config: LocalityConfig) => ReadonlyArray<Schema.FilterIssue>
+type Rule = (config: LocalityConfig, kinds: Engines["Service"]) => ReadonlyArray<Schema.FilterIssue>
 
 const spreading: Rule = ({ election, locality: { maxDetour, policy } }) => {
   if (maxDetour === undefined) return []
@@ -22,10 +23,11 @@ const spreading: Rule = ({ election, locality: { maxDetour, policy } }) => {
     : []
 }
 
-const locality: Rule = ({ backend, backends, locality, membership, node }) => {
+const locality: Rule = ({ backend, backends, locality, membership, node }, kinds) => {
   if (!locality.enabled) return []
   const { policy, preference, probe } = locality
   const engines = [backend, ...backends].filter(({ kind }) => kind !== "none")
+  const hiding = engines.find(({ kind }) => kinds[kind]?.hidesReplicaAddresses === true)
   return [
     // Rows travel on heartbeats; without those of the others, the distances between them stay unknown.
     ...(engines.length > 0 &&
@@ -55,11 +57,11 @@ const locality: Rule = ({ backend, backends, locality, membership, node }) => {
         ? [issueAt(["locality", "preference", index], `"${id}" is listed twice`)]
         : []
     ),
-    ...(probe === "tcp" && engines.some(({ kind }) => kind === "nats")
+    ...(probe === "tcp" && hiding !== undefined
       ? [
           issueAt(
             ["locality", "probe"],
-            'cannot be "tcp" with nats, which does not say where its servers replicate'
+            `cannot be "tcp" with ${hiding.kind}, which does not say where its servers replicate`
           )
         ]
       : [])
@@ -112,5 +114,5 @@ const echoes: Rule = ({ locality: { enabled, probe, probeKey, probeKey_file }, m
 }
 
 /** What is wrong with keys that are valid one by one. */
-export const localityProblems: Rule = (config) =>
-  [spreading, locality, echoes].flatMap((rule) => rule(config))
+export const localityProblems: Rule = (config, kinds) =>
+  [spreading, locality, echoes].flatMap((rule) => rule(config, kinds))

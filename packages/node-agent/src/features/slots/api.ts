@@ -4,10 +4,10 @@ import { Schema } from "effect"
 import { HttpApiEndpoint, HttpApiGroup } from "effect/http-api"
 
 import { describe, Index } from "../../api/parameters.ts"
-import { BalanceRefused, EngineUnavailable, NotThere } from "../../api/problems.ts"
+import { BalanceRefused, EngineUnavailable } from "../../api/problems.ts"
 import { overrideRefusals } from "../drain/api.ts"
 import { OverridesReport } from "../drain/responses.ts"
-import { GroupsApi } from "../groups/api.ts"
+import { storeApi } from "../groups/api.ts"
 import { ValkeyStoreReport } from "./responses.ts"
 
 const slot = { slot: Index }
@@ -30,9 +30,5 @@ export const SlotPinsApi = HttpApiGroup.make("steering").add(
   }).annotateMerge(describe("Let a slot move again."))
 )
 
-/** Replaces `/v1/store` of the feature `groups`. */
-export const ValkeyStoreApi = HttpApiGroup.make("state").add(
-  HttpApiEndpoint.get("store", "/v1/store", { success: ValkeyStoreReport, error: NotThere }).annotateMerge(
-    GroupsApi.endpoints.store.annotations
-  )
-)
+/** `/v1/store` with the Valkey Cluster, for typed clients. */
+export const ValkeyStoreApi = storeApi(ValkeyStoreReport)

@@ -1,8 +1,7 @@
 /** Commands about the slots of a Valkey Cluster. */
 import { Argument, Command, Flag } from "effect/cli"
 
-import { asking, showing, watch } from "../../cli/runCommand.ts"
-import { storeCommand } from "../groups/commands.ts"
+import { asking } from "../../cli/runCommand.ts"
 
 /** Names one slot of a Valkey Cluster. */
 const oneSlot = {
@@ -61,12 +60,3 @@ export const unpinSlotCommand = Command.make("slot", oneSlot, (wanted) =>
     ({ unpinSlot }) => unpinSlot(wanted)
   )
 ).pipe(Command.withDescription("Let a slot move again"))
-
-/** `coterie store`, with the servers of a Valkey Cluster. */
-export const valkeyStoreCommand = Command.make("store", { watch }, ({ watch }) =>
-  showing(
-    watch,
-    () => import("./cli/store.ts"),
-    ({ showValkeyStore }) => showValkeyStore
-  )
-).pipe(Command.withDescription(`${storeCommand.description}; for a Valkey Cluster, slots, memory and zone`))

@@ -15,7 +15,7 @@ import {
 import type { ConfigWith, RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { type EngineAt, enginesOf } from "../../config/sections/backendSchema.ts"
 import { clusteredKeys, loginKeyNames, tlsKeys, userKeys } from "../../config/sections/engineKeys.ts"
-import { defineEngine } from "../../runtime/engines/Engines.ts"
+import { defineEngine } from "../../runtime/engines/EngineKind.ts"
 import { rebalancerKeys } from "../rebalancer/config.ts"
 
 const keys = {
@@ -75,7 +75,8 @@ export const valkey = defineEngine({
   keys: { ...clusteredKeys(ValkeyUrl), ...userKeys, ...tlsKeys },
   reloadable: loginKeyNames,
   // `requirepass` is a password without a user.
-  check: (engine) => loginProblems(engine, { isUserOptional: true })
+  check: (engine) => loginProblems(engine, { isUserOptional: true }),
+  storeField: async () => (await import("./cli/store.ts")).valkeyStoreField
 })
 
 /** A configured Valkey Cluster. */

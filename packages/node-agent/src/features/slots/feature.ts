@@ -8,13 +8,7 @@ import type { Workloads } from "../drain/Workloads.ts"
 import type { Groups } from "../groups/Groups.ts"
 import { rebalanceCommand } from "../rebalancer/commands.ts"
 import { rebalancerStatus } from "../rebalancer/status.ts"
-import {
-  pinSlotCommand,
-  unpinSlotCommand,
-  valkeyStoreCommand,
-  whyNodeCommand,
-  whySlotCommand
-} from "./commands.ts"
+import { pinSlotCommand, unpinSlotCommand, whyNodeCommand, whySlotCommand } from "./commands.ts"
 import { oneValkey, slotsReloadable, slotsSections, valkey, valkeyEngine } from "./config.ts"
 import { valkeyStatus } from "./status.ts"
 
@@ -25,7 +19,7 @@ export const slots = defineFeature({
   reloadable: slotsReloadable,
   check: oneValkey,
   engines: { valkey },
-  commands: [rebalanceCommand, valkeyStoreCommand],
+  commands: [rebalanceCommand],
   subcommands: { why: [whySlotCommand, whyNodeCommand], pin: [pinSlotCommand], unpin: [unpinSlotCommand] },
   status: [valkeyStatus, rebalancerStatus],
   tables: async () => (await import("./tables.ts")).slotsTables,

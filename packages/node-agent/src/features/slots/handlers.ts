@@ -1,16 +1,14 @@
 /** Serves the routes about slots, and adds the Valkey Cluster to `/v1/store`. */
-import { Membership } from "@coterie/membership"
-import { Effect } from "effect"
+import { Effect, Ref } from "effect"
 
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
 import { listOf } from "../../api/listOf.ts"
-import { asOf } from "../../api/responses.ts"
 import { serve } from "../../api/Routes.ts"
 import { pinOfSlot } from "../drain/core/pins.ts"
 import { override, unpin } from "../drain/decide.ts"
-import { storeReport } from "../groups/reports/storeReport.ts"
+import { Groups } from "../groups/Groups.ts"
 import { BalanceGroup } from "../rebalancer/api.ts"
-import { SlotPinsApi, ValkeyStoreApi } from "./api.ts"
+import { SlotPinsApi } from "./api.ts"
 import { clusterHealth } from "./health/clusterHealth.ts"
 import { shardReport } from "./health/valkeyReport.ts"
 import { pinNotes, primaryNamed, slotPin } from "./overrides/slotOverrides.ts"
@@ -22,7 +20,6 @@ import {
   explainSlotReport,
   stopBalance
 } from "./reports.ts"
-import type { ValkeyStoreReport } from "./responses.ts"
 
 const answer = <E, R>(report: Effect.Effect<object, E, R>, status = 200) =>
   Effect.map(report, (found) => jsonAnswer(found, status))
@@ -49,21 +46,18 @@ export const serveSlots = Effect.gen(function* () {
       Effect.flatMap(slotPin(slot, node), (pin) => override({ _tag: "pin", ...pin })),
     unpinSlot: ({ params: { slot } }) => unpin(pinOfSlot(slot))
   })
-  yield* serve(ValkeyStoreApi, {
-    store: Effect.fnUntraced(function* () {
-      const health = yield* clusterHealth()
-      const valkey = health && {
+  const valkey = Effect.map(
+    clusterHealth(),
+    (health) =>
+      health && {
         shards: health.table.map(shardReport),
         problems: health.problems,
         notes: health.notes
       }
-      const empty = {
-        schema: "store/v1",
-        node: (yield* Membership).self,
-        asOf: yield* asOf,
-        groups: []
-      } as const
-      return jsonAnswer({ ...((yield* storeReport) ?? empty), valkey } satisfies ValkeyStoreReport)
-    })
-  })
+  )
+  const services = yield* Effect.context<Effect.Services<typeof valkey>>()
+  yield* Ref.update((yield* Groups).storeFields, (fields) => ({
+    ...fields,
+    valkey: Effect.provideContext(valkey, services)
+  }))
 })

@@ -2,16 +2,14 @@
 import { Membership } from "@coterie/membership"
 import { Effect, Layer } from "effect"
 
-import { jsonAnswer } from "../../api/jsonAnswer.ts"
 import { NotThere } from "../../api/problems.ts"
 import { serve, serveNotThere } from "../../api/Routes.ts"
 import { noServer, serverLabel } from "../../runtime/cluster/core/labels.ts"
 import { pinOfSlot } from "../drain/core/pins.ts"
 import { unpin } from "../drain/decide.ts"
 import { Workloads } from "../drain/Workloads.ts"
-import { noEngine, storeReport } from "../groups/reports/storeReport.ts"
 import { BalanceGroup } from "../rebalancer/api.ts"
-import { SlotPinsApi, ValkeyStoreApi } from "./api.ts"
+import { SlotPinsApi } from "./api.ts"
 import { unknownSlots } from "./core/unknownSlots.ts"
 
 const detail = "this agent balances no slots; set backend.kind: valkey"
@@ -24,19 +22,6 @@ export const offLayer = Layer.effectDiscard(
     yield* serve(SlotPinsApi, {
       pinSlot: () => Effect.fail(new NotThere({ detail })),
       unpinSlot: ({ params: { slot } }) => unpin(pinOfSlot(slot))
-    })
-    yield* serve(ValkeyStoreApi, {
-      store: Effect.fnUntraced(function* () {
-        const report = yield* storeReport
-        if (report !== undefined) return jsonAnswer(report)
-        const other = (yield* members).find(
-          ({ metadata, state }) => state === "alive" && serverLabel in metadata
-        )
-        if (other === undefined) return yield* noEngine
-        return yield* new NotThere({
-          detail: `${self} has no backend; ask an agent of the Valkey Cluster, such as ${other.id}`
-        })
-      })
     })
     // A node with a Valkey server must not be taken for empty.
     const on = Effect.fnUntraced(function* (node: string) {

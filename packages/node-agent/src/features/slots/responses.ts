@@ -43,17 +43,17 @@ export const ValkeyShardReport = Schema.Struct({
 /** A primary of a Valkey Cluster with its replicas. */
 export type ValkeyShardReport = typeof ValkeyShardReport.Type
 
+/** The Valkey Cluster, as the answering agent sees it; problems and notes are those of `status`. */
+export const ValkeyReport = Schema.Struct({
+  shards: Schema.Array(ValkeyShardReport),
+  problems: Schema.Array(Schema.String),
+  notes: Schema.Array(Schema.String)
+})
+
 /** `/v1/store` with the Valkey Cluster. */
 export const ValkeyStoreReport = Schema.Struct({
   ...StoreReport.fields,
-  /** The Valkey Cluster, as the answering agent sees it; problems and notes are those of `status`. */
-  valkey: Schema.optional(
-    Schema.Struct({
-      shards: Schema.Array(ValkeyShardReport),
-      problems: Schema.Array(Schema.String),
-      notes: Schema.Array(Schema.String)
-    })
-  )
+  valkey: Schema.optional(ValkeyReport)
 })
 /** `/v1/store` with the Valkey Cluster. */
 export type ValkeyStoreReport = typeof ValkeyStoreReport.Type

@@ -16,7 +16,7 @@ export interface Catalog {
 /** Two tables of one name are a defect. */
 export const loadCatalog = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>) {
   const declared = yield* Effect.forEach(features, ({ name, tables }) =>
-    Effect.promise(async () => ({ name, tables: [], ...(await tables?.()) }))
+    Effect.promise(async () => ({ name, tables: [], ...(await tables?.(features)) }))
   )
   const ranges = rangesTable(combine(declared.flatMap((feature) => feature.ranges ?? [])))
   const all = [

@@ -1,4 +1,5 @@
 /** Where features report how they are doing. */
+import type { Finding, Unchecked } from "@coterie/election"
 import { Cause, Context, Duration, Effect, type Schema } from "effect"
 
 import type { Diagnosis } from "./core/problemChanges.ts"
@@ -10,6 +11,10 @@ export interface Findings {
   readonly problems: ReadonlyArray<string>
   /** What is worth knowing though nothing is wrong. */
   readonly notes?: ReadonlyArray<string>
+  /** The same problems and notes as data, where they are about an engine. */
+  readonly findings?: ReadonlyArray<Finding>
+  /** What could not be checked. */
+  readonly unchecked?: ReadonlyArray<Unchecked>
   /** When the facts were read, in RFC 3339, if that was earlier than now. */
   readonly asOf?: string
 }

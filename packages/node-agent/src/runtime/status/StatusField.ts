@@ -26,3 +26,15 @@ export const statusFieldsOf = (
       Object.fromEntries(status.map((field) => [field.name, field]))
     )
   )
+
+/** The lines of the fields that a status has. A field whose `line` throws shows why, so that the rest can still be read. */
+export const featureLines = (fields: ReadonlyArray<StatusField>, status: object) =>
+  fields.flatMap((field) => {
+    const value: unknown = Reflect.get(status, field.name)
+    const label = field.label ?? field.name
+    try {
+      return value === undefined ? [] : [{ name: field.name, label, text: field.line(value) }]
+    } catch (error) {
+      return [{ name: field.name, label, text: `cannot be shown: ${String(error)}` }]
+    }
+  })

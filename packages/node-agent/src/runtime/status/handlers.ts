@@ -16,14 +16,17 @@ import { type LivenessCheck, livenessProblems } from "../health/core/liveness.ts
 import { statusApi, statusSchema } from "./api.ts"
 import type { StatusReport } from "./responses.ts"
 import { Status } from "./Status.ts"
-import type { StatusField } from "./StatusField.ts"
+import { featureLines, type StatusField } from "./StatusField.ts"
 
 /** Serves the status with these fields of features. */
 export const serveStatus = Effect.fnUntraced(function* (fields: ReadonlyArray<StatusField>) {
   const services = yield* Effect.context<AgentElection | CurrentConfig | Membership | Status>()
   yield* (yield* Status).reportProblems("agents", { read: Effect.provideContext(agentProblems, services) })
   yield* serve(statusApi(statusSchema(fields)), {
-    status: () => Effect.map(statusReport, (report) => jsonAnswer(report))
+    status: () =>
+      Effect.map(statusReport, (report) =>
+        jsonAnswer({ ...report, featureLines: featureLines(fields, report) })
+      )
   })
 })
 
@@ -66,6 +69,8 @@ export const statusReport = Effect.gen(function* () {
     uptimeMs: Duration.toMillis(yield* health.uptime),
     problems,
     notes: findings.some((found) => found.notes !== undefined) ? notes : undefined,
+    findings: findings.flatMap((found) => found.findings ?? []),
+    unchecked: findings.flatMap((found) => found.unchecked ?? []),
     membership: { mode: config.membership.mode, ...countStates(yield* (yield* Membership).members) },
     election: yield* electionReport,
     ...fields.values

@@ -1,4 +1,5 @@
 /** What `/v1/status` answers; `api/responses.ts` has the conventions. */
+import { Finding, Unchecked } from "@coterie/election"
 import { Schema } from "effect"
 
 import { QuorumReport } from "../election/responses.ts"
@@ -17,6 +18,14 @@ export const StatusReport = Schema.Struct({
   problems: Schema.Array(Schema.String),
   /** What is worth knowing though nothing is wrong, one sentence each. */
   notes: Schema.optional(Schema.Array(Schema.String)),
+  /** The problems and notes that are about an engine, as data; the worst first. */
+  findings: Schema.optional(Schema.Array(Finding)),
+  /** What could not be checked about an engine, and what that needs. */
+  unchecked: Schema.optional(Schema.Array(Unchecked)),
+  /** The features' lines of `coterie status`. */
+  featureLines: Schema.optional(
+    Schema.Array(Schema.Struct({ name: Schema.String, label: Schema.String, text: Schema.String }))
+  ),
   membership: Schema.Struct({
     mode: Schema.String,
     alive: Schema.Natural,

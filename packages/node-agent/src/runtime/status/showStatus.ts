@@ -3,13 +3,13 @@ import { Effect, Option } from "effect"
 
 import { ask } from "../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../cli/exit.ts"
-import { noteLines, problemLines } from "../../cli/print/describeProblems.ts"
+import { noteLines, problemLines, uncheckedLines } from "../../cli/print/describeProblems.ts"
 import { type Paint, printReport } from "../../cli/print/output.ts"
 import { fieldLines, shortDuration } from "../../cli/print/table.ts"
 import { describeQuorum, leaderName } from "../election/describeLeadership.ts"
 import { statusApi, statusSchema } from "./api.ts"
 import type { StatusReport } from "./responses.ts"
-import type { StatusField } from "./StatusField.ts"
+import { featureLines, type StatusField } from "./StatusField.ts"
 
 /** `coterie status`: fails with exit code 4 when `failOn` is given and the agent is not well. */
 export const showStatus = Effect.fnUntraced(function* (
@@ -42,14 +42,10 @@ export const describeStatus = (
       leader:
         election &&
         `${leaderName(election.leader, election.isLeader)}, term ${election.term}, quorum ${describeQuorum(election.quorum)}`,
-      ...Object.fromEntries(
-        fields.map((field) => {
-          const value: unknown = Reflect.get(report, field.name)
-          return [field.label ?? field.name, value === undefined ? undefined : field.line(value)]
-        })
-      )
+      ...Object.fromEntries(featureLines(fields, report).map(({ label, text }) => [label, text]))
     }),
     ...problemLines(report.problems, paint),
-    ...noteLines(report.notes, paint)
+    ...noteLines(report.notes, paint),
+    ...uncheckedLines(report.unchecked, paint)
   ]
 }

@@ -4,13 +4,13 @@ import { type Decided, ShardDirectory } from "@coterie/rebalancer"
 import { decide } from "@coterie/rebalancer/core/decided"
 import { Effect, Option, Result } from "effect"
 
+import { type Mode, type PartReport, pending } from "../../../runtime/engines/MemberRemover.ts"
 import { describeWorkloads } from "../../drain/cli/awaitEmpty.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import type { Workload } from "../../drain/responses.ts"
 import { Workloads } from "../../drain/Workloads.ts"
 import { shardBlockers, spacesWithCopies } from "../core/shardRoom.ts"
 import { commandOf, type Operation } from "../Operation.ts"
-import { type Mode, type PartReport, pending } from "./PartReport.ts"
 
 /** Takes the next step of the drain. */
 export const stepInDrain = Effect.fnUntraced(function* (operation: Operation, mode: Mode) {

@@ -2,9 +2,8 @@
 import { checkRemoval, type MemberRemoval, type MembersView, nextRemovalStep } from "@coterie/election"
 import { Effect } from "effect"
 
+import type { Consent, Mode, PartReport } from "../../../runtime/engines/MemberRemover.ts"
 import type { GroupIntent } from "../Operation.ts"
-import type { Consent } from "../responses.ts"
-import type { Mode, PartReport } from "./PartReport.ts"
 
 /** What is asked of a group. */
 export interface GroupOrder {

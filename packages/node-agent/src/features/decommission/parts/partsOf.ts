@@ -1,11 +1,11 @@
 /** The parts of an operation, in the order in which they run. */
 import { Effect } from "effect"
 
+import { blocked, type Mode, type PartReport } from "../../../runtime/engines/MemberRemover.ts"
 import { unreadableRemedy } from "../groupDelegates.ts"
 import { MemberDrivers } from "../MemberDrivers.ts"
 import type { Operation } from "../Operation.ts"
 import { stepInDrain } from "./drainPart.ts"
-import { blocked, type Mode, type PartReport } from "./PartReport.ts"
 import { stepInValkey } from "./valkeyPart.ts"
 
 /** Each effect takes one fresh reading, and at most one step. */

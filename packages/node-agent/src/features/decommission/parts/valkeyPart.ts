@@ -2,9 +2,8 @@
 import { checkServerRemoval, nextServerStep, type ValkeyMembers } from "@coterie/rebalancer/members/valkey"
 import { Effect, Result } from "effect"
 
+import { type Consent, blocked, type Mode, type PartReport } from "../../../runtime/engines/MemberRemover.ts"
 import type { ValkeyIntent } from "../Operation.ts"
-import type { Consent } from "../responses.ts"
-import { blocked, type Mode, type PartReport } from "./PartReport.ts"
 
 /** A cancel has nothing to undo here, but a server that was reset must still be forgotten. */
 export const stepInValkey = Effect.fnUntraced(function* (

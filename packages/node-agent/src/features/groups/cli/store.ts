@@ -2,17 +2,44 @@
 import { Effect, Option } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
+import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { problemLines } from "../../../cli/print/describeProblems.ts"
 import { note, type Paint, printReport } from "../../../cli/print/output.ts"
 import { shortDuration, shortMillis, tableLines } from "../../../cli/print/table.ts"
-import { GroupsApi } from "../api.ts"
+import { sentencesOf } from "../../../runtime/engines/core/sentencesOf.ts"
+import { describeMembers } from "../../../runtime/engines/describeMembers.ts"
+import type { StoreField } from "../../../runtime/engines/EngineKind.ts"
+import type { Engines } from "../../../runtime/engines/Engines.ts"
+import { GroupsApi, loadStoreFields, storeApi } from "../api.ts"
 import { explainCause } from "../core/leaderChanges.ts"
-import { HistoryReport, type StoreReplica, StoreReport } from "../responses.ts"
+import { HistoryReport, type StoreReplica, type StoreReport } from "../responses.ts"
 
-/** Prints every replica of every group. */
-export const showStore = Effect.gen(function* () {
-  const report = yield* ask(GroupsApi, (agent) => agent.state.store())
-  yield* printReport(StoreReport, report, (paint) => describeReplicas(report.groups, paint))
+/** Prints every replica of every group, or what the engine shows in their place. Fails with exit code 3 when nothing answers. */
+export const showStore = Effect.fnUntraced(function* (kinds: Engines["Service"]) {
+  const { fields, schema } = yield* Effect.promise(() => loadStoreFields(kinds))
+  const report = yield* ask(storeApi(schema), (agent) => agent.state.store())
+  yield* printReport(schema, report, (paint) => describeStore(report, fields, paint))
+  if (report.groups.length === 0 && report.members?.every(({ silence }) => silence !== undefined) === true)
+    return yield* new CliFailure({ code: exitCode.unreachable, detail: "no member of the engine answers" })
 })
+
+const describeStore = (
+  report: StoreReport,
+  fields: ReadonlyArray<StoreField>,
+  paint: Paint
+): ReadonlyArray<string> => {
+  const { findings = [], groups, members = [] } = report
+  const own = fields.flatMap((field) => {
+    const value: unknown = Reflect.get(report, field.name)
+    return value === undefined ? [] : field.lines(value, paint)
+  })
+  const replicas = groups.length === 0 ? [] : describeReplicas(groups, paint)
+  if (own.length > 0) return replicas.length === 0 ? own : [...replicas, "", ...own]
+  return [
+    ...(groups.length === 0 ? describeMembers(members, paint) : replicas),
+    ...problemLines(sentencesOf(findings).problems, paint)
+  ]
+}
 
 /** Prints every change of leaders. */
 export const showHistory = Effect.fnUntraced(function* (wanted: {
@@ -47,7 +74,7 @@ export const describeHistory = ({ changes }: HistoryReport, paint: Paint): Reado
   )
 
 /** One line for each replica. The column BEHIND is there if an agent tracks the age of its replica. */
-export const describeReplicas = (groups: StoreReport["groups"], paint: Paint): ReadonlyArray<string> => {
+const describeReplicas = (groups: StoreReport["groups"], paint: Paint): ReadonlyArray<string> => {
   const hasAges = groups.some(({ replicas }) => replicas.some(({ stalenessMs }) => stalenessMs !== undefined))
   const behind = hasAges ? ["BEHIND"] : []
   return tableLines(

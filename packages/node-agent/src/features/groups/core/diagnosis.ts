@@ -1,12 +1,13 @@
-/** What is wrong with the engine and its agents: one sentence for each problem, with what to do. */
+/** What is wrong with the agents beside the engine: one sentence for each problem, with what to do. */
+import type { Finding } from "@coterie/election"
+
+import { colocatedMember } from "../../../core/colocatedMember.ts"
 import { listed } from "../../../core/listed.ts"
 import { leaderless, type NoLeader } from "../../../runtime/election/core/leaderless.ts"
 import { fault, type Problem, type Diagnosis } from "../../../runtime/status/core/problemChanges.ts"
 import type { AgentObservation } from "../observe/Observation.ts"
 import { type Doubled, doubledIn } from "./colocation.ts"
-import { groupFaults, groupProblems } from "./groupDiagnosis.ts"
 import type { GroupView, ReplicaView } from "./groupView.ts"
-import { colocatedMember } from "./planNodes.ts"
 import { hasProblem } from "./replicaHealth.ts"
 
 /** An agent that takes part no longer. */
@@ -32,9 +33,19 @@ export interface ClusterView {
   readonly gone: ReadonlyArray<GoneAgent>
 }
 
-/** The problems, and the faults behind them. */
-export const judge = (situation: ClusterView, noLeader?: NoLeader): Diagnosis => {
-  const { gone, groups, sights } = situation
+/** The problems, and the faults behind them. What the engine's `findings` explain already is left out. */
+export const judge = (
+  view: ClusterView,
+  findings: ReadonlyArray<Finding>,
+  noLeader?: NoLeader
+): Diagnosis => {
+  const { gone, groups, sights } = view
+  const engine = {
+    silent: new Set(
+      findings.filter(({ code }) => code === "member.silent").flatMap(({ members }) => members)
+    ),
+    isUnwell: findings.some(({ code, level }) => level !== "note" && !code.endsWith(".badLayout"))
+  }
   const agents = [...gone, ...sights.map(({ address, agent }) => ({ id: agent, address }))]
   const beside = colocatedMember(agents)
   const replicas = [
@@ -55,14 +66,16 @@ export const judge = (situation: ClusterView, noLeader?: NoLeader): Diagnosis =>
     ({ id, refuses }) => !outsiders.has(id) && !(isMisnamed && refuses === true)
   )
   const problems = [
-    ...groupProblems(groups),
     ...[...outsiders].flatMap(([id, detail]) => about([detail], fault("goneAgent", id))),
     ...about(
       noLeader === undefined ? [] : leaderless(noLeader, gone.filter(isRunning)),
       fault("noAgentLeader")
     ),
     ...sights.flatMap((observation) =>
-      about(unreadable(observation, placeOf), fault("unreadEngine", observation.agent))
+      about(
+        unreadable(observation, placeOf(observation.agent, ownIds(observation)), engine),
+        fault("unreadEngine", observation.agent)
+      )
     ),
     ...about([...strangers(groups), ...doubledIn(sights).map(doubled)]),
     ...unexplained.flatMap((agent) =>
@@ -70,11 +83,10 @@ export const judge = (situation: ClusterView, noLeader?: NoLeader): Diagnosis =>
     )
   ]
   const faults = [
-    ...groups.flatMap(groupFaults),
-    ...agentFaults(situation, [...outsiders.keys()]),
+    ...agentFaults(view, [...outsiders.keys()]),
     ...(noLeader === undefined ? [] : [fault("noAgentLeader")])
   ]
-  return { problems, faults: new Set(faults) }
+  return { problems, faults: new Set(faults), hasOtherProblems: engine.isUnwell }
 }
 
 const about = (sentences: ReadonlyArray<string>, ...faults: ReadonlyArray<string>): ReadonlyArray<Problem> =>
@@ -96,10 +108,15 @@ const isRunning = ({ instead, refuses }: GoneAgent): boolean => refuses === true
 
 const isSilent = ({ answers }: ReplicaView): boolean => answers === false
 
+const ownIds = ({ groups }: AgentObservation): ReadonlyArray<string> => [
+  ...new Set(groups.flatMap(({ self }) => self ?? []))
+]
+
 /** Why an agent knows nothing of the engine node beside it, unless that node is known to be silent anyway. */
 const unreadable = (
   { agent, groups, trouble }: AgentObservation,
-  placeOf: (agent: string) => ReadonlyArray<ReplicaView>
+  place: ReadonlyArray<ReplicaView>,
+  engine: { readonly silent: ReadonlySet<string>; readonly isUnwell: boolean }
 ): ReadonlyArray<string> => {
   const problems = [trouble, ...groups.map((group) => group.trouble)]
   if (problems.some((found) => found?.kind === "Unauthorized"))
@@ -114,8 +131,15 @@ const unreadable = (
     return [
       `agent ${agent} and its engine do not accept each other's certificate: correct backend.tls there, and run coterie reload (${distrust.detail})`
     ]
-  const found = trouble ?? groups.find(({ self }) => self === undefined)?.trouble
-  return found === undefined || placeOf(agent).some(isSilent)
+  // A node may answer and yet show none of its groups, as NATS does without a quorum.
+  const isBlind = !engine.isUnwell && groups.every((group) => group.trouble !== undefined)
+  const found =
+    trouble ??
+    groups.find((group) => group.trouble !== undefined && (group.awake !== true || isBlind))?.trouble
+  const isExplained =
+    place.some(({ id }) => engine.silent.has(id)) ||
+    (engine.isUnwell && groups.some(({ awake }) => awake === true))
+  return found === undefined || isExplained
     ? []
     : [`agent ${agent} cannot read its engine: start it, or correct backend.url there (${found.detail})`]
 }

@@ -1,17 +1,11 @@
 /** Which replicas are beside which agent, as far as names and addresses tell: so that `n3 down` and `zone b +80ms` mean replicas. */
-import { hostOf } from "../../../core/hostOf.ts"
+import { colocatedMember, type Located } from "../../../core/colocatedMember.ts"
 
 /** A node as assumptions name it. */
 export interface KnownNode {
   readonly name: string
   readonly zone: string | undefined
   readonly replicas: ReadonlyArray<string>
-}
-
-interface Located {
-  readonly id: string
-  /** host:port or a URL; undefined or empty when it is not known. */
-  readonly address: string | undefined
 }
 
 /** The members that have a replica beside them. */
@@ -30,23 +24,6 @@ export const planNodes = (
       }
     })
     .filter((node) => node.replicas.length > 0)
-}
-
-/**
- * Finds the member on a replica's node: the member with the replica's name, otherwise the only member on its host. Undefined if several
- * members share the host.
- */
-export const colocatedMember = <M extends Located>(
-  members: ReadonlyArray<M>
-): ((replica: Located) => M | undefined) => {
-  const byHost = Map.groupBy(members, ({ address }) => hostOf(address))
-  return (replica) => {
-    const named = members.find(({ id }) => id === replica.id)
-    if (named !== undefined) return named
-    const host = hostOf(replica.address)
-    const [only, ...others] = (host === undefined ? undefined : byHost.get(host)) ?? []
-    return others.length === 0 ? only : undefined
-  }
 }
 
 /** The nodes that a replica belongs to, so that a drain of any of them covers it: its own name, and its live agents or else the member beside it. */

@@ -1,5 +1,7 @@
 /** How often an agent checks the engine in the background. A check may query each group and each agent, so large clusters check less often. */
 import type { AgentObservation } from "../observe/Observation.ts"
+import type { ClusterView } from "./diagnosis.ts"
+import { hasProblem } from "./replicaHealth.ts"
 
 const restMillisPerGroup = 20
 const restMillisPerAgent = 200
@@ -67,3 +69,11 @@ export const gistOf = ({ groups, outsiders, trouble }: AgentObservation): string
 /** Whether the agent has no engine and knows of no problem. Its observation then adds nothing to an answer. */
 export const isBlank = ({ groups, outsiders, placesLeaders, trouble }: AgentObservation): boolean =>
   groups.length === 0 && !placesLeaders && trouble === undefined && outsiders === undefined
+
+/** What the engine's findings depend on, as text to compare. Another leader is no news here; a missing one is. */
+export const faultsIn = ({ groups, sights }: ClusterView): string =>
+  JSON.stringify([
+    sights.filter(hasProblem).map(({ agent }) => agent),
+    groups.filter(({ leader }) => leader === undefined).map(({ group }) => group),
+    [...new Set(groups.flatMap(({ replicas }) => replicas.map(({ answers, id }) => `${id} ${answers}`)))]
+  ])

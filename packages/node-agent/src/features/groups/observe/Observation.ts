@@ -4,15 +4,11 @@
  */
 import { Schema } from "effect"
 
+import { EngineProblem } from "../../../runtime/engines/EngineSession.ts"
 import { HandOver } from "../history/LeaderChange.ts"
 
 /** A replica as the engine names it; some engines give no address. */
 const Replica = Schema.Struct({ id: Schema.String, address: Schema.String })
-
-/** Why the engine could not be read: the tag of `ConsensusError`'s reason, and a sentence. */
-export const EngineProblem = Schema.Struct({ kind: Schema.String, detail: Schema.String })
-/** Why the engine could not be read. */
-export type EngineProblem = typeof EngineProblem.Type
 
 /** One group, as the engine node beside an agent shows it; with `trouble` as it did last, and empty if it never did. */
 export const GroupObservation = Schema.Struct({

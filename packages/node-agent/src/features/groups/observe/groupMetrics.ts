@@ -1,8 +1,8 @@
 /** What alerts on the engine need. */
 import { Effect, Metric } from "effect"
 
-import { countVoters } from "../core/groupDiagnosis.ts"
 import type { GroupView } from "../core/groupView.ts"
+import { countVoters } from "../core/quorum.ts"
 import type { AgentObservation } from "./Observation.ts"
 
 const engineUp = Metric.gauge("store_engine_up", {

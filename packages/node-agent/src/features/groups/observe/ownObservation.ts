@@ -4,11 +4,12 @@ import type { Decision } from "@coterie/locality"
 import { type Membership, monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Option, Result } from "effect"
 
+import type { EngineProblem } from "../../../runtime/engines/EngineSession.ts"
 import type { ColocatedReplica } from "../core/colocation.ts"
 import { ownReplica, replicaKey } from "../core/replicaHealth.ts"
 import type { LeaderPlacer } from "../LeaderPlacer.ts"
 import { readGroups } from "../readGroups.ts"
-import type { AgentObservation, EngineProblem, GroupObservation } from "./Observation.ts"
+import type { AgentObservation, GroupObservation } from "./Observation.ts"
 
 /** The engine that an agent observes. */
 export interface OwnObservationOptions {

@@ -1,8 +1,9 @@
 /** Merges several agents' reports. Each entry comes from the agent that decides about it. */
 import type { Decision } from "@coterie/locality"
 
-import { isQuorumLost, judgeGroups } from "../core/groupDiagnosis.ts"
 import type { GroupView } from "../core/groupView.ts"
+import { isQuorumLost } from "../core/quorum.ts"
+import { judgeGroups } from "../groupsReading.ts"
 import type { GroupReport, GroupsReport } from "../responses.ts"
 import type { OthersAnswers } from "./peerAnswers.ts"
 

@@ -3,21 +3,34 @@ import { Membership, monotonicMillis } from "@coterie/membership"
 import { DateTime, Effect, Ref } from "effect"
 
 import { NotThere } from "../../../api/problems.ts"
+import { EngineHealth, findingsOf } from "../../../runtime/engines/EngineHealth.ts"
 import { Overrides } from "../../drain/Overrides.ts"
-import { countVoters } from "../core/groupDiagnosis.ts"
 import type { GroupView, ReplicaView } from "../core/groupView.ts"
 import { nodesOfReplica } from "../core/planNodes.ts"
+import { countVoters } from "../core/quorum.ts"
 import { isBlank } from "../core/watchPace.ts"
 import { Groups } from "../Groups.ts"
 import type { AgentObservation } from "../observe/Observation.ts"
 import type { HistoryReport, StoreReplica, StoreReport } from "../responses.ts"
 
-/** Every group and replica; undefined when no agent has an engine with groups. */
+/** Every group, replica and member, with the fields of the engines. Fails with `NotThere` when this agent knows no engine. */
 export const storeReport = Effect.gen(function* () {
   const { members, self } = yield* Membership
-  const { observer, replicaAges } = yield* Groups
-  const { groups, sights } = yield* observer.situation
-  if (groups.length === 0 && sights.every(({ trouble }) => trouble === undefined)) return undefined
+  const { observer, replicaAges, storeFields } = yield* Groups
+  const [{ groups, sights }, reports, fields] = yield* Effect.all(
+    [
+      observer.situation,
+      (yield* EngineHealth).fresh,
+      Effect.all(yield* Ref.get(storeFields), { concurrency: "unbounded" })
+    ],
+    { concurrency: "unbounded" }
+  )
+  if (
+    reports.length === 0 &&
+    Object.keys(fields).length === 0 &&
+    sights.every(({ trouble }) => trouble === undefined)
+  )
+    return yield* new NotThere({ detail: "no agent manages an engine; set backend.kind" })
   const draining = yield* (yield* Overrides).drainingNodes
   const nodesOf = nodesOfReplica(yield* members)
   const drains = (replica: ReplicaView) => nodesOf(replica).some((node) => draining.has(node))
@@ -29,12 +42,13 @@ export const storeReport = Effect.gen(function* () {
     schema: "store/v1",
     node: self,
     asOf: yield* asOfObservations(sights),
-    groups: groups.map((view) => groupReport(view, drains, ageOf))
+    groups: groups.map((view) => groupReport(view, drains, ageOf)),
+    members: reports.flatMap(({ reading }) => reading.members),
+    losses: reports.flatMap(({ diagnosis }) => diagnosis.losses),
+    findings: findingsOf(reports),
+    ...fields
   } satisfies StoreReport
 })
-
-/** The answer when there is no report. */
-export const noEngine = Effect.fail(new NotThere({ detail: "no agent manages an engine; set backend.kind" }))
 
 const groupReport = (
   view: GroupView,

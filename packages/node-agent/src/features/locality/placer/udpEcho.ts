@@ -6,7 +6,7 @@ import * as NodeDatagramSocket from "@effect/platform-node/NodeDatagramSocket"
 import { Effect, Layer } from "effect"
 
 import { AgentFailed } from "../../../AgentFailed.ts"
-import { colocatedMember } from "../../groups/core/planNodes.ts"
+import { colocatedMember } from "../../../core/colocatedMember.ts"
 import type { LocalityConfig } from "../config.ts"
 
 /** Measures and answers until its scope closes. Fails with `AgentFailed` when the port is taken, or a file with the key was not read. */

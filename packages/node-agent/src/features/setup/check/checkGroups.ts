@@ -1,8 +1,8 @@
 /** Judges what the nodes of rqlite, etcd or NATS said, by the rules of `coterie status`. */
 import { fewOf } from "../../../core/listed.ts"
-import { judgeGroups } from "../../groups/core/groupDiagnosis.ts"
 import { type GroupView, viewGroups } from "../../groups/core/groupView.ts"
 import { type Healths, replicaKey } from "../../groups/core/replicaHealth.ts"
+import { judgeGroups } from "../../groups/groupsReading.ts"
 import { observeGroup } from "../../groups/observe/ownObservation.ts"
 import type { Contact } from "../contact/Contact.ts"
 import type { NodeSurvey } from "../contact/surveyGroups.ts"

@@ -64,7 +64,7 @@ const etcdOverGrpc = Effect.fnUntraced(function* (
 ) {
   if (failure.code === exitCode.unreachable) return yield* failure
   const driver = yield* openDriver(
-    { kind: "etcd", access: Struct.pick(access, ["tls"]) },
+    { kind: "etcd", access: Struct.pick(access, ["tls"]), patience },
     urlOf("etcd", isSecure, address)
   )
   const read = yield* Effect.result(Effect.timeout(driver.status("default"), patience))

@@ -4,7 +4,7 @@ import { isDowngrade } from "@coterie/election/core/isDowngrade"
 import { Duration, Effect, Result } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
-import type { EngineProblem } from "../../groups/observe/Observation.ts"
+import type { EngineProblem } from "../../../runtime/engines/EngineSession.ts"
 import { kindNames, usualPorts } from "../core/target.ts"
 import { type Contact, loginRefused } from "./Contact.ts"
 import { openDriver } from "./openDriver.ts"

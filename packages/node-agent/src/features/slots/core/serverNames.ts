@@ -1,6 +1,6 @@
+import { colocatedMember } from "../../../core/colocatedMember.ts"
 /** Which server of a Valkey Cluster a name means: that of an agent, or an address. */
 import { serverLabel } from "../../../runtime/cluster/core/labels.ts"
-import { colocatedMember } from "../../groups/core/planNodes.ts"
 import { type PlacedServer, serversIn, type Topology } from "./topology.ts"
 
 /**

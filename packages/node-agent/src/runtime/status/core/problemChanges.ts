@@ -13,13 +13,13 @@ export interface Diagnosis {
   readonly problems: ReadonlyArray<Problem>
   /** Every fault that lasts, also those that no sentence reports. */
   readonly faults: ReadonlySet<string>
+  /** Another source reports a problem, which may have replaced a sentence of this one. */
+  readonly hasOtherProblems?: boolean
 }
 
-/** The key of a fault. `subject` is a replica, a group or an agent. */
-export const fault = (
-  kind: "silentReplica" | "noQuorum" | "noGroupLeader" | "goneAgent" | "unreadEngine" | "noAgentLeader",
-  subject = ""
-): string => `${kind} ${subject}`
+/** The key of a fault. `subject` is an agent. */
+export const fault = (kind: "goneAgent" | "unreadEngine" | "noAgentLeader", subject = ""): string =>
+  `${kind} ${subject}`
 
 /** What is remembered between two checks. */
 export interface ProblemMemory {
@@ -48,7 +48,7 @@ const replacedMax = 100
 /** Applies one check. A problem begins when two consecutive checks find it, so that a transfer raises no alarm. */
 export const applyDiagnosis = (
   { open, seen }: ProblemMemory,
-  { faults, problems }: Diagnosis
+  { faults, hasOtherProblems = false, problems }: Diagnosis
 ): readonly [ProblemMemory, ProblemChanges] => {
   const now = new Set(problems.map(({ sentence }) => sentence))
   const told = new Set(open.map(({ sentence }) => sentence))
@@ -58,14 +58,14 @@ export const applyDiagnosis = (
   const dropped = open.filter(({ sentence }) => !now.has(sentence))
   // When `status` says ok, events must agree, even if the state of some replica is unknown.
   const replaced = dropped
-    .filter((trouble) => now.size > 0 && trouble.faults.some((key) => faults.has(key)))
+    .filter((trouble) => (now.size > 0 || hasOtherProblems) && trouble.faults.some((key) => faults.has(key)))
     .slice(-replacedMax)
   return [
     { seen: now, open: [...replaced, ...named] },
     {
       began: began.map(({ sentence }) => sentence),
       ended: dropped.filter((trouble) => !replaced.includes(trouble)).map(({ sentence }) => sentence),
-      count: Math.max(named.length, Math.min(1, replaced.length)),
+      count: Math.max(named.length, Math.min(1, now.size, replaced.length)),
       isUnconfirmed: unreported.length > began.length
     }
   ]

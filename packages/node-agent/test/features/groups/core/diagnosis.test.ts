@@ -1,7 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 
 import { judge, type ClusterView } from "../../../../src/features/groups/core/diagnosis.ts"
+import { groupsReading } from "../../../../src/features/groups/groupsReading.ts"
 import type { NoLeader } from "../../../../src/runtime/election/core/leaderless.ts"
+import { diagnose } from "../../../../src/runtime/engines/core/diagnose.ts"
+import { sentencesOf } from "../../../../src/runtime/engines/core/sentencesOf.ts"
 import { blind, gone, replica, observation, situation } from "./observations.ts"
 
 const all = [observation("n1"), observation("n2"), observation("n3")]
@@ -18,40 +21,46 @@ const twoGroups = (agent: string) => ({
 })
 const unseen = { voters: [], self: undefined, leader: undefined } as object
 
+const refuses = (id: string, exposed?: string) =>
+  `${id} does not answer: it refuses connections${exposed === undefined ? "" : `; one more loss stops ${exposed}`}; start ${id}`
+
 const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]> = [
   ["all is well", situation(all), []],
   [
     "an engine node is silent",
     situation([observation("n1"), observation("n2"), blind("n3")]),
-    ["group default: n3 does not answer; one more loss stops it: start n3"]
+    [refuses("n3", "group default")]
   ],
   [
     "one of five is silent",
     situation([observation("n1", "n1", five), blind("n5", "TimedOut", five)], {
       asked: { n2: true, n3: true, n4: true }
     }),
-    ["group default: n5 does not answer: start n5"]
+    ["n5 does not answer in time; check its host, its process and the network to it"]
   ],
   [
     "the same is wrong with two groups",
     situation([twoGroups("n1"), twoGroups("n2")], { asked: { n3: false } }),
-    ["groups a and b: n3 does not answer; one more loss stops them: start n3"]
+    [refuses("n3", "groups a and b")]
   ],
   [
     "two of three are silent",
     situation([leaderless("n1"), blind("n2"), blind("n3")]),
-    ["group default has no quorum: start n2 or n3"]
+    ["group default has no quorum: n2 and n3 are down", refuses("n2"), refuses("n3")]
   ],
   [
     "all are silent",
     situation([blind("n1"), blind("n2"), blind("n3")]),
-    ["group default has no quorum: start 2 of n1, n2 and n3"]
+    [
+      "group default has no copy that serves: n1, n2 and n3 are down",
+      ...["n1", "n2", "n3"].map((id) => refuses(id))
+    ]
   ],
   [
     "nobody leads, though all answer",
     situation([leaderless("n1"), leaderless("n2"), leaderless("n3")]),
     [
-      "group default has no leader, though enough voters answer: if this persists, check the logs of n1, n2 and n3"
+      "group default has no leader, though enough voters answer; if this persists, check the network between n1, n2 and n3, and their logs"
     ]
   ],
   [
@@ -60,7 +69,7 @@ const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]
       ["n1", "n2", "n3"].map((id) => observation(id, id, { nonVoters: [replica("r1")] })),
       { asked: { r1: false } }
     ),
-    ["group default: r1 does not answer: start r1"]
+    [refuses("r1")]
   ],
   [
     "an agent is dead and its engine node lives",
@@ -78,7 +87,7 @@ const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]
   [
     "a whole machine is gone",
     situation([observation("n1"), observation("n2")], { asked: { n3: false }, away: [gone("n3")] }),
-    ["group default: n3 does not answer; one more loss stops it: start n3"]
+    [refuses("n3", "group default")]
   ],
   [
     "an agent without an engine node is dead",
@@ -103,11 +112,23 @@ const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]
     ["agent n3 cannot read its engine: start it, or correct backend.url there (connection refused)"]
   ],
   [
+    "an engine node has rejoined at an address that its agent does not know",
+    situation([
+      ...["n1", "n2"].map((id) =>
+        observation(id, id, {
+          voters: [replica("n1"), replica("n2"), { id: "n3", address: "new.example:4002" }]
+        })
+      ),
+      blind("n3")
+    ]),
+    ["agent n3 cannot read its engine: start it, or correct backend.url there (connection refused)"]
+  ],
+  [
     "an engine node is down from the start",
     situation([observation("n1"), observation("n2"), blind("n3", "Unavailable", unseen)], {
       asked: { n3: false }
     }),
-    ["group default: n3 does not answer; one more loss stops it: start n3"]
+    [refuses("n3", "group default")]
   ],
   [
     "a login is refused",
@@ -141,8 +162,13 @@ const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]
   ]
 ]
 
-const sentences = (found: ClusterView, noLeader?: NoLeader) =>
-  judge(found, noLeader).problems.map(({ sentence }) => sentence)
+const sentences = (found: ClusterView, noLeader?: NoLeader) => {
+  const { findings } = diagnose(groupsReading(found.groups))
+  return [
+    ...sentencesOf(findings).problems,
+    ...judge(found, findings, noLeader).problems.map(({ sentence }) => sentence)
+  ]
+}
 
 describe("the verdict on a store", () => {
   it.each(cases)("when %s", (_, found, verdict) => {

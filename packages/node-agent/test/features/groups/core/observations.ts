@@ -38,7 +38,10 @@ export const blind = (
   kind = "Unavailable",
   group: Partial<GroupObservation> = {}
 ): AgentObservation =>
-  observation(agent, agent, { trouble: { kind, detail: "connection refused" }, ...group })
+  observation(agent, agent, {
+    trouble: { kind, detail: kind === "TimedOut" ? "no answer within 2000 ms" : "connection refused" },
+    ...group
+  })
 
 export const gone = (id: string, more: Partial<GoneAgent> = {}): GoneAgent => ({
   id,
@@ -57,7 +60,10 @@ export const situation = (
   }: { readonly asked?: Readonly<Record<string, boolean>>; readonly away?: ReadonlyArray<GoneAgent> } = {}
 ): ClusterView => {
   const found: Healths = new Map(
-    Object.entries(asked).map(([id, answers]) => [replicaKey(replica(id)), { answers }])
+    Object.entries(asked).map(([id, answers]) => [
+      replicaKey(replica(id)),
+      { answers, ...(!answers && { detail: "connection refused" }) }
+    ])
   )
   return { sights, groups: viewGroups(sights, new Map([...found, ...healthsIn(sights)])), gone: away }
 }

@@ -98,7 +98,7 @@ it.effect(
       // Nobody asks from here on.
       yield* world.resume("n3")
       yield* pass(10)
-      yield* allTold("over: group db: n3 does not answer")
+      yield* allTold("over: n3 does not answer")
       yield* world.elect("db", "n2")
       yield* pass(10)
       yield* allTold("n2 leads group db")

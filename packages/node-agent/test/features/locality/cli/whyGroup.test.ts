@@ -208,7 +208,7 @@ const cases: Readonly<Record<string, Case>> = {
         looks(1)
       ),
     rule: "electing",
-    says: ["why      no leader: ", "! group db has no quorum: start far or n2"]
+    says: ["why      no leader: ", "! group db has no quorum: far and n2 are down"]
   },
   engineError: {
     options: acting,

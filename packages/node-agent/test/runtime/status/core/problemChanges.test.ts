@@ -1,19 +1,28 @@
 import { assert, describe, it } from "@effect/vitest"
 
 import { judge, type ClusterView } from "../../../../src/features/groups/core/diagnosis.ts"
+import { groupsReading } from "../../../../src/features/groups/groupsReading.ts"
+import { diagnose } from "../../../../src/runtime/engines/core/diagnose.ts"
+import { diagnosisOf } from "../../../../src/runtime/engines/watchEngines.ts"
 import { applyDiagnosis, noProblems } from "../../../../src/runtime/status/core/problemChanges.ts"
 import { blind, gone, observation, situation } from "../../../features/groups/core/observations.ts"
 
 /** The events, and the metric after each look, when each situation lasts for two looks. */
 const watch = (...situations: ReadonlyArray<ClusterView>) => {
-  let memory = noProblems
+  const memories = [noProblems, noProblems]
   const told: Array<string> = []
   const counts: Array<number> = []
   for (const found of situations.flatMap((one) => [one, one])) {
-    const [next, { began, count, ended }] = applyDiagnosis(memory, judge(found))
-    memory = next
-    told.push(...began, ...ended.map((sentence) => `over: ${sentence}`))
-    counts.push(count)
+    const reading = groupsReading(found.groups)
+    const diagnosis = diagnose(reading)
+    const sources = [diagnosisOf([{ name: "", reading, diagnosis }]), judge(found, diagnosis.findings)]
+    const each = sources.map((source, index) => {
+      const [next, { began, count, ended }] = applyDiagnosis(memories[index] ?? noProblems, source)
+      memories[index] = next
+      told.push(...began, ...ended.map((sentence) => `over: ${sentence}`))
+      return count
+    })
+    counts.push(each.reduce((sum, count) => sum + count))
   }
   return { told, counts }
 }
@@ -23,15 +32,16 @@ const oneDown = situation([observation("n1"), observation("n2"), blind("n3")])
 /** Agent n3 is gone; `answers` is about its engine node. */
 const without = (answers: boolean) =>
   situation([observation("n1"), observation("n2")], { asked: { n3: answers }, away: [gone("n3")] })
-const silent = "group default: n3 does not answer; one more loss stops it: start n3"
+const silent = "n3 does not answer: it refuses connections; one more loss stops group default; start n3"
 
 describe("a problem is resolved", () => {
   it("when its replica answers, not when a second loss replaces its sentence", () => {
     const twoDown = situation([observation("n1"), blind("n2"), blind("n3")])
-    const stopped = "group default has no quorum: start n2 or n3"
+    const stopped = "group default has no quorum: n2 and n3 are down"
+    const [n2, n3] = ["n2", "n3"].map((id) => `${id} does not answer: it refuses connections; start ${id}`)
     assert.deepStrictEqual(watch(oneDown, twoDown, oneDown, well), {
-      told: [silent, stopped, `over: ${stopped}`, `over: ${silent}`],
-      counts: [0, 1, 1, 1, 1, 1, 0, 0]
+      told: [silent, stopped, n2, n3, `over: ${stopped}`, `over: ${n2}`, `over: ${n3}`, `over: ${silent}`],
+      counts: [0, 1, 1, 3, 1, 1, 0, 0]
     })
   })
 

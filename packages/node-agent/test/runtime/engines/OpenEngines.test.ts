@@ -1,31 +1,31 @@
-import { ConsensusGroups } from "@coterie/election"
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Layer } from "effect"
+import { Effect } from "effect"
 
-import { configFrom } from "../../../../src/AgentConfig.ts"
-import { engineGroups } from "../../../../src/features/groups/engines/engineGroups.ts"
-import { groups as groupsFeature } from "../../../../src/features/groups/feature.ts"
-import { startCluster } from "../../../../src/runtime/cluster/startCluster.ts"
+import { configFrom } from "../../../src/AgentConfig.ts"
+import { groups as groupsFeature } from "../../../src/features/groups/feature.ts"
+import { startCluster } from "../../../src/runtime/cluster/startCluster.ts"
+import { openEngines } from "../../../src/runtime/engines/OpenEngines.ts"
 
 const kinds = groupsFeature.engines ?? {}
 
 type Input = Parameters<typeof configFrom>[0]
 
-const groupsOf = (input: Omit<Input, "cluster">) =>
+const open = (input: Omit<Input, "cluster">) =>
   Effect.gen(function* () {
     const config = yield* configFrom({ cluster: "test", membership: { mode: "static" }, ...input })
     const { services } = yield* startCluster(config, {})
-    const layer = engineGroups(config, kinds)
-    assert.isDefined(layer)
-    return Context.get(yield* Effect.provideContext(Layer.build(layer), services), ConsensusGroups)
+    return yield* Effect.provideContext(openEngines(config, kinds), services)
   })
+
+const groupsOf = (input: Omit<Input, "cluster">) =>
+  Effect.map(open(input), ({ groups }) => groups ?? assert.fail("no groups"))
 
 const etcd = { name: "meta", kind: "etcd", url: "http://127.0.0.1:1" } as const
 const nats = { name: "jobs", kind: "nats", url: "nats://127.0.0.1:1" } as const
 
-describe("engineGroups", () => {
+describe("the groups of the open engines", () => {
   it.live("without an engine there are none", () =>
-    Effect.map(configFrom({ cluster: "test" }), (config) => assert.isUndefined(engineGroups(config, kinds)))
+    Effect.map(open({}), ({ groups }) => assert.isUndefined(groups))
   )
 
   it.live("one engine keeps the ids of its groups, however it is written", () =>
@@ -67,7 +67,7 @@ describe("engineGroups", () => {
       "backends.0.credentials_file: /nowhere/agent.creds cannot be read: there is no such file"
     ],
     "credentials that are none": [
-      { ...nats, credentials_file: import.meta.dirname + "/../../../../package.json" },
+      { ...nats, credentials_file: import.meta.dirname + "/../../../package.json" },
       "holds no -----BEGIN line"
     ],
     "an authority that is not there": [

@@ -1,0 +1,28 @@
+/** The engine etcd. */
+import { Effect, Layer } from "effect"
+
+import { loginKeyNames } from "../../config/sections/engineKeys.ts"
+import { defineEngine } from "../../runtime/engines/EngineKind.ts"
+import { groupedProblems, httpSchemes } from "../groupedKeys.ts"
+import { etcdKeys } from "./config.ts"
+
+/** Imported on demand, as each driver costs memory. */
+const sessionLayer = Effect.promise(() => import("./sessionLayer.ts"))
+
+/** `backend.kind: etcd` */
+export const etcd = defineEngine({
+  keys: etcdKeys,
+  reloadable: loginKeyNames,
+  check: (engine) => groupedProblems(engine, "url or groups"),
+  isUnsharded: true,
+  address: {
+    schemes: httpSchemes,
+    usualPort: 2379,
+    recognize: (answer, isSecure) => (/"etcdserver"\s*:/.test(answer) ? { isSecure } : undefined),
+    probe: (engine, timeout) =>
+      Effect.flatMap(sessionLayer, ({ answersOverGrpc }) => answersOverGrpc(engine, timeout)),
+    configFor: (url, access) => ({ url, ...access })
+  },
+  open: (engine, key, options) => Effect.flatMap(sessionLayer, ({ open }) => open(engine, key, options)),
+  members: (engine, key) => Layer.unwrap(Effect.flatMap(sessionLayer, ({ members }) => members(engine, key)))
+})

@@ -1,0 +1,35 @@
+/** The drivers of etcd. */
+import { ConsensusGroups } from "@coterie/election"
+import { layerEtcd } from "@coterie/election/engine/etcd"
+import { Context, type Duration, Effect, Layer } from "effect"
+
+import type { OpenOptions } from "../../runtime/engines/EngineKind.ts"
+import type { EngineSession } from "../../runtime/engines/EngineSession.ts"
+import { groupedOptions, onlyGroup } from "../groupedOptions.ts"
+import type { EtcdConfig } from "./config.ts"
+
+/** Opens the driver of its groups. One look cannot wait for etcd's next round trips, so it takes all since etcd's start. */
+export const open = Effect.fnUntraced(function* (
+  engine: EtcdConfig,
+  key: string,
+  { lookTimeout }: OpenOptions
+) {
+  const options = { ...(yield* groupedOptions(engine, key)), ...(lookTimeout && { rttSinceStart: true }) }
+  return {
+    groups: Context.get(yield* Layer.build(layerEtcd(options)), ConsensusGroups)
+  } satisfies EngineSession
+})
+
+/** With `--listen-client-http-urls`, etcd speaks only gRPC at its client port. */
+export const answersOverGrpc = (engine: EtcdConfig, timeout: Duration.Duration): Effect.Effect<boolean> =>
+  open(engine, "backend", {}).pipe(
+    Effect.flatMap(({ groups }) => Effect.timeout(groups.status(onlyGroup), timeout)),
+    Effect.match({ onSuccess: () => true, onFailure: ({ message }) => message.includes("etcdserver:") }),
+    Effect.scoped
+  )
+
+/** The driver that changes its members. */
+export const members = Effect.fnUntraced(function* (engine: EtcdConfig, key: string) {
+  const { layerEtcdMembers } = yield* Effect.promise(() => import("@coterie/election/members/etcd"))
+  return layerEtcdMembers(yield* groupedOptions(engine, key))
+})

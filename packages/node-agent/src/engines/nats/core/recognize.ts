@@ -1,0 +1,22 @@
+/** Tells a NATS server by its greeting, which comes in plain text and says whether TLS follows. */
+import type { Recognized } from "../../../runtime/engines/EngineAddress.ts"
+
+/** Undefined for any other server. */
+export const recognize = (greeting: string): Recognized | undefined => {
+  if (!greeting.startsWith("INFO {")) return undefined
+  const says = (flag: string) => greeting.includes(`"${flag}":true`)
+  const [, name] = /"server_name":"([^"\\]+)"/.exec(greeting) ?? []
+  const server = { name, isSecure: says("tls_required") || says("tls_available") }
+  if (/"(gateway|leafnode_urls|route_pool_size|info_on_connect)":/.test(greeting))
+    return {
+      ...server,
+      unfit: "is a port on which NATS servers talk to each other; give the port for clients, usually 4222"
+    }
+  return says("jetstream")
+    ? server
+    : {
+        ...server,
+        unfit:
+          "is NATS without JetStream, so it has no leaders to place; give a server that has JetStream enabled"
+      }
+}

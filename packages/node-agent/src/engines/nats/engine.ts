@@ -1,0 +1,32 @@
+/** The engine NATS JetStream. */
+import { Effect, Layer } from "effect"
+
+import { loginProblems } from "../../config/checks/backendProblems.ts"
+import { loginKeyNames, tokenKeys } from "../../config/sections/engineKeys.ts"
+import { defineEngine } from "../../runtime/engines/EngineKind.ts"
+import { natsKeys } from "./config.ts"
+import { recognize } from "./core/recognize.ts"
+
+/** Imported on demand, as each driver costs memory. */
+const sessionLayer = Effect.promise(() => import("./sessionLayer.ts"))
+
+/** `backend.kind: nats` */
+export const nats = defineEngine({
+  keys: natsKeys,
+  title: "NATS",
+  reloadable: [...loginKeyNames, ...Object.keys(tokenKeys), "system"],
+  check: (engine) => loginProblems(engine),
+  hidesReplicaAddresses: true,
+  address: {
+    schemes: { nats: { isSecure: false, port: 4222 }, tls: { isSecure: true, port: 4222 } },
+    upgradesToTls: true,
+    recognize,
+    configFor: (url, access) => ({ url, ...access }),
+    explain: ({ detail }, address) =>
+      /not enabled/i.test(detail)
+        ? `this account has no JetStream on NATS at ${address}; log in as a user of the account that has the streams`
+        : undefined
+  },
+  open: (engine, key) => Effect.flatMap(sessionLayer, ({ open }) => open(engine, key)),
+  members: (engine, key) => Layer.unwrap(Effect.flatMap(sessionLayer, ({ members }) => members(engine, key)))
+})

@@ -1,0 +1,60 @@
+/** The drivers of NATS. */
+import { ConsensusGroups } from "@coterie/election"
+import { layerNats } from "@coterie/election/engine/nats"
+import { Context, Duration, Effect, Layer, Redacted } from "effect"
+
+import type { Login } from "../../config/sections/engineKeys.ts"
+import { plural } from "../../core/listed.ts"
+import { readNamed, readTls, refuseUnread, userOf } from "../../runtime/engines/credentials.ts"
+import { engineProblemOf, type EngineSession } from "../../runtime/engines/EngineSession.ts"
+import type { NatsConfig } from "./config.ts"
+
+const optionsOf = Effect.fnUntraced(function* (engine: NatsConfig, key: string) {
+  const { consumers, servers, system, tls, url } = engine
+  const auth = yield* loginOf(engine, key)
+  const systemAuth = system && (yield* loginOf(system, `${key}.system`))
+  return {
+    url,
+    ...(servers === undefined ? {} : { servers }),
+    ...(consumers === undefined ? {} : { consumers }),
+    ...(auth === undefined ? {} : { auth }),
+    ...(systemAuth === undefined ? {} : { system: systemAuth }),
+    ...(tls === undefined ? {} : { tls: yield* readTls(tls, key) })
+  }
+})
+
+const loginOf = Effect.fnUntraced(function* (login: Login, key: string) {
+  const { credentials_file, token } = login
+  yield* refuseUnread(login, "token", key)
+  if (token !== undefined) return { token }
+  return credentials_file === undefined
+    ? yield* userOf(login, key)
+    : { credentials: Redacted.make(yield* readNamed(credentials_file, `${key}.credentials_file`)) }
+})
+
+/** Opens the driver of its groups. */
+export const open = Effect.fnUntraced(function* (engine: NatsConfig, key: string) {
+  const groups = Context.get(yield* Layer.build(layerNats(yield* optionsOf(engine, key))), ConsensusGroups)
+  // NATS lists its servers whatever the group, and also while JetStream has no quorum.
+  const urls = Effect.suspend(() => groups.clientUrls?.("meta") ?? Effect.succeed(new Map<string, string>()))
+  const nodes = Effect.mapBoth(urls, {
+    onFailure: engineProblemOf,
+    onSuccess: (found) => ({
+      nodes: [...found].map(([name, url]) => ({ name, url })),
+      notes:
+        engine.system === undefined
+          ? [
+              `without the system account, init sees only the ${plural(found.size, "server")} that it can reach now; make sure that none is missing`
+            ]
+          : []
+    })
+  })
+  // JetStream takes 4 s to list its streams while one of them has no leader.
+  return { groups, nodes, inspectTimeout: Duration.seconds(5) } satisfies EngineSession
+})
+
+/** The driver that changes its members. */
+export const members = Effect.fnUntraced(function* (engine: NatsConfig, key: string) {
+  const { layerNatsMembers } = yield* Effect.promise(() => import("@coterie/election/members/nats"))
+  return layerNatsMembers(yield* optionsOf(engine, key))
+})

@@ -1,0 +1,27 @@
+/** The engine rqlite. */
+import { Effect, Layer } from "effect"
+
+import { loginKeyNames } from "../../config/sections/engineKeys.ts"
+import { defineEngine } from "../../runtime/engines/EngineKind.ts"
+import { groupedProblems, httpSchemes } from "../groupedKeys.ts"
+import { rqliteKeys } from "./config.ts"
+
+/** Imported on demand, as each driver costs memory. */
+const sessionLayer = Effect.promise(() => import("./sessionLayer.ts"))
+
+/** `backend.kind: rqlite` */
+export const rqlite = defineEngine({
+  keys: rqliteKeys,
+  reloadable: loginKeyNames,
+  check: (engine) => groupedProblems(engine, "one of url, groups or dataFolder"),
+  isUnsharded: true,
+  address: {
+    schemes: httpSchemes,
+    usualPort: 4001,
+    recognize: (answer, isSecure) => (/^x-rqlite-version:/im.test(answer) ? { isSecure } : undefined),
+    configFor: (url, access) => ({ url, ...access }),
+    rights: "the permissions status and ready"
+  },
+  open: (engine, key) => Effect.flatMap(sessionLayer, ({ open }) => open(engine, key)),
+  members: (engine, key) => Layer.unwrap(Effect.flatMap(sessionLayer, ({ members }) => members(engine, key)))
+})

@@ -1,0 +1,51 @@
+/** How `coterie check` and `init` get from an address to the values of an engine's keys. */
+import type { Duration, Effect, Schema } from "effect"
+
+import type { Login, tlsKeys } from "../../config/sections/engineKeys.ts"
+import type { EngineProblem } from "./EngineSession.ts"
+
+/** The login and TLS of the command line, named as the keys of `backend`. It holds only keys that the engine has. Paths are absolute. */
+export type Access = Login & Schema.Struct.Type<typeof tlsKeys> & { readonly system?: Login }
+
+/** A server of this kind. */
+export interface Recognized {
+  /** Whether clients must use TLS. */
+  readonly isSecure: boolean
+  /** The node's own name, if it greets with it. */
+  readonly name?: string | undefined
+  /** Why Coterie cannot work with it, as the end of a sentence that begins with its address. */
+  readonly unfit?: string | undefined
+}
+
+/** What `init` writes and prints for an engine. */
+export interface InitAdvice {
+  /** Lines of YAML that end each file. */
+  readonly settings: ReadonlyArray<string>
+  /** The command that shows what the agents advise, such as "decisions". */
+  readonly command: string
+}
+
+/** The addresses of one kind of engine. */
+export interface EngineAddress<Values = object> {
+  /** Its URL schemes, each with its default port. The first plain and the first secure one are written into URLs. */
+  readonly schemes: Readonly<Record<string, { readonly isSecure: boolean; readonly port: number }>>
+  /** The port of most installations, for sentences. Default: that of the first scheme. */
+  readonly usualPort?: number
+  /** Its servers greet in plain text, and then switch to TLS by themselves. */
+  readonly upgradesToTls?: boolean
+  /**
+   * Tells its server by its first words: its greeting, or else its answer to `GET /version HTTP/1.0`. `isSecure` says whether they came over
+   * TLS. Without it, operators must give one of its schemes.
+   */
+  recognize?(greeting: string, isSecure: boolean): Recognized | undefined
+  /** Tries a server that no kind has recognized. `engine` holds no login. */
+  probe?(engine: Values, timeout: Duration.Duration): Effect.Effect<boolean>
+  /** The values that `check` opens and `init` writes. Secrets are not written; the files that hold them are. */
+  configFor(url: string, access: Access): Values
+  /** One sentence for a failure that trying again will not mend; undefined for any other. `address` is host:port. */
+  explain?(problem: EngineProblem, address: string): string | undefined
+  /** Ends the sentence about a refused login, such as "the permission status". */
+  readonly rights?: string
+  /** Default: `locality` in the mode `advise` for an engine with groups, and nothing for any other. */
+  readonly advice?: InitAdvice
+}

@@ -1,0 +1,61 @@
+/** How each engine is doing: one reading and one diagnosis, for `status`, `store`, the page, SQL and `ok-to-stop`. */
+import type { EngineReading, Finding } from "@coterie/election"
+import { Context, type Effect } from "effect"
+
+import type { GroupsSeen } from "./core/chooseReadings.ts"
+import type { EngineDiagnosis } from "./core/diagnose.ts"
+import type { Rearrange } from "./core/domainFindings.ts"
+import type { EngineProblem } from "./EngineSession.ts"
+
+/** One engine. */
+export interface EngineReport {
+  /** Its `name` in `backends`, or else its kind. Empty for groups that only other agents have. */
+  readonly name: string
+  /** Begins its sentences where they could be taken for another engine's. */
+  readonly label?: string | undefined
+  /** With what the agents beside its members add: their zones, their ids as aliases, and members that only they reach. */
+  readonly reading: EngineReading
+  readonly diagnosis: EngineDiagnosis
+}
+
+/** How an engine is read. */
+export interface EngineReader {
+  readonly label?: string | undefined
+  /** Undefined for an engine whose reading is made of its groups. */
+  readonly read: Effect.Effect<EngineReading, EngineProblem> | undefined
+  readonly rearrange?: Rearrange | undefined
+}
+
+/** The groups as all agents observe them, by engine. */
+export interface GroupsSource {
+  /** At most about 1 s old. */
+  readonly fresh: Effect.Effect<ReadonlyArray<GroupsSeen>>
+  /** Asks nobody if it can be avoided. */
+  readonly known: Effect.Effect<ReadonlyArray<GroupsSeen>>
+}
+
+/** The engines beside this agent. An agent without an engine reports on those beside the others. */
+export class EngineHealth extends Context.Service<
+  EngineHealth,
+  {
+    /** At most 1 s old, plus the time to read the members. */
+    readonly fresh: Effect.Effect<ReadonlyArray<EngineReport>>
+    /** The last reports. At rest they may be minutes old. */
+    readonly latest: Effect.Effect<ReadonlyArray<EngineReport>>
+    /** Reads the engines now, for a caller that has seen a change. */
+    readonly recheck: Effect.Effect<ReadonlyArray<EngineReport>>
+    /** Replaces the reader of the engine of this name: for a feature that reads the engine anyway, and knows more. */
+    setReader(name: string, reader: EngineReader): Effect.Effect<void>
+    setGroups(source: GroupsSource): Effect.Effect<void>
+  }
+>()("@coterie/node-agent/runtime/engines/EngineHealth") {}
+
+/** The findings of all engines, the worst first. Each summary begins with its engine's label, if that has one. */
+export const findingsOf = (reports: ReadonlyArray<EngineReport>): ReadonlyArray<Finding> => {
+  const all = reports.flatMap(({ diagnosis: { findings }, label }) =>
+    label === undefined
+      ? findings
+      : findings.map((finding) => ({ ...finding, summary: `${label}: ${finding.summary}` }))
+  )
+  return (["outage", "problem", "note"] as const).flatMap((level) => all.filter((one) => one.level === level))
+}

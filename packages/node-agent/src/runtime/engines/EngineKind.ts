@@ -1,0 +1,56 @@
+/** The port of an engine: all that the agent and its commands know about one value of `backend.kind`. */
+import type { ConsensusGroups, GroupMembers } from "@coterie/election"
+import type { Duration, Effect, Layer, Schema, Scope } from "effect"
+
+import type { AgentFailed } from "../../AgentFailed.ts"
+import type { Paint } from "../../cli/print/output.ts"
+import type { ClusterServices } from "../cluster/startCluster.ts"
+import type { EngineAddress } from "./EngineAddress.ts"
+import type { EngineSession } from "./EngineSession.ts"
+
+/** Why a session is opened. */
+export interface OpenOptions {
+  /** Set by `check` and `init`, which look once and then close the session: how long one request may take. */
+  readonly lookTimeout?: Duration.Duration | undefined
+}
+
+/** An engine's own field of `/v1/store`, which `coterie store` prints in place of the list of members. */
+export interface StoreField<S extends Schema.Codec<unknown, unknown> = Schema.Codec<unknown, unknown>> {
+  readonly name: string
+  readonly schema: S
+  lines(value: S["Type"], paint: Paint): ReadonlyArray<string>
+}
+
+/** A kind of engine: its keys in `backend`, and how to open it. */
+export interface EngineKind<Keys extends Schema.Struct.Fields = Schema.Struct.Fields, Values = object> {
+  readonly keys: Keys
+  /** Its name in sentences, such as "NATS". Default: its `backend.kind`. */
+  readonly title?: string
+  /** Those of its keys that a reload may change, such as `password`. The agent then opens the engine anew. */
+  readonly reloadable?: ReadonlyArray<string>
+  /** Rules that relate several of its keys. */
+  check?(engine: Values): ReadonlyArray<Schema.FilterIssue>
+  /** How `coterie check` and `init` find it at an address. Without it, they refuse the engine. */
+  readonly address?: EngineAddress<Values>
+  /** Opens the engine until the scope closes. It must succeed while the engine is down. `key` is the path of its section, for `AgentFailed`. */
+  open?(
+    engine: Values,
+    key: string,
+    options: OpenOptions
+  ): Effect.Effect<EngineSession, AgentFailed, Scope.Scope>
+  /** Instead of `open`, for an engine that is only a driver of consensus groups. */
+  groups?(engine: Values, key: string): Layer.Layer<ConsensusGroups, AgentFailed, ClusterServices>
+  /** The driver that changes the members of its groups; built only with `decommission.enabled`. */
+  members?(engine: Values, key: string): Layer.Layer<GroupMembers, AgentFailed, ClusterServices>
+  /** Each of its groups serves every key, so `SHOW ROUTING` lists them. */
+  readonly isUnsharded?: boolean
+  /** It does not tell where its replicas replicate, so `locality.probe: tcp` cannot work. */
+  readonly hidesReplicaAddresses?: boolean
+  /** Loads its field of `/v1/store`. A feature gives the value in `storeFields` of `Groups`. */
+  readonly storeField?: () => Promise<StoreField>
+}
+
+/** Declares a kind of engine. Its functions get the values of its keys typed. */
+export const defineEngine = <Keys extends Schema.Struct.Fields>(
+  kind: EngineKind<Keys, Schema.Struct.Type<NoInfer<Keys>>>
+): EngineKind<Keys, Schema.Struct.Type<Keys>> => kind

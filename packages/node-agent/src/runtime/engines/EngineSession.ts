@@ -1,0 +1,70 @@
+/** An engine that is open: what the agent, `check`, `init` and `decommission` can ask of it. */
+import type { ConsensusError, ConsensusGroups, EngineReading } from "@coterie/election"
+import { Duration, type Effect, Schema, type Scope } from "effect"
+
+import type { AgentFailed } from "../../AgentFailed.ts"
+import type { Paint } from "../../cli/print/output.ts"
+import type { Rearrange } from "./core/domainFindings.ts"
+import type { MemberRemover } from "./MemberRemover.ts"
+
+/** Why the engine could not be read. `kind` is named like a reason of `ConsensusError`: "Unavailable", "TimedOut", "Unauthorized". */
+export const EngineProblem = Schema.Struct({ kind: Schema.String, detail: Schema.String })
+/** Why the engine could not be read. */
+export type EngineProblem = typeof EngineProblem.Type
+
+/** A driver's failure, without the name of its operation. */
+export const engineProblemOf = ({ reason }: ConsensusError): EngineProblem => ({
+  kind: reason._tag,
+  detail: reason.message
+})
+
+/** The nodes of an engine. */
+export interface EngineNodes {
+  /** `url` is what `backend.url` of the agent beside the node should be. */
+  readonly nodes: ReadonlyArray<{ readonly name: string; readonly url: string }>
+  /** The name of the node that was asked. */
+  readonly self?: string | undefined
+  /** What an operator should know before starting the agents; `init` prints it. */
+  readonly notes?: ReadonlyArray<string>
+}
+
+/** An engine's own part of `coterie check`. */
+export interface CheckSection {
+  /** Further fields of `--json`. */
+  readonly fields: Readonly<Record<string, unknown>>
+  /** Printed in place of the list of members. */
+  lines(paint: Paint): ReadonlyArray<string>
+  /** What could not be measured from here, and why. */
+  readonly unmeasured: ReadonlyArray<string>
+}
+
+/** The default of `inspectTimeout`. */
+export const usualInspectTimeout = Duration.seconds(3)
+
+/** An open engine. It needs `inspect`, `groups`, or both. */
+export interface EngineSession {
+  /** The driver of its consensus groups, if it has any. */
+  readonly groups?: ConsensusGroups["Service"] | undefined
+  /**
+   * Asks all members at once, writes nothing, and returns within `timeout`. A silent member is part of the reading; it fails only if no member
+   * is known. Default: the `inspect` of `groups`, or else a reading that is made of the groups.
+   */
+  readonly inspect?:
+    | ((options: { readonly timeout: Duration.Duration }) => Effect.Effect<EngineReading, EngineProblem>)
+    | undefined
+  /** The `timeout` that `inspect` needs while the engine is unwell. Default 3 s; at most 5 s, or `status` gives up first. */
+  readonly inspectTimeout?: Duration.Duration | undefined
+  /** The remedy for copies that share a host or a zone. */
+  readonly rearrange?: Rearrange | undefined
+  /** For `check` and `init`. Default: the `clientUrls` of `groups`, or else the addresses of the reading's members. */
+  readonly nodes?: Effect.Effect<EngineNodes, EngineProblem> | undefined
+  /** `check` runs it once, after `inspect`, and gives it at most `timeout`. */
+  readonly measure?:
+    | ((options: {
+        readonly hasOutage: boolean
+        readonly timeout: Duration.Duration
+      }) => Effect.Effect<CheckSection>)
+    | undefined
+  /** Opens what takes members out; only with `decommission.enabled`. Members of groups leave through the kind's `members` instead. */
+  readonly removal?: Effect.Effect<MemberRemover, AgentFailed, Scope.Scope> | undefined
+}

@@ -1,0 +1,93 @@
+/** The engines that `backend` or `backends` name. Each is opened once, and anew when a reload changes its login. */
+import { combineGroups, ConsensusGroups, GroupMembers } from "@coterie/election"
+import { Context, Effect, Layer, Scope } from "effect"
+
+import type { AgentFailed } from "../../AgentFailed.ts"
+import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
+import { type EngineAt, enginesOf } from "../../config/sections/backendSchema.ts"
+import type { ClusterServices } from "../cluster/startCluster.ts"
+import type { EngineKind } from "./EngineKind.ts"
+import type { Engines } from "./Engines.ts"
+import type { EngineSession } from "./EngineSession.ts"
+import { engineAt, followLogin } from "./followLogin.ts"
+import type { MemberRemover } from "./MemberRemover.ts"
+import { newestDriver } from "./newestDriver.ts"
+import { openSession } from "./openSession.ts"
+
+/** One configured engine. */
+export interface OpenEngine {
+  /** Its `name` in `backends`, or else its kind. */
+  readonly name: string
+  readonly kind: string
+  /** Begins the ids of its groups; empty unless several engines have groups. */
+  readonly prefix: string
+  /** The session with the newest login. */
+  readonly session: () => EngineSession
+  /** These two change members, so they are opened at their first use. */
+  readonly members: Effect.Effect<GroupMembers["Service"] | undefined, AgentFailed>
+  readonly remover: Effect.Effect<MemberRemover | undefined, AgentFailed>
+}
+
+/** The engines beside this agent. */
+export class OpenEngines extends Context.Service<
+  OpenEngines,
+  {
+    readonly all: ReadonlyArray<OpenEngine>
+    /** The groups of all engines; undefined when none has any. */
+    readonly groups: ConsensusGroups["Service"] | undefined
+  }
+>()("@coterie/node-agent/runtime/engines/OpenEngines") {}
+
+/** Opens the engines until the scope closes. Fails with `AgentFailed`, which names the key to change. */
+export const openEngines = Effect.fnUntraced(function* (config: RuntimeConfig, kinds: Engines["Service"]) {
+  const opened = yield* Effect.forEach(enginesOf(config), (at) =>
+    openEngine(config, at, kinds[at.engine.kind] ?? { keys: {} })
+  )
+  const drivers = opened.flatMap(({ name, session }) => {
+    const { groups } = session()
+    return groups === undefined ? [] : [[name, newestDriver(() => session().groups ?? groups)] as const]
+  })
+  const isSeveral = drivers.length > 1
+  const layers = drivers.map(([name, driver]) => [name, Layer.succeed(ConsensusGroups, driver)] as const)
+  return OpenEngines.of({
+    all: opened.map((engine) => Object.assign(engine, { prefix: isSeveral ? `${engine.name}/` : "" })),
+    groups: isSeveral
+      ? Context.get(yield* Layer.build(combineGroups(Object.fromEntries(layers))), ConsensusGroups)
+      : drivers[0]?.[1]
+  })
+})
+
+const openEngine = Effect.fnUntraced(function* (
+  config: RuntimeConfig,
+  { engine, path }: EngineAt,
+  kind: EngineKind
+) {
+  const key = path.join(".")
+  const current = yield* followLogin(config, key, (now) => openParts(kind, engineAt(now, path), key))
+  return {
+    name: engine.name ?? engine.kind,
+    kind: engine.kind,
+    session: () => current().session,
+    members: Effect.suspend(() => current().members),
+    remover: Effect.suspend(() => current().remover)
+  }
+})
+
+const openParts = Effect.fnUntraced(function* (kind: EngineKind, engine: object, key: string) {
+  const scope = yield* Effect.scope
+  const services = yield* Effect.context<ClusterServices>()
+  const onDemand = <A>(open: Effect.Effect<A, AgentFailed, ClusterServices | Scope.Scope>) =>
+    Effect.cached(open.pipe(Scope.provide(scope), Effect.provideContext(services), Effect.uninterruptible))
+  const session = yield* openSession(kind, engine, key)
+  const members = Effect.suspend(() => {
+    const driver = kind.members?.(engine, key)
+    return driver === undefined
+      ? Effect.undefined
+      : Effect.map(Layer.build(driver), Context.get(GroupMembers))
+  })
+  return {
+    session,
+    members: yield* onDemand(members),
+    remover: yield* onDemand<MemberRemover | undefined>(session.removal ?? Effect.undefined)
+  }
+})

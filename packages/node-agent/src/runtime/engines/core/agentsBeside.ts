@@ -1,0 +1,71 @@
+/** What the agents beside an engine's members add to its reading and its findings. */
+import type { EngineMember, EngineReading, Finding } from "@coterie/election"
+
+import { colocatedMember } from "../../../core/colocatedMember.ts"
+import { serverLabel } from "../../cluster/core/labels.ts"
+import type { GroupsSeen } from "./chooseReadings.ts"
+
+/** A member of the agents' cluster. */
+export interface KnownAgent {
+  readonly id: string
+  readonly address: string | undefined
+  readonly metadata: Readonly<Record<string, string>>
+}
+
+const namesOf = ({ address, aliases = [], name }: EngineMember): ReadonlyArray<string> =>
+  address === undefined ? [name, ...aliases] : [name, address, ...aliases]
+
+/** The agents whose `backend.url` leads to the member, or else the agent of its name. */
+export const agentsBeside = (
+  member: EngineMember,
+  agents: ReadonlyArray<KnownAgent>,
+  seen: GroupsSeen | undefined
+): ReadonlyArray<KnownAgent> => {
+  const names = namesOf(member)
+  const observing = new Set(names.flatMap((name) => seen?.agents.get(name) ?? []))
+  const known = agents.filter(
+    ({ id, metadata }) => observing.has(id) || names.includes(metadata[serverLabel] ?? "")
+  )
+  return known.length > 0 ? known : agents.filter(({ id }) => id === member.name)
+}
+
+/** Each member gets the ids of its agents as aliases, and their zone unless the engine knows one. */
+export const withAgents = (
+  reading: EngineReading,
+  agents: ReadonlyArray<KnownAgent>,
+  seen: GroupsSeen | undefined
+): EngineReading => {
+  const onItsHost = colocatedMember(agents)
+  const taken = new Set(reading.members.flatMap(namesOf))
+  const complete = (member: EngineMember): EngineMember => {
+    const { address, aliases = [], host, name } = member
+    const beside = agentsBeside(member, agents, seen)
+    // A name of one member must not select another one.
+    const ids = beside.map(({ id }) => id).filter((id) => !taken.has(id))
+    const zone =
+      member.zone ?? (beside[0] ?? onItsHost({ id: name, address: host ?? address }))?.metadata["zone"]
+    return {
+      ...member,
+      ...(zone !== undefined && { zone }),
+      ...(ids.length > 0 && { aliases: [...aliases, ...ids] })
+    }
+  }
+  return { ...reading, members: reading.members.map(complete) }
+}
+
+/** Nobody should start a member that is being decommissioned, or has been. `retired` are the names that operators gave. */
+export const withoutRestarts = (
+  findings: ReadonlyArray<Finding>,
+  { members }: EngineReading,
+  retired: ReadonlyArray<string>
+): ReadonlyArray<Finding> =>
+  findings.map((finding) => {
+    const member =
+      finding.code === "member.silent" ? members.find(({ name }) => name === finding.members[0]) : undefined
+    const node = member && retired.find((name) => namesOf(member).includes(name))
+    return node === undefined
+      ? finding
+      : Object.assign({}, finding, {
+          remedy: `it is to leave for good, so leave it down; coterie decommission ${node} takes it out`
+        })
+  })

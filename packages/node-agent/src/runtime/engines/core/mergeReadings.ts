@@ -1,0 +1,83 @@
+/** Completes a reading with what other agents read: a firewall may let each agent reach only the engine node beside it. */
+import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
+
+import { fewOf } from "../../../core/listed.ts"
+
+/** The members whose silence may be due to the way from here. One that loads, or is of another cluster, has answered. */
+export const unreachedMembers = ({ members }: EngineReading): ReadonlyArray<EngineMember> =>
+  members.filter(
+    ({ isReachedByPeers, silence }) =>
+      silence !== undefined &&
+      isReachedByPeers !== false &&
+      !["loading", "otherCluster"].includes(silence.cause)
+  )
+
+const keyOf = ({ kind, name }: ReplicaGroup): string => `${kind} ${name}`
+
+/** `theirs` holds, by member, the reading of the agent beside it. A member that answers there is taken from there, with its copies and findings. */
+export const mergeReadings = (
+  own: EngineReading,
+  theirs: ReadonlyMap<string, EngineReading>
+): EngineReading => {
+  const sources = new Map(
+    [...theirs].flatMap(([name, reading]) => {
+      const member = reading.members.find((one) => one.name === name && one.silence === undefined)
+      const groups = new Map(reading.groups.map((group) => [keyOf(group), group]))
+      return member === undefined ? [] : [[name, { member, groups, findings: reading.findings }] as const]
+    })
+  )
+  if (sources.size === 0) return own
+  const elsewhere = [...sources].flatMap(([name, { groups }]) =>
+    [...groups.values()].filter(({ copies }) => copies.some(({ member }) => member === name))
+  )
+  const findings = [...sources].flatMap(([name, source]) =>
+    source.findings.filter(({ members }) => members.includes(name))
+  )
+  return {
+    members: own.members.map((member) => sources.get(member.name)?.member ?? member),
+    groups: firstOfEach([...own.groups, ...elsewhere], keyOf).map((group) =>
+      mergeGroup(group, (member) => sources.get(member)?.groups.get(keyOf(group)))
+    ),
+    findings: firstOfEach([...own.findings, ...findings], ({ summary }) => summary),
+    unchecked: own.unchecked
+  }
+}
+
+const firstOfEach = <A>(all: ReadonlyArray<A>, keyOf: (one: A) => string): ReadonlyArray<A> =>
+  [...Map.groupBy(all, keyOf).values()].flatMap((same) => same.slice(0, 1))
+
+const mergeGroup = (
+  own: ReplicaGroup,
+  seenBy: (member: string) => ReplicaGroup | undefined
+): ReplicaGroup => {
+  const leader =
+    own.leader ?? own.copies.map(({ member }) => seenBy(member)?.leader).find((name) => name !== undefined)
+  const copies = own.copies.map((ours): ReplicaCopy => {
+    const source = seenBy(ours.member) ?? own
+    const copy = source.copies.find(({ member }) => member === ours.member) ?? ours
+    if (source.leader === leader || copy.state === "down") return copy
+    return Object.assign({}, copy, { state: "cutOff" as const, follows: source.leader })
+  })
+  return { ...own, leader, copies }
+}
+
+/** These members run, as their agents say, but nothing else is known about them. */
+export const withUncheckedMembers = (reading: EngineReading, names: ReadonlyArray<string>): EngineReading => {
+  if (names.length === 0) return reading
+  const unknown = (copy: ReplicaCopy): ReplicaCopy =>
+    names.includes(copy.member) && copy.state === "down" ? { ...copy, state: "unknown" } : copy
+  return {
+    ...reading,
+    members: reading.members.map((member) =>
+      names.includes(member.name) ? { ...member, silence: undefined } : member
+    ),
+    groups: reading.groups.map((group) => ({ ...group, copies: group.copies.map(unknown) })),
+    unchecked: [
+      ...reading.unchecked,
+      {
+        what: `the health of ${fewOf(names)}, which this agent does not reach`,
+        needs: "an agent of this release beside each, or a route from here"
+      }
+    ]
+  }
+}

@@ -1,0 +1,140 @@
+/** Takes the readings, completes them with what other agents know, and has them diagnosed. */
+import type { Finding } from "@coterie/election"
+import { type CallFailed, type Member, Membership, monotonicMillis } from "@coterie/membership"
+import { makeSteadyCache } from "@coterie/membership/steadyCache"
+import { Effect, Hash, Latch } from "effect"
+
+import { serverLabel } from "../cluster/core/labels.ts"
+import { gather, livingAgents } from "../peers/gather.ts"
+import { Status } from "../status/Status.ts"
+import { agentsBeside, withAgents, withoutRestarts } from "./core/agentsBeside.ts"
+import { chooseReadings, type ChosenReading, lendersFor, type NamedReading } from "./core/chooseReadings.ts"
+import { diagnose, findingKey } from "./core/diagnose.ts"
+import { mergeReadings, unreachedMembers, withUncheckedMembers } from "./core/mergeReadings.ts"
+import { EngineHealth, type EngineReader, type EngineReport, type GroupsSource } from "./EngineHealth.ts"
+import { OpenEngines } from "./OpenEngines.ts"
+import { readerOf, shareReadings } from "./shareReadings.ts"
+import { reportEngineProblems } from "./watchEngines.ts"
+
+/** The other agents, during one check. */
+interface Peers {
+  readonly self: string
+  readonly members: ReadonlyArray<Member>
+  /** The live agents, without this one. */
+  readonly living: ReadonlySet<string>
+  readonly ask: (agent: string) => Effect.Effect<ReadonlyArray<NamedReading>, CallFailed>
+}
+
+/** How old another agent's reading may be while all is well. */
+const restingAgeMillis = 30_000
+
+/** Reports the engines' problems in the status, and answers other agents until the scope closes. */
+export const makeEngineHealth = Effect.gen(function* () {
+  const { members, self } = yield* Membership
+  const { all: engines } = yield* OpenEngines
+  const readers = new Map(
+    engines.map((engine) => [
+      engine.name,
+      readerOf(engine.session, engines.length > 1 ? engine.name : undefined)
+    ])
+  )
+  const shared = yield* shareReadings(readers)
+  const judge = makeJudge(readers, (yield* Status).retiredMembers)
+  const news = Latch.makeUnsafe()
+  let groups: GroupsSource = { fresh: Effect.succeed([]), known: Effect.succeed([]) }
+  let last: { readonly atMillis: number; readonly reports: ReadonlyArray<EngineReport> } | undefined
+
+  const check = Effect.fnUntraced(function* (view: keyof GroupsSource, maxAgeMillis: number) {
+    const atMillis = yield* monotonicMillis
+    const [own, seen] = yield* Effect.all([shared.own, groups[view]], { concurrency: 2 })
+    const all = yield* members
+    const living = new Set(livingAgents(all).filter((id) => id !== self))
+    const peers = { self, members: all, living, ask: (agent: string) => shared.ask(agent, maxAgeMillis) }
+    const withServer = own.length > 0 ? [] : all.filter(({ metadata }) => serverLabel in metadata)
+    const borrowed = yield* borrow([...lendersFor(own, seen), ...withServer.map(({ id }) => id)], peers)
+    const chosen = chooseReadings({ self, own, borrowed, seen })
+    const completed = yield* Effect.forEach(chosen, (one) => complete(one, peers), {
+      concurrency: "unbounded"
+    })
+    const reports = yield* judge(completed)
+    // A check that waited for a hung member may end after a later one.
+    if (last === undefined || last.atMillis <= atMillis) last = { atMillis, reports }
+    yield* news.open
+    return reports
+  })
+  const { get: fresh } = yield* makeSteadyCache(check("fresh", 1000), 0)
+  const atRest = check("known", restingAgeMillis)
+  const health = EngineHealth.of({
+    fresh,
+    latest: Effect.suspend(() => (last === undefined ? atRest : Effect.succeed(last.reports))),
+    recheck: Effect.andThen(shared.forget, check("known", 1000)),
+    setReader: (name, reader) => Effect.sync(() => void readers.set(name, reader)),
+    setGroups: (source) => Effect.sync(() => void (groups = source))
+  })
+  yield* reportEngineProblems(health, { atRest, news })
+  return health
+})
+
+/** Each agent keeps to one lender, so that its readings never go back in time, and agents spread over the lenders. */
+const borrow = (lenders: ReadonlyArray<string>, { ask, living, self }: Peers) => {
+  const [lender] = [...new Set(lenders)]
+    .filter((agent) => living.has(agent))
+    .toSorted((a, b) => Hash.string(a + self) - Hash.string(b + self))
+  return lender === undefined ? Effect.succeed([]) : Effect.orElseSucceed(ask(lender), () => [])
+}
+
+/** Takes each member that is silent from here from the agent beside it. */
+const complete = Effect.fnUntraced(function* (chosen: ChosenReading, { ask, living, members }: Peers) {
+  const { isOfGroups, label, name, reading, seen } = chosen
+  const observed = new Map(seen?.reading.members.map((member) => [member.name, member]))
+  const wanted = (isOfGroups ? [] : unreachedMembers(reading)).flatMap((member) => {
+    const agent = agentsBeside(member, members, seen).find(({ id }) => living.has(id))?.id
+    const isDown = observed.get(member.name)?.silence !== undefined
+    return agent === undefined || isDown ? [] : [{ member: member.name, agent }]
+  })
+  const { answers } = yield* gather(new Set(wanted.map(({ agent }) => agent)), ask)
+  const theirs = new Map(
+    wanted.flatMap(({ agent, member }) => {
+      const readings = answers.find((answer) => answer.agent === agent)?.value ?? []
+      const same = readings.length === 1 ? readings[0] : readings.find((other) => other.name === name)
+      return same === undefined ? [] : [[member, same.reading] as const]
+    })
+  )
+  const running = wanted
+    .filter(({ agent, member }) => !theirs.has(member) && seen?.agents.get(member)?.includes(agent) === true)
+    .map(({ member }) => member)
+  const merged = withUncheckedMembers(mergeReadings(reading, theirs), running)
+  return { name, label, reading: withAgents(merged, members, seen) }
+})
+
+const keyOf = (engine: string, finding: Finding) => engine + findingKey(finding)
+
+/** Remembers since when each finding has lasted, so that a state that should pass becomes a problem. */
+const makeJudge = (
+  readers: ReadonlyMap<string, EngineReader>,
+  retired: Effect.Effect<ReadonlyArray<string>>
+) => {
+  let sinceMillis: ReadonlyMap<string, number> = new Map()
+  return Effect.fnUntraced(function* (readings: ReadonlyArray<NamedReading>) {
+    const leaving = yield* retired
+    const nowMillis = yield* monotonicMillis
+    const since = (key: string) => sinceMillis.get(key) ?? nowMillis
+    const reports = readings.map(({ label, name, reading }): EngineReport => {
+      const { findings, ...rest } = diagnose(reading, {
+        ageOf: (finding) => nowMillis - since(keyOf(name, finding)),
+        rearrange: readers.get(name)?.rearrange
+      })
+      return {
+        name,
+        label,
+        reading,
+        diagnosis: { ...rest, findings: withoutRestarts(findings, reading, leaving) }
+      }
+    })
+    const keys = reports.flatMap(({ diagnosis, name }) =>
+      diagnosis.findings.map((finding) => keyOf(name, finding))
+    )
+    sinceMillis = new Map(keys.map((key) => [key, since(key)]))
+    return reports
+  })
+}

@@ -1,0 +1,93 @@
+/** Puts the engines' findings into the status, and watches them for events, logs and a metric. */
+import type { Finding } from "@coterie/election"
+import { Membership } from "@coterie/membership"
+import { Duration, Effect, type Latch, Metric, Option } from "effect"
+
+import { CurrentConfig } from "../CurrentConfig.ts"
+import type { Diagnosis } from "../status/core/problemChanges.ts"
+import { Status } from "../status/Status.ts"
+import { type CheckState, confirmMillis, restMillis } from "./core/checkPace.ts"
+import { findingKey, sentenceOf } from "./core/diagnose.ts"
+import { sentencesOf } from "./core/sentencesOf.ts"
+import { type EngineHealth, type EngineReport, findingsOf } from "./EngineHealth.ts"
+import { OpenEngines } from "./OpenEngines.ts"
+
+type Reports = ReadonlyArray<EngineReport>
+
+/** What the watch needs besides the service. */
+interface Background {
+  /** The cheapest check. */
+  readonly atRest: Effect.Effect<Reports>
+  /** Opens after every check, whoever caused it. */
+  readonly news: Latch.Latch
+}
+
+/** Registers the source of problems. */
+export const reportEngineProblems = Effect.fnUntraced(function* (
+  health: EngineHealth["Service"],
+  { atRest, news }: Background
+) {
+  const stateOf = yield* makeStateOf
+  const countFindings = makeFindingsMetric()
+  const round = Effect.fnUntraced(function* (report: (diagnosis: Diagnosis) => Effect.Effect<boolean>) {
+    yield* news.close
+    const reports = yield* health.latest
+    const state = yield* stateOf(reports)
+    const isUnconfirmed = yield* report(diagnosisOf(reports))
+    yield* countFindings(findingsOf(reports))
+    if (isUnconfirmed) return yield* Effect.delay(health.fresh, confirmMillis(state))
+    if (Option.isSome(yield* Effect.timeoutOption(news.await, restMillis(state)))) return reports
+    return yield* state.isUnwell ? health.recheck : atRest
+  })
+  yield* (yield* Status).reportProblems("engines", {
+    read: Effect.map(health.fresh, (reports) => {
+      const findings = findingsOf(reports)
+      const unchecked = reports.flatMap(({ reading }) => reading.unchecked)
+      return reports.length === 0 ? { problems: [] } : { ...sentencesOf(findings), findings, unchecked }
+    }),
+    watch: (report) => Effect.forever(round(report))
+  })
+})
+
+const makeStateOf = Effect.gen(function* () {
+  const { members } = yield* Membership
+  const { all } = yield* OpenEngines
+  const heartbeatMillis = Duration.toMillis((yield* CurrentConfig).membership.interval)
+  const isObserved = all.every(({ session }) => session().groups !== undefined)
+  return (reports: Reports) =>
+    Effect.map(members, ({ length }): CheckState => ({
+      heartbeatMillis,
+      agents: length,
+      groups: reports.reduce((sum, { reading }) => sum + reading.groups.length, 0),
+      engine: all.length === 0 ? "borrowed" : isObserved ? "observed" : "unobserved",
+      isUnwell: findingsOf(reports).some(
+        ({ level, problemAfterMillis }) => level !== "note" || problemAfterMillis !== undefined
+      )
+    }))
+})
+
+/** A problem lasts as long as its finding, also when its sentence changes. */
+export const diagnosisOf = (reports: Reports): Diagnosis => {
+  const problems = reports.flatMap((report) =>
+    findingsOf([report])
+      .filter(({ level }) => level !== "note")
+      .map((finding) => ({ sentence: sentenceOf(finding), faults: [report.name + findingKey(finding)] }))
+  )
+  return { problems, faults: new Set(problems.flatMap(({ faults }) => faults)) }
+}
+
+const findingCount = Metric.gauge("engine_findings", {
+  description: "Findings about the engine, by code and level: outage, problem or note"
+})
+
+/** A series stays at 0 once its findings are over, so that an alert ends at once. */
+const makeFindingsMetric = () => {
+  const series = new Map<string, Pick<Finding, "code" | "level">>()
+  return Effect.fnUntraced(function* (findings: ReadonlyArray<Finding>) {
+    for (const { code, level } of findings) series.set(`${code} ${level}`, { code, level })
+    for (const labels of series.values()) {
+      const same = findings.filter(({ code, level }) => code === labels.code && level === labels.level)
+      yield* Metric.update(Metric.withAttributes(findingCount, labels), same.length)
+    }
+  })
+}
