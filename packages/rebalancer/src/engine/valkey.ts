@@ -18,22 +18,26 @@ import { makeCluster } from "./valkey/makeCluster.ts"
 import { makeDispatcher } from "./valkey/makeDispatcher.ts"
 import { makePlacement } from "./valkey/makePlacement.ts"
 import { makeServers } from "./valkey/makeServers.ts"
+import { makeSurvey } from "./valkey/makeSurvey.ts"
 import { SlotMover } from "./valkey/SlotMover.ts"
 import type { ValkeyClientMissing } from "./valkey/ValkeyClient.ts"
 import { ValkeyCluster } from "./valkey/ValkeyCluster.ts"
 import { ValkeyOptions } from "./valkey/ValkeyOptions.ts"
 import { ValkeyServers } from "./valkey/ValkeyServers.ts"
+import { ValkeySurvey } from "./valkey/ValkeySurvey.ts"
 
+export type { ClusterNode } from "./valkey/core/clusterNodes.ts"
 export { howToMakeRoom } from "./valkey/core/drainFit.ts"
 export type { ServerInfo } from "./valkey/core/serverInfo.ts"
 export { formatSlots } from "./valkey/core/slots.ts"
-export { ClusterUnreachable } from "./valkey/observe.ts"
+export { ClusterUnreachable } from "./valkey/readCluster.ts"
 export { type MoveProblem, SlotMover } from "./valkey/SlotMover.ts"
 export { ValkeyClientMissing, ValkeyCommandFailed } from "./valkey/ValkeyClient.ts"
 export { ValkeyCluster, type ValkeyServer, type ValkeyShard } from "./valkey/ValkeyCluster.ts"
 export { ValkeyEvent } from "./valkey/ValkeyEvent.ts"
 export { ValkeyOptions } from "./valkey/ValkeyOptions.ts"
 export { ValkeyServers } from "./valkey/ValkeyServers.ts"
+export { type ClusterSurvey, type ServerAnswer, type SurveyedServer, ValkeySurvey } from "./valkey/ValkeySurvey.ts"
 
 /** The ports that a Valkey Cluster serves. */
 export type ValkeyPorts = ElectionGate | MigrationDispatcher | Placement | ValkeyCluster
@@ -44,7 +48,7 @@ export type ValkeyPorts = ElectionGate | MigrationDispatcher | Placement | Valke
  */
 export const layerValkey = (
   options: (typeof ValkeyOptions)["~type.make.in"]
-): Layer.Layer<ValkeyPorts | SlotMover | ValkeyServers, ValkeyClientMissing> =>
+): Layer.Layer<ValkeyPorts | SlotMover | ValkeyServers | ValkeySurvey, ValkeyClientMissing> =>
   Layer.effectContext(
     Effect.gen(function* () {
       const cluster = yield* makeCluster(yield* checkOptions("engine/valkey", ValkeyOptions, options))
@@ -52,6 +56,7 @@ export const layerValkey = (
       const dispatcher = makeDispatcher(cluster, placement.restart)
       return Context.make(ValkeyCluster, cluster.service).pipe(
         Context.add(ValkeyServers, makeServers(cluster)),
+        Context.add(ValkeySurvey, makeSurvey(cluster)),
         Context.add(SlotMover, { ...dispatcher.mover, hurry: placement.hurry }),
         Context.add(Placement, placement.service),
         Context.add(MigrationDispatcher, dispatcher.service),

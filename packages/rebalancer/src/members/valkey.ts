@@ -6,7 +6,9 @@
 import { checkOptions } from "@coterie/membership/options"
 import { Effect, type Scope } from "effect"
 
-import { readInfo, readShards, type Shard, textOf } from "../engine/valkey/core/replies.ts"
+import { readInfo, readShards, type Shard } from "../engine/valkey/core/replies.ts"
+import { countSlots } from "../engine/valkey/core/slots.ts"
+import { askServer, askServers, hasPort, hasSlots, type ServerView } from "../engine/valkey/readCluster.ts"
 import {
   makeSend,
   type Send,
@@ -15,7 +17,6 @@ import {
 } from "../engine/valkey/ValkeyClient.ts"
 import { ValkeyOptions } from "../engine/valkey/ValkeyOptions.ts"
 import type { ClusterServer, ServerCommand } from "./core/nextServerStep.ts"
-import { readRoles, type Role } from "./core/readRoles.ts"
 
 export {
   checkServerRemoval,
@@ -42,7 +43,7 @@ export const makeValkeyMembers = Effect.fnUntraced(function* (
   const clusterAt = (address: string) =>
     Effect.filterOrFail(
       ask(address),
-      ({ shards }) => shards.some(({ slots }) => slots.length > 0),
+      ({ shards }) => hasSlots(shards),
       () =>
         new ValkeyCommandFailed({
           address,
@@ -54,23 +55,11 @@ export const makeValkeyMembers = Effect.fnUntraced(function* (
   return {
     read: Effect.fnUntraced(function* (seeds = []) {
       const first = yield* Effect.firstSuccessOf([...options.nodes, ...seeds].map(clusterAt))
-      const views = new Map<string, View | undefined>()
-      // While servers forget one another, one may list more than the first.
-      for (
-        let found = nodesIn([first]);
-        found.length > 0;
-        found = nodesIn([...views.values()]).filter(({ id }) => !views.has(id))
-      ) {
-        yield* Effect.forEach(
-          new Map(found.map(({ address, id }) => [id, address])),
-          ([id, address]) =>
-            Effect.map(hasPort(address) ? viewOf(ask(address), id) : Effect.undefined, (view) =>
-              views.set(id, view)
-            ),
-          { concurrency: 16 }
-        )
-      }
-      return serversIn(views)
+      const asked = yield* askServers(nodesIn([first]), ({ address }) => ask(address), (view) => nodesIn([view]))
+      // A server that refuses us is not silent, and no removal may take it for dead.
+      const refusal = asked.find(({ failure }) => failure?.isRefusal === true)?.failure
+      if (refusal !== undefined) return yield* refusal
+      return serversIn(new Map(asked.map(({ answer, id }) => [id, answer])))
     }),
     send: (command) => sendAll(send, command)
   }
@@ -85,42 +74,16 @@ const sendAll = (
     Effect.flatMap(() => (next === undefined ? Effect.void : sendAll(send, next)))
   )
 
-/** What one server says. */
-interface View {
-  readonly self: string | undefined
+/** What one server says. In `shards`, a primary that has failed or was reset looks like an owner of its former shard's slots. */
+interface View extends ServerView {
   readonly shards: ReadonlyArray<Shard>
-  /** By id. In `shards`, a primary that has failed or was reset looks like an owner of its former shard's slots. */
-  readonly roles: ReadonlyMap<string, Role>
-  readonly isInSync: boolean
 }
 
 const readView = (send: Send, address: string, isTls: boolean): Effect.Effect<View, ValkeyCommandFailed> =>
-  Effect.map(
-    Effect.all([
-      send(address, "CLUSTER SHARDS"),
-      send(address, "CLUSTER NODES"),
-      send(address, "INFO", "replication")
-    ]),
-    ([shards, nodes, info]) => ({
-      self: /^(\w+) \S+ myself/m.exec(textOf(nodes))?.[1],
-      shards: readShards(shards, address, isTls),
-      roles: readRoles(textOf(nodes)),
-      isInSync: readInfo(textOf(info), "master_link_status") === "up"
-    })
-  )
-
-/** Undefined when the server is silent, or another one has its address. One that refuses us is not silent. */
-const viewOf = (ask: Effect.Effect<View, ValkeyCommandFailed>, id: string) =>
-  ask.pipe(
-    Effect.map((view) => (view.self === id ? view : undefined)),
-    Effect.catchIf(
-      ({ isRefusal }) => !isRefusal,
-      () => Effect.undefined
-    )
-  )
-
-/** The cluster drops the address of a server once another one answers there, and lists it without a port. */
-const hasPort = (address: string): boolean => /:[1-9]\d*$/.test(address)
+  Effect.zipWith(send(address, "CLUSTER SHARDS"), askServer(send, address, "replication"), (shards, view) => ({
+    ...view,
+    shards: readShards(shards, address, isTls)
+  }))
 
 const nodesIn = (views: ReadonlyArray<View | undefined>) =>
   views
@@ -131,7 +94,7 @@ const serversIn = (views: ReadonlyMap<string, View | undefined>): ReadonlyArray<
   [...Map.groupBy(nodesIn([...views.values()]), ({ id }) => id)].map(([id, listings]) => {
     const own = views.get(id)
     const known = nodesIn([own])
-    const roles = [own, ...views.values()].flatMap((view) => view?.roles.get(id) ?? [])
+    const roles = [own, ...views.values()].flatMap((view) => view?.nodes.find((node) => node.id === id) ?? [])
     return {
       id,
       address: listings.map(({ address }) => address).find(hasPort) ?? `node ${id.slice(0, 8)}`,
@@ -139,11 +102,11 @@ const serversIn = (views: ReadonlyMap<string, View | undefined>): ReadonlyArray<
       shardPeers: [...new Set(listings.flatMap(({ shard }) => shard.nodes.map((node) => node.id)))].filter(
         (peer) => peer !== id
       ),
-      slots: Math.max(0, ...roles.map(({ slots }) => slots)),
+      slots: Math.max(0, ...roles.map(({ slots }) => countSlots(slots))),
       answers: own !== undefined,
       // Redis never marks a server without an address as failed, as nobody pings it.
       isFailed: listings.every(({ address, isOnline }) => !isOnline || !hasPort(address)),
-      isInSync: own?.isInSync === true,
+      isInSync: readInfo(own?.info ?? "", "master_link_status") === "up",
       knows: known.map((node) => node.id).filter((other) => other !== id)
     }
   })

@@ -2,7 +2,7 @@
 import { Context, type Effect } from "effect"
 
 import type { DispatchFailed, PlannedMove } from "../../MigrationDispatcher.ts"
-import type { ClusterUnreachable } from "./observe.ts"
+import type { ClusterUnreachable } from "./readCluster.ts"
 
 /** Something that keeps slots from moving. */
 export interface MoveProblem {

@@ -2,7 +2,7 @@
 import { Context, type Effect, type Stream } from "effect"
 
 import type { PlannedMove } from "../../MigrationDispatcher.ts"
-import type { ClusterUnreachable } from "./observe.ts"
+import type { ClusterUnreachable } from "./readCluster.ts"
 import type { ValkeyEvent } from "./ValkeyEvent.ts"
 import type { ValkeyOptions } from "./ValkeyOptions.ts"
 

@@ -9,8 +9,10 @@ import { explainCommandFailure } from "./core/refusals.ts"
 import type { Shard } from "./core/replies.ts"
 import { findRisk, readSettings, settingNames } from "./core/settings.ts"
 import type { Reading } from "./core/slotLoads.ts"
+import { countSlots } from "./core/slots.ts"
 import { countMigration } from "./migrationMetrics.ts"
-import { askNodes, type ClusterUnreachable, findShards, hasSlots, observe, primaryOf } from "./observe.ts"
+import { askNodes, observe, primaryOf } from "./observe.ts"
+import { type ClusterUnreachable, findShards, hasSlots, type Listed } from "./readCluster.ts"
 import { makeSlotReader } from "./readCounters.ts"
 import { makeSend, type Send, type ValkeyClientMissing, type ValkeyCommandFailed } from "./ValkeyClient.ts"
 import type { ValkeyCluster } from "./ValkeyCluster.ts"
@@ -60,12 +62,12 @@ export const makeCluster: (
       return options.tls !== undefined
     }
   }
-  let found: ReadonlyArray<string> = []
-  const shards = Effect.suspend(() => findShards(asking, [...new Set([...options.nodes, ...found])])).pipe(
+  let found: ReadonlyArray<Listed> = []
+  const shards = Effect.suspend(() => findShards(asking, options.nodes, found)).pipe(
     Effect.tap((all) =>
       Effect.sync(() => {
         const online = all.flatMap(({ nodes }) => nodes.filter(({ isOnline }) => isOnline))
-        if (hasSlots(all)) found = online.slice(0, nodesMax).map(({ address }) => address)
+        if (hasSlots(all)) found = online.slice(0, nodesMax)
       })
     )
   )
@@ -133,7 +135,7 @@ const describeShard = (shard: Shard) => {
     id: shard.id,
     primary: primary?.address,
     replicas: shard.nodes.filter((node) => node !== primary).map(({ address }) => address),
-    slots: shard.slots.reduce((sum, { first, last }) => sum + last - first + 1, 0),
+    slots: countSlots(shard.slots),
     ranges: shard.slots,
     servers: shard.nodes
   }

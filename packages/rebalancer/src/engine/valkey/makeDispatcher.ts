@@ -14,7 +14,7 @@ import { makeGate } from "./makeGate.ts"
 import { makeInspector } from "./makeInspector.ts"
 import { moveSlots, type MoveWorld } from "./moveSlots.ts"
 import { makeNoteResumes } from "./noteResumes.ts"
-import { ClusterUnreachable } from "./observe.ts"
+import { ClusterUnreachable } from "./readCluster.ts"
 import type { SlotMover } from "./SlotMover.ts"
 import { rulesOf } from "./ValkeyOptions.ts"
 

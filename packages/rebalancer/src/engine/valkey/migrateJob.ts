@@ -10,7 +10,7 @@ import { hasEnded, type Migration, readInfo, textOf } from "./core/replies.ts"
 import { formatSlots } from "./core/slots.ts"
 import { startMigration } from "./migrationDialects.ts"
 import { type AbortReason, startSteps, type StepClock } from "./migrationMetrics.ts"
-import type { ClusterUnreachable } from "./observe.ts"
+import type { ClusterUnreachable } from "./readCluster.ts"
 import type { Send } from "./ValkeyClient.ts"
 import type { ValkeyEvent } from "./ValkeyEvent.ts"
 

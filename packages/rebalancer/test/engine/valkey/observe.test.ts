@@ -5,7 +5,8 @@ import { TestClock } from "effect/testing"
 import { areInShardOf, explainUnknownLoads, viewOf } from "../../../src/engine/valkey/core/clusterView.ts"
 import { readShards } from "../../../src/engine/valkey/core/replies.ts"
 import { readServerInfo } from "../../../src/engine/valkey/core/serverInfo.ts"
-import { findShards, primaryOf } from "../../../src/engine/valkey/observe.ts"
+import { primaryOf } from "../../../src/engine/valkey/observe.ts"
+import { findShards } from "../../../src/engine/valkey/readCluster.ts"
 
 /** A shard as Redis lists it: without an id. */
 const listed = (slots: ReadonlyArray<number>, ...primaries: ReadonlyArray<string>) => [
@@ -30,6 +31,21 @@ describe("finding the shards", () => {
       yield* TestClock.adjust("1 second")
       assert.strictEqual((yield* Fiber.join(finding))[0].id, "a")
       assert.strictEqual((yield* find(quickerAtReset, ["reset:6379"]))[0].id, "reset")
+    })
+  )
+
+  it.effect("stays with the servers that it knows when an address goes to another cluster", () =>
+    Effect.gen(function* () {
+      const send = (address: string) =>
+        address === "a:6379"
+          ? Effect.delay(Effect.succeed([listed([0, 16_383], "a")]), "1 second")
+          : Effect.succeed([listed([0, 16_383], "other")])
+      const known = ["a", "b"].map((id) => ({ id, address: `${id}:6379` }))
+      const finding = yield* Effect.forkChild(findShards({ isTls: false, send }, ["b:6379"], known))
+      yield* TestClock.adjust("1 second")
+      assert.strictEqual((yield* Fiber.join(finding))[0].id, "a")
+      // Once they are all gone, the configured address decides.
+      assert.strictEqual((yield* findShards({ isTls: false, send }, ["b:6379"], known.slice(1)))[0].id, "other")
     })
   )
 

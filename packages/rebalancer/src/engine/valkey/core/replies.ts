@@ -118,11 +118,9 @@ const taskEnds = new Map([
 export const hasEnded = ({ state }: Migration): boolean =>
   state === "success" || state === "failed" || state === "cancelled"
 
-/** Slots that the node is moving key by key, which `CLUSTER NODES` tells only of the node that answers. */
-export const readOpenSlots = (clusterNodes: string): ReadonlyArray<number> => {
-  const own = clusterNodes.split("\n").find((line) => /\bmyself\b/.test(line)) ?? ""
-  return [...own.matchAll(/\[(\d+)-[<>]-/g)].map((match) => Number(match[1]))
-}
+/** All values of `INFO` or `CLUSTER INFO`, by name. */
+export const readFields = (info: string): Readonly<Record<string, string>> =>
+  Object.fromEntries([...info.matchAll(/^([^#:\s]+):(.*)$/gm)].map(([, name = "", value = ""]) => [name, value]))
 
 /** A value of `INFO` or `CLUSTER INFO`; undefined when it is missing. */
 export const readInfo = (info: string, name: string): string | undefined =>

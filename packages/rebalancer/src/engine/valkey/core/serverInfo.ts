@@ -40,10 +40,3 @@ export const readServerInfo = (info: string): ServerInfo => {
     connectedReplicas: Number(readInfo(info, "connected_slaves") ?? 0)
   }
 }
-
-/** The node id of the server that answered `CLUSTER NODES`. */
-export const readOwnId = (clusterNodes: string): string =>
-  /^(\w+) \S+ myself\b/m.exec(clusterNodes)?.[1] ?? ""
-
-/** The ids of all nodes in `CLUSTER NODES`. */
-export const readNodeIds = (clusterNodes: string): ReadonlyArray<string> => clusterNodes.match(/^\w+/gm) ?? []

@@ -15,6 +15,10 @@ export const toRanges = (slots: ReadonlyArray<number>): ReadonlyArray<SlotRange>
   return ranges
 }
 
+/** How many slots the ranges hold. */
+export const countSlots = (ranges: ReadonlyArray<SlotRange>): number =>
+  ranges.reduce((sum, { first, last }) => sum + last - first + 1, 0)
+
 /** `0-99, 105`. */
 export const formatSlots = (slots: ReadonlyArray<number>): string =>
   toRanges(slots)

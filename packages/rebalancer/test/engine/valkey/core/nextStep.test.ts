@@ -1,10 +1,11 @@
 import * as fc from "fast-check"
 import { assert, describe, it } from "vitest"
 
+import { ownNode, readClusterNodes } from "../../../../src/engine/valkey/core/clusterNodes.ts"
 import { type ClusterView, type PrimaryView, viewOf } from "../../../../src/engine/valkey/core/clusterView.ts"
 import type { SlotMove } from "../../../../src/engine/valkey/core/cutJobs.ts"
 import { nextStep } from "../../../../src/engine/valkey/core/nextStep.ts"
-import { readMigrations, readOpenSlots, readShards } from "../../../../src/engine/valkey/core/replies.ts"
+import { readMigrations, readShards } from "../../../../src/engine/valkey/core/replies.ts"
 import { readVersion } from "../../../../src/engine/valkey/core/settings.ts"
 import { readUsage } from "../../../../src/engine/valkey/core/usage.ts"
 import { valkey9 } from "../recorded.ts"
@@ -22,7 +23,7 @@ const primaries: ReadonlyArray<PrimaryView> = [valkey9.first, valkey9.second, va
       version: readVersion(info),
       shards,
       isOk: true,
-      openSlots: readOpenSlots(nodes),
+      openSlots: ownNode(readClusterNodes(nodes)).openSlots,
       migrations: readMigrations(valkey9.migrations.ended),
       usage: readUsage(info)
     }
@@ -154,7 +155,7 @@ describe("nextStep", () => {
     ["127.0.0.1:21001 says that the cluster is not ok", withFirst({ isOk: false })],
     [
       "127.0.0.1:21001 has slots open for a move key by key (4100)",
-      withFirst({ openSlots: readOpenSlots(valkey9.openSlot) })
+      withFirst({ openSlots: ownNode(readClusterNodes(valkey9.openSlot)).openSlots })
     ],
     [
       "127.0.0.1:21001 is at migration",

@@ -1,12 +1,12 @@
 import { assert, describe, it } from "vitest"
 
+import { ownNode, readClusterNodes } from "../../../../src/engine/valkey/core/clusterNodes.ts"
 import {
   formatAddress,
   hasEnded,
   parseAddress,
   readInfo,
   readMigrations,
-  readOpenSlots,
   readShards
 } from "../../../../src/engine/valkey/core/replies.ts"
 import { redis7, valkey9 } from "../recorded.ts"
@@ -79,10 +79,10 @@ describe("readMigrations", () => {
   })
 })
 
-describe("readOpenSlots", () => {
+describe("readClusterNodes", () => {
   it("finds a slot that is open for a move key by key", () => {
-    assert.deepStrictEqual(readOpenSlots(valkey9.openSlot), [4100])
-    assert.deepStrictEqual(readOpenSlots(valkey9.first.nodes), [])
+    assert.deepStrictEqual(ownNode(readClusterNodes(valkey9.openSlot)).openSlots, [4100])
+    assert.deepStrictEqual(ownNode(readClusterNodes(valkey9.first.nodes)).openSlots, [])
   })
 })
 

@@ -1,0 +1,88 @@
+/** Servers that run, but do not reach or do not know each other over the cluster bus. */
+import { fewOf } from "../../../../core/listed.ts"
+import {
+  type Answering,
+  type ClusterView,
+  type Opinion,
+  passing,
+  type Server,
+  type ValkeyFinding
+} from "./clusterView.ts"
+import { clusterCommand } from "./serverCommands.ts"
+
+/** A ping between two servers that run is answered long before this. */
+const pingMillisMax = 2000
+
+/** The findings about the bus. */
+export const busFindings = (view: ClusterView): ReadonlyArray<ValkeyFinding> => [
+  ...brokenLinks(view),
+  ...view.answering.flatMap((server) => unknownTo(view, server)),
+  ...handshakes(view)
+]
+
+/** The flag `fail` is no evidence: it stays for a while after a server has returned. */
+const isBroken = ({ node, waitedMillis }: Opinion): boolean =>
+  node.flags.includes("fail?") || node.flags.includes("noaddr") || waitedMillis > pingMillisMax
+
+/** Whether most of the other servers cannot reach it. */
+export const isCutOff = ({ opinions }: Server): boolean => 2 * opinions.filter(isBroken).length > opinions.length
+
+/** Blames the server with the most broken links first, so that one blocked port is one finding. */
+const brokenLinks = ({ answering }: ClusterView): ReadonlyArray<ValkeyFinding> => {
+  const misses = (from: Server, to: Server) => to.opinions.some((opinion) => opinion.of === from.id && isBroken(opinion))
+  const suspects = answering.filter(({ opinions }) => opinions.some(isBroken))
+  const peersOf = (server: Server) => answering.filter((other) => misses(server, other) || misses(other, server))
+  const blamed = new Set<Server>()
+  return (suspects.length === 0 ? [] : answering)
+    .map((server) => ({ server, peers: peersOf(server) }))
+    .toSorted((a, b) => b.peers.length - a.peers.length)
+    .flatMap(({ peers, server }) => {
+      const names = peers.filter((peer) => !blamed.has(peer)).map(({ name }) => name)
+      if (names.length === 0) return []
+      blamed.add(server)
+      const isAlone = peers.length === answering.length - 1
+      return [
+        {
+          ...passing("problem"),
+          code: "valkey.busBlocked",
+          members: isAlone ? [server.name] : [server.name, ...names],
+          summary: `${server.name} runs, but the cluster bus between it and ${isAlone ? "the other servers" : fewOf(names)} does not work`,
+          remedy: `check the firewall for the bus ports (its own is ${server.node.busPort}), and the addresses in CLUSTER NODES; CLUSTER MEET tells a server a new address`
+        }
+      ]
+    })
+}
+
+const unknownTo = ({ answering, client }: ClusterView, server: Answering): ReadonlyArray<ValkeyFinding> => {
+  const knowing = new Set([server.id, ...server.opinions.map(({ of }) => of)])
+  const others = answering.filter(({ answer, id }) => !knowing.has(id) && answer.nodes.length > 0)
+  const [other] = others
+  if (other === undefined) return []
+  const [, ip, port] = /^\[?(.*?)\]?:(\d+)$/.exec(server.node.address ?? "") ?? []
+  const meet = (at: Server) => clusterCommand(client, at, `MEET ${ip} ${port} ${server.node.busPort}`)
+  return [
+    {
+      // News of a server that has joined takes some seconds to spread.
+      ...(server.opinions.length === 0 ? passing("problem") : { level: "note", problemAfterMillis: 60_000 }),
+      code: "valkey.unknownMember",
+      members: [server.name],
+      summary: `${server.name} is not known to ${fewOf(others.map(({ name }) => name))}`,
+      remedy: "if it is to leave the cluster, run CLUSTER RESET on it; otherwise introduce it",
+      ...(ip !== undefined && { command: others.map(meet).join(" && ") })
+    }
+  ]
+}
+
+const handshakes = ({ answering }: ClusterView): ReadonlyArray<ValkeyFinding> => {
+  const tries = answering.flatMap(({ answer, name }) =>
+    answer.nodes.filter(({ flags }) => flags.includes("handshake")).map(({ address }) => ({ address, name }))
+  )
+  return [...Map.groupBy(tries, ({ address }) => address)].map(([address, same]) => ({
+    code: "valkey.handshake",
+    level: "note",
+    problemAfterMillis: 60_000,
+    members: same.map(({ name }) => name),
+    summary: `the cluster is trying to meet a server at ${address ?? "an unknown address"}`,
+    remedy: "if this persists, check its bus port, or run CLUSTER FORGET on every server that still lists it"
+  }))
+}

@@ -1,0 +1,191 @@
+/** A Valkey or Redis Cluster in the form that the one diagnosis reads. */
+import type { EngineMember, EngineReading, Finding, MemberSilence, ReplicaCopy, ReplicaGroup, Unchecked } from "@coterie/election"
+
+import { fewOf } from "../../../../core/listed.ts"
+import { busFindings, isCutOff } from "./busFindings.ts"
+import type { ShardRow } from "./clusterTable.ts"
+import {
+  answers,
+  type ClusterView,
+  clusterView,
+  isReachedByPeers,
+  type Server,
+  type Shard,
+  type Survey,
+  type ValkeyFinding
+} from "./clusterView.ts"
+import { mayFailOver, replicaFindings, replicaState } from "./replicaFindings.ts"
+import { clusterCommand } from "./serverCommands.ts"
+import { cannotWrite, isRefusing, replicasNeededBy, serverFindings } from "./serverFindings.ts"
+import { slotFindings } from "./slotFindings.ts"
+import { rangesName } from "./slotRanges.ts"
+
+/** Each shard is a group, and so is the vote of the primaries. An agent's `table` adds the names and zones of agents, and the drains. */
+export const clusterReading = (survey: Survey, table: ReadonlyArray<ShardRow> = []): EngineReading => {
+  const view = clusterView(survey)
+  const rows = table.flatMap(({ isDraining, primary, replicas }) => [
+    ...(primary === undefined ? [] : [{ ...primary, isDrained: isDraining }]),
+    ...replicas.map((replica) => ({ ...replica, isDrained: replica.drainedAs !== undefined }))
+  ])
+  const drained = new Set(rows.filter(({ isDrained }) => isDrained).map(({ id }) => id))
+  const candidates = view.servers.filter(({ id }) => !drained.has(id)).map(({ name }) => name)
+  const earlier = survey.earlier && ownFindings(clusterView(survey.earlier), drained)
+  return {
+    members: view.servers.map((server) => {
+      const { agents = [], zone = server.answer?.summary.zone } = rows.find(({ id }) => id === server.id) ?? {}
+      return { ...memberOf(view, server), aliases: [server.id, ...agents], zone }
+    }),
+    groups: [...view.shards.map((shard) => shardGroup(view, shard)), ...voteGroup(view)].map((group) => ({
+      ...group,
+      candidates
+    })),
+    findings: ownFindings(view, drained).map((finding) => settled(finding, earlier)),
+    unchecked: uncheckedIn(view)
+  }
+}
+
+/** Whether the survey shows a state that is normal for a moment, so that a second survey must tell whether it lasts. */
+export const isInDoubt = (survey: Survey): boolean => {
+  const view = clusterView(survey)
+  return (
+    ownFindings(view, new Set()).some(({ ifLasting, level }) => ifLasting !== undefined && level === "note") ||
+    view.shards.some((shard) => shard.replicas.some((replica) => answers(replica) && replicaState(shard, replica) === "behind"))
+  )
+}
+
+const ownFindings = (view: ClusterView, drained: ReadonlySet<string>): ReadonlyArray<ValkeyFinding> => [
+  ...serverFindings(view),
+  ...replicaFindings(view, drained),
+  ...busFindings(view),
+  ...slotFindings(view),
+  ...setupNotes(view)
+]
+
+const settled = ({ ifLasting, ...finding }: ValkeyFinding, earlier: ReadonlyArray<Finding> = []): Finding =>
+  ifLasting !== undefined && earlier.some(({ summary }) => summary === finding.summary)
+    ? { ...finding, level: ifLasting }
+    : finding
+
+const setupNotes = ({ answering, shards }: ClusterView): ReadonlyArray<Finding> => {
+  const versions = [...new Set(answering.map(({ answer }) => answer.summary.version))].toSorted()
+  const forgetful = shards
+    .filter(({ replicas }) => replicas.length > 0)
+    .map(({ primary }) => primary)
+    .filter(({ answer }) => answer?.settings?.["save"] === "" && answer.fields["aof_enabled"] === "0")
+    .map(({ name }) => name)
+  const mixed: Finding = {
+    code: "valkey.mixedVersions",
+    level: "note",
+    members: [],
+    summary: `the servers run different versions: ${fewOf(versions)}`,
+    remedy: "upgrade replicas before their primaries"
+  }
+  const volatile: Finding = {
+    code: "valkey.noPersistence",
+    level: "note",
+    members: forgetful,
+    summary: `nothing is saved to disk on ${fewOf(forgetful)}: a primary that restarts before its replica takes over comes back empty, and empties the replica`,
+    remedy: "unless this is a cache, switch appendonly on"
+  }
+  return [...(versions.length > 1 ? [mixed] : []), ...(forgetful.length > 0 ? [volatile] : [])]
+}
+
+/** A replica that loads a full copy is not silent: the rules about replicas judge it. */
+const silenceOf = (server: Server): MemberSilence | undefined => {
+  const { fields } = server.answer ?? {}
+  if (fields?.["loading"] === "1" && fields["master_sync_in_progress"] !== "1")
+    return { cause: "loading", detail: "it is reading its data from disk" }
+  return isRefusing(server) ? undefined : server.failure
+}
+
+const memberOf = (view: ClusterView, server: Server): EngineMember => {
+  const { address, answer, name } = server
+  const silence = silenceOf(server)
+  return {
+    name,
+    ...(!address.startsWith("node ") && { address }),
+    version: answer?.summary.version,
+    ...(silence && { silence, isReachedByPeers: isReachedByPeers(server), removeCommand: forget(view, server) })
+  }
+}
+
+/** To forget an owner of slots would take the cluster down. Since Redis 7.2 one server tells the others. */
+const forget = ({ answering, client, shards }: ClusterView, server: Server): string | undefined => {
+  const knowing = answering
+    .filter(({ id, node }) => node.primaryId !== server.id && server.opinions.some(({ of }) => of === id))
+    .toSorted((a, b) => Number(a.node.primaryId !== undefined) - Number(b.node.primaryId !== undefined))
+  if (answers(server) || knowing.length === 0 || shards.some(({ primary }) => primary === server)) return undefined
+  const isSpread = !knowing.some(({ answer }) => answer.summary.version.startsWith("Redis 7.0."))
+  return (isSpread ? knowing.slice(0, 1) : knowing)
+    .map((at) => clusterCommand(client, at, `FORGET ${server.id}`))
+    .join(" && ")
+}
+
+/** The state of a server that gives no usable answer; undefined if it gives one. */
+const silentState = ({ servers }: ClusterView, server: Server): "down" | "unknown" | undefined => {
+  if (isRefusing(server)) return "unknown"
+  const { cause } = silenceOf(server) ?? {}
+  if (cause === undefined) return undefined
+  if (cause === "loading" || cause === "otherCluster") return "down"
+  const isReached = isReachedByPeers(server)
+  if (answers(server) || (isReached === undefined && (cause === "login" || cause === "certificate"))) return "unknown"
+  // A frozen server counts as up for some seconds. If no address works for us, the fault is rather on our side.
+  const isFrozen = cause === "timedOut" && servers.some(({ failure }) => failure === undefined)
+  return isReached === true && !isFrozen ? "unknown" : "down"
+}
+
+const primaryCopy = (view: ClusterView, primary: Server): ReplicaCopy => ({
+  member: primary.name,
+  canLead: true,
+  state: silentState(view, primary) ?? (isCutOff(primary) && isDown(primary) ? "cutOff" : "current")
+})
+
+const isDown = ({ answer }: Server): boolean => answer?.fields["cluster_state"] === "fail"
+
+const shardGroup = (view: ClusterView, shard: Shard): ReplicaGroup => {
+  const { primary, ranges, replicas } = shard
+  const needed = Math.max(0, ...[primary, ...replicas].filter(answers).map(({ answer }) => replicasNeededBy(answer)))
+  const stateOf = (replica: Server) =>
+    silentState(view, replica) ?? (answers(replica) && !isCutOff(replica) ? replicaState(shard, replica) : "cutOff")
+  return {
+    kind: "shard",
+    name: rangesName(ranges),
+    rule: "promotion",
+    leader: primary.name,
+    copies: [
+      primaryCopy(view, primary),
+      ...replicas.map((replica) => ({
+        member: replica.name,
+        canLead: mayFailOver(replica) && !(answers(replica) && cannotWrite(replica.answer)),
+        // The finding about a silent primary explains why its replicas have lost it.
+        state: primary.answer === undefined && stateOf(replica) === "cutOff" ? ("unknown" as const) : stateOf(replica)
+      }))
+    ],
+    ...(needed > 0 && { copiesMin: needed + 1 })
+  }
+}
+
+const voteGroup = (view: ClusterView): ReadonlyArray<ReplicaGroup> => {
+  const copies = view.shards.map(({ primary }) => primaryCopy(view, primary))
+  // A primary that is alone serves without a vote, and its replica can never get one.
+  return copies.length === 0 ? [] : [{ kind: "the vote", name: "of the primaries", rule: "vote", copies }]
+}
+
+const uncheckedIn = ({ answering }: ClusterView): ReadonlyArray<Unchecked> =>
+  [
+    {
+      isMissing: answering.some(({ answer }) => answer.settings === undefined && answer.fields["loading"] !== "1"),
+      what: "the settings for snapshots and min-replicas-to-write",
+      needs: "the right +config|get"
+    },
+    {
+      isMissing: answering.some(({ answer }) => answer.fields["cluster_state"] === undefined && answer.fields["loading"] !== "1"),
+      what: "whether the servers say CLUSTERDOWN",
+      needs: "the right +cluster|info"
+    },
+    {
+      isMissing: answering.some(({ answer }) => answer.fields["paused_actions"] === undefined),
+      what: "CLIENT PAUSE, while no client is waiting for its end",
+      needs: "Valkey 8.1 or later"
+    }
+  ].flatMap(({ isMissing, ...unchecked }) => (isMissing ? [unchecked] : []))

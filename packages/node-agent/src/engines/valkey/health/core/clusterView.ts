@@ -1,0 +1,194 @@
+/** The answers of all servers, put together. A server is believed about itself; the others speak only for one that is silent. */
+import type { Finding, MemberSilence } from "@coterie/election"
+import type { ClusterNode, ClusterSurvey, ServerAnswer, SurveyedServer } from "@coterie/rebalancer/engine/valkey"
+
+import { type Client, clientFor } from "./serverCommands.ts"
+import { ownersBy, type Ranges, rangesBy } from "./slotRanges.ts"
+
+/** A survey, and one from a second before if that one left a doubt. */
+export interface Survey extends ClusterSurvey {
+  readonly earlier?: ClusterSurvey | undefined
+}
+
+/** One server. */
+export interface Server {
+  readonly id: string
+  /** Its address, or `node` and the start of its id if it has none of its own. */
+  readonly name: string
+  /** Where the cluster sends clients; its name if the cluster has dropped that. */
+  readonly address: string
+  /** Its own line of `CLUSTER NODES`, or else the newest that another server has. */
+  readonly node: ClusterNode
+  readonly answer: ServerAnswer | undefined
+  /** Its answer in the earlier survey. */
+  readonly earlier: ServerAnswer | undefined
+  /** Why it gives no answer at its address. */
+  readonly failure: MemberSilence | undefined
+  /** How each other server that answers sees it. */
+  readonly opinions: ReadonlyArray<Opinion>
+}
+
+/** A server that answered. */
+export type Answering = Server & { readonly answer: ServerAnswer }
+
+/** How one server sees another. */
+export interface Opinion {
+  /** The id of the server that holds the opinion. */
+  readonly of: string
+  readonly node: ClusterNode
+  /** For how long its ping has been unanswered. */
+  readonly waitedMillis: number
+}
+
+/** A primary that owns slots, and the servers that should follow it. */
+export interface Shard {
+  readonly ranges: Ranges
+  readonly primary: Server
+  readonly replicas: ReadonlyArray<Server>
+}
+
+/** The cluster. */
+export interface ClusterView {
+  /** Sorted by name, so that the same server is named each time. */
+  readonly servers: ReadonlyArray<Server>
+  readonly answering: ReadonlyArray<Answering>
+  /** In the order of their slots. */
+  readonly shards: ReadonlyArray<Shard>
+  /** The id of the owner of each slot. */
+  readonly owners: ReadonlyArray<string | undefined>
+  readonly client: Client
+}
+
+/** A finding of Valkey's own. */
+export interface ValkeyFinding extends Finding {
+  /** Of a state that is normal for a moment: the level that it gets when two surveys in a row find it. */
+  readonly ifLasting?: Finding["level"]
+}
+
+/** The level of a state that is normal for a moment. */
+export const passing = (ifLasting: Finding["level"]) =>
+  ({ level: "note", problemAfterMillis: 10_000, ifLasting }) as const
+
+/** Whether the server answered. */
+export const answers = (server: Server): server is Answering => server.answer !== undefined
+
+/** A number of `INFO`; 0 if it is missing. */
+export const countOf = (answer: ServerAnswer | undefined, field: string): number =>
+  Number(answer?.fields[field] ?? 0)
+
+/** By how much a counter of `INFO` has risen since the earlier survey; 0 without one. Error counts read like `count=3`. */
+export const riseOf = ({ answer, earlier }: Server, field: string): number => {
+  const read = ({ fields }: ServerAnswer) => Number(fields[field]?.replace("count=", "") ?? 0)
+  return answer === undefined || earlier === undefined ? 0 : read(answer) - read(earlier)
+}
+
+/** Whether a server has marked the node as failing, or the cluster as failed. */
+export const isMarkedFailed = ({ flags }: ClusterNode): boolean =>
+  flags.includes("fail") || flags.includes("fail?")
+
+/** Whether most of the other servers reach it over the cluster bus; undefined when no other server answers. */
+export const isReachedByPeers = ({ opinions }: Server): boolean | undefined => {
+  const reaching = opinions.filter(
+    ({ node, waitedMillis }) => node.isConnected && !isMarkedFailed(node) && waitedMillis < 500
+  )
+  return opinions.length === 0 ? undefined : 2 * reaching.length > opinions.length
+}
+
+/** Puts the answers together. */
+export const clusterView = (survey: Survey): ClusterView => {
+  const [now, earlier] = [answersIn(survey), survey.earlier && answersIn(survey.earlier)]
+  const lines = Map.groupBy([...now.values()].flatMap(opinionsOf), ({ node }) => node.id)
+  const servers = survey.servers
+    .flatMap((surveyed): ReadonlyArray<Server> => {
+      const { address, id } = surveyed
+      const all = lines.get(id) ?? []
+      const own = all.find(({ of }) => of === id)
+      const node = (own ?? all.toSorted(newestFirst)[0])?.node ?? listedNode(survey, id)
+      if (node.flags.includes("handshake")) return []
+      const name = nameOf(surveyed, survey)
+      const opinions = all.filter((opinion) => opinion !== own)
+      const failure = failureOf(surveyed, survey)
+      return [
+        { id, name, address: address ?? name, node, answer: now.get(id), earlier: earlier?.get(id), failure, opinions }
+      ]
+    })
+    .toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }))
+  const answering = servers.filter(answers)
+  const owners = ownersBy(servers.map(({ node }) => node))
+  const client = clientFor(answering[0]?.answer.summary.version)
+  return { servers, answering, shards: shardsOf(survey, servers, owners), owners, client }
+}
+
+/** By node id. The server that the configured address leads to may answer there alone. */
+const answersIn = ({ entry, servers }: ClusterSurvey): ReadonlyMap<string, ServerAnswer> =>
+  new Map(
+    servers.flatMap(({ answer, id }) => {
+      const own = answer ?? (entry?.answer.id === id ? entry.answer : undefined)
+      return own === undefined ? [] : [[id, own]]
+    })
+  )
+
+const opinionsOf = (answer: ServerAnswer): ReadonlyArray<Opinion> =>
+  answer.nodes.map((node) => ({
+    of: answer.id,
+    node,
+    waitedMillis: node.pingSentAt === 0 ? 0 : countOf(answer, "server_time_usec") / 1000 - node.pingSentAt
+  }))
+
+const newestFirst = (a: Opinion, b: Opinion): number =>
+  b.node.epoch - a.node.epoch || b.node.slots.length - a.node.slots.length
+
+/** What `CLUSTER SHARDS` tells, for when no server has answered `CLUSTER NODES`. */
+const listedNode = ({ shards }: ClusterSurvey, id: string): ClusterNode => {
+  const { ranges = [], servers = [] } = shards.find((shard) => shard.servers?.some((server) => server.id === id)) ?? {}
+  const primaries = servers.filter(({ role }) => role === "primary")
+  const primary = primaries.find(({ isOnline }) => isOnline) ?? primaries[0]
+  const role = primary?.id === id ? { primaryId: undefined, slots: ranges } : { primaryId: primary?.id, slots: [] }
+  return { id, address: undefined, busPort: 0, flags: [], pingSentAt: 0, epoch: 0, isConnected: false, openSlots: [], ...role }
+}
+
+const nameOf = ({ address, answer, id }: SurveyedServer, { servers }: ClusterSurvey): string => {
+  const isShared = servers.some((other) => other.id !== id && other.address === address)
+  return address === undefined || (isShared && answer === undefined) ? `node ${id.slice(0, 8)}` : address
+}
+
+const failureOf = (
+  { address, failure, id, otherServer }: SurveyedServer,
+  { entry, servers }: ClusterSurvey
+): MemberSilence | undefined => {
+  if (address === undefined) return stale("the cluster has dropped that address, because another server answers there")
+  if (otherServer !== undefined) {
+    const other = `node ${otherServer.id.slice(0, 8)}`
+    if (servers.some((server) => server.id === otherServer.id)) return stale(`${other} answers there`)
+    const detail = otherServer.nodes.length > 1 ? `it is ${other}` : "it has a new node id, and knows no other node"
+    return { cause: "otherCluster", detail }
+  }
+  if (failure?.cause === "refused" && entry?.answer.id === id) return stale(`it answers at ${entry.address}`)
+  return failure && { cause: failure.cause, detail: failure.detail }
+}
+
+const stale = (detail: string): MemberSilence => ({ cause: "staleAddress", detail })
+
+const shardsOf = (
+  survey: ClusterSurvey,
+  servers: ReadonlyArray<Server>,
+  owners: ClusterView["owners"]
+): ReadonlyArray<Shard> => {
+  const ranges = rangesBy((slot) => owners[slot])
+  const byId = new Map(servers.map((server) => [server.id, server]))
+  const ownerFor = ({ answer, id, node }: Server, seen: ReadonlyArray<string> = []): string | undefined => {
+    if (ranges.has(id)) return id
+    const followed = node.primaryId === undefined || seen.includes(id) ? undefined : byId.get(node.primaryId)
+    if (followed !== undefined) return ownerFor(followed, [...seen, id])
+    // A primary that has lost its slots in a fail-over has not heard of it yet.
+    if (node.slots[0] !== undefined) return owners[node.slots[0].first]
+    const listed = survey.shards.find((shard) => shard.servers?.some((server) => server.id === id))
+    return answer === undefined ? listed?.servers?.find((server) => ranges.has(server.id))?.id : undefined
+  }
+  const members = Map.groupBy(servers, (server) => ownerFor(server))
+  return [...ranges].flatMap(([id, owned]) => {
+    const primary = id === undefined ? undefined : byId.get(id)
+    const replicas = (members.get(id) ?? []).filter((server) => server !== primary)
+    return primary === undefined ? [] : [{ ranges: owned, primary, replicas }]
+  })
+}

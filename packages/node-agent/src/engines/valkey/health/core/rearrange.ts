@@ -1,0 +1,161 @@
+/**
+ * The fail-overs and changes of primary that let a cluster survive the loss of any one host or zone.
+ *
+ * One plan cures all hosts and zones together, so that the command for one of them does not expose another.
+ */
+import type { EngineMember, EngineReading } from "@coterie/election"
+
+import type { Rearrange } from "../../../../runtime/engines/core/domainFindings.ts"
+import { majorityOf, placeOf } from "../../../../runtime/engines/core/survival.ts"
+import { type Client, clientFor, clusterCommand, serverCommand } from "./serverCommands.ts"
+
+/** For each shard, the servers that may lead it, with its primary first. */
+type Layout = ReadonlyArray<ReadonlyArray<EngineMember>>
+
+/** A replica takes over from `primary`, or follows it; in a swap, `other` then follows the replica's former primary. */
+interface Step {
+  readonly replica: EngineMember
+  readonly primary: EngineMember
+  readonly other?: { readonly replica: EngineMember; readonly primary: EngineMember }
+  readonly after: Layout
+}
+
+/** Steps that a plan has at most, and steps that are tried with a fail-over after them. */
+const [stepsMax, lookaheadMax] = [12, 100]
+
+/** Gives commands only while every copy is current: each of them costs a shard a copy or its primary for a moment. */
+export const rearrange: Rearrange = (reading, exposed, { kind, name }) => {
+  const shards = reading.groups.filter(({ rule }) => rule === "promotion")
+  if (shards.some(({ copies }) => copies.some(({ state }) => state !== "current")))
+    return { remedy: "once all servers are in sync, this finding names the commands that spread them" }
+  const byName = new Map(reading.members.map((member) => [member.name, member]))
+  const layout = shards.map(({ copies }) =>
+    copies.filter(({ canLead }) => canLead).flatMap(({ member }) => byName.get(member) ?? [])
+  )
+  const movable = reading.members.filter((member) => shards[0]?.candidates?.includes(member.name) !== false)
+  const steps = plan(layout, new Set(movable))
+  const after = steps.at(-1)?.after ?? layout
+  const isWithin = (member: EngineMember | undefined) => member !== undefined && placeOf(kind, member) === name
+  const isCured = exposed.every((group) =>
+    group.rule === "vote"
+      ? after.filter(([primary]) => !isWithin(primary)).length >= majorityOf(after.length)
+      : after[shards.findIndex((shard) => shard.name === group.name)]?.every(isWithin) === false
+  )
+  if (steps.length === 0 || !isCured)
+    return { remedy: `add replicas in another ${kind}, and promote some of them with CLUSTER FAILOVER` }
+  return { remedy: describe(steps), command: commandsFor(reading, steps) }
+}
+
+/** Takes the first step that lowers the risk, or else the first that lets a fail-over lower it, until none is left. */
+const plan = (first: Layout, movable: ReadonlySet<EngineMember>): ReadonlyArray<Step> => {
+  const riskOf = riskFor(first)
+  const steps: Array<Step> = []
+  for (let layout = first; riskOf(layout) > 0 && steps.length < stepsMax; ) {
+    const risk = riskOf(layout)
+    const isBetter = ({ after }: Step) => riskOf(after) < risk
+    const single = stepsFrom(layout, movable).find(isBetter)
+    const next = single
+      ? [single]
+      : stepsFrom(layout, movable)
+          .filter(({ after }) => riskOf(after) === risk)
+          .take(lookaheadMax)
+          .flatMap((step) => failovers(step.after, movable).filter(isBetter).map((second) => [step, second]))
+          .next().value
+    if (next === undefined) break
+    steps.push(...next)
+    layout = steps.at(-1)?.after ?? layout
+  }
+  return steps
+}
+
+/** Counts the shards whose servers share a place, and the primaries too many in each place where there are enough places to spread them. */
+const riskFor = (first: Layout) => {
+  const spare = first.length - majorityOf(first.length)
+  const risks = (["host", "zone"] as const).map((kind) => {
+    const places = new Map(first.flat().map((member) => [member, placeOf(kind, member)]))
+    const sizes = (members: ReadonlyArray<EngineMember>) =>
+      [...Map.groupBy(members, (member) => places.get(member))].flatMap(([place, { length }]) =>
+        place === undefined ? [] : [length]
+      )
+    const canSpread = sum(sizes(first.flat()).map((size) => Math.min(size, spare))) >= first.length
+    const hasSeveral = sizes(first.flat()).length > 1
+    return (layout: Layout) =>
+      (hasSeveral ? layout.filter((shard) => shard.length > 1 && sizes(shard)[0] === shard.length).length : 0) +
+      (canSpread ? sum(sizes(layout.flatMap((shard) => shard.slice(0, 1))).map((size) => Math.max(0, size - spare))) : 0)
+  })
+  return (layout: Layout): number => sum(risks.map((risk) => risk(layout)))
+}
+
+const sum = (numbers: ReadonlyArray<number>): number => numbers.reduce((total, number) => total + number, 0)
+
+const replicasIn = (layout: Layout, movable: ReadonlySet<EngineMember>) =>
+  layout.flatMap(([primary, ...replicas], index) =>
+    primary === undefined
+      ? []
+      : replicas
+          .filter((replica) => movable.has(replica))
+          .map((replica) => ({ index, primary, replica, others: replicas.filter((other) => other !== replica) }))
+  )
+
+const failovers = (layout: Layout, movable: ReadonlySet<EngineMember>) =>
+  replicasIn(layout, movable)
+    .values()
+    .map(({ index, others, primary, replica }): Step => ({
+      replica,
+      primary,
+      after: layout.with(index, [replica, primary, ...others])
+    }))
+
+/** The cheapest first: a fail-over copies no data. A swap keeps the number of replicas of both shards. */
+function* stepsFrom(layout: Layout, movable: ReadonlySet<EngineMember>): Generator<Step, undefined> {
+  yield* failovers(layout, movable)
+  const replicas = replicasIn(layout, movable)
+  for (const [position, a] of replicas.entries())
+    for (const b of replicas.slice(position + 1).filter(({ index }) => index !== a.index)) {
+      // A replica beside its own primary protects the least, so it leaves first.
+      const [one, two] = isBesidePrimary(b) ? [b, a] : [a, b]
+      yield {
+        replica: one.replica,
+        primary: two.primary,
+        other: { replica: two.replica, primary: one.primary },
+        after: layout
+          .with(a.index, [a.primary, b.replica, ...a.others])
+          .with(b.index, [b.primary, a.replica, ...b.others])
+      }
+    }
+}
+
+const isBesidePrimary = ({ primary, replica }: Pick<Step, "primary" | "replica">): boolean =>
+  (["host", "zone"] as const).some((kind) => placeOf(kind, primary) !== undefined && placeOf(kind, primary) === placeOf(kind, replica))
+
+const describe = (steps: ReadonlyArray<Step>): string =>
+  steps
+    .map(({ other, replica }) =>
+      other === undefined ? `promote ${replica.name}` : `swap the replicas ${replica.name} and ${other.replica.name}`
+    )
+    .join(", then ")
+
+const commandsFor = ({ members }: EngineReading, steps: ReadonlyArray<Step>): string => {
+  const client = clientFor(members.find(({ version }) => version !== undefined)?.version)
+  return steps.flatMap((step, index) => commandsOf(client, step, index, steps.length)).join(" && ")
+}
+
+const commandsOf = (client: Client, { other, primary, replica }: Step, index: number, count: number): ReadonlyArray<string> => {
+  const at = ({ address, name }: EngineMember) => ({ address: address ?? name })
+  const isInSync = (server: EngineMember) => `${serverCommand(client, at(server), "INFO replication")} | grep -q link_status:up`
+  const waitFor = (server: EngineMember) => `until ${isInSync(server)}; do sleep 1; done`
+  const follow = (server: EngineMember, { aliases = [] }: EngineMember) => clusterCommand(client, at(server), `REPLICATE ${aliases[0]}`)
+  if (other === undefined) {
+    const failover = clusterCommand(client, at(replica), "FAILOVER")
+    // Primaries refuse their votes until they have heard of the step before.
+    return [count === 1 ? failover : `until ${isInSync(primary)}; do ${failover}; sleep 2; done`]
+  }
+  return [
+    follow(replica, primary),
+    waitFor(replica),
+    follow(other.replica, other.primary),
+    // While its former shard had no replica, the cluster may have sent the first one back there.
+    follow(replica, primary),
+    ...(index === count - 1 ? [] : [waitFor(replica), waitFor(other.replica)])
+  ]
+}

@@ -1,0 +1,227 @@
+/** Replicas that hold no current copy, or would not take over, and shards without one. */
+import type { ReplicaCopy } from "@coterie/election"
+import type { ServerAnswer } from "@coterie/rebalancer/engine/valkey"
+
+import {
+  type Answering,
+  answers,
+  type ClusterView,
+  countOf,
+  isMarkedFailed,
+  passing,
+  riseOf,
+  type Server,
+  type Shard,
+  type ValkeyFinding
+} from "./clusterView.ts"
+import { addReplica, type Client, clusterCommand, serverCommand } from "./serverCommands.ts"
+
+/** A replica that is receiving counts as current up to this many bytes behind: its primary was not asked at the same instant. */
+const lagBytesMax = 2 ** 20
+
+/** The findings about replicas. `drained` has the ids of the servers that operators are taking out of service. */
+export const replicaFindings = (view: ClusterView, drained: ReadonlySet<string>): ReadonlyArray<ValkeyFinding> => [
+  ...view.shards.flatMap((shard) => [
+    ...noFailover(view, shard),
+    ...shard.replicas.filter(answers).flatMap((replica) => replicationFault(view.client, shard, replica) ?? []),
+    ...failoverDisabled(view.client, shard)
+  ]),
+  ...missingReplicas(view, drained)
+]
+
+/** Whether the cluster would let the replica take over by itself. */
+export const mayFailOver = ({ node }: Server): boolean => !node.flags.includes("nofailover")
+
+/** How well a replica that answers follows its shard's primary. */
+export const replicaState = (shard: Shard, replica: Answering): ReplicaCopy["state"] => {
+  const { primary } = shard
+  const { answer, node } = replica
+  if (node.primaryId !== primary.id) return "cutOff"
+  if (!isLinked(answer)) return isLoadingCopy(shard, replica, "answer") ? "behind" : "cutOff"
+  if (primary.answer === undefined) return "unknown"
+  if (answer.fields["master_replid"] !== primary.answer.fields["master_replid"]) return "cutOff"
+  const isReceiving = countOf(answer, "master_last_io_seconds_ago") <= 1
+  const lag = offsetOf(primary.earlier ?? primary.answer) - offsetOf(answer)
+  return lag <= (isReceiving && primary.earlier === undefined ? lagBytesMax : 0) ? "current" : "behind"
+}
+
+const isLinked = ({ summary }: ServerAnswer): boolean => summary.isReplicating === true
+const offsetOf = (answer: ServerAnswer | undefined): number => countOf(answer, "master_repl_offset")
+
+/** A replica that waits for its copy to begin is connected, but only its primary says so. */
+const isLoadingCopy = ({ primary, replicas }: Shard, replica: Server, when: "answer" | "earlier"): boolean => {
+  const [own, ofPrimary] = [replica[when], primary[when]]
+  if (own === undefined || isLinked(own)) return false
+  if (own.summary.isSyncing || ofPrimary === undefined) return own.summary.isSyncing
+  const waiting = Object.entries(ofPrimary.fields).filter(
+    ([name, value]) => /^slave\d+$/.test(name) && !value.includes("state=online")
+  )
+  return (
+    ofPrimary.summary.connectedReplicas >= replicas.filter(answers).length ||
+    waiting.some(([, value]) => value.includes(`port=${own.fields["tcp_port"]},`))
+  )
+}
+
+const replicationFault = (client: Client, shard: Shard, replica: Answering): ValkeyFinding | undefined => {
+  const { primary } = shard
+  const { name, node } = replica
+  // A primary that is silent is the finding, and one that has lost its slots is for the rules about slots.
+  if (!answers(primary) || node.primaryId === undefined) return undefined
+  if (node.primaryId !== primary.id)
+    return {
+      ...passing("problem"),
+      code: "valkey.wrongPrimary",
+      members: [name],
+      summary: `replica ${name} follows a server that is not the primary of its shard, so it cannot take over`,
+      remedy: `have it follow ${primary.name}`,
+      command: clusterCommand(client, replica, `REPLICATE ${primary.id}`)
+    }
+  const fault = whyNotInSync({ ...shard, primary }, replica)
+  // One code for all causes: a replica that fails passes through several, and the finding must keep its age.
+  return fault && { ...fault, code: "valkey.replicaNotInSync", members: [name], summary: `replica ${name} of ${primary.name} ${fault.summary}` }
+}
+
+type Fault = Omit<ValkeyFinding, "code" | "members">
+type Served = Shard & { readonly primary: Answering }
+
+const whyNotInSync = (shard: Served, replica: Answering): Fault | undefined => {
+  const { answer } = replica
+  const state = replicaState(shard, replica)
+  if (state === "current") return undefined
+  if (!isLinked(answer)) return failingSync(shard, replica) ?? unlinked(shard, replica)
+  if (state === "cutOff")
+    return {
+      ...passing("problem"),
+      summary: `copies the data of another server, at ${answer.fields["master_host"]}:${answer.fields["master_port"]}`,
+      remedy: "check which server has that address now"
+    }
+  return replica.earlier === undefined || riseOf(replica, "master_repl_offset") > 0
+    ? undefined
+    : { level: "problem", summary: "receives no writes, though its connection is open", remedy: "check the network between the two" }
+}
+
+const failingSync = ({ primary, ...shard }: Served, replica: Answering): Fault | undefined => {
+  const [own, wanted] = [replica.answer.summary.version, primary.answer.summary.version]
+  if (snapshotFormat(own) < snapshotFormat(wanted))
+    return { level: "problem", summary: `runs ${own}, which cannot read the snapshots of ${wanted}`, remedy: `upgrade it to ${wanted}` }
+  const syncing = shard.replicas.filter(({ earlier }) => earlier !== undefined && !isLinked(earlier))
+  // Each of them may ask for one copy, unless it had done so already.
+  const expected = syncing.filter((other) => !isLoadingCopy({ ...shard, primary }, other, "earlier")).length
+  if (!syncing.includes(replica) || riseOf(primary, "sync_full") <= expected) return undefined
+  return {
+    level: "problem",
+    summary: "asks for a full copy again and again, and never finishes one",
+    remedy:
+      riseOf(primary, "client_output_buffer_limit_disconnections") > 0
+        ? "raise client-output-buffer-limit for replicas on the primary"
+        : "the logs of the two say why: check their disks, client-output-buffer-limit and repl-timeout"
+  }
+}
+
+/** The oldest RDB version in which a server sends a full copy, which is also the newest that it is sure to read. */
+const snapshotFormat = (version: string): number => {
+  if (version.startsWith("Redis 7.0.")) return 10
+  return version.startsWith("Valkey") || version.startsWith("Redis 7.2.") ? 11 : 12
+}
+
+const unlinked = (shard: Served, replica: Answering): Fault => {
+  const { primary } = shard
+  if (isLoadingCopy(shard, replica, "answer"))
+    return {
+      ...passing("note"),
+      cause: "loading",
+      // A copy should take no longer than at 10 MB per second.
+      problemAfterMillis: 30_000 + primary.answer.summary.usedBytes / 10_000,
+      summary: "is loading a full copy, and cannot take over until it has finished"
+    }
+  const summary = "is not replicating"
+  const isRefused = ["WRONGPASS", "NOAUTH", "NOPERM"].some((error) => riseOf(primary, `errorstat_${error}`) > 0)
+  const role = replica.answer.summary.version.startsWith("Valkey") ? "primary" : "master"
+  return {
+    ...passing("problem"),
+    summary,
+    remedy: isRefused
+      ? `its primary is refusing logins: check ${role}auth and ${role}user on the replica, and that user's rights`
+      : `its log says why: check ${role}auth, ${role}user and the network`
+  }
+}
+
+const noFailover = ({ client, shards }: ClusterView, { primary, replicas }: Shard): ReadonlyArray<ValkeyFinding> => {
+  const hasFailed = (server: Server) => !answers(server) && server.opinions.some(({ node }) => isMarkedFailed(node))
+  const [successor] = replicas
+    .filter(answers)
+    .filter(({ node }) => node.primaryId === primary.id)
+    .toSorted((a, b) => offsetOf(b.answer) - offsetOf(a.answer))
+  if (!hasFailed(primary) || successor === undefined) return []
+  const hasMajority = 2 * shards.filter((shard) => !hasFailed(shard.primary)).length > shards.length
+  const isEmpty = successor.answer.summary.keys === 0 && countOf(successor.answer, "master_link_down_since_seconds") < 0
+  const reason = hasMajority
+    ? mayFailOver(successor) ? "" : ", because cluster-replica-no-failover is set"
+    : ", because too few primaries are left to vote"
+  const finding = {
+    code: "valkey.noFailover",
+    level: "outage",
+    members: [primary.name],
+    summary: `primary ${primary.name} has failed, and its replica ${successor.name} has not taken over${reason}`
+  } as const
+  if (isEmpty) return [{ ...finding, remedy: "bring the primary back: the replica has never received its data" }]
+  return [
+    {
+      ...finding,
+      remedy: hasMajority ? "bring the primary back, or promote the replica" : "bring the primary back, or if it is not merely cut off, promote the replica",
+      command: clusterCommand(client, successor, hasMajority ? "FAILOVER FORCE" : "FAILOVER TAKEOVER")
+    }
+  ]
+}
+
+const failoverDisabled = (client: Client, { primary, replicas }: Shard): ReadonlyArray<ValkeyFinding> => {
+  const replica = replicas.find(answers)
+  if (replica === undefined || !answers(primary) || replicas.some(mayFailOver)) return []
+  return [
+    {
+      code: "valkey.failoverDisabled",
+      level: "problem",
+      members: [replica.name],
+      summary: `no replica would take over from ${primary.name}: ${replica.name} has cluster-replica-no-failover set`,
+      remedy: "allow it",
+      command: serverCommand(client, replica, "CONFIG SET cluster-replica-no-failover no")
+    }
+  ]
+}
+
+/** A drained primary that has become a replica does not show that the cluster is meant to have replicas. */
+const missingReplicas = ({ answering, client, shards }: ClusterView, drained: ReadonlySet<string>): ReadonlyArray<ValkeyFinding> => {
+  const staying = shards.filter(({ primary }) => !drained.has(primary.id))
+  const bare = staying.filter(({ replicas }) => replicas.length === 0)
+  const [first] = bare
+  if (first === undefined) return []
+  if (shards.every(({ replicas }) => replicas.every(({ id }) => drained.has(id)))) {
+    const subject = bare.length === staying.length ? "no shard has a replica" : "only drained servers are replicas"
+    const summary = `${subject}, so the slots of a failed primary go unserved`
+    const remedy = `to add one: ${addReplica(client, first.primary)}`
+    return [{ code: "valkey.noReplicas", level: "note", members: [], summary, remedy }]
+  }
+  const spares = [
+    ...staying.flatMap((shard) =>
+      shard.replicas
+        .filter((replica) => answers(replica) && replicaState(shard, replica) === "current" && !drained.has(replica.id))
+        .slice(1)
+    ),
+    // Such as a replica that has come back without its data, and was added again.
+    ...answering.filter(
+      ({ answer, id, node }) => node.primaryId === undefined && node.slots.length === 0 && answer.summary.keys === 0 && !drained.has(id)
+    )
+  ]
+  return bare.map(({ primary }, index) => {
+    const spare = spares[index]
+    return {
+      code: "valkey.missingReplica",
+      level: "problem",
+      members: [primary.name],
+      summary: `primary ${primary.name} has no replica, though other shards have`,
+      ...(spare === undefined
+        ? { remedy: `add one: ${addReplica(client, primary)}` }
+        : { remedy: "give it a spare server", command: clusterCommand(client, spare, `REPLICATE ${primary.id}`) })
+    }
+  })
+}

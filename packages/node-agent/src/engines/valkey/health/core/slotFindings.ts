@@ -1,0 +1,145 @@
+/** Slots that no server serves, that servers disagree about, or that are half moved. */
+import { fewOf } from "../../../../core/listed.ts"
+import { type Answering, type ClusterView, passing, type ValkeyFinding } from "./clusterView.ts"
+import { clusterCommand } from "./serverCommands.ts"
+import { ownersBy, type Ranges, rangesBy, slotsName } from "./slotRanges.ts"
+
+/** The findings about slots. */
+export const slotFindings = (view: ClusterView): ReadonlyArray<ValkeyFinding> => {
+  const [first] = view.answering
+  if (first === undefined) return []
+  // To assign the slots to a server that was reset would start a second cluster.
+  if (view.shards.length === 0)
+    return [
+      {
+        code: "valkey.noSlots",
+        level: "outage",
+        members: [first.name],
+        summary: `${first.name} belongs to no cluster with slots`,
+        remedy: `to add it to one: ${view.client} --cluster add-node ${first.address} CLUSTER_HOST:PORT`
+      }
+    ]
+  const opinions = view.answering
+    .filter(({ answer }) => answer.nodes.length > 0)
+    .map((server) => ({ server, owners: ownersBy(server.answer.nodes) }))
+  return [
+    ...unowned(view, first, opinions),
+    ...disagreements(view, opinions),
+    ...clusterDown(view),
+    ...openSlots(view)
+  ]
+}
+
+/** Whom one server takes for the owner of each slot. */
+interface SlotMap {
+  readonly server: Answering
+  readonly owners: ClusterView["owners"]
+}
+
+const unowned = (
+  { answering, client, owners }: ClusterView,
+  first: Answering,
+  maps: ReadonlyArray<SlotMap>
+): ReadonlyArray<ValkeyFinding> => {
+  const formerOwner = (slot: number) => {
+    const id = maps.find((map) => map.owners[slot] !== undefined)?.owners[slot]
+    return answering.find((server) => server.id === id && server.node.primaryId === undefined)
+  }
+  return [...rangesBy((slot) => (owners[slot] === undefined ? formerOwner(slot) : "owned"))].flatMap(
+    ([former, ranges]): ReadonlyArray<ValkeyFinding> => {
+      if (former === "owned") return []
+      const summary = `no primary owns ${slotsName(ranges)}`
+      const code = "valkey.unownedSlots"
+      if (former === undefined) {
+        // The tool asks before it assigns slots, also with --cluster-yes.
+        const command = `echo yes | ${client} --cluster fix ${first.address}`
+        return [{ code, level: "outage", members: [], summary, remedy: "assign them", command }]
+      }
+      // A source that has just handed slots over may be asked after its target was.
+      return [
+        {
+          ...passing("outage"),
+          code,
+          members: [former.name],
+          summary: `${summary}: ${former.name} has given them up`,
+          remedy: "have it take them again",
+          command: clusterCommand(client, former, `ADDSLOTSRANGE ${bounds(ranges)}`)
+        }
+      ]
+    }
+  )
+}
+
+const bounds = (ranges: Ranges): string => ranges.map(({ first, last }) => `${first} ${last}`).join(" ")
+
+const disagreements = ({ owners }: ClusterView, maps: ReadonlyArray<SlotMap>): ReadonlyArray<ValkeyFinding> => {
+  const wrong = maps.flatMap((map) => {
+    const differs = (slot: number) => owners[slot] !== undefined && map.owners[slot] !== owners[slot]
+    const ranges = rangesBy(differs).get(true)
+    if (ranges === undefined) return []
+    const { answer, id, name } = map.server
+    const claims = rangesBy((slot) => differs(slot) && map.owners[slot] === id).get(true)
+    const isServing = claims !== undefined && answer.fields["cluster_state"] !== "fail"
+    return [{ name, isServing, slots: slotsName(isServing ? claims : ranges) }]
+  })
+  const twoOwners = wrong
+    .filter(({ isServing }) => isServing)
+    .map(({ name, slots }): ValkeyFinding => ({
+      ...passing("outage"),
+      code: "valkey.twoOwners",
+      members: [name],
+      summary: `${name} accepts writes to ${slots}, which another primary has taken over; those writes will be lost`,
+      remedy: "keep clients away from it until it has heard from the other servers"
+    }))
+  const outdated = Map.groupBy(wrong.filter(({ isServing }) => !isServing), ({ slots }) => slots)
+  return [
+    ...twoOwners,
+    ...[...outdated].map(([slots, servers]): ValkeyFinding => {
+      const members = servers.map(({ name }) => name)
+      return {
+        ...passing("problem"),
+        code: "valkey.slotsDisputed",
+        members,
+        summary: `${fewOf(members)} ${members.length === 1 ? "does" : "do"} not know the owner of ${slots}, and cannot send clients there`,
+        remedy: "check the cluster bus between them and the owner"
+      }
+    })
+  ]
+}
+
+const clusterDown = ({ answering, shards }: ClusterView): ReadonlyArray<ValkeyFinding> => {
+  const down = answering.filter(({ answer }) => answer.fields["cluster_state"] === "fail" && answer.fields["loading"] !== "1")
+  if (down.length === 0) return []
+  const isEverywhere = down.length === answering.length
+  const members = isEverywhere ? [] : down.map(({ name }) => name)
+  const subject = isEverywhere ? "every server refuses" : `${fewOf(members)} ${down.length === 1 ? "refuses" : "refuse"}`
+  const isServing = shards.some(({ primary }) => down.some(({ id }) => id === primary.id))
+  return [
+    {
+      // A server that has just joined says so until it has heard of all slots.
+      ...(isServing || isEverywhere ? { level: "outage" } : passing("problem")),
+      code: "valkey.clusterDown",
+      members,
+      summary: `${subject} commands on keys (CLUSTERDOWN)`
+    }
+  ]
+}
+
+const openSlots = ({ answering, client }: ClusterView): ReadonlyArray<ValkeyFinding> => {
+  // Valkey's replicas show the open slots of their primaries.
+  const open = answering.filter(({ node }) => node.openSlots.length > 0 && node.primaryId === undefined)
+  const [first] = open
+  if (first === undefined) return []
+  const slots = new Set(open.flatMap(({ node }) => node.openSlots))
+  const members = open.map(({ name }) => name)
+  return [
+    {
+      ...passing("problem"),
+      code: "valkey.openSlots",
+      members,
+      summary: `${fewOf(members)} ${open.length === 1 ? "has" : "have"} ${slotsName(rangesBy((slot) => slots.has(slot)).get(true) ?? [])} open for a move key by key, and no other slot can move meanwhile`,
+      remedy: "if no tool is moving them, close them",
+      command: `${client} --cluster fix ${first.address}`
+    }
+  ]
+}

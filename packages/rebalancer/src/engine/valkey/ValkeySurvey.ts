@@ -1,0 +1,51 @@
+/** What every server of a Valkey or Redis Cluster says about itself and about the others: the facts from which its health is judged. */
+import type { MemberSilence } from "@coterie/election"
+import { Context, type Duration, type Effect } from "effect"
+
+import type { ClusterNode } from "./core/clusterNodes.ts"
+import type { ServerInfo } from "./core/serverInfo.ts"
+import type { ClusterUnreachable } from "./readCluster.ts"
+import type { ValkeyShard } from "./ValkeyCluster.ts"
+
+/** What one server said. */
+export interface ServerAnswer {
+  /** The node id under which it answered. */
+  readonly id: string
+  readonly summary: ServerInfo
+  /** The fields of `INFO` and `CLUSTER INFO`, by name. */
+  readonly fields: Readonly<Record<string, string>>
+  /** Empty while an older server is loading its data. */
+  readonly nodes: ReadonlyArray<ClusterNode>
+  /** The settings that decide when it refuses writes; undefined when it refuses `CONFIG GET`. */
+  readonly settings: Readonly<Record<string, string>> | undefined
+}
+
+/** A server that some server of the cluster lists. With an address, it has one of `answer`, `failure` and `otherServer`. */
+export interface SurveyedServer {
+  readonly id: string
+  /** Where the cluster sends clients; undefined once the cluster has dropped its address. */
+  readonly address: string | undefined
+  readonly answer?: ServerAnswer
+  /** `isRefusal` says whether it answered, with an error. */
+  readonly failure?: (MemberSilence & { readonly isRefusal: boolean }) | undefined
+  /** The answer of another server, which has its address now. */
+  readonly otherServer?: ServerAnswer
+}
+
+/** A cluster at one moment. */
+export interface ClusterSurvey {
+  /** As the first server that answered sees them. */
+  readonly shards: ReadonlyArray<ValkeyShard>
+  readonly servers: ReadonlyArray<SurveyedServer>
+  /** The answer at the first address in `nodes`, if the cluster announces no such address. */
+  readonly entry?: { readonly address: string; readonly answer: ServerAnswer } | undefined
+}
+
+/** Surveys a cluster. It writes nothing. */
+export class ValkeySurvey extends Context.Service<
+  ValkeySurvey,
+  {
+    /** Asks all servers at once, and returns within `timeout`. Fails only when no server says what the cluster is. */
+    take(timeout: Duration.Duration): Effect.Effect<ClusterSurvey, ClusterUnreachable>
+  }
+>()("@coterie/rebalancer/engine/valkey/ValkeySurvey") {}
