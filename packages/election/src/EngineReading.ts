@@ -80,6 +80,8 @@ export const ReplicaGroup = Schema.Struct({
   /** Absent while it has none. */
   leader: Schema.optional(Schema.String),
   copies: Schema.Array(ReplicaCopy),
+  /** With `promotion`: it takes writes only while this many copies take part, the leader's included. Default 1. */
+  copiesMin: Schema.optional(Schema.Finite),
   /** The members that could hold a copy that can lead. Default: those that hold a copy now. */
   candidates: Schema.optional(Schema.Array(Schema.String))
 })

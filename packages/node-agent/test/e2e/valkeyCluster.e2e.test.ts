@@ -32,7 +32,7 @@ for (const make of makes)
           assert.match(store.stdout, new RegExp(`^ +${replicaOfA} +replica +yes .* z2 .* n2$`, "m"))
           const healthy = yield* until(status, (report) => report.status === "ok")
           assert.deepInclude(healthy.valkey, { primaries: 3, replicas: 3, down: 0, slots: 16_384 })
-          assert.match(healthy.notes?.join("\n") ?? "", /^valkey: all primaries are on host 127.0.0.1/)
+          assert.match(healthy.notes?.join("\n") ?? "", /^valkey: all members are on host 127.0.0.1/m)
 
           const ofPrimary = yield* at("n2").coterie("drain", "n1", "--dry-run")
           assert.match(
@@ -96,7 +96,7 @@ for (const make of makes)
 
           yield* servers[5].kill
           const isDead = (line = "") =>
-            line.startsWith(`valkey: replica ${replicaOfC} of ${c} does not answer`)
+            line.startsWith(`valkey: ${replicaOfC} does not answer`) && line.includes("FORGET")
           const dead = yield* until(
             at("n2").status,
             ({ problems }) => problems.length === 1 && isDead(problems[0])

@@ -37,7 +37,12 @@ export { ValkeyCluster, type ValkeyServer, type ValkeyShard } from "./valkey/Val
 export { ValkeyEvent } from "./valkey/ValkeyEvent.ts"
 export { ValkeyOptions } from "./valkey/ValkeyOptions.ts"
 export { ValkeyServers } from "./valkey/ValkeyServers.ts"
-export { type ClusterSurvey, type ServerAnswer, type SurveyedServer, ValkeySurvey } from "./valkey/ValkeySurvey.ts"
+export {
+  type ClusterSurvey,
+  type ServerAnswer,
+  type SurveyedServer,
+  ValkeySurvey
+} from "./valkey/ValkeySurvey.ts"
 
 /** The ports that a Valkey Cluster serves. */
 export type ValkeyPorts = ElectionGate | MigrationDispatcher | Placement | ValkeyCluster

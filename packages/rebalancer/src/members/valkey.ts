@@ -55,7 +55,11 @@ export const makeValkeyMembers = Effect.fnUntraced(function* (
   return {
     read: Effect.fnUntraced(function* (seeds = []) {
       const first = yield* Effect.firstSuccessOf([...options.nodes, ...seeds].map(clusterAt))
-      const asked = yield* askServers(nodesIn([first]), ({ address }) => ask(address), (view) => nodesIn([view]))
+      const asked = yield* askServers(
+        nodesIn([first]),
+        ({ address }) => ask(address),
+        (view) => nodesIn([view])
+      )
       // A server that refuses us is not silent, and no removal may take it for dead.
       const refusal = asked.find(({ failure }) => failure?.isRefusal === true)?.failure
       if (refusal !== undefined) return yield* refusal
@@ -80,10 +84,14 @@ interface View extends ServerView {
 }
 
 const readView = (send: Send, address: string, isTls: boolean): Effect.Effect<View, ValkeyCommandFailed> =>
-  Effect.zipWith(send(address, "CLUSTER SHARDS"), askServer(send, address, "replication"), (shards, view) => ({
-    ...view,
-    shards: readShards(shards, address, isTls)
-  }))
+  Effect.zipWith(
+    send(address, "CLUSTER SHARDS"),
+    askServer(send, address, "replication"),
+    (shards, view) => ({
+      ...view,
+      shards: readShards(shards, address, isTls)
+    })
+  )
 
 const nodesIn = (views: ReadonlyArray<View | undefined>) =>
   views

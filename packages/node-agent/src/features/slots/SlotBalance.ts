@@ -5,13 +5,13 @@ import type { ClusterSnapshot, ExplainedPlan, PlacementUnavailable } from "@cote
 import type { ClusterUnreachable, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { Data, type Effect, type SubscriptionRef } from "effect"
 
+import type { ServerWatch } from "../../engines/valkey/health/watchServers.ts"
 import type { EventLog } from "../../runtime/events/EventLog.ts"
 import type { Overrides } from "../drain/Overrides.ts"
-import type { SlotsConfig } from "./config.ts"
 import type { UnreadableEdit } from "../rebalancer/core/clusterEdit.ts"
+import type { SlotsConfig } from "./config.ts"
 import type { Premises } from "./core/premises.ts"
 import type { Drains } from "./core/shardDrains.ts"
-import type { ServerWatch } from "./health/watchServers.ts"
 
 /** What the balance needs from the agent. */
 export interface BalanceSurroundings {

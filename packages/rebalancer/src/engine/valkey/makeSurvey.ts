@@ -5,9 +5,10 @@ import { Clock, Duration, Effect } from "effect"
 import { fieldsOf, readFields, textOf } from "./core/replies.ts"
 import { readServerInfo } from "./core/serverInfo.ts"
 import type { Cluster } from "./makeCluster.ts"
-import { askServer, askServers, ClusterUnreachable, type Listed } from "./readCluster.ts"
+import { type Asked, askServer, askServers, ClusterUnreachable, type Listed } from "./readCluster.ts"
+import { readGreeting } from "./readGreeting.ts"
 import { type Send, ValkeyCommandFailed } from "./ValkeyClient.ts"
-import type { ServerAnswer, ValkeySurvey } from "./ValkeySurvey.ts"
+import type { ServerAnswer, SurveyedServer, ValkeySurvey } from "./ValkeySurvey.ts"
 
 const settingNames = ["min-replicas-to-write", "save", "stop-writes-on-bgsave-error"]
 
@@ -22,7 +23,7 @@ export const makeSurvey = ({ options, send, service }: Cluster): ValkeySurvey["S
       )
     const ask = ({ address, id }: Listed & { readonly address: string }) =>
       inTime(
-        askHealth(send, address, id),
+        askHealth(send, address, id).pipe(Effect.catch(withGreeting)),
         () => new ValkeyCommandFailed({ address, command: "INFO", isRefusal: false, detail })
       )
     const shards = yield* inTime(service.shards, () => new ClusterUnreachable({ detail }))
@@ -40,15 +41,21 @@ export const makeSurvey = ({ options, send, service }: Cluster): ValkeySurvey["S
       ],
       { concurrency: 2 }
     )
-    return {
-      shards,
-      servers: servers.map(({ failure, ...server }) => ({
-        ...server,
-        failure: failure && { cause: causeOf(failure), detail: failure.detail, isRefusal: failure.isRefusal }
-      })),
-      entry
-    }
+    return { shards, servers: servers.map(withCause), entry }
   })
+})
+
+const withCause = ({ failure, ...server }: Asked<ServerAnswer>): SurveyedServer => ({
+  ...server,
+  failure: failure && { cause: causeOf(failure), detail: failure.detail, isRefusal: failure.isRefusal }
+})
+
+const withGreeting = Effect.fnUntraced(function* (failure: ValkeyCommandFailed) {
+  const { address, command, isRefusal } = failure
+  const detail = !isRefusal && causeOf(failure) === "unknown" ? yield* readGreeting(address) : undefined
+  return yield* detail === undefined
+    ? failure
+    : new ValkeyCommandFailed({ address, command, detail, isRefusal: true })
 })
 
 const causeOf = ({ detail, isRefusal }: ValkeyCommandFailed): SilenceCause => {

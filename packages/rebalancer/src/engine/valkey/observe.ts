@@ -28,7 +28,11 @@ export const observe = Effect.fnUntraced(function* (
   shards: ReadonlyArray<Shard>
 ): Effect.fn.Return<ClusterView> {
   const primaries = shards.flatMap((shard) => primaryOf(shard) ?? [])
-  const asked = yield* askServers(primaries, ({ address }) => askPrimary(asking, address), () => [])
+  const asked = yield* askServers(
+    primaries,
+    ({ address }) => askPrimary(asking, address),
+    () => []
+  )
   const byId = new Map(asked.map((server) => [server.id, server]))
   const views = shards.flatMap((shard): ReadonlyArray<PrimaryView | string> => {
     const primary = primaryOf(shard)
@@ -38,7 +42,9 @@ export const observe = Effect.fnUntraced(function* (
         : [`${shard.nodes[0]?.address ?? shard.id} does not serve, and no replica has taken over`]
     const { answer, failure } = byId.get(primary.id) ?? {}
     if (answer !== undefined) return [{ ...answer, shard: shard.id }]
-    return [failure ? explainCommandFailure(failure) : `${primary.address} is no longer the address of its primary`]
+    return [
+      failure ? explainCommandFailure(failure) : `${primary.address} is no longer the address of its primary`
+    ]
   })
   return viewOf(
     views.filter((view) => typeof view !== "string"),

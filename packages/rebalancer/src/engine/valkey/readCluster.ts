@@ -48,7 +48,9 @@ export const findShards = Effect.fnUntraced(function* (
     const isKnown = ids.size === 0 || shards.some((shard) => shard.nodes.some(({ id }) => ids.has(id)))
     if (hasSlots(shards) && isKnown) return shards
     if (nodes.includes(address) && !hasSlots(lastResort ?? [])) lastResort = shards
-    return yield* Effect.fail(`${address} ${hasSlots(shards) ? "belongs to another cluster" : "knows no slots"}`)
+    return yield* Effect.fail(
+      `${address} ${hasSlots(shards) ? "belongs to another cluster" : "knows no slots"}`
+    )
   })
   const addresses = new Set([...nodes, ...known.flatMap(({ address }) => address ?? [])])
   return yield* Effect.raceAll([...addresses].map(ask)).pipe(

@@ -24,6 +24,11 @@ const quickerAtReset = (address: string) =>
     ? Effect.succeed([listed([], "reset")])
     : Effect.delay(Effect.succeed([listed([0, 16_383], "a")]), "1 second")
 
+const quickerAtOther = (address: string) =>
+  address === "a:6379"
+    ? Effect.delay(Effect.succeed([listed([0, 16_383], "a")]), "1 second")
+    : Effect.succeed([listed([0, 16_383], "other")])
+
 describe("finding the shards", () => {
   it.effect("prefers a slower answer to that of a server that was reset", () =>
     Effect.gen(function* () {
@@ -36,16 +41,16 @@ describe("finding the shards", () => {
 
   it.effect("stays with the servers that it knows when an address goes to another cluster", () =>
     Effect.gen(function* () {
-      const send = (address: string) =>
-        address === "a:6379"
-          ? Effect.delay(Effect.succeed([listed([0, 16_383], "a")]), "1 second")
-          : Effect.succeed([listed([0, 16_383], "other")])
+      const send = quickerAtOther
       const known = ["a", "b"].map((id) => ({ id, address: `${id}:6379` }))
       const finding = yield* Effect.forkChild(findShards({ isTls: false, send }, ["b:6379"], known))
       yield* TestClock.adjust("1 second")
       assert.strictEqual((yield* Fiber.join(finding))[0].id, "a")
       // Once they are all gone, the configured address decides.
-      assert.strictEqual((yield* findShards({ isTls: false, send }, ["b:6379"], known.slice(1)))[0].id, "other")
+      assert.strictEqual(
+        (yield* findShards({ isTls: false, send }, ["b:6379"], known.slice(1)))[0].id,
+        "other"
+      )
     })
   )
 

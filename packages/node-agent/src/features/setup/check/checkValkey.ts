@@ -1,15 +1,19 @@
 /** What `coterie store` and `coterie rebalance` would say about a Valkey or Redis Cluster. It only reads. */
 import { Placement, planShards } from "@coterie/rebalancer"
+import { ValkeySurvey } from "@coterie/rebalancer/engine/valkey"
 import { Context, Effect, Result } from "effect"
 
+import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { fewOf } from "../../../core/listed.ts"
+import { clusterReading } from "../../../engines/valkey/health/core/clusterReading.ts"
+import { clusterTable } from "../../../engines/valkey/health/core/clusterTable.ts"
+import { rearrange } from "../../../engines/valkey/health/core/rearrange.ts"
+import { surveyCluster } from "../../../engines/valkey/health/surveyCluster.ts"
+import { shardReport } from "../../../engines/valkey/health/valkeyReport.ts"
+import { diagnose, sentenceOf } from "../../../runtime/engines/core/diagnose.ts"
 import { planReport } from "../../slots/balance/planReport.ts"
 import { primaryNames, renameNodes, renamePlan } from "../../slots/balance/primaryNames.ts"
 import { slotPlanning } from "../../slots/balance/slotPlans.ts"
-import { clusterFindings } from "../../slots/core/clusterFindings.ts"
-import { clusterTable, rowsOf } from "../../slots/core/clusterTable.ts"
-import { shardReport } from "../../slots/health/valkeyReport.ts"
-import { askServers } from "../../slots/health/watchServers.ts"
 import type { Contact } from "../contact/Contact.ts"
 import { openValkey, windowSeconds } from "../contact/openValkey.ts"
 import type { Findings } from "./CheckReport.ts"
@@ -19,13 +23,12 @@ type Valkey = Effect.Success<ReturnType<typeof openValkey>>
 /** The servers, their problems, and a plan for the slots. */
 export const checkValkey = Effect.fnUntraced(function* (contact: Contact) {
   const valkey = yield* openValkey(contact)
-  const { answers, shards } = yield* askServers(valkey.shards, valkey.servers, contact.patience)
-  const table = clusterTable({ shards, members: [] }, { drained: [] }, answers)
-  const findings = clusterFindings(table)
-  // The cluster's word that a server is online, against our own failure to reach it.
-  const hidden = table
-    .flatMap(rowsOf)
-    .filter(({ failure, isOnline }) => isOnline && failure?.isRefusal === false)
+  const survey = yield* Effect.mapError(
+    surveyCluster(Context.get(valkey.parts, ValkeySurvey), contact.patience),
+    ({ detail }) => new CliFailure({ code: exitCode.unreachable, detail })
+  )
+  const table = clusterTable(survey)
+  const { findings } = diagnose(clusterReading(survey), { rearrange })
   const { plan, unmeasured } = findings.some(({ level }) => level === "outage")
     ? {
         plan: undefined,
@@ -33,16 +36,9 @@ export const checkValkey = Effect.fnUntraced(function* (contact: Contact) {
       }
     : yield* measurePlan(valkey)
   return {
-    problems: findings.filter(({ level }) => level !== "note").map(({ sentence }) => sentence),
-    notes: findings.filter(({ level }) => level === "note").map(({ sentence }) => sentence),
-    unmeasured: [
-      ...(hidden.length === 0
-        ? []
-        : [
-            `${fewOf(hidden.map(({ address }) => address))}, which the cluster still counts as online; agents too must run where they reach the announced addresses`
-          ]),
-      ...unmeasured
-    ],
+    problems: findings.filter(({ level }) => level !== "note").map(sentenceOf),
+    notes: findings.filter(({ level }) => level === "note").map(sentenceOf),
+    unmeasured,
     groups: [],
     shards: table.map(shardReport),
     plan

@@ -12,10 +12,10 @@ import { Cause, Context, Effect, Exit, Schedule, Semaphore, Stream, Subscription
 
 import type { SlotsConfig } from "../config.ts"
 import type { Premises } from "../core/premises.ts"
-import type { SlotProblems } from "../health/slotProblems.ts"
 import type { BalanceSurroundings } from "../SlotBalance.ts"
 import { moveSlots } from "./moveSlots.ts"
 import type { OrderedPlacement } from "./orderedPlacement.ts"
+import type { SlotProblems } from "./slotProblems.ts"
 
 /** What the duty works with. */
 export interface DutyParts {

@@ -1,9 +1,9 @@
 /** What operators want of the slots now, from this node's copy of their decisions. */
 import type { Decided } from "@coterie/rebalancer"
 
+import type { Topology } from "../../../engines/valkey/health/core/topology.ts"
 import { drainingShards } from "../core/shardDrains.ts"
 import { pinnedSlots } from "../core/slotPins.ts"
-import type { Topology } from "../core/topology.ts"
 
 /** What operators want of the slots. Shards go by `ValkeyShard.id`. */
 export interface SlotIntent {

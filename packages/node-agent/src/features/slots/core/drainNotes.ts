@@ -2,10 +2,19 @@
 import type { Decided } from "@coterie/rebalancer/core/decided"
 
 import { listed } from "../../../core/listed.ts"
-import { type Client, clusterCommand, makePrimary } from "./serverCommands.ts"
+import {
+  type Client,
+  clusterCommand,
+  makePrimary
+} from "../../../engines/valkey/health/core/serverCommands.ts"
+import {
+  primaryIn,
+  type Server,
+  type Shard,
+  type Topology
+} from "../../../engines/valkey/health/core/topology.ts"
 import { serversNamed } from "./serverNames.ts"
 import { drainingShards, type Drains, shardsDrainedBy } from "./shardDrains.ts"
-import { primaryIn, type Server, type Shard, type Topology } from "./topology.ts"
 
 /** The node that the notes are about, and the client for their commands. */
 interface Subject {

@@ -1,6 +1,6 @@
+import type { Shard } from "../../../engines/valkey/health/core/topology.ts"
 /** Slots that balancing leaves alone, because a very large key hides among them. */
 import { shortenSlots } from "../../rebalancer/core/shortenSlots.ts"
-import type { Shard } from "./topology.ts"
 
 /** One sentence if there are such slots; with `slot`, only if that slot is among them. */
 export const largeKeyNotes = (ranges: NonNullable<Shard["ranges"]>, slot?: number): ReadonlyArray<string> => {

@@ -1,7 +1,7 @@
 /** When a plan for the slots is out of date. */
 import type { Decided } from "@coterie/rebalancer/core/decided"
 
-import type { Shard } from "./topology.ts"
+import type { Shard } from "../../../engines/valkey/health/core/topology.ts"
 
 /** A text that changes when a slot moves, a shard gets another primary, or operators change a drain or a pin. */
 export const planBasis = (

@@ -1,3 +1,9 @@
+import {
+  primaryIn,
+  serversIn,
+  type Shard,
+  type Topology
+} from "../../../engines/valkey/health/core/topology.ts"
 /**
  * Which shards of a Valkey Cluster a drain empties.
  *
@@ -5,7 +11,6 @@
  * leaves the record when it follows another primary. Otherwise a later fail-over to it would empty the shard that took the slots.
  */
 import { serversNamed } from "./serverNames.ts"
-import { primaryIn, serversIn, type Shard, type Topology } from "./topology.ts"
 
 /** The drains among the operators' decisions. */
 export interface Drains {

@@ -1,6 +1,11 @@
+import {
+  type PlacedServer,
+  type Server,
+  serversIn,
+  type Shard
+} from "../../../engines/valkey/health/core/topology.ts"
 /** Slots that operators keep on a shard, as pins among their decisions. */
 import { type Pin, slotOfPin } from "../../drain/core/pins.ts"
-import { type PlacedServer, type Server, serversIn, type Shard } from "./topology.ts"
 
 const idLength = 8
 /** With the id, this fills the 128 characters of a node's name. */

@@ -5,9 +5,11 @@ import { Effect } from "effect"
 
 import { BalanceRefused, EngineUnavailable, NotThere } from "../../../api/problems.ts"
 import { fewOf } from "../../../core/listed.ts"
+import { isFit } from "../../../engines/valkey/health/core/clusterTable.ts"
+import { ownerOf, primaryIn, type Topology } from "../../../engines/valkey/health/core/topology.ts"
 import { pinOfSlot, slotOfPin } from "../../drain/core/pins.ts"
 import { Overrides } from "../../drain/Overrides.ts"
-import { isFit } from "../core/clusterFindings.ts"
+import { clusterHealth } from "../clusterHealth.ts"
 import { drainNotes, remainingShards, replicaNotes, undrainNotes } from "../core/drainNotes.ts"
 import { slotCount } from "../core/keySlot.ts"
 import { serversNamed } from "../core/serverNames.ts"
@@ -19,8 +21,6 @@ import {
   shardsToDrain
 } from "../core/shardDrains.ts"
 import { pinTarget } from "../core/slotPins.ts"
-import { ownerOf, primaryIn, type Topology } from "../core/topology.ts"
-import { clusterHealth } from "../health/clusterHealth.ts"
 import { Slots } from "../Slots.ts"
 
 /** The servers and the agents now. Fails with `EngineUnavailable`. */

@@ -77,7 +77,10 @@ const improvable = ({ groups, members }: EngineReading, kind: FailureDomain["kin
     const voters = votersOf(group).length
     // A member holds one such group, so each group needs its own member outside the largest place.
     if (group.rule === "promotion")
-      return voters > 1 && sizes.reduce((sum, size) => sum + size, 0) - Math.max(0, ...sizes) >= promoted
+      return (
+        voters > (group.copiesMin ?? 1) &&
+        sizes.reduce((sum, size) => sum + size, 0) - Math.max(0, ...sizes) >= promoted
+      )
     const spare = voters - majorityOf(voters)
     return sizes.reduce((sum, size) => sum + Math.min(size, spare), 0) >= voters
   }

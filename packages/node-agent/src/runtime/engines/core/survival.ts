@@ -34,8 +34,11 @@ export const takesPart = ({ leader, rule }: ReplicaGroup, { state }: ReplicaCopy
 export const survives = (group: ReplicaGroup, gone: ReadonlySet<string>): boolean => {
   const remaining = group.copies.filter((copy) => !gone.has(copy.member) && takesPart(group, copy))
   if (group.rule === "promotion")
-    return remaining.some(
-      ({ canLead, member, state }) => member === group.leader || (canLead && state === "current")
+    return (
+      remaining.length >= (group.copiesMin ?? 1) &&
+      remaining.some(
+        ({ canLead, member, state }) => member === group.leader || (canLead && state === "current")
+      )
     )
   return remaining.filter(({ canLead }) => canLead).length >= majorityOf(votersOf(group).length)
 }

@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 
+import type { Shard } from "../../../../src/engines/valkey/health/core/topology.ts"
 import { pinOfSlot } from "../../../../src/features/drain/core/pins.ts"
 import {
   drainedNames,
@@ -9,7 +10,6 @@ import {
   updatedServers
 } from "../../../../src/features/slots/core/shardDrains.ts"
 import { pinnedSlots, pinTarget } from "../../../../src/features/slots/core/slotPins.ts"
-import type { Shard } from "../../../../src/features/slots/core/topology.ts"
 import { agent, shard } from "./clusters.ts"
 
 const members = [agent("n1", "b1", "a1"), agent("n2", "elsewhere", "a2"), agent("old", "c1")]

@@ -120,7 +120,9 @@ export const hasEnded = ({ state }: Migration): boolean =>
 
 /** All values of `INFO` or `CLUSTER INFO`, by name. */
 export const readFields = (info: string): Readonly<Record<string, string>> =>
-  Object.fromEntries([...info.matchAll(/^([^#:\s]+):(.*)$/gm)].map(([, name = "", value = ""]) => [name, value]))
+  Object.fromEntries(
+    [...info.matchAll(/^([^#:\s]+):(.*)$/gm)].map(([, name = "", value = ""]) => [name, value])
+  )
 
 /** A value of `INFO` or `CLUSTER INFO`; undefined when it is missing. */
 export const readInfo = (info: string, name: string): string | undefined =>

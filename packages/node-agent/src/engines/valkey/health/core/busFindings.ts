@@ -25,13 +25,17 @@ const isBroken = ({ node, waitedMillis }: Opinion): boolean =>
   node.flags.includes("fail?") || node.flags.includes("noaddr") || waitedMillis > pingMillisMax
 
 /** Whether most of the other servers cannot reach it. */
-export const isCutOff = ({ opinions }: Server): boolean => 2 * opinions.filter(isBroken).length > opinions.length
+export const isCutOff = ({ opinions }: Server): boolean =>
+  2 * opinions.filter(isBroken).length > opinions.length
+
+const misses = (from: Server, to: Server): boolean =>
+  to.opinions.some((opinion) => opinion.of === from.id && isBroken(opinion))
 
 /** Blames the server with the most broken links first, so that one blocked port is one finding. */
 const brokenLinks = ({ answering }: ClusterView): ReadonlyArray<ValkeyFinding> => {
-  const misses = (from: Server, to: Server) => to.opinions.some((opinion) => opinion.of === from.id && isBroken(opinion))
   const suspects = answering.filter(({ opinions }) => opinions.some(isBroken))
-  const peersOf = (server: Server) => answering.filter((other) => misses(server, other) || misses(other, server))
+  const peersOf = (server: Server) =>
+    answering.filter((other) => misses(server, other) || misses(other, server))
   const blamed = new Set<Server>()
   return (suspects.length === 0 ? [] : answering)
     .map((server) => ({ server, peers: peersOf(server) }))

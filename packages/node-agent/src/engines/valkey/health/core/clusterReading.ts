@@ -1,9 +1,17 @@
 /** A Valkey or Redis Cluster in the form that the one diagnosis reads. */
-import type { EngineMember, EngineReading, Finding, MemberSilence, ReplicaCopy, ReplicaGroup, Unchecked } from "@coterie/election"
+import type {
+  EngineMember,
+  EngineReading,
+  Finding,
+  MemberSilence,
+  ReplicaCopy,
+  ReplicaGroup,
+  Unchecked
+} from "@coterie/election"
 
 import { fewOf } from "../../../../core/listed.ts"
 import { busFindings, isCutOff } from "./busFindings.ts"
-import type { ShardRow } from "./clusterTable.ts"
+import { isFit, type ShardRow } from "./clusterTable.ts"
 import {
   answers,
   type ClusterView,
@@ -32,14 +40,18 @@ export const clusterReading = (survey: Survey, table: ReadonlyArray<ShardRow> = 
   const earlier = survey.earlier && ownFindings(clusterView(survey.earlier), drained)
   return {
     members: view.servers.map((server) => {
-      const { agents = [], zone = server.answer?.summary.zone } = rows.find(({ id }) => id === server.id) ?? {}
+      const { agents = [], zone = server.answer?.summary.zone } =
+        rows.find(({ id }) => id === server.id) ?? {}
       return { ...memberOf(view, server), aliases: [server.id, ...agents], zone }
     }),
-    groups: [...view.shards.map((shard) => shardGroup(view, shard)), ...voteGroup(view)].map((group) => ({
-      ...group,
-      candidates
-    })),
-    findings: ownFindings(view, drained).map((finding) => settled(finding, earlier)),
+    groups: [
+      ...view.shards.map((shard) => shardGroup(view, shard, candidates)),
+      ...voteGroup(view, candidates)
+    ],
+    findings: [
+      ...ownFindings(view, drained).map((finding) => settled(finding, earlier)),
+      ...table.flatMap((shard) => drainedPrimary(view, shard))
+    ],
     unchecked: uncheckedIn(view)
   }
 }
@@ -48,8 +60,12 @@ export const clusterReading = (survey: Survey, table: ReadonlyArray<ShardRow> = 
 export const isInDoubt = (survey: Survey): boolean => {
   const view = clusterView(survey)
   return (
-    ownFindings(view, new Set()).some(({ ifLasting, level }) => ifLasting !== undefined && level === "note") ||
-    view.shards.some((shard) => shard.replicas.some((replica) => answers(replica) && replicaState(shard, replica) === "behind"))
+    ownFindings(view, new Set()).some(
+      ({ ifLasting, level }) => ifLasting !== undefined && level === "note"
+    ) ||
+    view.shards.some((shard) =>
+      shard.replicas.some((replica) => answers(replica) && replicaState(shard, replica) === "behind")
+    )
   )
 }
 
@@ -65,6 +81,24 @@ const settled = ({ ifLasting, ...finding }: ValkeyFinding, earlier: ReadonlyArra
   ifLasting !== undefined && earlier.some(({ summary }) => summary === finding.summary)
     ? { ...finding, level: ifLasting }
     : finding
+
+const drainedPrimary = (
+  { client }: ClusterView,
+  { isTakenOver, primary, replicas }: ShardRow
+): ReadonlyArray<Finding> => {
+  if (!isTakenOver || primary?.info === undefined) return []
+  const successor = replicas.find(isFit)
+  return [
+    {
+      code: "valkey.drainedPrimary",
+      level: "problem",
+      members: [primary.address],
+      summary: `${primary.drainedAs} is drained but has become a primary`,
+      remedy: `run coterie drain ${primary.drainedAs} again to move its slots${successor === undefined ? "" : ", or hand the shard to a replica"}`,
+      command: successor && clusterCommand(client, successor, "FAILOVER")
+    }
+  ]
+}
 
 const setupNotes = ({ answering, shards }: ClusterView): ReadonlyArray<Finding> => {
   const versions = [...new Set(answering.map(({ answer }) => answer.summary.version))].toSorted()
@@ -103,9 +137,13 @@ const memberOf = (view: ClusterView, server: Server): EngineMember => {
   const silence = silenceOf(server)
   return {
     name,
-    ...(!address.startsWith("node ") && { address }),
+    ...(!server.id.startsWith(address) && { address }),
     version: answer?.summary.version,
-    ...(silence && { silence, isReachedByPeers: isReachedByPeers(server), removeCommand: forget(view, server) })
+    ...(silence && {
+      silence,
+      isReachedByPeers: isReachedByPeers(server),
+      removeCommand: forget(view, server)
+    })
   }
 }
 
@@ -114,7 +152,8 @@ const forget = ({ answering, client, shards }: ClusterView, server: Server): str
   const knowing = answering
     .filter(({ id, node }) => node.primaryId !== server.id && server.opinions.some(({ of }) => of === id))
     .toSorted((a, b) => Number(a.node.primaryId !== undefined) - Number(b.node.primaryId !== undefined))
-  if (answers(server) || knowing.length === 0 || shards.some(({ primary }) => primary === server)) return undefined
+  if (answers(server) || knowing.length === 0 || shards.some(({ primary }) => primary === server))
+    return undefined
   const isSpread = !knowing.some(({ answer }) => answer.summary.version.startsWith("Redis 7.0."))
   return (isSpread ? knowing.slice(0, 1) : knowing)
     .map((at) => clusterCommand(client, at, `FORGET ${server.id}`))
@@ -128,7 +167,8 @@ const silentState = ({ servers }: ClusterView, server: Server): "down" | "unknow
   if (cause === undefined) return undefined
   if (cause === "loading" || cause === "otherCluster") return "down"
   const isReached = isReachedByPeers(server)
-  if (answers(server) || (isReached === undefined && (cause === "login" || cause === "certificate"))) return "unknown"
+  if (answers(server) || (isReached === undefined && (cause === "login" || cause === "certificate")))
+    return "unknown"
   // A frozen server counts as up for some seconds. If no address works for us, the fault is rather on our side.
   const isFrozen = cause === "timedOut" && servers.some(({ failure }) => failure === undefined)
   return isReached === true && !isFrozen ? "unknown" : "down"
@@ -142,44 +182,57 @@ const primaryCopy = (view: ClusterView, primary: Server): ReplicaCopy => ({
 
 const isDown = ({ answer }: Server): boolean => answer?.fields["cluster_state"] === "fail"
 
-const shardGroup = (view: ClusterView, shard: Shard): ReplicaGroup => {
+const shardGroup = (view: ClusterView, shard: Shard, candidates: ReadonlyArray<string>): ReplicaGroup => {
   const { primary, ranges, replicas } = shard
-  const needed = Math.max(0, ...[primary, ...replicas].filter(answers).map(({ answer }) => replicasNeededBy(answer)))
+  const needed = Math.max(
+    0,
+    ...[primary, ...replicas].filter(answers).map(({ answer }) => replicasNeededBy(answer))
+  )
   const stateOf = (replica: Server) =>
-    silentState(view, replica) ?? (answers(replica) && !isCutOff(replica) ? replicaState(shard, replica) : "cutOff")
+    silentState(view, replica) ??
+    (answers(replica) && !isCutOff(replica) ? replicaState(shard, replica) : "cutOff")
   return {
     kind: "shard",
     name: rangesName(ranges),
     rule: "promotion",
     leader: primary.name,
+    candidates,
     copies: [
       primaryCopy(view, primary),
       ...replicas.map((replica) => ({
         member: replica.name,
         canLead: mayFailOver(replica) && !(answers(replica) && cannotWrite(replica.answer)),
         // The finding about a silent primary explains why its replicas have lost it.
-        state: primary.answer === undefined && stateOf(replica) === "cutOff" ? ("unknown" as const) : stateOf(replica)
+        state:
+          primary.answer === undefined && stateOf(replica) === "cutOff"
+            ? ("unknown" as const)
+            : stateOf(replica)
       }))
     ],
     ...(needed > 0 && { copiesMin: needed + 1 })
   }
 }
 
-const voteGroup = (view: ClusterView): ReadonlyArray<ReplicaGroup> => {
+const voteGroup = (view: ClusterView, candidates: ReadonlyArray<string>): ReadonlyArray<ReplicaGroup> => {
   const copies = view.shards.map(({ primary }) => primaryCopy(view, primary))
-  // A primary that is alone serves without a vote, and its replica can never get one.
-  return copies.length === 0 ? [] : [{ kind: "the vote", name: "of the primaries", rule: "vote", copies }]
+  return copies.length === 0
+    ? []
+    : [{ kind: "the vote", name: "of the primaries", rule: "vote", copies, candidates }]
 }
 
 const uncheckedIn = ({ answering }: ClusterView): ReadonlyArray<Unchecked> =>
   [
     {
-      isMissing: answering.some(({ answer }) => answer.settings === undefined && answer.fields["loading"] !== "1"),
+      isMissing: answering.some(
+        ({ answer }) => answer.settings === undefined && answer.fields["loading"] !== "1"
+      ),
       what: "the settings for snapshots and min-replicas-to-write",
       needs: "the right +config|get"
     },
     {
-      isMissing: answering.some(({ answer }) => answer.fields["cluster_state"] === undefined && answer.fields["loading"] !== "1"),
+      isMissing: answering.some(
+        ({ answer }) => answer.fields["cluster_state"] === undefined && answer.fields["loading"] !== "1"
+      ),
       what: "whether the servers say CLUSTERDOWN",
       needs: "the right +cluster|info"
     },

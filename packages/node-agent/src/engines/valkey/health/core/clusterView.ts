@@ -1,6 +1,11 @@
 /** The answers of all servers, put together. A server is believed about itself; the others speak only for one that is silent. */
 import type { Finding, MemberSilence } from "@coterie/election"
-import type { ClusterNode, ClusterSurvey, ServerAnswer, SurveyedServer } from "@coterie/rebalancer/engine/valkey"
+import type {
+  ClusterNode,
+  ClusterSurvey,
+  ServerAnswer,
+  SurveyedServer
+} from "@coterie/rebalancer/engine/valkey"
 
 import { type Client, clientFor } from "./serverCommands.ts"
 import { ownersBy, type Ranges, rangesBy } from "./slotRanges.ts"
@@ -13,7 +18,7 @@ export interface Survey extends ClusterSurvey {
 /** One server. */
 export interface Server {
   readonly id: string
-  /** Its address, or `node` and the start of its id if it has none of its own. */
+  /** Its address, or the start of its id if it has none of its own. `decommission` takes both. */
   readonly name: string
   /** Where the cluster sends clients; its name if the cluster has dropped that. */
   readonly address: string
@@ -109,7 +114,16 @@ export const clusterView = (survey: Survey): ClusterView => {
       const opinions = all.filter((opinion) => opinion !== own)
       const failure = failureOf(surveyed, survey)
       return [
-        { id, name, address: address ?? name, node, answer: now.get(id), earlier: earlier?.get(id), failure, opinions }
+        {
+          id,
+          name,
+          address: address ?? name,
+          node,
+          answer: now.get(id),
+          earlier: earlier?.get(id),
+          failure,
+          opinions
+        }
       ]
     })
     .toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }))
@@ -140,27 +154,43 @@ const newestFirst = (a: Opinion, b: Opinion): number =>
 
 /** What `CLUSTER SHARDS` tells, for when no server has answered `CLUSTER NODES`. */
 const listedNode = ({ shards }: ClusterSurvey, id: string): ClusterNode => {
-  const { ranges = [], servers = [] } = shards.find((shard) => shard.servers?.some((server) => server.id === id)) ?? {}
+  const { ranges = [], servers = [] } = shards.find((shard) => isIn(shard, id)) ?? {}
   const primaries = servers.filter(({ role }) => role === "primary")
   const primary = primaries.find(({ isOnline }) => isOnline) ?? primaries[0]
-  const role = primary?.id === id ? { primaryId: undefined, slots: ranges } : { primaryId: primary?.id, slots: [] }
-  return { id, address: undefined, busPort: 0, flags: [], pingSentAt: 0, epoch: 0, isConnected: false, openSlots: [], ...role }
+  const role =
+    primary?.id === id ? { primaryId: undefined, slots: ranges } : { primaryId: primary?.id, slots: [] }
+  return {
+    id,
+    address: undefined,
+    busPort: 0,
+    flags: [],
+    pingSentAt: 0,
+    epoch: 0,
+    isConnected: false,
+    openSlots: [],
+    ...role
+  }
 }
+
+const isIn = ({ servers = [] }: ClusterSurvey["shards"][number], id: string): boolean =>
+  servers.some((server) => server.id === id)
 
 const nameOf = ({ address, answer, id }: SurveyedServer, { servers }: ClusterSurvey): string => {
   const isShared = servers.some((other) => other.id !== id && other.address === address)
-  return address === undefined || (isShared && answer === undefined) ? `node ${id.slice(0, 8)}` : address
+  return address === undefined || (isShared && answer === undefined) ? id.slice(0, 8) : address
 }
 
 const failureOf = (
   { address, failure, id, otherServer }: SurveyedServer,
   { entry, servers }: ClusterSurvey
 ): MemberSilence | undefined => {
-  if (address === undefined) return stale("the cluster has dropped that address, because another server answers there")
+  if (address === undefined)
+    return stale("the cluster has dropped that address, because another server answers there")
   if (otherServer !== undefined) {
     const other = `node ${otherServer.id.slice(0, 8)}`
     if (servers.some((server) => server.id === otherServer.id)) return stale(`${other} answers there`)
-    const detail = otherServer.nodes.length > 1 ? `it is ${other}` : "it has a new node id, and knows no other node"
+    const detail =
+      otherServer.nodes.length > 1 ? `it is ${other}` : "it has a new node id, and knows no other node"
     return { cause: "otherCluster", detail }
   }
   if (failure?.cause === "refused" && entry?.answer.id === id) return stale(`it answers at ${entry.address}`)
@@ -182,7 +212,7 @@ const shardsOf = (
     if (followed !== undefined) return ownerFor(followed, [...seen, id])
     // A primary that has lost its slots in a fail-over has not heard of it yet.
     if (node.slots[0] !== undefined) return owners[node.slots[0].first]
-    const listed = survey.shards.find((shard) => shard.servers?.some((server) => server.id === id))
+    const listed = survey.shards.find((shard) => isIn(shard, id))
     return answer === undefined ? listed?.servers?.find((server) => ranges.has(server.id))?.id : undefined
   }
   const members = Map.groupBy(servers, (server) => ownerFor(server))

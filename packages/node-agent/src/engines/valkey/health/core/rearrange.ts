@@ -35,7 +35,8 @@ export const rearrange: Rearrange = (reading, exposed, { kind, name }) => {
   const movable = reading.members.filter((member) => shards[0]?.candidates?.includes(member.name) !== false)
   const steps = plan(layout, new Set(movable))
   const after = steps.at(-1)?.after ?? layout
-  const isWithin = (member: EngineMember | undefined) => member !== undefined && placeOf(kind, member) === name
+  const isWithin = (member: EngineMember | undefined) =>
+    member !== undefined && placeOf(kind, member) === name
   const isCured = exposed.every((group) =>
     group.rule === "vote"
       ? after.filter(([primary]) => !isWithin(primary)).length >= majorityOf(after.length)
@@ -46,26 +47,29 @@ export const rearrange: Rearrange = (reading, exposed, { kind, name }) => {
   return { remedy: describe(steps), command: commandsFor(reading, steps) }
 }
 
-/** Takes the first step that lowers the risk, or else the first that lets a fail-over lower it, until none is left. */
+/** Lowers the risk step by step, until none is left or no step helps. */
 const plan = (first: Layout, movable: ReadonlySet<EngineMember>): ReadonlyArray<Step> => {
   const riskOf = riskFor(first)
-  const steps: Array<Step> = []
-  for (let layout = first; riskOf(layout) > 0 && steps.length < stepsMax; ) {
-    const risk = riskOf(layout)
-    const isBetter = ({ after }: Step) => riskOf(after) < risk
-    const single = stepsFrom(layout, movable).find(isBetter)
-    const next = single
-      ? [single]
-      : stepsFrom(layout, movable)
-          .filter(({ after }) => riskOf(after) === risk)
-          .take(lookaheadMax)
-          .flatMap((step) => failovers(step.after, movable).filter(isBetter).map((second) => [step, second]))
-          .next().value
-    if (next === undefined) break
-    steps.push(...next)
-    layout = steps.at(-1)?.after ?? layout
+  /** The first step that lowers the risk, or else the first that lets a fail-over lower it. */
+  const improve = (layout: Layout, risk: number): ReadonlyArray<Step> => {
+    const neutral: Array<Step> = []
+    for (const step of stepsFrom(layout, movable)) {
+      const left = riskOf(step.after)
+      if (left < risk) return [step]
+      if (left === risk && neutral.length < lookaheadMax) neutral.push(step)
+    }
+    for (const step of neutral) {
+      const second = failovers(step.after, movable).find(({ after }) => riskOf(after) < risk)
+      if (second !== undefined) return [step, second]
+    }
+    return []
   }
-  return steps
+  const from = (layout: Layout, left: number): ReadonlyArray<Step> => {
+    const steps = left > 0 && riskOf(layout) > 0 ? improve(layout, riskOf(layout)) : []
+    const last = steps.at(-1)
+    return last === undefined ? [] : [...steps, ...from(last.after, left - steps.length)]
+  }
+  return from(first, stepsMax)
 }
 
 /** Counts the shards whose servers share a place, and the primaries too many in each place where there are enough places to spread them. */
@@ -80,8 +84,12 @@ const riskFor = (first: Layout) => {
     const canSpread = sum(sizes(first.flat()).map((size) => Math.min(size, spare))) >= first.length
     const hasSeveral = sizes(first.flat()).length > 1
     return (layout: Layout) =>
-      (hasSeveral ? layout.filter((shard) => shard.length > 1 && sizes(shard)[0] === shard.length).length : 0) +
-      (canSpread ? sum(sizes(layout.flatMap((shard) => shard.slice(0, 1))).map((size) => Math.max(0, size - spare))) : 0)
+      (hasSeveral
+        ? layout.filter((shard) => shard.length > 1 && sizes(shard)[0] === shard.length).length
+        : 0) +
+      (canSpread
+        ? sum(sizes(layout.flatMap((shard) => shard.slice(0, 1))).map((size) => Math.max(0, size - spare)))
+        : 0)
   })
   return (layout: Layout): number => sum(risks.map((risk) => risk(layout)))
 }
@@ -94,17 +102,20 @@ const replicasIn = (layout: Layout, movable: ReadonlySet<EngineMember>) =>
       ? []
       : replicas
           .filter((replica) => movable.has(replica))
-          .map((replica) => ({ index, primary, replica, others: replicas.filter((other) => other !== replica) }))
+          .map((replica) => ({
+            index,
+            primary,
+            replica,
+            others: replicas.filter((other) => other !== replica)
+          }))
   )
 
 const failovers = (layout: Layout, movable: ReadonlySet<EngineMember>) =>
-  replicasIn(layout, movable)
-    .values()
-    .map(({ index, others, primary, replica }): Step => ({
-      replica,
-      primary,
-      after: layout.with(index, [replica, primary, ...others])
-    }))
+  replicasIn(layout, movable).map(({ index, others, primary, replica }): Step => ({
+    replica,
+    primary,
+    after: layout.with(index, [replica, primary, ...others])
+  }))
 
 /** The cheapest first: a fail-over copies no data. A swap keeps the number of replicas of both shards. */
 function* stepsFrom(layout: Layout, movable: ReadonlySet<EngineMember>): Generator<Step, undefined> {
@@ -126,12 +137,16 @@ function* stepsFrom(layout: Layout, movable: ReadonlySet<EngineMember>): Generat
 }
 
 const isBesidePrimary = ({ primary, replica }: Pick<Step, "primary" | "replica">): boolean =>
-  (["host", "zone"] as const).some((kind) => placeOf(kind, primary) !== undefined && placeOf(kind, primary) === placeOf(kind, replica))
+  (["host", "zone"] as const).some(
+    (kind) => placeOf(kind, primary) !== undefined && placeOf(kind, primary) === placeOf(kind, replica)
+  )
 
 const describe = (steps: ReadonlyArray<Step>): string =>
   steps
     .map(({ other, replica }) =>
-      other === undefined ? `promote ${replica.name}` : `swap the replicas ${replica.name} and ${other.replica.name}`
+      other === undefined
+        ? `promote ${replica.name}`
+        : `swap the replicas ${replica.name} and ${other.replica.name}`
     )
     .join(", then ")
 
@@ -140,11 +155,19 @@ const commandsFor = ({ members }: EngineReading, steps: ReadonlyArray<Step>): st
   return steps.flatMap((step, index) => commandsOf(client, step, index, steps.length)).join(" && ")
 }
 
-const commandsOf = (client: Client, { other, primary, replica }: Step, index: number, count: number): ReadonlyArray<string> => {
-  const at = ({ address, name }: EngineMember) => ({ address: address ?? name })
-  const isInSync = (server: EngineMember) => `${serverCommand(client, at(server), "INFO replication")} | grep -q link_status:up`
+const at = ({ address, name }: EngineMember) => ({ address: address ?? name })
+
+const commandsOf = (
+  client: Client,
+  { other, primary, replica }: Step,
+  index: number,
+  count: number
+): ReadonlyArray<string> => {
+  const isInSync = (server: EngineMember) =>
+    `${serverCommand(client, at(server), "INFO replication")} | grep -q link_status:up`
   const waitFor = (server: EngineMember) => `until ${isInSync(server)}; do sleep 1; done`
-  const follow = (server: EngineMember, { aliases = [] }: EngineMember) => clusterCommand(client, at(server), `REPLICATE ${aliases[0]}`)
+  const follow = (server: EngineMember, { aliases = [] }: EngineMember) =>
+    clusterCommand(client, at(server), `REPLICATE ${aliases[0]}`)
   if (other === undefined) {
     const failover = clusterCommand(client, at(replica), "FAILOVER")
     // Primaries refuse their votes until they have heard of the step before.

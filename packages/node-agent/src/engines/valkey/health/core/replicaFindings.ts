@@ -20,10 +20,15 @@ import { addReplica, type Client, clusterCommand, serverCommand } from "./server
 const lagBytesMax = 2 ** 20
 
 /** The findings about replicas. `drained` has the ids of the servers that operators are taking out of service. */
-export const replicaFindings = (view: ClusterView, drained: ReadonlySet<string>): ReadonlyArray<ValkeyFinding> => [
+export const replicaFindings = (
+  view: ClusterView,
+  drained: ReadonlySet<string>
+): ReadonlyArray<ValkeyFinding> => [
   ...view.shards.flatMap((shard) => [
     ...noFailover(view, shard),
-    ...shard.replicas.filter(answers).flatMap((replica) => replicationFault(view.client, shard, replica) ?? []),
+    ...shard.replicas
+      .filter(answers)
+      .flatMap((replica) => replicationFault(view.client, shard, replica) ?? []),
     ...failoverDisabled(view.client, shard)
   ]),
   ...missingReplicas(view, drained)
@@ -49,7 +54,11 @@ const isLinked = ({ summary }: ServerAnswer): boolean => summary.isReplicating =
 const offsetOf = (answer: ServerAnswer | undefined): number => countOf(answer, "master_repl_offset")
 
 /** A replica that waits for its copy to begin is connected, but only its primary says so. */
-const isLoadingCopy = ({ primary, replicas }: Shard, replica: Server, when: "answer" | "earlier"): boolean => {
+const isLoadingCopy = (
+  { primary, replicas }: Shard,
+  replica: Server,
+  when: "answer" | "earlier"
+): boolean => {
   const [own, ofPrimary] = [replica[when], primary[when]]
   if (own === undefined || isLinked(own)) return false
   if (own.summary.isSyncing || ofPrimary === undefined) return own.summary.isSyncing
@@ -78,7 +87,14 @@ const replicationFault = (client: Client, shard: Shard, replica: Answering): Val
     }
   const fault = whyNotInSync({ ...shard, primary }, replica)
   // One code for all causes: a replica that fails passes through several, and the finding must keep its age.
-  return fault && { ...fault, code: "valkey.replicaNotInSync", members: [name], summary: `replica ${name} of ${primary.name} ${fault.summary}` }
+  return (
+    fault && {
+      ...fault,
+      code: "valkey.replicaNotInSync",
+      members: [name],
+      summary: `replica ${name} of ${primary.name} ${fault.summary}`
+    }
+  )
 }
 
 type Fault = Omit<ValkeyFinding, "code" | "members">
@@ -97,13 +113,21 @@ const whyNotInSync = (shard: Served, replica: Answering): Fault | undefined => {
     }
   return replica.earlier === undefined || riseOf(replica, "master_repl_offset") > 0
     ? undefined
-    : { level: "problem", summary: "receives no writes, though its connection is open", remedy: "check the network between the two" }
+    : {
+        level: "problem",
+        summary: "receives no writes, though its connection is open",
+        remedy: "check the network between the two"
+      }
 }
 
 const failingSync = ({ primary, ...shard }: Served, replica: Answering): Fault | undefined => {
   const [own, wanted] = [replica.answer.summary.version, primary.answer.summary.version]
   if (snapshotFormat(own) < snapshotFormat(wanted))
-    return { level: "problem", summary: `runs ${own}, which cannot read the snapshots of ${wanted}`, remedy: `upgrade it to ${wanted}` }
+    return {
+      level: "problem",
+      summary: `runs ${own}, which cannot read the snapshots of ${wanted}`,
+      remedy: `upgrade it to ${wanted}`
+    }
   const syncing = shard.replicas.filter(({ earlier }) => earlier !== undefined && !isLinked(earlier))
   // Each of them may ask for one copy, unless it had done so already.
   const expected = syncing.filter((other) => !isLoadingCopy({ ...shard, primary }, other, "earlier")).length
@@ -135,7 +159,9 @@ const unlinked = (shard: Served, replica: Answering): Fault => {
       summary: "is loading a full copy, and cannot take over until it has finished"
     }
   const summary = "is not replicating"
-  const isRefused = ["WRONGPASS", "NOAUTH", "NOPERM"].some((error) => riseOf(primary, `errorstat_${error}`) > 0)
+  const isRefused = ["WRONGPASS", "NOAUTH", "NOPERM"].some(
+    (error) => riseOf(primary, `errorstat_${error}`) > 0
+  )
   const role = replica.answer.summary.version.startsWith("Valkey") ? "primary" : "master"
   return {
     ...passing("problem"),
@@ -146,17 +172,25 @@ const unlinked = (shard: Served, replica: Answering): Fault => {
   }
 }
 
-const noFailover = ({ client, shards }: ClusterView, { primary, replicas }: Shard): ReadonlyArray<ValkeyFinding> => {
-  const hasFailed = (server: Server) => !answers(server) && server.opinions.some(({ node }) => isMarkedFailed(node))
+const hasFailed = (server: Server): boolean =>
+  !answers(server) && server.opinions.some(({ node }) => isMarkedFailed(node))
+
+const noFailover = (
+  { client, shards }: ClusterView,
+  { primary, replicas }: Shard
+): ReadonlyArray<ValkeyFinding> => {
   const [successor] = replicas
     .filter(answers)
     .filter(({ node }) => node.primaryId === primary.id)
     .toSorted((a, b) => offsetOf(b.answer) - offsetOf(a.answer))
   if (!hasFailed(primary) || successor === undefined) return []
   const hasMajority = 2 * shards.filter((shard) => !hasFailed(shard.primary)).length > shards.length
-  const isEmpty = successor.answer.summary.keys === 0 && countOf(successor.answer, "master_link_down_since_seconds") < 0
+  const isEmpty =
+    successor.answer.summary.keys === 0 && countOf(successor.answer, "master_link_down_since_seconds") < 0
   const reason = hasMajority
-    ? mayFailOver(successor) ? "" : ", because cluster-replica-no-failover is set"
+    ? mayFailOver(successor)
+      ? ""
+      : ", because cluster-replica-no-failover is set"
     : ", because too few primaries are left to vote"
   const finding = {
     code: "valkey.noFailover",
@@ -164,11 +198,14 @@ const noFailover = ({ client, shards }: ClusterView, { primary, replicas }: Shar
     members: [primary.name],
     summary: `primary ${primary.name} has failed, and its replica ${successor.name} has not taken over${reason}`
   } as const
-  if (isEmpty) return [{ ...finding, remedy: "bring the primary back: the replica has never received its data" }]
+  if (isEmpty)
+    return [{ ...finding, remedy: "bring the primary back: the replica has never received its data" }]
   return [
     {
       ...finding,
-      remedy: hasMajority ? "bring the primary back, or promote the replica" : "bring the primary back, or if it is not merely cut off, promote the replica",
+      remedy: hasMajority
+        ? "bring the primary back, or promote the replica"
+        : "bring the primary back, or if it is not merely cut off, promote the replica",
       command: clusterCommand(client, successor, hasMajority ? "FAILOVER FORCE" : "FAILOVER TAKEOVER")
     }
   ]
@@ -190,13 +227,17 @@ const failoverDisabled = (client: Client, { primary, replicas }: Shard): Readonl
 }
 
 /** A drained primary that has become a replica does not show that the cluster is meant to have replicas. */
-const missingReplicas = ({ answering, client, shards }: ClusterView, drained: ReadonlySet<string>): ReadonlyArray<ValkeyFinding> => {
+const missingReplicas = (
+  { answering, client, shards }: ClusterView,
+  drained: ReadonlySet<string>
+): ReadonlyArray<ValkeyFinding> => {
   const staying = shards.filter(({ primary }) => !drained.has(primary.id))
   const bare = staying.filter(({ replicas }) => replicas.length === 0)
   const [first] = bare
   if (first === undefined) return []
   if (shards.every(({ replicas }) => replicas.every(({ id }) => drained.has(id)))) {
-    const subject = bare.length === staying.length ? "no shard has a replica" : "only drained servers are replicas"
+    const subject =
+      bare.length === staying.length ? "no shard has a replica" : "only drained servers are replicas"
     const summary = `${subject}, so the slots of a failed primary go unserved`
     const remedy = `to add one: ${addReplica(client, first.primary)}`
     return [{ code: "valkey.noReplicas", level: "note", members: [], summary, remedy }]
@@ -204,12 +245,19 @@ const missingReplicas = ({ answering, client, shards }: ClusterView, drained: Re
   const spares = [
     ...staying.flatMap((shard) =>
       shard.replicas
-        .filter((replica) => answers(replica) && replicaState(shard, replica) === "current" && !drained.has(replica.id))
+        .filter(
+          (replica) =>
+            answers(replica) && replicaState(shard, replica) === "current" && !drained.has(replica.id)
+        )
         .slice(1)
     ),
     // Such as a replica that has come back without its data, and was added again.
     ...answering.filter(
-      ({ answer, id, node }) => node.primaryId === undefined && node.slots.length === 0 && answer.summary.keys === 0 && !drained.has(id)
+      ({ answer, id, node }) =>
+        node.primaryId === undefined &&
+        node.slots.length === 0 &&
+        answer.summary.keys === 0 &&
+        !drained.has(id)
     )
   ]
   return bare.map(({ primary }, index) => {
@@ -219,9 +267,8 @@ const missingReplicas = ({ answering, client, shards }: ClusterView, drained: Re
       level: "problem",
       members: [primary.name],
       summary: `primary ${primary.name} has no replica, though other shards have`,
-      ...(spare === undefined
-        ? { remedy: `add one: ${addReplica(client, primary)}` }
-        : { remedy: "give it a spare server", command: clusterCommand(client, spare, `REPLICATE ${primary.id}`) })
+      remedy: spare === undefined ? `add one: ${addReplica(client, primary)}` : "give it a spare server",
+      command: spare && clusterCommand(client, spare, `REPLICATE ${primary.id}`)
     }
   })
 }

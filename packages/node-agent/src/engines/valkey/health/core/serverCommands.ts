@@ -14,7 +14,11 @@ export const clientFor = (version: string | undefined): Client =>
   version?.startsWith("Redis") === true ? "redis-cli" : "valkey-cli"
 
 /** Sends a command to one server. */
-export const serverCommand = (client: Client, { address }: Pick<Target, "address">, words: string): string => {
+export const serverCommand = (
+  client: Client,
+  { address }: Pick<Target, "address">,
+  words: string
+): string => {
   const colon = address.lastIndexOf(":")
   const host = address.slice(0, colon).replaceAll(/^\[|\]$/g, "")
   return `${client} -h ${host} -p ${address.slice(colon + 1)} ${words}`

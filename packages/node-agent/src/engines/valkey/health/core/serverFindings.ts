@@ -34,7 +34,9 @@ export const serverFindings = ({ client, servers, shards }: ClusterView): Readon
     const shard = shards.find(({ primary, replicas }) => primary === server || replicas.includes(server))
     const place = { shard, client, level: shard?.primary === server ? "outage" : "problem" } as const
     const faults = answers(server)
-      ? [memory, snapshots, appendOnlyFile, tooFewReplicas, pause, connections].map((check) => check({ ...place, server }))
+      ? [memory, snapshots, appendOnlyFile, tooFewReplicas, pause, connections].map((check) =>
+          check({ ...place, server })
+        )
       : [refusal({ ...place, server })]
     return faults.flatMap((fault) => (fault === undefined ? [] : [{ ...fault, members: [server.name] }]))
   })
@@ -51,7 +53,11 @@ const refusal = ({ client, level, server }: Subject<Server>): Fault | undefined 
   const { failure: { detail = "" } = {}, name } = server
   if (detail.startsWith("BUSY")) {
     const kill = /(SCRIPT|FUNCTION) KILL/.exec(detail)?.[0]
-    const busy = { code: "valkey.busy", level, summary: `${name} is running a script or command for so long that it refuses all others (BUSY)` }
+    const busy = {
+      code: "valkey.busy",
+      level,
+      summary: `${name} is running a script or command for so long that it refuses all others (BUSY)`
+    }
     if (kill === undefined) return busy
     const remedy = "end the script, which works unless it has written already"
     return { ...busy, remedy, command: serverCommand(client, server, kill) }
@@ -95,8 +101,12 @@ const countedBytes = (answer: ServerAnswer): number =>
 const fullnessOf = (answer: ServerAnswer): number => {
   const { fields, summary } = answer
   const policy = fields["maxmemory_policy"] ?? ""
-  const hasExpiringKeys = Object.entries(fields).some(([name, value]) => /^db\d+$/.test(name) && /,expires=[1-9]/.test(value))
-  const canEvict = policy.startsWith("volatile") ? hasExpiringKeys : policy.startsWith("allkeys") && summary.keys > 0
+  const hasExpiringKeys = Object.entries(fields).some(
+    ([name, value]) => /^db\d+$/.test(name) && /,expires=[1-9]/.test(value)
+  )
+  const canEvict = policy.startsWith("volatile")
+    ? hasExpiringKeys
+    : policy.startsWith("allkeys") && summary.keys > 0
   return summary.maxBytes === undefined || canEvict ? 0 : countedBytes(answer) / summary.maxBytes
 }
 
@@ -116,8 +126,18 @@ const memory = (subject: Subject): Fault | undefined => {
   }
   if (level === "outage")
     return isOutOfMemory(answer)
-      ? { ...cure, code: "valkey.outOfMemory", level, summary: `${name} refuses writes (OOM): it has reached maxmemory, and has nothing to evict under ${policy}` }
-      : { ...cure, code: "valkey.nearMaxMemory", level: "problem", summary: `${name} has nearly reached maxmemory, and will refuse writes there under ${policy}` }
+      ? {
+          ...cure,
+          code: "valkey.outOfMemory",
+          level,
+          summary: `${name} refuses writes (OOM): it has reached maxmemory, and has nothing to evict under ${policy}`
+        }
+      : {
+          ...cure,
+          code: "valkey.nearMaxMemory",
+          level: "problem",
+          summary: `${name} has nearly reached maxmemory, and will refuse writes there under ${policy}`
+        }
   // The finding about a full primary covers its replicas.
   const ofPrimary = shard?.primary.answer
   if (ofPrimary === undefined || fullnessOf(ofPrimary) >= nearlyFull) return undefined
@@ -133,7 +153,8 @@ const memory = (subject: Subject): Fault | undefined => {
 /** A quarter more than is in use, on each server of the shard that is short of it. */
 const raiseMaxmemory = ({ client, server, shard }: Subject): string => {
   const servers = (shard?.primary === server ? [server, ...shard.replicas] : [server]).filter(answers)
-  const megabytes = Math.ceil((1.25 * Math.max(...servers.map(({ answer }) => countedBytes(answer)))) / 2 ** 24) * 16
+  const megabytes =
+    Math.ceil((1.25 * Math.max(...servers.map(({ answer }) => countedBytes(answer)))) / 2 ** 24) * 16
   return servers
     .filter(({ answer }) => (answer.summary.maxBytes ?? Infinity) < megabytes * 2 ** 20)
     .map((short) => serverCommand(client, short, `CONFIG SET maxmemory ${megabytes}mb`))
@@ -166,9 +187,17 @@ const snapshots = ({ level, server: { answer, name } }: Subject): Fault | undefi
   if (answer.fields["rdb_last_bgsave_status"] !== "err") return undefined
   const failed = { code: "valkey.snapshotFailed", remedy: `${checkDisk}, then run BGSAVE` }
   if (isStoppedBySnapshot(answer))
-    return { ...failed, level, summary: `${name} ${refuses(level)} (MISCONF), because it could not save its snapshot` }
+    return {
+      ...failed,
+      level,
+      summary: `${name} ${refuses(level)} (MISCONF), because it could not save its snapshot`
+    }
   const isScheduled = answer.settings?.["save"] !== ""
-  return { ...failed, level: isScheduled ? "problem" : "note", summary: `${name} could not save its last snapshot` }
+  return {
+    ...failed,
+    level: isScheduled ? "problem" : "note",
+    summary: `${name} could not save its last snapshot`
+  }
 }
 
 const appendOnlyFile = ({ level, server: { answer, name } }: Subject): Fault | undefined => {

@@ -72,7 +72,10 @@ const unowned = (
 
 const bounds = (ranges: Ranges): string => ranges.map(({ first, last }) => `${first} ${last}`).join(" ")
 
-const disagreements = ({ owners }: ClusterView, maps: ReadonlyArray<SlotMap>): ReadonlyArray<ValkeyFinding> => {
+const disagreements = (
+  { owners }: ClusterView,
+  maps: ReadonlyArray<SlotMap>
+): ReadonlyArray<ValkeyFinding> => {
   const wrong = maps.flatMap((map) => {
     const differs = (slot: number) => owners[slot] !== undefined && map.owners[slot] !== owners[slot]
     const ranges = rangesBy(differs).get(true)
@@ -82,37 +85,47 @@ const disagreements = ({ owners }: ClusterView, maps: ReadonlyArray<SlotMap>): R
     const isServing = claims !== undefined && answer.fields["cluster_state"] !== "fail"
     return [{ name, isServing, slots: slotsName(isServing ? claims : ranges) }]
   })
-  const twoOwners = wrong
-    .filter(({ isServing }) => isServing)
-    .map(({ name, slots }): ValkeyFinding => ({
-      ...passing("outage"),
-      code: "valkey.twoOwners",
-      members: [name],
-      summary: `${name} accepts writes to ${slots}, which another primary has taken over; those writes will be lost`,
-      remedy: "keep clients away from it until it has heard from the other servers"
-    }))
-  const outdated = Map.groupBy(wrong.filter(({ isServing }) => !isServing), ({ slots }) => slots)
+  const outdated = Map.groupBy(
+    wrong.filter(({ isServing }) => !isServing),
+    ({ slots }) => slots
+  )
   return [
-    ...twoOwners,
-    ...[...outdated].map(([slots, servers]): ValkeyFinding => {
-      const members = servers.map(({ name }) => name)
-      return {
-        ...passing("problem"),
-        code: "valkey.slotsDisputed",
-        members,
-        summary: `${fewOf(members)} ${members.length === 1 ? "does" : "do"} not know the owner of ${slots}, and cannot send clients there`,
-        remedy: "check the cluster bus between them and the owner"
-      }
-    })
+    ...wrong.filter(({ isServing }) => isServing).map(({ name, slots }) => twoOwners(name, slots)),
+    ...[...outdated].map(([slots, servers]) =>
+      disputed(
+        servers.map(({ name }) => name),
+        slots
+      )
+    )
   ]
 }
 
+const twoOwners = (name: string, slots: string): ValkeyFinding => ({
+  ...passing("outage"),
+  code: "valkey.twoOwners",
+  members: [name],
+  summary: `${name} accepts writes to ${slots}, which another primary has taken over; those writes will be lost`,
+  remedy: "keep clients away from it until it has heard from the other servers"
+})
+
+const disputed = (members: ReadonlyArray<string>, slots: string): ValkeyFinding => ({
+  ...passing("problem"),
+  code: "valkey.slotsDisputed",
+  members,
+  summary: `${fewOf(members)} cannot send clients to the owner of ${slots}`,
+  remedy: "check the cluster bus to that owner"
+})
+
 const clusterDown = ({ answering, shards }: ClusterView): ReadonlyArray<ValkeyFinding> => {
-  const down = answering.filter(({ answer }) => answer.fields["cluster_state"] === "fail" && answer.fields["loading"] !== "1")
+  const down = answering.filter(
+    ({ answer }) => answer.fields["cluster_state"] === "fail" && answer.fields["loading"] !== "1"
+  )
   if (down.length === 0) return []
   const isEverywhere = down.length === answering.length
   const members = isEverywhere ? [] : down.map(({ name }) => name)
-  const subject = isEverywhere ? "every server refuses" : `${fewOf(members)} ${down.length === 1 ? "refuses" : "refuse"}`
+  const subject = isEverywhere
+    ? "every server refuses"
+    : `${fewOf(members)} ${down.length === 1 ? "refuses" : "refuse"}`
   const isServing = shards.some(({ primary }) => down.some(({ id }) => id === primary.id))
   return [
     {

@@ -20,7 +20,7 @@ export const rangesBy = <Key>(keyOf: (slot: number) => Key): ReadonlyMap<Key, Ra
   const found = new Map<Key, Array<Ranges[number]>>()
   for (let first = 0, last = 0; first < slotCount; first = last + 1) {
     const key = keyOf(first)
-    for (last = first; last + 1 < slotCount && keyOf(last + 1) === key; ) last += 1
+    for (last = first; last + 1 < slotCount && keyOf(last + 1) === key;) last += 1
     const ranges = found.get(key) ?? []
     ranges.push({ first, last })
     found.set(key, ranges)

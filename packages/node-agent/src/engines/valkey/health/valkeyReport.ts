@@ -1,7 +1,7 @@
+import type { ValkeyServerReport, ValkeyShardReport } from "../../../features/slots/responses.ts"
+import type { valkeyStatus } from "../../../features/slots/status.ts"
 /** A Valkey Cluster in the shapes of the API. */
-import { rowsOf, type ServerRow, type ShardRow } from "../core/clusterTable.ts"
-import type { ValkeyServerReport, ValkeyShardReport } from "../responses.ts"
-import type { valkeyStatus } from "../status.ts"
+import { rowsOf, type ServerRow, type ShardRow } from "./core/clusterTable.ts"
 
 /** One shard of `store`. */
 export const shardReport = (shard: ShardRow): ValkeyShardReport => ({

@@ -2,12 +2,16 @@
 import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
-import { Overrides } from "../../drain/Overrides.ts"
-import { clusterFindings, repeatsRefusal } from "../core/clusterFindings.ts"
-import { clusterTable, type ShardRow } from "../core/clusterTable.ts"
-import { lostPins } from "../core/slotPins.ts"
-import { Slots } from "../Slots.ts"
-import { reportSlotMetrics } from "./slotMetrics.ts"
+import { clusterReading } from "../../engines/valkey/health/core/clusterReading.ts"
+import { clusterTable, type ShardRow } from "../../engines/valkey/health/core/clusterTable.ts"
+import { rearrange } from "../../engines/valkey/health/core/rearrange.ts"
+import { reportSlotMetrics } from "../../engines/valkey/health/slotMetrics.ts"
+import { diagnose, sentenceOf } from "../../runtime/engines/core/diagnose.ts"
+import { Overrides } from "../drain/Overrides.ts"
+import { agentMarks } from "./core/agentMarks.ts"
+import { repeatsFinding } from "./core/slotDiagnosis.ts"
+import { lostPins } from "./core/slotPins.ts"
+import { Slots } from "./Slots.ts"
 
 /** The shards, which are empty when no server answers, and what is wrong with them. */
 export interface ClusterHealth {
@@ -29,18 +33,19 @@ export const clusterHealth = Effect.fnUntraced(function* (
     const sentence = `${found.failure.message}; ${servers.remedy}`
     return { table: [], problems: [sentence], notes: [], hasOutage: true }
   }
-  const { answers, shards } = found.success
+  const { shards } = found.success
   const decided = yield* (yield* Overrides).current
-  const table = clusterTable({ shards, members: yield* (yield* Membership).members }, decided, answers)
-  const findings = clusterFindings(table)
+  const marks = agentMarks({ shards, members: yield* (yield* Membership).members }, decided)
+  const table = clusterTable(found.success, marks)
+  const { findings } = diagnose(clusterReading(found.success, table), { rearrange })
   const pins = lostPins(shards, decided.pins).map(
     ({ node, shard }) =>
       `slot ${shard} is pinned to ${node}, which has left the cluster; coterie unpin slot ${shard} removes the pin`
   )
   return {
     table,
-    problems: findings.flatMap(({ level, sentence }) => (level === "note" ? [] : [sentence])),
-    notes: [...findings.flatMap(({ level, sentence }) => (level === "note" ? [sentence] : [])), ...pins],
+    problems: findings.filter(({ level }) => level !== "note").map(sentenceOf),
+    notes: [...findings.filter(({ level }) => level === "note").map(sentenceOf), ...pins],
     hasOutage: findings.some(({ level }) => level === "outage")
   }
 })
@@ -55,7 +60,7 @@ export const slotFindings = Effect.fnUntraced(function* (survey: "survey" | "rec
     { concurrency: 2 }
   )
   yield* reportSlotMetrics(table, moves !== undefined)
-  const isNews = moves !== undefined && !repeatsRefusal(table, moves)
+  const isNews = moves !== undefined && !repeatsFinding(table, moves)
   return {
     problems: [...problems, ...(isNews ? [moves] : [])].map(aboutValkey),
     notes: [...notes, ...largeKeys].map(aboutValkey)

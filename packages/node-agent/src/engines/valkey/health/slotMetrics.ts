@@ -1,9 +1,8 @@
 /** What alerts on a Valkey Cluster need. */
 import { Effect, Metric } from "effect"
 
-import { isDown } from "../core/clusterFindings.ts"
-import { rowsOf, type ShardRow } from "../core/clusterTable.ts"
-import { slotCount } from "../core/keySlot.ts"
+import { isDown, rowsOf, type ShardRow } from "./core/clusterTable.ts"
+import { slotCount } from "./core/slotRanges.ts"
 
 const clusterUp = Metric.gauge("slots_cluster_up", {
   description: "1 while this agent can read the Valkey Cluster"

@@ -1,0 +1,162 @@
+/** One real cluster of each make goes through one fault after another. Where a finding has a command, that command is the repair. */
+import { execFile } from "node:child_process"
+import { mkdirSync, rmdirSync, rmSync } from "node:fs"
+import { connect } from "node:net"
+import { delimiter, dirname, join } from "node:path"
+import { promisify } from "node:util"
+
+import type { Finding } from "@coterie/election"
+import { layerValkey, ValkeySurvey } from "@coterie/rebalancer/engine/valkey"
+import {
+  type EngineNode,
+  locateCompanion,
+  requireEngine,
+  startRedisCluster,
+  startValkeyCluster
+} from "@coterie/tools-engines"
+import { assert, describe, it } from "@effect/vitest"
+import { Context, Duration, Effect, Layer, Redacted } from "effect"
+
+import { clusterReading } from "../../../../src/engines/valkey/health/core/clusterReading.ts"
+import { rearrange } from "../../../../src/engines/valkey/health/core/rearrange.ts"
+import { surveyCluster } from "../../../../src/engines/valkey/health/surveyCluster.ts"
+import { diagnose } from "../../../../src/runtime/engines/core/diagnose.ts"
+import { okToStop } from "../../../../src/runtime/engines/core/okToStop.ts"
+
+const makes = [
+  { engine: "valkey", client: "valkey-cli", start: startValkeyCluster },
+  { engine: "redis", client: "redis-cli", start: startRedisCluster }
+].map((make) => Object.assign(make, requireEngine(make.engine, `the diagnosis of ${make.engine}`)))
+
+const rights = "-@all +info +config|get +cluster|shards +cluster|nodes +cluster|info"
+
+const nameOf = ({ ports }: EngineNode) => `127.0.0.1:${ports["client"]}`
+
+/** A client that has sent a command, and stays until the scope closes. */
+const clientThatSends = ({ ports }: EngineNode, command: string) =>
+  Effect.acquireRelease(
+    Effect.sync(() => {
+      const socket = connect(ports["client"], "127.0.0.1").on("error", () => {})
+      socket.write(`${command}\r\n`)
+      return socket
+    }),
+    (socket) => Effect.sync(() => socket.destroy())
+  )
+
+const open = Effect.fn(function* (make: (typeof makes)[number]) {
+  const cluster = yield* make.start({
+    replicasPerPrimary: 1,
+    nodeTimeout: "3 seconds",
+    extraConfiguration: () => `user coterie on >secret ${rights}\nbusy-reply-threshold 50`
+  })
+  const options = {
+    nodes: [nameOf(cluster.primaries[0])],
+    username: "coterie",
+    password: Redacted.make("secret")
+  }
+  const surveys = Context.get(yield* Layer.build(layerValkey(options)), ValkeySurvey)
+  const read = Effect.map(surveyCluster(surveys, Duration.seconds(5)), clusterReading)
+  const faults = Effect.map(read, (reading) =>
+    diagnose(reading, { rearrange }).findings.filter(({ level }) => level !== "note")
+  )
+  const until = Effect.fn(function* (what: string, holds: (found: Effect.Success<typeof faults>) => boolean) {
+    for (let tries = 0; ; tries += 1) {
+      const found = yield* faults
+      if (holds(found)) return found
+      if (tries === 60) assert.fail(`expected ${what}, found ${JSON.stringify(found, undefined, 1)}`)
+      yield* Effect.sleep("200 millis")
+    }
+  })
+  const finds = (code: string, server: EngineNode, level = "outage") => {
+    const matches = (finding: Finding) =>
+      finding.code === code && finding.level === level && finding.members.includes(nameOf(server))
+    return Effect.map(
+      until(code, (found) => found.some(matches)),
+      (found) => found.find(matches)
+    )
+  }
+  const isWell = until("no problem", (found) => found.length === 0)
+  const PATH = [dirname(locateCompanion(make.engine, make.client) ?? ""), process.env["PATH"]].join(delimiter)
+  const run = ({ command }: { command?: string }) =>
+    Effect.promise(() => promisify(execFile)("/bin/sh", ["-c", command], { env: { PATH } }))
+  const mends = (code: string, server: EngineNode, level?: string) =>
+    finds(code, server, level).pipe(Effect.flatMap(run), Effect.andThen(isWell))
+  return { cluster, read, finds, isWell, mends, run }
+})
+
+for (const make of makes)
+  describe.skipIf(!make.available)(`the diagnosis of a real cluster of ${make.engine}`, () => {
+    it.live(
+      "names each fault and its server with the documented rights, and no fault after the repair",
+      () =>
+        Effect.gen(function* () {
+          const { cluster, finds, isWell, mends, read, run } = yield* open(make)
+          const {
+            command,
+            primaries: [a, b, c],
+            replicas: [ofA, ofB, ofC]
+          } = cluster
+          const set = (server: EngineNode, ...words: Array<string>) =>
+            command(server, "CONFIG", "SET", ...words)
+          const idOf = (server: EngineNode) => Effect.map(command(server, "CLUSTER", "MYID"), String)
+          yield* command(b, "SETRANGE", "c", "4000000", "x")
+          yield* isWell
+
+          yield* set(b, "maxmemory", "3mb")
+          yield* mends("valkey.outOfMemory", b)
+
+          yield* set(b, "min-replicas-to-write", "2")
+          yield* mends("valkey.tooFewReplicas", b)
+          const reading = yield* read
+          assert.isFalse(okToStop(reading, [nameOf(ofB)]).isOk, "its primary would refuse writes")
+          assert.isTrue(okToStop(reading, [nameOf(ofC)]).isOk)
+          yield* set(b, "min-replicas-to-write", "0")
+
+          const snapshot = join(cluster.directory, "data", b.id, "dump.rdb")
+          rmSync(snapshot, { force: true })
+          mkdirSync(snapshot)
+          yield* set(b, "save", "3600 1")
+          yield* command(b, "BGSAVE")
+          yield* finds("valkey.snapshotFailed", b)
+          rmdirSync(snapshot)
+          yield* command(b, "SAVE")
+
+          yield* command(b, "CLIENT", "PAUSE", "600000", "WRITE")
+          yield* Effect.scoped(Effect.andThen(clientThatSends(b, "SET c 1"), mends("valkey.paused", b)))
+
+          yield* Effect.scoped(
+            Effect.andThen(clientThatSends(b, 'EVAL "while true do end" 0'), mends("valkey.busy", b))
+          )
+
+          yield* command(b, "CLUSTER", "SETSLOT", "6000", "MIGRATING", yield* idOf(c))
+          yield* mends("valkey.openSlots", b, "problem")
+
+          yield* command(b, "CLUSTER", "DELSLOTS", "6000")
+          yield* mends("valkey.unownedSlots", b)
+
+          yield* set(ofA, "masteruser", "coterie", "masterauth", "wrong")
+          yield* command(a, "CLIENT", "KILL", "TYPE", "replica")
+          assert.include((yield* finds("valkey.replicaNotInSync", ofA, "problem")).remedy, "refusing logins")
+          yield* set(ofA, "masteruser", "", "masterauth", "")
+
+          yield* set(ofC, "cluster-replica-no-failover", "yes")
+          yield* finds("valkey.failoverDisabled", ofC, "problem")
+          yield* c.kill
+          assert.strictEqual((yield* finds("member.silent", c, "problem")).cause, "refused")
+          yield* run(yield* finds("valkey.noFailover", c))
+          yield* finds("member.silent", c, "problem")
+
+          yield* command(ofB, "ACL", "SETUSER", "coterie", "-info")
+          assert.strictEqual((yield* finds("member.silent", ofB, "problem")).cause, "login")
+
+          // The survey's own connection must go, so that it is refused like a new client.
+          yield* Effect.scoped(
+            Effect.andThen(
+              clientThatSends(b, "CONFIG SET maxclients 1\r\nCLIENT KILL USER coterie"),
+              finds("valkey.maxClients", b)
+            )
+          )
+        }).pipe(Effect.scoped),
+      180_000
+    )
+  })

@@ -1,0 +1,21 @@
+/** Finds out why a server closes new connections at once. */
+import { connect } from "node:net"
+
+import { Effect } from "effect"
+
+import { parseAddress } from "./core/replies.ts"
+
+/**
+ * The error that a server sends before it hangs up, such as at `maxclients`; undefined if it sends none within 200 ms. A client that writes
+ * first mostly misses it, because the reset of the connection overtakes it.
+ */
+export const readGreeting = (address: string): Effect.Effect<string | undefined> =>
+  Effect.acquireUseRelease(
+    Effect.sync(() => connect(parseAddress(address))),
+    (socket) =>
+      Effect.callback<string | undefined>((resume) => {
+        socket.once("data", (data) => resume(Effect.succeed(/^-(.{1,200})/.exec(String(data))?.[1])))
+        socket.on("error", () => resume(Effect.undefined))
+      }).pipe(Effect.timeoutOrElse({ duration: "200 millis", orElse: () => Effect.undefined })),
+    (socket) => Effect.sync(() => socket.destroy())
+  )
