@@ -178,6 +178,7 @@ describe.skipIf(!requireKubernetes("leases in Kubernetes").available)("leases in
           )
         )
         assert.match(message, /403.*being terminated$/)
+        assert.notInclude(message, "Role")
       })
     )
 
