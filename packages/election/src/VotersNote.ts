@@ -1,9 +1,9 @@
-import { Heartbeats, type NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 /**
  * `LeaderNote` kept by the voters of a `LeasedQuorumElection`, each on its disk: safe as long as a majority of the disks is.
  *
  * The rules are in `core/noteVoter.ts` and `core/noteLeader.ts`. Voters of earlier releases keep nothing; until a majority does, the note does not open.
  */
+import { Heartbeats, type NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Deferred, Duration, Effect, Layer, Schema } from "effect"
 

@@ -1,9 +1,3 @@
-import { createHmac, hkdfSync, randomBytes, timingSafeEqual } from "node:crypto"
-import { lookup, V4MAPPED } from "node:dns"
-import { isIP } from "node:net"
-
-import { monotonicMillis } from "@coterie/membership"
-import { parseHostPort } from "@coterie/membership/hostPort"
 /**
  * `RttProbe` by an echo over UDP between agents: one packet each way, answered by the agent's process.
  *
@@ -11,6 +5,12 @@ import { parseHostPort } from "@coterie/membership/hostPort"
  * HMAC-SHA256 cut to 16 bytes, a nonce, and a time of day that both ends must agree on within 5 s. Whatever is not right is dropped without an
  * answer, and counted; an answer is never longer than what it answers.
  */
+import { createHmac, hkdfSync, randomBytes, timingSafeEqual } from "node:crypto"
+import { lookup, V4MAPPED } from "node:dns"
+import { isIP } from "node:net"
+
+import { monotonicMillis } from "@coterie/membership"
+import { parseHostPort } from "@coterie/membership/hostPort"
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { checkOptions, OptionInvalid } from "@coterie/membership/options"
 import { Clock, Deferred, Duration, Effect, Layer, Redacted, Result, Schedule } from "effect"

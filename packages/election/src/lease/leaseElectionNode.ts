@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/membership"
 /** One node of a lease election: drives the core, and makes the calls to the store that the core requests. */
+import type { NodeId } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Duration, Effect, Random } from "effect"
 

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/membership"
 /** What a leased quorum election reports to metrics and logs. */
+import type { NodeId } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect, Metric } from "effect"
 

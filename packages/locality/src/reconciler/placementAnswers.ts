@@ -1,3 +1,8 @@
+/**
+ * Carries out the core's requests: reads the engine, probes replicas, and transfers leadership.
+ *
+ * Answers are copied field by field, so that an answer of the wrong shape fails here, as an error of the engine.
+ */
 import {
   abilitiesFor,
   ConsensusGroups,
@@ -6,11 +11,6 @@ import {
   type TransferOutcome
 } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
-/**
- * Carries out the core's requests: reads the engine, probes replicas, and transfers leadership.
- *
- * Answers are copied field by field, so that an answer of the wrong shape fails here, as an error of the engine.
- */
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Duration, Effect, Semaphore } from "effect"
 

@@ -1,8 +1,8 @@
+/** The piggybacks of one node, called in the order of registration. One that dies is counted and skipped. */
 import { Effect, type Schema, type Scope } from "effect"
 
 import type { HeartbeatPiggyback } from "../Heartbeats.ts"
 import type { NodeId } from "../Membership.ts"
-/** The piggybacks of one node, called in the order of registration. One that dies is counted and skipped. */
 import { logSeldom } from "../platform/logSeldom.ts"
 import { isPayloadName } from "./HeartbeatMessage.ts"
 import { countRiderFailure, countUnclaimed } from "./heartbeatMetrics.ts"

@@ -1,3 +1,4 @@
+/** One SWIM node: the core, its frames, its streams and its timer, and where its news goes. */
 import { Clock, type Context, Duration, Effect, Random } from "effect"
 
 import { withStreams } from "../calls/peerStreams.ts"
@@ -10,7 +11,6 @@ import type { SwimState } from "../core/swim/swimState.ts"
 import { isCallMessage, packetSizes } from "../core/swimWire/packetCodec.ts"
 import type { PeerCalls } from "../PeerCalls.ts"
 import { makeAlarm } from "../platform/alarm.ts"
-/** One SWIM node: the core, its frames, its streams and its timer, and where its news goes. */
 import { logSeldom } from "../platform/logSeldom.ts"
 import { monotonicMillisOf } from "../platform/monotonicMillis.ts"
 import type { PeerRefused } from "../Swim.ts"
