@@ -1,8 +1,8 @@
 import { once } from "node:events"
 import { createServer, type ServerHttp2Stream } from "node:http2"
-import { type AddressInfo, createServer as createTcpServer } from "node:net"
+import net, { type AddressInfo } from "node:net"
 
-import { assert, it } from "@effect/vitest"
+import { assert, it, vi } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 
 import { makeGrpcChannel } from "../../src/engine/grpcChannel.ts"
@@ -57,25 +57,22 @@ it.live("after a server hung up or stayed silent, the next call connects anew", 
   })
 )
 
-it.live("a call that is given up closes a connection whose TLS handshake is unanswered", () =>
+it.live("a call that is given up takes a connection with it that is not established yet", () =>
   Effect.gen(function* () {
-    const server = createTcpServer()
-    yield* Effect.promise(() => once(server.listen(0, "127.0.0.1"), "listening"))
-    yield* Effect.addFinalizer(() => Effect.sync(() => server.close()))
-    const channel = yield* makeGrpcChannel(
-      `https://127.0.0.1:${(server.address() as AddressInfo).port}`,
-      undefined
-    )
+    const opened = Promise.withResolvers<net.Socket>()
+    const { connect } = net.Socket.prototype
+    const spy = vi.spyOn(net.Socket.prototype, "connect").mockImplementation(function (this: net.Socket) {
+      opened.resolve(this)
+      // A name that never resolves stands in for a host that drops packets.
+      return connect.call(this, { host: "silent.invalid", port: 1, lookup: () => {} })
+    })
+    yield* Effect.addFinalizer(() => Effect.sync(() => spy.mockRestore()))
+    const channel = yield* makeGrpcChannel("http://127.0.0.1:1", undefined)
     const calling = yield* Effect.forkChild(
       channel({ path: "/", headers: {}, body: new Uint8Array(5), answerBytesMax: 1 })
     )
-    const [socket] = yield* Effect.promise(() => once(server, "connection"))
-    yield* Effect.promise(() => once(socket, "data"))
-    const closed = once(socket, "close").catch(() => {})
+    const socket = yield* Effect.promise(() => opened.promise)
     yield* Fiber.interrupt(calling)
-    yield* Effect.timeout(
-      Effect.promise(() => closed),
-      "8 seconds"
-    )
+    assert.isTrue(socket.destroyed)
   })
 )
