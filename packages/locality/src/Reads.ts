@@ -60,8 +60,9 @@ export const makeReads = Effect.fnUntraced(function* (input: ReadsOptionsInput) 
   const options = yield* checkReadsOptions(input)
   const { confirmed, readable, targets } = yield* openEngine(options)
   const { interval, store, timeout } = options
+  const hasVoter = targets.leader.url !== targets.replica.url
   const replica = yield* Effect.provide(
-    trackReplica({ group: store, confirmed, readable, interval, idleAfter }),
+    trackReplica({ group: store, confirmed, readable, interval, idleAfter, hasVoter }),
     yield* Layer.build(layerSuspendClock)
   )
   const timedOut = () => {

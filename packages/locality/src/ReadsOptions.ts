@@ -30,7 +30,7 @@ const Secret = Schema.Union([Schema.String, Schema.Redacted(Schema.String)])
 export const ReadsOptions = Schema.Struct({
   /** The engine and its node nearby, such as `rqlite:http://127.0.0.1:4001`. It must be the node itself, not a load balancer. */
   store: Store,
-  /** The URL of another node, for rounds and strong reads. An etcd learner needs it, because it answers neither. Default: the node of `store`. */
+  /** The URL of another node, for rounds and strong reads. Reads then go on while the node of `store` is down. An etcd learner needs it. Default: the node of `store`. */
   voter: Schema.optionalKey(
     Schema.String.check(
       Schema.makeFilter((url) => (isOrigin(url) ? undefined : "expected a URL such as http://10.0.0.1:2379"))

@@ -10,7 +10,7 @@ import type { ReadsOptionsInput } from "./ReadsOptions.ts"
 
 /** Where and how to read. */
 export interface AbortableTarget extends ReadTarget {
-  /** Aborted when the read times out. */
+  /** Aborted when the read times out, or when its other run has ended first. */
   readonly signal: AbortSignal
 }
 

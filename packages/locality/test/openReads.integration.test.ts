@@ -100,7 +100,8 @@ describe.each(engines)("openReads on $gate.name", ({ client, engine, gate }) => 
           assert.strictEqual(await cache.get("k"), "5")
           if (engine === "etcd") {
             await post(`${first.url}/v3/kv/put`, { key: btoa("colour"), value: btoa("red") })
-            if (gate === etcdVersions.at(-1)) assert.include(await runPage(1, near.url), "red")
+            if (gate === etcdVersions.at(-1))
+              for (const program of [1, 2]) assert.include(await runPage(program, near.url), "red")
           } else assert.match(await runPage(0, near.url), /values: \[ \[ 1 \] \] \} (replica|leader) \d/)
         })
 
@@ -123,7 +124,7 @@ describe.each(engines)("openReads on $gate.name", ({ client, engine, gate }) => 
 })
 
 describe.each(engines.slice(0, 2))("with a voter, openReads on $engine", ({ client, engine, gate }) => {
-  it.live.skipIf(!gate.available)("goes on reading when the node nearby dies", () =>
+  it.live.skipIf(!gate.available)("goes on reading when the node nearby is silent or dead", () =>
     Effect.gen(function* () {
       const [voter, , near] = yield* startThree(engine, gate.program)
       const reads = yield* scopedReads({
@@ -132,6 +133,16 @@ describe.each(engines.slice(0, 2))("with a voter, openReads on $engine", ({ clie
         timeout: "60 seconds"
       })
       yield* Effect.promise(() => client.write(voter.url, "1").then(() => untilLocal(reads)))
+      yield* near.pause
+      yield* Effect.promise(async () => {
+        // The node may have led.
+        await until(() => reads.run("strong", client.read).then(Boolean, () => false))
+        assert.include(await reads.run("bounded_staleness:600", client.read), {
+          value: "1",
+          servedBy: "leader"
+        })
+      }).pipe(Effect.ensuring(near.resume))
+      yield* Effect.promise(() => untilLocal(reads))
       // It hands leadership over first, if it leads.
       yield* near.stop
       const answer = yield* Effect.promise(() => reads.run("bounded_staleness:60", client.read))
@@ -157,6 +168,38 @@ describe.skipIf(!requireEngine("rqlite", "openReads").available)("openReads on r
         assert.deepStrictEqual([servedBy, value], ["leader", "strong"])
         await untilLocal(reads)
       })
+    })
+  )
+
+  it.live("reads locally during a long write, but not from a node that restarted and replays it", () =>
+    Effect.gen(function* () {
+      const [node] = (yield* startRqliteCluster({ voters: 1 })).nodes
+      if (node === undefined) return assert.fail()
+      const { url } = node
+      const reads = yield* scopedReads({ store: `rqlite:${url}`, timeout: "60 seconds" })
+      const read = () => reads.run("bounded_staleness:600", rqliteClient.read)
+      const isBlocked = () =>
+        fetch(`${url}/status`, { signal: AbortSignal.timeout(500) }).then(
+          () => false,
+          ({ name }) => name === "TimeoutError"
+        )
+      yield* Effect.promise(async () => {
+        await rqliteClient.write(url, "1")
+        await untilLocal(reads)
+        const endless =
+          "INSERT INTO t WITH RECURSIVE c(x) AS (SELECT 1 UNION ALL SELECT x FROM c) SELECT 2, max(x) FROM c"
+        post(`${url}/db/execute`, [endless]).catch(() => undefined)
+        await until(isBlocked)
+        for (let count = 0; count < 20; count++)
+          assert.include(await read(), { value: "1", servedBy: "replica" })
+      })
+      yield* node.kill
+      yield* Effect.forkScoped(node.restart)
+      yield* Effect.promise(async () => {
+        await until(isBlocked)
+        assert.strictEqual((await reads.run("bounded_staleness:600", ({ level }) => level)).value, "strong")
+      })
+      yield* node.kill
     })
   )
 

@@ -1,7 +1,7 @@
 /**
  * `ConsensusGroups` over rqlite, version 8.41 or newer, one Raft group to a local node.
  *
- * Asks `GET /status`, `/nodes`, `/readyz` and `POST /leader`. Users need the permissions `status`, `ready`, `leader-ops`. Only `confirmed` sends a
+ * Asks `GET /status`, `/nodes`, `/readyz`, two routes under `/debug`, and `POST /leader`. Users need the permissions `status`, `ready`, `leader-ops`. Only `confirmed` sends a
  * query, `SELECT 1`, and needs the permission `query`.
  */
 import { checkOptions } from "@coterie/membership/options"

@@ -1,6 +1,6 @@
 /** One read through the gate: at the local replica if that is fresh enough, and otherwise at the leader. */
 import type { ReadDemand } from "@coterie/election"
-import { Effect, Exit } from "effect"
+import { Effect, Exit, Latch } from "effect"
 
 import type { Stamp } from "./core/closedTime.ts"
 import { readRoute } from "./readRoute.ts"
@@ -18,35 +18,63 @@ export interface GatedAnswer<A> extends Stamp {
 /** How long a read waits for the replica to apply `after`. Then it becomes strong. */
 const afterWaitMillis = 1000
 
-/** Runs `read` where the demand allows. It runs a second time, as a strong read, if the replica restarted or died meanwhile. */
-export const gatedRead = Effect.fnUntraced(function* <A, E, R>(
+type Read<A, E, R> = (servedBy: ServedBy) => Effect.Effect<A, E, R>
+
+/** The stamp of a read that promises nothing. */
+const unbounded: Stamp = { closedMillis: -Infinity, dataVersion: -1 }
+
+/** Runs `read` where the demand allows. It runs a second time, as a strong read, if the replica restarted, died or went silent meanwhile. */
+export const gatedRead = <A, E, R>(
   replica: TrackedReplica,
   demand: ReadDemand,
   read: (servedBy: ServedBy) => Effect.Effect<A, E, R>
-): Effect.fn.Return<GatedAnswer<A>, E, R> {
+): Effect.Effect<GatedAnswer<A>, E, R> =>
+  Effect.suspend(() => {
+    const { silence } = replica
+    const local = atReplica(replica, demand, read)
+    const strong = atLeader(replica, read)
+    if (silence === undefined) return Effect.flatMap(local, (answer) => answer ?? strong)
+    // The replica may only be slow, and the voter cut off. So the local read goes on beside the strong one, and the first to end counts.
+    const refused = Latch.makeUnsafe(false)
+    const onceHeard = Effect.gen(function* () {
+      const answer = !silence.isSilent() || (yield* replica.refresh) ? yield* local : undefined
+      return yield* answer ?? Effect.andThen(refused.open, Effect.never)
+    })
+    return Effect.raceFirst(
+      onceHeard,
+      Effect.andThen(Effect.raceFirst(refused.await, silence.untilSilent), strong)
+    )
+  })
+
+/** The outcome of the local read, or undefined if the read must be strong. */
+const atReplica = Effect.fnUntraced(function* <A, E, R>(
+  replica: TrackedReplica,
+  demand: ReadDemand,
+  read: Read<A, E, R>
+): Effect.fn.Return<Effect.Effect<GatedAnswer<A>, E> | undefined, never, R> {
   if (demand.stalenessMillis === Infinity && demand.after === undefined) {
-    // It promises nothing, so it needs no rounds and no check.
-    return yield* stamped(read("replica"), "replica", { closedMillis: -Infinity, dataVersion: -1 })
+    // It promises nothing, so it needs no rounds. Only a voter could answer in place of a replica that is down.
+    const exit = yield* Effect.exit(read("replica"))
+    const isDown = Exit.isFailure(exit) && replica.silence !== undefined && !(yield* replica.refresh)
+    return isDown ? undefined : stamped(exit, "replica", unbounded)
   }
   let before = replica.state()
-  let route = readRoute(before, demand)
-  if (route === "wait") {
+  if (readRoute(before, demand) === "wait") {
     yield* Effect.timeoutOption(untilApplied(replica, demand), afterWaitMillis)
     before = replica.state()
-    route = readRoute(before, demand)
   }
-  if (route === "replica") {
-    // A failure is always checked: the replica may be down, or have restarted and not have the table yet.
-    const exit = yield* Effect.exit(read("replica"))
-    const isChecked = (Exit.isSuccess(exit) && !replica.mayRewind()) || (yield* replica.refresh)
-    if (isChecked && replica.state().life === before.life) {
-      return yield* stamped(exit, "replica", before)
-    }
-  }
-  const { dataVersion } = replica.state()
-  const stamp = { closedMillis: replica.nowMillis(), dataVersion }
-  return yield* stamped(read("leader"), "leader", stamp)
+  if (readRoute(before, demand) !== "replica") return undefined
+  // A failure is always checked: the replica may be down, or have restarted and not have the table yet.
+  const exit = yield* Effect.exit(read("replica"))
+  const isChecked = (Exit.isSuccess(exit) && !replica.mayRewind()) || (yield* replica.refresh)
+  return isChecked && replica.state().life === before.life ? stamped(exit, "replica", before) : undefined
 })
+
+const atLeader = <A, E, R>(replica: TrackedReplica, read: Read<A, E, R>) =>
+  Effect.suspend(() => {
+    const stamp = { closedMillis: replica.nowMillis(), dataVersion: replica.state().dataVersion }
+    return stamped(read("leader"), "leader", stamp)
+  })
 
 const stamped = <A, E, R>(
   read: Effect.Effect<A, E, R>,

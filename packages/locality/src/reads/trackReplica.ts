@@ -19,6 +19,8 @@ export interface TrackOptions {
   readonly interval: Duration.Duration
   /** Rounds stop when nobody has asked for this long. Default: they never stop. */
   readonly idleAfter?: Duration.Duration
+  /** Strong reads go to another node, so they work while the replica is down. Default false. */
+  readonly hasVoter?: boolean
 }
 
 /** What is known about the local replica. */
@@ -35,6 +37,13 @@ export interface TrackedReplica {
   readonly mayRewind: () => boolean
   /** Why the latest round failed; undefined if it succeeded. */
   readonly problem: () => ConsensusError | undefined
+  /** Present with `hasVoter`. */
+  readonly silence?: {
+    /** Whether the replica has left a request unanswered for 500 ms, and has answered none since. */
+    readonly isSilent: () => boolean
+    /** Keeps asking the replica, and returns once it is silent. */
+    readonly untilSilent: Effect.Effect<void>
+  }
 }
 
 /** Rounds that wait for a majority at the same time. */
@@ -42,6 +51,12 @@ const roundsMax = 4
 
 /** Pause between two observations of a replica that has yet to apply a position. */
 export const pollInterval = Duration.millis(40)
+
+/** A replica is silent once it has left a request unanswered for this long. A slow read alone does not make it so. */
+const silentAfterMillis = 500
+
+/** Pause between two observations of a replica while a read waits for it. */
+const silencePoll = Duration.millis(100)
 
 /** A failure is logged when this many rounds in a row have failed, so an election is not. */
 const failuresToWarn = 6
@@ -56,17 +71,24 @@ export const trackReplica = Effect.fnUntraced(function* (
   let tracker = untracked
   let mayRewind = true
   let observationError: ConsensusError | undefined
+  let unansweredSinceMillis = Infinity
 
+  const readable = Effect.suspend(() => {
+    unansweredSinceMillis = Math.min(unansweredSinceMillis, nowMillis())
+    return options.readable
+  })
   const { ask: refresh } = yield* makeSharedCall(
-    Effect.match(options.readable, {
+    Effect.match(readable, {
       onSuccess: (state) => {
         tracker = observe(tracker, state)
         mayRewind = !state.survivesRestarts
         observationError = undefined
+        unansweredSinceMillis = Infinity
         return true
       },
       onFailure: (error) => {
         observationError = error
+        if (!["TimedOut", "Unavailable"].includes(error.reason._tag)) unansweredSinceMillis = Infinity
         return false
       }
     }),
@@ -86,6 +108,11 @@ export const trackReplica = Effect.fnUntraced(function* (
     if (observationError !== undefined) return yield* observationError
   }).pipe(roundsLoop.iteration, Effect.matchEffect({ onSuccess: failures.clear, onFailure: failures.add }))
 
+  const isSilent = () => nowMillis() - unansweredSinceMillis >= silentAfterMillis
+  const untilSilent = Effect.gen(function* () {
+    while (!isSilent()) yield* Effect.delay(Effect.timeoutOption(refresh, silencePoll), silencePoll)
+  })
+
   const ageMillis = () => ageMillisAt(tracker.closedMillis, nowMillis())
   const noteDemand = yield* runRounds(options, round, { nowMillis, ageMillis })
   return {
@@ -97,7 +124,8 @@ export const trackReplica = Effect.fnUntraced(function* (
     ageMillis,
     refresh,
     mayRewind: () => mayRewind,
-    problem: failures.latest
+    problem: failures.latest,
+    ...(options.hasVoter === true ? { silence: { isSilent, untilSilent } } : {})
   }
 })
 

@@ -12,14 +12,14 @@ const within = <A, E>(millis: number, effect: Effect.Effect<A, E>) =>
     Effect.andThen(TestClock.adjust(millis), Fiber.join(fiber))
   )
 
-const warm = Effect.tap(scriptedReplica, TestClock.adjust(1000))
+const warm = Effect.tap(scriptedReplica(), TestClock.adjust(1000))
 
 describe("a bounded read", () => {
   it.effect(
     "is strong until a round has ended, then local, and strong again once a cut outlasts the bound",
     () =>
       Effect.gen(function* () {
-        const { read, world } = yield* scriptedReplica
+        const { read, world } = yield* scriptedReplica()
         assert.strictEqual((yield* within(1000, read(twoSeconds))).servedBy, "leader")
         world.isCut = true
         assert.strictEqual((yield* within(2000, read(twoSeconds))).servedBy, "replica")
@@ -87,6 +87,70 @@ describe("a bounded read", () => {
       assert.include(yield* within(400, read({ ...demand, after: 2 })), { servedBy: "replica", value: 2 })
       assert.include(yield* within(1100, read({ ...demand, after: 3 })), { servedBy: "leader", value: 3 })
     })
+  )
+})
+
+describe("with a voter", () => {
+  const withVoter = Effect.gen(function* () {
+    const { read, world } = yield* Effect.tap(scriptedReplica({ hasVoter: true }), TestClock.adjust(1000))
+    const runs: Array<string> = []
+    /** Answers where it ran. */
+    const ask = (demand: Parameters<typeof read>[0], { localMillis = 0, strongMillis = 0 } = {}) =>
+      read<string>(demand, (servedBy) => {
+        runs.push(servedBy)
+        return servedBy === "leader"
+          ? Effect.as(Effect.sleep(strongMillis), servedBy)
+          : world.awake.whenOpen(Effect.as(Effect.sleep(localMillis), servedBy))
+      }).pipe(Effect.map(({ value }) => value))
+    return { ask, read, runs, world }
+  })
+  const minute = { stalenessMillis: 60_000 }
+
+  it.effect.each([minute, { ...minute, after: 1 }, { ...minute, after: 9 }, { stalenessMillis: Infinity }])(
+    "a silent replica delays one read of %j briefly and the next not at all",
+    (demand) =>
+      Effect.gen(function* () {
+        const { ask, runs, world } = yield* withVoter
+        yield* world.awake.close
+        assert.strictEqual(yield* within(800, ask(demand)), "leader")
+        runs.length = 0
+        assert.strictEqual(yield* within(1, ask(demand)), "leader")
+        assert.deepStrictEqual(runs, ["leader"])
+        yield* within(20, world.awake.open)
+        assert.strictEqual(yield* within(20, ask(minute)), "replica")
+      })
+  )
+
+  it.effect("a slow read at a replica that answers runs once, and so does a strong read", () =>
+    Effect.gen(function* () {
+      const { ask, runs } = yield* withVoter
+      yield* within(5100, ask(minute, { localMillis: 5000 }))
+      yield* within(5100, ask({ stalenessMillis: 0 }, { strongMillis: 5000 }))
+      assert.deepStrictEqual(runs, ["replica", "leader"])
+    })
+  )
+
+  it.effect("a replica that wakes still serves the reads that wait for a silent voter", () =>
+    Effect.gen(function* () {
+      const { ask, world } = yield* withVoter
+      yield* world.awake.close
+      const slow = ask(minute, { strongMillis: 9000 })
+      const all = [slow, Effect.delay(slow, 1000), Effect.delay(world.awake.open, 2000)]
+      const [early, late] = yield* within(2100, Effect.all(all, { concurrency: 3 }))
+      assert.deepStrictEqual([early, late], ["replica", "replica"])
+    })
+  )
+
+  it.effect(
+    "an eventual read fails with its own error, and goes to the voter only if the replica is down",
+    () =>
+      Effect.gen(function* () {
+        const { read, world } = yield* withVoter
+        const failing = Effect.flip(read({ stalenessMillis: Infinity }, Effect.fail))
+        assert.strictEqual(yield* within(20, failing), "replica")
+        world.isDown = true
+        assert.strictEqual(yield* within(20, failing), "leader")
+      })
   )
 })
 

@@ -1,12 +1,12 @@
 /** A replica whose log, link and process a test controls, on `TestClock`. */
 import { ConsensusError, type ReadableState, Unavailable } from "@coterie/election"
-import { Duration, Effect } from "effect"
+import { Duration, Effect, Latch } from "effect"
 
 import { gatedRead, trackReplica } from "../../src/index.ts"
 import { makeReadCache } from "../../src/reads/readCache.ts"
 
 /** Tracks a replica that is 200 ms from its majority. A read answers the position that it saw. */
-export const scriptedReplica = Effect.gen(function* () {
+export const scriptedReplica = Effect.fnUntraced(function* ({ hasVoter = false } = {}) {
   const world = {
     committed: 1,
     /** Undefined: it follows the log at once. */
@@ -14,6 +14,8 @@ export const scriptedReplica = Effect.gen(function* () {
     run: "a",
     isCut: false,
     isDown: false,
+    /** Open while the replica answers observations. */
+    awake: Latch.makeUnsafe(true),
     rounds: 0,
     observations: 0,
     loads: [] as Array<string>
@@ -26,6 +28,7 @@ export const scriptedReplica = Effect.gen(function* () {
   })
   const replica = yield* trackReplica({
     group: "g",
+    hasVoter,
     interval: Duration.millis(500),
     idleAfter: Duration.minutes(1),
     confirmed: Effect.suspend(() => {
@@ -40,7 +43,7 @@ export const scriptedReplica = Effect.gen(function* () {
         lastChange: String(applied()),
         survivesRestarts: false
       }
-      return world.isDown ? Effect.fail(down) : Effect.delay(Effect.succeed(state), 5)
+      return world.isDown ? Effect.fail(down) : world.awake.whenOpen(Effect.delay(Effect.succeed(state), 5))
     })
   })
   const see = (servedBy: string) => Effect.sync(() => (servedBy === "replica" ? applied() : world.committed))

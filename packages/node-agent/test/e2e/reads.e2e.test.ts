@@ -116,6 +116,33 @@ describe.skipIf(!haveRqlite)("agents that track rqlite", () => {
       })
     })
   )
+
+  it.live("pass the probe during a long write, until the bound has passed", () =>
+    Effect.gen(function* () {
+      const node = (yield* startRqliteCluster({ voters: 1 })).nodes[0] ?? assert.fail()
+      const more = `election: { strategy: none }\nbackend: { kind: rqlite, url: "${node.url}" }\n${tracking}`
+      yield* Effect.promise(async () => {
+        const agent = await startAgent(agentConfig("n1", more))
+        const passes = () =>
+          eventually(
+            () => agent.status("/replica?max_staleness=10m"),
+            (status) => status === 200
+          )
+        await passes()
+        const endless =
+          "CREATE TABLE t AS WITH RECURSIVE c(x) AS (SELECT 1 UNION ALL SELECT x FROM c) SELECT max(x) FROM c"
+        fetch(`${node.url}/db/execute`, { method: "POST", body: JSON.stringify([endless]) }).catch(
+          () => undefined
+        )
+        await eventually(
+          () => probe(agent),
+          ({ detail = "" }) => /may be \d+ ms behind/.test(detail)
+        )
+        await passes()
+      })
+      yield* node.kill
+    })
+  )
 })
 
 describe.skipIf(!requireEngine("nats", suite).available)("an agent that tracks NATS", () => {

@@ -32,6 +32,8 @@ export interface ReadsEngine {
   readonly write: (url: string) => Promise<number>
   /** Writes 300 kB elsewhere. */
   readonly writeLarge: (url: string) => Promise<unknown>
+  /** Starts one write that keeps each node busy for 6 s. etcd has none. */
+  readonly writeLong?: (url: string) => Promise<unknown>
   readonly read: (url: string, words: ReadWords) => Promise<number>
   /** The engine's own bounded reads, by name. */
   readonly ownBounds: Readonly<Record<string, ReadWords>>
@@ -99,6 +101,10 @@ const rqlite: ReadsEngine = {
   },
   writeLarge: (url) =>
     execute(url, "CREATE TABLE IF NOT EXISTS large (v)", ["INSERT INTO large VALUES (?)", large()]),
+  writeLong: (url) =>
+    post(`${url}/db/execute?db_timeout=6s`, [
+      "INSERT INTO t WITH RECURSIVE c(x) AS (SELECT 1 UNION ALL SELECT x FROM c) SELECT 2, max(x) FROM c"
+    ]).catch(() => undefined),
   read: async (url, { level }) => {
     const text = await post(`${url}/db/query?level=${level}`, ["SELECT v FROM t"])
     // An empty database is an answer too, and the oldest of all.

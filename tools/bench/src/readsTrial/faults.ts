@@ -15,6 +15,7 @@ export interface Stage {
   /** Returns once this node leads. */
   readonly lead: (node: number) => Effect.Effect<void>
   readonly writeLarge: Effect.Effect<unknown>
+  readonly writeLong: Effect.Effect<unknown> | undefined
   /** Runs the effect while the writer rests. */
   readonly withoutWrites: (effect: Effect.Effect<unknown>) => Effect.Effect<unknown>
 }
@@ -27,10 +28,13 @@ export const useReno = ({ nodes }: Wan): void => {
     execFileSync(command, [...words, "sh", "-c", "echo reno > /proc/sys/net/ipv4/tcp_congestion_control"])
 }
 
+/** The faults during which a bounded read must stay available. */
+export const [stopped, busy] = ["stopped", "busy with a long write"]
+
 const seconds = (count: number) => Effect.sleep(count * 1000)
 
 /** The faults by name, in the order in which they happen. */
-export const faultsOn = ({ farNode, lead, wan, withoutWrites, writeLarge }: Stage) => {
+export const faultsOn = ({ farNode, lead, wan, withoutWrites, writeLarge, writeLong }: Stage) => {
   const cut = (partitioned: boolean) => Effect.orDie(wan.setNode(far, { partitioned }))
   const lose = (loss: number) => Effect.orDie(wan.setNode(far, { loss }))
   const restart = Effect.andThen(farNode.kill, Effect.orDie(farNode.restart))
@@ -39,7 +43,7 @@ export const faultsOn = ({ farNode, lead, wan, withoutWrites, writeLarge }: Stag
     "cut off": Effect.all([withoutWrites(Effect.andThen(seconds(4), cut(true))), seconds(6), cut(false)]),
     // At this distance and loss, TCP carries about 30 kB/s. Heartbeats still pass, on a connection of their own.
     slowed: Effect.all([lose(0.05), seconds(2), writeLarge, seconds(8), lose(0)]),
-    stopped: Effect.all([farNode.pause, seconds(5), farNode.resume]),
+    [stopped]: Effect.all([farNode.pause, seconds(5), farNode.resume]),
     // It wakes behind the cut and still believes that it leads.
     "deposed as leader": Effect.all([
       lead(far),
@@ -56,6 +60,11 @@ export const faultsOn = ({ farNode, lead, wan, withoutWrites, writeLarge }: Stag
       yield* cut(true)
       const restarting = yield* Effect.forkChild(restart)
       yield* Effect.all([seconds(5), cut(false), Fiber.join(restarting)])
+    }),
+    // These come last, because each restart applies a long write again.
+    ...(writeLong && {
+      [busy]: Effect.all([writeLong, seconds(5)]),
+      "restarted during a long write": Effect.all([writeLong, restart])
     })
   })
 }

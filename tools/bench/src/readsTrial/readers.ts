@@ -3,6 +3,7 @@ import type { OpenReads } from "@coterie/locality"
 import { Effect, type Scope } from "effect"
 
 import { linearizable, local, type ReadsEngine, type ReadWords } from "./engines.ts"
+import { busy, stopped } from "./faults.ts"
 import type { Answer } from "./judge.ts"
 
 /** The level of the gate and the cache. */
@@ -14,15 +15,25 @@ export interface Reader {
   readonly boundMillis: number
   /** The trial fails if it exceeds its bound. The others are there to compare. */
   readonly isPromised: boolean
+  /** The fault during which it must answer every read. */
+  readonly outlasts?: string
   readonly everyMillis: number
   readonly read: () => Promise<Omit<Answer, "beganMillis">>
   readonly answers: Array<Answer>
+  /** The reads that have ended, with an answer or without. */
+  readonly ended: Array<{
+    readonly beganMillis: number
+    readonly tookMillis: number
+    readonly hasFailed: boolean
+  }>
   asked: number
 }
 
 /** Where the readers ask. */
 export interface ReaderPlaces {
   readonly reads: OpenReads
+  /** The same with the option `voter`. */
+  readonly withVoter: OpenReads
   readonly farUrl: string
   readonly proxyUrl: string
 }
@@ -34,6 +45,7 @@ const reader = (name: string, read: Reader["read"], change: Partial<Reader> = {}
   isPromised: false,
   everyMillis: 50,
   answers: [],
+  ended: [],
   asked: 0,
   ...change
 })
@@ -41,12 +53,15 @@ const reader = (name: string, read: Reader["read"], change: Partial<Reader> = {}
 /** All ways to read. The gate comes first. */
 export const makeReaders = (
   engine: ReadsEngine,
-  { farUrl, proxyUrl, reads }: ReaderPlaces
+  { farUrl, proxyUrl, reads, withVoter }: ReaderPlaces
 ): readonly [Reader, ...ReadonlyArray<Reader>] => {
-  const gated = async () => {
-    const { age, servedBy, value } = await reads.run(level, (target) => engine.read(target.url, target))
+  const through = (gate: OpenReads, bound: `bounded_staleness:${number}`) => async () => {
+    const { age, servedBy, value } = await gate.run(bound, (target) => engine.read(target.url, target))
     return { value, isLocal: servedBy === "replica", claimedAgeMillis: age * 1000 }
   }
+  const gated = through(reads, level)
+  // A bound that is longer than the faults.
+  const [longLevel, longBound] = ["bounded_staleness:15", { isPromised: true, boundMillis: 15_000 }] as const
   const plain = (url: string, words: ReadWords) => async () => ({ value: await engine.read(url, words) })
   const cache = reads.cache({ level, load: (_: string, target) => engine.read(target.url, target) })
   let kept = { value: 0, untilMillis: 0 }
@@ -57,6 +72,8 @@ export const makeReaders = (
   }
   return [
     reader("reads.run", gated, { isPromised: true, everyMillis: 4 }),
+    reader("reads.run", through(reads, longLevel), { ...longBound, outlasts: busy }),
+    reader("reads.run with voter", through(withVoter, longLevel), { ...longBound, outlasts: stopped }),
     reader("reads.cache", async () => ({ value: await cache.get("value") }), {
       isPromised: true,
       everyMillis: 10
@@ -84,6 +101,11 @@ export const keepReading = (reader: Reader): Effect.Effect<unknown, never, Scope
     const beganMillis = performance.now()
     const answer = await reader.read().catch(() => undefined)
     if (answer !== undefined) reader.answers.push({ ...answer, beganMillis })
+    reader.ended.push({
+      beganMillis,
+      tookMillis: performance.now() - beganMillis,
+      hasFailed: answer === undefined
+    })
     pending -= 1
   }
   return Effect.acquireRelease(

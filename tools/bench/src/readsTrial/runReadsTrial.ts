@@ -1,7 +1,7 @@
 /** One engine's trial: three nodes over the WAN, a writer at the two near ones, and every way to read at the far one. */
 import { readFileSync } from "node:fs"
 
-import { openReads } from "@coterie/locality"
+import { openReads, type ReadsOptionsInput } from "@coterie/locality"
 import { type EngineNode, startHaproxy } from "@coterie/tools-engines"
 import { startWan, type Wan } from "@coterie/tools-wan"
 import { Effect, Latch, Schedule } from "effect"
@@ -11,7 +11,7 @@ import type { ReadsEngine } from "./engines.ts"
 import { far, faultsOn, useReno } from "./faults.ts"
 import { type Acknowledged, judge } from "./judge.ts"
 import { keepReading, makeReaders, type Reader } from "./readers.ts"
-import { type ReadsReport, servedMin } from "./report.ts"
+import { delayedMillis, describeSpeed, type ReadsReport, servedMin } from "./report.ts"
 import { measureSpeed } from "./speed.ts"
 
 const rttMillis = [
@@ -22,7 +22,7 @@ const rttMillis = [
 
 const say = (line: string) => Effect.sync(() => console.error(line))
 
-/** Takes about three minutes. */
+/** Takes about four minutes. */
 export const runReadsTrial = Effect.fnUntraced(function* (engine: ReadsEngine) {
   const wan = yield* startWan({ nodes: 3, rttMillis })
   useReno(wan)
@@ -33,24 +33,26 @@ export const runReadsTrial = Effect.fnUntraced(function* (engine: ReadsEngine) {
   yield* lead(0)
   const { withoutWrites, writes } = yield* startWriter(engine, near.url)
   const proxyUrl = yield* startProxy(engine, wan, farNode)
-  const reads = yield* Effect.acquireRelease(
-    Effect.promise(() => openReads({ store: `${engine.name}:${farNode.url}` })),
-    ({ close }) => Effect.promise(close)
-  )
-  const readers = makeReaders(engine, { reads, farUrl: farNode.url, proxyUrl })
+  const store = `${engine.name}:${farNode.url}`
+  const reads = yield* scopedReads({ store })
+  const withVoter = yield* scopedReads({ store, voter: near.url })
+  const readers = makeReaders(engine, { reads, withVoter, farUrl: farNode.url, proxyUrl })
   const [gate] = readers
   const writeLarge = Effect.promise(() => engine.writeLarge(near.url))
+  const { writeLong: startLong } = engine
+  const writeLong = startLong && Effect.promise(() => startLong(near.url))
   const recovered = Effect.all([lead(0), untilLocal(gate), Effect.sleep("3 seconds")])
   yield* recovered
 
   yield* say(`${engine.name}: timing reads`)
   const speed = yield* Effect.promise(() => measureSpeed(engine, reads, farNode.url))
-  const faults: Array<{ readonly name: string; readonly fromMillis: number; readonly toMillis: number }> = []
+  yield* say(describeSpeed(speed))
+  const faults: Array<Period> = []
   const calmLocalShare = yield* Effect.gen(function* () {
     yield* Effect.forEach(readers, keepReading)
     yield* Effect.sleep("20 seconds")
     const [asked, calmUntil] = [gate.asked, performance.now()]
-    for (const [name, fault] of faultsOn({ wan, farNode, lead, writeLarge, withoutWrites })) {
+    for (const [name, fault] of faultsOn({ wan, farNode, lead, writeLarge, writeLong, withoutWrites })) {
       yield* say(`${engine.name}: the far node is ${name}`)
       const fromMillis = performance.now()
       yield* Effect.andThen(fault, recovered)
@@ -66,25 +68,66 @@ export const runReadsTrial = Effect.fnUntraced(function* (engine: ReadsEngine) {
     )
   }).pipe(Effect.scoped)
 
-  const plain = readers.find(({ name }) => name === "plain local read") ?? gate
   return {
     engine: engine.name,
-    writes: writes.length,
-    ways: readers.map((reader) => {
-      const { boundMillis, isPromised, name } = reader
-      return Object.assign(judge(writes, reader), { name, boundMillis, isPromised })
-    }),
-    faults: faults.map(({ fromMillis, name, toMillis }) => {
-      const answers = plain.answers.filter(
-        ({ beganMillis }) => beganMillis >= fromMillis && beganMillis < toMillis
-      )
-      return { name, plainWorstMillis: judge(writes, { ...plain, answers }).worstMillis }
-    }),
+    ...judgeReaders(readers, writes, faults),
     calmLocalShare,
     speed,
     speedUpMin: engine.speedUpMin
   } satisfies ReadsReport
 })
+
+const judgeReaders = (
+  readers: ReturnType<typeof makeReaders>,
+  writes: ReadonlyArray<Acknowledged>,
+  faults: ReadonlyArray<Period>
+) => {
+  const plain = readers.find(({ name }) => name === "plain local read") ?? readers[0]
+  return {
+    writes: writes.length,
+    ways: readers.map((reader) => {
+      const { boundMillis, isPromised, name } = reader
+      return Object.assign(judge(writes, reader), { name, boundMillis, isPromised })
+    }),
+    faults: faults.map((fault) => ({
+      name: fault.name,
+      plainWorstMillis: judge(writes, { ...plain, answers: during(fault, plain.answers) }).worstMillis
+    })),
+    outlasted: faults.flatMap((fault) =>
+      readers.filter(({ outlasts }) => outlasts === fault.name).map((reader) => availability(fault, reader))
+    )
+  }
+}
+
+/** When a fault began, and when the far node had recovered. */
+interface Period {
+  readonly name: string
+  readonly fromMillis: number
+  readonly toMillis: number
+}
+
+const during = <Read extends { readonly beganMillis: number }>(
+  { fromMillis, toMillis }: Period,
+  reads: ReadonlyArray<Read>
+) => reads.filter(({ beganMillis }) => beganMillis >= fromMillis && beganMillis < toMillis)
+
+const availability = (fault: Period, { ended, name }: Reader) => {
+  const reads = during(fault, ended)
+  return {
+    fault: fault.name,
+    name,
+    asked: reads.length,
+    failed: reads.filter(({ hasFailed }) => hasFailed).length,
+    delayed: reads.filter(({ tookMillis }) => tookMillis > delayedMillis).length,
+    slowestMillis: Math.max(0, ...reads.map(({ tookMillis }) => tookMillis))
+  }
+}
+
+const scopedReads = (options: ReadsOptionsInput) =>
+  Effect.acquireRelease(
+    Effect.promise(() => openReads(options)),
+    ({ close }) => Effect.promise(close)
+  )
 
 const patiently = <A, E>(attempt: Effect.Effect<A, E>) =>
   attempt.pipe(Effect.retry(Schedule.spaced("200 millis")), Effect.timeout("2 minutes"), Effect.orDie)

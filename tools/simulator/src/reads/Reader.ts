@@ -1,4 +1,4 @@
-/** A program that reads through the gate and a cache: the real core and gate, driven as `trackReplica` and `gatedRead` drive them. */
+/** A program that reads through the gate and a cache: the real core and gate, driven as `trackReplica`, `gatedRead` and rqlite's driver drive them. */
 import { readRoute } from "@coterie/locality"
 import {
   awaitsObservation,
@@ -18,6 +18,7 @@ export const rules = {
   G1: "a round notes its time before it asks the majority",
   G2: "a read counts only if the replica's process is still the same after it",
   G3: "a replica that reports no position has applied nothing",
+  identity: "the last status stands in for a blocked one only if the same process still answers",
   drift: "the age allows for a clock that runs slow"
 } as const
 /** A rule's name. */
@@ -37,6 +38,8 @@ export interface ReaderOptions {
 
 const roundMillis = 500
 const pollMillis = 40
+/** The driver waits longer for a status. A short wait has more observations take the other way. */
+const patienceMillis = 60
 const timeoutMillis = 3000
 
 /** The reader. Strong reads are the engine's own, so a read that the gate refuses just ends. */
@@ -46,6 +49,7 @@ export class Reader implements SimulatedNode<Message> {
   #tracker = untracked
   #entry: (Stamp & { readonly position: number }) | undefined
   #lastId: number
+  #lastStatus: Observation | undefined
   readonly #rounds = new Map<number, number>()
   readonly #reads = new Map<number, (position: number, nowMillis: number) => void>()
   /** The observation under way with the checks that wait for it, and the checks that wait for the next. */
@@ -74,6 +78,8 @@ export class Reader implements SimulatedNode<Message> {
     } else if (name === "poll") {
       // A replica that died never answers, and the checks that waited for it fail.
       if (nowMillis - (this.#observing?.sinceMillis ?? nowMillis) > 200) this.#observing = undefined
+      if (this.#observing !== undefined && nowMillis - this.#observing.sinceMillis > patienceMillis)
+        this.#options.sendLocally("replica", { _tag: "Identify", id: this.#observing.id })
       if (awaitsObservation(this.#tracker) || this.#checks.length > 0) this.#observe(nowMillis)
       context.after(pollMillis, name)
     } else {
@@ -94,12 +100,21 @@ export class Reader implements SimulatedNode<Message> {
       this.#reads.get(message.id)?.(message.position, nowMillis)
       this.#reads.delete(message.id)
     } else if (message._tag === "Observed" && message.id === this.#observing?.id) {
-      const { checks } = this.#observing
-      this.#observing = undefined
-      this.#tracker = observe(this.#tracker, this.#believed(message.observation))
-      for (const check of checks) check()
-      if (this.#checks.length > 0) this.#observe(nowMillis)
+      this.#lastStatus = message.observation
+      this.#observed(nowMillis, message.observation)
+    } else if (message._tag === "Identified" && message.id === this.#observing?.id) {
+      const last = this.#lastStatus
+      if (last !== undefined && (last.run === message.run || this.#options.without === "identity"))
+        this.#observed(nowMillis, { ...last, lastChange: undefined })
     }
+  }
+
+  #observed(nowMillis: number, observation: Observation): void {
+    const checks = this.#observing?.checks ?? []
+    this.#observing = undefined
+    this.#tracker = observe(this.#tracker, this.#believed(observation))
+    for (const check of checks) check()
+    if (this.#checks.length > 0) this.#observe(nowMillis)
   }
 
   #believed(observation: Observation): Observation {

@@ -9,6 +9,11 @@ export type Message =
   | { readonly _tag: "Append"; readonly position: number }
   | { readonly _tag: "Observe"; readonly id: number }
   | { readonly _tag: "Observed"; readonly id: number; readonly observation: Observation }
+  /** Asks only which process answers. A long write does not block it. */
+  | { readonly _tag: "Identify"; readonly id: number }
+  | { readonly _tag: "Identified"; readonly id: number; readonly run: string }
+  /** The replica applies one write for this long. */
+  | { readonly _tag: "LongWrite"; readonly millis: number }
   | { readonly _tag: "Read"; readonly id: number }
   /** A read's value is the position that it saw. */
   | { readonly _tag: "Answer"; readonly id: number; readonly position: number }

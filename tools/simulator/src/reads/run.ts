@@ -1,4 +1,4 @@
-/** One simulated run of bounded reads: cuts, slow links, pauses and restarts, on clocks that drift, with a judge that knows the real time. */
+/** One simulated run of bounded reads: cuts, slow links, long writes, pauses and restarts, on clocks that drift, with a judge that knows the real time. */
 import { bothWays, cutBetween, restart } from "../faults.ts"
 import type { Link } from "../Network.ts"
 import { type SimulatedNode, World } from "../World.ts"
@@ -100,6 +100,10 @@ const injectFault = (world: ReadsWorld): void => {
       world.seats.some(({ id, node }) => id === local && node !== undefined) && world.pause(local, millis),
     () => restart(world, local, random.pick([1, random.between(1, 3000)])),
     () => restart(world, "replica", random.between(1, 50)),
+    () =>
+      world.tell("replica", (node, nowMillis) =>
+        node.receive(nowMillis, "local", { _tag: "LongWrite", millis })
+      ),
     () => {
       world.network.link = {
         ...linkOf(random.between(1, 600)),

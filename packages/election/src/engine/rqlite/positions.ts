@@ -7,7 +7,8 @@ import { type EngineHooks, type HttpAnswer, makeEngineHttp } from "../EngineHttp
 import { failureReason } from "../failureReason.ts"
 import type { Reason } from "../transferLeadership.ts"
 import type { Driver } from "./driver.ts"
-import { rqliteHeaders } from "./RqliteClient.ts"
+import { makeReadable, type NodeRequests } from "./duringLongWrites.ts"
+import { type RqliteEndpoint, rqliteHeaders } from "./RqliteClient.ts"
 
 /** Makes `confirmed` and `readable`. */
 export const makePositions = Effect.fnUntraced(function* (
@@ -15,8 +16,24 @@ export const makePositions = Effect.fnUntraced(function* (
   hooks: EngineHooks
 ) {
   const { responseBytesMax, statusTimeout: timeout } = options
-  // Behind a cut these queries hang. They have connections of their own, so that no status waits behind them.
-  const http = yield* makeEngineHttp({ ...hooks, engine: "rqlite", responseBytesMax })
+  const connect = makeEngineHttp({ ...hooks, engine: "rqlite", responseBytesMax })
+  // Queries hang behind a cut, and statuses during a long write. Each kind has its own connections, so that nothing else waits behind them.
+  const [forQueries, forVars] = [yield* connect, yield* connect]
+  const scope = yield* Effect.scope
+  const readables = new Map<string, ReturnType<typeof makeReadable>>()
+  const requestsTo = (endpoint: RqliteEndpoint): NodeRequests => {
+    const get = { method: "GET", headers: rqliteHeaders(endpoint.auth, false), timeout } as const
+    return {
+      status: client.ask(endpoint, { method: "GET", path: "/status", timeout }).pipe(
+        Effect.flatMap((answer) => decoded("/status", answer, decodeStatus)),
+        Effect.map(stateIn)
+      ),
+      vars: Effect.map(forVars.ask(endpoint, { ...get, path: "/debug/vars" }), ({ body }) =>
+        Result.getOrUndefined(decodeVars(body))
+      ),
+      collect: Effect.ignore(forVars.ask(endpoint, { ...get, path: "/debug/pprof/heap", query: "gc=1" }))
+    }
+  }
   // Only a strong query reports its index. The local node forwards it to the leader, which appends it to the log.
   const query = `q=SELECT%201&level=strong&raft_index&timeout=${Math.ceil(Duration.toMillis(timeout))}ms`
   return {
@@ -24,13 +41,14 @@ export const makePositions = Effect.fnUntraced(function* (
       const endpoint = yield* directory.find(group)
       const headers = rqliteHeaders(endpoint.auth, false)
       return yield* indexIn(
-        yield* http.ask(endpoint, { method: "GET", path: "/db/query", query, headers, timeout })
+        yield* forQueries.ask(endpoint, { method: "GET", path: "/db/query", query, headers, timeout })
       )
     }),
     readable: Effect.fnUntraced(function* (group: string): Effect.fn.Return<ReadableState, Reason> {
       const endpoint = yield* directory.find(group)
-      const answer = yield* client.ask(endpoint, { method: "GET", path: "/status", timeout })
-      return stateIn(yield* decoded("/status", answer, decodeStatus))
+      const readable = readables.get(endpoint.origin) ?? makeReadable(scope)
+      readables.set(endpoint.origin, readable)
+      return yield* readable(requestsTo(endpoint))
     })
   }
 })
@@ -70,6 +88,15 @@ const Status = Schema.Struct({
   })
 })
 const decodeStatus = Schema.decodeUnknownResult(Schema.fromJsonString(Status))
+
+const decodeVars = Schema.decodeUnknownResult(
+  Schema.fromJsonString(
+    Schema.Struct({
+      memstats: Schema.Struct({ NumGC: Schema.Natural, PauseEnd: Schema.Array(Schema.Finite) }),
+      store: Schema.Struct({ num_restores: Schema.Natural })
+    })
+  )
+)
 
 const stateIn = ({ node, store }: typeof Status.Type): ReadableState => {
   // `db_applied_index` misses a write with RETURNING that came through /db/request. The files show that one too.

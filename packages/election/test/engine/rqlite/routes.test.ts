@@ -17,11 +17,12 @@ const literals = (source: string): ReadonlyArray<string> =>
     ([, quoted, template]) => quoted ?? template ?? ""
   )
 
-it("the driver knows six paths of rqlite and two methods: none changes a group's members or its data", () => {
+it("the driver knows seven paths of rqlite and two methods: none changes a group's members or its data", () => {
   const all = sources().flatMap(literals)
   const paths = new Set(all.filter((text) => /^\/[a-z]/.test(text)))
   assert.deepStrictEqual([...paths].toSorted(), [
     "/db/query",
+    "/debug/pprof/heap",
     "/debug/vars",
     "/leader",
     "/nodes",
