@@ -29,8 +29,11 @@ with psycopg.connect(url) as one, psycopg.connect(url, autocommit=True) as other
         other.execute("UNPIN GROUP %s", ["nothing"])
     except psycopg.errors.UndefinedObject as error:
         seen["refused"] = str(error).split(";")[0]
-    one.execute("UNDRAIN NODE %s", ["spare';--"])
-    one.execute("UNPIN SHARD %s OF %s", [3, "rooms"])
+    # Like psycopg2, this cursor writes the values into the statement.
+    with psycopg.ClientCursor(one) as cursor:
+        cursor.execute("UNDRAIN NODE %s", ["spare';--"])
+        cursor.execute("UNPIN SHARD %s OF %s", [3.0, b"rooms"])
+        cursor.execute("PAUSE FOR %s", [datetime.timedelta(minutes=5)])
     one.execute("RESUME")
     one.commit()
     seen["end"] = overrides()

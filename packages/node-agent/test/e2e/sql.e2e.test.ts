@@ -284,6 +284,19 @@ describe.skipIf(!isThere)("the SQL console", { timeout: 180_000 }, () => {
     }
   })
 
+  it("takes values with casts and parentheses, and a key as bytes", async () => {
+    await client.query(
+      "PIN SHARD ('2'::int4) OF ('rooms') TO 'n3'::varchar; PAUSE FOR '0 days 300.000000 seconds'::interval"
+    )
+    assert.deepStrictEqual(await stored(), ["rooms/2", "paused"])
+    await client.query("UNPIN SHARD 2::INTEGER OF CAST('rooms' AS VARCHAR); RESUME")
+    for (const query of ["DRAIN NODE IF EXISTS NULL", "UNPIN SLOT -1", "UNPIN SLOT 1.5", "PAUSE FOR (NULL)"])
+      assert.strictEqual((await refusal(client.query(query))).code, "22023", query)
+    for (const key of ["1", "22", "333", "4444"])
+      for (const form of [`'${key}'::bytea`, key])
+        assert.deepStrictEqual(await rows(`SHOW ROUTING ${form}`), await rows("SHOW ROUTING $1", [key]), form)
+  })
+
   it("answers the ten questions of the manual, and names who asked for a transfer", async () => {
     const [[group, target] = []] = await rows(
       "SELECT group_id, agents[1] FROM replicas WHERE role = 'voter' LIMIT 1"

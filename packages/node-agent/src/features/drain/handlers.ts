@@ -15,7 +15,7 @@ import { OverridesApi } from "./api.ts"
 import { storeBatch } from "./batch/storeBatch.ts"
 import { decide, override, overridesAnswer } from "./decide.ts"
 import { drainedAs, findNode } from "./nodeNames.ts"
-import { joinNotes, orderDrain, outlookOf, overridesForDrain } from "./orderDrain.ts"
+import { orderDrain, outlookOf, overridesForDrain, undrainNotesOf } from "./orderDrain.ts"
 import { Overrides } from "./Overrides.ts"
 import type { NodeDrainReport } from "./responses.ts"
 import { versionsReport } from "./versionsReport.ts"
@@ -49,11 +49,8 @@ export const serveOverrides = serve(OverridesApi, {
   undrainNode: Effect.fnUntraced(function* ({ params: { id } }) {
     const { decided, undrained } = yield* orderUndrain(id)
     const report = yield* drainReport(id, decided)
-    const notes = yield* Effect.forEach(
-      yield* (yield* Workloads).sources,
-      (source) => source.undrainNotes?.(id, decided) ?? Effect.undefined
-    )
-    return jsonAnswer({ ...report, undrained, notes: joinNotes(notes) } satisfies NodeDrainReport)
+    const notes = yield* undrainNotesOf(id, decided)
+    return jsonAnswer({ ...report, undrained, notes } satisfies NodeDrainReport)
   }),
   pause: ({ payload: { forMs } }) =>
     Effect.flatMap(Clock.currentTimeMillis, (now) => override({ _tag: "pause", untilMillis: now + forMs })),

@@ -37,6 +37,17 @@ export const outlookOf = Effect.fnUntraced(function* (node: string, decided: Dec
   }
 })
 
+/** What the operator should know after an undrain, by all sources of workloads. */
+export const undrainNotesOf = Effect.fnUntraced(function* (node: string, decided: Decided) {
+  const { sources } = yield* Workloads
+  return joinNotes(
+    yield* Effect.forEach(
+      yield* sources,
+      (source) => source.undrainNotes?.(node, decided) ?? Effect.undefined
+    )
+  )
+})
+
 /** The notes of all sources; undefined if none has any to give. */
-export const joinNotes = (all: ReadonlyArray<ReadonlyArray<string> | undefined>) =>
+const joinNotes = (all: ReadonlyArray<ReadonlyArray<string> | undefined>) =>
   all.some((notes) => notes !== undefined) ? all.flatMap((notes) => notes ?? []) : undefined

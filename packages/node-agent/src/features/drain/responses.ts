@@ -86,3 +86,8 @@ export const VersionsReport = Schema.Struct({
 })
 /** The version of operators' decisions at each agent. */
 export type VersionsReport = typeof VersionsReport.Type
+
+/** Why these workloads do not leave, each reason once. */
+export const reasonsIn = (holds: ReadonlyArray<Workload>): ReadonlyArray<string> => [
+  ...new Set(holds.flatMap(({ stays, waitsFor }) => stays ?? waitsFor ?? []))
+]

@@ -14,6 +14,7 @@ import { clusterHealth, slotFindings } from "./clusterHealth.ts"
 import type { SlotsConfig, ValkeyEngine } from "./config.ts"
 import { planBasis } from "./core/planBasis.ts"
 import { slotDiagnosis } from "./core/slotDiagnosis.ts"
+import { pinMovesNote } from "./core/slotPins.ts"
 import { serveSlots } from "./handlers.ts"
 import { recordDrains } from "./overrides/recordDrains.ts"
 import { drainedAs, drainOutlook, isServer, slotPin, undrainOutlook } from "./overrides/slotOverrides.ts"
@@ -104,7 +105,12 @@ const registerWorkloads = Effect.gen(function* () {
     on: (node, decided) => provide(slotWorkloads(decided, node)),
     outlook: (node, decided) => provide(drainOutlook(decided, node)),
     checkPin: (pin, decided) =>
-      "slot" in pin ? provide(slotPin(pin.slot, pin.node, decided)) : Effect.undefined,
+      "slot" in pin
+        ? Effect.map(provide(slotPin(pin.slot, pin.node, decided)), ({ node }) => ({
+            node,
+            notes: [pinMovesNote]
+          }))
+        : Effect.undefined,
     // The operator may have fixed what made this drain fail, and repeats it.
     afterDrain: (yield* Slots).retry ?? Effect.void,
     drainedAs: (node, decided) => provide(drainedAs(decided, node)),

@@ -102,14 +102,19 @@ const checkNode = Effect.fnUntraced(function* (
 
 const undrains = (node: string, aliases: ReadonlyArray<string>, { drained }: Decided): Checked => ({
   decisions: (aliases.length > 0 ? aliases : [node]).map((name) => ({ _tag: "undrain", node: name })),
-  notes: aliases.length > 0 || drained.includes(node) ? [] : [`${node} was not drained`]
+  notes:
+    aliases.length > 0
+      ? [`${node} was drained as ${aliases.join(" and ")}`]
+      : drained.includes(node)
+        ? []
+        : [`${node} was not drained`]
 })
 
 const checkDrain = Effect.fnUntraced(function* (node: string, decided: Decided) {
-  const { notes, refusal, servers } = yield* outlookOf(node, decided)
+  const { refusal, servers } = yield* outlookOf(node, decided)
   if (refusal !== undefined)
     return yield* new BalanceRefused({ detail: `${node} cannot be drained: ${refusal}` })
-  return only({ _tag: "drain", node, ...(servers === undefined ? {} : { servers }) }, notes)
+  return only({ _tag: "drain", node, ...(servers === undefined ? {} : { servers }) })
 })
 
 const checkPin = Effect.fnUntraced(function* (change: ChangeOf<"pin">, decided: Decided) {

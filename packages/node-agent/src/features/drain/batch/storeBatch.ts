@@ -9,13 +9,14 @@ import { askedBy, changeableDecisions } from "../decide.ts"
 import { Workloads } from "../Workloads.ts"
 import { type Batch, BatchRefused, type BatchReport, BatchUnconfirmed } from "./Batch.ts"
 import { checkBatch } from "./checkBatch.ts"
+import { drainNotes } from "./drainNotes.ts"
 
 /** Another operator's change may come between the check and the write. The batch is then checked again. */
 const recheck = Schedule.upTo(Schedule.jittered(Schedule.spaced("50 millis")), { duration: "5 seconds" })
 
 /** Returns when the batch is stored. Only after `BatchUnconfirmed` may a failed batch have been stored. */
 export const storeBatch = Effect.fnUntraced(function* (batch: Batch) {
-  const { decisions, notes, version } = yield* Effect.retry(checkAndStore(batch), {
+  const { decided, decisions, notes } = yield* Effect.retry(checkAndStore(batch), {
     schedule: recheck,
     while: (error) =>
       error._tag === "BatchRefused" &&
@@ -27,7 +28,14 @@ export const storeBatch = Effect.fnUntraced(function* (batch: Batch) {
     yield* (yield* Health).cancelDrain
   if (decisions.some(({ _tag }) => _tag === "drain"))
     for (const { afterDrain } of yield* (yield* Workloads).sources) yield* afterDrain ?? Effect.void
-  return { schema: "batch/v1", node: self, asOf: yield* asOf, version, notes } satisfies BatchReport
+  const all = [...notes, ...(yield* drainNotes(decisions, decided))]
+  return {
+    schema: "batch/v1",
+    node: self,
+    asOf: yield* asOf,
+    version: decided.version,
+    notes: all
+  } satisfies BatchReport
 })
 
 const checkAndStore = Effect.fnUntraced(function* ({ changes, expectedVersion }: Batch) {
@@ -41,7 +49,7 @@ const checkAndStore = Effect.fnUntraced(function* ({ changes, expectedVersion }:
     return yield* versionChanged(expectedVersion, before.version)
   const { decisions, notes } = yield* checkBatch(changes, before)
   const asked = yield* askedBy
-  const { version } = yield* overrides
+  const decided = yield* overrides
     .decideAll({
       decisions: decisions.map((decision) => Object.assign({}, decision, asked)),
       expectedVersion: before.version
@@ -60,7 +68,7 @@ const checkAndStore = Effect.fnUntraced(function* ({ changes, expectedVersion }:
           : versionChanged(before.version, error.currentVersion)
       })
     )
-  return { decisions, notes, version }
+  return { decided, decisions, notes }
 })
 
 const versionChanged = (expected: number, current: number) =>

@@ -8,7 +8,7 @@ import { nodeId } from "../../../cli/nodeId.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { OverridesApi } from "../api.ts"
 import { nameOfPin } from "../core/pins.ts"
-import { type Workload, NodeDrainReport, OverridesReport } from "../responses.ts"
+import { NodeDrainReport, OverridesReport, reasonsIn } from "../responses.ts"
 import { awaitEmpty, describeWorkloads } from "./awaitEmpty.ts"
 import { whileDrained } from "./whileDrained.ts"
 
@@ -133,7 +133,3 @@ const describeUndrain = ({ member, undrained = [member] }: NodeDrainReport): str
 
 const describePause = ({ pausedUntil }: OverridesReport): string =>
   `automatic moves are paused until ${pausedUntil}; drains continue`
-
-const reasonsIn = (holds: ReadonlyArray<Workload>): ReadonlyArray<string> => [
-  ...new Set(holds.flatMap(({ stays, waitsFor }) => stays ?? waitsFor ?? []))
-]

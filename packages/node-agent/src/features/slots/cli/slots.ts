@@ -8,9 +8,10 @@ import { printable } from "../../../cli/print/table.ts"
 import { askOverrides, describePin } from "../../drain/cli/drain.ts"
 import { slotOfPin } from "../../drain/core/pins.ts"
 import { OverridesReport } from "../../drain/responses.ts"
+import { whyPlaced } from "../../rebalancer/cli/rebalance.ts"
 import { SlotPinsApi } from "../api.ts"
 import { keySlot, slotCount } from "../core/keySlot.ts"
-import { whyPlaced } from "../../rebalancer/cli/rebalance.ts"
+import { pinMovesNote } from "../core/slotPins.ts"
 
 /** A slot as the command line names it: by its number, or by a key. */
 export interface WantedSlot {
@@ -34,10 +35,7 @@ export const pinSlot = Effect.fnUntraced(function* (wanted: WantedSlot, name: Op
       .filter((pin) => slotOfPin(pin) === slot)
       .map((pin) => `${describePin(pin)} and its replicas, until coterie unpin slot ${slot}`)
   )
-  if (Option.isSome(name))
-    yield* note(
-      "if the slot is elsewhere, rebalancer.mode: act moves it, and so does coterie rebalance apply"
-    )
+  if (Option.isSome(name)) yield* note(pinMovesNote)
 })
 
 /** Lets a slot move again. */

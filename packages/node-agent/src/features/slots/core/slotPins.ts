@@ -7,6 +7,10 @@ import {
 /** Slots that operators keep on a shard, as pins among their decisions. */
 import { type Pin, slotOfPin } from "../../drain/core/pins.ts"
 
+/** A pin moves nothing by itself. */
+export const pinMovesNote =
+  "if the slot is elsewhere, rebalancer.mode: act moves it, and so does coterie rebalance apply"
+
 const idLength = 8
 /** With the id, this fills the 128 characters of a node's name. */
 const addressLengthMax = 119

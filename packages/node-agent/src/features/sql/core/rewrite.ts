@@ -1,7 +1,8 @@
 /** Replaces the console's statements in a query by SQL that calls the console. `setupSql.ts` declares what it calls. */
 import { type SqlProblem, sqlState } from "./SqlProblem.ts"
-import { type Operand, parseStatements, type Pinned, type Statement } from "./statements.ts"
+import { parseStatements, type Pinned, type Statement } from "./statements.ts"
 import { charactersIn, literal } from "./tokens.ts"
+import type { Operand } from "./values.ts"
 
 /** The setting that decides how fresh tables are. */
 export const levelSetting = "coterie.read_consistency"
@@ -49,12 +50,18 @@ export const rewrite = (original: string, checkLevel: CheckLevel): Rewritten | S
   return { text: text + original.slice(done), originalPosition }
 }
 
-/** Why a setting of the console cannot have this value; undefined if it can, and for PostgreSQL's own settings. */
+/** Why a setting of the console cannot have this value; undefined if it can, and for the settings that PostgreSQL checks. */
 export const settingProblem = (
   name: string,
   value: string | undefined,
   checkLevel: CheckLevel
 ): SqlProblem | undefined => {
+  // PGlite accepts other encodings, and then fails at the first character that it has to convert.
+  if (
+    name === "client_encoding" &&
+    !/^(utf8|unicode|sqlascii)$/i.test(value?.replaceAll(/[\W_]/g, "") ?? "utf8")
+  )
+    return { code: sqlState.notSupported, message: `client_encoding "${value}" is not supported; use UTF8` }
   if (name.startsWith("coterie.") && name !== levelSetting)
     return {
       code: sqlState.undefinedObject,
@@ -104,7 +111,7 @@ const sqlOf = (statement: Statement, checkLevel: CheckLevel): SqlProblem | strin
   }
 }
 
-const text = (operand: Operand): string => `${operand}::text`
+const text = (operand: Operand): string => `coterie.as_text(${operand})`
 const number = (operand: Operand): string => `${operand}::numeric`
 
 /** The default is that of `coterie pause`. */

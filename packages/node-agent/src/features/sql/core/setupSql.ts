@@ -27,6 +27,10 @@ const machinery = [
     PERFORM set_config('coterie.request', request::text, true);
     RETURN pg_read_file('/coterie/request')::jsonb;
   END $$`,
+  // The first gives a parameter without a type the type text. A cast would turn bytes into hexadecimal digits, and so into another key.
+  "CREATE FUNCTION coterie.as_text(text) RETURNS text LANGUAGE sql RETURN $1",
+  "CREATE FUNCTION coterie.as_text(bytea) RETURNS text LANGUAGE sql RETURN convert_from($1, 'UTF8')",
+  "CREATE FUNCTION coterie.as_text(anyelement) RETURNS text LANGUAGE sql AS 'SELECT $1::text'",
   `CREATE FUNCTION coterie.routing(key text) RETURNS TABLE (kind text, name text, number integer, owner text) LANGUAGE sql STRICT ${asOwner} AS $$
     SELECT * FROM jsonb_to_recordset(coterie.ask(jsonb_build_object('_tag', 'Route', 'key', key)))
       AS (kind text, name text, number integer, owner text)

@@ -1,9 +1,8 @@
 /** Parses the console's own statements. Every other statement is PostgreSQL's to parse. */
+import { type Failure, makeReader, type Reader } from "./reader.ts"
 import { type SqlProblem, sqlState } from "./SqlProblem.ts"
 import { charactersIn, literal, nameOf, splitStatements, type StatementTokens, type Token } from "./tokens.ts"
-
-/** One SQL literal or parameter, as written. PostgreSQL evaluates it, so escapes and parameters work as everywhere else. */
-export type Operand = string
+import { type Operand, readValue, seesValueWord } from "./values.ts"
 
 /** What a pin keeps in place. */
 export type Pinned =
@@ -22,7 +21,7 @@ export type Statement =
   | { readonly _tag: "Unpin"; readonly pinned: Pinned; readonly ifExists: boolean }
   | { readonly _tag: "Pause"; readonly duration: Operand | undefined; readonly ifNotExists: boolean }
   | { readonly _tag: "Resume" }
-  /** `SET coterie.NAME`; the value is undefined for `DEFAULT`. */
+  /** `SET coterie.NAME` or `SET client_encoding`; the value is undefined for `DEFAULT` and `FROM CURRENT`. */
   | { readonly _tag: "Set"; readonly name: string; readonly value: string | undefined }
   /** The beginning of `COPY table (columns) TO`, before `TO`. */
   | { readonly _tag: "CopyTable"; readonly table: string; readonly columns: string }
@@ -51,11 +50,6 @@ export const parseStatements = (text: string): ReadonlyArray<Located> | SqlProbl
   return found
 }
 
-interface Failure {
-  readonly token: Token | undefined
-  readonly expected: string
-}
-
 const syntaxError = (
   text: string,
   { semicolon }: StatementTokens,
@@ -68,47 +62,6 @@ const syntaxError = (
     code: sqlState.syntaxError,
     message: `syntax error ${where}: ${what}`,
     position: charactersIn(text.slice(0, token?.start)) + 1
-  }
-}
-
-type Reader = ReturnType<typeof makeReader>
-
-/** Reads tokens in order. It notes the first failure and goes on, so that the grammar below needs no checks. */
-const makeReader = (tokens: ReadonlyArray<Token>) => {
-  let at = 0
-  let failure: Failure | undefined
-  const fail = (expected: string): "" => {
-    failure ??= { token: tokens[at], expected }
-    return ""
-  }
-  const sees = (...words: ReadonlyArray<string>): boolean =>
-    words.every((word, index) => {
-      const token = tokens[at + index]
-      return (token?.kind === "word" || token?.kind === "symbol") && nameOf(token) === word
-    })
-  const takes = (...words: ReadonlyArray<string>): boolean => {
-    if (!sees(...words)) return false
-    at += words.length
-    return true
-  }
-  const take = (...kinds: ReadonlyArray<Token["kind"]>): Token | undefined => {
-    const token = tokens[at]
-    if (token === undefined || !kinds.includes(token.kind)) return undefined
-    at += 1
-    return token
-  }
-  return {
-    fail,
-    sees,
-    take,
-    takes,
-    expect: (...words: ReadonlyArray<string>): void => {
-      for (const word of words) if (!takes(word)) fail(word.toUpperCase())
-    },
-    rest: (): ReadonlyArray<Token> => tokens.slice(at, (at = tokens.length)),
-    peek: (): Token | undefined => tokens[at],
-    end: (): number => tokens[at - 1]?.end ?? 0,
-    failure: (): Failure | undefined => failure
   }
 }
 
@@ -143,7 +96,7 @@ const readShow = (reader: Reader): Statement | undefined => {
   if (reader.takes("ranges")) return { _tag: "ShowRanges" }
   if (reader.takes("routing")) {
     reader.takes("for")
-    return { _tag: "ShowRouting", key: readText(reader, "a key in single quotes") }
+    return { _tag: "ShowRouting", key: readValue(reader, "a key in single quotes") }
   }
   if (!reader.takes("schema")) return undefined
   reader.expect("version")
@@ -173,7 +126,7 @@ const readPinned = (reader: Reader, ...condition: ReadonlyArray<string>): readon
     ["group", "shard", "slot"].find((word) => reader.takes(word)) ?? reader.fail("GROUP, SHARD or SLOT")
   const hasCondition = readIf(reader, ...condition)
   if (kind === "group") return [{ kind, group: readName(reader, "a group") }, hasCondition]
-  const number = reader.take("number", "parameter", "string")?.text ?? reader.fail(`the number of a ${kind}`)
+  const number = readValue(reader, `the number of a ${kind}`)
   if (kind === "slot") return [{ kind, slot: number }, hasCondition]
   reader.expect("of")
   return [{ kind: "shard", shard: number, space: readName(reader, "the shards") }, hasCondition]
@@ -183,7 +136,10 @@ const readPause = (reader: Reader): Statement => {
   const ifNotExists = readIf(reader, "not", "exists")
   if (!reader.takes("for")) return { _tag: "Pause", duration: undefined, ifNotExists }
   reader.takes("interval")
-  return { _tag: "Pause", duration: readText(reader, "a duration such as '30m'"), ifNotExists }
+  const expected = "a duration such as '30m'"
+  // A number has no unit.
+  const duration = reader.peek()?.kind === "number" ? reader.fail(expected) : readValue(reader, expected)
+  return { _tag: "Pause", duration, ifNotExists }
 }
 
 const readIf = (reader: Reader, ...condition: ReadonlyArray<string>): boolean => {
@@ -192,13 +148,10 @@ const readIf = (reader: Reader, ...condition: ReadonlyArray<string>): boolean =>
   return true
 }
 
-const readText = (reader: Reader, expected: string): Operand =>
-  reader.take("string", "parameter")?.text ?? reader.fail(expected)
-
 /** As in SQL, a name without quotes is folded to lower case. */
 const readName = (reader: Reader, of: string): Operand => {
-  const name = reader.sees("to") ? undefined : reader.take("word", "identifier")
-  if (name === undefined) return readText(reader, `the name of ${of} in single quotes`)
+  const name = reader.sees("to") || seesValueWord(reader) ? undefined : reader.take("word", "identifier")
+  if (name === undefined) return readValue(reader, `the name of ${of} in single quotes`)
   return `${/^u&/i.test(name.text) ? "U&" : ""}${literal(nameOf(name))}`
 }
 
@@ -207,22 +160,17 @@ const earlyCommit = (reader: Reader, name: string): Statement => {
   return { _tag: "EarlyCommit", name }
 }
 
-/** The parts of a name such as `public.members`. */
-const readDotted = (reader: Reader): ReadonlyArray<Token> => {
-  const parts: Array<Token> = []
-  do {
-    const part = reader.take("word", "identifier")
-    if (part === undefined) return []
-    parts.push(part)
-  } while (reader.takes("."))
-  return parts
-}
-
 const readSet = (reader: Reader): Statement | undefined => {
   if (!reader.takes("session")) reader.takes("local")
-  const name = readDotted(reader).map(nameOf).join(".").toLowerCase()
-  if (!name.startsWith("coterie.")) return undefined
+  const name = reader.dotted().map(nameOf).join(".").toLowerCase()
+  if (name === "names") return reader.peek() && readSetting(reader, "client_encoding")
+  if (!name.startsWith("coterie.") && name !== "client_encoding") return undefined
+  if (reader.takes("from", "current")) return { _tag: "Set", name, value: undefined }
   if (!reader.takes("to") && !reader.takes("=")) reader.fail("TO or =")
+  return readSetting(reader, name)
+}
+
+const readSetting = (reader: Reader, name: string): Statement => {
   if (reader.takes("default")) return { _tag: "Set", name, value: undefined }
   if (reader.peek() === undefined || reader.peek()?.kind === "unterminated") reader.fail("a value")
   return { _tag: "Set", name, value: reader.rest().map(valueOf).join("") }
@@ -235,7 +183,8 @@ const valueOf = (token: Token): string =>
     : nameOf(token)
 
 const readCopy = (reader: Reader): Statement | undefined => {
-  const table = readDotted(reader)
+  const table = reader
+    .dotted()
     .map(({ text }) => text)
     .join(".")
   const columns: Array<string> = []

@@ -54,7 +54,7 @@ type Scanned = readonly [kind: Token["kind"] | "blank", end: number]
 const plain: ReadonlyArray<readonly [Scanned[0], RegExp]> = [
   ["blank", /[ \t\n\r\f\v]+|--[^\n\r]*/y],
   ["word", /[A-Za-z_\u0080-\uffff][\w$\u0080-\uffff]*/y],
-  ["number", /\d+/y],
+  ["number", /\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/y],
   ["parameter", /\$\d+/y]
 ]
 

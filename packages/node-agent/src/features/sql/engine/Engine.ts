@@ -6,6 +6,7 @@
  * | `M` make a database with these statements | `S` its snapshot |
  * | `L` load this snapshot | `Z` ready for the next message |
  * | `Q` run these bytes of a client | `O` bytes for the client, `A` a question, and at last `Z` |
+ * | `D` make this value the default of this setting | `Z` |
  * | `R` the answer to a question, or `F` for a failure | |
  */
 import { spawn } from "node:child_process"
@@ -23,7 +24,7 @@ import type { EngineOptions } from "./engineProcess.ts"
 
 /** A child process. */
 export interface Engine {
-  send(type: "F" | "L" | "M" | "Q" | "R", body: Buffer): Effect.Effect<void>
+  send(type: "D" | "F" | "L" | "M" | "Q" | "R", body: Buffer): Effect.Effect<void>
   /** Fails when the process has ended. Do not use the engine again after interrupting this. */
   readonly receive: Effect.Effect<Message, SqlError>
 }

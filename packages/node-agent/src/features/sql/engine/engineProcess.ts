@@ -36,6 +36,9 @@ interface Postgres {
     mkdev(path: string, device: number): void
   }
   readonly _GetConfigOption: (name: number, isMissingOk: number, isRestricted: number) => number
+  readonly _SetConfigOption: (
+    ...words: [name: number, value: number, context: number, source: number]
+  ) => void
   stringToUTF8OnStack(text: string): number
   UTF8ToString(pointer: number): string
   stackSave(): number
@@ -119,14 +122,34 @@ const mountConsole = (postgres: Postgres, tables: ReadonlyArray<string>) => {
   return { forgetTables: () => loaded.clear() }
 }
 
+/** PGC_BACKEND and PGC_S_CLIENT, with which PostgreSQL applies the startup message of a user without privileges. */
+const [backendContext, clientSource] = [4, 9]
+
+/** PGlite ignores the settings of a startup message, and no SQL sets the value that RESET returns to. */
+const setDefault = (postgres: Postgres, setting: Buffer): void => {
+  const { _SetConfigOption: setConfigOption } = postgres
+  const stack = postgres.stackSave()
+  const [name = 0, value = 0] = setting
+    .toString()
+    .split("\0", 2)
+    .map((text) => postgres.stringToUTF8OnStack(text))
+  setConfigOption(name, value, backendContext, clientSource)
+  postgres.stackRestore(stack)
+}
+
 const serve = async (database: Pglite.PGlite, { orphanMillis, tables }: EngineOptions): Promise<never> => {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- PGlite declares only a part of what its module has
-  const { forgetTables } = mountConsole(database.Module as unknown as Postgres, tables)
+  const postgres = database.Module as unknown as Postgres
+  const { forgetTables } = mountConsole(postgres, tables)
   const context = createContext({})
   const script = new Script("run()")
   for (;;) {
     send("Z")
-    const { body } = receive()
+    const { body, type } = receive()
+    if (type === "D") {
+      setDefault(postgres, body)
+      continue
+    }
     forgetTables()
     context["run"] = () =>
       database.execProtocolRawStream(body, { syncToFs: false, onRawData: (bytes) => send("O", bytes) })

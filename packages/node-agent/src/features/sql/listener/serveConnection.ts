@@ -5,22 +5,13 @@ import type { Socket } from "node:net"
 import { Effect, Queue } from "effect"
 
 import { encodeMessages, int32, type Message } from "../core/framing.ts"
-import {
-  messageBytesMax,
-  openingOf,
-  problemIn,
-  problemMessage,
-  stringsMessage,
-  stringsOf
-} from "../core/messages.ts"
-import { settingProblem } from "../core/rewrite.ts"
+import { messageBytesMax, openingOf, problemMessage, stringsOf } from "../core/messages.ts"
 import { sqlState } from "../core/SqlProblem.ts"
-import { literal } from "../core/tokens.ts"
 import type { StartEngine } from "../engine/engineStarter.ts"
 import { messageReader } from "../messageReader.ts"
-import { checkLevel } from "../session/answerEngine.ts"
 import { makeSession, type Session, type SessionOptions, startupMessage } from "../session/Session.ts"
 import { SqlError, sqlError } from "../SqlError.ts"
+import { applySettings } from "./applySettings.ts"
 
 /** What the connections of a listener share. */
 export interface Listener extends SessionOptions {
@@ -150,17 +141,7 @@ const digest = (text: string): Buffer => createHash("sha256").update(text).diges
 /** Starts the session with the client's settings, and returns AuthenticationOk and the server's parameters. */
 const greeting = Effect.fnUntraced(function* (session: Session, settings: ReadonlyMap<string, string>) {
   const messages: Array<Message> = []
-  const collect = (more: ReadonlyArray<Message>) => Effect.sync(() => void messages.push(...more))
-  yield* session.run(startupMessage, collect)
-  for (const [name, value] of settings) {
-    const problem = settingProblem(name, value, checkLevel)
-    if (problem !== undefined) return yield* new SqlError({ problem })
-    yield* session.run(
-      stringsMessage("Q", `SELECT set_config(${literal(name)}, ${literal(value)}, false)`),
-      collect
-    )
-  }
-  const error = messages.find(({ type }) => type === "E")
-  if (error !== undefined) return yield* new SqlError({ problem: problemIn(error) })
+  yield* session.run(startupMessage, (more) => Effect.sync(() => void messages.push(...more)))
+  messages.push(...(yield* applySettings(session, settings)))
   return messages.filter(({ type }) => type === "R" || type === "S")
 })

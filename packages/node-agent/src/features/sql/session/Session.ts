@@ -25,6 +25,8 @@ import { type Emit, syncBeforeQuery } from "./syncBeforeQuery.ts"
 export interface Session {
   /** Runs a client's message to its end. An error of a statement is emitted; a failure means that the engine is of no more use. */
   run(message: Message, emit: Emit): Effect.Effect<void, SqlError, Asking>
+  /** Sets a setting, and the value that RESET returns to. It needs an open transaction, and an invalid value ends the engine. */
+  setDefault(name: string, value: string): Effect.Effect<void, SqlError>
   /** Fails the `run` that is under way, if there is one. */
   readonly cancel: Effect.Effect<void>
 }
@@ -117,6 +119,8 @@ export const makeSession = (engine: Engine, options: SessionOptions): Session =>
 
   return {
     run: syncBeforeQuery(run),
+    setDefault: (name, value) =>
+      Effect.andThen(engine.send("D", stringsMessage("", name, value).body), Effect.asVoid(engine.receive)),
     cancel: Effect.suspend(() => Effect.asVoid(Deferred.succeed(cancelled, undefined)))
   }
 }

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
+import { type NodeDrainReport, reasonsIn } from "../../../../src/features/drain/responses.ts"
 import { withAgent } from "../../../api/withAgent.ts"
 
 type Send = Parameters<Parameters<typeof withAgent>[0]>[0]
@@ -53,6 +54,19 @@ describe("a batch of changes", () => {
       lines
     )
   })
+
+  it.live("has the warnings of the command about work that cannot leave", () =>
+    withAgent((send) =>
+      Effect.gen(function* () {
+        const { body } = yield* post(send, [drain])
+        const reasons = reasonsIn(
+          ((yield* send("/v1/members/n1/drain", { method: "POST" })).body as NodeDrainReport).holds
+        )
+        assert.match(reasons.join(), /does not transfer leaders/)
+        assert.deepInclude(body, { notes: reasons })
+      })
+    )
+  )
 
   it.live("is checked as a whole, in any order", () =>
     withAgent((send) =>

@@ -89,6 +89,45 @@ describe("the console's statements", () => {
     )
   })
 
+  it.each([
+    ["'0 days 300.000000 seconds'::interval"],
+    ["('3'::int4)"],
+    ["$1::VARCHAR"],
+    ["$1 :: character varying (20)", "$1::character varying(20)"],
+    ['(($1)::pg_catalog."text")::text'],
+    ["cast($1 as double precision)", "CAST($1 AS double precision)"],
+    [" -1", "(-1)"],
+    ["3.0"],
+    ["null", "NULL"],
+    ["(NULL)"]
+  ])("take the value %s as a driver writes it", (written, value = written) =>
+    assert.deepStrictEqual(
+      parse(`PIN SHARD ${written} OF ${written} TO ${written}; SHOW ROUTING ${written}`),
+      [
+        {
+          _tag: "Pin",
+          pinned: { kind: "shard", shard: value, space: value },
+          node: value,
+          ifNotExists: false
+        },
+        { _tag: "ShowRouting", key: value }
+      ]
+    )
+  )
+
+  it("take no expression as a value", () => {
+    for (const value of [
+      "(SELECT 1)",
+      "'a' || 'b'",
+      "('a'",
+      "'a'::",
+      "-'a'",
+      "10.0.0.1:6379",
+      "(".repeat(100_000)
+    ])
+      assert.include(parse(`DRAIN NODE ${value}`), { code: "42601" }, value.slice(0, 20))
+  })
+
   it("get a syntax error at the end when they are cut short", () => {
     const complete = new Set(["SHOW", "PAUSE", "PAUSE IF NOT EXISTS", "SET", "SET LOCAL"])
     assert.include(parse("DRAIN"), { message: "syntax error at end of input: expected NODE" })
@@ -123,6 +162,11 @@ describe("the console's statements", () => {
 
 const positionIn = (whole: string) => Array.from(whole.slice(0, whole.indexOf("wrong"))).length + 1
 
+const codeOf = (text: string) => {
+  const rewritten = rewrite(text, () => undefined)
+  return "code" in rewritten ? rewritten.code : undefined
+}
+
 describe("a rewritten query", () => {
   it("has its errors point into the client's text", () => {
     const text = "PAUSE; SELECT '😀', wrong; RESUME"
@@ -130,6 +174,14 @@ describe("a rewritten query", () => {
     if ("code" in rewritten) return assert.fail(rewritten.message)
     assert.strictEqual(rewritten.originalPosition(positionIn(rewritten.text)), positionIn(text))
     assert.strictEqual(rewritten.originalPosition(20), 1)
+  })
+
+  it("is refused for an encoding that needs a conversion", () => {
+    for (const text of ["SET NAMES 'LATIN1'", "set client_encoding to win1252"])
+      assert.strictEqual(codeOf(text), "0A000", text)
+    for (const value of ["'utf-8'", "UNICODE", "'SQL_ASCII'", "DEFAULT"])
+      for (const text of [`SET client_encoding=${value}`, `SET NAMES ${value}`])
+        assert.isUndefined(codeOf(text), text)
   })
 
   it("is refused for a misspelt setting", () => {
