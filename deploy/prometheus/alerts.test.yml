@@ -165,6 +165,30 @@ tests:
           - { labels: '{alertname="CoterieQuorumAtRisk", job="a"}', value: 1 }
           - { labels: '{alertname="CoterieDegraded", job="a"}', value: 1 }
 
+  - name: findings raise an alert by their level, unless they have one of their own
+    interval: 1m
+    input_series:
+      - series: 'coterie_engine_findings{job="a", instance="n1", code="etcd.noSpace", level="outage"}'
+        values: 1x20
+      - series: 'coterie_engine_findings{job="b", instance="n1", code="host.badLayout", level="problem"}'
+        values: 1x20
+      - series: 'coterie_engine_findings{job="c", instance="n1", code="group.noQuorum", level="outage"}'
+        values: 1x20
+      - series: 'coterie_engine_findings{job="c", instance="n1", code="member.silent", level="problem"}'
+        values: 1x20
+      - series: 'coterie_engine_findings{job="c", instance="n1", code="copy.behind", level="note"}'
+        values: 1x20
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2m
+        exp_samples:
+          - { labels: '{alertname="CoterieEngineOutage", job="a"}', value: 1 }
+      - expr: *firing
+        eval_time: 11m
+        exp_samples:
+          - { labels: '{alertname="CoterieEngineOutage", job="a"}', value: 1 }
+          - { labels: '{alertname="CoterieEngineAtRisk", job="b"}', value: 1 }
+
   - name: changes and regret count per group
     interval: 1m
     input_series:

@@ -100,6 +100,26 @@ groups:
           summary: "{{ $labels.job }} has a lasting problem."
           command: coterie status
 
+  - name: coterie-engines
+    rules:
+      - alert: CoterieEngineOutage
+        # A lost quorum or leader has an alert of its own.
+        expr: max by (job, code) (coterie_engine_findings{level="outage", code!~"group.no(Quorum|Leader)"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The engine of {{ $labels.job }} refuses requests: {{ $labels.code }}."
+          command: coterie status
+
+      - alert: CoterieEngineAtRisk
+        # A member that is down has an alert of its own.
+        expr: max by (job, code) (coterie_engine_findings{level="problem", code!="member.silent"}) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The engine of {{ $labels.job }} is near a limit, or one failure from an outage: {{ $labels.code }}."
+          command: coterie status
+
   - name: coterie-leaders
     rules:
       - alert: CoterieGroupWithoutLeader

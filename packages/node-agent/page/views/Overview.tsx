@@ -2,18 +2,22 @@
 import { nameOf, placementOf } from "../cluster/placement.ts"
 import { type Group, type Status, useShards, useStore } from "../cluster/readings.ts"
 import {
+  Card,
   counted,
   duration,
   millis,
+  Name,
   Note,
   sentence,
   serverTime,
+  Table,
   tick,
   type Tone,
   troublesOf,
   Verdict,
   whole
 } from "../kit.ts"
+import { Failures } from "./Failures.tsx"
 import { Leaders } from "./Leaders.tsx"
 import { Nodes } from "./Nodes.tsx"
 import { isShowroom, Showroom, Writes } from "./Showroom.tsx"
@@ -37,6 +41,11 @@ export const Overview = ({ status }: { readonly status: Status }) => {
             {sentence(note)}
           </Note>
         ))}
+        {status.unchecked?.map(({ needs, what }) => (
+          <Note key={what} tone="idle">
+            Not checked: {what}. That needs {needs}.
+          </Note>
+        ))}
       </Verdict>
       {isShowroom ? (
         <div class="pair wider-first">
@@ -54,7 +63,30 @@ export const Overview = ({ status }: { readonly status: Status }) => {
       ) : (
         <Nodes status={status} />
       )}
+      <Failures store={store} />
+      <Features status={status} />
     </>
+  )
+}
+
+/** The page has views of its own for these fields of the status. */
+const drawnFields = new Set(["backend", "locality", "valkey", "decided", "decommission"])
+
+/** The other lines of `coterie status`, those of users' features among them. */
+const Features = ({ status: { featureLines = [] } }: { readonly status: Status }) => {
+  const rows = featureLines.filter(({ name }) => !drawnFields.has(name))
+  return rows.length === 0 ? null : (
+    <Card title="Features">
+      <Table
+        of="features"
+        rows={rows}
+        keyOf={({ name }) => name}
+        columns={[
+          { title: "Feature", cell: ({ label }) => <Name>{label}</Name> },
+          { title: "Status", kind: "wide", cell: ({ text }) => text }
+        ]}
+      />
+    </Card>
   )
 }
 
@@ -69,7 +101,7 @@ type Headline = readonly [Tone, string]
 
 /** Undefined while nothing is wrong. */
 const alarmOf = (
-  { node, status }: Status,
+  { findings = [], node, status }: Status,
   problems: number,
   groups: ReadonlyArray<Group>
 ): Headline | undefined => {
@@ -77,6 +109,8 @@ const alarmOf = (
   if (status === "starting") return ["info", `The agent on ${node} is starting`]
   if (problems === 0) return undefined
   const [stopped, ...others] = groups.filter(({ alive, needed }) => alive < needed)
+  if (stopped === undefined && findings.some(({ level }) => level === "outage"))
+    return ["bad", "The engine has an outage, so requests fail"]
   if (stopped === undefined)
     return [
       "warn",

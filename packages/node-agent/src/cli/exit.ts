@@ -23,7 +23,7 @@ const meanings: ReadonlyArray<readonly [code: number, meaning: string]> = [
   [exitCode.internal, "Any other failure"],
   [exitCode.usage, "No such command, flag or value"],
   [exitCode.unreachable, "The agent, its engine or the leader does not answer, or there is no leader"],
-  [exitCode.degraded, "With check or --fail-on: the engine or the agent answers but is not healthy"],
+  [exitCode.degraded, "With check or --fail-on: not healthy. With ok-to-stop: no"],
   [exitCode.refused, "Refused; nothing was changed"],
   [exitCode.underWay, "Timed out; the request may still take effect"],
   [exitCode.elsewhere, "The leader is not the node that you named"],

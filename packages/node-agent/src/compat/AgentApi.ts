@@ -14,6 +14,7 @@ import { DecisionsApi, LocalityGroup } from "../features/locality/api.ts"
 import { LocalityEvent } from "../features/locality/events.ts"
 import { localityStatus } from "../features/locality/status.ts"
 import { MemberListApi, MembersGroup } from "../features/members/api.ts"
+import { OkToStopApi } from "../features/okToStop/api.ts"
 import { ReadsGroup } from "../features/reads/api.ts"
 import { BalanceGroup } from "../features/rebalancer/api.ts"
 import { rebalancerStatus } from "../features/rebalancer/status.ts"
@@ -46,7 +47,7 @@ export const BuiltInEvent = Schema.Union([member, notice, leader, LocalityEvent]
 
 const ofRuntime = joinGroups(statusApi(BuiltInStatus), LeaderApi)
 const ofGroups = joinGroups(joinGroups(ofRuntime, MemberListApi), GroupsApi)
-const state = joinGroups(joinGroups(ofGroups, DecisionsApi), ValkeyStoreApi)
+const state = joinGroups(joinGroups(joinGroups(ofGroups, OkToStopApi), DecisionsApi), ValkeyStoreApi)
 const steering = joinGroups(joinGroups(joinGroups(OverridesApi, GroupPinsApi), SlotPinsApi), ShardPinsApi)
 
 /** The operators' API. */

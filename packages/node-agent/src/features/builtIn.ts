@@ -6,6 +6,7 @@ import { keyring } from "./keyring/feature.ts"
 import { lease } from "./lease/feature.ts"
 import { locality } from "./locality/feature.ts"
 import { members } from "./members/feature.ts"
+import { okToStop } from "./okToStop/feature.ts"
 import { reads } from "./reads/feature.ts"
 import { rebalancer } from "./rebalancer/feature.ts"
 import { setup } from "./setup/feature.ts"
@@ -21,6 +22,7 @@ export const builtInFeatures = [
   keyring,
   drain,
   groups,
+  okToStop,
   locality,
   reads,
   rebalancer,

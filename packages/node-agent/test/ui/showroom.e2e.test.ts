@@ -67,6 +67,7 @@ describe.skipIf(!hasBrowser)("the showroom", { timeout: 300_000 }, () => {
     await assertAccessible(page)
     await show(page, "Timeline")
     await sees(page, /a leads demo, after e.*<b>too far<\/b>/)
+    await sees(page.locator(".axis"), /\d\d:\d\d/)
     assert.strictEqual(await page.locator("main b").count(), 0)
     await assertAccessible(page)
   })

@@ -56,7 +56,7 @@ const faultsOf = (cluster: ValkeyCluster, agents: ReadonlyArray<Agent>): Readonl
   return [
     {
       name: "a slot is left open",
-      alerts: ["CoterieSlotMovesBlocked"],
+      alerts: ["CoterieSlotMovesBlocked", "CoterieEngineAtRisk"],
       cause: during(openSlot, command(first, "CLUSTER", "SETSLOT", "0", "STABLE"))
     },
     {
@@ -71,7 +71,7 @@ const faultsOf = (cluster: ValkeyCluster, agents: ReadonlyArray<Agent>): Readonl
     },
     {
       name: "a primary and its replica are killed",
-      alerts: ["CoterieSlotsUnserved"],
+      alerts: ["CoterieSlotsUnserved", "CoterieEngineOutage"],
       isQuick: true,
       cause: during(
         Effect.all([replica.kill, first.kill]),

@@ -1,0 +1,48 @@
+/** `coterie ok-to-stop`. */
+import { monotonicMillis } from "@coterie/membership"
+import { Duration, Effect, Option, Result } from "effect"
+
+import { ask } from "../../cli/client/askAgent.ts"
+import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { describeStop } from "../../cli/print/describeStop.ts"
+import { printReport } from "../../cli/print/output.ts"
+import { makeProgressLine } from "../../cli/print/progressLine.ts"
+import { printable } from "../../cli/print/table.ts"
+import type { Selection } from "../../runtime/engines/core/okToStop.ts"
+import { OkToStopApi, OkToStopReport } from "./api.ts"
+
+/** The agent's reading is renewed no sooner. */
+const pollInterval = Duration.seconds(1)
+
+/** Prints the answer, and ends with exit code 4 if it is no. */
+export const askOkToStop = Effect.fnUntraced(function* (
+  selection: Selection,
+  wait: Option.Option<Duration.Duration>
+) {
+  const query = { node: selection.nodes, host: selection.hosts, zone: selection.zones }
+  const read = ask(OkToStopApi, (agent) => agent.state.okToStop({ query }))
+  const report = yield* Option.isSome(wait) ? untilOk(read, wait.value) : read
+  yield* printReport(OkToStopReport, report, (paint) => describeStop(report, paint))
+  if (!report.isOk) return yield* new CliFailure({ code: exitCode.degraded, detail: "not ok to stop" })
+})
+
+/** In a rolling restart the agent that is asked may itself be starting, so its silence is waited out too. */
+const untilOk = Effect.fnUntraced(function* <R>(
+  read: Effect.Effect<OkToStopReport, CliFailure, R>,
+  limit: Duration.Duration
+) {
+  const line = makeProgressLine()
+  const endMillis = (yield* monotonicMillis) + Duration.toMillis(limit)
+  for (;;) {
+    const answer = yield* Effect.result(read)
+    const isFinal = Result.isSuccess(answer)
+      ? answer.success.isOk
+      : answer.failure.code !== exitCode.unreachable
+    if (isFinal || (yield* monotonicMillis) >= endMillis)
+      return yield* Effect.andThen(line.end, Effect.fromResult(answer))
+    yield* line.show(
+      `waiting: ${printable(Result.isSuccess(answer) ? (answer.success.reasons[0] ?? "") : answer.failure.detail)}`
+    )
+    yield* Effect.sleep(pollInterval)
+  }
+})

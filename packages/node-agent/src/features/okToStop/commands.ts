@@ -1,0 +1,43 @@
+/** The command that asks whether nodes may stop. */
+import { Argument, Command, Flag } from "effect/cli"
+
+import { asking } from "../../cli/runCommand.ts"
+import { durationBetween } from "../../config/configValues.ts"
+
+const place = (kind: "host" | "zone") =>
+  Flag.String(kind).pipe(
+    Flag.withMetavar(kind.toUpperCase()),
+    Flag.withDescription(`Every node of this ${kind}; may be repeated`),
+    Flag.atLeast(0)
+  )
+
+/** `coterie ok-to-stop` */
+export const okToStopCommand = Command.make(
+  "ok-to-stop",
+  {
+    nodes: Argument.String("node").pipe(
+      Argument.withDescription("A member of the engine, as coterie store shows it, or the agent beside it"),
+      Argument.atLeast(0)
+    ),
+    hosts: place("host"),
+    zones: place("zone"),
+    wait: Flag.String("wait").pipe(
+      Flag.withMetavar("DURATION"),
+      Flag.withOptionalValue("10m"),
+      Flag.withDescription(
+        "Ask again until the answer is yes, for at most 10m; --wait=30s sets another limit"
+      ),
+      Flag.withSchema(durationBetween("1s", "1d")),
+      Flag.optional
+    )
+  },
+  ({ wait, ...selection }) =>
+    asking(
+      () => import("./askOkToStop.ts"),
+      ({ askOkToStop }) => askOkToStop(selection, wait)
+    )
+).pipe(
+  Command.withDescription(
+    "Whether these nodes may stop together: exit code 0 if everything stays available and the remaining copies are caught up, else 4"
+  )
+)

@@ -1,0 +1,10 @@
+/** Whether nodes of the engine may stop now. */
+import { defineFeature } from "../../Feature.ts"
+import { okToStopCommand } from "./commands.ts"
+
+/** `coterie ok-to-stop` and its route. */
+export const okToStop = defineFeature({
+  name: "okToStop",
+  commands: [okToStopCommand],
+  layer: async () => (await import("./layer.ts")).okToStopLayer
+})
