@@ -102,7 +102,11 @@ describe.skipIf(!hasBrowser)("the showroom", { timeout: 300_000 }, () => {
     await sees(page, "5 of 5 agents alive")
     await click(page, "Kill e")
     await dev.line(/^e: dead$/)
+    await show(page, "Network")
+    await sees(card(page, "Round trips").getByRole("row", { name: /^e/ }), "down: old values")
+    await assertAccessible(page)
 
+    await show(page, "Overview")
     await click(page, "Stop b")
     await page.getByRole("button", { name: "Stop b", pressed: true }).waitFor()
     dev.signal("SIGKILL")
