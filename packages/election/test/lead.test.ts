@@ -147,21 +147,27 @@ describe("lead", () => {
     }).pipe(Effect.scoped)
   )
 
-  it.live("warns of a misspelt option without its value, and still leads", () =>
-    inFile(async (options) => {
-      const log = vi.spyOn(console, "log").mockReturnValue()
-      try {
-        assert.strictEqual(await lead({ ...options, nmae: "secret" } as LeadOptions, () => "leads"), "leads")
-        const said = log.mock.calls.flat().join(" ")
-        assert.include(
-          said,
-          'lead: ignores "nmae"; the options are store, peers, self, stateFile, lease, name, handOver, signal'
-        )
-        assert.notInclude(said, "secret")
-      } finally {
-        log.mockRestore()
-      }
-    })
+  it.live(
+    "warns of a misspelt option without its value, and of one that a store does not use, and still leads",
+    () =>
+      inFile(async (options) => {
+        const log = vi.spyOn(console, "log").mockReturnValue()
+        try {
+          assert.strictEqual(
+            await lead({ ...options, nmae: "secret", stateFile: "unused" } as LeadOptions, () => "leads"),
+            "leads"
+          )
+          const said = log.mock.calls.flat().join(" ")
+          assert.include(
+            said,
+            'lead: ignores "nmae"; the options are store, peers, self, stateFile, lease, name, handOver, signal'
+          )
+          assert.include(said, "lead: ignores stateFile")
+          assert.notInclude(said, "secret")
+        } finally {
+          log.mockRestore()
+        }
+      })
   )
 
   it.each([

@@ -2,6 +2,7 @@
 import { duration, withDefault, wrongOption } from "@coterie/membership/options"
 import { Duration, Schema } from "effect"
 
+import type { adjustableOptions } from "./core/adjustableOptions.ts"
 import { LocalityMode } from "./PlacementDecision.ts"
 
 const count = (value: number, maximum: number) =>
@@ -104,16 +105,5 @@ export type LocalityOptions = typeof LocalityOptions.Type
 /** The options as a caller gives them: everything may be left out. */
 export type LocalityOptionsInput = (typeof LocalityOptions)["~type.make.in"]
 
-/** The options that may change while the reconciler runs. */
-export const adjustableOptions = [
-  "mode",
-  "interval",
-  "cooldown",
-  "persistence",
-  "settle",
-  "minGain",
-  "rttThreshold",
-  "preference"
-] as const
-/** Name of such an option. */
+/** The name of an option that may change while the reconciler runs. */
 export type AdjustableOption = (typeof adjustableOptions)[number]

@@ -18,5 +18,7 @@ export class Placement extends Context.Service<
   {
     /** The shards with their owners and loads, as of now. Fails with `PlacementUnavailable`. */
     readonly read: Effect.Effect<ClusterSnapshot, PlacementUnavailable>
+    /** The dimension `cpu` only compares shards, and does not tell how busy a node is. `backpressureCpu` cannot use it. */
+    readonly isCpuRelative?: boolean
   }
 >()("@coterie/rebalancer/Placement") {}

@@ -71,15 +71,16 @@ export class Rebalancer extends Context.Service<
     )
 
   /**
-   * A rebalancer over any placement and with any planner, which also limits how much moves in a sweep; it waits to be asked. Of the options
-   * it uses `interval`, `readTimeout`, `maxMovesPending` and `history`.
+   * A rebalancer over any placement and with any planner, which also limits how much moves in a sweep; it waits to be asked.
+   * `backpressureCpu`, `maxMovesTotal` and `maxMovesPerGroup` have no default here: left out, they are `Infinity`. `weights` and
+   * `imbalanceThresholdPercent` belong to the other rule, and get a warning.
    */
   static readonly layerPlacement = (
     options: RebalancerOptionsInput = {}
   ): Layer.Layer<Rebalancer, never, PlacementInputs | MigrationDispatcher> =>
     Layer.effect(
       Rebalancer,
-      Effect.flatMap(checked(options), (decoded) =>
+      Effect.flatMap(placementOptions(options), (decoded) =>
         makeRebalancer(decoded, (underWay) => decidePlacement(decoded, underWay))
       )
     )
@@ -91,6 +92,20 @@ export class Rebalancer extends Context.Service<
 }
 
 const checked = (options: RebalancerOptionsInput) => checkOptions("Rebalancer", RebalancerOptions, options)
+
+const placementOptions = Effect.fnUntraced(function* (given: RebalancerOptionsInput) {
+  const decoded = yield* checked(given)
+  const ignored = (["imbalanceThresholdPercent", "weights"] as const).filter(
+    (name) => given[name] !== undefined
+  )
+  if (ignored.length > 0)
+    yield* Effect.logWarning(
+      `Rebalancer.layerPlacement ignores ${ignored.join(" and ")}; set start and settle of Planner.layer instead`
+    )
+  // The schema's defaults are those of `nodedbCompat`, and would slow a planner that has limits of its own.
+  const { backpressureCpu = Infinity, maxMovesPerGroup = Infinity, maxMovesTotal = Infinity } = given
+  return { ...decoded, backpressureCpu, maxMovesPerGroup, maxMovesTotal }
+})
 
 const makeRebalancer = Effect.fnUntraced(function* <R>(
   options: RebalancerOptions,

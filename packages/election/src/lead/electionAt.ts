@@ -8,7 +8,7 @@ import { Effect, Layer, Schema } from "effect"
 import type { Election } from "../Election.ts"
 import { LeaseElection } from "../LeaseElection.ts"
 import { layerSuspendClock } from "../SuspendClock.ts"
-import { placeOptions, placeProblem } from "./meetingPlace.ts"
+import { placeOptions, placeProblem, warnOfStateFile } from "./meetingPlace.ts"
 import { isKubernetes, kubernetesLease, openStore } from "./openStore.ts"
 
 const Options = Schema.Struct({
@@ -32,6 +32,7 @@ export const checkLeadOptions = (input: LeadOptions): Effect.Effect<typeof Optio
 /** The election at the place that the options name. */
 export const electionAt = (input: (typeof Options)["~type.make.in"]): Layer.Layer<Election, unknown> =>
   warnOfUnknown(input).pipe(
+    Effect.andThen(warnOfStateFile("lead", input)),
     Effect.andThen(checkLeadOptions(input)),
     Effect.flatMap(choose),
     Layer.unwrap,

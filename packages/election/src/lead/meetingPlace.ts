@@ -1,7 +1,7 @@
 /** The options that name the place where processes meet: a store that all of them reach, or the processes themselves. */
 import { NodeId } from "@coterie/membership"
 import { Time, wrongOption } from "@coterie/membership/options"
-import { Duration, Schema } from "effect"
+import { Duration, Effect, Schema } from "effect"
 
 import { storeName } from "./openStore.ts"
 
@@ -61,3 +61,12 @@ export const placeProblem = (options: Place) => {
     ? "peers must be three or more: of two, neither leads without the other; a store serves two"
     : undefined
 }
+
+/** Warns of a `stateFile` beside a store. A refusal would break programs that have always passed it. */
+export const warnOfStateFile = (
+  of: string,
+  { stateFile, store }: Pick<Place, "stateFile" | "store">
+): Effect.Effect<void> =>
+  store === undefined || stateFile === undefined
+    ? Effect.void
+    : Effect.logWarning(`${of}: ignores stateFile, which is for peers; a store keeps the state itself`)

@@ -4,17 +4,13 @@ import { monotonicMillis } from "@coterie/membership"
 import { checkOptions } from "@coterie/membership/options"
 import { Duration, Effect, Option, Struct } from "effect"
 
+import { adjustableOptions } from "../core/adjustableOptions.ts"
 import type { PlanNode } from "../core/assumptions.ts"
 import { presumedScores } from "../core/evaluations.ts"
 import type { PlacementState } from "../core/placementState.ts"
 import { policies } from "../core/policies.ts"
 import { NotDecided } from "../GroupExplanation.ts"
-import {
-  type AdjustableOption,
-  adjustableOptions,
-  LocalityOptions,
-  type LocalityOptionsInput
-} from "../LocalityOptions.ts"
+import { type AdjustableOption, LocalityOptions, type LocalityOptionsInput } from "../LocalityOptions.ts"
 import type { LocalityStance } from "../LocalityStance.ts"
 import type { PlacementDecision } from "../PlacementDecision.ts"
 import { callEngine } from "./callEngine.ts"

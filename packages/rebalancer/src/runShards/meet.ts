@@ -4,7 +4,7 @@ import { hostname } from "node:os"
 import process from "node:process"
 
 import { type Election, layerSuspendClock } from "@coterie/election"
-import { placeOptions, placeProblem } from "@coterie/election/lead/meetingPlace"
+import { placeOptions, placeProblem, warnOfStateFile } from "@coterie/election/lead/meetingPlace"
 import { isKubernetes, kubernetesLease } from "@coterie/election/lead/openStore"
 import type { Membership, PeerCalls } from "@coterie/membership"
 import { formatHostPort, parseHostPort } from "@coterie/membership/hostPort"
@@ -145,7 +145,12 @@ export const leaseOf = ({ lease, store }: RunOptions): Duration.Duration =>
 
 /** Meets the other processes. Fails when a port or a file cannot be opened. */
 export const meet = (options: RunOptions): Layer.Layer<Election | Membership | PeerCalls, unknown> =>
-  Layer.unwrap(choose(options)).pipe(Layer.provide(layerSuspendClock))
+  Layer.unwrap(Effect.andThen(warnOfUnused(options), choose(options))).pipe(Layer.provide(layerSuspendClock))
+
+const warnOfUnused = (options: RunOptions): Effect.Effect<void> =>
+  options.peers !== undefined && options.host !== undefined
+    ? Effect.logWarning("runShards: ignores host, which is for a store; a peer listens at its URL")
+    : warnOfStateFile("runShards", options)
 
 const choose = (
   options: RunOptions

@@ -1,12 +1,14 @@
 /** Decides one sweep over a `Placement`: check the gate, read who owns what, plan. It changes nothing in the cluster. */
 import { Effect } from "effect"
 
+import { type ClusterSnapshot, mustBeEmptied } from "../core/planner/snapshot.ts"
 import type { ElectionGate } from "../ElectionGate.ts"
 import type { PlannedMove } from "../MigrationDispatcher.ts"
 import { Placement, PlacementUnavailable } from "../Placement.ts"
 import type { Planner } from "../Planner.ts"
 import type { RebalancerOptions } from "../RebalancerOptions.ts"
-import { reportPlan } from "./rebalancerMetrics.ts"
+import { findBusyNode, withinLimits } from "./core/sweepLimits.ts"
+import { loopMetrics, reportPlan } from "./rebalancerMetrics.ts"
 import {
   checkGate,
   runPlanner,
@@ -20,7 +22,7 @@ import {
 /** The services that a decision over a placement is made from. */
 export type PlacementInputs = ElectionGate | Placement | Planner
 
-/** Decides one sweep, counting the moves under way as done. The planner limits how much moves at a time. */
+/** Decides one sweep, counting the moves under way as done. */
 export const decidePlacement = Effect.fn("Rebalancer.decide")(function* (
   options: RebalancerOptions,
   underWay: ReadonlyArray<PlannedMove>
@@ -47,9 +49,39 @@ export const decidePlacement = Effect.fn("Rebalancer.decide")(function* (
     if (from === undefined || ("wave" in move && move.wave !== 0)) return []
     return [{ shard, source: from, target: to, group: shard, kind }]
   })
+  if (moves.length === 0) return { ...skip(decided.plan.rest ?? { _tag: "nothingToMove" }), decided }
+  return { ...(yield* limit(moves, decided.snapshot, options)), decided }
+})
+
+/** A busy node holds back every move but those that empty a node. */
+const limit = Effect.fnUntraced(function* (
+  planned: ReadonlyArray<PlannedMove>,
+  snapshot: ClusterSnapshot,
+  options: RebalancerOptions
+): Effect.fn.Return<SweepOutcome, never, Placement> {
+  const busy = yield* findPressure(snapshot, options.backpressureCpu)
+  const leaving = new Set(
+    snapshot.nodes.flatMap(({ condition, id }) => (mustBeEmptied(condition) ? [id] : []))
+  )
+  const allowed = busy === undefined ? planned : planned.filter(({ source }) => leaving.has(source))
+  if (busy !== undefined && allowed.length === 0) {
+    yield* loopMetrics.failed("backpressure")
+    return skip({ _tag: "backpressure", ...busy })
+  }
+  const moves = withinLimits(allowed, options)
   return moves.length > 0
-    ? { action: { _tag: "Dispatched", moves }, decided }
-    : { ...skip(decided.plan.rest ?? { _tag: "nothingToMove" }), decided }
+    ? { action: { _tag: "Dispatched", moves } }
+    : skip({ _tag: "nothingToMove", detail: "maxMovesTotal or maxMovesPerGroup is 0" })
+})
+
+const findPressure = Effect.fnUntraced(function* (snapshot: ClusterSnapshot, threshold: number) {
+  if (threshold === Infinity) return undefined
+  if (snapshot.dimensions.includes("cpu") && (yield* Placement).isCpuRelative !== true)
+    return findBusyNode(snapshot, threshold)
+  yield* Effect.logWarning(
+    "Rebalancer.layerPlacement cannot apply backpressureCpu: the placement has no dimension cpu that tells how busy a node is. layerValkey has its own backpressureCpu"
+  )
+  return undefined
 })
 
 const readPlacement = ({ readTimeout }: RebalancerOptions) =>

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Layer, Ref } from "effect"
+import { Effect, Layer, Logger, Ref } from "effect"
 
 import {
   type ClusterSnapshot,
@@ -11,7 +11,9 @@ import {
   PlacementUnavailable,
   type PlannedMove,
   Planner,
-  Rebalancer
+  Rebalancer,
+  type RebalancerOptionsInput,
+  type SnapshotInput
 } from "../../src/index.ts"
 import { samples, withOwnMetrics } from "../support/world.ts"
 
@@ -124,4 +126,80 @@ describe("a sweep over a placement", () => {
       })
     })
   )
+})
+
+/** One sweep over 60 shards of node a, which take 96 % of a cpu together. Returns what it did and what it warned of. */
+const limited = Effect.fnUntraced(function* (
+  options: RebalancerOptionsInput,
+  {
+    a = {},
+    dimension = "cpu",
+    isCpuRelative = false
+  }: { a?: Partial<SnapshotInput["nodes"][number]>; dimension?: string; isCpuRelative?: boolean } = {}
+) {
+  const snapshot = makeSnapshot({
+    dimensions: [dimension],
+    nodes: [{ id: "a", ...a }, { id: "b" }, { id: "c" }],
+    shards: Array.from({ length: 60 }, () => ({ replicas: ["a"], load: [0.016] }))
+  })
+  const warnings: Array<unknown> = []
+  const logger = Logger.make(({ logLevel, message }) => logLevel === "Warn" && warnings.push(message))
+  const { action } = yield* Rebalancer.use(({ sweepOnce }) => sweepOnce).pipe(
+    Effect.provide(Rebalancer.layerPlacement(options)),
+    Effect.provide([
+      ElectionGate.layerAlwaysReady,
+      Planner.layer({ maxMoves: 100 }),
+      Layer.succeed(Placement, { read: Effect.succeed(snapshot), isCpuRelative }),
+      Layer.succeed(MigrationDispatcher, { dispatch: () => Effect.void }),
+      Logger.layer([logger])
+    ])
+  )
+  return {
+    did: action._tag === "Dispatched" ? action.moves.length : action.reason._tag,
+    said: warnings.join()
+  }
+})
+
+describe("the options of a sweep over a placement", () => {
+  for (const [name, options, world, did, said] of [
+    ["limit nothing when they are left out", {}, {}, 39, /^$/],
+    ["limit the moves of a sweep", { maxMovesTotal: 3 }, {}, 3, /^$/],
+    ["limit the moves of a shard", { maxMovesPerGroup: 0 }, {}, "nothingToMove", /^$/],
+    ["hold the moves back while a node is busy", { backpressureCpu: 0.8 }, {}, "backpressure", /^$/],
+    [
+      "count a node's cpu against its capacity",
+      { backpressureCpu: 0.8, maxMovesTotal: 3 },
+      { a: { capacity: [2] } },
+      3,
+      /^$/
+    ],
+    ["let a busy node be drained", { backpressureCpu: 0.8 }, { a: { condition: "draining" } }, 60, /^$/],
+    [
+      "are named when there is no cpu to judge by",
+      { backpressureCpu: 0.8 },
+      { dimension: "ops" },
+      39,
+      /backpressureCpu/
+    ],
+    [
+      "are named when the cpu is only a weight",
+      { backpressureCpu: 0.8 },
+      { isCpuRelative: true },
+      39,
+      /backpressureCpu/
+    ],
+    [
+      "are named when they belong to the other rule",
+      { imbalanceThresholdPercent: 5, weights: {} },
+      {},
+      39,
+      /imbalanceThresholdPercent and weights/
+    ]
+  ] as const)
+    it.effect(name, () =>
+      Effect.map(limited(options, world), (outcome) => {
+        assert.strictEqual(outcome.did, did)
+        assert.match(outcome.said, said)
+      })
+    )
 })

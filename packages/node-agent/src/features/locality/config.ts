@@ -1,6 +1,7 @@
 /** The keys of `locality`. */
 import type { ConsensusGroups } from "@coterie/election"
 import type { LocalityOptionsInput, RttProbe } from "@coterie/locality"
+import { adjustableOptions } from "@coterie/locality/core/adjustableOptions"
 import type { Layer } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
@@ -83,19 +84,9 @@ const keys = {
 /** The section `locality`. */
 export const localitySections = { locality: keys }
 
-/** The keys that a reload may change. The others decide what is measured, and how. */
+/** The keys that a reload may change: the library's, and `maxDetour`, which the agent applies itself. The others decide what is measured, and how. */
 export const localityReloadable: ReadonlyArray<string> = (
-  [
-    "mode",
-    "interval",
-    "cooldown",
-    "persistence",
-    "settle",
-    "minGain",
-    "maxDetour",
-    "rttThreshold",
-    "preference"
-  ] satisfies Array<keyof typeof keys>
+  [...adjustableOptions, "maxDetour"] satisfies Array<keyof typeof keys>
 ).map((key) => `locality.${key}`)
 
 /** A configuration with that section. */

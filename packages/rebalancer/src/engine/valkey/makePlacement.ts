@@ -62,6 +62,7 @@ export const makePlacement = (cluster: Cluster): ClusterPlacement => {
 
   return {
     service: {
+      isCpuRelative: true,
       read: read.pipe(
         Effect.mapError((error) =>
           error._tag === "PlacementUnavailable"

@@ -1,0 +1,36 @@
+/** What holds the moves of a sweep over a placement back: a busy node, and the number of moves. */
+import type { PlannedMove } from "../../core/plannedMove.ts"
+import { makeLayout } from "../../core/planner/layout.ts"
+import type { ClusterSnapshot } from "../../core/planner/snapshot.ts"
+
+/**
+ * The first node whose load in the dimension `cpu` is above this part of its capacity, which is 1 unless it has one. A node that is dead or removed
+ * uses no cpu.
+ */
+export const findBusyNode = (snapshot: ClusterSnapshot, threshold: number) => {
+  const { dimensions, nodes } = snapshot
+  const column = dimensions.indexOf("cpu")
+  // Until a move has ended, its load is still at its source.
+  const { load } = makeLayout({ ...snapshot, pending: [] })
+  for (const [index, { capacity, condition, id }] of nodes.entries()) {
+    const cpu = (load[index * dimensions.length + column] ?? 0) / (capacity?.[column] ?? 1)
+    if (cpu > threshold && condition !== "dead" && condition !== "removed")
+      return { node: id, cpu, threshold }
+  }
+  return undefined
+}
+
+/** The first moves that fit both limits. */
+export const withinLimits = <Move extends Pick<PlannedMove, "group">>(
+  moves: ReadonlyArray<Move>,
+  { maxMovesPerGroup, maxMovesTotal }: { readonly maxMovesPerGroup: number; readonly maxMovesTotal: number }
+): ReadonlyArray<Move> => {
+  const counts = new Map<number, number>()
+  return moves
+    .filter(({ group }) => {
+      const count = (counts.get(group) ?? 0) + 1
+      counts.set(group, count)
+      return count <= maxMovesPerGroup
+    })
+    .slice(0, maxMovesTotal)
+}
