@@ -225,6 +225,15 @@ export interface ReadableState {
   readonly survivesRestarts: boolean
 }
 
+/** A file that should name a group, and that discovery did not use. */
+export interface SkippedRecord {
+  readonly path: string
+  /** Why, in one clause. */
+  readonly detail: string
+  /** False for a valid file that names no local node. */
+  readonly isFault: boolean
+}
+
 /** What an engine can do beside what every engine can. */
 export interface EngineAbilities {
   readonly capabilities: ConsensusCapabilities
@@ -242,6 +251,8 @@ export class ConsensusGroups extends Context.Service<
     readonly capabilities: ConsensusCapabilities
     /** Groups as of now; discovery may add and remove some between calls. */
     readonly list: Effect.Effect<ReadonlyArray<string>, ConsensusError>
+    /** The files that discovery skipped at the last `list`. Reads nothing. */
+    readonly skipped?: Effect.Effect<ReadonlyArray<SkippedRecord>> | undefined
     /** Reads the group from the local engine node. */
     status(group: string): Effect.Effect<GroupStatus, ConsensusError>
     /** Asks the engine which replicas answer at application level, self included. */

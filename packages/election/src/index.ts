@@ -14,6 +14,7 @@ export {
   type ReadableState,
   type ReadRttRows,
   type RttRows,
+  type SkippedRecord,
   StaleTerm,
   type StepDown,
   type StepDownOptions,

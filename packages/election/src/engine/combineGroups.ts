@@ -81,6 +81,7 @@ const combine = (engines: ReadonlyMap<string, Groups>): Groups => {
       }
     },
     list,
+    skipped: Effect.map(Effect.all(all.flatMap(({ skipped }) => skipped ?? [])), (lists) => lists.flat()),
     status: (group) => on("status", group, (engine) => engine.status(group)),
     reachability: (group) => on("reachability", group, (engine) => engine.reachability(group)),
     probe: (group, replica) => on("probe", group, (engine) => engine.probe(group, replica)),
@@ -150,6 +151,7 @@ const makeEngine = (name: string, groups: Groups, scope: Scope.Scope): Groups =>
       return groups.capabilities
     },
     list,
+    skipped: groups.skipped,
     status: (group) =>
       Effect.map(
         call("status", group, (own) => groups.status(own)),

@@ -47,6 +47,7 @@ const makeGroups = Effect.fnUntraced(function* (options: RqliteOptions, hooks: E
       return { targeted: true, waits: true, ownRtt: isTimed ? "row" : "none", term: true } as const
     },
     list: directory.list.pipe(during("list", "*")),
+    skipped: directory.skipped,
     status: Effect.fn("rqlite.status")((group: string) =>
       readStatus(driver, group).pipe(
         Effect.map(({ status, version }) => {

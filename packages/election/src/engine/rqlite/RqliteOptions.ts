@@ -13,7 +13,7 @@ export const RqliteAuth = Schema.Struct({
 /** HTTP Basic credentials. */
 export type RqliteAuth = typeof RqliteAuth.Type
 
-/** Groups found as `<folder>/<any>/cluster-state.json` records `{ namespaceName, localPorts: { rqliteHttpPort } }`, read at every `list`. */
+/** Groups found as `<folder>/<any>/cluster-state.json` records `{ namespace_name, local_ports: { rqlite_http_port } }`, also in camel case, read at every `list`. */
 const RqliteDiscovery = Schema.Struct({
   folder: Schema.NonEmptyString,
   /** Scheme and host of the nodes that the records name by port. Default `http://127.0.0.1`. */

@@ -4,18 +4,24 @@ import { join } from "node:path"
 
 import { Effect, Metric, Result, Schema } from "effect"
 
-import { Unavailable } from "../../ConsensusGroups.ts"
+import { type SkippedRecord, Unavailable } from "../../ConsensusGroups.ts"
 import type { RqliteDiscovery } from "./RqliteOptions.ts"
 
-const ClusterState = Schema.fromJsonString(
-  Schema.Struct({
-    namespaceName: Schema.NonEmptyString.check(Schema.isMaxLength(256)),
-    localPorts: Schema.Struct({ rqliteHttpPort: Schema.Port })
-  })
-)
-const decodeClusterState = Schema.decodeUnknownResult(ClusterState)
+const Name = Schema.NonEmptyString.check(Schema.isMaxLength(256))
 
-const skipped = Metric.counter("rqlite_discovery_skipped_total", {
+/** The Orama platform writes snake case. */
+const decodeRecord = Schema.decodeUnknownResult(
+  Schema.Union([
+    Schema.Struct({ namespaceName: Name, localPorts: Schema.Struct({ rqliteHttpPort: Schema.Port }) }),
+    Schema.Struct({ namespace_name: Name, local_ports: Schema.Struct({ rqlite_http_port: Schema.Port }) })
+  ])
+)
+const decodeJson = Schema.decodeUnknownResult(Schema.fromJsonString(Schema.Unknown))
+
+const expected =
+  "expected namespace_name (1 to 256 characters) and local_ports.rqlite_http_port (a port number), or both in camel case"
+
+const skippedTotal = Metric.counter("rqlite_discovery_skipped_total", {
   description: "Discovery records that name no usable group, by reason, counted at each reading",
   incremental: true
 })
@@ -27,52 +33,61 @@ export interface DiscoveredGroup {
 }
 
 /**
- * Reads the records as they are now. An unusable record is counted, logged at debug level and skipped; a folder without a record is none.
- * Fails with `Unavailable` when the data folder cannot be read.
+ * Reads the records as they are now. An unusable record is counted and skipped; a folder without a record is none. Fails with `Unavailable` when the
+ * data folder cannot be read.
  */
 export const discoverGroups = Effect.fn("rqlite.discoverGroups")(function* (discovery: RqliteDiscovery) {
+  const { folder, recordsMax } = discovery
   const entries = yield* Effect.tryPromise({
-    try: () => readdir(discovery.folder),
+    try: () => readdir(folder),
     catch: (cause) => new Unavailable({ detail: `cannot read the data folder: ${String(cause)}` })
   })
   const names = entries.toSorted()
-  const surplus = names.length - discovery.recordsMax
+  const skipped: Array<SkippedRecord> = []
+  const surplus = names.length - recordsMax
   if (surplus > 0) {
-    yield* skip(
-      discovery.folder,
-      "over_limit",
-      `${surplus} folders beyond the limit of ${discovery.recordsMax}`,
-      surplus
-    )
+    const detail = `it has more than ${recordsMax} entries, and only the first ${recordsMax} are read`
+    skipped.push(yield* skip(folder, "over_limit", detail, surplus))
   }
   const groups = new Map<string, DiscoveredGroup>()
-  for (const name of names.slice(0, discovery.recordsMax)) {
-    const path = join(discovery.folder, name, "cluster-state.json")
-    const group = yield* readRecord(path, discovery)
-    if (group === undefined) continue
-    if (groups.has(group.name)) yield* skip(path, "duplicate", `another record names ${group.name}`)
-    else groups.set(group.name, group)
+  for (const name of names.slice(0, recordsMax)) {
+    const path = join(folder, name, "cluster-state.json")
+    const found = yield* readRecord(path, discovery)
+    if (found === undefined) continue
+    if ("detail" in found) skipped.push(found)
+    else if (groups.has(found.name))
+      skipped.push(yield* skip(path, "duplicate", `an earlier file names the group ${found.name} too`))
+    else groups.set(found.name, found)
   }
-  return [...groups.values()]
+  return { groups: [...groups.values()], skipped }
 })
 
-const readRecord = Effect.fnUntraced(function* (path: string, { origin, recordBytesMax }: RqliteDiscovery) {
+const readRecord = Effect.fnUntraced(function* (
+  path: string,
+  { origin, recordBytesMax }: RqliteDiscovery
+): Effect.fn.Return<DiscoveredGroup | SkippedRecord | undefined> {
   const start = yield* Effect.result(
     Effect.tryPromise({ try: () => readStart(path, recordBytesMax + 1), catch: String })
   )
   if (Result.isFailure(start)) return yield* skip(path, "unreadable", start.failure)
   // A folder without a record is no group, and no news.
   if (start.success === undefined) return undefined
-  if (start.success.byteLength > recordBytesMax) {
-    return yield* skip(path, "too_large", `more than ${recordBytesMax} bytes`)
-  }
-  const record = decodeClusterState(start.success.toString())
-  if (Result.isFailure(record)) return yield* skip(path, "malformed", record.failure.message.slice(0, 400))
-  const { localPorts, namespaceName } = record.success
-  if (localPorts.rqliteHttpPort === 0) return yield* skip(path, "no_port", "rqliteHttpPort is 0")
+  if (start.success.byteLength > recordBytesMax)
+    return yield* skip(path, "too_large", `it has more than ${recordBytesMax} bytes`)
+  // The parser's own messages quote the file, which may hold a secret, and `status` would show them.
+  const json = decodeJson(start.success.toString())
+  if (Result.isFailure(json)) return yield* skip(path, "malformed", "it is not valid JSON")
+  const decoded = decodeRecord(json.success)
+  if (Result.isFailure(decoded)) return yield* skip(path, "malformed", expected)
+  const record = decoded.success
+  const [name, port] =
+    "namespaceName" in record
+      ? [record.namespaceName, record.localPorts.rqliteHttpPort]
+      : [record.namespace_name, record.local_ports.rqlite_http_port]
+  if (port === 0) return yield* skip(path, "no_port", "its HTTP port of rqlite is 0")
   const url = new URL(origin)
-  url.port = String(localPorts.rqliteHttpPort)
-  return { name: namespaceName, origin: url.origin } satisfies DiscoveredGroup
+  url.port = String(port)
+  return { name, origin: url.origin }
 })
 
 /** At most the first `bytesMax` bytes; undefined when there is no such file. */
@@ -94,11 +109,8 @@ const undefinedIfAbsent = (cause: unknown): undefined => {
   if (!isAbsent) throw cause
 }
 
-const skip = (path: string, reason: string, detail: string, amount = 1): Effect.Effect<undefined> =>
-  Effect.as(
-    Effect.andThen(
-      Metric.update(Metric.withAttributes(skipped, { reason }), amount),
-      Effect.logDebug("discovery record skipped", { path, reason, detail })
-    ),
-    undefined
+const skip = (path: string, reason: string, detail: string, amount = 1): Effect.Effect<SkippedRecord> =>
+  Metric.update(Metric.withAttributes(skippedTotal, { reason }), amount).pipe(
+    Effect.andThen(Effect.logDebug("discovery record skipped", { path, reason, detail })),
+    Effect.as({ path, detail, isFault: reason !== "no_port" })
   )

@@ -1,7 +1,7 @@
 /** Which groups there are, and the local rqlite node of each: the configured ones, then the discovered ones. */
 import { Effect, Ref } from "effect"
 
-import { type Unavailable, UnknownGroup } from "../../ConsensusGroups.ts"
+import { type SkippedRecord, type Unavailable, UnknownGroup } from "../../ConsensusGroups.ts"
 import { discoverGroups } from "./discoverGroups.ts"
 import type { RqliteEndpoint } from "./RqliteClient.ts"
 import type { RqliteOptions } from "./RqliteOptions.ts"
@@ -10,6 +10,8 @@ import type { RqliteOptions } from "./RqliteOptions.ts"
 export interface GroupDirectory {
   /** Names as of now; discovery reads its records again. */
   readonly list: Effect.Effect<ReadonlyArray<string>, Unavailable>
+  /** The records that the last reading skipped. */
+  readonly skipped: Effect.Effect<ReadonlyArray<SkippedRecord>>
   /** The group's local node. A name that the last `list` did not have is looked for once more. */
   readonly find: (name: string) => Effect.Effect<RqliteEndpoint, UnknownGroup | Unavailable>
 }
@@ -29,18 +31,20 @@ export const makeGroupDirectory = (options: RqliteOptions): Effect.Effect<GroupD
       )
     )
     const current = yield* Ref.make<ReadonlyMap<string, RqliteEndpoint>>(configured)
+    const skipped = yield* Ref.make<ReadonlyArray<SkippedRecord>>([])
 
     const refresh = Effect.gen(function* () {
       if (options.discovery === undefined) return configured
       const discovered = yield* discoverGroups(options.discovery)
       const groups = new Map([
-        ...discovered.map(({ name, origin }): [string, RqliteEndpoint] => [
+        ...discovered.groups.map(({ name, origin }): [string, RqliteEndpoint] => [
           name,
           { origin, auth: options.auth, tls: options.tls }
         ]),
         ...configured
       ])
       yield* Ref.set(current, groups)
+      yield* Ref.set(skipped, discovered.skipped)
       return groups
     })
 
@@ -51,5 +55,5 @@ export const makeGroupDirectory = (options: RqliteOptions): Effect.Effect<GroupD
       return groups.get(name) ?? (yield* new UnknownGroup({ known: [...groups.keys()].slice(0, knownShown) }))
     })
 
-    return { list: Effect.map(refresh, (groups) => [...groups.keys()]), find }
+    return { list: Effect.map(refresh, (groups) => [...groups.keys()]), skipped: Ref.get(skipped), find }
   })

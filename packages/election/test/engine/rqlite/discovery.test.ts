@@ -88,7 +88,27 @@ it.live("a record that cannot be used is counted by its reason and skipped, the 
     assert.strictEqual(yield* skipped("duplicate"), 1)
     assert.strictEqual(yield* skipped("unreadable"), 1)
     assert.strictEqual(yield* skipped("over_limit"), 2)
+    const details = (yield* groups.skipped).map(
+      ({ detail, path }) => `${path.slice(folder.length, folder.length + 2)} ${detail}`
+    )
+    assert.lengthOf(details, 8)
+    assert.includeMembers(details, [
+      "/b it is not valid JSON",
+      "/g an earlier file names the group orders too"
+    ])
   }).pipe(isolated, Effect.scoped)
+)
+
+it.live("a record in snake case, as the Orama platform writes it, names its group", () =>
+  Effect.gen(function* () {
+    const fake = yield* startRqliteFake()
+    const { folder, write } = yield* dataFolder
+    const groups = yield* driver({ ...impatient, discovery: { folder } })
+    const ports = { rqlite_http_port: Number(new URL(fake.url("2")).port), rqlite_raft_port: 4002 }
+    write("one", { cluster_id: "c1", namespace_name: "chat", local_ports: ports })
+    assert.deepStrictEqual([yield* groups.list, yield* groups.skipped], [["chat"], []])
+    assert.strictEqual((yield* groups.status("chat")).self, "2")
+  }).pipe(Effect.scoped)
 )
 
 it.live("a configured group wins over a record of its name", () =>

@@ -29,6 +29,7 @@ import { findRejectedPeers } from "./observe/rejectedPeers.ts"
 import { groupProblems } from "./problems.ts"
 import { groupsReport } from "./reports/groupReports.ts"
 import type { GroupsReport } from "./responses.ts"
+import { skippedRecords } from "./skippedRecords.ts"
 import { backendStatus } from "./status.ts"
 
 /** The engine is read at most this often for reports, however many ask. */
@@ -46,6 +47,7 @@ export const groupsLayer = (
       yield* status.show(backendStatus, Effect.map(report, backendReport))
       // Replaces the runtime's own source: what became of an agent and of its replica is one diagnosis.
       yield* status.reportProblems("agents", yield* groupProblems(yield* enginesWithGroups(given && engine)))
+      yield* status.reportProblems("discovery", skippedRecords(engine))
       yield* status.logAtStart({ backend: engine?.engine ?? "none" })
       yield* (yield* Workloads).register(yield* groupWorkloads)
       yield* recordAgentLeaders

@@ -14,6 +14,7 @@ export const newestDriver = (current: () => Driver): Driver => {
       return current().capabilities
     },
     list: call((now) => now.list),
+    skipped: call((now) => now.skipped ?? Effect.succeed([])),
     status: (group) => call((now) => now.status(group)),
     reachability: (group) => call((now) => now.reachability(group)),
     probe: (group, replica) => call((now) => now.probe(group, replica)),
