@@ -23,7 +23,7 @@ export const BalanceGroup = HttpApiGroup.make("balance")
       error: planFailures
     }).annotateMerge(
       describe(
-        "Measures the Valkey Cluster for some seconds and plans which slots should move; with ?if=add 2 nodes, ?if=drain NODE or ?if=lose NODE for such a cluster."
+        "Measures the load, for some seconds in a Valkey Cluster, and plans which slots or shards should move; with ?if=add 2 nodes, ?if=drain NODE or ?if=lose NODE for such a cluster."
       )
     ),
     HttpApiEndpoint.get("explainSlot", "/v1/explain/slot", {

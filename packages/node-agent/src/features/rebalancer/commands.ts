@@ -23,10 +23,12 @@ export const rebalanceCommand = Command.make(
   ({ assumptions, commands }) =>
     asking(rebalanceModule, ({ showBalance }) => showBalance(assumptions, commands))
 ).pipe(
-  Command.withDescription("Measure a Valkey Cluster and print which slots should move, and what that gains"),
+  Command.withDescription(
+    "Measure the load and print which slots or shards should move, and what that gains"
+  ),
   Command.withSubcommands([
     Command.make("apply", {}, () => asking(rebalanceModule, ({ applyBalance }) => applyBalance)).pipe(
-      Command.withDescription("Move the slots; Ctrl-C stops, and the next call continues from there")
+      Command.withDescription("Carry the plan out; Ctrl-C stops, and the next call continues from there")
     )
   ])
 )

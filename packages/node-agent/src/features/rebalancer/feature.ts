@@ -1,16 +1,19 @@
-/** Runs `Rebalancer` on the elected agent, over a control store, load metrics and a dispatcher that a program gives in code. */
+/** Rebalances shards that the user's own code reads and moves. */
 import type { ControlStore, LoadMetrics, MigrationDispatcher } from "@coterie/rebalancer"
-import { Layer } from "effect"
+import type { Layer } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
-import { defineFeature } from "../../Feature.ts"
+import { defineFeature, type Runtime } from "../../Feature.ts"
 import type { ClusterServices } from "../../runtime/cluster/startCluster.ts"
+import type { Overrides } from "../drain/Overrides.ts"
+import type { Workloads } from "../drain/Workloads.ts"
+import { rebalanceCommand } from "./commands.ts"
 import { rebalancerKeys } from "./config.ts"
 import { rebalancerStatus } from "./status.ts"
 
 /** What a program gives in code. */
 export interface RebalancerParts {
-  /** What the rebalancer reads and changes; it runs on the elected node when `rebalancer.enabled` is set. */
+  /** The ports of the rule `nodedbCompat`, which then runs on the elected node when `rebalancer.enabled` is set. */
   readonly rebalancing?: Layer.Layer<
     ControlStore | LoadMetrics | MigrationDispatcher,
     AgentFailed,
@@ -18,11 +21,18 @@ export interface RebalancerParts {
   >
 }
 
-/** The key `rebalancer.enabled`. Needs `drain` and `groups`. */
+/** `coterie rebalance` and the key `rebalancer.enabled`. Needs `drain`, and an earlier feature that provides `Placement` and `MigrationDispatcher`. */
 export const rebalancer = defineFeature({
   name: "rebalancer",
   config: { rebalancer: rebalancerKeys },
+  reloadable: ["rebalancer.interval", "rebalancer.mode"],
+  commands: [rebalanceCommand],
   status: [rebalancerStatus],
-  layer: async ({ rebalancer: { enabled, interval } }, parts: RebalancerParts) =>
-    enabled ? (await import("./layer.ts")).rebalancerLayer(interval, parts.rebalancing) : Layer.empty
+  layer: async (
+    config,
+    parts: RebalancerParts
+  ): Promise<Layer.Layer<never, AgentFailed, Overrides | Runtime | Workloads>> =>
+    config.rebalancer.enabled
+      ? (await import("./layer.ts")).rebalancerLayer(config.rebalancer, parts.rebalancing)
+      : (await import("./offLayer.ts")).offLayer("the rebalancer is off; set rebalancer.enabled: true")
 })

@@ -1,65 +1,83 @@
-/** Starts the feature `rebalancer`. */
-import { ConsensusGroups } from "@coterie/election"
-import {
-  type ControlStore,
-  Decisions,
-  ElectionGate,
-  layerKickOnMembershipChange,
-  type LoadMetrics,
-  type MigrationDispatcher,
-  Rebalancer
-} from "@coterie/rebalancer"
-import { Context, Duration, Effect, Layer } from "effect"
+/** Starts the feature `rebalancer` over the ports that earlier features provide. */
+import { MigrationDispatcher, Placement, Planner } from "@coterie/rebalancer"
+import { Context, Duration, Effect, Layer, Option } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
-import { Health } from "../../Health.ts"
-import type { ClusterServices } from "../../runtime/cluster/startCluster.ts"
-import { AgentElection } from "../../runtime/election/AgentElection.ts"
+import type { Runtime } from "../../Feature.ts"
 import { Status } from "../../runtime/status/Status.ts"
-import { Overrides } from "../drain/Overrides.ts"
-import { Groups } from "../groups/Groups.ts"
+import type { Overrides } from "../drain/Overrides.ts"
+import type { Workloads } from "../drain/Workloads.ts"
+import { makeShardBalance } from "./balance/makeShardBalance.ts"
+import type { RebalancerConfig } from "./config.ts"
+import { electionGate } from "./electionGate.ts"
+import { serveBalance } from "./handlers.ts"
+import { type CompatPorts, compatPortsOfFeatures, nodedbCompatLayer } from "./nodedbCompatLayer.ts"
+import { ShardBalance } from "./ShardBalance.ts"
+import { registerShardWorkloads } from "./shardWorkloads.ts"
 import { rebalancerStatus } from "./status.ts"
 
-type Parts = Layer.Layer<ControlStore | LoadMetrics | MigrationDispatcher, AgentFailed, ClusterServices>
+type Started = Layer.Layer<never, AgentFailed, Overrides | Runtime | Workloads>
 
-/** Provides `Rebalancer`. Fails with `AgentFailed` without the parts. */
-export const rebalancerLayer = (interval: Duration.Duration, parts: Parts | undefined) =>
-  Layer.effectContext(
-    Effect.gen(function* () {
-      if (parts === undefined)
-        return yield* new AgentFailed({
-          key: "rebalancer.enabled",
-          detail:
-            "needs a control store, load metrics and a dispatcher, which only a program can provide; set it to false. A backend of kind valkey is balanced without it"
-        })
-      const rebalancer = yield* buildRebalancer(interval, parts)
-      const agents = yield* AgentElection
-      const status = yield* Status
-      yield* agents.whileLeading(rebalancer.run())
-      yield* status.show(rebalancerStatus, Effect.succeed({ intervalMs: Duration.toMillis(interval) }))
-      yield* status.logAtStart({ rebalancer: "on" })
-      // With an election it runs on the leader only, so its silence means nothing.
-      if (agents.election === undefined)
-        yield* (yield* Health).watchLoop({
-          name: "rebalancer",
-          interval,
-          stepTimeout: Duration.times(rebalancer.options.readTimeout, 3),
-          counters: ["rebalancer_loop_iterations_total"]
-        })
-      return Context.make(Rebalancer, rebalancer)
+/** Provides `ShardBalance`, or `Rebalancer` over the ports of the older rule. Fails with `AgentFailed` when a port is missing. */
+export const rebalancerLayer = (
+  settings: RebalancerConfig["rebalancer"],
+  compatPorts: CompatPorts | undefined
+): Started =>
+  Layer.unwrap(
+    Effect.map(compatPortsOfFeatures, (ofFeatures): Started => {
+      const ports = compatPorts ?? ofFeatures
+      return ports === undefined
+        ? Layer.provide(placementLayer(settings), [givenPorts, electionGate])
+        : nodedbCompatLayer(settings.interval, ports)
     })
   )
 
-const buildRebalancer = Effect.fnUntraced(function* (interval: Duration.Duration, parts: Parts) {
-  const { engine } = yield* Groups
-  const { decisions } = yield* Overrides
-  const gate =
-    engine === undefined
-      ? ElectionGate.layerAlwaysReady
-      : ElectionGate.layerConsensusGroups.pipe(Layer.provide(Layer.succeed(ConsensusGroups, engine)))
-  const layer = layerKickOnMembershipChange.pipe(
-    Layer.provideMerge(Rebalancer.layer({ interval })),
-    Layer.provide([gate, parts, decisions === undefined ? Layer.empty : Layer.succeed(Decisions, decisions)])
+/** The types cannot ask for the ports, because `coterie` itself lists this feature and has none. */
+const givenPorts = Layer.unwrap(
+  Effect.gen(function* () {
+    const placement = yield* Effect.serviceOption(Placement)
+    const dispatcher = yield* Effect.serviceOption(MigrationDispatcher)
+    if (Option.isNone(placement) || Option.isNone(dispatcher)) {
+      const missing = [
+        ...(Option.isNone(placement) ? ["Placement"] : []),
+        ...(Option.isNone(dispatcher) ? ["MigrationDispatcher"] : [])
+      ]
+      return yield* new AgentFailed({
+        key: "rebalancer.enabled",
+        detail: `needs a custom agent in which a feature before rebalancer provides ${missing.join(" and ")}; otherwise set it to false. A backend of kind valkey is balanced without it`
+      })
+    }
+    return Layer.merge(
+      Layer.succeedContext(
+        Context.add(Context.make(Placement, placement.value), MigrationDispatcher, dispatcher.value)
+      ),
+      Option.match(yield* Effect.serviceOption(Planner), {
+        onNone: () => Planner.layer(),
+        onSome: (planner) => Layer.succeed(Planner, planner)
+      })
+    )
+  })
+)
+
+const placementLayer = (settings: RebalancerConfig["rebalancer"]) =>
+  Layer.effectDiscard(Effect.all([reportBalance, registerShardWorkloads, serveBalance])).pipe(
+    Layer.provideMerge(Layer.effect(ShardBalance, makeShardBalance(settings)))
   )
-  return Context.get(yield* Layer.build(layer), Rebalancer)
+
+const reportBalance = Effect.gen(function* () {
+  const status = yield* Status
+  const { progress, settings } = yield* ShardBalance
+  yield* status.logAtStart({ rebalancer: (yield* settings).mode })
+  yield* status.show(
+    rebalancerStatus,
+    Effect.zipWith(settings, progress, ({ interval, mode }, ofLeader) => ({
+      intervalMs: Duration.toMillis(interval),
+      mode,
+      wanted: ofLeader?.wanted,
+      unit: "shard" as const
+    }))
+  )
+  yield* status.reportProblems("rebalancer", {
+    read: Effect.map(progress, (ofLeader) => ({ problems: ofLeader?.problems ?? [] }))
+  })
 })

@@ -3,6 +3,9 @@ import { Schema } from "effect"
 
 const Count = Schema.Natural
 
+/** What moves, where that is a user's shard; the fields named `slots` then list and count shards. Absent for slots. */
+export const Unit = Schema.optional(Schema.Literal("shard"))
+
 /** Slots that go from one node to another. */
 const SlotMove = Schema.Struct({
   from: Schema.String,
@@ -14,11 +17,12 @@ const SlotMove = Schema.Struct({
   bytes: Schema.optional(Schema.Finite)
 })
 
-/** A plan for the slots. Nodes go by the addresses of their primaries. */
+/** A plan for the slots or shards. The nodes of a Valkey Cluster go by the addresses of their primaries. */
 export const BalanceReport = Schema.Struct({
   schema: Schema.Literal("balance/v1"),
   node: Schema.String,
   asOf: Schema.String,
+  unit: Unit,
   mode: Schema.Literals(["advise", "act"]),
   /** Names the plan, to have it carried out. */
   plan: Schema.String,
@@ -47,6 +51,7 @@ export type BalanceReport = typeof BalanceReport.Type
 export const BalanceRunReport = Schema.Struct({
   schema: Schema.Literal("balance-run/v1"),
   node: Schema.String,
+  unit: Unit,
   /** `none` before the first run of this agent. */
   state: Schema.Literals(["none", "running", "done", "stopped"]),
   slots: Count,

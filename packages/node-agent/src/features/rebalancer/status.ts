@@ -4,19 +4,21 @@ import { Schema } from "effect"
 import { shortDuration } from "../../cli/print/table.ts"
 import { plural } from "../../core/listed.ts"
 import { statusField } from "../../runtime/status/StatusField.ts"
+import { Unit } from "./responses.ts"
 
-/** How often it runs. With a Valkey Cluster also its mode, and how many slots the last plan of this node would move. */
+/** How often it runs. Except with the rule `nodedbCompat` also its mode, and how many slots or shards the last plan would move. */
 export const rebalancerStatus = statusField({
   name: "rebalancer",
   schema: Schema.Struct({
     intervalMs: Schema.Finite,
     mode: Schema.optional(Schema.Literals(["advise", "act"])),
-    wanted: Schema.optional(Schema.Natural)
+    wanted: Schema.optional(Schema.Natural),
+    unit: Unit
   }),
-  line: ({ intervalMs, mode, wanted }) =>
+  line: ({ intervalMs, mode, unit = "slot", wanted }) =>
     [
       ...(mode === undefined ? [] : [mode]),
       `every ${shortDuration(intervalMs)}`,
-      ...(wanted === undefined ? [] : [`${wanted === 0 ? "no slot" : plural(wanted, "slot")} should move`])
+      ...(wanted === undefined ? [] : [`${wanted === 0 ? `no ${unit}` : plural(wanted, unit)} should move`])
     ].join(", ")
 })

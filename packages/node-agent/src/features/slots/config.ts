@@ -6,7 +6,6 @@ import {
   durationBetween,
   engineUrl,
   issueAt,
-  oneOf,
   optional,
   percentUpTo,
   Switch,
@@ -20,11 +19,7 @@ import { rebalancerKeys } from "../rebalancer/config.ts"
 
 const keys = {
   interval: rebalancerKeys.interval,
-  mode: withDefault(
-    oneOf("advise", "act"),
-    "advise",
-    "Valkey Cluster: `advise` plans which slots should move, `act` moves them. The elected agent does it."
-  ),
+  mode: rebalancerKeys.mode,
   pauseMax: withDefault(
     durationBetween("10ms", "10s"),
     "150ms",

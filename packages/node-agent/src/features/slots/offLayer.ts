@@ -1,6 +1,6 @@
 /** What an agent without a Valkey backend says about slots. */
 import { Membership } from "@coterie/membership"
-import { Effect, Layer } from "effect"
+import { Effect, Layer, Option } from "effect"
 
 import { NotThere } from "../../api/problems.ts"
 import { serve, serveNotThere } from "../../api/Routes.ts"
@@ -9,6 +9,7 @@ import { pinOfSlot } from "../drain/core/pins.ts"
 import { unpin } from "../drain/decide.ts"
 import { Workloads } from "../drain/Workloads.ts"
 import { BalanceGroup } from "../rebalancer/api.ts"
+import { ShardBalance } from "../rebalancer/ShardBalance.ts"
 import { SlotPinsApi } from "./api.ts"
 import { unknownSlots } from "./core/unknownSlots.ts"
 
@@ -18,7 +19,7 @@ const detail = "this agent balances no slots; set backend.kind: valkey"
 export const offLayer = Layer.effectDiscard(
   Effect.gen(function* () {
     const { members, self } = yield* Membership
-    yield* serveNotThere(BalanceGroup, detail)
+    if (Option.isNone(yield* Effect.serviceOption(ShardBalance))) yield* serveNotThere(BalanceGroup, detail)
     yield* serve(SlotPinsApi, {
       pinSlot: () => Effect.fail(new NotThere({ detail })),
       unpinSlot: ({ params: { slot } }) => unpin(pinOfSlot(slot))

@@ -1,4 +1,4 @@
-/** Plans for the slots of a Valkey Cluster as lines for people. */
+/** Plans for slots or shards as lines for people. */
 import type { Paint } from "../../../cli/print/output.ts"
 import { toGo } from "../../../cli/print/progressLine.ts"
 import { tableLines } from "../../../cli/print/table.ts"
@@ -12,8 +12,9 @@ export const describeBalance = (
     drains = [],
     hot,
     moves,
-    obstacle
-  }: Pick<BalanceReport, "balance" | "drains" | "hot" | "moves" | "obstacle">,
+    obstacle,
+    unit
+  }: Pick<BalanceReport, "balance" | "drains" | "hot" | "moves" | "obstacle" | "unit">,
   paint: Paint
 ): ReadonlyArray<string> => [
   ...tableLines(
@@ -23,9 +24,9 @@ export const describeBalance = (
   "100 % is a node's fair share",
   "",
   ...(moves.length === 0
-    ? ["no slot needs to move"]
+    ? [`no ${unit ?? "slot"} needs to move`]
     : tableLines(
-        ["FROM", "TO", "SLOTS", "WHICH"].map(paint.strong),
+        ["FROM", "TO", unit === "shard" ? "SHARDS" : "SLOTS", "WHICH"].map(paint.strong),
         moves.map(({ count, from, slots, to }) => [from, to, String(count), shortenSlots(slots)])
       )),
   ...drains.map(
@@ -39,8 +40,8 @@ export const describeBalance = (
 const ofFairShare = (ratio: number): string => `${Math.round(ratio * 100)} %`
 
 /** What became of a run. */
-export const describeRun = ({ moved, slots, state }: BalanceRunReport): string =>
-  `${moved} of ${slots} slots moved${state === "stopped" ? "; stopped" : ""}`
+export const describeRun = ({ moved, slots, state, unit }: BalanceRunReport): string =>
+  `${moved} of ${slots} ${unit ?? "slot"}s moved${state === "stopped" ? "; stopped" : ""}`
 
 const barWidth = 30
 

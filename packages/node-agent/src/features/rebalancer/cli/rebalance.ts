@@ -1,4 +1,4 @@
-/** Commands about the slots of a Valkey Cluster. */
+/** Commands about plans that move slots or shards. */
 import { Console, Duration, Effect } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
@@ -19,13 +19,19 @@ const plan = (assumptions: ReadonlyArray<string>) =>
 /** `coterie rebalance`: the plan; with `byHand` only the command lines that do it. */
 export const showBalance = Effect.fnUntraced(function* (assumptions: ReadonlyArray<string>, byHand: boolean) {
   const report = yield* plan(assumptions)
+  if (byHand && report.unit === "shard")
+    return yield* new CliFailure({ code: exitCode.usage, detail: "--commands is only for a Valkey Cluster" })
   if (byHand) return yield* Console.log(report.commands.join("\n"))
   yield* printReport(BalanceReport, report, (paint) => describeBalance(report, paint))
   if (report.moves.length === 0 || assumptions.length > 0) return
   yield* note(whatNext(report))
 })
 
-const whatNext = ({ mode, obstacle }: BalanceReport): string => {
+const whatNext = ({ mode, obstacle, unit }: BalanceReport): string => {
+  if (unit === "shard")
+    return mode === "act"
+      ? "the agents move the shards automatically"
+      : "coterie rebalance apply moves the shards now; rebalancer.mode: act moves them automatically"
   if (obstacle !== undefined)
     return "coterie rebalance --commands prints the commands for moving the slots manually"
   return mode === "act"

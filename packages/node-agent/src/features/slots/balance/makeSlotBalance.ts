@@ -1,13 +1,14 @@
 /** Builds the balance of a Valkey Cluster: the engine, its plans, the runs that operators start, and the duty of the elected node. */
 import { ElectionGate, Placement } from "@coterie/rebalancer"
 import { layerValkey, SlotMover, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
-import { Context, Effect, Layer, SubscriptionRef } from "effect"
+import { Context, Effect, Layer, Option, SubscriptionRef } from "effect"
 
 import { AgentFailed } from "../../../AgentFailed.ts"
 import { watchServers } from "../../../engines/valkey/health/watchServers.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { onReload } from "../../../runtime/reload/Reloader.ts"
 import { isWithin } from "../../../runtime/reload/settings.ts"
+import { ShardBalance } from "../../rebalancer/ShardBalance.ts"
 import { type SlotsConfig, type ValkeyEngine, valkeyEngine } from "../config.ts"
 import { largeKeyNotes } from "../core/largeKeyNotes.ts"
 import { drainingShards, type Drains } from "../core/shardDrains.ts"
@@ -26,6 +27,12 @@ export const makeSlotBalance = Effect.fnUntraced(function* (
   surroundings: BalanceSurroundings
 ) {
   const { config, events, settings } = surroundings
+  if (Option.isSome(yield* Effect.serviceOption(ShardBalance)))
+    return yield* new AgentFailed({
+      key: "rebalancer.enabled",
+      detail:
+        "cannot be combined with a backend of kind valkey: an agent balances either your shards or the slots"
+    })
   const options = yield* valkeyOptions(engine, config.rebalancer)
   const engineParts = yield* Effect.mapError(
     Layer.build(layerValkey(options)),

@@ -1,9 +1,10 @@
 /** A plan for the slots in the shape of the API. */
-import { type ClusterSnapshot, type PlannedShardMove, sayHotNode } from "@coterie/rebalancer"
+import { type ClusterSnapshot, sayHotNode } from "@coterie/rebalancer"
 import { formatSlots, howToMakeRoom } from "@coterie/rebalancer/engine/valkey"
 
-import { explainFullPrimaries } from "../core/fullPrimaries.ts"
+import { movesByWay } from "../../rebalancer/core/movesByWay.ts"
 import type { BalanceReport } from "../../rebalancer/responses.ts"
+import { explainFullPrimaries } from "../core/fullPrimaries.ts"
 import type { SlotPlan } from "../SlotBalance.ts"
 
 /** The loads before and after, the moves, and what no move mends. */
@@ -17,30 +18,21 @@ export const planReport = ({
     after,
     bound
   })),
-  moves: byWay(plan.moves, snapshot),
+  moves: movesByWay(plan.moves).map(({ from, shards, to }) => ({
+    from,
+    to,
+    count: shards.length,
+    slots: formatSlots(shards),
+    bytes: memoryOf(shards, snapshot)
+  })),
   hot: [
     ...plan.hot.map((node) => sayHotNode(Object.assign({ unit: "slot" }, node))),
     ...explainFullPrimaries(snapshot, plan, howToMakeRoom({ evicts: true }))
   ]
 })
 
-/** One entry for each pair of nodes, the most slots first. */
-const byWay = (moves: ReadonlyArray<PlannedShardMove>, snapshot: ClusterSnapshot): BalanceReport["moves"] =>
-  [...Map.groupBy(moves, ({ from = "nobody", to }) => JSON.stringify([from, to])).values()]
-    .map((group) => ({
-      from: group[0]?.from ?? "nobody",
-      to: group[0]?.to ?? "",
-      count: group.length,
-      slots: formatSlots(group.map(({ shard }) => shard).toSorted((a, b) => a - b)),
-      bytes: memoryOf(group, snapshot)
-    }))
-    .toSorted((a, b) => b.count - a.count)
-
-const memoryOf = (moves: ReadonlyArray<PlannedShardMove>, { dimensions, shards }: ClusterSnapshot) => {
+const memoryOf = (slots: ReadonlyArray<number>, { dimensions, shards }: ClusterSnapshot) => {
   const column = dimensions.indexOf("memory")
-  const bytes = moves.reduce(
-    (sum, { shard }) => sum + (shards.load[shard * dimensions.length + column] ?? 0),
-    0
-  )
+  const bytes = slots.reduce((sum, slot) => sum + (shards.load[slot * dimensions.length + column] ?? 0), 0)
   return column >= 0 && bytes > 0 ? Math.round(bytes) : undefined
 }

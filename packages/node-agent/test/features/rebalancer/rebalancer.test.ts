@@ -1,0 +1,235 @@
+/** A custom agent whose own feature provides the ports of the rebalancer. */
+import { writeFile } from "node:fs/promises"
+import { join } from "node:path"
+
+import {
+  DispatchFailed,
+  makeSnapshot,
+  MigrationDispatcher,
+  Placement,
+  type PlannedMove,
+  Planner
+} from "@coterie/rebalancer"
+import { ControlStore, emptyTopology, LoadMetrics, uniformRouting } from "@coterie/rebalancer/nodedbCompat"
+import { freePorts } from "@coterie/tools-engines"
+import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
+import { assert, describe, it } from "@effect/vitest"
+import { Context, Effect, Exit, Latch, Layer, Metric, References } from "effect"
+
+import { AgentElection, ApiServer, defineFeature, type Feature, makeAgent } from "../../../src/compose.ts"
+import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
+import { drain } from "../../../src/features/drain/feature.ts"
+import { groups } from "../../../src/features/groups/feature.ts"
+import { rebalancer } from "../../../src/features/rebalancer/feature.ts"
+import { slots } from "../../../src/features/slots/feature.ts"
+import { makeReloader } from "../../../src/runtime/reload/makeReloader.ts"
+import { Reloader } from "../../../src/runtime/reload/Reloader.ts"
+import { runCommand } from "../../cli/localityFleet.ts"
+import { eventually, stopTogether } from "../../swimFleet.ts"
+import { temporaryFolder } from "../../temporaryFolder.ts"
+
+/** Six equal shards on the nodes a, b and c, which have no agents. */
+const makeStore = (first: string) => {
+  const store = {
+    owners: first.split(""),
+    reads: 0,
+    moves: [] as Array<PlannedMove>,
+    fault: undefined as "read" | "move" | undefined,
+    mayArrive: Latch.makeUnsafe(true),
+    counts: () => ["a", "b", "c"].map((node) => store.owners.filter((owner) => owner === node).length).join()
+  }
+  const read = Effect.sync(() => {
+    store.reads += 1
+    if (store.fault === "read") throw new Error("the catalog is down")
+    return makeSnapshot({
+      dimensions: ["queries"],
+      nodes: [{ id: "a" }, { id: "b" }, { id: "c" }],
+      shards: store.owners.map((owner) => ({ replicas: [owner], load: [100] }))
+    })
+  })
+  const dispatch = Effect.fnUntraced(function* (move: PlannedMove) {
+    if (store.fault === "move") return yield* new DispatchFailed({ move, detail: "the disk is full" })
+    store.moves.push(move)
+    yield* store.mayArrive.await
+    store.owners[move.shard] = move.target
+  })
+  const ports = Layer.merge(
+    Layer.succeed(Placement, { read }),
+    Layer.succeed(MigrationDispatcher, { dispatch })
+  )
+  return { store, mine: defineFeature({ name: "mine", layer: () => ports }) }
+}
+
+/** Starts an agent from a file, which `reload` rewrites. */
+const start = Effect.fnUntraced(
+  function* (features: ReadonlyArray<Feature>, settings: object, more: object = {}) {
+    const folder = yield* temporaryFolder
+    const file = join(folder, "coterie.yaml")
+    const write = (now: object) => {
+      const config = {
+        cluster: "test",
+        api: { ops: "127.0.0.1:0" },
+        peer: { listen: "127.0.0.1:0" },
+        membership: { interval: "50ms" },
+        drain: { readinessDelay: "0s" },
+        rebalancer: { enabled: true, interval: "100ms", ...now },
+        ...more,
+        node: { id: "n1", stateFolder: folder, ...Reflect.get(more, "node") }
+      }
+      return Effect.promise(() => writeFile(file, JSON.stringify(config), { mode: 0o600 }))
+    }
+    yield* write(settings)
+    const { config, reloader } = yield* makeReloader(features, { file, environment: {} })
+    const services = yield* Layer.build(makeAgent(features).layer(config)).pipe(
+      Effect.provideService(Reloader, reloader),
+      Effect.provideService(Metric.MetricRegistry, new Map())
+    )
+    const { election } = Context.get(services, AgentElection)
+    const run = (...words: ReadonlyArray<string>) =>
+      runCommand([...words, "--endpoint", Context.get(services, ApiServer).url])
+    return {
+      run,
+      leads: election.isLeader,
+      status: Effect.map(run("status"), ({ out }) => out),
+      reload: (now: object) => Effect.andThen(write(now), reloader.reload)
+    }
+  },
+  Effect.provide(NodeFileSystem.layer),
+  Effect.provideService(References.MinimumLogLevel, "None")
+)
+
+const startLeader = (...args: Parameters<typeof start>) =>
+  Effect.tap(start(...args), ({ leads }) => eventually(leads, Boolean))
+
+const until = (condition: () => boolean) => eventually(Effect.sync(condition), Boolean)
+
+/** Waits until the placement has been read so many more times. */
+const afterReads = (store: { readonly reads: number }, count: number) =>
+  Effect.suspend(() => {
+    const wanted = store.reads + count
+    return until(() => store.reads >= wanted)
+  })
+
+describe("the rebalancer over a user's placement", () => {
+  it.live("only advises at first, shows its plan, and carries it out wave by wave on request", () =>
+    Effect.gen(function* () {
+      const { mine, store } = makeStore("aaaaaa")
+      const slowly = defineFeature({ name: "slowly", layer: () => Planner.layer({ movesPerNode: 1 }) })
+      const agent = yield* startLeader([drain, groups, mine, slowly, rebalancer, slots], {})
+      yield* eventually(agent.status, (out) => out.includes("advise, every 100ms, 4 shards should move"))
+      assert.match((yield* agent.run("rebalance")).out, /queries +300 % +100 %[^]*SHARDS[^]*a +b +2/)
+      assert.match((yield* agent.run("rebalance", "--if", "add 3 nodes")).out, /a +new-3 +1/)
+      assert.include(String((yield* agent.run("rebalance", "--commands")).exit), "only for a Valkey Cluster")
+      assert.isEmpty(store.moves)
+
+      store.fault = "move"
+      const failed = yield* agent.run("rebalance", "apply")
+      assert.include(failed.out, "0 of 4 shards moved")
+      assert.isTrue(Exit.isFailure(failed.exit))
+      store.fault = undefined
+      assert.include((yield* agent.run("rebalance", "apply")).out, "4 of 4 shards moved")
+      assert.strictEqual(store.counts(), "2,2,2")
+    })
+  )
+
+  it.live("acts after a reload, and lets the moves under way arrive across the next one", () =>
+    Effect.gen(function* () {
+      const { mine, store } = makeStore("aaaaaa")
+      store.mayArrive.closeUnsafe()
+      const agent = yield* startLeader([drain, mine, rebalancer], { interval: "1h" })
+      yield* agent.reload({ mode: "act" })
+      yield* until(() => store.moves.length === 4)
+      yield* agent.reload({ mode: "act", interval: "200ms" })
+      assert.include(yield* agent.status, "act, every 200ms")
+      yield* store.mayArrive.open
+      yield* afterReads(store, 3)
+      assert.deepStrictEqual([store.counts(), store.moves.length], ["2,2,2", 4])
+    })
+  )
+
+  it.live("in a pause moves only what a drain needs, and does not wait for the interval", () =>
+    Effect.gen(function* () {
+      const { mine, store } = makeStore("aaaabc")
+      const agent = yield* startLeader([drain, mine, rebalancer], {})
+      yield* agent.run("pause")
+      yield* agent.reload({ mode: "act" })
+      yield* afterReads(store, 3)
+      assert.isEmpty(store.moves)
+      yield* agent.reload({ mode: "act", interval: "1h" })
+      assert.isTrue(Exit.isSuccess((yield* agent.run("drain", "b", "--wait")).exit))
+      assert.strictEqual(store.counts(), "4,0,2")
+      yield* agent.run("resume")
+      yield* until(() => store.counts() === "3,0,3")
+    })
+  )
+
+  it.live("shows in the status what keeps shards from moving, for as long as it does", () =>
+    Effect.gen(function* () {
+      const { mine, store } = makeStore("aaaaaa")
+      store.fault = "read"
+      const agent = yield* startLeader([drain, mine, rebalancer], { mode: "act" })
+      yield* eventually(agent.status, (out) => /cannot read the placement: .*the catalog is down/.test(out))
+      store.fault = "move"
+      yield* eventually(agent.status, (out) =>
+        /shard \d did not move from a to .*: the disk is full/.test(out)
+      )
+      store.fault = undefined
+      yield* eventually(agent.status, (out) => out.includes("no shard should move") && !out.includes("disk"))
+    })
+  )
+
+  it.live("moves each shard once among three agents, whichever of them is asked", () =>
+    Effect.gen(function* () {
+      const { mine, store } = makeStore("aaaaaa")
+      const ports = yield* Effect.promise(() => freePorts(3))
+      const peers = ports.map((port, index) => ({ id: `n${index}`, address: `http://127.0.0.1:${port}` }))
+      const membership = { interval: "100ms", deadAfter: "20s", peers, keys: [newSwimKey()] }
+      const together = yield* stopTogether
+      const agents = yield* Effect.forEach(peers, ({ address, id }) =>
+        together(
+          start(
+            [drain, mine, rebalancer],
+            {},
+            { node: { id }, peer: { listen: new URL(address).host }, membership }
+          )
+        )
+      )
+      const leading = yield* eventually(Effect.all(agents.map(({ leads }) => leads)), (all) =>
+        all.includes(true)
+      )
+      const follower = agents[leading.indexOf(false)]
+      yield* eventually(follower.status, (out) => out.includes("4 shards should move"))
+      assert.include((yield* follower.run("rebalance", "apply")).out, "4 of 4 shards moved")
+      const drained = yield* follower.run("drain", "a", "--wait")
+      assert.include(String(drained.exit), "rebalancer.mode is advise")
+      yield* Effect.forEach(agents, ({ reload }) => reload({ mode: "act" }))
+      yield* until(() => store.counts() === "0,3,3")
+      assert.lengthOf(store.moves, 6)
+    })
+  )
+
+  it.live("names the port that is missing", () =>
+    Effect.gen(function* () {
+      const half = defineFeature({
+        name: "half",
+        layer: () => Layer.succeed(Placement, { read: Effect.never })
+      })
+      const { message } = yield* Effect.flip(start([drain, half, rebalancer], {}))
+      assert.include(message, "a feature before rebalancer provides MigrationDispatcher;")
+    })
+  )
+})
+
+it.live("the older rule takes its ports from a feature too, and refuses a reload that it would ignore", () =>
+  Effect.gen(function* () {
+    const routing = uniformRouting({ groups: 1, nodes: ["n1"], replicationFactor: 1 })
+    const ports = Layer.mergeAll(
+      LoadMetrics.layerFrom(Effect.succeed([])),
+      Layer.succeed(MigrationDispatcher, { dispatch: () => Effect.void }),
+      ControlStore.layerMemory({ topology: emptyTopology, routing })
+    )
+    const agent = yield* start([drain, defineFeature({ name: "mine", layer: () => ports }), rebalancer], {})
+    assert.match(yield* agent.status, /rebalancer +every 100ms/)
+    assert.include((yield* Effect.flip(agent.reload({ interval: "1s" }))).problems[0], "nodedbCompat")
+  })
+)
