@@ -2,19 +2,25 @@
  * Tries every package as a new user gets it, from the files that npm would publish. Run after a build.
  *
  * - Each alone with the newest `effect` that it allows, and all with the oldest: types, the README's example, the API of an embedded agent.
- * - `examples/custom-agent.ts` as a daemon and a command line.
+ * - The declarations of every export, without `skipLibCheck`.
+ * - `lead` and `runShards` in one file of esbuild, and on Bun.
+ * - `examples/custom-agent.ts` as a daemon and a command line, installed by pnpm.
  * - The install and start commands of `deploy/Dockerfile`.
  * - Every program of the READMEs and of `docs/` on the oldest Node that is supported.
  * - The program `coterie` as `npm install git+...` brings it, on the oldest Node that is supported and on an older one; `coterie --help` is timed.
  */
-import { spawnSync } from "node:child_process"
-import { existsSync, globSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
+import { execFile, spawnSync } from "node:child_process"
+import { copyFileSync, existsSync, globSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { dirname, join } from "node:path"
+import { promisify } from "node:util"
 
+import { checkDeclarations } from "./checkDeclarations.ts"
 import { checkPacked } from "./checkPacked.ts"
+import { installWithPnpm } from "./installWithPnpm.ts"
 import { examplesOf, pages } from "./pageExamples.ts"
 import { read, root } from "./Sources.ts"
+import { tryBundles } from "./tryBundles.ts"
 import { tryCustomAgent } from "./tryCustomAgent.ts"
 import { tryDockerfile } from "./tryDockerfile.ts"
 import { tryPage, tryShardsPage } from "./tryPage.ts"
@@ -67,18 +73,27 @@ const floorsOf = (packages: ReadonlyArray<string>): ReadonlyArray<string> => [
 
 const effectRange = (name: string): string => manifest(`packages/${name}`).peerDependencies?.["effect"] ?? ""
 
-/** Installs packages with nothing but what they say they need, and `effect` in this version or range. */
+/** The packages with nothing but what they say they need, and `effect` in this version or range. */
+const dependenciesOf = (
+  packages: ReadonlyArray<string>,
+  effect: string,
+  files: ReadonlyMap<string, string>
+): Versions => ({
+  ...Object.fromEntries(
+    floorsOf(packages).map((name) => [`@coterie/${name}`, `file:${files.get(`@coterie/${name}`) ?? ""}`])
+  ),
+  effect
+})
+
+/** Installs them with npm. Trials that need the same packages share a folder. */
 const install = (
   packages: ReadonlyArray<string>,
   effect: string,
   files: ReadonlyMap<string, string>
-): string =>
-  installInto(join(home, `${packages.join("-")}-${effect}`), {
-    ...Object.fromEntries(
-      floorsOf(packages).map((name) => [`@coterie/${name}`, `file:${files.get(`@coterie/${name}`) ?? ""}`])
-    ),
-    effect
-  })
+): string => {
+  const folder = join(home, `${floorsOf(packages).toSorted().join("-")}-${effect}`)
+  return existsSync(folder) ? folder : installInto(folder, dependenciesOf(packages, effect, files))
+}
 
 /** Node 22 prints this in every program that uses `node:sqlite`. */
 const sqliteNotice = /^\(node:\d+\) ExperimentalWarning: SQLite .*\n\(Use .*\n/
@@ -100,14 +115,44 @@ const runExamples = (packages: ReadonlyArray<string>, folder: string, node = pro
   }
 }
 
-/** The program of another version of Node. */
-const otherNode = (version: string): string => {
-  const platform = Object.keys(manifest("tools/repository").optionalDependencies ?? {}).find((name) =>
+/** Other versions of Node, Bun, esbuild and pnpm, each from its makers' package and all in one install. */
+const installTools = (oldestNode: string) => {
+  const node = Object.keys(manifest("tools/repository").optionalDependencies ?? {}).find((name) =>
     existsSync(join(root, "node_modules", name))
   )
-  if (platform === undefined) throw new Error("Node's package for this platform is not installed")
-  const folder = installInto(join(home, `node-${version}`), { [platform]: version })
-  return join(folder, "node_modules/.bin/node")
+  if (node === undefined) throw new Error("Node's package for this platform is not installed")
+  const folder = installInto(join(home, "tools"), {
+    supported: `npm:${node}@${oldestNode}.0`,
+    unsupported: `npm:${node}@20`,
+    bun: `npm:@oven/bun-${process.platform}-${process.arch.replace("arm64", "aarch64")}@1.5.0`,
+    esbuild: "0.28.2",
+    pnpm: "12.30.1"
+  })
+  const program = (path: string) => join(folder, "node_modules", path)
+  return {
+    supported: program("supported/bin/node"),
+    unsupported: program("unsupported/bin/node"),
+    bun: program("bun/bin/bun"),
+    esbuild: program(".bin/esbuild"),
+    pnpm: program(".bin/pnpm")
+  }
+}
+
+/** Runs the programs four at a time, because they mostly wait. Each has a folder of its own, for the files that it writes. */
+const runPages = async (node: string, programs: ReadonlyArray<string>, pageNames: ReadonlyArray<string>) => {
+  const waiting = programs.entries()
+  const work = async () => {
+    for (const [index, program] of waiting) {
+      const running = promisify(execFile)(node, [program], {
+        cwd: mkdtempSync(join(home, "page-")),
+        timeout: 180_000
+      })
+      // A program that reads what a person types ends with that.
+      running.child.stdin?.end()
+      if ((await running).stdout === "") throw new Error(`${pageNames[index]} printed nothing on ${node}`)
+    }
+  }
+  await Promise.all(Array.from({ length: 4 }, work))
 }
 
 const timeHelp = (bin: string): number => {
@@ -129,44 +174,68 @@ const tryPackages = async (): Promise<void> => {
       `@coterie/${name}: installs alone with its README and licence, types resolve, its examples run`
     )
   }
-  const agentFolder = install(["node-agent"], effectRange("node-agent"), files)
-  await tryCustomAgent(compile(agentFolder, [read("examples/custom-agent.ts")]))
-  console.log("examples/custom-agent.ts: compiles, runs, and loads only what it chose")
-  const [withSql = ""] = compile(agentFolder, [
+  const oldestNode = (manifest("packages/node-agent").engines?.["node"] ?? "").replace(">=", "")
+  const tools = installTools(oldestNode)
+  const { supported } = tools
+  const folder = install(names, effectRange("node-agent"), files)
+  console.log(
+    `all packages: the declarations of ${checkDeclarations(names, folder)} exports pass without skipLibCheck`
+  )
+  tryBundles(install(["rebalancer"], effectRange("rebalancer"), files), home, tools)
+  console.log(
+    "lead and runShards: run from one file of esbuild without pg, as ES module and as CommonJS, and on Bun"
+  )
+  const shown = pages().flatMap(examplesOf)
+  // A page shows this client. It comes last, so that nothing above could rely on it.
+  symlinkSync(join(root, "node_modules/etcd3"), join(folder, "node_modules/etcd3"))
+  const [custom = "", withSql = "", ...programs] = compile(folder, [
+    read("examples/custom-agent.ts"),
     `import { makeAgent } from "@coterie/node-agent/compose"
      import { builtInFeatures } from "@coterie/node-agent/features"
-     makeAgent(builtInFeatures).main()`
+     makeAgent(builtInFeatures).main()`,
+    ...shown.map(({ source }) => source)
   ])
-  for (const program of [withSql, join(agentFolder, "node_modules/@coterie/node-agent/dist/bin.js")]) {
-    trySql(process.execPath, program)
-    await withDaemon([program], {}, (_, endpoint) => tryPage(endpoint))
-  }
-  await tryShardsPage(agentFolder)
-  console.log(
-    "@coterie/node-agent: sql and /ui work in its program and in a custom agent; so does /ui of runShards"
+  await runPages(
+    supported,
+    programs,
+    shown.map(({ name }) => name)
   )
+  console.log(
+    `all packages: the ${programs.length} programs on the pages compile, and run on Node ${oldestNode}`
+  )
+  const strict = installWithPnpm(
+    tools.pnpm,
+    join(home, "pnpm"),
+    dependenciesOf(names, effectRange("node-agent"), files)
+  )
+  await tryAgents(strict, { custom, withSql })
   await tryDockerfile(home)
   console.log("deploy/Dockerfile: the agent and the tenants' example install, answer and stop")
-  const shown = pages().flatMap(examplesOf)
-  const programs = compile(
-    install(names, effectRange("node-agent"), files),
-    shown.map(({ source }) => source)
-  )
-  console.log(`all packages: the types of ${shown.length} programs on the pages resolve`)
-  const oldestNode = (manifest("packages/node-agent").engines?.["node"] ?? "").replace(">=", "")
-  const supported = otherNode(`${oldestNode}.0`)
-  for (const [index, program] of programs.entries()) {
-    // Each in a folder of its own, for the files that it writes.
-    if (run(supported, [program], mkdtempSync(join(home, "page-"))).stdout === "")
-      throw new Error(`${shown[index]?.name} printed nothing on Node ${oldestNode}`)
-  }
-  console.log(`all packages: the ${programs.length} programs on the pages run on Node ${oldestNode}`)
   for (const [range, packages] of Map.groupBy(names, effectRange)) {
     const oldest = range.replace("^", "")
     runExamples(packages, install(packages, oldest, files), supported)
     console.log(`${packages.join(", ")}: the same with effect ${oldest} on Node ${oldestNode}`)
   }
-  await tryProgram(files.get("coterie") ?? "", supported, oldestNode)
+  await tryProgram(files.get("coterie") ?? "", tools, oldestNode)
+}
+
+/** Runs compiled agents, and the package's own program, in a folder that pnpm has installed. */
+const tryAgents = async (folder: string, compiled: { custom: string; withSql: string }): Promise<void> => {
+  if (globSync("node_modules/.pnpm/*pglite*", { cwd: folder }).length > 0)
+    throw new Error("PGlite is installed beside the copy in @coterie/node-agent")
+  const [custom, withSql] = [join(folder, "custom.js"), join(folder, "withSql.js")]
+  copyFileSync(compiled.custom, custom)
+  copyFileSync(compiled.withSql, withSql)
+  await tryCustomAgent([custom])
+  console.log("examples/custom-agent.ts: compiles, runs with pnpm, and loads only what it chose")
+  for (const program of [withSql, join(folder, "node_modules/@coterie/node-agent/dist/bin.js")]) {
+    trySql(process.execPath, program)
+    await withDaemon([program], {}, (_, endpoint) => tryPage(endpoint))
+  }
+  await tryShardsPage(folder)
+  console.log(
+    "@coterie/node-agent: sql and /ui work in its program and in a custom agent; so does /ui of runShards"
+  )
 }
 
 /** The console needs WebAssembly and a child process from beside its own files. The query asks no agent. */
@@ -180,7 +249,18 @@ const trySql = (node: string, program: string): void => {
   if (stdout !== "found\nmembers\n" || stderr !== "") throw new Error(`coterie sql wrote: ${stdout}${stderr}`)
 }
 
-const tryProgram = async (file: string, supported: string, oldestNode: string): Promise<void> => {
+/** Parses the files that its arguments name, as `node --check` does for one. */
+const parseFiles = `for (const file of process.argv.slice(1)) {
+  const source = fs.readFileSync(file, "utf8")
+  if (file.endsWith(".cjs")) vm.compileFunction(source, [], { filename: file })
+  else new vm.SourceTextModule(source, { identifier: file })
+}`
+
+const tryProgram = async (
+  file: string,
+  { supported, unsupported }: ReturnType<typeof installTools>,
+  oldestNode: string
+): Promise<void> => {
   const folder = installInto(join(home, "program"), { coterie: `file:${file}` })
   const bin = join(folder, "node_modules/coterie/packages/node-agent/dist/bin.js")
   const demo: Written = run("npx", ["coterie", "dev", "--once", "--deadline-seconds", "120"], folder)
@@ -193,9 +273,9 @@ const tryProgram = async (file: string, supported: string, oldestNode: string): 
   // A command loads only its own files, so a syntax that is too new for this Node may hide in any other.
   const files = globSync("program/*.{js,cjs}", { cwd: dirname(bin) })
   if (files.length === 0) throw new Error(`no files of the program beside ${bin}`)
-  for (const each of files) run(supported, ["--check", each], dirname(bin))
+  run(supported, ["--experimental-vm-modules", "-e", parseFiles, ...files], dirname(bin))
   console.log(`the program's ${files.length} files parse on Node ${oldestNode}`)
-  const refused = spawnSync(otherNode("20"), [bin, "--version"], { encoding: "utf8" })
+  const refused = spawnSync(unsupported, [bin, "--version"], { encoding: "utf8" })
   if (refused.status !== 1 || !refused.stderr.startsWith(`coterie: needs Node ${oldestNode} or later`))
     throw new Error(`on Node 20: ${refused.stdout}${refused.stderr}`)
   console.log(`on Node 20: ${refused.stderr.trim()}`)

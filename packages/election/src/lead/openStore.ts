@@ -13,7 +13,7 @@ export const isKubernetes = (name: string | undefined): boolean => name?.startsW
 /** The default lease in Kubernetes, as in its own controllers: API servers pause for longer than databases. */
 export const kubernetesLease = Duration.seconds(15)
 
-/** The store of this name; a defect where its package is not installed. In Kubernetes, a call may take a third of `lease`, and 5 s at least. */
+/** The store of this name. In Kubernetes, a call may take a third of `lease`, and 5 s at least. */
 export const openStore = (
   name: string,
   lease: Duration.Duration = kubernetesLease
@@ -33,7 +33,7 @@ export const openStore = (
         ...accessIn(place),
         timeout: Math.max(5000, Math.round(Duration.toMillis(lease) / 3))
       })
-    return (await importPostgres()).layerPostgres({ url: Redacted.make(name) })
+    return (await import("../store/postgres.ts")).layerPostgres({ url: Redacted.make(name) })
   })
 
 const urlsIn = (place: string): readonly [string, ...ReadonlyArray<string>] => {
@@ -51,14 +51,4 @@ const accessIn = (place: string): Readonly<Record<string, string>> => {
   if (unknown === undefined) return url === "" ? options : { ...options, url }
   const detail = `${unknown} is not an option; the options are ${accessOptions.join(", ")}`
   throw new OptionInvalid({ of: "store/kubernetes", option: unknown, detail })
-}
-
-const importPostgres = async () => {
-  try {
-    return await import("../store/postgres.ts")
-  } catch (cause) {
-    if (!(cause instanceof Error && "code" in cause && cause.code === "ERR_MODULE_NOT_FOUND")) throw cause
-    const detail = "store needs the package pg; npm install pg installs it"
-    throw new OptionInvalid({ of: "lead", option: "store", detail })
-  }
 }

@@ -10,6 +10,7 @@ import { Effect, Layer, Redacted, Schema } from "effect"
 import { EngineTls } from "../engine/optionFields.ts"
 import { LeaseStore } from "../LeaseStore.ts"
 import { leaseTable, type SqlStatement } from "./leaseSql.ts"
+import { loadPg } from "./loadPg.ts"
 import { makePostgresClient } from "./postgresClient.ts"
 import { makePostgresTable, tableIn } from "./postgresTable.ts"
 import { usableUrl } from "./postgresUrl.ts"
@@ -62,8 +63,9 @@ export const leaseLock = (name: string, token: number, schema?: string): SqlStat
 })
 
 const make = Effect.fnUntraced(function* (options: typeof PostgresLeaseOptions.Type) {
-  const url = yield* usableUrl(options.url)
-  const table = yield* makePostgresTable(yield* makePostgresClient({ ...options, url }), options.schema)
+  const pg = yield* loadPg
+  const url = yield* usableUrl(pg, options.url)
+  const table = yield* makePostgresTable(yield* makePostgresClient(pg, { ...options, url }), options.schema)
   return makeSqlLeaseStore({
     system: "postgres",
     timeout: options.timeout,

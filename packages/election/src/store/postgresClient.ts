@@ -5,10 +5,11 @@
 import { checkServerIdentity } from "node:tls"
 
 import { Data, Duration, Effect, Redacted, type Scope } from "effect"
-import { escapeLiteral, Pool, type PoolConfig, type QueryConfig, type QueryResult } from "pg"
+import type { Pool, PoolConfig, QueryConfig, QueryResult } from "pg"
 
 import type { EngineTls } from "../engine/optionFields.ts"
 import type { SqlStatement, SqlValue } from "./leaseSql.ts"
+import type { Pg } from "./loadPg.ts"
 import { stateOf } from "./postgresStates.ts"
 
 /** What PostgreSQL, or the way to it, says of a statement that failed. */
@@ -32,15 +33,15 @@ export interface PostgresTarget {
 }
 
 /** Connects when first asked; the connections close with the scope. */
-export const makePostgresClient = Effect.fnUntraced(function* (target: PostgresTarget) {
-  const pool = yield* openPool(target)
+export const makePostgresClient = Effect.fnUntraced(function* (pg: Pg, target: PostgresTarget) {
+  const pool = yield* openPool(pg, target)
   const timeoutMillis = Math.ceil(Duration.toMillis(target.timeout))
   const settings = settingsFor(timeoutMillis)
   const run: RunStatement = (statement) =>
     Effect.tryPromise({
       try: async () => {
         // Several statements in one text are one transaction, and have one result each.
-        const text = `${settings}; ${withLiterals(statement)}`
+        const text = `${settings}; ${withLiterals(pg, statement)}`
         return lastOf(await pool.query({ text, query_timeout: timeoutMillis } as QueryConfig))
       },
       catch: (cause) => failureOf(cause, target)
@@ -68,17 +69,17 @@ const settingsFor = (timeoutMillis: number): string =>
   ].join("; ")
 
 /** The text of a statement with its parameters in it, since several statements in one text take none. */
-const withLiterals = ({ parameters, sql }: SqlStatement): string =>
-  sql.replaceAll(/\?(\d)/g, (_, position: string) => literal(parameters[Number(position) - 1] ?? null))
+const withLiterals = (pg: Pg, { parameters, sql }: SqlStatement): string =>
+  sql.replaceAll(/\?(\d)/g, (_, position: string) => literal(pg, parameters[Number(position) - 1] ?? null))
 
-const literal = (value: SqlValue): string =>
+const literal = ({ escapeLiteral }: Pg, value: SqlValue): string =>
   value === null ? "NULL" : typeof value === "number" ? String(value) : escapeLiteral(value)
 
 /** Two connections: a statement that waits for a lock must not keep the renewal waiting. */
-const openPool = ({ timeout, tls, url }: PostgresTarget): Effect.Effect<Pool, never, Scope.Scope> =>
+const openPool = (pg: Pg, { timeout, tls, url }: PostgresTarget): Effect.Effect<Pool, never, Scope.Scope> =>
   Effect.acquireRelease(
     Effect.sync(() => {
-      const pool = new Pool({
+      const pool = new pg.Pool({
         connectionString: Redacted.value(url),
         application_name: "coterie-lease",
         max: 2,

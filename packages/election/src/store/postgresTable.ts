@@ -1,6 +1,5 @@
 /** Where PostgreSQL keeps the table of leases, and what to do when this user may not use it. */
 import { Effect, Ref } from "effect"
-import { escapeIdentifier } from "pg"
 
 import { ProtocolViolation, Unauthorized, Unavailable } from "../ConsensusGroups.ts"
 import type { LeaseStoreError } from "../LeaseStore.ts"
@@ -12,6 +11,9 @@ type Reason = LeaseStoreError["reason"]
 
 /** The schema of tables that are made anew, unless another is set. */
 const defaultSchema = "public"
+
+/** As in `pg`, which `leaseLock` cannot wait for. */
+const escapeIdentifier = (name: string): string => `"${name.replaceAll('"', '""')}"`
 
 /** The table's name in SQL. */
 export const tableIn = (schema: string): string => `${escapeIdentifier(schema)}.${leaseTable}`

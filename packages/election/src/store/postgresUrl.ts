@@ -3,15 +3,15 @@ import { createSecureContext, type SecureContextOptions } from "node:tls"
 
 import { OptionInvalid } from "@coterie/membership/options"
 import { Effect, Redacted } from "effect"
-import { Client } from "pg"
 
+import type { Pg } from "./loadPg.ts"
 import { stateOf } from "./postgresStates.ts"
 
 /** The URL to give to `pg`. Dies with `OptionInvalid` if no server could ever be reached with it. The message never shows the URL. */
-export const usableUrl = (given: Redacted.Redacted): Effect.Effect<Redacted.Redacted> =>
+export const usableUrl = (pg: Pg, given: Redacted.Redacted): Effect.Effect<Redacted.Redacted> =>
   Effect.suspend(() => {
     const url = withSystemAuthorities(Redacted.value(given))
-    const problem = textProblem(Redacted.value(given)) ?? settingsProblem(url)
+    const problem = textProblem(Redacted.value(given)) ?? settingsProblem(pg, url)
     return problem === undefined
       ? Effect.succeed(Redacted.make(url))
       : Effect.die(new OptionInvalid({ of: "store/postgres", option: "url", detail: `url ${problem}` }))
@@ -41,7 +41,7 @@ const textProblem = (url: string): string | undefined => {
 }
 
 /** A client that never connects parses the URL and reads its files, just as the pool's clients will. */
-const settingsProblem = (url: string): string | undefined => {
+const settingsProblem = ({ Client }: Pg, url: string): string | undefined => {
   try {
     const { host, port, ssl } = new Client({ connectionString: url })
     if (!host.startsWith("/") && host.includes(",")) return severalHosts

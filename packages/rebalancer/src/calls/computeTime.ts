@@ -5,6 +5,7 @@
  * it continues. Callbacks of timers and sockets belong to no account.
  */
 import { performance } from "node:perf_hooks"
+import process from "node:process"
 import { promiseHooks } from "node:v8"
 
 /** The time of one call. */
@@ -39,13 +40,7 @@ let stopHooks: Function | undefined
 /** Charges what runs after an `await` too, until the returned function is called. This slows down all promises of the process a little. */
 export const followPromises = (): (() => void) => {
   followers += 1
-  stopHooks ??= promiseHooks.createHook({
-    init: (promise: Owned) => {
-      if (current !== undefined) promise[owner] = current
-    },
-    before: (promise: Owned) => switchAccount(promise[owner]),
-    after: () => switchAccount(undefined)
-  })
+  stopHooks ??= startHooks()
   return () => {
     if (--followers > 0) return
     if (stopHooks !== undefined) Reflect.apply(stopHooks, undefined, [])
@@ -53,3 +48,15 @@ export const followPromises = (): (() => void) => {
     current = undefined
   }
 }
+
+/** Undefined on Bun, which has no hooks for promises. Only the time up to a handler's first `await` is charged there. */
+const startHooks = (): Function | undefined =>
+  "bun" in process.versions
+    ? undefined
+    : promiseHooks.createHook({
+        init: (promise: Owned) => {
+          if (current !== undefined) promise[owner] = current
+        },
+        before: (promise: Owned) => switchAccount(promise[owner]),
+        after: () => switchAccount(undefined)
+      })

@@ -23,10 +23,20 @@ export type Decoded<Tag extends string, Shared extends Fields, All extends Cases
     Readable<Schema.Struct.Type<All[Name]>, TypeOf<All>>
 }[keyof All]
 
-/** Code may write any key: whether the section takes it is checked when it is decoded. */
-export type Written<Shared extends Fields, All extends Cases> = Schema.Struct.Encoded<Shared> & {
+/**
+ * Code may write any key: whether the section takes it is checked when it is decoded. Keep this one alias: of a further intersection, tsc writes out
+ * declarations that it then rejects.
+ */
+export type Written<
+  Tag extends string,
+  Shared extends Fields,
+  All extends Cases,
+  Untagged
+> = Schema.Struct.Encoded<Shared> & {
   readonly [Key in KeyOf<EncodedOf<All>>]?: ValueOf<EncodedOf<All>, Key>
-}
+} & ([Untagged] extends [never]
+    ? { readonly [Key in Tag]: keyof All }
+    : { readonly [Key in Tag]?: keyof All })
 
 interface SectionBy<Tag extends string, Shared extends Fields, All extends Cases, Untagged> {
   /** The key that all depends on. */
@@ -61,10 +71,7 @@ export const sectionBy = <
   untagged
 }: SectionBy<Tag, Shared, All, Untagged>): Schema.Codec<
   Decoded<Tag, Shared, All>,
-  Written<Shared, All> &
-    ([Untagged] extends [never]
-      ? { readonly [Key in Tag]: keyof All }
-      : { readonly [Key in Tag]?: keyof All })
+  Written<Tag, Shared, All, Untagged>
 > => {
   const names = Object.keys(cases)
   const messageMissingKey = missing ?? `is required: one of ${names.join(", ")}`

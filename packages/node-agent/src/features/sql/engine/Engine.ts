@@ -29,11 +29,12 @@ export interface Engine {
   readonly receive: Effect.Effect<Message, SqlError>
 }
 
-/** The folder of PGlite's files: the bundled program has a copy beside it, and the library has the package. */
-export const pgliteFolder = (): string => {
-  const copy = join(import.meta.dirname, "pglite")
-  return existsSync(copy) ? copy : dirname(createRequire(import.meta.url).resolve("@electric-sql/pglite"))
-}
+/** The folder of PGlite's files. The build puts them beside the bundled program, for the library too; the sources use the package. */
+export const pgliteFolder = (): string =>
+  ["pglite", "../../../program/pglite"]
+    .map((copy) => join(import.meta.dirname, copy))
+    .find((copy) => existsSync(copy)) ??
+  dirname(createRequire(import.meta.url).resolve("@electric-sql/pglite"))
 
 /** Starts a process, and kills it when the scope closes. */
 export const spawnEngine = Effect.fnUntraced(function* (

@@ -1,0 +1,36 @@
+/** The declarations of the installed packages, as a strict project without `skipLibCheck` reads them. */
+import { globSync, readFileSync, writeFileSync } from "node:fs"
+import { join } from "node:path"
+
+import { root } from "./Sources.ts"
+import { run } from "./UserFolder.ts"
+
+type Exports = Readonly<Record<string, string | null | { readonly types?: string }>>
+
+/** Their users install an optional package, whose types this folder lacks. */
+const needsMore = /testing.index|fence.postgres/
+
+/** Throws unless the declarations behind every export pass. Returns how many exports there are. */
+export const checkDeclarations = (names: ReadonlyArray<string>, folder: string): number => {
+  const files = names.flatMap((name) => {
+    const cwd = join(folder, "node_modules/@coterie", name)
+    const { exports } = JSON.parse(readFileSync(join(cwd, "package.json"), "utf8")) as { exports: Exports }
+    return Object.values(exports)
+      .flatMap((target) => (typeof target === "string" ? [] : (target?.types ?? [])))
+      .flatMap((types) => globSync(types.replace("/*.d.ts", "/**/*.d.ts"), { cwd }))
+      .filter((file) => !needsMore.test(file))
+      .map((file) => join(cwd, file))
+  })
+  const compilerOptions = {
+    strict: true,
+    noEmit: true,
+    target: "ESNext",
+    module: "NodeNext",
+    types: ["node"],
+    typeRoots: [join(root, "node_modules/@types")]
+  }
+  const project = join(folder, "declarations.json")
+  writeFileSync(project, JSON.stringify({ compilerOptions, files }))
+  run(process.execPath, [join(root, "node_modules/typescript/bin/tsc"), "-p", project], folder)
+  return files.length
+}

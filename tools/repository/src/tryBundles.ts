@@ -1,0 +1,46 @@
+/** `lead` and `runShards` where users deploy them: bundled into one file, and on Bun. */
+import assert from "node:assert/strict"
+import { mkdtempSync, writeFileSync } from "node:fs"
+import { join } from "node:path"
+
+import { run } from "./UserFolder.ts"
+
+/** No top-level `await`, which CommonJS lacks. `load` makes it measure the handlers' compute time. */
+const source = `
+import { lead } from "@coterie/election/lead"
+import { runShards } from "@coterie/rebalancer/runShards"
+
+const main = async () => {
+  console.log(await lead({ store: "sqlite:app.db" }, () => "leads"))
+  const shards = await runShards({
+    name: "rooms", shards: 2, store: "sqlite:app.db", lease: "1 second", load: "calls",
+    run: (_, { answer }) => answer(async (question) => new Map([["got", question]]))
+  })
+  await shards.ready()
+  console.log((await shards.call("key", 7n)).get("got"))
+  await shards.stop()
+  await lead({ store: "postgres://127.0.0.1:1/app" }, () => {}).catch(({ message }) => console.log(message))
+}
+main()`
+
+const expected = /^leads\n7n\n.*npm install pg installs it\n$/
+
+/** `folder` has the packages but not `pg`. The bundles run where no package is installed. */
+export const tryBundles = (folder: string, home: string, tools: { esbuild: string; bun: string }): void => {
+  const program = join(folder, "rooms.js")
+  writeFileSync(program, source)
+  for (const [format, extension] of [
+    ["esm", "mjs"],
+    ["cjs", "cjs"]
+  ]) {
+    const empty = mkdtempSync(join(home, "bundle-"))
+    const bundle = join(empty, `rooms.${extension}`)
+    const flags = ["--bundle", "--platform=node", "--external:undici", "--log-level=warning"]
+    assert.equal(
+      run(tools.esbuild, [program, ...flags, `--format=${format}`, `--outfile=${bundle}`], folder).stderr,
+      ""
+    )
+    assert.match(run(process.execPath, [bundle], empty).stdout, expected)
+  }
+  assert.match(run(tools.bun, ["--no-install", program], mkdtempSync(join(home, "bun-"))).stdout, expected)
+}
