@@ -51,10 +51,15 @@ export const gatherRuns = (search: Search, { initial, isBalancing, settings }: S
   const misplaced = countMisplaced(layout)
   // Runs take idle shards along. Where a wave holds few moves, that would make one plan's work last many.
   const movesMax = Math.max(settings.movesPerNode, 1.5 * countMoves(layout))
+  // Runs may leave load above a limit to the next plan, but half of it at most. Otherwise plans could move runs forever and never get below it.
+  const excessMax = Math.max(excessOf(layout, layout.load), excessOf(layout, initial.load) / 2) + 1e-9
   let best = { standing: scattered, cost: costOf(layout, settings, isBalancing) }
   const consider = (): void => {
     const cost = costOf(layout, settings, isBalancing)
-    const isAllowed = countMisplaced(layout) <= misplaced && countMoves(layout) <= movesMax
+    const isAllowed =
+      countMisplaced(layout) <= misplaced &&
+      countMoves(layout) <= movesMax &&
+      excessOf(layout, layout.load) <= excessMax
     if (isAllowed && cost < best.cost) best = { standing: standingOf(layout), cost }
   }
   let base = initial
@@ -160,20 +165,23 @@ const correct = (search: Search, { start }: PlannerSettings): void => {
  * are not known.
  */
 const costOf = (layout: Layout, settings: PlannerSettings, isBalancing: boolean): number => {
-  const { cost, home, load, nodes, perShare, rules, start } = layout
+  const { cost, home, load, nodes, start } = layout
   const rangeCost = shardsPerRange * (cost === undefined ? 1 : 2)
-  const excess = rules.limits?.reduce(
-    (sum, limit, index) => sum + Math.max(0, load[index]! - limit) * perShare[index]!,
-    0
-  )
   const added = countRanges(home) - countRanges(start)
   const ranges = isBalancing ? added : added * (1 + Math.max(0, added) / (cheapRangesPerNode * nodes))
   const moves = home.reduce(
     (sum, node, shard) => (node === start[shard] ? sum : sum + (cost?.[shard] ?? 1)),
     0
   )
-  return moves + rangeCost * (ranges + rangesPerShare * (unease(layout, settings) + (excess ?? 0)))
+  return moves + rangeCost * (ranges + rangesPerShare * (unease(layout, settings) + excessOf(layout, load)))
 }
+
+/** The load above limits, in fair shares. */
+const excessOf = ({ perShare, rules }: Layout, load: Layout["load"]): number =>
+  rules.limits?.reduce(
+    (sum, limit, index) => sum + Math.max(0, load[index]! - limit) * perShare[index]!,
+    0
+  ) ?? 0
 
 const countRanges = (homes: Layout["home"]): number =>
   homes.reduce((count, node, shard) => (node === homes[shard - 1] ? count : count + 1), 0)
