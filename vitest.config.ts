@@ -19,11 +19,30 @@ const endToEnd = files(".e2e")
 /** Slow files of any kind run only with COTERIE_LONG=1, which also gives simulations all their seeds. */
 const leftOut = process.env["COTERIE_LONG"] === "1" ? [] : [files(".long*")]
 
-/** Trials and the tools' own suites have tight deadlines, or share network namespaces. */
-const alone = "tools/*/test/**/*.integration.test.ts"
+/** Simulations only compute. */
+const simulations = files(".sim")
 
 /** Without engines, their suites only say so, and are soon done. */
 const hasEngines = existsSync(new URL("tools/engines/.cache/bin", import.meta.url))
+
+/**
+ * Suites with real processes that keep about one core busy; the others mostly wait for elections and timeouts. When more of these run at once than
+ * there are cores, leases expire and tests fail. CI's list of the slowest files shows each file's processor time.
+ */
+const busy = hasEngines
+  ? [
+      "packages/membership/test/SwimMembership*.e2e.test.ts",
+      "packages/node-agent/test/{dev,ui}/**/*.e2e.test.ts",
+      "packages/node-agent/test/e2e/{balance,commands,firstContact,killedCommits,kubernetes,sql,valkeyCluster}*.e2e.test.ts",
+      "packages/rebalancer/test/{calls,examples,standbys}/*.e2e.test.ts",
+      "tools/{bench,repository,wan}/test/**/*.{e2e,integration}.test.ts"
+    ]
+  : []
+
+/** Bundles the programs that end-to-end tests start. */
+const globalSetup = "packages/node-agent/test/e2e/bundlePrograms.ts"
+
+const cores = availableParallelism()
 
 const seed = runSeed(process.env["COTERIE_SEED"], import.meta.dirname)
 
@@ -41,14 +60,39 @@ export default defineConfig({
     hookTimeout: 120_000,
     // Node runs the sources itself, as it does for users: modules load sooner, and calls between them are not slowed down by Vite's wrappers.
     experimental: { viteModuleRunner: false, nodeLoader: false },
+    // Most files wait for a part of their time. Projects start in the order of their names, so the short unit tests fill the end.
+    maxWorkers: Math.ceil(1.5 * cores),
     projects: [
+      {
+        extends: true,
+        test: { name: "e2e", include: [endToEnd], exclude: [...busy, ...leftOut], globalSetup }
+      },
+      {
+        extends: true,
+        test: {
+          name: "integration",
+          include: [integration],
+          exclude: [...busy, ...leftOut],
+          isolate: hasEngines
+        }
+      },
+      {
+        extends: true,
+        // In CI they run at a low priority.
+        test: {
+          name: "sim",
+          include: [simulations],
+          exclude: leftOut,
+          isolate: false,
+          testTimeout: 1_800_000
+        }
+      },
       {
         extends: true,
         test: {
           name: "unit",
           include: [files("")],
-          exclude: [integration, endToEnd, ...leftOut],
-          maxWorkers: availableParallelism(),
+          exclude: [integration, endToEnd, simulations, ...leftOut],
           // Concurrent cases mostly wait for deadlines, which are long enough for a busy machine.
           maxConcurrency: 20,
           // Files share the modules of their worker: loading them anew took longer than most tests.
@@ -58,34 +102,12 @@ export default defineConfig({
       {
         extends: true,
         test: {
-          name: "e2e",
-          include: [endToEnd],
+          name: "busy",
+          include: busy,
           exclude: leftOut,
-          globalSetup: "packages/node-agent/test/e2e/bundlePrograms.ts",
-          maxWorkers: availableParallelism(),
+          globalSetup,
+          maxWorkers: cores,
           sequence: { groupOrder: 1 }
-        }
-      },
-      {
-        extends: true,
-        test: {
-          name: "integration",
-          include: [integration],
-          exclude: [alone, ...leftOut],
-          maxWorkers: availableParallelism(),
-          isolate: hasEngines,
-          sequence: { groupOrder: 2 }
-        }
-      },
-      {
-        extends: true,
-        test: {
-          name: "alone",
-          include: [alone],
-          exclude: leftOut,
-          maxWorkers: hasEngines ? 1 : availableParallelism(),
-          isolate: hasEngines,
-          sequence: { groupOrder: 3 }
         }
       }
     ],

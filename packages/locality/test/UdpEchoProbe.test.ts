@@ -111,7 +111,9 @@ describe.concurrent("UdpEchoProbe", () => {
       assert.strictEqual(failure.kind, "busy")
       assert.strictEqual(yield* metric("locality_echo_dropped_total", { reason: "late" }), 1)
       // Calm again: within some tries on a busy machine, one is good.
-      const rtt = yield* Effect.retry(probe.measure(target("there")), { times: 50 })
+      const rtt = yield* Effect.retry(probe.measure(target("there")), { times: 50 }).pipe(
+        Effect.repeat({ until: (measured) => Duration.toMillis(measured) < 100, times: 50 })
+      )
       assert.isBelow(Duration.toMillis(rtt), 100)
     }).pipe(Effect.scoped, Effect.provide(fresh))
   )

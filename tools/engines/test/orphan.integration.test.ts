@@ -31,12 +31,12 @@ describe.skipIf(!requireEngine("rqlite", "engines of a killed owner").available)
       Effect.gen(function* () {
         const { owned, owner } = yield* Effect.promise(startOwner)
         assert.isTrue(owned.pids.every(isRunning))
+        assert.isTrue(existsSync(owned.directory))
         // Until its end has been noticed here the owner is a zombie, which counts as a running process.
         const ended = once(owner, "exit")
         owner.kill("SIGKILL")
         yield* Effect.promise(() => ended)
         yield* Effect.promise(() => allGone(owned.pids))
-        assert.isTrue(existsSync(owned.directory))
         yield* Effect.scoped(startRqliteCluster({ voters: 1 }))
         assert.isFalse(existsSync(owned.directory))
       })

@@ -73,6 +73,16 @@ describe("repository", () => {
     assert.deepStrictEqual(missing, [])
   })
 
+  it("asks for no engine in a unit test, as CI runs them while it installs the engines", () => {
+    const units = files.filter(
+      (path) => /(?<!\.e2e|\.integration)\.test\.ts$/.test(path) && !path.startsWith("tools/engines/")
+    )
+    assert.deepStrictEqual(
+      units.filter((path) => /\brequire(Engine|Versions|Capability|Kubernetes|Psycopg)\(/.test(read(path))),
+      []
+    )
+  })
+
   it("leaves no placeholder in a document", () => {
     const found = files
       .filter((path) => path.endsWith(".md"))

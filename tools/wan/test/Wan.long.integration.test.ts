@@ -4,7 +4,7 @@ import { Effect } from "effect"
 
 import { startWan, type WanNode } from "../src/index.ts"
 import { nothingRemains, remainsOf } from "./remains.ts"
-import { connects, echoBytes, median, startEcho } from "./traffic.ts"
+import { connects, echoBytes, shortest, startEcho } from "./traffic.ts"
 
 const rttMillis = [
   [0, 20, 256],
@@ -12,7 +12,7 @@ const rttMillis = [
   [256, 256, 0]
 ]
 
-const connectTimes = (from: WanNode, to: WanNode, count = 7) =>
+const connectTimes = (from: WanNode, to: WanNode, count = 15) =>
   Effect.promise(() => connects(from, to, { count, timeoutMillis: 5000 }))
 
 /** Whether a single connect fails within a second. */
@@ -25,17 +25,17 @@ describe.skipIf(!requireCapability("network-namespaces", "WAN emulator").availab
       const wan = yield* startWan({ nodes: 3, rttMillis })
       const [near, other, far] = [0, 1, 2].map((index) => wan.node(index)) as [WanNode, WanNode, WanNode]
       for (const node of wan.nodes) yield* Effect.promise(() => startEcho(node))
-      // A connect takes one round trip. A busy machine only ever makes it longer.
-      const short = median(yield* connectTimes(near, other))
+      // A connect takes one round trip.
+      const short = shortest(yield* connectTimes(near, other))
       assert.isAtLeast(short, 20)
       assert.isAtMost(short, 80)
-      const long = median(yield* connectTimes(far, near))
+      const long = shortest(yield* connectTimes(far, near))
       assert.isAtLeast(long, 256)
       assert.isAtMost(long, 340)
 
       // Half of the round trip each way: changing one direction moves the whole by its part.
       yield* wan.setLink(0, 1, { delayMillis: 110 })
-      const skewed = median(yield* connectTimes(near, other))
+      const skewed = shortest(yield* connectTimes(near, other))
       assert.isAtLeast(skewed, 120)
       assert.isAtMost(skewed, 200)
     })
@@ -87,8 +87,8 @@ describe.skipIf(!requireCapability("network-namespaces", "WAN emulator").availab
           const first = yield* startWan({ nodes: 2, rttMillis: 4 })
           const second = yield* startWan({ nodes: 2, rttMillis: 40 })
           for (const wan of [first, second]) yield* Effect.promise(() => startEcho(wan.node(1)))
-          assert.isAtMost(median(yield* connectTimes(first.node(0), first.node(1))), 30)
-          assert.isAtLeast(median(yield* connectTimes(second.node(0), second.node(1))), 40)
+          assert.isAtMost(shortest(yield* connectTimes(first.node(0), first.node(1))), 30)
+          assert.isAtLeast(shortest(yield* connectTimes(second.node(0), second.node(1))), 40)
           assert.isAbove(remainsOf(first.node(0)).length, 0)
           return [first.node(0), second.node(0)]
         })

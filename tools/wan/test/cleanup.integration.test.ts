@@ -1,4 +1,5 @@
 import { spawn } from "node:child_process"
+import { once } from "node:events"
 import { existsSync } from "node:fs"
 import { createInterface } from "node:readline"
 import { fileURLToPath } from "node:url"
@@ -43,10 +44,14 @@ describe.skipIf(!requireCapability("network-namespaces", "WAN cleanup").availabl
   it.effect("happens at the next start when the hub is killed too", () =>
     Effect.gen(function* () {
       const { owned, owner } = yield* Effect.promise(startOwner)
+      // Once the owner is dead, any test that starts a WAN cleans up. So look while it is only stopped.
+      owner.kill("SIGSTOP")
       process.kill(owned.hubPid, "SIGKILL")
-      owner.kill("SIGKILL")
       yield* Effect.promise(() => hubEnds(owned.hubPid))
-      assert.isAbove(remainsOf(owned.nodes[0]).length, 0, "nobody was left to clean up")
+      const remains = remainsOf(owned.nodes[0])
+      owner.kill("SIGKILL")
+      yield* Effect.promise(() => once(owner, "exit"))
+      assert.isAbove(remains.length, 0, "nobody was left to clean up")
       yield* Effect.scoped(startWan({ nodes: 1, rttMillis: 0 }))
       yield* Effect.promise(() => nothingRemains(owned.nodes[0]))
     })

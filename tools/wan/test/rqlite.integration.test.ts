@@ -9,10 +9,10 @@ const gates = [
   requireCapability("network-namespaces", "rqlite over the WAN")
 ]
 
-/** Milliseconds that a write takes at the node, asked over the underlay; the best of five. */
+/** Milliseconds that a write takes at the node, asked over the underlay; the best of thirty. */
 const writeMillis = async (url: string): Promise<number> => {
   const times: Array<number> = []
-  for (let attempt = 0; attempt < 5; attempt++) {
+  for (let attempt = 0; attempt < 30; attempt++) {
     const start = performance.now()
     const { body } = await httpAnswer(`${url}/db/execute`, {
       method: "POST",

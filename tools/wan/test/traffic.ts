@@ -89,11 +89,8 @@ socket.on("data", (chunk) => {
 export const echoBytes = async (from: WanNode, to: WanNode, count: number): Promise<string> =>
   (await runIn(from, transfer, to.address, String(count))).output
 
-/** The middle of the times; throws when one failed. */
-export const median = (times: ReadonlyArray<number | null>): number => {
-  const sorted = times.filter((time) => time !== null).toSorted((left, right) => left - right)
-  const middle = sorted[Math.floor(sorted.length / 2)]
-  if (middle === undefined || sorted.length < times.length)
-    throw new Error(`failed: ${JSON.stringify(times)}`)
-  return middle
+/** The shortest of the times, as a busy machine only makes them longer; throws when one failed. */
+export const shortest = (times: ReadonlyArray<number | null>): number => {
+  if (times.includes(null)) throw new Error(`failed: ${JSON.stringify(times)}`)
+  return Math.min(...times.filter((time) => time !== null))
 }

@@ -1,5 +1,5 @@
 import { describeStoreFaults } from "./storeFaults.ts"
 
-describeStoreFaults("rqlite", "all")
+describeStoreFaults("rqlite", "others")
 describeStoreFaults("etcd", "all")
 describeStoreFaults("nats", "all")

@@ -133,8 +133,8 @@ const faults: Readonly<Record<string, Fault>> = {
  */
 const knowMillis = 10_000
 
-/** Declares the cases for an engine: all, or the quick ones. */
-export const describeStoreFaults = (engine: keyof typeof engines, which: "all" | "quick"): void =>
+/** Declares the cases for an engine: all, the quick ones, or the others. */
+export const describeStoreFaults = (engine: keyof typeof engines, which: "all" | "quick" | "others"): void =>
   describe.skipIf(!requireEngine(engine, "faults of a store").available)(
     `beside ${engine}, every agent says`,
     () => {
@@ -155,7 +155,7 @@ export const describeStoreFaults = (engine: keyof typeof engines, which: "all" |
       afterAll(() => Effect.runPromise(Scope.close(scope, Exit.void)))
 
       for (const [name, fault] of Object.entries(faults).filter(
-        ([, { isQuick }]) => which === "all" || isQuick === true
+        ([, { isQuick }]) => which === "all" || which === (isQuick === true ? "quick" : "others")
       ))
         it(`when ${name}`, { timeout: 240_000 }, async () => {
           const took: Array<number> = []
