@@ -377,7 +377,7 @@ describe("LeaseElection", () => {
         const { store } = yield* makeCluster
         const full = makeFaultyLeaseStore(store)
         full.set({ _tag: "Outage" })
-        const slowlyRefusing = {
+        const slowlyRefusing: LeaseStore["Service"] = {
           ...store,
           takeOver: (name, claim) => Effect.delay(full.store.takeOver(name, claim), "300 millis")
         }

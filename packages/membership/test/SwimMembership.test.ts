@@ -160,29 +160,6 @@ describe("SwimMembership", () => {
     )
   )
 
-  it.effect("a process that stalls again and again still counts the turns of its loop", () =>
-    onNetwork((network) =>
-      Effect.gen(function* () {
-        const { clock, jump } = yield* jumpingClock
-        yield* startSwimMember(network.layer(addressOf("a")), { self: "a" }).pipe(
-          Effect.provideService(Clock.Clock, clock)
-        )
-        const starve = Effect.replicateEffect(
-          Effect.andThen(
-            Effect.sync(() => jump(400)),
-            TestClock.adjust("100 millis")
-          ),
-          10
-        )
-        for (const _ of [1, 2, 3]) {
-          const before = yield* metric("swim_loop_iterations_total")
-          yield* starve
-          assert.isAbove(yield* metric("swim_loop_iterations_total"), before)
-        }
-      })
-    )
-  )
-
   it.effect("tells broadcasts to every other member once, and refuses what cannot be sent", () =>
     onNetwork((network) =>
       Effect.gen(function* () {

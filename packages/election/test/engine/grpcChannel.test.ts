@@ -60,11 +60,12 @@ it.live("after a server hung up or stayed silent, the next call connects anew", 
 it.live("a call that is given up takes a connection with it that is not established yet", () =>
   Effect.gen(function* () {
     const opened = Promise.withResolvers<net.Socket>()
-    const { connect } = net.Socket.prototype
-    const spy = vi.spyOn(net.Socket.prototype, "connect").mockImplementation(function (this: net.Socket) {
-      opened.resolve(this)
+    const { connect } = net
+    const spy = vi.spyOn(net, "connect").mockImplementation((options) => {
       // A name that never resolves stands in for a host that drops packets.
-      return connect.call(this, { host: "silent.invalid", port: 1, lookup: () => {} })
+      const socket = connect({ ...(options as object), host: "silent.invalid", port: 1, lookup: () => {} })
+      opened.resolve(socket)
+      return socket
     })
     yield* Effect.addFinalizer(() => Effect.sync(() => spy.mockRestore()))
     const channel = yield* makeGrpcChannel("http://127.0.0.1:1", undefined)

@@ -294,7 +294,9 @@ describe("a proxy in the environment", () => {
       yield* startProxy(0, 200)
       // Whatever the address, every connection stays on loopback.
       const { connect: real } = net
-      vi.spyOn(net, "connect").mockImplementation((options) => real({ ...options, host: "127.0.0.1" }))
+      vi.spyOn(net, "connect").mockImplementation((options: unknown) =>
+        real({ ...(options as net.TcpNetConnectOpts), host: "127.0.0.1" })
+      )
       vi.stubEnv("NO_PROXY", "near.example, 192.0.2.0/99,a/b,203.0.113.0/24,2001:db8::/48")
       const { ask } = yield* client
       const hosts = ["203.0.113.5", "[2001:db8::5]", "192.0.2.1", "[2001:db8:1::5]"]

@@ -73,7 +73,8 @@ describe.skipIf(!requireKubernetes(suite).available)("manifests for Kubernetes",
       assert.match(await dryRun(text), /(deployment|statefulset).apps\S+ created \(server dry run\)/)
 
     const rendered = await kubectl("apply --dry-run=server --output=json --filename=-", texts[1])
-    const pod = JSON.parse(rendered).items.find(({ kind }) => kind === "Deployment").spec.template
+    const { items } = JSON.parse(rendered) as { items: Array<{ kind: string; spec: { template: object } }> }
+    const pod = items.find(({ kind }) => kind === "Deployment")?.spec.template
     expect(pod).toMatchObject({
       metadata: { labels: { client: "true", "app.kubernetes.io/name": "coterie" } },
       spec: {

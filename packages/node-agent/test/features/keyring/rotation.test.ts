@@ -15,13 +15,16 @@ import { eventually } from "../../swimFleet.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 
 const manual = readFileSync(join(import.meta.dirname, "../../../../../docs/kubernetes.md"), "utf8")
-const keys = { "old.key": newSwimKey(), "new.key": newSwimKey() }
+const keys: Record<string, string> = { "old.key": newSwimKey(), "new.key": newSwimKey() }
 const rounds = [...manual.matchAll(/round((?: \w+\.key)+)/g)].map(([, files]) =>
   files
     .trim()
     .split(" ")
     .map((file) => keys[file])
 )
+
+const isMixed = (lines: ReadonlyArray<string>) =>
+  lines.some((line) => /different keys \(\w{8} on pod-\d; \w{8} on pod-\d\)/.test(line))
 
 it.live(
   "the manual's rounds keep the agents together and end with the new key, and status shows mixed keys",
@@ -47,7 +50,10 @@ it.live(
         const { url } = Context.get(agent, ApiServer)
         return {
           rings: Context.get(agent, AgentBlocks).keyring.list,
-          problems: Effect.promise(async () => (await (await fetch(`${url}/v1/status`)).json()).problems),
+          problems: Effect.promise(
+            async () =>
+              ((await (await fetch(`${url}/v1/status`)).json()) as { problems: Array<string> }).problems
+          ),
           stop: Scope.close(scope, Exit.void)
         }
       })
@@ -59,8 +65,6 @@ it.live(
         const next = yield* startPod(index + 2, secret)
         for (const { rings } of [pod, next])
           yield* eventually(rings, (found) => found.filter((ring) => ring.keys !== undefined).length === 2)
-        const isMixed = (lines: ReadonlyArray<string>) =>
-          lines.some((line) => /different keys \(\w{8} on pod-\d; \w{8} on pod-\d\)/.test(line))
         mixed.push(isMixed(yield* next.problems))
         yield* pod.stop
         pod = next

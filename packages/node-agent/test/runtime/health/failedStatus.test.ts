@@ -13,8 +13,12 @@ it.live("a status of failed says why", () =>
       election: { strategy: "none" }
     })
     yield* Context.get(agent, Health).noteDeadLoop?.(Cause.die("bug")) ?? Effect.void
-    const { problems, status } = yield* Effect.promise(async () =>
-      (await fetch(`${Context.get(agent, ApiServer).url}/v1/status`)).json()
+    const { problems, status } = yield* Effect.promise(
+      async () =>
+        (await fetch(`${Context.get(agent, ApiServer).url}/v1/status`)).json() as Promise<{
+          problems: Array<string>
+          status: string
+        }>
     )
     assert.strictEqual(status, "failed")
     assert.match(problems[0], /^a loop of this agent died/)
