@@ -19,7 +19,9 @@ export const groupFindings = (reading: EngineReading): ReadonlyArray<Finding> =>
   )
   // The engine's own finding about a member knows the cause, and has the better remedy.
   const explained = new Set(
-    reading.findings.filter(({ level }) => level !== "note").flatMap(({ members }) => members)
+    reading.findings
+      .filter(({ cause, level }) => level !== "note" || cause !== undefined)
+      .flatMap(({ members }) => members)
   )
   const isNews = ({ member }: ReplicaCopy) => !silent.has(member) && !explained.has(member)
   const found = reading.groups.flatMap((group) => faultsOf(group, isNews).map((fault) => ({ fault, group })))

@@ -4,7 +4,12 @@
  */
 import { readFileSync } from "node:fs"
 
-import type { ClusterNode, ClusterSurvey, ServerAnswer, SurveyedServer } from "@coterie/rebalancer/engine/valkey"
+import type {
+  ClusterNode,
+  ClusterSurvey,
+  ServerAnswer,
+  SurveyedServer
+} from "@coterie/rebalancer/engine/valkey"
 import type { Types } from "effect"
 
 type Recording = Types.DeepMutable<ClusterSurvey>
@@ -15,17 +20,28 @@ export const recorded = (make: "valkey-9.1.0" | "redis-7.0.15" = "valkey-9.1.0")
   const renamed = (JSON.parse(text) as ClusterSurvey).shards
     .toSorted((one, other) => one.ranges[0].first - other.ranges[0].first)
     .flatMap(({ servers }, index) =>
-      servers.map(({ address, id, role }) => ({ address, id, name: "abc"[index] + (role === "primary" ? "" : "2") }))
+      servers.map(({ address, id, role }) => ({
+        address,
+        id,
+        name: "abc"[index] + (role === "primary" ? "" : "2")
+      }))
     )
-    .reduce((all, { address, id, name }) => all.replaceAll(id, name).replaceAll(address, `${name}:6379`), text)
+    .reduce(
+      (all, { address, id, name }) => all.replaceAll(id, name).replaceAll(address, `${name}:6379`),
+      text
+    )
   const survey = JSON.parse(renamed) as Recording
   const server = (id: string) => survey.servers.find((found) => found.id === id)
   /** Changes the line about a node at these servers, by default at all. */
   const line = (id: string, change: Partial<ClusterNode>, ...at: Array<string>) => {
-    for (const { answer } of at.length === 0 ? survey.servers : at.map(server))
+    for (const { answer } of survey.servers.filter((found) => at.length === 0 || at.includes(found.id)))
       for (const node of answer?.nodes ?? []) if (node.id === id) Object.assign(node, change)
   }
-  const says = (id: string, fields: Record<string, string>, summary: Partial<ServerAnswer["summary"]> = {}) => {
+  const says = (
+    id: string,
+    fields: Record<string, string>,
+    summary: Partial<ServerAnswer["summary"]> = {}
+  ) => {
     Object.assign(server(id).answer.fields, fields)
     Object.assign(server(id).answer.summary, summary)
   }

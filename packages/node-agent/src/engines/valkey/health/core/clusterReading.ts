@@ -38,6 +38,12 @@ export const clusterReading = (survey: Survey, table: ReadonlyArray<ShardRow> = 
   const drained = new Set(rows.filter(({ isDrained }) => isDrained).map(({ id }) => id))
   const candidates = view.servers.filter(({ id }) => !drained.has(id)).map(({ name }) => name)
   const earlier = survey.earlier && ownFindings(clusterView(survey.earlier), drained)
+  const findings = ownFindings(view, drained).map((finding) => settled(finding, earlier))
+  const inDoubt = new Set(
+    findings
+      .filter(({ level, problemAfterMillis }) => level === "note" && problemAfterMillis !== undefined)
+      .flatMap(({ members }) => members)
+  )
   return {
     members: view.servers.map((server) => {
       const { agents = [], zone = server.answer?.summary.zone } =
@@ -45,13 +51,10 @@ export const clusterReading = (survey: Survey, table: ReadonlyArray<ShardRow> = 
       return { ...memberOf(view, server), aliases: [server.id, ...agents], zone }
     }),
     groups: [
-      ...view.shards.map((shard) => shardGroup(view, shard, candidates)),
+      ...view.shards.map((shard) => shardGroup(view, shard, candidates, inDoubt)),
       ...voteGroup(view, candidates)
     ],
-    findings: [
-      ...ownFindings(view, drained).map((finding) => settled(finding, earlier)),
-      ...table.flatMap((shard) => drainedPrimary(view, shard))
-    ],
+    findings: [...findings, ...table.flatMap((shard) => drainedPrimary(view, shard))],
     unchecked: uncheckedIn(view)
   }
 }
@@ -182,15 +185,25 @@ const primaryCopy = (view: ClusterView, primary: Server): ReplicaCopy => ({
 
 const isDown = ({ answer }: Server): boolean => answer?.fields["cluster_state"] === "fail"
 
-const shardGroup = (view: ClusterView, shard: Shard, candidates: ReadonlyArray<string>): ReplicaGroup => {
+/** `inDoubt` names the servers with a finding that may still pass. */
+const shardGroup = (
+  view: ClusterView,
+  shard: Shard,
+  candidates: ReadonlyArray<string>,
+  inDoubt: ReadonlySet<string>
+): ReplicaGroup => {
   const { primary, ranges, replicas } = shard
   const needed = Math.max(
     0,
     ...[primary, ...replicas].filter(answers).map(({ answer }) => replicasNeededBy(answer))
   )
-  const stateOf = (replica: Server) =>
-    silentState(view, replica) ??
-    (answers(replica) && !isCutOff(replica) ? replicaState(shard, replica) : "cutOff")
+  const stateOf = (replica: Server): ReplicaCopy["state"] => {
+    const state =
+      silentState(view, replica) ??
+      (answers(replica) && !isCutOff(replica) ? replicaState(shard, replica) : "cutOff")
+    // The finding about a silent primary explains why its replicas have lost it.
+    return state === "cutOff" && (!answers(primary) || inDoubt.has(replica.name)) ? "unknown" : state
+  }
   return {
     kind: "shard",
     name: rangesName(ranges),
@@ -202,11 +215,7 @@ const shardGroup = (view: ClusterView, shard: Shard, candidates: ReadonlyArray<s
       ...replicas.map((replica) => ({
         member: replica.name,
         canLead: mayFailOver(replica) && !(answers(replica) && cannotWrite(replica.answer)),
-        // The finding about a silent primary explains why its replicas have lost it.
-        state:
-          primary.answer === undefined && stateOf(replica) === "cutOff"
-            ? ("unknown" as const)
-            : stateOf(replica)
+        state: stateOf(replica)
       }))
     ],
     ...(needed > 0 && { copiesMin: needed + 1 })

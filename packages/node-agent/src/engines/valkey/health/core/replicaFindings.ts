@@ -150,14 +150,17 @@ const snapshotFormat = (version: string): number => {
 
 const unlinked = (shard: Served, replica: Answering): Fault => {
   const { primary } = shard
-  if (isLoadingCopy(shard, replica, "answer"))
+  if (isLoadingCopy(shard, replica, "answer")) {
+    // A copy should take no longer than at 10 MB per second.
+    const problemAfterMillis = 30_000 + primary.answer.summary.usedBytes / 10_000
+    const isOverdue = 1000 * secondsOutOfSync(primary.answer, replica.answer) > problemAfterMillis
     return {
-      ...passing("note"),
+      ...(isOverdue ? { level: "problem" } : { ...passing("note"), problemAfterMillis }),
       cause: "loading",
-      // A copy should take no longer than at 10 MB per second.
-      problemAfterMillis: 30_000 + primary.answer.summary.usedBytes / 10_000,
-      summary: "is loading a full copy, and cannot take over until it has finished"
+      summary: "is loading a full copy, and cannot take over until it has finished",
+      remedy: "if this persists, the logs of the two say why"
     }
+  }
   const summary = "is not replicating"
   const isRefused = ["WRONGPASS", "NOAUTH", "NOPERM"].some(
     (error) => riseOf(primary, `errorstat_${error}`) > 0
@@ -171,6 +174,15 @@ const unlinked = (shard: Served, replica: Answering): Fault => {
       : `its log says why: check ${role}auth, ${role}user and the network`
   }
 }
+
+/** For how long the replica has been without a copy, at least. One that was never linked does not say since when. */
+const secondsOutOfSync = (primary: ServerAnswer, replica: ServerAnswer): number =>
+  Math.max(
+    countOf(replica, "master_link_down_since_seconds"),
+    countOf(primary, "rdb_current_bgsave_time_sec"),
+    countOf(replica, "loading") *
+      (countOf(replica, "server_time_usec") / 1e6 - countOf(replica, "loading_start_time"))
+  )
 
 const hasFailed = (server: Server): boolean =>
   !answers(server) && server.opinions.some(({ node }) => isMarkedFailed(node))

@@ -21,8 +21,15 @@ const findingsAfter = (change: Change, make?: "redis-7.0.15") =>
     .map((finding) => `${finding.level} ${finding.code}: ${sentenceOf(finding)}`)
     .join("\n")
 
+const onRedisWith = (fields: Record<string, string>) =>
+  findingsAfter((c) => c.says("a", fields), "redis-7.0.15")
+
 const uses = (cluster: Recorded, id: string, part: number, fields = {}) =>
-  cluster.says(id, { used_memory: String(part * 1e8), mem_not_counted_for_evict: "0", ...fields }, { maxBytes: 1e8, keys: 9 })
+  cluster.says(
+    id,
+    { used_memory: String(part * 1e8), mem_not_counted_for_evict: "0", ...fields },
+    { maxBytes: 1e8, keys: 9 }
+  )
 
 const waitsForCopy = (cluster: Recorded) => {
   cluster.unlinks("a2")
@@ -41,12 +48,21 @@ describe.each(["valkey-9.1.0", "redis-7.0.15"] as const)("a healthy cluster of %
   it("has no finding, and needs no second survey", () => {
     assert.deepStrictEqual(diagnose(reading).findings, [])
     assert.isFalse(isInDoubt(survey))
-    assert.deepStrictEqual(reading.groups.map(({ name }) => name), ["0-5460", "5461-10922", "10923-16383", "of the primaries"])
+    assert.deepStrictEqual(
+      reading.groups.map(({ name }) => name),
+      ["0-5460", "5461-10922", "10923-16383", "of the primaries"]
+    )
   })
 
   it("can spare one primary, but neither two nor a whole shard", () =>
     assert.deepStrictEqual(
-      [["a"], ["a", "b2"], ["a", "b"], ["a", "a2"]].map((ids) => okToStop(reading, ids.map((id) => `${id}:6379`)).isOk),
+      [["a"], ["a", "b2"], ["a", "b"], ["a", "a2"]].map(
+        (ids) =>
+          okToStop(
+            reading,
+            ids.map((id) => `${id}:6379`)
+          ).isOk
+      ),
       [true, true, false, false]
     ))
 })
@@ -54,55 +70,266 @@ describe.each(["valkey-9.1.0", "redis-7.0.15"] as const)("a healthy cluster of %
 describe("the findings about a Valkey Cluster", () => {
   it.each<[string, Change, RegExp]>([
     ["a full cache", (c) => uses(c, "a", 1, { maxmemory_policy: "allkeys-lru" }), /^$/],
-    ["a full server whose keys expire", (c) => uses(c, "a", 1, { maxmemory_policy: "volatile-lru", db0: "keys=9,expires=9" }), /^$/],
-    ["a full server whose keys never expire", (c) => uses(c, "a", 1, { maxmemory_policy: "volatile-lru", db0: "keys=9,expires=0" }), /^outage valkey.outOfMemory: a:6379 .* maxmemory 128mb$/],
-    ["a server that hovers at its limit", (c) => uses(c, "a", 0.995, { errorstat_OOM: "count=7" }), /^outage valkey.outOfMemory: .*$/],
-    ["a shard that is nearly full", (c) => ["a", "a2"].map((id) => uses(c, id, 0.96)), /^problem valkey.nearMaxMemory: .*-h a .* && .*-h a2 .*$/],
-    ["a replica with too little memory", (c) => uses(c, "a2", 2), /^problem valkey.replicaTooSmall: .*-h a2 .*$/],
-    ["a host that is nearly full", (c) => c.says("a", { used_memory: "95", total_system_memory: "100" }), /^problem valkey.nearHostMemory: .*$/],
-    ["a failed snapshot that was not scheduled", (c) => c.says("a", { rdb_last_bgsave_status: "err" }), /^note valkey.snapshotFailed: .*$/],
-    ["a failed write to the append-only file", (c) => c.says("a", { aof_last_write_status: "err" }), /^outage valkey.aofWriteFailed: .*$/],
-    ["a failed rewrite", (c) => c.says("a", { aof_last_bgrewrite_status: "err" }), /^problem valkey.aofRewriteFailed: .*$/],
-    ["nearly too many clients", (c) => c.says("a", { connected_clients: "9600" }), /^problem valkey.nearMaxClients: .* maxclients 20000$/],
-    ["the pause of a move", (c) => c.says("a", { paused_actions: "write", paused_reason: "slot_migration_in_progress" }), /^note valkey.paused: .*$/],
-    ["protected mode", (c) => c.fails("a", "unknown", "DENIED Running in protected mode"), /^outage valkey.protectedMode: .*$/],
-    ["a primary that loads", (c) => c.says("a", { loading: "1" }), /^outage group.noLeader.*\nproblem member.silent: a:6379 is still loading.*$/],
-    ["a certificate that lacks an address", (c) => c.fails("a", "certificate"), /^problem member.silent: a:6379 runs, but TLS.*$/],
-    ["a frozen primary", (c) => c.fails("a", "timedOut"), /^outage group.noLeader.*\nproblem member.silent: a:6379 does not answer in time.*$/],
-    ["a dead replica", (c) => c.dies("a2"), /^problem member.silent: .*start a2:6379.*-h a -p 6379 CLUSTER FORGET a2$/],
-    ["a dead replica that a newcomer does not list", (c) => { c.dies("a2"); c.server("a").answer.nodes = c.server("a").answer.nodes.filter(({ id }) => id !== "a2") }, /-h b -p 6379 CLUSTER FORGET a2$/],
+    [
+      "a full server whose keys expire",
+      (c) => uses(c, "a", 1, { maxmemory_policy: "volatile-lru", db0: "keys=9,expires=9" }),
+      /^$/
+    ],
+    [
+      "a full server whose keys never expire",
+      (c) => uses(c, "a", 1, { maxmemory_policy: "volatile-lru", db0: "keys=9,expires=0" }),
+      /^outage valkey.outOfMemory: a:6379 .* maxmemory 128mb$/
+    ],
+    [
+      "a server that hovers at its limit",
+      (c) => uses(c, "a", 0.995, { errorstat_OOM: "count=7" }),
+      /^outage valkey.outOfMemory: .*$/
+    ],
+    [
+      "a shard that is nearly full",
+      (c) => ["a", "a2"].map((id) => uses(c, id, 0.96)),
+      /^problem valkey.nearMaxMemory: .*-h a .* && .*-h a2 .*$/
+    ],
+    [
+      "a replica with too little memory",
+      (c) => uses(c, "a2", 2),
+      /^problem valkey.replicaTooSmall: .*-h a2 .*$/
+    ],
+    [
+      "a host that is nearly full",
+      (c) => c.says("a", { used_memory: "95", total_system_memory: "100" }),
+      /^problem valkey.nearHostMemory: .*$/
+    ],
+    [
+      "a failed snapshot that was not scheduled",
+      (c) => c.says("a", { rdb_last_bgsave_status: "err" }),
+      /^note valkey.snapshotFailed: .*$/
+    ],
+    [
+      "a failed write to the append-only file",
+      (c) => c.says("a", { aof_last_write_status: "err" }),
+      /^outage valkey.aofWriteFailed: .*$/
+    ],
+    [
+      "a failed rewrite",
+      (c) => c.says("a", { aof_last_bgrewrite_status: "err" }),
+      /^problem valkey.aofRewriteFailed: .*$/
+    ],
+    [
+      "nearly too many clients",
+      (c) => c.says("a", { connected_clients: "9600" }),
+      /^problem valkey.nearMaxClients: .* maxclients 20000$/
+    ],
+    [
+      "the pause of a move",
+      (c) => c.says("a", { paused_actions: "write", paused_reason: "slot_migration_in_progress" }),
+      /^note valkey.paused: .*$/
+    ],
+    [
+      "protected mode",
+      (c) => c.fails("a", "unknown", "DENIED Running in protected mode"),
+      /^outage valkey.protectedMode: .*$/
+    ],
+    [
+      "a primary that loads",
+      (c) => c.says("a", { loading: "1" }),
+      /^outage group.noLeader.*\nproblem member.silent: a:6379 is still loading.*$/
+    ],
+    [
+      "a certificate that lacks an address",
+      (c) => c.fails("a", "certificate"),
+      /^problem member.silent: a:6379 runs, but TLS.*$/
+    ],
+    [
+      "a frozen primary",
+      (c) => c.fails("a", "timedOut"),
+      /^outage group.noLeader.*\nproblem member.silent: a:6379 does not answer in time.*$/
+    ],
+    [
+      "a dead replica",
+      (c) => c.dies("a2"),
+      /^problem member.silent: .*start a2:6379.*-h a -p 6379 CLUSTER FORGET a2$/
+    ],
+    [
+      "a dead replica that a newcomer does not list",
+      (c) => {
+        c.dies("a2")
+        c.server("a").answer.nodes = c.server("a").answer.nodes.filter(({ id }) => id !== "a2")
+      },
+      /-h b -p 6379 CLUSTER FORGET a2$/
+    ],
     ["a failed primary", (c) => c.dies("a"), /valkey.noFailover: .*-h a2 -p 6379 CLUSTER FAILOVER FORCE$/m],
-    ["failed primaries that too few can vote out", (c) => ["a", "b"].map((id) => c.dies(id, "fail?")), /group.noQuorum[^]*-h a2 -p 6379 CLUSTER FAILOVER TAKEOVER$/m],
-    ["a failed primary whose replica is empty", (c) => { c.says("a2", { master_link_down_since_seconds: "-1" }); c.dies("a") }, /the replica has never received its data$/m],
-    ["a ghost without an address", (c) => { c.dies("a2"); c.server("a2").address = undefined }, /^problem member.silent: a2 is no longer at its address.*FORGET a2$/],
-    ["an address that another member has now", (c) => { c.dies("a2"); c.server("a2").otherServer = c.server("b2").answer }, /^problem member.silent: a2:6379 is no longer .*node b2 answers there.*$/],
-    ["an address that another cluster has now", (c) => { c.server("a2").otherServer = { ...c.server("a2").answer, id: "x" }; c.fails("a2", "unknown") }, /^problem member.silent: .* belongs to another cluster.*$/],
-    ["a replica that waits for its copy", waitsForCopy, /^note copy.behind.*\nnote valkey.replicaNotInSync: .* is loading a full copy.*$/],
-    ["a replica that never finishes its copy", (c, isLater) => { waitsForCopy(c); c.says("a", { sync_full: isLater ? "9" : "8" }) }, /^problem valkey.replicaNotInSync: .* again and again.*$/],
-    ["a replica that is too old for its primary", (c) => { waitsForCopy(c); c.says("a2", {}, { version: "Redis 7.0.15" }) }, /^problem valkey.replicaNotInSync: .* cannot read the snapshots.*\nnote valkey.mixedVersions.*$/],
-    ["a replica that cannot connect", (c) => c.unlinks("a2"), /^problem valkey.replicaNotInSync: .* is not replicating; its log.*$/],
-    ["a replica whose link is stuck", (c) => c.says("a", { master_repl_offset: "900" }), /^problem valkey.replicaNotInSync: .* receives no writes.*$/],
-    ["a replica that has what its primary had before", (c, isLater) => { c.says("a", { master_repl_offset: isLater ? "9000000" : "900" }); c.says("a2", { master_repl_offset: isLater ? "900" : "0" }) }, /^$/],
-    ["a replica of a stranger", (c) => c.says("a2", { master_replid: "other" }), /^problem valkey.replicaNotInSync: .* another server.*$/],
-    ["a replica of a replica", (c) => c.line("a2", { primaryId: "b2" }), /^problem valkey.wrongPrimary: .*-h a2 -p 6379 CLUSTER REPLICATE b$/m],
-    ["a shard without a replica", (c) => c.forgets("a2"), /^problem valkey.missingReplica: primary a:6379 .*add-node.*$/],
-    ["a shard without a replica beside one with two", (c) => { c.line("a2", { primaryId: "b" }); c.server("a2").answer.fields = c.server("b2").answer.fields }, /^problem valkey.missingReplica: .*-h b2 -p 6379 CLUSTER REPLICATE a$/],
-    ["a cluster without replicas", (c) => ["a2", "b2", "c2"].map(c.forgets), /^note valkey.noReplicas: .*add-node.*$/],
-    ["primaries that save nothing", (c) => c.says("a", { aof_enabled: "0" }), /^note valkey.noPersistence: .*$/],
+    [
+      "failed primaries that too few can vote out",
+      (c) => ["a", "b"].map((id) => c.dies(id, "fail?")),
+      /group.noQuorum[^]*-h a2 -p 6379 CLUSTER FAILOVER TAKEOVER$/m
+    ],
+    [
+      "a failed primary whose replica is empty",
+      (c) => {
+        c.says("a2", { master_link_down_since_seconds: "-1" })
+        c.dies("a")
+      },
+      /the replica has never received its data$/m
+    ],
+    [
+      "a ghost without an address",
+      (c) => {
+        c.dies("a2")
+        c.server("a2").address = undefined
+      },
+      /^problem member.silent: a2 is no longer at its address.*FORGET a2$/
+    ],
+    [
+      "an address that another member has now",
+      (c) => {
+        c.dies("a2")
+        c.server("a2").otherServer = c.server("b2").answer
+      },
+      /^problem member.silent: a2:6379 is no longer .*node b2 answers there.*$/
+    ],
+    [
+      "an address that another cluster has now",
+      (c) => {
+        c.server("a2").otherServer = { ...c.server("a2").answer, id: "x" }
+        c.fails("a2", "unknown")
+      },
+      /^problem member.silent: .* belongs to another cluster.*$/
+    ],
+    [
+      "a replica that waits for its copy",
+      waitsForCopy,
+      /^note valkey.replicaNotInSync: .* is loading a full copy.*$/
+    ],
+    [
+      "a replica that has been loading for long",
+      (c) => {
+        waitsForCopy(c)
+        c.says("a2", { master_link_down_since_seconds: "40" })
+      },
+      /^problem valkey.replicaNotInSync: .* is loading a full copy.*$/
+    ],
+    [
+      "a replica that never finishes its copy",
+      (c, isLater) => {
+        waitsForCopy(c)
+        c.says("a", { sync_full: isLater ? "9" : "8" })
+      },
+      /^problem valkey.replicaNotInSync: .* again and again.*$/
+    ],
+    [
+      "a replica that is too old for its primary",
+      (c) => {
+        waitsForCopy(c)
+        c.says("a2", {}, { version: "Redis 7.0.15" })
+      },
+      /^problem valkey.replicaNotInSync: .* cannot read the snapshots.*\nnote valkey.mixedVersions.*$/
+    ],
+    [
+      "a replica that cannot connect",
+      (c) => c.unlinks("a2"),
+      /^problem valkey.replicaNotInSync: .* is not replicating; its log.*$/
+    ],
+    [
+      "a replica whose link is stuck",
+      (c) => c.says("a", { master_repl_offset: "900" }),
+      /^problem valkey.replicaNotInSync: .* receives no writes.*$/
+    ],
+    [
+      "a replica that has what its primary had before",
+      (c, isLater) => {
+        c.says("a", { master_repl_offset: isLater ? "9000000" : "900" })
+        c.says("a2", { master_repl_offset: isLater ? "900" : "0" })
+      },
+      /^$/
+    ],
+    [
+      "a replica of a stranger",
+      (c) => c.says("a2", { master_replid: "other" }),
+      /^problem valkey.replicaNotInSync: .* another server.*$/
+    ],
+    [
+      "a replica of a replica",
+      (c) => c.line("a2", { primaryId: "b2" }),
+      /^problem valkey.wrongPrimary: .*-h a2 -p 6379 CLUSTER REPLICATE b$/m
+    ],
+    [
+      "a shard without a replica",
+      (c) => c.forgets("a2"),
+      /^problem valkey.missingReplica: primary a:6379 .*add-node.*$/
+    ],
+    [
+      "a shard without a replica beside one with two",
+      (c) => {
+        c.line("a2", { primaryId: "b" })
+        c.server("a2").answer.fields = c.server("b2").answer.fields
+      },
+      /^problem valkey.missingReplica: .*-h b2 -p 6379 CLUSTER REPLICATE a$/
+    ],
+    [
+      "a cluster without replicas",
+      (c) => ["a2", "b2", "c2"].map(c.forgets),
+      /^note valkey.noReplicas: .*add-node.*$/
+    ],
+    [
+      "primaries that save nothing",
+      (c) => c.says("a", { aof_enabled: "0" }),
+      /^note valkey.noPersistence: .*$/
+    ],
     ["a blocked bus", blocksBus, /^problem valkey.busBlocked: b2:6379 runs, but .* the other servers.*$/],
-    ["a server that all others have forgotten", (c) => { for (const { answer, id } of c.survey.servers) answer.nodes = answer.nodes.filter((node) => node.id !== "a2" || id === "a2") }, /^problem valkey.unknownMember: .*CLUSTER MEET a2 6379 \d+$/],
-    ["a handshake", (c) => void c.server("a").answer.nodes.push({ ...c.server("a").answer.nodes[0], id: "x", address: "x:1", flags: ["handshake"], slots: [] }), /^note valkey.handshake: .* at x:1.*$/],
-    ["slots without an owner", (c) => c.line("a", { slots: [{ first: 100, last: 5460 }] }), /^outage valkey.unownedSlots: no primary owns slots 0-99; .*--cluster fix a:6379$/m],
-    ["a server with an old map", (c) => c.line("a", { slots: [{ first: 1, last: 5460 }] }, "c"), /^problem valkey.slotsDisputed: c:6379 .* slot 0;.*$/],
-    ["two owners of a slot", (c) => c.line("a", { slots: [{ first: 0, last: 5461 }], epoch: 9 }, "a", "c", "a2", "b2", "c2"), /^outage valkey.twoOwners: b:6379 accepts writes to slot 5461.*$/],
-    ["a cluster that is down", (c) => c.survey.servers.map(({ id }) => c.says(id, { cluster_state: "fail" })), /^outage valkey.clusterDown: every server refuses.*$/],
-    ["a server that was reset", (c) => { ["b", "c", "a2", "b2", "c2"].map(c.forgets); c.line("a", { slots: [] }) }, /^outage valkey.noSlots: a:6379 belongs to no cluster.*$/]
+    [
+      "a server that all others have forgotten",
+      (c) => {
+        for (const { answer, id } of c.survey.servers)
+          answer.nodes = answer.nodes.filter((node) => node.id !== "a2" || id === "a2")
+      },
+      /^problem valkey.unknownMember: .*CLUSTER MEET a2 6379 \d+$/
+    ],
+    [
+      "a handshake",
+      (c) =>
+        void c.server("a").answer.nodes.push({
+          ...c.server("a").answer.nodes[0],
+          id: "x",
+          address: "x:1",
+          flags: ["handshake"],
+          slots: []
+        }),
+      /^note valkey.handshake: .* at x:1.*$/
+    ],
+    [
+      "slots without an owner",
+      (c) => c.line("a", { slots: [{ first: 100, last: 5460 }] }),
+      /^outage valkey.unownedSlots: no primary owns slots 0-99; .*--cluster fix a:6379$/m
+    ],
+    [
+      "a server with an old map",
+      (c) => c.line("a", { slots: [{ first: 1, last: 5460 }] }, "c"),
+      /^problem valkey.slotsDisputed: c:6379 .* slot 0;.*$/
+    ],
+    [
+      "two owners of a slot",
+      (c) => c.line("a", { slots: [{ first: 0, last: 5461 }], epoch: 9 }, "a", "c", "a2", "b2", "c2"),
+      /^outage valkey.twoOwners: b:6379 accepts writes to slot 5461.*$/
+    ],
+    [
+      "a cluster that is down",
+      (c) => c.survey.servers.map(({ id }) => c.says(id, { cluster_state: "fail" })),
+      /^outage valkey.clusterDown: every server refuses.*$/
+    ],
+    [
+      "a server that was reset",
+      (c) => {
+        ;["b", "c", "a2", "b2", "c2"].map(c.forgets)
+        c.line("a", { slots: [] })
+      },
+      /^outage valkey.noSlots: a:6379 belongs to no cluster.*$/
+    ]
   ])("are right about %s", (_, change, expected) => assert.match(findingsAfter(change), expected))
 
   it("take no worker that waits for a list for a sign of a pause on Redis", () => {
-    const after = (fields: Record<string, string>) => findingsAfter((c) => c.says("a", fields), "redis-7.0.15")
-    assert.match(after({ blocked_clients: "1" }), /^outage valkey.paused/)
-    assert.strictEqual(after({ blocked_clients: "1", cmdstat_blpop: "calls=1" }), "")
+    assert.match(onRedisWith({ blocked_clients: "1" }), /^outage valkey.paused/)
+    assert.strictEqual(onRedisWith({ blocked_clients: "1", cmdstat_blpop: "calls=1" }), "")
   })
 
   it("leave a state that passes a note, and ask for a second survey", () => {
@@ -110,16 +337,26 @@ describe("the findings about a Valkey Cluster", () => {
     cluster.unlinks("a2")
     assert.isTrue(isInDoubt(cluster.survey))
     const findings = clusterReading({ ...cluster.survey, earlier: recorded().survey }).findings
-    assert.deepStrictEqual(findings.map(({ level }) => level), ["note"])
+    assert.deepStrictEqual(
+      findings.map(({ level }) => level),
+      ["note"]
+    )
     assert.strictEqual(diagnose(clusterReading(cluster.survey)).verdict, "ok")
   })
 
   it("count no replica as a successor that would refuse writes", () =>
-    assert.isFalse(okToStop(readingAfter((c) => uses(c, "a2", 2)), ["a:6379"]).isOk))
+    assert.isFalse(
+      okToStop(
+        readingAfter((c) => uses(c, "a2", 2)),
+        ["a:6379"]
+      ).isOk
+    ))
 
   it("name the right that they lack", () =>
     assert.deepStrictEqual(
-      readingAfter((c) => void (c.server("a").answer.settings = undefined)).unchecked.map(({ needs }) => needs),
+      readingAfter((c) => void (c.server("a").answer.settings = undefined)).unchecked.map(
+        ({ needs }) => needs
+      ),
       ["the right +config|get"]
     ))
 })

@@ -16,7 +16,14 @@ const readingOf = (layout: Layout, drained = ""): EngineReading => {
   return {
     members: layout.flat().map((name) => ({ name, address: name, aliases: [name] })),
     groups: [
-      ...layout.map((servers, index) => ({ kind: "shard", name: `${index}`, rule: "promotion" as const, leader: servers[0], copies: servers.map(copyAt), candidates })),
+      ...layout.map((servers, index) => ({
+        kind: "shard",
+        name: `${index}`,
+        rule: "promotion" as const,
+        leader: servers[0],
+        copies: servers.map(copyAt),
+        candidates
+      })),
       { kind: "vote", name: "", rule: "vote", copies: primaries, candidates }
     ],
     findings: [],
@@ -24,35 +31,56 @@ const readingOf = (layout: Layout, drained = ""): EngineReading => {
   }
 }
 
-const problemsOf = (reading: EngineReading) => diagnose(reading, { rearrange }).findings.filter(({ level }) => level !== "note")
+const problemsOf = (reading: EngineReading) =>
+  diagnose(reading, { rearrange }).findings.filter(({ level }) => level !== "note")
 
 /** What the servers would do on these commands. */
 const after = (first: Layout, command: string): Layout =>
-  [...command.matchAll(/-h (\S+) -p (\d+) CLUSTER (?:FAILOVER|REPLICATE (\S+))/g)].reduce((layout, [, host, port, primary]: Array<string | undefined>) => {
-    const server = `${host}:${port}`
-    assert.notInclude(layout.map(([own]) => own), server, "only a replica takes these commands")
-    return layout.map((servers) => {
-      const others = servers.filter((other) => other !== server)
-      if (primary === undefined) return servers.includes(server) ? [server].concat(others) : servers
-      return servers[0] === primary ? others.concat(server) : others
-    })
-  }, first)
+  [...command.matchAll(/-h (\S+) -p (\d+) CLUSTER (?:FAILOVER|REPLICATE (\S+))/g)].reduce(
+    (layout, [, host, port, primary]: Array<string | undefined>) => {
+      const server = `${host}:${port}`
+      assert.notInclude(
+        layout.map(([own]) => own),
+        server,
+        "only a replica takes these commands"
+      )
+      return layout.map((servers) => {
+        const others = servers.filter((other) => other !== server)
+        if (primary === undefined) return servers.includes(server) ? [server].concat(others) : servers
+        return servers[0] === primary ? others.concat(server) : others
+      })
+    },
+    first
+  )
 
 describe("the cure of a bad layout", () => {
-  const twoOnOneHost = [["x:1", "y:2"], ["x:3", "z:4"], ["z:5", "y:6"]]
+  const twoOnOneHost = [
+    ["x:1", "y:2"],
+    ["x:3", "z:4"],
+    ["z:5", "y:6"]
+  ]
 
   it("is one fail-over where that is enough", () =>
-    assert.strictEqual(problemsOf(readingOf(twoOnOneHost))[0].command, "valkey-cli -h y -p 2 CLUSTER FAILOVER"))
+    assert.strictEqual(
+      problemsOf(readingOf(twoOnOneHost))[0].command,
+      "valkey-cli -h y -p 2 CLUSTER FAILOVER"
+    ))
 
   it("promotes no drained replica", () => {
-    const [{ command }] = problemsOf(readingOf(twoOnOneHost, "y:2"))
+    const command = String(problemsOf(readingOf(twoOnOneHost, "y:2"))[0].command)
     assert.notInclude(command, "-h y -p 2 CLUSTER")
     assert.isEmpty(problemsOf(readingOf(after(twoOnOneHost, command))))
   })
 
   it("moves the replica beside its primary first, and waits for its copy", () =>
     assert.match(
-      problemsOf(readingOf([["x:1", "y:2"], ["y:3", "x:4"], ["z:5", "z:6"]]))[0].command,
+      problemsOf(
+        readingOf([
+          ["x:1", "y:2"],
+          ["y:3", "x:4"],
+          ["z:5", "z:6"]
+        ])
+      )[0].command,
       /^valkey-cli -h z -p 6 CLUSTER REPLICATE x:1 && until .*-h z -p 6 .*done && valkey-cli -h y -p 2 CLUSTER REPLICATE z:5 /
     ))
 
@@ -68,7 +96,9 @@ describe("the cure of a bad layout", () => {
       const servers = Array.from({ length: shards * copies }, (_, index) => `h${index % hosts}:${index}`)
       return fc
         .shuffledSubarray(servers, { minLength: servers.length })
-        .map((all) => Array.from({ length: shards }, (_, index) => all.slice(index * copies, (index + 1) * copies)))
+        .map((all) =>
+          Array.from({ length: shards }, (_, index) => all.slice(index * copies, (index + 1) * copies))
+        )
     })
     fc.assert(
       fc.property(layouts, (layout) => {
