@@ -7,6 +7,7 @@
 export type EngineName =
   | "rqlite"
   | "etcd"
+  | "etcdctl"
   | "nats"
   | "redis"
   | "redis8"
@@ -54,6 +55,13 @@ export const engines: Readonly<Record<EngineName, EngineProgram>> = {
     debianPackage: "etcd-server",
     goTool: false,
     otherBinary: "etcd-3.7"
+  },
+  etcdctl: {
+    binary: "etcdctl",
+    variable: "ETCDCTL",
+    versionArgument: "version",
+    debianPackage: "etcd-client",
+    goTool: false
   },
   nats: {
     binary: "nats-server",

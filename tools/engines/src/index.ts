@@ -6,6 +6,7 @@ export { EngineProcess } from "./EngineProcess.ts"
 export { freePorts, portMax, portMin } from "./freePorts.ts"
 export { type HttpAnswer, httpAnswer, type HttpQuestion, type TlsFiles } from "./httpAnswer.ts"
 export { type LaunchOptions } from "./launchCluster.ts"
+export { listens } from "./listens.ts"
 export { locate, locateCommand, locateCompanion, type LocateWorld, version } from "./locate.ts"
 export { type NotYet, type PollOptions, PollTimeout, pollUntil } from "./pollUntil.ts"
 export {

@@ -6,6 +6,7 @@ const nothing: Findings = {
   engines: {
     rqlite: {},
     etcd: {},
+    etcdctl: {},
     nats: {},
     redis: {},
     redis8: {},
@@ -32,6 +33,7 @@ const everything: Findings = {
   engines: {
     rqlite: { path: "/x/rqlited", version: "8.43.4", stale: false },
     etcd: { path: "/x/etcd", version: "3.4.23" },
+    etcdctl: { path: "/x/etcdctl" },
     nats: { path: "/x/nats-server", version: "2.15.1" },
     redis: { path: "/x/redis-server" },
     redis8: { path: "/x/redis-server-8" },
@@ -70,6 +72,7 @@ describe("planInstall", () => {
     assert.deepStrictEqual(kinds({ ...nothing, ...tools }, debianRoot), {
       rqlited: "go",
       etcd: "debian",
+      etcdctl: "debian",
       "etcd-3.7": "go",
       "nats-server": "go",
       "nats-server-2.11": "go",

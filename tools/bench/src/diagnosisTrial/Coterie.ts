@@ -1,0 +1,140 @@
+/** Coterie as an operator meets it: `coterie check`, agents with their `/v1/status`, and `coterie ok-to-stop`. */
+import { randomBytes } from "node:crypto"
+import { writeFileSync } from "node:fs"
+import { join } from "node:path"
+
+import type { Finding } from "@coterie/election"
+import { EngineProcess, httpAnswer } from "@coterie/tools-engines"
+
+import type { Look, Stop } from "./core/History.ts"
+import type { Engine, Servers } from "./Engine.ts"
+import { runCommand } from "./runCommand.ts"
+import { password, type Server } from "./Server.ts"
+
+/** What Coterie said, with the trial's names for members. */
+export interface Verdict extends Pick<Look, "findings" | "isOk" | "said"> {
+  readonly stop: Pick<Stop, "answer" | "said">
+}
+
+interface StopReport {
+  readonly isOk: boolean
+  readonly members: ReadonlyArray<string>
+  readonly reasons: ReadonlyArray<string>
+}
+
+/** The fields that the trial reads of the three reports. Release 0.1 has only the first two. */
+interface Report extends Partial<StopReport> {
+  readonly status?: string
+  readonly problems?: ReadonlyArray<string>
+  readonly findings?: ReadonlyArray<Finding>
+  readonly okToStop?: StopReport
+}
+
+const opsAddress = (index: number) => `127.0.0.1:${7480 + 10 * index}`
+const peerAddress = (index: number) => `127.0.0.1:${7481 + 10 * index}`
+
+/** The `coterie` program, for one cluster. */
+export class Coterie {
+  readonly #program: string
+  readonly #engine: Engine
+  readonly #servers: Servers
+  readonly #folder: string
+  readonly #passwordFile: string
+
+  constructor(program: string, engine: Engine, servers: Servers, folder: string) {
+    this.#program = program
+    this.#engine = engine
+    this.#servers = servers
+    this.#folder = folder
+    this.#passwordFile = join(folder, "password")
+    writeFileSync(this.#passwordFile, password, { mode: 0o600 })
+  }
+
+  /** Starts an agent beside each of these servers. The trial asks the first. */
+  startAgents(beside: ReadonlyArray<Server>): void {
+    const { kind, login } = this.#engine
+    const peers = beside.map((_, index) => ({ id: `a${index + 1}`, address: `http://${peerAddress(index)}` }))
+    const membership = { keys: [randomBytes(32).toString("base64")], peers }
+    for (const [index, server] of beside.entries()) {
+      const id = `a${index + 1}`
+      const config = {
+        cluster: "trial",
+        node: {
+          id,
+          stateFolder: join(this.#folder, "data", "agents"),
+          ...(beside.length > 1 && { zone: server.zone })
+        },
+        peer: { listen: peerAddress(index) },
+        api: { ops: opsAddress(index) },
+        membership,
+        backend: {
+          kind,
+          url: this.#urlOf(server),
+          ...(login !== "none" && { username: "coterie", password }),
+          ...(login === "system" && { system: { username: "sys", password } }),
+          ...(server.tls !== undefined && { tls: { ca: server.tls.certificate } })
+        }
+      }
+      const file = join(this.#folder, `${id}.yaml`)
+      // JSON is YAML.
+      writeFileSync(file, JSON.stringify(config), { mode: 0o600 })
+      const command = [process.execPath, this.#program, "agent", "-c", file] as const
+      new EngineProcess({ id, command, logPath: join(this.#folder, `${id}.log`) }).start()
+    }
+  }
+
+  async status(): Promise<Verdict> {
+    const answer = httpAnswer(`http://${opsAddress(0)}/v1/status`, { timeoutMillis: 15_000 })
+    return this.#read(await answer.then(({ body }) => body, String))
+  }
+
+  check(entry: Server, without: ReadonlyArray<Server>): Promise<Verdict> {
+    const { login } = this.#engine
+    return this.#run([
+      "check",
+      this.#urlOf(entry),
+      ...(login === "none" ? [] : ["--username", "coterie", "--password-file", this.#passwordFile]),
+      ...(login === "system"
+        ? ["--system-username", "sys", "--system-password-file", this.#passwordFile]
+        : []),
+      ...(entry.tls === undefined ? [] : ["--tls-ca", entry.tls.certificate]),
+      ...without.flatMap((server) => ["--without", this.nameOf(server)])
+    ])
+  }
+
+  okToStop(selection: ReadonlyArray<string>): Promise<Verdict> {
+    return this.#run(["ok-to-stop", ...selection, "--endpoint", opsAddress(0)])
+  }
+
+  /** What Coterie calls the server. */
+  nameOf({ address, name }: Server): string {
+    return this.#engine.isNamedByAddress === true ? address : name
+  }
+
+  #urlOf({ address, tls }: Server): string {
+    return `${this.#engine.schemes[tls === undefined ? 0 : 1]}://${address}`
+  }
+
+  async #run(words: ReadonlyArray<string>): Promise<Verdict> {
+    const { code, stderr, stdout } = await runCommand([process.execPath, this.#program, ...words, "--json"])
+    return this.#read(code === 0 || code === 4 ? stdout : `exit code ${code}: ${stderr.trim()}`)
+  }
+
+  #read(text: string): Verdict {
+    const report = (text.startsWith("{") ? JSON.parse(text) : {}) as Report
+    const ours = (names: ReadonlyArray<string>) =>
+      names.map((given) => this.#servers.find(({ aliases }) => aliases.includes(given))?.name ?? given)
+    const { isOk, members = [], reasons } = report.okToStop ?? report
+    return {
+      isOk: report.status === "ok",
+      findings: (report.findings ?? []).map((finding) =>
+        Object.assign(finding, { members: ours(finding.members) })
+      ),
+      said: report.problems?.join(" | ") ?? text,
+      stop: {
+        answer: isOk === undefined ? undefined : { isOk, members: ours(members) },
+        said: reasons?.join(" | ") ?? text.slice(0, 200)
+      }
+    }
+  }
+}

@@ -1,0 +1,9 @@
+/** The engines of the trial, by the name that `--engine` takes. */
+import { etcd } from "./etcd.ts"
+import { nats } from "./nats.ts"
+import { rqlite } from "./rqlite.ts"
+import { valkeyCluster } from "./valkey.ts"
+
+export const engines = { rqlite, etcd, nats, valkey: valkeyCluster("valkey"), redis: valkeyCluster("redis") }
+
+export type EngineName = keyof typeof engines

@@ -1,0 +1,225 @@
+/** NATS JetStream, beside each server's `/healthz`, and `nats server check` where that program is installed. */
+import { writeFileSync } from "node:fs"
+
+import { httpAnswer, locateCommand } from "@coterie/tools-engines"
+import { connect, type NatsConnection, type TlsOptions } from "@nats-io/transport-node"
+
+import { type Access, demand, type Engine, type Fault, requestMillis, type Servers } from "../Engine.ts"
+import {
+  commonFaults,
+  diskFull,
+  killed,
+  largeValue,
+  raftLayouts,
+  restarted,
+  retry,
+  wrongPassword
+} from "../faults.ts"
+import { linesOf, runCommand } from "../runCommand.ts"
+import { password, type Server } from "../Server.ts"
+import { keptConnections } from "./keptConnections.ts"
+
+const withConnection = keptConnections<NatsConnection>(
+  ({ address, host, tls }) =>
+    connect({
+      servers: address,
+      reconnect: false,
+      timeout: requestMillis,
+      // Without `host`, which its types lack, the client checks the certificate against "localhost".
+      ...(tls !== undefined && { tls: { caFile: tls.certificate, host } as TlsOptions })
+    }),
+  (connection) => void connection.close()
+)
+
+const request = async <Reply>(via: Server, subject: string, body: object | string = ""): Promise<Reply> => {
+  const text = typeof body === "string" ? body : JSON.stringify(body)
+  const reply = await withConnection(via, (open) => open.request(subject, text, { timeout: requestMillis }))
+  const { error } = reply.json<{ readonly error?: { readonly description: string } }>()
+  demand(error === undefined, `${subject}: ${error?.description}`)
+  return reply.json<Reply>()
+}
+
+const stream = (name: string, replicas: number, tag?: string) => ({
+  name,
+  subjects: [name],
+  num_replicas: replicas,
+  ...(tag !== undefined && { placement: { tags: [tag] } })
+})
+const configure = (via: Server, verb: "CREATE" | "UPDATE", config: { readonly name: string }) =>
+  request(via, `$JS.API.STREAM.${verb}.${config.name}`, config)
+
+/** ORDERS is on n1, n2 and n3. The only copy of LOGS is on n3. */
+const [orders, logs] = [stream("ORDERS", 3, "first-three"), stream("LOGS", 1, "n3")]
+const tagsOf = ({ name, zone }: Server) => [
+  name,
+  `az:${zone}`,
+  ...(name <= "n3" ? ["first-three"] : []),
+  ...(["n1", "n2", "n4"].includes(name) ? ["crowded"] : [])
+]
+
+const publishAndGet =
+  (name: string): Access =>
+  async (via, value) => {
+    const { seq } = await request<{ seq: number }>(via, name, value)
+    const { message } = await request<{ message: { data: string } }>(via, `$JS.API.STREAM.MSG.GET.${name}`, {
+      seq
+    })
+    demand(atob(message.data) === value, `${name} has another message at ${seq}`)
+  }
+
+const monitorOf = ({ host, port }: Server) => `${host}:${port + 2}`
+const healthz = async (server: Server) => {
+  const { body, status } = await httpAnswer(`http://${monitorOf(server)}/healthz`)
+  demand(status === 200, `/healthz answered ${status} ${body}`)
+}
+
+const ownFaults: ReadonlyArray<Fault> = [
+  { name: "only copy of a stream killed", pairs: "first", inject: ({ servers }) => killed(servers[2]) },
+  restarted("restarted without JetStream", { hasJetStream: false }, { words: "JetStream" }),
+  {
+    name: "stream full, and discards new messages",
+    pairs: "first",
+    inject: async ({ leader }) => {
+      const limited = { ...logs, max_msgs: 1, discard: "new" }
+      await configure(leader, "UPDATE", limited)
+      return {
+        members: [],
+        words: "LOGS.*(full|limit|max)|(full|limit|max).*LOGS",
+        repair: () => retry(() => configure(leader, "UPDATE", logs))
+      }
+    }
+  },
+  {
+    name: "account's storage used up",
+    inject: async ({ leader }) => {
+      await configure(leader, "CREATE", stream("LARGE", 1))
+      // Ever smaller messages fill the last bytes.
+      for (let size = largeValue.length; size >= 1;) {
+        const isStored = await request(leader, "LARGE", largeValue.slice(0, size)).then(
+          () => true,
+          () => false
+        )
+        if (!isStored) size /= 4
+      }
+      return {
+        members: [],
+        words: "account.*(storage|limit)|storage.*(account|limit|used)",
+        repair: () => remove(leader, "LARGE")
+      }
+    }
+  },
+  {
+    name: "two of a stream's three copies on one host",
+    layout: { hosts: "12314", zones: "abcad" },
+    inject: async ({ leader }) => {
+      await configure(leader, "CREATE", stream("CROWDED", 3, "crowded"))
+      await retry(() => configure(leader, "UPDATE", stream("CROWDED", 3)))
+      return { members: ["n1", "n4"], words: "host.*CROWDED", repair: () => remove(leader, "CROWDED") }
+    }
+  }
+]
+
+const remove = (via: Server, name: string) => retry(() => request(via, `$JS.API.STREAM.DELETE.${name}`))
+
+/** What `nats server check` prints if it fails. */
+const check = async (
+  { address, tls }: Server,
+  words: string,
+  prefix = ""
+): Promise<ReadonlyArray<string>> => {
+  const trust = tls === undefined ? "" : ` --tlsca=${tls.certificate}`
+  const command = `nats --server=${address} --timeout=3s${trust} server check ${words} --format=nagios`
+  const outcome = await runCommand(command.split(" "), 20_000)
+  return outcome.code === 0 ? [] : linesOf(outcome).map((line) => prefix + line.replace(/ \|.*/, ""))
+}
+
+const serverChecks = async (servers: Servers, entry: Server): Promise<ReadonlyArray<string>> => {
+  if (locateCommand("nats") === undefined) return []
+  // The default limits on latency would complain of a busy machine.
+  const limits = ["connect", "rtt", "req"].map((what) => `--${what}-warn=3s --${what}-critical=3s`).join(" ")
+  const peers = "--peer-lag-critical=100 --peer-seen-critical=5s"
+  const lines = await Promise.all([
+    ...servers.map((server) =>
+      check(server, `connection --user=coterie --password=${password} ${limits}`, `${server.name}: `)
+    ),
+    check(entry, "jetstream"),
+    check(
+      entry,
+      `meta --user=sys --password=${password} --expect=${servers.length} --lag-critical=100 --seen-critical=5s`
+    ),
+    check(entry, `stream --stream=ORDERS --peer-expect=3 ${peers}`),
+    check(entry, `stream --stream=LOGS --peer-expect=1 ${peers}`)
+  ])
+  return lines.flat()
+}
+
+/** NATS with two streams and a consumer, in an account with 16 MB of storage. Coterie has the system account too. */
+export const nats: Engine = {
+  kind: "nats",
+  schemes: ["nats", "tls"],
+  login: "system",
+  hasZones: true,
+  ...raftLayouts,
+  faults: [
+    ...commonFaults,
+    wrongPassword,
+    diskFull("follower", (via) => request(via, "ORDERS", largeValue)),
+    ...ownFaults
+  ],
+  serverArguments: (server, setup, all) => {
+    const { announcedHost, data, hasJetStream, isStranger, name, port, tls } = setup
+    const routes = all.map(({ host, peerPort }) => `nats://${host}:${peerPort}`)
+    const configuration = {
+      server_name: name,
+      server_tags: tagsOf(server),
+      listen: `${server.host}:${port}`,
+      client_advertise: `${announcedHost}:${server.port}`,
+      http: monitorOf(server),
+      ...(hasJetStream && { jetstream: { store_dir: data, max_memory_store: 64e6, max_file_store: 512e6 } }),
+      ...(!isStranger && { cluster: { name: "trial", listen: `${server.host}:${server.peerPort}`, routes } }),
+      ...(tls !== undefined && { tls: { cert_file: tls.certificate, key_file: tls.key } }),
+      accounts: {
+        SYS: { users: [{ user: "sys", password: setup.password }] },
+        APP: {
+          jetstream: { max_file: 16e6 },
+          users: [
+            { user: "app", password },
+            { user: "coterie", password: setup.password }
+          ]
+        }
+      },
+      system_account: "SYS",
+      no_auth_user: "app"
+    }
+    writeFileSync(`${data}.conf`, JSON.stringify(configuration, undefined, 2))
+    return ["-c", `${data}.conf`]
+  },
+  prepare: async (servers) => {
+    await Promise.all(servers.map(healthz))
+    const [first] = servers
+    for (const config of [orders, logs]) await configure(first, "CREATE", config)
+    const config = { durable_name: "billing", ack_policy: "explicit" }
+    await request(first, "$JS.API.CONSUMER.CREATE.ORDERS.billing", { stream_name: "ORDERS", config })
+  },
+  settle: (servers) => Promise.all(servers.map(healthz)),
+  roles: async (servers) => {
+    const { cluster } = await request<{ cluster: { leader: string } }>(
+      servers[0],
+      "$JS.API.STREAM.INFO.ORDERS"
+    )
+    const leader = servers.find(({ name }) => name === cluster.leader) ?? servers[0]
+    const [n1, n2, , ...others] = servers
+    return { leader, followers: [n2, n1, ...others].filter((server) => server !== leader) }
+  },
+  // A change of a stream needs the meta group, as creating a consumer does.
+  data: [publishAndGet("ORDERS"), publishAndGet("LOGS"), (via) => configure(via, "UPDATE", orders)],
+  complaints: async (servers, entry) => {
+    const unhealthy = servers.map((server) =>
+      healthz(server).then(
+        () => [],
+        (error: unknown) => [`${server.name}: ${String(error)}`]
+      )
+    )
+    return (await Promise.all([...unhealthy, serverChecks(servers, entry)])).flat()
+  }
+}

@@ -1,0 +1,124 @@
+/** Runs seeds, several at once. Each has its own namespaces for network, mounts and processes, so it reaches nothing else and leaves nothing behind. */
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { dirname, join } from "node:path"
+
+import {
+  EngineProcess,
+  locate,
+  locateCompanion,
+  requireVersions,
+  selfSignedFor
+} from "@coterie/tools-engines"
+import type { TlsFiles } from "@coterie/tools-engines"
+import { Effect } from "effect"
+
+import { bundleProgram } from "../bundleProgram.ts"
+import { bundleAgent } from "../valkey/chaos/bundleAgent.ts"
+import { brokenDemands } from "./core/brokenDemands.ts"
+import type { History } from "./core/History.ts"
+import type { EngineName } from "./engines/engines.ts"
+
+/** What the process of one seed is told. `server` and `coterie` are paths of programs. */
+export interface SeedJob {
+  readonly engine: EngineName
+  readonly seed: number
+  readonly server: string
+  readonly coterie: string
+  readonly folder: string
+  readonly trusted: TlsFiles
+  readonly untrusted: TlsFiles
+}
+
+/** How a seed ended. */
+export interface SeedResult {
+  readonly engine: EngineName
+  readonly seed: number
+  readonly seconds: number
+  /** Absent if the seed could not be run to its end; `broken` then says why. */
+  readonly history: History | undefined
+  readonly broken: ReadonlyArray<string>
+  /** Holds the logs. It is kept only if something is broken. */
+  readonly folder: string
+}
+
+/** What to run. */
+export interface TrialOptions {
+  readonly engines: ReadonlyArray<EngineName>
+  readonly seeds: ReadonlyArray<number>
+  readonly parallel: number
+  /** The `coterie` program to judge. Default: a bundle of these sources. */
+  readonly program?: string | undefined
+  readonly onResult?: (result: SeedResult) => void
+}
+
+/** Routing rules can drop loopback packets only if they come before the rule for local addresses. */
+const setUpNetwork = "ip link set lo up && ip rule add pref 100 lookup local && ip rule del pref 0"
+const isolated = [
+  "unshare",
+  "--net",
+  "--pid",
+  "--mount-proc",
+  "--kill-child",
+  "sh",
+  "-c",
+  `${setUpNetwork} && exec env "$@"`,
+  "sh"
+] as const
+
+/** The programs of the engine's oldest and newest version, where two are installed. */
+export const serversOf = (engine: EngineName): ReadonlyArray<string> =>
+  requireVersions(engine === "redis" ? "redis8" : engine, "the trial of the diagnosis").flatMap(
+    ({ program }) => program ?? []
+  )
+
+/** Gives the results by engine and seed. Seeds take turns between an engine's versions. */
+export const runSeeds = Effect.fnUntraced(function* (options: TrialOptions) {
+  const coterie = options.program ?? (yield* bundleAgent)
+  const seedProcess = yield* bundleProgram("diagnosisTrial/seedProcess")
+  const certificate = Effect.map(
+    selfSignedFor([1, 2, 3, 4, 5, 6].map((host) => `127.0.1.${host}`)),
+    ({ files }) => files
+  )
+  const own = yield* certificate
+  const trusted = { ...own, authority: own.certificate }
+  const untrusted = { ...(yield* certificate), authority: own.certificate }
+  // Remedies and the engines' own tools are found by name.
+  const clients = [locateCompanion("redis8", "redis-cli"), locate("valkey"), locate("nats")]
+  const path = [
+    process.env["PATH"],
+    ...clients.flatMap((client) => (client === undefined ? [] : dirname(client)))
+  ].join(":")
+  const jobs = options.engines.flatMap((engine) => {
+    const versions = serversOf(engine)
+    return options.seeds.map((seed) => ({ engine, seed, server: versions[seed % versions.length] ?? engine }))
+  })
+  const runJob = Effect.fnUntraced(function* ({ engine, seed, server }: (typeof jobs)[number]) {
+    const start = performance.now()
+    const folder = mkdtempSync(join(tmpdir(), `coterie-diagnosis-${engine}-${seed}-`))
+    const job: SeedJob = { engine, seed, server, coterie, folder, trusted, untrusted }
+    const command = [...isolated, `PATH=${path}`, process.execPath, seedProcess, JSON.stringify(job)] as const
+    const child = new EngineProcess({ id: "seed", command, logPath: join(folder, "seed.log") })
+    child.start()
+    yield* Effect.sleep("200 millis").pipe(
+      Effect.repeat({ until: () => child.exit !== undefined }),
+      Effect.timeoutOption("10 minutes"),
+      Effect.ensuring(Effect.promise(() => child.kill()))
+    )
+    const file = join(folder, "history.json")
+    const history = existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as History) : undefined
+    const broken = history === undefined ? [`unfinished: ${child.logTail(10)}`] : brokenDemands(history)
+    if (broken.length === 0) rmSync(folder, { recursive: true })
+    const result: SeedResult = {
+      engine,
+      seed,
+      seconds: (performance.now() - start) / 1000,
+      history,
+      broken,
+      folder
+    }
+    options.onResult?.(result)
+    return result
+  })
+  return yield* Effect.forEach(jobs, runJob, { concurrency: options.parallel })
+}, Effect.scoped)
