@@ -46,8 +46,9 @@ export const subjectOf = (kind: string, names: ReadonlyArray<string>): string =>
 }
 
 /** A time that a server wrote, in ms; NaN if it is none. */
-// oxlint-disable-next-line no-restricted-globals -- It parses a text, and reads no clock.
-export const millisOf = (time: string): number => Date.parse(time)
+export const millisOf = (time: string): number =>
+  // oxlint-disable-next-line no-restricted-globals -- It parses a text, and reads no clock.
+  Date.parse(time)
 
 const tooFewReplicas = ({ cluster, config }: Stream, asset: Asset): StreamFault | undefined =>
   holdersOf(asset).length >= config.num_replicas || cluster?.desired !== undefined
