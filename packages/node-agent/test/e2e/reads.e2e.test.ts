@@ -131,9 +131,11 @@ describe.skipIf(!haveRqlite)("agents that track rqlite", () => {
         await passes()
         const endless =
           "CREATE TABLE t AS WITH RECURSIVE c(x) AS (SELECT 1 UNION ALL SELECT x FROM c) SELECT max(x) FROM c"
-        fetch(`${node.url}/db/execute`, { method: "POST", body: JSON.stringify([endless]) }).catch(
-          () => undefined
-        )
+        fetch(`${node.url}/db/execute`, {
+          method: "POST",
+          headers: { "content-type": "application/json" },
+          body: JSON.stringify([endless])
+        }).catch(() => undefined)
         await eventually(
           () => probe(agent),
           ({ detail = "" }) => /may be \d+ ms behind/.test(detail)
