@@ -1,8 +1,12 @@
+import { readFileSync } from "node:fs"
+
 import { assert } from "@effect/vitest"
 import { Duration, Effect, Schedule } from "effect"
 
 import type { ConsensusGroups } from "../../src/ConsensusGroups.ts"
-import type { EngineReading } from "../../src/EngineReading.ts"
+import { clusterView } from "../../src/engine/raft/core/clusterView.ts"
+import type { ListedMember, NodeState } from "../../src/engine/raft/core/RaftSurvey.ts"
+import type { EngineReading, SilenceCause } from "../../src/EngineReading.ts"
 import { present } from "./present.ts"
 
 /** A reading in short: each copy that is not current, each silence and each finding, sorted. */
@@ -32,3 +36,39 @@ export const untilFaults = (groups: ConsensusGroups["Service"], expected: Readon
     Effect.retry({ schedule: Schedule.spaced("200 millis"), times: 25 }),
     Effect.orDie
   )
+
+/** The lines of a file of recorded answers. */
+export const recorded = (name: string): ReadonlyArray<string> =>
+  readFileSync(new URL(`../testdata/inspect/${name}.txt`, import.meta.url), "utf8").split("\n")
+
+/** What each node says in place of a healthy node's answer, at every look or at one of them; or why it is silent. */
+export type Changes<State> = Readonly<
+  Record<string, SilenceCause | ((state: State, look: "first" | "last") => State)>
+>
+
+/** The view of a cluster whose members were asked twice. The first member is the local one. */
+export const viewOf = <State extends NodeState>(
+  members: ReadonlyArray<ListedMember>,
+  healthy: (member: ListedMember) => State,
+  changes: Changes<State>
+) => {
+  const nodes = members.map((member) => ({
+    member,
+    origin: present(member.origin),
+    change: changes[member.name]
+  }))
+  return clusterView({
+    local: present(nodes[0]).origin,
+    answers: nodes.flatMap(({ change = (state: State) => state, member, origin }) =>
+      typeof change === "string"
+        ? []
+        : [{ origin, first: change(healthy(member), "first"), last: change(healthy(member), "last") }]
+    ),
+    silences: new Map(
+      nodes.flatMap(({ change, origin }) =>
+        typeof change === "string" ? [[origin, { cause: change, detail: "" }]] : []
+      )
+    ),
+    remembered: members
+  })
+}

@@ -1,10 +1,10 @@
 import type { ChangingEngine } from "@coterie/tools-engines"
 import { Context, Duration, Effect, Layer, Redacted } from "effect"
 
+import { layerEtcdMembers } from "../../src/engine/etcd/members.ts"
 import { layerNatsMembers } from "../../src/engine/nats/members.ts"
+import { layerRqliteMembers } from "../../src/engine/rqlite/members.ts"
 import { GroupMembers } from "../../src/GroupMembers.ts"
-import { layerEtcdMembers } from "../../src/members/etcd.ts"
-import { layerRqliteMembers } from "../../src/members/rqlite.ts"
 
 /** Shorter than the defaults, as hung members are waited for often. */
 const timing = {

@@ -15,7 +15,7 @@ import { failureReason } from "../failureReason.ts"
 import type { Reason } from "../transferLeadership.ts"
 import { type EtcdClient, makeEtcdClient, type EtcdRefused, type EtcdRequest } from "./EtcdClient.ts"
 import type { EtcdOptions } from "./EtcdOptions.ts"
-import { decodeMemberId, decodeReading, type EtcdReading } from "./replies.ts"
+import { decodeReading, decodeStatus, type EtcdReading } from "./replies.ts"
 
 /** One cluster. */
 export interface Cluster {
@@ -178,11 +178,11 @@ export const originOf = (
 /** A member that advertises `localhost` would have another one answer for it, and look very near. */
 const expectMember = Effect.fnUntraced(function* (
   body: string,
-  { idOf }: EtcdReading,
+  { replicaOf }: EtcdReading,
   id: string,
   origin: string
 ) {
-  const found = idOf(yield* decodeMemberId(body))
+  const found = replicaOf((yield* decodeStatus(body)).id)
   if (found === id) return
   return yield* new ProtocolViolation({
     detail: `${origin} is member ${found}, not ${id}: correct --advertise-client-urls of ${id}`

@@ -6,17 +6,23 @@ import { isDowngrade } from "../../core/isDowngrade.ts"
 import { etcdRangeCall } from "../../reads/core/etcdReads.ts"
 import { silenceOf } from "../core/silenceOf.ts"
 import { type EngineHooks, type EngineHttp, makeEngineHttp } from "../EngineHttp.ts"
-import type { ListedMember } from "../raft/core/RaftSurvey.ts"
 import { makeInspectCluster, type RaftReader } from "../raft/inspectCluster.ts"
 import { inspectGroups } from "../raft/inspectGroups.ts"
 import type { Reason } from "../transferLeadership.ts"
-import { type EtcdMetrics, readEtcdMetrics } from "./core/etcdMetrics.ts"
-import type { EtcdState, EtcdStatus } from "./core/EtcdState.ts"
+import { readEtcdMetrics } from "./core/etcdMetrics.ts"
+import {
+  type EtcdState,
+  type EtcdStatus,
+  type LinearizableRead,
+  listedOf,
+  stateOf,
+  withoutStatus
+} from "./core/EtcdState.ts"
 import { isUnsureOfEtcd, judgeEtcd } from "./core/judgeEtcd.ts"
 import { reasonOf } from "./driver.ts"
 import { type EtcdClient, type EtcdEndpoint, type EtcdRoute, makeEtcdClient } from "./EtcdClient.ts"
 import type { EtcdOptions } from "./EtcdOptions.ts"
-import { decodeMembers, decodeRangeHeader, decodeStatus, type EtcdMember } from "./replies.ts"
+import { decodeMembers, decodeRangeHeader, decodeStatus } from "./replies.ts"
 import { withGrpc } from "./withGrpc.ts"
 
 /** Makes `inspect`. Its reads may hang, so it has connections of its own. */
@@ -36,6 +42,7 @@ type Client = EtcdClient<EtcdRoute | "/v3/kv/range">
 
 const makeReader = (http: EngineHttp, endpoint: EtcdEndpoint): RaftReader<EtcdState> => {
   const { auth, origin: local, tls } = endpoint
+  // Who may give a token while the local member is down. Empty until the first reading.
   let voters: ReadonlyArray<string> = []
   const client: Client = makeEtcdClient(http, endpoint, () => voters)
   const readMetrics = (origin: string, timeout: Duration.Duration) =>
@@ -81,23 +88,33 @@ const makeReader = (http: EngineHttp, endpoint: EtcdEndpoint): RaftReader<EtcdSt
       if (voters.length === 0 && parts.members.length === 0) return yield* noLogin
       return withoutStatus(parts.metrics, parts.members)
     }),
-    askAgain: Effect.fnUntraced(function* ({ last, origin }, timeout) {
-      if (last.status === undefined) return last
-      // The read goes first: it may wait for an election, whose result the status then shows.
-      const read = yield* confirm(client, origin, Duration.times(timeout, 0.7))
-      const status = yield* readStatus(client, origin, Duration.times(timeout, 0.3))
-      const isConfirmed = read.isConfirmed || (last.isConfirmed === true && last.leader === status.leader)
-      return stateOf(status, last, { ...read, isConfirmed })
-    }),
+    askAgain: ({ last, origin }, timeout) => askAgain(client, origin, last, timeout),
     isUnsure: isUnsureOfEtcd,
     judge: (view) => {
-      voters = view.members.flatMap(({ isVoter, origin }) =>
-        isVoter && origin !== undefined && !isDowngrade(local, origin) ? [origin] : []
-      )
+      voters = view.members
+        .filter(
+          ({ isVoter, silence }) =>
+            isVoter && silence?.cause !== "otherCluster" && silence?.cause !== "staleAddress"
+        )
+        .flatMap(({ origin }) => (origin === undefined || isDowngrade(local, origin) ? [] : [origin]))
       return judgeEtcd(view, auth !== undefined || local.startsWith("https:"))
     }
   }
 }
+
+const askAgain = Effect.fnUntraced(function* (
+  client: Client,
+  origin: string,
+  last: EtcdState,
+  timeout: Duration.Duration
+) {
+  if (last.status === undefined) return last
+  // The read goes first: it may wait for an election, whose result the status then shows.
+  const read = yield* confirm(client, origin, Duration.times(timeout, 0.7))
+  const status = yield* readStatus(client, origin, Duration.times(timeout, 0.3))
+  const isConfirmed = read.isConfirmed || (last.isConfirmed === true && last.leader === status.leader)
+  return stateOf(status, last, { ...read, isConfirmed })
+})
 
 const noLogin = Effect.fail(
   new Unavailable({
@@ -119,13 +136,12 @@ const readList = (client: Client, origin: string, timeout: Duration.Duration) =>
     .ask(origin, { path: "/v3/cluster/member/list", body: { linearizable: false }, timeout })
     .pipe(Effect.mapError(reasonOf), Effect.flatMap(decodeMembers))
 
-interface Read {
-  readonly isConfirmed: boolean
-  readonly revision: number | undefined
-}
-
 /** etcd checks the right to read only after a quorum has confirmed the read, so a user without that right gets the proof too. */
-const confirm = (client: Client, origin: string, timeout: Duration.Duration): Effect.Effect<Read> =>
+const confirm = (
+  client: Client,
+  origin: string,
+  timeout: Duration.Duration
+): Effect.Effect<LinearizableRead> =>
   client
     .ask(origin, {
       path: "/v3/kv/range",
@@ -144,63 +160,3 @@ const confirm = (client: Client, origin: string, timeout: Duration.Duration): Ef
           Effect.succeed({ isConfirmed: reasonOf(error)._tag === "Unauthorized", revision: undefined })
       })
     )
-
-const listedOf = (
-  { id, isLearner, origins, peerAddress, replica }: EtcdMember,
-  local: string
-): ListedMember => ({
-  id,
-  name: replica,
-  isVoter: !isLearner,
-  peerAddress,
-  origin: origins.find((origin) => !isDowngrade(local, origin)) ?? origins[0]
-})
-
-const stateOf = (
-  status: EtcdStatus,
-  { members, metrics }: Pick<EtcdState, "members" | "metrics">,
-  { isConfirmed, revision }: Read
-): EtcdState => {
-  const { applied, clusterId, committed, id, isLearner, leader, term, version } = status
-  return {
-    id,
-    clusterId,
-    version,
-    members,
-    leader,
-    log: { term, committed, applied },
-    // A learner serves no linearizable read.
-    isConfirmed: isLearner ? undefined : isConfirmed,
-    links: linksOf(metrics, members),
-    status,
-    metrics,
-    revision
-  }
-}
-
-const withoutStatus = (metrics: EtcdMetrics, members: ReadonlyArray<ListedMember>): EtcdState => ({
-  id: metrics.id,
-  version: undefined,
-  members,
-  leader: metrics.isLeader ? metrics.id : undefined,
-  log: undefined,
-  links: linksOf(metrics, members),
-  status: undefined,
-  metrics,
-  revision: undefined
-})
-
-const linksOf = (
-  metrics: EtcdMetrics | undefined,
-  members: ReadonlyArray<ListedMember>
-): EtcdState["links"] =>
-  new Map(
-    (metrics === undefined ? [] : members)
-      .filter(({ id }) => id !== metrics?.id)
-      .map(({ id }) => [
-        id,
-        metrics?.peers.get(id) === true
-          ? "up"
-          : { cause: "unknown", detail: "its peers have no connection to it" }
-      ])
-  )

@@ -8,7 +8,7 @@ import type { Reason } from "../transferLeadership.ts"
 import { find, reasonOf } from "./driver.ts"
 import { type EtcdClient, makeEtcdClient, type EtcdRefused } from "./EtcdClient.ts"
 import type { EtcdOptions } from "./EtcdOptions.ts"
-import { decodeRangeHeader, decodeVersion } from "./replies.ts"
+import { decodeRangeHeader, decodeStatus } from "./replies.ts"
 import { withGrpc } from "./withGrpc.ts"
 
 /** Any key gives the revision. This one need not exist, but the user must be allowed to read it. */
@@ -50,7 +50,7 @@ export const makePositions = Effect.fnUntraced(function* (options: EtcdOptions, 
         cluster.isVersionChecked = true
         yield* cluster.member
           .ask(cluster.origin, { path: "/v3/maintenance/status", body: {}, timeout })
-          .pipe(Effect.flatMap(decodeVersion), Effect.flatMap(warnOfVersion), Effect.ignore)
+          .pipe(Effect.flatMap(decodeStatus), Effect.flatMap(warnOfVersion), Effect.ignore)
       }
       if (revision !== undefined) return Number(revision)
       return yield* new ProtocolViolation({ detail: "POST /v3/kv/range gave no revision" })
@@ -79,7 +79,7 @@ const explained = (error: EtcdRefused | Silence): Reason => {
     : reasonOf(error)
 }
 
-const warnOfVersion = (version = ""): Effect.Effect<void> => {
+const warnOfVersion = ({ version = "" }: { readonly version: string | undefined }): Effect.Effect<void> => {
   const upgradeTo = neededEtcdUpgrade(version)
   return upgradeTo === undefined
     ? Effect.void

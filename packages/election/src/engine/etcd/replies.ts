@@ -2,7 +2,7 @@
 import { Effect, Result, Schema } from "effect"
 
 import { type GroupStatus, ProtocolViolation } from "../../ConsensusGroups.ts"
-import type { EtcdStatus } from "./core/EtcdState.ts"
+import type { EtcdMember, EtcdStatus } from "./core/EtcdState.ts"
 
 /** 64 bits as decimal text, which a JavaScript number would round. */
 const Id = Schema.String.check(Schema.isPattern(/^\d{1,20}$/))
@@ -49,23 +49,6 @@ const TokenReply = Schema.Struct({
 })
 const decodeTokenReply = Schema.decodeUnknownResult(Schema.fromJsonString(TokenReply))
 
-/** An entry of the list of members. */
-export interface EtcdMember {
-  /** Hexadecimal, as etcd's own tools print it. */
-  readonly id: string
-  /** Its `--name`; its id until it has started. */
-  readonly name: string
-  /** Its name if no other member has that, otherwise its id. */
-  readonly replica: string
-  readonly isLearner: boolean
-  readonly peerUrls: ReadonlyArray<string>
-  readonly clientUrls: ReadonlyArray<string>
-  /** Of the first peer URL, host:port. */
-  readonly peerAddress: string
-  /** Of the client URLs with http or https; none while it has not started. */
-  readonly origins: ReadonlyArray<string>
-}
-
 /** Reads `/v3/maintenance/status`. */
 export const decodeStatus = (body: string): Effect.Effect<EtcdStatus, ProtocolViolation> =>
   Effect.map(decoded("/v3/maintenance/status", decodeStatusReply(body)), (reply) => {
@@ -96,14 +79,16 @@ const alarmIn = (error: string): EtcdStatus["alarms"] => {
 /** Reads `/v3/cluster/member/list`: the members, and the id of the one that answered. */
 export const decodeMembers = (body: string) =>
   Effect.map(decoded("/v3/cluster/member/list", decodeMemberList(body)), ({ header, members }) => {
-    const idOf = idsOf(members)
+    // `default` is etcd's own choice of a name, so several members may share it.
+    const taken = members.flatMap(({ ID, name = "" }) => [hexOf(ID), name])
+    const isOwn = (name: string) => name !== "" && taken.indexOf(name) === taken.lastIndexOf(name)
     return {
       self: header?.member_id === undefined ? undefined : hexOf(header.member_id),
       members: members.map(
         ({ clientURLs = [], ID, isLearner = false, name = "", peerURLs = [] }): EtcdMember => ({
           id: hexOf(ID),
           name: name === "" ? hexOf(ID) : name,
-          replica: idOf(ID),
+          replica: isOwn(name) ? name : hexOf(ID),
           isLearner,
           peerUrls: peerURLs,
           clientUrls: clientURLs,
@@ -114,21 +99,13 @@ export const decodeMembers = (body: string) =>
     }
   })
 
-/** A member as etcd knows it. */
-export interface MemberReading {
-  /** 64 bits as decimal text: what the API calls the member, whatever its name. */
-  readonly memberId: string
-  /** Where it takes requests, as it says itself: http and https; none while it has not started. */
-  readonly origins: ReadonlyArray<string>
-}
-
 /** What the status of the local member and its list of members say together. */
 export interface EtcdReading {
   readonly status: GroupStatus
   /** By replica id. */
-  readonly members: ReadonlyMap<string, MemberReading>
-  /** The replica id of a member, also of one that is not in the list. */
-  readonly idOf: (memberId: string) => string
+  readonly members: ReadonlyMap<string, EtcdMember>
+  /** The replica id for a hexadecimal id, also of a member that is not in the list. */
+  readonly replicaOf: (id: string) => string
 }
 
 /** Reads a token. */
@@ -147,14 +124,6 @@ const decodeRangeReply = Schema.decodeUnknownResult(
 export const decodeRangeHeader = (body: string) =>
   Effect.map(decoded("/v3/kv/range", decodeRangeReply(body)), ({ header }) => header)
 
-/** The version of the member that answered `/v3/maintenance/status`. */
-export const decodeVersion = (body: string): Effect.Effect<string | undefined, ProtocolViolation> =>
-  Effect.map(decoded("/v3/maintenance/status", decodeStatusReply(body)), ({ version }) => version)
-
-/** The id of the member that answered `/v3/maintenance/status`. */
-export const decodeMemberId = (body: string): Effect.Effect<string, ProtocolViolation> =>
-  Effect.map(decoded("/v3/maintenance/status", decodeStatusReply(body)), ({ header }) => header.member_id)
-
 /**
  * Reads `/v3/maintenance/status` and `/v3/cluster/member/list`. A member that was added and has not started votes already: it counts towards
  * the quorum, so it is a voter here, one that no probe reaches.
@@ -163,55 +132,34 @@ export const decodeReading = Effect.fnUntraced(function* (
   group: string,
   statusBody: string,
   listBody: string
-) {
-  const {
-    header,
-    leader = "0",
-    raftAppliedIndex,
-    raftTerm = "0",
-    version
-  } = yield* decoded("/v3/maintenance/status", decodeStatusReply(statusBody))
-  const { members } = yield* decoded("/v3/cluster/member/list", decodeMemberList(listBody))
-  const idOf = idsOf(members)
+): Effect.fn.Return<EtcdReading, ProtocolViolation> {
+  const { applied, id: self, leader, term, version } = yield* decodeStatus(statusBody)
+  const { members } = yield* decodeMembers(listBody)
+  const replicaOf = (id: string) => members.find((member) => member.id === id)?.replica ?? id
   const replicas = (learns: boolean) =>
     members
-      .filter(({ isLearner = false }) => isLearner === learns)
-      .map(({ ID, peerURLs = [] }) => ({ id: idOf(ID), address: hostOf(peerURLs[0]) }))
+      .filter(({ isLearner }) => isLearner === learns)
+      .map(({ peerAddress, replica }) => ({ id: replica, address: peerAddress }))
       .toSorted((a, b) => (a.id < b.id ? -1 : 1))
   const status: GroupStatus = {
     group,
-    self: idOf(header.member_id),
-    leader: leader === "0" ? undefined : idOf(leader),
-    term: Number(raftTerm),
+    self: replicaOf(self),
+    leader: leader === undefined ? undefined : replicaOf(leader),
+    term,
     voters: replicas(false),
     nonVoters: replicas(true),
-    electing: leader === "0",
+    electing: leader === undefined,
     version,
-    applied: raftAppliedIndex === undefined ? undefined : Number(raftAppliedIndex)
+    applied: applied === 0 ? undefined : applied
   }
-  const reading: EtcdReading = {
-    status,
-    members: new Map(
-      members.map(({ ID, clientURLs = [] }) => [
-        idOf(ID),
-        { memberId: ID, origins: clientURLs.flatMap(originOf) }
-      ])
-    ),
-    idOf
-  }
-  return reading
+  return { status, members: new Map(members.map((member) => [member.replica, member])), replicaOf }
 })
 
 /** A member's id as etcd's own tools print it. */
-export const hexOf = (memberId: string): string => BigInt(memberId).toString(16)
+export const hexOf = (decimal: string): string => BigInt(decimal).toString(16)
 
-/** Members go by their names; one that has none before it starts, or shares it (`default` is etcd's own choice), goes by its hexadecimal id. */
-const idsOf = (members: (typeof MemberList.Type)["members"]): EtcdReading["idOf"] => {
-  const taken = members.flatMap(({ ID, name = "" }) => [hexOf(ID), name])
-  const isOwn = (name: string) => name !== "" && taken.indexOf(name) === taken.lastIndexOf(name)
-  const ids = new Map(members.map(({ ID, name = "" }) => [ID, isOwn(name) ? name : hexOf(ID)]))
-  return (memberId) => ids.get(memberId) ?? hexOf(memberId)
-}
+/** A member's id as requests carry it; "0", which is no member's, for a member that is not listed. */
+export const decimalOf = (member: EtcdMember | undefined): string => BigInt(`0x${member?.id ?? 0}`).toString()
 
 const hostOf = (url: string | undefined): string =>
   url !== undefined && URL.canParse(url) ? new URL(url).host : (url ?? "")

@@ -6,7 +6,7 @@ import { meanPeerRtt, nextPeerRtt, type PeerRtt, readPeerRecords } from "../../c
 import type { EngineHttp } from "../EngineHttp.ts"
 import type { Reason } from "../transferLeadership.ts"
 import { type Cluster, type Driver, find, originOf, readCluster } from "./driver.ts"
-import type { EtcdReading } from "./replies.ts"
+import { type EtcdReading, hexOf } from "./replies.ts"
 
 /** Members asked at a time. */
 const concurrency = 16
@@ -41,7 +41,7 @@ export const makeRttRows = (
     const before = groups.get(group)
     const rows = yield* Effect.forEach(
       reading.members,
-      ([id, { memberId }]) =>
+      ([id, { id: memberId }]) =>
         originOf(cluster, reading, id).pipe(
           Effect.flatMap((origin) => readRow(cluster, origin, before?.get(memberId))),
           Effect.result,
@@ -56,13 +56,13 @@ export const makeRttRows = (
     const failure = rows.map(([, row]) => row).find(Result.isFailure)
     if (known.size === 0 && failure !== undefined) return yield* failure.failure
     groups.set(group, known)
-    return new Map([...known].map(([memberId, row]) => [reading.idOf(memberId), measured(row, reading)]))
+    return new Map([...known].map(([memberId, row]) => [reading.replicaOf(memberId), measured(row, reading)]))
   })
 }
 
-const measured = (row: Row, { idOf }: EtcdReading): ReadonlyMap<string, Duration.Duration> =>
+const measured = (row: Row, { replicaOf }: EtcdReading): ReadonlyMap<string, Duration.Duration> =>
   new Map(
     [...row].flatMap(([memberId, { millis }]) =>
-      millis === undefined ? [] : [[idOf(memberId), Duration.millis(millis)] as const]
+      millis === undefined ? [] : [[replicaOf(hexOf(memberId)), Duration.millis(millis)] as const]
     )
   )

@@ -14,7 +14,7 @@ import {
 } from "../transferLeadership.ts"
 import { type Cluster, type Driver, etcdReason, find, probeMember } from "./driver.ts"
 import type { EtcdOptions } from "./EtcdOptions.ts"
-import { type EtcdReading, hexOf } from "./replies.ts"
+import { decimalOf, type EtcdReading } from "./replies.ts"
 
 /** Hands the cluster's leadership to the target. */
 export const transfer = (
@@ -25,7 +25,8 @@ export const transfer = (
   Effect.gen(function* () {
     const cluster = yield* find(driver.clusters, group)
     const read = Cache.refresh(driver.readings, group)
-    const target = replicaOf(yield* read, wish.target)
+    // The target may be given by the id that etcd's own tools print.
+    const target = (yield* read).replicaOf(wish.target)
     return yield* transferLeadership(
       {
         read,
@@ -38,10 +39,6 @@ export const transfer = (
     )
   })
 
-/** The id of the replica that is meant, be it by its id or by what etcd's own tools print. */
-const replicaOf = ({ members }: EtcdReading, target: string): string =>
-  [...members].find(([, { memberId }]) => hexOf(memberId) === target)?.[0] ?? target
-
 const send = (
   { client, local, options }: Cluster,
   { members }: EtcdReading,
@@ -50,7 +47,7 @@ const send = (
   client
     .ask(local, {
       path: "/v3/maintenance/transfer-leadership",
-      body: { targetID: members.get(target)?.memberId },
+      body: { targetID: decimalOf(members.get(target)) },
       timeout: options.transferTimeout
     })
     .pipe(

@@ -20,7 +20,8 @@ export const makeCertificateCheck = (engine: string, tls: EngineTls | undefined)
 
   const chainAt = Effect.fnUntraced(function* (origin: string, nowMillis: number) {
     const known = kept.get(origin)
-    if (known?.chain.every((validity) => expiryLevel(validity, nowMillis) === undefined)) return known.chain
+    if (known?.chain.every((validity) => expiryLevel(validity, nowMillis) === undefined) === true)
+      return known.chain
     const chain = yield* handshake(origin, tls)
     if (chain.length > 0) kept.set(origin, { chain, atMillis: nowMillis })
     return chain
@@ -56,16 +57,15 @@ export const makeCertificateCheck = (engine: string, tls: EngineTls | undefined)
   })
 }
 
-const validityOf = (from: string, to: string): Validity => ({
-  fromMillis: Date.parse(from),
-  toMillis: Date.parse(to)
-})
+const validityOf = (certificate: Buffer | string): Validity => {
+  const { validFromDate: from, validToDate: to } = new X509Certificate(certificate)
+  return { fromMillis: from.getTime(), toMillis: to.getTime(), to: to.toISOString() }
+}
 
 const ownChain = (tls: EngineTls | undefined): ReadonlyArray<Validity> => {
   if (tls?.cert === undefined) return []
   try {
-    const { validFrom, validTo } = new X509Certificate(tls.cert)
-    return [validityOf(validFrom, validTo)]
+    return [validityOf(tls.cert)]
   } catch {
     // Every request fails over it, and says so.
     return []
@@ -102,5 +102,5 @@ const chainOf = (leaf: DetailedPeerCertificate): ReadonlyArray<Validity> => {
   const chain = new Set([leaf])
   for (const { issuerCertificate } of chain as Set<Partial<DetailedPeerCertificate>>)
     if (issuerCertificate !== undefined && chain.size < chainLengthMax) chain.add(issuerCertificate)
-  return [...chain].map(({ valid_from, valid_to }) => validityOf(valid_from, valid_to))
+  return [...chain].map(({ raw }) => validityOf(raw))
 }

@@ -93,12 +93,13 @@ const memoryOf = (view: ClusterView<NodeState>): Memory => ({
 const until = (dueMillis: number) =>
   Effect.map(monotonicMillis, (now) => Duration.millis(Math.max(1, Math.round(dueMillis - now))))
 
+const keyOf = ({ id, peerAddress }: ListedMember) => `${id} ${peerAddress}`
+
 const makeSurvey = <State extends NodeState>(reader: RaftReader<State>, memory: Memory) => {
   const { local } = reader
   const answers = new Map<string, Answers<State>>()
   const failures = new Map<string, Reason>()
   const asked = new Set<string>()
-  const keyOf = ({ id, peerAddress }: ListedMember) => `${id} ${peerAddress}`
   const known = new Set(memory.members.map(keyOf))
   // That member is asked at the configured URL, which may be the only one that we can reach.
   let localId = memory.members.find(({ origin }) => origin === local)?.id

@@ -2,17 +2,16 @@
 import { Duration, Effect, Fiber, Option, Result } from "effect"
 
 import { readFailure } from "../../core/rqliteAnswers.ts"
-import { silenceOf } from "../core/silenceOf.ts"
 import type { EngineHooks } from "../EngineHttp.ts"
 import { failureReason } from "../failureReason.ts"
-import type { ListedMember } from "../raft/core/RaftSurvey.ts"
 import { type InspectCluster, makeInspectCluster, type RaftReader } from "../raft/inspectCluster.ts"
 import { inspectGroups } from "../raft/inspectGroups.ts"
 import { during, type Reason } from "../transferLeadership.ts"
 import { isUnsureOfRqlite, judgeRqlite } from "./core/judgeRqlite.ts"
-import type { RqliteCounters, RqliteState } from "./core/RqliteState.ts"
+import type { RqliteState } from "./core/RqliteState.ts"
+import { busyState, membersOf, stateOf } from "./core/stateOf.ts"
 import type { Driver } from "./driver.ts"
-import { decodeCounters, decodeNodes, decodeStatus, type NodeReading, type StatusReading } from "./replies.ts"
+import { decodeCounters, decodeNodes, decodeStatus } from "./replies.ts"
 import { makeRqliteClient, type RqliteClient, type RqliteEndpoint } from "./RqliteClient.ts"
 
 /** Makes `inspect`. A status may hang, so it has connections of its own. */
@@ -37,8 +36,6 @@ export const makeInspect = Effect.fnUntraced(function* ({ directory, options }: 
     )
   })
 })
-
-type Nodes = ReadonlyMap<string, NodeReading>
 
 /** rqlite answers `/nodes` only when it has given up on a hung peer, and most addresses come from that answer. */
 const peerTimeoutOf = (timeout: Duration.Duration) =>
@@ -103,63 +100,3 @@ const makeReader = (client: RqliteClient, endpoint: RqliteEndpoint): RaftReader<
 }
 
 const orUndefined = Effect.orElseSucceed(() => undefined)
-
-const membersOf = (nodes: Nodes | undefined): ReadonlyArray<ListedMember> =>
-  [...(nodes ?? [])].map(([id, { apiOrigin, isVoter, raftAddress }]) => ({
-    id,
-    name: id,
-    isVoter,
-    peerAddress: raftAddress,
-    origin: apiOrigin
-  }))
-
-const linksOf = (nodes: Nodes): RqliteState["links"] =>
-  new Map([...nodes].map(([id, { detail, reachable }]) => [id, reachable ? "up" : silenceOf(detail)]))
-
-/** The state of a node that gave its status. What was not asked again is taken from `before`. */
-export const stateOf = (
-  { health, status }: StatusReading,
-  nodes: Nodes | undefined,
-  counters: RqliteCounters | undefined,
-  before?: RqliteState
-): RqliteState => {
-  const { applied = 0, leader, nonVoters, self, term = 0, version, voters } = status
-  const known = [...membersOf(nodes), ...(before?.members ?? [])]
-  const hasNewErrors = (counters?.statementErrors ?? 0) > (before?.counters?.statementErrors ?? Infinity)
-  const { count, withNewErrors } = before?.looks ?? { count: 0, withNewErrors: 0 }
-  return {
-    id: self,
-    peerAddress: health.raftAddress,
-    version,
-    members: [...voters, ...nonVoters].map((replica) => ({
-      id: replica.id,
-      name: replica.id,
-      isVoter: voters.includes(replica),
-      peerAddress: replica.address,
-      origin: known.find(({ id, origin }) => id === replica.id && origin !== undefined)?.origin
-    })),
-    leader,
-    // `fsm_index` skips the entries that hold no command, so it never reaches the commit index of a cluster at rest.
-    log: {
-      term,
-      committed: health.committed,
-      applied: health.fsmPending === 0 ? applied : (health.fsmIndex ?? 0)
-    },
-    links: nodes === undefined ? (before?.links ?? new Map()) : linksOf(nodes),
-    health,
-    counters,
-    looks: { count: count + 1, withNewErrors: withNewErrors + Number(hasNewErrors) }
-  }
-}
-
-const busyState = (origin: string, nodes: Nodes, counters: RqliteCounters | undefined): RqliteState => ({
-  id: [...nodes].find(([, { apiOrigin }]) => apiOrigin === origin)?.[0],
-  version: undefined,
-  members: membersOf(nodes),
-  leader: [...nodes].find(([, { isLeader }]) => isLeader)?.[0],
-  log: undefined,
-  links: linksOf(nodes),
-  health: undefined,
-  counters,
-  looks: { count: 1, withNewErrors: 0 }
-})

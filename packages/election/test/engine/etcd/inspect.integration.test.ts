@@ -1,6 +1,12 @@
 import { join } from "node:path"
 
-import { EngineProcess, pollUntil, requireVersions, startEtcdCluster } from "@coterie/tools-engines"
+import {
+  EngineProcess,
+  freePorts,
+  pollUntil,
+  requireVersions,
+  startEtcdCluster
+} from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Redacted } from "effect"
 
@@ -50,7 +56,7 @@ const overQuota = Effect.fnUntraced(function* ({ groups, n1, n2, n3 }: World) {
     members: Array<Record<string, string>>
   }
   const names = raised.map(({ memberID }) => present(members.find(({ ID }) => ID === memberID))["name"])
-  const fault = `etcd.noSpace outage ${names.toSorted().join(",")}`
+  const fault = `etcd.noSpace outage ${names.map(String).toSorted().join(",")}`
   yield* untilFaults(groups, [fault])
 
   const { header } = yield* call(n1.url, "kv/deleterange", { key: btoa("k") })
@@ -63,7 +69,7 @@ const overQuota = Effect.fnUntraced(function* ({ groups, n1, n2, n3 }: World) {
 })
 
 const neverStarted = Effect.fnUntraced(function* ({ groups, n1 }: World) {
-  const peerURLs = [`${n1.peerUrl.replace("127.0.0.1", "127.0.0.2")}`]
+  const peerURLs = [`http://127.0.0.1:${(yield* Effect.promise(() => freePorts(1)))[0]}`]
   const { member } = yield* call(n1.url, "cluster/member/add", { peerURLs, isLearner: true })
   const { ID } = member as { readonly ID: string }
   const id = BigInt(ID).toString(16)

@@ -3,11 +3,11 @@ import { fileURLToPath } from "node:url"
 
 import { assert, it } from "@effect/vitest"
 
-/** The driver's sources: the folder and the file beside it. */
+/** The driver's sources: the folder and the file beside it, without the driver that changes members. */
 const sources = () => {
   const folder = fileURLToPath(new URL("../../../src/engine/", import.meta.url))
   return readdirSync(folder, { recursive: true, encoding: "utf8" })
-    .filter((name) => /^rqlite.*\.ts$/.test(name))
+    .filter((name) => /^rqlite.*\.ts$/.test(name) && !/member(s|Calls)\.ts$/.test(name))
     .map((name) => readFileSync(`${folder}${name}`, "utf8"))
 }
 
@@ -36,4 +36,12 @@ it("the driver knows seven paths of rqlite and two methods: none changes a group
 
 it("requests leave through the shared client only", () => {
   assert.isFalse(sources().some((source) => /\.request\(|fetch\(|node:https?|undici/.test(source)))
+})
+
+it("the driver does not import the one that changes members", () => {
+  assert.isFalse(
+    sources()
+      .flatMap(literals)
+      .some((text) => /member(s|Calls)\.ts$|\/members\//.test(text))
+  )
 })

@@ -1,5 +1,6 @@
 /** What an etcd member says about itself. Ids are hexadecimal, as `etcdctl` prints them. */
-import type { NodeState } from "../../raft/core/RaftSurvey.ts"
+import { isDowngrade } from "../../../core/isDowngrade.ts"
+import type { ListedMember, NodeState } from "../../raft/core/RaftSurvey.ts"
 import type { EtcdMetrics } from "./etcdMetrics.ts"
 
 /** The answer to `/v3/maintenance/status`. */
@@ -32,3 +33,89 @@ export interface EtcdState extends NodeState {
   /** The revision that a linearizable read returned. */
   readonly revision: number | undefined
 }
+
+/** An entry of the list of members. */
+export interface EtcdMember {
+  /** Hexadecimal, as etcd's own tools print it. */
+  readonly id: string
+  /** Its `--name`; its id until it has started. */
+  readonly name: string
+  /** Its name if no other member has that, otherwise its id. */
+  readonly replica: string
+  readonly isLearner: boolean
+  readonly peerUrls: ReadonlyArray<string>
+  readonly clientUrls: ReadonlyArray<string>
+  /** Of the first peer URL, host:port. */
+  readonly peerAddress: string
+  /** Of the client URLs with http or https; none while it has not started. */
+  readonly origins: ReadonlyArray<string>
+}
+
+/** The outcome of a linearizable read. The revision needs the right to read. */
+export interface LinearizableRead {
+  readonly isConfirmed: boolean
+  readonly revision: number | undefined
+}
+
+/** A member, with the first of its origins that is as safe as the local one. */
+export const listedOf = (
+  { id, isLearner, origins, peerAddress, replica }: EtcdMember,
+  local: string
+): ListedMember => ({
+  id,
+  name: replica,
+  isVoter: !isLearner,
+  peerAddress,
+  origin: origins.find((origin) => !isDowngrade(local, origin)) ?? origins[0]
+})
+
+/** The state of a member that gave its status. */
+export const stateOf = (
+  status: EtcdStatus,
+  { members, metrics }: Pick<EtcdState, "members" | "metrics">,
+  { isConfirmed, revision }: LinearizableRead
+): EtcdState => {
+  const { applied, clusterId, committed, id, isLearner, leader, term, version } = status
+  return {
+    id,
+    clusterId,
+    version,
+    members,
+    leader,
+    log: { term, committed, applied },
+    // A learner serves no linearizable read.
+    isConfirmed: isLearner ? undefined : isConfirmed,
+    links: linksOf(metrics, members),
+    status,
+    metrics,
+    revision
+  }
+}
+
+/** The state of a member of which only the metrics answered. */
+export const withoutStatus = (metrics: EtcdMetrics, members: ReadonlyArray<ListedMember>): EtcdState => ({
+  id: metrics.id,
+  version: undefined,
+  members,
+  leader: metrics.isLeader ? metrics.id : undefined,
+  log: undefined,
+  links: linksOf(metrics, members),
+  status: undefined,
+  metrics,
+  revision: undefined
+})
+
+const linksOf = (
+  metrics: EtcdMetrics | undefined,
+  members: ReadonlyArray<ListedMember>
+): EtcdState["links"] =>
+  new Map(
+    (metrics === undefined ? [] : members)
+      .filter(({ id }) => id !== metrics?.id)
+      .map(({ id }) => [
+        id,
+        metrics?.peers.get(id) === true
+          ? "up"
+          : { cause: "unknown", detail: "its peers have no connection to it" }
+      ])
+  )

@@ -95,7 +95,8 @@ const unstarted = ({ members }: View): ReadonlyArray<Finding> =>
     .filter(({ id, name, origin }) => origin === undefined && id === name)
     .map(({ id, isVoter, name, peerAddress }) => ({
       code: "etcd.notStarted",
-      ...(isVoter ? { level: "problem" } : { level: "note", problemAfterMillis: learnerMillisMax }),
+      level: isVoter ? "problem" : "note",
+      problemAfterMillis: learnerMillisMax,
       members: [name],
       cause: "unknown",
       summary: `${isVoter ? "voter" : "learner"} ${name} was added at ${peerAddress} and has never started${isVoter ? ", but the quorum counts it" : ""}`,
@@ -104,16 +105,17 @@ const unstarted = ({ members }: View): ReadonlyArray<Finding> =>
 
 const learners = ({ leader, running }: View, advise: Advise): ReadonlyArray<Finding> => {
   const voters = running.filter(({ isVoter, state }) => isVoter && state === "current")
+  const promotion = ({ id, name }: Member): Finding => ({
+    code: "etcd.learner",
+    level: "note",
+    problemAfterMillis: learnerMillisMax,
+    members: [name],
+    summary: `${name} has caught up, but is still a learner without a vote`,
+    ...advise("promote it", [voters, `member promote ${id}`])
+  })
   return running
     .filter(({ isVoter, state }) => leader !== undefined && !isVoter && state === "current")
-    .map(({ id, name }) => ({
-      code: "etcd.learner",
-      level: "note",
-      problemAfterMillis: learnerMillisMax,
-      members: [name],
-      summary: `${name} has caught up, but is still a learner without a vote`,
-      ...advise("promote it", [voters, `member promote ${id}`])
-    }))
+    .map(promotion)
 }
 
 const downgrade = ({ running }: View): ReadonlyArray<Finding> =>

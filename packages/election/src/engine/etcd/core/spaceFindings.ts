@@ -24,7 +24,8 @@ export const quotaOf = ({ last }: Member): number | undefined => {
 const shareOf = (member: Member, size: "sizeBytes" | "usedBytes"): number =>
   (member.last.status?.[size] ?? 0) / (quotaOf(member) ?? Infinity)
 
-const makeRoom = "compact the history or delete keys and then defragment, or raise --quota-backend-bytes"
+const makeRoom =
+  "make room with etcdctl compact or del and then etcdctl defrag --cluster, or raise --quota-backend-bytes"
 
 /** The findings about alarms and quotas. */
 export const spaceFindings = (view: ClusterView<EtcdState>, advise: Advise): ReadonlyArray<Finding> => {
@@ -46,15 +47,18 @@ export const spaceFindings = (view: ClusterView<EtcdState>, advise: Advise): Rea
     ...(corrupt.length === 0 ? [] : [corruption(corrupt.filter((name) => name !== "0"))]),
     ...(full.length === 0
       ? running.flatMap((member) => nearQuota(member, advise))
-      : [noSpace(full, running, advise)])
+      : [noSpace(full, view, advise)])
   ]
 }
 
-const noSpace = (raisers: ReadonlyArray<string>, running: ReadonlyArray<Member>, advise: Advise): Finding => {
+const noSpace = (raisers: ReadonlyArray<string>, view: ClusterView<EtcdState>, advise: Advise): Finding => {
+  const { leader, members, running } = view
   const large = running.filter((member) => shareOf(member, "sizeBytes") >= noteShare)
-  const isFull = running.some(
-    (member) => quotaOf(member) === undefined || shareOf(member, "usedBytes") >= noteShare
-  )
+  // A member that we cannot see may raise the alarm again.
+  const mayBeFull =
+    leader === undefined ||
+    running.length < members.length ||
+    running.some((member) => quotaOf(member) === undefined || shareOf(member, "usedBytes") >= noteShare)
   const disarm = [
     running.filter(({ isVoter, state }) => isVoter && state === "current"),
     "alarm disarm"
@@ -68,7 +72,7 @@ const noSpace = (raisers: ReadonlyArray<string>, running: ReadonlyArray<Member>,
     level: "outage",
     members: raisers,
     summary: `etcd refuses writes: ${listed(raisers)} ran out of space and raised the alarm NOSPACE`,
-    ...(isFull ? { remedy: `${makeRoom}; then run etcdctl alarm disarm` } : advice)
+    ...(mayBeFull ? { remedy: `${makeRoom}; then run etcdctl alarm disarm` } : advice)
   }
 }
 

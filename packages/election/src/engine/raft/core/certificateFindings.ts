@@ -5,6 +5,8 @@ import type { Finding } from "../../../EngineReading.ts"
 export interface Validity {
   readonly fromMillis: number
   readonly toMillis: number
+  /** The end, as ISO 8601 text in UTC. */
+  readonly to: string
 }
 
 const dayMillis = 86_400_000
@@ -27,7 +29,7 @@ export const certificateFindings = (
     .toSorted((a, b) => a.toMillis - b.toMillis)
   if (first === undefined) return []
   const own = member === undefined ? "Coterie's client certificate" : `the certificate of ${member}`
-  const date = `${new Date(first.toMillis).toISOString().slice(0, 16).replace("T", " ")} UTC`
+  const date = `${first.to.slice(0, 16).replace("T", " ")} UTC`
   return [
     {
       code: `${engine}.certificateExpires`,

@@ -49,7 +49,9 @@ export const clusterView = <State extends NodeState>(survey: RaftSurvey<State>):
     strays: survey.answers.filter(
       ({ last, origin }) =>
         last.id !== undefined &&
-        !members.some((member) => member.origin === origin || (member.answers && isNode(member, last)))
+        !members.some(
+          (member) => member.origin === origin || (member.answers !== undefined && isNode(member, last))
+        )
     )
   }
 }
@@ -173,7 +175,9 @@ const leaderOf = <State extends NodeState>(members: ReadonlyArray<AskedMember<St
     .flatMap(({ isConfirmed, leader }) =>
       members.filter((member) => {
         if (member.id !== leader) return false
-        return member.answers ? member.answers.last.leader === leader : mayTakePart(member) || isConfirmed
+        return member.answers
+          ? member.answers.last.leader === leader
+          : mayTakePart(member) || isConfirmed === true
       })
     )[0]
 
@@ -184,7 +188,9 @@ const withStates = <State extends NodeState>(
   // Later answers are compared with the first ones, so steady writes leave no member behind.
   const target = Math.max(0, ...members.map(({ answers }) => answers?.first.log?.committed ?? 0))
   const isConfirmed = members.some(({ answers }) => answers?.last.isConfirmed === true)
-  const counted = members.filter((member) => member.isVoter && (member.answers ?? mayTakePart(member)))
+  const counted = members.filter(
+    (member) => member.isVoter && (member.answers !== undefined || mayTakePart(member))
+  )
   const hidesQuorum = leader !== undefined && isConfirmed && counted.length < quorumOf(members)
   const stateOf = (member: AskedMember<State>): ReplicaCopy["state"] => {
     if (member.answers === undefined) {

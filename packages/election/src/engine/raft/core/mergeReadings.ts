@@ -44,11 +44,11 @@ const qualified = (
   })),
   groups: reading.groups.map(({ copies, leader, ...rest }) => ({
     ...rest,
-    leader: leader && rename(leader),
+    leader: leader === undefined ? undefined : rename(leader),
     copies: copies.map(({ follows, member, ...copy }) => ({
       ...copy,
       member: rename(member),
-      follows: follows && rename(follows)
+      follows: follows === undefined ? undefined : rename(follows)
     }))
   })),
   findings: reading.findings.map(({ members, summary, ...finding }) => ({

@@ -18,11 +18,12 @@ export interface EngineVerdict extends Pick<EngineReading, "findings" | "uncheck
 export const raftReading = (group: string, view: View, verdict: EngineVerdict): EngineReading => {
   const { engine, findings, series, unchecked } = verdict
   const shared = [...strays(view), ...plainAddresses(view), ...cutLinks(view), ...mixedVersions(view, series)]
+  const prefixed = (finding: Finding): Finding => ({ ...finding, code: `${engine}.${finding.code}` })
   const copies = view.members.map((member) => copyOf(view, member))
   return {
     members: view.members.map(memberOf),
     groups: [{ kind: "group", name: group, rule: "quorum", leader: view.leader?.name, copies }],
-    findings: [...findings, ...shared.map((finding) => ({ ...finding, code: `${engine}.${finding.code}` }))],
+    findings: [...findings, ...shared.map(prefixed)],
     unchecked: [
       ...unchecked,
       { what: "free disk space", needs: `monitoring of the hosts, because ${engine} does not report it` }

@@ -45,7 +45,7 @@ const failedWrites = (view: View): ReadonlyArray<Finding> => {
       level: isFailingNow && id === view.leader?.id ? "outage" : "problem",
       members: [name],
       summary: `${name} has failed to apply writes that other nodes applied, so its data differs`,
-      remedy: "check its disk; then stop it, empty its data folder and let it join again"
+      remedy: "check its disk; then replace it"
     }
   })
 }
@@ -77,8 +77,7 @@ const sizeFindings = (view: View): ReadonlyArray<Finding> => {
       level: "problem",
       members: namesOf(odd),
       summary: `the data of ${listed(namesOf(odd))} differs from that of ${listed(namesOf(others))}: the same log has led to databases of different sizes`,
-      remedy:
-        "compare them by queries with level=none; stop the node that is wrong, empty its data folder and let it join again"
+      remedy: "compare them by queries with level=none, and replace the node that is wrong"
     }
   ]
 }

@@ -8,6 +8,9 @@ import type { RqliteState } from "./RqliteState.ts"
 type View = ClusterView<RqliteState>
 type Member = RunningMember<RqliteState>
 
+/** A rule that a healthy cluster meets for a moment counts only if it still holds at this look. */
+const looksMin = 3
+
 /** Judges a cluster. */
 export const judgeRqlite = (view: View): EngineVerdict => {
   const blind = view.running.filter(({ last }) => last.counters === undefined)
@@ -16,10 +19,12 @@ export const judgeRqlite = (view: View): EngineVerdict => {
     series: /\d+/,
     findings: [
       ...view.running.flatMap((member) =>
-        [...passing, ...lasting].flatMap((rule): ReadonlyArray<Finding> => {
-          const found = rule(member, view)
-          return found === undefined ? [] : [{ ...found, members: [member.name] }]
-        })
+        [...(member.last.looks.count >= looksMin ? passing : []), ...lasting].flatMap(
+          (rule): ReadonlyArray<Finding> => {
+            const found = rule(member, view)
+            return found === undefined ? [] : [{ ...found, members: [member.name] }]
+          }
+        )
       ),
       ...divergenceFindings(view)
     ],

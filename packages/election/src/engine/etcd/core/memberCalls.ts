@@ -1,9 +1,9 @@
 /** The gRPC calls that change etcd's members, for members without a JSON gateway. Field numbers are those of `rpc.proto`. */
-import type { GrpcCalls } from "../../core/etcdGrpc.ts"
+import type { GrpcCalls } from "../../../core/etcdGrpc.ts"
 
 const byId = new Map([[1, { name: "ID", holds: "uint64" }]] as const)
 
-/** The changes, and a status that also has the commit index. */
+/** The changes. */
 export const etcdMemberCalls: GrpcCalls = new Map([
   [
     "/v3/cluster/member/add",
@@ -23,18 +23,5 @@ export const etcdMemberCalls: GrpcCalls = new Map([
   [
     "/v3/cluster/member/remove",
     { method: "/etcdserverpb.Cluster/MemberRemove", request: byId, answer: new Map() }
-  ],
-  [
-    "/v3/maintenance/status",
-    {
-      method: "/etcdserverpb.Maintenance/Status",
-      request: new Map(),
-      answer: new Map([
-        [1, { name: "header", holds: new Map([[2, { name: "member_id", holds: "uint64" }]]) }],
-        [4, { name: "leader", holds: "uint64" }],
-        [5, { name: "raftIndex", holds: "uint64" }],
-        [7, { name: "raftAppliedIndex", holds: "uint64" }]
-      ])
-    }
   ]
 ])

@@ -4,24 +4,18 @@
  * Asks for status, the list of members and a transfer, and adds, promotes and removes members. With authentication on, the user needs the role `root`.
  */
 import { checkOptions } from "@coterie/membership/options"
-import { type Duration, Effect, Layer, Schema } from "effect"
+import { type Duration, Effect, Layer } from "effect"
 
 import {
-  ProtocolViolation,
+  type ProtocolViolation,
   Unauthorized,
   Unavailable,
   UnknownGroup,
   Unsupported
-} from "../ConsensusGroups.ts"
-import { isDowngrade } from "../core/isDowngrade.ts"
-import { type EngineHooks, makeEngineHttp, type Silence } from "../engine/EngineHttp.ts"
-import { type EtcdClient, type EtcdRefused, makeEtcdClient } from "../engine/etcd/EtcdClient.ts"
-import { EtcdOptions } from "../engine/etcd/EtcdOptions.ts"
-import { hexOf } from "../engine/etcd/replies.ts"
-import { withGrpc } from "../engine/etcd/withGrpc.ts"
-import { type ChangeOutcome, GroupMembers, type StartCommand } from "../GroupMembers.ts"
-import { etcdMemberCalls } from "./core/etcdMemberCalls.ts"
-import type { MemberChange, Newcomer } from "./core/MembersReading.ts"
+} from "../../ConsensusGroups.ts"
+import { isDowngrade } from "../../core/isDowngrade.ts"
+import { type ChangeOutcome, GroupMembers, type StartCommand } from "../../GroupMembers.ts"
+import type { MemberChange, Newcomer } from "../../members/core/MembersReading.ts"
 import {
   accepted,
   membersOver,
@@ -31,7 +25,14 @@ import {
   type Unreadable,
   unsupported,
   untilCaughtUp
-} from "./MembersDriver.ts"
+} from "../../members/MembersDriver.ts"
+import { type EngineHooks, makeEngineHttp, type Silence } from "../EngineHttp.ts"
+import type { EtcdMember } from "./core/EtcdState.ts"
+import { etcdMemberCalls } from "./core/memberCalls.ts"
+import { type EtcdClient, type EtcdRefused, makeEtcdClient } from "./EtcdClient.ts"
+import { EtcdOptions } from "./EtcdOptions.ts"
+import { decimalOf, decodeMembers, decodeStatus } from "./replies.ts"
+import { withGrpc } from "./withGrpc.ts"
 
 /** The members of etcd clusters, with the options of `layerEtcd`; a wrong option is a defect, `OptionInvalid`. */
 export const layerEtcdMembers = (
@@ -72,35 +73,15 @@ interface Cluster {
   readonly local: string
 }
 
-/** 64 bits as decimal text. The gateway leaves out what is zero, empty or false. */
-const Uint64 = Schema.String.check(Schema.isPattern(/^\d{1,20}$/))
-const Urls = Schema.optionalKey(Schema.Array(Schema.String.check(Schema.isMaxLength(512))))
-
-const Status = Schema.Struct({
-  header: Schema.Struct({ member_id: Uint64 }),
-  leader: Schema.optionalKey(Uint64),
-  raftIndex: Schema.optionalKey(Uint64),
-  raftAppliedIndex: Schema.optionalKey(Uint64)
-})
-const Listed = Schema.Struct({
-  ID: Uint64,
-  name: Schema.optionalKey(Schema.String.check(Schema.isMaxLength(1024))),
-  peerURLs: Urls,
-  clientURLs: Urls,
-  isLearner: Schema.optionalKey(Schema.Boolean)
-})
-type Listed = typeof Listed.Type
-const MemberList = Schema.Struct({ members: Schema.Array(Listed).check(Schema.isMaxLength(1000)) })
-
 const observe = Effect.fnUntraced(function* (cluster: Cluster) {
   const { local, options } = cluster
   const { id: self, leader } = yield* readStatus(cluster, local, options.statusTimeout)
   if (leader === undefined) return yield* noLeader()
-  const originOf = (member: Listed | undefined) =>
-    member?.ID === self ? local : member?.clientURLs?.find((url) => isSafeOrigin(local, url))
-  const origin = originOf((yield* readList(cluster, local, false)).find(({ ID }) => ID === leader))
+  const originOf = (member: EtcdMember | undefined) =>
+    member?.id === self ? local : member?.origins.find((origin) => !isDowngrade(local, origin))
+  const origin = originOf((yield* readList(cluster, local, false)).find(({ id }) => id === leader))
   if (origin === undefined)
-    return yield* new Unavailable({ detail: `the leader ${hexOf(leader)} advertises no usable client URL` })
+    return yield* new Unavailable({ detail: `the leader ${leader} advertises no usable client URL` })
   const { committed } = yield* readStatus(cluster, origin, options.statusTimeout)
   // 3.4 ignores `linearizable`, so its list is only as new as what the leader has applied.
   const led = yield* probe(cluster, origin, leader, committed)
@@ -109,14 +90,14 @@ const observe = Effect.fnUntraced(function* (cluster: Cluster) {
   const answers = yield* Effect.forEach(
     listed,
     Effect.fnUntraced(function* (member) {
-      const { clientURLs = [], ID, isLearner = false, name = "", peerURLs = [] } = member
+      const { clientUrls, id, isLearner, name, peerUrls } = member
       const at = originOf(member)
-      const status = at === undefined ? undefined : yield* probe(cluster, at, ID, committed)
+      const status = at === undefined ? undefined : yield* probe(cluster, at, id, committed)
       const observed: ObservedMember = {
-        id: hexOf(ID),
-        name: name === "" ? hexOf(ID) : name,
-        peerAddress: addressOf(peerURLs[0]),
-        clientAddress: addressOf(clientURLs[0]),
+        id,
+        name,
+        peerAddress: addressOf(peerUrls[0]),
+        clientAddress: addressOf(clientUrls[0]),
         isVoter: !isLearner,
         // One that is cut off from the leader still answers us.
         answers: status?.leader !== undefined,
@@ -128,7 +109,7 @@ const observe = Effect.fnUntraced(function* (cluster: Cluster) {
     { concurrency: 16 }
   )
   return {
-    reading: { self: hexOf(self), leader: hexOf(leader), joinsAs: "learner" },
+    reading: { self, leader, joinsAs: "learner" },
     members: answers.map(({ observed }) => observed),
     confirmedBy: answers.filter(({ agrees }) => agrees).map(({ observed }) => observed.id),
     send: (change) => send(cluster, origin, requestFor(change, listed)),
@@ -136,15 +117,12 @@ const observe = Effect.fnUntraced(function* (cluster: Cluster) {
   } satisfies Observation
 })
 
-const isSafeOrigin = (local: string, url: string): boolean =>
-  /^https?:/.test(url) && URL.canParse(url) && !isDowngrade(local, url)
-
 /** As it was written: `URL` would drop a default port. */
 const addressOf = (url = ""): string => url.replace(/^\w+:\/\//, "").replace(/\/$/, "")
 
 /** The URL of an address, with the scheme that the members use. */
-const urlOf = (listed: ReadonlyArray<Listed>, kind: "clientURLs" | "peerURLs", address: string): string =>
-  `${listed.some((member) => member[kind]?.[0]?.startsWith("https:") === true) ? "https" : "http"}://${address}`
+const urlOf = (listed: ReadonlyArray<EtcdMember>, kind: "clientUrls" | "peerUrls", address: string): string =>
+  `${listed.some((member) => member[kind][0]?.startsWith("https:") === true) ? "https" : "http"}://${address}`
 
 /** Undefined when the member is silent, or another one answers at its address. */
 const probe = (cluster: Cluster, origin: string, id: string, committed: number) =>
@@ -157,15 +135,7 @@ const probe = (cluster: Cluster, origin: string, id: string, committed: number) 
   )
 
 const readStatus = (cluster: Cluster, origin: string, timeout: Duration.Duration) =>
-  Effect.map(
-    read(cluster, origin, { path: "/v3/maintenance/status", body: {}, timeout }, Status),
-    ({ header, leader, raftAppliedIndex = "0", raftIndex = "0" }) => ({
-      id: header.member_id,
-      leader: leader === "0" ? undefined : leader,
-      committed: Number(raftIndex),
-      applied: Number(raftAppliedIndex)
-    })
-  )
+  read(cluster, origin, { path: "/v3/maintenance/status", body: {}, timeout }, decodeStatus)
 
 const readList = (cluster: Cluster, origin: string, linearizable: boolean) => {
   const request = {
@@ -173,21 +143,17 @@ const readList = (cluster: Cluster, origin: string, linearizable: boolean) => {
     body: { linearizable },
     timeout: cluster.options.statusTimeout
   }
-  return Effect.map(read(cluster, origin, request, MemberList), ({ members }) => members)
+  return Effect.map(read(cluster, origin, request, decodeMembers), ({ members }) => members)
 }
 
 type Request = Parameters<EtcdClient<string>["ask"]>[1]
 
-const read = <A>({ client }: Cluster, origin: string, request: Request, reply: Schema.Codec<A, unknown>) =>
-  client.ask(new URL(origin).origin, request).pipe(
-    Effect.mapError(unreadable),
-    Effect.flatMap((body) =>
-      Effect.mapError(
-        Schema.decodeEffect(Schema.fromJsonString(reply))(body),
-        ({ message }) => new ProtocolViolation({ detail: `POST ${request.path}: ${message.slice(0, 200)}` })
-      )
-    )
-  )
+const read = <A>(
+  { client }: Cluster,
+  origin: string,
+  request: Request,
+  decode: (body: string) => Effect.Effect<A, ProtocolViolation>
+) => client.ask(origin, request).pipe(Effect.mapError(unreadable), Effect.flatMap(decode))
 
 const unreadable = (error: EtcdRefused | Silence): Unreadable => {
   if (error._tag !== "EtcdRefused") return error
@@ -198,12 +164,12 @@ const unreadable = (error: EtcdRefused | Silence): Unreadable => {
 
 const requestFor = (
   change: MemberChange,
-  listed: ReadonlyArray<Listed>
+  listed: ReadonlyArray<EtcdMember>
 ): Omit<Request, "timeout"> | string => {
-  const decimal = (hex: string) => listed.find(({ ID }) => hexOf(ID) === hex)?.ID ?? "0"
+  const decimal = (member: string) => decimalOf(listed.find(({ id }) => id === member))
   switch (change._tag) {
     case "Admit": {
-      const peerURLs = [urlOf(listed, "peerURLs", change.newcomer.peerAddress)]
+      const peerURLs = [urlOf(listed, "peerUrls", change.newcomer.peerAddress)]
       return { path: "/v3/cluster/member/add", body: { peerURLs, isLearner: true } }
     }
     case "Promote":
@@ -225,7 +191,7 @@ const send = (
 ): Effect.Effect<ChangeOutcome> =>
   typeof request === "string"
     ? unsupported("etcd", request)
-    : Effect.match(client.ask(new URL(leader).origin, { ...request, timeout: options.transferTimeout }), {
+    : Effect.match(client.ask(leader, { ...request, timeout: options.transferTimeout }), {
         onSuccess: () => accepted,
         onFailure: outcomeOf
       })
@@ -246,13 +212,11 @@ const outcomeOf = (error: EtcdRefused | Silence): ChangeOutcome => {
   return tag === "Accepted" ? accepted : { _tag: tag, detail }
 }
 
-const startCommand = (listed: ReadonlyArray<Listed>, newcomer: Newcomer): StartCommand => {
-  const peerUrl = urlOf(listed, "peerURLs", newcomer.peerAddress)
-  const clientUrl = urlOf(listed, "clientURLs", newcomer.clientAddress)
+const startCommand = (listed: ReadonlyArray<EtcdMember>, newcomer: Newcomer): StartCommand => {
+  const peerUrl = urlOf(listed, "peerUrls", newcomer.peerAddress)
+  const clientUrl = urlOf(listed, "clientUrls", newcomer.clientAddress)
   const others = listed
-    .flatMap(({ ID, name = "", peerURLs = [] }) =>
-      peerURLs.map((url) => ({ name: name === "" ? hexOf(ID) : name, url }))
-    )
+    .flatMap(({ name, peerUrls }) => peerUrls.map((url) => ({ name, url })))
     .filter(({ url }) => url !== peerUrl)
     .map(({ name, url }) => `${name}=${url}`)
   return {

@@ -4,19 +4,13 @@
  * Asks `GET /status` and `/nodes`, `POST /leader` and `DELETE /remove`. Users need the permissions `status`, `leader-ops` and `remove`.
  */
 import { checkOptions } from "@coterie/membership/options"
-import { Duration, Effect, Layer, Option, Schema } from "effect"
+import { Duration, Effect, Layer } from "effect"
 
-import { ProtocolViolation, Unauthorized, Unavailable } from "../ConsensusGroups.ts"
-import { isDowngrade } from "../core/isDowngrade.ts"
-import { readFailure, type RqliteAnswer } from "../core/rqliteAnswers.ts"
-import { type EngineHooks, type EngineHttp, type HttpQuestion, makeEngineHttp } from "../engine/EngineHttp.ts"
-import { failureReason } from "../engine/failureReason.ts"
-import { makeGroupDirectory } from "../engine/rqlite/groupDirectory.ts"
-import { decodeNodes, decodeStatus } from "../engine/rqlite/replies.ts"
-import { rqliteHeaders, type RqliteEndpoint } from "../engine/rqlite/RqliteClient.ts"
-import { RqliteOptions } from "../engine/rqlite/RqliteOptions.ts"
-import { type ChangeOutcome, GroupMembers, type StartCommand } from "../GroupMembers.ts"
-import type { MemberChange, Newcomer } from "./core/MembersReading.ts"
+import { ProtocolViolation, Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
+import { isDowngrade } from "../../core/isDowngrade.ts"
+import { readFailure, type RqliteAnswer } from "../../core/rqliteAnswers.ts"
+import { type ChangeOutcome, GroupMembers, type StartCommand } from "../../GroupMembers.ts"
+import type { MemberChange, Newcomer } from "../../members/core/MembersReading.ts"
 import {
   accepted,
   membersOver,
@@ -25,7 +19,13 @@ import {
   type ObservedMember,
   unsupported,
   untilCaughtUp
-} from "./MembersDriver.ts"
+} from "../../members/MembersDriver.ts"
+import { type EngineHooks, type EngineHttp, type HttpQuestion, makeEngineHttp } from "../EngineHttp.ts"
+import { failureReason } from "../failureReason.ts"
+import { makeGroupDirectory } from "./groupDirectory.ts"
+import { decodeNodes, decodeStatus } from "./replies.ts"
+import { rqliteHeaders, type RqliteEndpoint } from "./RqliteClient.ts"
+import { RqliteOptions } from "./RqliteOptions.ts"
 
 /** The members of rqlite groups, with the options of `layerRqlite`; a wrong option is a defect, `OptionInvalid`. */
 export const layerRqliteMembers = (
@@ -125,14 +125,10 @@ const probe = (
       )
 
 /** `/readyz?sync` and `raft.applied_index` say "done" while entries are still being applied; `fsm_index` doesn't. */
-const decodeApplied = Schema.decodeUnknownOption(
-  Schema.fromJsonString(Schema.Struct({ store: Schema.Struct({ fsm_index: Schema.Finite }) }))
-)
-
 const readStatus = Effect.fnUntraced(function* (at: Group, origin: string, timeout: Duration.Duration) {
   const body = yield* get(at, origin, { path: "/status", timeout })
-  const { status } = yield* decodeStatus(at.group, body)
-  const applied = Option.getOrUndefined(decodeApplied(body))?.store.fsm_index
+  const { health, status } = yield* decodeStatus(at.group, body)
+  const applied = health.fsmIndex
   return applied === undefined
     ? yield* new ProtocolViolation({ detail: "GET /status: store.fsm_index is missing" })
     : { ...status, applied }

@@ -1,0 +1,77 @@
+/** Joins the answers of one rqlite node. */
+import { silenceOf } from "../../core/silenceOf.ts"
+import type { ListedMember } from "../../raft/core/RaftSurvey.ts"
+import type { NodeReading, StatusReading } from "../replies.ts"
+import type { RqliteCounters, RqliteState } from "./RqliteState.ts"
+
+type Nodes = ReadonlyMap<string, NodeReading>
+
+/** The members in an answer of `/nodes`. */
+export const membersOf = (nodes: Nodes | undefined): ReadonlyArray<ListedMember> =>
+  [...(nodes ?? [])].map(([id, { apiOrigin, isVoter, raftAddress }]) => ({
+    id,
+    name: id,
+    isVoter,
+    peerAddress: raftAddress,
+    origin: apiOrigin
+  }))
+
+const linksOf = (nodes: Nodes): RqliteState["links"] =>
+  new Map([...nodes].map(([id, { detail, reachable }]) => [id, reachable ? "up" : silenceOf(detail)]))
+
+/** The state of a node that gave its status. What was not asked again is taken from `before`. */
+export const stateOf = (
+  { health, status }: StatusReading,
+  nodes: Nodes | undefined,
+  counters: RqliteCounters | undefined,
+  before?: RqliteState
+): RqliteState => {
+  const { applied = 0, leader, nonVoters, self, term = 0, version, voters } = status
+  const known = [...membersOf(nodes), ...(before?.members ?? [])]
+  return {
+    id: self,
+    peerAddress: health.raftAddress,
+    version,
+    members: [...voters, ...nonVoters].map((replica) => ({
+      id: replica.id,
+      name: replica.id,
+      isVoter: voters.includes(replica),
+      peerAddress: replica.address,
+      origin: known.find(({ id, origin }) => id === replica.id && origin !== undefined)?.origin
+    })),
+    leader,
+    // `fsm_index` skips the entries that hold no command, so it never reaches the commit index of a cluster at rest.
+    log: {
+      term,
+      committed: health.committed,
+      applied: health.fsmPending === 0 ? applied : (health.fsmIndex ?? 0)
+    },
+    links: nodes === undefined ? (before?.links ?? new Map()) : linksOf(nodes),
+    health,
+    counters,
+    looks: looksAfter(before, counters)
+  }
+}
+
+const looksAfter = (before: RqliteState | undefined, counters: RqliteCounters | undefined) => {
+  const { count, withNewErrors } = before?.looks ?? { count: 0, withNewErrors: 0 }
+  const hasNewErrors = (counters?.statementErrors ?? 0) > (before?.counters?.statementErrors ?? Infinity)
+  return { count: count + 1, withNewErrors: withNewErrors + Number(hasNewErrors) }
+}
+
+/** The state of a node whose status hangs, though it answers other requests. */
+export const busyState = (
+  origin: string,
+  nodes: Nodes,
+  counters: RqliteCounters | undefined
+): RqliteState => ({
+  id: [...nodes].find(([, { apiOrigin }]) => apiOrigin === origin)?.[0],
+  version: undefined,
+  members: membersOf(nodes),
+  leader: [...nodes].find(([, { isLeader }]) => isLeader)?.[0],
+  log: undefined,
+  links: linksOf(nodes),
+  health: undefined,
+  counters,
+  looks: { count: 1, withNewErrors: 0 }
+})

@@ -1,0 +1,186 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+
+import { readEtcdMetrics } from "../../../../src/engine/etcd/core/etcdMetrics.ts"
+import {
+  type EtcdState,
+  listedOf,
+  stateOf,
+  withoutStatus
+} from "../../../../src/engine/etcd/core/EtcdState.ts"
+import { judgeEtcd } from "../../../../src/engine/etcd/core/judgeEtcd.ts"
+import { decodeMembers, decodeStatus } from "../../../../src/engine/etcd/replies.ts"
+import { raftReading } from "../../../../src/engine/raft/core/raftReading.ts"
+import { type Changes, faultsIn, recorded, viewOf } from "../../../support/inspections.ts"
+import { present } from "../../../support/present.ts"
+
+const withStatus = (more: object) => (state: EtcdState) => ({
+  ...state,
+  status: { ...present(state.status), ...more }
+})
+const withMetrics = (more: object) => (state: EtcdState) => ({
+  ...state,
+  metrics: { ...present(state.metrics), ...more }
+})
+const withLog = (committed: number, applied: number) => (state: EtcdState) => ({
+  ...state,
+  log: { term: 2, committed, applied }
+})
+const merged = (more: Partial<EtcdState>) => (state: EtcdState) => ({ ...state, ...more })
+const everywhere = (change: Changes<EtcdState>[string]) => ({ n1: change, n2: change, n3: change })
+const unconfirmed = merged({ isConfirmed: false, revision: undefined })
+
+// A status, the list, the status after a write over the quota of 1 MiB, and metrics.
+describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) => {
+  const [statusBody = "", list = "", alarmBody = "", ...metricLines] = recorded(version)
+  const status = Effect.runSync(decodeStatus(statusBody))
+  const { alarms, sizeBytes, usedBytes } = Effect.runSync(decodeStatus(alarmBody))
+  const metrics = present(readEtcdMetrics(["", ...metricLines].join("\n")))
+  const members = Effect.runSync(decodeMembers(list))
+    .members.map((member) => listedOf(member, "http:"))
+    .toSorted((a, b) => a.name.localeCompare(b.name))
+  const [n1 = "", n2 = "", n3 = ""] = members.map(({ id }) => id)
+  const peers = new Map([[n1, true], ...metrics.peers])
+  const read = (changes: Changes<EtcdState>, needsCredentials = false) => {
+    const view = viewOf(
+      members,
+      ({ id }) =>
+        stateOf(
+          { ...status, id, leader: n1 },
+          { members, metrics: { ...metrics, id, peers } },
+          { isConfirmed: true, revision: 2 }
+        ),
+      changes
+    )
+    return raftReading("default", view, judgeEtcd(view, needsCredentials))
+  }
+  const alone = (state: EtcdState) => ({
+    ...state,
+    leader: state.id,
+    members: members.filter(({ id }) => id === state.id)
+  })
+  const withN3 = (more: object) =>
+    merged({
+      members: members.map((member) => (member.id === n3 ? Object.assign({}, member, more) : member))
+    })
+  const cutFromN3 = merged({ links: new Map([[n3, { cause: "unknown", detail: "" }]]) })
+
+  it.for<[string, Changes<EtcdState>, ReadonlyArray<string>]>([
+    ["a healthy cluster", {}, []],
+    [
+      "steady writes",
+      everywhere((state, look) => (look === "first" ? withLog(20, 18)(state) : withLog(30, 25)(state))),
+      []
+    ],
+    ["NOSPACE", everywhere(withStatus({ alarms })), ["etcd.noSpace outage n1"]],
+    [
+      "CORRUPT",
+      everywhere(withStatus({ alarms: [{ member: n2, alarm: "CORRUPT" }] })),
+      ["etcd.corrupt outage n2"]
+    ],
+    [
+      "an alarm that only a member without a leader remembers",
+      { n3: (state) => ({ ...withStatus({ alarms })(state), leader: undefined }) },
+      ["n3 cutOff"]
+    ],
+    [
+      "95% of the quota in use",
+      { n2: withStatus({ sizeBytes: 1e6, usedBytes: 1e6 }) },
+      ["etcd.nearQuota problem n2"]
+    ],
+    [
+      "95% of the quota, mostly free pages",
+      { n2: withStatus({ sizeBytes: 1e6 }) },
+      ["etcd.nearQuota note n2"]
+    ],
+    [
+      "no quota",
+      { n2: (state) => withMetrics({ quotaBytes: -1 })(withStatus({ sizeBytes: 1e12 })(state)) },
+      []
+    ],
+    ["a leader that cannot commit", everywhere(unconfirmed), ["etcd.noCommit outage n1"]],
+    [
+      "a follower that hears the leader and is not heard",
+      { n2: unconfirmed },
+      ["etcd.stalled problem n2", "n2 cutOff"]
+    ],
+    ["a cut between followers", { n2: cutFromN3 }, ["etcd.linkDown note n2,n3"]],
+    ["a lower revision", { n2: merged({ revision: 1 }) }, ["etcd.diverged problem n2"]],
+    ["a higher revision", { n2: merged({ revision: 9 }) }, ["etcd.diverged problem n2"]],
+    [
+      "a revision that was read earlier",
+      { n2: (state, look) => ({ ...state, revision: look === "first" ? 1 : 2 }) },
+      []
+    ],
+    [
+      "a backlog at the leader",
+      { ...everywhere(withLog(9000, 9000)), n1: withLog(9000, 10) },
+      ["etcd.applyBacklog outage n1", "n1 behind"]
+    ],
+    ["few descriptors", { n3: withMetrics({ descriptorShare: 0.95 }) }, ["etcd.descriptors problem n3"]],
+    ["slow syncs", { n3: withMetrics({ syncs: { count: 1000, slow: 20 } }) }, ["etcd.slowDisk note n3"]],
+    ["a downgrade", everywhere(withStatus({ downgradeTo: "3.6.0" })), ["etcd.downgrading note"]],
+    ["two versions", { n3: merged({ version: "3.5.0" }) }, ["etcd.mixedVersions note"]],
+    ["a learner that has caught up", everywhere(withN3({ isVoter: false })), ["etcd.learner note n3"]],
+    [
+      "a member that is defragmenting",
+      { n3: () => withoutStatus({ ...metrics, id: n3, isLeader: false, isDefragmenting: true }, members) },
+      ["etcd.defragmenting problem n3", "n3 cutOff"]
+    ],
+    [
+      "a member with another cluster id",
+      { n3: merged({ clusterId: "1" }) },
+      ["n3 down", "n3 silent: otherCluster"]
+    ],
+    [
+      "--force-new-cluster on the local member",
+      { n1: alone, n2: merged({ leader: n2 }), n3: merged({ leader: n2 }) },
+      ["n1 down", "n1 silent: otherCluster"]
+    ],
+    [
+      "a member that announces another's URL",
+      { n3: merged({ id: n2 }) },
+      ["n3 silent: staleAddress", "n3 unknown"]
+    ],
+    [
+      "a quorum behind certificates that we refuse",
+      { n2: "certificate", n3: "certificate" },
+      ["n2 silent: certificate", "n2 unknown", "n3 silent: certificate", "n3 unknown"]
+    ],
+    [
+      "a survivor without a leader",
+      {
+        n1: merged({ leader: undefined, isConfirmed: false, links: new Map() }),
+        n2: "refused",
+        n3: "timedOut"
+      },
+      ["n2 down", "n2 silent: refused", "n3 down", "n3 silent: timedOut", "no leader"]
+    ]
+  ])("%s", ([, changes, faults]) => assert.deepStrictEqual(faultsIn(read(changes)), faults))
+
+  const commandOf = (...given: Parameters<typeof read>) => read(...given).findings[0]?.command
+
+  it("gives a command for NOSPACE only where it is enough, and runs as it stands", () => {
+    const fragmented = {
+      ...everywhere(withStatus({ alarms })),
+      n1: withStatus({ alarms, sizeBytes, usedBytes })
+    }
+    assert.match(
+      commandOf(fragmented) ?? "",
+      /^etcdctl --endpoints=http:\/\/127.0.0.1:2379 defrag && etcdctl \S+ alarm disarm$/
+    )
+    assert.isUndefined(commandOf(fragmented, true))
+    assert.isUndefined(commandOf({ ...fragmented, n3: "refused" }))
+    assert.isUndefined(
+      commandOf({ ...fragmented, n1: withStatus({ alarms, sizeBytes, usedBytes: sizeBytes }) })
+    )
+  })
+
+  it("names a deposed leader that does not know it yet", () => {
+    const { groups } = read({
+      n3: merged({ leader: n3, log: { term: 1, committed: 1, applied: 1 }, isConfirmed: false })
+    })
+    assert.strictEqual(groups[0]?.leader, "n1")
+    assert.deepInclude(groups[0]?.copies[2], { state: "cutOff", follows: "n3" })
+  })
+})

@@ -1,0 +1,148 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+
+import { raftReading } from "../../../../src/engine/raft/core/raftReading.ts"
+import { judgeRqlite } from "../../../../src/engine/rqlite/core/judgeRqlite.ts"
+import type { RqliteState } from "../../../../src/engine/rqlite/core/RqliteState.ts"
+import { busyState, stateOf } from "../../../../src/engine/rqlite/core/stateOf.ts"
+import { decodeCounters, decodeNodes, decodeStatus } from "../../../../src/engine/rqlite/replies.ts"
+import { type Changes, faultsIn, recorded, viewOf } from "../../../support/inspections.ts"
+import { present } from "../../../support/present.ts"
+
+type Change = (state: RqliteState) => RqliteState
+const merged =
+  (more: Partial<RqliteState>): Change =>
+  (state) => ({ ...state, ...more })
+const withHealth =
+  (more: object): Change =>
+  (state) => ({ ...state, health: { ...present(state.health), ...more } })
+const withCounters =
+  (more: object): Change =>
+  (state) => ({ ...state, counters: { ...present(state.counters), ...more } })
+const withDatabase =
+  (more: object): Change =>
+  (state) =>
+    withHealth({ database: { ...state.health?.database, ...more } })(state)
+const all =
+  (...changes: ReadonlyArray<Change>): Change =>
+  (state) =>
+    changes.reduce((next, change) => change(next), state)
+const at = (index: number) =>
+  all(
+    withHealth({ lastLogIndex: index, committed: index, uptimeMillis: 60_000 }),
+    merged({ log: { term: 2, committed: index, applied: index } })
+  )
+const restored = withCounters({ ranWholeLog: false })
+
+const counters = Effect.runSync(decodeCounters(present(recorded("rqlite-8")[2])))
+
+// `/status` and `/nodes` of the leader n1.
+describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) => {
+  const [status = "", nodesBody = ""] = recorded(version)
+  const nodes = Effect.runSync(decodeNodes(nodesBody))
+  const leader = stateOf(Effect.runSync(decodeStatus("", status)), nodes, counters)
+  const read = (changes: Changes<RqliteState>) => {
+    const looks = { count: 4, withNewErrors: 0 }
+    const view = viewOf(
+      leader.members,
+      ({ id, peerAddress }) => ({ ...leader, id, peerAddress, looks }),
+      changes
+    )
+    return raftReading("default", view, judgeRqlite(view))
+  }
+  const busy = (id: string) => () => busyState(present(nodes.get(id)?.apiOrigin), nodes, counters)
+  const cutFrom = (id: string) => merged({ links: new Map([[id, { cause: "timedOut", detail: "" }]]) })
+
+  it.for<[string, Changes<RqliteState>, ReadonlyArray<string>]>([
+    ["a healthy cluster", {}, []],
+    ["a long write at the leader", { n1: busy("n1") }, ["rqlite.busy problem n1"]],
+    ["a long write at a follower", { n2: busy("n2") }, ["n2 behind", "rqlite.busy note n2"]],
+    [
+      "a follower with a full disk",
+      { n1: at(50), n2: at(50), n3: at(40) },
+      ["n3 behind", "rqlite.logStuck problem n3"]
+    ],
+    [
+      "a follower that is catching up",
+      { n1: at(50), n2: at(50), n3: (state, look) => at(look === "first" ? 30 : 40)(state) },
+      ["n3 behind"]
+    ],
+    [
+      "a follower that has just started",
+      { n1: at(50), n2: at(50), n3: all(at(40), withHealth({ uptimeMillis: 900 })) },
+      ["n3 behind"]
+    ],
+    ["a leader that cannot commit", { n1: withHealth({ lastLogIndex: 99 }) }, ["rqlite.noCommit outage n1"]],
+    [
+      "a write in flight, when there was no time for another look",
+      { n1: all(withHealth({ lastLogIndex: 99 }), merged({ looks: { count: 1, withNewErrors: 0 } })) },
+      []
+    ],
+    ["a cut towards the leader", { n2: cutFrom("n1") }, ["rqlite.cannotForward problem n2"]],
+    ["a cut between followers", { n2: cutFrom("n3") }, ["rqlite.linkDown note n2,n3"]],
+    ["a cut from the leader", { n2: merged({ leader: undefined }) }, ["n2 cutOff"]],
+    [
+      "a statement that failed on one node",
+      { n3: withCounters({ statementErrors: 1 }) },
+      ["rqlite.writesFailed problem n3"]
+    ],
+    [
+      "bad statements from before the others' snapshots",
+      { n1: restored, n2: restored, n3: withCounters({ statementErrors: 1 }) },
+      []
+    ],
+    [
+      "statements that keep failing at the leader alone",
+      {
+        n1: (state, look) =>
+          all(
+            withCounters({ statementErrors: look === "first" ? 1 : 9 }),
+            merged({ looks: { count: 4, withNewErrors: 3 } })
+          )(state),
+        n2: restored,
+        n3: restored
+      },
+      ["rqlite.writesFailed outage n1"]
+    ],
+    ["a larger database", { n3: withDatabase({ usedPages: 90 }) }, ["rqlite.diverged problem n3"]],
+    [
+      "a larger database before its VACUUM",
+      { n3: all(withDatabase({ usedPages: 90 }), withHealth({ vacuums: true })) },
+      []
+    ],
+    ["other extensions", { n2: withDatabase({ extensions: ["vec"] }) }, ["rqlite.settingsDiffer problem n2"]],
+    [
+      "an unreadable database",
+      { n2: withHealth({ database: undefined }) },
+      ["rqlite.databaseUnreadable problem n2"]
+    ],
+    [
+      "a restore that holds the leader up",
+      { n1: withHealth({ isReady: false }) },
+      ["rqlite.notReady outage n1"]
+    ],
+    [
+      "snapshots that fail",
+      { n2: all(withDatabase({ walBytes: 1e9 }), withCounters({ snapshotsFailed: 3 })) },
+      ["rqlite.snapshotsFail note n2"]
+    ],
+    ["a snapshot that failed once", { n2: withCounters({ snapshotsFailed: 1 }) }, []],
+    [
+      "backups that fail",
+      { n1: withCounters({ backups: { succeeded: 0, failed: 2 } }) },
+      ["rqlite.backupsFail problem n1"]
+    ],
+    [
+      "a node at a new Raft address",
+      { n3: merged({ peerAddress: "new:4002", leader: undefined }) },
+      ["n3 silent: staleAddress", "n3 unknown"]
+    ],
+    [
+      "a local node that was removed",
+      Object.fromEntries(
+        ["n2", "n3"].map((id) => [id, merged({ leader: "n2", members: leader.members.slice(1) })])
+      ),
+      ["rqlite.notMember problem"]
+    ]
+  ])("%s", ([, changes, faults]) => assert.deepStrictEqual(faultsIn(read(changes)), faults))
+})
