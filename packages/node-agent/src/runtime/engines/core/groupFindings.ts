@@ -24,7 +24,9 @@ export const groupFindings = (reading: EngineReading): ReadonlyArray<Finding> =>
       .flatMap(({ members }) => members)
   )
   const isNews = ({ member }: ReplicaCopy) => !silent.has(member) && !explained.has(member)
-  const found = reading.groups.flatMap((group) => faultsOf(group, isNews).map((fault) => ({ fault, group })))
+  const found = reading.groups.flatMap((group) =>
+    (isUnread(group, silent) ? [unread(group)] : faultsOf(group, isNews)).map((fault) => ({ fault, group }))
+  )
   return [...Map.groupBy(found, ({ fault }) => fault.describe("", "has")).values()].flatMap(
     ([first, ...others]) => {
       if (first === undefined) return []
@@ -34,6 +36,20 @@ export const groupFindings = (reading: EngineReading): ReadonlyArray<Finding> =>
     }
   )
 }
+
+/** While no member answers, as after a change of password, a quorum may well exist. */
+const isUnread = (group: ReplicaGroup, silent: ReadonlySet<string>): boolean =>
+  group.leader === undefined &&
+  group.copies.every(({ member }) => silent.has(member)) &&
+  group.rule === "quorum" &&
+  survives({ ...group, leader: "" }, new Set())
+
+const unread = ({ copies }: ReplicaGroup): GroupFault => ({
+  code: "group.unknown",
+  level: "problem",
+  members: namesOf(copies),
+  describe: (groups) => `no member of ${groups} can be read`
+})
 
 const faultsOf = (group: ReplicaGroup, isNews: (copy: ReplicaCopy) => boolean): ReadonlyArray<GroupFault> => {
   const outage = outageOf(group)

@@ -42,11 +42,16 @@ const explanations: Readonly<Record<SilenceCause, (member: Silent) => Explanatio
   unknown: ({ at, name }) => ({ summary: `${name} does not answer${at}`, remedy: "check that it runs" })
 }
 
-/** The findings about silent members. */
+/** The findings about silent members, but for those whose silence one of the engine's own findings explains. */
 export const memberFindings = (reading: EngineReading): ReadonlyArray<Finding> =>
   reading.members.flatMap((member) =>
-    member.silence === undefined ? [] : [silentMember(reading, member, member.silence)]
+    member.silence === undefined || isExplained(reading, member)
+      ? []
+      : [silentMember(reading, member, member.silence)]
   )
+
+const isExplained = ({ findings }: EngineReading, { name }: EngineMember): boolean =>
+  findings.some(({ cause, members }) => cause !== undefined && members.includes(name))
 
 const silentMember = (
   reading: EngineReading,

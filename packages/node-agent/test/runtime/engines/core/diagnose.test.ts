@@ -66,6 +66,24 @@ describe("diagnose", () => {
     ])
   })
 
+  it("does not call a quorum lost while every member refuses the login", () => {
+    const group = groupOf("db", { n1: "unknown", n2: "unknown", n3: "unknown" })
+    const found = levelsAndCodes(readingOf(silent(three, "login", "n1", "n2", "n3"), group))
+    assert.deepStrictEqual(new Set(found), new Set(["problem group.unknown", "problem member.silent"]))
+  })
+
+  it("leaves a silence to the engine's finding that explains it", () => {
+    const reading = readingOf(silent(three, "unknown", "n3"), groupOf("db", { ...current, n3: "down" }))
+    const finding = {
+      code: "x.notStarted",
+      level: "note",
+      members: ["n3"],
+      cause: "unknown",
+      summary: ""
+    } as const
+    assert.deepStrictEqual(levelsAndCodes({ ...reading, findings: [finding] }), ["note x.notStarted"])
+  })
+
   it("names data whose only copy is down", () => {
     const reading = readingOf(
       silent(three, "refused", "n3"),
