@@ -3,6 +3,7 @@ import { duration, withDefault, wrongOption } from "@coterie/membership/options"
 import { Duration, Schema } from "effect"
 
 import type { adjustableOptions } from "./core/adjustableOptions.ts"
+import { usualGainLimits } from "./core/neededGain.ts"
 import { LocalityMode } from "./PlacementDecision.ts"
 
 const count = (value: number, maximum: number) =>
@@ -62,9 +63,9 @@ export const LocalityOptions = Schema.Struct({
   /** `quorumLatency`, `staticPreference`: least time between two attempts to evacuate a group from a draining node. Default 30 s. */
   evacuationInterval: duration("30 seconds"),
   /** `quorumLatency`: least gain of an operation. Default 5 ms. */
-  minGain: duration("5 millis"),
+  minGain: duration(usualGainLimits.gainMillis),
   /** `quorumLatency`: least gain as a share of what an operation costs now, 0 to 1. Default 0.05. */
-  minGainRatio: share(0.05),
+  minGainRatio: share(usualGainLimits.gainRatio),
   /** `quorumLatency`: share of the operations that need a quorum, 0 to 1. Default 1. */
   quorumShare: share(1),
   /** `quorumLatency`: rounds of a link before its round trip counts, 1 to 8. Default 3. */

@@ -47,6 +47,20 @@ describe("repository", () => {
     assert.deepStrictEqual(wrong, [])
   })
 
+  it("names a kind of engine only in that engine's folder of the agent", () => {
+    // `slots` balances one engine, and a stored operation has a field that is named after it.
+    const exempt = /\/src\/(engines\/\w+\/|features\/slots\/|features\/decommission\/Operation\.ts)/
+    const kinds = sources.flatMap(
+      (path) => /^packages\/node-agent\/src\/engines\/(\w+)\/engine\.ts$/.exec(path)?.[1] ?? []
+    )
+    const naming = new RegExp(`"(${kinds.join("|")})"|/engines/(${kinds.join("|")})/`)
+    const wrong = sources
+      .filter((path) => path.startsWith("packages/node-agent/") && !exempt.test(path))
+      .filter((path) => naming.test(read(path).replaceAll(/\/\*\*[^]*?\*\//g, "")))
+    assert.includeMembers(kinds, ["rqlite", "valkey"])
+    assert.deepStrictEqual(wrong, [])
+  })
+
   it("exports by name only, from one index.ts per package and testing folder", () => {
     const stars = sources.filter((path) => /^export \*/m.test(read(path)))
     const barrels = sources.filter(

@@ -16,6 +16,7 @@ import {
   noChoice,
   type Weigh
 } from "./matrixPolicy.ts"
+import { neededGain } from "./neededGain.ts"
 import { type DecidingLink, decidingLinks, linksOf, scoreOf } from "./quorumCost.ts"
 import { boundedMillis, type QuorumReason } from "./QuorumVerdict.ts"
 import type { QuorumView } from "./QuorumView.ts"
@@ -102,12 +103,8 @@ const gainOf = (
 }
 
 /** What the gain must reach: worth the trouble, and more than errors of measurement could feign. */
-const neededFor = (
-  view: QuorumView,
-  current: number,
-  target: number,
-  { gainMillis, gainRatio, rho }: MatrixPolicyLimits
-): number => {
+const neededFor = (view: QuorumView, current: number, target: number, limits: MatrixPolicyLimits): number => {
+  const { rho } = limits
   const links = [...decidingLinks(view, current), ...decidingLinks(view, target)]
   const quorumError = links.reduce((most, { distance }) => Math.max(most, distance.errorMillis), 0)
   const originError = view.origins.reduce(
@@ -118,7 +115,7 @@ const neededFor = (
   const delta = originError + rho * quorumError
   const score = scoreNow(view, current, rho)
   // The target was the best or its equal, so what counts as equal comes on top; 2 % of the error too, as equality is relative to the score.
-  return Math.max(gainMillis, gainRatio * score, 4.1 * delta + indifferenceMillis(score))
+  return Math.max(neededGain(score, limits), 4.1 * delta + indifferenceMillis(score))
 }
 
 /**
@@ -129,9 +126,10 @@ const whyUnknown = (
   view: QuorumView,
   { current, others }: Candidates,
   best: ScoredVoter,
-  { gainMillis, gainRatio, rho }: MatrixPolicyLimits
+  limits: MatrixPolicyLimits
 ): QuorumReason | undefined => {
-  const again = Math.max(gainMillis, gainRatio * best.score)
+  const { rho } = limits
+  const again = neededGain(best.score, limits)
   const mightBeBetter = (voter: number): boolean =>
     scoreOf(view, voter, rho, { bound: "loMillis", outlook: "now" }) + again <= best.score
   const unmeasured = [

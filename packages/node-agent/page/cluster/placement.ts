@@ -1,11 +1,13 @@
 /** Where a group's leader is, against where it could be. */
+import { neededGain } from "@coterie/locality/core/neededGain"
+
 import type { Group, Replica } from "./readings.ts"
 
 /** A group's leader and its best place, as far as they are known. */
 export interface Placement {
   readonly leader: Replica | undefined
   readonly best: Replica | undefined
-  /** A write takes clearly longer than at the best place: by a fifth and by 5 ms. */
+  /** The best place would save enough of a write for the agents to move the leader. */
   readonly isFar: boolean
 }
 
@@ -20,7 +22,7 @@ export const placementOf = ({ replicas }: Group): Placement => {
     .filter((replica) => mayLead(replica) && replica.writeMs !== undefined)
     .toSorted((a, b) => (a.writeMs ?? 0) - (b.writeMs ?? 0))
   const [now, least] = [leader?.writeMs ?? 0, best?.writeMs ?? Infinity]
-  return { leader, best, isFar: now - least > Math.max(5, now / 5) }
+  return { leader, best, isFar: now - least >= neededGain(now) }
 }
 
 /** People know a replica by its node. */

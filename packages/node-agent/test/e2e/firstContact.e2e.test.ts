@@ -17,11 +17,14 @@ import {
 import { Effect, type Scope } from "effect"
 import { expect, it, type TestContext } from "vitest"
 
-import type { CheckReport } from "../../src/features/setup/check/CheckReport.ts"
+import type { BalanceReport } from "../../src/features/rebalancer/responses.ts"
+import type { CheckReport as AnyReport } from "../../src/features/setup/check/CheckReport.ts"
 import { configFile, type Ended, eventually, freePorts, run, start } from "./AgentProcess.ts"
 import { createStream } from "./createStream.ts"
 import { lifetimeNow } from "./lifetime.ts"
 import { awaitLogged } from "./reloading.ts"
+
+type CheckReport = AnyReport & { readonly plan?: BalanceReport }
 
 const lacks = (engine: EngineName) => !requireEngine(engine, `first contact with ${engine}`).available
 
@@ -224,7 +227,9 @@ it.skipIf(lacks("nats"))("NATS, also without a quorum", long, (context) =>
         await adviseThenAct((await initAndStart(args)).agents, args)
       })
       yield* Effect.all([nodes[1].kill, nodes[2].kill])
-      yield* Effect.promise(() => check(args, ({ problems }) => problems.join().includes("quorum")))
+      yield* Effect.promise(() =>
+        check(args, ({ problems }) => /no quorum|no meta leader/.test(problems.join()))
+      )
     })
   )
 )

@@ -1,6 +1,6 @@
-import type { ValkeyMembers } from "@coterie/rebalancer/members/valkey"
 import { Context } from "effect"
 
+import type { OpenEngine } from "../../runtime/engines/OpenEngines.ts"
 import type { GroupDelegates } from "./groupDelegates.ts"
 
 /** The engines whose members an operation changes. */
@@ -8,7 +8,7 @@ export class MemberDrivers extends Context.Service<
   MemberDrivers,
   {
     readonly groups: GroupDelegates
-    /** Undefined when this agent has no Valkey backend. */
-    readonly valkey: ValkeyMembers | undefined
+    /** This agent's engines that take members out by themselves. */
+    readonly removing: ReadonlyArray<OpenEngine>
   }
 >()("@coterie/node-agent/features/decommission/MemberDrivers") {}

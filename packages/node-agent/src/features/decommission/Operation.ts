@@ -1,6 +1,7 @@
 /** The stored intent of an operation. Agents of different releases read it: add only optional fields. */
 import { Schema } from "effect"
 
+import { ValkeyIntent } from "../../engines/valkey/RemovalIntent.ts"
 import { Consent } from "../../runtime/engines/MemberRemover.ts"
 import { Replacement } from "./responses.ts"
 
@@ -26,15 +27,10 @@ export const GroupIntent = Schema.Struct({
 /** The node's member of one group. */
 export type GroupIntent = typeof GroupIntent.Type
 
-/** The Valkey servers that leave. */
-const ValkeyIntent = Schema.Struct({
-  servers: Strings,
-  isWholeShard: Schema.Boolean,
-  /** Addresses of some servers that stay. */
-  seeds: Strings
-})
-/** The Valkey servers that leave. */
-export type ValkeyIntent = typeof ValkeyIntent.Type
+/** What an engine's `MemberRemover` is to take out. `engine` is the engine's name, or its kind. */
+const EngineIntent = Schema.Struct({ engine: Schema.String, intent: Schema.Json })
+/** What an engine is to take out. */
+export type EngineIntent = typeof EngineIntent.Type
 
 /** A decommission or a replacement. */
 export const Operation = Schema.Struct({
@@ -47,12 +43,39 @@ export const Operation = Schema.Struct({
   /** Absent for a name that only an engine knows, which cannot be drained. */
   drain: Schema.optionalKey(Schema.Struct({ wasDrained: Schema.Boolean })),
   groups: Schema.Array(GroupIntent),
+  /** Earlier releases stored this one intent, so it keeps its place. The drain reads it too, to know whether slots must move. */
   valkey: Schema.optionalKey(ValkeyIntent),
+  /** The intents of all other engines. */
+  engines: Schema.optionalKey(Schema.Array(EngineIntent)),
   /** How many steps each part had at first, for the progress bar. */
   stepCounts: Schema.Array(Schema.Natural)
 })
 /** A decommission or a replacement. */
 export type Operation = typeof Operation.Type
+
+/** The field of `Operation` that is named after its kind of engine. */
+const ownField = "valkey" satisfies keyof Operation
+
+/** The intents of the engines' removers, in the order in which they run. */
+export const intentsOf = (operation: Pick<Operation, "engines" | "valkey">): ReadonlyArray<EngineIntent> => [
+  ...(operation[ownField] === undefined ? [] : [{ engine: ownField, intent: operation[ownField] }]),
+  ...(operation.engines ?? [])
+]
+
+/** These intents, as an operation stores them. */
+export const storedIntents = (
+  found: ReadonlyArray<EngineIntent & { readonly kind: string }>
+): Pick<Operation, "engines" | "valkey"> => {
+  const own = found.find(({ kind }) => kind === ownField)?.intent
+  const engines = found
+    .filter(({ kind }) => kind !== ownField)
+    .map(({ engine, intent }) => ({ engine, intent }))
+  return { ...(Schema.is(ValkeyIntent)(own) && { [ownField]: own }), ...(engines.length > 0 && { engines }) }
+}
+
+/** Whether the operation changes the members of any engine. */
+export const changesMembers = (operation: Operation): boolean =>
+  operation.groups.length > 0 || intentsOf(operation).length > 0
 
 /** Whether the operation still takes steps. */
 export const isUnderWay = ({ state }: Pick<Operation, "state">): boolean =>

@@ -9,7 +9,7 @@ import { Overrides } from "../drain/Overrides.ts"
 import { agentsFacts } from "./agentsFacts.ts"
 import { agentBlockers } from "./core/agentsOutlook.ts"
 import type { Ledger } from "./Ledger.ts"
-import { commandOf, type Operation } from "./Operation.ts"
+import { commandOf, intentsOf, type Operation } from "./Operation.ts"
 import { partsOf } from "./parts/partsOf.ts"
 
 /** Returns the report of the part at work and the steps that remain; undefined when the operation has ended. */
@@ -46,10 +46,10 @@ export const advance = Effect.fnUntraced(function* (
 
 /** The drain ends first, so that a crash in between leaves the operation to be finished again. */
 const finish = Effect.fnUntraced(function* (ledger: Ledger, operation: Operation, wasCancelling: boolean) {
-  const { by, drain, node, replacement, state, valkey } = operation
+  const { by, drain, node, replacement, state } = operation
   const isAgent = (yield* (yield* Membership).members).some(({ id }) => id === node)
   // A drain by address would empty the next server that gets this address.
-  const freesAddress = state === "done" && valkey !== undefined && !isAgent
+  const freesAddress = state === "done" && intentsOf(operation).length > 0 && !isAgent
   const stays = state === "cancelled" || replacement?.name === node
   if (freesAddress || (stays && drain?.wasDrained === false)) yield* undrain(node, by)
   const kept: Operation = freesAddress ? Struct.omit(operation, ["drain"]) : operation

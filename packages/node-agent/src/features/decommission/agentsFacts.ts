@@ -8,7 +8,7 @@ import { listed } from "../../core/listed.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import { livingAgents } from "../../runtime/peers/gather.ts"
 import { agentEdits, type AgentsFacts } from "./core/agentsOutlook.ts"
-import { hasLeft, type Operation } from "./Operation.ts"
+import { changesMembers, hasLeft, intentsOf, type Operation } from "./Operation.ts"
 
 /** The fixed list of voters; empty where the election has none. */
 export const listedVoters = (config: RuntimeConfig): ReadonlyArray<string> =>
@@ -60,7 +60,7 @@ export const followUpsOf = (operation: Operation, facts: AgentsFacts): ReadonlyA
   const what =
     valkey?.isWholeShard === true
       ? `the servers of the shard of ${node}`
-      : valkey === undefined
+      : intentsOf(operation).length === 0
         ? `the old member ${listed(members)}`
         : `the engine on ${node}`
   const stop =
@@ -74,7 +74,7 @@ export const followUpsOf = (operation: Operation, facts: AgentsFacts): ReadonlyA
     ...[...new Set(blind)].map(
       (agent) => `point backend.url of the agent ${agent} at a member that stays, and restart the agent`
     ),
-    ...(groups.length === 0 && valkey === undefined ? [] : [stop]),
+    ...(changesMembers(operation) ? [stop] : []),
     ...agentEdits(facts)
   ]
 }

@@ -1,7 +1,5 @@
 /** The keys of `decommission`. */
 import { Switch, withDefault } from "../../config/configValues.ts"
-import type { ConfigWith } from "../../config/runtimeConfig.ts"
-import type { slotsSections } from "../slots/config.ts"
 
 /** The feature's section. */
 export const decommissionSections = {
@@ -13,7 +11,3 @@ export const decommissionSections = {
     )
   }
 }
-
-/** A configuration with this section, and with the keys of `slots` if the agent has that feature. */
-export type DecommissionConfig = ConfigWith<typeof decommissionSections> &
-  Partial<Pick<ConfigWith<typeof slotsSections>, "rebalancer">>

@@ -11,7 +11,7 @@ import { type Bulletin, openBulletin } from "./bulletin.ts"
 import { blankProgress } from "./checkOperation.ts"
 import { track, type Tracking, untracked } from "./core/tracking.ts"
 import type { Ledger } from "./Ledger.ts"
-import { commandOf, hasLeft, isUnderWay, type Operation } from "./Operation.ts"
+import { changesMembers, commandOf, hasLeft, isUnderWay, type Operation } from "./Operation.ts"
 import type { Progress } from "./responses.ts"
 import { watchDecommissioned } from "./returnedNodes.ts"
 
@@ -122,15 +122,15 @@ const progressOf = Effect.fnUntraced(function* (
   return { ...blank, stepsDone, steps, changes, waitsFor, etaMs, start, blockers } satisfies Progress
 })
 
-const afterCancel = ({ groups, replacement, valkey }: Operation): ReadonlyArray<string> => [
-  ...(replacement === undefined
+const afterCancel = (operation: Operation): ReadonlyArray<string> => [
+  ...(operation.replacement === undefined
     ? []
     : [
-        `stop ${replacement.name} if you have started it, unless coterie store lists it: a new member that votes stays until you decommission it`
+        `stop ${operation.replacement.name} if you have started it, unless coterie store lists it: a new member that votes stays until you decommission it`
       ]),
-  ...(groups.length === 0 && valkey === undefined
-    ? []
-    : ["check coterie store: data that has moved, and members that were removed, are not brought back"])
+  ...(changesMembers(operation)
+    ? ["check coterie store: data that has moved, and members that were removed, are not brought back"]
+    : [])
 ]
 
 const bulletinOf = (

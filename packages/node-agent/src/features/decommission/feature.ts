@@ -1,4 +1,4 @@
-/** Takes a node out for good, or replaces it: its drain, its members of the engines' groups, and its Valkey server. */
+/** Takes a node out for good, or replaces it: its drain, its members of the engines' groups, and whatever else an engine has on it. */
 import type { Layer } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
@@ -19,6 +19,6 @@ export const decommission = defineFeature({
   tables: async () => (await import("./tables.ts")).decommissionTables,
   layer: async (config): Promise<Layer.Layer<never, AgentFailed, Groups | Overrides | Runtime | Workloads>> =>
     config.decommission.enabled
-      ? (await import("./layer.ts")).decommissionLayer(config)
+      ? (await import("./layer.ts")).decommissionLayer
       : (await import("./offLayer.ts")).offLayer
 })

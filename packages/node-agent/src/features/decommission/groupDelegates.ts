@@ -6,7 +6,7 @@ import { type CallFailed, Membership, PeerCall, PeerCalls } from "@coterie/membe
 import { Effect, Result, Schema, Stream } from "effect"
 
 import { Consent, Mode, PartReport } from "../../runtime/engines/MemberRemover.ts"
-import { livingAgents } from "../../runtime/peers/gather.ts"
+import { gather, livingAgents } from "../../runtime/peers/gather.ts"
 import { abandonWhen } from "./abandonCall.ts"
 import { localGroups } from "./localGroups.ts"
 import { GroupIntent } from "./Operation.ts"
@@ -86,10 +86,8 @@ export const makeGroupDelegates = Effect.gen(function* () {
   const living = Effect.map(membership.members, livingAgents)
   const survey = Effect.gen(function* () {
     const agents = new Set([membership.self, ...(yield* living)])
-    const entries = yield* Effect.forEach(agents, (agent) => entryOf(agent, listAt(agent, undefined)), {
-      concurrency: 16
-    })
-    return new Map(entries.flat())
+    const { answers } = yield* gather(agents, (agent) => orReason(listAt(agent, undefined)))
+    return new Map(answers.map(({ agent, value }) => [agent, value]))
   })
   /** A delegate is kept while it can read, as it counts how long a member has been silent. */
   const delegates = new Map<string, string>()
@@ -122,17 +120,15 @@ const untilGone = ({ changes }: Membership["Service"], agent: string) =>
 
 const notEnabled = "decommission.enabled is not set there, or it is of an older release"
 
-/** The agent's entry in a survey; none if it is silent. */
-const entryOf = (agent: string, list: Effect.Effect<ReadonlyArray<string>, CallFailed | string>) =>
-  Effect.match(list, {
-    onSuccess: (groups): Array<SurveyEntry> => [[agent, Result.succeed(groups)]],
-    onFailure: (error): Array<SurveyEntry> => {
-      if (typeof error === "string") return [[agent, Result.fail(error)]]
-      return error.reason === "no_answer" ? [[agent, Result.fail(notEnabled)]] : []
+/** An agent's groups, or why it names none. Fails only if the agent is silent. */
+const orReason = (list: Effect.Effect<ReadonlyArray<string>, CallFailed | string>) =>
+  Effect.matchEffect(list, {
+    onSuccess: (groups) => Effect.succeed(Result.succeed(groups)),
+    onFailure: (error) => {
+      if (typeof error === "string") return Effect.succeed(Result.fail(error))
+      return error.reason === "no_answer" ? Effect.succeed(Result.fail(notEnabled)) : Effect.fail(error)
     }
   })
-
-type SurveyEntry = readonly [string, Result.Result<ReadonlyArray<string>, string>]
 
 /** The agents that have this group. */
 export const agentsWith = (group: string, survey: Survey): ReadonlyArray<string> =>

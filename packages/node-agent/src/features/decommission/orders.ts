@@ -9,7 +9,7 @@ import { blankProgress, checkOperation } from "./checkOperation.ts"
 import { describeBlockers } from "./cli/describeProgress.ts"
 import type { Ledger } from "./Ledger.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
-import { commandOf, hasLeft, isUnderWay, type Operation } from "./Operation.ts"
+import { changesMembers, commandOf, hasLeft, isUnderWay, type Operation } from "./Operation.ts"
 import { resolveNode } from "./resolveNode.ts"
 import type { DecommissionRequest, Progress } from "./responses.ts"
 
@@ -120,7 +120,7 @@ export const recommission = Effect.fnUntraced(function* (ledger: Ledger, { by, n
   yield* undrain(node, by)
   yield* ledger.write(node)
   yield* record({ ...operation, by }, "taken back")
-  const wasMember = operation.groups.length > 0 || operation.valkey !== undefined
+  const wasMember = changesMembers(operation)
   const followUps = wasMember
     ? [
         `if the engine on ${node} is to be a member again, join it to its cluster: recommission adds no member`

@@ -15,7 +15,8 @@ import { listedVoters } from "./agentsFacts.ts"
 import { hostIn, replacementAddress } from "./core/replacementAddress.ts"
 import { agentsWith, type MemberList, type Survey, unreadableRemedy } from "./groupDelegates.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
-import type { GroupIntent, Operation, ValkeyIntent } from "./Operation.ts"
+import { type EngineIntent, type GroupIntent, type Operation, storedIntents } from "./Operation.ts"
+import { backendRemedy, removerOf } from "./parts/enginePart.ts"
 import type { DecommissionRequest, Replacement } from "./responses.ts"
 
 /** A request, with the finished operation of the same node if there is one. */
@@ -30,11 +31,12 @@ export const resolveNode = Effect.fnUntraced(function* (wanted: Wanted, survey: 
   const members = yield* (yield* Membership).members
   const agent = members.find(({ id }) => id === node)
   const inGroups = yield* resolveGroups(wanted, members, survey)
-  const inValkey = yield* resolveValkey(wanted, agent)
+  const inEngines = yield* resolveEngines(wanted, agent)
   const groups = inGroups.flatMap((found) => ("group" in found ? [found] : []))
-  const valkey = inValkey !== undefined && "servers" in inValkey ? inValkey : undefined
-  const unresolved = [...inGroups, inValkey].filter((found) => found !== undefined && "problem" in found)
-  const hasNothing = groups.length === 0 && valkey === undefined && unresolved.length === 0
+  const intents = inEngines.flatMap((found) => ("intent" in found ? [found] : []))
+  const engines = storedIntents(intents)
+  const unresolved = [...inGroups, ...inEngines].filter((found) => "problem" in found)
+  const hasNothing = groups.length === 0 && intents.length === 0 && unresolved.length === 0
   if (hasNothing && agent === undefined && earlier === undefined) {
     const known = fewOf(members.map(({ id }) => id).toSorted())
     return yield* new NotThere({
@@ -42,10 +44,10 @@ export const resolveNode = Effect.fnUntraced(function* (wanted: Wanted, survey: 
     })
   }
   const answers = survey.has(node) || isOtherProcess(agent)
-  const drain = earlier?.drain ?? (yield* drainOf(node, agent ?? valkey))
-  const blockers = [...unresolved, ...misfits(wanted, { groups, valkey, hasNothing, answers })]
+  const drain = earlier?.drain ?? (yield* drainOf(node, agent ?? engines.valkey))
+  const blockers = [...unresolved, ...misfits(wanted, { groups, intents, hasNothing, answers })]
   return {
-    parts: { groups, ...(valkey && { valkey }), ...(drain && { drain }) },
+    parts: { groups, ...engines, ...(drain && { drain }) },
     blockers,
     /** No engine has anything of the node, and nothing is in doubt. */
     isEmpty: hasNothing && blockers.length === 0
@@ -53,7 +55,7 @@ export const resolveNode = Effect.fnUntraced(function* (wanted: Wanted, survey: 
 })
 
 /** A name that only an engine's group knows cannot be drained. */
-const drainOf = Effect.fnUntraced(function* (node: string, drainable: Member | ValkeyIntent | undefined) {
+const drainOf = Effect.fnUntraced(function* (node: string, drainable: object | undefined) {
   return drainable && { wasDrained: (yield* (yield* Overrides).latest()).drained.includes(node) }
 })
 
@@ -63,7 +65,7 @@ const isOtherProcess = (member: Member | undefined): boolean =>
 
 interface Found {
   readonly groups: ReadonlyArray<GroupIntent>
-  readonly valkey: ValkeyIntent | undefined
+  readonly intents: ReadonlyArray<EngineIntent>
   readonly hasNothing: boolean
   /** Whether its agent answers. */
   readonly answers: boolean
@@ -71,12 +73,12 @@ interface Found {
 
 /** What the request asks for that the node doesn't have. */
 const misfits = ({ earlier, isDead, node, replacement, wholeShard }: Wanted, found: Found) => {
-  const { answers, hasNothing, valkey } = found
+  const { answers, hasNothing, intents } = found
   const isUnknown = hasNothing && !answers && earlier === undefined
   return [
     replacement !== undefined && replacementMisfit(node, replacement, found),
     wholeShard === true &&
-      valkey === undefined && { problem: `${node} has no Valkey server`, remedy: "leave --shard out" },
+      intents.length === 0 && { problem: `${node} has no server of a shard`, remedy: "leave --shard out" },
     isUnknown &&
       isDead !== true && {
         problem: `the agent of ${node} does not answer, and no member of an engine has that name`,
@@ -88,13 +90,13 @@ const misfits = ({ earlier, isDead, node, replacement, wholeShard }: Wanted, fou
 const replacementMisfit = (
   node: string,
   { clientPort, name, peerPort }: Replacement,
-  { groups, hasNothing, valkey }: Found
+  { groups, hasNothing, intents: [own] }: Found
 ) => {
   const then = `then run coterie decommission ${node}`
-  if (valkey !== undefined)
+  if (own !== undefined)
     return {
-      problem: "replace adds no Valkey server",
-      remedy: `start ${name} as a replica in the same shard, ${then}`
+      problem: `replace adds no member to ${own.engine}`,
+      remedy: `start ${name} as a replica of the data on ${node}, ${then}`
     }
   if (hasNothing)
     return { problem: `${node} is not a member of any group of an engine`, remedy: `start ${name}, ${then}` }
@@ -227,25 +229,26 @@ const placeNewcomer = (
     : { name, ...addresses, wasListed: owner !== undefined }
 }
 
-const resolveValkey = Effect.fnUntraced(function* (
-  { node, wholeShard }: Wanted,
+/** What each engine that takes members out by itself has on the node. */
+const resolveEngines = Effect.fnUntraced(function* (
+  { node, wholeShard = false }: Wanted,
   agent: Member | undefined
-): Effect.fn.Return<ValkeyIntent | Blocker | undefined, never, MemberDrivers> {
-  const { valkey } = yield* MemberDrivers
-  const name = agent === undefined ? node : agent.metadata[serverLabel]
-  if (name === undefined || name === noServer || (valkey === undefined && agent === undefined))
-    return undefined
-  if (valkey === undefined)
-    return { problem: "the agent that leads has no Valkey backend", remedy: "give every voter the backend" }
-  const read = yield* Effect.result(valkey.read())
-  if (Result.isFailure(read))
-    return { problem: read.failure.message, remedy: "coterie store shows the servers" }
-  const server = read.success.find(
-    ({ address, id }) => id === name || address === name || address === `node ${name}`
+) {
+  const { removing } = yield* MemberDrivers
+  const hasServer = (agent?.metadata[serverLabel] ?? noServer) !== noServer
+  if (hasServer && removing.length === 0)
+    return [{ problem: `the agent that leads lacks the backend of ${node}`, remedy: backendRemedy }]
+  const found = yield* Effect.forEach(removing, (engine) =>
+    removerOf(engine).pipe(
+      Effect.flatMap(
+        (remover) => remover?.resolve({ name: node, labels: agent?.metadata, wholeShard }) ?? Effect.undefined
+      ),
+      Effect.match({
+        onFailure: (blocker) => blocker,
+        onSuccess: (intent) =>
+          intent === undefined ? undefined : { engine: engine.name, kind: engine.kind, intent }
+      })
+    )
   )
-  if (server === undefined) return undefined
-  const isWholeShard = wholeShard === true || (server.slots > 0 && server.shardPeers.length === 0)
-  const servers = isWholeShard ? [server.id, ...server.shardPeers] : [server.id]
-  const staying = read.success.filter(({ answers, id }) => answers && !servers.includes(id))
-  return { servers, isWholeShard, seeds: staying.slice(0, 3).map(({ address }) => address) }
+  return found.filter((one) => one !== undefined)
 })

@@ -4,8 +4,9 @@ import { Effect } from "effect"
 import { Overrides } from "../drain/Overrides.ts"
 import { agentsWith } from "./groupDelegates.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
-import { hasLeft, type Operation } from "./Operation.ts"
+import { hasLeft, intentsOf, type Operation } from "./Operation.ts"
 import { orderDrain } from "./parts/drainPart.ts"
+import { stepInEngine } from "./parts/enginePart.ts"
 
 /** Reads each group once, and returns a problem for each decommissioned node that is a member again. Also renews a drain that was taken back. */
 export const watchDecommissioned = Effect.fnUntraced(function* (all: ReadonlyArray<Operation>) {
@@ -15,23 +16,32 @@ export const watchDecommissioned = Effect.fnUntraced(function* (all: ReadonlyArr
   for (const operation of left)
     if (operation.drain !== undefined && !drained.includes(operation.node)) yield* orderDrain(operation)
   const listed = yield* listedIds(left)
-  return left.flatMap(({ groups, node, valkey }) => {
-    const places = [
-      ...groups
-        .filter(({ group, old }) => listed.groups.get(group)?.includes(old.id) === true)
-        .map(({ group }) => `group ${group}`),
-      ...(valkey?.servers.some((id) => listed.servers.includes(id)) === true ? ["the Valkey Cluster"] : [])
-    ]
-    const remedy = `run coterie decommission ${node} again and then stop its engine, or keep it with coterie recommission ${node}`
-    return places.length === 0
-      ? []
-      : [`${node} was decommissioned, and is back in ${places.join(" and ")}; ${remedy}`]
-  })
+  return (yield* Effect.forEach(left, (operation) => returnOf(operation, listed))).flat()
+})
+
+const returnOf = Effect.fnUntraced(function* (
+  operation: Operation,
+  listed: ReadonlyMap<string, ReadonlyArray<string>>
+) {
+  const { consent, groups, node } = operation
+  const engines = yield* Effect.filter(intentsOf(operation), (intent) =>
+    Effect.map(stepInEngine(intent, consent, "check"), ({ presence = "removed" }) => presence !== "removed")
+  )
+  const places = [
+    ...groups
+      .filter(({ group, old }) => listed.get(group)?.includes(old.id) === true)
+      .map(({ group }) => `group ${group}`),
+    ...engines.map(({ engine }) => `the ${engine} cluster`)
+  ]
+  const remedy = `run coterie decommission ${node} again and then stop its engine, or keep it with coterie recommission ${node}`
+  return places.length === 0
+    ? []
+    : [`${node} was decommissioned, and is back in ${places.join(" and ")}; ${remedy}`]
 })
 
 /** What cannot be read lists nobody: `status` reports that already. */
 const listedIds = Effect.fnUntraced(function* (left: ReadonlyArray<Operation>) {
-  const { groups: delegates, valkey } = yield* MemberDrivers
+  const { groups: delegates } = yield* MemberDrivers
   const names = new Set(left.flatMap(({ groups }) => groups.map(({ group }) => group)))
   const survey = names.size === 0 ? new Map<string, never>() : yield* delegates.survey
   const groups = yield* Effect.forEach(names, (group) =>
@@ -40,10 +50,5 @@ const listedIds = Effect.fnUntraced(function* (left: ReadonlyArray<Operation>) {
       onFailure: () => [group, []] as const
     })
   )
-  const seeds = left.flatMap((operation) => operation.valkey?.seeds ?? [])
-  const servers =
-    valkey === undefined || seeds.length === 0
-      ? []
-      : yield* Effect.orElseSucceed(valkey.read(seeds), () => [])
-  return { groups: new Map<string, ReadonlyArray<string>>(groups), servers: servers.map(({ id }) => id) }
+  return new Map<string, ReadonlyArray<string>>(groups)
 })

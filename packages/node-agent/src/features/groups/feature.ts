@@ -3,9 +3,7 @@ import type { ConsensusGroups } from "@coterie/election"
 import type { Layer } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
-import { etcd } from "../../engines/etcd/engine.ts"
-import { nats } from "../../engines/nats/engine.ts"
-import { rqlite } from "../../engines/rqlite/engine.ts"
+import { enginesWithGroups } from "../../engines/builtIn.ts"
 import { defineFeature } from "../../Feature.ts"
 import type { ClusterServices } from "../../runtime/cluster/startCluster.ts"
 import { engineKindsOf } from "../../runtime/engines/Engines.ts"
@@ -28,7 +26,7 @@ export interface GroupsParts {
 /** The engines rqlite, etcd and NATS, and `coterie store`, `groups` and `history`. Needs `drain`; provides `Groups`. */
 export const groups = defineFeature({
   name: "groups",
-  engines: { rqlite, etcd, nats },
+  engines: enginesWithGroups,
   commands: [groupsCommand, historyCommand, groupLeaderCommand],
   commandsFor: (features) => [storeCommand(engineKindsOf(features))],
   subcommands: { pin: [pinGroupCommand], unpin: [unpinGroupCommand] },

@@ -1,5 +1,5 @@
-import { EngineMember, Finding } from "@coterie/election"
 /** What the API answers about the whole engine; see `responses.ts` for the conventions. */
+import { EngineMember, Finding } from "@coterie/election"
 import { Decision } from "@coterie/locality"
 import { Schema } from "effect"
 

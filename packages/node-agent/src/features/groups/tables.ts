@@ -1,7 +1,7 @@
+/** The engine's groups as tables for `coterie sql`. */
 import { EngineMember, MemberSilence } from "@coterie/election"
 
 import type { Engines } from "../../runtime/engines/Engines.ts"
-/** The engine's groups as tables for `coterie sql`. */
 import { askForRows } from "../../tables/askForRows.ts"
 import { defineTable, type FeatureTables } from "../../tables/Table.ts"
 import { GroupsApi, storeApi } from "./api.ts"

@@ -3,6 +3,7 @@ import { Membership, monotonicMillis, PeerCall } from "@coterie/membership"
 import { Duration, Effect, Schema } from "effect"
 
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
+import { gather } from "../../runtime/peers/gather.ts"
 import type { ReadReplicaAges } from "../groups/Groups.ts"
 import type { TrackedGroups } from "./trackGroups.ts"
 
@@ -12,8 +13,6 @@ const agesCall = PeerCall.make({
   reply: Schema.Array(Schema.Struct({ group: Schema.String, ageMs: Schema.Finite })),
   timeout: Duration.seconds(1)
 })
-
-const askedAtOnce = 16
 
 /** Answers the other agents until the scope closes, and returns the function that asks them. An agent that does not answer has no ages. */
 export const shareAges = Effect.fnUntraced(function* ({ groups }: TrackedGroups) {
@@ -26,16 +25,15 @@ export const shareAges = Effect.fnUntraced(function* ({ groups }: TrackedGroups)
   )
   yield* agesCall.serve(calls, () => own)
 
-  // An age counts from the moment at which the question was sent, so it is never too small.
-  const ask = Effect.fnUntraced(function* (agent: string) {
-    const sentMillis = yield* monotonicMillis
-    const ages = yield* agent === self
-      ? own
-      : Effect.orElseSucceed(agesCall.call(calls, agent, undefined), () => [])
-    const tookMillis = (yield* monotonicMillis) - sentMillis
-    return [agent, new Map(ages.map(({ ageMs, group }) => [group, ageMs + tookMillis]))] as const
+  const read: ReadReplicaAges = Effect.fnUntraced(function* (agents) {
+    const { answers } = yield* gather(agents, (agent) => (agent === self ? own : agesCall.call(calls, agent)))
+    const nowMillis = yield* monotonicMillis
+    return new Map(
+      answers.map(({ agent, askedAtMillis, value }) => [
+        agent,
+        new Map(value.map(({ ageMs, group }) => [group, ageMs + nowMillis - askedAtMillis]))
+      ])
+    )
   })
-  const read: ReadReplicaAges = (agents) =>
-    Effect.map(Effect.forEach(agents, ask, { concurrency: askedAtOnce }), (answers) => new Map(answers))
   return read
 })

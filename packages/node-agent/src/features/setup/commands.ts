@@ -30,17 +30,32 @@ const engineFlags = {
 /** Where the engine is, and how to log in. */
 export type EngineFlags = Command.Command.Config.Infer<typeof engineFlags>
 
+const checkFlags = {
+  ...engineFlags,
+  without: Flag.String("without").pipe(
+    Flag.withMetavar("NODE"),
+    Flag.withDescription(
+      "Say whether this member may stop now: exit code 0 for yes, 4 for no; may be repeated"
+    ),
+    Flag.atLeast(0)
+  )
+}
+
+/** What `coterie check` is given. */
+export type CheckFlags = Command.Command.Config.Infer<typeof checkFlags>
+
 /** `coterie check` */
-export const checkCommand = Command.make("check", engineFlags, (flags) =>
-  Effect.flatMap(
-    Effect.promise(() => import("./check/runCheck.ts")),
-    ({ runCheck }) => runCheck(flags)
+export const checkCommand = (features: ReadonlyArray<Feature>) =>
+  Command.make("check", checkFlags, (flags) =>
+    Effect.flatMap(
+      Effect.promise(() => import("./check/runCheck.ts")),
+      ({ runCheck }) => runCheck(features, flags)
+    )
+  ).pipe(
+    Command.withDescription(
+      "Show an engine's health and what Coterie could gain; needs no agent and changes nothing"
+    )
   )
-).pipe(
-  Command.withDescription(
-    "Show an engine's health and what Coterie could gain; needs no agent and changes nothing"
-  )
-)
 
 const initFlags = {
   ...engineFlags,

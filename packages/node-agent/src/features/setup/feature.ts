@@ -5,6 +5,5 @@ import { checkCommand, initCommand } from "./commands.ts"
 /** `coterie check` and `coterie init`. The files of `init` need an agent with `groups`, `locality` and `slots`. */
 export const setup = defineFeature({
   name: "setup",
-  commands: [checkCommand],
-  commandsFor: (features) => [initCommand(features)]
+  commandsFor: (features) => [checkCommand(features), initCommand(features)]
 })

@@ -1,58 +1,79 @@
-/** The Valkey Cluster as `store` shows it and `status` judges it. */
+/** The Valkey Cluster as `store` shows it and `status` judges it, with what only an agent knows: its drains and pins. */
 import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import { clusterReading } from "../../engines/valkey/health/core/clusterReading.ts"
-import { clusterTable, type ShardRow } from "../../engines/valkey/health/core/clusterTable.ts"
+import { clusterTable } from "../../engines/valkey/health/core/clusterTable.ts"
 import { rearrange } from "../../engines/valkey/health/core/rearrange.ts"
 import { reportSlotMetrics } from "../../engines/valkey/health/slotMetrics.ts"
-import { diagnose, sentenceOf } from "../../runtime/engines/core/diagnose.ts"
+import { shardReport } from "../../engines/valkey/health/valkeyReport.ts"
+import { sentencesOf } from "../../runtime/engines/core/sentencesOf.ts"
+import { EngineHealth, type EngineReader, type EngineReport } from "../../runtime/engines/EngineHealth.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { agentMarks } from "./core/agentMarks.ts"
 import { repeatsFinding } from "./core/slotDiagnosis.ts"
 import { lostPins } from "./core/slotPins.ts"
 import { Slots } from "./Slots.ts"
 
-/** The shards, which are empty when no server answers, and what is wrong with them. */
-export interface ClusterHealth {
-  readonly table: ReadonlyArray<ShardRow>
-  readonly problems: ReadonlyArray<string>
-  readonly notes: ReadonlyArray<string>
-  /** Whether slots are without a server, or no server answers. */
-  readonly hasOutage: boolean
-}
+const label = "valkey"
 
 /** `survey` says how old the servers' answers may be. */
-export const clusterHealth = Effect.fnUntraced(function* (
-  survey: "survey" | "recentSurvey" = "survey"
-): Effect.fn.Return<ClusterHealth | undefined, never, Membership | Overrides | Slots> {
+const readCluster = Effect.fnUntraced(function* (survey: "survey" | "recentSurvey") {
   const { servers } = yield* Slots
-  if (servers === undefined) return undefined
-  const found = yield* Effect.result(servers[survey])
-  if (found._tag === "Failure") {
-    const sentence = `${found.failure.message}; ${servers.remedy}`
-    return { table: [], problems: [sentence], notes: [], hasOutage: true }
-  }
-  const { shards } = found.success
+  if (servers === undefined)
+    return yield* Effect.fail({ kind: "Unsupported", detail: "its servers are not watched" })
+  const found = yield* Effect.mapError(servers[survey], ({ message }) => ({
+    kind: "Unavailable",
+    detail: `${message}; ${servers.remedy}`
+  }))
+  const { shards } = found
   const decided = yield* (yield* Overrides).current
   const marks = agentMarks({ shards, members: yield* (yield* Membership).members }, decided)
-  const table = clusterTable(found.success, marks)
-  const { findings } = diagnose(clusterReading(found.success, table), { rearrange })
   const pins = lostPins(shards, decided.pins).map(
     ({ node, shard }) =>
       `slot ${shard} is pinned to ${node}, which has left the cluster; coterie unpin slot ${shard} removes the pin`
   )
-  return {
-    table,
-    problems: findings.filter(({ level }) => level !== "note").map(sentenceOf),
-    notes: [...findings.filter(({ level }) => level === "note").map(sentenceOf), ...pins],
-    hasOutage: findings.some(({ level }) => level === "outage")
-  }
+  return { found, table: clusterTable(found, marks), pins }
 })
 
-/** The problems and notes of the cluster and of its moves, for the status. The metrics follow the same reading. */
+/** The shards, which are empty when no server answers, and the notes about pins. */
+export const clusterState = (survey: "survey" | "recentSurvey") =>
+  Effect.orElseSucceed(readCluster(survey), () => ({ table: [], pins: [] }))
+
+/** The reader for `EngineHealth`. It shares its survey with `store` and the metrics. */
+export const clusterReader = Effect.map(
+  Effect.context<Membership | Overrides | Slots>(),
+  (services): EngineReader => ({
+    label,
+    rearrange,
+    read: readCluster("survey").pipe(
+      Effect.map(({ found, table }) => clusterReading(found, table)),
+      Effect.provideContext(services)
+    )
+  })
+)
+
+const findingsIn = (reports: ReadonlyArray<EngineReport>) =>
+  reports.filter((report) => report.label === label).flatMap(({ diagnosis }) => diagnosis.findings)
+
+/** The field `valkey` of `/v1/store`. */
+export const valkeyReport = Effect.gen(function* () {
+  const [{ pins, table }, reports] = yield* Effect.all(
+    [clusterState("survey"), (yield* EngineHealth).fresh],
+    { concurrency: 2 }
+  )
+  const { notes, problems } = sentencesOf(findingsIn(reports))
+  return { shards: table.map(shardReport), problems, notes: [...notes, ...pins] }
+})
+
+/** The problems and notes of moves and pins, for the status. The metrics follow the same reading. */
 export const slotFindings = Effect.fnUntraced(function* (survey: "survey" | "recentSurvey") {
-  const { hasOutage = false, notes = [], problems = [], table = [] } = (yield* clusterHealth(survey)) ?? {}
+  const { fresh, latest } = yield* EngineHealth
+  const [{ pins, table }, reports] = yield* Effect.all(
+    [clusterState(survey), survey === "survey" ? fresh : latest],
+    { concurrency: 2 }
+  )
+  const hasOutage = table.length === 0 || findingsIn(reports).some(({ level }) => level === "outage")
   const slots = yield* Slots
   // That no slots move during an outage would only repeat it.
   const [moves, largeKeys] = yield* Effect.all(
@@ -61,10 +82,7 @@ export const slotFindings = Effect.fnUntraced(function* (survey: "survey" | "rec
   )
   yield* reportSlotMetrics(table, moves !== undefined)
   const isNews = moves !== undefined && !repeatsFinding(table, moves)
-  return {
-    problems: [...problems, ...(isNews ? [moves] : [])].map(aboutValkey),
-    notes: [...notes, ...largeKeys].map(aboutValkey)
-  }
+  return { problems: isNews ? [aboutValkey(moves)] : [], notes: [...pins, ...largeKeys].map(aboutValkey) }
 })
 
-const aboutValkey = (sentence: string): string => `valkey: ${sentence}`
+const aboutValkey = (sentence: string): string => `${label}: ${sentence}`

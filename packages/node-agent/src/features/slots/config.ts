@@ -1,10 +1,8 @@
 /** The keys of a Valkey backend, and those of `rebalancer` that concern slots. */
-import { Schema } from "effect"
+import type { Schema } from "effect"
 
-import { loginProblems } from "../../config/checks/backendProblems.ts"
 import {
   durationBetween,
-  engineUrl,
   issueAt,
   optional,
   percentUpTo,
@@ -13,8 +11,7 @@ import {
 } from "../../config/configValues.ts"
 import type { ConfigWith, RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { type EngineAt, enginesOf } from "../../config/sections/backendSchema.ts"
-import { clusteredKeys, loginKeyNames, tlsKeys, userKeys } from "../../config/sections/engineKeys.ts"
-import { defineEngine } from "../../runtime/engines/EngineKind.ts"
+import type { ValkeyConfig } from "../../engines/valkey/config.ts"
 import { rebalancerKeys } from "../rebalancer/config.ts"
 
 const keys = {
@@ -55,27 +52,8 @@ export const slotsReloadable: ReadonlyArray<string> = Object.keys(keys).map((key
 /** A configuration with these keys. */
 export type SlotsConfig = ConfigWith<typeof slotsSections>
 
-/** The address of a server of a Valkey or Redis Cluster. */
-const ValkeyUrl = engineUrl(
-  "valkey://127.0.0.1:6379",
-  (text) => /^(valkeys?|rediss?):\/\/[^/@?#\s]+\/?$/.test(text) && URL.canParse(text)
-).check(
-  Schema.isPattern(/:\d{1,5}\/?$/, {
-    message: "expected an address with a port, such as valkey://127.0.0.1:6379"
-  })
-)
-
-/** `backend.kind: valkey` */
-export const valkey = defineEngine({
-  keys: { ...clusteredKeys(ValkeyUrl), ...userKeys, ...tlsKeys },
-  reloadable: loginKeyNames,
-  // `requirepass` is a password without a user.
-  check: (engine) => loginProblems(engine, { isUserOptional: true }),
-  storeField: async () => (await import("./cli/store.ts")).valkeyStoreField
-})
-
 /** A configured Valkey Cluster. */
-export type ValkeyEngine = EngineAt<Schema.Struct.Type<typeof valkey.keys>>
+export type ValkeyEngine = EngineAt<ValkeyConfig>
 
 const valkeyEngines = (config: Pick<RuntimeConfig, "backend" | "backends">) =>
   enginesOf(config).filter((at): at is ValkeyEngine => at.engine.kind === "valkey")

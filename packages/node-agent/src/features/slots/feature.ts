@@ -2,6 +2,7 @@
 import type { Layer } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
+import { valkey } from "../../engines/valkey/engine.ts"
 import { defineFeature, type Runtime } from "../../Feature.ts"
 import type { Overrides } from "../drain/Overrides.ts"
 import type { Workloads } from "../drain/Workloads.ts"
@@ -9,7 +10,7 @@ import type { Groups } from "../groups/Groups.ts"
 import { rebalanceCommand } from "../rebalancer/commands.ts"
 import { rebalancerStatus } from "../rebalancer/status.ts"
 import { pinSlotCommand, unpinSlotCommand, whyNodeCommand, whySlotCommand } from "./commands.ts"
-import { oneValkey, slotsReloadable, slotsSections, valkey, valkeyEngine } from "./config.ts"
+import { oneValkey, slotsReloadable, slotsSections, valkeyEngine } from "./config.ts"
 import { valkeyStatus } from "./status.ts"
 
 /** The engine `valkey`, and `coterie rebalance`, `why shard`, `why node` and `pin slot`. Needs `drain` and `groups`. Shares the key `rebalancer.interval` and its line of the status with `rebalancer`. */

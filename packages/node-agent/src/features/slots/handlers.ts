@@ -4,13 +4,12 @@ import { Effect, Ref } from "effect"
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
 import { listOf } from "../../api/listOf.ts"
 import { serve } from "../../api/Routes.ts"
-import { shardReport } from "../../engines/valkey/health/valkeyReport.ts"
 import { pinOfSlot } from "../drain/core/pins.ts"
 import { override, unpin } from "../drain/decide.ts"
 import { Groups } from "../groups/Groups.ts"
 import { BalanceGroup } from "../rebalancer/api.ts"
 import { SlotPinsApi } from "./api.ts"
-import { clusterHealth } from "./clusterHealth.ts"
+import { valkeyReport } from "./clusterHealth.ts"
 import { pinNotes, primaryNamed, slotPin } from "./overrides/slotOverrides.ts"
 import {
   applyBalance,
@@ -46,18 +45,9 @@ export const serveSlots = Effect.gen(function* () {
       Effect.flatMap(slotPin(slot, node), (pin) => override({ _tag: "pin", ...pin })),
     unpinSlot: ({ params: { slot } }) => unpin(pinOfSlot(slot))
   })
-  const valkey = Effect.map(
-    clusterHealth(),
-    (health) =>
-      health && {
-        shards: health.table.map(shardReport),
-        problems: health.problems,
-        notes: health.notes
-      }
-  )
-  const services = yield* Effect.context<Effect.Services<typeof valkey>>()
+  const services = yield* Effect.context<Effect.Services<typeof valkeyReport>>()
   yield* Ref.update((yield* Groups).storeFields, (fields) => ({
     ...fields,
-    valkey: Effect.provideContext(valkey, services)
+    valkey: Effect.provideContext(valkeyReport, services)
   }))
 })

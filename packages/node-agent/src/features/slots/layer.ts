@@ -4,13 +4,14 @@ import { Duration, Effect, Layer, SubscriptionRef } from "effect"
 import { valkeySummary } from "../../engines/valkey/health/valkeyReport.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
+import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
 import { EventLog } from "../../runtime/events/EventLog.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { Workloads } from "../drain/Workloads.ts"
 import { rebalancerStatus } from "../rebalancer/status.ts"
 import { makeSlotBalance } from "./balance/makeSlotBalance.ts"
-import { clusterHealth, slotFindings } from "./clusterHealth.ts"
+import { clusterReader, clusterState, slotFindings } from "./clusterHealth.ts"
 import type { SlotsConfig, ValkeyEngine } from "./config.ts"
 import { planBasis } from "./core/planBasis.ts"
 import { slotDiagnosis } from "./core/slotDiagnosis.ts"
@@ -29,6 +30,10 @@ export const slotsLayer = (engine: ValkeyEngine, config: SlotsConfig) =>
     Effect.map(SubscriptionRef.make(config.rebalancer), (settings) =>
       Layer.effectDiscard(
         Effect.gen(function* () {
+          yield* (yield* EngineHealth).setReader(
+            engine.engine.name ?? engine.engine.kind,
+            yield* clusterReader
+          )
           yield* reportSlots({ config, settings })
           yield* registerWorkloads
           yield* recordDrains
@@ -52,9 +57,9 @@ const startBalance = Effect.fnUntraced(function* (engine: ValkeyEngine, configur
 })
 
 const captureServices = Effect.map(
-  Effect.context<AgentElection | Membership | Overrides | Slots>(),
+  Effect.context<AgentElection | EngineHealth | Membership | Overrides | Slots>(),
   (services) =>
-    <A, E>(effect: Effect.Effect<A, E, AgentElection | Membership | Overrides | Slots>) =>
+    <A, E>(effect: Effect.Effect<A, E, AgentElection | EngineHealth | Membership | Overrides | Slots>) =>
       Effect.provideContext(effect, services)
 )
 
@@ -81,7 +86,7 @@ const reportSlots = Effect.fnUntraced(function* ({ config: { membership }, setti
   )
   yield* status.show(
     valkeyStatus,
-    provide(Effect.map(clusterHealth(), (health) => health && valkeySummary(health.table)))
+    provide(Effect.map(clusterState("survey"), ({ table }) => valkeySummary(table)))
   )
   yield* status.reportProblems("slots", {
     read: provide(slotFindings("survey")),

@@ -49,12 +49,12 @@ export const openEngines = Effect.fnUntraced(function* (config: RuntimeConfig, k
   })
   const isSeveral = drivers.length > 1
   const layers = drivers.map(([name, driver]) => [name, Layer.succeed(ConsensusGroups, driver)] as const)
-  return OpenEngines.of({
+  return {
     all: opened.map((engine) => Object.assign(engine, { prefix: isSeveral ? `${engine.name}/` : "" })),
     groups: isSeveral
       ? Context.get(yield* Layer.build(combineGroups(Object.fromEntries(layers))), ConsensusGroups)
       : drivers[0]?.[1]
-  })
+  } satisfies OpenEngines["Service"]
 })
 
 const openEngine = Effect.fnUntraced(function* (

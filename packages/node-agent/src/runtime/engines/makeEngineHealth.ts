@@ -11,7 +11,7 @@ import { agentsBeside, withAgents, withoutRestarts } from "./core/agentsBeside.t
 import { chooseReadings, type ChosenReading, lendersFor, type NamedReading } from "./core/chooseReadings.ts"
 import { diagnose, findingKey } from "./core/diagnose.ts"
 import { mergeReadings, unreachedMembers, withUncheckedMembers } from "./core/mergeReadings.ts"
-import { EngineHealth, type EngineReader, type EngineReport, type GroupsSource } from "./EngineHealth.ts"
+import type { EngineHealth, EngineReader, EngineReport, GroupsSource } from "./EngineHealth.ts"
 import { OpenEngines } from "./OpenEngines.ts"
 import { readerOf, shareReadings } from "./shareReadings.ts"
 import { reportEngineProblems } from "./watchEngines.ts"
@@ -64,13 +64,13 @@ export const makeEngineHealth = Effect.gen(function* () {
   })
   const { get: fresh } = yield* makeSteadyCache(check("fresh", 1000), 0)
   const atRest = check("known", restingAgeMillis)
-  const health = EngineHealth.of({
+  const health = {
     fresh,
     latest: Effect.suspend(() => (last === undefined ? atRest : Effect.succeed(last.reports))),
     recheck: Effect.andThen(shared.forget, check("known", 1000)),
     setReader: (name, reader) => Effect.sync(() => void readers.set(name, reader)),
     setGroups: (source) => Effect.sync(() => void (groups = source))
-  })
+  } satisfies EngineHealth["Service"]
   yield* reportEngineProblems(health, { atRest, news })
   return health
 })

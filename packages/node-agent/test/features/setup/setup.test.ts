@@ -1,19 +1,22 @@
 import { readdir, readFile, symlink, writeFile } from "node:fs/promises"
 import { join } from "node:path"
 
-import { Effect } from "effect"
+import { Effect, Redacted } from "effect"
 import * as fc from "fast-check"
 import { describe, expect, it } from "vitest"
 import { parse } from "yaml"
 
+import { builtInEngines } from "../../../src/engines/builtIn.ts"
 import { agentPlaces, type Member } from "../../../src/features/setup/core/agentPlaces.ts"
 import { boundsOf, findGain, writeTime } from "../../../src/features/setup/core/gain.ts"
-import { parseTarget } from "../../../src/features/setup/core/target.ts"
+import { findableKinds, parseTarget } from "../../../src/features/setup/core/target.ts"
 import { configText } from "../../../src/features/setup/init/configText.ts"
 import { isLocal } from "../../../src/features/setup/init/findMembers.ts"
 import { writeAll } from "../../../src/features/setup/init/writeAll.ts"
 import { configFrom } from "../../../src/index.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
+
+const kinds = findableKinds(builtInEngines)
 
 describe("the address of an engine", () => {
   it.each([
@@ -22,7 +25,7 @@ describe("the address of an engine", () => {
     ["nats://s3cr3t@n1", { port: 4222, username: "s3cr3t", password: undefined }],
     ["rediss://:p%40ss@v1/0", { port: 6379, username: undefined, password: "p@ss" }],
     ["admin:a@b/c#d:100%@10.0.0.1:4001", { host: "10.0.0.1", username: "admin", password: "a@b/c#d:100%" }]
-  ])("may be %j", (text, expected) => expect(parseTarget(text)).toMatchObject(expected))
+  ])("may be %j", (text, expected) => expect(parseTarget(text, kinds)).toMatchObject(expected))
 
   it.each([
     ["u:s3cr3t@db", "needs a port"],
@@ -32,8 +35,8 @@ describe("the address of an engine", () => {
     ["u:s3cr3t@db:99999", "expected the address of one node"],
     ["", "expected the address of one node"]
   ])("may not be %j, and the sentence repeats no secret", (text, sentence) => {
-    expect(parseTarget(text)).toContain(sentence)
-    expect(parseTarget(text)).not.toContain("s3cr3t")
+    expect(parseTarget(text, kinds)).toContain(sentence)
+    expect(parseTarget(text, kinds)).not.toContain("s3cr3t")
   })
 })
 
@@ -121,9 +124,11 @@ describe("the files of init", () => {
       const members = Array.from({ length: count }, (_, index) => member(`1.${index}0`, hosts[index % 3]))
       const places = agentPlaces(members, 7480, isLocal)
       const access = { username: 'a"#b', password_file: "/run/it's here: x" }
+      const backendAt = (url: string) => ({ url, ...access, password: Redacted.make("s3cr3t") })
+      const settings = ["locality:", "  mode: advise"]
       for (const own of places.slice(0, 3)) {
         const config = yield* configFrom(
-          parse(configText({ cluster: "1", kind: "rqlite", access, places }, own)) as never
+          parse(configText({ cluster: "1", kind: "rqlite", backendAt, settings, places }, own)) as never
         )
         expect(config).toMatchObject({
           node: { id: own.id },

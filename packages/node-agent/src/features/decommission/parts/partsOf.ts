@@ -4,24 +4,23 @@ import { Effect } from "effect"
 import { blocked, type Mode, type PartReport } from "../../../runtime/engines/MemberRemover.ts"
 import { unreadableRemedy } from "../groupDelegates.ts"
 import { MemberDrivers } from "../MemberDrivers.ts"
-import type { Operation } from "../Operation.ts"
+import { intentsOf, type Operation } from "../Operation.ts"
 import { stepInDrain } from "./drainPart.ts"
-import { stepInValkey } from "./valkeyPart.ts"
+import { stepInEngine } from "./enginePart.ts"
 
 /** Each effect takes one fresh reading, and at most one step. */
 export const partsOf = (operation: Operation, mode: Mode) => {
-  const { consent, groups, valkey } = operation
+  const { consent, groups } = operation
   const inGroups = groups.map((intent) =>
     MemberDrivers.use((drivers) => drivers.groups.step({ intent, consent, mode })).pipe(
       Effect.map((report) => (groups.length > 1 ? named(intent.group, report) : report)),
       Effect.catch((problem) => Effect.succeed(blocked(problem, unreadableRemedy)))
     )
   )
-  const inValkey =
-    valkey && MemberDrivers.use((drivers) => stepInValkey(drivers.valkey, { intent: valkey, consent, mode }))
+  const inEngines = intentsOf(operation).map((intent) => stepInEngine(intent, consent, mode))
   const parts: ReadonlyArray<
     Effect.Effect<PartReport, never, MemberDrivers | Effect.Services<ReturnType<typeof stepInDrain>>>
-  > = [stepInDrain(operation, mode), ...inGroups, ...(inValkey === undefined ? [] : [inValkey])]
+  > = [stepInDrain(operation, mode), ...inGroups, ...inEngines]
   return parts
 }
 

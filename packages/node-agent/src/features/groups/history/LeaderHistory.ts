@@ -2,6 +2,7 @@
 import { type Membership, monotonicMillis, PeerCall, type PeerCalls } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 
+import { gather } from "../../../runtime/peers/gather.ts"
 import { type DatedChange, mergeChanges, isSameChange } from "../core/changeLog.ts"
 import type { HistoryFile } from "./historyFile.ts"
 import { LeaderChange } from "./LeaderChange.ts"
@@ -18,8 +19,6 @@ const historyCall = PeerCall.make({
   reply: Schema.Array(Schema.Struct({ ...LeaderChange.fields, ageMs: Schema.Finite })),
   replyBytesMax: 1_048_576
 })
-/** Agents that are asked at a time. */
-const askedAtOnce = 16
 
 /** Begins with what the file holds, or without changes; answers the peers until the scope closes. */
 export const makeLeaderHistory = Effect.fnUntraced(function* (
@@ -54,10 +53,10 @@ export const makeLeaderHistory = Effect.fnUntraced(function* (
         ({ id, state }) => id !== membership.self && state === "alive"
       )
       // One of an earlier release knows no history.
-      yield* Effect.forEach(others, ({ id }) => Effect.ignore(askFor(id)), {
-        concurrency: askedAtOnce,
-        discard: true
-      })
+      yield* gather(
+        others.map(({ id }) => id),
+        askFor
+      )
       return known
     })
   } satisfies LeaderHistory

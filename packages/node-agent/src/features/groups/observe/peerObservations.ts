@@ -1,14 +1,8 @@
 /** What the other agents see of the engine, and what became of those that are gone. */
-import {
-  type CallFailed,
-  type Member,
-  type Membership,
-  monotonicMillis,
-  PeerCall,
-  type PeerCalls
-} from "@coterie/membership"
-import { Duration, Effect, Result, Schema } from "effect"
+import { type CallFailed, type Member, type Membership, PeerCall, type PeerCalls } from "@coterie/membership"
+import { Duration, Effect, Schema } from "effect"
 
+import { gather } from "../../../runtime/peers/gather.ts"
 import type { GoneAgent } from "../core/diagnosis.ts"
 import { ownReplica } from "../core/replicaHealth.ts"
 import { listTimeout } from "../readGroups.ts"
@@ -21,8 +15,6 @@ const doubtfulTimeout = Duration.seconds(1)
 const doubtInterval = Duration.millis(250)
 /** Timeout for a call to the address of an agent that is gone. */
 const nonMemberTimeout = Duration.millis(500)
-/** Agents that are asked at a time. */
-const askedAtOnce = 16
 
 /** The request of an agent that wants a hint at the next change. Earlier releases ignore it. */
 export const withHint = "withHint"
@@ -44,20 +36,26 @@ export const requestObservations = Effect.fnUntraced(function* (
   except: ReadonlySet<string> = new Set()
 ) {
   const others = (yield* membership.members).filter(({ id }) => id !== membership.self && !except.has(id))
-  const answers = yield* Effect.forEach(
-    others.filter(({ state }) => state === "alive" || state === "suspect"),
-    ({ id, state }) =>
-      state === "suspect"
-        ? requestObservation(calls, id, doubtfulTimeout)
-        : Effect.raceFirst(requestObservation(calls, id, answerTimeout), untilDoubted(membership, id)),
-    { concurrency: askedAtOnce }
+  const states = new Map(
+    others.flatMap(({ id, state }) => (state === "alive" || state === "suspect" ? [[id, state]] : []))
   )
-  const heard = answers.filter((answer) => answer !== undefined)
+  const ask = (agent: string, timeout: Duration.Duration) =>
+    observationCall.call(calls, agent, withHint, { timeout })
+  const { answers, silent } = yield* gather(states.keys(), (agent) =>
+    states.get(agent) === "suspect"
+      ? ask(agent, doubtfulTimeout)
+      : Effect.raceFirst(ask(agent, answerTimeout), Effect.flip(untilDoubted(membership, agent)))
+  )
   return {
-    asked: answers.length,
-    sights: heard.filter((answer) => "groups" in answer),
+    asked: states.size,
+    sights: answers.map(({ agent, askedAtMillis, value: { ageMs, ...observation } }): AgentObservation =>
+      Object.assign(observation, { agent, seenAtMillis: askedAtMillis - ageMs })
+    ),
     /** Members that refuse this agent for its name. They count as alive all the same, because their own heartbeats arrive. */
-    refusing: heard.filter((answer) => "refusal" in answer)
+    refusing: silent.flatMap(({ agent, error }) => {
+      const refusal = error && refusalForName(error)
+      return refusal === undefined ? [] : [{ id: agent, refusal }]
+    })
   }
 })
 
@@ -69,55 +67,40 @@ const untilDoubted = ({ members }: Membership["Service"], agent: string): Effect
     Effect.as(undefined)
   )
 
-/** The age counts from the request, so that no observation seems newer than it is. */
-const requestObservation = Effect.fnUntraced(function* (
-  calls: PeerCalls["Service"],
-  agent: string,
-  timeout: Duration.Duration
-): Effect.fn.Return<AgentObservation | { readonly id: string; readonly refusal: string } | undefined> {
-  const askedAtMillis = yield* monotonicMillis
-  const told = yield* Effect.result(observationCall.call(calls, agent, withHint, { timeout }))
-  if (Result.isFailure(told)) {
-    const refusal = refusalForName(told.failure)
-    return refusal === undefined ? undefined : { id: agent, refusal }
-  }
-  const { ageMs, ...observation } = told.success
-  return { ...observation, agent, seenAtMillis: askedAtMillis - ageMs } satisfies AgentObservation
-})
-
 /** The replicas beside an agent. */
 export const replicasBeside = ({ groups }: AgentObservation): ReadonlyArray<string> => [
   ...new Set(groups.flatMap((observation) => ownReplica(observation)?.id ?? []))
 ]
 
 /** Maximum number of addresses to check. A cluster that has shrunk has many unused ones, and each costs a full timeout. */
-const nonMembersMax = askedAtOnce
+const nonMembersMax = 16
 
 /** Members that are dead or have left, and who answers at their addresses. `places` are the replicas that each sat beside. */
-export const goneAgents = (
+export const goneAgents = Effect.fnUntraced(function* (
   calls: PeerCalls["Service"],
   members: ReadonlyArray<Member>,
   places: ReadonlyMap<string, ReadonlyArray<string>>
-): Effect.Effect<ReadonlyArray<GoneAgent>> =>
-  Effect.forEach(
-    members.flatMap(({ address, id, state }) =>
-      (state === "dead" || state === "left") && !isTaken(members, address)
-        ? [{ id, address, state, replicas: places.get(id) ?? [] }]
-        : []
-    ),
-    (gone, index) =>
-      index >= nonMembersMax
-        ? Effect.succeed(gone)
-        : Effect.match(observationCall.call(calls, gone.id, null, { timeout: nonMemberTimeout }), {
-            onSuccess: () => gone,
-            onFailure: (failure) => {
-              const { detail, kind } = failure
-              if (kind === "refused") return { ...gone, refuses: true, refusal: refusalForName(failure) }
-              return rejectionKinds.has(kind) ? { ...gone, instead: detail } : gone
-            }
-          }),
-    { concurrency: askedAtOnce }
+) {
+  const gone = members.flatMap(({ address, id, state }) =>
+    (state === "dead" || state === "left") && !isTaken(members, address)
+      ? [{ id, address, state, replicas: places.get(id) ?? [] }]
+      : []
   )
+  const { silent } = yield* gather(
+    gone.slice(0, nonMembersMax).map(({ id }) => id),
+    (agent) => observationCall.call(calls, agent, null, { timeout: nonMemberTimeout })
+  )
+  return gone.map((agent): GoneAgent =>
+    withFailure(agent, silent.find((one) => one.agent === agent.id)?.error)
+  )
+})
+
+const withFailure = (gone: GoneAgent, failure: CallFailed | undefined): GoneAgent => {
+  if (failure?.kind === "refused") return { ...gone, refuses: true, refusal: refusalForName(failure) }
+  return failure !== undefined && rejectionKinds.has(failure.kind)
+    ? { ...gone, instead: failure.detail }
+    : gone
+}
 
 /** Whether another agent now has that address. If so, the previous agent is not reported as missing. */
 const isTaken = (members: ReadonlyArray<Member>, address: string | undefined): boolean =>

@@ -1,11 +1,12 @@
 /** What all agents beside the engine know together, so that an answer is the same from every node. */
-import { Effect, Result, type Schema } from "effect"
+import { Effect, type Schema } from "effect"
 
 import { Caller } from "../../../api/Caller.ts"
 import { askFor } from "../../../api/forward.ts"
 import { arePeersProven } from "../../../config/peerTrust.ts"
 import { listed } from "../../../core/listed.ts"
 import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
+import { gather } from "../../../runtime/peers/gather.ts"
 import { Groups } from "../Groups.ts"
 
 /** What others answered, and why that may not be all. */
@@ -14,9 +15,6 @@ export interface OthersAnswers<A> {
   /** Who did not answer and why, in a sentence. */
   readonly missing?: string
 }
-
-/** Agents that are asked at a time. */
-const askedAtOnce = 16
 
 /** Sends a GET of this path to every other agent that manages an engine. Each answers only with what it knows itself. */
 export const othersAnswers = Effect.fnUntraced(function* <A>(question: {
@@ -35,12 +33,9 @@ export const othersAnswers = Effect.fnUntraced(function* <A>(question: {
       answers: [],
       missing: `this is only ${config.node.id}'s view: ask ${listed(others.toSorted())} for the rest, or set membership.keys_file on all nodes so that any agent can answer for all`
     } satisfies OthersAnswers<A>
-  const results = yield* Effect.forEach(others, (agent) => Effect.result(askFor(agent, question)), {
-    concurrency: askedAtOnce
-  })
-  const silent = results.flatMap((result) => (Result.isFailure(result) ? [result.failure] : []))
+  const { answers, silent } = yield* gather(others, (agent) => askFor(agent, question))
   return {
-    answers: results.flatMap((result) => (Result.isSuccess(result) ? [result.success] : [])),
-    ...(silent.length === 0 ? {} : { missing: silent.join("; ") })
+    answers: answers.map(({ value }) => value),
+    ...(silent.length === 0 ? {} : { missing: silent.map(({ error }) => error).join("; ") })
   } satisfies OthersAnswers<A>
 })

@@ -1,9 +1,9 @@
 /** What `coterie check --json` prints. */
+import { EngineMember, Finding, Unchecked } from "@coterie/election"
 import { Schema, Struct } from "effect"
 
+import { DomainLoss } from "../../../runtime/engines/responses.ts"
 import { StoreReplica } from "../../groups/responses.ts"
-import { BalanceReport } from "../../rebalancer/responses.ts"
-import { ValkeyShardReport } from "../../slots/responses.ts"
 
 const Replica = Schema.Struct({
   ...Struct.pick(StoreReplica.fields, ["id", "address", "role", "answers", "version", "position", "lag"]),
@@ -18,34 +18,45 @@ const Gain = Schema.Union([
   Schema.Struct({ verdict: Schema.Literals(["wellPlaced", "unknown"]) })
 ])
 
-/** An engine as one look from this machine shows it. */
-export const CheckReport = Schema.Struct({
-  schema: Schema.Literal("check/v1"),
-  engine: Schema.Literals(["rqlite", "etcd", "nats", "valkey"]),
-  url: Schema.String,
-  status: Schema.Literals(["ok", "degraded"]),
-  problems: Schema.Array(Schema.String),
-  notes: Schema.Array(Schema.String),
-  /** What could not be measured from here, and why. */
-  unmeasured: Schema.Array(Schema.String),
-  /** Of rqlite, etcd and NATS. */
-  groups: Schema.Array(
-    Schema.Struct({
-      group: Schema.String,
-      leader: Schema.optional(Schema.String),
-      term: Schema.optional(Schema.Finite),
-      replicas: Schema.Array(Replica),
-      gain: Gain
-    })
-  ),
-  /** Of Valkey and Redis. */
-  shards: Schema.Array(ValkeyShardReport),
-  plan: Schema.optional(
-    Schema.Struct(Struct.pick(BalanceReport.fields, ["balance", "moves", "hot", "obstacle"]))
-  )
+/** A group, with what its leader's place costs. */
+const Group = Schema.Struct({
+  group: Schema.String,
+  leader: Schema.optional(Schema.String),
+  term: Schema.optional(Schema.Finite),
+  replicas: Schema.Array(Replica),
+  gain: Gain
 })
+/** A group of the report. */
+export type CheckedGroup = typeof Group.Type
+
+const Sentences = Schema.Array(Schema.String)
+
+/** An engine as one look from this machine shows it. An engine may add fields of its own. */
+export const CheckReport = Schema.StructWithRest(
+  Schema.Struct({
+    schema: Schema.Literal("check/v1"),
+    /** Its `backend.kind`. */
+    engine: Schema.String,
+    url: Schema.String,
+    status: Schema.Literals(["ok", "degraded"]),
+    problems: Sentences,
+    notes: Sentences,
+    /** The same as data, the worst first. */
+    findings: Schema.Array(Finding),
+    /** What the verdict could not take into account, and what that needs. */
+    unchecked: Schema.Array(Unchecked),
+    /** What could not be measured from here, and why. */
+    unmeasured: Sentences,
+    members: Schema.Array(EngineMember),
+    losses: Schema.Array(DomainLoss),
+    /** Of an engine with consensus groups. */
+    groups: Schema.Array(Group),
+    /** With `--without`: whether those members may stop now. */
+    okToStop: Schema.optional(
+      Schema.Struct({ isOk: Schema.Boolean, members: Sentences, reasons: Sentences, notes: Sentences })
+    )
+  }),
+  [Schema.Record(Schema.String, Schema.Unknown)]
+)
 /** An engine as one look from this machine shows it. */
 export type CheckReport = typeof CheckReport.Type
-
-/** The part of a report that depends on the kind of engine. */
-export type Findings = Omit<CheckReport, "engine" | "schema" | "status" | "url">

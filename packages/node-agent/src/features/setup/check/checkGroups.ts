@@ -1,23 +1,30 @@
-/** Judges what the nodes of rqlite, etcd or NATS said, by the rules of `coterie status`. */
+/** The groups of an engine as its nodes show them, and what another leader would gain. */
+import type { EngineReading, Finding } from "@coterie/election"
+
 import { fewOf } from "../../../core/listed.ts"
 import { type GroupView, viewGroups } from "../../groups/core/groupView.ts"
-import { type Healths, replicaKey } from "../../groups/core/replicaHealth.ts"
-import { judgeGroups } from "../../groups/groupsReading.ts"
+import { type Healths, type ReplicaHealth, replicaKey } from "../../groups/core/replicaHealth.ts"
+import { groupsReading } from "../../groups/groupsReading.ts"
 import { observeGroup } from "../../groups/observe/ownObservation.ts"
 import type { Contact } from "../contact/Contact.ts"
 import type { NodeSurvey } from "../contact/surveyGroups.ts"
 import { boundsOf, type Distances, findGain, writeTime } from "../core/gain.ts"
-import type { Findings } from "./CheckReport.ts"
+import { usualPort } from "../core/target.ts"
+import type { CheckedGroup } from "./CheckReport.ts"
 
-/** The groups, their problems, and what could not be measured. */
-export const checkGroups = (contact: Contact, nodes: ReadonlyArray<NodeSurvey>): Findings => {
-  const sights = nodes.map(({ groups, name }) => ({
+/** The groups, and what could not be measured. Without an `inspected` reading of the engine, the groups make the reading. */
+export const checkGroups = (
+  contact: Contact,
+  nodes: ReadonlyArray<NodeSurvey>,
+  inspected: EngineReading | undefined
+) => {
+  const observations = nodes.map(({ groups, name }) => ({
     agent: name,
     seenAtMillis: 0,
     placesLeaders: false,
     groups: groups.map((status) => observeGroup(status, undefined))
   }))
-  const views = viewGroups(sights, healthsOf(contact, nodes, viewGroups(sights, new Map())))
+  const views = viewGroups(observations, healthsOf(nodes, viewGroups(observations, new Map()), inspected))
   const distances = {
     fromHere: new Map(
       nodes.flatMap(({ name, probes }) => {
@@ -32,48 +39,65 @@ export const checkGroups = (contact: Contact, nodes: ReadonlyArray<NodeSurvey>):
   const named = new Set(views.flatMap(({ replicas }) => replicas.map(({ id }) => id)))
   const unlocated = [...named].filter((id) => !nodes.some(({ name }) => name === id))
   const isMute = groups.length === 0 && unread.length > 0
+  const reading = inspected ?? readingOf(contact, views, isMute ? unread : [])
+  const notes = isMute ? [] : [...notesOn(views, nodes), ...peerPortNotes(contact, views, nodes)]
   return {
-    problems: isMute
-      ? [
-          `JetStream does not answer on ${fewOf(unread.map(({ name }) => name))}, probably for lack of a quorum: start the other servers`
-        ]
-      : judgeGroups(views),
-    notes: isMute ? [] : [...notesOn(views, nodes), ...peerPortNotes(contact, views)],
+    reading: { ...reading, findings: [...reading.findings, ...notes] },
+    groups,
     unmeasured: [
       ...unread.map(({ name, problem, url }) => `${name} could not be read at ${url} (${problem?.detail})`),
-      ...(unlocated.length === 0 || contact.kind !== "nats"
-        ? []
-        : [`${fewOf(unlocated)}: no advertised address answers from here`]),
+      ...(unlocated.length === 0 ? [] : [`${fewOf(unlocated)}: no advertised address answers from here`]),
       ...(groups.some(({ gain, leader }) => leader !== undefined && gain.verdict === "unknown")
         ? [whyUnknown(contact)]
         : [])
-    ],
-    groups,
-    shards: []
+    ]
+  }
+}
+
+/** `mute` nodes answer, but no node shows a group. */
+const readingOf = (
+  { kind }: Contact,
+  views: ReadonlyArray<GroupView>,
+  mute: ReadonlyArray<NodeSurvey>
+): EngineReading => {
+  const reading = groupsReading(views)
+  const members = mute.map(({ name }) => name)
+  const summary = `${kind.title} shows none of its groups on ${fewOf(members)}, as happens without a quorum`
+  const hidden = views.flatMap(({ replicas }) => replicas.filter(({ answers }) => answers === undefined))
+  const what = `whether ${fewOf([...new Set(hidden.map(({ id }) => id))])} answer`
+  return {
+    ...reading,
+    findings: members.length === 0 ? [] : [{ code: "engine.unreadable", level: "outage", members, summary }],
+    unchecked:
+      hidden.length === 0 ? [] : [{ what, needs: "a route to their addresses, or agents beside them" }]
   }
 }
 
 /** A node that cannot be read from here may well be running: behind a firewall, or at an address that only the cluster reaches. */
 const healthsOf = (
-  { kind }: Pick<Contact, "kind">,
   nodes: ReadonlyArray<NodeSurvey>,
-  views: ReadonlyArray<GroupView>
+  views: ReadonlyArray<GroupView>,
+  inspected: EngineReading | undefined
 ): Healths => {
-  // rqlite and NATS give the address of a node only if it has just answered; etcd lists all members.
-  const answering = new Set(
-    nodes
-      .filter(({ problem }) => kind !== "etcd" || problem === undefined || problem.kind === "Unauthorized")
-      .map(({ name }) => name)
-  )
+  const known = new Map<string, ReplicaHealth>([
+    ...nodes.map(({ groups, name, problem }) => {
+      const answers = problem === undefined || problem.kind === "Unauthorized" || groups.length > 0
+      return [name, answers ? { answers } : { answers, detail: problem.detail }] as const
+    }),
+    ...(inspected?.members ?? []).map(
+      ({ name, silence }) => [name, { answers: silence === undefined }] as const
+    )
+  ])
+  const healthOf = (id: string) => known.get(id) ?? { answers: false }
   return new Map(
     views.flatMap(({ leader, replicas }) => {
       const voters = replicas.filter(({ role }) => role !== "nonVoter")
       // A leader proves a majority. If we see none, the fault is on the way from here.
       const isHidden =
-        leader !== undefined && 2 * voters.filter(({ id }) => answering.has(id)).length <= voters.length
+        leader !== undefined && 2 * voters.filter(({ id }) => healthOf(id).answers).length <= voters.length
       return replicas
-        .filter(({ id }) => answering.has(id) || !isHidden || kind === "rqlite")
-        .map((replica) => [replicaKey(replica), { answers: answering.has(replica.id) }] as const)
+        .filter(({ id }) => healthOf(id).answers || !isHidden)
+        .map((replica) => [replicaKey(replica), healthOf(replica.id)] as const)
     })
   )
 }
@@ -85,10 +109,7 @@ const mergedRows = (nodes: ReadonlyArray<NodeSurvey>): Distances["between"] => {
   return between
 }
 
-const groupReport = (
-  { group, leader, replicas, term }: GroupView,
-  distances: Distances
-): Findings["groups"][number] => {
+const groupReport = ({ group, leader, replicas, term }: GroupView, distances: Distances): CheckedGroup => {
   const voters = replicas
     .filter(({ role }) => role !== "nonVoter")
     .map(({ answers, id }) => ({ id, isDown: answers === false }))
@@ -115,27 +136,48 @@ const groupReport = (
   }
 }
 
+const note = (code: string, summary: string): Finding => ({ code, level: "note", members: [], summary })
+
 const notesOn = (
   views: ReadonlyArray<GroupView>,
   nodes: ReadonlyArray<NodeSurvey>
-): ReadonlyArray<string> => {
+): ReadonlyArray<Finding> => {
+  const found = fewOf(nodes.map(({ name }) => name))
   if (views.length === 0)
     return [
-      `found ${fewOf(nodes.map(({ name }) => name))}; this account has no stream with several replicas, so there is no leader to place yet`
+      note(
+        "check.noGroups",
+        `found ${found}; this login sees no group with several replicas, so there is no leader to place yet`
+      )
     ]
   return views.every(({ replicas }) => replicas.filter(({ role }) => role !== "nonVoter").length === 1)
-    ? ["there is only one voter, so leadership has nowhere to go; Coterie helps from three voters on"]
+    ? [
+        note(
+          "check.oneVoter",
+          "there is only one voter, so leadership has nowhere to go; Coterie helps from three voters on"
+        )
+      ]
     : []
 }
 
-/** etcd answers some requests at its peer port too. */
-const peerPortNotes = ({ address, kind }: Contact, views: ReadonlyArray<GroupView>): ReadonlyArray<string> =>
-  kind === "etcd" && views.some(({ replicas }) => replicas.some((replica) => replica.address === address))
-    ? [`${address} is the port for etcd's peers; clients and agents use another one, usually 2379`]
+/** An engine may answer some requests at the port for its replication too, as etcd does. */
+const peerPortNotes = (
+  { address, kind, url }: Contact,
+  views: ReadonlyArray<GroupView>,
+  nodes: ReadonlyArray<NodeSurvey>
+): ReadonlyArray<Finding> =>
+  nodes.every((node) => node.url !== url) &&
+  views.some(({ replicas }) => replicas.some((replica) => replica.address === address))
+    ? [
+        note(
+          "check.peerPort",
+          `${address} is the port for ${kind.title}'s peers; clients and agents use another one, usually ${usualPort(kind)}`
+        )
+      ]
     : []
 
-const whyUnknown = ({ access, kind }: Pick<Contact, "access" | "kind">): string => {
+const whyUnknown = ({ access, kind }: Contact): string => {
   const sooner =
-    kind === "nats" && access.system === undefined ? ", and so does check with --system-username" : ""
+    "system" in kind.keys && access.system === undefined ? ", and so does check with --system-username" : ""
   return `the round trips between the nodes; the agents measure them${sooner}`
 }

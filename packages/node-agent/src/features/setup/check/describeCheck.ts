@@ -1,54 +1,44 @@
 /** The report of `coterie check` as lines for people. */
-import { noteLines, problemLines } from "../../../cli/print/describeProblems.ts"
+import { noteLines, problemLines, uncheckedLines } from "../../../cli/print/describeProblems.ts"
+import { describeStop } from "../../../cli/print/describeStop.ts"
 import type { Paint } from "../../../cli/print/output.ts"
 import { printable, proseMillis, shortMillis, tableLines } from "../../../cli/print/table.ts"
 import { fewOf, plural } from "../../../core/listed.ts"
-import { describeBalance } from "../../rebalancer/cli/describeBalance.ts"
-import { describeShards } from "../../slots/cli/describeValkey.ts"
-import { kindNames } from "../core/target.ts"
-import type { CheckReport } from "./CheckReport.ts"
-
-type Group = CheckReport["groups"][number]
+import { describeMembers } from "../../../runtime/engines/describeMembers.ts"
+import type { CheckSection } from "../../../runtime/engines/EngineSession.ts"
+import type { CheckedGroup as Group, CheckReport } from "./CheckReport.ts"
 
 /** NATS may have thousands. */
 const groupsShown = 10
 const none = "-"
 
 /** The engine, its nodes, what Coterie could gain, and what is wrong. */
-export const describeCheck = (report: CheckReport, paint: Paint): ReadonlyArray<string> => {
-  const { engine, groups, notes, plan, problems, shards, status, unmeasured, url } = report
-  const paragraphs = [
-    [
-      `${kindNames[engine]} at ${url}: ${status === "ok" ? paint.good(status) : paint.bad(status)}`,
-      ...problemLines(problems.map(printable), paint)
-    ],
-    groups.length === 0 ? [] : groupTable(groups, paint),
-    shards.length === 0 ? [] : describeShards(shards, paint),
-    plan === undefined ? gainLines(groups).map(printable) : planLines(plan, paint),
-    [
-      ...noteLines(notes, paint),
-      ...unmeasured.map((sentence) => `${paint.weak("not measured:")} ${printable(sentence)}`)
-    ]
-  ]
-  const next =
-    status === "ok" ? [`Next: coterie init ${url}, with the same login, writes the agents' files.`] : []
-  return [...paragraphs, next]
-    .filter((lines) => lines.length > 0)
-    .flatMap((lines, index) => (index === 0 ? lines : [""].concat(lines)))
-}
-
-/** A kind of load of which no node has much is 0 %, and the plan ignores it. An obstacle is no fault of the engine, so it is a note. */
-const planLines = (
-  { balance, obstacle, ...plan }: NonNullable<CheckReport["plan"]>,
+export const describeCheck = (
+  report: CheckReport,
+  { section, title }: { readonly section: CheckSection | undefined; readonly title: string },
   paint: Paint
 ): ReadonlyArray<string> => {
-  const counted = balance.filter(({ before }) => before > 0)
-  return [
-    ...(counted.length === 0
-      ? ["the cluster has too little load and data to need balancing"]
-      : describeBalance({ ...plan, balance: counted }, paint)),
-    ...noteLines(obstacle === undefined ? [] : [`slots cannot move yet: ${obstacle}`], paint)
+  const { groups, members, notes, okToStop, problems, status, unchecked, unmeasured, url } = report
+  const next =
+    status === "ok" ? [`Next: coterie init ${url}, with the same login, writes the agents' files.`] : []
+  const paragraphs = [
+    [
+      `${title} at ${url}: ${status === "ok" ? paint.good(status) : paint.bad(status)}`,
+      ...problemLines(problems, paint)
+    ],
+    groups.length === 0 ? [] : groupTable(groups, paint),
+    section?.lines(paint) ?? (groups.length === 0 ? describeMembers(members, paint) : []),
+    gainLines(groups).map(printable),
+    [
+      ...noteLines(notes, paint),
+      ...uncheckedLines(unchecked, paint),
+      ...unmeasured.map((sentence) => `${paint.weak("not measured:")} ${printable(sentence)}`)
+    ],
+    okToStop === undefined ? next : describeStop(okToStop, paint)
   ]
+  return paragraphs
+    .filter((lines) => lines.length > 0)
+    .flatMap((lines, index) => (index === 0 ? lines : [""].concat(lines)))
 }
 
 const saving = ({ gain }: Group): number => (gain.verdict === "betterLeader" ? gain.savesMs : 0)

@@ -1,13 +1,15 @@
 /** An engine that was found at an address. */
-import type { Duration } from "effect"
+import { monotonicMillis } from "@coterie/membership"
+import { Duration, Effect } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
-import { type Kind, kindNames } from "../core/target.ts"
-import type { Access } from "./readLogin.ts"
+import type { Access } from "../../../runtime/engines/EngineAddress.ts"
+import type { EngineProblem } from "../../../runtime/engines/EngineSession.ts"
+import { type FindableKind, usualPorts } from "../core/target.ts"
 
 /** The node that the operator named. */
 export interface Contact {
-  readonly kind: Kind
+  readonly kind: FindableKind
   readonly isSecure: boolean
   /** The node's own name, if it greeted with it. */
   readonly name: string | undefined
@@ -17,18 +19,54 @@ export interface Contact {
   readonly url: string
   readonly access: Access
   /** How long one request may take. */
-  readonly patience: Duration.Duration
+  readonly timeout: Duration.Duration
+  /** When the last request must have ended, by `monotonicMillis`. */
+  readonly deadlineMillis: number
 }
 
-/** The engine wants a login, or another one. */
-export const loginRefused = ({ access, address, kind }: Contact): CliFailure => {
-  const engine = `${kindNames[kind]} at ${address}`
-  const hasLogin = (access.password ?? access.token ?? access.credentials_file ?? access.system) !== undefined
-  const rights = kind === "rqlite" ? ", and that the user has the permissions status and ready" : ""
-  return new CliFailure({
-    code: exitCode.refused,
-    detail: hasLogin
-      ? `${engine} refuses the login; check the user name and the password${rights}`
-      : `${engine} requires a login; give --username and --password-file`
+/** The time until the deadline. */
+export const timeLeft = ({ deadlineMillis }: Contact): Effect.Effect<Duration.Duration> =>
+  Effect.map(monotonicMillis, (nowMillis) =>
+    Duration.millis(Math.max(1, Math.floor(deadlineMillis - nowMillis)))
+  )
+
+/** Ends a request after `timeout`, or at the deadline if that comes first. */
+export const inTime = <A>(
+  contact: Contact,
+  request: Effect.Effect<A, EngineProblem>,
+  timeout = contact.timeout
+) =>
+  Effect.flatMap(timeLeft(contact), (left) => {
+    const duration = Duration.min(timeout, left)
+    const detail = `no answer within ${Duration.format(duration)}`
+    return Effect.timeoutOrElse(request, {
+      duration,
+      orElse: () => Effect.fail<EngineProblem>({ kind: "TimedOut", detail })
+    })
   })
+
+const refused = (detail: string) => new CliFailure({ code: exitCode.refused, detail })
+
+/** One sentence about a named node that does not tell its state. */
+export const explainProblem = (contact: Contact, problem: EngineProblem): CliFailure => {
+  const { address, kind } = contact
+  const engine = `${kind.title} at ${address}`
+  if (problem.kind === "Unauthorized") return refused(`${engine} ${loginAdvice(contact)}`)
+  const own = kind.address.explain?.(problem, address)
+  if (own !== undefined) return refused(own)
+  if (/certificate/i.test(problem.detail))
+    return refused(`TLS to ${engine} failed (${problem.detail}); check --tls-ca, --tls-cert and --tls-key`)
+  return problem.kind === "ProtocolViolation"
+    ? refused(`${engine} does not serve clients at that port; ${usualPorts([kind])}`)
+    : new CliFailure({
+        code: exitCode.unreachable,
+        detail: `${engine} cannot be read (${problem.detail}); try another node`
+      })
+}
+
+const loginAdvice = ({ access, kind: { address } }: Contact): string => {
+  const rights = address.rights === undefined ? "" : `, and that the user has ${address.rights}`
+  return (access.password ?? access.token ?? access.credentials_file ?? access.system) === undefined
+    ? "requires a login; give --username and --password-file"
+    : `refuses the login; check the user name and the password${rights}`
 }

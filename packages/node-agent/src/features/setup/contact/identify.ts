@@ -5,8 +5,8 @@ import { connect as connectSecurely, type ConnectionOptions } from "node:tls"
 import { Deferred, Duration, Effect, Latch } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
-import { isEnough, question, recognize, type Server } from "../core/recognize.ts"
-import { type Target, usualPorts } from "../core/target.ts"
+import { isEnough, question, recognize, type Server } from "../core/greeting.ts"
+import { anyOf, type FindableKind, type Target, usualPorts } from "../core/target.ts"
 
 /** What a server said until it had said enough, hung up, or the time was over. */
 interface Heard {
@@ -19,12 +19,12 @@ interface Heard {
 interface Call {
   readonly tls: ConnectionOptions | undefined
   readonly request: string
-  readonly patience: Duration.Duration
+  readonly timeout: Duration.Duration
 }
 
 const answerLengthMax = 262_144
 
-const listen = Effect.fnUntraced(function* ({ host, port }: Target, { patience, request, tls }: Call) {
+const listen = Effect.fnUntraced(function* ({ host, port }: Target, { timeout, request, tls }: Call) {
   const socket = yield* Effect.acquireRelease(
     Effect.sync((): Socket =>
       tls
@@ -51,12 +51,12 @@ const listen = Effect.fnUntraced(function* ({ host, port }: Target, { patience, 
   socket.on("close", () => end())
   yield* Effect.gen(function* () {
     const [roundTrip] = yield* Effect.timed(connected.await)
-    // NATS speaks first, and would log our request as an error.
+    // A server such as NATS speaks first, and would log our request as an error.
     if (!tls) yield* Effect.sleep(100 + 2 * Duration.toMillis(roundTrip))
     socket.write(request)
   }).pipe(Effect.forkScoped)
   const error = yield* Effect.timeoutOrElse(Deferred.await(ended), {
-    duration: patience,
+    duration: timeout,
     orElse: () => Effect.succeed("ETIMEDOUT")
   })
   const heard: Heard = { answer, error, isConnected }
@@ -64,7 +64,7 @@ const listen = Effect.fnUntraced(function* ({ host, port }: Target, { patience, 
 }, Effect.scoped)
 
 /** A server that nothing identified, though it is there. */
-export interface Stranger {
+export interface UnknownServer {
   readonly kind: undefined
   readonly isSecure: boolean
   /** What to tell the operator. */
@@ -74,34 +74,42 @@ export interface Stranger {
 /** Tries plain text and TLS, the likelier one first. Fails if nothing listens, or the certificate is not trusted. */
 export const identify = Effect.fnUntraced(function* (
   target: Target,
-  { patience, tls }: { readonly patience: Duration.Duration; readonly tls: ConnectionOptions }
-): Effect.fn.Return<Server | Stranger, CliFailure> {
-  const isTlsFirst = target.scheme?.isSecure === true && !target.scheme.kinds.includes("nats")
+  kinds: ReadonlyArray<FindableKind>,
+  { timeout, tls }: { readonly timeout: Duration.Duration; readonly tls: ConnectionOptions }
+): Effect.fn.Return<Server | UnknownServer, CliFailure> {
+  const isTlsFirst =
+    target.scheme?.isSecure === true &&
+    !target.scheme.kinds.some(({ address }) => address.upgradesToTls === true)
   const attempts: Array<Heard & { readonly isSecure: boolean }> = []
   for (const isSecure of [isTlsFirst, !isTlsFirst]) {
-    const call = { patience, request: question(), tls: isSecure ? tls : undefined }
+    const call = { timeout, request: question(), tls: isSecure ? tls : undefined }
     const first = yield* listen(target, call)
-    if (!first.isConnected) return yield* unreachable(explainNoConnection(target, first.error))
+    if (!first.isConnected) return yield* unreachable(explainNoConnection(target, kinds, first.error))
     const distrust = isSecure ? explainTls(target, first.error) : undefined
     if (distrust !== undefined) return yield* refused(distrust)
     // A reverse proxy needs the host's name.
-    const needsHost = first.answer.startsWith("HTTP/") && recognize(first.answer, isSecure) === undefined
+    const needsHost =
+      first.answer.startsWith("HTTP/") && recognize(kinds, first.answer, isSecure) === undefined
     const heard = needsHost ? yield* listen(target, { ...call, request: question(target.address) }) : first
-    const server = recognize(heard.answer, isSecure)
+    const server = recognize(kinds, heard.answer, isSecure)
     if (server !== undefined) return server
     attempts.push({ ...heard, isSecure })
   }
   const isSecure = attempts.some(
     (attempt) => attempt.isSecure && !/^(ERR_SSL|ETIMEDOUT|ECONNRESET)/.test(attempt.error ?? "")
   )
-  return { kind: undefined, isSecure, failure: explainStranger(target, attempts) }
+  return { kind: undefined, isSecure, failure: explainUnknownServer(target, kinds, attempts) }
 })
 
 const unreachable = (detail: string) => new CliFailure({ code: exitCode.unreachable, detail })
 const refused = (detail: string) => new CliFailure({ code: exitCode.refused, detail })
 
-const explainNoConnection = ({ address, host }: Target, code: string | undefined): string => {
-  if (code === "ECONNREFUSED") return `nothing listens at ${address}; ${usualPorts}`
+const explainNoConnection = (
+  { address, host }: Target,
+  kinds: ReadonlyArray<FindableKind>,
+  code: string | undefined
+): string => {
+  if (code === "ECONNREFUSED") return `nothing listens at ${address}; ${usualPorts(kinds)}`
   return code === "ENOTFOUND" || code === "EAI_AGAIN"
     ? `the name ${host} cannot be resolved; check its spelling`
     : `${address} cannot be reached (${code}); check the address and the firewall`
@@ -118,12 +126,16 @@ const explainTls = ({ address }: Target, code = ""): string | undefined => {
     : undefined
 }
 
-const explainStranger = ({ address }: Target, attempts: ReadonlyArray<Heard>): CliFailure => {
+const explainUnknownServer = (
+  { address }: Target,
+  kinds: ReadonlyArray<FindableKind>,
+  attempts: ReadonlyArray<Heard>
+): CliFailure => {
   if (attempts.some(({ answer }) => answer.includes("/openapi.json lists them")))
     return refused(`${address} is a Coterie agent, not an engine; use coterie status --endpoint ${address}`)
   return attempts.every(({ answer, error }) => answer === "" && error === "ETIMEDOUT")
     ? unreachable(
         `${address} accepts connections but does not answer; check whether its process hangs, or raise --timeout`
       )
-    : refused(`${address} is not a client port of rqlite, etcd, NATS, Valkey or Redis; ${usualPorts}`)
+    : refused(`${address} is not a client port of ${anyOf(kinds)}; ${usualPorts(kinds)}`)
 }

@@ -1,43 +1,79 @@
 /** From the command line to an engine of a known kind. */
 import { createSecureContext } from "node:tls"
 
-import { Duration, Effect, Redacted, Result, Struct } from "effect"
+import { monotonicMillis } from "@coterie/membership"
+import { Duration, Effect, Redacted, Struct } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { Timeout } from "../../../cli/options.ts"
+import { builtInEngines } from "../../../engines/builtIn.ts"
+import type { Feature } from "../../../Feature.ts"
 import { readTls } from "../../../runtime/engines/credentials.ts"
+import type { Access } from "../../../runtime/engines/EngineAddress.ts"
+import { engineKindsOf } from "../../../runtime/engines/Engines.ts"
 import type { EngineFlags } from "../commands.ts"
-import type { Server } from "../core/recognize.ts"
-import { kindNames, parseTarget, type Target, urlOf } from "../core/target.ts"
+import type { Server } from "../core/greeting.ts"
+import { anyOf, type FindableKind, findableKinds, parseTarget, type Target, urlOf } from "../core/target.ts"
 import type { Contact } from "./Contact.ts"
-import { identify, type Stranger } from "./identify.ts"
-import { openDriver } from "./openDriver.ts"
-import { type Access, accessFor, readAccess } from "./readLogin.ts"
+import { identify } from "./identify.ts"
+import { accessFor, readAccess } from "./readLogin.ts"
+
+/** The part of `--timeout` that requests may use. The rest is for the start of the process, and for the report. */
+const requestShare = 0.85
 
 /** Fails with one sentence for a wrong address, flag or kind of server. */
-export const makeContact = Effect.fnUntraced(function* (flags: EngineFlags) {
-  const target = parseTarget(flags.url)
+export const makeContact = Effect.fnUntraced(function* (
+  features: ReadonlyArray<Feature>,
+  flags: EngineFlags
+) {
+  const whole = yield* Timeout
+  const deadlineMillis = (yield* monotonicMillis) + requestShare * Duration.toMillis(whole)
+  const kinds = findableKinds({ ...builtInEngines, ...engineKindsOf(features) })
+  const target = parseTarget(flags.url, kinds)
   if (typeof target === "string") return yield* new CliFailure({ code: exitCode.usage, detail: target })
   const given = yield* readAccess(target, flags)
   // A server that hangs costs three requests.
-  const patience = Duration.divideUnsafe(yield* Timeout, 4)
-  const found = yield* identify(target, { patience, tls: yield* tlsOptions(given) })
-  const server: Server =
-    found.kind === undefined ? yield* etcdOverGrpc(target, found, { access: given, patience }) : found
+  const timeout = Duration.divideUnsafe(whole, 4)
+  const server = yield* findServer(target, kinds, { access: given, timeout })
   const wrong = whyUnfit(target, server, given)
   if (wrong !== undefined)
     return yield* new CliFailure({ code: exitCode.refused, detail: `${target.address} ${wrong}` })
   const { isSecure, kind, name } = server
-  const access = yield* accessFor(kind, given, target)
   return {
     kind,
     isSecure,
     name,
     address: target.address,
     url: urlOf(kind, isSecure, target.address),
-    access,
-    patience
+    access: yield* accessFor(kind, given, target),
+    timeout,
+    deadlineMillis
   } satisfies Contact
+})
+
+const findServer = Effect.fnUntraced(function* (
+  target: Target,
+  kinds: ReadonlyArray<FindableKind>,
+  { access, timeout }: Pick<Contact, "access" | "timeout">
+) {
+  const { kinds: named = [], isSecure = false } = target.scheme ?? {}
+  // A kind that cannot recognize its servers goes by the scheme alone.
+  const assumed = named
+    .filter(({ address }) => address.recognize === undefined)
+    .map((kind): Server => ({ kind, isSecure }))
+  if (assumed[0] !== undefined && assumed.length === named.length) return assumed[0]
+  const found = yield* identify(target, kinds, { timeout, tls: yield* tlsOptions(access) })
+  if (found.kind !== undefined) return found
+  if (found.failure.code === exitCode.unreachable) return yield* found.failure
+  for (const kind of kinds) {
+    const engine = kind.address.configFor(
+      urlOf(kind, found.isSecure, target.address),
+      Struct.pick(access, ["tls"])
+    )
+    const server: Server = { kind, isSecure: found.isSecure }
+    if (yield* kind.address.probe?.(engine, timeout) ?? Effect.succeed(false)) return server
+  }
+  return assumed[0] ?? (yield* found.failure)
 })
 
 const tlsOptions = Effect.fnUntraced(
@@ -56,22 +92,6 @@ const tlsOptions = Effect.fnUntraced(
   )
 )
 
-/** etcd with `--listen-client-http-urls` speaks only gRPC at its client port. */
-const etcdOverGrpc = Effect.fnUntraced(function* (
-  { address }: Target,
-  { failure, isSecure }: Stranger,
-  { access, patience }: Pick<Contact, "access" | "patience">
-) {
-  if (failure.code === exitCode.unreachable) return yield* failure
-  const driver = yield* openDriver(
-    { kind: "etcd", access: Struct.pick(access, ["tls"]), patience },
-    urlOf("etcd", isSecure, address)
-  )
-  const read = yield* Effect.result(Effect.timeout(driver.status("default"), patience))
-  const isEtcd = Result.isSuccess(read) || read.failure.message.includes("etcdserver:")
-  return isEtcd ? ({ kind: "etcd", isSecure } satisfies Server) : yield* failure
-}, Effect.scoped)
-
 /** A login that was meant for TLS must never travel in plain text. */
 const whyUnfit = (
   { address, scheme }: Target,
@@ -80,9 +100,10 @@ const whyUnfit = (
 ): string | undefined => {
   const right = urlOf(kind, isSecure, address)
   if (scheme?.kinds.includes(kind) === false)
-    return `is ${kindNames[kind]}, not ${scheme.kinds.map((other) => kindNames[other]).join(" or ")}; use ${right}, or correct the port`
+    return `is ${kind.title}, not ${anyOf(scheme.kinds)}; use ${right}, or correct the port`
   if (!isSecure && (scheme?.isSecure === true || tls !== undefined))
     return `does not offer TLS; use ${right} without the --tls flags`
-  // NATS switches to TLS by itself.
-  return isSecure && scheme?.isSecure === false && kind !== "nats" ? `requires TLS; use ${right}` : unfit
+  return isSecure && scheme?.isSecure === false && kind.address.upgradesToTls !== true
+    ? `requires TLS; use ${right}`
+    : unfit
 }

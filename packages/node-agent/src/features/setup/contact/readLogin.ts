@@ -1,17 +1,15 @@
 /** The login and TLS of the command line, as the keys of `backend` hold them. */
 import { resolve } from "node:path"
 
-import { Effect, Option, Redacted, type Schema } from "effect"
+import { Effect, Option, Redacted } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { readArmoured } from "../../../config/files/readArmoured.ts"
 import { readSecret } from "../../../config/files/readSecret.ts"
-import type { Login, tlsKeys } from "../../../config/sections/engineKeys.ts"
+import type { Login } from "../../../config/sections/engineKeys.ts"
+import type { Access } from "../../../runtime/engines/EngineAddress.ts"
 import type { EngineFlags } from "../commands.ts"
-import { type Kind, kindNames, type Target } from "../core/target.ts"
-
-/** Everything of `backend` but its kind and URL. Paths are absolute. */
-export type Access = Login & Schema.Struct.Type<typeof tlsKeys> & { readonly system?: Login }
+import { type FindableKind, type Target, urlOf } from "../core/target.ts"
 
 const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
 
@@ -73,26 +71,42 @@ export const readAccess = Effect.fnUntraced(function* (target: Target, flags: En
   return access
 })
 
-/** The login as this kind of engine takes it. Fails if half of it is missing. */
-export const accessFor = (kind: Kind, access: Access, target: Target): Effect.Effect<Access, CliFailure> => {
+/** The login as this kind of engine takes it, by the keys that it has. Fails if half of it is missing. */
+export const accessFor = (
+  kind: FindableKind,
+  access: Access,
+  target: Target
+): Effect.Effect<Access, CliFailure> => {
   const { password, password_file, username, ...rest } = access
-  if (kind !== "nats" && (rest.system ?? rest.credentials_file) !== undefined)
-    return Effect.fail(
-      usage(`${target.address} is ${kindNames[kind]}; --credentials-file and --system-... are for NATS`)
-    )
+  const unfit = flagsByKey.find(([key]) => key in access && !(key in kind.keys))
+  if (unfit !== undefined)
+    return Effect.fail(usage(`${target.address} is ${kind.title}, which takes no ${unfit[1]}`))
   if ((username === undefined) === (password === undefined)) return Effect.succeed(access)
-  if (kind === "nats" && password !== undefined)
+  const takesToken = "token" in kind.keys
+  if (takesToken && password !== undefined)
     return Effect.succeed({
       ...rest,
       token: password,
       ...(password_file !== undefined && { token_file: password_file })
     })
   // `nats://TOKEN@host` is how NATS writes a token.
-  if (kind === "nats" && username !== undefined && username === target.username)
+  if (takesToken && username !== undefined && username === target.username)
     return Effect.succeed({ ...rest, token: Redacted.make(username) })
   if (password === undefined)
     return Effect.fail(usage("the user needs a password; give it with --password-file"))
-  return kind === "valkey"
-    ? Effect.succeed(access)
-    : Effect.fail(usage("the password needs a user; give it with --username"))
+  return needsUser(kind, password)
+    ? Effect.fail(usage("the password needs a user; give it with --username"))
+    : Effect.succeed(access)
 }
+
+const flagsByKey = [
+  ["username", "user"],
+  ["password", "password"],
+  ["credentials_file", "--credentials-file"],
+  ["system", "--system-... flags"],
+  ["tls", "--tls-... flags"]
+] as const
+
+/** The engine's own rules say whether a password may come alone. */
+const needsUser = (kind: FindableKind, password: Redacted.Redacted): boolean =>
+  (kind.check?.(kind.address.configFor(urlOf(kind, false, "host:1"), { password })) ?? []).length > 0

@@ -1,13 +1,17 @@
-/** Asks every node of rqlite, etcd or NATS what it sees, as the agents beside them would. It only reads. */
+/** Asks every node of an engine with groups what it sees, as the agents beside them would. It only reads. */
 import type { ConsensusError, ConsensusGroups, GroupStatus } from "@coterie/election"
 import { isDowngrade } from "@coterie/election/core/isDowngrade"
 import { Duration, Effect, Result } from "effect"
 
-import { CliFailure, exitCode } from "../../../cli/exit.ts"
-import type { EngineProblem } from "../../../runtime/engines/EngineSession.ts"
-import { kindNames, usualPorts } from "../core/target.ts"
-import { type Contact, loginRefused } from "./Contact.ts"
-import { openDriver } from "./openDriver.ts"
+import { exitCode } from "../../../cli/exit.ts"
+import {
+  type EngineNodes,
+  type EngineProblem,
+  engineProblemOf,
+  type EngineSession
+} from "../../../runtime/engines/EngineSession.ts"
+import { type Contact, explainProblem, inTime } from "./Contact.ts"
+import { openNode } from "./openNode.ts"
 
 type Driver = ConsensusGroups["Service"]
 
@@ -26,64 +30,32 @@ export interface NodeSurvey {
   readonly rows: ReadonlyArray<readonly [string, ReadonlyMap<string, number>]>
 }
 
-/** Gives a request its deadline. */
-const asked = <A>({ patience }: Contact, request: Effect.Effect<A, ConsensusError>) =>
-  request.pipe(
-    Effect.mapError(({ reason }): EngineProblem => ({ kind: reason._tag, detail: reason.message })),
-    Effect.timeoutOrElse({
-      duration: patience,
-      orElse: () =>
-        Effect.fail<EngineProblem>({
-          kind: "TimedOut",
-          detail: `no answer within ${Duration.format(patience)}`
-        })
-    })
-  )
+const asked = <A>(contact: Contact, request: Effect.Effect<A, ConsensusError>) =>
+  inTime(contact, Effect.mapError(request, engineProblemOf))
 
-/** Opens the driver of the named node, and asks it where the others are. Fails with one sentence if that node cannot be read. */
-export const findNodes = Effect.fnUntraced(function* (contact: Contact) {
-  const driver = yield* openDriver(contact, contact.url)
-  const refuse = Effect.mapError((problem: EngineProblem) => explainProblem(contact, problem))
-  // NATS has no one group of all servers, and lists its servers without a quorum too.
-  const status = contact.kind === "nats" ? undefined : yield* refuse(asked(contact, driver.status("default")))
-  const advertised = yield* refuse(
-    asked(contact, driver.clientUrls?.("default") ?? Effect.succeed(new Map<string, string>()))
-  )
-  return { driver, status, urls: new Map([...advertised].toSorted(([a], [b]) => (a < b ? -1 : 1))) }
+/** The nodes of the first group. */
+const nodesOfGroups = Effect.fnUntraced(function* (contact: Contact, driver: Driver) {
+  const [group] = yield* asked(contact, driver.list)
+  if (group === undefined) return { nodes: [] }
+  const { self } = yield* asked(contact, driver.status(group))
+  const urls = yield* asked(contact, driver.clientUrls?.(group) ?? Effect.succeed(new Map<string, string>()))
+  return { self, nodes: [...urls].map(([name, url]) => ({ name, url })) }
 })
 
-/** One sentence about a node that does not tell its state. */
-const explainProblem = (contact: Contact, { detail, kind }: EngineProblem): CliFailure => {
-  if (kind === "Unauthorized") return loginRefused(contact)
-  const engine = `${kindNames[contact.kind]} at ${contact.address}`
-  if (isWithoutJetStream({ detail, kind }))
-    return new CliFailure({
-      code: exitCode.refused,
-      detail: `this account has no JetStream on ${engine}; log in as a user of the account that has the streams`
-    })
-  if (/certificate/i.test(detail))
-    return new CliFailure({
-      code: exitCode.refused,
-      detail: `TLS to ${engine} failed (${detail}); check --tls-ca, --tls-cert and --tls-key`
-    })
-  return kind === "ProtocolViolation"
-    ? new CliFailure({
-        code: exitCode.refused,
-        detail: `${engine} does not serve clients at that port; ${usualPorts}`
-      })
-    : new CliFailure({
-        code: exitCode.unreachable,
-        detail: `${engine} cannot be read (${detail}); try another node`
-      })
-}
-
-/** Every node whose address is known. Fails with one sentence if the named node refuses, or shows no group and no other node does. */
-export const surveyNodes = Effect.fnUntraced(function* (contact: Contact) {
-  const { driver, status, urls } = yield* findNodes(contact)
-  const nodes = new Map(status === undefined ? urls : [[status.self, contact.url], ...urls])
-  const self = status?.self ?? contact.name
-  const surveys = yield* Effect.forEach(
-    nodes,
+/** Every node whose address is known. Fails with one sentence if the named node refuses, or cannot be read. */
+export const surveyNodes = Effect.fnUntraced(function* (
+  contact: Contact,
+  session: EngineSession,
+  driver: Driver
+) {
+  const find: Effect.Effect<EngineNodes, EngineProblem> =
+    session.nodes === undefined ? nodesOfGroups(contact, driver) : inTime(contact, session.nodes)
+  const found = yield* Effect.mapError(find, (problem) => explainProblem(contact, problem))
+  const urls = new Map(found.nodes.map(({ name, url }) => [name, url]))
+  if (found.self !== undefined && !urls.has(found.self)) urls.set(found.self, contact.url)
+  const self = found.self ?? contact.name
+  const nodes = yield* Effect.forEach(
+    [...urls].toSorted(([a], [b]) => (a < b ? -1 : 1)),
     Effect.fnUntraced(function* ([name, url]) {
       // The named node answers at the address that the operator gave, whatever it advertises.
       if (name === self || url === contact.url) return yield* surveyNode(contact, driver, { name, url })
@@ -92,22 +64,17 @@ export const surveyNodes = Effect.fnUntraced(function* (contact: Contact) {
           { name, url },
           { kind: "Unavailable", detail: "it offers no TLS, so it was not sent the login" }
         )
-      return yield* surveyNode(contact, yield* openDriver(contact, url), { name, url })
+      return yield* surveyNode(contact, (yield* openNode(contact, url)).groups ?? driver, { name, url })
     }),
     { concurrency: 16 }
   )
-  const { problem } = surveys.find(({ name }) => name === self) ?? surveys[0] ?? {}
-  const isBlind = surveys.every(({ groups }) => groups.length === 0)
-  if (problem !== undefined && isBlind && !isWaitingForQuorum(contact, problem))
-    return yield* explainProblem(contact, problem)
-  return surveys
+  const { problem } = nodes.find(({ name }) => name === self) ?? nodes[0] ?? {}
+  const failure =
+    problem && nodes.every(({ groups }) => groups.length === 0) ? explainProblem(contact, problem) : undefined
+  // Nodes that answer and show no group may be waiting for a quorum. That is a finding, not a failure of the command.
+  if (failure !== undefined && failure.code !== exitCode.unreachable) return yield* failure
+  return { nodes, notes: found.notes ?? [] }
 })
-
-/** Without a quorum, the servers of NATS answer and JetStream does not. */
-const isWaitingForQuorum = ({ kind }: Contact, problem: EngineProblem): boolean =>
-  kind === "nats" && ["TimedOut", "Unavailable"].includes(problem.kind) && !isWithoutJetStream(problem)
-
-const isWithoutJetStream = ({ detail }: EngineProblem): boolean => /not enabled/i.test(detail)
 
 type Named = Pick<NodeSurvey, "name" | "url">
 
@@ -129,7 +96,6 @@ const surveyNode = Effect.fnUntraced(function* (contact: Contact, driver: Driver
   )
   const groups = readings.filter(Result.isSuccess).map(({ success }) => success)
   const problem = readings.find(Result.isFailure)?.failure
-  // The group `meta` of NATS has all servers.
   const [widest] = groups.toSorted((a, b) => b.voters.length - a.voters.length)
   if (widest === undefined) return { ...node, groups, problem, probes: [], rows: [] } satisfies NodeSurvey
   if (widest.self !== node.name)

@@ -4,6 +4,7 @@
  * A link that the engine has not measured is known only within bounds. If this machine is `a` from one node and `b` from another, the round trip
  * between them lies between `|a - b|` and `a + b`. That is enough to prove that a far leader is far, or that all nodes are near.
  */
+import { neededGain } from "@coterie/locality/core/neededGain"
 import { kthSmallest, remoteAcks } from "@coterie/locality/core/quorumCost"
 
 /** Bounds of a time in ms; `most` is Infinity where nothing is known. */
@@ -29,10 +30,6 @@ export interface Voter {
 export type Gain =
   | { readonly verdict: "betterLeader"; readonly leader: string; readonly savesMs: number }
   | { readonly verdict: "wellPlaced" | "unknown" }
-
-/** The defaults of `locality.minGain`, and of the share of a write that a transfer must save. */
-const gainMillisMin = 5
-const gainShareMin = 0.05
 
 /** The network takes at most as long as the fastest probe. The more the probes differ, the more of that time may be a busy machine's. */
 export const boundsOf = (probes: ReadonlyArray<number>): Bounds | undefined => {
@@ -72,7 +69,7 @@ export const findGain = (leader: string, voters: ReadonlyArray<Voter>, distances
   const others = voters
     .filter(({ id, isDown }) => id !== leader && !isDown)
     .map(({ id }) => ({ id, time: writeTime(id, voters, distances) }))
-  const needed = Math.max(gainMillisMin, gainShareMin * now.least)
+  const needed = neededGain(now.least)
   const [best] = others.toSorted((a, b) => a.time.most - b.time.most)
   if (best !== undefined && now.least - best.time.most >= needed)
     return { verdict: "betterLeader", leader: best.id, savesMs: now.least - best.time.most }

@@ -1,32 +1,52 @@
 /** What an operator typed as the address of an engine, and the URL that it stands for. */
+import { listed } from "../../../core/listed.ts"
+import type { EngineAddress } from "../../../runtime/engines/EngineAddress.ts"
+import type { EngineKind } from "../../../runtime/engines/EngineKind.ts"
 
-/** The kinds of engine that are recognized; `valkey` includes Redis. */
-export type Kind = "rqlite" | "etcd" | "nats" | "valkey"
+/** A kind of engine that can be found at an address. */
+export interface FindableKind extends EngineKind {
+  readonly name: string
+  readonly title: string
+  readonly address: EngineAddress
+}
 
-/** How sentences name each kind. */
-export const kindNames = { rqlite: "rqlite", etcd: "etcd", nats: "NATS", valkey: "Valkey or Redis" } as const
+/** The kinds that have an `address`. */
+export const findableKinds = (kinds: Readonly<Record<string, EngineKind>>): ReadonlyArray<FindableKind> =>
+  Object.entries(kinds).flatMap(([name, kind]) =>
+    kind.address === undefined ? [] : [{ ...kind, name, title: kind.title ?? name, address: kind.address }]
+  )
 
 /** What a scheme says about the server. */
 interface Scheme {
-  readonly kinds: ReadonlyArray<Kind>
+  readonly kinds: ReadonlyArray<FindableKind>
   readonly isSecure: boolean
   readonly port: number
 }
 
-const schemes: ReadonlyMap<string, Scheme> = new Map<string, Scheme>([
-  ["http", { kinds: ["rqlite", "etcd"], isSecure: false, port: 80 }],
-  ["https", { kinds: ["rqlite", "etcd"], isSecure: true, port: 443 }],
-  ["nats", { kinds: ["nats"], isSecure: false, port: 4222 }],
-  ["tls", { kinds: ["nats"], isSecure: true, port: 4222 }],
-  ["valkey", { kinds: ["valkey"], isSecure: false, port: 6379 }],
-  ["valkeys", { kinds: ["valkey"], isSecure: true, port: 6379 }],
-  ["redis", { kinds: ["valkey"], isSecure: false, port: 6379 }],
-  ["rediss", { kinds: ["valkey"], isSecure: true, port: 6379 }]
-])
+const schemesOf = (kinds: ReadonlyArray<FindableKind>): ReadonlyMap<string, Scheme> => {
+  const schemes = new Map<string, Scheme>()
+  for (const kind of kinds)
+    for (const [name, scheme] of Object.entries(kind.address.schemes)) {
+      const known = schemes.get(name) ?? { ...scheme, kinds: [] }
+      schemes.set(name, { ...known, kinds: [...known.kinds, kind] })
+    }
+  return schemes
+}
+
+/** Such as "rqlite, etcd, Valkey or Redis". */
+export const anyOf = (kinds: ReadonlyArray<FindableKind>): string =>
+  listed(
+    kinds.flatMap(({ title }) => title.split(" or ")),
+    "or"
+  )
+
+/** The port at which most servers of this kind take clients. */
+export const usualPort = ({ address }: FindableKind): number | undefined =>
+  address.usualPort ?? Object.values(address.schemes)[0]?.port
 
 /** For sentences about a wrong port. */
-export const usualPorts =
-  "the usual ports are 4001 for rqlite, 2379 for etcd, 4222 for NATS and 6379 for Valkey"
+export const usualPorts = (kinds: ReadonlyArray<FindableKind>): string =>
+  `the usual ${kinds.length === 1 ? "port is" : "ports are"} ${listed(kinds.map((kind) => `${usualPort(kind)} for ${kind.title}`))}`
 
 /** An address, taken apart. */
 export interface Target {
@@ -41,7 +61,8 @@ export interface Target {
 }
 
 /** The target, or a sentence that repeats nothing of the text: it may hold a password. */
-export const parseTarget = (text: string): Target | string => {
+export const parseTarget = (text: string, kinds: ReadonlyArray<FindableKind>): Target | string => {
+  const schemes = schemesOf(kinds)
   // The login ends at the last @, so that a password needs no escapes.
   const [, name, login, rest = ""] = /^(?:([a-z][a-z\d+.-]*):\/\/)?(?:(.*)@)?(.*)$/is.exec(text.trim()) ?? []
   const scheme = name === undefined ? undefined : schemes.get(name.toLowerCase())
@@ -52,7 +73,7 @@ export const parseTarget = (text: string): Target | string => {
     return "expected the address of one node, such as 10.0.0.1:4001, [fd00::1]:2379 or nats://10.0.0.1:4222"
   if (!/^\/?0?$/.test(url.pathname + url.search + url.hash)) return "the address must end after the port"
   const port = url.port === "" ? scheme?.port : Number(url.port)
-  if (port === undefined) return `the address needs a port; ${usualPorts}`
+  if (port === undefined) return `the address needs a port; ${usualPorts(kinds)}`
   const [username, ...password] = login?.split(":") ?? []
   return {
     scheme,
@@ -77,8 +98,8 @@ const unescaped = (text: string | undefined): string | undefined => {
 }
 
 /** The URL of a server of this kind at host:port, as `backend.url` takes it. */
-export const urlOf = (kind: Kind, isSecure: boolean, address: string): string => {
-  const [name] =
-    [...schemes].find(([, found]) => found.kinds.includes(kind) && found.isSecure === isSecure) ?? []
+export const urlOf = (kind: FindableKind, isSecure: boolean, address: string): string => {
+  const schemes = Object.entries(kind.address.schemes)
+  const [name] = schemes.find(([, scheme]) => scheme.isSecure === isSecure) ?? schemes[0] ?? []
   return `${name}://${address}`
 }

@@ -2,19 +2,19 @@
 import { isIP } from "node:net"
 
 import { meshPeersMax } from "@coterie/membership/core/clusterLimits"
+import { Predicate, Redacted } from "effect"
 
-import type { Login } from "../../../config/sections/engineKeys.ts"
-import type { Access } from "../contact/readLogin.ts"
 import type { AgentPlace } from "../core/agentPlaces.ts"
-import type { Kind } from "../core/target.ts"
 import { bare, isLocal } from "./findMembers.ts"
 
 /** What the files of all agents share. */
 export interface Fleet {
   readonly cluster: string
-  readonly kind: Kind
-  /** Each secret is in a file. */
-  readonly access: Access
+  readonly kind: string
+  /** The keys of `backend` for the node at this URL. Secrets among them are left out. */
+  readonly backendAt: (url: string) => object
+  /** The lines that end each file. */
+  readonly settings: ReadonlyArray<string>
   readonly places: ReadonlyArray<AgentPlace>
 }
 
@@ -27,7 +27,7 @@ export const schemaFile = "coterie.schema.json"
 const quoted = (text: string): string => JSON.stringify(text)
 
 /** A short, commented file. It advises, and moves nothing. */
-export const configText = ({ access, cluster, kind, places }: Fleet, own: AgentPlace): string =>
+export const configText = ({ backendAt, cluster, kind, places, settings }: Fleet, own: AgentPlace): string =>
   [
     `# yaml-language-server: $schema=${schemaFile}`,
     "# `coterie config show -c FILE` lists every key, and `coterie reload` applies a change.",
@@ -38,9 +38,8 @@ export const configText = ({ access, cluster, kind, places }: Fleet, own: AgentP
     ...membershipLines(places),
     "backend: # the node that this agent looks after",
     `  kind: ${kind}`,
-    `  url: ${quoted(own.url)}`,
-    ...accessLines(access),
-    ...modeLines(kind),
+    ...entries(backendAt(own.url)).map((entry) => `  ${entry}`),
+    ...settings,
     ""
   ].join("\n")
 
@@ -67,26 +66,10 @@ const membershipLines = (places: ReadonlyArray<AgentPlace>): ReadonlyArray<strin
   ]
 }
 
-const entries = (values: Readonly<Record<string, string | undefined>>): ReadonlyArray<string> =>
-  Object.entries(values).flatMap(([key, value]) => (value === undefined ? [] : [`${key}: ${quoted(value)}`]))
-
-const loginEntries = ({ credentials_file, password_file, token_file, username }: Login) =>
-  entries({ username, password_file, token_file, credentials_file })
-
-const accessLines = ({ system, tls, ...login }: Access): ReadonlyArray<string> =>
-  [
-    ...loginEntries(login),
-    ...(system === undefined ? [] : [`system: { ${loginEntries(system).join(", ")} }`]),
-    ...(tls === undefined
-      ? []
-      : [`tls: { ${entries({ ca: tls.ca, cert: tls.cert, key: tls.key }).join(", ")} }`])
-  ].map((line) => `  ${line}`)
-
-const modeLines = (kind: Kind): ReadonlyArray<string> =>
-  kind === "valkey"
-    ? [
-        "rebalancer:",
-        "  mode: advise # `advise` only plans; `act` moves slots",
-        "  enableSlotStats: true # turns on the servers' cluster-slot-stats-enabled, which a plan needs"
-      ]
-    : ["locality:", "  mode: advise # `advise` only says what it would do; `act` transfers leadership"]
+const entries = (values: object): ReadonlyArray<string> =>
+  Object.entries(values).flatMap(([key, value]: [string, unknown]) => {
+    if (value === undefined || Redacted.isRedacted(value)) return []
+    return [
+      `${key}: ${Predicate.isObject(value) ? `{ ${entries(value).join(", ")} }` : JSON.stringify(value)}`
+    ]
+  })

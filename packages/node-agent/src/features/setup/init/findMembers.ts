@@ -1,13 +1,13 @@
 /** The members of an engine, each with the addresses that its agent needs. */
 import { isLoopback, isWildcard } from "@coterie/membership/hostPort"
-import { Effect } from "effect"
+import { Duration, Effect } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { hostOf } from "../../../core/hostOf.ts"
 import { fewOf } from "../../../core/listed.ts"
-import type { Contact } from "../contact/Contact.ts"
-import { openValkey } from "../contact/openValkey.ts"
-import { findNodes, surveyNodes } from "../contact/surveyGroups.ts"
+import type { EngineNodes, EngineProblem, EngineSession } from "../../../runtime/engines/EngineSession.ts"
+import { type Contact, explainProblem, inTime } from "../contact/Contact.ts"
+import { type NodeSurvey, surveyNodes } from "../contact/surveyGroups.ts"
 import type { Member } from "../core/agentPlaces.ts"
 import { urlOf } from "../core/target.ts"
 
@@ -18,9 +18,11 @@ export const bare = (host: string): string => host.replace(/^\[|\]$/g, "")
 export const isLocal = (host: string): boolean => isLoopback(bare(host)) || isWildcard(bare(host))
 
 /** Fails if the address of a member is unknown: agents whose lists differ cannot elect a leader safely. */
-export const findMembers = Effect.fnUntraced(function* (contact: Contact) {
-  const finders = { valkey: valkeyMembers, nats: natsMembers, rqlite: raftMembers, etcd: raftMembers }
-  const { members, missing, obstacle } = yield* finders[contact.kind](contact)
+export const findMembers = Effect.fnUntraced(function* (contact: Contact, session: EngineSession) {
+  const { members, missing, notes } =
+    session.groups === undefined
+      ? yield* membersWithoutGroups(contact, session)
+      : membersOfGroups(yield* surveyNodes(contact, session, session.groups))
   if (missing.length > 0)
     return yield* new CliFailure({
       code: exitCode.unreachable,
@@ -32,14 +34,13 @@ export const findMembers = Effect.fnUntraced(function* (contact: Contact) {
       code: exitCode.refused,
       detail: `${fewOf(local.map(({ name }) => name))} has only an address that other machines cannot reach, so no file was written; have the engine advertise another one`
     })
-  return { members, obstacle }
+  return { members, notes }
 })
 
 interface Found {
   readonly members: ReadonlyArray<Member>
   readonly missing: ReadonlyArray<string>
-  /** Why the agents could not act yet. */
-  readonly obstacle?: string | undefined
+  readonly notes: ReadonlyArray<string>
 }
 
 const memberAt = (name: string, url: string, address = url): Member => {
@@ -47,48 +48,51 @@ const memberAt = (name: string, url: string, address = url): Member => {
   return { name, url, host: isWildcard(bare(host)) ? "127.0.0.1" : host }
 }
 
-/** The members reach each other at their replication addresses, so their agents can too. */
-const raftMembers = Effect.fnUntraced(function* (contact: Contact) {
-  const { status, urls } = yield* findNodes(contact)
-  const replicas = [...(status?.voters ?? []), ...(status?.nonVoters ?? [])]
-  const found: Found = {
-    members: replicas.map(({ address, id }) => memberAt(id, urls.get(id) ?? "", address)),
-    missing: replicas.map(({ id }) => id).filter((id) => !urls.has(id))
-  }
-  return found
-})
-
-/** A server that is down shows only in the groups of the others. */
-const natsMembers = Effect.fnUntraced(function* (contact: Contact) {
-  const nodes = yield* surveyNodes(contact)
-  const members = nodes.map(({ name, url }) => memberAt(name, url))
-  const replicas = new Set(
-    nodes.flatMap(({ groups }) => groups.flatMap(({ voters }) => voters.map(({ id }) => id)))
+/** The members reach each other at their replication addresses, so their agents can too. One that is down shows only in the groups of the others. */
+const membersOfGroups = ({
+  nodes,
+  notes
+}: { readonly nodes: ReadonlyArray<NodeSurvey> } & Pick<Found, "notes">): Found => {
+  const addresses = new Map(
+    nodes
+      .flatMap(({ groups }) => groups.flatMap(({ nonVoters, voters }) => [...voters, ...nonVoters]))
+      .map(({ address, id }) => [id, address === "" ? undefined : address])
   )
-  const isMute = nodes.every((node) => node.problem !== undefined)
-  const found: Found = {
-    members,
+  const isMute = nodes.every(({ groups, problem }) => problem !== undefined && groups.length === 0)
+  return {
+    members: nodes.map(({ name, url }) => memberAt(name, url, addresses.get(name))),
     missing: isMute
-      ? ["the servers that JetStream is waiting for"]
-      : [...replicas].filter((id) => !members.some(({ name }) => name === id))
+      ? ["the members that the engine is waiting for"]
+      : [...addresses.keys()].filter((id) => !nodes.some(({ name }) => name === id)),
+    notes
   }
-  return found
-})
+}
 
-const valkeyMembers = Effect.fnUntraced(function* (contact: Contact) {
-  const { cluster, shards } = yield* openValkey(contact)
-  const addresses = shards
-    .flatMap(({ servers = [], slots }) => servers.filter(({ isOnline }) => isOnline || slots > 0))
-    .map(({ address }) => address)
-    // The cluster lists a node id that was reset without a port.
-    .filter((address) => /:[1-9]\d*$/.test(address))
-    .toSorted()
-  const found: Found = {
-    members: [...new Set(addresses)].map((address) =>
-      memberAt(address, urlOf("valkey", contact.isSecure, address))
-    ),
-    missing: [],
-    obstacle: yield* cluster.obstacle
+const membersWithoutGroups = Effect.fnUntraced(function* (
+  contact: Contact,
+  { inspect, nodes }: EngineSession
+) {
+  const ask = <A>(request: Effect.Effect<A, EngineProblem>) =>
+    Effect.mapError(inTime(contact, request, Duration.infinity), (problem) =>
+      explainProblem(contact, problem)
+    )
+  if (nodes !== undefined || inspect === undefined) {
+    const found: EngineNodes = nodes === undefined ? { nodes: [] } : yield* ask(nodes)
+    const members = found.nodes.map(({ name, url }) => memberAt(name, url))
+    return {
+      members,
+      missing: members.length === 0 ? ["every member"] : [],
+      notes: found.notes ?? []
+    } satisfies Found
   }
-  return found
+  const { members } = yield* ask(inspect({ timeout: contact.timeout }))
+  const urlAt = (address: string) =>
+    address.includes("://") ? address : urlOf(contact.kind, contact.isSecure, address)
+  return {
+    members: members.flatMap(({ address, name }) =>
+      address === undefined ? [] : [memberAt(name, urlAt(address))]
+    ),
+    missing: members.filter(({ address }) => address === undefined).map(({ name }) => name),
+    notes: []
+  } satisfies Found
 })

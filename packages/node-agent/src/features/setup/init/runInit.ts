@@ -10,10 +10,12 @@ import { configSchema } from "../../../config/configSchema.ts"
 import { jsonSchemaText } from "../../../config/jsonSchema.ts"
 import { newSwimKey } from "../../../config/sections/swimKey.ts"
 import { listed, plural } from "../../../core/listed.ts"
+import { shellLine } from "../../../core/shellLine.ts"
 import type { Feature } from "../../../Feature.ts"
+import type { Access, InitAdvice } from "../../../runtime/engines/EngineAddress.ts"
 import type { InitFlags } from "../commands.ts"
 import { makeContact } from "../contact/makeContact.ts"
-import type { Access } from "../contact/readLogin.ts"
+import { openNode } from "../contact/openNode.ts"
 import { agentPlaces } from "../core/agentPlaces.ts"
 import { configText, keysFile, schemaFile } from "./configText.ts"
 import { findMembers, isLocal } from "./findMembers.ts"
@@ -42,12 +44,20 @@ const agentsMax = 64
 /** Writes the files, and prints the next step. */
 export const runInit = Effect.fnUntraced(
   function* (features: ReadonlyArray<Feature>, flags: InitFlags) {
-    const contact = yield* makeContact(flags)
+    const contact = yield* makeContact(features, flags)
     const { kind } = contact
-    const { members, obstacle } = yield* findMembers(contact)
+    const session = yield* openNode(contact, contact.url)
+    const { members, notes } = yield* findMembers(contact, session)
+    const advice = kind.address.advice ?? (session.groups && leaderAdvice(features))
     const places = agentPlaces(members.slice(0, agentsMax), flags.port, isLocal)
     const { access, secrets } = withSecretsInFiles(contact.access)
-    const fleet = { cluster: Option.getOrElse(flags.cluster, () => kind), kind, access, places }
+    const fleet = {
+      cluster: Option.getOrElse(flags.cluster, () => kind.name),
+      kind: kind.name,
+      backendAt: (url: string) => kind.address.configFor(url, access),
+      settings: advice?.settings ?? [],
+      places
+    }
     const inFolder = (file: NewFile): NewFile => ({ ...file, path: join(flags.folder, file.path) })
     const fileOf = (id: string) => join(flags.folder, `coterie-${id}.yaml`)
     const shared = [{ path: keysFile, text: `${newSwimKey()}\n`, isSecret: true }, ...secrets].map(inFolder)
@@ -58,7 +68,7 @@ export const runInit = Effect.fnUntraced(
     ])
     const report = {
       schema: "init/v1",
-      engine: kind,
+      engine: kind.name,
       agents: places.map(({ apiPort, host, id, url }) => ({
         id,
         host,
@@ -73,27 +83,26 @@ export const runInit = Effect.fnUntraced(
               `only the first ${agentsMax} of ${members.length} members have an agent; more need SWIM (membership.seeds)`
             ]
           : []),
-        ...(kind === "nats" && access.system === undefined
-          ? [
-              `without the system account, init sees only the ${plural(members.length, "server")} that it can reach now; make sure that none is missing`
-            ]
-          : []),
-        ...(obstacle === undefined ? [] : [`slots cannot move yet: ${obstacle}`]),
-        ...(kind === "valkey" && access.password !== undefined
-          ? [
-              "before you set mode: act, give every server primaryauth and this user the right to move slots; docs/valkey.md lists both"
-            ]
-          : []),
-        ...(kind === "valkey"
-          ? ["the agents will turn on cluster-slot-stats-enabled on the servers (rebalancer.enableSlotStats)"]
-          : [])
+        ...notes
       ]
     } as const
-    yield* printReport(InitReport, report, (paint) => describeInit(report, paint))
+    yield* printReport(InitReport, report, (paint) => describeInit(report, advice, paint))
   },
   Effect.scoped,
   Effect.provideService(References.MinimumLogLevel, "None")
 )
+
+/** An agent without the feature `locality` would refuse its section. */
+const leaderAdvice = (features: ReadonlyArray<Feature>): InitAdvice | undefined =>
+  features.some(({ config = {} }) => "locality" in config)
+    ? {
+        settings: [
+          "locality:",
+          "  mode: advise # `advise` only says what it would do; `act` transfers leadership"
+        ],
+        command: "decisions"
+      }
+    : undefined
 
 /** A secret that came in the URL gets a file of its own, so that the configurations can be shared. */
 const withSecretsInFiles = (access: Access): { access: Access; secrets: ReadonlyArray<NewFile> } => {
@@ -116,11 +125,9 @@ const namedFiles = ({ system = {}, tls, ...login }: Access): ReadonlyArray<strin
     tls?.key
   ].filter((path) => path !== undefined)
 
-const forShell = (word: string): string =>
-  /^[\w./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`
-
 const describeInit = (
-  { agents, engine, notes, shared }: typeof InitReport.Type,
+  { agents, notes, shared }: typeof InitReport.Type,
+  advice: InitAdvice | undefined,
   paint: Paint
 ): ReadonlyArray<string> => {
   const at = `--endpoint ${agents[0]?.endpoint}`
@@ -136,11 +143,13 @@ const describeInit = (
     agents.every(({ host }) => isLocal(host))
       ? "Start the agents on the engine's machine:"
       : `Copy each file to its host, together with ${listed(shared)}, and start its agent there:`,
-    ...agents.map(({ file }) => `  coterie agent -c ${forShell(file)}`),
+    ...agents.map(({ file }) => `  coterie agent -c ${shellLine([file])}`),
     "Then see what they advise:",
     `  coterie ${at} status`,
-    `  coterie ${at} ${engine === "valkey" ? "rebalance" : "decisions"}`,
+    ...(advice === undefined ? [] : [`  coterie ${at} ${advice.command}`]),
     `  or open http://${agents[0]?.endpoint}/ui`,
-    'To let them act, set "mode: act" in each file, and run coterie reload for each agent.'
+    ...(advice === undefined
+      ? []
+      : ['To let them act, set "mode: act" in each file, and run coterie reload for each agent.'])
   ]
 }

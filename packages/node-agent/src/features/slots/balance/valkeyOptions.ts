@@ -1,11 +1,8 @@
 /** The options of the Valkey engine, out of the agent's configuration. */
 import { Duration, Effect } from "effect"
 
-import type { Login } from "../../../config/sections/engineKeys.ts"
-import { readTls, userOf } from "../../../runtime/engines/credentials.ts"
+import { valkeyConnection } from "../../../engines/valkey/connection.ts"
 import type { SlotsConfig, ValkeyEngine } from "../config.ts"
-
-const isSecure = (url: string): boolean => /^(valkeys|rediss):/.test(url)
 
 /** Fails with `AgentFailed` when a file cannot be read. */
 export const valkeyOptions = Effect.fnUntraced(function* (
@@ -20,7 +17,7 @@ export const valkeyOptions = Effect.fnUntraced(function* (
   }: SlotsConfig["rebalancer"]
 ) {
   return {
-    ...(yield* valkeyConnection(engine)),
+    ...(yield* valkeyConnection(engine.engine, engine.path.join("."))),
     pauseMax: Duration.toMillis(pauseMax),
     memoryReserve,
     acceptEvictions,
@@ -29,22 +26,3 @@ export const valkeyOptions = Effect.fnUntraced(function* (
     enableSlotStats: enableSlotStats ?? mode === "act"
   }
 })
-
-/** The addresses, the login and TLS. Fails with `AgentFailed` when a file cannot be read. */
-export const valkeyConnection = Effect.fnUntraced(function* ({ engine, path }: ValkeyEngine) {
-  const key = path.join(".")
-  const urls = [engine.url, ...(engine.servers ?? [])]
-  const login = yield* userOf(engine, key)
-  const tls = engine.tls === undefined ? undefined : yield* readTls(engine.tls, key)
-  return {
-    nodes: urls.map(addressIn),
-    ...loginOf(engine, login),
-    ...(tls !== undefined || urls.some(isSecure) ? { tls: tls ?? {} } : {})
-  }
-})
-
-const addressIn = (url: string): string => url.replace(/^\w+:\/\//, "").replace(/\/$/, "")
-
-/** A server with `requirepass` has a password and no user. */
-const loginOf = ({ password }: Login, login: Effect.Success<ReturnType<typeof userOf>>) =>
-  login ?? (password === undefined ? {} : { password })

@@ -9,7 +9,7 @@ import { isFit } from "../../../engines/valkey/health/core/clusterTable.ts"
 import { ownerOf, primaryIn, type Topology } from "../../../engines/valkey/health/core/topology.ts"
 import { pinOfSlot, slotOfPin } from "../../drain/core/pins.ts"
 import { Overrides } from "../../drain/Overrides.ts"
-import { clusterHealth } from "../clusterHealth.ts"
+import { clusterState } from "../clusterHealth.ts"
 import { drainNotes, remainingShards, replicaNotes, undrainNotes } from "../core/drainNotes.ts"
 import { slotCount } from "../core/keySlot.ts"
 import { serversNamed } from "../core/serverNames.ts"
@@ -88,8 +88,8 @@ export const undrainOutlook = Effect.fnUntraced(function* (decided: Decided, nam
 })
 
 const fitReplicas = Effect.map(
-  clusterHealth(),
-  (health) => new Set(health?.table.flatMap(({ replicas }) => replicas.filter(isFit).map(({ id }) => id)))
+  clusterState("survey"),
+  ({ table }) => new Set(table.flatMap(({ replicas }) => replicas.filter(isFit).map(({ id }) => id)))
 )
 
 const serverClient = Slots.use(({ servers }) => servers?.client ?? Effect.succeed("valkey-cli" as const))

@@ -1,0 +1,23 @@
+/** How to connect to a Valkey Cluster, out of the keys of `backend`. */
+import { Effect } from "effect"
+
+import { readTls, userOf } from "../../runtime/engines/credentials.ts"
+import type { ValkeyConfig } from "./config.ts"
+
+/** The addresses, the login and TLS. Fails with `AgentFailed` when a file cannot be read. */
+export const valkeyConnection = Effect.fnUntraced(function* (engine: ValkeyConfig, key: string) {
+  const { password, servers = [], url } = engine
+  const urls = [url, ...servers]
+  const login = yield* userOf(engine, key)
+  const tls = engine.tls === undefined ? undefined : yield* readTls(engine.tls, key)
+  return {
+    nodes: urls.map(addressIn),
+    // A server with `requirepass` has a password and no user.
+    ...(login ?? (password === undefined ? {} : { password })),
+    ...(tls !== undefined || urls.some(isSecure) ? { tls: tls ?? {} } : {})
+  }
+})
+
+const isSecure = (url: string): boolean => /^(valkeys|rediss):/.test(url)
+
+const addressIn = (url: string): string => url.replace(/^\w+:\/\//, "").replace(/\/$/, "")

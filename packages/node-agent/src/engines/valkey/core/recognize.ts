@@ -1,0 +1,16 @@
+/** Tells a Valkey or Redis server by its answers. */
+import type { Recognized } from "../../../runtime/engines/EngineAddress.ts"
+import type { EngineProblem } from "../../../runtime/engines/EngineSession.ts"
+
+/** Such a server answers a request of HTTP with an error. */
+export const recognize = (answer: string, isSecure: boolean): Recognized | undefined =>
+  /^-(ERR|NOAUTH|NOPERM|DENIED|LOADING|BUSY) /.test(answer) ? { isSecure } : undefined
+
+/** Why Coterie cannot work with the server at this address, if its failure says so. */
+export const explain = ({ detail }: EngineProblem, address: string): string | undefined => {
+  if (/cluster support disabled|unknown command/i.test(detail))
+    return `${address} is a standalone Valkey or Redis server, so it has no slots to balance; Coterie needs a server of a cluster`
+  if (/unknown subcommand/i.test(detail))
+    return `${address} is older than Redis 7, which is the first version that Coterie can read`
+  return detail.includes(" refuses ") ? detail : undefined
+}

@@ -1,0 +1,40 @@
+/** The engine Valkey Cluster, which includes Redis Cluster. */
+import { Effect } from "effect"
+
+import { loginProblems } from "../../config/checks/backendProblems.ts"
+import { loginKeyNames } from "../../config/sections/engineKeys.ts"
+import { defineEngine } from "../../runtime/engines/EngineKind.ts"
+import { valkeyKeys } from "./config.ts"
+import { explain, recognize } from "./core/recognize.ts"
+
+const plain = { isSecure: false, port: 6379 }
+const secure = { isSecure: true, port: 6379 }
+
+/** `backend.kind: valkey` */
+export const valkey = defineEngine({
+  keys: valkeyKeys,
+  title: "Valkey or Redis",
+  reloadable: loginKeyNames,
+  // `requirepass` is a password without a user.
+  check: (engine) => loginProblems(engine, { isUserOptional: true }),
+  address: {
+    schemes: { valkey: plain, valkeys: secure, redis: plain, rediss: secure },
+    recognize,
+    configFor: (url, access) => ({ url, ...access }),
+    explain,
+    advice: {
+      settings: [
+        "rebalancer:",
+        "  mode: advise # `advise` only plans; `act` moves slots",
+        "  enableSlotStats: true # turns on the servers' cluster-slot-stats-enabled, which a plan needs"
+      ],
+      command: "rebalance"
+    }
+  },
+  open: (engine, key, options) =>
+    Effect.flatMap(
+      Effect.promise(() => import("./sessionLayer.ts")),
+      ({ open }) => open(engine, key, options)
+    ),
+  storeField: async () => (await import("../../features/slots/cli/store.ts")).valkeyStoreField
+})

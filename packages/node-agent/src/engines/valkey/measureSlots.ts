@@ -1,0 +1,90 @@
+/** What `coterie store` and `coterie rebalance` would say about a Valkey Cluster, for `coterie check`. It only reads. */
+import { Placement, planShards } from "@coterie/rebalancer"
+import { ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
+import { Context, Duration, Effect } from "effect"
+
+import { noteLines } from "../../cli/print/describeProblems.ts"
+import type { Paint } from "../../cli/print/output.ts"
+import { fewOf } from "../../core/listed.ts"
+import { describeBalance } from "../../features/rebalancer/cli/describeBalance.ts"
+import type { BalanceReport } from "../../features/rebalancer/responses.ts"
+import { planReport } from "../../features/slots/balance/planReport.ts"
+import { primaryNames, renameNodes, renamePlan } from "../../features/slots/balance/primaryNames.ts"
+import { slotPlanning } from "../../features/slots/balance/slotPlans.ts"
+import { describeShards } from "../../features/slots/cli/describeValkey.ts"
+import type { CheckSection } from "../../runtime/engines/EngineSession.ts"
+import { clusterTable } from "./health/core/clusterTable.ts"
+import type { Survey } from "./health/core/clusterView.ts"
+import { shardReport } from "./health/valkeyReport.ts"
+
+type Parts = Context.Context<Placement | ValkeyCluster>
+type Plan = Pick<BalanceReport, "balance" | "hot" | "moves" | "obstacle">
+
+interface Limits {
+  readonly hasOutage: boolean
+  readonly timeout: Duration.Duration
+  readonly window: Duration.Duration
+}
+
+/** The servers of the survey, and a plan for the slots. */
+export const measureSlots = Effect.fnUntraced(function* (
+  parts: Parts,
+  survey: Survey | undefined,
+  limits: Limits
+) {
+  const shards = survey === undefined ? [] : clusterTable(survey).map(shardReport)
+  const { plan, unmeasured } =
+    survey === undefined || limits.hasOutage
+      ? unplanned("the cluster has an outage")
+      : yield* measurePlan(parts, survey, limits.window).pipe(
+          Effect.catch(({ message }) => Effect.succeed(unplanned(message))),
+          Effect.timeoutOrElse({
+            duration: limits.timeout,
+            orElse: () => Effect.succeed(unplanned("--timeout leaves no time"))
+          })
+        )
+  return {
+    fields: { shards, ...(plan && { plan }) },
+    lines: (paint) => [
+      ...describeShards(shards, paint),
+      ...(plan === undefined ? [] : ["", ...planLines(plan, paint)])
+    ],
+    unmeasured
+  } satisfies CheckSection
+})
+
+const unplanned = (reason: string) => ({ plan: undefined, unmeasured: [`the load of the slots: ${reason}`] })
+
+const measurePlan = Effect.fnUntraced(function* (
+  parts: Parts,
+  { shards }: Survey,
+  window: Duration.Duration
+) {
+  const cluster = Context.get(parts, ValkeyCluster)
+  const snapshot = yield* Context.get(parts, Placement).read
+  const names = primaryNames(shards)
+  const planned = {
+    snapshot: renameNodes(snapshot, names),
+    plan: renamePlan(planShards(snapshot, slotPlanning), names)
+  }
+  const keysOnly = yield* cluster.keysOnly ?? Effect.succeed([])
+  return {
+    plan: { ...planReport(planned), obstacle: yield* cluster.obstacle },
+    unmeasured: [
+      keysOnly.length === 0
+        ? `the load beyond this ${Duration.toSeconds(window)} s; the agents measure it all the time`
+        : `processor time and traffic by slot, because cluster-slot-stats-enabled is off on ${fewOf(keysOnly)}; the plan balances keys and memory`
+    ]
+  }
+})
+
+/** A kind of load of which no node has much is 0 %, and the plan ignores it. An obstacle is no fault of the engine, so it is a note. */
+const planLines = ({ balance, obstacle, ...plan }: Plan, paint: Paint): ReadonlyArray<string> => {
+  const counted = balance.filter(({ before }) => before > 0)
+  return [
+    ...(counted.length === 0
+      ? ["the cluster has too little load and data to need balancing"]
+      : describeBalance({ ...plan, balance: counted }, paint)),
+    ...noteLines(obstacle === undefined ? [] : [`slots cannot move yet: ${obstacle}`], paint)
+  ]
+}

@@ -1,0 +1,99 @@
+/** Takes servers out of a Valkey Cluster, one step at a time. */
+import {
+  checkServerRemoval,
+  makeValkeyMembers,
+  nextServerStep,
+  type ValkeyMembers
+} from "@coterie/rebalancer/members/valkey"
+import { Effect, Result, Schema } from "effect"
+
+import { AgentFailed } from "../../AgentFailed.ts"
+import { noServer, serverLabel } from "../../runtime/cluster/core/labels.ts"
+import {
+  blocked,
+  type Consent,
+  type LeavingNode,
+  type MemberRemover,
+  type Mode,
+  type PartReport
+} from "../../runtime/engines/MemberRemover.ts"
+import type { ValkeyConfig } from "./config.ts"
+import { valkeyConnection } from "./connection.ts"
+import { ValkeyIntent } from "./RemovalIntent.ts"
+
+const unreadableRemedy = "coterie store shows the servers"
+
+/** Its connections close with the scope. */
+export const openRemoval = Effect.fnUntraced(function* (engine: ValkeyConfig, key: string) {
+  const valkey = yield* Effect.mapError(
+    makeValkeyMembers(yield* valkeyConnection(engine, key)),
+    ({ message }) => new AgentFailed({ key, detail: message })
+  )
+  return {
+    resolve: (node) => resolve(valkey, node),
+    step: (intent, consent, mode) =>
+      Effect.flatMap(Effect.orDie(Schema.decodeUnknownEffect(ValkeyIntent)(intent)), (servers) =>
+        step(valkey, servers, consent, mode)
+      )
+  } satisfies MemberRemover
+})
+
+const resolve = Effect.fnUntraced(function* (
+  valkey: ValkeyMembers,
+  { labels, name: node, wholeShard }: LeavingNode
+) {
+  const name = labels === undefined ? node : labels[serverLabel]
+  if (name === undefined || name === noServer) return undefined
+  const all = yield* Effect.mapError(valkey.read(), ({ message }) => ({
+    problem: message,
+    remedy: unreadableRemedy
+  }))
+  const server = all.find(({ address, id }) => id === name || address === name || address === `node ${name}`)
+  if (server === undefined) return undefined
+  const isWholeShard = wholeShard || (server.slots > 0 && server.shardPeers.length === 0)
+  const servers = isWholeShard ? [server.id, ...server.shardPeers] : [server.id]
+  const staying = all.filter(({ answers, id }) => answers && !servers.includes(id))
+  return {
+    servers,
+    isWholeShard,
+    seeds: staying.slice(0, 3).map(({ address }) => address)
+  } satisfies ValkeyIntent
+})
+
+/** A cancel has nothing to undo here, but a server that was reset must still be forgotten. */
+const step = Effect.fnUntraced(function* (
+  valkey: ValkeyMembers,
+  intent: ValkeyIntent,
+  consent: Consent,
+  mode: Mode
+): Effect.fn.Return<PartReport> {
+  const read = yield* Effect.result(valkey.read(intent.seeds))
+  if (Result.isFailure(read)) return blocked(read.failure.message, unreadableRemedy)
+  const removal = { ...intent, ...consent }
+  const next = nextServerStep(removal, read.success)
+  const leaving = read.success.filter(({ id }) => intent.servers.includes(id))
+  const isDone = next._tag === "Done"
+  const report: PartReport = {
+    ...checkServerRemoval(removal, read.success),
+    isDone,
+    presence: isDone ? "removed" : presenceOf(leaving)
+  }
+  const isHalfOut = leaving.some(({ answers, knows }) => answers && knows.length === 0)
+  if (mode === "undo" && !isHalfOut) return { ...report, blockers: [], isDone: true }
+  if (mode === "check" || next._tag === "Blocked" || next._tag === "Done") return report
+  if (next._tag === "Wait") return { ...report, waitsFor: next.waitsFor }
+  const { summary } = next
+  return yield* Effect.match(valkey.send(next.change), {
+    onSuccess: (): PartReport => ({ ...report, sent: { summary, outcome: "Accepted" } }),
+    onFailure: ({ detail, isRefusal, message }): PartReport => {
+      // Any other refusal may come from a server that has not heard the latest yet.
+      const outcome = detail.startsWith("NOPERM") ? "Refused" : isRefusal ? "NotYet" : "Unknown"
+      return { ...report, sent: { summary, outcome, detail: message } }
+    }
+  })
+})
+
+const presenceOf = (leaving: ReadonlyArray<{ readonly answers: boolean }>): PartReport["presence"] => {
+  if (leaving.length === 0) return "removed"
+  return leaving.every(({ answers }) => answers) ? "answers" : "silent"
+}

@@ -1,0 +1,78 @@
+/** The session with a Valkey Cluster. It changes nothing, and connects at its first use: an agent reads the cluster through the feature `slots`. */
+import { layerValkey, ValkeyCluster, ValkeySurvey } from "@coterie/rebalancer/engine/valkey"
+import { Context, Duration, Effect, Layer, Scope } from "effect"
+
+import type { OpenOptions } from "../../runtime/engines/EngineKind.ts"
+import type { EngineProblem, EngineSession } from "../../runtime/engines/EngineSession.ts"
+import type { ValkeyConfig } from "./config.ts"
+import { valkeyConnection } from "./connection.ts"
+import { clusterReading } from "./health/core/clusterReading.ts"
+import type { Survey } from "./health/core/clusterView.ts"
+import { rearrange } from "./health/core/rearrange.ts"
+import { surveyCluster } from "./health/surveyCluster.ts"
+
+/** Time between the two readings from which `check` computes loads. */
+const window = Duration.seconds(1)
+
+const problemOf = ({ message }: { readonly message: string }): EngineProblem => ({
+  kind: /NOAUTH|WRONGPASS/.test(message) ? "Unauthorized" : "Unavailable",
+  detail: message
+})
+
+/** Fails with `AgentFailed` when a file cannot be read. */
+export const open = Effect.fnUntraced(function* (
+  engine: ValkeyConfig,
+  key: string,
+  { lookTimeout }: OpenOptions
+) {
+  const options = { ...(yield* valkeyConnection(engine, key)), acceptKeysOnly: true, window }
+  const connect = yield* Layer.build(
+    layerValkey({ ...options, ...(lookTimeout && { timeout: lookTimeout }) })
+  ).pipe(Scope.provide(yield* Effect.scope), Effect.mapError(problemOf), Effect.cached)
+  let last: Survey | undefined
+  const session: EngineSession = {
+    rearrange,
+    inspect: Effect.fnUntraced(function* ({ timeout }) {
+      last = yield* Effect.mapError(
+        surveyCluster(Context.get(yield* connect, ValkeySurvey), timeout),
+        problemOf
+      )
+      return clusterReading(last)
+    }),
+    nodes: Effect.flatMap(connect, (parts) => nodesOf(Context.get(parts, ValkeyCluster), engine)),
+    measure: Effect.fnUntraced(function* (limits) {
+      const { measureSlots } = yield* Effect.promise(() => import("./measureSlots.ts"))
+      return yield* measureSlots(yield* Effect.orDie(connect), last, { ...limits, window })
+    }),
+    removal: Effect.flatMap(
+      Effect.promise(() => import("./removal.ts")),
+      ({ openRemoval }) => openRemoval(engine, key)
+    )
+  }
+  return session
+})
+
+const nodesOf = Effect.fnUntraced(function* (
+  cluster: ValkeyCluster["Service"],
+  { password, url }: ValkeyConfig
+) {
+  const addresses = (yield* Effect.mapError(cluster.shards, problemOf))
+    .flatMap(({ servers = [], slots }) => servers.filter(({ isOnline }) => isOnline || slots > 0))
+    .map(({ address }) => address)
+    // The cluster lists a node id that was reset without a port.
+    .filter((address) => /:[1-9]\d*$/.test(address))
+    .toSorted()
+  const obstacle = yield* cluster.obstacle
+  return {
+    nodes: [...new Set(addresses)].map((name) => ({ name, url: `${url.split("://")[0]}://${name}` })),
+    notes: [
+      ...(obstacle === undefined ? [] : [`slots cannot move yet: ${obstacle}`]),
+      ...(password === undefined
+        ? []
+        : [
+            "before you set mode: act, give every server primaryauth and this user the right to move slots; docs/valkey.md lists both"
+          ]),
+      "the agents will turn on cluster-slot-stats-enabled on the servers (rebalancer.enableSlotStats)"
+    ]
+  }
+})

@@ -1,0 +1,30 @@
+/** One step of an engine's own remover. */
+import { Effect } from "effect"
+
+import { blocked, type Consent, type Mode, type PartReport } from "../../../runtime/engines/MemberRemover.ts"
+import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
+import { MemberDrivers } from "../MemberDrivers.ts"
+import type { EngineIntent } from "../Operation.ts"
+
+/** What to do when the agent that leads cannot reach an engine at all. */
+export const backendRemedy = "give every voter the backend"
+
+/** The engine's remover with the newest login. Fails with a blocker. */
+export const removerOf = ({ remover }: OpenEngine) =>
+  Effect.mapError(remover, ({ detail, key }) => ({
+    problem: detail,
+    remedy: `correct ${key}, and run coterie reload`
+  }))
+
+/** Takes one fresh reading, and at most one step. */
+export const stepInEngine = Effect.fnUntraced(
+  function* ({ engine, intent }: EngineIntent, consent: Consent, mode: Mode) {
+    const { removing } = yield* MemberDrivers
+    const found = removing.find(({ name }) => name === engine) ?? removing.find(({ kind }) => kind === engine)
+    const remover = found && (yield* removerOf(found))
+    return remover === undefined
+      ? blocked(`the agent that leads has no backend ${engine}`, backendRemedy)
+      : yield* remover.step(intent, consent, mode)
+  },
+  Effect.catch(({ problem, remedy }) => Effect.succeed<PartReport>(blocked(problem, remedy)))
+)

@@ -1,0 +1,97 @@
+/** One look at an engine: its reading, and the diagnosis that `coterie status` would give. */
+import type { EngineReading } from "@coterie/election"
+import { Duration, Effect, Result, type Scope } from "effect"
+
+import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { diagnose, type EngineDiagnosis } from "../../../runtime/engines/core/diagnose.ts"
+import {
+  type EngineProblem,
+  type EngineSession,
+  usualInspectTimeout
+} from "../../../runtime/engines/EngineSession.ts"
+import { type Contact, explainProblem, inTime, timeLeft } from "../contact/Contact.ts"
+import { surveyNodes } from "../contact/surveyGroups.ts"
+import { checkGroups } from "./checkGroups.ts"
+import type { CheckedGroup } from "./CheckReport.ts"
+
+interface Seen {
+  readonly reading: EngineReading
+  readonly groups: ReadonlyArray<CheckedGroup>
+  readonly unmeasured: ReadonlyArray<string>
+}
+
+/** What a look has shown. */
+export interface Look extends Seen {
+  readonly diagnosis: EngineDiagnosis
+}
+
+/** What an election or a transfer looks like while it lasts. */
+const passingCodes = new Set(["group.noLeader", "group.twoLeaders", "copy.cutOff"])
+/** Longer than most elections. */
+const secondLookDelay = Duration.seconds(2)
+
+/** Looks twice if the first look finds only what passes by itself, and there is time. Fails with one sentence if nothing can be read. */
+export const takeLook = Effect.fnUntraced(function* (contact: Contact, session: EngineSession) {
+  const look = Effect.map(read(contact, session), (seen): Look => ({
+    ...seen,
+    diagnosis: diagnose(seen.reading, { rearrange: session.rearrange })
+  }))
+  const [took, first] = yield* Effect.timed(look)
+  const problems = first.diagnosis.findings.filter(({ level }) => level !== "note")
+  const needed = Duration.sum(secondLookDelay, Duration.times(took, 2))
+  const isPassing =
+    problems.some(({ code }) => passingCodes.has(code)) &&
+    problems.every(({ code }) => passingCodes.has(code) || code.endsWith(".badLayout"))
+  if (!isPassing || Duration.isLessThan(yield* timeLeft(contact), needed)) return first
+  return yield* Effect.orElseSucceed(Effect.delay(look, secondLookDelay), () => first)
+})
+
+const read = Effect.fnUntraced(function* (
+  contact: Contact,
+  session: EngineSession
+): Effect.fn.Return<Seen, CliFailure, Scope.Scope> {
+  const { groups } = session
+  const inspect = inspectInTime(contact, session)
+  if (groups === undefined) {
+    const reading = yield* Effect.mapError(inspect, (problem) => explainProblem(contact, problem))
+    if (reading !== undefined) return { reading, groups: [], unmeasured: [] }
+    const detail = `the driver of ${contact.kind.title} has neither inspect nor groups, so it cannot be checked`
+    return yield* new CliFailure({ code: exitCode.refused, detail })
+  }
+  // A refusal ends the look at once. A node that merely cannot show its groups may still tell why.
+  const survey = Effect.tap(Effect.result(surveyNodes(contact, session, groups)), (result) =>
+    Result.isFailure(result) && result.failure.code !== exitCode.unreachable
+      ? Effect.fail(result.failure)
+      : Effect.void
+  )
+  const [surveyed, inspected] = yield* Effect.all([survey, Effect.result(inspect)], { concurrency: 2 })
+  const reading = Result.getOrUndefined(inspected)
+  if (Result.isFailure(surveyed))
+    return reading === undefined
+      ? yield* surveyed.failure
+      : { reading, groups: [], unmeasured: [`the groups' leaders: ${surveyed.failure.detail}`] }
+  const seen = checkGroups(contact, surveyed.success.nodes, reading)
+  return Result.isSuccess(inspected)
+    ? seen
+    : { ...seen, reading: uninspected(seen.reading, inspected.failure) }
+})
+
+/** The groups alone must give neither an "ok" nor a yes to `--without` where the engine has a reader. */
+const uninspected = (reading: EngineReading, { detail }: EngineProblem): EngineReading => {
+  const summary = `the health of the members cannot be read: ${detail}`
+  return {
+    ...reading,
+    findings: [...reading.findings, { code: "engine.unreadable", level: "outage", members: [], summary }]
+  }
+}
+
+/** With a short `--timeout`, the members still get most of it. */
+const inspectInTime = Effect.fnUntraced(function* (
+  contact: Contact,
+  { inspect, inspectTimeout = usualInspectTimeout }: EngineSession
+) {
+  if (inspect === undefined) return undefined
+  const most = Duration.times(yield* timeLeft(contact), 0.8)
+  const timeout = Duration.min(most, Duration.max(contact.timeout, inspectTimeout))
+  return yield* inTime(contact, inspect({ timeout }), Duration.infinity)
+})

@@ -1,0 +1,113 @@
+/** examples/custom-engine.ts: an engine from outside the packages, without consensus groups, is a full engine. */
+import { readFile, writeFile } from "node:fs/promises"
+import { dirname, join } from "node:path"
+
+import { expect, it } from "vitest"
+
+import type { StoreReport } from "../../src/features/groups/responses.ts"
+import type { CheckReport } from "../../src/features/setup/check/CheckReport.ts"
+import type { StatusReport } from "../builtIn.ts"
+import { configFile, eventually, freePorts, run, start } from "./AgentProcess.ts"
+import { program } from "./program.ts"
+import { awaitLogged } from "./reloading.ts"
+import { sharedCache } from "./SqlConsole.ts"
+
+const environment = { PROGRAM: join(dirname(program), "custom-engine.js"), ...sharedCache }
+const coterie = (...words: ReadonlyArray<string>) => run([...words, "--timeout", "60s"], environment)
+
+it(
+  "a user's engine passes check, init, status, store, the page's routes, SQL and decommission",
+  { timeout: 300_000 },
+  async () => {
+    const [portA, portB, portC, ...peerPorts] = await freePorts(6)
+    const [a, b, c] = [`127.0.0.1:${portA}`, `127.0.0.1:${portB}`, `127.0.0.1:${portC}`]
+    start(["shelf", `a=${a}`, `b=${b}`, `c=${c}`], environment)
+    start(["shelf", `c=${c}`, `a=${a}`, `b=${b}`], environment)
+    const second = start(["shelf", `b=${b}`, `a=${a}`, `c=${c}`], environment)
+
+    const checked = await eventually(
+      () => coterie("check", a, "--json", "--without", "b"),
+      ({ code }) => code === 0
+    )
+    expect(JSON.parse(checked.stdout) as CheckReport).toMatchObject({
+      engine: "shelf",
+      members: [{ name: "a", address: a }, { name: "b" }, { name: "c" }],
+      losses: [{ name: "127.0.0.1", loses: ["shard all"] }],
+      okToStop: { isOk: true, members: ["b"] }
+    })
+    expect(await coterie("check", a, "--without=a", "--without=b", "--without=c")).toMatchObject({
+      code: 4,
+      stdout: expect.stringContaining("shard all would stop")
+    })
+    expect(await coterie("check", a, "--without", "d")).toMatchObject({ code: 2, stdout: "" })
+
+    const folder = dirname(await configFile(""))
+    expect(await coterie("init", `shelf://${a}`, "--folder", folder)).toMatchObject({ code: 0, stderr: "" })
+    const [url = ""] = await Promise.all(
+      ["a", "b", "c"].map(async (id) => {
+        const file = join(folder, `coterie-${id}.yaml`)
+        const text = await readFile(file, "utf8")
+        await writeFile(
+          file,
+          text.replaceAll(/:(7481|7491|7501)"/g, (_, port) => `:${peerPorts[(Number(port) - 7481) / 10]}"`)
+        )
+        const agent = start(["agent", "-c", file], {
+          ...environment,
+          COTERIE_API__OPS: "127.0.0.1:0",
+          COTERIE_NODE__STATE_FOLDER: join(folder, "state"),
+          COTERIE_NODE__ZONE: `zone-${id}`,
+          COTERIE_DECOMMISSION__ENABLED: "true"
+        })
+        return String((await awaitLogged(agent, "agent.started"))[0]["api"])
+      })
+    )
+    const get = (path: string) => fetch(url + path).then((response) => response.text())
+    const status = async () => JSON.parse(await get("/v1/status")) as StatusReport
+    const at = (...words: ReadonlyArray<string>) => coterie(...words, "--endpoint", url)
+    await eventually(status, (report) => report.status === "ok" && report.election?.leader !== undefined)
+    await eventually(
+      () => at("store"),
+      ({ stdout }) => new RegExp(`^b +${b} +yes +zone-b`, "m").test(stdout)
+    )
+    expect(await get("/ui")).toContain("page.js")
+    expect((JSON.parse(await get("/v1/store")) as StoreReport).losses).toContainEqual({
+      kind: "zone",
+      name: "zone-a",
+      members: ["a"],
+      stops: [],
+      loses: []
+    })
+    await eventually(
+      () => at("decommission", "b", "--dry-run"),
+      ({ code, stdout }) => code === 0 && stdout.includes("remove b from the list of a")
+    )
+
+    second.child.kill("SIGKILL")
+    const { findings, problems } = await eventually(
+      status,
+      (report) => report.findings?.[0]?.cause === "refused"
+    )
+    expect(findings?.[0]).toMatchObject({ code: "member.silent", members: ["b"], remedy: "start b" })
+    expect(problems[0]).toContain("b does not answer")
+    expect(
+      (await at("sql", "-c", "select code, cause from findings where level = 'problem'")).stdout
+    ).toMatch(/member\.silent\W+refused/)
+    await eventually(
+      () => get("/metrics"),
+      (text) => /^coterie_engine_findings\{.*member\.silent.*\} 1$/m.test(text)
+    )
+    await eventually(
+      () => get("/v1/events/recent"),
+      (text) => text.includes("b does not answer")
+    )
+
+    await eventually(
+      () => at("decommission", "b", "--dead"),
+      ({ code }) => code === 0
+    )
+    await eventually(
+      () => get("/v1/events/recent"),
+      (text) => text.includes("over: b does not answer")
+    )
+  }
+)

@@ -1,0 +1,165 @@
+/** Agents that each read the engine by themselves, and see different things. */
+import { ConsensusGroups, type EngineReading, InMemoryGroups } from "@coterie/election"
+import { makeMemoryNetwork } from "@coterie/membership/testing"
+import { assert, describe, it } from "@effect/vitest"
+import { Context, Effect, Layer, Metric, References } from "effect"
+import { TestClock } from "effect/testing"
+
+import { layerWithBlocks } from "../../../src/compat/Agent.ts"
+import { configFrom } from "../../../src/index.ts"
+import { diagnose } from "../../../src/runtime/engines/core/diagnose.ts"
+import { mergeReadings, withUncheckedMembers } from "../../../src/runtime/engines/core/mergeReadings.ts"
+import { EngineHealth } from "../../../src/runtime/engines/EngineHealth.ts"
+import { EventLog } from "../../../src/runtime/events/EventLog.ts"
+import { statusReport } from "../../../src/runtime/status/handlers.ts"
+import { Status } from "../../../src/runtime/status/Status.ts"
+
+const names = ["m1", "m2", "m3"]
+const refused = { cause: "refused", detail: "ECONNREFUSED" } as const
+
+/** The reading of an agent that reaches only these members. */
+const reading = (
+  reached: ReadonlyArray<string>,
+  { leader }: { leader?: string } = { leader: "m1" }
+): EngineReading => ({
+  members: names.map((name) => ({ name, ...(!reached.includes(name) && { silence: refused }) })),
+  groups: [
+    {
+      kind: "group",
+      name: "db",
+      rule: "quorum",
+      leader,
+      copies: names.map((member) => ({
+        member,
+        canLead: true,
+        state: reached.includes(member) ? "current" : "down"
+      }))
+    }
+  ],
+  findings: [],
+  unchecked: []
+})
+
+const pass = (seconds: number) =>
+  Effect.replicateEffect(TestClock.adjust("1 second"), seconds, { discard: true })
+
+/** The agent `aN` runs beside `mN`, in a zone of its own; `a4` has no engine. */
+const startAgents = Effect.fnUntraced(
+  function* (inspect: (member: string) => EngineReading) {
+    const groups = InMemoryGroups.layer({ groups: { db: { leader: "m1", voters: names } } })
+    const world = Context.get(yield* Layer.build(groups), InMemoryGroups)
+    const network = yield* makeMemoryNetwork
+    const ids = ["a1", "a2", "a3", "a4"]
+    const agents = yield* Effect.forEach(
+      ids,
+      Effect.fnUntraced(function* (id, index) {
+        const member: string | undefined = names.at(index)
+        const config = yield* configFrom({
+          cluster: "test",
+          node: { id, advertise: `http://${id}`, zone: `zone-${id}` },
+          api: { ops: "127.0.0.1:0" },
+          membership: { peers: ids.map((peer) => ({ id: peer, address: `http://${peer}` })) },
+          election: { strategy: "none" },
+          locality: { enabled: false }
+        })
+        const agent = layerWithBlocks({
+          config,
+          heartbeatTransport: network.layer(`http://${id}`),
+          ...(member !== undefined && {
+            consensusGroups: Layer.succeed(ConsensusGroups, {
+              ...world.at(member),
+              inspect: () => Effect.sync(() => inspect(member))
+            })
+          })
+        })
+        return yield* Layer.build(Layer.provide(agent, Layer.succeed(Metric.MetricRegistry, new Map())))
+      })
+    )
+    yield* pass(5)
+    const statuses = Effect.andThen(
+      pass(3),
+      Effect.forEach(agents, (services) => Effect.provideContext(statusReport, services))
+    )
+    return { agents, statuses, world }
+  },
+  Effect.provideService(References.MinimumLogLevel, "None")
+)
+
+describe("agents that each reach only the engine node beside them", () => {
+  it.effect("are ok, know each member's zone, and all report what one member finds", () =>
+    Effect.gen(function* () {
+      const full = { code: "db.full", level: "outage", members: ["m3"], summary: "m3 is full" } as const
+      let isFull = false
+      const { agents, statuses } = yield* startAgents((member) => ({
+        ...reading([member]),
+        findings: isFull && member === "m3" ? [full] : []
+      }))
+      for (const { problems } of yield* statuses) assert.deepStrictEqual(problems, [])
+      const reports = yield* Context.get(agents[0], EngineHealth).fresh
+      const members = reports.flatMap((report) => report.reading.members)
+      assert.deepInclude(members[2], { name: "m3", aliases: ["a3"], zone: "zone-a3" })
+      isFull = true
+      for (const { findings, status } of yield* statuses)
+        assert.deepStrictEqual([status, findings[0]], ["degraded", full])
+    })
+  )
+
+  it.effect("ask to start a member that is down, unless it is being decommissioned", () =>
+    Effect.gen(function* () {
+      let down = ""
+      const { agents, statuses, world } = yield* startAgents((member) =>
+        reading(member === down ? [] : [member])
+      )
+      down = "m3"
+      yield* world.kill("m3")
+      for (const { problems } of yield* statuses)
+        assert.match(problems.join("\n"), /^m3 does not answer.*; start m3$/)
+      yield* Context.get(agents[0], Status).retireMembers(Effect.succeed(["a3"]))
+      assert.match(
+        (yield* statuses)[0].problems.join("\n"),
+        /^m3 does not answer.*coterie decommission a3 takes it out$/
+      )
+    })
+  )
+
+  it("name a member whose own agent sees no leader as cut off", () => {
+    const theirs = new Map([
+      ["m2", reading(["m2"])],
+      ["m3", reading(["m3"], {})]
+    ])
+    assert.deepStrictEqual(
+      diagnose(mergeReadings(reading(["m1"]), theirs)).findings.map(({ code, members }) => [code, members]),
+      [["copy.cutOff", ["m3"]]]
+    )
+  })
+
+  it("say what they could not check beside agents of an earlier release", () => {
+    const known = withUncheckedMembers(reading(["m1"]), ["m2", "m3"])
+    assert.strictEqual(diagnose(known).verdict, "ok")
+    assert.include(known.unchecked[0].what, "m2 and m3")
+  })
+})
+
+it.effect("agents at rest seldom read the members, and still record a state that does not pass", () =>
+  Effect.gen(function* () {
+    const slow = {
+      code: "db.slow",
+      level: "note",
+      members: ["m2"],
+      summary: "m2 is slow",
+      problemAfterMillis: 10_000
+    } as const
+    let [count, isSlow] = [0, false]
+    const { agents } = yield* startAgents((member) => {
+      if (member === "m1") count++
+      return { ...reading(names), findings: isSlow ? [slow] : [] }
+    })
+    count = 0
+    yield* pass(60)
+    assert.isAtMost(count, 4)
+    isSlow = true
+    yield* pass(50)
+    const events = yield* Context.get(agents[0], EventLog).recent({ limit: 100 })
+    assert.include(JSON.stringify(events), "m2 is slow")
+  })
+)
