@@ -3,59 +3,44 @@ import { X509Certificate } from "node:crypto"
 import { isIP } from "node:net"
 import { connect, type DetailedPeerCertificate } from "node:tls"
 
-import { Clock, type Duration, Effect, Option, Redacted } from "effect"
+import { Clock, type Duration, Effect, Redacted } from "effect"
 
-import type { EngineReading } from "../../EngineReading.ts"
+import { silenceOf } from "../core/silenceOf.ts"
 import type { EngineTls } from "../optionFields.ts"
-import { certificateFindings, expiryLevel, type Validity } from "./core/certificateFindings.ts"
+import {
+  certificateFindings,
+  type Checked,
+  failedHandshake,
+  type Validity
+} from "./core/certificateFindings.ts"
 
-/** A chain that is far from expiry is read again after this time. */
-const keptMillis = 600_000
 const chainLengthMax = 10
 
-/** Makes the check of one cluster. The HTTP client does not show certificates, so this takes a handshake of its own. */
-export const makeCertificateCheck = (engine: string, tls: EngineTls | undefined) => {
-  const kept = new Map<string, { readonly chain: ReadonlyArray<Validity>; readonly atMillis: number }>()
-  const own = ownChain(tls)
-
-  const chainAt = Effect.fnUntraced(function* (origin: string, nowMillis: number) {
-    const known = kept.get(origin)
-    if (known?.chain.every((validity) => expiryLevel(validity, nowMillis) === undefined) === true)
-      return known.chain
-    const chain = yield* handshake(origin, tls)
-    if (chain.length > 0) kept.set(origin, { chain, atMillis: nowMillis })
-    return chain
-  })
-
-  return Effect.fnUntraced(function* (
-    members: ReadonlyArray<{ readonly name: string; readonly origin: string }>,
-    timeout: Duration.Duration
-  ): Effect.fn.Return<Pick<EngineReading, "findings" | "unchecked">> {
-    const now = yield* Clock.currentTimeMillis
-    for (const [origin, { atMillis }] of kept) if (now - atMillis > keptMillis) kept.delete(origin)
-    const read = yield* Effect.forEach(
-      members.filter(({ origin }) => origin.startsWith("https:")),
-      ({ name, origin }) =>
-        Effect.map(Effect.timeoutOption(chainAt(origin, now), timeout), (chain) => ({
-          member: name,
-          chain: Option.getOrElse(chain, () => [])
-        })),
-      { concurrency: "unbounded" }
-    )
-    return {
-      findings: [
-        ...certificateFindings(own, { engine }, now),
-        ...read.flatMap(({ chain, member }) => certificateFindings(chain, { engine, member }, now))
-      ],
-      unchecked: read
-        .filter(({ chain }) => chain.length === 0)
-        .map(({ member }) => ({
-          what: `when the certificate of ${member} expires`,
-          needs: "a direct TLS connection to it"
-        }))
-    }
-  })
-}
+/** Checks the members that have answered. Their connections may be old and show no certificate, so this takes a handshake of its own. */
+export const checkCertificates = Effect.fnUntraced(function* (
+  { engine, tls }: { readonly engine: string; readonly tls: EngineTls | undefined },
+  members: ReadonlyArray<{ readonly name: string; readonly origin: string }>,
+  timeout: Duration.Duration
+): Effect.fn.Return<Checked> {
+  const now = yield* Clock.currentTimeMillis
+  const check = ({ name, origin }: (typeof members)[number]) =>
+    Effect.match(Effect.timeout(handshake(origin, tls), timeout), {
+      onSuccess: (chain): Checked => ({
+        findings: certificateFindings(chain, { engine, member: name }, now),
+        unchecked: []
+      }),
+      onFailure: (error) => failedHandshake(engine, name, silenceOf(error))
+    })
+  const secure = members.filter(({ origin }) => origin.startsWith("https:"))
+  const checked = yield* Effect.forEach(secure, check, { concurrency: "unbounded" })
+  return {
+    findings: [
+      ...certificateFindings(ownChain(tls), { engine }, now),
+      ...checked.flatMap(({ findings }) => findings)
+    ],
+    unchecked: checked.flatMap(({ unchecked }) => unchecked)
+  }
+})
 
 const validityOf = (certificate: Buffer | string): Validity => {
   const { validFromDate: from, validToDate: to } = new X509Certificate(certificate)
@@ -72,7 +57,6 @@ const ownChain = (tls: EngineTls | undefined): ReadonlyArray<Validity> => {
   }
 }
 
-/** Empty if the handshake fails. */
 const handshake = (origin: string, tls: EngineTls | undefined) =>
   Effect.acquireUseRelease(
     Effect.try(() => {
@@ -89,13 +73,13 @@ const handshake = (origin: string, tls: EngineTls | undefined) =>
       })
     }),
     (socket) =>
-      Effect.callback<ReadonlyArray<Validity>>((resume) => {
-        socket.on("error", () => resume(Effect.succeed([])))
+      Effect.callback<ReadonlyArray<Validity>, Error>((resume) => {
+        socket.on("error", (error: Error) => resume(Effect.fail(error)))
         socket.once("secureConnect", () => resume(Effect.succeed(chainOf(socket.getPeerCertificate(true)))))
       }),
     // An orderly end keeps a warning out of the node's log.
     (socket) => Effect.sync(() => (socket.connecting ? socket.destroy() : socket.destroySoon()))
-  ).pipe(Effect.orElseSucceed((): ReadonlyArray<Validity> => []))
+  )
 
 /** A root is its own issuer. */
 const chainOf = (leaf: DetailedPeerCertificate): ReadonlyArray<Validity> => {

@@ -8,7 +8,7 @@ import type { EngineReading, MemberSilence } from "../../EngineReading.ts"
 import { silenceOf } from "../core/silenceOf.ts"
 import type { EngineTls } from "../optionFields.ts"
 import type { Reason } from "../transferLeadership.ts"
-import { makeCertificateCheck } from "./certificates.ts"
+import { checkCertificates } from "./certificates.ts"
 import { type ClusterView, clusterView, isChanging } from "./core/clusterView.ts"
 import { type EngineVerdict, raftReading, twinOf } from "./core/raftReading.ts"
 import type { Answers, ListedMember, NodeState } from "./core/RaftSurvey.ts"
@@ -47,7 +47,6 @@ export const makeInspectCluster = <State extends NodeState>(
   group: string,
   reader: RaftReader<State>
 ): InspectCluster => {
-  const checkCertificates = makeCertificateCheck(reader.engine, reader.tls)
   let memory: Memory = { members: [], twins: [] }
   return Effect.fnUntraced(function* (timeout) {
     const start = yield* monotonicMillis
@@ -59,7 +58,10 @@ export const makeInspectCluster = <State extends NodeState>(
         survey.failures.get(reader.local) ?? new Unavailable({ detail: "the node has not joined a cluster" })
       )
     const [certificates] = yield* Effect.all(
-      [checkCertificates(survey.view().running, yield* until(due(lastShare))), survey.settle(due(lastShare))],
+      [
+        checkCertificates(reader, survey.view().running, yield* until(due(lastShare))),
+        survey.settle(due(lastShare))
+      ],
       { concurrency: 2 }
     )
     const view = survey.view()

@@ -1,5 +1,5 @@
-/** Certificates that are about to expire. */
-import type { Finding } from "../../../EngineReading.ts"
+/** Certificates that are about to expire, or that no longer verify. */
+import type { EngineReading, Finding, MemberSilence } from "../../../EngineReading.ts"
 
 /** When a certificate is valid, in ms since 1970. */
 export interface Validity {
@@ -12,7 +12,7 @@ export interface Validity {
 const dayMillis = 86_400_000
 
 /** A note in the last 30 days, a problem in the last 7. Short-lived certificates are renewed later: for them, the last fifth and tenth count. */
-export const expiryLevel = ({ fromMillis, toMillis }: Validity, nowMillis: number) => {
+const expiryLevel = ({ fromMillis, toMillis }: Validity, nowMillis: number) => {
   const [left, lifetime] = [toMillis - nowMillis, toMillis - fromMillis]
   if (left < Math.min(7 * dayMillis, lifetime / 10)) return "problem"
   return left < Math.min(30 * dayMillis, lifetime / 5) ? "note" : undefined
@@ -39,4 +39,26 @@ export const certificateFindings = (
       remedy: "renew it"
     }
   ]
+}
+
+/** What a check of certificates adds to a reading. */
+export type Checked = Pick<EngineReading, "findings" | "unchecked">
+
+/** What it means that a member answers over open connections, and a new handshake with it fails. */
+export const failedHandshake = (
+  engine: string,
+  member: string,
+  { cause, detail }: MemberSilence
+): Checked => {
+  const refused: Finding = {
+    code: `${engine}.certificateRefused`,
+    level: "problem",
+    members: [member],
+    summary: `new connections to ${member} fail over a certificate (${detail})`,
+    remedy: "correct its certificate, or the CA that Coterie uses"
+  }
+  const expiry = { what: `the certificate of ${member}`, needs: "a direct TLS connection to it" }
+  return cause === "certificate"
+    ? { findings: [refused], unchecked: [] }
+    : { findings: [], unchecked: [expiry] }
 }
