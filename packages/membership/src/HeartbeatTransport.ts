@@ -62,6 +62,6 @@ export class HeartbeatTransport extends Context.Service<
      */
     serve(handler: HeartbeatHandler): Effect.Effect<void, never, Scope.Scope>
     /** Lasting streams at the same address, for `PeerCalls.streams`. */
-    readonly streams?: StreamPort
+    readonly streams?: StreamPort | undefined
   }
 >()("@coterie/membership/HeartbeatTransport") {}

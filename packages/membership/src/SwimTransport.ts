@@ -63,6 +63,6 @@ export class SwimTransport extends Context.Service<
     /** Makes the handler take what arrives until the scope closes; before and after, all is lost. Dies when there is one already. */
     serve(handler: SwimTransportHandler): Effect.Effect<void, never, Scope.Scope>
     /** Lasting streams at the same address, for `PeerCalls.streams`. */
-    readonly streams?: StreamPort
+    readonly streams?: StreamPort | undefined
   }
 >()("@coterie/membership/SwimTransport") {}

@@ -5,20 +5,24 @@ import { join } from "node:path"
 
 import { run } from "./UserFolder.ts"
 
-/** No top-level `await`, which CommonJS lacks. `load` makes it measure the handlers' compute time. */
+/** No top-level `await`, which CommonJS lacks. The call crosses a socket, with a value that JSON cannot hold. */
 const source = `
 import { lead } from "@coterie/election/lead"
 import { runShards } from "@coterie/rebalancer/runShards"
 
 const main = async () => {
   console.log(await lead({ store: "sqlite:app.db" }, () => "leads"))
-  const shards = await runShards({
-    name: "rooms", shards: 2, store: "sqlite:app.db", lease: "1 second", load: "calls",
-    run: (_, { answer }) => answer(async (question) => new Map([["got", question]]))
+  const place = { name: "rooms", shards: 2, store: "sqlite:app.db", lease: "2 seconds", handOver: 500, logger: { debug() {}, info() {}, warn() {}, error: console.error } }
+  const owner = await runShards({
+    ...place,
+    self: "owner",
+    run: (_, { answer }) => answer(async ({ question }) => new Map([["got", question]]))
   })
-  await shards.ready()
-  console.log((await shards.call("key", 7n)).get("got"))
-  await shards.stop()
+  const caller = await runShards({ ...place, self: "caller" })
+  await caller.ready()
+  console.log((await caller.call("key", 7n)).get("got"))
+  await caller.stop()
+  await owner.stop()
   await lead({ store: "postgres://127.0.0.1:1/app" }, () => {}).catch(({ message }) => console.log(message))
 }
 main()`

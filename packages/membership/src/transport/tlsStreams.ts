@@ -1,5 +1,6 @@
 /** `StreamPort` over TLS 1.3 with pre-shared keys. There are no certificates: the key proves both ends. */
 import type { Socket } from "node:net"
+import process from "node:process"
 import type { Duplex } from "node:stream"
 import { connect, createServer, type Server, type TLSSocket } from "node:tls"
 
@@ -10,7 +11,8 @@ import type { StreamPort, StreamTicket } from "./StreamPort.ts"
 
 /** The port, and the way in for its listener. */
 export interface TlsStreams {
-  readonly port: StreamPort
+  /** Undefined on Bun, whose TLS has no pre-shared keys. Calls then travel as messages. */
+  readonly port: StreamPort | undefined
   /** Takes over a connection whose next bytes begin a TLS handshake. */
   readonly take: (socket: Duplex) => void
 }
@@ -42,7 +44,7 @@ export const makeTlsStreams = Effect.fnUntraced(function* (
   let server: Server | undefined
 
   return {
-    port: {
+    port: "bun" in process.versions ? undefined : {
       connect: (address, ticket) => Effect.flatMap(dial(address), (socket) => handshake(socket, ticket)),
       expect: (ticket, onStream) => {
         for (const id of expected.keys()) {

@@ -1,4 +1,5 @@
 /** Decides one sweep over a `Placement`: check the gate, read who owns what, plan. It changes nothing in the cluster. */
+import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect } from "effect"
 
 import { type ClusterSnapshot, mustBeEmptied } from "../core/planner/snapshot.ts"
@@ -80,7 +81,7 @@ const findPressure = Effect.fnUntraced(function* (snapshot: ClusterSnapshot, thr
     return findBusyNode(snapshot, threshold)
   yield* Effect.logWarning(
     "Rebalancer.layerPlacement cannot apply backpressureCpu: the placement has no dimension cpu that tells how busy a node is. layerValkey has its own backpressureCpu"
-  )
+  ).pipe(logSeldom("backpressureCpu without cpu"))
   return undefined
 })
 

@@ -1,4 +1,5 @@
 /** The steps that all sweeps share, whatever they read the cluster from: check the election gate, plan, and report a failure. */
+import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect } from "effect"
 
 import type { LoadPlan } from "../core/nodedbCompat/loadPlan.ts"
@@ -40,7 +41,7 @@ export const skip = (reason: SkipReason): SweepOutcome => ({ action: { _tag: "Sk
 
 /** Counts and logs what kept a sweep from planning. */
 export const countFailure = (kind: RebalancerErrorKind, message: string, detail: string) =>
-  Effect.andThen(loopMetrics.failed(kind), Effect.logWarning(message).pipe(Effect.annotateLogs({ detail })))
+  Effect.andThen(loopMetrics.failed(kind), Effect.logWarning(message).pipe(Effect.annotateLogs({ detail }), logSeldom(message)))
 
 /** Limits a detail to 300 characters. Decisions are stored and sent, and a detail may quote a long answer from a source. */
 export const truncateDetail = (detail: string): string =>
