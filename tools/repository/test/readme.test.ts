@@ -1,6 +1,7 @@
-/** Every link of the pages leads somewhere. */
+/** Every link of the pages leads somewhere, and their lists are complete. */
 import { assert, describe, it } from "vitest"
 
+import { pages } from "../src/pageExamples.ts"
 import { read, repositoryFiles } from "../src/Sources.ts"
 
 /** The anchors of a page's headings, as code hosts write them. */
@@ -41,5 +42,23 @@ describe("the pages' links", () => {
     const readme = read("README.md")
     const missing = files.filter((path) => path.startsWith("docs/") && !readme.includes(`(${path})`))
     assert.deepStrictEqual(missing, [])
+  })
+})
+
+describe("the pages", () => {
+  it("say only in the root README how to install from a clone", () => {
+    const installing = pages().filter((page) => /git\+file:|npm pack /.test(read(page)))
+    assert.deepStrictEqual(installing, ["README.md"])
+  })
+
+  it("list every built-in feature for custom agents", () => {
+    const features = repositoryFiles().flatMap(
+      (path) => /features\/(\w+)\/feature\.ts$/.exec(path)?.[1] ?? []
+    )
+    const page = read("docs/custom-agents.md")
+    assert.deepStrictEqual(
+      features.filter((name) => !page.includes(`| \`${name}\` `)),
+      []
+    )
   })
 })

@@ -153,10 +153,7 @@ const makeEngine = (name: string, groups: Groups, scope: Scope.Scope): Groups =>
     list,
     skipped: groups.skipped,
     status: (group) =>
-      Effect.map(
-        call("status", group, (own) => groups.status(own)),
-        (status) => ({ ...status, group })
-      ),
+      call("status", group, (own) => Effect.map(groups.status(own), (status) => ({ ...status, group }))),
     reachability: (group) => call("reachability", group, (own) => groups.reachability(own)),
     probe: (group, replica) => call("probe", group, (own) => groups.probe(own, replica)),
     transferLeadership: (group, target, options) =>

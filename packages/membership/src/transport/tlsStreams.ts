@@ -44,17 +44,21 @@ export const makeTlsStreams = Effect.fnUntraced(function* (
   let server: Server | undefined
 
   return {
-    port: "bun" in process.versions ? undefined : {
-      connect: (address, ticket) => Effect.flatMap(dial(address), (socket) => handshake(socket, ticket)),
-      expect: (ticket, onStream) => {
-        for (const id of expected.keys()) {
-          if (expected.size < waitingMax && find(id) !== undefined) break
-          expected.delete(id)
-        }
-        const expiresAtMillis = monotonicMillisOf(clock) + ticketMillis
-        expected.set(ticket.id, { ...ticket, onStream, expiresAtMillis })
-      }
-    },
+    port:
+      "bun" in process.versions
+        ? undefined
+        : {
+            connect: (address, ticket) =>
+              Effect.flatMap(dial(address), (socket) => handshake(socket, ticket)),
+            expect: (ticket, onStream) => {
+              for (const id of expected.keys()) {
+                if (expected.size < waitingMax && find(id) !== undefined) break
+                expected.delete(id)
+              }
+              const expiresAtMillis = monotonicMillisOf(clock) + ticketMillis
+              expected.set(ticket.id, { ...ticket, onStream, expiresAtMillis })
+            }
+          },
     take: (socket) => {
       socket.on("error", ignore)
       if (expected.size === 0) return void socket.destroy()

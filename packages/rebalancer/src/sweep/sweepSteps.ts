@@ -41,7 +41,10 @@ export const skip = (reason: SkipReason): SweepOutcome => ({ action: { _tag: "Sk
 
 /** Counts and logs what kept a sweep from planning. */
 export const countFailure = (kind: RebalancerErrorKind, message: string, detail: string) =>
-  Effect.andThen(loopMetrics.failed(kind), Effect.logWarning(message).pipe(Effect.annotateLogs({ detail }), logSeldom(message)))
+  Effect.andThen(
+    loopMetrics.failed(kind),
+    Effect.logWarning(message).pipe(Effect.annotateLogs({ detail }), logSeldom(message))
+  )
 
 /** Limits a detail to 300 characters. Decisions are stored and sent, and a detail may quote a long answer from a source. */
 export const truncateDetail = (detail: string): string =>

@@ -88,7 +88,7 @@ it.live("a record that cannot be used is counted by its reason and skipped, the 
     assert.strictEqual(yield* skipped("duplicate"), 1)
     assert.strictEqual(yield* skipped("unreadable"), 1)
     assert.strictEqual(yield* skipped("over_limit"), 2)
-    const details = (yield* groups.skipped).map(
+    const details = (yield* groups.skipped ?? Effect.succeed([])).map(
       ({ detail, path }) => `${path.slice(folder.length, folder.length + 2)} ${detail}`
     )
     assert.lengthOf(details, 8)

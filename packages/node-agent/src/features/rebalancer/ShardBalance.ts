@@ -33,7 +33,7 @@ export class ShardBalance extends Context.Service<
     /** Undefined while no agent leads, or the leader does not answer. */
     readonly progress: Effect.Effect<BalanceProgress | undefined>
     /** Begins to carry out the last plan, if it has this id. Only for the elected agent. */
-    apply(id: string): Effect.Effect<PlanRun, BalanceRefused>
+    readonly apply: (id: string) => Effect.Effect<PlanRun, BalanceRefused>
     readonly run: Effect.Effect<PlanRun>
     /** Stops the run. Moves that have begun finish. */
     readonly stop: Effect.Effect<PlanRun>

@@ -10,13 +10,14 @@ import { groups } from "../../../src/features/groups/feature.ts"
 import { eventually } from "../../swimFleet.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 
+const write = (folder: string, name: string, text: string) => {
+  mkdirSync(join(folder, name))
+  writeFileSync(join(folder, name, "cluster-state.json"), text)
+}
+
 it.live("the status names the discovery files that were skipped, of each engine, until they are gone", () =>
   Effect.gen(function* () {
     const [one, other] = [yield* temporaryFolder, yield* temporaryFolder]
-    const write = (folder: string, name: string, text: string) => {
-      mkdirSync(join(folder, name))
-      writeFileSync(join(folder, name, "cluster-state.json"), text)
-    }
     for (const name of ["a", "b", "c", "d"]) write(one, name, '{"password":"hunter2"')
     write(other, "off", '{"namespace_name":"off","local_ports":{"rqlite_http_port":0}}')
     const custom = makeAgent([drain, groups])

@@ -64,15 +64,16 @@ export const watchedMoves = Effect.gen(function* () {
       for (const shard of failed.keys()) if (!planned.has(shard)) failed.delete(shard)
     },
     /** The failures, in one sentence. */
-    problems: (): ReadonlyArray<string> => {
-      const [first, ...others] = failed.values()
-      if (first === undefined) return []
-      const { shard, source, target } = first.move
-      const more = others.length === 0 ? "" : `, and neither did ${others.length} more`
-      return [`shard ${shard} did not move from ${source} to ${target}${more}: ${first.detail.slice(0, 300)}`]
-    }
+    problems: () => describeFailures([...failed.values()])
   }
 })
 
 /** What `watchedMoves` makes. */
 export type Moves = Effect.Success<typeof watchedMoves>
+
+const describeFailures = ([first, ...others]: ReadonlyArray<DispatchFailed>): ReadonlyArray<string> => {
+  if (first === undefined) return []
+  const { shard, source, target } = first.move
+  const more = others.length === 0 ? "" : `, and neither did ${others.length} more`
+  return [`shard ${shard} did not move from ${source} to ${target}${more}: ${first.detail.slice(0, 300)}`]
+}
