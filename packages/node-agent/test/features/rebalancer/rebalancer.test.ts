@@ -201,7 +201,9 @@ describe("the rebalancer over a user's placement", () => {
       yield* eventually(follower.status, (out) => out.includes("4 shards should move"))
       // On a busy machine the lease may lapse, and a command then finds no leader for a moment.
       yield* eventually(follower.run("rebalance", "apply"), () => store.counts() === "2,2,2")
-      yield* eventually(follower.run("drain", "a", "--wait"), ({ exit }) => String(exit).includes("mode is advise"))
+      yield* eventually(follower.run("drain", "a", "--wait"), ({ exit }) =>
+        String(exit).includes("mode is advise")
+      )
       yield* Effect.forEach(agents, ({ reload }) => reload({ mode: "act" }))
       yield* until(() => store.counts() === "0,3,3")
       assert.lengthOf(store.moves, 6)
