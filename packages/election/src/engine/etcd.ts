@@ -2,7 +2,7 @@
  * `ConsensusGroups` over etcd, version 3.4 or newer, one group to a cluster, through the JSON gateway of the members, or gRPC where that cannot be used.
  * A replica's id is its member's name, or the member's hexadecimal id while it has no name of its own; a transfer takes that id for any member.
  *
- * Asks for status, the list of members, metrics, a token and a transfer; `confirmed`, `readable` and `inspect` also count the key `coterie/reads`.
+ * Asks for status, the list of members, metrics, the version, a token and a transfer; `confirmed`, `readable` and `inspect` also count the key `coterie/reads`.
  * A transfer needs a user with the role `root` from 3.4.42, 3.5.28
  * and 3.6.0 on; before that, etcd lets anybody transfer leadership, even with authentication on.
  */

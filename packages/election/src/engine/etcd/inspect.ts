@@ -1,15 +1,18 @@
-/** Asks etcd members for their status, their list of members, their metrics, and a linearizable read that returns no key. */
-import { Duration, Effect, Option, Result } from "effect"
+/**
+ * Asks etcd members for their status, their list of members, their metrics, and a linearizable read that returns no key.
+ * A member that is slow to answer is also asked for its version at its peer port.
+ */
+import { Duration, Effect, Fiber, Option, Result } from "effect"
 
 import { Unavailable } from "../../ConsensusGroups.ts"
 import { isDowngrade } from "../../core/isDowngrade.ts"
 import { etcdRangeCall } from "../../reads/core/etcdReads.ts"
 import { silenceOf } from "../core/silenceOf.ts"
 import { type EngineHooks, type EngineHttp, makeEngineHttp } from "../EngineHttp.ts"
-import { makeInspectCluster, type RaftReader } from "../raft/inspectCluster.ts"
+import { type Follow, makeInspectCluster, type RaftReader } from "../raft/inspectCluster.ts"
 import { inspectGroups } from "../raft/inspectGroups.ts"
 import type { Reason } from "../transferLeadership.ts"
-import { readEtcdMetrics } from "./core/etcdMetrics.ts"
+import { type EtcdMetrics, readEtcdMetrics } from "./core/etcdMetrics.ts"
 import {
   type EtcdState,
   type EtcdStatus,
@@ -18,7 +21,7 @@ import {
   stateOf,
   withoutStatus
 } from "./core/EtcdState.ts"
-import { isUnsureOfEtcd, judgeEtcd } from "./core/judgeEtcd.ts"
+import { isUnsureOfEtcd, judgeEtcd, onlyPeerPort } from "./core/judgeEtcd.ts"
 import { reasonOf } from "./driver.ts"
 import { type EtcdClient, type EtcdEndpoint, type EtcdRoute, makeEtcdClient } from "./EtcdClient.ts"
 import type { EtcdOptions } from "./EtcdOptions.ts"
@@ -40,58 +43,29 @@ export const makeInspect = Effect.fnUntraced(function* (options: EtcdOptions, ho
 
 type Client = EtcdClient<EtcdRoute | "/v3/kv/range">
 
+/** One cluster, and what its inspections have learned about how to ask it. */
+interface Cluster extends EtcdEndpoint {
+  readonly http: EngineHttp
+  readonly client: Client
+  /** Origins of the members that may give a token while the local one is down. Empty until the first reading. */
+  voters: ReadonlyArray<string>
+  /** The first peer URL of each member, by its origin for clients. */
+  peerUrls: ReadonlyMap<string | undefined, string | undefined>
+}
+
 const makeReader = (http: EngineHttp, endpoint: EtcdEndpoint): RaftReader<EtcdState> => {
   const { auth, origin: local, tls } = endpoint
-  // Who may give a token while the local member is down. Empty until the first reading.
-  let voters: ReadonlyArray<string> = []
-  const client: Client = makeEtcdClient(http, endpoint, () => voters)
-  const readMetrics = (origin: string, timeout: Duration.Duration) =>
-    http
-      .ask({ origin, tls }, { method: "GET", path: "/metrics", headers: {}, timeout })
-      .pipe(Effect.map(({ body }) => readEtcdMetrics(body)))
+  const client: Client = makeEtcdClient(http, endpoint, () => cluster.voters)
+  const cluster: Cluster = { ...endpoint, http, client, voters: [], peerUrls: new Map() }
   return {
     engine: "etcd",
     local,
     tls,
-    ask: Effect.fnUntraced(function* (origin, timeout, follow) {
-      const listing = readList(client, origin, timeout).pipe(
-        Effect.map(({ members, self }) => ({
-          self,
-          members: members.map((member) => listedOf(member, local))
-        })),
-        Effect.tap(({ members, self }) => follow(members, self))
-      )
-      const [status, list, metrics, read] = yield* Effect.all(
-        [
-          Effect.result(readStatus(client, origin, timeout)),
-          Effect.result(listing),
-          Effect.result(readMetrics(origin, timeout)),
-          confirm(client, origin, timeout)
-        ],
-        { concurrency: 4 }
-      )
-      const parts = {
-        members: Result.getOrUndefined(list)?.members ?? [],
-        metrics: Result.getOrUndefined(metrics)
-      }
-      if (Result.isSuccess(status)) {
-        // A learner lists no members. Any other node that doesn't is of no use as the first one.
-        if (origin === local && voters.length === 0) yield* Effect.fromResult(list)
-        return stateOf(status.success, parts, read)
-      }
-      // A request may have timed out waiting for a token. Metrics need none, so they show whether this member is the silent one.
-      if (status.failure._tag !== "TimedOut") return yield* status.failure
-      if (Result.isFailure(metrics) && silenceOf(metrics.failure).cause !== "unknown")
-        return yield* metrics.failure
-      if (parts.metrics === undefined || (parts.metrics.hasLeader && !parts.metrics.isDefragmenting))
-        return yield* status.failure
-      if (voters.length === 0 && parts.members.length === 0) return yield* noLogin
-      return withoutStatus(parts.metrics, parts.members)
-    }),
+    ask: (origin, timeout, follow) => ask(cluster, origin, timeout, follow),
     askAgain: ({ last, origin }, timeout) => askAgain(client, origin, last, timeout),
     isUnsure: isUnsureOfEtcd,
     judge: (view) => {
-      voters = view.members
+      cluster.voters = view.members
         .filter(
           ({ isVoter, silence }) =>
             isVoter && silence?.cause !== "otherCluster" && silence?.cause !== "staleAddress"
@@ -101,6 +75,84 @@ const makeReader = (http: EngineHttp, endpoint: EtcdEndpoint): RaftReader<EtcdSt
     }
   }
 }
+
+const ask = Effect.fnUntraced(function* (
+  cluster: Cluster,
+  origin: string,
+  timeout: Duration.Duration,
+  follow: Follow
+) {
+  const { client, origin: local } = cluster
+  const half = Duration.times(timeout, 0.5)
+  const asking = yield* Effect.forkChild(Effect.result(readStatus(client, origin, timeout)))
+  const peerProbe = yield* Effect.as(Fiber.join(asking), false).pipe(
+    Effect.timeoutOrElse({ duration: half, orElse: () => answersPeers(cluster, origin, half) }),
+    Effect.forkChild
+  )
+  const listing = Effect.gen(function* () {
+    const { members, self } = yield* readList(client, origin, timeout)
+    const listed = members.map((member) => listedOf(member, local))
+    if (origin === local)
+      cluster.peerUrls = new Map(
+        members.map((member) => [
+          member.id === self ? local : listedOf(member, local).origin,
+          member.peerUrls[0]
+        ])
+      )
+    yield* follow(listed, self)
+    return listed
+  })
+  const [status, list, metrics, read] = yield* Effect.all(
+    [
+      Fiber.join(asking),
+      Effect.result(listing),
+      Effect.result(
+        Effect.map(get(cluster, origin, "/metrics", timeout), ({ body }) => readEtcdMetrics(body))
+      ),
+      confirm(client, origin, timeout)
+    ],
+    { concurrency: 4 }
+  )
+  const parts = { members: Result.getOrUndefined(list) ?? [], metrics: Result.getOrUndefined(metrics) }
+  const isOnlySource = origin === local && cluster.voters.length === 0
+  if (Result.isSuccess(status)) {
+    // A learner lists no members, so it cannot be the first node that we read.
+    if (isOnlySource) yield* Effect.fromResult(list)
+    return stateOf(status.success, parts, read)
+  }
+  // A request may have timed out waiting for a token. Metrics need none, so they show whether this member is the silent one.
+  if (status.failure._tag !== "TimedOut") return yield* status.failure
+  if (Result.isFailure(metrics) && silenceOf(metrics.failure).cause !== "unknown") {
+    const isWaiting = metrics.failure._tag === "TimedOut" && (yield* Fiber.join(peerProbe))
+    return yield* isWaiting ? new Unavailable({ detail: onlyPeerPort }) : metrics.failure
+  }
+  if (parts.metrics === undefined || !explainsSilence(parts.metrics)) return yield* status.failure
+  return isOnlySource && parts.members.length === 0
+    ? yield* noLogin
+    : withoutStatus(parts.metrics, parts.members)
+})
+
+const explainsSilence = ({ hasLeader, isDefragmenting }: EtcdMetrics): boolean =>
+  !hasLeader || isDefragmenting
+
+/** Without a token: etcd asks for none at these paths. */
+const get = (
+  { http, tls }: Cluster,
+  origin: string,
+  path: "/metrics" | "/version",
+  timeout: Duration.Duration
+) => http.ask({ origin, tls }, { method: "GET", path, headers: {}, timeout })
+
+/** Whether a process works behind a member's peer port. One that refuses our certificate does. */
+const answersPeers = (cluster: Cluster, origin: string, timeout: Duration.Duration): Effect.Effect<boolean> =>
+  Effect.suspend(() => {
+    const url = URL.parse(cluster.peerUrls.get(origin) ?? "")
+    if (url === null || !url.protocol.startsWith("http")) return Effect.succeed(false)
+    return Effect.match(get(cluster, url.origin, "/version", timeout), {
+      onSuccess: ({ status }) => status === 200,
+      onFailure: (error) => silenceOf(error).cause === "certificate"
+    })
+  })
 
 const askAgain = Effect.fnUntraced(function* (
   client: Client,

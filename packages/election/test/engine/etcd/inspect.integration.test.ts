@@ -8,7 +8,7 @@ import {
   startEtcdCluster
 } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Redacted } from "effect"
+import { Effect, Fiber, Redacted } from "effect"
 
 import { driverAt } from "../../support/etcdDrivers.ts"
 import { post } from "../../support/etcdLearner.ts"
@@ -93,6 +93,16 @@ const silences = Effect.fnUntraced(function* ({ groups, n1, n2 }: World) {
   yield* n2.resume
 })
 
+/** The restart ends only when there is a quorum again. */
+const restartedAlone = Effect.fnUntraced(function* ({ groups, n2, n3 }: World) {
+  yield* Effect.all([n2.kill, n3.kill])
+  const restart = yield* Effect.forkChild(n2.restart)
+  const down = ["n1 down", "n1 silent: refused", "n3 down", "n3 silent: refused", "no leader"]
+  yield* untilFaults(groups, [...down, "etcd.notServing problem n2", "n2 down", "n2 silent: timedOut"])
+  yield* n3.restart
+  yield* Fiber.join(restart)
+})
+
 const bootstrappedAlone = Effect.fnUntraced(function* ({ directory, groups, n1, program }: World) {
   const flags = [`--listen-client-urls=${n1.url}`, `--advertise-client-urls=${n1.url}`]
   const peer = [`--listen-peer-urls=${n1.peerUrl}`, `--initial-advertise-peer-urls=${n1.peerUrl}`]
@@ -115,7 +125,14 @@ for (const { available, name, program } of requireVersions("etcd", "the inspecti
       () =>
         Effect.gen(function* () {
           const world = yield* start(program)
-          for (const step of [healthyUnderWrites, overQuota, neverStarted, withLogin, silences])
+          for (const step of [
+            healthyUnderWrites,
+            overQuota,
+            neverStarted,
+            withLogin,
+            silences,
+            restartedAlone
+          ])
             yield* step(world)
           yield* bootstrappedAlone(world)
         }),

@@ -29,6 +29,7 @@ export const judgeEtcd = (view: View, needsCredentials: boolean): EngineVerdict 
       ...stalls(view),
       ...divergence(view),
       ...unstarted(view),
+      ...notServing(view),
       ...learners(view, advise),
       ...downgrade(view),
       ...view.running.flatMap((member) => [...busy(member), ...backlog(member, view), ...resources(member)])
@@ -101,6 +102,28 @@ const unstarted = ({ members }: View): ReadonlyArray<Finding> =>
       cause: "unknown",
       summary: `${isVoter ? "voter" : "learner"} ${name} was added at ${peerAddress} and has never started${isVoter ? ", but the quorum counts it" : ""}`,
       remedy: `start it with --initial-cluster-state=existing, or run etcdctl member remove ${id}`
+    }))
+
+/** The detail of a silence in which the process is known to run. */
+export const onlyPeerPort = "its client port timed out, though its peer port answers"
+
+/** After a start, etcd answers clients only once a quorum has taken its announcement. With a working connection to the leader, a firewall is likelier. */
+const notServing = ({ leader, members }: View): ReadonlyArray<Finding> =>
+  members
+    .filter(
+      ({ isReachedByPeers, silence }) =>
+        silence?.detail === onlyPeerPort && (leader === undefined || isReachedByPeers === false)
+    )
+    .map(({ name }) => ({
+      code: "etcd.notServing",
+      level: "problem",
+      members: [name],
+      cause: "timedOut",
+      summary: `${name} runs, but serves no clients and takes part in no quorum`,
+      remedy:
+        leader === undefined
+          ? "restore the quorum"
+          : "check its log, its peer URLs and peer certificates, and the network to the other members"
     }))
 
 const learners = ({ leader, running }: View, advise: Advise): ReadonlyArray<Finding> => {
