@@ -12,7 +12,7 @@ export class SelectionInvalid extends HttpApiError.Problem<SelectionInvalid>()("
   title: "No such member"
 }) {}
 
-/** Whether the members may stop together, as of a reading that is at most 1 s old. */
+/** Whether the members may stop together. A yes rests on a reading that began after the question. */
 export const OkToStopReport = Schema.Struct({
   schema: Schema.Literal("ok-to-stop/v1"),
   isOk: Schema.Boolean,

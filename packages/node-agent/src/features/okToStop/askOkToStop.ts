@@ -14,13 +14,16 @@ import { OkToStopApi, OkToStopReport } from "./api.ts"
 /** The agent's reading is renewed no sooner. */
 const pollInterval = Duration.seconds(1)
 
+/** A yes takes two readings, and each may wait for a member that hangs. */
+const answerTime = Duration.seconds(15)
+
 /** Prints the answer, and ends with exit code 4 if it is no. */
 export const askOkToStop = Effect.fnUntraced(function* (
   selection: Selection,
   wait: Option.Option<Duration.Duration>
 ) {
   const query = { node: selection.nodes, host: selection.hosts, zone: selection.zones }
-  const read = ask(OkToStopApi, (agent) => agent.state.okToStop({ query }))
+  const read = ask(OkToStopApi, (agent) => agent.state.okToStop({ query }), answerTime)
   const report = yield* Option.isSome(wait) ? untilOk(read, wait.value) : read
   yield* printReport(OkToStopReport, report, (paint) => describeStop(report, paint))
   if (!report.isOk) return yield* new CliFailure({ code: exitCode.degraded, detail: "not ok to stop" })

@@ -1,5 +1,5 @@
 /** Starts the feature `okToStop`. */
-import { Effect, Layer } from "effect"
+import { Duration, Effect, Layer } from "effect"
 
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
 import { NotThere } from "../../api/problems.ts"
@@ -19,11 +19,22 @@ export const okToStopLayer = Layer.effectDiscard(
   })
 )
 
-const okToStopReport = Effect.fnUntraced(function* (selection: Selection) {
+/** A reading is kept for 1 s, and may rest on answers that were kept as long. */
+const keptTime = Duration.seconds(2)
+
+/** A script may ask just after it has stopped another node. So a yes counts only from a reading that began after the question. */
+const okToStopReport = (selection: Selection) =>
+  Effect.filterOrElse(
+    answer(selection),
+    ({ isOk }) => !isOk,
+    () => Effect.delay(answer(selection), keptTime)
+  )
+
+const answer = Effect.fnUntraced(function* (selection: Selection) {
   const engines = yield* (yield* EngineHealth).fresh
   if (engines.length === 0)
     return yield* new NotThere({ detail: "no agent manages an engine; set backend.kind" })
-  const answer = answerStop(engines, selection)
-  if ("mistake" in answer) return yield* new SelectionInvalid({ detail: answer.mistake })
-  return { schema: "ok-to-stop/v1", ...answer } satisfies OkToStopReport
+  const found = answerStop(engines, selection)
+  if ("mistake" in found) return yield* new SelectionInvalid({ detail: found.mistake })
+  return { schema: "ok-to-stop/v1", ...found } satisfies OkToStopReport
 })
