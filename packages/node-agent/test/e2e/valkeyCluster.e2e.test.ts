@@ -102,6 +102,7 @@ for (const make of makes)
             ({ problems }) => problems.length === 1 && isDead(problems[0])
           )
           assert.strictEqual(dead.status, "degraded")
+          yield* until(status, ({ problems }) => isDead(problems[0]))
           assert.include((yield* coterie("drain", c, "--dry-run")).stdout, "the shard has no working replica")
           yield* follow(dead.problems[0])
           yield* until(status, ({ problems }) =>

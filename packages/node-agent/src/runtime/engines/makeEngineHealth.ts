@@ -4,7 +4,7 @@ import { type CallFailed, type Member, Membership, monotonicMillis } from "@cote
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Effect, Hash, Latch } from "effect"
 
-import { serverLabel } from "../cluster/core/labels.ts"
+import { noServer, serverLabel } from "../cluster/core/labels.ts"
 import { gather, livingAgents } from "../peers/gather.ts"
 import { Status } from "../status/Status.ts"
 import { agentsBeside, withAgents, withoutRestarts } from "./core/agentsBeside.ts"
@@ -50,7 +50,8 @@ export const makeEngineHealth = Effect.gen(function* () {
     const all = yield* members
     const living = new Set(livingAgents(all).filter((id) => id !== self))
     const peers = { self, members: all, living, ask: (agent: string) => shared.ask(agent, maxAgeMillis) }
-    const withServer = own.length > 0 ? [] : all.filter(({ metadata }) => serverLabel in metadata)
+    const withServer =
+      own.length > 0 ? [] : all.filter(({ metadata }) => (metadata[serverLabel] ?? noServer) !== noServer)
     const borrowed = yield* borrow([...lendersFor(own, seen), ...withServer.map(({ id }) => id)], peers)
     const chosen = chooseReadings({ self, own, borrowed, seen })
     const completed = yield* Effect.forEach(chosen, (one) => complete(one, peers), {

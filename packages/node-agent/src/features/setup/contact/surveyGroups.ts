@@ -54,6 +54,7 @@ export const surveyNodes = Effect.fnUntraced(function* (
   const urls = new Map(found.nodes.map(({ name, url }) => [name, url]))
   if (found.self !== undefined && !urls.has(found.self)) urls.set(found.self, contact.url)
   const self = found.self ?? contact.name
+  const readHere = yield* Effect.cached(Effect.orElseSucceed(asked(contact, driver.list), () => []))
   const nodes = yield* Effect.forEach(
     [...urls].toSorted(([a], [b]) => (a < b ? -1 : 1)),
     Effect.fnUntraced(function* ([name, url]) {
@@ -64,7 +65,12 @@ export const surveyNodes = Effect.fnUntraced(function* (
           { name, url },
           { kind: "Unavailable", detail: "it offers no TLS, so it was not sent the login" }
         )
-      return yield* surveyNode(contact, (yield* openNode(contact, url)).groups ?? driver, { name, url })
+      return yield* surveyNode(
+        contact,
+        (yield* openNode(contact, url)).groups ?? driver,
+        { name, url },
+        readHere
+      )
     }),
     { concurrency: 16 }
   )
@@ -86,11 +92,20 @@ const unread = (node: Named, problem: EngineProblem): NodeSurvey => ({
   rows: []
 })
 
-const surveyNode = Effect.fnUntraced(function* (contact: Contact, driver: Driver, node: Named) {
+/** Each group costs a request at each node. Further groups are read once, so their other replicas show no position. */
+const groupsReadEverywhere = 50
+
+const surveyNode = Effect.fnUntraced(function* (
+  contact: Contact,
+  driver: Driver,
+  node: Named,
+  readElsewhere: Effect.Effect<ReadonlyArray<string>> = Effect.succeed([])
+) {
   const names = yield* Effect.result(asked(contact, driver.list))
   if (Result.isFailure(names)) return unread(node, names.failure)
+  const skipped = new Set(names.success.length > groupsReadEverywhere ? yield* readElsewhere : [])
   const readings = yield* Effect.forEach(
-    names.success,
+    names.success.filter((group, index) => index < groupsReadEverywhere || !skipped.has(group)),
     (group) => Effect.result(asked(contact, driver.status(group))),
     { concurrency: 32 }
   )
