@@ -34,8 +34,8 @@ export interface RaftReader<State extends NodeState> {
 /** Reads a cluster within the timeout. */
 export type InspectCluster = (timeout: Duration.Duration) => Effect.Effect<EngineReading, Reason>
 
-/** Shares of the timeout at which the first answers are due, and all others. */
-const [firstShare, lastShare] = [0.65, 0.95]
+/** Shares of the timeout: how long a node has for its first answer, from when it is asked, and when all answers are due. */
+const [firstShare, lastShare] = [0.6, 0.95]
 /** An election takes up to twice the default election timeout of 1 s. */
 const settleMillisMax = 2500
 const pauseMillis = 150
@@ -49,19 +49,15 @@ export const makeInspectCluster = <State extends NodeState>(
 ): InspectCluster => {
   let memory: Memory = { members: [], twins: [] }
   return Effect.fnUntraced(function* (timeout) {
-    const start = yield* monotonicMillis
-    const due = (share: number) => start + share * Duration.toMillis(timeout)
-    const survey = makeSurvey(reader, memory)
-    yield* survey.askAll(due(firstShare))
+    const due = (yield* monotonicMillis) + lastShare * Duration.toMillis(timeout)
+    const survey = makeSurvey(reader, memory, Duration.times(timeout, firstShare))
+    yield* survey.askAll(due)
     if (survey.view().members.length === 0)
       return yield* (
         survey.failures.get(reader.local) ?? new Unavailable({ detail: "the node has not joined a cluster" })
       )
     const [certificates] = yield* Effect.all(
-      [
-        checkCertificates(reader, survey.view().running, yield* until(due(lastShare))),
-        survey.settle(due(lastShare))
-      ],
+      [checkCertificates(reader, survey.view().running, yield* until(due)), survey.settle(due)],
       { concurrency: 2 }
     )
     const view = survey.view()
@@ -97,22 +93,22 @@ const until = (dueMillis: number) =>
 
 const keyOf = ({ id, peerAddress }: ListedMember) => `${id} ${peerAddress}`
 
-const makeSurvey = <State extends NodeState>(reader: RaftReader<State>, memory: Memory) => {
+const makeSurvey = <State extends NodeState>(
+  reader: RaftReader<State>,
+  memory: Memory,
+  firstTimeout: Duration.Duration
+) => {
   const { local } = reader
+  const remembered = memory.members
   const answers = new Map<string, Answers<State>>()
   const failures = new Map<string, Reason>()
   const asked = new Set<string>()
-  const known = new Set(memory.members.map(keyOf))
+  const known = new Set(remembered.map(keyOf))
   // That member is asked at the configured URL, which may be the only one that we can reach.
-  let localId = memory.members.find(({ origin }) => origin === local)?.id
+  let localId = remembered.find(({ origin }) => origin === local)?.id
 
   const view = () =>
-    clusterView({
-      local,
-      answers: [...answers.values()],
-      silences: new Map([...failures].map(([origin, reason]) => [origin, silenceFor(reason)])),
-      remembered: memory.members
-    })
+    clusterView({ local, answers: [...answers.values()], silences: silencesOf(failures), remembered })
 
   const askEach = (origins: ReadonlyArray<string | undefined>, due: number): Effect.Effect<void> =>
     Effect.forEach(origins, (origin) => askOne(origin, due), { concurrency: "unbounded", discard: true })
@@ -133,7 +129,9 @@ const makeSurvey = <State extends NodeState>(reader: RaftReader<State>, memory: 
           due
         )
       })
-    const answer = yield* Effect.result(reader.ask(origin, yield* until(due), follow))
+    const answer = yield* Effect.result(
+      reader.ask(origin, Duration.min(firstTimeout, yield* until(due)), follow)
+    )
     if (Result.isFailure(answer)) failures.set(origin, answer.failure)
     else answers.set(origin, { origin, first: answer.success, last: answer.success })
   })
@@ -158,9 +156,12 @@ const makeSurvey = <State extends NodeState>(reader: RaftReader<State>, memory: 
     }
   })
 
-  const seeds = [local, ...memory.members.map(({ origin }) => origin), ...memory.twins]
+  const seeds = [local, ...remembered.map(({ origin }) => origin), ...memory.twins]
   return { askAll: (due: number) => askEach(seeds, due), settle, view, failures }
 }
+
+const silencesOf = (failures: ReadonlyMap<string, Reason>) =>
+  new Map([...failures].map(([origin, reason]) => [origin, silenceFor(reason)]))
 
 const silenceFor = (reason: Reason): MemberSilence => {
   const detail = "detail" in reason ? reason.detail : reason.message

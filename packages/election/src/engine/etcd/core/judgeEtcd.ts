@@ -59,13 +59,15 @@ const stalls = ({ leader, running }: View): ReadonlyArray<Finding> => {
         remedy: `check the disk of ${leader.name}, and the network to it from the other members`
       }
     ]
-  return failing.map(({ name }) => ({
-    code: "etcd.stalled",
-    level: "problem",
-    members: [name],
-    summary: `${name} knows the leader, but completes no linearizable read, so its clients wait`,
-    remedy: "unless it is catching up, check its disk, and the network in both directions"
-  }))
+  return failing
+    .filter(({ first, last }) => first !== last)
+    .map(({ name }) => ({
+      code: "etcd.stalled",
+      level: "problem",
+      members: [name],
+      summary: `${name} knows the leader, but completes no linearizable read, so its clients wait`,
+      remedy: "unless it is catching up, check its disk, and the network in both directions"
+    }))
 }
 
 /** A linearizable read never returns a lower revision than one that ended before it began. */

@@ -199,11 +199,13 @@ const withStates = <State extends NodeState>(
       return (mayTakePart(member) && !isFrozen) || hidesQuorum ? "unknown" : "down"
     }
     if (leader === undefined) return "current"
-    const { last } = member.answers
+    const { first, last } = member.answers
     if (last.leader !== leader.id) return "cutOff"
     if (last.log === undefined) return member.id === leader.id ? "current" : "behind"
     if (last.log.applied < target) return "behind"
-    return isConfirmed && last.isConfirmed === false ? "cutOff" : "current"
+    if (!isConfirmed || last.isConfirmed !== false) return "current"
+    // One read may fail because our own process was slow.
+    return first === last ? "behind" : "cutOff"
   }
   return members.map((member) => ({ ...member, state: stateOf(member) }))
 }

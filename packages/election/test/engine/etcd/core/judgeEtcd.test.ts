@@ -29,6 +29,11 @@ const withLog = (committed: number, applied: number) => (state: EtcdState) => ({
 const merged = (more: Partial<EtcdState>) => (state: EtcdState) => ({ ...state, ...more })
 const everywhere = (change: Changes<EtcdState>[string]) => ({ n1: change, n2: change, n3: change })
 const unconfirmed = merged({ isConfirmed: false, revision: undefined })
+/** The same answer at both looks stands for a member that was asked once. */
+const once = (change: (state: EtcdState) => EtcdState) => {
+  let answer: EtcdState | undefined
+  return (state: EtcdState) => (answer ??= change(state))
+}
 
 // A status, the list, the status after a write over the quota of 1 MiB, and metrics.
 describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) => {
@@ -104,6 +109,7 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
       { n2: unconfirmed },
       ["etcd.stalled problem n2", "n2 cutOff"]
     ],
+    ["a read that failed once, with no time for another", { n2: once(unconfirmed) }, ["n2 behind"]],
     ["a cut between followers", { n2: cutFromN3 }, ["etcd.linkDown note n2,n3"]],
     ["a lower revision", { n2: merged({ revision: 1 }) }, ["etcd.diverged problem n2"]],
     ["a higher revision", { n2: merged({ revision: 9 }) }, ["etcd.diverged problem n2"]],

@@ -15,7 +15,7 @@ const explanations: Readonly<Record<SilenceCause, (member: Silent) => Explanatio
         }
       : { summary: `${name} does not answer: it refuses connections${at}`, remedy: `start ${name}` },
   timedOut: ({ at, isReachedByPeers, name }) => ({
-    summary: `${name} does not answer in time${at}${isReachedByPeers === true ? ", though the other members still count it as up" : ""}`,
+    summary: `${name} does not answer in time${at}${peersSay(isReachedByPeers)}`,
     remedy: "check its host, its process and the network to it"
   }),
   nameNotFound: ({ at, name }) => ({
@@ -39,7 +39,17 @@ const explanations: Readonly<Record<SilenceCause, (member: Silent) => Explanatio
     summary: `the node${at} that should be ${name} belongs to another cluster (${detail})`,
     remedy: "keep clients away from it, and add it to this cluster again"
   }),
-  unknown: ({ at, name }) => ({ summary: `${name} does not answer${at}`, remedy: "check that it runs" })
+  unknown: ({ at, isReachedByPeers, name }) => ({
+    summary: `${name} does not answer${at}${peersSay(isReachedByPeers)}`,
+    remedy: "check that it runs, and the network to it"
+  })
+}
+
+const peersSay = (isReached: boolean | undefined): string => {
+  if (isReached === undefined) return ""
+  return isReached
+    ? ", though the other members still count it as up"
+    : ", and the other members cannot reach it"
 }
 
 /** The findings about silent members, but for those whose silence one of the engine's own findings explains. */

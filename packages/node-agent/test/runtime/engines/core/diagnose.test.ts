@@ -47,6 +47,19 @@ describe("diagnose", () => {
     assert.notInclude(sentences(readingOf(members, groupOf("db", current))), "start")
   })
 
+  it.for(["timedOut", "unknown"] as const)(
+    "says that the others cannot reach a member either: %s",
+    (cause) => {
+      const members = silent(three, cause, "n3").map((member) =>
+        Object.assign(member, { isReachedByPeers: false })
+      )
+      assert.include(
+        sentences(readingOf(members, groupOf("db", current))),
+        "the other members cannot reach it"
+      )
+    }
+  )
+
   it("puts a lost quorum first, once for all groups that lost it", () => {
     const copies = { n1: "behind", n2: "down", n3: "down" } as const
     const reading = readingOf(
