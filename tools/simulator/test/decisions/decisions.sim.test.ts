@@ -5,14 +5,14 @@ import type { LeftOutRule } from "../../src/decisions/NotingNode.ts"
 import { restless } from "../../src/decisions/restless.ts"
 import { runNote } from "../../src/decisions/run.ts"
 import { type Scenario, scenarios, withoutClones } from "../../src/election/scenarios.ts"
-import { firstSeed, seedCount } from "../seeds.ts"
+import { seedCount } from "../seedCount.ts"
 
 const chaos = withoutClones(scenarios.find(({ name }) => name === "chaos") as Scenario)
 
-const seeds = (count: number, from = 1) => Array.from({ length: count }, (_, index) => from + index)
+const seeds = (count: number) => Array.from({ length: count }, (_, index) => index + 1)
 
 const brokenIn = (count: number, scenario: Scenario, nodes: number, without?: LeftOutRule) =>
-  seeds(count, without === undefined ? firstSeed : 1).flatMap((seed) => {
+  seeds(count).flatMap((seed) => {
     const { broken } = runNote({ scenario, nodes, seed, ...(without === undefined ? {} : { without }) })
     return broken === undefined ? [] : [`seed ${seed}: ${broken}`]
   })

@@ -9,7 +9,7 @@ import type { ElectionMeasure } from "../../src/election/measure.ts"
 import { electionReport, failureOf, isKnownLimit } from "../../src/election/report.ts"
 import { type ElectionRun, runElection, type Strategy } from "../../src/election/run.ts"
 import { type Scenario, scenarios, withoutClones } from "../../src/election/scenarios.ts"
-import { firstSeed, seedCount } from "../seeds.ts"
+import { seedCount } from "../seedCount.ts"
 
 const named = (name: string): Scenario => {
   const scenario = scenarios.find((one) => one.name === name)
@@ -19,13 +19,8 @@ const named = (name: string): Scenario => {
 
 const seeds = (count: number): ReadonlyArray<number> => Array.from({ length: count }, (_, index) => index + 1)
 
-/** Without the documented limit, which about one course of chaos in 10,000 meets: a copy of a node that leads behind a cut. */
 const failuresOf = (count: number, run: Omit<ElectionRun, "seed">): ReadonlyArray<string> =>
-  Array.from({ length: count }, (_, index) => firstSeed + index).flatMap((seed) => {
-    const measure = runElection({ ...run, seed })
-    const failure = failureOf(measure)
-    return failure === undefined || isKnownLimit(run.strategy, measure) ? [] : [`seed ${seed}: ${failure}`]
-  })
+  seeds(count).flatMap((seed) => failureOf(runElection({ ...run, seed })) ?? [])
 
 const cloneBehindCut = "a cloned behind a cut"
 
@@ -43,12 +38,12 @@ describe("the leased quorum never has two leaders", () => {
     for (const nodes of [3, 5]) {
       const runs = seedCount(name === "chaos" ? (nodes === 3 ? 100 : 40) : 20)
       it(`${name}, ${nodes} nodes, ${runs} seeds`, () => {
-        for (const row of electionReport({ runs, firstSeed, scenario: name, nodes, strategy: "leased" })) {
+        for (const row of electionReport({ runs, firstSeed: 1, scenario: name, nodes, strategy: "leased" })) {
           assert.isUndefined(row.failure, replay(row))
-          assert.isAtMost(row.copiesBehindCut.length, name === "chaos" ? 2 : 0)
+          assert.deepStrictEqual(row.copiesBehindCut, [])
           // Behind a cut a clone cannot be told from a restart; two leaders end with the cut.
           if (name === cloneBehindCut) assert.isAbove(row.dualMasterMillis, 0)
-          else if (row.copiesBehindCut.length === 0) assert.strictEqual(row.dualMasterMillis, 0)
+          else assert.strictEqual(row.dualMasterMillis, 0)
           assert.isAtMost(row.noMasterShare, 0.05, "share of the time without a leader")
         }
       })
@@ -81,7 +76,7 @@ describe("the lease in a store never has two leaders", () => {
     for (const nodes of [3, 5]) {
       const runs = seedCount(name === "chaos" ? (nodes === 3 ? 80 : 30) : 10)
       it(`${name}, ${nodes} nodes, ${runs} seeds`, () => {
-        for (const row of electionReport({ runs, firstSeed, scenario: name, nodes, strategy: "lease" })) {
+        for (const row of electionReport({ runs, firstSeed: 1, scenario: name, nodes, strategy: "lease" })) {
           assert.isUndefined(row.failure, replay(row))
           assert.strictEqual(row.dualMasterMillis, 0)
           // An outage of 30 s in 600 s; the time that a lease outlasts it makes up for the time that it takes to get one.

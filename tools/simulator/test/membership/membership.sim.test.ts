@@ -12,7 +12,7 @@ import {
 } from "../../src/membership/report.ts"
 import { type MembershipMeasure, runMembership } from "../../src/membership/run.ts"
 import { type Scenario, scenarios } from "../../src/membership/scenarios.ts"
-import { firstSeed, seedCount } from "../seeds.ts"
+import { seedCount } from "../seedCount.ts"
 
 const named = (name: string): Scenario => {
   const scenario = scenarios.find((one) => one.name === name)
@@ -33,12 +33,12 @@ const traceOf = (name: string, nodes: number, seed: number): MembershipMeasure =
 
 describe("the membership core", () => {
   it("32 members through chaos", () => {
-    assert.strictEqual(row("chaos", 32, { runs: seedCount(36), firstSeed }).failures, 0)
+    assert.strictEqual(row("chaos", 32, { runs: seedCount(36), firstSeed: 1000 }).failures, 0)
   })
 
   it("the smallest clusters through chaos", () => {
     for (const nodes of [4, 5, 8])
-      assert.strictEqual(row("chaos", nodes, { runs: seedCount(10), firstSeed }).failures, 0)
+      assert.strictEqual(row("chaos", nodes, { runs: seedCount(10) }).failures, 0)
   })
 
   it("suspects nobody at rest, and sends two packets per member and second", () => {
@@ -53,12 +53,12 @@ describe("the membership core", () => {
   it.each(["kill10", "leave", "stall", "mass-restart", "partition", "loss5", "slow10", "join"])(
     "%s, 32 members",
     (name) => {
-      assert.strictEqual(row(name, 32, { runs: 2, firstSeed }).failures, 0)
+      assert.strictEqual(row(name, 32, { runs: 2 }).failures, 0)
     }
   )
 
   it("holds up when all but two of 32 members stand still for a minute", () => {
-    assert.strictEqual(row("pause-majority", 32, { runs: 2, firstSeed }).failures, 0)
+    assert.strictEqual(row("pause-majority", 32, { runs: 2 }).failures, 0)
   })
 })
 

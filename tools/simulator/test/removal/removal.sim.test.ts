@@ -3,12 +3,12 @@ import { nextRemovalStep } from "@coterie/election"
 import { assert, describe, it } from "@effect/vitest"
 
 import { type RemovalRun, runRemoval } from "../../src/removal/run.ts"
-import { firstSeed, seedCount } from "../seeds.ts"
+import { seedCount } from "../seedCount.ts"
 
-const runs = (count: number, run: Omit<RemovalRun, "seed">, from = 1) =>
+const runs = (count: number, run: Omit<RemovalRun, "seed">) =>
   Array.from({ length: count }, (_, index) => ({
-    seed: from + index,
-    ...runRemoval({ ...run, seed: from + index })
+    seed: index + 1,
+    ...runRemoval({ ...run, seed: index + 1 })
   }))
 
 const brokenIn = (results: ReturnType<typeof runs>) =>
@@ -17,7 +17,7 @@ const brokenIn = (results: ReturnType<typeof runs>) =>
 describe("a removal under faults", () => {
   for (const engine of ["rqlite", "etcd", "nats"] as const) {
     it(`sends no unsafe change, and ends or says what it waits for: ${engine}`, () => {
-      const results = runs(seedCount(10_000), { engine }, firstSeed)
+      const results = runs(seedCount(10_000), { engine })
       assert.deepStrictEqual(brokenIn(results).slice(0, 5), [])
       const ends = Map.groupBy(results, ({ end }) => end)
       assert.isAbove(ends.get("done")?.length ?? 0, results.length / 2)

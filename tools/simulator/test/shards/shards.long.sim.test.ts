@@ -10,7 +10,7 @@ import { shardReport } from "../../src/shards/report.ts"
 import { runShards } from "../../src/shards/run.ts"
 import { scenarios } from "../../src/shards/scenarios.ts"
 import type { ShardScenario } from "../../src/shards/Stage.ts"
-import { firstSeed, seedCount } from "../seeds.ts"
+import { seedCount } from "../seedCount.ts"
 
 const named = (name: string): ShardScenario => {
   const scenario = scenarios.find((one) => one.name === name)
@@ -22,7 +22,7 @@ describe("every shard runs in exactly one process", () => {
   for (const scenario of scenarios) {
     const runs = seedCount((scenario.isWild ? 300 : 50) / (scenario.state === undefined ? 1 : 5))
     it(`${scenario.name}, ${runs} seeds`, () => {
-      const options = { runs, firstSeed, nodes: undefined, broken: undefined }
+      const options = { runs, firstSeed: 1, nodes: undefined, broken: undefined }
       for (const row of shardReport({ ...options, scenarios: [scenario] }))
         assert.isUndefined(row.failure, replay(row))
     })
