@@ -118,8 +118,8 @@ export class Server {
     const [user, ports] = [`${this.port}-${this.port}`, `${this.port}-${this.port + 9}`]
     return route([
       `pref 10 uidrange ${user} dport ${ports} lookup local`,
-      `pref 20 uidrange ${user} dport 7000-7099 blackhole`,
-      `pref 20 uidrange 7000-7099 dport ${ports} blackhole`
+      `pref 20 uidrange ${user} dport 7000-7099 unreachable`,
+      `pref 20 uidrange 7000-7099 dport ${ports} unreachable`
     ])
   }
 

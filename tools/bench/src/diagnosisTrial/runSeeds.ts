@@ -72,7 +72,7 @@ export const serversOf = (engine: EngineName): ReadonlyArray<string> =>
     ({ program }) => program ?? []
   )
 
-/** Gives the results by engine and seed. Seeds take turns between an engine's versions. */
+/** Gives the results by seed and engine. Seeds take turns between an engine's versions. */
 export const runSeeds = Effect.fnUntraced(function* (options: TrialOptions) {
   const coterie = options.program ?? (yield* bundleAgent)
   const seedProcess = yield* bundleProgram("diagnosisTrial/seedProcess")
@@ -120,5 +120,5 @@ export const runSeeds = Effect.fnUntraced(function* (options: TrialOptions) {
     options.onResult?.(result)
     return result
   })
-  return yield* Effect.forEach(jobs, runJob, { concurrency: options.parallel })
+  return yield* Effect.forEach(jobs.toSorted((a, b) => a.seed - b.seed), runJob, { concurrency: options.parallel })
 }, Effect.scoped)

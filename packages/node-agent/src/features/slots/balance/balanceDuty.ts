@@ -8,12 +8,12 @@ import {
   type SweepAction
 } from "@coterie/rebalancer"
 import type { SlotMover } from "@coterie/rebalancer/engine/valkey"
-import { Cause, Context, Effect, Exit, Schedule, Semaphore, Stream, SubscriptionRef } from "effect"
+import { Cause, Context, Duration, Effect, Exit, Schedule, Semaphore, Stream, SubscriptionRef } from "effect"
 
 import type { SlotsConfig } from "../config.ts"
 import type { Premises } from "../core/premises.ts"
 import type { BalanceSurroundings } from "../SlotBalance.ts"
-import { moveSlots } from "./moveSlots.ts"
+import { afterFailure, moveSlots } from "./moveSlots.ts"
 import type { OrderedPlacement } from "./orderedPlacement.ts"
 import type { SlotProblems } from "./slotProblems.ts"
 
@@ -51,10 +51,13 @@ const dutyWith = (
 ): Effect.Effect<void> => {
   const { mover, plan, problems } = parts
   const { overrides } = surroundings
-  const advise = Effect.match(plan, {
-    onFailure: ({ message }) => problems.notePlanning(message),
-    onSuccess: () => problems.notePlanning(undefined)
-  }).pipe(Effect.repeat(Schedule.spaced(interval)), Effect.asVoid)
+  const advise = plan.pipe(
+    Effect.tapError(({ message }) => Effect.sync(() => problems.notePlanning(message))),
+    Effect.retry(Schedule.spaced(Duration.min(interval, afterFailure))),
+    Effect.map(() => problems.notePlanning(undefined)),
+    Effect.repeat(Schedule.spaced(interval)),
+    Effect.ignore
+  )
   const act = moveSlots({
     overrides: overrides.changes,
     interval,

@@ -21,6 +21,9 @@ const readTimeout = Duration.seconds(20)
 const soon = Duration.seconds(1)
 const later = Duration.seconds(3)
 
+/** Time until the load is measured again after a failure. The failure is in `status` until then, and one fail-over can cause it. */
+export const afterFailure = Duration.seconds(10)
+
 /** What moving slots takes. */
 export interface SlotSweeps {
   readonly ports: Context.Context<ElectionGate | MigrationDispatcher | Placement>
@@ -97,8 +100,8 @@ const nextSweepIn = ({ action }: SweepDecision, isAwaited: boolean): Duration.Du
   const { reason } = action
   // The obstacle is in `status` until a sweep finds it gone.
   if (reason._tag === "electing" && reason.group === "valkey") return later
-  if (!isAwaited) return undefined
-  return reason._tag === "electing" ? soon : reason._tag === "metricsUnavailable" ? later : undefined
+  if (reason._tag === "metricsUnavailable") return isAwaited ? later : afterFailure
+  return isAwaited && reason._tag === "electing" ? soon : undefined
 }
 
 const onlyOrders = ({ moves }: Plan): Plan => {
