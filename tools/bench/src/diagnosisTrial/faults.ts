@@ -62,7 +62,7 @@ const cutOff = (role: Role) =>
   struck(
     role,
     "cut from its peers",
-    { words: "cut ?off|not follow|not reach|twoLeaders|isolated" },
+    { words: "cut ?off|not follow|not reach|twoLeaders|cluster bus" },
     (server) => server.cutFromPeers()
   )
 
