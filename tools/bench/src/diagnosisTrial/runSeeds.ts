@@ -120,5 +120,9 @@ export const runSeeds = Effect.fnUntraced(function* (options: TrialOptions) {
     options.onResult?.(result)
     return result
   })
-  return yield* Effect.forEach(jobs.toSorted((a, b) => a.seed - b.seed), runJob, { concurrency: options.parallel })
+  return yield* Effect.forEach(
+    jobs.toSorted((a, b) => a.seed - b.seed),
+    runJob,
+    { concurrency: options.parallel }
+  )
 }, Effect.scoped)
