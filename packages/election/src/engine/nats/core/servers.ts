@@ -13,14 +13,33 @@ export const membersOf = (survey: NatsSurvey, assets: ReadonlyArray<Asset>): Rea
   return withUnnamed(survey, members).toSorted((a, b) => (a.name < b.name ? -1 : 1))
 }
 
-/** The servers that have answered by way of the cluster, or that a leader has just heard from. */
-const heardFrom = ({ system }: NatsSurvey, assets: ReadonlyArray<Asset>): ReadonlySet<string> =>
-  new Set([
-    ...(system?.jetStream ?? []).map(({ server }) => server.name),
-    ...assets.flatMap(({ leader, peers }) =>
-      leader === undefined ? [] : [leader, ...peers.filter(isHeard).map(({ name }) => name)]
+/**
+ * The servers that have answered by way of the cluster. Without the system account, a leader's word counts, too. That is up to 3 s old,
+ * so it does not count for a server that the cluster has stopped advertising, which it does as soon as the route closes.
+ */
+const heardFrom = (
+  { contacts, entry, system }: NatsSurvey,
+  assets: ReadonlyArray<Asset>
+): ReadonlySet<string> => {
+  if (system !== undefined) return new Set(system.jetStream.map(({ server }) => server.name))
+  const areAllNamed =
+    (entry?.connect_urls ?? []).length > 0 && contacts.every(({ info }) => info !== undefined)
+  const isAdvertised = (name: string) =>
+    !areAllNamed || contacts.some(({ info }) => info?.server_name === name)
+  return new Set(
+    assets.flatMap(({ leader, peers }) =>
+      leader === undefined
+        ? []
+        : [
+            leader,
+            ...peers
+              .filter(isHeard)
+              .map(({ name }) => name)
+              .filter(isAdvertised)
+          ]
     )
-  ])
+  )
+}
 
 const namesOf = (
   { contacts, entry, remembered }: NatsSurvey,

@@ -187,7 +187,8 @@ const findDeadRoutes = Effect.fnUntraced(function* ({ system }: NatsSurvey, left
   const routes = new Set(
     (system?.servers ?? []).flatMap(({ data }) => data.cluster.urls ?? []).flatMap(normalized)
   )
-  const timeout = Duration.min(Duration.seconds(1), yield* left)
+  // The listing may have used up the time, but a refusal comes at once.
+  const timeout = Duration.clamp(yield* left, { minimum: Duration.millis(250), maximum: Duration.seconds(1) })
   const found = yield* Effect.forEach(
     [...routes].slice(0, addressesMax),
     (address) =>
@@ -200,7 +201,9 @@ const findDeadRoutes = Effect.fnUntraced(function* ({ system }: NatsSurvey, left
       }),
     { concurrency: "unbounded" }
   )
-  return found.flat()
+  const dead = found.flat()
+  const certain = dead.filter(({ silence }) => silence?.cause !== "timedOut")
+  return certain.length > 0 || Duration.toMillis(timeout) < 1000 ? certain : dead
 })
 
 const remember = (

@@ -1,0 +1,116 @@
+/** The rules, on the answers of three healthy servers of NATS 2.15 with one stream `S`. Each case changes what its fault would change. */
+import { readFileSync } from "node:fs"
+
+import { assert, it } from "@effect/vitest"
+import type { Types } from "effect"
+
+import type { NatsSurvey } from "../../../../src/engine/nats/core/NatsSurvey.ts"
+import { readingOf } from "../../../../src/engine/nats/core/readingOf.ts"
+import type { ServerInfo } from "../../../../src/engine/nats/greeting.ts"
+import type {
+  AccountReport,
+  HealthReport,
+  JetStreamReport,
+  ServerReport,
+  Stream
+} from "../../../../src/engine/nats/reports.ts"
+import { present } from "../../../support/present.ts"
+
+type Answers = Types.DeepMutable<{
+  infos: Array<ServerInfo & { host: string; port: number }>
+  list: { streams: Array<Stream> }
+  account: AccountReport
+  JSZ: Array<JetStreamReport>
+  VARZ: Array<ServerReport>
+  HEALTHZ: Array<HealthReport>
+}>
+
+const recorded = readFileSync(new URL("../../../testdata/nats/inspection.json", import.meta.url), "utf8")
+
+const surveyOf = (change: (answers: Answers) => unknown): NatsSurvey => {
+  const answers = JSON.parse(recorded) as Answers
+  change(answers)
+  const { account, HEALTHZ, infos, JSZ, list, VARZ } = answers
+  return {
+    entry: infos[0],
+    contacts: infos.map((info) => ({ address: `${info.host}:${info.port}`, info, silence: undefined })),
+    remembered: new Map(),
+    deadRoutes: [],
+    streams: { found: list.streams, silent: [], unsupported: {} },
+    consumers: new Map(),
+    account: "APP",
+    limits: account,
+    system: { jetStream: JSZ, servers: VARZ, health: HEALTHZ }
+  }
+}
+
+const n2 = <A>(all: ReadonlyArray<A>): A => present(all[1])
+const copyOn = ({ data }: Answers["JSZ"][number]) =>
+  present(data.account_details?.flatMap(({ stream_detail }) => stream_detail ?? [])[0])
+const everyCopy = (change: (copy: ReturnType<typeof copyOn>) => unknown) => (answers: Answers) =>
+  answers.JSZ.map(copyOn).forEach(change)
+const storage =
+  (share: number) =>
+  ({ JSZ }: Answers) =>
+    (n2(JSZ).data.storage = share * present(n2(JSZ).data.config?.max_storage))
+
+const faults: ReadonlyArray<readonly [string, (answers: Answers) => unknown]> = [
+  ["", () => undefined],
+  ["outage nats.serverFull", storage(1.01)],
+  ["problem nats.serverNearlyFull", storage(0.95)],
+  ["problem nats.jetStreamOff", ({ JSZ }) => (n2(JSZ).data.disabled = true)],
+  ["problem nats.apiBacklog", ({ JSZ }) => (present(n2(JSZ).data.meta_cluster).pending = 9000)],
+  [
+    "problem nats.connectionLimit",
+    ({ VARZ }) => Object.assign(n2(VARZ).data, { connections: 95, max_connections: 100 })
+  ],
+  [
+    "problem nats.certificateExpires",
+    ({ VARZ }) => (n2(VARZ).data.tls_cert_not_after = present(n2(VARZ).server.time))
+  ],
+  [
+    "problem nats.unhealthy",
+    ({ HEALTHZ }) => (n2(HEALTHZ).data.errors = [{ error: "stream write error: no space left on device" }])
+  ],
+  ["problem nats.duplicateName", ({ infos }) => infos.push({ ...n2(infos), server_id: "OTHER", port: 1 })],
+  ["note nats.streamLimit", ({ account }) => (account.limits = { max_streams: 1 })],
+  ["note nats.streamSealed", everyCopy(({ config }) => (config.sealed = true))],
+  ["problem nats.tooFewReplicas", everyCopy(({ config }) => (config.num_replicas = 5))],
+  ["problem nats.lostMessages", ({ JSZ }) => (copyOn(n2(JSZ)).state.lost = { msgs: [1] })],
+  ["problem nats.sourceBroken", everyCopy((copy) => (copy.mirror = { name: "ORIGIN", active: 60e9 }))],
+  [
+    "problem nats.copiesDiffer",
+    (answers) => {
+      everyCopy(({ state }) => (state.last_ts = "2020-01-01T00:00:00Z"))(answers)
+      copyOn(
+        present(answers.JSZ.find((report) => copyOn(report).cluster?.leader !== report.server.name))
+      ).state.last_seq = 0
+    }
+  ]
+]
+
+it.for(faults)("finds [%s], and nothing else", ([expected, change]) => {
+  const { findings } = readingOf(surveyOf(change))
+  assert.strictEqual(findings.map(({ code, level }) => `${level} ${code}`).join(), expected)
+})
+
+it("takes a server for down as soon as it is no longer advertised, though a leader has just heard from it", () => {
+  const survey = surveyOf(() => undefined)
+  const leader = "found" in survey.streams ? survey.streams.found[0]?.cluster?.leader : undefined
+  const gone = leader === "n3" ? "n2" : "n3"
+  const contacts = survey.contacts.filter(({ info }) => info?.server_name !== gone)
+  const { members } = readingOf({ ...survey, contacts, system: undefined })
+  assert.deepStrictEqual(
+    members.flatMap(({ name, silence }) => (silence === undefined ? [] : [name])),
+    [gone]
+  )
+})
+
+it("believes the leaders where the servers advertise no addresses", () => {
+  const survey = surveyOf(({ infos }) => delete present(infos[0]).connect_urls)
+  const { members } = readingOf({ ...survey, contacts: survey.contacts.slice(0, 1), system: undefined })
+  assert.deepStrictEqual(
+    members.map(({ silence }) => silence),
+    [undefined, undefined, undefined]
+  )
+})
