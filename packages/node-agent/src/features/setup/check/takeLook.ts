@@ -1,5 +1,5 @@
 /** One look at an engine: its reading, and the diagnosis that `coterie status` would give. */
-import type { EngineReading } from "@coterie/election"
+import type { EngineReading, Finding } from "@coterie/election"
 import { Duration, Effect, Result, type Scope } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
@@ -26,7 +26,11 @@ export interface Look extends Seen {
 }
 
 /** What an election or a transfer looks like while it lasts. */
-const passingCodes = new Set(["group.noLeader", "group.twoLeaders", "copy.cutOff"])
+const passingCodes = new Set(["group.noLeader", "group.twoLeaders", "group.unknown", "copy.cutOff"])
+
+/** An answer may also be late only because this machine is busy. */
+const mayPass = ({ cause, code }: Finding): boolean => passingCodes.has(code) || cause === "timedOut"
+
 /** Longer than most elections. */
 const secondLookDelay = Duration.seconds(2)
 
@@ -40,8 +44,7 @@ export const takeLook = Effect.fnUntraced(function* (contact: Contact, session: 
   const problems = first.diagnosis.findings.filter(({ level }) => level !== "note")
   const needed = Duration.sum(secondLookDelay, Duration.times(took, 2))
   const isPassing =
-    problems.some(({ code }) => passingCodes.has(code)) &&
-    problems.every(({ code }) => passingCodes.has(code) || code.endsWith(".badLayout"))
+    problems.some(mayPass) && problems.every((one) => mayPass(one) || one.code.endsWith(".badLayout"))
   if (!isPassing || Duration.isLessThan(yield* timeLeft(contact), needed)) return first
   return yield* Effect.orElseSucceed(Effect.delay(look, secondLookDelay), () => first)
 })
