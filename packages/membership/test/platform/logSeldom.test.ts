@@ -4,10 +4,11 @@ import { TestClock } from "effect/testing"
 
 import { logSeldom } from "../../src/platform/logSeldom.ts"
 
+const fail = (fault: string) => Effect.logWarning(fault).pipe(logSeldom(fault))
+
 it.effect("each fault is logged at once, and then every five minutes", () =>
   Effect.gen(function* () {
     const lines: Array<string> = []
-    const fail = (fault: string) => Effect.logWarning(fault).pipe(logSeldom(fault))
     yield* Effect.gen(function* () {
       for (let minute = 0; minute < 7; minute++) {
         yield* fail("disk")

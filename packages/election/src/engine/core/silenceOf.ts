@@ -25,7 +25,9 @@ export const silenceOf = (error: unknown): MemberSilence => {
 const textsOf = (error: unknown, depth: number): ReadonlyArray<string> => {
   if (typeof error === "string") return error === "" ? [] : [error]
   if (typeof error !== "object" || error === null || depth === 0) return []
-  const { cause, code, errors, message } = error as Readonly<Record<string, unknown>>
+  const [message, code, cause, errors] = ["message", "code", "cause", "errors"].map((key): unknown =>
+    Reflect.get(error, key)
+  )
   const inner: ReadonlyArray<unknown> = Array.isArray(errors) ? errors : []
   return [message, code, cause, ...inner].flatMap((part) => textsOf(part, depth - 1))
 }

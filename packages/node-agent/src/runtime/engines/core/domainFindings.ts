@@ -28,15 +28,15 @@ export const domainFindings = (reading: EngineReading, rearrange?: Rearrange): R
   return domains.flatMap((domain) => {
     const { lost, stopped } = lossOf(groups, domain.members)
     const canImprove = improvable(reading, domain.kind)
-    return [...Map.groupBy(stopped, canImprove)].map(([isAvoidable, exposed]): Finding => {
-      const summary = describeLoss(reading, domain, exposed, lost)
-      const about = { members: domain.members, summary }
+    const findingOf = ([isAvoidable, exposed]: readonly [boolean, ReadonlyArray<ReplicaGroup>]): Finding => {
+      const about = { members: domain.members, summary: describeLoss(reading, domain, exposed, lost) }
       if (!isAvoidable) return { ...about, code: `${domain.kind}.singlePointOfFailure`, level: "note" }
       const advice = rearrange?.(reading, exposed, domain) ?? {
         remedy: `move a copy to a member in another ${domain.kind}`
       }
       return { ...about, code: `${domain.kind}.badLayout`, level: "problem", ...advice }
-    })
+    }
+    return [...Map.groupBy(stopped, canImprove)].map(findingOf)
   })
 }
 

@@ -83,7 +83,7 @@ const unplaced = ({ members }: EngineReading, { hosts, zones }: Selection): Read
     })
 
 /** The names of the selected members, and the entries of the selection that match no member. */
-export const selectMembers = (members: ReadonlyArray<EngineMember>, { hosts, nodes, zones }: Selection) => {
+const selectMembers = (members: ReadonlyArray<EngineMember>, { hosts, nodes, zones }: Selection) => {
   const entries = [
     ...nodes.map((name) => ({
       entry: `node ${name}`,
