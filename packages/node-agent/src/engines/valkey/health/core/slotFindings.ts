@@ -52,7 +52,7 @@ const unowned = (
       const code = "valkey.unownedSlots"
       if (former === undefined) {
         // The tool asks before it assigns slots, also with --cluster-yes.
-        const command = `echo yes | ${client} --cluster fix ${first.address}`
+        const command = `yes yes | ${client} --cluster fix ${first.address}`
         return [{ code, level: "outage", members: [], summary, remedy: "assign them", command }]
       }
       // A source that has just handed slots over may be asked after its target was.
