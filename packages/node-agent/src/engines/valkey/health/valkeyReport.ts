@@ -1,6 +1,6 @@
+/** A Valkey Cluster in the shapes of the API. */
 import type { ValkeyServerReport, ValkeyShardReport } from "../../../features/slots/responses.ts"
 import type { valkeyStatus } from "../../../features/slots/status.ts"
-/** A Valkey Cluster in the shapes of the API. */
 import { rowsOf, type ServerRow, type ShardRow } from "./core/clusterTable.ts"
 
 /** One shard of `store`. */

@@ -1,5 +1,5 @@
-import type { Shard } from "../../../engines/valkey/health/core/topology.ts"
 /** Slots that balancing leaves alone, because a very large key hides among them. */
+import type { Shard } from "../../../engines/valkey/health/core/topology.ts"
 import { shortenSlots } from "../../rebalancer/core/shortenSlots.ts"
 
 /** One sentence if there are such slots; with `slot`, only if that slot is among them. */

@@ -1,6 +1,6 @@
+/** Which server of a Valkey Cluster a name means: that of an agent, or an address. */
 import { colocatedMember } from "../../../core/colocatedMember.ts"
 import { type PlacedServer, serversIn, type Topology } from "../../../engines/valkey/health/core/topology.ts"
-/** Which server of a Valkey Cluster a name means: that of an agent, or an address. */
 import { serverLabel } from "../../../runtime/cluster/core/labels.ts"
 
 /**
