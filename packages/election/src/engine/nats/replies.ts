@@ -237,8 +237,9 @@ export const decodeRaftState = (
       term: state.term,
       leader: leaderId === state.id ? self : peers.find(([id]) => id === leaderId)?.[1].name,
       peers: new Map(
-        peers.map(([, { last_seen = "", name }]) => [
-          name,
+        peers.map(([id, { last_seen = "", name }]) => [
+          // A server does not know the name of a peer that it has no route to.
+          name === "" ? id : name,
           { isCurrent: true, isOffline: false, silentMillis: goDurationMillis(last_seen) }
         ])
       )

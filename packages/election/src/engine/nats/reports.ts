@@ -32,14 +32,28 @@ const Cluster = Schema.Struct({
 /** The replicas of a stream or consumer. */
 export type Cluster = typeof Cluster.Type
 
-/** `active` is in nanoseconds, and -1 before the first contact. */
-const Source = Schema.Struct({ name: Text, active: optional(Schema.Finite), error: optional(ApiError) })
+/** `active` is in nanoseconds, and -1 before the first contact. `seq` is the origin's last sequence that was copied; older servers lack it. */
+const Source = Schema.Struct({
+  name: Text,
+  external: optional(Schema.Unknown),
+  seq: optional(Schema.Finite),
+  active: optional(Schema.Finite),
+  error: optional(ApiError)
+})
 
 const Consumer = Schema.Struct({
   name: Text,
   config: optional(
-    Schema.Struct({ durable_name: optional(Text), inactive_threshold: optional(Schema.Finite) })
+    Schema.Struct({
+      durable_name: optional(Text),
+      inactive_threshold: optional(Schema.Finite),
+      max_ack_pending: optional(Schema.Finite)
+    })
   ),
+  ack_floor: optional(Schema.Struct({ stream_seq: Schema.Finite })),
+  num_ack_pending: optional(Schema.Finite),
+  num_pending: optional(Schema.Finite),
+  paused: optional(Schema.Boolean),
   cluster: optional(Schema.NullOr(Cluster))
 })
 /** A consumer, in a list or in a server's report. */
@@ -50,6 +64,7 @@ export const Stream = Schema.Struct({
   config: Schema.Struct({
     name: Text,
     num_replicas: Schema.Int,
+    subjects: listOf(Text),
     storage: optional(Text),
     discard: optional(Text),
     max_msgs: optional(Schema.Finite),
@@ -66,6 +81,8 @@ export const Stream = Schema.Struct({
     lost: optional(Schema.NullOr(Schema.Struct({ msgs: listOf(Schema.Finite) })))
   }),
   cluster: optional(Schema.NullOr(Cluster)),
+  /** The time of the answer, in a list. */
+  ts: optional(Text),
   mirror: optional(Schema.NullOr(Source)),
   sources: listOf(Schema.NullOr(Source)),
   consumer_detail: listOf(Consumer)
@@ -147,6 +164,11 @@ export const ServerReport = Schema.Struct({
     port: Schema.Int,
     connections: optional(Schema.Finite),
     max_connections: optional(Schema.Finite),
+    /** How many other servers it has routes to. */
+    remotes: optional(Schema.Finite),
+    leafnodes: optional(Schema.Finite),
+    leaf: optional(Schema.Struct({ remotes: listOf(Schema.Unknown) })),
+    slow_consumers: optional(Schema.Finite),
     /** From 2.12 on. */
     tls_cert_not_after: optional(Text),
     cluster: Schema.Struct({ addr: optional(Text), cluster_port: optional(Schema.Int), urls: listOf(Text) })

@@ -13,6 +13,7 @@ export interface Asset {
   /** The servers that hold it, but for the leader. */
   readonly peers: ReadonlyArray<Peer>
   readonly stream?: Stream
+  readonly consumer?: Consumer
   /** Of a stream: what each server said about its own copy. */
   readonly copies?: ReadonlyArray<Held<Stream>>
 }
@@ -53,7 +54,9 @@ const isDurable = ({ config }: Consumer): boolean =>
 
 /** The leader puts a sentence in place of a name that it has forgotten. */
 const named = (one: Peer): Peer =>
-  one.peer !== undefined && one.name.includes(one.peer) ? { ...one, name: one.peer } : one
+  one.peer !== undefined && (one.name === "" || one.name.includes(one.peer))
+    ? { ...one, name: one.peer }
+    : one
 
 const peersOf = (cluster: Cluster | null | undefined): ReadonlyArray<Peer> =>
   (cluster?.replicas ?? []).map(named)
@@ -61,7 +64,7 @@ const peersOf = (cluster: Cluster | null | undefined): ReadonlyArray<Peer> =>
 const listedAssets = ({ consumers, entry, streams }: NatsSurvey): ReadonlyArray<Asset> => {
   const assetOf = (name: string, listed: Consumer | Stream): Asset => ({
     name,
-    ...("state" in listed ? { kind: "stream", stream: listed } : { kind: "consumer" }),
+    ...("state" in listed ? { kind: "stream", stream: listed } : { kind: "consumer", consumer: listed }),
     // A server that is not clustered names no leader.
     leader:
       listed.cluster === undefined || listed.cluster === null ? entry?.server_name : listed.cluster.leader,
@@ -97,11 +100,11 @@ const streamWithConsumers = (name: string, copies: ReadonlyArray<Held<Stream>>):
   const consumers = copies.flatMap(({ held, server }) =>
     (held.consumer_detail ?? []).filter(isDurable).map((consumer) => ({ server, held: consumer }))
   )
-  const consumerOf = ([consumer, held]: readonly [string, typeof consumers]): Asset => ({
-    kind: "consumer",
-    name: `${name}/${consumer}`,
-    ...leadersView(held)
-  })
+  const consumerOf = ([own, held]: readonly [string, typeof consumers]): Asset => {
+    const seen = leadersView(held)
+    const consumer = held.find(({ server }) => server.name === seen.leader)?.held
+    return { kind: "consumer", name: `${name}/${own}`, ...seen, ...(consumer && { consumer }) }
+  }
   return [
     { kind: "stream", name, copies, ...view, ...(stream && { stream }) },
     ...[...Map.groupBy(consumers, ({ held }) => held.name)].map(consumerOf)

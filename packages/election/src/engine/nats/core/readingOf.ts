@@ -8,7 +8,9 @@ import type {
 } from "../../../EngineReading.ts"
 import { type Asset, assetsOf, holdersOf, isHeard } from "./assets.ts"
 import { clusterFindings, withoutJetStream } from "./clusterFindings.ts"
+import { consumerFindings } from "./consumerFindings.ts"
 import { limitFindings } from "./limitFindings.ts"
+import { linkFindings } from "./linkFindings.ts"
 import type { NatsSurvey } from "./NatsSurvey.ts"
 import { fits } from "./placement.ts"
 import { membersOf, unnamedContacts } from "./servers.ts"
@@ -31,7 +33,9 @@ export const readingOf = (survey: NatsSurvey): EngineReading => {
     findings: [
       ...clusterFindings(survey, members, assets),
       ...limitFindings(survey, assets),
-      ...streamFindings(assets)
+      ...linkFindings(survey),
+      ...streamFindings(assets),
+      ...consumerFindings(assets)
     ],
     unchecked: uncheckedOf(survey, members)
   }

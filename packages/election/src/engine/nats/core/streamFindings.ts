@@ -17,7 +17,9 @@ const settledMillis = 10_000
 
 /** The findings about streams. */
 export const streamFindings = (assets: ReadonlyArray<Asset>): ReadonlyArray<Finding> =>
-  [tooFewReplicas, lostMessages, brokenSource, differingCopy].flatMap((rule) => perStream(assets, rule))
+  [tooFewReplicas, lostMessages, brokenSource, rewoundOrigin(assets), differingCopy].flatMap((rule) =>
+    perStream(assets, rule)
+  )
 
 /** Applies a rule to each stream that has a leader, and gives streams with the same fault one finding. */
 export const perStream = (
@@ -43,6 +45,12 @@ export const subjectOf = (kind: string, names: ReadonlyArray<string>): string =>
   if (sorted.length === 1) return `${kind} ${sorted[0]} is`
   const last = sorted.length > 4 ? `${sorted.length - 3} more` : sorted.at(-1)
   return `${kind}s ${sorted.slice(0, Math.min(3, sorted.length - 1)).join(", ")} and ${last} are`
+}
+
+/** Whether the stream has taken no message for a while, by its leader's clock. Only then can answers of different moments be compared. */
+export const isIdle = ({ copies = [], leader, stream }: Asset): boolean => {
+  const now = copies.find(({ server }) => server.name === leader)?.server.time ?? stream?.ts ?? ""
+  return millisOf(now) - millisOf(stream?.state.last_ts ?? "") > settledMillis
 }
 
 /** A time that a server wrote, in ms; NaN if it is none. */
@@ -93,11 +101,35 @@ const brokenSource = ({ mirror, sources }: Stream): StreamFault | undefined => {
   }
 }
 
+/** After its origin was created anew, a mirror or source waits for the old sequence number, and reports no lag. */
+const rewoundOrigin = (assets: ReadonlyArray<Asset>) => {
+  const streams = new Map(
+    assets.flatMap((asset) => (asset.stream === undefined ? [] : [[asset.name, asset] as const]))
+  )
+  return ({ config, mirror, sources, state }: Stream, { name }: Asset): StreamFault | undefined => {
+    const all = [mirror, ...(sources ?? [])].flatMap((source) => source ?? [])
+    // With nothing else to feed it, it cannot have more messages than its origin ever had.
+    const isOnlyFed = all.length === 1 && (config.subjects ?? []).length === 0
+    const rewound = all.find(({ external, name: from, seq = isOnlyFed ? state.last_seq : 0 }) => {
+      const origin = streams.get(name.slice(0, -config.name.length) + from)
+      const isKnown = external === undefined && origin?.leader !== undefined && isIdle(origin)
+      return isKnown && seq > (origin.stream?.state.last_seq ?? Infinity)
+    })
+    return (
+      rewound && {
+        code: "nats.sourceBroken",
+        level: "problem",
+        predicate: `ahead of the source ${rewound.name}, which has lost messages or was created anew, so its new messages may be skipped`,
+        remedy: "remove that source and add it again; a mirror must be created anew"
+      }
+    )
+  }
+}
+
 /** Raft calls such a copy current, and readers that it serves see other data. */
-const differingCopy = ({ state }: Stream, { copies = [], leader, peers }: Asset): StreamFault | undefined => {
-  const now = copies.find(({ server }) => server.name === leader)?.server.time ?? ""
-  if (!(millisOf(now) - millisOf(state.last_ts ?? "") > settledMillis) || state.last_seq === 0)
-    return undefined
+const differingCopy = ({ state }: Stream, asset: Asset): StreamFault | undefined => {
+  const { copies = [], peers } = asset
+  if (!isIdle(asset) || state.last_seq === 0) return undefined
   const current = new Set(
     peers.filter((peer) => peer.current === true && isHeard(peer)).map(({ name }) => name)
   )

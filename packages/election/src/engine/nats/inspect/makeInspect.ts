@@ -125,6 +125,8 @@ const takeSurvey = Effect.fnUntraced(function* (
     const first = answers
     if (served.length > 0) answers = yield* Effect.orElseSucceed(Effect.raceAll(served), () => first)
   }
+  // The entry advertises only the servers that it has a route to.
+  yield* tryAll((yield* Fiber.joinAll(attempts.values())).flatMap(({ info }) => info?.connect_urls ?? []))
   return { ...answers, contacts: yield* Fiber.joinAll(attempts.values()), remembered, deadRoutes: [] }
 })
 

@@ -54,6 +54,19 @@ const storage =
   ({ JSZ }: Answers) =>
     (n2(JSZ).data.storage = share * present(n2(JSZ).data.config?.max_storage))
 
+const idle = (copy: ReturnType<typeof copyOn>) =>
+  Object.assign(copy, { state: { ...copy.state, last_ts: "2020-01-01T00:00:00Z" } })
+const withConsumer = (fields: object) =>
+  everyCopy(
+    (copy) => (idle(copy).consumer_detail = [{ name: "C", cluster: present(copy.cluster), ...fields }])
+  )
+const cut = (...ends: Answers["infos"]) => {
+  for (const end of ends)
+    end.connect_urls = present(end.connect_urls).filter(
+      (url) => !ends.some((other) => other !== end && url.startsWith(other.host))
+    )
+}
+
 const faults: ReadonlyArray<readonly [string, (answers: Answers) => unknown]> = [
   ["", () => undefined],
   ["outage nats.serverFull", storage(1.01)],
@@ -73,6 +86,17 @@ const faults: ReadonlyArray<readonly [string, (answers: Answers) => unknown]> = 
     ({ HEALTHZ }) => (n2(HEALTHZ).data.errors = [{ error: "stream write error: no space left on device" }])
   ],
   ["problem nats.duplicateName", ({ infos }) => infos.push({ ...n2(infos), server_id: "OTHER", port: 1 })],
+  ["problem nats.noRoute", ({ infos }) => cut(n2(infos), present(infos[2]))],
+  ["problem nats.noRoute", ({ VARZ }) => (n2(VARZ).data.remotes = 1)],
+  ["problem nats.leafDown", ({ VARZ }) => (n2(VARZ).data.leaf = { remotes: [{}] })],
+  ["note nats.slowConsumers", ({ VARZ }) => (n2(VARZ).data.slow_consumers = 1)],
+  ["note nats.consumerPaused", withConsumer({ paused: true })],
+  [
+    "note nats.consumerBlocked",
+    withConsumer({ config: { max_ack_pending: 3 }, num_ack_pending: 3, num_pending: 1 })
+  ],
+  ["problem nats.consumerAhead", withConsumer({ ack_floor: { stream_seq: 20 } })],
+  ["problem nats.sourceBroken", everyCopy((copy) => (idle(copy).sources = [{ name: "S", seq: 20 }]))],
   ["note nats.streamLimit", ({ account }) => (account.limits = { max_streams: 1 })],
   ["note nats.streamSealed", everyCopy(({ config }) => (config.sealed = true))],
   ["problem nats.tooFewReplicas", everyCopy(({ config }) => (config.num_replicas = 5))],
@@ -81,7 +105,7 @@ const faults: ReadonlyArray<readonly [string, (answers: Answers) => unknown]> = 
   [
     "problem nats.copiesDiffer",
     (answers) => {
-      everyCopy(({ state }) => (state.last_ts = "2020-01-01T00:00:00Z"))(answers)
+      everyCopy(idle)(answers)
       copyOn(
         present(answers.JSZ.find((report) => copyOn(report).cluster?.leader !== report.server.name))
       ).state.last_seq = 0

@@ -1,0 +1,47 @@
+/** Durable consumers that deliver nothing. */
+import type { Finding } from "../../../EngineReading.ts"
+import type { Consumer } from "../reports.ts"
+import type { Asset } from "./assets.ts"
+import { isIdle, type StreamFault, subjectOf } from "./streamFindings.ts"
+
+const faults = {
+  ahead: {
+    code: "nats.consumerAhead",
+    level: "problem",
+    predicate: "past the end of the stream, which has lost messages, so new messages are skipped",
+    remedy: "create the consumer anew"
+  },
+  blocked: {
+    code: "nats.consumerBlocked",
+    level: "note",
+    predicate: "at max_ack_pending, so further messages wait until clients acknowledge",
+    remedy: "if this persists, check these clients"
+  },
+  paused: { code: "nats.consumerPaused", level: "note", predicate: "paused" }
+} as const satisfies Record<string, StreamFault>
+
+/** The findings about consumers that have a leader. */
+export const consumerFindings = (assets: ReadonlyArray<Asset>): ReadonlyArray<Finding> => {
+  const streams = new Map(
+    assets.flatMap((asset) => (asset.stream === undefined ? [] : [[asset.name, asset] as const]))
+  )
+  const found = Map.groupBy(assets, ({ consumer, leader, name }) =>
+    consumer === undefined || leader === undefined
+      ? undefined
+      : faultOf(consumer, streams.get(name.slice(0, name.lastIndexOf("/"))))
+  )
+  return [...found].flatMap(([fault, same]) => (fault === undefined ? [] : [findingOf(fault, same)]))
+}
+
+const findingOf = ({ predicate, ...finding }: StreamFault, consumers: ReadonlyArray<Asset>): Finding => {
+  const names = consumers.map(({ name }) => name)
+  return { members: [], ...finding, summary: `${subjectOf("consumer", names)} ${predicate}` }
+}
+
+const faultOf = (consumer: Consumer, of: Asset | undefined): StreamFault | undefined => {
+  const { ack_floor, config, num_ack_pending = 0, num_pending = 0, paused } = consumer
+  const end = of?.leader !== undefined && isIdle(of) ? of.stream?.state.last_seq : undefined
+  if (ack_floor !== undefined && end !== undefined && ack_floor.stream_seq > end) return faults.ahead
+  if (paused === true) return faults.paused
+  return num_pending > 0 && num_ack_pending === config?.max_ack_pending ? faults.blocked : undefined
+}
