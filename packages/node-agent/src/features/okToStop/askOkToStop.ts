@@ -22,6 +22,9 @@ export const askOkToStop = Effect.fnUntraced(function* (
   selection: Selection,
   wait: Option.Option<Duration.Duration>
 ) {
+  const time = Option.isSome(wait) ? selection.nodes.find((node) => /^\d+(ms|s|m|h)$/.test(node)) : undefined
+  if (time !== undefined)
+    return yield* new CliFailure({ code: exitCode.usage, detail: `${time} is no node; write --wait=${time}` })
   const query = { node: selection.nodes, host: selection.hosts, zone: selection.zones }
   const read = ask(OkToStopApi, (agent) => agent.state.okToStop({ query }), answerTime)
   const report = yield* Option.isSome(wait) ? untilOk(read, wait.value) : read
@@ -44,7 +47,7 @@ const untilOk = Effect.fnUntraced(function* <R>(
     if (isFinal || (yield* monotonicMillis) >= endMillis)
       return yield* Effect.andThen(line.end, Effect.fromResult(answer))
     yield* line.show(
-      `waiting: ${printable(Result.isSuccess(answer) ? (answer.success.reasons[0] ?? "") : answer.failure.detail)}`
+      `waiting: ${printable(Result.isSuccess(answer) ? answer.success.reasons.join("; ") : answer.failure.detail)}`
     )
     yield* Effect.sleep(pollInterval)
   }

@@ -114,7 +114,7 @@ export const okToStop = (reading: EngineReading, members: ReadonlyArray<string>)
     ({ leader, rule }) => rule !== "vote" && leader !== undefined && gone.has(leader)
   )
   const reasons = [
-    ...(stopped.length === 0 ? [] : [`${groupNames(stopped)} would stop`]),
+    ...(stopped.length === 0 ? [] : [`${groupNames(stopped)} would stop${whoIsMissing(stopped, gone)}`]),
     ...[...groupFindings(reading), ...reading.findings]
       .filter(({ level }) => level === "outage")
       .map(({ summary }) => `there is an outage already: ${summary}`),
@@ -127,6 +127,15 @@ export const okToStop = (reading: EngineReading, members: ReadonlyArray<string>)
     notes:
       isOk && led.length > 0 ? [`writes to ${groupNames(led)} will pause until another member leads`] : []
   }
+}
+
+/** Names the members that would have kept these groups going. */
+const whoIsMissing = (groups: ReadonlyArray<ReplicaGroup>, gone: ReadonlySet<string>): string => {
+  const down = groups.flatMap(({ copies }) =>
+    copies.filter(({ member, state }) => state === "down" && !gone.has(member))
+  )
+  const names = [...new Set(down.map(({ member }) => member))]
+  return names.length === 0 ? "" : `, because ${fewOf(names)} ${names.length === 1 ? "is" : "are"} down`
 }
 
 /** A copy that is down does not remain; `lossOf` has counted without it. */

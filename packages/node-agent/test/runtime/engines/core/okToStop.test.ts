@@ -26,6 +26,11 @@ describe("okToStop", () => {
     )
   })
 
+  it("names the member whose absence makes the stop unsafe", () => {
+    const { reasons } = okToStop(readingOf(five, groupOf("db", { ...current, n5: "down" })), ["n2", "n3"])
+    assert.deepStrictEqual(reasons, ["group db would stop, because n5 is down"])
+  })
+
   it.for(["behind", "cutOff", "unknown"] as const)("waits for a remaining copy that is %s", (state) => {
     const reading = readingOf(five, groupOf("db", { ...current, n5: state }))
     assert.deepStrictEqual([okToStop(reading, ["n2"]).isOk, okToStop(reading, ["n5"]).isOk], [false, true])
