@@ -70,14 +70,14 @@ describe("repository", () => {
   })
 
   it("has one contract suite for every port with several layers", () => {
+    const code = sources.map(read)
     const missing = sources.flatMap((path) =>
       services(read(path)).flatMap(({ name }) => {
         const packageFolder = path.split("/").slice(0, 2).join("/")
-        const layered = sources.filter((source) =>
-          new RegExp(`Layer\\.(effect|succeed|sync|scoped)\\(\\s*${name}\\b|\\b${name}\\.of\\(`).test(
-            read(source)
-          )
+        const makesLayer = new RegExp(
+          `Layer\\.(effect|succeed|sync|scoped)\\(\\s*${name}\\b|\\b${name}\\.of\\(`
         )
+        const layered = sources.filter((_, index) => makesLayer.test(code[index] ?? ""))
         const contract = `${packageFolder}/src/testing/${name.charAt(0).toLowerCase()}${name.slice(1)}Contract.ts`
         return layered.length < 2 || files.includes(contract)
           ? []
