@@ -136,12 +136,10 @@ class Run {
     }, namingMillis)
     const candidates = plan.stopOrder.map((index) => servers[index] as Server)
     const spare = candidates.find((server) => !this.#isHurt(server)) ?? servers[0]
-    const [complaints, asked] = await Promise.all([
-      engine.complaints(servers, this.#entry()),
-      this.#check([spare])
-    ])
+    const asked = await this.#check([spare])
     // `--without` ends with a usage error if Coterie does not know the member by that name.
     const verdict = asked.stop.answer === undefined ? await this.#check() : asked
+    const complaints = await engine.complaints(servers, this.#entry())
     for (const line of complaints) timeline.note(`own tools: ${line}`)
     await this.#status()
     return { complaints: complaints.map((line) => this.#withOurNames(line)), spare, verdict }

@@ -1,4 +1,4 @@
-/** Counts the faults that `coterie check` names, and those that the engine's own tools name at the same moment. */
+/** Counts the faults that `coterie check` names, and those that the engine's own tools name right after it. */
 import { names } from "./brokenDemands.ts"
 import type { Harm, History } from "./History.ts"
 

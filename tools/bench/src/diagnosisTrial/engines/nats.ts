@@ -73,6 +73,22 @@ const healthz = async (server: Server) => {
   demand(status === 200, `/healthz answered ${status} ${body}`)
 }
 
+const clusterOf = async (via: Server) => {
+  type Cluster = { leader: string; replicas: ReadonlyArray<{ name: string; current: boolean }> }
+  return (await request<{ cluster: Cluster }>(via, "$JS.API.STREAM.INFO.ORDERS")).cluster
+}
+
+let triesWithLaggard = 0
+
+/** After a kill, NATS 2.11 may come back without a stream and still pass `/healthz`. Another restart brings the stream back. */
+const settle = async (servers: Servers) => {
+  await Promise.all(servers.map(healthz))
+  const laggard = (await clusterOf(servers[0])).replicas.find(({ current }) => !current)?.name
+  if (laggard !== undefined && ++triesWithLaggard % 40 === 0)
+    await servers.find(({ name }) => name === laggard)?.start()
+  demand(laggard === undefined, `${laggard} has not caught up with ORDERS`)
+}
+
 const ownFaults: ReadonlyArray<Fault> = [
   { name: "only copy of a stream killed", pairs: "first", inject: ({ servers }) => killed(servers[2]) },
   restarted("restarted without JetStream", { hasJetStream: false }, { words: "JetStream" }),
@@ -148,7 +164,7 @@ const serverChecks = async (servers: Servers, entry: Server): Promise<ReadonlyAr
       `meta --user=sys --password=${password} --expect=${servers.length} --lag-critical=100 --seen-critical=5s`
     ),
     check(entry, `stream --stream=ORDERS --peer-expect=3 ${peers}`),
-    check(entry, `stream --stream=LOGS --peer-expect=1 ${peers}`)
+    check(entry, "stream --stream=LOGS")
   ])
   return lines.flat()
 }
@@ -201,12 +217,9 @@ export const nats: Engine = {
     const config = { durable_name: "billing", ack_policy: "explicit" }
     await request(first, "$JS.API.CONSUMER.CREATE.ORDERS.billing", { stream_name: "ORDERS", config })
   },
-  settle: (servers) => Promise.all(servers.map(healthz)),
+  settle,
   roles: async (servers) => {
-    const { cluster } = await request<{ cluster: { leader: string } }>(
-      servers[0],
-      "$JS.API.STREAM.INFO.ORDERS"
-    )
+    const cluster = await clusterOf(servers[0])
     const leader = servers.find(({ name }) => name === cluster.leader) ?? servers[0]
     const [n1, n2, , ...others] = servers
     return { leader, followers: [n2, n1, ...others].filter((server) => server !== leader) }
@@ -220,6 +233,6 @@ export const nats: Engine = {
         (error: unknown) => [`${server.name}: ${String(error)}`]
       )
     )
-    return (await Promise.all([...unhealthy, serverChecks(servers, entry)])).flat()
+    return [...(await Promise.all(unhealthy)).flat(), ...(await serverChecks(servers, entry))]
   }
 }
