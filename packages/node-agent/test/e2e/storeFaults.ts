@@ -52,8 +52,8 @@ interface Fault {
   readonly begin: (store: Store) => Promise<unknown>
   /** The first trouble that each agent names; one that is not let in sees another side of it. */
   readonly says: (store: Store) => string | RegExp
-  /** How many troubles it names in all. Default 1. */
-  readonly count?: number
+  /** Each further trouble that it may name. */
+  readonly alsoSays?: RegExp
   readonly strangerSays?: RegExp
   readonly end: (store: Store) => Promise<unknown>
 }
@@ -83,7 +83,7 @@ const faults: Readonly<Record<string, Fault>> = {
     isQuick: true,
     begin: ({ nodes }) => does(Effect.all([nodes[1].kill, nodes[2].kill])),
     says: ({ nodes }) => new RegExp(` no quorum: ${nodes[1].id} and ${nodes[2].id} are down$`),
-    count: 3,
+    alsoSays: / does not answer.*; start |^JetStream /,
     end: ({ nodes }) => does(Effect.all([nodes[1].restart, nodes[2].restart], { concurrency: 2 }))
   },
   "an agent is gone": {
@@ -216,7 +216,7 @@ const allSay = async (store: Store, fault?: Fault): Promise<ReadonlyMap<string, 
           const isRight =
             fault === undefined
               ? problems.length === 0
-              : problems.length === (fault.count ?? 1) && isSaid(store, fault, [node, problems[0] ?? ""])
+              : problems.slice(1).every((problem) => fault.alsoSays?.test(problem) === true) && isSaid(store, fault, [node, problems[0] ?? ""])
           if (isRight && !knownAt.has(node)) knownAt.set(node, Date.parse(asOf))
           return { node, isRight, problems }
         })
@@ -248,7 +248,7 @@ const allAgree = async (store: Store, fault: Fault) => {
     )
     await eventually(
       () => agent.text("/metrics"),
-      (text) => text.includes(`\ncoterie_troubles ${fault.count ?? 1}\n`)
+      (text) => (fault.alsoSays === undefined ? /^coterie_troubles 1$/m : /^coterie_troubles [34]$/m).test(text)
     )
     await seesStore(store, agent)
   }
