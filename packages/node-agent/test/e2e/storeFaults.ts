@@ -216,7 +216,8 @@ const allSay = async (store: Store, fault?: Fault): Promise<ReadonlyMap<string, 
           const isRight =
             fault === undefined
               ? problems.length === 0
-              : problems.slice(1).every((problem) => fault.alsoSays?.test(problem) === true) && isSaid(store, fault, [node, problems[0] ?? ""])
+              : problems.slice(1).every((problem) => fault.alsoSays?.test(problem) === true) &&
+                isSaid(store, fault, [node, problems[0] ?? ""])
           if (isRight && !knownAt.has(node)) knownAt.set(node, Date.parse(asOf))
           return { node, isRight, problems }
         })
@@ -248,7 +249,8 @@ const allAgree = async (store: Store, fault: Fault) => {
     )
     await eventually(
       () => agent.text("/metrics"),
-      (text) => (fault.alsoSays === undefined ? /^coterie_troubles 1$/m : /^coterie_troubles [34]$/m).test(text)
+      (text) =>
+        (fault.alsoSays === undefined ? /^coterie_troubles 1$/m : /^coterie_troubles [34]$/m).test(text)
     )
     await seesStore(store, agent)
   }

@@ -96,7 +96,7 @@ const replacementMisfit = (
   if (own !== undefined)
     return {
       problem: `replace adds no member to ${own.engine}`,
-      remedy: `start ${name} as a replica of the data on ${node}, ${then}`
+      remedy: `start ${name} as a replica in the same shard, ${then}`
     }
   if (hasNothing)
     return { problem: `${node} is not a member of any group of an engine`, remedy: `start ${name}, ${then}` }

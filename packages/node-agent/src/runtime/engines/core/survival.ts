@@ -69,8 +69,15 @@ export const failureDomains = ({ members }: Pick<EngineReading, "members">): Rea
       .toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }))
   )
 
+/** An engine may list its groups in another order each time, and a sentence must stay the same. */
+const byName = (a: string, b: string): number => a.length - b.length || Number(a > b) - Number(a < b)
+
 /** Such as "group default", "streams A, B and C", or "group meta and stream A". */
 export const groupNames = (groups: ReadonlyArray<ReplicaGroup>): string =>
   [...Map.groupBy(groups, ({ kind }) => kind)]
-    .map(([kind, same]) => `${kind}${same.length === 1 ? "" : "s"} ${fewOf(same.map(({ name }) => name))}`)
+    .toSorted(([a], [b]) => byName(a, b))
+    .map(
+      ([kind, same]) =>
+        `${kind}${same.length === 1 ? "" : "s"} ${fewOf(same.map(({ name }) => name).toSorted(byName))}`
+    )
     .join(" and ")
