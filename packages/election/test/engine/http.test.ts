@@ -297,6 +297,7 @@ describe("a proxy in the environment", () => {
       vi.spyOn(net, "connect").mockImplementation((options: unknown) =>
         real({ ...(options as net.TcpNetConnectOpts), host: "127.0.0.1" })
       )
+      vi.stubEnv("no_proxy", "")
       vi.stubEnv("NO_PROXY", "near.example, 192.0.2.0/99,a/b,203.0.113.0/24,2001:db8::/48")
       const { ask } = yield* client
       const hosts = ["203.0.113.5", "[2001:db8::5]", "192.0.2.1", "[2001:db8:1::5]"]

@@ -66,17 +66,22 @@ export const makeRoute = Effect.fnUntraced(function* (
   })
 })
 
+/** As in Go, an empty variable counts as unset. */
+const noProxy = (): string =>
+  [process.env["no_proxy"], process.env["NO_PROXY"]].find((list = "") => list !== "") ?? ""
+
 /** undici reads the names and addresses in `NO_PROXY`, but not its ranges. As in Go, a range applies only to a host that is written as an address. */
 const mayUseProxy = (hostname: string): boolean =>
   proxyVariables.some((name) => (process.env[name] ?? "") !== "") &&
-  !isInRanges(hostname, (process.env["no_proxy"] ?? process.env["NO_PROXY"] ?? "").split(/[,\s]/))
+  !isInRanges(hostname, noProxy().split(/[,\s]/))
 
 /** The dispatcher that follows the environment. The signal also ends a TLS handshake inside a tunnel, which the dispatcher does not track. */
 const openProxied = Effect.fnUntraced(function* (undici: Undici, connect: object, factory: PoolFactory) {
   const signal = yield* Effect.abortSignal
   return yield* Effect.acquireRelease(
     Effect.try({
-      try: () => new undici.EnvHttpProxyAgent({ connect: { ...connect, signal }, factory }),
+      try: () =>
+        new undici.EnvHttpProxyAgent({ connect: { ...connect, signal }, factory, noProxy: noProxy() }),
       catch: () => wrongProxy
     }),
     (dispatcher) => Effect.promise(() => dispatcher.destroy())

@@ -85,5 +85,5 @@ const rules: Readonly<Record<LeadershipRule, (explanation: LeadershipExplanation
   nextMove: ({ self }) => `there is no leader, and ${self} is next in line`,
   standingBack: ({ self }) =>
     `${self} resigned and is not a candidate for now; no other member has taken over`,
-  storeUnreachable: () => "the lease store did not answer"
+  storeUnreachable: () => "the last call to the lease store failed"
 }
