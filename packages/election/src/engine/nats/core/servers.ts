@@ -60,7 +60,7 @@ const memberOf = (survey: NatsSurvey, name: string, isHeardFrom: boolean): Engin
   const contact =
     own.find(({ silence }) => silence === undefined) ??
     own[0] ??
-    contacts.find(({ address }) => address === remembered.get(name))
+    contacts.find(({ address }) => address === (remembered.get(name) ?? listeningAddress(survey, name)))
   const server = system?.jetStream.find((report) => report.server.name === name)?.server
   const silence = silenceAt(survey, name, contact, isHeardFrom)
   return {
@@ -100,8 +100,12 @@ const withUnnamed = (
   survey: NatsSurvey,
   members: ReadonlyArray<EngineMember>
 ): ReadonlyArray<EngineMember> => {
-  const missing = members.filter(({ address, silence }) => address === undefined && silence !== undefined)
-  const unnamed = unnamedContacts(survey, members)
+  const addressless = members.filter(({ address }) => address === undefined)
+  const down = addressless.filter(({ silence }) => silence !== undefined)
+  // The address may as well be that of a server that only its clients cannot reach.
+  const isAmbiguous = down.length < addressless.length && addressless.length > 1
+  const unnamed = isAmbiguous ? [] : unnamedContacts(survey, members)
+  const missing = unnamed.length > 0 ? addressless : down
   const dead = unnamed.length > 0 ? unnamed : survey.deadRoutes
   const [first] = dead
   if (first?.silence === undefined || dead.length !== missing.length) return members
@@ -109,7 +113,9 @@ const withUnnamed = (
   const host = URL.parse(`tcp://${first.address.replace(/^\w+:\/\//, "")}`)?.hostname
   const place = dead.length > 1 ? {} : unnamed.length > 0 ? { address: first.address } : { host }
   return members.map((member) =>
-    missing.includes(member) ? { ...member, ...place, silence: first.silence } : member
+    missing.includes(member)
+      ? { ...member, ...place, silence: first.silence, isReachedByPeers: member.silence === undefined }
+      : member
   )
 }
 
@@ -121,6 +127,11 @@ export const unnamedContacts = (
   contacts.filter(
     ({ address, info }) => info === undefined && !members.some((member) => member.address === address)
   )
+
+const listeningAddress = ({ system }: NatsSurvey, name: string): string | undefined => {
+  const data = system?.servers.find(({ server }) => server.name === name)?.data
+  return data && `${data.host}:${data.port}`
+}
 
 const listeningHost = ({ system }: NatsSurvey, name: string): string | undefined => {
   const host = system?.servers.find(({ server }) => server.name === name)?.data.host

@@ -138,3 +138,14 @@ it("believes the leaders where the servers advertise no addresses", () => {
     [undefined, undefined, undefined]
   )
 })
+
+it.for([true, false])(
+  "finds the server whose client port is closed to us (system account: %s)",
+  (hasSystem) => {
+    const survey = surveyOf(() => undefined)
+    const silence = { cause: "timedOut", detail: "no answer" } as const
+    const contacts = survey.contacts.with(1, { ...n2(survey.contacts), info: undefined, silence })
+    const { members } = readingOf({ ...survey, contacts, system: hasSystem ? survey.system : undefined })
+    assert.deepInclude(n2(members), { name: "n2", silence, isReachedByPeers: true })
+  }
+)
