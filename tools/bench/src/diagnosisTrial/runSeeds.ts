@@ -66,18 +66,21 @@ const isolated = [
   "sh"
 ] as const
 
-/** The programs of the engine's oldest and newest version, where two are installed. */
+/** The programs of the engine's versions, oldest first. NATS 2.11 is left out: it often fails to recover a stream after a kill. */
 export const serversOf = (engine: EngineName): ReadonlyArray<string> =>
-  requireVersions(engine === "redis" ? "redis8" : engine, "the trial of the diagnosis").flatMap(
-    ({ program }) => program ?? []
-  )
+  requireVersions(engine === "redis" ? "redis8" : engine, "the trial of the diagnosis")
+    .flatMap(({ program }) => program ?? [])
+    .slice(engine === "nats" ? -1 : 0)
 
 /** Gives the results by seed and engine. Seeds take turns between an engine's versions. */
 export const runSeeds = Effect.fnUntraced(function* (options: TrialOptions) {
   const coterie = options.program ?? (yield* bundleAgent)
   const seedProcess = yield* bundleProgram("diagnosisTrial/seedProcess")
   const certificate = Effect.map(
-    selfSignedFor([1, 2, 3, 4, 5, 6].map((host) => `127.0.1.${host}`)),
+    selfSignedFor(
+      [1, 2, 3, 4, 5, 6].map((host) => `127.0.1.${host}`),
+      365
+    ),
     ({ files }) => files
   )
   const own = yield* certificate

@@ -78,15 +78,20 @@ const clusterOf = async (via: Server) => {
   return (await request<{ cluster: Cluster }>(via, "$JS.API.STREAM.INFO.ORDERS")).cluster
 }
 
-let triesWithLaggard = 0
-
-/** After a kill, NATS 2.11 may come back without a stream and still pass `/healthz`. Another restart brings the stream back. */
+/** A server may pass `/healthz` before its copies have caught up. */
 const settle = async (servers: Servers) => {
   await Promise.all(servers.map(healthz))
-  const laggard = (await clusterOf(servers[0])).replicas.find(({ current }) => !current)?.name
-  if (laggard !== undefined && ++triesWithLaggard % 40 === 0)
-    await servers.find(({ name }) => name === laggard)?.start()
-  demand(laggard === undefined, `${laggard} has not caught up with ORDERS`)
+  const laggard = (await clusterOf(servers[0])).replicas.find(({ current }) => !current)
+  demand(laggard === undefined, `${laggard?.name} has not caught up with ORDERS`)
+}
+
+/** Only the consumer's leader answers this in full. */
+const reachConsumer: Access = async (via) => {
+  const { cluster } = await request<{ cluster?: { leader?: string } }>(
+    via,
+    "$JS.API.CONSUMER.INFO.ORDERS.billing"
+  )
+  demand(cluster?.leader !== undefined, "the consumer has no leader")
 }
 
 const ownFaults: ReadonlyArray<Fault> = [
@@ -225,7 +230,12 @@ export const nats: Engine = {
     return { leader, followers: [n2, n1, ...others].filter((server) => server !== leader) }
   },
   // A change of a stream needs the meta group, as creating a consumer does.
-  data: [publishAndGet("ORDERS"), publishAndGet("LOGS"), (via) => configure(via, "UPDATE", orders)],
+  data: [
+    publishAndGet("ORDERS"),
+    publishAndGet("LOGS"),
+    reachConsumer,
+    (via) => configure(via, "UPDATE", orders)
+  ],
   complaints: async (servers, entry) => {
     const unhealthy = servers.map((server) =>
       healthz(server).then(

@@ -203,7 +203,8 @@ export const valkeyCluster = (server: "valkey" | "redis"): Engine => ({
   serverArguments: argumentsOf(server),
   prepare: async (servers) => {
     for (const [index, member] of servers.entries()) {
-      member.aliases.push(await send(member, "CLUSTER MYID"))
+      const id = await send(member, "CLUSTER MYID")
+      member.aliases.push(id, id.slice(0, 8))
       const range = slotRanges[index]
       if (range === undefined || !(await send(member, "CLUSTER INFO")).includes("slots_assigned:0")) continue
       await send(member, `CLUSTER SET-CONFIG-EPOCH ${index + 1}`)
