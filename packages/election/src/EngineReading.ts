@@ -82,6 +82,8 @@ export const ReplicaGroup = Schema.Struct({
   copies: Schema.Array(ReplicaCopy),
   /** With `promotion`: it takes writes only while this many copies take part, the leader's included. Default 1. */
   copiesMin: Schema.optional(Schema.Finite),
+  /** The remedy while it has no quorum. */
+  recovery: Schema.optional(Schema.String),
   /** The members that could hold a copy that can lead. Default: those that hold a copy now. */
   candidates: Schema.optional(Schema.Array(Schema.String))
 })

@@ -41,6 +41,8 @@ export interface HttpAnswer {
   readonly location?: string | undefined
   /** The `Retry-After` header of a server that is overloaded. */
   readonly retryAfter?: string | undefined
+  /** The `X-Etcd-Cluster-Id` header of etcd's peer port. */
+  readonly clusterId?: string | undefined
   /** What a gRPC server says; its `body` is empty. */
   readonly grpc?: GrpcAnswer
 }

@@ -5,7 +5,7 @@ import { Duration, Effect, Schedule } from "effect"
 
 import type { ConsensusGroups } from "../../src/ConsensusGroups.ts"
 import { clusterView } from "../../src/engine/raft/core/clusterView.ts"
-import type { ListedMember, NodeState } from "../../src/engine/raft/core/RaftSurvey.ts"
+import type { ListedMember, NodeState, PeerPort } from "../../src/engine/raft/core/RaftSurvey.ts"
 import type { EngineReading, SilenceCause } from "../../src/EngineReading.ts"
 import { present } from "./present.ts"
 
@@ -50,7 +50,8 @@ export type Changes<State> = Readonly<
 export const viewOf = <State extends NodeState>(
   members: ReadonlyArray<ListedMember>,
   healthy: (member: ListedMember) => State,
-  changes: Changes<State>
+  changes: Changes<State>,
+  peerPorts?: ReadonlyMap<string, PeerPort>
 ) => {
   const nodes = members.map((member) => ({
     member,
@@ -69,6 +70,7 @@ export const viewOf = <State extends NodeState>(
         typeof change === "string" ? [[origin, { cause: change, detail: "" }]] : []
       )
     ),
+    peerPorts,
     remembered: members
   })
 }

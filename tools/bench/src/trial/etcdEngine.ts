@@ -81,6 +81,10 @@ export const etcdEngine: TrialEngine = {
   allowedRequests: new Set([
     // Where etcd itself says how far its peers are.
     "GET /metrics",
+    // The diagnosis: a linearizable read, and the peer port of a member that is unwell.
+    "POST /v3/kv/range",
+    "POST /etcdserverpb.KV/Range",
+    "GET /members",
     "POST /v3/maintenance/status",
     "POST /v3/cluster/member/list",
     "POST /v3/maintenance/transfer-leadership",

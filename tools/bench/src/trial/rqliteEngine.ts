@@ -45,7 +45,14 @@ export const rqliteEngine: TrialEngine = {
   name: "rqlite",
   groupsMax: 1,
   backend: { kind: "rqlite", url: "http://127.0.0.1:4001" },
-  allowedRequests: new Set(["GET /status", "GET /nodes", "GET /readyz", "GET /leader", "POST /leader"]),
+  allowedRequests: new Set([
+    "GET /status",
+    "GET /nodes",
+    "GET /debug/vars",
+    "GET /readyz",
+    "GET /leader",
+    "POST /leader"
+  ]),
   transferRequest: "POST /leader",
   requestName: ({ method, path }) => `${method} ${path}`,
   start: (wan, { leader }) =>

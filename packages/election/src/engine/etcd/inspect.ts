@@ -1,14 +1,15 @@
 /**
  * Asks etcd members for their status, their list of members, their metrics, and a linearizable read that returns no key.
- * A member that is slow to answer is also asked for its version at its peer port.
+ * A member that is silent or has no leader is also asked for its cluster id at its peer port.
  */
-import { Duration, Effect, Fiber, Option, Result } from "effect"
+import { Duration, Effect, Option, Result } from "effect"
 
 import { Unavailable } from "../../ConsensusGroups.ts"
 import { isDowngrade } from "../../core/isDowngrade.ts"
 import { etcdRangeCall } from "../../reads/core/etcdReads.ts"
 import { silenceOf } from "../core/silenceOf.ts"
 import { type EngineHooks, type EngineHttp, makeEngineHttp } from "../EngineHttp.ts"
+import type { PeerPort } from "../raft/core/RaftSurvey.ts"
 import { type Follow, makeInspectCluster, type RaftReader } from "../raft/inspectCluster.ts"
 import { inspectGroups } from "../raft/inspectGroups.ts"
 import type { Reason } from "../transferLeadership.ts"
@@ -21,7 +22,7 @@ import {
   stateOf,
   withoutStatus
 } from "./core/EtcdState.ts"
-import { isUnsureOfEtcd, judgeEtcd, onlyPeerPort } from "./core/judgeEtcd.ts"
+import { isUnsureOfEtcd, judgeEtcd } from "./core/judgeEtcd.ts"
 import { reasonOf } from "./driver.ts"
 import { type EtcdClient, type EtcdEndpoint, type EtcdRoute, makeEtcdClient } from "./EtcdClient.ts"
 import type { EtcdOptions } from "./EtcdOptions.ts"
@@ -49,20 +50,20 @@ interface Cluster extends EtcdEndpoint {
   readonly client: Client
   /** Origins of the members that may give a token while the local one is down. Empty until the first reading. */
   voters: ReadonlyArray<string>
-  /** The first peer URL of each member, by its origin for clients. */
-  peerUrls: ReadonlyMap<string | undefined, string | undefined>
 }
 
 const makeReader = (http: EngineHttp, endpoint: EtcdEndpoint): RaftReader<EtcdState> => {
   const { auth, origin: local, tls } = endpoint
   const client: Client = makeEtcdClient(http, endpoint, () => cluster.voters)
-  const cluster: Cluster = { ...endpoint, http, client, voters: [], peerUrls: new Map() }
+  const cluster: Cluster = { ...endpoint, http, client, voters: [] }
   return {
     engine: "etcd",
     local,
     tls,
     ask: (origin, timeout, follow) => ask(cluster, origin, timeout, follow),
     askAgain: ({ last, origin }, timeout) => askAgain(client, origin, last, timeout),
+    askPeerPort: ({ peerOrigin }, timeout) =>
+      peerOrigin === undefined ? Effect.undefined : askPeerPort(cluster, peerOrigin, timeout),
     isUnsure: isUnsureOfEtcd,
     judge: (view) => {
       cluster.voters = view.members
@@ -83,28 +84,15 @@ const ask = Effect.fnUntraced(function* (
   follow: Follow
 ) {
   const { client, origin: local } = cluster
-  const half = Duration.times(timeout, 0.5)
-  const asking = yield* Effect.forkChild(Effect.result(readStatus(client, origin, timeout)))
-  const peerProbe = yield* Effect.as(Fiber.join(asking), false).pipe(
-    Effect.timeoutOrElse({ duration: half, orElse: () => answersPeers(cluster, origin, half) }),
-    Effect.forkChild
-  )
   const listing = Effect.gen(function* () {
     const { members, self } = yield* readList(client, origin, timeout)
     const listed = members.map((member) => listedOf(member, local))
-    if (origin === local)
-      cluster.peerUrls = new Map(
-        members.map((member) => [
-          member.id === self ? local : listedOf(member, local).origin,
-          member.peerUrls[0]
-        ])
-      )
     yield* follow(listed, self)
     return listed
   })
   const [status, list, metrics, read] = yield* Effect.all(
     [
-      Fiber.join(asking),
+      Effect.result(readStatus(client, origin, timeout)),
       Effect.result(listing),
       Effect.result(
         Effect.map(get(cluster, origin, "/metrics", timeout), ({ body }) => readEtcdMetrics(body))
@@ -122,10 +110,8 @@ const ask = Effect.fnUntraced(function* (
   }
   // A request may have timed out waiting for a token. Metrics need none, so they show whether this member is the silent one.
   if (status.failure._tag !== "TimedOut") return yield* status.failure
-  if (Result.isFailure(metrics) && silenceOf(metrics.failure).cause !== "unknown") {
-    const isWaiting = metrics.failure._tag === "TimedOut" && (yield* Fiber.join(peerProbe))
-    return yield* isWaiting ? new Unavailable({ detail: onlyPeerPort }) : metrics.failure
-  }
+  if (Result.isFailure(metrics) && silenceOf(metrics.failure).cause !== "unknown")
+    return yield* metrics.failure
   if (parts.metrics === undefined || !explainsSilence(parts.metrics)) return yield* status.failure
   return isOnlySource && parts.members.length === 0
     ? yield* noLogin
@@ -139,19 +125,22 @@ const explainsSilence = ({ hasLeader, isDefragmenting }: EtcdMetrics): boolean =
 const get = (
   { http, tls }: Cluster,
   origin: string,
-  path: "/metrics" | "/version",
+  path: "/members" | "/metrics",
   timeout: Duration.Duration
 ) => http.ask({ origin, tls }, { method: "GET", path, headers: {}, timeout })
 
-/** Whether a process works behind a member's peer port. One that refuses our certificate does. */
-const answersPeers = (cluster: Cluster, origin: string, timeout: Duration.Duration): Effect.Effect<boolean> =>
-  Effect.suspend(() => {
-    const url = URL.parse(cluster.peerUrls.get(origin) ?? "")
-    if (url === null || !url.protocol.startsWith("http")) return Effect.succeed(false)
-    return Effect.match(get(cluster, url.origin, "/version", timeout), {
-      onSuccess: ({ status }) => status === 200,
-      onFailure: (error) => silenceOf(error).cause === "certificate"
-    })
+/** A process that fails over a certificate runs too. */
+const askPeerPort = (cluster: Cluster, origin: string, timeout: Duration.Duration) =>
+  Effect.match(get(cluster, origin, "/members", timeout), {
+    onSuccess: ({ clusterId = "" }): PeerPort | undefined =>
+      /^[\da-f]{1,16}$/.test(clusterId)
+        ? { state: "answers", clusterId: BigInt(`0x${clusterId}`).toString() }
+        : undefined,
+    onFailure: (error): PeerPort | undefined => {
+      const { cause } = silenceOf(error)
+      if (cause === "refused") return { state: "refused" }
+      return cause === "certificate" ? { state: "answers" } : undefined
+    }
   })
 
 const askAgain = Effect.fnUntraced(function* (

@@ -31,7 +31,10 @@ interface HttpRequest {
 /** Sends one request. It sets no deadline: the caller interrupts, which closes the connection. */
 export type HttpChannel = (
   request: HttpRequest
-) => Effect.Effect<PooledAnswer & { readonly retryAfter: string | undefined }, HttpFailure>
+) => Effect.Effect<
+  PooledAnswer & { readonly retryAfter: string | undefined; readonly clusterId?: string },
+  HttpFailure
+>
 
 /** Makes a channel. It connects at the first request, and closes with the scope. */
 export const makeHttpChannel = Effect.fnUntraced(function* (
@@ -85,7 +88,14 @@ const exchange = async (dispatcher: Dispatcher, request: Dispatcher.RequestOptio
   const [location, retryAfter] = [headers["location"], headers["retry-after"]].map((value) =>
     typeof value === "string" ? value : undefined
   )
-  return { status, body: await body.text(), location, retryAfter }
+  const clusterId = headers["x-etcd-cluster-id"]
+  return {
+    status,
+    body: await body.text(),
+    location,
+    retryAfter,
+    ...(typeof clusterId === "string" && { clusterId })
+  }
 }
 
 /** A server that restarted, or a firewall that forgot the connection, says so only when the next request comes. */

@@ -5,14 +5,17 @@ import { connect, type DetailedPeerCertificate } from "node:tls"
 
 import { Clock, type Duration, Effect, Redacted } from "effect"
 
+import type { MemberSilence } from "../../EngineReading.ts"
 import { silenceOf } from "../core/silenceOf.ts"
 import type { EngineTls } from "../optionFields.ts"
 import {
   certificateFindings,
   type Checked,
   failedHandshake,
+  peerCertificateFindings,
   type Validity
 } from "./core/certificateFindings.ts"
+import { listed } from "./core/raftReading.ts"
 
 const chainLengthMax = 10
 
@@ -39,6 +42,53 @@ export const checkCertificates = Effect.fnUntraced(function* (
       ...checked.flatMap(({ findings }) => findings)
     ],
     unchecked: checked.flatMap(({ unchecked }) => unchecked)
+  }
+})
+
+/** Checks the peer ports that have TLS. Their CA is often not the clients', so the chain is read without being verified. Nothing is sent. */
+export const checkPeerCertificates = Effect.fnUntraced(function* (
+  { engine, tls }: { readonly engine: string; readonly tls: EngineTls | undefined },
+  members: ReadonlyArray<{
+    readonly name: string
+    readonly peerOrigin?: string | undefined
+    readonly silence?: MemberSilence | undefined
+  }>,
+  timeout: Duration.Duration
+): Effect.fn.Return<Checked> {
+  const now = yield* Clock.currentTimeMillis
+  const secure = members.filter(({ peerOrigin }) => peerOrigin?.startsWith("https:") === true)
+  const chains = yield* Effect.forEach(
+    secure,
+    ({ peerOrigin = "" }) =>
+      handshake(peerOrigin, { ...tls, rejectUnauthorized: false }).pipe(
+        Effect.timeout(timeout),
+        Effect.orElseSucceed(() => [])
+      ),
+    { concurrency: "unbounded" }
+  )
+  const unread = secure.filter((_, index) => chains[index]?.length === 0).map(({ name }) => name)
+  return {
+    findings: secure.flatMap(({ name, silence }, index) =>
+      peerCertificateFindings(chains[index] ?? [], { engine, member: name, silence }, now)
+    ),
+    unchecked: [
+      ...(unread.length === 0
+        ? []
+        : [
+            {
+              what: `the expiry of the peer certificate of ${listed(unread)}`,
+              needs: "a TLS connection to the peer port"
+            }
+          ]),
+      ...(secure.length === 0
+        ? []
+        : [
+            {
+              what: "whether the members accept the CA and the names in each other's peer certificates",
+              needs: "their logs"
+            }
+          ])
+    ]
   }
 })
 
@@ -86,5 +136,6 @@ const chainOf = (leaf: DetailedPeerCertificate): ReadonlyArray<Validity> => {
   const chain = new Set([leaf])
   for (const { issuerCertificate } of chain as Set<Partial<DetailedPeerCertificate>>)
     if (issuerCertificate !== undefined && chain.size < chainLengthMax) chain.add(issuerCertificate)
-  return [...chain].map(({ raw }) => validityOf(raw))
+  // A server that sends no certificate gives an empty object.
+  return [...chain].filter((certificate) => "raw" in certificate).map(({ raw }) => validityOf(raw))
 }

@@ -8,10 +8,11 @@ import type { EngineReading, MemberSilence } from "../../EngineReading.ts"
 import { silenceOf } from "../core/silenceOf.ts"
 import type { EngineTls } from "../optionFields.ts"
 import type { Reason } from "../transferLeadership.ts"
-import { checkCertificates } from "./certificates.ts"
-import { type ClusterView, clusterView, isChanging } from "./core/clusterView.ts"
+import { checkCertificates, checkPeerCertificates } from "./certificates.ts"
+import type { Checked } from "./core/certificateFindings.ts"
+import { type ClusterView, clusterView, isChanging, isUnwell } from "./core/clusterView.ts"
 import { type EngineVerdict, raftReading, twinOf } from "./core/raftReading.ts"
-import type { Answers, ListedMember, NodeState } from "./core/RaftSurvey.ts"
+import type { Answers, ListedMember, NodeState, PeerPort } from "./core/RaftSurvey.ts"
 
 /** Asks the members that a node has listed; `self` is that node's id. */
 export type Follow = (members: ReadonlyArray<ListedMember>, self: string | undefined) => Effect.Effect<void>
@@ -26,6 +27,11 @@ export interface RaftReader<State extends NodeState> {
   readonly ask: (origin: string, timeout: Duration.Duration, follow: Follow) => Effect.Effect<State, Reason>
   /** Asks a node for what changes within seconds. */
   readonly askAgain: (answers: Answers<State>, timeout: Duration.Duration) => Effect.Effect<State, Reason>
+  /** Asks a member's peer port who is there. */
+  readonly askPeerPort?: (
+    member: ListedMember,
+    timeout: Duration.Duration
+  ) => Effect.Effect<PeerPort | undefined>
   /** Whether one of the engine's rules needs another answer to be sure. */
   readonly isUnsure: (view: ClusterView<State>) => boolean
   readonly judge: (view: ClusterView<State>) => EngineVerdict
@@ -39,6 +45,10 @@ const [firstShare, lastShare] = [0.6, 0.95]
 /** An election takes up to twice the default election timeout of 1 s. */
 const settleMillisMax = 2500
 const pauseMillis = 150
+/** A firewall may drop what goes to a peer port, and a healthy cluster must not wait long for that. */
+const peerTimeoutMax = Duration.millis(700)
+/** A member logs each handshake that lacks a peer's certificate, so those of a healthy cluster are rare. */
+const peerRestMillis = 3_600_000
 /** Nodes that one inspection asks at most. */
 const nodesMax = 100
 
@@ -48,28 +58,70 @@ export const makeInspectCluster = <State extends NodeState>(
   reader: RaftReader<State>
 ): InspectCluster => {
   let memory: Memory = { members: [], twins: [] }
+  let peers: { readonly checked: Checked; readonly untilMillis: number } | undefined
+  const checkPeers = Effect.fnUntraced(function* (view: ClusterView<State>, timeout: Duration.Duration) {
+    const now = yield* monotonicMillis
+    if (peers !== undefined && now < peers.untilMillis && !isUnwell(view)) return peers.checked
+    const checked = yield* checkPeerCertificates(
+      reader,
+      view.members,
+      isUnwell(view) ? timeout : Duration.min(timeout, peerTimeoutMax)
+    )
+    const isCalm = !isUnwell(view) && checked.findings.every(({ level }) => level === "note")
+    peers = isCalm ? { checked, untilMillis: now + peerRestMillis } : undefined
+    return checked
+  })
   return Effect.fnUntraced(function* (timeout) {
     const due = (yield* monotonicMillis) + lastShare * Duration.toMillis(timeout)
     const survey = makeSurvey(reader, memory, Duration.times(timeout, firstShare))
     yield* survey.askAll(due)
     if (survey.view().members.length === 0)
       return yield* (
-        survey.failures.get(reader.local) ?? new Unavailable({ detail: "the node has not joined a cluster" })
+        survey.failures.get(reader.local) ??
+          new Unavailable({
+            detail:
+              "the node has not joined a cluster: check that the nodes it is to join run, and that it reaches their peer addresses"
+          })
       )
-    const [certificates] = yield* Effect.all(
-      [checkCertificates(reader, survey.view().running, yield* until(due)), survey.settle(due)],
-      { concurrency: 2 }
+    const [early, left] = [survey.view(), yield* until(due)]
+    const [certificates, peerCertificates, peerPorts] = yield* Effect.all(
+      [
+        checkCertificates(reader, early.running, left),
+        checkPeers(early, left),
+        askPeerPorts(reader, early, left),
+        survey.settle(due)
+      ],
+      { concurrency: "unbounded" }
     )
-    const view = survey.view()
+    const view = survey.view(peerPorts)
     memory = memoryOf(view)
     const verdict = reader.judge(view)
     return raftReading(group, view, {
       ...verdict,
-      findings: [...verdict.findings, ...certificates.findings],
-      unchecked: [...verdict.unchecked, ...certificates.unchecked]
+      findings: [...peerCertificates.findings, ...verdict.findings, ...certificates.findings],
+      unchecked: [...verdict.unchecked, ...certificates.unchecked, ...peerCertificates.unchecked]
     })
   })
 }
+
+/** Asks only where something is wrong. */
+const askPeerPorts = <State extends NodeState>(
+  { askPeerPort = () => Effect.undefined }: RaftReader<State>,
+  { leader, members }: ClusterView<State>,
+  timeout: Duration.Duration
+) =>
+  Effect.forEach(
+    members.filter(
+      ({ answers, state }) => leader === undefined || answers === undefined || state === "cutOff"
+    ),
+    (member) =>
+      Effect.map(askPeerPort(member, timeout), (port) =>
+        port === undefined ? [] : [[member.id, port] as const]
+      ),
+    { concurrency: "unbounded" }
+  ).pipe(Effect.map((found) => new Map(found.flat())))
+
+type PeerPorts = ReadonlyMap<string, PeerPort>
 
 interface Memory {
   readonly members: ReadonlyArray<ListedMember>
@@ -78,11 +130,12 @@ interface Memory {
 }
 
 const memoryOf = (view: ClusterView<NodeState>): Memory => ({
-  members: view.members.map(({ id, isVoter, name, origin, peerAddress }) => ({
+  members: view.members.map(({ id, isVoter, name, origin, peerAddress, peerOrigin }) => ({
     id,
     name,
     isVoter,
     peerAddress,
+    peerOrigin,
     origin
   })),
   twins: view.strays.filter(({ last }) => twinOf(view, last) !== undefined).map(({ origin }) => origin)
@@ -98,8 +151,7 @@ const makeSurvey = <State extends NodeState>(
   memory: Memory,
   firstTimeout: Duration.Duration
 ) => {
-  const { local } = reader
-  const remembered = memory.members
+  const [{ local }, remembered] = [reader, memory.members]
   const answers = new Map<string, Answers<State>>()
   const failures = new Map<string, Reason>()
   const asked = new Set<string>()
@@ -107,8 +159,8 @@ const makeSurvey = <State extends NodeState>(
   // That member is asked at the configured URL, which may be the only one that we can reach.
   let localId = remembered.find(({ origin }) => origin === local)?.id
 
-  const view = () =>
-    clusterView({ local, answers: [...answers.values()], silences: silencesOf(failures), remembered })
+  const view = (peerPorts?: PeerPorts) =>
+    clusterView({ local, answers: [...answers.values()], ...silencesOf(failures), peerPorts, remembered })
 
   const askEach = (origins: ReadonlyArray<string | undefined>, due: number): Effect.Effect<void> =>
     Effect.forEach(origins, (origin) => askOne(origin, due), { concurrency: "unbounded", discard: true })
@@ -160,8 +212,9 @@ const makeSurvey = <State extends NodeState>(
   return { askAll: (due: number) => askEach(seeds, due), settle, view, failures }
 }
 
-const silencesOf = (failures: ReadonlyMap<string, Reason>) =>
-  new Map([...failures].map(([origin, reason]) => [origin, silenceFor(reason)]))
+const silencesOf = (failures: ReadonlyMap<string, Reason>) => ({
+  silences: new Map([...failures].map(([origin, reason]) => [origin, silenceFor(reason)]))
+})
 
 const silenceFor = (reason: Reason): MemberSilence => {
   const detail = "detail" in reason ? reason.detail : reason.message

@@ -42,6 +42,9 @@ const OpenStore = Schema.Struct({
   ready: Flag,
   fsm_index: Count,
   snapshot_threshold: Count,
+  snapshot_store: Schema.optionalKey(
+    Schema.NullOr(Schema.Struct({ snapshots: Schema.optionalKey(Schema.Unknown) }))
+  ),
   db_conf: Schema.optionalKey(Schema.NullOr(Schema.Struct({ fk_constraints: Flag }))),
   auto_vacuum: Schema.optionalKey(Schema.Unknown),
   sqlite3: Schema.optionalKey(Schema.NullOr(Database)),
@@ -54,6 +57,7 @@ const ClosedStore = Schema.Struct({ open: Schema.Literal(false) })
 const StatusReply = Schema.Struct({
   build: Schema.optionalKey(Schema.Struct({ version: Schema.optionalKey(Schema.String) })),
   node: Schema.optionalKey(Schema.Struct({ uptime: Schema.optionalKey(Schema.String) })),
+  mux: Schema.optionalKey(Schema.Struct({ tls: Schema.optionalKey(Schema.Unknown) })),
   store: Schema.Union([ClosedStore, OpenStore])
 })
 const decodeStatusReply = Schema.decodeUnknownResult(Schema.fromJsonString(StatusReply))
@@ -77,7 +81,7 @@ export const decodeStatus = (
 ): Effect.Effect<StatusReading, ProtocolViolation | Unavailable> => {
   const reply = decodeStatusReply(body)
   if (Result.isFailure(reply)) return Effect.fail(violation("/status", reply.failure.message))
-  const { build, node, store } = reply.success
+  const { build, mux, node, store } = reply.success
   if (!("node_id" in store)) return Effect.fail(new Unavailable({ detail: "its store is not open yet" }))
   const replicas = (votes: boolean) =>
     store.nodes
@@ -102,12 +106,17 @@ export const decodeStatus = (
     },
     version: build?.version,
     electionTimeoutMillis: goDurationMillis(store.election_timeout ?? ""),
-    health: healthOf(store, node?.uptime)
+    health: healthOf(store, mux?.tls === "enabled", node?.uptime)
   })
 }
 
-const healthOf = ({ raft, sqlite3 = {}, ...store }: typeof OpenStore.Type, uptime = ""): RqliteHealth => ({
+const healthOf = (
+  { raft, sqlite3 = {}, ...store }: typeof OpenStore.Type,
+  hasPeerTls: boolean,
+  uptime = ""
+): RqliteHealth => ({
   raftAddress: store.addr,
+  hasPeerTls,
   uptimeMillis: goDurationMillis(uptime),
   isReady: store.ready !== false,
   committed: raft.commit_index ?? 0,
@@ -115,11 +124,16 @@ const healthOf = ({ raft, sqlite3 = {}, ...store }: typeof OpenStore.Type, uptim
   fsmPending: raft.fsm_pending ?? 0,
   lastLogIndex: raft.last_log_index ?? 0,
   lastSnapshotIndex: raft.last_snapshot_index ?? 0,
+  snapshotsUnfinished: snapshotsAfter(raft.last_snapshot_index ?? Infinity, store.snapshot_store?.snapshots),
   snapshotThreshold: store.snapshot_threshold,
   hasForeignKeys: store.db_conf?.fk_constraints,
   vacuums: store.auto_vacuum !== undefined,
   database: sqlite3 === null ? undefined : databaseOf(sqlite3)
 })
+
+/** A snapshot is named term-index-time. */
+const snapshotsAfter = (index: number, names: unknown): number =>
+  Array.isArray(names) ? names.filter((name) => Number(String(name).split("-")[1]) > index).length : 0
 
 const databaseOf = ({ extensions, mem_stats: pages, transaction, wal_size = 0 }: typeof Database.Type) => ({
   usedPages: pages?.page_count === undefined ? undefined : pages.page_count - (pages.freelist_count ?? 0),
@@ -131,7 +145,7 @@ const databaseOf = ({ extensions, mem_stats: pages, transaction, wal_size = 0 }:
 const decodeVars = Schema.decodeUnknownResult(
   Schema.fromJsonString(
     Schema.Struct({
-      db: Schema.Struct({ execution_errors: Schema.Finite }),
+      db: Schema.Struct({ execution_errors: Schema.Finite, query_errors: Count }),
       store: Schema.Record(Schema.String, Schema.Unknown),
       uploader: Schema.optionalKey(Schema.Struct({ num_uploads_ok: Count, num_uploads_fail: Count }))
     })
@@ -147,6 +161,7 @@ export const decodeCounters = (body: string): Effect.Effect<RqliteCounters, Prot
     Object.entries(store).reduce((sum, [name, count]) => sum + (names.test(name) ? Number(count) : 0), 0)
   return Effect.succeed({
     statementErrors: db.execution_errors,
+    queryErrors: db.query_errors ?? 0,
     // By prefix: later versions count apart a start that keeps its database.
     ranWholeLog: total(/^num_(restores|recoveries)/) === 0,
     snapshotsFailed: total(/^num_snapshot(s|_persists)_failed$/),

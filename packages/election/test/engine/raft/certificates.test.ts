@@ -6,10 +6,10 @@ import { assert, it } from "@effect/vitest"
 import { Clock, Duration, Effect } from "effect"
 import { TestClock } from "effect/testing"
 
-import { checkCertificates } from "../../../src/engine/raft/certificates.ts"
+import { checkCertificates, checkPeerCertificates } from "../../../src/engine/raft/certificates.ts"
 
 it.effect(
-  "a member's certificate is fine when new, a problem in its last hour, and refused under another CA",
+  "a member's certificate is fine when new, a problem in its last hour, refused under another CA, and read at a peer port under any",
   () =>
     Effect.gen(function* () {
       const [{ certificate: cert, key }, other] = [yield* selfSigned, yield* selfSigned]
@@ -38,5 +38,13 @@ it.effect(
       assert.deepStrictEqual(yield* found(other.certificate), ["etcd.certificateRefused problem"])
       yield* TestClock.adjust("23 hours")
       assert.deepStrictEqual(yield* found(cert), ["etcd.certificateExpires problem"])
+      yield* TestClock.adjust("2 hours")
+      const peers = members.map(({ name, origin }) => ({ name, peerOrigin: origin }))
+      const { findings } = yield* checkPeerCertificates(
+        { engine: "etcd", tls: undefined },
+        peers,
+        Duration.minutes(1)
+      )
+      assert.match(findings[0]?.summary ?? "", /^the peer certificate of n1 expired on/)
     })
 )

@@ -62,9 +62,9 @@ const healthyUnderWrites = Effect.fnUntraced(function* ({ execute, groups, n2 }:
   )
   const { members, unchecked } = yield* untilFaults(groups, [])
   assert.deepInclude(members[1], { name: "2", address: n2.url, host: "127.0.0.1" })
-  assert.deepStrictEqual(
-    unchecked.map(({ what }) => what),
-    ["free disk space"]
+  assert.notInclude(
+    unchecked.map(({ needs }) => needs),
+    "GET /debug/vars"
   )
 }, Effect.scoped)
 

@@ -59,13 +59,14 @@ export interface LinearizableRead {
 
 /** A member, with the first of its origins that is as safe as the local one. */
 export const listedOf = (
-  { id, isLearner, origins, peerAddress, replica }: EtcdMember,
+  { id, isLearner, origins, peerAddress, peerUrls: [peerUrl = ""], replica }: EtcdMember,
   local: string
 ): ListedMember => ({
   id,
   name: replica,
   isVoter: !isLearner,
   peerAddress,
+  peerOrigin: /^https?:/.test(peerUrl) ? URL.parse(peerUrl)?.origin : undefined,
   origin: origins.find((origin) => !isDowngrade(local, origin)) ?? origins[0]
 })
 

@@ -1,7 +1,7 @@
 /** What only etcd can know to be wrong. Read in etcd 3.7, measured on 3.4.23 and 3.7.4. */
 import type { Finding, Unchecked } from "../../../EngineReading.ts"
-import type { ClusterView, RunningMember } from "../../raft/core/clusterView.ts"
-import { type EngineVerdict, listed, namesOf } from "../../raft/core/raftReading.ts"
+import { canSpare, type ClusterView, type RunningMember } from "../../raft/core/clusterView.ts"
+import { type EngineVerdict, listed, namesOf, reconciling } from "../../raft/core/raftReading.ts"
 import type { EtcdState } from "./EtcdState.ts"
 import { type Advise, noteShare, problemShare, quotaOf, spaceFindings } from "./spaceFindings.ts"
 
@@ -24,7 +24,11 @@ export const judgeEtcd = (view: View, needsCredentials: boolean): EngineVerdict 
   return {
     engine: "etcd",
     series: /^\d+\.\d+/,
+    recovery:
+      "back up every data folder, and restore a snapshot, or start the most recent member with --force-new-cluster",
     findings: [
+      ...foreign(view),
+      ...peerPortClosed(view),
       ...spaceFindings(view, advise),
       ...stalls(view),
       ...divergence(view),
@@ -71,8 +75,8 @@ const stalls = ({ leader, running }: View): ReadonlyArray<Finding> => {
 }
 
 /** A linearizable read never returns a lower revision than one that ended before it began. */
-const divergence = ({ running }: View): ReadonlyArray<Finding> => {
-  const read = running.filter(({ first, last }) => first !== last && last.revision !== undefined)
+const divergence = (view: View): ReadonlyArray<Finding> => {
+  const read = view.running.filter(({ first, last }) => first !== last && last.revision !== undefined)
   const earlier = Math.max(0, ...read.map(({ first }) => first.revision ?? 0))
   const low = read.filter(({ last }) => (last.revision ?? 0) < earlier)
   if (low.length === 0) return []
@@ -84,7 +88,7 @@ const divergence = ({ running }: View): ReadonlyArray<Finding> => {
       level: "problem",
       members: namesOf(few),
       summary: `the data of ${listed(namesOf(few))} differs from that of ${listed(namesOf(many))}: the same log has led to different revisions`,
-      remedy: "compare them with etcdctl endpoint hashkv --cluster, and replace the member that is wrong"
+      remedy: `compare them with etcdctl endpoint hashkv --cluster; ${reconciling(view, namesOf(few))}`
     }
   ]
 }
@@ -92,29 +96,51 @@ const divergence = ({ running }: View): ReadonlyArray<Finding> => {
 /** Time for an operator to start a learner that she has added, and to promote it. */
 const learnerMillisMax = 3_600_000
 
-/** A member publishes its client URLs when it first starts. */
-const unstarted = ({ members }: View): ReadonlyArray<Finding> =>
-  members
-    .filter(({ id, name, origin }) => origin === undefined && id === name)
-    .map(({ id, isVoter, name, peerAddress }) => ({
-      code: "etcd.notStarted",
-      level: isVoter ? "problem" : "note",
-      problemAfterMillis: learnerMillisMax,
-      members: [name],
-      cause: "unknown",
-      summary: `${isVoter ? "voter" : "learner"} ${name} was added at ${peerAddress} and has never started${isVoter ? ", but the quorum counts it" : ""}`,
-      remedy: `start it with --initial-cluster-state=existing, or run etcdctl member remove ${id}`
-    }))
+/** A member publishes its client URLs when it first joins. */
+const hasNotJoined = ({ id, name, origin }: View["members"][number]): boolean =>
+  origin === undefined && id === name
 
-/** The detail of a silence in which the process is known to run. */
-export const onlyPeerPort = "its client port timed out, though its peer port answers"
+const unstarted = ({ leader, members }: View): ReadonlyArray<Finding> =>
+  members
+    .filter((member) => hasNotJoined(member) && member.silence?.cause !== "otherCluster")
+    .map(({ id, isVoter, name, peerAddress, peerPort }) => {
+      const runs = peerPort?.state === "answers"
+      const mend = runs
+        ? "check its log, its --initial-cluster, its peer certificates and the network"
+        : "start it with --initial-cluster-state=existing"
+      return {
+        code: "etcd.notStarted",
+        level: isVoter ? "problem" : "note",
+        problemAfterMillis: learnerMillisMax,
+        members: [name],
+        cause: "unknown",
+        summary: `${isVoter ? "voter" : "learner"} ${name} was added at ${peerAddress} and ${runs ? "runs, but has not joined" : "has never started"}${isVoter ? `, ${runs ? "and" : "but"} the quorum counts it` : ""}`,
+        // Only a quorum can remove a member.
+        remedy: leader === undefined ? mend : `${mend}, or run etcdctl member remove ${id}`
+      }
+    })
+
+/** A new member that starts with the state `new`, or with an old data folder, founds a cluster of its own. */
+const foreign = (view: View): ReadonlyArray<Finding> =>
+  view.members
+    .filter((member) => hasNotJoined(member) && member.silence?.cause === "otherCluster")
+    .map(({ name, peerAddress }) => ({
+      code: "etcd.clusterIdMismatch",
+      level: "problem",
+      members: [name],
+      cause: "otherCluster",
+      summary: `the node at ${peerAddress}, which was added as ${name}, runs with another cluster id, so the members ignore it`,
+      remedy: `stop it, move its data folder aside${canSpare(view, [name]) ? "" : " and keep that"}, and start it with --initial-cluster-state=existing and the --initial-cluster that member add printed`
+    }))
 
 /** After a start, etcd answers clients only once a quorum has taken its announcement. With a working connection to the leader, a firewall is likelier. */
 const notServing = ({ leader, members }: View): ReadonlyArray<Finding> =>
   members
     .filter(
-      ({ isReachedByPeers, silence }) =>
-        silence?.detail === onlyPeerPort && (leader === undefined || isReachedByPeers === false)
+      ({ isReachedByPeers, peerPort, silence }) =>
+        peerPort?.state === "answers" &&
+        ((silence?.cause === "timedOut" && (leader === undefined || isReachedByPeers === false)) ||
+          (silence?.cause === "refused" && isReachedByPeers === false))
     )
     .map(({ name }) => ({
       code: "etcd.notServing",
@@ -122,10 +148,21 @@ const notServing = ({ leader, members }: View): ReadonlyArray<Finding> =>
       members: [name],
       cause: "timedOut",
       summary: `${name} runs, but serves no clients and takes part in no quorum`,
-      remedy:
-        leader === undefined
-          ? "restore the quorum"
-          : "check its log, its peer URLs and peer certificates, and the network to the other members"
+      remedy: `${leader === undefined ? "restore the quorum; if enough members run, " : ""}check its log, its peer URLs and peer certificates, and the network to the other members`
+    }))
+
+/** etcd takes a member's peer URL from the cluster's list, and ignores a change of its flags. */
+const peerPortClosed = ({ leader, running }: View): ReadonlyArray<Finding> =>
+  running
+    .filter(
+      ({ peerPort, state }) => peerPort?.state === "refused" && (leader === undefined || state === "cutOff")
+    )
+    .map(({ id, name, peerAddress }) => ({
+      code: "etcd.peerPortClosed",
+      level: "problem",
+      members: [name],
+      summary: `${name} runs, but its peer address ${peerAddress} refuses connections`,
+      remedy: `check its --listen-peer-urls and its firewall; if it has moved, ${leader === undefined ? "give it that address back" : `run etcdctl member update ${id} with its new --peer-urls`}`
     }))
 
 const learners = ({ leader, running }: View, advise: Advise): ReadonlyArray<Finding> => {
@@ -143,7 +180,7 @@ const learners = ({ leader, running }: View, advise: Advise): ReadonlyArray<Find
     .map(promotion)
 }
 
-const downgrade = ({ running }: View): ReadonlyArray<Finding> =>
+const downgrade = ({ leader, running }: View): ReadonlyArray<Finding> =>
   running
     .flatMap(({ last }) => last.status?.downgradeTo ?? [])
     .slice(0, 1)
@@ -153,7 +190,7 @@ const downgrade = ({ running }: View): ReadonlyArray<Finding> =>
       problemAfterMillis: 24 * 3_600_000,
       members: [],
       summary: `a downgrade to ${version} is enabled`,
-      remedy: "finish it, or run etcdctl downgrade cancel"
+      remedy: leader === undefined ? undefined : "finish it, or run etcdctl downgrade cancel"
     }))
 
 const busy = ({ last, name }: Member): ReadonlyArray<Finding> =>
@@ -222,8 +259,9 @@ const unchecked = ({ running }: View): ReadonlyArray<Unchecked> => {
   return [
     ...(blind.length === 0 ? [] : [metrics]),
     {
-      what: "the hashes of the members' keys",
+      what: "whether the members' keys are undamaged and equal",
       needs: "etcdctl endpoint hashkv --cluster, which reads every database whole"
-    }
+    },
+    { what: "your clients' logins, rights, request sizes, watches and leases", needs: "their own errors" }
   ]
 }

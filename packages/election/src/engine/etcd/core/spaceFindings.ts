@@ -1,7 +1,7 @@
 /** etcd's alarms, and databases that are close to their quota. */
 import type { Finding } from "../../../EngineReading.ts"
 import type { ClusterView, RunningMember } from "../../raft/core/clusterView.ts"
-import { listed, namesOf } from "../../raft/core/raftReading.ts"
+import { listed, namesOf, replacing } from "../../raft/core/raftReading.ts"
 import type { EtcdState } from "./EtcdState.ts"
 
 type Member = RunningMember<EtcdState>
@@ -44,7 +44,14 @@ export const spaceFindings = (view: ClusterView<EtcdState>, advise: Advise): Rea
     ].toSorted()
   const [full, corrupt] = [raisers("NOSPACE"), raisers("CORRUPT")]
   return [
-    ...(corrupt.length === 0 ? [] : [corruption(corrupt.filter((name) => name !== "0"))]),
+    ...(corrupt.length === 0
+      ? []
+      : [
+          corruption(
+            view,
+            corrupt.filter((name) => name !== "0")
+          )
+        ]),
     ...(full.length === 0
       ? running.flatMap((member) => nearQuota(member, advise))
       : [noSpace(full, view, advise)])
@@ -72,17 +79,21 @@ const noSpace = (raisers: ReadonlyArray<string>, view: ClusterView<EtcdState>, a
     level: "outage",
     members: raisers,
     summary: `etcd refuses writes: ${listed(raisers)} ran out of space and raised the alarm NOSPACE`,
-    ...(mayBeFull ? { remedy: `${makeRoom}; then run etcdctl alarm disarm` } : advice)
+    ...(mayBeFull
+      ? {
+          remedy: `${leader === undefined ? "restore the quorum; " : ""}${makeRoom}; then run etcdctl alarm disarm`
+        }
+      : advice)
   }
 }
 
 /** etcd names no member if no majority has the same hash. */
-const corruption = (members: ReadonlyArray<string>): Finding => ({
+const corruption = (view: ClusterView<EtcdState>, members: ReadonlyArray<string>): Finding => ({
   code: "etcd.corrupt",
   level: "outage",
   members,
   summary: `etcd refuses writes: the alarm CORRUPT says that ${members.length === 0 ? "the members' data differs" : `the data of ${listed(members)} differs from the others'`}`,
-  remedy: `${members.length === 0 ? "restore the cluster from a snapshot" : `replace ${listed(members)}`}; then run etcdctl alarm disarm`
+  remedy: `${members.length === 0 ? "back up every member, and restore the cluster from a snapshot" : replacing(view, members)}; then run etcdctl alarm disarm`
 })
 
 const nearQuota = (member: Member, advise: Advise): ReadonlyArray<Finding> => {

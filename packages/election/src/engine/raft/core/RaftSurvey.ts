@@ -12,6 +12,15 @@ export interface ListedMember {
   readonly peerAddress: string
   /** Where clients reach it; undefined if the list does not say. */
   readonly origin: string | undefined
+  /** Of its peer port, where that speaks HTTP or TLS. */
+  readonly peerOrigin?: string | undefined
+}
+
+/** What is behind a member's peer port. `answers` includes a refusal over a certificate. */
+export interface PeerPort {
+  readonly state: "answers" | "refused"
+  /** In the form of `NodeState.clusterId`. */
+  readonly clusterId?: string | undefined
 }
 
 /** What a running node says about itself. Members are given by id. */
@@ -48,6 +57,8 @@ export interface RaftSurvey<State extends NodeState> {
   readonly answers: ReadonlyArray<Answers<State>>
   /** By origin. */
   readonly silences: ReadonlyMap<string, MemberSilence>
+  /** By member id. They are asked only while something is wrong, and those that gave no clear answer are missing. */
+  readonly peerPorts?: ReadonlyMap<string, PeerPort> | undefined
   /** The members that the previous inspection found, each with the origin at which it was asked. */
   readonly remembered: ReadonlyArray<ListedMember>
 }

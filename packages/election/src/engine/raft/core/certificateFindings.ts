@@ -41,6 +41,31 @@ export const certificateFindings = (
   ]
 }
 
+/** The finding about the chain at a member's peer port. Open connections outlive a certificate, so a cluster fails only at the next restart. */
+export const peerCertificateFindings = (
+  chain: ReadonlyArray<Validity>,
+  {
+    engine,
+    member,
+    silence
+  }: { readonly engine: string; readonly member: string; readonly silence?: MemberSilence | undefined },
+  nowMillis: number
+): ReadonlyArray<Finding> =>
+  certificateFindings(chain, { engine, member }, nowMillis).map(({ level, members, summary }) => {
+    const hasExpired = chain.some(({ toMillis }) => toMillis < nowMillis)
+    const text = summary.replace("the certificate", "the peer certificate")
+    return {
+      code: `${engine}.peerCertificateExpires`,
+      level,
+      members,
+      cause: hasExpired && silence !== undefined ? "certificate" : undefined,
+      summary: hasExpired
+        ? `${text.replace("is valid only until", "expired on")}, so the members cannot connect to each other anew`
+        : text,
+      remedy: hasExpired ? "renew it before you restart any member" : "renew it"
+    }
+  })
+
 /** What a check of certificates adds to a reading. */
 export type Checked = Pick<EngineReading, "findings" | "unchecked">
 

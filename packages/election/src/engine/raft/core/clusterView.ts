@@ -2,13 +2,16 @@
 import { isDowngrade } from "../../../core/isDowngrade.ts"
 import { quorumSize } from "../../../core/quorumSize.ts"
 import type { MemberSilence, ReplicaCopy } from "../../../EngineReading.ts"
-import type { Answers, ListedMember, NodeState, RaftSurvey } from "./RaftSurvey.ts"
+import type { Answers, ListedMember, NodeState, PeerPort, RaftSurvey } from "./RaftSurvey.ts"
 
 /** A member, with its answers or the cause of its silence. `origin` is where it was asked. */
 interface AskedMember<State extends NodeState> extends ListedMember {
   readonly answers: Answers<State> | undefined
   readonly silence: MemberSilence | undefined
   readonly isReachedByPeers: boolean | undefined
+  readonly peerPort: PeerPort | undefined
+  /** The peer address that a node with its id has now, if the member does not answer at its own. */
+  readonly movedTo: string | undefined
 }
 
 /** A member, and the state of its copy. */
@@ -62,6 +65,21 @@ export const isChanging = ({ leader, members, running }: ClusterView<NodeState>)
   const isLeaderProven = leader.answers !== undefined || running.some(({ last }) => last.isConfirmed === true)
   return !isLeaderProven || running.some(({ last, state }) => last.log !== undefined && state !== "current")
 }
+
+/** Whether a member is silent, has no leader, or is not connected to another. */
+export const isUnwell = ({ leader, members, running }: ClusterView<NodeState>): boolean =>
+  leader === undefined ||
+  members.some(({ answers, state }) => answers === undefined || state === "cutOff") ||
+  running.some(({ last }) => [...last.links.values()].some((link) => link !== "up"))
+
+/** Whether the reading proves a leader, and a quorum of current copies beside these members. Only then may their data go. */
+export const canSpare = (
+  { leader, members, running }: ClusterView<NodeState>,
+  names: ReadonlyArray<string>
+): boolean =>
+  leader !== undefined &&
+  running.filter(({ isVoter, name, state }) => isVoter && state === "current" && !names.includes(name))
+    .length >= quorumOf(members)
 
 const quorumOf = (members: ReadonlyArray<ListedMember>): number =>
   quorumSize(Math.max(1, members.filter(({ isVoter }) => isVoter).length))
@@ -117,16 +135,47 @@ const askedMember = <State extends NodeState>(
   const answers =
     own.find(({ last }) => isNode(member, last)) ??
     own.find((node) => node.origin === origin && node.last.id === undefined)
+  const peerPort = survey.peerPorts?.get(member.id)
   if (answers !== undefined)
-    return { ...member, origin: answers.origin, answers, silence: undefined, isReachedByPeers: undefined }
+    return {
+      ...member,
+      origin: answers.origin,
+      answers,
+      peerPort,
+      silence: undefined,
+      isReachedByPeers: undefined,
+      movedTo: undefined
+    }
   const links = own.flatMap(({ last }) => last.links.get(member.id) ?? [])
+  const movedTo = own.find(({ last }) => last.id === member.id)?.last.peerAddress
+  const moved: MemberSilence | undefined =
+    movedTo === undefined
+      ? undefined
+      : { cause: "staleAddress", detail: `it runs with the Raft address ${movedTo}` }
   return {
     ...member,
     origin,
     answers,
-    silence: silenceAt(origin, survey, own) ?? links.find((link) => link !== "up") ?? notAsked,
+    peerPort,
+    movedTo,
+    silence:
+      moved ??
+      foreignAt(peerPort, own) ??
+      silenceAt(origin, survey, own) ??
+      links.find((link) => link !== "up") ??
+      notAsked,
     isReachedByPeers: links.length === 0 ? undefined : links.includes("up")
   }
+}
+
+const foreignAt = (
+  port: PeerPort | undefined,
+  own: ReadonlyArray<Answers<NodeState>>
+): MemberSilence | undefined => {
+  const ours = own.flatMap(({ last }) => last.clusterId ?? [])
+  return port?.clusterId === undefined || ours.length === 0 || ours.includes(port.clusterId)
+    ? undefined
+    : { cause: "otherCluster", detail: "its peer port gives another cluster id" }
 }
 
 const notAsked: MemberSilence = { cause: "unknown", detail: "it has no address that can be asked" }
@@ -181,6 +230,16 @@ const leaderOf = <State extends NodeState>(members: ReadonlyArray<AskedMember<St
       })
     )[0]
 
+const silentState = (
+  member: AskedMember<NodeState>,
+  leader: ListedMember | undefined
+): ReplicaCopy["state"] => {
+  // Peers notice a frozen process only after seconds.
+  const isFrozen = leader === undefined && member.silence?.cause === "timedOut"
+  if (mayTakePart(member) && !isFrozen) return "unknown"
+  return member.movedTo === undefined ? "down" : "cutOff"
+}
+
 const withStates = <State extends NodeState>(
   members: ReadonlyArray<AskedMember<State>>,
   leader: ListedMember | undefined
@@ -193,11 +252,7 @@ const withStates = <State extends NodeState>(
   )
   const hidesQuorum = leader !== undefined && isConfirmed && counted.length < quorumOf(members)
   const stateOf = (member: AskedMember<State>): ReplicaCopy["state"] => {
-    if (member.answers === undefined) {
-      // Peers notice a frozen process only after seconds.
-      const isFrozen = leader === undefined && member.silence?.cause === "timedOut"
-      return (mayTakePart(member) && !isFrozen) || hidesQuorum ? "unknown" : "down"
-    }
+    if (member.answers === undefined) return hidesQuorum ? "unknown" : silentState(member, leader)
     if (leader === undefined) return "current"
     const { first, last } = member.answers
     if (last.leader !== leader.id) return "cutOff"

@@ -1,7 +1,7 @@
 /** The reading of one Raft cluster, with the findings that need no knowledge of its engine. */
 import { isDowngrade } from "../../../core/isDowngrade.ts"
-import type { EngineMember, EngineReading, Finding, ReplicaCopy } from "../../../EngineReading.ts"
-import type { ClusterView, MemberView } from "./clusterView.ts"
+import type { EngineMember, EngineReading, Finding, ReplicaCopy, Unchecked } from "../../../EngineReading.ts"
+import { canSpare, type ClusterView, type MemberView } from "./clusterView.ts"
 import type { NodeState } from "./RaftSurvey.ts"
 
 type View = ClusterView<NodeState>
@@ -12,24 +12,72 @@ export interface EngineVerdict extends Pick<EngineReading, "findings" | "uncheck
   readonly engine: string
   /** Matches the part of a version that all members should share. */
   readonly series: RegExp
+  /** How to go on if a majority of the voters is gone for good. */
+  readonly recovery: string
 }
 
 /** The reading of the cluster whose group has this name. */
 export const raftReading = (group: string, view: View, verdict: EngineVerdict): EngineReading => {
-  const { engine, findings, series, unchecked } = verdict
+  const { engine, findings, recovery, series, unchecked } = verdict
   const shared = [...strays(view), ...plainAddresses(view), ...cutLinks(view), ...mixedVersions(view, series)]
   const prefixed = (finding: Finding): Finding => ({ ...finding, code: `${engine}.${finding.code}` })
   const copies = view.members.map((member) => copyOf(view, member))
   return {
     members: view.members.map(memberOf),
-    groups: [{ kind: "group", name: group, rule: "quorum", leader: view.leader?.name, copies }],
+    groups: [
+      {
+        kind: "group",
+        name: group,
+        rule: "quorum",
+        leader: view.leader?.name,
+        copies,
+        ...(view.leader === undefined && {
+          recovery: `bring them back with their data; only if they are gone for good, ${recovery}`
+        })
+      }
+    ],
     findings: [...findings, ...shared.map(prefixed)],
-    unchecked: [
-      ...unchecked,
-      { what: "free disk space", needs: `monitoring of the hosts, because ${engine} does not report it` }
-    ]
+    unchecked: [...unchecked, ...unseen(view)]
   }
 }
+
+const unseen = (view: View): ReadonlyArray<Unchecked> => {
+  const down = namesOf(
+    view.members.filter(
+      ({ peerPort, silence, state }) =>
+        state === "down" && silence?.cause === "refused" && peerPort?.state !== "answers"
+    )
+  )
+  const stopped = {
+    what: `whether ${listed(down)} can start, or ${down.length === 1 ? "runs" : "run"} at another address`,
+    needs: `the log there${canSpare(view, down) ? "; a member whose data is lost or damaged must be removed, and added anew" : ""}`
+  }
+  const missing = {
+    what: "nodes that were meant to join, and have not or have founded a cluster of their own",
+    needs: "a check at each node's URL"
+  }
+  const voters = view.members.filter(({ isVoter }) => isVoter).length
+  return [
+    ...(down.length === 0 ? [] : [stopped]),
+    ...(voters === 1 || voters % 2 === 0 ? [missing] : []),
+    {
+      what: "free disk space and memory, slow requests, repeated elections and drifting clocks",
+      needs: "monitoring over time"
+    }
+  ]
+}
+
+/** The advice for members whose data is wrong. It gives up no data unless a quorum has the right data. */
+export const replacing = (view: View, names: ReadonlyArray<string>): string =>
+  canSpare(view, names)
+    ? `replace ${listed(names)}, and keep a copy of the old data`
+    : "no other quorum of current copies exists, so back up every member before you replace any"
+
+/** The advice for members whose data differs. The majority may be the wrong side, as after a restore on one member. */
+export const reconciling = (view: View, few: ReadonlyArray<string>): string =>
+  canSpare(view, few)
+    ? `back up both sides; then replace ${listed(few)}, or if the right data is there, restore the whole cluster from it`
+    : "back up every member; then restore the whole cluster from the one with the right data"
 
 /** "n1", "n1 and n2", "n1, n2 and n3". */
 export const listed = (names: ReadonlyArray<string>): string =>
@@ -68,6 +116,8 @@ const copyOf = ({ leader, members }: View, member: MemberView<NodeState>): Repli
 export const twinOf = ({ members }: View, { id, peerAddress }: NodeState) =>
   members.find((member) => member.id === id && (peerAddress ?? member.peerAddress) !== member.peerAddress)
 
+const keepData = "keep its data until the cluster has a quorum of current copies"
+
 const strays = (view: View): ReadonlyArray<Finding> =>
   view.strays.flatMap(({ last, origin }): ReadonlyArray<Finding> => {
     const twin = twinOf(view, last)
@@ -78,17 +128,31 @@ const strays = (view: View): ReadonlyArray<Finding> =>
           level: "problem",
           members: [twin.name],
           summary: `two nodes have the id ${twin.id}: the member at ${twin.origin}, and the node at ${origin}, which gets no writes`,
-          remedy: `stop the node at ${origin}, or let it join with an id of its own and an empty data folder`
+          remedy: `stop the node at ${origin}, and ${canSpare(view, []) ? "let it join with an id of its own and a new data folder" : keepData}`
         }
       ]
-    if (origin !== view.local) return []
+    // The engine's own rules report a member that has moved.
+    if (origin !== view.local || twin !== undefined) return []
+    // Without a word from the members, this node may have the only data that is left.
+    const silent = view.running.length === 0 && view.members.every(({ state }) => state === "down")
+    if (silent && last.members.length > 0)
+      return [
+        {
+          code: "notMember",
+          level: "problem",
+          members: namesOf(view.members),
+          cause: "staleAddress",
+          summary: `the node at ${origin} runs as ${last.id}, but its cluster consists of ${listed(namesOf(view.members))}, of which none answers: ids or addresses have changed, or it was removed`,
+          remedy: "keep every data folder, and give the nodes their former ids and addresses"
+        }
+      ]
     return [
       {
         code: "notMember",
         level: "problem",
         members: [],
         summary: `the node at ${origin} runs, but is not a member of the cluster of ${listed(namesOf(view.members))}`,
-        remedy: "keep clients away from it; stop it, or let it join again with an empty data folder"
+        remedy: `keep clients away from it, and ${canSpare(view, []) ? "stop it, or set its data aside and let it join again" : keepData}`
       }
     ]
   })

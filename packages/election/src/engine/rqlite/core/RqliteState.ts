@@ -4,6 +4,7 @@ import type { NodeState } from "../../raft/core/RaftSurvey.ts"
 /** The facts of `GET /status` that placement does not need. Those that a version lacks are undefined. */
 export interface RqliteHealth {
   readonly raftAddress: string | undefined
+  readonly hasPeerTls: boolean
   readonly uptimeMillis: number | undefined
   /** It has a leader, and no restore holds it up. */
   readonly isReady: boolean
@@ -14,6 +15,8 @@ export interface RqliteHealth {
   readonly fsmPending: number
   readonly lastLogIndex: number
   readonly lastSnapshotIndex: number
+  /** Snapshots in its store that are newer than the last one that Raft has completed. */
+  readonly snapshotsUnfinished: number
   readonly snapshotThreshold: number | undefined
   readonly hasForeignKeys: boolean | undefined
   readonly vacuums: boolean
@@ -32,6 +35,8 @@ export interface RqliteHealth {
 export interface RqliteCounters {
   /** Statements from the log that SQLite refused, for any reason. */
   readonly statementErrors: number
+  /** Reads that SQLite refused, for any reason. */
+  readonly queryErrors: number
   /** It has executed every entry of the log itself, and none came in a snapshot. */
   readonly ranWholeLog: boolean
   readonly snapshotsFailed: number

@@ -1,7 +1,7 @@
 /** Nodes whose database differs from the others'. rqlite goes on when SQLite fails to apply an entry, and never compares its nodes. */
 import type { Finding } from "../../../EngineReading.ts"
 import type { ClusterView, RunningMember } from "../../raft/core/clusterView.ts"
-import { listed, namesOf } from "../../raft/core/raftReading.ts"
+import { listed, namesOf, reconciling, replacing } from "../../raft/core/raftReading.ts"
 import type { RqliteState } from "./RqliteState.ts"
 
 type View = ClusterView<RqliteState>
@@ -45,7 +45,7 @@ const failedWrites = (view: View): ReadonlyArray<Finding> => {
       level: isFailingNow && id === view.leader?.id ? "outage" : "problem",
       members: [name],
       summary: `${name} has failed to apply writes that other nodes applied, so its data differs`,
-      remedy: "check its disk; then replace it"
+      remedy: `check its disk, and that nothing else writes to its SQLite file; ${replacing(view, [name])}`
     }
   })
 }
@@ -77,7 +77,7 @@ const sizeFindings = (view: View): ReadonlyArray<Finding> => {
       level: "problem",
       members: namesOf(odd),
       summary: `the data of ${listed(namesOf(odd))} differs from that of ${listed(namesOf(others))}: the same log has led to databases of different sizes`,
-      remedy: "compare them by queries with level=none, and replace the node that is wrong"
+      remedy: `compare them by queries with level=none; ${reconciling(view, namesOf(odd))}`
     }
   ]
 }

@@ -1,7 +1,7 @@
 /** What only rqlite can know to be wrong. Read in rqlite 8.43.4, and checked against recorded answers of 10.2.7. */
-import type { Finding } from "../../../EngineReading.ts"
+import type { Finding, Unchecked } from "../../../EngineReading.ts"
 import type { ClusterView, RunningMember } from "../../raft/core/clusterView.ts"
-import { type EngineVerdict, listed, namesOf } from "../../raft/core/raftReading.ts"
+import { type EngineVerdict, listed, namesOf, replacing } from "../../raft/core/raftReading.ts"
 import { divergenceFindings, mayDiverge } from "./divergence.ts"
 import type { RqliteState } from "./RqliteState.ts"
 
@@ -13,11 +13,12 @@ const looksMin = 3
 
 /** Judges a cluster. */
 export const judgeRqlite = (view: View): EngineVerdict => {
-  const blind = view.running.filter(({ last }) => last.counters === undefined)
   return {
     engine: "rqlite",
     series: /\d+/,
+    recovery: `stop all nodes, back up their data folders, and start them with ${peersFile}`,
     findings: [
+      ...moved(view),
       ...view.running.flatMap((member) =>
         [...(member.last.looks.count >= looksMin ? passing : []), ...lasting].flatMap(
           (rule): ReadonlyArray<Finding> => {
@@ -28,11 +29,60 @@ export const judgeRqlite = (view: View): EngineVerdict => {
       ),
       ...divergenceFindings(view)
     ],
-    unchecked:
-      blind.length === 0
-        ? []
-        : [{ what: `failed writes and backups of ${listed(namesOf(blind))}`, needs: "GET /debug/vars" }]
+    unchecked: unchecked(view)
   }
+}
+
+const peersFile = "a raft/peers.json that lists the remaining nodes at their present addresses"
+
+/** The list of members keeps a node's old address until a leader changes it. Where one node has moved, the silent ones may have too. */
+const moved = ({ leader, members }: View): ReadonlyArray<Finding> => {
+  const known = members.filter(({ movedTo }) => movedTo !== undefined)
+  if (known.length === 0) return []
+  const others = members.filter(
+    ({ movedTo, state }) => leader === undefined && movedTo === undefined && state === "down"
+  )
+  const moves = known.map(
+    ({ movedTo, name, peerAddress }) =>
+      `${name} runs with the Raft address ${movedTo}, but the cluster knows it at ${peerAddress}`
+  )
+  const rest =
+    others.length === 0
+      ? ""
+      : `; nothing answers for ${listed(namesOf(others))} at the known addresses either`
+  return [
+    {
+      code: "rqlite.addressChanged",
+      level: "problem",
+      members: namesOf([...known, ...others]),
+      cause: "staleAddress",
+      summary: moves.join("; ") + rest,
+      remedy:
+        leader === undefined
+          ? `keep the data folders; give the nodes their former addresses, or stop all and start them with ${peersFile}`
+          : "restart it with its data and -join, so that the leader learns the new address"
+    }
+  ]
+}
+
+const unchecked = ({ running }: View): ReadonlyArray<Unchecked> => {
+  const blind = running.filter(({ last }) => last.counters === undefined)
+  // A client's bad query counts too, so these are only a hint.
+  const failing = running.filter(({ last }) => (last.counters?.queryErrors ?? 0) > 0)
+  const hint = failing.length === 0 ? "" : ` (queries have failed on ${listed(namesOf(failing))})`
+  return [
+    ...(blind.length === 0
+      ? []
+      : [{ what: `failed writes and backups of ${listed(namesOf(blind))}`, needs: "GET /debug/vars" }]),
+    {
+      what: `whether a node's SQLite file is corrupt${hint}, and whether the nodes' rows are equal`,
+      needs: "PRAGMA integrity_check and your own queries on each node, with level=none"
+    },
+    {
+      what: "your clients' logins and rights, also on forwarded requests, and their queued writes",
+      needs: "their own errors"
+    }
+  ]
 }
 
 /** Whether something looks wrong that may pass in a moment. */
@@ -113,8 +163,40 @@ const databaseUnreadable: Rule = ({ last, name }) =>
       }
     : undefined
 
+/** No counter shows a snapshot that fails in its last step. Each attempt stays in the store, and one may be under way. */
+const snapshotsUnfinished: Rule = ({ first, last, name }, view) =>
+  [first, last].every(({ health }) => (health?.snapshotsUnfinished ?? 0) > 1)
+    ? {
+        code: "rqlite.snapshotsFail",
+        level: "problem",
+        summary: `snapshots fail on ${name}, so its log keeps growing, and it may not start again`,
+        remedy: `take a backup before you restart it, and check its log and its disk; if its snapshots are damaged, ${replacing(view, [name])}`
+      }
+    : undefined
+
+/** A node that has moved can still win an election, because its own connections work. */
+const leaderMoved: Rule = ({ id, last: { health }, name, peerAddress }, { leader, running }) =>
+  id === leader?.id &&
+  (health?.raftAddress ?? peerAddress) !== peerAddress &&
+  running.some(({ last }) => last.id !== id && (last.links.get(id) ?? "up") !== "up")
+    ? {
+        code: "rqlite.addressChanged",
+        level: "problem",
+        summary: `${name} leads with the Raft address ${health?.raftAddress}, but the cluster knows it at ${peerAddress}`,
+        remedy: "restart it with its data and -join, so that the next leader learns the new address"
+      }
+    : undefined
+
 /** Rules that a healthy cluster meets for a moment. */
-const passing = [noCommit, logStuck, cannotForward, notReady, openTransaction, databaseUnreadable]
+const passing = [
+  noCommit,
+  logStuck,
+  cannotForward,
+  notReady,
+  openTransaction,
+  databaseUnreadable,
+  snapshotsUnfinished
+]
 
 /** rqlite applies one write at a time, and its status waits for that write. */
 const busy: Rule = ({ id, last, name }, { leader }) =>
@@ -130,9 +212,11 @@ const busy: Rule = ({ id, last, name }, { leader }) =>
 /** By default rqlite takes a snapshot when the WAL reaches 4 MiB, and looks every 10 s. */
 const walBytesMax = 256 * 2 ** 20
 const thresholdsMax = 4
+/** So many failures show that it has lasted. */
+const snapshotFailuresMax = 12
 
 const snapshotOverdue: Rule = ({ last: { counters, health }, name }) => {
-  if (health === undefined) return undefined
+  if (health === undefined || health.snapshotsUnfinished > 1) return undefined
   const { committed, database, lastSnapshotIndex, snapshotThreshold = Infinity } = health
   const isOverdue =
     committed - lastSnapshotIndex > thresholdsMax * snapshotThreshold ||
@@ -140,7 +224,7 @@ const snapshotOverdue: Rule = ({ last: { counters, health }, name }) => {
   return isOverdue && (counters?.snapshotsFailed ?? 1) > 0
     ? {
         code: "rqlite.snapshotsFail",
-        level: "note",
+        level: (counters?.snapshotsFailed ?? 0) < snapshotFailuresMax ? "note" : "problem",
         problemAfterMillis: 120_000,
         summary: `snapshots fail on ${name}, so its log and its WAL keep growing`,
         remedy: "check its log, its free disk space, and whether a long read holds the database"
@@ -159,4 +243,4 @@ const backupsFail: Rule = ({ id, last: { counters }, name }, { leader }) =>
       }
     : undefined
 
-const lasting = [busy, snapshotOverdue, backupsFail]
+const lasting = [busy, leaderMoved, snapshotOverdue, backupsFail]

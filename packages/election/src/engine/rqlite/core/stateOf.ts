@@ -28,15 +28,19 @@ export const stateOf = (
 ): RqliteState => {
   const { applied = 0, leader, nonVoters, self, term = 0, version, voters } = status
   const known = [...membersOf(nodes), ...(before?.members ?? [])]
+  const replicas = [...voters, ...nonVoters]
+  // A node that has a leader takes part, whatever it calls itself: its listed address may be another name for it.
+  const listedAddress = leader === undefined ? undefined : replicas.find(({ id }) => id === self)?.address
   return {
     id: self,
-    peerAddress: health.raftAddress,
+    peerAddress: listedAddress ?? health.raftAddress,
     version,
-    members: [...voters, ...nonVoters].map((replica) => ({
+    members: replicas.map((replica) => ({
       id: replica.id,
       name: replica.id,
       isVoter: voters.includes(replica),
       peerAddress: replica.address,
+      peerOrigin: health.hasPeerTls ? `https://${replica.address}` : undefined,
       origin: known.find(({ id, origin }) => id === replica.id && origin !== undefined)?.origin
     })),
     leader,

@@ -11,6 +11,7 @@ import {
 import { judgeEtcd } from "../../../../src/engine/etcd/core/judgeEtcd.ts"
 import { decodeMembers, decodeStatus } from "../../../../src/engine/etcd/replies.ts"
 import { raftReading } from "../../../../src/engine/raft/core/raftReading.ts"
+import type { PeerPort } from "../../../../src/engine/raft/core/RaftSurvey.ts"
 import { type Changes, faultsIn, recorded, viewOf } from "../../../support/inspections.ts"
 import { present } from "../../../support/present.ts"
 
@@ -46,7 +47,7 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     .toSorted((a, b) => a.name.localeCompare(b.name))
   const [n1 = "", n2 = "", n3 = ""] = members.map(({ id }) => id)
   const peers = new Map([[n1, true], ...metrics.peers])
-  const read = (changes: Changes<EtcdState>, needsCredentials = false) => {
+  const read = (changes: Changes<EtcdState>, needsCredentials = false, portOfN3?: PeerPort) => {
     const view = viewOf(
       members,
       ({ id }) =>
@@ -55,7 +56,8 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
           { members, metrics: { ...metrics, id, peers } },
           { isConfirmed: true, revision: 2 }
         ),
-      changes
+      changes,
+      new Map(portOfN3 && [[n3, portOfN3]])
     )
     return raftReading("default", view, judgeEtcd(view, needsCredentials))
   }
@@ -181,6 +183,46 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
       commandOf({ ...fragmented, n1: withStatus({ alarms, sizeBytes, usedBytes: sizeBytes }) })
     )
   })
+
+  const added = (more: Partial<EtcdState>, port?: PeerPort) => {
+    const { members: listed } = withN3({ name: n3, origin: undefined })({ members } as EtcdState)
+    const view = viewOf(
+      members.slice(0, 2),
+      ({ id }) => ({
+        ...stateOf(
+          { ...status, id, leader: n1 },
+          { members: listed, metrics: undefined },
+          { isConfirmed: true, revision: 2 }
+        ),
+        ...more
+      }),
+      {},
+      new Map(port && [[n3, port]])
+    )
+    return judgeEtcd(view, false)
+      .findings.map(({ code, remedy, summary }) => `${code} ${summary}; ${remedy}`)
+      .join("\n")
+  }
+
+  it("tells by its peer port whether a new member has started, and in which cluster", () => {
+    assert.match(added({}), /^etcd.notStarted .*never started/)
+    assert.match(
+      added({}, { state: "answers", clusterId: status.clusterId }),
+      /^etcd.notStarted .*runs, but has not joined/
+    )
+    assert.match(added({}, { state: "answers", clusterId: "1" }), /^etcd.clusterIdMismatch .*$/)
+  })
+
+  it("offers to remove a member only while there is a quorum", () => {
+    assert.include(added({}), "member remove")
+    assert.notInclude(added({ leader: undefined }), "member remove")
+  })
+
+  it("names a peer address at which a running member does not listen", () =>
+    assert.deepStrictEqual(
+      faultsIn(read({ n3: merged({ leader: undefined }) }, false, { state: "refused" })),
+      ["etcd.peerPortClosed problem n3", "n3 cutOff"]
+    ))
 
   it("names a deposed leader that does not know it yet", () => {
     const { groups } = read({

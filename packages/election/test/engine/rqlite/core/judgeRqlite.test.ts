@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
+import { clusterView } from "../../../../src/engine/raft/core/clusterView.ts"
 import { raftReading } from "../../../../src/engine/raft/core/raftReading.ts"
 import { judgeRqlite } from "../../../../src/engine/rqlite/core/judgeRqlite.ts"
 import type { RqliteState } from "../../../../src/engine/rqlite/core/RqliteState.ts"
@@ -126,6 +127,17 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
       { n2: all(withDatabase({ walBytes: 1e9 }), withCounters({ snapshotsFailed: 3 })) },
       ["rqlite.snapshotsFail note n2"]
     ],
+    [
+      "snapshots that fail in their last step",
+      { n2: withHealth({ snapshotsUnfinished: 2 }) },
+      ["rqlite.snapshotsFail problem n2"]
+    ],
+    ["a snapshot under way", { n2: withHealth({ snapshotsUnfinished: 1 }) }, []],
+    [
+      "a leader at a new Raft address",
+      { n1: withHealth({ raftAddress: "new:4002" }), n2: cutFrom("n1") },
+      ["rqlite.addressChanged problem n1", "rqlite.cannotForward problem n2"]
+    ],
     ["a snapshot that failed once", { n2: withCounters({ snapshotsFailed: 1 }) }, []],
     [
       "backups that fail",
@@ -135,7 +147,7 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
     [
       "a node at a new Raft address",
       { n3: merged({ peerAddress: "new:4002", leader: undefined }) },
-      ["n3 silent: staleAddress", "n3 unknown"]
+      ["n3 silent: staleAddress", "n3 unknown", "rqlite.addressChanged problem n3"]
     ],
     [
       "a local node that was removed",
@@ -145,4 +157,55 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
       ["rqlite.notMember problem"]
     ]
   ])("%s", ([, changes, faults]) => assert.deepStrictEqual(faultsIn(read(changes)), faults))
+
+  /** A first look at n1, which reaches no address of its list. */
+  const alone = (more: Partial<RqliteState>) => {
+    const members = leader.members.map((member) => Object.assign({}, member, { origin: undefined }))
+    const links = new Map(members.map(({ id }) => [id, { cause: "refused", detail: "" } as const]))
+    const last = { ...leader, leader: undefined, members, links, ...more }
+    const origin = "http://new:4001"
+    const view = clusterView({
+      local: origin,
+      answers: [{ origin, first: last, last }],
+      silences: new Map(),
+      remembered: []
+    })
+    return raftReading("default", view, judgeRqlite(view))
+  }
+
+  it.for<[string, Partial<RqliteState>, string]>([
+    ["addresses", { peerAddress: "new:4002" }, "rqlite.addressChanged"],
+    ["ids", { id: "new:4002", peerAddress: "new:4002" }, "rqlite.notMember"]
+  ])("keeps the data of nodes that all have new %s, and explains every silence", ([, more, code]) => {
+    const { findings, groups } = alone(more)
+    assert.deepStrictEqual(
+      findings.map((one) => [one.code, one.cause, one.members]),
+      [[code, "staleAddress", ["n1", "n2", "n3"]]]
+    )
+    assert.match(findings[0]?.remedy ?? "", /^keep (the|every) data folder/)
+    assert.include(groups[0]?.recovery, "peers.json")
+  })
+
+  it("says to replace a node only if a quorum remains without it", () => {
+    const n3 = withCounters({ statementErrors: 1 })
+    assert.include(read({ n3 }).findings[0]?.remedy, "replace n3")
+    assert.notInclude(read({ n2: "refused", n3 }).findings[0]?.remedy, "replace n3")
+  })
+
+  it("counts the snapshots that Raft has not completed", () => {
+    const body = status.replace('"snapshots":[]', '"snapshots":["2-0-1","2-26-2","2-26-3"]')
+    assert.strictEqual(Effect.runSync(decodeStatus("", body)).health.snapshotsUnfinished, 2)
+  })
+
+  it("takes a node that has a leader for its member, whatever address it gives", () => {
+    const { health, ...rest } = Effect.runSync(decodeStatus("", status))
+    const renamed = stateOf({ ...rest, health: { ...health, raftAddress: "new:4002" } }, nodes, counters)
+    assert.strictEqual(renamed.peerAddress, leader.peerAddress)
+  })
+
+  it("says that it cannot see a corrupt file, and where queries have failed", () =>
+    assert.include(
+      read({ n3: withCounters({ queryErrors: 1 }) }).unchecked[0]?.what,
+      "corrupt (queries have failed on n3)"
+    ))
 })

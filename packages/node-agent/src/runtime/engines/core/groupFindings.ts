@@ -53,7 +53,12 @@ const unread = ({ copies }: ReplicaGroup): GroupFault => ({
 
 const faultsOf = (group: ReplicaGroup, isNews: (copy: ReplicaCopy) => boolean): ReadonlyArray<GroupFault> => {
   const outage = outageOf(group)
-  if (outage !== undefined) return [outage]
+  if (outage !== undefined)
+    return [
+      outage.remedy === undefined && group.recovery !== undefined
+        ? { ...outage, remedy: group.recovery }
+        : outage
+    ]
   return group.rule === "vote" ? [] : group.copies.filter(isNews).flatMap((copy) => copyFaults(group, copy))
 }
 

@@ -4,7 +4,7 @@ import type { EngineMember, EngineReading, Finding, MemberSilence, SilenceCause 
 import { groupNames, survives, takesPart, votersOf } from "./survival.ts"
 
 type Explanation = Pick<Finding, "remedy" | "summary">
-type Silent = EngineMember & { readonly at: string; readonly detail: string }
+type Silent = EngineMember & { readonly at: string; readonly detail: string; readonly hasQuorum: boolean }
 
 const explanations: Readonly<Record<SilenceCause, (member: Silent) => Explanation>> = {
   refused: ({ at, isReachedByPeers, name }) =>
@@ -31,13 +31,17 @@ const explanations: Readonly<Record<SilenceCause, (member: Silent) => Explanatio
     remedy: "give Coterie's user the same password and rights on every member"
   }),
   loading: ({ name }) => ({ summary: `${name} is still loading its data` }),
-  staleAddress: ({ at, detail, name }) => ({
+  staleAddress: ({ at, detail, hasQuorum, name }) => ({
     summary: `${name} is no longer${at === "" ? " at its address" : at} (${detail})`,
-    remedy: "have it announce the address that it has now, or remove it"
+    remedy: hasQuorum
+      ? "have it announce the address that it has now, or remove it"
+      : "give it that address back, and keep its data"
   }),
-  otherCluster: ({ at, detail, name }) => ({
+  otherCluster: ({ at, detail, hasQuorum, name }) => ({
     summary: `the node${at} that should be ${name} belongs to another cluster (${detail})`,
-    remedy: "keep clients away from it, and add it to this cluster again"
+    remedy: hasQuorum
+      ? "keep clients away from it, and add it to this cluster again"
+      : "keep its data until this cluster has a quorum again, and find out which of the two has the data that you need"
   }),
   unknown: ({ at, isReachedByPeers, name }) => ({
     summary: `${name} does not answer${at}${peersSay(isReachedByPeers)}`,
@@ -70,7 +74,11 @@ const silentMember = (
 ): Finding => {
   const { address, name, removeCommand } = member
   const at = address === undefined || address === name ? "" : ` at ${address}`
-  const { remedy, summary } = explanations[cause]({ ...member, at, detail })
+  // Members can be added and removed only by a quorum.
+  const hasQuorum = reading.groups.every(
+    (group) => group.recovery === undefined || survives(group, new Set())
+  )
+  const { remedy, summary } = explanations[cause]({ ...member, at, detail, hasQuorum })
   const isGone = member.isReachedByPeers !== true && ["refused", "staleAddress", "timedOut"].includes(cause)
   const removal = isGone && removeCommand !== undefined ? `, or if it is gone for good: ${removeCommand}` : ""
   // While it loads, its clients fail, so even a short wait is no "ok".

@@ -60,6 +60,16 @@ describe("diagnose", () => {
     }
   )
 
+  it.for(["otherCluster", "staleAddress"] as const)(
+    "advises no change of members without a quorum: %s",
+    (cause) => {
+      const group = groupOf("db", { n1: "current", n2: "down", n3: "down" }, { recovery: "recover" })
+      const text = sentences(readingOf(silent(three, cause, "n2", "n3"), group))
+      assert.include(text, "n2 and n3 are down; recover")
+      assert.notMatch(text, /remove it|add it/)
+    }
+  )
+
   it("puts a lost quorum first, once for all groups that lost it", () => {
     const copies = { n1: "behind", n2: "down", n3: "down" } as const
     const reading = readingOf(
