@@ -16,7 +16,9 @@ export interface ServerAnswer {
   readonly fields: Readonly<Record<string, string>>
   /** Empty while an older server is loading its data. */
   readonly nodes: ReadonlyArray<ClusterNode>
-  /** The settings that decide when it refuses writes; undefined when it refuses `CONFIG GET`. */
+  /** The ids of the nodes that have a bus connection to it. Asked only while it misses a node, and empty without `+cluster|links`. */
+  readonly linksFrom?: ReadonlyArray<string>
+  /** The settings that decide when it refuses writes or drops a peer; undefined when it refuses `CONFIG GET`. */
   readonly settings: Readonly<Record<string, string>> | undefined
 }
 

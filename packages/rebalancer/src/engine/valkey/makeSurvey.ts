@@ -2,7 +2,7 @@
 import { type SilenceCause, silenceOf } from "@coterie/election"
 import { Clock, Duration, Effect } from "effect"
 
-import { fieldsOf, readFields, textOf } from "./core/replies.ts"
+import { fieldsOf, listOf, readFields, textOf } from "./core/replies.ts"
 import { readServerInfo } from "./core/serverInfo.ts"
 import type { Cluster } from "./makeCluster.ts"
 import { type Asked, askServer, askServers, ClusterUnreachable, type Listed } from "./readCluster.ts"
@@ -10,7 +10,13 @@ import { readGreeting } from "./readGreeting.ts"
 import { type Send, ValkeyCommandFailed } from "./ValkeyClient.ts"
 import type { ServerAnswer, SurveyedServer, ValkeySurvey } from "./ValkeySurvey.ts"
 
-const settingNames = ["min-replicas-to-write", "save", "stop-writes-on-bgsave-error"]
+const settingNames = [
+  "client-output-buffer-limit",
+  "cluster-node-timeout",
+  "min-replicas-to-write",
+  "save",
+  "stop-writes-on-bgsave-error"
+]
 
 /** Uses the cluster's connections. */
 export const makeSurvey = ({ options, send, service }: Cluster): ValkeySurvey["Service"] => ({
@@ -86,8 +92,13 @@ const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: 
     ],
     { concurrency: "unbounded" }
   )
+  const isWaiting = view.nodes.some(({ isConnected, pingSentAt }) => !isConnected || pingSentAt > 0)
+  const links = listOf(isWaiting ? yield* ifGranted("CLUSTER LINKS") : []).map(fieldsOf)
   return {
     ...view,
+    linksFrom: links
+      .filter((link) => link.get("direction") === "from")
+      .map((link) => textOf(link.get("node"))),
     summary: readServerInfo(info),
     fields: readFields(`${info}\n${textOf(clusterInfo)}`),
     settings:

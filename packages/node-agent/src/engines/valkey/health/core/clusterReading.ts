@@ -10,12 +10,14 @@ import type {
 } from "@coterie/election"
 
 import { fewOf } from "../../../../core/listed.ts"
+import { addressFindings, mayRunElsewhere } from "./addressFindings.ts"
 import { busFindings, isCutOff } from "./busFindings.ts"
 import { isFit, type ShardRow } from "./clusterTable.ts"
 import {
   answers,
   type ClusterView,
   clusterView,
+  isMarkedFailed,
   isReachedByPeers,
   type Server,
   type Shard,
@@ -73,6 +75,7 @@ export const isInDoubt = (survey: Survey): boolean => {
 }
 
 const ownFindings = (view: ClusterView, drained: ReadonlySet<string>): ReadonlyArray<ValkeyFinding> => [
+  ...addressFindings(view),
   ...serverFindings(view),
   ...replicaFindings(view, drained),
   ...busFindings(view),
@@ -124,7 +127,19 @@ const setupNotes = ({ answering, shards }: ClusterView): ReadonlyArray<Finding> 
     summary: `nothing is saved to disk on ${fewOf(forgetful)}: a primary that restarts before its replica takes over comes back empty, and empties the replica`,
     remedy: "unless this is a cache, switch appendonly on"
   }
-  return [...(versions.length > 1 ? [mixed] : []), ...(forgetful.length > 0 ? [volatile] : [])]
+  const noVote: Finding = {
+    code: "valkey.tooFewPrimaries",
+    level: "note",
+    members: [],
+    summary: "with fewer than 3 primaries, no replica takes over by itself",
+    remedy: "add a shard"
+  }
+  const lacksVotes = shards.length < 3 && shards.some(({ replicas }) => replicas.length > 0)
+  return [
+    ...(lacksVotes ? [noVote] : []),
+    ...(versions.length > 1 ? [mixed] : []),
+    ...(forgetful.length > 0 ? [volatile] : [])
+  ]
 }
 
 /** A replica that loads a full copy is not silent: the rules about replicas judge it. */
@@ -164,18 +179,21 @@ const forget = ({ answering, client, shards }: ClusterView, server: Server): str
 }
 
 /** The state of a server that gives no usable answer; undefined if it gives one. */
-const silentState = ({ servers }: ClusterView, server: Server): "down" | "unknown" | undefined => {
+const silentState = (view: ClusterView, server: Server): "down" | "unknown" | undefined => {
   if (isRefusing(server)) return "unknown"
   const { cause } = silenceOf(server) ?? {}
   if (cause === undefined) return undefined
+  if (cause !== "loading" && mayRunElsewhere(view, server)) return "unknown"
   if (cause === "loading" || cause === "otherCluster") return "down"
   const isReached = isReachedByPeers(server)
   if (answers(server) || (isReached === undefined && (cause === "login" || cause === "certificate")))
     return "unknown"
-  // A frozen server counts as up for some seconds. If no address works for us, the fault is rather on our side.
-  const isFrozen = cause === "timedOut" && servers.some(({ failure }) => failure === undefined)
-  return isReached === true && !isFrozen ? "unknown" : "down"
+  return isReached === true || isOnlyLate(server) ? "unknown" : "down"
 }
+
+/** A timeout may be ours alone, so it counts once the others have marked the server too. */
+const isOnlyLate = ({ failure, opinions }: Server): boolean =>
+  failure?.cause === "timedOut" && opinions.length > 0 && !opinions.some(({ node }) => isMarkedFailed(node))
 
 const primaryCopy = (view: ClusterView, primary: Server): ReplicaCopy => ({
   member: primary.name,
@@ -248,6 +266,6 @@ const uncheckedIn = ({ answering }: ClusterView): ReadonlyArray<Unchecked> =>
     {
       isMissing: answering.some(({ answer }) => answer.fields["paused_actions"] === undefined),
       what: "CLIENT PAUSE, while no client is waiting for its end",
-      needs: "Valkey 8.1 or later"
-    }
+      needs: "Valkey 8.1 or later" },
+{ isMissing: true, what: "free disk space, and the memory limits of containers", needs: "monitoring of the hosts" }
   ].flatMap(({ isMissing, ...unchecked }) => (isMissing ? [unchecked] : []))

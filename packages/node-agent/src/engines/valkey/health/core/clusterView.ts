@@ -62,6 +62,8 @@ export interface ClusterView {
   /** The id of the owner of each slot. */
   readonly owners: ReadonlyArray<string | undefined>
   readonly client: Client
+  /** The configured address, if the cluster does not announce it. */
+  readonly entryAddress: string | undefined
 }
 
 /** A finding of Valkey's own. */
@@ -130,7 +132,14 @@ export const clusterView = (survey: Survey): ClusterView => {
   const answering = servers.filter(answers)
   const owners = ownersBy(servers.map(({ node }) => node))
   const client = clientFor(answering[0]?.answer.summary.version)
-  return { servers, answering, shards: shardsOf(survey, servers, owners), owners, client }
+  return {
+    servers,
+    answering,
+    shards: shardsOf(survey, servers, owners),
+    owners,
+    client,
+    entryAddress: survey.entry?.address
+  }
 }
 
 /** By node id. The server that the configured address leads to may answer there alone. */

@@ -143,16 +143,16 @@ const isBesidePrimary = ({ primary, replica }: Pick<Step, "primary" | "replica">
 
 const describe = (steps: ReadonlyArray<Step>): string =>
   steps
-    .map(({ other, replica }) =>
+    .map(({ other, primary, replica }) =>
       other === undefined
         ? `promote ${replica.name}`
-        : `swap the replicas ${replica.name} and ${other.replica.name}`
+        : `have ${replica.name} follow ${primary.name} and, once it is in sync, ${other.replica.name} follow ${other.primary.name} (the first command is repeated, in case the cluster has moved that replica back)`
     )
     .join(", then ")
 
 const commandsFor = ({ members }: EngineReading, steps: ReadonlyArray<Step>): string => {
   const client = clientFor(members.find(({ version }) => version !== undefined)?.version)
-  return steps.flatMap((step, index) => commandsOf(client, step, index, steps.length)).join(" && ")
+  return steps.flatMap((step) => commandsOf(client, step, steps.length)).join(" && ")
 }
 
 const at = ({ address, name }: EngineMember) => ({ address: address ?? name })
@@ -160,7 +160,6 @@ const at = ({ address, name }: EngineMember) => ({ address: address ?? name })
 const commandsOf = (
   client: Client,
   { other, primary, replica }: Step,
-  index: number,
   count: number
 ): ReadonlyArray<string> => {
   const isInSync = (server: EngineMember) =>
@@ -179,6 +178,7 @@ const commandsOf = (
     follow(other.replica, other.primary),
     // While its former shard had no replica, the cluster may have sent the first one back there.
     follow(replica, primary),
-    ...(index === count - 1 ? [] : [waitFor(replica), waitFor(other.replica)])
+    waitFor(replica),
+    waitFor(other.replica)
   ]
 }

@@ -85,7 +85,7 @@ const replicationFault = (client: Client, shard: Shard, replica: Answering): Val
       remedy: `have it follow ${primary.name}`,
       command: clusterCommand(client, replica, `REPLICATE ${primary.id}`)
     }
-  const fault = whyNotInSync({ ...shard, primary }, replica)
+  const fault = whyNotInSync({ ...shard, primary, client }, replica)
   // One code for all causes: a replica that fails passes through several, and the finding must keep its age.
   return (
     fault && {
@@ -98,12 +98,12 @@ const replicationFault = (client: Client, shard: Shard, replica: Answering): Val
 }
 
 type Fault = Omit<ValkeyFinding, "code" | "members">
-type Served = Shard & { readonly primary: Answering }
+type Served = Shard & { readonly primary: Answering; readonly client: Client }
 
 const whyNotInSync = (shard: Served, replica: Answering): Fault | undefined => {
   const { answer } = replica
   const state = replicaState(shard, replica)
-  if (state === "current") return undefined
+  if (state === "current") return otherKeys(shard.primary.answer, answer)
   if (!isLinked(answer)) return failingSync(shard, replica) ?? unlinked(shard, replica)
   if (state === "cutOff")
     return {
@@ -120,7 +120,39 @@ const whyNotInSync = (shard: Served, replica: Answering): Fault | undefined => {
       }
 }
 
-const failingSync = ({ primary, ...shard }: Served, replica: Answering): Fault | undefined => {
+/** At the same offset both have the same keys, unless slots are moving. */
+const otherKeys = (primary: ServerAnswer, replica: ServerAnswer): Fault | undefined =>
+  offsetOf(primary) !== offsetOf(replica) ||
+  primary.summary.keys === replica.summary.keys ||
+  [primary, replica].some(
+    (answer) =>
+      countOf(answer, "mem_cluster_slot_import") +
+        countOf(answer, "cluster_slot_migration_active_trim_running") >
+      0
+  )
+    ? undefined
+    : {
+        ...passing("problem"),
+        summary: "has other keys than its primary, though it has received every write",
+        remedy:
+          countOf(replica, "evicted_keys") > 0
+            ? "it has evicted keys: set replica-ignore-maxmemory yes, and have it copy the data anew"
+            : "have it copy the data anew"
+      }
+
+/** The counter is as old as the process, so without a rise it must account for most full copies. */
+const overrunsBuffer = (primary: Answering): boolean => {
+  const counter = "client_output_buffer_limit_disconnections"
+  const [dropped, copies] = [countOf(primary.answer, counter), countOf(primary.answer, "sync_full")]
+  return (
+    (riseOf(primary, counter) > 0 && copies > 1) || (Math.min(dropped, copies) >= 3 && 2 * dropped >= copies)
+  )
+}
+
+const isRefusingLogins = (primary: Server): boolean =>
+  ["WRONGPASS", "NOAUTH", "NOPERM"].some((error) => riseOf(primary, `errorstat_${error}`) > 0)
+
+const failingSync = ({ client, primary, ...shard }: Served, replica: Answering): Fault | undefined => {
   const [own, wanted] = [replica.answer.summary.version, primary.answer.summary.version]
   if (snapshotFormat(own) < snapshotFormat(wanted))
     return {
@@ -131,15 +163,30 @@ const failingSync = ({ primary, ...shard }: Served, replica: Answering): Fault |
   const syncing = shard.replicas.filter(({ earlier }) => earlier !== undefined && !isLinked(earlier))
   // Each of them may ask for one copy, unless it had done so already.
   const expected = syncing.filter((other) => !isLoadingCopy({ ...shard, primary }, other, "earlier")).length
-  if (!syncing.includes(replica) || riseOf(primary, "sync_full") <= expected) return undefined
-  return {
-    level: "problem",
-    summary: "asks for a full copy again and again, and never finishes one",
-    remedy:
-      riseOf(primary, "client_output_buffer_limit_disconnections") > 0
-        ? "raise client-output-buffer-limit for replicas on the primary"
-        : "the logs of the two say why: check their disks, client-output-buffer-limit and repl-timeout"
+  if (!syncing.includes(replica) || (isRefusingLogins(primary) && riseOf(primary, "sync_full") === 0))
+    return undefined
+  const summary = "asks for a full copy again and again, and never finishes one"
+  if (overrunsBuffer(primary)) {
+    const limit = /(?:slave|replica) (\d+)/.exec(
+      primary.answer.settings?.["client-output-buffer-limit"] ?? ""
+    )?.[1]
+    const megabytes = Math.max(256, Math.ceil(Number(limit ?? 2 ** 28) / 2 ** 19))
+    return {
+      level: "problem",
+      summary: `${summary}: the writes meanwhile overrun the primary's client-output-buffer-limit`,
+      remedy: "if the host has the memory, raise it",
+      command: serverCommand(
+        client,
+        primary,
+        `CONFIG SET client-output-buffer-limit 'replica ${megabytes}mb ${megabytes}mb 60'`
+      )
+    }
   }
+  // It has asked since, and is neither loading nor linked; or there were more requests than replicas.
+  const hasGivenUp = syncing.length === 1 && !isLoadingCopy({ ...shard, primary }, replica, "answer")
+  return riseOf(primary, "sync_full") > (hasGivenUp ? 0 : expected)
+    ? { level: "problem", summary, remedy: "the logs of the two say why" }
+    : undefined
 }
 
 /** The oldest RDB version in which a server sends a full copy, which is also the newest that it is sure to read. */
@@ -162,16 +209,13 @@ const unlinked = (shard: Served, replica: Answering): Fault => {
     }
   }
   const summary = "is not replicating"
-  const isRefused = ["WRONGPASS", "NOAUTH", "NOPERM"].some(
-    (error) => riseOf(primary, `errorstat_${error}`) > 0
-  )
   const role = replica.answer.summary.version.startsWith("Valkey") ? "primary" : "master"
   return {
     ...passing("problem"),
     summary,
-    remedy: isRefused
+    remedy: isRefusingLogins(primary)
       ? `its primary is refusing logins: check ${role}auth and ${role}user on the replica, and that user's rights`
-      : `its log says why: check ${role}auth, ${role}user and the network`
+      : `its log says why it cannot sync with ${replica.answer.fields["master_host"]}:${replica.answer.fields["master_port"]}`
   }
 }
 

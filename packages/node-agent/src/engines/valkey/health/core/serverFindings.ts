@@ -118,7 +118,7 @@ const memory = (subject: Subject): Fault | undefined => {
   const { level, server, shard } = subject
   const { answer, name } = server
   if (answer.summary.maxBytes === undefined) return hostMemory(server)
-  if (fullnessOf(answer) < nearlyFull) return undefined
+  if (fullnessOf(answer) < nearlyFull) return evictions(server)
   const policy = `maxmemory-policy ${answer.fields["maxmemory_policy"]}`
   const cure = {
     remedy: "delete keys, or move slots away, or if the host has the memory, raise the limit",
@@ -149,6 +149,17 @@ const memory = (subject: Subject): Fault | undefined => {
     command: cure.command
   }
 }
+
+const evictions = ({ answer, name }: Answering): Fault | undefined =>
+  countOf(answer, "evicted_keys") === 0 ||
+  countedBytes(answer) < nearlyFull * (answer.summary.maxBytes ?? Infinity)
+    ? undefined
+    : {
+        code: "valkey.evicting",
+        level: "note",
+        summary: `${name} is at maxmemory, and deletes keys to make room`,
+        remedy: "unless this is a cache, raise maxmemory"
+      }
 
 /** A quarter more than is in use, on each server of the shard that is short of it. */
 const raiseMaxmemory = ({ client, server, shard }: Subject): string => {

@@ -28,7 +28,7 @@ const uses = (cluster: Recorded, id: string, part: number, fields = {}) =>
   cluster.says(
     id,
     { used_memory: String(part * 1e8), mem_not_counted_for_evict: "0", ...fields },
-    { maxBytes: 1e8, keys: 9 }
+    { maxBytes: 1e8 }
   )
 
 const waitsForCopy = (cluster: Recorded) => {
@@ -69,7 +69,14 @@ describe.each(["valkey-9.1.0", "redis-7.0.15"] as const)("a healthy cluster of %
 
 describe("the findings about a Valkey Cluster", () => {
   it.each<[string, Change, RegExp]>([
-    ["a full cache", (c) => uses(c, "a", 1, { maxmemory_policy: "allkeys-lru" }), /^$/],
+    [
+      "a full cache",
+      (c) => {
+        uses(c, "a", 1, { maxmemory_policy: "allkeys-lru" })
+        for (const id of ["a", "a2"]) c.says(id, {}, { keys: 9 })
+      },
+      /^$/
+    ],
     [
       "a full server whose keys expire",
       (c) => uses(c, "a", 1, { maxmemory_policy: "volatile-lru", db0: "keys=9,expires=9" }),
@@ -141,9 +148,40 @@ describe("the findings about a Valkey Cluster", () => {
       /^problem member.silent: a:6379 runs, but TLS.*$/
     ],
     [
-      "a frozen primary",
+      "a primary that only we cannot reach",
       (c) => c.fails("a", "timedOut"),
-      /^outage group.noLeader.*\nproblem member.silent: a:6379 does not answer in time.*$/
+      /^problem member.silent: a:6379 does not answer in time.*$/
+    ],
+    [
+      "a wrong announced address",
+      (c) => {
+        c.fails("a", "refused")
+        c.line("a", { isConnected: false, pingSentAt: 1 })
+        c.server("b").answer.settings["cluster-node-timeout"] = "5000"
+      },
+      /^outage valkey.wrongAddress: a:6379 runs.*cluster-announce-ip.*$/
+    ],
+    [
+      "new addresses for all servers",
+      (c) => {
+        c.survey.entry = { address: "new:6379", answer: c.server("a").answer }
+        for (const id of ["b", "c", "a2", "b2", "c2"]) c.dies(id, "fail?")
+        c.fails("a", "timedOut")
+      },
+      /^outage valkey.addressesChanged: .*-h new -p 6379 CLUSTER MEET.*$/
+    ],
+    [
+      "a copy that overruns the output buffer",
+      (c) => {
+        c.unlinks("a2")
+        c.says("a", { sync_full: "11", client_output_buffer_limit_disconnections: "11" })
+      },
+      /^problem valkey.replicaNotInSync: .*CONFIG SET client-output-buffer-limit.*$/
+    ],
+    [
+      "a replica that has lost keys",
+      (c) => c.says("a", {}, { keys: 5 }),
+      /^problem valkey.replicaNotInSync: .* has other keys.*$/
     ],
     [
       "a dead replica",
@@ -262,7 +300,7 @@ describe("the findings about a Valkey Cluster", () => {
       "a shard without a replica beside one with two",
       (c) => {
         c.line("a2", { primaryId: "b" })
-        c.server("a2").answer.fields = c.server("b2").answer.fields
+        c.says("a2", c.server("b2").answer.fields, c.server("b2").answer.summary)
       },
       /^problem valkey.missingReplica: .*-h b2 -p 6379 CLUSTER REPLICATE a$/
     ],
@@ -357,6 +395,6 @@ describe("the findings about a Valkey Cluster", () => {
       readingAfter((c) => void (c.server("a").answer.settings = undefined)).unchecked.map(
         ({ needs }) => needs
       ),
-      ["the right +config|get"]
+      ["the right +config|get", "monitoring of the hosts"]
     ))
 })
