@@ -266,6 +266,11 @@ const uncheckedIn = ({ answering }: ClusterView): ReadonlyArray<Unchecked> =>
     {
       isMissing: answering.some(({ answer }) => answer.fields["paused_actions"] === undefined),
       what: "CLIENT PAUSE, while no client is waiting for its end",
-      needs: "Valkey 8.1 or later" },
-{ isMissing: true, what: "free disk space, and the memory limits of containers", needs: "monitoring of the hosts" }
+      needs: "Valkey 8.1 or later"
+    },
+    {
+      isMissing: true,
+      what: "free disk space, and the memory limits of containers",
+      needs: "monitoring of the hosts"
+    }
   ].flatMap(({ isMissing, ...unchecked }) => (isMissing ? [unchecked] : []))
