@@ -39,6 +39,7 @@ export const killed = async (...servers: ReadonlyArray<Server>): ReturnType<Faul
 
 const restart = async (server: Server, change: Partial<Setup>, signs: Signs): ReturnType<Fault["inject"]> => {
   await server.start(change)
+  if (change.announcedHost !== undefined) server.aliases.push(`${change.announcedHost}:${server.port}`)
   await pollUntil(() => listens(change.port ?? server.port, server.host), { timeoutMillis: 60_000 })
   return { members: [server.name], ...signs, repair: () => server.start() }
 }

@@ -132,8 +132,10 @@ const askedMember = <State extends NodeState>(
   own: ReadonlyArray<Answers<State>>
 ): AskedMember<State> => {
   const origin = originOf(member, survey)
+  // Clients use the advertised address, so an answer at a remembered one does not make up for its silence.
+  const isUnreachable = origin !== undefined && survey.silences.has(origin)
   const answers =
-    own.find(({ last }) => isNode(member, last)) ??
+    own.find((node) => isNode(member, node.last) && (!isUnreachable || node.origin === survey.local)) ??
     own.find((node) => node.origin === origin && node.last.id === undefined)
   const peerPort = survey.peerPorts?.get(member.id)
   if (answers !== undefined)
