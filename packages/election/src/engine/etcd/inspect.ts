@@ -8,7 +8,7 @@ import { Unavailable } from "../../ConsensusGroups.ts"
 import { isDowngrade } from "../../core/isDowngrade.ts"
 import { etcdRangeCall } from "../../reads/core/etcdReads.ts"
 import { silenceOf } from "../core/silenceOf.ts"
-import { type EngineHooks, type EngineHttp, makeEngineHttp } from "../EngineHttp.ts"
+import { type EngineHooks, type EngineHttp, type HttpAnswer, makeEngineHttp } from "../EngineHttp.ts"
 import type { PeerPort } from "../raft/core/RaftSurvey.ts"
 import { type Follow, makeInspectCluster, type RaftReader } from "../raft/inspectCluster.ts"
 import { inspectGroups } from "../raft/inspectGroups.ts"
@@ -64,6 +64,7 @@ const makeReader = (http: EngineHttp, endpoint: EtcdEndpoint): RaftReader<EtcdSt
     askAgain: ({ last, origin }, timeout) => askAgain(client, origin, last, timeout),
     askPeerPort: ({ peerOrigin }, timeout) =>
       peerOrigin === undefined ? Effect.undefined : askPeerPort(cluster, peerOrigin, timeout),
+    verifiesPeerHosts: true,
     isUnsure: isUnsureOfEtcd,
     judge: (view) => {
       cluster.voters = view.members
@@ -129,19 +130,36 @@ const get = (
   timeout: Duration.Duration
 ) => http.ask({ origin, tls }, { method: "GET", path, headers: {}, timeout })
 
+const askPeerPort = Effect.fnUntraced(
+  function* (cluster: Cluster, origin: string, timeout: Duration.Duration) {
+    const askAt = (url: string) =>
+      Effect.match(get(cluster, url, "/members", timeout), {
+        onSuccess: peerPortOf,
+        onFailure: failedPeerPort
+      })
+    const port = yield* askAt(origin)
+    if (port !== "garbled") return port
+    const other = yield* askAt(
+      origin.startsWith("https:") ? origin.replace("https:", "http:") : origin.replace("http:", "https:")
+    )
+    return other !== "garbled" && other?.state === "answers" ? ({ state: "otherScheme" } as const) : undefined
+  },
+  (asking, _cluster, _origin, timeout) =>
+    Effect.timeoutOrElse(asking, { duration: timeout, orElse: () => Effect.undefined })
+)
+
+const peerPortOf = ({ clusterId = "" }: HttpAnswer): PeerPort | "garbled" =>
+  /^[\da-f]{1,16}$/.test(clusterId)
+    ? { state: "answers", clusterId: BigInt(`0x${clusterId}`).toString() }
+    : "garbled"
+
 /** A process that fails over a certificate runs too. */
-const askPeerPort = (cluster: Cluster, origin: string, timeout: Duration.Duration) =>
-  Effect.match(get(cluster, origin, "/members", timeout), {
-    onSuccess: ({ clusterId = "" }): PeerPort | undefined =>
-      /^[\da-f]{1,16}$/.test(clusterId)
-        ? { state: "answers", clusterId: BigInt(`0x${clusterId}`).toString() }
-        : undefined,
-    onFailure: (error): PeerPort | undefined => {
-      const { cause } = silenceOf(error)
-      if (cause === "refused") return { state: "refused" }
-      return cause === "certificate" ? { state: "answers" } : undefined
-    }
-  })
+const failedPeerPort = (error: unknown): PeerPort | "garbled" | undefined => {
+  const { cause, detail } = silenceOf(error)
+  if (cause === "unknown" || /wrong version number|packet length too long/i.test(detail)) return "garbled"
+  if (cause === "refused") return { state: "refused" }
+  return cause === "certificate" ? { state: "answers" } : undefined
+}
 
 const askAgain = Effect.fnUntraced(function* (
   client: Client,

@@ -13,7 +13,8 @@ import {
   type Checked,
   failedHandshake,
   peerCertificateFindings,
-  type Validity
+  type Validity,
+  wrongHostFindings
 } from "./core/certificateFindings.ts"
 import { listed } from "./core/raftReading.ts"
 
@@ -52,6 +53,7 @@ export const checkPeerCertificates = Effect.fnUntraced(function* (
     readonly name: string
     readonly peerOrigin?: string | undefined
     readonly silence?: MemberSilence | undefined
+    readonly mustFitHost?: boolean | undefined
   }>,
   timeout: Duration.Duration
 ): Effect.fn.Return<Checked> {
@@ -68,9 +70,12 @@ export const checkPeerCertificates = Effect.fnUntraced(function* (
   )
   const unread = secure.filter((_, index) => chains[index]?.length === 0).map(({ name }) => name)
   return {
-    findings: secure.flatMap(({ name, silence }, index) =>
-      peerCertificateFindings(chains[index] ?? [], { engine, member: name, silence }, now)
-    ),
+    findings: secure.flatMap(({ mustFitHost, name, silence }, index) => {
+      const [chain, about] = [chains[index] ?? [], { engine, member: name, silence }]
+      return peerCertificateFindings(chain, about, now).concat(
+        mustFitHost === true ? wrongHostFindings(chain, about) : []
+      )
+    }),
     unchecked: [
       ...(unread.length === 0
         ? []
@@ -92,9 +97,15 @@ export const checkPeerCertificates = Effect.fnUntraced(function* (
   }
 })
 
-const validityOf = (certificate: Buffer | string): Validity => {
-  const { validFromDate: from, validToDate: to } = new X509Certificate(certificate)
-  return { fromMillis: from.getTime(), toMillis: to.getTime(), to: to.toISOString() }
+const validityOf = (text: Buffer | string, host?: string): Validity => {
+  const certificate = new X509Certificate(text)
+  const { issuer, subject, validFromDate: from, validToDate: to } = certificate
+  const fits = (name: string) =>
+    (isIP(name) === 0 ? certificate.checkHost(name, { subject: "never" }) : certificate.checkIP(name)) !==
+    undefined
+  // Members that sign their own certificates verify none.
+  const isForOtherHost = host !== undefined && issuer !== subject && !fits(host)
+  return { fromMillis: from.getTime(), toMillis: to.getTime(), to: to.toISOString(), isForOtherHost }
 }
 
 const ownChain = (tls: EngineTls | undefined): ReadonlyArray<Validity> => {
@@ -107,11 +118,12 @@ const ownChain = (tls: EngineTls | undefined): ReadonlyArray<Validity> => {
   }
 }
 
+const hostOf = (origin: string): string => new URL(origin).hostname.replaceAll(/^\[|\]$/g, "")
+
 const handshake = (origin: string, tls: EngineTls | undefined) =>
   Effect.acquireUseRelease(
     Effect.try(() => {
-      const { hostname, port } = new URL(origin)
-      const host = hostname.replaceAll(/^\[|\]$/g, "")
+      const [host, { port }] = [hostOf(origin), new URL(origin)]
       return connect({
         host,
         port: Number(port === "" ? 443 : port),
@@ -125,17 +137,19 @@ const handshake = (origin: string, tls: EngineTls | undefined) =>
     (socket) =>
       Effect.callback<ReadonlyArray<Validity>, Error>((resume) => {
         socket.on("error", (error: Error) => resume(Effect.fail(error)))
-        socket.once("secureConnect", () => resume(Effect.succeed(chainOf(socket.getPeerCertificate(true)))))
+        socket.once("secureConnect", () =>
+          resume(Effect.succeed(chainOf(socket.getPeerCertificate(true), hostOf(origin))))
+        )
       }),
     // An orderly end keeps a warning out of the node's log.
     (socket) => Effect.sync(() => (socket.connecting ? socket.destroy() : socket.destroySoon()))
   )
 
 /** A root is its own issuer. */
-const chainOf = (leaf: DetailedPeerCertificate): ReadonlyArray<Validity> => {
+const chainOf = (leaf: DetailedPeerCertificate, host: string): ReadonlyArray<Validity> => {
   const chain = new Set([leaf])
   for (const { issuerCertificate } of chain as Set<Partial<DetailedPeerCertificate>>)
     if (issuerCertificate !== undefined && chain.size < chainLengthMax) chain.add(issuerCertificate)
   // A server that sends no certificate gives an empty object.
-  return [...chain].filter((certificate) => "raw" in certificate).map(({ raw }) => validityOf(raw))
+  return [...chain].filter((certificate) => "raw" in certificate).map(({ raw }) => validityOf(raw, host))
 }

@@ -1,6 +1,6 @@
 /** Inspects one Raft cluster: asks every node at once, and asks again for a moment while the answers may be about to change. */
 import { monotonicMillis } from "@coterie/membership"
-import { Duration, Effect, Result } from "effect"
+import { Duration, Effect, Fiber, Result } from "effect"
 
 import { Unavailable } from "../../ConsensusGroups.ts"
 import { isDowngrade } from "../../core/isDowngrade.ts"
@@ -10,7 +10,7 @@ import type { EngineTls } from "../optionFields.ts"
 import type { Reason } from "../transferLeadership.ts"
 import { checkCertificates, checkPeerCertificates } from "./certificates.ts"
 import type { Checked } from "./core/certificateFindings.ts"
-import { type ClusterView, clusterView, isChanging, isUnwell } from "./core/clusterView.ts"
+import { type ClusterView, clusterView, isChanging, unwellOf } from "./core/clusterView.ts"
 import { type EngineVerdict, raftReading, twinOf } from "./core/raftReading.ts"
 import type { Answers, ListedMember, NodeState, PeerPort } from "./core/RaftSurvey.ts"
 
@@ -27,6 +27,8 @@ export interface RaftReader<State extends NodeState> {
   readonly ask: (origin: string, timeout: Duration.Duration, follow: Follow) => Effect.Effect<State, Reason>
   /** Asks a node for what changes within seconds. */
   readonly askAgain: (answers: Answers<State>, timeout: Duration.Duration) => Effect.Effect<State, Reason>
+  /** The members demand that a peer's certificate names the host of its peer address. */
+  readonly verifiesPeerHosts?: boolean
   /** Asks a member's peer port who is there. */
   readonly askPeerPort?: (
     member: ListedMember,
@@ -40,8 +42,8 @@ export interface RaftReader<State extends NodeState> {
 /** Reads a cluster within the timeout. */
 export type InspectCluster = (timeout: Duration.Duration) => Effect.Effect<EngineReading, Reason>
 
-/** Shares of the timeout: how long a node has for its first answer, from when it is asked, and when all answers are due. */
-const [firstShare, lastShare] = [0.6, 0.95]
+/** Shares of the timeout: how long a node has for its first answer, from when it is asked, when peer ports are asked at the latest, and when all answers are due. */
+const [firstShare, peerShare, lastShare] = [0.6, 0.45, 0.95]
 /** An election takes up to twice the default election timeout of 1 s. */
 const settleMillisMax = 2500
 const pauseMillis = 150
@@ -58,23 +60,27 @@ export const makeInspectCluster = <State extends NodeState>(
   reader: RaftReader<State>
 ): InspectCluster => {
   let memory: Memory = { members: [], twins: [] }
-  let peers: { readonly checked: Checked; readonly untilMillis: number } | undefined
-  const checkPeers = Effect.fnUntraced(function* (view: ClusterView<State>, timeout: Duration.Duration) {
-    const now = yield* monotonicMillis
-    if (peers !== undefined && now < peers.untilMillis && !isUnwell(view)) return peers.checked
-    const checked = yield* checkPeerCertificates(
-      reader,
-      view.members,
-      isUnwell(view) ? timeout : Duration.min(timeout, peerTimeoutMax)
-    )
-    const isCalm = !isUnwell(view) && checked.findings.every(({ level }) => level === "note")
-    peers = isCalm ? { checked, untilMillis: now + peerRestMillis } : undefined
-    return checked
-  })
+  const checkPeers = makeCheckPeers(reader)
   return Effect.fnUntraced(function* (timeout) {
     const due = (yield* monotonicMillis) + lastShare * Duration.toMillis(timeout)
-    const survey = makeSurvey(reader, memory, Duration.times(timeout, firstShare))
-    yield* survey.askAll(due)
+    const survey = makeSurvey(
+      reader,
+      memory,
+      Duration.millis(Math.round(firstShare * Duration.toMillis(timeout)))
+    )
+    const asking = yield* Effect.forkChild(survey.askAll(due))
+    const probing = yield* Effect.forkChild(
+      Effect.gen(function* () {
+        // A member that hangs would leave no time to ask its peer port afterwards.
+        yield* Effect.timeoutOption(Fiber.await(asking), Duration.times(timeout, peerShare))
+        if (survey.view().running.length === 0) yield* Fiber.await(asking)
+        const [early, left] = [survey.view(), yield* until(due)]
+        return yield* Effect.all([checkPeers(early, left), askPeerPorts(reader, early, left)], {
+          concurrency: 2
+        })
+      })
+    )
+    yield* Fiber.join(asking)
     if (survey.view().members.length === 0)
       return yield* (
         survey.failures.get(reader.local) ??
@@ -83,15 +89,13 @@ export const makeInspectCluster = <State extends NodeState>(
               "the node has not joined a cluster: check that the nodes it is to join run, and that it reaches their peer addresses"
           })
       )
-    const [early, left] = [survey.view(), yield* until(due)]
-    const [certificates, peerCertificates, peerPorts] = yield* Effect.all(
+    const [certificates, [peerCertificates, peerPorts]] = yield* Effect.all(
       [
-        checkCertificates(reader, early.running, left),
-        checkPeers(early, left),
-        askPeerPorts(reader, early, left),
+        checkCertificates(reader, survey.view().running, yield* until(due)),
+        Fiber.join(probing),
         survey.settle(due)
       ],
-      { concurrency: "unbounded" }
+      { concurrency: 3 }
     )
     const view = survey.view(peerPorts)
     memory = memoryOf(view)
@@ -104,16 +108,33 @@ export const makeInspectCluster = <State extends NodeState>(
   })
 }
 
+const makeCheckPeers = <State extends NodeState>(reader: RaftReader<State>) => {
+  let peers: { readonly checked: Checked; readonly untilMillis: number } | undefined
+  return Effect.fnUntraced(function* (view: ClusterView<State>, timeout: Duration.Duration) {
+    const now = yield* monotonicMillis
+    const unwell = unwellOf(view)
+    if (peers !== undefined && now < peers.untilMillis && unwell.length === 0) return peers.checked
+    const checked = yield* checkPeerCertificates(
+      reader,
+      view.members.map((member) =>
+        Object.assign({ mustFitHost: reader.verifiesPeerHosts === true && unwell.includes(member) }, member)
+      ),
+      unwell.length > 0 ? timeout : Duration.min(timeout, peerTimeoutMax)
+    )
+    const isCalm = unwell.length === 0 && checked.findings.every(({ level }) => level === "note")
+    peers = isCalm ? { checked, untilMillis: now + peerRestMillis } : undefined
+    return checked
+  })
+}
+
 /** Asks only where something is wrong. */
 const askPeerPorts = <State extends NodeState>(
   { askPeerPort = () => Effect.undefined }: RaftReader<State>,
-  { leader, members }: ClusterView<State>,
+  view: ClusterView<State>,
   timeout: Duration.Duration
 ) =>
   Effect.forEach(
-    members.filter(
-      ({ answers, state }) => leader === undefined || answers === undefined || state === "cutOff"
-    ),
+    unwellOf(view),
     (member) =>
       Effect.map(askPeerPort(member, timeout), (port) =>
         port === undefined ? [] : [[member.id, port] as const]

@@ -29,6 +29,7 @@ export const judgeEtcd = (view: View, needsCredentials: boolean): EngineVerdict 
     findings: [
       ...foreign(view),
       ...peerPortClosed(view),
+      ...peerSchemes(view),
       ...spaceFindings(view, advise),
       ...stalls(view),
       ...divergence(view),
@@ -104,7 +105,7 @@ const unstarted = ({ leader, members }: View): ReadonlyArray<Finding> =>
   members
     .filter((member) => hasNotJoined(member) && member.silence?.cause !== "otherCluster")
     .map(({ id, isVoter, name, peerAddress, peerPort }) => {
-      const runs = peerPort?.state === "answers"
+      const runs = peerPort !== undefined && peerPort.state !== "refused"
       const mend = runs
         ? "check its log, its --initial-cluster, its peer certificates and the network"
         : "start it with --initial-cluster-state=existing"
@@ -163,6 +164,19 @@ const peerPortClosed = ({ leader, running }: View): ReadonlyArray<Finding> =>
       members: [name],
       summary: `${name} runs, but its peer address ${peerAddress} refuses connections`,
       remedy: `check its --listen-peer-urls and its firewall; if it has moved, ${leader === undefined ? "give it that address back" : `run etcdctl member update ${id} with its new --peer-urls`}`
+    }))
+
+/** As when a member gets TLS between peers, and nobody updates its entry in the list. */
+const peerSchemes = ({ leader, members }: View): ReadonlyArray<Finding> =>
+  members
+    .filter(({ peerPort }) => peerPort?.state === "otherScheme")
+    .map(({ id, name, peerOrigin = "", silence }) => ({
+      code: "etcd.peerScheme",
+      level: "problem",
+      members: [name],
+      cause: silence?.cause,
+      summary: `the cluster knows ${name} at ${peerOrigin}, but that port ${peerOrigin.startsWith("https:") ? "has no" : "demands"} TLS`,
+      remedy: `give its --listen-peer-urls that scheme${leader === undefined ? "" : `, or run etcdctl member update ${id} with its new --peer-urls`}`
     }))
 
 const learners = ({ leader, running }: View, advise: Advise): ReadonlyArray<Finding> => {

@@ -16,9 +16,9 @@ export interface ListedMember {
   readonly peerOrigin?: string | undefined
 }
 
-/** What is behind a member's peer port. `answers` includes a refusal over a certificate. */
+/** What is behind a member's peer port. `answers` includes a refusal over a certificate. `otherScheme`: it has TLS and its URL has none, or the reverse. */
 export interface PeerPort {
-  readonly state: "answers" | "refused"
+  readonly state: "answers" | "otherScheme" | "refused"
   /** In the form of `NodeState.clusterId`. */
   readonly clusterId?: string | undefined
 }

@@ -7,6 +7,8 @@ export interface Validity {
   readonly toMillis: number
   /** The end, as ISO 8601 text in UTC. */
   readonly to: string
+  /** Another signed it, and it does not name the host at which it was read. */
+  readonly isForOtherHost?: boolean
 }
 
 const dayMillis = 86_400_000
@@ -65,6 +67,28 @@ export const peerCertificateFindings = (
       remedy: hasExpired ? "renew it before you restart any member" : "renew it"
     }
   })
+
+/** The finding about a peer certificate that does not name its host. */
+export const wrongHostFindings = (
+  [leaf]: ReadonlyArray<Validity>,
+  {
+    engine,
+    member,
+    silence
+  }: { readonly engine: string; readonly member: string; readonly silence?: MemberSilence | undefined }
+): ReadonlyArray<Finding> =>
+  leaf?.isForOtherHost === true
+    ? [
+        {
+          code: `${engine}.peerCertificateHost`,
+          level: "problem",
+          members: [member],
+          cause: silence && "certificate",
+          summary: `the peer certificate of ${member} does not name the host of its peer URL, so the other members refuse it`,
+          remedy: "issue one with that host among its subject alternative names"
+        }
+      ]
+    : []
 
 /** What a check of certificates adds to a reading. */
 export type Checked = Pick<EngineReading, "findings" | "unchecked">

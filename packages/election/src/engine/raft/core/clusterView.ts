@@ -66,11 +66,19 @@ export const isChanging = ({ leader, members, running }: ClusterView<NodeState>)
   return !isLeaderProven || running.some(({ last, state }) => last.log !== undefined && state !== "current")
 }
 
-/** Whether a member is silent, has no leader, or is not connected to another. */
-export const isUnwell = ({ leader, members, running }: ClusterView<NodeState>): boolean =>
-  leader === undefined ||
-  members.some(({ answers, state }) => answers === undefined || state === "cutOff") ||
-  running.some(({ last }) => [...last.links.values()].some((link) => link !== "up"))
+/** The members that are silent, have no leader, or are not reached by another that works. */
+export const unwellOf = <State extends NodeState>({
+  leader,
+  members,
+  running
+}: ClusterView<State>): ReadonlyArray<MemberView<State>> =>
+  members.filter(
+    ({ answers, id, state }) =>
+      leader === undefined ||
+      answers === undefined ||
+      state === "cutOff" ||
+      running.some((other) => other.state !== "cutOff" && (other.last.links.get(id) ?? "up") !== "up")
+  )
 
 /** Whether the reading proves a leader, and a quorum of current copies beside these members. Only then may their data go. */
 export const canSpare = (

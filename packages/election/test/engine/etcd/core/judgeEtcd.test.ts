@@ -224,6 +224,13 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
       ["etcd.peerPortClosed problem n3", "n3 cutOff"]
     ))
 
+  it("names a peer port whose scheme is not that of its URL", () =>
+    assert.deepStrictEqual(faultsIn(read({ n3: "timedOut" }, false, { state: "otherScheme" })), [
+      "etcd.peerScheme problem n3",
+      "n3 silent: timedOut",
+      "n3 unknown"
+    ]))
+
   it("names a deposed leader that does not know it yet", () => {
     const { groups } = read({
       n3: merged({ leader: n3, log: { term: 1, committed: 1, applied: 1 }, isConfirmed: false })

@@ -1,6 +1,9 @@
 import { assert, it } from "@effect/vitest"
 
-import { certificateFindings } from "../../../../src/engine/raft/core/certificateFindings.ts"
+import {
+  wrongHostFindings,
+  certificateFindings
+} from "../../../../src/engine/raft/core/certificateFindings.ts"
 
 const day = 86_400_000
 const valid = (daysLeft: number, days: number) => ({
@@ -25,3 +28,18 @@ it("a CA that expires first is named", () =>
     certificateFindings([valid(300, 365), valid(3, 3650)], about, 0)[0]?.summary,
     "a CA behind the certificate of n1 is valid only until 2027-01-02 03:04 UTC"
   ))
+
+it("judges the host of a peer's own certificate, and not of its CA", () => {
+  const [fitting, other] = [false, true].map((isForOtherHost) => ({
+    fromMillis: 0,
+    toMillis: 1,
+    to: "",
+    isForOtherHost
+  }))
+  const count = (...chain: ReadonlyArray<typeof other>) =>
+    wrongHostFindings(
+      chain.filter((one) => one !== undefined),
+      { engine: "etcd", member: "n1" }
+    ).length
+  assert.deepStrictEqual([count(other), count(fitting, other)], [1, 0])
+})

@@ -135,7 +135,7 @@ const explainUnknownServer = (
     return refused(`${address} is a Coterie agent, not an engine; use coterie status --endpoint ${address}`)
   return attempts.every(({ answer, error }) => answer === "" && error === "ETIMEDOUT")
     ? unreachable(
-        `${address} accepts connections but does not answer; check whether its process hangs, or raise --timeout`
+        `${address} accepts connections but does not answer; check whether its process hangs or waits for a quorum of its peers, as etcd does after a start, or raise --timeout`
       )
     : refused(`${address} is not a client port of ${anyOf(kinds)}; ${usualPorts(kinds)}`)
 }
