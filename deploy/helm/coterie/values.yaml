@@ -30,8 +30,8 @@ envFrom: []
 volumes: []
 volumeMounts: []
 
-# Each field replaces the chart's, and null removes it. By default the pods meet the profile `restricted`, as
-# user and group 1000. On OpenShift, set runAsUser, runAsGroup and fsGroup to null.
+# Each field replaces the chart's, and "" removes it. By default the pods meet the profile `restricted`, as
+# user and group 1000. On OpenShift, set runAsUser, runAsGroup and fsGroup to "".
 podSecurityContext: {}
 securityContext: {}
 

@@ -68,7 +68,7 @@ export interface RunningShards<
   readonly stop: () => Promise<void>
   /** The metrics of this whole process in the text format of Prometheus, for a route of your own. */
   readonly metrics: () => string
-  /** Resolves when this process has stopped to take part, whatever the reason. */
+  /** Resolves when this process has stopped to take part. SIGTERM and SIGINT end the process first, unless the program passes `signal` or listens for them. */
   readonly ended: Promise<void>
 }
 

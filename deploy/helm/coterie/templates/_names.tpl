@@ -20,12 +20,12 @@ labels:
   {{- include "coterie.selector" . | nindent 2 }}
 {{- end }}
 
-{{/* Takes a list of defaults and overrides, and gives JSON. An override replaces a whole field, and null removes it. */}}
+{{/* Takes a list of defaults and overrides, and gives JSON. An override replaces a whole field, and null or "" removes it: Helm drops a null in a parent chart's values.yaml. */}}
 {{- define "coterie.override" -}}
 {{- $fields := deepCopy (first .) }}
 {{- range $key, $value := last . }}
 {{- $_ := unset $fields $key }}
-{{- if not (kindIs "invalid" $value) }}{{ $_ := set $fields $key $value }}{{ end }}
+{{- if not (or (kindIs "invalid" $value) (eq (toString $value) "")) }}{{ $_ := set $fields $key $value }}{{ end }}
 {{- end }}
 {{- toJson $fields }}
 {{- end }}

@@ -50,6 +50,9 @@ spec:
             {{- if has .name (list "COTERIE_NODE__ID" "POD_IP" "COTERIE_PEER__LISTEN" "COTERIE_API__PROBES") }}
               {{- fail (printf "env must not set %s: each pod has its own" .name) }}
             {{- end }}
+            {{- if not (or (kindIs "invalid" .value) (kindIs "string" .value)) }}
+              {{- fail (printf "env: the value of %s must be a string: put it in quotes, or use --set-string" .name) }}
+            {{- end }}
             - {{ toJson . }}
             {{- end }}
           {{- with .Values.envFrom }}
@@ -95,6 +98,9 @@ spec:
         - { name: secret-{{ $index }}, secret: { secretName: {{ $secret | quote }} } }
         {{- end }}
         {{- range .Values.volumes }}
+        {{- if regexMatch "^(config|keys|state|tmp|secret-[0-9]+)$" (toString .name) }}
+          {{- fail (printf "volumes must not use the name %s: config, keys, state, tmp and secret-N are the chart's own" .name) }}
+        {{- end }}
         - {{ toJson . }}
         {{- end }}
       topologySpreadConstraints:

@@ -25,7 +25,7 @@ const meanings: ReadonlyArray<readonly [code: number, meaning: string]> = [
   [exitCode.unreachable, "The agent, its engine or the leader does not answer, or there is no leader"],
   [exitCode.degraded, "With check or --fail-on: not healthy. With ok-to-stop: no"],
   [exitCode.refused, "Refused; nothing was changed"],
-  [exitCode.underWay, "Timed out; the request may still take effect"],
+  [exitCode.underWay, "Not finished: timed out, or something cannot move. The request may still take effect"],
   [exitCode.elsewhere, "The leader is not the node that you named"],
   [exitCode.config, "The configuration is invalid"],
   [exitCode.interrupted, "Interrupted"]

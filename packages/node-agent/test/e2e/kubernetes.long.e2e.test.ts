@@ -108,11 +108,11 @@ describe.skipIf(!requireKubernetes(suite).available)("manifests for Kubernetes",
     )
   })
 
-  it("give agents of Valkey no server, and let null remove a default user", async () => {
+  it("give agents of Valkey no server, and let null or an empty string remove a default user", async () => {
     assert.include(await helm("template --set=config.backend.kind=valkey prod"), "colocated: false")
     assert.notMatch(
-      await helm("template --set=podSecurityContext.runAsUser=null prod"),
-      /colocated|runAsUser/
+      await helm("template --set=podSecurityContext.runAsUser=null,podSecurityContext.fsGroup= prod"),
+      /colocated|runAsUser|fsGroup/
     )
   })
 
@@ -122,6 +122,8 @@ describe.skipIf(!requireKubernetes(suite).available)("manifests for Kubernetes",
     await expect(helm("template --set=podLabels.app\\.kubernetes\\.io/name=x prod")).rejects.toThrow(
       "podLabels must not set"
     )
+    await expect(helm("template --set=env[0].name=N,env[0].value=1 prod")).rejects.toThrow("must be a string")
+    await expect(helm("template --set=volumes[0].name=secret-0 prod")).rejects.toThrow("the chart's own")
     await expect(helm("template --set=replica=2 prod")).rejects.toThrow("replica")
     await expect(helm("template --set=config.node.id=n1 prod")).rejects.toThrow("each pod has its own")
     await expect(helm("template --set=config.cluster=other prod")).rejects.toThrow(

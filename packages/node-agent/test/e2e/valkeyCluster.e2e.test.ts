@@ -37,7 +37,7 @@ for (const make of makes)
           const ofPrimary = yield* at("n2").coterie("drain", "n1", "--dry-run")
           assert.match(
             ofPrimary.stdout,
-            /would move .*5462 slots[^]*become replicas[^]*2 primaries remain/,
+            /would move [^]*5462 slots[^]*become replicas[^]*2 primaries remain/,
             ofPrimary.stderr
           )
           // The other primaries have room for 2 MB each at most, and n1's has 10 MB of data.

@@ -32,6 +32,8 @@ export class ShardBalance extends Context.Service<
     readonly plan: Effect.Effect<DecidedPlan & { readonly id: string }, PlacementUnavailable>
     /** Undefined while no agent leads, or the leader does not answer. */
     readonly progress: Effect.Effect<BalanceProgress | undefined>
+    /** Says so while a pause holds back the moves of mode `act`. */
+    readonly pause: Effect.Effect<string | undefined>
     /** Begins to carry out the last plan, if it has this id. Only for the elected agent. */
     readonly apply: (id: string) => Effect.Effect<PlanRun, BalanceRefused>
     readonly run: Effect.Effect<PlanRun>

@@ -20,6 +20,7 @@ import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { BalanceGroup } from "./api.ts"
 import { readEdits } from "./core/clusterEdit.ts"
+import { copiesOn, describeStranded, isEmptying } from "./core/drainedShards.ts"
 import { movesByWay } from "./core/movesByWay.ts"
 import type { BalanceReport, BalanceRunReport, ExplainBalanceReport } from "./responses.ts"
 import { type PlanRun, ShardBalance } from "./ShardBalance.ts"
@@ -52,7 +53,7 @@ const unavailable = ({ message }: PlacementUnavailable) => new EngineUnavailable
 
 const balanceReport = Effect.fnUntraced(function* (assumptions: ReadonlyArray<string>) {
   const balance = yield* ShardBalance
-  const { id, plan } =
+  const { id, plan, snapshot } =
     assumptions.length === 0 ? yield* Effect.mapError(balance.plan, unavailable) : yield* planIf(assumptions)
   return {
     schema: "balance/v1",
@@ -63,6 +64,12 @@ const balanceReport = Effect.fnUntraced(function* (assumptions: ReadonlyArray<st
     plan: id,
     assumptions,
     ...outcomeOf(plan),
+    drains: snapshot.nodes
+      .filter(({ condition }) => condition === "draining")
+      .map((node) => ({ node: node.id, slots: copiesOn(snapshot, node.id) }))
+      .filter(({ slots }) => slots > 0),
+    // A pause does not hold back the moves that empty a node.
+    obstacle: isEmptying(snapshot) ? undefined : yield* balance.pause,
     moves: movesByWay(plan.moves).map(({ from, shards, to }) => ({
       from,
       to,
@@ -74,7 +81,7 @@ const balanceReport = Effect.fnUntraced(function* (assumptions: ReadonlyArray<st
 })
 
 /** A planner of the user's own need not say what its plan achieves. */
-const outcomeOf = (plan: DecidedPlan["plan"]): Pick<BalanceReport, "balance" | "hot"> =>
+const outcomeOf = (plan: DecidedPlan["plan"]): Pick<BalanceReport, "balance" | "hot" | "stranded"> =>
   "balance" in plan
     ? {
         balance: plan.balance.map(({ after, before, bound, dimension }) => ({
@@ -83,7 +90,8 @@ const outcomeOf = (plan: DecidedPlan["plan"]): Pick<BalanceReport, "balance" | "
           after,
           bound
         })),
-        hot: plan.hot.map((node) => sayHotNode(node))
+        hot: [...describeStranded(plan.stranded), ...plan.hot.map((node) => sayHotNode(node))],
+        stranded: plan.stranded.length
       }
     : { balance: [], hot: [] }
 
@@ -99,8 +107,9 @@ const planIf = Effect.fnUntraced(function* (assumptions: ReadonlyArray<string>) 
     const detail = `"${text}" cannot be read; expected ${expected}`
     return yield* new AssumptionUnreadable({ detail, text, part: text, at: 0, expected })
   }
-  const plan = planShards(whatIf(snapshot, edit))
-  return { id: plan.id, plan }
+  const assumed = whatIf(snapshot, edit)
+  const plan = planShards(assumed)
+  return { id: plan.id, plan, snapshot: assumed }
 })
 
 const explanation = Effect.fnUntraced(function* (

@@ -1,10 +1,11 @@
 /** Makes a drain wait for the shards of a node, and says why they stay. */
+import type { ClusterSnapshot } from "@coterie/rebalancer"
 import { Effect } from "effect"
 
 import { Overrides } from "../drain/Overrides.ts"
 import type { Workload } from "../drain/responses.ts"
 import { Workloads } from "../drain/Workloads.ts"
-import { copiesOn } from "./core/drainedShards.ts"
+import { copiesOn, describeStranded, strandedOn } from "./core/drainedShards.ts"
 import { type BalanceProgress, ShardBalance } from "./ShardBalance.ts"
 
 const kind = "shards"
@@ -17,16 +18,22 @@ export const registerShardWorkloads = Effect.gen(function* () {
     decisions === undefined
       ? Effect.succeed({ stays: "shards leave a drained node only if the agents can store drains" })
       : Effect.map(progress, hindranceIn)
-  const holding = (count: number): Effect.Effect<ReadonlyArray<Workload>> =>
-    count === 0
-      ? Effect.succeed([])
-      : Effect.map(hindrance, (why) => [{ kind, name: String(count), count, ...why }])
+  const holding = (snapshot: ClusterSnapshot, node: string): Effect.Effect<ReadonlyArray<Workload>> => {
+    const count = copiesOn(snapshot, node)
+    if (count === 0) return Effect.succeed([])
+    const held = { kind, name: String(count), count }
+    const stranded = strandedOn(snapshot, node)
+    // While some can leave, the drain goes on.
+    return stranded.length === count
+      ? Effect.succeed([{ ...held, stays: describeStranded(stranded)[0] }])
+      : Effect.map(hindrance, (why) => [{ ...held, ...why }])
+  }
   yield* (yield* Workloads).register({
     kind,
     isCounted: true,
     on: (node) =>
       Effect.matchEffect(read, {
-        onSuccess: (snapshot) => holding(copiesOn(snapshot, node)),
+        onSuccess: (snapshot) => holding(snapshot, node),
         // A node whose shards cannot be counted must not be taken for empty.
         onFailure: ({ detail }) =>
           Effect.succeed([{ kind, name: "unknown", waitsFor: `the placement cannot be read: ${detail}` }])
@@ -47,5 +54,9 @@ const hindranceIn = (progress: BalanceProgress | undefined): Pick<Workload, "sta
     return { waitsFor: "the agents have no leader that answers; see coterie status" }
   return progress.mode === "act"
     ? { waitsFor: progress.problems[0] }
-    : { stays: "rebalancer.mode is advise: coterie rebalance apply moves them" }
+    : {
+        stays: [...progress.problems, "rebalancer.mode is advise: coterie rebalance apply moves them"].join(
+          "; "
+        )
+      }
 }

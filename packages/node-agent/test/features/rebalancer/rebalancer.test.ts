@@ -14,7 +14,7 @@ import { ControlStore, emptyTopology, LoadMetrics, uniformRouting } from "@coter
 import { freePorts } from "@coterie/tools-engines"
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Exit, Latch, Layer, Metric, References } from "effect"
+import { Cause, Context, Effect, Exit, Latch, Layer, Metric, References } from "effect"
 
 import { AgentElection, ApiServer, defineFeature, type Feature, makeAgent } from "../../../src/compose.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
@@ -34,7 +34,7 @@ const makeStore = (first: string) => {
     owners: first.split(""),
     reads: 0,
     moves: [] as Array<PlannedMove>,
-    fault: undefined as "read" | "move" | undefined,
+    fault: undefined as "read" | "move" | "second move" | undefined,
     mayArrive: Latch.makeUnsafe(true),
     counts: () => ["a", "b", "c"].map((node) => store.owners.filter((owner) => owner === node).length).join()
   }
@@ -49,6 +49,7 @@ const makeStore = (first: string) => {
   })
   const dispatch = Effect.fnUntraced(function* (move: PlannedMove) {
     if (store.fault === "move") return yield* new DispatchFailed({ move, detail: "the disk is full" })
+    if (store.fault === "second move" && store.moves.length > 0) throw new Error("the broker refused")
     store.moves.push(move)
     yield* store.mayArrive.await
     store.owners[move.shard] = move.target
@@ -101,6 +102,9 @@ const start = Effect.fnUntraced(
 const startLeader = (...args: Parameters<typeof start>) =>
   Effect.tap(start(...args), ({ leads }) => eventually(leads, Boolean))
 
+const codeOf = (exit: Exit.Exit<unknown, unknown>): unknown =>
+  Exit.isFailure(exit) ? Reflect.get(Object(Cause.squash(exit.cause)), "code") : 0
+
 const until = (condition: () => boolean) => eventually(Effect.sync(condition), Boolean)
 
 /** Waits until the placement has been read so many more times. */
@@ -125,9 +129,13 @@ describe("the rebalancer over a user's placement", () => {
       store.fault = "move"
       const failed = yield* agent.run("rebalance", "apply")
       assert.include(failed.out, "0 of 4 shards moved")
-      assert.isTrue(Exit.isFailure(failed.exit))
+      assert.strictEqual(codeOf(failed.exit), 5)
+      store.fault = "second move"
+      const { exit } = yield* agent.run("rebalance", "apply")
+      assert.match(String(exit), /shard \d did not move from a to [bc].*the broker refused/)
+      assert.strictEqual(codeOf(exit), 6)
       store.fault = undefined
-      assert.include((yield* agent.run("rebalance", "apply")).out, "4 of 4 shards moved")
+      assert.include((yield* agent.run("rebalance", "apply")).out, "3 of 3 shards moved")
       assert.strictEqual(store.counts(), "2,2,2")
     })
   )
@@ -155,11 +163,31 @@ describe("the rebalancer over a user's placement", () => {
       yield* agent.reload({ mode: "act" })
       yield* afterReads(store, 3)
       assert.isEmpty(store.moves)
+      assert.include((yield* agent.run("rebalance")).out, "automatic moves are paused")
+      assert.include(String((yield* agent.run("rebalance", "apply")).exit), "paused; coterie resume")
       yield* agent.reload({ mode: "act", interval: "1h" })
       assert.isTrue(Exit.isSuccess((yield* agent.run("drain", "b", "--wait")).exit))
       assert.strictEqual(store.counts(), "4,0,2")
       yield* agent.run("resume")
       yield* until(() => store.counts() === "3,0,3")
+    })
+  )
+
+  it.live("says which node must be emptied, and when no node can take its shards", () =>
+    Effect.gen(function* () {
+      const { mine } = makeStore("aabbcc")
+      const agent = yield* startLeader([drain, mine, rebalancer], {})
+      yield* agent.run("drain", "b")
+      assert.include((yield* agent.run("rebalance")).out, "b is drained and must be emptied of 2 shards")
+      yield* agent.run("drain", "c")
+      const dryRun = yield* agent.run("drain", "a", "--dry-run")
+      assert.match(dryRun.out, /would move nothing[^]*would stay[^]*no node can take shard 0 of a/)
+      const waited = String((yield* agent.run("drain", "a", "--wait")).exit)
+      assert.include(waited, "no node can take shard 0 of a")
+      assert.notInclude(waited, "rebalance apply")
+      const { out } = yield* agent.run("rebalance")
+      assert.match(out, /no shard can move[^]*no node can take shard 0 of a/)
+      assert.notInclude(out, "%")
     })
   )
 

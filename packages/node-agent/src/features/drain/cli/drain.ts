@@ -64,8 +64,11 @@ export const drainNode = Effect.fnUntraced(function* ({ dryRun, node, wait }: Dr
 
 const showDryRun = Effect.fnUntraced(function* (id: string, report: NodeDrainReport) {
   const { holds, notes = [], refusal } = report
+  const leaving = holds.filter(({ stays }) => stays === undefined)
+  const staying = holds.filter(({ stays }) => stays !== undefined)
   const lines = [
-    `a drain of ${id} would move ${holds.length === 0 ? "nothing" : describeWorkloads(holds)}`,
+    `a drain of ${id} would move ${leaving.length === 0 ? "nothing" : describeWorkloads(leaving)}`,
+    ...(staying.length === 0 ? [] : [`${describeWorkloads(staying)} would stay`]),
     ...reasonsIn(holds),
     ...notes
   ]

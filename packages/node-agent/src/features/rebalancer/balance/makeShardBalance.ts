@@ -79,9 +79,14 @@ const makeManualBalance = Effect.fnUntraced(function* ({ moves, planning, settin
   let shown: ShownPlan | undefined
   let plans = 0
 
+  const pause = Effect.zipWith(SubscriptionRef.get(settings), overrides.current, ({ mode }, { paused }) =>
+    mode === "act" && paused !== null
+      ? "automatic moves are paused; coterie resume ends the pause"
+      : undefined
+  )
   const refusal = Effect.fnUntraced(function* (planned: Decided) {
     if ((yield* SubscriptionRef.get(settings)).mode === "act")
-      return "rebalancer.mode is act, so the agents move the shards themselves"
+      return (yield* pause) ?? "rebalancer.mode is act, so the agents move the shards themselves"
     if (!(yield* election?.isLeader ?? Effect.succeed(true))) return "this agent no longer leads; try again"
     const { drained, paused } = yield* overrides.current
     const isNewPause = paused !== null && planned.paused === null
@@ -115,5 +120,5 @@ const makeManualBalance = Effect.fnUntraced(function* ({ moves, planning, settin
     if (detail !== undefined) return yield* new BalanceRefused({ detail })
     return yield* start(wanted.plan.moves, moves.dispatcher(refusal(wanted.decided)))
   })
-  return { plan, apply, run, stop, interrupt }
+  return { plan, pause, apply, run, stop, interrupt }
 })

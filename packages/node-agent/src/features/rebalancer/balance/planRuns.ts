@@ -3,6 +3,7 @@ import { countMoves, type MigrationDispatcher, type PlannedMove, type ShardMove 
 import { Effect, FiberHandle } from "effect"
 
 import type { PlanRun } from "../ShardBalance.ts"
+import { describeFailures } from "./watchedMoves.ts"
 
 /** As many as a sweep has under way. */
 const concurrency = 256
@@ -32,7 +33,9 @@ export const makePlanRuns = Effect.gen(function* () {
       run = {
         ...run,
         moved: run.moved + moves.length - failures.length,
-        failures: [...new Set(failures.map(({ detail }) => detail))]
+        failures: [...Map.groupBy(failures, ({ detail }) => detail).values()].flatMap((alike) =>
+          describeFailures(alike)
+        )
       }
     }
     yield* end("done")

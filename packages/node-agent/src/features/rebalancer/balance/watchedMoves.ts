@@ -71,7 +71,11 @@ export const watchedMoves = Effect.gen(function* () {
 /** What `watchedMoves` makes. */
 export type Moves = Effect.Success<typeof watchedMoves>
 
-const describeFailures = ([first, ...others]: ReadonlyArray<DispatchFailed>): ReadonlyArray<string> => {
+/** One sentence that names the first shard and its nodes, or none. */
+export const describeFailures = ([
+  first,
+  ...others
+]: ReadonlyArray<DispatchFailed>): ReadonlyArray<string> => {
   if (first === undefined) return []
   const { shard, source, target } = first.move
   const more = others.length === 0 ? "" : `, and neither did ${others.length} more`

@@ -9,9 +9,8 @@ import {
 } from "@coterie/rebalancer"
 import { Duration, Effect } from "effect"
 
-import { fewOf } from "../../../core/listed.ts"
 import { Overrides } from "../../drain/Overrides.ts"
-import { withDrains } from "../core/drainedShards.ts"
+import { describeStranded, withDrains } from "../core/drainedShards.ts"
 
 /** Shorter than a sweep and a command wait, so that they get this failure and not their own timeout. */
 const readTimeout = Duration.seconds(8)
@@ -67,8 +66,5 @@ export type Planning = Effect.Success<ReturnType<typeof watchedPlanning>>
 
 const unavailable = (detail: string) => Effect.fail(new PlacementUnavailable({ detail }))
 
-const strandedIn = (decided: DecidedPlan | undefined): ReadonlyArray<string> => {
-  if (decided === undefined || !("stranded" in decided.plan) || decided.plan.stranded.length === 0) return []
-  const shards = decided.plan.stranded.map(({ node, shard }) => `shard ${shard} of ${node ?? "no node"}`)
-  return [`no node can take ${fewOf(shards)}: add a node, or undrain one`]
-}
+const strandedIn = (decided: DecidedPlan | undefined): ReadonlyArray<string> =>
+  decided !== undefined && "stranded" in decided.plan ? describeStranded(decided.plan.stranded) : []

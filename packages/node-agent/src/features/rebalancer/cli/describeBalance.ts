@@ -2,6 +2,7 @@
 import type { Paint } from "../../../cli/print/output.ts"
 import { toGo } from "../../../cli/print/progressLine.ts"
 import { tableLines } from "../../../cli/print/table.ts"
+import { plural } from "../../../core/listed.ts"
 import { shortenSlots } from "../core/shortenSlots.ts"
 import type { BalanceReport, BalanceRunReport } from "../responses.ts"
 
@@ -13,27 +14,35 @@ export const describeBalance = (
     hot,
     moves,
     obstacle,
+    stranded = 0,
     unit
-  }: Pick<BalanceReport, "balance" | "drains" | "hot" | "moves" | "obstacle" | "unit">,
+  }: Pick<BalanceReport, "balance" | "drains" | "hot" | "moves" | "obstacle" | "stranded" | "unit">,
   paint: Paint
 ): ReadonlyArray<string> => [
+  // The figures leave out the nodes that must be emptied, and mislead if those stay full.
+  ...(stranded > 0 && moves.length === 0 ? [] : loadLines(balance, paint)),
+  ...(moves.length === 0
+    ? [`no ${unit ?? "slot"} ${stranded > 0 ? "can" : "needs to"} move`]
+    : tableLines(
+        ["FROM", "TO", unit === "shard" ? "SHARDS" : "SLOTS", "WHICH"].map(paint.strong),
+        moves.map(({ count, from, slots, to }) => [from, to, String(count), shortenSlots(slots)])
+      )),
+  ...drains.map(({ etaMs, node, slots }) =>
+    unit === "shard"
+      ? `${node} is drained and must be emptied of ${plural(slots, unit)}${moves.length === 0 ? "" : "; the figures are for the other nodes"}`
+      : `${node} is drained: ${slots} slots are still there${toGo(etaMs)}`
+  ),
+  ...hot.map((sentence) => `${paint.bad("!")} ${sentence}`),
+  ...(obstacle === undefined ? [] : [`${paint.bad("!")} ${unit ?? "slot"}s cannot be moved now: ${obstacle}`])
+]
+
+const loadLines = (balance: BalanceReport["balance"], paint: Paint): ReadonlyArray<string> => [
   ...tableLines(
     ["LOAD", "BUSIEST NODE", "AFTER", "BEST POSSIBLE"].map(paint.strong),
     balance.map(({ after, before, bound, load }) => [load, ...[before, after, bound].map(ofFairShare)])
   ),
   "100 % is a node's fair share",
-  "",
-  ...(moves.length === 0
-    ? [`no ${unit ?? "slot"} needs to move`]
-    : tableLines(
-        ["FROM", "TO", unit === "shard" ? "SHARDS" : "SLOTS", "WHICH"].map(paint.strong),
-        moves.map(({ count, from, slots, to }) => [from, to, String(count), shortenSlots(slots)])
-      )),
-  ...drains.map(
-    ({ etaMs, node, slots }) => `${node} is drained: ${slots} slots are still there${toGo(etaMs)}`
-  ),
-  ...hot.map((sentence) => `${paint.bad("!")} ${sentence}`),
-  ...(obstacle === undefined ? [] : [`${paint.bad("!")} slots cannot be moved now: ${obstacle}`])
+  ""
 ]
 
 /** 1 is exactly fair. */

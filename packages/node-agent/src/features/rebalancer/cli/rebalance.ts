@@ -30,7 +30,7 @@ export const showBalance = Effect.fnUntraced(function* (assumptions: ReadonlyArr
 const whatNext = ({ mode, obstacle, unit }: BalanceReport): string => {
   if (unit === "shard")
     return mode === "act"
-      ? "the agents move the shards automatically"
+      ? `the agents move the shards automatically${obstacle === undefined ? "" : " after the pause"}`
       : "coterie rebalance apply moves the shards now; rebalancer.mode: act moves them automatically"
   if (obstacle !== undefined)
     return "coterie rebalance --commands prints the commands for moving the slots manually"
@@ -78,7 +78,12 @@ export const applyBalance = Effect.gen(function* () {
       detail: "interrupted; run the command again to continue"
     })
   const [failure] = run.failures
-  if (failure !== undefined) return yield* new CliFailure({ code: exitCode.refused, detail: failure })
+  if (failure === undefined) return
+  // `refused` promises that nothing was changed.
+  return yield* new CliFailure({
+    code: run.moved > 0 ? exitCode.underWay : exitCode.refused,
+    detail: failure
+  })
 })
 
 /** Polls until the run has ended, and draws a progress bar on a terminal. */

@@ -1,6 +1,8 @@
 /** What drains mean for a snapshot. */
 import { type ClusterSnapshot, mustBeEmptied } from "@coterie/rebalancer/core/planner/snapshot"
 
+import { fewOf } from "../../../core/listed.ts"
+
 /** The snapshot with these nodes `draining`. A node that is dead or removed stays so. */
 export const withDrains = (snapshot: ClusterSnapshot, drained: ReadonlyArray<string>): ClusterSnapshot => ({
   ...snapshot,
@@ -15,6 +17,29 @@ export const withDrains = (snapshot: ClusterSnapshot, drained: ReadonlyArray<str
 export const copiesOn = ({ nodes, shards }: ClusterSnapshot, node: string): number => {
   const index = nodes.findIndex(({ id }) => id === node)
   return index < 0 ? 0 : shards.replicas.reduce((sum, owner) => sum + (owner === index ? 1 : 0), 0)
+}
+
+/** A shard that should move and has nowhere to go. */
+interface Stranded {
+  readonly shard: number
+  readonly node: string | undefined
+}
+
+/** The node's shards of which every other node that stays has a copy already. Cheaper than a plan, which also knows limits and pins. */
+export const strandedOn = ({ nodes, shards }: ClusterSnapshot, node: string): ReadonlyArray<Stranded> => {
+  const index = nodes.findIndex(({ id }) => id === node)
+  const others = nodes.flatMap(({ condition }, at) => (at === index || mustBeEmptied(condition) ? [] : [at]))
+  if (index < 0 || others.length >= shards.copies) return []
+  return Array.from({ length: shards.count }, (_, shard) => ({ shard, node })).filter(({ shard }) => {
+    const owners = new Set(shards.replicas.slice(shard * shards.copies, (shard + 1) * shards.copies))
+    return owners.has(index) && others.every((other) => owners.has(other))
+  })
+}
+
+/** One sentence, or none if no shard is stranded. */
+export const describeStranded = (stranded: ReadonlyArray<Stranded>): ReadonlyArray<string> => {
+  const shards = stranded.map(({ node, shard }) => `shard ${shard} of ${node ?? "no node"}`)
+  return shards.length === 0 ? [] : [`no node can take ${fewOf(shards)}: add a node, or undrain one`]
 }
 
 /** Whether a node that must be emptied still has a copy. */
