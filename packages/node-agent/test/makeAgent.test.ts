@@ -2,10 +2,10 @@
 import { writeFile } from "node:fs/promises"
 import { join } from "node:path"
 
-import { InMemoryGroups, QuorumElection } from "@coterie/election"
+import { ConsensusGroups, InMemoryGroups, QuorumElection } from "@coterie/election"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Layer, Redacted, References, Schema } from "effect"
+import { Context, Duration, Effect, Layer, Redacted, References, Schema } from "effect"
 import { HttpServerResponse } from "effect/http"
 import { HttpApiEndpoint, HttpApiGroup } from "effect/http-api"
 
@@ -118,10 +118,56 @@ describe("a feature", () => {
         ["decided", 'the feature mine adds "decided" to the status']
       ] as const) {
         const status = [statusField({ name, schema: Schema.String, line: String })]
-        const custom = makeAgent([drain, defineFeature({ name: "mine", status })])
+        const mine = defineFeature({ name: "mine", status })
+        const custom = makeAgent([drain, mine])
         const exit = yield* Effect.exit(Layer.build(custom.layer(yield* custom.configFrom(alone))))
         assert.include(String(exit), refusal)
       }
+    }).pipe(Effect.scoped, quiet)
+  )
+
+  it.live("keeps a field of the status whose name the runtime took later", () =>
+    Effect.gen(function* () {
+      const shown = statusField({ name: "featureLines", schema: Schema.String, line: String })
+      const empty = ["findings", "unchecked"].map((name) =>
+        statusField({ name, schema: Schema.String, line: String })
+      )
+      const layer = () =>
+        Layer.effectDiscard(Status.use((status) => status.show(shown, Effect.succeed("mine"))))
+      const mine = defineFeature({ name: "mine", status: [shown, ...empty], layer })
+      const custom = makeAgent([mine])
+      const agent = yield* Layer.build(custom.layer(yield* custom.configFrom(alone)))
+      const { url } = Context.get(agent, ApiServer)
+      const report = yield* Effect.promise(() => fetch(`${url}/v1/status`).then((answer) => answer.json()))
+      assert.propertyVal(report, "featureLines", "mine")
+      assert.doesNotHaveAnyKeys(report, ["findings", "unchecked"])
+    }).pipe(Effect.scoped, quiet)
+  )
+
+  it.live("is without a quorum when only its driver's reachability says so", () =>
+    Effect.gen(function* () {
+      const voters = ["a", "b", "c"].map((id) => ({ id, address: `${id}:7000` }))
+      const driver = Layer.succeed(ConsensusGroups, {
+        engine: "trio",
+        capabilities: { targeted: true, waits: true, ownRtt: "none", term: true },
+        list: Effect.succeed(["all"]),
+        status: (group) =>
+          Effect.succeed({ group, self: "a", leader: "a", term: 1, voters, nonVoters: [], electing: false }),
+        reachability: () =>
+          Effect.succeed(new Map(voters.map(({ id }) => [id, { reachable: id === "a", detail: undefined }]))),
+        probe: () => Effect.succeed(Duration.millis(1)),
+        transferLeadership: () => Effect.die("not asked")
+      })
+      const trio = defineFeature({
+        name: "trio",
+        engines: { trio: defineEngine({ keys: {}, groups: () => driver }) }
+      })
+      const custom = makeAgent([drain, groups, trio])
+      const config = yield* custom.configFrom({ ...alone, backend: { kind: "trio" } })
+      const { url } = Context.get(yield* Layer.build(custom.layer(config)), ApiServer)
+      const report = yield* Effect.promise(() => fetch(`${url}/v1/status`).then((answer) => answer.text()))
+      assert.include(report, "group all has no quorum: b and c are down")
+      assert.include(report, "whether the replicas have caught up")
     }).pipe(Effect.scoped, quiet)
   )
 

@@ -41,7 +41,7 @@ export const Overview = ({ status }: { readonly status: Status }) => {
             {sentence(note)}
           </Note>
         ))}
-        {status.unchecked?.map(({ needs, what }) => (
+        {listWith(status.unchecked, "needs").map(({ needs, what }) => (
           <Note key={what} tone="idle">
             Not checked: {what}. That needs {needs}.
           </Note>
@@ -69,12 +69,19 @@ export const Overview = ({ status }: { readonly status: Status }) => {
   )
 }
 
+/** A user's feature may have taken the field's name for something else. */
+const listWith = <Item extends object>(
+  list: ReadonlyArray<Item> | undefined,
+  key: keyof Item
+): ReadonlyArray<Item> =>
+  typeof list?.filter === "function" ? list.filter((item: Item | null) => item?.[key] !== undefined) : []
+
 /** The page has views of its own for these fields of the status. */
 const drawnFields = new Set(["backend", "locality", "valkey", "decided", "decommission"])
 
 /** The other lines of `coterie status`, those of users' features among them. */
-const Features = ({ status: { featureLines = [] } }: { readonly status: Status }) => {
-  const rows = featureLines.filter(({ name }) => !drawnFields.has(name))
+const Features = ({ status: { featureLines } }: { readonly status: Status }) => {
+  const rows = listWith(featureLines, "label").filter(({ name }) => !drawnFields.has(name))
   return rows.length === 0 ? null : (
     <Card title="Features">
       <Table
@@ -101,7 +108,7 @@ type Headline = readonly [Tone, string]
 
 /** Undefined while nothing is wrong. */
 const alarmOf = (
-  { findings = [], node, status }: Status,
+  { findings, node, status }: Status,
   problems: number,
   groups: ReadonlyArray<Group>
 ): Headline | undefined => {
@@ -109,7 +116,7 @@ const alarmOf = (
   if (status === "starting") return ["info", `The agent on ${node} is starting`]
   if (problems === 0) return undefined
   const [stopped, ...others] = groups.filter(({ alive, needed }) => alive < needed)
-  if (stopped === undefined && findings.some(({ level }) => level === "outage"))
+  if (stopped === undefined && listWith(findings, "level").some(({ level }) => level === "outage"))
     return ["bad", "The engine has an outage, so requests fail"]
   if (stopped === undefined)
     return [

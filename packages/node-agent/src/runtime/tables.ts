@@ -1,13 +1,13 @@
 /** The runtime's tables for `coterie sql`. */
 import { Finding } from "@coterie/election"
-import { Schema } from "effect"
+import { Schema, Struct } from "effect"
 
 import { askForRows } from "../tables/askForRows.ts"
 import { defineTable, type FeatureTables } from "../tables/Table.ts"
 import { AgentEvent, type EventKind, eventSchema } from "./events/AgentEvent.ts"
 import { eventsApi } from "./events/api.ts"
 import { eventCells } from "./events/describeEvent.ts"
-import { statusApi } from "./status/api.ts"
+import { statusApi, yieldingFields } from "./status/api.ts"
 import { StatusReport } from "./status/responses.ts"
 
 const events = (kinds: ReadonlyArray<EventKind>) =>
@@ -54,7 +54,7 @@ const problems = defineTable({
   // The diagnosis of the engine comes from the agents' observations.
   cachedMillis: 3000,
   read: askForRows(
-    statusApi(StatusReport),
+    statusApi(StatusReport.mapFields(Struct.omit(yieldingFields))),
     (agent) => agent.state.status(),
     ({ notes = [], problems }) => ({
       rows: [
@@ -80,7 +80,7 @@ const findings = defineTable({
   },
   cachedMillis: 3000,
   read: askForRows(
-    statusApi(StatusReport),
+    statusApi(StatusReport.mapFields(Struct.omit(["unchecked", "featureLines"]))),
     (agent) => agent.state.status(),
     (status) => ({ rows: status.findings ?? [] })
   )

@@ -35,9 +35,9 @@ it(
       losses: [{ name: "127.0.0.1", loses: ["shard all"] }],
       okToStop: { isOk: true, members: ["b"] }
     })
-    expect(await coterie("check", a, "--without=a", "--without=b", "--without=c")).toMatchObject({
+    expect(await coterie("check", a, "--without=127.0.0.1")).toMatchObject({
       code: 4,
-      stdout: expect.stringContaining("shard all would stop")
+      stdout: expect.stringMatching(/^a .* shard all +1 current$[^]*stop a, b and c\n.*shard all would stop/m)
     })
     expect(await coterie("check", a, "--without", "d")).toMatchObject({ code: 2, stdout: "" })
 

@@ -1,8 +1,16 @@
 /** How to connect to a Valkey Cluster, out of the keys of `backend`. */
-import { Effect } from "effect"
+import { Effect, type Redacted } from "effect"
 
 import { readTls, userOf } from "../../runtime/engines/credentials.ts"
 import type { ValkeyConfig } from "./config.ts"
+
+/** The part of `ValkeyOptions` that says where and how to connect. */
+export interface ValkeyConnection {
+  readonly nodes: ReadonlyArray<string>
+  readonly username?: string
+  readonly password?: Redacted.Redacted
+  readonly tls?: Partial<Effect.Success<ReturnType<typeof readTls>>>
+}
 
 /** The addresses, the login and TLS. Fails with `AgentFailed` when a file cannot be read. */
 export const valkeyConnection = Effect.fnUntraced(function* (engine: ValkeyConfig, key: string) {
@@ -10,12 +18,13 @@ export const valkeyConnection = Effect.fnUntraced(function* (engine: ValkeyConfi
   const urls = [url, ...servers]
   const login = yield* userOf(engine, key)
   const tls = engine.tls === undefined ? undefined : yield* readTls(engine.tls, key)
-  return {
+  const connection: ValkeyConnection = {
     nodes: urls.map(addressIn),
     // A server with `requirepass` has a password and no user.
     ...(login ?? (password === undefined ? {} : { password })),
     ...(tls !== undefined || urls.some(isSecure) ? { tls: tls ?? {} } : {})
   }
+  return connection
 })
 
 const isSecure = (url: string): boolean => /^(valkeys|rediss):/.test(url)

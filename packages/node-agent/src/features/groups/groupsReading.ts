@@ -4,10 +4,12 @@ import {
   type EngineReading,
   type MemberSilence,
   type ReplicaGroup,
-  silenceOf
+  silenceOf,
+  type Unchecked
 } from "@coterie/election"
 
 import { hostOf } from "../../core/hostOf.ts"
+import { fewOf } from "../../core/listed.ts"
 import type { GroupsSeen } from "../../runtime/engines/core/chooseReadings.ts"
 import { diagnose } from "../../runtime/engines/core/diagnose.ts"
 import { sentencesOf } from "../../runtime/engines/core/sentencesOf.ts"
@@ -20,8 +22,21 @@ export const groupsReading = (views: ReadonlyArray<GroupView>): EngineReading =>
   members: [...replicasById(views)].map(([name, replicas]) => memberOf(name, replicas)),
   groups: views.filter(({ replicas }) => replicas.length > 0).map(groupOf),
   findings: [],
-  unchecked: []
+  unchecked: uncheckedOf(views)
 })
+
+const uncheckedOf = (views: ReadonlyArray<GroupView>): ReadonlyArray<Unchecked> => {
+  const hidden = [...replicasById(views)]
+    .filter(([, replicas]) => replicas.every(({ answers }) => answers === undefined))
+    .map(([id]) => id)
+  const what = `whether ${fewOf(hidden)} ${hidden.length === 1 ? "answers" : "answer"}`
+  return [
+    ...(hidden.length === 0 ? [] : [{ what, needs: "a route to their addresses, or agents beside them" }]),
+    ...(views.some(({ replicas }) => replicas.length > 1)
+      ? [{ what: "whether the replicas have caught up", needs: "a reading by the driver's inspect" }]
+      : [])
+  ]
+}
 
 /** One sentence for each problem of these groups. */
 export const judgeGroups = (views: ReadonlyArray<GroupView>): ReadonlyArray<string> =>

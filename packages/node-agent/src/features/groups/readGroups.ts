@@ -48,6 +48,27 @@ const readGroup = (groups: ConsensusGroups["Service"], group: string) =>
     Effect.result
   )
 
+/**
+ * The replicas that the group's `reachability` calls unreachable, each with the reason. A driver with `inspect` is not asked: its reading tells
+ * that, and more.
+ */
+export const unreachableReplicas = (
+  groups: ConsensusGroups["Service"],
+  group: string
+): Effect.Effect<ReadonlyMap<string, string>> =>
+  groups.inspect !== undefined
+    ? Effect.succeed(new Map())
+    : groups.reachability(group).pipe(
+        Effect.timeout(engineTimeout),
+        Effect.map((all) =>
+          [...all].flatMap(([id, { detail = "the engine does not reach it", reachable }]) =>
+            reachable ? [] : [[id, detail] as const]
+          )
+        ),
+        Effect.orElseSucceed(() => []),
+        Effect.map((entries) => new Map(entries))
+      )
+
 /** That a hung engine said nothing about the group. */
 export const silence = (group: string): string =>
   `the engine did not report group ${group} within ${Duration.format(engineTimeout)}`

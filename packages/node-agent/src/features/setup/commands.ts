@@ -35,7 +35,7 @@ const checkFlags = {
   without: Flag.String("without").pipe(
     Flag.withMetavar("NODE"),
     Flag.withDescription(
-      "Say whether this member may stop now: exit code 0 for yes, 4 for no; may be repeated"
+      "Say whether this member, host or zone may stop now: exit code 0 for yes, 4 for no; may be repeated"
     ),
     Flag.atLeast(0)
   )

@@ -5,7 +5,7 @@ type Driver = ConsensusGroups["Service"]
 
 /** Passes each call to the driver of that moment. All of them are of one kind, so they have the same optional members. */
 export const newestDriver = (current: () => Driver): Driver => {
-  const { confirmed, engine, readable, readsAnyReplica, rttRows, stepDown } = current()
+  const { confirmed, engine, inspect, readable, readsAnyReplica, rttRows, stepDown } = current()
   const call = <A, E>(use: (driver: Driver) => Effect.Effect<A, E>) => Effect.suspend(() => use(current()))
   return {
     engine,
@@ -23,6 +23,7 @@ export const newestDriver = (current: () => Driver): Driver => {
     rttRows: rttRows && ((group) => call((now) => (now.rttRows ?? rttRows)(group))),
     confirmed: confirmed && ((group) => call((now) => (now.confirmed ?? confirmed)(group))),
     readable: readable && ((group) => call((now) => (now.readable ?? readable)(group))),
+    inspect: inspect && ((options) => call((now) => (now.inspect ?? inspect)(options))),
     engineOf: (group) => current().engineOf?.(group)
   }
 }

@@ -13,7 +13,7 @@ import { leaderless } from "../election/core/leaderless.ts"
 import { missingLeader } from "../election/missingLeader.ts"
 import { quorumNow } from "../election/quorumNow.ts"
 import { type LivenessCheck, livenessProblems } from "../health/core/liveness.ts"
-import { statusApi, statusSchema } from "./api.ts"
+import { isTaken, statusApi, statusSchema } from "./api.ts"
 import type { StatusReport } from "./responses.ts"
 import { Status } from "./Status.ts"
 import { featureLines, type StatusField } from "./StatusField.ts"
@@ -24,8 +24,10 @@ export const serveStatus = Effect.fnUntraced(function* (fields: ReadonlyArray<St
   yield* (yield* Status).reportProblems("agents", { read: Effect.provideContext(agentProblems, services) })
   yield* serve(statusApi(statusSchema(fields)), {
     status: () =>
-      Effect.map(statusReport, (report) =>
-        jsonAnswer({ ...report, featureLines: featureLines(fields, report) })
+      Effect.map(reportWith(fields), (report) =>
+        jsonAnswer(
+          isTaken(fields, "featureLines") ? report : { ...report, featureLines: featureLines(fields, report) }
+        )
       )
   })
 })
@@ -47,8 +49,7 @@ const agentProblems = Effect.gen(function* () {
   }
 })
 
-/** The agent at a glance. */
-export const statusReport = Effect.gen(function* () {
+const reportWith = Effect.fnUntraced(function* (declared: ReadonlyArray<StatusField>) {
   const config = yield* CurrentConfig
   const health = yield* Health
   const status = yield* Status
@@ -69,13 +70,18 @@ export const statusReport = Effect.gen(function* () {
     uptimeMs: Duration.toMillis(yield* health.uptime),
     problems,
     notes: findings.some((found) => found.notes !== undefined) ? notes : undefined,
-    findings: findings.flatMap((found) => found.findings ?? []),
-    unchecked: findings.flatMap((found) => found.unchecked ?? []),
+    findings: isTaken(declared, "findings") ? undefined : findings.flatMap((found) => found.findings ?? []),
+    unchecked: isTaken(declared, "unchecked")
+      ? undefined
+      : findings.flatMap((found) => found.unchecked ?? []),
     membership: { mode: config.membership.mode, ...countStates(yield* (yield* Membership).members) },
     election: yield* electionReport,
     ...fields.values
   } satisfies StatusReport
 })
+
+/** The agent at a glance. */
+export const statusReport = reportWith([])
 
 const electionReport = Effect.gen(function* () {
   const config = yield* CurrentConfig

@@ -7,7 +7,7 @@ import { noteLines, problemLines, uncheckedLines } from "../../cli/print/describ
 import { type Paint, printReport } from "../../cli/print/output.ts"
 import { fieldLines, shortDuration } from "../../cli/print/table.ts"
 import { describeQuorum, leaderName } from "../election/describeLeadership.ts"
-import { statusApi, statusSchema } from "./api.ts"
+import { isTaken, statusApi, statusSchema } from "./api.ts"
 import type { StatusReport } from "./responses.ts"
 import { featureLines, type StatusField } from "./StatusField.ts"
 
@@ -46,6 +46,6 @@ export const describeStatus = (
     }),
     ...problemLines(report.problems, paint),
     ...noteLines(report.notes, paint),
-    ...uncheckedLines(report.unchecked, paint)
+    ...uncheckedLines(isTaken(fields, "unchecked") ? [] : report.unchecked, paint)
   ]
 }

@@ -5,7 +5,7 @@ import { Effect, Schema } from "effect"
 
 import { unknownReplicas, viewGroups } from "../core/groupView.ts"
 import { type Healths, type ReplicaHealth, replicaKey } from "../core/replicaHealth.ts"
-import { engineTimeout } from "../readGroups.ts"
+import { engineTimeout, unreachableReplicas } from "../readGroups.ts"
 import type { AgentObservation } from "./Observation.ts"
 import { answerTimeout } from "./peerObservations.ts"
 
@@ -49,24 +49,33 @@ export const askUnknown = Effect.fnUntraced(function* (
   })
 })
 
-const reachAll = (
-  engine: Engine,
-  asked: typeof Asked.Type
-): Effect.Effect<ReadonlyArray<ReplicaHealth | null>> =>
-  engine === undefined
-    ? Effect.succeed([])
-    : Effect.forEach(
-        asked,
-        ({ group, replica }) =>
-          engine.probe(group, replica).pipe(
-            Effect.match({ onSuccess: () => ({ answers: true }), onFailure: healthOf }),
-            Effect.timeoutOrElse({
-              duration: engineTimeout,
-              orElse: () => Effect.succeed({ answers: false, detail: "it did not answer in time" })
-            })
-          ),
-        { concurrency: askedAtOnce }
-      )
+/** A replica is down if `probe` or `reachability` says so. */
+const reachAll = Effect.fnUntraced(function* (engine: Engine, asked: typeof Asked.Type) {
+  if (engine === undefined) return []
+  const atOnce = { concurrency: askedAtOnce }
+  const groups = [...new Set(asked.map(({ group }) => group))]
+  const [probed, unreachable] = yield* Effect.all(
+    [
+      Effect.forEach(asked, ({ group, replica }) => probe(engine, group, replica), atOnce),
+      Effect.forEach(groups, (group) => unreachableReplicas(engine, group), atOnce)
+    ],
+    { concurrency: 2 }
+  )
+  return asked.map(({ group, replica }, index): ReplicaHealth | null => {
+    const health = probed[index] ?? null
+    const detail = unreachable[groups.indexOf(group)]?.get(replica)
+    return detail === undefined || health?.answers === false ? health : { answers: false, detail }
+  })
+})
+
+const probe = (engine: ConsensusGroups["Service"], group: string, replica: string) =>
+  engine.probe(group, replica).pipe(
+    Effect.match({ onSuccess: (): ReplicaHealth => ({ answers: true }), onFailure: healthOf }),
+    Effect.timeoutOrElse({
+      duration: engineTimeout,
+      orElse: () => Effect.succeed({ answers: false, detail: "it did not answer in time" })
+    })
+  )
 
 /** Who refuses a login is there; other failures are those of the question. */
 const healthOf = ({ message, reason }: ConsensusError): ReplicaHealth | null => {

@@ -12,11 +12,12 @@ import { boundsOf, type Distances, findGain, writeTime } from "../core/gain.ts"
 import { usualPort } from "../core/target.ts"
 import type { CheckedGroup } from "./CheckReport.ts"
 
-/** The groups, and what could not be measured. Without an `inspected` reading of the engine, the groups make the reading. */
+/** The groups, and what could not be measured. Without an `inspected` reading of the engine, the groups make the reading, in which the `unreachable` replicas are down. */
 export const checkGroups = (
   contact: Contact,
   nodes: ReadonlyArray<NodeSurvey>,
-  inspected: EngineReading | undefined
+  inspected: EngineReading | undefined,
+  unreachable: ReadonlyMap<string, string>
 ) => {
   const observations = nodes.map(({ groups, name }) => ({
     agent: name,
@@ -24,7 +25,10 @@ export const checkGroups = (
     placesLeaders: false,
     groups: groups.map((status) => observeGroup(status, undefined))
   }))
-  const views = viewGroups(observations, healthsOf(nodes, viewGroups(observations, new Map()), inspected))
+  const views = viewGroups(
+    observations,
+    healthsOf(nodes, viewGroups(observations, new Map()), inspected, unreachable)
+  )
   const distances = {
     fromHere: new Map(
       nodes.flatMap(({ name, probes }) => {
@@ -63,13 +67,9 @@ const readingOf = (
   const reading = groupsReading(views)
   const members = mute.map(({ name }) => name)
   const summary = `${kind.title} shows none of its groups on ${fewOf(members)}, as happens without a quorum`
-  const hidden = views.flatMap(({ replicas }) => replicas.filter(({ answers }) => answers === undefined))
-  const what = `whether ${fewOf([...new Set(hidden.map(({ id }) => id))])} answer`
   return {
     ...reading,
-    findings: members.length === 0 ? [] : [{ code: "engine.unreadable", level: "outage", members, summary }],
-    unchecked:
-      hidden.length === 0 ? [] : [{ what, needs: "a route to their addresses, or agents beside them" }]
+    findings: members.length === 0 ? [] : [{ code: "engine.unreadable", level: "outage", members, summary }]
   }
 }
 
@@ -77,7 +77,8 @@ const readingOf = (
 const healthsOf = (
   nodes: ReadonlyArray<NodeSurvey>,
   views: ReadonlyArray<GroupView>,
-  inspected: EngineReading | undefined
+  inspected: EngineReading | undefined,
+  unreachable: ReadonlyMap<string, string>
 ): Healths => {
   const known = new Map<string, ReplicaHealth>([
     ...nodes.map(({ groups, name, problem }) => {
@@ -88,7 +89,13 @@ const healthsOf = (
       ({ name, silence }) => [name, { answers: silence === undefined }] as const
     )
   ])
-  const healthOf = (id: string) => known.get(id) ?? { answers: false }
+  const healthOf = (id: string): ReplicaHealth => {
+    const health = known.get(id)
+    const detail = unreachable.get(id)
+    return detail === undefined || health?.answers === false
+      ? (health ?? { answers: false })
+      : { answers: false, detail }
+  }
   return new Map(
     views.flatMap(({ leader, replicas }) => {
       const voters = replicas.filter(({ role }) => role !== "nonVoter")
@@ -96,7 +103,7 @@ const healthsOf = (
       const isHidden =
         leader !== undefined && 2 * voters.filter(({ id }) => healthOf(id).answers).length <= voters.length
       return replicas
-        .filter(({ id }) => healthOf(id).answers || !isHidden)
+        .filter(({ id }) => healthOf(id).answers || !isHidden || unreachable.has(id))
         .map((replica) => [replicaKey(replica), healthOf(replica.id)] as const)
     })
   )

@@ -1,9 +1,12 @@
 /** The report of `coterie check` as lines for people. */
+import type { EngineReading } from "@coterie/election"
+
 import { noteLines, problemLines, uncheckedLines } from "../../../cli/print/describeProblems.ts"
 import { describeStop } from "../../../cli/print/describeStop.ts"
 import type { Paint } from "../../../cli/print/output.ts"
 import { printable, proseMillis, shortMillis, tableLines } from "../../../cli/print/table.ts"
-import { fewOf, plural } from "../../../core/listed.ts"
+import { fewOf, listed, plural } from "../../../core/listed.ts"
+import { placeOf } from "../../../runtime/engines/core/survival.ts"
 import { describeMembers } from "../../../runtime/engines/describeMembers.ts"
 import type { CheckSection } from "../../../runtime/engines/EngineSession.ts"
 import type { CheckedGroup as Group, CheckReport } from "./CheckReport.ts"
@@ -15,7 +18,11 @@ const none = "-"
 /** The engine, its nodes, what Coterie could gain, and what is wrong. */
 export const describeCheck = (
   report: CheckReport,
-  { section, title }: { readonly section: CheckSection | undefined; readonly title: string },
+  {
+    reading,
+    section,
+    title
+  }: { readonly reading: EngineReading; readonly section: CheckSection | undefined; readonly title: string },
   paint: Paint
 ): ReadonlyArray<string> => {
   const { groups, members, notes, okToStop, problems, status, unchecked, unmeasured, url } = report
@@ -24,10 +31,11 @@ export const describeCheck = (
   const paragraphs = [
     [
       `${title} at ${url}: ${status === "ok" ? paint.good(status) : paint.bad(status)}`,
-      ...problemLines(problems, paint)
+      ...problemLines(problems, paint),
+      ...survivalLines(report, reading)
     ],
     groups.length === 0 ? [] : groupTable(groups, paint),
-    section?.lines(paint) ?? (groups.length === 0 ? describeMembers(members, paint) : []),
+    section?.lines(paint) ?? (groups.length === 0 ? describeMembers(members, paint, reading.groups) : []),
     gainLines(groups).map(printable),
     [
       ...noteLines(notes, paint),
@@ -39,6 +47,18 @@ export const describeCheck = (
   return paragraphs
     .filter((lines) => lines.length > 0)
     .flatMap((lines, index) => (index === 0 ? lines : [""].concat(lines)))
+}
+
+/** Claimed only where the place of every member is known. */
+const survivalLines = ({ losses, status }: CheckReport, { groups, members }: EngineReading) => {
+  const survived = (["host", "zone"] as const).filter(
+    (kind) =>
+      members.every((member) => placeOf(kind, member) !== undefined) &&
+      losses.every((loss) => loss.kind !== kind || loss.stops.length === 0)
+  )
+  return status === "ok" && groups.length > 0 && survived.length > 0
+    ? [`It survives the loss of any one ${listed(survived, "or")}.`]
+    : []
 }
 
 const saving = ({ gain }: Group): number => (gain.verdict === "betterLeader" ? gain.savesMs : 0)

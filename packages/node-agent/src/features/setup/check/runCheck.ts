@@ -7,7 +7,7 @@ import { Timeout } from "../../../cli/options.ts"
 import { printReport } from "../../../cli/print/output.ts"
 import { fewOf, plural } from "../../../core/listed.ts"
 import type { Feature } from "../../../Feature.ts"
-import { answerStop } from "../../../runtime/engines/core/okToStop.ts"
+import { answerStop, selectionOf } from "../../../runtime/engines/core/okToStop.ts"
 import { sentencesOf } from "../../../runtime/engines/core/sentencesOf.ts"
 import type { CheckFlags } from "../commands.ts"
 import { timeLeft } from "../contact/Contact.ts"
@@ -22,11 +22,11 @@ export const runCheck = Effect.fnUntraced(
   function* (features: ReadonlyArray<Feature>, flags: CheckFlags) {
     const timeout = yield* Timeout
     const detail = `the engine did not answer within ${Duration.format(timeout)}; raise --timeout`
-    const { report, section, title } = yield* Effect.timeoutOrElse(check(features, flags), {
+    const { report, ...rest } = yield* Effect.timeoutOrElse(check(features, flags), {
       duration: timeout,
       orElse: () => new CliFailure({ code: exitCode.unreachable, detail })
     })
-    yield* printReport(CheckReport, report, (paint) => describeCheck(report, { section, title }, paint))
+    yield* printReport(CheckReport, report, (paint) => describeCheck(report, rest, paint))
     const failure = failureOf(report)
     if (failure !== undefined) return yield* new CliFailure({ code: exitCode.degraded, detail: failure })
   },
@@ -63,11 +63,11 @@ const check = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, fla
     ...section?.fields,
     okToStop: stop
   }
-  return { report, section, title: contact.kind.title }
+  return { report, reading, section, title: contact.kind.title }
 })
 
-const judgeStop = (name: string, reading: EngineReading, nodes: ReadonlyArray<string>) => {
-  const answer = answerStop([{ name, reading }], { nodes, hosts: [], zones: [] })
+const judgeStop = (name: string, reading: EngineReading, names: ReadonlyArray<string>) => {
+  const answer = answerStop([{ name, reading }], selectionOf(reading, names))
   return "mistake" in answer
     ? Effect.fail(new CliFailure({ code: exitCode.usage, detail: `--without: ${answer.mistake}` }))
     : Effect.succeed(answer)

@@ -9,6 +9,7 @@ import {
   type EngineSession,
   usualInspectTimeout
 } from "../../../runtime/engines/EngineSession.ts"
+import { unreachableReplicas } from "../../groups/readGroups.ts"
 import { type Contact, explainProblem, inTime, timeLeft } from "../contact/Contact.ts"
 import { surveyNodes } from "../contact/surveyGroups.ts"
 import { checkGroups } from "./checkGroups.ts"
@@ -73,7 +74,19 @@ const read = Effect.fnUntraced(function* (
     return reading === undefined
       ? yield* surveyed.failure
       : { reading, groups: [], unmeasured: [`the groups' leaders: ${surveyed.failure.detail}`] }
-  const seen = checkGroups(contact, surveyed.success.nodes, reading)
+  const { nodes } = surveyed.success
+  const names = new Set(nodes.flatMap((node) => node.groups.map(({ group }) => group)))
+  const unreachable = yield* Effect.forEach(
+    reading === undefined ? names : [],
+    (group) => unreachableReplicas(groups, group),
+    { concurrency: 16 }
+  )
+  const seen = checkGroups(
+    contact,
+    nodes,
+    reading,
+    new Map(unreachable.flatMap((found) => Array.from(found)))
+  )
   return Result.isSuccess(inspected)
     ? seen
     : { ...seen, reading: uninspected(seen.reading, inspected.failure) }

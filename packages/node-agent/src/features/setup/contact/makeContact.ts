@@ -13,7 +13,15 @@ import type { Access } from "../../../runtime/engines/EngineAddress.ts"
 import { engineKindsOf } from "../../../runtime/engines/Engines.ts"
 import type { EngineFlags } from "../commands.ts"
 import type { Server } from "../core/greeting.ts"
-import { anyOf, type FindableKind, findableKinds, parseTarget, type Target, urlOf } from "../core/target.ts"
+import {
+  anyOf,
+  type FindableKind,
+  findableKinds,
+  parseTarget,
+  type Target,
+  unfindable,
+  urlOf
+} from "../core/target.ts"
 import type { Contact } from "./Contact.ts"
 import { identify } from "./identify.ts"
 import { accessFor, readAccess } from "./readLogin.ts"
@@ -28,13 +36,16 @@ export const makeContact = Effect.fnUntraced(function* (
 ) {
   const whole = yield* Timeout
   const deadlineMillis = (yield* monotonicMillis) + requestShare * Duration.toMillis(whole)
-  const kinds = findableKinds({ ...builtInEngines, ...engineKindsOf(features) })
+  const all = { ...builtInEngines, ...engineKindsOf(features) }
+  const kinds = findableKinds(all)
+  const orUnfindable = ({ code, detail }: Pick<CliFailure, "code" | "detail">) =>
+    new CliFailure({ code, detail: detail + unfindable(all) })
   const target = parseTarget(flags.url, kinds)
-  if (typeof target === "string") return yield* new CliFailure({ code: exitCode.usage, detail: target })
+  if (typeof target === "string") return yield* orUnfindable({ code: exitCode.usage, detail: target })
   const given = yield* readAccess(target, flags)
   // A server that hangs costs three requests.
   const timeout = Duration.divideUnsafe(whole, 4)
-  const server = yield* findServer(target, kinds, { access: given, timeout })
+  const server = yield* Effect.mapError(findServer(target, kinds, { access: given, timeout }), orUnfindable)
   const wrong = whyUnfit(target, server, given)
   if (wrong !== undefined)
     return yield* new CliFailure({ code: exitCode.refused, detail: `${target.address} ${wrong}` })

@@ -16,6 +16,12 @@ export const findableKinds = (kinds: Readonly<Record<string, EngineKind>>): Read
     kind.address === undefined ? [] : [{ ...kind, name, title: kind.title ?? name, address: kind.address }]
   )
 
+/** The end of a sentence about a server that was not found; empty if every kind has an `address`. */
+export const unfindable = (kinds: Readonly<Record<string, EngineKind>>): string => {
+  const names = Object.keys(kinds).filter((name) => kinds[name]?.address === undefined)
+  return names.length === 0 ? "" : `; to find ${listed(names, "or")}, its defineEngine needs an address`
+}
+
 /** What a scheme says about the server. */
 interface Scheme {
   readonly kinds: ReadonlyArray<FindableKind>

@@ -27,6 +27,17 @@ export interface StopAnswer extends StopVerdict {
   readonly members: ReadonlyArray<string>
 }
 
+/** Takes each name for a node if there is one of that name, else for a host or a zone. */
+export const selectionOf = ({ members }: EngineReading, names: ReadonlyArray<string>): Selection => {
+  const domains = failureDomains({ members })
+  const byKind = Object.groupBy(names, (name) =>
+    members.some((member) => isCalled(member, name))
+      ? "node"
+      : (domains.find((domain) => domain.name === name)?.kind ?? "node")
+  )
+  return { nodes: byKind.node ?? [], hosts: byKind.host ?? [], zones: byKind.zone ?? [] }
+}
+
 /** Answers for all engines beside an agent together. `mistake` says why the selection cannot be answered. */
 export const answerStop = (
   engines: ReadonlyArray<{ readonly name: string; readonly reading: EngineReading }>,

@@ -1,0 +1,56 @@
+import type { EngineReading } from "@coterie/election"
+import { assert, it } from "@effect/vitest"
+
+import type { Paint } from "../../../src/cli/print/output.ts"
+import { defineEngine } from "../../../src/compose.ts"
+import { builtInEngines } from "../../../src/engines/builtIn.ts"
+import type { CheckReport } from "../../../src/features/setup/check/CheckReport.ts"
+import { describeCheck } from "../../../src/features/setup/check/describeCheck.ts"
+import { unfindable } from "../../../src/features/setup/core/target.ts"
+import { diagnose } from "../../../src/runtime/engines/core/diagnose.ts"
+import { selectionOf } from "../../../src/runtime/engines/core/okToStop.ts"
+
+const onHosts = (...hosts: ReadonlyArray<string>): EngineReading => {
+  const members = hosts.map((host, index) => ({ name: `n${index + 1}`, host, zone: "east" }))
+  const copies = members.map(({ name }) => ({ member: name, canLead: true, state: "current" as const }))
+  const group = { kind: "group", name: "all", rule: "quorum", leader: "n1", copies } as const
+  return { members, groups: [group], findings: [], unchecked: [] }
+}
+
+const printed = (reading: EngineReading): string => {
+  const { findings, losses, verdict: status } = diagnose(reading)
+  const empty = { problems: [], notes: [], unchecked: [], unmeasured: [], groups: [] }
+  const { members } = reading
+  const report: CheckReport = {
+    schema: "check/v1",
+    engine: "e",
+    url: "u",
+    status,
+    findings,
+    losses,
+    members,
+    ...empty
+  }
+  const paint = { good: String, bad: String, strong: String, weak: String } as unknown as Paint
+  return describeCheck(report, { reading, section: undefined, title: "e" }, paint).join("\n")
+}
+
+it("check says which losses are survived, who leads, and the state of the copies", () => {
+  const text = printed(onHosts("h1", "h2", "h3"))
+  assert.include(text, "It survives the loss of any one host.")
+  assert.match(text, /^n1 .* group all +1 current$/m)
+  assert.notInclude(printed(onHosts("h1", "h1", "h1")), "survives")
+})
+
+it("--without takes a node, a host or a zone, and prefers the node", () => {
+  assert.deepStrictEqual(selectionOf(onHosts("n1", "h2", "h3"), ["n1", "h2", "east", "x"]), {
+    nodes: ["n1", "x"],
+    hosts: ["h2"],
+    zones: ["east"]
+  })
+})
+
+it("names the engines that lack an address", () => {
+  assert.strictEqual(unfindable(builtInEngines), "")
+  assert.include(unfindable({ trio: defineEngine({ keys: {} }) }), "trio, its defineEngine needs an address")
+})
