@@ -1,11 +1,22 @@
 /** What agents show of a real Valkey or Redis Cluster, and how drains and pins find its servers. */
+import type { EngineNode, ValkeyCluster } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Schedule } from "effect"
 
 import { NodeDrainReport } from "../../src/features/drain/responses.ts"
 import type { ValkeyShardReport } from "../../src/features/slots/responses.ts"
 import { agreedLeader, makeLead } from "./AgentCluster.ts"
 import { addressOf, makes, startFleet, until } from "./ValkeyFleet.ts"
+
+/** Whether one of these primaries of Redis lists a migration that has not ended. Valkey bears a fail-over at any time. */
+const isMigrating = (
+  { engine }: (typeof makes)[number],
+  { command }: ValkeyCluster,
+  primaries: ReadonlyArray<EngineNode>
+) =>
+  Effect.forEach(engine === "valkey" ? [] : primaries, (node) =>
+    command(node, "CLUSTER", "MIGRATION", "STATUS", "ALL")
+  ).pipe(Effect.map((tasks) => /"state","(?!completed|failed|canceled)/.test(JSON.stringify(tasks))))
 
 for (const make of makes)
   describe.skipIf(!make.available)(`agents beside a cluster of ${make.engine}`, () => {
@@ -177,12 +188,20 @@ for (const make of makes)
             (text) => /now covers 1 server|no slots left to move/.test(text)
           )
           const receiver = shardOfHeir(merged).servers[0].address
+          // Redis 8 can crash when a manual fail-over meets a slot that is changing hands. A drain would go on in the pause.
+          assert.strictEqual((yield* coterie("pause")).code, 0)
+          yield* Effect.repeat(isMigrating(make, cluster, servers.slice(0, 2)), {
+            schedule: Schedule.spaced("100 millis"),
+            until: (isOn) => !isOn,
+            times: 200
+          })
           yield* cluster.command(heir, "CLUSTER", "FAILOVER")
           const after = yield* until(
             shards,
             (all) => shardOfHeir(all)?.servers[0].address === addressOf(heir)
           )
           assert.isUndefined(shardOfHeir(after).draining)
+          assert.strictEqual((yield* coterie("resume")).code, 0)
 
           const undrained = yield* coterie("undrain", receiver)
           assert.include(undrained.stdout, `${receiver} is a replica of ${addressOf(heir)} and gets no slots`)
