@@ -29,3 +29,11 @@ labels:
 {{- end }}
 {{- toJson $fields }}
 {{- end }}
+
+{{/* A map whose values Kubernetes wants as text. Helm reads every number as a float, and would write 20261226 as 2.0261226e+07. */}}
+{{- define "coterie.strings" -}}
+{{- range $key, $value := . }}
+{{- $isWhole := and (kindIs "float64" $value) (eq $value (floor $value)) }}
+{{ $key | quote }}: {{ ternary (int64 $value) $value $isWhole | quote }}
+{{- end }}
+{{- end }}

@@ -16,17 +16,15 @@ spec:
     metadata:
       labels:
         {{- include "coterie.selector" . | nindent 8 }}
-        {{- range $key, $value := .Values.podLabels }}
+        {{- range $key, $_ := .Values.podLabels }}
         {{- if hasKey (include "coterie.selector" $ | fromYaml) $key }}
           {{- fail (printf "podLabels must not set %s: the chart selects its pods by it" $key) }}
         {{- end }}
-        {{ $key | quote }}: {{ $value | quote }}
         {{- end }}
+        {{- include "coterie.strings" .Values.podLabels | indent 8 }}
       annotations:
         checksum/config: {{ include (print .Template.BasePath "/config.yaml") . | sha256sum | quote }}
-        {{- with .Values.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "coterie.strings" .Values.podAnnotations | indent 8 }}
     spec:
       serviceAccountName: {{ include "coterie.name" . }}
       enableServiceLinks: false
@@ -110,7 +108,11 @@ spec:
           labelSelector:
             matchLabels:
               {{- include "coterie.selector" . | nindent 14 }}
-      {{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
+      {{- with .Values.nodeSelector }}
+      nodeSelector:
+        {{- include "coterie.strings" . | indent 8 }}
+      {{- end }}
+      {{- range $key := list "imagePullSecrets" "tolerations" "affinity" "priorityClassName" }}
       {{- with get $.Values $key }}
       {{ $key }}: {{ toJson . }}
       {{- end }}

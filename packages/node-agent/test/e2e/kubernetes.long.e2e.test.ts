@@ -116,6 +116,14 @@ describe.skipIf(!requireKubernetes(suite).available)("manifests for Kubernetes",
     )
   })
 
+  it("write numbers and booleans as text where Kubernetes wants text", async () => {
+    const values = 'podLabels={"build":20261226},podAnnotations={"scrape":true},nodeSelector={"rack":7}'
+    const manifests = await helm(`template --set-json=${values} prod`)
+    for (const line of ['"build": "20261226"', '"scrape": "true"', '"rack": "7"'])
+      assert.include(manifests, line)
+    await expect(helm("template --set-json=config.node.zone=1.10 prod")).rejects.toThrow("zone")
+  })
+
   it("refuse a misspelt value, and a key that the chart sets itself", async () => {
     await expect(helm("template --set=enabled=false prod")).rejects.toThrow("condition: coterie.enabled")
     await expect(helm("template --set=env[0].name=POD_IP prod")).rejects.toThrow("env must not set")

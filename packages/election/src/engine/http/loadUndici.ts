@@ -11,7 +11,12 @@ const fetchDispatcher = Symbol.for("undici.globalDispatcher.1")
 /** Loads undici. Loading replaces the dispatcher of `fetch`, so one that the program has set, such as its proxy, is put back. */
 export const loadUndici: Effect.Effect<Undici> = Effect.promise(async () => {
   const before: unknown = Reflect.get(globalThis, fetchDispatcher)
-  const undici = await import("undici")
+  const undici = await import("undici").catch((cause: unknown) => {
+    throw new Error(
+      "cannot load undici; keep it out of a bundle with --external:undici, and install it beside the bundle",
+      { cause }
+    )
+  })
   if (before !== undefined) Reflect.set(globalThis, fetchDispatcher, before)
   return undici
 })
