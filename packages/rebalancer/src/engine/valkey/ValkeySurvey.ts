@@ -27,6 +27,8 @@ export interface SurveyedServer {
   readonly id: string
   /** Where the cluster sends clients; undefined once the cluster has dropped its address. */
   readonly address: string | undefined
+  /** Its `availability-zone` when it last answered. */
+  readonly zone?: string | undefined
   readonly answer?: ServerAnswer
   /** `isRefusal` says whether it answered, with an error. */
   readonly failure?: (MemberSilence & { readonly isRefusal: boolean }) | undefined

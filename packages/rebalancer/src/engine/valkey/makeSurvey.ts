@@ -18,8 +18,11 @@ const settingNames = [
   "stop-writes-on-bgsave-error"
 ]
 
-/** Uses the cluster's connections. */
-export const makeSurvey = ({ options, send, service }: Cluster): ValkeySurvey["Service"] => ({
+/** Uses the cluster's connections. `zones` keeps the last zone of each server. */
+export const makeSurvey = (
+  { options, send, service }: Cluster,
+  zones = new Map<string, string | undefined>()
+): ValkeySurvey["Service"] => ({
   take: Effect.fnUntraced(function* (timeout) {
     const deadline = (yield* Clock.currentTimeMillis) + Duration.toMillis(timeout)
     const detail = `no answer within ${Duration.format(timeout)}`
@@ -47,12 +50,14 @@ export const makeSurvey = ({ options, send, service }: Cluster): ValkeySurvey["S
       ],
       { concurrency: 2 }
     )
-    return { shards, servers: servers.map(withCause), entry }
+    for (const { answer, id } of servers) if (answer !== undefined) zones.set(id, answer.summary.zone)
+    return { shards, servers: servers.map((server) => surveyed(server, zones.get(server.id))), entry }
   })
 })
 
-const withCause = ({ failure, ...server }: Asked<ServerAnswer>): SurveyedServer => ({
+const surveyed = ({ failure, ...server }: Asked<ServerAnswer>, zone: string | undefined): SurveyedServer => ({
   ...server,
+  zone,
   failure: failure && { cause: causeOf(failure), detail: failure.detail, isRefusal: failure.isRefusal }
 })
 

@@ -48,8 +48,10 @@ export const clusterReading = (survey: Survey, table: ReadonlyArray<ShardRow> = 
   )
   return {
     members: view.servers.map((server) => {
-      const { agents = [], zone = server.answer?.summary.zone } =
-        rows.find(({ id }) => id === server.id) ?? {}
+      const {
+        agents = [],
+        zone = server.answer?.summary.zone ?? survey.servers.find(({ id }) => id === server.id)?.zone
+      } = rows.find(({ id }) => id === server.id) ?? {}
       return { ...memberOf(view, server), aliases: [server.id, ...agents], zone }
     }),
     groups: [

@@ -51,13 +51,13 @@ export const clusterTable = (
 ): ReadonlyArray<ShardRow> => {
   const surveyed = new Map(servers.map((server) => [server.id, server]))
   const rowOf = (server: Server): ServerRow => {
-    const { address, answer, failure = lostAddress } = surveyed.get(server.id) ?? {}
+    const { address, answer, failure = lostAddress, zone } = surveyed.get(server.id) ?? {}
     const own = marks.ofServer(server)
     return {
       ...server,
       ...own,
       address: address ?? `node ${server.id.slice(0, 8)}`,
-      zone: answer?.summary.zone ?? own.zone,
+      zone: zone ?? own.zone,
       info: answer?.summary,
       failure: answer === undefined ? failure : undefined
     }

@@ -390,6 +390,14 @@ describe("the findings about a Valkey Cluster", () => {
       ).isOk
     ))
 
+  it("keep a silent server in the zone that it had", () => {
+    const { members } = readingAfter((c) => {
+      c.dies("a2")
+      c.server("a2").zone = "z"
+    })
+    assert.strictEqual(members.find(({ name }) => name === "a2:6379")?.zone, "z")
+  })
+
   it("name the right that they lack", () =>
     assert.deepStrictEqual(
       readingAfter((c) => void (c.server("a").answer.settings = undefined)).unchecked.map(
