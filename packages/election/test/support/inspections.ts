@@ -30,7 +30,7 @@ export const untilFaults = (groups: ConsensusGroups["Service"], expected: Readon
             faultsIn(reading).filter((fault) => !fault.includes("slowDisk")),
             expected.toSorted()
           ),
-        catch: (error) => error
+        catch: (error) => `${String(error)} in ${JSON.stringify(reading)}`
       })
     ),
     Effect.retry({ schedule: Schedule.spaced("200 millis"), times: 25 }),

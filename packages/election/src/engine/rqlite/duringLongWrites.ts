@@ -35,8 +35,10 @@ const varsIntervalMillis = 1000
 
 /** A process that has just started has had no garbage collection yet, by which it could be recognised. Its heap is then only a few MB. */
 const identify = (node: NodeRequests) =>
-  Effect.flatMap(node.vars, (vars) =>
-    vars?.memstats.NumGC === 0 ? Effect.andThen(node.collect, node.vars) : Effect.succeed(vars)
+  Effect.filterOrElse(
+    node.vars,
+    (vars) => vars?.memstats.NumGC !== 0,
+    () => Effect.andThen(node.collect, node.vars)
   )
 
 /** Makes `readable` for one node. A status that is blocked stays open in the scope. */
@@ -75,7 +77,10 @@ export const makeReadable = (scope: Scope.Scope) => {
     status.addObserver(() => (openStatuses -= 1))
     const instead = recall(node).pipe(
       Effect.orElseSucceed(() => undefined),
-      Effect.flatMap((state) => (state === undefined ? Effect.never : Effect.succeed(state))),
+      Effect.filterOrElse(
+        (state) => state !== undefined,
+        () => Effect.never
+      ),
       Effect.delay(patience)
     )
     return yield* Effect.raceFirst(Fiber.join(status), instead)

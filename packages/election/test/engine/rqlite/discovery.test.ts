@@ -106,7 +106,7 @@ it.live("a record in snake case, as the Orama platform writes it, names its grou
     const groups = yield* driver({ ...impatient, discovery: { folder } })
     const ports = { rqlite_http_port: Number(new URL(fake.url("2")).port), rqlite_raft_port: 4002 }
     write("one", { cluster_id: "c1", namespace_name: "chat", local_ports: ports })
-    assert.deepStrictEqual([yield* groups.list, yield* groups.skipped], [["chat"], []])
+    assert.deepStrictEqual([yield* groups.list, yield* groups.skipped ?? Effect.undefined], [["chat"], []])
     assert.strictEqual((yield* groups.status("chat")).self, "2")
   }).pipe(Effect.scoped)
 )

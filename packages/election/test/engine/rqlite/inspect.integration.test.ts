@@ -124,12 +124,18 @@ describe.skipIf(!available)("the inspection of rqlite", () => {
   it.live(
     "names an open transaction, a long write, each silence, a node of another cluster and a doubled id",
     () =>
-      Effect.flatMap(start, (world) =>
-        Effect.forEach(
-          [healthyUnderWrites, openTransaction, longWrite, silences, bootstrappedAlone, oneIdTwice],
-          (step) => step(world)
-        )
-      ),
+      Effect.gen(function* () {
+        const world = yield* start
+        for (const step of [
+          healthyUnderWrites,
+          openTransaction,
+          longWrite,
+          silences,
+          bootstrappedAlone,
+          oneIdTwice
+        ])
+          yield* step(world)
+      }),
     240_000
   )
 })

@@ -222,8 +222,9 @@ describe("the rebalancer over a user's placement", () => {
           )
         )
       )
-      const leading = yield* eventually(Effect.all(agents.map(({ leads }) => leads)), (all) =>
-        all.includes(true)
+      const leading = yield* eventually(
+        Effect.forEach(agents, ({ leads }) => leads),
+        (all) => all.includes(true)
       )
       const follower = agents[leading.indexOf(false)]
       yield* eventually(follower.status, (out) => out.includes("4 shards should move"))

@@ -118,8 +118,11 @@ const takeSurvey = Effect.fnUntraced(function* (
     const { address: tried } = entry.success
     const others = usable([...attempts].flatMap(([address, fiber]) => (address === tried ? [] : [fiber])))
     const served = others.map((other) =>
-      Effect.flatMap(Effect.flatMap(other, ask), (found) =>
-        isServed(found) ? Effect.succeed(found) : Effect.fail(found.entry)
+      Effect.flatMap(other, ask).pipe(
+        Effect.filterOrFail(
+          (found) => isServed(found),
+          () => "not served"
+        )
       )
     )
     const first = answers

@@ -43,7 +43,7 @@ export const makeShardBalance = Effect.fnUntraced(function* (first: RebalancerCo
   return {
     settings: SubscriptionRef.get(settings),
     read: planning.read,
-    progress: yield* shareProgress(parts),
+    ...(yield* shareProgress(parts)),
     ...byHand
   } satisfies ShardBalance["Service"]
 })
@@ -59,9 +59,12 @@ const shareProgress = Effect.fnUntraced(function* ({ planning, problems, setting
       problems: problems()
     }))
   yield* progressCall.serve(calls, here)
-  return election === undefined
-    ? here()
-    : Effect.orElseSucceed(askLeader(progressCall, { calls, election, here })(), () => undefined)
+  return {
+    progress:
+      election === undefined
+        ? here()
+        : Effect.orElseSucceed(askLeader(progressCall, { calls, election, here })(), () => undefined)
+  }
 })
 
 interface ShownPlan {

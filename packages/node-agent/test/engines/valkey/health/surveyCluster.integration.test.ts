@@ -24,8 +24,8 @@ import { diagnose } from "../../../../src/runtime/engines/core/diagnose.ts"
 import { okToStop } from "../../../../src/runtime/engines/core/okToStop.ts"
 
 const makes = [
-  { engine: "valkey", client: "valkey-cli", start: startValkeyCluster },
-  { engine: "redis", client: "redis-cli", start: startRedisCluster }
+  { engine: "valkey" as const, client: "valkey-cli", start: startValkeyCluster },
+  { engine: "redis" as const, client: "redis-cli", start: startRedisCluster }
 ].map((make) => Object.assign(make, requireEngine(make.engine, `the diagnosis of ${make.engine}`)))
 
 const rights = "-@all +info +config|get +cluster|shards +cluster|nodes +cluster|info"
@@ -72,12 +72,12 @@ const open = Effect.fn(function* (make: (typeof makes)[number]) {
       finding.code === code && finding.level === level && finding.members.includes(nameOf(server))
     return Effect.map(
       until(code, (found) => found.some(matches)),
-      (found) => found.find(matches)
+      (found) => found.find(matches) ?? assert.fail(code)
     )
   }
   const isWell = until("no problem", (found) => found.length === 0)
   const PATH = [dirname(locateCompanion(make.engine, make.client) ?? ""), process.env["PATH"]].join(delimiter)
-  const run = ({ command }: { command?: string }) =>
+  const run = ({ command = "false" }: Pick<Finding, "command">) =>
     Effect.promise(() => promisify(execFile)("/bin/sh", ["-c", command], { env: { PATH } }))
   const mends = (code: string, server: EngineNode, level?: string) =>
     finds(code, server, level).pipe(Effect.flatMap(run), Effect.andThen(isWell))
@@ -91,11 +91,9 @@ for (const make of makes)
       () =>
         Effect.gen(function* () {
           const { cluster, finds, isWell, mends, read, run } = yield* open(make)
-          const {
-            command,
-            primaries: [a, b, c],
-            replicas: [ofA, ofB, ofC]
-          } = cluster
+          const { command, primaries, replicas } = cluster
+          const [[a, b, c], [ofA, ofB, ofC]] = [primaries, replicas]
+          if (!a || !b || !c || !ofA || !ofB || !ofC) return assert.fail("three shards")
           const set = (server: EngineNode, ...words: Array<string>) =>
             command(server, "CONFIG", "SET", ...words)
           const idOf = (server: EngineNode) => Effect.map(command(server, "CLUSTER", "MYID"), String)
