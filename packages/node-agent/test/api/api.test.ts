@@ -271,6 +271,7 @@ describe("everything else", () => {
           "/v1/status",
           "/v1/reload",
           "/v1/store",
+          "/v1/ok-to-stop",
           "/v1/history",
           "/v1/members",
           "/v1/members/{id}/drain",

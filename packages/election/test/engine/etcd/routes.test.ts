@@ -21,13 +21,13 @@ it("the driver knows seven paths of etcd and two methods: none changes a cluster
   const all = sources().flatMap(literals)
   const paths = new Set(all.filter((text) => /^\/(v\d|[a-z]+$)/.test(text)))
   assert.deepStrictEqual([...paths].toSorted(), [
+    "/members",
     "/metrics",
     "/v3/auth/authenticate",
     "/v3/cluster/member/list",
     "/v3/kv/range",
     "/v3/maintenance/status",
-    "/v3/maintenance/transfer-leadership",
-    "/version"
+    "/v3/maintenance/transfer-leadership"
   ])
   const methods = new Set(all.filter((text) => /^(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)$/.test(text)))
   assert.deepStrictEqual([...methods].toSorted(), ["GET", "POST"])
