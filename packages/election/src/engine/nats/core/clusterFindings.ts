@@ -23,6 +23,7 @@ export const clusterFindings = (
     remedy:
       "its log says why: a server turns it off when its disk is full or cannot be written, or when it was removed"
   })),
+  ...renamedServers(survey, members, assets),
   ...duplicateNames(survey),
   ...backlog(survey),
   ...healthErrors(survey)
@@ -121,6 +122,31 @@ const silentAssets = (
       "consumer",
       [...consumers].map(([stream, listing]) => [`${stream}/`, listing])
     )
+  ]
+}
+
+/** JetStream knows a server by its name. Under a new one it is no peer, and its old name stays behind as a voter that is down. */
+const renamedServers = (
+  { system }: NatsSurvey,
+  members: ReadonlyArray<EngineMember>,
+  assets: ReadonlyArray<Asset>
+): ReadonlyArray<Finding> => {
+  const size = Math.max(
+    0,
+    ...(system?.jetStream ?? []).map(({ data }) => data.meta_cluster?.cluster_size ?? 0)
+  )
+  const missing = members.filter(({ silence }) => silence?.cause === "unknown").map(({ name }) => name)
+  const isLeaderless = assets.some(({ kind, leader }) => kind === "group" && leader === undefined)
+  if (!isLeaderless || missing.length === 0 || size === 0 || members.length <= size) return []
+  return [
+    {
+      code: "nats.renamed",
+      level: "outage",
+      members: missing,
+      cause: "unknown",
+      summary: `the meta group waits for ${missing.join(", ")}, while servers run that are not among its ${size} peers, as after a change of server_name`,
+      remedy: "give the servers their former names, and keep their data"
+    }
   ]
 }
 

@@ -41,8 +41,11 @@ const fill = (
 const serverStorage = ({ data, server: { name } }: JetStreamReport): ReadonlyArray<Finding> =>
   stores.flatMap(({ max, noun, reserved, type, used }): ReadonlyArray<Finding> => {
     const state = fill(data[used] ?? 0, data[reserved] ?? 0, data.config?.[max] ?? 0, 1)
-    const about = { members: [name], remedy: `purge or limit streams, or raise its max_${type}_store` }
-    if (state === undefined) return []
+    const about = {
+      members: [name],
+      remedy: `raise its max_${type}_store, or lower the limits of its streams`
+    }
+    if (state === undefined) return reservation(name, noun, data[reserved], data.config?.[max])
     return state === "full"
       ? [
           {
@@ -61,6 +64,20 @@ const serverStorage = ({ data, server: { name } }: JetStreamReport): ReadonlyArr
           }
         ]
   })
+
+/** A stream reserves its `max_bytes`, however little it holds. */
+const reservation = (subject: string, noun: string, reserved = 0, max = 0): ReadonlyArray<Finding> =>
+  max <= 0 || reserved < nearly * max
+    ? []
+    : [
+        {
+          code: "nats.storageReserved",
+          level: "note",
+          members: [],
+          summary: `streams have reserved over 90 % of the ${noun} of ${subject}, so a new one with max_bytes may find no room`,
+          remedy: "lower their max_bytes, or raise the limit"
+        }
+      ]
 
 const meanSize = ({ state: { bytes = 0, messages = 0 } }: Stream): number =>
   messages === 0 ? 0 : bytes / messages
@@ -104,7 +121,7 @@ const tierLimits = (
     if (state === "full")
       return finding("nats.accountFull", "outage", `has used all its ${noun}, so its streams refuse messages`)
     return state === undefined
-      ? []
+      ? reservation(subject, noun, usage[reserved], usage.limits?.[max])
       : finding("nats.accountNearlyFull", "problem", `has used over 90 % of its ${noun}`)
   })
   const maxStreams = usage.limits?.max_streams ?? 0

@@ -10,11 +10,10 @@ import { during } from "../../transferLeadership.ts"
 import type { Contact, JetStreamAnswers, NatsSurvey } from "../core/NatsSurvey.ts"
 import { readingOf } from "../core/readingOf.ts"
 import type { Driver } from "../driver.ts"
-import { greet, hostAndPort } from "../greeting.ts"
+import { greet } from "../greeting.ts"
 import { askJetStream, type Inquiry } from "./askJetStream.ts"
+import { addressesMax, findMissing, normalized } from "./findMissing.ts"
 
-/** Addresses that one inspection tries at most. */
-const addressesMax = 1000
 /** A forbidden request is tried again after this time. */
 const forbiddenMillis = 600_000
 /** An ordinary account cannot see that a server was removed. So a silent server that holds none of its streams is forgotten after this time. */
@@ -50,12 +49,10 @@ export const makeInspect = (driver: Driver): NonNullable<ConsensusGroups["Servic
       const refusal = refusalOf(survey, memory)
       if (refusal !== undefined) return yield* refusal
       const first = readingOf(survey)
-      const isUnplaced = first.members.some(
-        ({ address, silence }) => address === undefined && silence?.cause === "unknown"
+      const missing = first.members.flatMap(({ address, name, silence }) =>
+        address === undefined && silence?.cause === "unknown" ? [name] : []
       )
-      const reading = isUnplaced
-        ? readingOf({ ...survey, deadRoutes: yield* findDeadRoutes(survey, left) })
-        : first
+      const reading = missing.length === 0 ? first : readingOf(yield* findMissing(survey, missing, left))
       remember(memory, survey, reading, startMillis)
       return reading
     },
@@ -149,12 +146,6 @@ const isServed = ({ streams }: JetStreamAnswers): boolean => "found" in streams
 const isCutOff = ({ streams }: JetStreamAnswers): boolean =>
   "failure" in streams && (streams.failure === "noMetaLeader" || streams.failure === "noJetStream")
 
-/** As host:port; nothing for text that is no address. */
-const normalized = (address: string): ReadonlyArray<string> => {
-  const url = URL.parse(address.includes("://") ? address : `nats://${address}`)
-  return url === null ? [] : [`${url.hostname}:${hostAndPort(address).port}`]
-}
-
 const contact = Effect.fnUntraced(function* (
   { client, options }: Driver,
   address: string,
@@ -186,30 +177,6 @@ const unlessForbidden =
             Effect.orElseSucceed(() => undefined)
           )
     )
-
-/** The others stop advertising a dead server at once, but keep the route to it that their configuration names. */
-const findDeadRoutes = Effect.fnUntraced(function* ({ system }: NatsSurvey, left: Inquiry["left"]) {
-  const routes = new Set(
-    (system?.servers ?? []).flatMap(({ data }) => data.cluster.urls ?? []).flatMap(normalized)
-  )
-  // The listing may have used up the time, but a refusal comes at once.
-  const timeout = Duration.clamp(yield* left, { minimum: Duration.millis(250), maximum: Duration.seconds(1) })
-  const found = yield* Effect.forEach(
-    [...routes].slice(0, addressesMax),
-    (address) =>
-      Effect.match(within(timeout)(greet(address)), {
-        onSuccess: () => [],
-        onFailure: (failure): ReadonlyArray<Contact> =>
-          failure._tag === "ProtocolViolation"
-            ? []
-            : [{ address, info: undefined, silence: silenceOf(failure) }]
-      }),
-    { concurrency: "unbounded" }
-  )
-  const dead = found.flat()
-  const certain = dead.filter(({ silence }) => silence?.cause !== "timedOut")
-  return certain.length > 0 || Duration.toMillis(timeout) < 1000 ? certain : dead
-})
 
 const remember = (
   memory: Memory,

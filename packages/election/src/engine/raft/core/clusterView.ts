@@ -12,6 +12,8 @@ interface AskedMember<State extends NodeState> extends ListedMember {
   readonly peerPort: PeerPort | undefined
   /** The peer address that a node with its id has now, if the member does not answer at its own. */
   readonly movedTo: string | undefined
+  /** The id of the node that has its peer address now, if that is another. */
+  readonly newId?: string | undefined
 }
 
 /** A member, and the state of its copy. */
@@ -168,6 +170,7 @@ const askedMember = <State extends NodeState>(
     answers,
     peerPort,
     movedTo,
+    newId: own.find(({ last }) => last.peerAddress === member.peerAddress && last.id !== member.id)?.last.id,
     silence:
       moved ??
       foreignAt(peerPort, own) ??
@@ -193,8 +196,9 @@ const notAsked: MemberSilence = { cause: "unknown", detail: "it has no address t
 /** rqlite lists an address only while it reaches the member, so any node's list will do, and so will the previous one. */
 const originOf = (member: ListedMember, { answers, local, remembered }: RaftSurvey<NodeState>) => {
   const before = remembered.find((known) => isNode(member, known))?.origin
-  const isLocalNow = answers.find(({ origin }) => origin === local)?.last.id
-  if (isLocalNow === undefined ? before === local : isLocalNow === member.id && before === local) return local
+  const here = answers.find(({ origin }) => origin === local)?.last
+  // Another node may have taken the local node's id, so its peer address must fit too.
+  if (before === local && (here?.id === undefined || isNode(member, here))) return local
   const advertised = [member, ...answers.flatMap(({ last }) => last.members)].find(
     (entry) => isNode(member, entry) && entry.origin !== undefined
   )

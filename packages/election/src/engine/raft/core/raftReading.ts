@@ -19,7 +19,13 @@ export interface EngineVerdict extends Pick<EngineReading, "findings" | "uncheck
 /** The reading of the cluster whose group has this name. */
 export const raftReading = (group: string, view: View, verdict: EngineVerdict): EngineReading => {
   const { engine, findings, recovery, series, unchecked } = verdict
-  const shared = [...strays(view), ...plainAddresses(view), ...cutLinks(view), ...mixedVersions(view, series)]
+  const shared = [
+    ...changedIds(view),
+    ...strays(view),
+    ...plainAddresses(view),
+    ...cutLinks(view),
+    ...mixedVersions(view, series)
+  ]
   const prefixed = (finding: Finding): Finding => ({ ...finding, code: `${engine}.${finding.code}` })
   const copies = view.members.map((member) => copyOf(view, member))
   return {
@@ -156,6 +162,18 @@ const strays = (view: View): ReadonlyArray<Finding> =>
       }
     ]
   })
+
+const changedIds = ({ members }: View): ReadonlyArray<Finding> =>
+  members
+    .filter(({ movedTo, newId }) => newId !== undefined && movedTo === undefined)
+    .map(({ id, name, newId, peerAddress }) => ({
+      code: "idChanged",
+      level: "problem",
+      members: [name],
+      cause: "staleAddress",
+      summary: `the node at ${peerAddress} runs with the id ${newId}, but the cluster knows it as ${id}`,
+      remedy: `keep its data, and restart it with the id ${id}`
+    }))
 
 const plainAddresses = ({ local, members }: View): ReadonlyArray<Finding> =>
   members

@@ -97,6 +97,18 @@ const faults: ReadonlyArray<readonly [string, (answers: Answers) => unknown]> = 
   ],
   ["problem nats.consumerAhead", withConsumer({ ack_floor: { stream_seq: 20 } })],
   ["problem nats.sourceBroken", everyCopy((copy) => (idle(copy).sources = [{ name: "S", seq: 20 }]))],
+  [
+    "note nats.storageReserved",
+    ({ JSZ }) => (n2(JSZ).data.reserved_storage = present(n2(JSZ).data.config?.max_storage))
+  ],
+  [
+    "outage nats.renamed",
+    ({ JSZ }) =>
+      JSZ.map(
+        ({ data }) =>
+          (data.meta_cluster = { cluster_size: 3, replicas: [{ name: "44jzkV9D", offline: true }] })
+      )
+  ],
   ["note nats.streamLimit", ({ account }) => (account.limits = { max_streams: 1 })],
   ["note nats.streamSealed", everyCopy(({ config }) => (config.sealed = true))],
   ["problem nats.tooFewReplicas", everyCopy(({ config }) => (config.num_replicas = 5))],

@@ -173,6 +173,14 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
     return raftReading("default", view, judgeRqlite(view))
   }
 
+  it("tells a node that has only another id from one that has moved", () => {
+    const { findings } = alone({ id: "other" })
+    assert.deepInclude(
+      findings.find(({ code }) => code === "rqlite.idChanged"),
+      { remedy: "keep its data, and restart it with the id n1" }
+    )
+  })
+
   it.for<[string, Partial<RqliteState>, string]>([
     ["addresses", { peerAddress: "new:4002" }, "rqlite.addressChanged"],
     ["ids", { id: "new:4002", peerAddress: "new:4002" }, "rqlite.notMember"]

@@ -15,10 +15,11 @@ import type { CheckedGroup } from "./CheckReport.ts"
 /** The groups, and what could not be measured. Without an `inspected` reading of the engine, the groups make the reading, in which the `unreachable` replicas are down. */
 export const checkGroups = (
   contact: Contact,
-  nodes: ReadonlyArray<NodeSurvey>,
+  surveyed: ReadonlyArray<NodeSurvey>,
   inspected: EngineReading | undefined,
   unreachable: ReadonlyMap<string, string>
 ) => {
+  const nodes = surveyed.map((node) => unlessForeign(node, inspected))
   const observations = nodes.map(({ groups, name }) => ({
     agent: name,
     seenAtMillis: 0,
@@ -57,6 +58,13 @@ export const checkGroups = (
     ]
   }
 }
+
+/** What a node of another cluster says about its group must not count for ours. */
+const unlessForeign = (node: NodeSurvey, inspected: EngineReading | undefined): NodeSurvey =>
+  inspected?.members.some(({ name, silence }) => name === node.name && silence?.cause === "otherCluster") ===
+  true
+    ? { ...node, groups: [], problem: { kind: "Unavailable", detail: "it belongs to another cluster" } }
+    : node
 
 /** `mute` nodes answer, but no node shows a group. */
 const readingOf = (

@@ -52,7 +52,7 @@ const unread = ({ copies }: ReplicaGroup): GroupFault => ({
 })
 
 const faultsOf = (group: ReplicaGroup, isNews: (copy: ReplicaCopy) => boolean): ReadonlyArray<GroupFault> => {
-  const outage = outageOf(group)
+  const outage = outageOf(group, isNews)
   if (outage !== undefined)
     return [
       outage.remedy === undefined && group.recovery !== undefined
@@ -62,7 +62,7 @@ const faultsOf = (group: ReplicaGroup, isNews: (copy: ReplicaCopy) => boolean): 
   return group.rule === "vote" ? [] : group.copies.filter(isNews).flatMap((copy) => copyFaults(group, copy))
 }
 
-const outageOf = (group: ReplicaGroup): GroupFault | undefined => {
+const outageOf = (group: ReplicaGroup, isNews: (copy: ReplicaCopy) => boolean): GroupFault | undefined => {
   const { copies, leader, rule } = group
   const missing = copies.filter((copy) => !takesPart(group, copy))
   if (copies.length > 0 && copies.every(({ state }) => state === "down") && rule !== "vote")
@@ -94,7 +94,9 @@ const outageOf = (group: ReplicaGroup): GroupFault | undefined => {
       [],
       (groups, has) => `${groups} ${has} no leader, though enough voters answer`
     ),
-    remedy: `if this persists, check the network between ${listed(namesOf(votersOf(group)))}, and their logs`
+    remedy: votersOf(group).some((copy) => takesPart(group, copy) && !isNews(copy))
+      ? "mend what is reported about them"
+      : `if this persists, check the network between ${listed(namesOf(votersOf(group)))}, and their logs`
   }
 }
 

@@ -107,6 +107,12 @@ describe("diagnose", () => {
     assert.deepStrictEqual(levelsAndCodes({ ...reading, findings: [finding] }), ["note x.notStarted"])
   })
 
+  it("does not blame the network for a missing leader when the engine knows what is wrong with the voters", () => {
+    const full = { code: "full", level: "outage", members: ["n1"], summary: "n1 is full" } as const
+    const reading = { ...readingOf(three, groupOf("db", current, { leader: undefined })), findings: [full] }
+    assert.notInclude(sentences(reading), "network")
+  })
+
   it("names data whose only copy is down", () => {
     const reading = readingOf(
       silent(three, "refused", "n3"),

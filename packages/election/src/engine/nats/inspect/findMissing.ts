@@ -1,0 +1,65 @@
+/** Looks for servers that the cluster misses. The others stop advertising such a server at once, but keep the route that their configuration names. */
+import { Duration, Effect } from "effect"
+
+import { silenceOf } from "../../core/silenceOf.ts"
+import { within } from "../../EngineHttp.ts"
+import type { Contact, NatsSurvey } from "../core/NatsSurvey.ts"
+import { greet, hostAndPort } from "../greeting.ts"
+
+/** Addresses that one inspection tries at most. */
+export const addressesMax = 1000
+
+/** As host:port; nothing for text that is no address. */
+export const normalized = (address: string): ReadonlyArray<string> => {
+  const url = URL.parse(address.includes("://") ? address : `nats://${address}`)
+  return url === null ? [] : [`${url.hostname}:${hostAndPort(address).port}`]
+}
+
+/** Adds the routes that are dead, and those of the `missing` servers that still greet clients beside such a route. It sends them nothing. */
+export const findMissing = Effect.fnUntraced(function* (
+  survey: NatsSurvey,
+  missing: ReadonlyArray<string>,
+  left: Effect.Effect<Duration.Duration>
+): Effect.fn.Return<NatsSurvey> {
+  const servers = survey.system?.servers ?? []
+  const routes = [
+    ...new Set(servers.flatMap(({ data }) => data.cluster.urls ?? []).flatMap(normalized))
+  ].slice(0, addressesMax)
+  // The listing may have used up the time, but a refusal comes at once.
+  const timeout = Duration.clamp(Duration.divideUnsafe(yield* left, 2), {
+    minimum: Duration.millis(150),
+    maximum: Duration.seconds(1)
+  })
+  const dead = (yield* greetAll(routes, timeout)).filter(({ silence }) => silence !== undefined)
+  const certain = dead.filter(({ silence }) => silence?.cause !== "timedOut")
+  // Servers of one cluster are set up alike, so a client port is as far from its route's port as it is on the others.
+  const [offset = 0] = servers.flatMap(({ data: { cluster, port } }) =>
+    cluster.cluster_port === undefined ? [] : [port - cluster.cluster_port]
+  )
+  const beside = certain.flatMap(({ address }) =>
+    normalized(address.replace(/\d+$/, (port) => String(Number(port) + offset)))
+  )
+  const found = (yield* greetAll(beside, timeout)).filter(({ info }) =>
+    missing.includes(info?.server_name ?? "")
+  )
+  return {
+    ...survey,
+    contacts: [...survey.contacts, ...found],
+    deadRoutes: certain.length > 0 || Duration.toMillis(timeout) < 1000 ? certain : dead
+  }
+})
+
+const greetAll = (addresses: ReadonlyArray<string>, timeout: Duration.Duration) =>
+  Effect.forEach(
+    addresses,
+    (address) =>
+      Effect.match(within(timeout)(greet(address)), {
+        onSuccess: (info): Contact => ({ address, info, silence: undefined }),
+        onFailure: (failure): Contact => ({
+          address,
+          info: undefined,
+          silence: failure._tag === "ProtocolViolation" ? undefined : silenceOf(failure)
+        })
+      }),
+    { concurrency: "unbounded" }
+  )
