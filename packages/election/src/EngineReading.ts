@@ -20,7 +20,12 @@ export const SilenceCause = Schema.Literals([
 export type SilenceCause = typeof SilenceCause.Type
 
 /** Why a member gives no usable answer, and the reason in the words of the network or the engine. */
-export const MemberSilence = Schema.Struct({ cause: SilenceCause, detail: Schema.String })
+export const MemberSilence = Schema.Struct({
+  cause: SilenceCause,
+  detail: Schema.String,
+  /** Only its port for peers was tried, since its address for clients is not known. So it may run all the same. */
+  isOfPeerPort: Schema.optional(Schema.Boolean)
+})
 /** Why a member gives no usable answer. */
 export type MemberSilence = typeof MemberSilence.Type
 

@@ -12,7 +12,7 @@ import { runCommand } from "./runCommand.ts"
 import { password, type Server } from "./Server.ts"
 
 /** What Coterie said, with the trial's names for members. */
-export interface Verdict extends Pick<Look, "findings" | "isOk" | "said"> {
+export interface Verdict extends Pick<Look, "findings" | "isOk" | "said" | "unchecked"> {
   readonly stop: Pick<Stop, "answer" | "said">
 }
 
@@ -27,6 +27,7 @@ interface Report extends Partial<StopReport> {
   readonly status?: string
   readonly problems?: ReadonlyArray<string>
   readonly findings?: ReadonlyArray<Finding>
+  readonly unchecked?: Look["unchecked"]
   readonly okToStop?: StopReport
 }
 
@@ -130,6 +131,7 @@ export class Coterie {
       findings: (report.findings ?? []).map((finding) =>
         Object.assign(finding, { members: ours(finding.members) })
       ),
+      unchecked: report.unchecked,
       said: report.problems?.join(" | ") ?? text,
       stop: {
         answer: isOk === undefined ? undefined : { isOk, members: ours(members) },

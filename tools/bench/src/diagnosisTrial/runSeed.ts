@@ -112,11 +112,11 @@ class Run {
     const { engine, plan, servers, timeline, untrusted } = this.#parts
     const { followers, leader } = await engine.roles(servers)
     const repairs: Array<() => unknown> = []
-    for (const [index, { inject, name }] of plan.faults.entries()) {
+    for (const [index, { inject, name, needsZones = false }] of plan.faults.entries()) {
       const follower = followers.at(-index) as Server
       const { repair, ...harm } = await inject({ servers, leader, follower, untrusted })
       timeline.note(`fault: ${name} ${harm.members.join(" ")}`)
-      this.#faults = [...this.#faults, { name, ...harm }]
+      this.#faults = [...this.#faults, { name, needsAgents: needsZones && !engine.hasZones, ...harm }]
       repairs.push(repair)
     }
     this.#enter("sick")

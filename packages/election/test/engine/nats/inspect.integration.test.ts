@@ -82,7 +82,9 @@ const readsAHealthyCluster = Effect.fnUntraced(function* ({ ordinary, system }: 
     assert.match(reading.unchecked.map(({ needs }) => needs).join(), /system account.*\$JS\.API\.INFO/)
   })
   yield* eventually(yield* system(), (reading) => {
-    assert.deepStrictEqual([states(reading), codes(reading), reading.unchecked], [healthy, [], []])
+    assert.deepStrictEqual([states(reading), codes(reading)], [healthy, []])
+    assert.notMatch(reading.unchecked.map(({ needs }) => needs).join(), /system account|\$JS/)
+    assert.match(reading.unchecked.map(({ what }) => what).join(), /messages are undamaged/)
     assert.deepStrictEqual(
       reading.members.map(({ zone }) => zone),
       ["z1", "z2", "z3"]

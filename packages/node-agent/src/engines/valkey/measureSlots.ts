@@ -12,7 +12,7 @@ import { planReport } from "../../features/slots/balance/planReport.ts"
 import { primaryNames, renameNodes, renamePlan } from "../../features/slots/balance/primaryNames.ts"
 import { slotPlanning } from "../../features/slots/balance/slotPlans.ts"
 import { describeShards } from "../../features/slots/cli/describeValkey.ts"
-import type { CheckSection } from "../../runtime/engines/EngineSession.ts"
+import type { CheckSection, EngineProblem } from "../../runtime/engines/EngineSession.ts"
 import { clusterTable } from "./health/core/clusterTable.ts"
 import type { Survey } from "./health/core/clusterView.ts"
 import { shardReport } from "./health/valkeyReport.ts"
@@ -28,7 +28,7 @@ interface Limits {
 
 /** The servers of the survey, and a plan for the slots. */
 export const measureSlots = Effect.fnUntraced(function* (
-  parts: Parts,
+  connect: Effect.Effect<Parts, EngineProblem>,
   survey: Survey | undefined,
   limits: Limits
 ) {
@@ -36,7 +36,9 @@ export const measureSlots = Effect.fnUntraced(function* (
   const { plan, unmeasured } =
     survey === undefined || limits.hasOutage
       ? unplanned("the cluster has an outage")
-      : yield* measurePlan(parts, survey, limits.window).pipe(
+      : yield* connect.pipe(
+          Effect.mapError(({ detail }) => ({ message: detail })),
+          Effect.flatMap((parts) => measurePlan(parts, survey, limits.window)),
           Effect.catch(({ message }) => Effect.succeed(unplanned(message))),
           Effect.timeoutOrElse({
             duration: limits.timeout,

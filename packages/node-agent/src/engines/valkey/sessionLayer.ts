@@ -42,7 +42,7 @@ export const open = Effect.fnUntraced(function* (
     nodes: Effect.flatMap(connect, (parts) => nodesOf(Context.get(parts, ValkeyCluster), engine)),
     measure: Effect.fnUntraced(function* (limits) {
       const { measureSlots } = yield* Effect.promise(() => import("./measureSlots.ts"))
-      return yield* measureSlots(yield* Effect.orDie(connect), last, { ...limits, window })
+      return yield* measureSlots(connect, last, { ...limits, window })
     }),
     removal: Effect.flatMap(
       Effect.promise(() => import("./removal.ts")),

@@ -6,7 +6,7 @@ import { fieldsOf, listOf, readFields, textOf } from "./core/replies.ts"
 import { readServerInfo } from "./core/serverInfo.ts"
 import type { Cluster } from "./makeCluster.ts"
 import { type Asked, askServer, askServers, ClusterUnreachable, type Listed } from "./readCluster.ts"
-import { readGreeting } from "./readGreeting.ts"
+import { withGreeting } from "./readGreeting.ts"
 import { type Send, ValkeyCommandFailed } from "./ValkeyClient.ts"
 import type { ServerAnswer, SurveyedServer, ValkeySurvey } from "./ValkeySurvey.ts"
 
@@ -59,14 +59,6 @@ const surveyed = ({ failure, ...server }: Asked<ServerAnswer>, zone: string | un
   ...server,
   zone,
   failure: failure && { cause: causeOf(failure), detail: failure.detail, isRefusal: failure.isRefusal }
-})
-
-const withGreeting = Effect.fnUntraced(function* (failure: ValkeyCommandFailed) {
-  const { address, command, isRefusal } = failure
-  const detail = !isRefusal && causeOf(failure) === "unknown" ? yield* readGreeting(address) : undefined
-  return yield* detail === undefined
-    ? failure
-    : new ValkeyCommandFailed({ address, command, detail, isRefusal: true })
 })
 
 const causeOf = ({ detail, isRefusal }: ValkeyCommandFailed): SilenceCause => {

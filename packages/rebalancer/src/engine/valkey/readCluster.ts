@@ -8,6 +8,7 @@ import { type ClusterNode, ownNode, readClusterNodes } from "./core/clusterNodes
 import { explainCommandFailure } from "./core/refusals.ts"
 import { readShards, type Shard, textOf } from "./core/replies.ts"
 import { hasTwoPrimaries, withOwnerFirst } from "./core/twoPrimaries.ts"
+import { withGreeting } from "./readGreeting.ts"
 import type { Send, ValkeyCommandFailed } from "./ValkeyClient.ts"
 
 /** No node of the cluster could say what the cluster is. */
@@ -44,7 +45,10 @@ export const findShards = Effect.fnUntraced(function* (
   const ids = new Set(known.map(({ id }) => id))
   let lastResort: ReadonlyArray<Shard> | undefined
   const ask = Effect.fnUntraced(function* (address: string) {
-    const shards = yield* Effect.mapError(askShards(asking, address), explainCommandFailure)
+    const shards = yield* askShards(asking, address).pipe(
+      Effect.catch(withGreeting),
+      Effect.mapError(explainCommandFailure)
+    )
     const isKnown = ids.size === 0 || shards.some((shard) => shard.nodes.some(({ id }) => ids.has(id)))
     if (hasSlots(shards) && isKnown) return shards
     if (nodes.includes(address) && !hasSlots(lastResort ?? [])) lastResort = shards

@@ -1,15 +1,27 @@
 /** Finds out why a server closes new connections at once. */
 import { connect } from "node:net"
 
+import { silenceOf } from "@coterie/election"
 import { Effect } from "effect"
 
 import { parseAddress } from "./core/replies.ts"
+import { ValkeyCommandFailed } from "./ValkeyClient.ts"
+
+/** Fails again; where the connection broke without a known cause, with the server's own words if it has any. */
+export const withGreeting = Effect.fnUntraced(function* (failure: ValkeyCommandFailed) {
+  const { address, command, isRefusal } = failure
+  const isUnexplained = !isRefusal && silenceOf(failure.detail).cause === "unknown"
+  const detail = isUnexplained ? yield* readGreeting(address) : undefined
+  return yield* detail === undefined
+    ? failure
+    : new ValkeyCommandFailed({ address, command, detail, isRefusal: true })
+})
 
 /**
  * The error that a server sends before it hangs up, such as at `maxclients`; undefined if it sends none within 200 ms. A client that writes
  * first mostly misses it, because the reset of the connection overtakes it.
  */
-export const readGreeting = (address: string): Effect.Effect<string | undefined> =>
+const readGreeting = (address: string): Effect.Effect<string | undefined> =>
   Effect.acquireUseRelease(
     Effect.sync(() => connect(parseAddress(address))),
     (socket) =>

@@ -1,5 +1,5 @@
 /** What one seed of the trial saw. Times are in ms since the seed began. Members have the trial's names: n1, n2, ... */
-import type { Finding, SilenceCause } from "@coterie/election"
+import type { Finding, SilenceCause, Unchecked } from "@coterie/election"
 
 /** One attempt of the client to write and read every part of the data. */
 export interface Round {
@@ -18,6 +18,7 @@ export interface Look {
   readonly to: number
   readonly isOk: boolean
   readonly findings: ReadonlyArray<Finding>
+  readonly unchecked?: ReadonlyArray<Unchecked> | undefined
   /** The problems as sentences, or why there was no report. */
   readonly said: string
 }
@@ -37,6 +38,8 @@ export interface Harm {
 /** A fault that was injected. */
 export interface Injected extends Harm {
   readonly name: string
+  /** Only the agents know the zones, so `check` can only say that it has not checked them. It still scores as a miss. */
+  readonly needsAgents?: boolean
 }
 
 /** A finding's command, run as printed. */

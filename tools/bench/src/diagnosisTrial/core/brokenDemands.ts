@@ -1,7 +1,7 @@
 /** The checker: which demands on the diagnosis a seed's history breaks. */
 import type { Finding } from "@coterie/election"
 
-import type { Harm, History, Look, Remedy, Round, Stop } from "./History.ts"
+import type { Harm, History, Injected, Look, Remedy, Round, Stop } from "./History.ts"
 
 /** Once the client has failed for this long, "ok" is wrong. */
 export const outageMillis = 10_000
@@ -75,13 +75,16 @@ const falseProblems = ({ repairedAt }: History, looks: ReadonlyArray<Look>): Rea
   ]
 }
 
+const admits = ({ source, unchecked = [] }: Look, { needsAgents = false, words = "" }: Injected): boolean =>
+  source === "check" && needsAgents && unchecked.some(({ what }) => new RegExp(words, "i").test(what))
+
 /** The last look during the faults is the diagnosis. */
 const misdiagnoses = (history: History, looks: ReadonlyArray<Look>): ReadonlyArray<Broken> => {
   const look = looks.findLast(({ phase }) => phase === "sick")
   if (look === undefined) return [["unnamed", "was not asked during the faults"]]
   return [
     ...history.faults
-      .filter((fault) => !names(look, fault))
+      .filter((fault) => !names(look, fault) && !admits(look, fault))
       .map(({ members, name }): Broken => {
         const where = members.length === 0 ? "" : ` (${members.join(", ")})`
         return ["unnamed", `missed "${name}"${where}, and said: ${look.isOk ? "ok" : look.said}`]

@@ -32,8 +32,8 @@ const send = async (server: Server, command: string, ...more: ReadonlyArray<stri
   return String(await withConnection(server, (client) => client.call(name, ...words, ...more)))
 }
 
-/** One key of each shard. "c" is in slot 7365. */
-const keys = ["b", "c", "a"]
+/** Keys of every shard. "c" is in slot 7365, which a remedy may give to another shard; "g" stays behind. */
+const keys = ["b", "c", "g", "a"]
 const slotRanges = ["0 5460", "5461 10922", "10923 16383"]
 const shardsOf = (servers: Servers) =>
   servers.slice(0, 3).map((primary, index) => ({ primary, replica: servers[index + 3] as Server }))

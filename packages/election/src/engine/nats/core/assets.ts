@@ -32,11 +32,24 @@ export const assetsOf = (survey: NatsSurvey): ReadonlyArray<Asset> => {
   )
   const reported = reportedAssets(reports, survey.account)
   const isReported = new Set(reported.map(({ kind, name }) => `${kind} ${name}`))
-  return [
+  return withNames([
     ...(metas.length === 0 ? [] : [{ kind: "group" as const, name: "meta", ...leadersView(metas) }]),
     ...reported,
     ...listedAssets(survey).filter(({ kind, name }) => !isReported.has(`${kind} ${name}`))
-  ]
+  ])
+}
+
+/** A leader that has restarted knows a dead server only by its peer id, while other leaders still know its name. */
+const withNames = (assets: ReadonlyArray<Asset>): ReadonlyArray<Asset> => {
+  const names = new Map<string, string>()
+  for (const { peers } of assets)
+    for (const { name, peer } of peers) if (peer !== undefined && peer !== name) names.set(peer, name)
+  const renamed = (one: Peer): Peer => ({ ...one, name: names.get(one.name) ?? one.name })
+  return assets.map((asset) =>
+    asset.peers.some(({ name }) => names.has(name))
+      ? { ...asset, peers: [...new Map(asset.peers.map(renamed).map((one) => [one.name, one])).values()] }
+      : asset
+  )
 }
 
 /** Whether the leader has just heard from the replica. */

@@ -112,6 +112,18 @@ const uncheckedOf = (survey: NatsSurvey, members: ReadonlyArray<EngineMember>): 
     unreached.length > 0 && {
       what: `whether clients can connect at ${unreached.join(", ")}`,
       needs: "a network from which these advertised addresses answer"
+    },
+    {
+      what: "whether the stored messages are undamaged, and equal in all copies",
+      needs: "reading every message from each copy"
+    },
+    {
+      what: "your clients' logins, rights, subjects and message sizes, and whether consumers keep up",
+      needs: "their own errors"
+    },
+    {
+      what: "free disk space and memory, slow requests, repeated elections and drifting clocks",
+      needs: "monitoring over time"
     }
   ]
   return candidates.filter((candidate) => candidate !== false)

@@ -112,9 +112,10 @@ const withUnnamed = (
   if (dead.some(({ silence }) => silence?.cause !== first.silence?.cause)) return members
   const host = URL.parse(`tcp://${first.address.replace(/^\w+:\/\//, "")}`)?.hostname
   const place = dead.length > 1 ? {} : unnamed.length > 0 ? { address: first.address } : { host }
+  const silence = unnamed.length > 0 ? first.silence : { ...first.silence, isOfPeerPort: true }
   return members.map((member) =>
     missing.includes(member)
-      ? { ...member, ...place, silence: first.silence, isReachedByPeers: member.silence === undefined }
+      ? { ...member, ...place, silence, isReachedByPeers: member.silence === undefined }
       : member
   )
 }

@@ -15,7 +15,7 @@ export const normalized = (address: string): ReadonlyArray<string> => {
   return url === null ? [] : [`${url.hostname}:${hostAndPort(address).port}`]
 }
 
-/** Adds the routes that are dead, and those of the `missing` servers that still greet clients beside such a route. It sends them nothing. */
+/** Adds the routes that are dead, and the servers that still greet clients beside such a route. It sends them nothing. */
 export const findMissing = Effect.fnUntraced(function* (
   survey: NatsSurvey,
   missing: ReadonlyArray<string>,
@@ -39,9 +39,16 @@ export const findMissing = Effect.fnUntraced(function* (
   const beside = certain.flatMap(({ address }) =>
     normalized(address.replace(/\d+$/, (port) => String(Number(port) + offset)))
   )
-  const found = (yield* greetAll(beside, timeout)).filter(({ info }) =>
-    missing.includes(info?.server_name ?? "")
-  )
+  const greeted = (yield* greetAll(beside, timeout)).filter(({ info }) => info !== undefined)
+  const found = greeted.filter(({ info }) => missing.includes(info?.server_name ?? ""))
+  // A stranger beside the only dead route has taken the place of the only missing server.
+  const [name, stranger] = [missing[0], greeted.find(({ info }) => info?.cluster !== survey.entry?.cluster)]
+  if (name !== undefined && stranger !== undefined && missing.length === 1 && certain.length === 1)
+    return {
+      ...survey,
+      contacts: [...survey.contacts, stranger],
+      remembered: new Map([...survey.remembered, [name, stranger.address]])
+    }
   return {
     ...survey,
     contacts: [...survey.contacts, ...found],

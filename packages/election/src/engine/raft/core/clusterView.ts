@@ -159,6 +159,7 @@ const askedMember = <State extends NodeState>(
       movedTo: undefined
     }
   const links = own.flatMap(({ last }) => last.links.get(member.id) ?? [])
+  const link = links.find((one) => one !== "up")
   const movedTo = own.find(({ last }) => last.id === member.id)?.last.peerAddress
   const moved: MemberSilence | undefined =
     movedTo === undefined
@@ -175,7 +176,7 @@ const askedMember = <State extends NodeState>(
       moved ??
       foreignAt(peerPort, own) ??
       silenceAt(origin, survey, own) ??
-      links.find((link) => link !== "up") ??
+      (link && { ...link, isOfPeerPort: true }) ??
       notAsked,
     isReachedByPeers: links.length === 0 ? undefined : links.includes("up")
   }

@@ -23,6 +23,7 @@ export const raftReading = (group: string, view: View, verdict: EngineVerdict): 
     ...changedIds(view),
     ...strays(view),
     ...plainAddresses(view),
+    ...localAddresses(view),
     ...cutLinks(view),
     ...mixedVersions(view, series)
   ]
@@ -186,6 +187,28 @@ const plainAddresses = ({ local, members }: View): ReadonlyArray<Finding> =>
       summary: `${name} announces ${origin}, without TLS, so Coterie does not ask it`,
       remedy: "give it the TLS settings of the other members"
     }))
+
+const isLocalOnly = (address: string): boolean =>
+  /^(\w+:\/\/)?(localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1?\]):\d+$/.test(address)
+
+/** Such an address leads each client to its own host. If every member has one, that is by design: clients then run beside them. */
+const localAddresses = ({ members, running }: View): ReadonlyArray<Finding> => {
+  const known = running.flatMap(({ last }) => last.members)
+  const local = members.flatMap(({ id, name, peerAddress }) => {
+    const origin = known.find((member) => member.id === id && member.origin !== undefined)?.origin
+    return origin !== undefined && isLocalOnly(origin) && !isLocalOnly(peerAddress) ? [{ name, origin }] : []
+  })
+  return local.length === members.length
+    ? []
+    : local.map(({ name, origin }) => ({
+        code: "localAddress",
+        level: "problem",
+        members: [name],
+        cause: "staleAddress",
+        summary: `${name} announces ${origin} to clients, which leads to it only from its own host`,
+        remedy: "have it announce an address that other hosts reach"
+      }))
+}
 
 /** A member that has just started needs a moment to connect. */
 const linkMillisMax = 30_000

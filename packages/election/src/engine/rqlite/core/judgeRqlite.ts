@@ -198,19 +198,23 @@ const passing = [
   snapshotsUnfinished
 ]
 
-/** rqlite applies one write at a time, and its status waits for that write. */
+/** rqlite applies one write at a time, and its status waits for that write. So does a snapshot for a long read, and the writes for the snapshot. */
 const busy: Rule = ({ id, last, name }, { leader }) =>
   last.health === undefined
     ? {
         code: "rqlite.busy",
-        ...(id === leader?.id ? { level: "problem" } : { level: "note", problemAfterMillis: 30_000 }),
-        summary: `${name} runs, but its database is busy${id === leader?.id ? ", and all writes wait" : ""}`,
-        remedy: "if this persists, look for a long write or a VACUUM, and check its disk"
+        // A long write holds every node, and the leader's finding reports it.
+        ...(id !== leader?.id && leader?.answers !== undefined && leader.answers.last.health === undefined
+          ? { level: "note", problemAfterMillis: 30_000 }
+          : { level: "problem" }),
+        summary: `${name} runs, but its database is busy, and ${id === leader?.id ? "all writes wait" : "applies no new writes"}`,
+        remedy:
+          "if this persists, look for a long write, a VACUUM, or a long read that holds up its snapshots, and check its disk"
       }
     : undefined
 
 /** By default rqlite takes a snapshot when the WAL reaches 4 MiB, and looks every 10 s. */
-const walBytesMax = 256 * 2 ** 20
+const walBytesMax = 32 * 2 ** 20
 const thresholdsMax = 4
 /** So many failures show that it has lasted. */
 const snapshotFailuresMax = 12

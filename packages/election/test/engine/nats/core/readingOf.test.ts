@@ -106,7 +106,7 @@ const faults: ReadonlyArray<readonly [string, (answers: Answers) => unknown]> = 
     ({ JSZ }) =>
       JSZ.map(
         ({ data }) =>
-          (data.meta_cluster = { cluster_size: 3, replicas: [{ name: "44jzkV9D", offline: true }] })
+          (data.meta_cluster = { cluster_size: 3, replicas: [{ name: "k3VxQ0aB", offline: true }] })
       )
   ],
   ["note nats.streamLimit", ({ account }) => (account.limits = { max_streams: 1 })],
@@ -161,3 +161,25 @@ it.for([true, false])(
     assert.deepInclude(n2(members), { name: "n2", silence, isReachedByPeers: true })
   }
 )
+
+const leads = ({ data, server }: JetStreamReport) => data.meta_cluster?.leader === server.name
+
+it("names a dead server once, though the meta leader has forgotten its name", () => {
+  let dead = ""
+  const { members } = readingOf(
+    surveyOf((answers) => {
+      const holder = copyOn(present(answers.JSZ[0])).cluster?.leader
+      const peer = present(
+        answers.JSZ.find(leads)?.data.meta_cluster?.replicas?.find((one) => one.name !== holder)
+      )
+      dead = peer.name
+      peer.name = `Server name unknown at this time (peerID: ${peer.peer})`
+      answers.JSZ = answers.JSZ.filter(({ server }) => server.name !== dead)
+      answers.infos = answers.infos.filter(({ server_name }) => server_name !== dead)
+    })
+  )
+  assert.deepStrictEqual(
+    members.filter(({ silence }) => silence !== undefined).map(({ name }) => name),
+    [dead]
+  )
+})

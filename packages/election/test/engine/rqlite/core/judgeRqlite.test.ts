@@ -57,7 +57,12 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
   it.for<[string, Changes<RqliteState>, ReadonlyArray<string>]>([
     ["a healthy cluster", {}, []],
     ["a long write at the leader", { n1: busy("n1") }, ["rqlite.busy problem n1"]],
-    ["a long write at a follower", { n2: busy("n2") }, ["n2 behind", "rqlite.busy note n2"]],
+    ["a long read that holds up a follower", { n2: busy("n2") }, ["n2 behind", "rqlite.busy problem n2"]],
+    [
+      "a long write that has reached a follower",
+      { n1: busy("n1"), n2: busy("n2") },
+      ["n2 behind", "rqlite.busy note n2", "rqlite.busy problem n1"]
+    ],
     [
       "a follower with a full disk",
       { n1: at(50), n2: at(50), n3: at(40) },

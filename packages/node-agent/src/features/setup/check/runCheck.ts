@@ -9,6 +9,7 @@ import { fewOf, plural } from "../../../core/listed.ts"
 import type { Feature } from "../../../Feature.ts"
 import { answerStop, selectionOf } from "../../../runtime/engines/core/okToStop.ts"
 import { sentencesOf } from "../../../runtime/engines/core/sentencesOf.ts"
+import { placeOf } from "../../../runtime/engines/core/survival.ts"
 import type { CheckFlags } from "../commands.ts"
 import { timeLeft } from "../contact/Contact.ts"
 import { makeContact } from "../contact/makeContact.ts"
@@ -53,7 +54,7 @@ const check = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, fla
     status: verdict,
     ...sentencesOf(findings),
     findings,
-    unchecked: reading.unchecked,
+    unchecked: [...reading.unchecked, ...unknownZones(reading)],
     unmeasured: [...unmeasured, ...(section?.unmeasured ?? [])],
     members: reading.members,
     losses,
@@ -65,6 +66,13 @@ const check = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, fla
   }
   return { report, reading, section, title: contact.kind.title }
 })
+
+/** Most engines know no zones, and `check` asks no agent. */
+const unknownZones = ({ members }: EngineReading): EngineReading["unchecked"] =>
+  new Set(members.map((member) => placeOf("host", member))).size > 1 &&
+  members.some(({ silence, zone }) => silence === undefined && zone === undefined)
+    ? [{ what: "what the loss of a zone would do", needs: "agents with node.zone" }]
+    : []
 
 const judgeStop = (name: string, reading: EngineReading, names: ReadonlyArray<string>) => {
   const answer = answerStop([{ name, reading }], selectionOf(reading, names))

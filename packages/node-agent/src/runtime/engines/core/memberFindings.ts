@@ -7,13 +7,19 @@ type Explanation = Pick<Finding, "remedy" | "summary">
 type Silent = EngineMember & { readonly at: string; readonly detail: string; readonly hasQuorum: boolean }
 
 const explanations: Readonly<Record<SilenceCause, (member: Silent) => Explanation>> = {
-  refused: ({ at, isReachedByPeers, name }) =>
+  refused: ({ at, isReachedByPeers, name, silence }) =>
     isReachedByPeers === true
       ? {
           summary: `${name} refuses connections${at}, though the other members still count it as up`,
           remedy: "unless it has just stopped, check the address that it announces to clients"
         }
-      : { summary: `${name} does not answer: it refuses connections${at}`, remedy: `start ${name}` },
+      : {
+          summary: `${name} does not answer: it refuses connections${at}`,
+          remedy:
+            silence?.isOfPeerPort === true
+              ? `if it has stopped, start ${name}; if it runs, check that the address that it announces to the other members leads to it`
+              : `start ${name}`
+        },
   timedOut: ({ at, isReachedByPeers, name }) => ({
     summary: `${name} does not answer in time${at}${peersSay(isReachedByPeers)}`,
     remedy: "check its host, its process and the network to it"

@@ -43,6 +43,13 @@ const clientThatSends = ({ ports }: EngineNode, command: string) =>
     (socket) => Effect.sync(() => socket.destroy())
   )
 
+/** A first contact with a server that takes no more clients has its words, not those of the broken socket. */
+const refusalAt = Effect.fn(function* (server: EngineNode) {
+  const parts = yield* Layer.build(layerValkey({ nodes: [nameOf(server)] }))
+  const { detail } = yield* Effect.flip(Context.get(parts, ValkeySurvey).take(Duration.seconds(5)))
+  assert.include(detail, "max number of clients")
+})
+
 const open = Effect.fn(function* (make: (typeof makes)[number]) {
   const cluster = yield* make.start({
     replicasPerPrimary: 1,
@@ -151,7 +158,7 @@ for (const make of makes)
           yield* Effect.scoped(
             Effect.andThen(
               clientThatSends(b, "CONFIG SET maxclients 1\r\nCLIENT KILL USER coterie"),
-              finds("valkey.maxClients", b)
+              Effect.andThen(finds("valkey.maxClients", b), refusalAt(b))
             )
           )
         }).pipe(Effect.scoped),

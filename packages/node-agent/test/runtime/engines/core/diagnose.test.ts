@@ -40,6 +40,16 @@ describe("diagnose", () => {
     assert.include(sentences(reading), "one more loss stops group db")
   })
 
+  it("allows that a member runs if only its port for peers has refused", () => {
+    const members = silent(three, "refused", "n3").map(({ silence, ...member }) =>
+      Object.assign(member, { silence: silence && { ...silence, isOfPeerPort: true } })
+    )
+    assert.include(
+      sentences(readingOf(members, groupOf("db", { ...current, n3: "down" }))),
+      "if it runs, check"
+    )
+  })
+
   it("does not say to start a member that the others still reach", () => {
     const members = silent(three, "refused", "n3").map((member) =>
       Object.assign(member, { isReachedByPeers: true })

@@ -272,7 +272,17 @@ const uncheckedIn = ({ answering }: ClusterView): ReadonlyArray<Unchecked> =>
     },
     {
       isMissing: true,
-      what: "free disk space, and the memory limits of containers",
-      needs: "monitoring of the hosts"
+      what: "whether the files on disk are undamaged, and the replicas' keys equal their primaries'",
+      needs: "reading all of the data"
+    },
+    {
+      isMissing: true,
+      what: "your clients' logins, rights, scripts and maps of the slots",
+      needs: "their own errors"
+    },
+    {
+      isMissing: true,
+      what: "free disk space, the memory limits of containers, slow commands and repeated fail-overs",
+      needs: "monitoring over time"
     }
   ].flatMap(({ isMissing, ...unchecked }) => (isMissing ? [unchecked] : []))

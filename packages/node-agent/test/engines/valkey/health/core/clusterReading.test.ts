@@ -403,6 +403,6 @@ describe("the findings about a Valkey Cluster", () => {
       readingAfter((c) => void (c.server("a").answer.settings = undefined)).unchecked.map(
         ({ needs }) => needs
       ),
-      ["the right +config|get", "monitoring of the hosts"]
+      ["the right +config|get", "reading all of the data", "their own errors", "monitoring over time"]
     ))
 })
