@@ -27,7 +27,7 @@ import {
   lastPauseOf,
   SentBatch
 } from "./overrides/decideAsLeader.ts"
-import { readDecided } from "./overrides/overridesText.ts"
+import { readOverrides } from "./overrides/overridesText.ts"
 
 /** Decisions in the leader's note. */
 export const LeaderDecisions = {
@@ -196,7 +196,7 @@ const makeCopy = Effect.gen(function* () {
   const full = yield* makeDocument("decisions-full")
   const adopt = (text: string) =>
     Effect.gen(function* () {
-      const decided = yield* readDecided(text)
+      const decided = yield* readOverrides(text)
       if (decided.drainedServers !== undefined) yield* full.publish(decided)
       yield* basic.publish(basicForm(decided))
     }).pipe(Effect.catch((error) => Effect.logWarning("what operators decided could not be told", error)))

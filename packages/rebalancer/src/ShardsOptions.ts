@@ -7,7 +7,7 @@ import type { ShardState } from "./ShardState.ts"
 import type { RunWithState } from "./standbys/promote.ts"
 
 /** What the shards are called, and how many there are. */
-export const spaceOptions = {
+export const shardSetOptions = {
   /** What these shards are called: 1 to 32 lower-case letters, digits and `._-`, the same in every process. */
   name: Schema.String.check(
     Schema.isPattern(/^[a-z][a-z0-9._-]{0,31}$/, {
@@ -29,7 +29,7 @@ const Load = Schema.declare(
 
 /** What this process takes part with, and how long things take. */
 export const ShardsOptions = Schema.Struct({
-  ...spaceOptions,
+  ...shardSetOptions,
   /** How much this process can carry compared with others, above 0 and up to 1000. Default 1. */
   capacity: withDefault(Schema.Finite.check(Schema.isGreaterThan(0), Schema.isLessThanOrEqualTo(1000)), 1),
   /**

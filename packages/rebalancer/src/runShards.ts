@@ -9,13 +9,13 @@ import { Cause, Deferred, Duration, Effect, Exit, Fiber, Layer, Predicate, type 
 import { checkProgramOptions, type ProgramOptions } from "./calls/programOptions.ts"
 import { promiseCalls, type PromiseCalls } from "./calls/promiseApi.ts"
 import { layerLogger } from "./calls/userLogger.ts"
-import { RunOptions } from "./runShards/meet.ts"
+import { RunOptions } from "./runShards/bootstrap.ts"
 import { metricsText } from "./runShards/metricsText.ts"
 import { shardsAt } from "./runShards/shardsAt.ts"
 import { standAside } from "./runShards/standAside.ts"
 import { ClusterShards } from "./shards/clusterShards.ts"
 import type { ShardOwner } from "./ShardsService.ts"
-import { promiseCode, type RunFunction } from "./standbys/promiseCode.ts"
+import { asyncAdapter, type RunFunction } from "./standbys/asyncAdapter.ts"
 import { promiseReads, type PromiseReads, type StateOptions, untilAborted } from "./standbys/promiseState.ts"
 
 export type { CallOptions, OwnedShard, ShardCallResult } from "./calls/promiseApi.ts"
@@ -24,7 +24,7 @@ export { ShardCallFailed } from "./ShardCallFailed.ts"
 export type { ShardCall } from "./ShardLease.ts"
 export { type ShardRead, ShardReadFailed } from "./ShardRead.ts"
 export { CatchUpFailed } from "./ShardState.ts"
-export type { OwnedShardWithState } from "./standbys/promiseCode.ts"
+export type { OwnedShardWithState } from "./standbys/asyncAdapter.ts"
 export type { ReadOptions, StateOptions } from "./standbys/promiseState.ts"
 export { ShardsStopped } from "./ShardsStopped.ts"
 
@@ -123,7 +123,7 @@ export const runShards = async <
       Effect.andThen(standAside, leave(duty?.programListens() === true ? linger : Effect.void))
     )
   }).pipe(
-    Effect.provide(Layer.provideMerge(shardsAt(options, promiseCode(input, ended)), layerLogger(logger)))
+    Effect.provide(Layer.provideMerge(shardsAt(options, asyncAdapter(input, ended)), layerLogger(logger)))
   )
 
   const untilEnd = Effect.gen(function* () {

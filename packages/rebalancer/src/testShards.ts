@@ -9,8 +9,8 @@ import { type Array as Arr, Effect, Predicate, Schema } from "effect"
 
 import { checkProgramOptions, type ProgramOptions } from "./calls/programOptions.ts"
 import { layerLogger } from "./calls/userLogger.ts"
-import { ShardsOptions, spaceOptions } from "./ShardsOptions.ts"
-import { type Owned, promiseCode } from "./standbys/promiseCode.ts"
+import { ShardsOptions, shardSetOptions } from "./ShardsOptions.ts"
+import { type Owned, asyncAdapter } from "./standbys/asyncAdapter.ts"
 import type { StateOptions } from "./standbys/promiseState.ts"
 import { makeMemoryCluster } from "./testShards/memoryCluster.ts"
 import { type RunEffect, startTestHost, type TestHost } from "./testShards/testHost.ts"
@@ -19,8 +19,8 @@ export type { TestHost } from "./testShards/testHost.ts"
 
 const Options = Schema.Struct({
   /** As in `runShards`. Default `test`. */
-  name: withDefault(spaceOptions.name, "test"),
-  shards: spaceOptions.shards,
+  name: withDefault(shardSetOptions.name, "test"),
+  shards: shardSetOptions.shards,
   /** The names of the hosts, or their number (1 to 100): they are then called `host-1`, `host-2` and so on. Default 3. */
   hosts: withDefault(
     Schema.Union([
@@ -90,7 +90,7 @@ export const testShards = async <
     startTestHost<Asked, Answer, Failure, State, ReadQuestion, ReadAnswer>(cluster, run, {
       self,
       work: (ended) =>
-        promiseCode<Question, Answer, State, ReadQuestion, ReadAnswer>(
+        asyncAdapter<Question, Answer, State, ReadQuestion, ReadAnswer>(
           { ...input, run: (shard, owned) => input.run(shard, { ...owned, host: self }) },
           ended
         )

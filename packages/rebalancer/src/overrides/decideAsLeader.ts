@@ -15,10 +15,10 @@ import {
   addBatchId,
   type PauseLeft,
   readBatchIds,
-  readDecided,
+  readOverrides,
   readIntent,
   readPauseLeft,
-  writeDecided,
+  writeOverrides,
   writeIntent
 } from "./overridesText.ts"
 
@@ -65,12 +65,12 @@ export const decideAsLeader = Effect.fnUntraced(function* (
   const apply = Effect.fnUntraced(function* (text: string, wanted: Wanted, pauseLeft?: PauseLeft) {
     const isBatch = wanted._tag === "batch"
     if (isBatch && readBatchIds(text).includes(wanted.id)) return text
-    const before = yield* readDecided(text)
+    const before = yield* readOverrides(text)
     const after = isBatch
       ? yield* applyBatch(before, wanted)
       : decide(before, wanted, yield* Clock.currentTimeMillis)
     if (after === before) return text
-    const next = yield* writeDecided(isBatch ? yield* addBatchId(text, wanted.id) : text, after, pauseLeft)
+    const next = yield* writeOverrides(isBatch ? yield* addBatchId(text, wanted.id) : text, after, pauseLeft)
     made = [...made, { version: before.version + 1, atMillis: yield* monotonicMillis }].slice(-agesMax)
     return next
   })
@@ -107,7 +107,7 @@ export const decideAsLeader = Effect.fnUntraced(function* (
     )
     const nowMillis = yield* monotonicMillis
     const ages = made.map(({ atMillis, version }) => ({ version, ageMillis: nowMillis - atMillis }))
-    return { ...(yield* readDecided(text)), ages } satisfies DecisionAnswer
+    return { ...(yield* readOverrides(text)), ages } satisfies DecisionAnswer
   })
   const changeIntent = (name: string, next: (intent: Schema.Json) => Schema.Json) =>
     Effect.flatMap(
@@ -143,11 +143,11 @@ const countDown = Effect.fnUntraced(function* (
   const stepMillis = Math.min(60_000, Math.max(1000, leftMillis / 20))
   const left = Effect.map(monotonicMillis, (nowMillis) => Math.ceil(endMillis - nowMillis))
   const step = Effect.fnUntraced(function* (text: string) {
-    const decided = yield* readDecided(text)
+    const decided = yield* readOverrides(text)
     // An operator may have ended or replaced the pause meanwhile.
     if (decided.paused?.untilMillis !== untilMillis) return text
     const pauseLeft = { untilMillis, leftMillis: yield* left }
-    return yield* pauseLeft.leftMillis > 0 ? writeDecided(text, decided, pauseLeft) : resume(text)
+    return yield* pauseLeft.leftMillis > 0 ? writeOverrides(text, decided, pauseLeft) : resume(text)
   })
   for (let millis = leftMillis; millis > 0; millis = yield* left) {
     yield* Effect.sleep(Math.min(millis, stepMillis))

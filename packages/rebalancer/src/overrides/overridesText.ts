@@ -6,7 +6,7 @@ import { Decided, DecisionRefused, DecisionsUnavailable } from "../Decisions.ts"
 
 const Document = Schema.fromJsonString(Schema.Record(Schema.String, Schema.Json))
 const decodeDocument = Schema.decodeUnknownEffect(Document)
-const decodeDecided = Schema.decodeUnknownEffect(Decided)
+const decodeOverrides = Schema.decodeUnknownEffect(Decided)
 
 /** Maximum size of the leader's note. */
 const bytesMax = 32_768
@@ -14,9 +14,9 @@ const bytesMax = 32_768
 const parse = (text: string) => (text === "" ? Effect.succeed({}) : decodeDocument(text))
 
 /** Parses the overrides. An empty text has none. */
-export const readDecided = (text: string): Effect.Effect<Decided, DecisionsUnavailable> =>
+export const readOverrides = (text: string): Effect.Effect<Decided, DecisionsUnavailable> =>
   parse(text).pipe(
-    Effect.flatMap((document) => decodeDecided({ ...nothingDecided, ...document })),
+    Effect.flatMap((document) => decodeOverrides({ ...nothingDecided, ...document })),
     Effect.mapError(unreadable)
   )
 
@@ -34,7 +34,7 @@ const decodePauseLeft = Schema.decodeUnknownOption(
 
 /** What was left of the pause when this text was written; undefined without a pause, or when the text cannot be read. */
 export const readPauseLeft = Effect.fnUntraced(function* (text: string) {
-  const { paused } = yield* Effect.orElseSucceed(readDecided(text), () => nothingDecided)
+  const { paused } = yield* Effect.orElseSucceed(readOverrides(text), () => nothingDecided)
   if (paused === null) return undefined
   const { untilMillis } = paused
   const noted = Option.getOrUndefined(decodePauseLeft(text))?.pauseLeft
@@ -50,7 +50,7 @@ export const readPauseLeft = Effect.fnUntraced(function* (text: string) {
  * If the text gets too long, the oldest entries of the record are dropped, so that an override can always be removed. Fails with `DecisionRefused`
  * when that is not enough.
  */
-export const writeDecided = Effect.fnUntraced(function* (
+export const writeOverrides = Effect.fnUntraced(function* (
   text: string,
   decided: Decided,
   pauseLeft?: PauseLeft
@@ -60,7 +60,8 @@ export const writeDecided = Effect.fnUntraced(function* (
   const bytes = Buffer.byteLength(next)
   if (bytes > bytesMax) {
     const [, ...newer] = decided.record
-    if (decided.record.length > 0) return yield* writeDecided(text, { ...decided, record: newer }, pauseLeft)
+    if (decided.record.length > 0)
+      return yield* writeOverrides(text, { ...decided, record: newer }, pauseLeft)
     const detail = `all decisions together may have ${bytesMax} bytes, and this would make them ${bytes}; remove some drains or pins first`
     return yield* new DecisionRefused({ detail })
   }
@@ -89,7 +90,7 @@ export const writeIntent = Effect.fnUntraced(function* (
   const after = next(before)
   if (after === before) return text
   const document = { ...(yield* readDocument(text)), [intentKey(name)]: after ?? undefined }
-  return yield* writeDecided(JSON.stringify(document), yield* readDecided(text))
+  return yield* writeOverrides(JSON.stringify(document), yield* readOverrides(text))
 })
 
 const decodeBatchIds = Schema.decodeUnknownOption(

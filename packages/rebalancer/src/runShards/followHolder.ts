@@ -26,7 +26,7 @@ export const followHolder = Effect.fnUntraced(function* (follower: Follower) {
   const holders = yield* Election
   const membership = yield* Membership
   const confirmed = holders.confirmedChanges ?? holders.changes
-  // The election reports trouble with the store.
+  // The election reports problems with the store.
   const refresh = Effect.retry(secret.refresh, Schedule.spaced(retryAfter))
 
   yield* confirmed.pipe(

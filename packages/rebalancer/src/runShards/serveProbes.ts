@@ -4,7 +4,7 @@ import { OptionInvalid } from "@coterie/membership/options"
 import { Effect, Layer } from "effect"
 
 import { ClusterShards } from "../shards/clusterShards.ts"
-import type { RunOptions } from "./meet.ts"
+import type { RunOptions } from "./bootstrap.ts"
 import { sharedByProcess } from "./sharedByProcess.ts"
 
 /**

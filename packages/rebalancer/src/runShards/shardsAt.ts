@@ -7,7 +7,7 @@ import { Shards } from "../Shards.ts"
 import { ClusterShards } from "../shards/clusterShards.ts"
 import type { ShardOwn } from "../shards/shardWork.ts"
 import type { ShardCode } from "../standbys/hostWork.ts"
-import { leaseOf, meet, type RunOptions } from "./meet.ts"
+import { bootstrap, leaseOf, type RunOptions } from "./bootstrap.ts"
 import { serveProbes } from "./serveProbes.ts"
 
 /** Takes part at the place that the options name. Fails when a port or a file cannot be opened. */
@@ -25,7 +25,7 @@ export const shardsAt = <State>(
   const asked =
     ops === undefined ? Layer.empty : Layer.provide(serving(ops), [ShardDirectory.layer(), asShards])
   return Layer.provideMerge(Layer.merge(asked, serveProbes(options)), running).pipe(
-    Layer.provideMerge(meet(options))
+    Layer.provideMerge(bootstrap(options))
   )
 }
 

@@ -9,7 +9,7 @@ import { describeCall, type DirectoryAnswer, type DirectoryQuestion } from "./di
 import { DirectoryUnavailable, type ShardsUnknown } from "./shardReports.ts"
 
 /** Most changes of leadership are over by then. */
-const patience = Duration.seconds(5)
+const coordinatorTimeout = Duration.seconds(5)
 
 /** Answers until the scope closes, and returns how to ask. */
 export const answerQuestions = Effect.fnUntraced(function* (coordinator: ShardCoordinator) {
@@ -28,7 +28,7 @@ export const answerQuestions = Effect.fnUntraced(function* (coordinator: ShardCo
     election,
     calls,
     here,
-    patience,
+    patience: coordinatorTimeout,
     isTransient: ({ _tag }) => _tag === "DirectoryUnavailable"
   })
   return (

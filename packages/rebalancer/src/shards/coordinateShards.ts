@@ -24,7 +24,7 @@ import type {
 } from "../core/shards/coordinatorState.ts"
 import type { Answer, Ask, Renewal } from "../core/shards/messages.ts"
 import { reportOwners } from "./ownerMetrics.ts"
-import { type PlanSpace, planSpaces } from "./planSpaces.ts"
+import { type PlanShardSet, planShardSets } from "./planShardSets.ts"
 import { countDropped } from "./shardMessages.ts"
 import { takeTerms, type Term } from "./takeTerms.ts"
 import { watchCluster } from "./watchCluster.ts"
@@ -43,7 +43,7 @@ export interface ShardCoordinator {
 interface Leading {
   readonly lease: LeaderLease["Service"]
   readonly state: CoordinatorState
-  readonly plan: PlanSpace
+  readonly plan: PlanShardSet
   /** Gets the term of a host that obeys a coordinator which the election has forgotten. */
   readonly outranked: Deferred.Deferred<number>
 }
@@ -80,7 +80,7 @@ export const coordinateShards = Effect.fnUntraced(function* (
     const state =
       known ?? startCoordinator({ id: yield* drawId, term, timing, hasPredecessor }, yield* nowMillis)
     const outranked = yield* Deferred.make<number>()
-    latest = { lease, state, outranked, plan: yield* planSpaces }
+    latest = { lease, state, outranked, plan: yield* planShardSets }
     if (known !== undefined) yield* driver.apply({ _tag: "TermRose", term })
     isLeading = true
     yield* Effect.addFinalizer(() => Effect.sync(() => reporting(void (isLeading = false))))

@@ -12,7 +12,7 @@ import {
 import { explainShard, reasonOf } from "../core/shards/explainShard.ts"
 import type { Space } from "../core/shards/space.ts"
 import { copiesAt, describeCopies, describeHostCopies } from "../standbys/core/describeCopies.ts"
-import { isStateful } from "../standbys/core/spaceCopies.ts"
+import { isStateful } from "../standbys/core/shardSetCopies.ts"
 import type { DirectoryAnswer, DirectoryQuestion } from "./directoryMessages.ts"
 import {
   type ShardArrival,

@@ -12,7 +12,7 @@ import { callsFirstShare } from "./shardWork.ts"
 const stopShare = { drain: 0.4, end: 1.9 }
 
 /** How long a cluster may be without a leader before a process that stops gives up on it: one that resigns is followed within moments. */
-const patience = Duration.seconds(2)
+const coordinatorTimeout = Duration.seconds(2)
 
 /** The longest time between the order to stop a shard and the moment when it may run elsewhere. */
 export const handOverTime = (handOver: Duration.Duration): Duration.Duration =>
@@ -32,7 +32,7 @@ export const drainShards = Effect.fnUntraced(function* (
   warmUp: Duration.Duration
 ) {
   const moveTime = Duration.sum(warmUp, handOverTime(handOver))
-  const stalled = untilStalled(host, Duration.sum(moveTime, Duration.times(patience, 3)))
+  const stalled = untilStalled(host, Duration.sum(moveTime, Duration.times(coordinatorTimeout, 3)))
   yield* Effect.raceFirst(moveShards(host), stalled)
   if (!isHandedOver(host)) yield* stopShards(host)
 })
@@ -56,7 +56,9 @@ export const leaveShards = (
     Effect.timeoutOption(Duration.times(handOver, stopShare.drain)),
     Effect.andThen(stopShards(host)),
     Effect.andThen(mayStop),
-    Effect.andThen(Effect.raceFirst(endCalls, Effect.andThen(untilAlone(host), Effect.sleep(patience)))),
+    Effect.andThen(
+      Effect.raceFirst(endCalls, Effect.andThen(untilAlone(host), Effect.sleep(coordinatorTimeout)))
+    ),
     Effect.andThen(closeCopies),
     Effect.timeoutOption(stopTime(handOver)),
     Effect.asVoid
@@ -77,7 +79,7 @@ const stopShards = (host: ShardHost): Effect.Effect<void> =>
     Effect.andThen(
       Effect.timeoutOption(
         host.until(() => isHandedOver(host)),
-        patience
+        coordinatorTimeout
       )
     ),
     Effect.asVoid
@@ -110,7 +112,7 @@ const untilNobodyLeads = Effect.fnUntraced(function* (host: ShardHost) {
     yield* host.until(() => host.state.coordinator === undefined)
     const next = yield* Effect.timeoutOption(
       host.until(() => host.state.coordinator !== undefined),
-      patience
+      coordinatorTimeout
     )
     if (Option.isNone(next)) return
   }

@@ -4,7 +4,7 @@ import { Duration, Effect, Schema, Struct, SubscriptionRef } from "effect"
 
 import { makeCallQueue } from "../calls/callQueue.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
-import { spaceOptions } from "../ShardsOptions.ts"
+import { shardSetOptions } from "../ShardsOptions.ts"
 import type { ShardsService } from "../ShardsService.ts"
 import { deliverReads, hostWork, type ShardCode, soleHost } from "../standbys/hostWork.ts"
 import { effectRead, makeReader } from "../standbys/readCopies.ts"
@@ -12,7 +12,7 @@ import { effectCall, makeCaller } from "./callOwner.ts"
 import { handOverTime } from "./leaveShards.ts"
 import type { RunShard } from "./shardWork.ts"
 
-const LocalOptions = Schema.Struct(spaceOptions)
+const LocalOptions = Schema.Struct(shardSetOptions)
 
 /** Options of `Shards.layerLocal`. */
 export interface LocalShardsOptions<R> {

@@ -15,7 +15,7 @@ import { askCall, countDropped, renewCall } from "./shardMessages.ts"
 import type { DirectoryUnavailable, ShardsUnknown } from "./shardReports.ts"
 
 /** The shards of one name in this process, as other nodes reach them. */
-export interface LocalSpace {
+export interface LocalShardSet {
   /** A coordinator wants a renewal. */
   readonly asked: (from: NodeId, ask: Ask) => Effect.Effect<unknown>
 }
@@ -25,7 +25,7 @@ export interface NodeShards {
   /** Brings a renewal to a coordinator; undefined when there is no answer. */
   readonly renew: (to: NodeId, renewal: Renewal) => Effect.Effect<Answer | undefined>
   /** Lets others reach the shards of this name here, until the scope closes. */
-  readonly open: (name: string, space: LocalSpace) => Effect.Effect<void, never, Scope.Scope>
+  readonly open: (name: string, space: LocalShardSet) => Effect.Effect<void, never, Scope.Scope>
   /** Returns once this node can stop and leave no shard waiting for the next coordinator. */
   readonly mayStop: Effect.Effect<void>
   /** Asks the coordinator where shards are. */
@@ -51,7 +51,7 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
   const { self } = yield* Membership
   const calls = yield* PeerCalls
   const scope = yield* Effect.scope
-  const spaces = new Map<string, LocalSpace>()
+  const spaces = new Map<string, LocalShardSet>()
 
   const asked = (from: NodeId, ask: Ask) =>
     Effect.forEach(spaces.values(), (space) => space.asked(from, ask), { discard: true })

@@ -2,7 +2,7 @@
 import { NodeId, PeerCall } from "@coterie/membership"
 import { type Effect, Metric, Schema } from "effect"
 
-import { spaceOptions } from "../ShardsOptions.ts"
+import { shardSetOptions } from "../ShardsOptions.ts"
 
 const count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))
 const positive = Schema.Int.check(Schema.isGreaterThan(0))
@@ -40,7 +40,7 @@ const Report = Schema.Struct({
 /** A host asks to keep its shards. */
 const RenewalMessage = Schema.Struct({
   space: Schema.Struct({
-    ...spaceOptions,
+    ...shardSetOptions,
     movesAtOnce: Schema.optionalKey(positive),
     expect: Schema.optionalKey(positive)
   }),

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { decide, type Decided, nothingDecided } from "../../src/core/decided.ts"
-import { readDecided, readIntent, writeDecided, writeIntent } from "../../src/overrides/overridesText.ts"
+import { readOverrides, readIntent, writeOverrides, writeIntent } from "../../src/overrides/overridesText.ts"
 
 const pinOf = (shard: number) => ({ _tag: "pin", space: "rooms", shard, node: "n1" }) as const
 
@@ -16,8 +16,8 @@ describe("the text of what is decided", () => {
         record: [{ atMillis: 0, decision: { _tag: "hibernate" } }, ...known.record],
         asleep: ["n2"]
       }
-      assert.deepStrictEqual(yield* readDecided(JSON.stringify(later)), known)
-      const next = yield* writeDecided(JSON.stringify(later), decide(known, { _tag: "resume" }, 2))
+      assert.deepStrictEqual(yield* readOverrides(JSON.stringify(later)), known)
+      const next = yield* writeOverrides(JSON.stringify(later), decide(known, { _tag: "resume" }, 2))
       assert.include(next, `"asleep":["n2"]`)
     })
   )
@@ -30,7 +30,7 @@ describe("the text of what is decided", () => {
       let decided: Decided = { ...nothingDecided, pins }
       for (;;) {
         const next = decide(decided, { ...pinOf(shard), reason: "r".repeat(200) }, 1)
-        const written = yield* Effect.result(writeDecided(text, next))
+        const written = yield* Effect.result(writeOverrides(text, next))
         if (written._tag === "Failure") {
           assert.include(written.failure.message, "remove some drains or pins first")
           break
@@ -41,7 +41,7 @@ describe("the text of what is decided", () => {
       }
       assert.isAbove(shard, pins.length)
       const unpin = { _tag: "unpin", space: "rooms", shard: 0, reason: "r".repeat(200) } as const
-      const after = yield* readDecided(yield* writeDecided(text, decide(decided, unpin, 2)))
+      const after = yield* readOverrides(yield* writeOverrides(text, decide(decided, unpin, 2)))
       assert.strictEqual(after.pins.length, shard - 1)
     })
   )
@@ -51,8 +51,8 @@ describe("the intent of an operation", () => {
   it.effect("outlasts other decisions without being one of them, until it is taken away", () =>
     Effect.gen(function* () {
       const drained = decide(nothingDecided, { _tag: "drain", node: "n1" }, 1)
-      const text = yield* writeDecided(yield* writeIntent("", "move", () => ["n1"]), drained)
-      assert.deepStrictEqual([yield* readIntent(text, "move"), yield* readDecided(text)], [["n1"], drained])
+      const text = yield* writeOverrides(yield* writeIntent("", "move", () => ["n1"]), drained)
+      assert.deepStrictEqual([yield* readIntent(text, "move"), yield* readOverrides(text)], [["n1"], drained])
       assert.notInclude(yield* writeIntent(text, "move", () => null), "move")
     })
   )

@@ -37,7 +37,7 @@ export const firstProcesses = ["a", "b", "c"] as const
 /** The process that joins them. */
 export const fourthProcess = "d"
 
-const patience = { timeoutMillis: 90_000, intervalMillis: 20 }
+const pollOptions = { timeoutMillis: 90_000, intervalMillis: 20 }
 
 /** Starts the database. The processes that are started later end with the scope too. */
 export const startService = Effect.fnUntraced(function* ({ program, ...options }: ServiceOptions) {
@@ -72,12 +72,12 @@ export const startService = Effect.fnUntraced(function* ({ program, ...options }
   const start = (name: string) => {
     ready.delete(name)
     processes.start(name)
-    return pollUntil(() => (ready.has(name) ? undefined : `${name} is not ready`), patience)
+    return pollUntil(() => (ready.has(name) ? undefined : `${name} is not ready`), pollOptions)
   }
   const isLoading = () => now() < (loads.at(-1) ?? 0) + options.loadMillis + 1000
   const atRest = async () => {
     await processes.settled()
-    await pollUntil(() => (isLoading() ? "shards are loading" : undefined), patience)
+    await pollUntil(() => (isLoading() ? "shards are loading" : undefined), pollOptions)
     await processes.settled()
   }
   return { processes, postgres, calls, reads, loads, start, atRest } satisfies Service

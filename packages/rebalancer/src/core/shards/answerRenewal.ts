@@ -3,8 +3,8 @@
  * sends exactly what was decided. In the other order a coordinator that stood still in between could lease what is no longer its own.
  */
 import { writeRoles } from "../../standbys/core/copyRoles.ts"
-import { isStateful, takeCopies } from "../../standbys/core/spaceCopies.ts"
-import { awaitsCopies, countMissing, readersOf } from "../../standbys/core/tendCopies.ts"
+import { awaitsCopies, countMissing, readersOf } from "../../standbys/core/reconcileCopies.ts"
+import { isStateful, takeCopies } from "../../standbys/core/shardSetCopies.ts"
 import { tellChanges } from "./changeLog.ts"
 import { type CoordinatorState, type CoordinatorTurn, signatureOf } from "./coordinatorState.ts"
 import { termEnd } from "./fencingToken.ts"

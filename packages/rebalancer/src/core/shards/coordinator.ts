@@ -5,8 +5,8 @@
  * what the effects say; it decides nothing.
  */
 import { relieveHosts } from "../../shards/core/hotShards.ts"
-import { isStateful } from "../../standbys/core/spaceCopies.ts"
-import { missesOwners, tendCopies } from "../../standbys/core/tendCopies.ts"
+import { missesOwners, reconcileCopies } from "../../standbys/core/reconcileCopies.ts"
+import { isStateful } from "../../standbys/core/shardSetCopies.ts"
 import { answerRenewal } from "./answerRenewal.ts"
 import { askWanted, want } from "./askToRenew.ts"
 import type {
@@ -48,7 +48,7 @@ export const stepCoordinator = (
 ): ReadonlyArray<CoordinatorEffect> => {
   const turn: CoordinatorTurn = { state, nowMillis, effects: [] }
   for (const space of react(turn, event)) {
-    if (isStateful(space)) tendCopies(turn, space)
+    if (isStateful(space)) reconcileCopies(turn, space)
     else beginMoves(turn, space)
     requestPlan(turn, space)
   }

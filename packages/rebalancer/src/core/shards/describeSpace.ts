@@ -1,7 +1,7 @@
 /** The figures of a space, as the coordinator knows them: who takes part, who owns which shard, since when and why, and what is to move. */
-import { usageOf } from "../../shards/core/spaceUsage.ts"
-import { movesTo } from "../../standbys/core/spaceCopies.ts"
-import { awaitsCopies } from "../../standbys/core/tendCopies.ts"
+import { usageOf } from "../../shards/core/shardSetUsage.ts"
+import { awaitsCopies } from "../../standbys/core/reconcileCopies.ts"
+import { movesTo } from "../../standbys/core/shardSetCopies.ts"
 import type { CoordinatorState } from "./coordinatorState.ts"
 import { conditionOf, type HostCondition } from "./hostCondition.ts"
 import type { FailingShard } from "./messages.ts"

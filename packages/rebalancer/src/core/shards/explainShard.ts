@@ -1,8 +1,8 @@
 /** Answers to "where is this shard, why, and what is to become of it", from what the coordinator knows. */
 import { foundInPlace } from "../../shards/core/foundInPlace.ts"
-import { hotShardsOf, usageOf } from "../../shards/core/spaceUsage.ts"
+import { hotShardsOf, usageOf } from "../../shards/core/shardSetUsage.ts"
 import { explainCopies, whatMoveAwaits } from "../../standbys/core/describeCopies.ts"
-import { isStateful } from "../../standbys/core/spaceCopies.ts"
+import { isStateful } from "../../standbys/core/shardSetCopies.ts"
 import type { CoordinatorState } from "./coordinatorState.ts"
 import { type ShardStanding, shardsAt } from "./describeSpace.ts"
 import { isFree } from "./freeShards.ts"

@@ -1,6 +1,6 @@
 /** Who should own what: the planner decides, from a snapshot of the space. */
 import { keptForLoad } from "../../shards/core/hotShards.ts"
-import { movesTo } from "../../standbys/core/spaceCopies.ts"
+import { movesTo } from "../../standbys/core/shardSetCopies.ts"
 import type { ExplainedPlan, Plan } from "../planner/plan.ts"
 import type { ClusterSnapshot, SnapshotNode } from "../planner/snapshot.ts"
 import { want } from "./askToRenew.ts"

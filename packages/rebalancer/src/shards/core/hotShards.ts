@@ -6,10 +6,10 @@
 import type { CoordinatorTurn } from "../../core/shards/coordinatorState.ts"
 import { mayTake } from "../../core/shards/hostCondition.ts"
 import type { Space, SpaceHost } from "../../core/shards/space.ts"
-import { hotShardsOf, type SpaceUsage, usageOf } from "./spaceUsage.ts"
+import { hotShardsOf, type ShardSetUsage, usageOf } from "./shardSetUsage.ts"
 
 /** How long a host is overloaded before a shard leaves it, and how long that shard then stays where it went. */
-const patienceMillis = 60_000
+const overloadMillisMin = 60_000
 
 /** A host is overloaded above this many times its fair share, and is relieved down to `relievedAt`. */
 const overloadedAbove = 1.25
@@ -40,14 +40,14 @@ export const relieveHosts = (turn: CoordinatorTurn, space: Space): void => {
   if (state.decisions.paused) return
   const targets = loaded.filter(({ host }) => host.report?.usage?.hasRoom === true)
   for (const source of overloaded)
-    if (nowMillis - (source.host.overloadedSinceMillis ?? nowMillis) >= patienceMillis)
+    if (nowMillis - (source.host.overloadedSinceMillis ?? nowMillis) >= overloadMillisMin)
       relieve(turn, space, { usage, source, targets })
 }
 
 const loadsOf = (
   { nowMillis, state }: CoordinatorTurn,
   space: Space,
-  { shareOf }: SpaceUsage
+  { shareOf }: ShardSetUsage
 ): ReadonlyArray<Loaded> => {
   const reporting = [...space.hosts.values()].flatMap((host) => {
     const usage = host.report?.usage
@@ -69,7 +69,7 @@ const relieve = (
     source,
     targets,
     usage
-  }: { readonly usage: SpaceUsage; readonly source: Loaded; readonly targets: ReadonlyArray<Loaded> }
+  }: { readonly usage: ShardSetUsage; readonly source: Loaded; readonly targets: ReadonlyArray<Loaded> }
 ): void => {
   const pins = state.decisions.pins.filter((pin) => pin.space === space.settings.name)
   for (const { shard, share } of hotShardsOf(space, usage, source.host)) {
@@ -93,7 +93,7 @@ const relieve = (
 
 /** Its new host needs some time to measure it. */
 const hasJustMoved = ({ causes, sinceMillis }: Space, shard: number, nowMillis: number): boolean =>
-  causes[shard] === "limit" && nowMillis - (sinceMillis[shard] ?? 0) < patienceMillis
+  causes[shard] === "limit" && nowMillis - (sinceMillis[shard] ?? 0) < overloadMillisMin
 
 /** The shards that the planner is to leave where they are when it evens out their number. */
 export const keptForLoad = (space: Space, nowMillis: number): ReadonlyArray<number> => {

@@ -9,13 +9,13 @@ import {
   isOwnerLoaded,
   isWarmAt,
   stateAt,
-  type StatefulSpace
-} from "./spaceCopies.ts"
+  type StatefulShardSet
+} from "./shardSetCopies.ts"
 
 /** The role of any host for any shard, as of one moment. */
 export const rolesAt = (
   state: CoordinatorState,
-  space: StatefulSpace,
+  space: StatefulShardSet,
   nowMillis: number
 ): ((host: SpaceHost, shard: number) => keyof typeof copyRole) => {
   const { copies, formers, owners, stopping, targets } = space
@@ -48,7 +48,7 @@ export const rolesAt = (
 /** One letter of `copyRole` per shard. */
 export const writeRoles = (
   state: CoordinatorState,
-  space: StatefulSpace,
+  space: StatefulShardSet,
   host: SpaceHost,
   nowMillis: number
 ): string => {

@@ -4,7 +4,7 @@ import { type copyRole, copyState } from "../../core/shards/copyMessages.ts"
 import { conditionOf } from "../../core/shards/hostCondition.ts"
 import { ownerOfShard, type SpaceHost } from "../../core/shards/space.ts"
 import { rolesAt } from "./copyRoles.ts"
-import { copySettings, isLoadedAt, movesTo, stateAt, type StatefulSpace } from "./spaceCopies.ts"
+import { copySettings, isLoadedAt, movesTo, stateAt, type StatefulShardSet } from "./shardSetCopies.ts"
 
 /** How far a copy has come; a `waiting` one has not had its turn to load. */
 type StateName = "waiting" | "loading" | "failing" | "behind" | "warm"
@@ -33,7 +33,7 @@ const stateNameAt = (host: SpaceHost, shard: number): StateName =>
 const listedMax = 20
 
 /** The copies of all shards in figures, with the first few moves that wait and the first few errors. */
-export const describeCopies = (state: CoordinatorState, space: StatefulSpace, nowMillis: number) => {
+export const describeCopies = (state: CoordinatorState, space: StatefulShardSet, nowMillis: number) => {
   const { learners, withoutWarmStandby } = space.copies
   const moves = [...learners].flatMap(([shard, { host, sinceMillis }]) => {
     const owner = ownerOfShard(space, shard)
@@ -59,7 +59,7 @@ export const describeCopies = (state: CoordinatorState, space: StatefulSpace, no
 /** The copies of one host in figures; undefined for a host without state. */
 export const describeHostCopies = (
   state: CoordinatorState,
-  space: StatefulSpace,
+  space: StatefulShardSet,
   host: SpaceHost,
   nowMillis: number
 ) => {
@@ -82,7 +82,7 @@ const silenceOf = (state: CoordinatorState, host: SpaceHost, nowMillis: number):
 /** Lists the copies of any shard as of one moment, the owner's first. */
 export const copiesAt = (
   state: CoordinatorState,
-  space: StatefulSpace,
+  space: StatefulShardSet,
   nowMillis: number
 ): ((shard: number) => ReadonlyArray<CopyStanding>) => {
   const roleOf = rolesAt(state, space, nowMillis)
@@ -113,7 +113,7 @@ export const copiesAt = (
 
 /** What a move waits for, as the end of a sentence; undefined unless the shard has a learner. */
 export const whatMoveAwaits = (
-  space: StatefulSpace,
+  space: StatefulShardSet,
   shard: number,
   nowMillis: number
 ): string | undefined => {
@@ -137,7 +137,7 @@ export const whatMoveAwaits = (
 /** What is unusual about the copies of a shard, in sentences. */
 export const explainCopies = (
   state: CoordinatorState,
-  space: StatefulSpace,
+  space: StatefulShardSet,
   shard: number,
   nowMillis: number
 ): ReadonlyArray<string> => {

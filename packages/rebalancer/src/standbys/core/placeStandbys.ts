@@ -7,7 +7,7 @@ import type { CoordinatorTurn } from "../../core/shards/coordinatorState.ts"
 import { copyState } from "../../core/shards/copyMessages.ts"
 import { conditionOf, mayTake } from "../../core/shards/hostCondition.ts"
 import { ownerOfShard, type SpaceHost } from "../../core/shards/space.ts"
-import { copySettings, movesTo, stateAt, type StatefulSpace } from "./spaceCopies.ts"
+import { copySettings, movesTo, stateAt, type StatefulShardSet } from "./shardSetCopies.ts"
 
 /** A copy moves for balance only if that gains more than this many copies, and more than this part of its host's copies. */
 const gainMin = { copies: 1.5, part: 0.1 }
@@ -19,7 +19,7 @@ const tieCopies = 0.25
 const sameZoneCost = 1e12
 
 interface Placement {
-  readonly space: StatefulSpace
+  readonly space: StatefulShardSet
   readonly wanted: number
   /** The hosts that may be given a standby. */
   readonly takers: ReadonlyArray<SpaceHost>
@@ -30,7 +30,7 @@ interface Placement {
 }
 
 /** Brings `standbys` up to date. It changes nothing when called again. */
-export const placeStandbys = ({ nowMillis, state }: CoordinatorTurn, space: StatefulSpace): void => {
+export const placeStandbys = ({ nowMillis, state }: CoordinatorTurn, space: StatefulShardSet): void => {
   const { standbys } = space.copies
   const hosts = [...space.hosts.values()].filter(({ copies }) => copies !== undefined)
   const placement: Placement = {

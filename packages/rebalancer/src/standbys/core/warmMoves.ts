@@ -10,12 +10,12 @@ import { copyState } from "../../core/shards/copyMessages.ts"
 import { conditionOf, mayTake } from "../../core/shards/hostCondition.ts"
 import { mayBeginMove, stopForMove } from "../../core/shards/moveShards.ts"
 import { type Learner, ownerOfShard, type SpaceHost } from "../../core/shards/space.ts"
-import { copySettings, isWarmAt, stateAt, type StatefulSpace } from "./spaceCopies.ts"
+import { copySettings, isWarmAt, stateAt, type StatefulShardSet } from "./shardSetCopies.ts"
 
 /** Makes a host the learner of a shard, or with undefined nobody. */
 export const setLearner = (
   turn: CoordinatorTurn,
-  { copies }: StatefulSpace,
+  { copies }: StatefulShardSet,
   shard: number,
   learner: Learner | undefined
 ): void => {
@@ -26,14 +26,15 @@ export const setLearner = (
 }
 
 /** Whether the picture is complete enough for moves that can wait. A move that a later plan takes back would cost a load. */
-export const mayBalance = ({ copies, unowned }: StatefulSpace): boolean => copies.isInformed && unowned === 0
+export const mayBalance = ({ copies, unowned }: StatefulShardSet): boolean =>
+  copies.isInformed && unowned === 0
 
 /** Turns the queued moves into learners. */
-export const enlistLearners = (turn: CoordinatorTurn, space: StatefulSpace): void => {
+export const enlistLearners = (turn: CoordinatorTurn, space: StatefulShardSet): void => {
   for (const move of space.queue.splice(0).toReversed()) enlist(turn, space, move)
 }
 
-const enlist = (turn: CoordinatorTurn, space: StatefulSpace, { cause, shard, to }: ShardMove): void => {
+const enlist = (turn: CoordinatorTurn, space: StatefulShardSet, { cause, shard, to }: ShardMove): void => {
   const host = space.plannedHosts.get(to)
   if (host === undefined || !mayTake(turn.state, host, turn.nowMillis)) return
   if (host === ownerOfShard(space, shard)) return setLearner(turn, space, shard, undefined)
@@ -43,12 +44,12 @@ const enlist = (turn: CoordinatorTurn, space: StatefulSpace, { cause, shard, to 
   else setLearner(turn, space, shard, { host, cause, sinceMillis: turn.nowMillis })
 }
 
-const planBy = ({ copies }: StatefulSpace, millis: number): void => {
+const planBy = ({ copies }: StatefulShardSet, millis: number): void => {
   copies.planAtMillis = Math.min(copies.planAtMillis, millis)
 }
 
 /** A host whose learner was given up gets no other for `warmUp`, so that the space comes to rest in between. */
-const restOf = (space: StatefulSpace, host: SpaceHost): number => {
+const restOf = (space: StatefulShardSet, host: SpaceHost): number => {
   let untilMillis = Number.NEGATIVE_INFINITY
   for (const givenUp of space.copies.givenUp.values())
     if (givenUp.host === host) untilMillis = Math.max(untilMillis, givenUp.atMillis)
@@ -56,7 +57,7 @@ const restOf = (space: StatefulSpace, host: SpaceHost): number => {
 }
 
 /** Stops the owners whose learners are warm, and dismisses the learners that are no longer wanted or have had their time. */
-export const cutOver = (turn: CoordinatorTurn, space: StatefulSpace): void => {
+export const cutOver = (turn: CoordinatorTurn, space: StatefulShardSet): void => {
   const { nowMillis } = turn
   const { givenUp, learners } = space.copies
   const { warmUpMillis } = copySettings(space)
@@ -69,7 +70,7 @@ export const cutOver = (turn: CoordinatorTurn, space: StatefulSpace): void => {
   }
 }
 
-const dismiss = (turn: CoordinatorTurn, space: StatefulSpace, shard: number): void => {
+const dismiss = (turn: CoordinatorTurn, space: StatefulShardSet, shard: number): void => {
   setLearner(turn, space, shard, undefined)
   // A drain must find another target at once.
   const owner = ownerOfShard(space, shard)
@@ -82,7 +83,7 @@ const isDraining = ({ nowMillis, state }: CoordinatorTurn, host: SpaceHost): boo
 
 const isWanted = (
   turn: CoordinatorTurn,
-  space: StatefulSpace,
+  space: StatefulShardSet,
   shard: number,
   { cause, host }: Learner
 ): boolean => {
@@ -97,7 +98,7 @@ const isWanted = (
 
 const advance = (
   turn: CoordinatorTurn,
-  space: StatefulSpace,
+  space: StatefulShardSet,
   { learner, shard, warmUpMillis }: { shard: number; learner: Learner; warmUpMillis: number }
 ): void => {
   const { nowMillis, state } = turn
@@ -121,7 +122,7 @@ const advance = (
 }
 
 /** A host loads a few shards at a time. While it gets them warm, the time of those that are waiting for their turn begins anew. */
-const noteProgress = ({ copies }: StatefulSpace, host: SpaceHost, nowMillis: number): void => {
+const noteProgress = ({ copies }: StatefulShardSet, host: SpaceHost, nowMillis: number): void => {
   for (const [shard, learner] of copies.learners) {
     const state = stateAt(host, shard)
     if (learner.host === host && (state === copyState.none || state === copyState.loading))

@@ -10,7 +10,7 @@ import { secretKey } from "./secretKey.ts"
 import { sharedByProcess } from "./sharedByProcess.ts"
 
 /** Who meets, and how. */
-export interface PeerMeeting {
+export interface PeerBootstrap {
   readonly name: string
   readonly self: NodeId
   readonly peers: Readonly<Record<string, string>>
@@ -20,9 +20,9 @@ export interface PeerMeeting {
 }
 
 /** Elects among the peers. */
-export const meetAmongPeers = (meeting: PeerMeeting) =>
-  electionOver({ ...meeting, cluster: meeting.name }).pipe(
-    Layer.provide(Layer.effect(HeartbeatTransport, joinPort(meeting)))
+export const bootstrapAmongPeers = (options: PeerBootstrap) =>
+  electionOver({ ...options, cluster: options.name }).pipe(
+    Layer.provide(Layer.effect(HeartbeatTransport, joinPort(options)))
   )
 
 /** A port, and what its users must agree on or differ in. */
@@ -35,12 +35,12 @@ interface PeerPort {
 
 const ports = sharedByProcess<PeerPort>()
 
-const joinPort = Effect.fnUntraced(function* (meeting: PeerMeeting) {
-  const { name, secret, self } = meeting
-  const port = yield* ports(JSON.stringify([self, listenAt(meeting)]), name, openPort(meeting))
+const joinPort = Effect.fnUntraced(function* (options: PeerBootstrap) {
+  const { name, secret, self } = options
+  const port = yield* ports(JSON.stringify([self, listenAt(options)]), name, openPort(options))
   if (port.secret !== secret)
     return yield* refuse("secret", "secret must be the same for all kinds of shards that share a port")
-  const stateFile = resolve(meeting.stateFile)
+  const stateFile = resolve(options.stateFile)
   const user = port.stateFiles.get(stateFile) ?? name
   if (user !== name)
     return yield* refuse("stateFile", `stateFile is in use by the shards ${user}; each kind needs its own`)
@@ -52,11 +52,11 @@ const joinPort = Effect.fnUntraced(function* (meeting: PeerMeeting) {
 const unsealed =
   "these shards are unsealed: any process that reaches their port can call and own them. Give all peers the same secret"
 
-const openPort = Effect.fnUntraced(function* (meeting: PeerMeeting) {
-  const { secret, self } = meeting
+const openPort = Effect.fnUntraced(function* (options: PeerBootstrap) {
+  const { secret, self } = options
   const key = secret === undefined ? undefined : Redacted.make(secretKey(secret).toString("base64"))
   const sealing = key && { seal: yield* makeHttpSeal({ cluster: "runShards", self, keys: [key] }) }
-  const built = yield* Layer.build(HttpTransport.layerListening({ listen: listenAt(meeting), ...sealing }))
+  const built = yield* Layer.build(HttpTransport.layerListening({ listen: listenAt(options), ...sealing }))
   const transportOf = yield* splitHeartbeatTransport(Context.get(built, HeartbeatTransport))
   return { transportOf, secret, stateFiles: new Map<string, string>() } satisfies PeerPort
 })

@@ -4,7 +4,7 @@ import type { CoordinatorTurn } from "../../core/shards/coordinatorState.ts"
 import { copyState } from "../../core/shards/copyMessages.ts"
 import { conditionOf, mayTake } from "../../core/shards/hostCondition.ts"
 import { type Learner, ownerOfShard, setTarget, type SpaceHost } from "../../core/shards/space.ts"
-import { isLoadedAt, isWarmAt, stateAt, type StatefulSpace } from "./spaceCopies.ts"
+import { isLoadedAt, isWarmAt, stateAt, type StatefulShardSet } from "./shardSetCopies.ts"
 import { setLearner } from "./warmMoves.ts"
 
 /** The higher, the sooner a host can run the shard. */
@@ -17,22 +17,22 @@ const readiness: Readonly<Record<string, number>> = {
 }
 
 interface Choice {
-  readonly space: StatefulSpace
+  readonly space: StatefulShardSet
   readonly takers: ReadonlyArray<SpaceHost>
   /** By host: the learners that this choice has given it. */
   readonly added: Map<SpaceHost, number>
 }
 
 /** Looks at every shard whose owner is gone, draining, suspect or unable to serve it. A choice stands until another host is strictly readier. */
-export const chooseHeirs = (turn: CoordinatorTurn, space: StatefulSpace): void => {
+export const chooseSuccessors = (turn: CoordinatorTurn, space: StatefulShardSet): void => {
   const { nowMillis, state } = turn
   const hosts = [...space.hosts.values()]
-  const isTroubled = (host: SpaceHost) =>
+  const hasProblem = (host: SpaceHost) =>
     conditionOf(state, host, nowMillis) !== "active" ||
     [copyState.failing, copyState.behind].some((letter) => host.copies?.states.includes(letter) === true)
-  const troubled = new Set(hosts.filter((host) => host.held > 0 && isTroubled(host)))
+  const withProblems = new Set(hosts.filter((host) => host.held > 0 && hasProblem(host)))
   forgetRecovered(space)
-  if (space.unowned + troubled.size === 0) return
+  if (space.unowned + withProblems.size === 0) return
   const takers = hosts.filter((host) => mayTake(state, host, nowMillis))
   const choice: Choice = { space, takers, added: new Map() }
   for (let shard = 0; shard < space.settings.shards; shard++) {
@@ -40,21 +40,21 @@ export const chooseHeirs = (turn: CoordinatorTurn, space: StatefulSpace): void =
     const target = space.slots[space.targets[shard]!]
     if (target !== undefined && space.moving.has(shard)) continue
     if (owner === undefined || space.stopping[shard] === 1) adopt(turn, choice, shard, target)
-    else if (troubled.has(owner)) prepare(turn, choice, shard, owner)
+    else if (withProblems.has(owner)) prepare(turn, choice, shard, owner)
   }
 }
 
 const adopt = (turn: CoordinatorTurn, choice: Choice, shard: number, target: SpaceHost | undefined): void => {
   const { space } = choice
-  const heir = readier(choice, shard, target)
-  if (heir === undefined) return
+  const successor = readier(choice, shard, target)
+  if (successor === undefined) return
   // The target and its standby are told to load at the same time. If the first to report got the shard, one host would take them all.
   const isTargetAboutToLoad =
     target !== undefined && !space.copies.isPlacementDue && stateAt(target, shard) !== copyState.failing
-  if (isTargetAboutToLoad && !isLoadedAt(heir, shard)) return
-  setTarget(space, shard, heir, "orphaned")
+  if (isTargetAboutToLoad && !isLoadedAt(successor, shard)) return
+  setTarget(space, shard, successor, "orphaned")
   space.copies.isPlacementDue = true
-  want(turn, heir.node)
+  want(turn, successor.node)
 }
 
 const prepare = (turn: CoordinatorTurn, choice: Choice, shard: number, owner: SpaceHost): void => {
@@ -75,16 +75,16 @@ const chooseLearner = (
   const { nowMillis, state } = turn
   const { space, takers } = choice
   const present = space.copies.learners.get(shard)?.host
-  const heir = readier(choice, shard, present)
+  const successor = readier(choice, shard, present)
   switch (conditionOf(state, owner, nowMillis)) {
     case "draining":
-      return heir && { host: heir, cause: "draining" }
+      return successor && { host: successor, cause: "draining" }
     case "active":
-      return heir !== undefined && isWarmAt(heir, shard) && mustYield(turn, space, shard, owner)
-        ? { host: heir, cause: "orphaned" }
+      return successor !== undefined && isWarmAt(successor, shard) && mustYield(turn, space, shard, owner)
+        ? { host: successor, cause: "orphaned" }
         : undefined
     case "suspect": {
-      if (heir !== undefined || present !== undefined || !space.copies.isInformed) return undefined
+      if (successor !== undefined || present !== undefined || !space.copies.isInformed) return undefined
       // The shard has no other copy, so the wait for the lease is spent loading.
       const host = emptiest(
         choice,
@@ -101,7 +101,7 @@ const chooseLearner = (
  */
 const mustYield = (
   { nowMillis, state }: CoordinatorTurn,
-  { copies }: StatefulSpace,
+  { copies }: StatefulShardSet,
   shard: number,
   owner: SpaceHost
 ): boolean => {
@@ -111,7 +111,7 @@ const mustYield = (
   return nowMillis - sinceMillis >= state.timing.leaseMillis
 }
 
-const forgetRecovered = (space: StatefulSpace): void => {
+const forgetRecovered = (space: StatefulShardSet): void => {
   const { overtaken } = space.copies
   for (const shard of overtaken.keys()) {
     const owner = ownerOfShard(space, shard)

@@ -144,7 +144,7 @@ export const leaseOf = ({ lease, store }: RunOptions): Duration.Duration =>
   lease ?? (isKubernetes(store) ? kubernetesLease : Duration.seconds(4))
 
 /** Meets the other processes. Fails when a port or a file cannot be opened. */
-export const meet = (options: RunOptions): Layer.Layer<Election | Membership | PeerCalls, unknown> =>
+export const bootstrap = (options: RunOptions): Layer.Layer<Election | Membership | PeerCalls, unknown> =>
   Layer.unwrap(Effect.andThen(warnOfUnused(options), choose(options))).pipe(Layer.provide(layerSuspendClock))
 
 const warnOfUnused = (options: RunOptions): Effect.Effect<void> =>
@@ -160,14 +160,14 @@ const choose = (
   const lease = leaseOf(options)
   if (peers !== undefined && stateFile !== undefined) {
     return Effect.map(
-      Effect.promise(() => import("./meetAmongPeers.ts")),
-      ({ meetAmongPeers }) => meetAmongPeers({ name, self, peers, stateFile, lease, secret })
+      Effect.promise(() => import("./bootstrapAmongPeers.ts")),
+      ({ bootstrapAmongPeers }) => bootstrapAmongPeers({ name, self, peers, stateFile, lease, secret })
     )
   }
   return Effect.map(
-    Effect.promise(() => import("./meetAtStore.ts")),
-    ({ meetAtStore }) =>
-      meetAtStore({
+    Effect.promise(() => import("./bootstrapAtStore.ts")),
+    ({ bootstrapAtStore }) =>
+      bootstrapAtStore({
         store,
         name,
         self,

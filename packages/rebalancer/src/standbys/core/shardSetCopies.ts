@@ -4,10 +4,10 @@ import { copyRole, copyState, type HostCopies } from "../../core/shards/copyMess
 import { ownerOfShard, type Space, type SpaceCopies, type SpaceHost } from "../../core/shards/space.ts"
 
 /** A space whose shards have state. */
-export type StatefulSpace = Space & { readonly copies: SpaceCopies }
+export type StatefulShardSet = Space & { readonly copies: SpaceCopies }
 
 /** Whether any host has reported copies. */
-export const isStateful = (space: Space): space is StatefulSpace => space.copies !== undefined
+export const isStateful = (space: Space): space is StatefulShardSet => space.copies !== undefined
 
 /** Takes in what a renewal says about copies. A new coordinator continues with the roles that its predecessor gave. */
 export const takeCopies = (

@@ -3,7 +3,7 @@ import type { HostUsage, HotKey } from "../../core/shards/messages.ts"
 import type { Space, SpaceHost } from "../../core/shards/space.ts"
 
 /** The load of all hosts that report one. */
-export interface SpaceUsage {
+export interface ShardSetUsage {
   /** The kinds of load; none while no host reports any. */
   readonly dimensions: ReadonlyArray<string>
   /** Amounts of a host or of one of its shards, in the order of these dimensions. */
@@ -13,7 +13,7 @@ export interface SpaceUsage {
 }
 
 /** Adds up the reports. */
-export const usageOf = ({ hosts }: Space): SpaceUsage => {
+export const usageOf = ({ hosts }: Space): ShardSetUsage => {
   const totals = new Map<string, number>()
   for (const { report } of hosts.values())
     for (const [index, dimension] of report?.usage?.dimensions.entries() ?? [])
@@ -47,7 +47,7 @@ export interface HotShard {
 /** The hot shards that a host still owns, the hottest first. */
 export const hotShardsOf = (
   space: Space,
-  { shareOf }: SpaceUsage,
+  { shareOf }: ShardSetUsage,
   { report, slot }: SpaceHost
 ): ReadonlyArray<HotShard> => {
   const usage = report?.usage

@@ -11,10 +11,10 @@ import { makePlanner, Planner } from "../Planner.ts"
 const settings = { maxMoves: Number.POSITIVE_INFINITY, rest: 0 }
 
 /** Plans one space. */
-export type PlanSpace = (name: string, snapshot: ClusterSnapshot) => Effect.Effect<Plan>
+export type PlanShardSet = (name: string, snapshot: ClusterSnapshot) => Effect.Effect<Plan>
 
 /** Plans spaces until the scope closes. A planner remembers the loads of one space, so that noise moves nothing. */
-export const planSpaces = Effect.gen(function* () {
+export const planShardSets = Effect.gen(function* () {
   const given = Option.getOrUndefined(yield* Effect.serviceOption(Planner))
   const scope = yield* Effect.scope
   const planners = new Map<string, Planner["Service"]>()
@@ -23,7 +23,7 @@ export const planSpaces = Effect.gen(function* () {
     planners.set(name, planner)
     return planner
   })
-  const plan: PlanSpace = (name, snapshot) =>
+  const plan: PlanShardSet = (name, snapshot) =>
     plannerOf(name).pipe(
       Effect.flatMap((planner) => planner.plan(snapshot)),
       Effect.catchCause((cause) =>

@@ -4,13 +4,13 @@ import { logChange } from "../../core/shards/changeLog.ts"
 import type { CoordinatorTurn } from "../../core/shards/coordinatorState.ts"
 import { conditionOf } from "../../core/shards/hostCondition.ts"
 import type { Space, SpaceHost } from "../../core/shards/space.ts"
-import { chooseHeirs } from "./chooseHeirs.ts"
+import { chooseSuccessors } from "./chooseSuccessors.ts"
 import { placeStandbys } from "./placeStandbys.ts"
-import { copySettings, isLoadedAt, isOwnerLoaded, isWarmAt, type StatefulSpace } from "./spaceCopies.ts"
+import { copySettings, isLoadedAt, isOwnerLoaded, isWarmAt, type StatefulShardSet } from "./shardSetCopies.ts"
 import { cutOver, enlistLearners, mayBalance } from "./warmMoves.ts"
 
 /** Moves shards warm, and places their standbys. It takes the place of `beginMoves`. */
-export const tendCopies = (turn: CoordinatorTurn, space: StatefulSpace): void => {
+export const reconcileCopies = (turn: CoordinatorTurn, space: StatefulShardSet): void => {
   const { copies } = space
   if (!copies.isInformed && haveAllReported(turn, space)) {
     copies.isInformed = true
@@ -22,7 +22,7 @@ export const tendCopies = (turn: CoordinatorTurn, space: StatefulSpace): void =>
   }
   const hasPlan = () => !space.isPlanDue && !space.isPlanning
   if (hasPlan()) enlistLearners(turn, space)
-  chooseHeirs(turn, space)
+  chooseSuccessors(turn, space)
   if (hasPlan()) cutOver(turn, space)
   if (!hasPlan()) copies.isPlacementDue = true
   else if (copies.isPlacementDue && copies.isInformed) {
@@ -60,7 +60,11 @@ const haveAllReported = ({ nowMillis, state }: CoordinatorTurn, { hosts }: Space
 }
 
 /** Notes in the table of owners where the copies that answer reads have changed. A suspect host is left out. */
-const listReadable = ({ nowMillis, state }: CoordinatorTurn, space: StatefulSpace, host: SpaceHost): void => {
+const listReadable = (
+  { nowMillis, state }: CoordinatorTurn,
+  space: StatefulShardSet,
+  host: SpaceHost
+): void => {
   const states = conditionOf(state, host, nowMillis) === "suspect" ? undefined : host.copies?.states
   const before = host.listedStates
   if (states === before) return
@@ -83,7 +87,7 @@ export const readersOf = (space: Space, shard: number, zone: string | undefined)
 }
 
 /** Counts the owners that have not loaded their shards, the standbys that are not warm, and the shards that a crash would leave cold. */
-export const countMissing = ({ nowMillis, state }: CoordinatorTurn, space: StatefulSpace): void => {
+export const countMissing = ({ nowMillis, state }: CoordinatorTurn, space: StatefulShardSet): void => {
   const { copies, hostsSeen } = space
   const active = new Set(
     [...space.hosts.values()].filter((host) => conditionOf(state, host, nowMillis) === "active")

@@ -14,7 +14,7 @@ import { withStandAside } from "./standAside.ts"
 import { givenSecret, makeStoreSecret } from "./storeSecret.ts"
 
 /** Where and how processes meet. */
-export interface StoreMeeting {
+export interface StoreBootstrap {
   readonly store: string
   /** Name of the lease and of the cluster. */
   readonly name: string
@@ -31,14 +31,14 @@ export interface StoreMeeting {
 }
 
 /** Leads or follows at the store, and finds the others through the leader. */
-export const meetAtStore = (meeting: StoreMeeting) =>
+export const bootstrapAtStore = (options: StoreBootstrap) =>
   Layer.unwrap(
     Effect.gen(function* () {
-      const { lease, name, sealed, self } = meeting
-      const transport = yield* openPort(meeting)
+      const { lease, name, sealed, self } = options
+      const transport = yield* openPort(options)
       const { standAside, store } = withStandAside(yield* LeaseStore, lease)
       const secret =
-        meeting.secret === undefined ? yield* makeStoreSecret(name, sealed) : givenSecret(meeting.secret)
+        options.secret === undefined ? yield* makeStoreSecret(name, sealed) : givenSecret(options.secret)
       const holding = LeaseElection.layer({ self: `${self}@${transport.address}`, name, ttl: lease }).pipe(
         // A coordinator overwrites the sign that an earlier release began the cluster, so it must know the secret first.
         Layer.provide(
@@ -58,11 +58,11 @@ export const meetAtStore = (meeting: StoreMeeting) =>
         Layer.provide(Layer.succeed(SwimTransport, transport))
       )
     })
-  ).pipe(Layer.provide(Layer.unwrap(openStore(meeting.store, meeting.lease))))
+  ).pipe(Layer.provide(Layer.unwrap(openStore(options.store, options.lease))))
 
 const ports = sharedByProcess<(cluster: string) => SwimTransport["Service"]>()
 
-const openPort = ({ advertise, host, name, port, self }: StoreMeeting) =>
+const openPort = ({ advertise, host, name, port, self }: StoreBootstrap) =>
   ports(
     JSON.stringify([self, host, port, advertise]),
     name,

@@ -30,7 +30,7 @@ export type RunFunction<Question, Answer, State> = (
 ) => unknown
 
 /** The user's functions as effects. Once `ended` has resolved, work that ignores its signal is no longer waited for. */
-export const promiseCode = <Question, Answer, State, ReadQuestion, ReadAnswer>(
+export const asyncAdapter = <Question, Answer, State, ReadQuestion, ReadAnswer>(
   {
     run,
     schema,
