@@ -8,7 +8,7 @@ import { Effect, Schedule } from "effect"
 import { nextRemovalStep } from "../../src/members/core/nextRemovalStep.ts"
 import { membersAt, userOf } from "../support/membersDrivers.ts"
 import { present } from "../support/present.ts"
-import { commonFaults, describeFaults, type Operator } from "../support/removals.ts"
+import { commonFaults, describeFaults, type Operator, ownNameFault } from "../support/removals.ts"
 
 /** Asks at this server until JetStream answers without an error. */
 const asking =
@@ -107,6 +107,7 @@ describeFaults("nats", [
     })
   ],
   ...commonFaults,
+  ownNameFault,
   [
     "without a spare server nothing moves, and without the system account nothing is read",
     Effect.fnUntraced(function* ({ cluster, drive, plan }) {
@@ -140,10 +141,18 @@ describeFaults("nats", [
     Effect.fnUntraced(function* (operator) {
       const { cluster, drive, plan } = operator
       const { old, removal, third } = yield* plan("follower")
-      yield* streamOn(asking(operator, third.name), "ONLY", old.name)
+      const ask = asking(operator, third.name)
+      yield* streamOn(ask, "ONLY", old.name)
+      yield* ask("$JS.API.CONSUMER.CREATE.ONLY.worker", {
+        stream_name: "ONLY",
+        config: { durable_name: "worker" }
+      })
       yield* cluster.node(old.name).kill
       const { last } = yield* drive({ ...removal, isDead: true }, { until: /./ })
-      assert.match(last, /destroys .*: APP\/ONLY; other accounts cannot be checked .*--accept-loss/)
+      assert.match(
+        last,
+        /destroys .*: APP\/ONLY, APP\/ONLY\/worker; and .* of account OTHER, .*--accept-loss/
+      )
       yield* drive({ ...removal, isDead: true, acceptsLoss: true })
     })
   ]

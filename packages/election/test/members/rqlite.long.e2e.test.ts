@@ -4,7 +4,7 @@ import { Effect } from "effect"
 
 import { membersAt, userOf } from "../support/membersDrivers.ts"
 import { present } from "../support/present.ts"
-import { commonFaults, describeFaults, type Operator } from "../support/removals.ts"
+import { commonFaults, describeFaults, type Operator, ownNameFault } from "../support/removals.ts"
 
 /** Starts the new node with one more flag; returns what the operation says then, and the node as a member. */
 const startWrongly = Effect.fnUntraced(function* ({ cluster, drive, plan }: Operator, flag: string) {
@@ -31,6 +31,7 @@ const execute = (url: string, sql: string) =>
 
 describeFaults("rqlite", [
   ...commonFaults,
+  ownNameFault,
   [
     "a new node with a wrong address holds the removal up, and can be taken out",
     Effect.fnUntraced(function* (operator) {

@@ -161,6 +161,20 @@ const underWriter = Effect.fnUntraced(function* (operator: Operator, run: Fault[
 
 const namesIn = ({ reading }: MembersView) => reading.members.map(({ name }) => name)
 
+/** For engines without learners. */
+export const ownNameFault: Fault = [
+  "a dead member returns empty under its own name, and nothing is removed",
+  Effect.fnUntraced(function* ({ cluster, drive, plan }) {
+    const { old } = yield* plan("follower")
+    yield* cluster.node(old.name).kill
+    const replacement = { ...old, wasListed: false }
+    const { changes, view } = yield* drive({ old, replacement, isDead: true, acceptsLoss: true })
+    assert.isEmpty(changes)
+    assert.isTrue(view.reading.members.every(isHealthyVoter))
+    for (const { goodHolders } of view.reading.replicaSets ?? []) assert.include(goodHolders, old.id)
+  })
+]
+
 /** The faults of every engine. */
 export const commonFaults: ReadonlyArray<Fault> = [
   [

@@ -3,12 +3,13 @@
  * all accounts, named `ACCOUNT/STREAM`; consumers move with their stream. A new server joins by itself and votes at once.
  *
  * The system account needs `$SYS.REQ.SERVER.PING.{JSZ,VARZ}`, `$JS.API.SERVER.REMOVE`, `$JS.API.META.LEADER.STEPDOWN` and
- * `$JS.API.ACCOUNT.STREAM.{MOVE,CANCEL_MOVE}.*.*`. With `$JS.API.STREAM.NAMES` and `$SYS.REQ.USER.INFO` in the own account, a dead server's streams are named.
+ * `$JS.API.ACCOUNT.STREAM.{MOVE,CANCEL_MOVE}.*.*`. With `$JS.API.STREAM.NAMES`, `$JS.API.CONSUMER.NAMES.*` and `$SYS.REQ.USER.INFO` in the own
+ * account, a dead server's streams and consumers are named.
  */
 import { checkOptions } from "@coterie/membership/options"
-import { Effect, Layer, Schema } from "effect"
+import { Effect, Layer } from "effect"
 
-import { Unauthorized, UnknownGroup } from "../../ConsensusGroups.ts"
+import { Unauthorized, Unavailable, UnknownGroup } from "../../ConsensusGroups.ts"
 import { lostContact } from "../../core/natsAnswers.ts"
 import { GroupMembers, type StartCommand } from "../../GroupMembers.ts"
 import type { Newcomer } from "../../members/core/MembersReading.ts"
@@ -21,11 +22,12 @@ import {
 } from "../../members/MembersDriver.ts"
 import { makeConnections } from "./connections.ts"
 import { fenceTag } from "./core/placement.ts"
+import { decodeServerInfo } from "./greeting.ts"
+import { offlineAssets } from "./members/offlineAssets.ts"
 import { sendChange } from "./members/sendChange.ts"
-import { haveReached, lastSequences, replicaSetsIn } from "./members/streamCopies.ts"
+import { haveReached, lastSequences, leftoversIn, replicaSetsIn } from "./members/streamCopies.ts"
 import { type Link, metaLeaderIn, surveyAddresses, surveyJetStream } from "./members/surveyServers.ts"
 import { NatsOptions } from "./NatsOptions.ts"
-import { decodeAccount } from "./replies.ts"
 import type { JetStreamReport, Peer, ServerReport } from "./reports.ts"
 
 /** The servers of a NATS cluster, with the options of `layerNats`, of which `system` is needed; a wrong option is a defect, `OptionInvalid`. */
@@ -50,41 +52,41 @@ const observe = Effect.fnUntraced(function* (link: Link) {
     return yield* new Unauthorized({
       detail: "servers can only be listed and changed through the system account"
     })
-  const first = yield* surveyJetStream(link)
+  const local = yield* connections
+    .use({ address: options.url, account: "system" }, options.statusTimeout, async ({ info }) => info)
+    .pipe(
+      Effect.catchTag("NoResponders", () => Effect.fail(new Unavailable({ detail: "no answer" }))),
+      Effect.flatMap(decodeServerInfo)
+    )
+  const first = yield* surveyJetStream(link, local)
   const marks = lastSequences(first)
   const reports = haveReached(first, marks)
     ? first
-    : yield* untilCaughtUp(surveyJetStream(link), (later) => haveReached(later, marks))
+    : yield* untilCaughtUp(surveyJetStream(link, local), (later) => haveReached(later, marks))
   const meta = metaLeaderIn(reports)?.data.meta_cluster
   if (meta?.leader === undefined || meta.peer === undefined) return yield* noLeader()
-  const addresses = yield* surveyAddresses(
-    link,
-    reports.map(({ server }) => server.name)
-  )
+  const addresses = yield* surveyAddresses(link, reports)
   const peers = [{ name: meta.leader, peer: meta.peer, current: true }, ...(meta.replicas ?? [])]
   const members = peers.map((peer) => memberOf(peer, reports, addresses))
-  const local = yield* connections
-    .use(
-      { address: options.url, account: "system" },
-      options.statusTimeout,
-      async ({ info }) => info?.server_name
-    )
-    .pipe(Effect.orElseSucceed(() => undefined))
   const confirming = reports.filter(({ data }) => data.meta_cluster?.leader === meta.leader)
   return {
     reading: {
-      self: members.find(({ name }) => name === local)?.id ?? "",
+      self: members.find(({ name }) => name === local.server_name)?.id ?? "",
       leader: meta.peer,
       joinsAs: "voter",
+      domain: local.domain ?? "",
       replicaSets: replicaSetsIn(reports, members, marks),
-      offlineSets: members.every(({ answers }) => answers) ? [] : yield* offlineStreams(link, marks)
+      leftovers: leftoversIn(reports, members),
+      ...(members.every(({ answers }) => answers)
+        ? { offlineSets: [], unlisted: [] }
+        : yield* offlineAssets(link, reports, addresses))
     },
     members,
     confirmedBy: members
       .filter(({ name }) => confirming.some(({ server }) => server.name === name))
       .map(({ id }) => id),
     send: (change) => sendChange(link, { members, reports }, change),
-    startCommand: (newcomer) => startCommand(addresses, newcomer)
+    startCommand: (newcomer) => startCommand(newcomer, { addresses, cluster: local.cluster, members })
   } satisfies Observation
 })
 
@@ -114,35 +116,16 @@ const memberOf = (
 
 const joined = (host = "0.0.0.0", port = 6222): string => `${host.includes(":") ? `[${host}]` : host}:${port}`
 
-/** A dead server's unreplicated streams show only in their own account's list, so those of other accounts stay unknown. */
-const offlineStreams = Effect.fnUntraced(
-  function* ({ connections, options }: Link, online: ReadonlyMap<string, unknown>) {
-    const ask = (subject: string, payload: string) =>
-      connections.use({ address: options.url, account: "own" }, options.statusTimeout, async (connection) =>
-        (await connection.request(subject, payload, { timeout: 60_000 })).string()
-      )
-    const account = yield* decodeAccount("USER.INFO", yield* ask("$SYS.REQ.USER.INFO", ""))
-    const names: Array<string> = []
-    for (;;) {
-      const page = yield* decodeNames(
-        yield* ask("$JS.API.STREAM.NAMES", JSON.stringify({ offset: names.length }))
-      )
-      names.push(...(page.streams ?? []))
-      if ((page.streams ?? []).length === 0 || names.length >= page.total) break
-    }
-    return names.map((name) => `${account}/${name}`).filter((name) => !online.has(name))
-  },
-  Effect.orElseSucceed(() => undefined)
-)
+interface Servers {
+  readonly addresses: ReadonlyArray<ServerReport>
+  /** The local server's. Routes stay within a cluster; gateways join those of a supercluster. */
+  readonly cluster: string | undefined
+  readonly members: ReadonlyArray<ObservedMember>
+}
 
-const decodeNames = Schema.decodeUnknownEffect(
-  Schema.fromJsonString(
-    Schema.Struct({ total: Schema.Int, streams: Schema.NullOr(Schema.Array(Schema.String)) })
-  )
-)
-
-const startCommand = (addresses: ReadonlyArray<ServerReport>, newcomer: Newcomer): StartCommand => {
-  const routes = addresses.flatMap(({ data: { cluster } }) =>
+const startCommand = (newcomer: Newcomer, { addresses, cluster: own, members }: Servers): StartCommand => {
+  const near = addresses.filter(({ server }) => server.cluster === own)
+  const routes = near.flatMap(({ data: { cluster } }) =>
     // A server that listens on all addresses doesn't say which one is its own.
     cluster.addr === undefined || /^(0\.0\.0\.0|::)$/.test(cluster.addr)
       ? (cluster.urls ?? [])
@@ -166,8 +149,15 @@ const startCommand = (addresses: ReadonlyArray<ServerReport>, newcomer: Newcomer
     ],
     notes: [
       "nats.conf is a copy of the old server's file, without its advertised addresses; store_dir must be an empty folder.",
-      `Of its server_tags, keep those that streams are placed by, and drop ${fenceTag}. Add a tag that no other server has, such as node:${newcomer.name}.`,
-      "If a server of this name was removed, NATS 2.15 lets it join only five minutes after that.",
+      ...(members.some(({ name }) => name === newcomer.name)
+        ? []
+        : [
+            `Of its server_tags, keep those that streams are placed by, and drop ${fenceTag}. Add a tag that no other server has, such as node:${newcomer.name}.`,
+            "If a server of this name was removed, NATS lets it join only five minutes after that."
+          ]),
+      ...(near.length < addresses.length
+        ? [`These routes lead to cluster ${own}. For a server of another cluster, leave out --routes.`]
+        : []),
       "If routes need a password, leave out --cluster and --routes, and put both into the file."
     ]
   }

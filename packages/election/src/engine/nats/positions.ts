@@ -27,18 +27,21 @@ export const makePositions = Effect.fnUntraced(function* (driver: Driver) {
         serverId: "PING",
         ...(yield* Cache.get(raftGroups, name))
       } as const
+      const { domain = "" } = yield* reasoned(client.local)
+      // The meta group has the same name in the domain of a leaf node.
+      const indexIn = (replies: ReadonlyArray<string>) =>
+        majorityIndex(replies.flatMap((reply) => logsIn(reply, domain)))
       const replies = yield* reasoned(
-        client.survey(request, options.probeTimeout, (replies) => majorityIndex(replies) !== undefined)
+        client.survey(request, options.probeTimeout, (replies) => indexIn(replies) !== undefined)
       )
-      return (
-        majorityIndex(replies) ?? (yield* new Unavailable({ detail: "no majority of the replicas answers" }))
-      )
+      return indexIn(replies) ?? (yield* new Unavailable({ detail: "no majority of the replicas answers" }))
     }),
     readable: Effect.fnUntraced(function* (name: string): Effect.fn.Return<ReadableState, Reason> {
       const group = yield* Cache.get(raftGroups, name)
-      const { server_id: serverId } = yield* reasoned(client.local)
+      const { domain = "", server_id: serverId } = yield* reasoned(client.local)
       const [log] = logsIn(
-        yield* reasoned(client.ask({ _tag: "RaftState", serverId, ...group }, options.statusTimeout))
+        yield* reasoned(client.ask({ _tag: "RaftState", serverId, ...group }, options.statusTimeout)),
+        domain
       )
       // A stream that was created again, or scaled, has another Raft group.
       if (log === undefined) yield* Cache.invalidate(raftGroups, name)
@@ -76,19 +79,21 @@ const Log = Schema.Struct({
 })
 const decodeReply = Schema.decodeUnknownOption(
   Schema.fromJsonString(
-    Schema.Struct({ data: Schema.Record(Schema.String, Schema.Record(Schema.String, Log)) })
+    Schema.Struct({
+      server: Schema.optionalKey(Schema.Struct({ domain: Schema.optionalKey(Schema.String) })),
+      data: Schema.Record(Schema.String, Schema.Record(Schema.String, Log))
+    })
   )
 )
 
-/** Empty for a server that is no replica, or whose answer cannot be read. */
-const logsIn = (reply: string): ReadonlyArray<typeof Log.Type> =>
-  Option.toArray(decodeReply(reply)).flatMap(({ data }) =>
-    Object.values(data).flatMap((logs) => Object.values(logs))
+/** Empty for a server that is no replica, is of another domain, or whose answer cannot be read. */
+const logsIn = (reply: string, domain: string): ReadonlyArray<typeof Log.Type> =>
+  Option.toArray(decodeReply(reply)).flatMap(({ data, server }) =>
+    (server?.domain ?? "") === domain ? Object.values(data).flatMap((logs) => Object.values(logs)) : []
   )
 
-/** The highest index in these replies, if they come from a majority by every replica's count. */
-const majorityIndex = (replies: ReadonlyArray<string>): number | undefined => {
-  const logs = replies.flatMap(logsIn)
+/** The highest index in these logs, if they come from a majority by every replica's count. */
+const majorityIndex = (logs: ReadonlyArray<typeof Log.Type>): number | undefined => {
   const needed = Math.max(1, ...logs.map(({ quorum_needed }) => quorum_needed))
   return new Set(logs.map(({ id }) => id)).size < needed
     ? undefined

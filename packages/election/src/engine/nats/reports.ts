@@ -169,6 +169,8 @@ export const ServerReport = Schema.Struct({
     leafnodes: optional(Schema.Finite),
     leaf: optional(Schema.Struct({ remotes: listOf(Schema.Unknown) })),
     slow_consumers: optional(Schema.Finite),
+    /** Present where accounts come from a resolver. */
+    trusted_operators_jwt: listOf(Text),
     /** From 2.12 on. */
     tls_cert_not_after: optional(Text),
     cluster: Schema.Struct({ addr: optional(Text), cluster_port: optional(Schema.Int), urls: listOf(Text) })

@@ -51,6 +51,34 @@ export const findNewcomer = (
     joinsAs === "learner" ? member.peerAddress === peerAddress : member.name === name
   )
 
+/**
+ * Whether the new member is to take the old one's seat. Where members join as voters, the name is the id: the engine takes an empty node of that
+ * name for the old member, and fills it. Removing the old one first would gain nothing, and NATS would ban the name for five minutes.
+ */
+export const keepsSeat = ({ old, replacement }: MemberRemoval, { joinsAs }: MembersReading): boolean =>
+  joinsAs === "voter" && replacement?.name === old.name
+
+/** Says what may be lost with a dead member; undefined when the reading shows that nothing is. */
+export const lossWith = (
+  { offlineSets, replicaSets, unlisted }: MembersReading,
+  { held, old }: Roles
+): string | undefined => {
+  if (replicaSets === undefined) return undefined
+  // Sets of one or two copies have no quorum without the dead member.
+  const known = [
+    ...(offlineSets ?? []),
+    ...held.filter((set) => set.copiesWanted <= 2).map(({ name }) => name)
+  ]
+  const unknown = offlineSets === undefined ? ["any account"] : (unlisted ?? ["other accounts"])
+  const parts = [
+    ...(known.length === 0 ? [] : [`these streams and consumers: ${known.join(", ")}`]),
+    ...(unknown.length === 0
+      ? []
+      : [`whatever it alone holds of ${unknown.join(", ")}, which cannot be listed while it is down`])
+  ]
+  return parts.length === 0 ? undefined : `giving up ${old?.name} destroys ${parts.join("; and ")}`
+}
+
 /** Whether the member counts towards a quorum right now. */
 export const isHealthyVoter = ({ answers, isCaughtUp, isVoter }: GroupMember): boolean =>
   isVoter && answers && isCaughtUp

@@ -51,6 +51,14 @@ export interface MembersReading {
   readonly replicaSets?: ReadonlyArray<ReplicaSet> | undefined
   /** Replica sets that exist, though no answering member has a copy. The list may be incomplete, and is absent when it cannot be read. */
   readonly offlineSets?: ReadonlyArray<string> | undefined
+  /** What `offlineSets` does not cover, such as "account B". Empty when that list is complete; absent when that is not known. */
+  readonly unlisted?: ReadonlyArray<string> | undefined
+  /** Nodes that are no members but still serve replica sets, by name. */
+  readonly leftovers?:
+    | ReadonlyArray<{ readonly name: string; readonly sets: ReadonlyArray<string> }>
+    | undefined
+  /** Tells the group from another one whose members may have the same names and addresses: the JetStream domain. */
+  readonly domain?: string | undefined
 }
 
 /** A member that is yet to start. Addresses are host:port. */

@@ -1,5 +1,5 @@
 /** What a removal would do, and whether it may: the dry run, and the measure of its progress. */
-import { type MemberRemoval, type Roles, rolesIn } from "./MemberRemoval.ts"
+import { keepsSeat, lossWith, type MemberRemoval, type Roles, rolesIn } from "./MemberRemoval.ts"
 import type { MembersReading } from "./MembersReading.ts"
 import { type Blocker, removalBlockers, votersAfter } from "./removalBlockers.ts"
 
@@ -17,13 +17,14 @@ export const checkRemoval = (removal: MemberRemoval, reading: MembersReading): R
   const roles = rolesIn(reading, removal)
   return {
     blockers: removalBlockers(removal, reading),
-    warnings: warningsOf(removal, reading, roles),
+    warnings: [...acceptedLoss(removal, reading, roles), ...warningsOf(removal, reading, roles)],
     steps: stepsOf(removal, reading, roles)
   }
 }
 
 const stepsOf = (removal: MemberRemoval, reading: MembersReading, roles: Roles): ReadonlyArray<string> => {
   const { held, old } = roles
+  if (keepsSeat(removal, reading)) return joiningSteps(removal, reading, { ...roles, newcomer: old })
   const joining = joiningSteps(removal, reading, roles)
   if (old === undefined) return joining
   if (!old.answers) return [`remove ${old.name}`, ...joining]
@@ -46,20 +47,23 @@ const joiningSteps = ({ replacement }: MemberRemoval, { joinsAs }: MembersReadin
   ]
 }
 
-const warningsOf = (removal: MemberRemoval, { joinsAs }: MembersReading, roles: Roles) => {
+const acceptedLoss = ({ acceptsLoss }: MemberRemoval, reading: MembersReading, roles: Roles) => {
+  const loss = acceptsLoss === true && roles.old?.answers === false ? lossWith(reading, roles) : undefined
+  return loss === undefined ? [] : [loss]
+}
+
+const warningsOf = (removal: MemberRemoval, reading: MembersReading, roles: Roles) => {
   const { newcomer, old, others } = roles
   const left = votersAfter(removal, roles)
   const name = removal.replacement?.name
-  const votesAtOnce = name !== undefined && joinsAs === "voter" && newcomer === undefined
+  const votesAtOnce =
+    name !== undefined && name !== removal.old.name && reading.joinsAs === "voter" && newcomer === undefined
   return [
     ...when(
       removal.replacement?.wasListed === true && newcomer?.isVoter === true,
       `${name} is a member already: no member is added, and its addresses stay as they are`
     ),
-    ...when(
-      old?.isVoter === true && left > 0 && left % 2 === 0,
-      `${left} voters will be left, which survive no more failures than ${left - 1}`
-    ),
+    ...when(old?.isVoter === true && left > 0 && left % 2 === 0, evenVoters(left)),
     ...when(
       votesAtOnce,
       `this engine has no learners: ${name} votes as soon as it joins, so check its addresses before you start it`
@@ -74,5 +78,10 @@ const warningsOf = (removal: MemberRemoval, { joinsAs }: MembersReading, roles: 
     )
   ]
 }
+
+const evenVoters = (count: number): string =>
+  count === 2
+    ? "2 voters will be left, and the failure of either stops the group"
+    : `${count} voters will be left, of which only ${count / 2 - 1} may fail; ${count - 1} voters are just as safe`
 
 const when = (holds: boolean, text: string): ReadonlyArray<string> => (holds ? [text] : [])

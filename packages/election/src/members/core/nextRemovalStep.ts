@@ -4,7 +4,7 @@
  * A dead member goes first, a living one last. One change is sent at a time, and its outcome is never trusted: the next reading shows it.
  */
 import { quorumSize } from "../../core/quorumSize.ts"
-import { isHealthyVoter, type MemberRemoval, type Roles, rolesIn } from "./MemberRemoval.ts"
+import { isHealthyVoter, keepsSeat, type MemberRemoval, type Roles, rolesIn } from "./MemberRemoval.ts"
 import type { GroupMember, MemberChange, MembersReading, Newcomer, ReplicaSet } from "./MembersReading.ts"
 import { type Blocker, removalBlockers } from "./removalBlockers.ts"
 
@@ -29,14 +29,35 @@ export const nextRemovalStep = (removal: MemberRemoval, reading: MembersReading)
   const blockers = removalBlockers(removal, reading)
   if (blockers.length > 0) return { _tag: "Blocked", blockers }
   const { old } = roles
-  if (old?.answers === false)
-    return old.silentMillis < deadAfterMillis ? wait(`${old.name} to stay silent for 5 s`) : remove(old)
+  if (old?.answers === false && old.silentMillis < deadAfterMillis)
+    return wait(`${old.name} to stay silent for 5 s`)
+  if (removal.replacement !== undefined && keepsSeat(removal, reading))
+    return refill(removal.replacement, roles)
+  if (old?.answers === false) return remove(old)
   return (
     bringIn(removal, reading, roles) ??
     (old && (moveOff(old, roles) ?? leave(old, reading, roles))) ??
     awaitCopies(reading) ?? { _tag: "Done" }
   )
 }
+
+/** An empty node has forgotten what it acknowledged. So it may start only when all other voters and copies have that. */
+const refill = (
+  { clientAddress, name, peerAddress }: Newcomer,
+  { held, old, others }: Roles
+): RemovalStep => {
+  const isBack = old?.answers === true
+  const behind = (isBack ? [old] : others).find((member) => member.isVoter && !member.isCaughtUp)
+  if (behind !== undefined) return catchUp(behind)
+  const short = held.find((set) =>
+    isBack ? !isWhole(set) : set.copiesWanted > 2 && set.goodHolders.length < set.holders.length - 1
+  )
+  if (short !== undefined) return wait(`all copies of ${short.name} to catch up`)
+  return isBack ? { _tag: "Done" } : { _tag: "Start", newcomer: { name, peerAddress, clientAddress } }
+}
+
+const catchUp = ({ entriesBehind, name }: GroupMember): RemovalStep =>
+  wait(`${name} to catch up${entriesBehind === undefined ? "" : ` (${entriesBehind} entries behind)`}`)
 
 /** Undefined once the replacement is a healthy voter. */
 const bringIn = (
@@ -64,12 +85,7 @@ const bringIn = (
     const remedy = `cancel, decommission ${name}, then start it again as a voter`
     return blocked(`${name} joined without a vote, and the engine cannot promote it`, remedy)
   }
-  if (!newcomer.isCaughtUp) {
-    const { entriesBehind } = newcomer
-    return wait(
-      `${name} to catch up${entriesBehind === undefined ? "" : ` (${entriesBehind} entries behind)`}`
-    )
-  }
+  if (!newcomer.isCaughtUp) return catchUp(newcomer)
   return newcomer.isVoter ? undefined : promote(newcomer, reading)
 }
 

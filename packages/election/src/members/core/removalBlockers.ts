@@ -4,7 +4,15 @@
  * The engines' own checks are not enough: rqlite and NATS have none, and etcd overlooks a member that hangs.
  */
 import { quorumSize } from "../../core/quorumSize.ts"
-import { isHealthyVoter, type MemberRemoval, type Roles, rolesIn, someNames } from "./MemberRemoval.ts"
+import {
+  isHealthyVoter,
+  keepsSeat,
+  lossWith,
+  type MemberRemoval,
+  type Roles,
+  rolesIn,
+  someNames
+} from "./MemberRemoval.ts"
 import type { MembersReading, ReplicaSet } from "./MembersReading.ts"
 
 /** Something that forbids the next change, and what the operator can do about it. */
@@ -20,8 +28,9 @@ const votersMin = 3
 export const removalBlockers = (removal: MemberRemoval, reading: MembersReading): ReadonlyArray<Blocker> => {
   const roles = rolesIn(reading, removal)
   const isPending = removal.replacement !== undefined && roles.newcomer?.isVoter !== true
-  if (roles.old === undefined && !isPending) return []
-  return rules
+  const hasReturned = keepsSeat(removal, reading) && removal.isDead === true && roles.old?.answers === true
+  if (hasReturned) return []
+  return (roles.old === undefined && !isPending ? [dataIsLeft] : rules)
     .map((rule) => rule({ ...roles, removal, reading }))
     .filter((found) => typeof found === "object")
 }
@@ -84,7 +93,10 @@ const replacedHasNoVote: Rule = ({ old, removal }) =>
   removal.replacement !== undefined &&
   old?.isVoter === false && {
     problem: `${old.name} has no vote, and its replacement would get one`,
-    remedy: `start ${removal.replacement.name} as ${old.name} was started, then decommission ${old.name}`
+    remedy:
+      removal.replacement.name === old.name
+        ? `start ${old.name} as before, with an empty data folder`
+        : `start ${removal.replacement.name} as ${old.name} was started, then decommission ${old.name}`
   }
 
 const foreignLearner: Rule = ({ newcomer, others, reading, removal }) => {
@@ -100,15 +112,15 @@ const foreignLearner: Rule = ({ newcomer, others, reading, removal }) => {
 }
 
 const nameIsTaken: Rule = (facts) => {
-  const { newcomer, others, reading, removal } = facts
+  const { newcomer, old, others, removal } = facts
   const name = removal.replacement?.name
   if (name === undefined || newcomer !== undefined) return undefined
   const remedy = "give the new node another name"
   if (others.some((member) => member.name === name)) return { problem: `${name} is a member already`, remedy }
-  if (name !== removal.old.name) return undefined
-  if (reading.joinsAs === "voter")
-    return { problem: `the engine would take a new ${name} for the old one`, remedy }
-  return facts.old !== undefined && !isGone(facts) && { problem: `${name} is still in use`, remedy }
+  return (
+    name === old?.name &&
+    old.answers && { problem: `${name} is still in use`, remedy: `${remedy}, or stop ${name} and add --dead` }
+  )
 }
 
 const addressIsTaken: Rule = (facts) => {
@@ -158,18 +170,27 @@ const setsHaveNoQuorum: Rule = (facts) => {
 }
 
 const dataIsLost: Rule = (facts) => {
-  const { held, reading, removal } = facts
-  if (!isGone(facts) || reading.replicaSets === undefined || removal.acceptsLoss === true) return undefined
-  const known = [
-    ...(reading.offlineSets ?? []),
-    ...held.filter(({ copiesWanted }) => copiesWanted <= 2).map(({ name }) => name)
-  ]
-  const none = reading.offlineSets === undefined ? "they cannot be listed" : "none in the agent's account"
-  const named = known.length === 0 ? none : someNames(known)
-  return {
-    problem: `removing ${removal.old.name} destroys the streams and consumers that depend on its copy: ${named}; other accounts cannot be checked while it is down`,
-    remedy: `start ${removal.old.name} so that its data can move, or add --accept-loss`
-  }
+  const { reading, removal } = facts
+  const loss = isGone(facts) && removal.acceptsLoss !== true ? lossWith(reading, facts) : undefined
+  return (
+    loss !== undefined && {
+      problem: loss,
+      remedy: `start ${removal.old.name} so that its data can move, or add --accept-loss`
+    }
+  )
+}
+
+/** An engine may drop a member from its list, and leave it in its replica sets. */
+const dataIsLeft: Rule = ({ held, reading, removal }) => {
+  const { name } = removal.old
+  const served = reading.leftovers?.find((node) => node.name === name)?.sets ?? []
+  const sets = [...new Set([...held.map((set) => set.name), ...served])]
+  return (
+    sets.length > 0 && {
+      problem: `${name} is no longer a member, but still holds ${sets.join(", ")}`,
+      remedy: `if that lasts, copy what only ${name} has, then stop it and remove it from these streams`
+    }
+  )
 }
 
 const namesOf = (sets: ReadonlyArray<ReplicaSet>): string => someNames(sets.map(({ name }) => name))

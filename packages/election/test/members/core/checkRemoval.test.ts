@@ -4,7 +4,8 @@ import {
   checkRemoval,
   type GroupMember,
   type MemberRemoval,
-  type MembersReading
+  type MembersReading,
+  nextRemovalStep
 } from "../../../src/index.ts"
 
 const member = (name: string, change: Partial<GroupMember> = {}): GroupMember => ({
@@ -72,13 +73,12 @@ it("the only voter can be replaced but not removed, whatever is allowed", () => 
   assert.include(warnings, "from the moment n2 joins, the group stops whenever n2 does")
 })
 
-it("the old name is free only for a learner, and once its member is dead", () => {
+it("the old name is free only once its member is dead", () => {
   const withDead = three.with(0, member("n1", silent))
   assert.deepStrictEqual(problems(three, named("n1")), ["n1 is still in use"])
   assert.deepStrictEqual(problems(withDead, { ...named("n1"), isDead: true }), [])
-  assert.deepStrictEqual(problems(withDead, { ...named("n1"), isDead: true }, "voter"), [
-    "the engine would take a new n1 for the old one"
-  ])
+  assert.deepStrictEqual(problems(withDead, { ...named("n1"), isDead: true }, "voter"), [])
+  assert.deepStrictEqual(problems(three, named("n1"), "voter"), ["n1 is still in use"])
 })
 
 it("a new member may not listen where another one does", () => {
@@ -92,5 +92,66 @@ it("a new member may not listen where another one does", () => {
 
 it("warns of an even number of voters", () => {
   const { warnings } = check([...three, member("n4"), member("n5")], {})
-  assert.deepStrictEqual(warnings, ["4 voters will be left, which survive no more failures than 3"])
+  assert.deepStrictEqual(warnings, [
+    "4 voters will be left, of which only 1 may fail; 3 voters are just as safe"
+  ])
+})
+
+const deadN1 = member("n1", { ...silent, silentMillis: 9000 })
+const orders = (goodHolders: ReadonlyArray<string>, holders = ["n1", "n2", "n3"]) => ({
+  replicaSets: [{ name: "A/ORDERS", copiesWanted: 3, holders, goodHolders, candidates: [], isMoving: false }]
+})
+
+/** The next step in words, in an engine without learners. */
+const next = (removal: Partial<MemberRemoval>, seen: Partial<MembersReading>) => {
+  const base = {
+    group: "meta",
+    self: "n2",
+    leader: "n2",
+    joinsAs: "voter",
+    offlineSets: [],
+    unlisted: []
+  } as const
+  const step = nextRemovalStep({ old: member("n1"), ...removal }, { ...base, members: three, ...seen })
+  if (step._tag === "Blocked") return step.blockers.map(({ problem }) => problem).join("\n")
+  return step._tag === "Wait" ? step.waitsFor : step._tag
+}
+
+it("an empty node takes its own seat only when all others are caught up, and is never removed", () => {
+  const removal = { ...named("n1"), isDead: true }
+  const five = [
+    deadN1,
+    ...["n2", "n3", "n4"].map((name) => member(name)),
+    member("n5", { isCaughtUp: false })
+  ]
+  assert.strictEqual(next(removal, { members: five }), "n5 to catch up")
+  assert.strictEqual(next(removal, { members: three.with(0, deadN1), ...orders(["n2", "n3"]) }), "Start")
+  assert.strictEqual(
+    next(removal, { members: three.with(0, member("n1", { isCaughtUp: false })) }),
+    "n1 to catch up"
+  )
+  assert.strictEqual(next(removal, orders(["n2", "n3"])), "all copies of A/ORDERS to catch up")
+  assert.strictEqual(next(removal, orders(["n1", "n2", "n3"])), "Done")
+})
+
+it("a removed member is not done while it holds anything", () => {
+  const members = ["n2", "n3", "n4"].map((name) => member(name))
+  const leftovers = [{ name: "n1", sets: ["A/ONLY"] }]
+  assert.strictEqual(
+    next({}, { members, leftovers, ...orders(["n2", "n3"]) }),
+    "n1 is no longer a member, but still holds A/ORDERS, A/ONLY"
+  )
+  assert.strictEqual(next({}, { members, ...orders(["n2", "n3", "n4"], ["n2", "n3", "n4"]) }), "Done")
+})
+
+it("asks to accept a loss only where there may be one, and lists all of it", () => {
+  const seen = { members: [deadN1, ...["n2", "n3", "n4"].map((name) => member(name))], replicaSets: [] }
+  const offlineSets = Array.from({ length: 9 }, (_, index) => `A/S${index}`)
+  assert.strictEqual(next({ isDead: true }, seen), "Change")
+  assert.include(next({ isDead: true }, { ...seen, offlineSets }), offlineSets.join(", "))
+  assert.include(
+    next({ isDead: true }, { ...seen, unlisted: ["account B"] }),
+    "of account B, which cannot be listed"
+  )
+  assert.include(next({ isDead: true }, { ...seen, offlineSets: undefined }), "of any account")
 })

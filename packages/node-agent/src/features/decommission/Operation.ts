@@ -21,6 +21,8 @@ export const GroupIntent = Schema.Struct({
   ),
   /** Peer addresses of some members. They tell the group from one of the same name in another cluster. */
   witnesses: Strings,
+  /** So does its domain, where members listen on all addresses. */
+  domain: Schema.optionalKey(Schema.String),
   /** Agents that stay, though their `backend.url` leads to the old member. */
   agents: Schema.optionalKey(Strings)
 })

@@ -21,6 +21,7 @@ const listCall = PeerCall.make({
 
 const MemberList = Schema.Struct({
   joinsAs: Schema.Literals(["learner", "voter"]),
+  domain: Schema.optional(Schema.String),
   members: Schema.Array(
     Schema.Struct({
       id: Schema.String,

@@ -137,7 +137,11 @@ const resolveGroups = Effect.fnUntraced(function* (
         (agent) => view?.strangers.some((one) => one.agent === agent) !== true
       )
       return Effect.match(delegates.members(group, agents), {
-        onSuccess: (list) => resolveMember(wanted, { group, list, view, members }),
+        onSuccess: (list) => {
+          const seen = { group, list, view, members }
+          const isBeside = wanted.earlier === undefined && agentsWith(group, survey).includes(wanted.node)
+          return resolveMember(wanted, seen) ?? (isBeside ? unknownMember(wanted.node, seen) : undefined)
+        },
         onFailure: (problem): Blocker => ({ problem, remedy: unreadableRemedy })
       })
     },
@@ -172,6 +176,20 @@ const findMember = (
     : candidates[0]
 }
 
+/** An agent that cannot read its engine node may stand for any member that has no other agent. Taking out the agent alone would leave it there. */
+const unknownMember = (node: string, { group, list, members, view }: Seen): Blocker | undefined => {
+  const hasAgent = (name: string) =>
+    members.some(({ id }) => id === name) ||
+    view?.replicas.some(({ agents, id }) => id === name && agents.length > 0) === true
+  const unclaimed = list.members.map(({ name }) => name).filter((name) => !hasAgent(name))
+  return unclaimed.length === 0
+    ? undefined
+    : {
+        problem: `the agent ${node} reaches no member of group ${group}, and may belong to ${listed(unclaimed, "or")}`,
+        remedy: "name the member, or correct backend.url; to take out only the agent, stop it and add --dead"
+      }
+}
+
 const resolveMember = (
   { earlier, node, replacement }: Wanted,
   seen: Seen
@@ -187,7 +205,13 @@ const resolveMember = (
     .filter((address) => address !== "")
     .slice(0, 3)
   const { clientAddress, id, name } = old
-  const intent = { group, old: { id, name, clientAddress }, witnesses, ...otherAgents(node, name, seen) }
+  const intent = {
+    group,
+    old: { id, name, clientAddress },
+    witnesses,
+    ...(list.domain !== undefined && { domain: list.domain }),
+    ...otherAgents(node, name, seen)
+  }
   if (replacement === undefined) return intent
   const newcomer = placeNewcomer(replacement, old, seen)
   return "problem" in newcomer

@@ -63,6 +63,12 @@ export interface NatsSurvey extends JetStreamAnswers {
   readonly deadRoutes: ReadonlyArray<Contact>
 }
 
+/** Whether two reports come from one server. A name is unique only within a cluster, and a cluster's only within a domain. */
+export const isSameServer = (
+  { server: one }: Pick<ServerReport, "server">,
+  { server: other }: Pick<ServerReport, "server">
+): boolean => one.name === other.name && one.cluster === other.cluster && one.domain === other.domain
+
 /** The reports of the entry's own JetStream cluster. Leaf nodes and gateways that share the system account answer too. */
 export const ownReports = (
   reports: ReadonlyArray<JetStreamReport>,

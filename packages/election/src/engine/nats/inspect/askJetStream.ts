@@ -4,6 +4,7 @@ import { Duration, Effect, Result } from "effect"
 import { isAssetName, type NatsRequest } from "../../../core/natsGroups.ts"
 import type { NatsSilence } from "../connections.ts"
 import {
+  isSameServer,
   type JetStreamAnswers,
   type ListFailure,
   type Listing,
@@ -183,8 +184,7 @@ const askServers = Effect.fnUntraced(function* (
   )
   const jetStream = ownReports(all, inquiry.server)
   if (jetStream.length === 0) return undefined
-  const isOurs = ({ server }: HealthReport | ServerReport) =>
-    jetStream.some((own) => own.server.name === server.name && own.server.cluster === server.cluster)
+  const isOurs = (report: HealthReport | ServerReport) => jetStream.some((own) => isSameServer(own, report))
   const isComplete = (reports: ReadonlyArray<HealthReport | ServerReport>) =>
     reports.filter(isOurs).length >= jetStream.length
   const [servers, health] = yield* Effect.all(

@@ -1,5 +1,5 @@
 /** The streams of all accounts as replica sets, from what each server says that it holds. */
-import type { ReplicaSet } from "../../../members/core/MembersReading.ts"
+import type { MembersReading, ReplicaSet } from "../../../members/core/MembersReading.ts"
 import type { ObservedMember } from "../../../members/MembersDriver.ts"
 import { fits } from "../core/placement.ts"
 import type { JetStreamReport } from "../reports.ts"
@@ -36,6 +36,16 @@ export const haveReached = (
   [...copiesIn(reports)].every(([key, copies]) =>
     copies.every(({ stream }) => stream.state.last_seq >= (marks.get(key) ?? 0))
   )
+
+/** The streams that servers still run though they are no members. */
+export const leftoversIn = (
+  reports: ReadonlyArray<JetStreamReport>,
+  members: ReadonlyArray<ObservedMember>
+): MembersReading["leftovers"] =>
+  reports
+    .filter(({ server }) => !members.some(({ name }) => name === server.name))
+    .map((report) => ({ name: report.server.name, sets: [...copiesIn([report]).keys()].toSorted() }))
+    .filter(({ sets }) => sets.length > 0)
 
 /** The streams, sorted by name. */
 export const replicaSetsIn = (

@@ -1,25 +1,33 @@
-/** Asks all NATS servers at once, through the system account, what they hold and where they listen. */
+/**
+ * Asks all NATS servers at once, through the system account, what they hold and where they listen. Leaf nodes that share that account answer
+ * too, maybe under the same names, so only the answers of the local server's JetStream cluster are kept.
+ */
 import { Duration, Effect, type Schema } from "effect"
 
 import { Unavailable } from "../../../ConsensusGroups.ts"
 import type { Unreadable } from "../../../members/MembersDriver.ts"
 import type { Connections } from "../connections.ts"
+import { isSameServer, ownReports } from "../core/NatsSurvey.ts"
+import type { ServerInfo } from "../greeting.ts"
 import type { NatsOptions } from "../NatsOptions.ts"
 import { decoderOf, JetStreamReport, ServerReport } from "../reports.ts"
 
-/** The local server, and how it is reached. */
+/** How the local server is reached. */
 export interface Link {
   readonly connections: Connections
   readonly options: NatsOptions
 }
 
-/** What each server holds. Ends when the meta leader and all its peers have answered, or after `probeTimeout`. */
-export const surveyJetStream = (link: Link) =>
+/** Without a limit, the answer ends after 1024 accounts. */
+const streams = { accounts: true, streams: true, config: true, limit: 1_000_000 }
+
+/** The streams that each server holds. Ends when the meta leader and all its peers have answered, or after `probeTimeout`. */
+export const surveyJetStream = (link: Link, local: ServerInfo) =>
   survey(link, {
     subject: "$SYS.REQ.SERVER.PING.JSZ",
-    // Without a limit, the answer ends after 1024 accounts.
-    payload: JSON.stringify({ accounts: true, streams: true, config: true, limit: 1_000_000 }),
+    payload: JSON.stringify(streams),
     reply: JetStreamReport,
+    keep: (reports) => ownReports(reports, local),
     isComplete: (reports) => {
       const names = new Set(reports.map(({ server }) => server.name))
       const meta = metaLeaderIn(reports)?.data.meta_cluster
@@ -27,14 +35,30 @@ export const surveyJetStream = (link: Link) =>
     }
   })
 
+/** The streams of these servers again, with their consumers. */
+export const surveyConsumers = (link: Link, servers: ReadonlyArray<JetStreamReport>) =>
+  survey(link, {
+    subject: "$SYS.REQ.SERVER.PING.JSZ",
+    payload: JSON.stringify({ ...streams, consumer: true }),
+    reply: JetStreamReport,
+    ...answersOf<JetStreamReport>(servers)
+  })
+
 /** Where these servers listen. */
-export const surveyAddresses = (link: Link, names: ReadonlyArray<string>) =>
+export const surveyAddresses = (link: Link, servers: ReadonlyArray<JetStreamReport>) =>
   survey(link, {
     subject: "$SYS.REQ.SERVER.PING.VARZ",
     payload: "",
     reply: ServerReport,
-    isComplete: (reports) => names.every((name) => reports.some(({ server }) => server.name === name))
+    ...answersOf<ServerReport>(servers)
   })
+
+const answersOf = <A extends Pick<ServerReport, "server">>(
+  servers: ReadonlyArray<JetStreamReport>
+): Pick<Survey<A>, "isComplete" | "keep"> => ({
+  keep: (reports) => reports.filter((report) => servers.some((known) => isSameServer(known, report))),
+  isComplete: (reports) => reports.length >= servers.length
+})
 
 /** The report of the server that says it leads the meta group. */
 export const metaLeaderIn = (reports: ReadonlyArray<JetStreamReport>): JetStreamReport | undefined =>
@@ -44,13 +68,15 @@ interface Survey<A> {
   readonly subject: string
   readonly payload: string
   readonly reply: Schema.Codec<A, unknown>
+  readonly keep: (reports: ReadonlyArray<A>) => ReadonlyArray<A>
+  /** Gets the reports that are kept. */
   readonly isComplete: (reports: ReadonlyArray<A>) => boolean
 }
 
 /** A server whose answer cannot be read counts as silent. */
 const survey = <A>(
   { connections, options }: Link,
-  { isComplete, payload, reply, subject }: Survey<A>
+  { isComplete, keep, payload, reply, subject }: Survey<A>
 ): Effect.Effect<ReadonlyArray<A>, Unreadable> => {
   const decode = decoderOf(reply)
   const maxWait = Math.ceil(Duration.toMillis(options.probeTimeout))
@@ -61,9 +87,9 @@ const survey = <A>(
       for await (const message of await connection.requestMany(subject, payload, { maxWait })) {
         const report = decode(message.string())
         if (report !== undefined) reports.push(report)
-        if (isComplete(reports)) break
+        if (isComplete(keep(reports))) break
       }
-      return reports
+      return keep(reports)
     })
     .pipe(
       Effect.catchTag("NoResponders", () =>

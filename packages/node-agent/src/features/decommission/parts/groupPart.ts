@@ -18,7 +18,8 @@ export const stepInGroup = Effect.fnUntraced(function* (
   { consent, intent, mode }: GroupOrder
 ): Effect.fn.Return<PartReport, string> {
   const { reading } = view
-  if (!reading.members.some(({ peerAddress }) => intent.witnesses.includes(peerAddress)))
+  const isSameDomain = intent.domain === undefined || intent.domain === reading.domain
+  if (!isSameDomain || !reading.members.some(({ peerAddress }) => intent.witnesses.includes(peerAddress)))
     return yield* Effect.fail(
       `its group ${intent.group} has none of the members that the operation began with`
     )

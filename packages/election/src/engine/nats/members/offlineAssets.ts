@@ -1,0 +1,83 @@
+/** The streams and consumers that depend on a silent server. Only an account's own users can list those of which no running server has a copy. */
+import { Effect, Schema } from "effect"
+
+import type { MembersReading } from "../../../members/core/MembersReading.ts"
+import { decodeAccount } from "../replies.ts"
+import type { JetStreamReport, ServerReport } from "../reports.ts"
+import { type Link, surveyConsumers } from "./surveyServers.ts"
+
+/** Streams whose consumers are asked for at a time. */
+const concurrency = 16
+
+/** Names are `ACCOUNT/STREAM` and `ACCOUNT/STREAM/CONSUMER`. */
+export const offlineAssets = Effect.fnUntraced(
+  function* (link: Link, servers: ReadonlyArray<JetStreamReport>, settings: ReadonlyArray<ServerReport>) {
+    const account = yield* decodeAccount("USER.INFO", yield* ask(link, "$SYS.REQ.USER.INFO", ""))
+    const streams = yield* listNames(link, "$JS.API.STREAM.NAMES")
+    const consumers = yield* Effect.option(
+      Effect.forEach(
+        streams,
+        (stream) =>
+          Effect.map(listNames(link, `$JS.API.CONSUMER.NAMES.${stream}`), (names) =>
+            names.map((name) => `${stream}/${name}`)
+          ),
+        { concurrency }
+      )
+    )
+    // After the lists, so that what was created meanwhile does not look offline.
+    const accounts = (yield* surveyConsumers(link, servers)).flatMap(({ data }) => data.account_details ?? [])
+    const online = new Set(accounts.flatMap(assetsOf))
+    const others = new Set(accounts.map(({ id }) => id).filter((id) => id !== account))
+    // With a resolver, a server loads an account only when it needs it.
+    const hasResolver = settings.some(({ data }) => (data.trusted_operators_jwt ?? []).length > 0)
+    return {
+      offlineSets: [...streams, ...(consumers._tag === "Some" ? consumers.value.flat() : [])]
+        .map((name) => `${account}/${name}`)
+        .filter((name) => !online.has(name))
+        .toSorted(),
+      unlisted: [
+        ...(consumers._tag === "None" ? [`the consumers of account ${account}`] : []),
+        ...[...others].toSorted().map((id) => `account ${id}`),
+        ...(hasResolver ? ["accounts that no running server has loaded"] : [])
+      ]
+    }
+  },
+  Effect.orElseSucceed((): Pick<MembersReading, "offlineSets" | "unlisted"> => ({}))
+)
+
+type Account = NonNullable<JetStreamReport["data"]["account_details"]>[number]
+
+const assetsOf = ({ id, stream_detail }: Account): ReadonlyArray<string> =>
+  (stream_detail ?? []).flatMap(({ config, consumer_detail }) => {
+    const stream = `${id}/${config.name}`
+    return [stream].concat((consumer_detail ?? []).map(({ name }) => `${stream}/${name}`))
+  })
+
+const ask = ({ connections, options }: Link, subject: string, payload: string) =>
+  connections.use({ address: options.url, account: "own" }, options.statusTimeout, async (connection) =>
+    (await connection.request(subject, payload, { timeout: 60_000 })).string()
+  )
+
+const listNames = Effect.fnUntraced(function* (link: Link, subject: string) {
+  const names: Array<string> = []
+  for (;;) {
+    const page = yield* decodePage(yield* ask(link, subject, JSON.stringify({ offset: names.length })))
+    const found = page.streams ?? page.consumers ?? []
+    names.push(...found)
+    if (found.length === 0 || names.length >= page.total) return names
+  }
+})
+
+const Names = Schema.optionalKey(Schema.NullOr(Schema.Array(Schema.String)))
+
+/** An error comes with a total of 0, and must not pass for an empty list. */
+const decodePage = Schema.decodeUnknownEffect(
+  Schema.fromJsonString(
+    Schema.Struct({
+      error: Schema.optionalKey(Schema.Never),
+      total: Schema.Int,
+      streams: Names,
+      consumers: Names
+    })
+  )
+)
