@@ -6,7 +6,7 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
 
-import { freePorts, startPostgres } from "@coterie/tools-engines"
+import { freePorts, selfSigned, startPostgres } from "@coterie/tools-engines"
 import { Effect } from "effect"
 
 import type { Burst, EndSettings, Order, Steady, Strain } from "./calls/callProcess.ts"
@@ -62,7 +62,8 @@ const startPair = Effect.fnUntraced(function* (system: SystemName) {
   )
   const [port = 0] = yield* Effect.promise(() => freePorts(1))
   const database = system === "Effect Cluster" ? (yield* startPostgres()).url : ""
-  const place = { folder, port, database }
+  const keys = system.endsWith("with TLS") ? yield* selfSigned : undefined
+  const place = { folder, port, database, ...(keys && { tls: { key: keys.key, cert: keys.certificate } }) }
   const owner = yield* startEnd({ system, role: "owner", place })
   const caller = yield* startEnd({ system, role: "caller", place })
   // Opens connections, and waits for Effect's cluster to place its shards.

@@ -4,7 +4,7 @@
  * A connection carries only the calls of shards whose membership has the key that the connection was opened under.
  */
 import type { NodeId, PeerStreams } from "@coterie/membership"
-import { Clock, Effect, Latch } from "effect"
+import { Clock, Effect, Latch, Scope } from "effect"
 
 import { type Attempt, notMine, refuse, type Send } from "./Attempt.ts"
 import { makeConnectionPool, type PoolUser } from "./connectionPool.ts"
@@ -25,7 +25,7 @@ export type Connect = (owner: NodeId, address: string) => Send | undefined
 export const usePort = Effect.fnUntraced(function* (user: PortUser) {
   const { name, streams } = user
   const port = yield* sharedPort(streams.port, openPort)
-  yield* sharedAcceptor(streams, streams.accept(port.accept))
+  yield* acceptWith(streams, port.accept)
   yield* Effect.acquireRelease(
     port.users.has(name)
       ? Effect.die(`two hosts of the shards ${name} cannot share a port`)
@@ -37,10 +37,25 @@ export const usePort = Effect.fnUntraced(function* (user: PortUser) {
 })
 
 const sharedPort = makeSharedResource<Effect.Success<typeof openPort>>()
-const sharedAcceptor = makeSharedResource<void>()
+
+type Accept = Parameters<PeerStreams["accept"]>[0]
+const acceptors = new WeakMap<PeerStreams, Accept>()
+
+/**
+ * Accepts for as long as the membership lasts, so that a late caller gets a goodbye. A refusal would look like a release without streams, and the
+ * caller would send its calls as messages, which a process that ends loses without a word.
+ */
+const acceptWith = (streams: PeerStreams, accept: Accept): Effect.Effect<void> =>
+  Effect.suspend(() => {
+    const isAccepting = acceptors.has(streams)
+    acceptors.set(streams, accept)
+    if (isAccepting) return Effect.void
+    const acceptLatest: Accept = (stream, origin) => acceptors.get(streams)?.(stream, origin)
+    return Scope.provide(streams.accept(acceptLatest), Scope.makeUnsafe())
+  })
 
 /** How long a process that stops waits for callers to read its goodbye. */
-const goodbyeTime = "200 millis"
+const goodbyeTime = "1 second"
 
 const openPort = Effect.gen(function* () {
   const clock = yield* Clock.Clock
@@ -51,8 +66,7 @@ const openPort = Effect.gen(function* () {
   const deliver: Send = (attempt, onReply) =>
     users.get(attempt.name)?.deliver(attempt, onReply) ?? refuse(onReply, notMine)
 
-  const accept: Parameters<PeerStreams["accept"]>[0] = (stream, { keyId }) => {
-    if (isClosed) return void stream.destroy()
+  const accept: Accept = (stream, { keyId }) => {
     const admits = ({ name }: Attempt): boolean => {
       const user = users.get(name)
       return user === undefined || user.streams.keyId() === keyId
@@ -64,6 +78,7 @@ const openPort = Effect.gen(function* () {
     const connection = serveConnection(stream, { clock, deliver, admits, onClose })
     inbound.add(connection)
     hasNoCallers.closeUnsafe()
+    if (isClosed) connection.sayGoodbye()
   }
 
   yield* Effect.addFinalizer(

@@ -19,6 +19,8 @@ const batchCalls = 64
 /** A queue in front of the shards of a process. */
 export interface CallQueue {
   readonly send: Send
+  /** Starts a batch now, unless one was started so in this turn. For a source whose calls arrive outside any user's code. */
+  readonly startNow: () => void
   /** Goes on after `isPaused` has become false. */
   readonly resume: () => void
 }
@@ -26,40 +28,63 @@ export interface CallQueue {
 interface Queued {
   readonly attempt: Attempt
   readonly onReply: (reply: Reply) => void
+  isWithdrawn: boolean
+  /** Set once it has left the queue. */
   withdraw: Withdraw | undefined
 }
 
+/** A handler may cause its own call to be withdrawn before `deliver` returns. */
+const isStarting: Withdraw = () => false
+
 /** An empty queue. No handler starts while `isPaused`. */
 export const makeCallQueue = (deliver: Send, isPaused: () => boolean = () => false): CallQueue => {
-  const queue = new Set<Queued>()
+  const queue: Array<Queued> = []
   let isScheduled = false
 
-  // Bound, so that no handler sees the `AsyncLocalStorage` of the caller that happened to be first.
-  const runBatch = AsyncResource.bind((): void => {
-    isScheduled = false
+  let hasStartedEarly = false
+
+  const runBatch = (): void => {
     const endMillis = performance.now() + batchMillis
     let count = 0
-    for (const queued of queue) {
-      if (isPaused()) return
-      if (count++ === batchCalls || performance.now() > endMillis) return resume()
-      queue.delete(queued)
+    for (let calls = 0; calls < batchCalls && performance.now() <= endMillis && !isPaused(); count++) {
+      const queued = queue[count]
+      if (queued === undefined) break
+      if (queued.isWithdrawn) continue
+      calls++
+      queued.withdraw = isStarting
       queued.withdraw = deliver(queued.attempt, queued.onReply)
     }
+    queue.splice(0, count)
+  }
+
+  // Bound, so that no handler sees the `AsyncLocalStorage` of the caller that happened to be first.
+  const runScheduled = AsyncResource.bind((): void => {
+    isScheduled = hasStartedEarly = false
+    runBatch()
+    if (!isPaused()) resume()
   })
 
   const resume = (): void => {
-    if (isScheduled || queue.size === 0) return
+    if (isScheduled || queue.length === 0) return
     isScheduled = true
-    setImmediate(runBatch)
+    setImmediate(runScheduled)
   }
 
   return {
     send: (attempt, onReply) => {
-      const queued: Queued = { attempt, onReply, withdraw: undefined }
-      queue.add(queued)
+      const queued: Queued = { attempt, onReply, isWithdrawn: false, withdraw: undefined }
+      queue.push(queued)
       resume()
-      return () => queue.delete(queued) || (queued.withdraw?.() ?? false)
+      return () => {
+ queued.isWithdrawn = true
+ return queued.withdraw?.() ?? true
+}
     },
+    startNow: () => {
+ if (!isScheduled || hasStartedEarly) return
+ hasStartedEarly = true
+ runBatch()
+ },
     resume
   }
 }

@@ -1,6 +1,6 @@
 /** One end of a connection for calls: it sends frames in batches, reads frames, and notices when the other end has gone silent. */
+import { nextTick } from "node:process"
 import type { Duplex } from "node:stream"
-import { setImmediate } from "node:timers"
 
 import { makeAlarm } from "@coterie/membership/alarm"
 import type { Clock } from "effect"
@@ -11,6 +11,8 @@ import { describeThrown } from "./values.ts"
 /** The user of a connection. */
 export interface FrameListener {
   readonly onFrame: (frame: Frame) => void
+  /** All frames that arrived together have been handed over. */
+  readonly onRead?: () => void
   /** `isBackedUp` may have become false. */
   readonly onDrain: () => void
   /** Called once and last, with the cause in a clause. */
@@ -65,6 +67,7 @@ export const makeFramedStream = (
     } catch (thrown) {
       stream.destroy(new Error(`the other process sent an unreadable frame: ${describeThrown(thrown)}`))
     }
+    listener.onRead?.()
   })
   stream.on("error", ({ message }) => (detail = message))
   stream.on("end", () => stream.destroy())
@@ -75,23 +78,24 @@ export const makeFramedStream = (
   return { ...writer, destroy: () => void stream.destroy() }
 }
 
+/** The first frames go out when the running code and its promises have ended. Later ones gather until that write is done, in the next turn at the earliest. */
 const makeWriter = (stream: Duplex, onDrain: () => void): Omit<FramedStream, "destroy"> => {
   let batch: Batch = { parts: [], bytesMax: 0 }
-  let isScheduled = false
   const flush = (): void => {
-    if (batch.parts.length > 0 && stream.writable) stream.write(writeBatch(batch), onDrain)
+    if (batch.parts.length === 0) return
+    const bytes = writeBatch(batch)
     batch = { parts: [], bytesMax: 0 }
+    if (stream.writable) stream.write(bytes, onWritten)
   }
-  const flushScheduled = (): void => {
-    isScheduled = false
+  const onWritten = (): void => {
     flush()
+    onDrain()
   }
   return {
     send: (frame) => {
+      if (batch.parts.length === 0 && stream.writableLength === 0) nextTick(flush)
       addFrame(batch, frame)
-      if (batch.parts.length >= 2 * batchFrames || batch.bytesMax >= backlogBytesMax) return flush()
-      if (!isScheduled) setImmediate(flushScheduled)
-      isScheduled = true
+      if (batch.parts.length >= 2 * batchFrames || batch.bytesMax >= backlogBytesMax) flush()
     },
     isBackedUp: () => stream.writableLength >= backlogBytesMax,
     end: () => {

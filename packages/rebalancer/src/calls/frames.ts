@@ -18,6 +18,8 @@ export type Frame =
   | { readonly _tag: "Reply"; readonly id: number; readonly reply: Reply }
   /** The call did not run: this connection was opened under a key that its shards no longer use. */
   | { readonly _tag: "Reconnect"; readonly id: number }
+  /** The owner's first message. Earlier releases send none. */
+  | { readonly _tag: "Hello" }
   /** The owner's last message: calls without a reply did not run. */
   | { readonly _tag: "Goodbye" }
   /** Sent every second by both ends. */
@@ -114,6 +116,7 @@ const frameOf = (head: ReadonlyArray<unknown>, value: Encoded): Frame | undefine
     case "Cancel":
     case "Reconnect":
       return { _tag: kind, id: number(id) }
+    case "Hello":
     case "Goodbye":
     case "Ping":
       return { _tag: kind }

@@ -24,33 +24,36 @@ const typed = <Question>(asked: ShardQuestion<unknown>) => asked as ShardQuestio
 export const promiseHandler =
   <Question>(handle: (call: ShardCall<Question>) => unknown): Handler =>
   (asked, { answer, fail }) => {
-    const controller = new AbortController()
+    const call = new PromiseCall(typed<Question>(asked))
     try {
-      const result = handle(new PromiseCall(typed<Question>(asked), controller))
+      const result = handle(call)
       if (Predicate.isPromiseLike(result)) void Promise.resolve(result).then(answer, fail)
       else answer(result)
     } catch (thrown) {
       fail(thrown)
     }
-    return () => controller.abort()
+    return () => PromiseCall.abort(call)
   }
 
-/** Node makes a signal when it is first read, which takes longer than a small call. So only handlers that read theirs pay for it. */
+/** Making a signal takes longer than a small call, so only handlers that read theirs pay for it. */
 class PromiseCall<Question> implements ShardCall<Question> {
   readonly key: string
   readonly question: Question
   readonly from: NodeId
-  readonly #controller: AbortController
+  #controller: AbortController | undefined
 
-  constructor({ from, key, question }: ShardQuestion<Question>, controller: AbortController) {
+  constructor({ from, key, question }: ShardQuestion<Question>) {
     this.key = key
     this.question = question
     this.from = from
-    this.#controller = controller
   }
 
   get signal(): AbortSignal {
-    return this.#controller.signal
+    return (this.#controller ??= new AbortController()).signal
+  }
+
+  static abort(call: PromiseCall<unknown>): void {
+    ;(call.#controller ??= new AbortController()).abort()
   }
 }
 

@@ -33,24 +33,30 @@ export const serveConnection = (
   duplex: Duplex,
   { admits, clock, deliver, onClose }: InboundParts
 ): InboundConnection => {
-  const open = new Map<number, Withdraw>()
+  // Not a `Map`, for the reason that `Slots` gives.
+  const open: Record<number, Withdraw | undefined> = {}
   // A caller that doesn't read its answers gets no further ones made.
   const queue = makeCallQueue(deliver, () => stream.isBackedUp())
   let isLeaving = false
 
   const call = (id: number, attempt: Attempt): void => {
     if (!admits(attempt)) return stream.send({ _tag: "Reconnect", id })
-    const withdraw = queue.send(attempt, (reply) => {
-      open.delete(id)
+    open[id] = queue.send(attempt, (reply) => {
+      delete open[id]
       stream.send({ _tag: "Reply", id, reply })
     })
-    open.set(id, withdraw)
+  }
+
+  /** Returns false when the handler may have run. */
+  const withdraw = (id: number): boolean => {
+    const isNotRun = open[id]?.() ?? true
+    delete open[id]
+    return isNotRun
   }
 
   const withdrawAll = (): void => {
     isLeaving = true
-    for (const [id, withdraw] of open) if (!withdraw()) stream.send({ _tag: "Reply", id, reply: stopped })
-    open.clear()
+    for (const id of Object.keys(open).map(Number)) if (!withdraw(id)) stream.send({ _tag: "Reply", id, reply: stopped })
   }
 
   const stream = makeFramedStream(
@@ -59,10 +65,9 @@ export const serveConnection = (
     {
       onFrame: (frame) => {
         if (frame._tag === "Call" && !isLeaving) call(frame.id, frame.attempt)
-        if (frame._tag !== "Cancel") return
-        open.get(frame.id)?.()
-        open.delete(frame.id)
+        if (frame._tag === "Cancel") withdraw(frame.id)
       },
+      onRead: queue.startNow,
       onDrain: queue.resume,
       onClose: () => {
         withdrawAll()
@@ -70,6 +75,7 @@ export const serveConnection = (
       }
     }
   )
+  stream.send({ _tag: "Hello" })
   return {
     sayGoodbye: () => {
       withdrawAll()

@@ -6,6 +6,7 @@ import type { Clock } from "effect"
 import type { Attempt, NoAnswer, Reply, Send } from "./Attempt.ts"
 import { type FramedStream, makeFramedStream } from "./framedStream.ts"
 import type { Frame } from "./frames.ts"
+import { Slots } from "./Slots.ts"
 
 /** A connection to one owner. */
 export interface OutboundConnection {
@@ -23,35 +24,52 @@ export interface OutboundConnection {
 interface Open {
   readonly attempt: Attempt
   readonly onReply: (reply: Reply) => void
+  /** Given when it is written. Modulo `slotsMax`, it is its slot. */
+  id: number
 }
 
 interface Connection {
   /** Calls that have not been written, in order. */
-  readonly waiting: Map<number, Open>
+  readonly waiting: Set<Open>
   /** Calls that have been written and have no reply yet. */
-  readonly sent: Map<number, Open>
+  readonly sent: Slots<Open>
+  /** How many calls were cancelled. It is part of every later id, so that a late reply fits no other call in the same slot. */
+  cancelled: number
   stream: FramedStream | undefined
+  /** Whether the owner has sent anything. Until then its end may still be in the handshake, where a stop closes it without a goodbye. */
+  isGreeted: boolean
   isRetired: boolean
 }
 
+const slotsMax = 2 ** 22
+
 const closed: NoAnswer = { _tag: "Retry", code: "unreachable", detail: "the owner closed the connection" }
+
+/** An owner of an earlier release sends no `Hello`, but refuses at once this call to shards that cannot exist. */
+const probe: Frame = {
+  _tag: "Call",
+  id: -1,
+  attempt: { name: "", shard: 0, key: "", from: "", question: "null", waitMillis: 0 }
+}
 
 /** A connection that is not open yet. It breaks when the owner has been silent for `silenceMillis`. */
 export const makeOutboundConnection = (timing: {
   readonly clock: Clock.Clock
   readonly silenceMillis: number
 }): OutboundConnection => {
-  const connection: Connection = { waiting: new Map(), sent: new Map(), stream: undefined, isRetired: false }
+  const connection: Connection = { waiting: new Set(), sent: new Slots(), cancelled: 0, stream: undefined, isGreeted: false, isRetired: false }
   const { sent, waiting } = connection
-  let lastId = 0
   return {
     send: (attempt, onReply) => {
-      const id = ++lastId
-      waiting.set(id, { attempt, onReply })
-      writeWaiting(connection)
+      const open: Open = { attempt, onReply, id: 0 }
+      if (waiting.size === 0 && canWrite(connection)) write(connection, open)
+      else waiting.add(open)
       return () => {
-        if (waiting.delete(id)) return true
-        if (sent.delete(id)) connection.stream?.send({ _tag: "Cancel", id })
+        if (waiting.delete(open)) return true
+        if (sent.delete(open.id % slotsMax, open)) {
+          connection.cancelled++
+          connection.stream?.send({ _tag: "Cancel", id: open.id })
+        }
         endWhenDone(connection)
         return false
       }
@@ -64,10 +82,10 @@ export const makeOutboundConnection = (timing: {
         onClose: (cause) => {
           const detail = `the connection to the owner broke during the call: ${cause}`
           retire(connection)
-          replyToAll(sent, { _tag: "Unknown", code: "ownerLost", detail })
+          replyToSent(connection, { _tag: "Unknown", code: "ownerLost", detail })
         }
       })
-      writeWaiting(connection)
+      connection.stream.send(probe)
       endWhenDone(connection)
     },
     retire: (reply) => retire(connection, reply),
@@ -75,44 +93,53 @@ export const makeOutboundConnection = (timing: {
   }
 }
 
-const writeWaiting = ({ sent, stream, waiting }: Connection): void => {
-  if (stream === undefined) return
-  for (const [id, open] of waiting) {
-    if (stream.isBackedUp()) return
-    waiting.delete(id)
-    sent.set(id, open)
-    stream.send({ _tag: "Call", id, attempt: open.attempt })
+const canWrite = ({ isGreeted, stream }: Connection): boolean => isGreeted && stream?.isBackedUp() === false
+
+const write = ({ cancelled, sent, stream }: Connection, open: Open): void => {
+  open.id = cancelled * slotsMax + sent.add(open)
+  stream?.send({ _tag: "Call", id: open.id, attempt: open.attempt })
+}
+
+const writeWaiting = (connection: Connection): void => {
+  for (const open of connection.waiting) {
+    if (!canWrite(connection)) return
+    connection.waiting.delete(open)
+    write(connection, open)
   }
 }
 
 const receive = (connection: Connection, frame: Frame): void => {
+  if (!connection.isGreeted) {
+    connection.isGreeted = true
+    writeWaiting(connection)
+  }
   if (frame._tag === "Reply") return reply(connection, frame.id, frame.reply)
   if (frame._tag === "Reconnect") {
     retire(connection)
     reply(connection, frame.id, closed)
   } else if (frame._tag === "Goodbye") {
     retire(connection)
-    replyToAll(connection.sent, closed)
-    endWhenDone(connection)
+    replyToSent(connection, closed)
   }
 }
 
 const reply = (connection: Connection, id: number, reply: Reply): void => {
-  const open = connection.sent.get(id)
-  connection.sent.delete(id)
-  open?.onReply(reply)
+  const open = connection.sent.get(id % slotsMax)
+  if (open?.id !== id) return
+  connection.sent.delete(id % slotsMax, open)
+  open.onReply(reply)
   endWhenDone(connection)
 }
 
-const replyToAll = (calls: Map<number, Open>, reply: NoAnswer): void => {
-  const all = [...calls.values()]
-  calls.clear()
-  for (const { onReply } of all) onReply(reply)
+const replyToSent = (connection: Connection, noAnswer: NoAnswer): void => {
+  for (const { id } of connection.sent.values()) reply(connection, id, noAnswer)
 }
 
 const retire = (connection: Connection, reply = closed): void => {
   connection.isRetired = true
-  replyToAll(connection.waiting, reply)
+  const waiting = [...connection.waiting]
+  connection.waiting.clear()
+  for (const { onReply } of waiting) onReply(reply)
   endWhenDone(connection)
 }
 

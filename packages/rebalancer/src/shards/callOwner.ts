@@ -1,9 +1,11 @@
 /** The caller's side of a call: it makes attempts until one is taken or the time is over, and ends with one outcome. */
 import { monotonicMillisOf, type NodeId } from "@coterie/membership"
 import { type Alarm, makeAlarm } from "@coterie/membership/alarm"
-import { Clock, Duration, Effect, Latch, Metric, Option, Result, type Schema } from "effect"
+import { Clock, Duration, Effect, Latch, Metric, Result, type Schema } from "effect"
 
 import type { NoAnswer, Reply, Send, Withdraw } from "../calls/Attempt.ts"
+import { checkRequest, defaultTimeoutMillis, type Finishing, locateKey, makeOpenRequests, type OpenRequests, type Refusal, unsendableQuestion } from "../calls/openRequests.ts"
+import { Slots } from "../calls/Slots.ts"
 import { decodeThrown, decodeValue, describeThrown, type Encoded, encodeValue } from "../calls/values.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
 import { ShardCallFailed } from "../ShardCallFailed.ts"
@@ -29,7 +31,7 @@ export type CallResult<Answer = unknown> = Result.Result<Answer, ShardCallFailed
 type CallerOptions = ShardCallOptions & { readonly signal?: AbortSignal | undefined }
 
 /** The calls that one process makes to the shards of one name. */
-export interface Caller {
+export interface Caller extends Finishing {
   /** Starts a call, and returns how to abort it. `onResult` is called once, possibly before this returns. */
   readonly call: <Answer>(
     key: string,
@@ -37,14 +39,7 @@ export interface Caller {
     options: CallerOptions | undefined,
     onResult: (result: CallResult<Answer>) => void
   ) => () => void
-  /** Returns once no call has been open for this long. */
-  readonly quietFor: (duration: Duration.Input) => Effect.Effect<void>
-  /** Refuses further calls, and returns when the open ones have ended. */
-  readonly finish: Effect.Effect<void>
 }
-
-/** Without a timeout, a call waits this long for an owner, and as long again for the answer. */
-const defaultMillis = 5000
 
 /** No further attempt starts in this last part of a call's time, so that the owner's "not run" arrives before the timeout. */
 const reserveMillisMax = 250
@@ -55,36 +50,32 @@ const waitMillisMax = 60_000
 /** Between attempts. A shard that moves is usually elsewhere within milliseconds. */
 const pauseMillis = { first: 5, factor: 1.5, longest: 200 }
 
-const openCallsMax = 100_000
 const openBytesMax = 256 * 1024 * 1024
-const keyLengthMax = 1024 * 1024
 
-const callsMade = Metric.counter("shards_calls_total", {
-  description: "Calls that this process made, by outcome: answered, failed, notRun or unknown",
-  incremental: true
-})
+/** With its attributes built in: `Metric.withAttributes` makes a context at each update. */
+const callsMade = (space: string, outcome: string) =>
+  Metric.counter("shards_calls_total", {
+    description: "Calls that this process made, by outcome: answered, failed, notRun or unknown",
+    incremental: true,
+    attributes: { space, outcome }
+  })
 
 /** A caller. When the scope closes, it ends the open calls at once. */
 export const makeCaller = Effect.fnUntraced(function* (route: Route) {
   const context = yield* Effect.context()
-  const counter = (outcome: string) => Metric.withAttributes(callsMade, { space: route.name, outcome })
-  const counters = {
-    answered: counter("answered"),
-    failed: counter("failed"),
-    notRun: counter("notRun"),
-    unknown: counter("unknown")
-  }
+  const answered = callsMade(route.name, "answered")
   const wantsNews = Latch.makeUnsafe()
+  const clock = yield* Clock.Clock
   const calls: Calls = {
     route,
-    clock: yield* Clock.Clock,
-    open: new Set(),
+    clock,
+    alarm: makeAlarm(clock, (nowMillis) => wakeDue(calls, nowMillis)),
+    wakeMillis: Infinity,
+    open: new Slots(),
     openBytes: 0,
-    started: 0,
-    isIdle: Latch.makeUnsafe(true),
-    isStopped: false,
+    requests: makeOpenRequests("calls"),
     wantsNews,
-    count: (outcome) => counters[outcome].updateUnsafe(1, context)
+    count: (outcome) => (outcome === "answered" ? answered : callsMade(route.name, outcome)).updateUnsafe(1, context)
   }
   // One request for news serves all calls that wait.
   yield* wantsNews.await.pipe(
@@ -95,27 +86,17 @@ export const makeCaller = Effect.fnUntraced(function* (route: Route) {
     Effect.forkScoped
   )
   const stop = (): void => {
-    calls.isStopped = true
-    for (const call of calls.open) giveUp(calls, call, "stopped", "this process stopped")
+    calls.requests.stop()
+    calls.alarm.clear()
+    for (const call of calls.open.values()) giveUp(calls, call, "stopped", "this process stopped")
   }
   yield* Effect.addFinalizer(() => Effect.sync(stop))
 
-  const quietFor = Effect.fnUntraced(function* (duration: Duration.Input) {
-    for (let seen = -1; seen !== calls.started;) {
-      yield* calls.isIdle.await
-      seen = calls.started
-      yield* Effect.sleep(duration)
-    }
-  })
   return {
     call: (key, question, options, onResult) =>
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The type of answers is the user's promise.
       start(calls, { key, question, options, onResult: onResult as Asker["onResult"] }),
-    quietFor,
-    finish: Effect.suspend(() => {
-      calls.isStopped = true
-      return calls.isIdle.await
-    })
+    ...calls.requests.finishing
   } satisfies Caller
 })
 
@@ -132,13 +113,13 @@ export const effectCall = (caller: Caller): ShardsService["call"] =>
 interface Calls {
   readonly route: Route
   readonly clock: Clock.Clock
-  readonly open: Set<Call>
+  /** Rings at `wakeMillis`, when the earliest call may be due. */
+  readonly alarm: Alarm
+  wakeMillis: number
+  readonly open: Slots<Call>
   /** Size of the open calls' keys and questions. */
   openBytes: number
-  /** How many calls have ever started. */
-  started: number
-  readonly isIdle: Latch.Latch
-  isStopped: boolean
+  readonly requests: OpenRequests
   readonly wantsNews: Latch.Latch
   readonly count: (outcome: "answered" | ShardCallFailed["outcome"]) => void
 }
@@ -146,20 +127,21 @@ interface Calls {
 /** Whom a result goes to. */
 interface Asker {
   readonly key: string
-  readonly shard: number
   readonly onResult: (result: CallResult) => void
 }
 
 interface Call extends Asker {
+  readonly shard: number
   readonly question: Encoded
-  /** Undefined for the default. */
+  /** Undefined for the default: a call then waits that long for an owner, and as long again for the answer. */
   readonly timeoutMillis: number | undefined
   /** When the call ends unless an owner has taken it. */
   readonly deadlineMillis: number
   /** When the last attempt may start. */
   readonly lastAttemptMillis: number
-  /** Ends an attempt or a pause. */
-  readonly alarm: Alarm
+  /** When its attempt or pause ends. */
+  dueMillis: number
+  slot: number
   /** Set during an attempt. */
   withdraw: Withdraw | undefined
   /** Why the latest attempt was not taken. */
@@ -167,47 +149,38 @@ interface Call extends Asker {
   pauseMillis: number
 }
 
-interface Request extends Omit<Asker, "shard"> {
+interface Request extends Asker {
   readonly question: unknown
   readonly options: CallerOptions | undefined
 }
 
 const start = (calls: Calls, request: Request): (() => void) => {
   const { key, onResult } = request
-  // Callers in plain JavaScript can pass anything.
-  const isKey = typeof key === "string" && key.length <= keyLengthMax
-  const asker = {
-    key: isKey ? key : describeThrown(key),
-    shard: isKey ? shardOfKey(key, calls.route.count) : -1,
-    onResult
-  }
-  const prepared = isKey
-    ? prepare(calls, request)
-    : notRun("invalidQuestion", `a key is a string of at most ${keyLengthMax} characters`)
+  const prepared = prepare(calls, request)
   if ("code" in prepared) {
-    report(calls, asker, prepared)
+    report(calls, request, { _tag: "NotRun", ...prepared })
     return () => undefined
   }
   const { question, timeoutMillis } = prepared
   const nowMillis = monotonicMillisOf(calls.clock)
-  const totalMillis = timeoutMillis ?? defaultMillis
+  const totalMillis = timeoutMillis ?? defaultTimeoutMillis
   const call: Call = {
     key,
-    shard: asker.shard,
+    shard: shardOfKey(key, calls.route.count),
     onResult,
     question,
     timeoutMillis,
     deadlineMillis: nowMillis + totalMillis,
     lastAttemptMillis: nowMillis + totalMillis - Math.min(reserveMillisMax, totalMillis / 2),
-    alarm: makeAlarm(calls.clock, (wokeMillis) => wake(calls, call, wokeMillis)),
+    dueMillis: Infinity,
+    slot: -1,
     withdraw: undefined,
     refusal: undefined,
     pauseMillis: pauseMillis.first
   }
-  calls.open.add(call)
+  call.slot = calls.open.add(call)
   calls.openBytes += key.length + question.length
-  calls.started += 1
-  calls.isIdle.closeUnsafe()
+  calls.requests.begin()
   attempt(calls, call, nowMillis)
   return () => giveUp(calls, call, "aborted", abortedDetail)
 }
@@ -216,40 +189,34 @@ const abortedDetail = "the caller aborted the call"
 
 const notRun = (code: NoAnswer["code"], detail: string): NoAnswer => ({ _tag: "NotRun", code, detail })
 
+const tooManyBytes: Refusal = { code: "overloaded", detail: "this process has 256 MiB of questions open" }
+
 const prepare = (
   calls: Calls,
-  { options, question }: Request
-): Pick<Call, "question" | "timeoutMillis"> | NoAnswer => {
-  if (options?.signal?.aborted === true) return notRun("aborted", abortedDetail)
-  if (calls.isStopped) return notRun("stopped", "this process has stopped taking part")
-  if (calls.open.size >= openCallsMax || calls.openBytes >= openBytesMax)
-    return notRun("overloaded", `this process has ${openCallsMax} calls or 256 MiB of questions open`)
-  const timeout = options?.timeout
-  const timeoutMillis = timeout === undefined ? undefined : millisOf(timeout)
-  if (timeoutMillis !== undefined && !(timeoutMillis > 0))
-    return notRun("invalidQuestion", `timeout must be a time above zero, such as "5 seconds" or 5000 (ms)`)
+  { key, options, question }: Request
+): Pick<Call, "question" | "timeoutMillis"> | Refusal => {
+  const checked = checkRequest(key, options?.timeout)
+  if (typeof checked !== "number") return checked
+  if (options?.signal?.aborted === true) return { code: "aborted", detail: abortedDetail }
+  const refusal = calls.requests.refusal() ?? (calls.openBytes >= openBytesMax ? tooManyBytes : undefined)
+  if (refusal !== undefined) return refusal
   try {
-    return { question: encodeValue(question), timeoutMillis }
+    return { question: encodeValue(question), timeoutMillis: options?.timeout === undefined ? undefined : checked }
   } catch (thrown) {
-    return notRun("invalidQuestion", `the question cannot be sent: ${describeThrown(thrown)}`)
+    return unsendableQuestion(thrown)
   }
 }
-
-const millisOf = (time: Duration.Input): number =>
-  typeof time === "number"
-    ? time
-    : Option.match(Duration.fromInput(time), { onNone: () => NaN, onSome: Duration.toMillis })
 
 const attempt = (calls: Calls, call: Call, nowMillis: number): void => {
   const { name, self, send } = calls.route
   const { key, question, shard } = call
   const waitMillis = Math.floor(Math.max(0, Math.min(call.lastAttemptMillis - nowMillis, waitMillisMax)))
-  const timeoutMillis = call.timeoutMillis === undefined ? defaultMillis : call.deadlineMillis - nowMillis
-  call.alarm.set(nowMillis + timeoutMillis)
+  const timeoutMillis = call.timeoutMillis === undefined ? defaultTimeoutMillis : call.deadlineMillis - nowMillis
+  wakeAt(calls, call, nowMillis + timeoutMillis)
   let hasReply = false as boolean
   const withdraw = send({ name, shard, key, from: self, question, waitMillis, timeoutMillis }, (reply) => {
     hasReply = true
-    if (!calls.open.has(call)) return
+    if (!isOpen(calls, call)) return
     call.withdraw = undefined
     if (reply._tag === "Retry") pause(calls, call, reply)
     else end(calls, call, reply)
@@ -263,13 +230,33 @@ const pause = (calls: Calls, call: Call, refusal: NoAnswer): void => {
   call.refusal = refusal
   calls.wantsNews.openUnsafe()
   const nextMillis = monotonicMillisOf(calls.clock) + call.pauseMillis
-  call.alarm.set(nextMillis < call.lastAttemptMillis ? nextMillis : call.deadlineMillis)
+  wakeAt(calls, call, nextMillis < call.lastAttemptMillis ? nextMillis : call.deadlineMillis)
   call.pauseMillis = Math.min(call.pauseMillis * pauseMillis.factor, pauseMillis.longest)
+}
+
+const isOpen = (calls: Calls, call: Call): boolean => calls.open.get(call.slot) === call
+
+const wakeAt = (calls: Calls, call: Call, dueMillis: number): void => {
+  call.dueMillis = dueMillis
+  if (dueMillis >= calls.wakeMillis) return
+  calls.wakeMillis = dueMillis
+  calls.alarm.set(dueMillis)
+}
+
+/** Calls that are due together go on in the order of their times. */
+const wakeDue = (calls: Calls, nowMillis: number): void => {
+  calls.wakeMillis = Infinity
+  const due: Array<Call> = []
+  for (const call of calls.open.values())
+    if (call.dueMillis <= nowMillis) due.push(call)
+    else wakeAt(calls, call, call.dueMillis)
+  for (const call of due.toSorted((one, other) => one.dueMillis - other.dueMillis))
+    if (isOpen(calls, call)) wake(calls, call, nowMillis)
 }
 
 const wake = (calls: Calls, call: Call, nowMillis: number): void => {
   if (call.withdraw === undefined && nowMillis < call.deadlineMillis) return attempt(calls, call, nowMillis)
-  const time = Duration.format(Duration.millis(call.timeoutMillis ?? defaultMillis))
+  const time = Duration.format(Duration.millis(call.timeoutMillis ?? defaultTimeoutMillis))
   if (call.withdraw?.() === false)
     return end(calls, call, {
       _tag: "Unknown",
@@ -283,41 +270,41 @@ const wake = (calls: Calls, call: Call, nowMillis: number): void => {
 const notSent = notRun("timeout", "the call was still waiting for a connection or for its turn")
 
 const giveUp = (calls: Calls, call: Call, code: NoAnswer["code"], detail: string): void => {
-  if (!calls.open.has(call)) return
+  if (!isOpen(calls, call)) return
   end(calls, call, { _tag: call.withdraw?.() === false ? "Unknown" : "NotRun", code, detail })
 }
 
 const end = (calls: Calls, call: Call, reply: Reply): void => {
-  if (!calls.open.delete(call)) return
+  if (!calls.open.delete(call.slot, call)) return
   calls.openBytes -= call.key.length + call.question.length
-  call.alarm.clear()
   report(calls, call, reply)
-  if (calls.open.size === 0) calls.isIdle.openUnsafe()
+  calls.requests.end()
 }
 
 const report = (calls: Calls, asker: Asker, reply: Reply): void => {
-  const result = resultOf(calls.route.name, asker, reply)
+  const result = resultOf(calls.route, asker.key, reply)
   calls.count(Result.isSuccess(result) ? "answered" : result.failure.outcome)
   asker.onResult(result)
 }
 
-const resultOf = (name: string, asker: Asker, reply: Reply): CallResult => {
-  const { key, shard } = asker
+const resultOf = (route: Route, key: string, reply: Reply): CallResult => {
   if (!("value" in reply)) {
     const reason = reply._tag === "Unknown" ? "noAnswer" : "noOwner"
-    return Result.fail(
-      new ShardCallFailed({ name, key, shard, reason, code: reply.code, detail: reply.detail })
-    )
+    return failure(route, key, { reason, code: reply.code, detail: reply.detail })
   }
   try {
     if (reply._tag === "Answered") return Result.succeed(decodeValue(reply.value))
     const error = decodeThrown(reply.value)
     const detail = `its handler failed: ${describeThrown(error)}`
-    return Result.fail(
-      new ShardCallFailed({ name, key, shard, reason: "noAnswer", code: "handlerFailed", detail, error })
-    )
+    return failure(route, key, { reason: "noAnswer", code: "handlerFailed", detail, error })
   } catch (thrown) {
     const detail = `the handler ran, but its answer is unreadable: ${describeThrown(thrown)}`
-    return resultOf(name, asker, { _tag: "Unknown", code: "invalidAnswer", detail })
+    return failure(route, key, { reason: "noAnswer", code: "invalidAnswer", detail })
   }
 }
+
+const failure = (
+  { count, name }: Route,
+  key: string,
+  cause: Pick<ShardCallFailed, "reason" | "code" | "detail" | "error">
+): CallResult => Result.fail(new ShardCallFailed({ name, ...locateKey(key, count), ...cause }))

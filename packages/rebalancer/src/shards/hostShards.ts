@@ -3,9 +3,10 @@
  *
  * It decides nothing itself: the core does. This file gives it the time, starts and stops the work, and carries its renewals.
  */
-import { type CoreDriver, driveCore, leaseClock } from "@coterie/election/driveCore"
+import { leaseTimeReader } from "@coterie/election"
+import { type CoreDriver, driveCore } from "@coterie/election/driveCore"
 import type { NodeId } from "@coterie/membership"
-import { Duration, Effect, SubscriptionRef } from "effect"
+import { Effect, SubscriptionRef } from "effect"
 
 import { hostDeadlineMillis, startHost, stepHost } from "../core/shards/host.ts"
 import type { HostEffect, HostEvent, HostOptions, HostState } from "../core/shards/hostState.ts"
@@ -38,7 +39,8 @@ export const hostShards = Effect.fnUntraced(function* (
 ) {
   const scope = yield* Effect.scope
   const context = yield* Effect.context()
-  const nowMillis = yield* leaseClock
+  const readMillis = yield* leaseTimeReader
+  const nowMillis = Effect.sync(readMillis)
   const state = startHost(options, yield* nowMillis)
   const owned = yield* SubscriptionRef.make<ReadonlyArray<number>>([])
   const publishOwned = Effect.suspend(() => SubscriptionRef.set(owned, ownedShards(state)))
@@ -59,10 +61,8 @@ export const hostShards = Effect.fnUntraced(function* (
         )
       case "Start": {
         const { shard, token } = effect
-        const remaining = Effect.map(nowMillis, (now) =>
-          Duration.millis(leaseLeftMillis(state, { shard, token, nowMillis: now }))
-        )
-        return Effect.andThen(work.start({ shard, token, remaining }), publishOwned)
+        const leftMillis = () => leaseLeftMillis(state, { shard, token, nowMillis: readMillis() })
+        return Effect.andThen(work.start({ shard, token, leftMillis }), publishOwned)
       }
       case "Stop": {
         const { reason, shard, token } = effect

@@ -16,6 +16,7 @@ import { makeCallQueue } from "../calls/callQueue.ts"
 import { type Checked, checkQuestion } from "../calls/checkQuestion.ts"
 import { type Account, computeMillis, switchAccount } from "../calls/computeTime.ts"
 import type { Handler } from "../calls/handlers.ts"
+import { Slots } from "../calls/Slots.ts"
 import { describeThrown, encodeThrown, encodeValue } from "../calls/values.ts"
 
 /** A handler, and the schema that its questions must pass. */
@@ -77,6 +78,8 @@ const lost: NoAnswer = {
 /** An attempt that waits or runs. */
 interface Call {
   readonly attempt: Attempt
+  /** Its place in `running`. */
+  slot: number
   /** Undefined after the reply, and after the caller gave up. */
   onReply: ((reply: Reply) => void) | undefined
   /** Ends the wait for a handler, or for the end of an abandoned one. */
@@ -91,7 +94,7 @@ interface State extends RequestHandlerOptions {
   /** Calls that wait for a handler, in order. */
   readonly waiting: Set<Call>
   /** Calls that are being checked or handled. */
-  readonly running: Set<Call>
+  readonly running: Slots<Call>
   readonly isIdle: Latch.Latch
   offer: Offer | undefined
   refusal: NoAnswer | undefined
@@ -104,7 +107,7 @@ export const makeRequestHandler = (options: RequestHandlerOptions): RequestHandl
   const state: State = {
     ...options,
     waiting: new Set(),
-    running: new Set(),
+    running: new Slots(),
     isIdle: Latch.makeUnsafe(true),
     offer: undefined,
     refusal: undefined,
@@ -139,7 +142,7 @@ export const makeRequestHandler = (options: RequestHandlerOptions): RequestHandl
     close,
     cut: () => {
       close()
-      for (const call of state.running) {
+      for (const call of state.running.values()) {
         end(state, call, call.abort === undefined ? notMine : lost)
         call.abort?.()
       }
@@ -162,7 +165,7 @@ const admitWaiting = (state: State): void => {
 const ask = (state: State, attempt: Attempt, onReply: (reply: Reply) => void): Withdraw => {
   if (state.isClosed) return refuse(onReply, notMine)
   if (state.waiting.size + state.running.size >= callsMax) return refuse(onReply, overloaded)
-  const call: Call = { attempt, onReply, alarm: undefined, abort: undefined, forwarded: undefined }
+  const call: Call = { attempt, onReply, slot: 0, alarm: undefined, abort: undefined, forwarded: undefined }
   if (state.offer === undefined) wait(state, call)
   else begin(state, call, state.offer)
   return () => call.forwarded?.() ?? withdraw(state, call)
@@ -178,7 +181,7 @@ const wait = (state: State, call: Call): void => {
 }
 
 const begin = (state: State, call: Call, { handler, schema }: Offer): void => {
-  state.running.add(call)
+  call.slot = state.running.add(call)
   state.isIdle.closeUnsafe()
   const meter = state.meter()
   const account = meter && { millis: 0 }
@@ -238,7 +241,7 @@ const withdraw = (state: State, call: Call): boolean => {
     end(state, call, notMine)
     return true
   }
-  if (state.running.has(call)) {
+  if (state.running.get(call.slot) === call) {
     // A handler that ignores its signal for ever must not use up `callsMax`, or hold up every later hand-over.
     call.alarm = makeAlarm(state.clock, () => end(state, call, lost))
     call.alarm.setIn(state.abandonedMillis)
@@ -251,7 +254,7 @@ const end = (state: State, call: Call, reply: Reply): void => {
   const { onReply } = call
   call.onReply = undefined
   call.alarm?.clear()
-  if (!state.running.delete(call)) state.waiting.delete(call)
+  if (!state.running.delete(call.slot, call)) state.waiting.delete(call)
   onReply?.(reply)
   if (state.running.size === 0) state.isIdle.openUnsafe()
 }

@@ -33,8 +33,8 @@ export type WorkNeeds<R> = Exclude<R, ShardOwn>
 export interface Grant {
   readonly shard: number
   readonly token: number
-  /** Time left unless the ownership is renewed: zero once it ended. It must not suspend. */
-  readonly remaining: Effect.Effect<Duration.Duration>
+  /** Time left in ms unless the ownership is renewed: zero once it ended. */
+  readonly leftMillis: () => number
 }
 
 /** A shard whose work failed, and has not run for a minute since. */
@@ -158,11 +158,11 @@ const startWork = Effect.fnUntraced(function* (context: WorkContext, grant: Gran
   const { clock, handOver, name, run } = context
   const { shard } = grant
   const state: WorkState = { hasEnded: false, failing: undefined }
-  const remaining = Effect.suspend(() => (state.hasEnded ? Effect.succeed(Duration.zero) : grant.remaining))
+  const leftMillis = () => (state.hasEnded ? 0 : grant.leftMillis())
   const onCall = (key: string, computeMillis: number) => context.onCall?.(shard, key, computeMillis)
   const requests = makeRequestHandler({
     clock,
-    isMine: () => hasTimeLeft(remaining),
+    isMine: () => leftMillis() > 0,
     abandonedMillis: Duration.toMillis(handOver),
     meter: () => context.onCall && onCall
   })
@@ -170,7 +170,7 @@ const startWork = Effect.fnUntraced(function* (context: WorkContext, grant: Gran
     // The scope stays open while the shard is owned, so that work may consist of answers alone.
     Effect.andThen(Effect.never),
     Effect.scoped,
-    Effect.provideService(ShardLease, leaseOf(name, { ...grant, remaining }, requests)),
+    Effect.provideService(ShardLease, leaseOf(name, { ...grant, leftMillis }, requests)),
     Effect.provideService(RequestHandler, requests),
     Effect.sandbox,
     Effect.flip
@@ -219,7 +219,7 @@ const endInOrder = (
   handOver: Duration.Duration,
   interrupting: Effect.Effect<unknown>
 ) => {
-  const outOfTime = Effect.timeoutOption(untilLost(grant.remaining), handOver)
+  const outOfTime = Effect.timeoutOption(untilLost(grant), handOver)
   const endCalls = Effect.raceFirst(requests.idle, Effect.andThen(outOfTime, Effect.sync(requests.cut)))
   const endWork = Effect.timeoutOption(requests.idle, Duration.times(handOver, callsFirstShare)).pipe(
     Effect.andThen(interrupting),
@@ -228,14 +228,12 @@ const endInOrder = (
   return Effect.andThen(Effect.sync(requests.close), Effect.all([endCalls, endWork], { concurrency: 2 }))
 }
 
-const leaseOf = (name: string, { remaining, shard, token }: Grant, requests: RequestHandler["Service"]) =>
+const leaseOf = (name: string, { leftMillis, shard, token }: Grant, requests: RequestHandler["Service"]) =>
   ShardLease.of({
     shard,
     token,
-    remaining,
-    check: Effect.flatMap(remaining, (left) =>
-      Duration.isPositive(left) ? Effect.void : Effect.fail(new ShardLost({ name, shard, token }))
-    ),
+    remaining: Effect.sync(() => Duration.millis(leftMillis())),
+    check: Effect.suspend(() => (leftMillis() > 0 ? Effect.void : Effect.fail(new ShardLost({ name, shard, token })))),
     answer: <R>(
       handler: (asked: ShardQuestion) => Effect.Effect<Schema.Json, never, R>,
       options?: AnswerOptions
@@ -245,11 +243,10 @@ const leaseOf = (name: string, { remaining, shard, token }: Grant, requests: Req
       )
   })
 
-const hasTimeLeft = (remaining: Grant["remaining"]): boolean => Duration.isPositive(Effect.runSync(remaining))
-
 /** Returns when an ownership has ended that may be renewed meanwhile. */
-const untilLost = (remaining: Grant["remaining"]): Effect.Effect<void> =>
-  Effect.flatMap(remaining, (left) => {
-    if (!Duration.isPositive(left)) return Effect.void
-    return Duration.isFinite(left) ? Effect.andThen(Effect.sleep(left), untilLost(remaining)) : Effect.never
+const untilLost = (grant: Grant): Effect.Effect<void> =>
+  Effect.suspend(() => {
+    const left = grant.leftMillis()
+    if (left <= 0) return Effect.void
+    return Number.isFinite(left) ? Effect.andThen(Effect.sleep(left), untilLost(grant)) : Effect.never
   })

@@ -7,9 +7,10 @@ import { setImmediate } from "node:timers"
 
 import { stalenessMillisOf } from "@coterie/election"
 import type { NodeId } from "@coterie/membership"
-import { Deferred, Duration, Effect, Latch, Metric, Option, Result, Schedule, Schema } from "effect"
+import { Deferred, Duration, Effect, Latch, Metric, Result, Schedule, Schema } from "effect"
 
 import type { Attempt, Reply, Send } from "../calls/Attempt.ts"
+import { checkRequest, type Finishing, hasStopped, locateKey, makeOpenRequests, unsendableQuestion } from "../calls/openRequests.ts"
 import {
   copyValue,
   decodeThrown,
@@ -42,7 +43,7 @@ export interface ReadRoute {
 export type ReadResult = Result.Result<ShardRead<unknown>, ShardReadFailed>
 
 /** The reads that one process makes at the shards of one name. */
-export interface Reader {
+export interface Reader extends Finishing {
   /** The result if this process's own copy can give it at once; else undefined. */
   readonly readNow: (
     key: string,
@@ -56,18 +57,10 @@ export interface Reader {
     options: ShardReadOptions | undefined,
     aborted?: Effect.Effect<void>
   ) => Effect.Effect<ShardRead<unknown>, ShardReadFailed>
-  /** Returns once no read has begun or been open for this long. */
-  readonly quietFor: (duration: Duration.Input) => Effect.Effect<void>
-  /** Refuses further reads, and returns when the open ones have ended. */
-  readonly finish: Effect.Effect<void>
 }
 
 type Failure = ReadRefusal & { readonly error?: unknown }
 type Outcome = ShardRead<unknown> | Failure
-
-const defaultMillis = 5000
-const openReadsMax = 100_000
-const keyLengthMax = 1024 * 1024
 
 /** The next copy is asked as well when a copy has not replied within this time. */
 const hedgeTime = Duration.millis(250)
@@ -96,54 +89,40 @@ export const makeReader = Effect.fnUntraced(function* (given: ReadRoute) {
   const answered = readsMade(name, "answered")
   const stopped = yield* Deferred.make<Outcome>()
   const hasTime = makeTurnTimer()
-  const reads = { open: 0, ended: 0, isStopped: false }
-  const isIdle = Latch.makeUnsafe(true)
-  const finish = Effect.suspend(() => {
-    reads.isStopped = true
-    return isIdle.await
-  })
+  const reads = makeOpenRequests("reads")
 
-  yield* Effect.addFinalizer(() => Effect.andThen(Deferred.succeed(stopped, hasStopped), finish))
+  yield* Effect.addFinalizer(() => Effect.andThen(Deferred.succeed(stopped, hasStopped), reads.finishing.finish))
 
   const resultOf = (key: string, outcome: Outcome): ReadResult => {
-    reads.ended++
     ;("code" in outcome ? readsMade(name, outcome.code) : answered).updateUnsafe(1, context)
     if (!("code" in outcome)) return Result.succeed(outcome)
-    const where = isKey(key)
-      ? { key, shard: shardOfKey(key, count) }
-      : { key: describeThrown(key), shard: -1 }
-    return Result.fail(new ShardReadFailed({ name, ...where, ...outcome }))
+    return Result.fail(new ShardReadFailed({ name, ...locateKey(key, count), ...outcome }))
   }
 
   return {
     readNow: (key, question, options) => {
       const checked = check(key, options)
       if ("code" in checked) return resultOf(key, checked)
-      if (local === undefined || reads.isStopped || !hasTime()) return undefined
+      if (local === undefined || reads.refusal() !== undefined || !hasTime()) return undefined
+      reads.begin()
       const outcome = readHere(local, shardOfKey(key, count), { key, question }, checked)
+      reads.end()
       return outcome && resultOf(key, outcome)
     },
     read: (key, question, options, aborted = Effect.never) =>
       Effect.suspend(() => {
         const checked = check(key, options)
         if ("code" in checked) return Effect.succeed(checked)
-        if (reads.open >= openReadsMax) return Effect.succeed(overloaded)
-        if (reads.isStopped) return Effect.succeed(hasStopped)
-        reads.open++
-        isIdle.closeUnsafe()
+        const refusal = reads.refusal()
+        if (refusal !== undefined) return Effect.succeed(refusal)
+        reads.begin()
         return Effect.raceAllFirst([
           Deferred.await(stopped),
           Effect.as(aborted, abortedByCaller),
           askCopies(route, key, question, checked)
-        ]).pipe(Effect.ensuring(Effect.sync(() => --reads.open === 0 && isIdle.openUnsafe())))
+        ]).pipe(Effect.ensuring(Effect.sync(reads.end)))
       }).pipe(Effect.flatMap((outcome) => Effect.fromResult(resultOf(key, outcome)))),
-    quietFor: Effect.fnUntraced(function* (duration) {
-      for (let seen = 0; seen !== reads.ended || reads.open > 0;) {
-        seen = reads.ended
-        yield* Effect.sleep(duration)
-      }
-    }),
-    finish
+    ...reads.finishing
   } satisfies Reader
 })
 
@@ -156,8 +135,6 @@ export const effectRead =
       return result === undefined ? reader.read(key, question, options) : Effect.fromResult(result)
     })
 
-const overloaded: Outcome = { code: "overloaded", detail: `this process has ${openReadsMax} reads open` }
-const hasStopped: Outcome = { code: "stopped", detail: "this process has stopped taking part" }
 const abortedByCaller: Outcome = { code: "aborted", detail: "the caller aborted the read" }
 
 /** Makes a function that says whether this turn of the event loop has time for another read. */
@@ -177,32 +154,20 @@ interface Checked {
   readonly timeoutMillis: number
 }
 
-const isKey = (key: unknown): boolean => typeof key === "string" && key.length <= keyLengthMax
-
 /** Callers in plain JavaScript can pass anything. */
 const check = (key: string, options: ShardReadOptions | undefined): Checked | Failure => {
   if (typeof options !== "object" && typeof options !== "undefined")
     return { code: "invalidLevel", detail: `the options must be an object, such as { level: "eventual" }` }
-  const { after, level = "strong", timeout = defaultMillis } = options ?? {}
+  const { after, level = "strong", timeout } = options ?? {}
   const stalenessMillis = stalenessMillisOf(level)
   if (typeof stalenessMillis === "string") return { code: "invalidLevel", detail: stalenessMillis }
-  if (!isKey(key)) return invalid(`a key is a string of at most ${keyLengthMax} characters`)
-  if (after !== undefined && !Number.isFinite(after))
-    return invalid(
-      `after must be a position, a finite number, but is ${typeof after} ${describeThrown(after)}`
-    )
-  const timeoutMillis =
-    typeof timeout === "number"
-      ? timeout
-      : Option.match(Duration.fromInput(timeout), { onNone: () => NaN, onSome: Duration.toMillis })
-  return timeoutMillis > 0
-    ? { stalenessMillis, after, timeoutMillis }
-    : invalid(`timeout must be a time above zero, such as "5 seconds" or 5000 (ms)`)
+  const timeoutMillis = checkRequest(key, timeout)
+  if (typeof timeoutMillis !== "number") return timeoutMillis
+  if (after === undefined || Number.isFinite(after)) return { stalenessMillis, after, timeoutMillis }
+  const detail = `after must be a position, a finite number, but is ${typeof after} ${describeThrown(after)}`
+  return { code: "invalidQuestion", detail }
 }
 
-const invalid = (detail: string): Failure => ({ code: "invalidQuestion", detail })
-const unsendableQuestion = (thrown: unknown) =>
-  invalid(`the question cannot be sent: ${describeThrown(thrown)}`)
 const threw = (error: unknown): Failure => ({
   code: "readFailed",
   detail: `read threw ${describeThrown(error)}`,
@@ -216,7 +181,7 @@ const readHere = (
   { key, question }: { readonly key: string; readonly question: unknown },
   demand: Checked
 ): Outcome | undefined => {
-  let failure = unsendableQuestion
+  let failure: (thrown: unknown) => Failure = unsendableQuestion
   try {
     const asked = { key, question: copyValue(question) }
     failure = threwHere

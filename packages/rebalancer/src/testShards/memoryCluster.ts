@@ -1,6 +1,6 @@
 /** Hosts that share a table of owners in memory, in place of an election, a coordinator and a network. */
 import { type NodeId, OptionInvalid } from "@coterie/membership"
-import { Duration, Effect, Exit, Scope, Semaphore } from "effect"
+import { type Duration, Effect, Exit, Scope, Semaphore } from "effect"
 
 import { notMine, refuse, type Send } from "../calls/Attempt.ts"
 import { makeCallQueue } from "../calls/callQueue.ts"
@@ -126,8 +126,8 @@ const makePlacement = (count: number, takers: ReadonlySet<Host>, handOver: Durat
     const next = host !== undefined && takers.has(host) ? { host, token: ++lastToken } : undefined
     owners[shard] = next
     if (next === undefined) return
-    const remaining = Effect.sync(() => (owners[shard] === next ? Duration.infinity : Duration.zero))
-    yield* next.host.work.start({ shard, token: next.token, remaining })
+    const leftMillis = () => (owners[shard] === next ? Infinity : 0)
+    yield* next.host.work.start({ shard, token: next.token, leftMillis })
     // Lets the work begin, so that a test sees it.
     yield* Effect.yieldNow
   })

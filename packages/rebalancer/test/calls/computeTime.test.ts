@@ -43,7 +43,7 @@ it.live.each([
     const work = yield* makeShardWork("rooms", run, Duration.seconds(1))
     const measured: Array<[number, string, number]> = []
     work.measure((...call) => measured.push(call))
-    yield* work.start({ shard: 3, token: 1, remaining: Effect.succeed(Duration.infinity) })
+    yield* work.start({ shard: 3, token: 1, leftMillis: () => Infinity })
     const attempt = { name: "rooms", shard: 3, key: "k", from: "a", question: "null", waitMillis: 60_000 }
     yield* Effect.callback((resume) => void work.deliver(attempt, () => resume(Effect.void)))
     const millis: number = measured[0][2]

@@ -2,10 +2,11 @@
 import { duplexPair, PassThrough } from "node:stream"
 import { setImmediate as nextTurn } from "node:timers/promises"
 
-import { Clock, Context } from "effect"
+import { Clock, Context, Effect } from "effect"
 import { expect, it, onTestFinished, vi } from "vitest"
 
-import type { Attempt, Reply, Send } from "../../src/calls/Attempt.ts"
+import { type Attempt, notMine, refuse, type Reply, type Send } from "../../src/calls/Attempt.ts"
+import { usePort } from "../../src/calls/callPort.ts"
 import { makeFramedStream } from "../../src/calls/framedStream.ts"
 import { addFrame, type Frame, writeBatch } from "../../src/calls/frames.ts"
 import { serveConnection } from "../../src/calls/inboundConnection.ts"
@@ -17,7 +18,9 @@ const attempt: Attempt = { name: "rooms", shard: 1, key: "é", from: "a", questi
 
 const connect = (deliver: Send, admits: (attempt: Attempt) => boolean = () => true) => {
   const [near, far] = duplexPair()
-  const inbound = serveConnection(far, { clock, deliver, admits, onClose() {} })
+  // As at a port, a call to shards that are not there is refused.
+ const known: Send = (asked, onReply) => asked.name === "rooms" ? deliver(asked, onReply) : refuse(onReply, notMine)
+  const inbound = serveConnection(far, { clock, deliver: known, admits, onClose() {} })
   const outbound = makeOutboundConnection(timing)
   outbound.open(near)
   onTestFinished(() => {
@@ -73,13 +76,49 @@ it("after an owner's goodbye, a call that had started is unknown and one that ha
   expect(deliver).toHaveBeenCalledOnce()
 })
 
+it("a call may be repeated if its connection closes before the owner's end has taken it over", async () => {
+  const [near] = duplexPair()
+  const outbound = makeOutboundConnection(timing)
+  outbound.open(near)
+  const reply = new Promise((resolve) => outbound.send(attempt, resolve))
+  await nextTurn()
+  near.destroy()
+  expect(await reply).toMatchObject({ _tag: "Retry" })
+})
+
+it("a port whose shards have stopped still accepts connections, and says goodbye", async () => {
+  let onStream
+  const accept = (given) =>
+    Effect.acquireRelease(Effect.sync(() => (onStream = given)), () => Effect.sync(() => (onStream = undefined)))
+  const streams = { port: {}, keyId: () => undefined, accept }
+  await Effect.runPromise(Effect.scoped(usePort({ name: "rooms", streams, deliver: vi.fn<Send>(), silenceMillis: 1000 })))
+  const [near, far] = duplexPair()
+  onStream(far, { from: "a" })
+  const { frames } = await readAll(await near.toArray())
+  far.destroy()
+  expect(frames.at(-1)).toEqual({ _tag: "Goodbye" })
+})
+
+it("the late answer to a cancelled call is not taken for that of the next", async () => {
+  const replies: Array<(reply: Reply) => void> = []
+  const { call, outbound } = connect((_, onReply) => (replies.push(onReply), () => false))
+  const cancel = outbound.send(attempt, () => {})
+  await vi.waitFor(() => expect(replies).toHaveLength(1))
+  cancel()
+  const next = call()
+  replies[0]({ _tag: "Answered", value: "1" })
+  await vi.waitFor(() => expect(replies).toHaveLength(2))
+  replies[1]({ _tag: "Answered", value: "2" })
+  expect(await next).toEqual({ _tag: "Answered", value: "2" })
+})
+
 it("a connection that is no longer trusted takes no more calls, and still brings earlier answers", async () => {
   const replies: Array<(reply: Reply) => void> = []
   const deliver: Send = (_, onReply) => {
     replies.push(onReply)
     return () => false
   }
-  const { call, outbound } = connect(deliver, ({ key }) => key === "earlier")
+  const { call, outbound } = connect(deliver, ({ key }) => key !== attempt.key)
   const earlier = call({ key: "earlier" })
   expect(await call()).toMatchObject({ _tag: "Retry" })
   expect(outbound.isUsable()).toBe(false)
@@ -94,10 +133,11 @@ it("an owner makes no further answers for a caller that does not read", async ()
     return () => false
   })
   const { call, near } = connect(deliver)
+  await call()
   near.pause()
   const calls = Array.from({ length: 30 }, () => call())
   for (let turn = 0; turn < 100; turn++) await nextTurn()
-  expect(deliver.mock.calls.length).toBeLessThan(5)
+  expect(deliver.mock.calls.length).toBeLessThan(6)
   near.resume()
   expect(await Promise.all(calls)).toHaveLength(30)
 })

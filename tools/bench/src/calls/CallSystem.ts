@@ -24,6 +24,8 @@ export interface Place {
   readonly folder: string
   /** URL of a PostgreSQL database. */
   readonly database: string
+  /** For the peers that are measured with TLS: the owner's key, and its certificate, which is its own authority. */
+  readonly tls?: { readonly key: string; readonly cert: string }
 }
 
 /** Makes one call. */

@@ -4,9 +4,12 @@
 export const callSystems = {
   "Coterie, sealed": () => import("./systems/coterie.ts"),
   "`node:http` with keep-alive": () => import("./systems/http.ts"),
+  "`node:http` with TLS": () => import("./systems/http.ts"),
   "`effect/rpc` over a socket": () => import("./systems/effectRpc.ts"),
+  "`effect/rpc` with TLS": () => import("./systems/effectRpc.ts"),
   "Effect Cluster": () => import("./systems/effectCluster.ts"),
-  "bare socket": () => import("./systems/socket.ts")
+  "bare socket": () => import("./systems/socket.ts"),
+  "bare socket with TLS": () => import("./systems/socket.ts")
 }
 
 /** The name of a system. */

@@ -1,6 +1,7 @@
-/** A POST with JSON over `node:http`, on connections that stay open, without encryption. */
+/** A POST with JSON over `node:http`, on connections that stay open. */
 import { once } from "node:events"
-import { Agent, createServer, type IncomingMessage, request } from "node:http"
+import { Agent, createServer, type IncomingMessage, type RequestListener, request } from "node:http"
+import * as secure from "node:https"
 
 import { type Answer, type CallSystem, handle, type Question } from "../CallSystem.ts"
 
@@ -13,19 +14,22 @@ const readJson = <A>(message: IncomingMessage): Promise<A> =>
 
 /** Plain HTTP. */
 export const system: CallSystem = {
-  serve: ({ port }) => {
-    const server = createServer((message, response) => {
+  serve: ({ port, tls }) => {
+    const listener: RequestListener = (message, response) => {
       void readJson<Question>(message)
         .then(handle)
         .then((answer) => response.end(JSON.stringify(answer)))
-    })
+    }
+    const server = tls === undefined ? createServer(listener) : secure.createServer(tls, listener)
     return once(server.listen(port, "127.0.0.1"), "listening")
   },
-  connect: async ({ port }) => {
-    const options = { agent: new Agent({ keepAlive: true }), host: "127.0.0.1", port, method: "POST" }
+  connect: async ({ port, tls }) => {
+ const agent = tls === undefined ? new Agent({ keepAlive: true }) : new secure.Agent({ keepAlive: true, ca: tls.cert })
+ const send = tls === undefined ? request : secure.request
+    const options = { agent, host: "127.0.0.1", port, method: "POST" }
     return (question) =>
       new Promise((resolve, reject) => {
-        request(options, (message) => resolve(readJson<Answer>(message)))
+        send(options, (message) => resolve(readJson<Answer>(message)))
           .on("error", reject)
           .end(JSON.stringify(question))
       })

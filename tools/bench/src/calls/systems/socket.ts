@@ -1,6 +1,7 @@
-/** The limit: lines of JSON over one TCP connection, written in batches. No encryption, no routing, no timeouts, no errors. */
+/** The limit: lines of JSON over one TCP connection, written in batches. No routing, no timeouts, no errors. */
 import { once } from "node:events"
 import { connect, createServer, type Socket } from "node:net"
+import * as secure from "node:tls"
 
 import { type Answer, type CallSystem, handle, type Question } from "../CallSystem.ts"
 
@@ -29,17 +30,20 @@ const exchangeLines = (socket: Socket, onMessage: (id: number, value: unknown) =
 
 /** A bare socket. */
 export const system: CallSystem = {
-  serve: ({ port }) => {
-    const server = createServer((socket) => {
+  serve: ({ port, tls }) => {
+    const onSocket = (socket: Socket): void => {
       const send = exchangeLines(socket, (id, question) => {
         void handle(question as Question).then((answer) => send(id, answer))
       })
-    })
+    }
+    const server = tls === undefined ? createServer(onSocket) : secure.createServer(tls, onSocket)
     return once(server.listen(port, "127.0.0.1"), "listening")
   },
-  connect: async ({ port }) => {
+  connect: async ({ port, tls }) => {
+ const host = "127.0.0.1"
+ const socket = tls === undefined ? connect(port, host) : secure.connect({ port, host, ca: tls.cert })
     const open = new Map<number, (answer: Answer) => void>()
-    const send = exchangeLines(connect(port, "127.0.0.1"), (id, answer) => {
+    const send = exchangeLines(socket, (id, answer) => {
       open.get(id)?.(answer as Answer)
       open.delete(id)
     })
