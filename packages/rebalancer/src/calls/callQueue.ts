@@ -76,15 +76,15 @@ export const makeCallQueue = (deliver: Send, isPaused: () => boolean = () => fal
       queue.push(queued)
       resume()
       return () => {
- queued.isWithdrawn = true
- return queued.withdraw?.() ?? true
-}
+        queued.isWithdrawn = true
+        return queued.withdraw?.() ?? true
+      }
     },
     startNow: () => {
- if (!isScheduled || hasStartedEarly) return
- hasStartedEarly = true
- runBatch()
- },
+      if (!isScheduled || hasStartedEarly) return
+      hasStartedEarly = true
+      runBatch()
+    },
     resume
   }
 }

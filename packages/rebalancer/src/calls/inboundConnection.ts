@@ -56,7 +56,8 @@ export const serveConnection = (
 
   const withdrawAll = (): void => {
     isLeaving = true
-    for (const id of Object.keys(open).map(Number)) if (!withdraw(id)) stream.send({ _tag: "Reply", id, reply: stopped })
+    for (const id of Object.keys(open).map(Number))
+      if (!withdraw(id)) stream.send({ _tag: "Reply", id, reply: stopped })
   }
 
   const stream = makeFramedStream(

@@ -44,7 +44,10 @@ export const checkRequest = (
       : Option.match(Duration.fromInput(timeout), { onNone: () => NaN, onSome: Duration.toMillis })
   return millis > 0
     ? millis
-    : { code: "invalidQuestion", detail: `timeout must be a time above zero, such as "5 seconds" or 5000 (ms)` }
+    : {
+        code: "invalidQuestion",
+        detail: `timeout must be a time above zero, such as "5 seconds" or 5000 (ms)`
+      }
 }
 
 /** How a process that stops waits for its requests. */

@@ -57,7 +57,14 @@ export const makeOutboundConnection = (timing: {
   readonly clock: Clock.Clock
   readonly silenceMillis: number
 }): OutboundConnection => {
-  const connection: Connection = { waiting: new Set(), sent: new Slots(), cancelled: 0, stream: undefined, isGreeted: false, isRetired: false }
+  const connection: Connection = {
+    waiting: new Set(),
+    sent: new Slots(),
+    cancelled: 0,
+    stream: undefined,
+    isGreeted: false,
+    isRetired: false
+  }
   const { sent, waiting } = connection
   return {
     send: (attempt, onReply) => {

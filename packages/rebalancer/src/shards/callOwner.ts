@@ -4,7 +4,16 @@ import { type Alarm, makeAlarm } from "@coterie/membership/alarm"
 import { Clock, Duration, Effect, Latch, Metric, Result, type Schema } from "effect"
 
 import type { NoAnswer, Reply, Send, Withdraw } from "../calls/Attempt.ts"
-import { checkRequest, defaultTimeoutMillis, type Finishing, locateKey, makeOpenRequests, type OpenRequests, type Refusal, unsendableQuestion } from "../calls/openRequests.ts"
+import {
+  checkRequest,
+  defaultTimeoutMillis,
+  type Finishing,
+  locateKey,
+  makeOpenRequests,
+  type OpenRequests,
+  type Refusal,
+  unsendableQuestion
+} from "../calls/openRequests.ts"
 import { Slots } from "../calls/Slots.ts"
 import { decodeThrown, decodeValue, describeThrown, type Encoded, encodeValue } from "../calls/values.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
@@ -75,7 +84,8 @@ export const makeCaller = Effect.fnUntraced(function* (route: Route) {
     openBytes: 0,
     requests: makeOpenRequests("calls"),
     wantsNews,
-    count: (outcome) => (outcome === "answered" ? answered : callsMade(route.name, outcome)).updateUnsafe(1, context)
+    count: (outcome) =>
+      (outcome === "answered" ? answered : callsMade(route.name, outcome)).updateUnsafe(1, context)
   }
   // One request for news serves all calls that wait.
   yield* wantsNews.await.pipe(
@@ -201,7 +211,10 @@ const prepare = (
   const refusal = calls.requests.refusal() ?? (calls.openBytes >= openBytesMax ? tooManyBytes : undefined)
   if (refusal !== undefined) return refusal
   try {
-    return { question: encodeValue(question), timeoutMillis: options?.timeout === undefined ? undefined : checked }
+    return {
+      question: encodeValue(question),
+      timeoutMillis: options?.timeout === undefined ? undefined : checked
+    }
   } catch (thrown) {
     return unsendableQuestion(thrown)
   }
@@ -211,7 +224,8 @@ const attempt = (calls: Calls, call: Call, nowMillis: number): void => {
   const { name, self, send } = calls.route
   const { key, question, shard } = call
   const waitMillis = Math.floor(Math.max(0, Math.min(call.lastAttemptMillis - nowMillis, waitMillisMax)))
-  const timeoutMillis = call.timeoutMillis === undefined ? defaultTimeoutMillis : call.deadlineMillis - nowMillis
+  const timeoutMillis =
+    call.timeoutMillis === undefined ? defaultTimeoutMillis : call.deadlineMillis - nowMillis
   wakeAt(calls, call, nowMillis + timeoutMillis)
   let hasReply = false as boolean
   const withdraw = send({ name, shard, key, from: self, question, waitMillis, timeoutMillis }, (reply) => {

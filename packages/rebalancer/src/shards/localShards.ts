@@ -59,7 +59,9 @@ export const makeLocalShards = Effect.fnUntraced(function* <State, R, R2>(
   const owned = yield* SubscriptionRef.make<ReadonlyArray<number>>(all)
   const isOwned = () => SubscriptionRef.getUnsafe(owned).length > 0
 
-  yield* Effect.forEach(all, (shard) => work.start({ shard, token, leftMillis: () => Infinity }), { discard: true })
+  yield* Effect.forEach(all, (shard) => work.start({ shard, token, leftMillis: () => Infinity }), {
+    discard: true
+  })
   const drain = Effect.forEach(all, (shard) => work.handOver(shard), {
     concurrency: "unbounded",
     discard: true

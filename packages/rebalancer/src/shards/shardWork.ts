@@ -233,7 +233,9 @@ const leaseOf = (name: string, { leftMillis, shard, token }: Grant, requests: Re
     shard,
     token,
     remaining: Effect.sync(() => Duration.millis(leftMillis())),
-    check: Effect.suspend(() => (leftMillis() > 0 ? Effect.void : Effect.fail(new ShardLost({ name, shard, token })))),
+    check: Effect.suspend(() =>
+      leftMillis() > 0 ? Effect.void : Effect.fail(new ShardLost({ name, shard, token }))
+    ),
     answer: <R>(
       handler: (asked: ShardQuestion) => Effect.Effect<Schema.Json, never, R>,
       options?: AnswerOptions

@@ -10,7 +10,14 @@ import type { NodeId } from "@coterie/membership"
 import { Deferred, Duration, Effect, Latch, Metric, Result, Schedule, Schema } from "effect"
 
 import type { Attempt, Reply, Send } from "../calls/Attempt.ts"
-import { checkRequest, type Finishing, hasStopped, locateKey, makeOpenRequests, unsendableQuestion } from "../calls/openRequests.ts"
+import {
+  checkRequest,
+  type Finishing,
+  hasStopped,
+  locateKey,
+  makeOpenRequests,
+  unsendableQuestion
+} from "../calls/openRequests.ts"
 import {
   copyValue,
   decodeThrown,
@@ -91,7 +98,9 @@ export const makeReader = Effect.fnUntraced(function* (given: ReadRoute) {
   const hasTime = makeTurnTimer()
   const reads = makeOpenRequests("reads")
 
-  yield* Effect.addFinalizer(() => Effect.andThen(Deferred.succeed(stopped, hasStopped), reads.finishing.finish))
+  yield* Effect.addFinalizer(() =>
+    Effect.andThen(Deferred.succeed(stopped, hasStopped), reads.finishing.finish)
+  )
 
   const resultOf = (key: string, outcome: Outcome): ReadResult => {
     ;("code" in outcome ? readsMade(name, outcome.code) : answered).updateUnsafe(1, context)
@@ -110,7 +119,7 @@ export const makeReader = Effect.fnUntraced(function* (given: ReadRoute) {
       return outcome && resultOf(key, outcome)
     },
     read: (key, question, options, aborted = Effect.never) =>
-      Effect.suspend(() => {
+      Effect.suspend((): Effect.Effect<Outcome> => {
         const checked = check(key, options)
         if ("code" in checked) return Effect.succeed(checked)
         const refusal = reads.refusal()

@@ -19,7 +19,8 @@ const attempt: Attempt = { name: "rooms", shard: 1, key: "é", from: "a", questi
 const connect = (deliver: Send, admits: (attempt: Attempt) => boolean = () => true) => {
   const [near, far] = duplexPair()
   // As at a port, a call to shards that are not there is refused.
- const known: Send = (asked, onReply) => asked.name === "rooms" ? deliver(asked, onReply) : refuse(onReply, notMine)
+  const known: Send = (asked, onReply) =>
+    asked.name === "rooms" ? deliver(asked, onReply) : refuse(onReply, notMine)
   const inbound = serveConnection(far, { clock, deliver: known, admits, onClose() {} })
   const outbound = makeOutboundConnection(timing)
   outbound.open(near)
@@ -89,9 +90,14 @@ it("a call may be repeated if its connection closes before the owner's end has t
 it("a port whose shards have stopped still accepts connections, and says goodbye", async () => {
   let onStream
   const accept = (given) =>
-    Effect.acquireRelease(Effect.sync(() => (onStream = given)), () => Effect.sync(() => (onStream = undefined)))
+    Effect.acquireRelease(
+      Effect.sync(() => void (onStream = given)),
+      () => Effect.sync(() => (onStream = undefined))
+    )
   const streams = { port: {}, keyId: () => undefined, accept }
-  await Effect.runPromise(Effect.scoped(usePort({ name: "rooms", streams, deliver: vi.fn<Send>(), silenceMillis: 1000 })))
+  await Effect.runPromise(
+    Effect.scoped(usePort({ name: "rooms", streams, deliver: vi.fn<Send>(), silenceMillis: 1000 }))
+  )
   const [near, far] = duplexPair()
   onStream(far, { from: "a" })
   const { frames } = await readAll(await near.toArray())

@@ -14,9 +14,13 @@ const forever = Scope.provide(Scope.makeUnsafe())
 
 const address = ({ port }: Place) => ({ host: "127.0.0.1", port, noDelay: true })
 const listen = (place: Place) =>
-  place.tls === undefined ? NodeSocketServer.layer(address(place)) : NodeSocketServer.layerTls({ ...address(place), ...place.tls })
+  place.tls === undefined
+    ? NodeSocketServer.layer(address(place))
+    : NodeSocketServer.layerTls({ ...address(place), ...place.tls })
 const dial = (place: Place) =>
-  place.tls === undefined ? NodeSocket.layerNet(address(place)) : NodeSocket.layerTls({ socket: connect(address(place)), host: "127.0.0.1", ca: place.tls.cert })
+  place.tls === undefined
+    ? NodeSocket.layerNet(address(place))
+    : NodeSocket.layerTls({ socket: connect(address(place)), host: "127.0.0.1", ca: place.tls.cert })
 
 /** Effect's RPC. */
 export const system: CallSystem = {
@@ -32,10 +36,7 @@ export const system: CallSystem = {
   connect: (place) =>
     Effect.gen(function* () {
       const protocol = yield* Layer.build(
-        Layer.provide(RpcClient.layerProtocolSocket(), [
-          format,
-          dial(place)
-        ])
+        Layer.provide(RpcClient.layerProtocolSocket(), [format, dial(place)])
       )
       const client = yield* Effect.provide(RpcClient.make(group, { disableTracing: true }), protocol)
       const run = Effect.runPromiseWith(yield* Effect.context())

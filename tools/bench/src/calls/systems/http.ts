@@ -12,20 +12,22 @@ const readJson = <A>(message: IncomingMessage): Promise<A> =>
     message.on("end", () => resolve(JSON.parse(text) as A))
   })
 
+const listener: RequestListener = (message, response) => {
+  void readJson<Question>(message)
+    .then(handle)
+    .then((answer) => response.end(JSON.stringify(answer)))
+}
+
 /** Plain HTTP. */
 export const system: CallSystem = {
   serve: ({ port, tls }) => {
-    const listener: RequestListener = (message, response) => {
-      void readJson<Question>(message)
-        .then(handle)
-        .then((answer) => response.end(JSON.stringify(answer)))
-    }
     const server = tls === undefined ? createServer(listener) : secure.createServer(tls, listener)
     return once(server.listen(port, "127.0.0.1"), "listening")
   },
   connect: async ({ port, tls }) => {
- const agent = tls === undefined ? new Agent({ keepAlive: true }) : new secure.Agent({ keepAlive: true, ca: tls.cert })
- const send = tls === undefined ? request : secure.request
+    const agent =
+      tls === undefined ? new Agent({ keepAlive: true }) : new secure.Agent({ keepAlive: true, ca: tls.cert })
+    const send = tls === undefined ? request : secure.request
     const options = { agent, host: "127.0.0.1", port, method: "POST" }
     return (question) =>
       new Promise((resolve, reject) => {

@@ -28,20 +28,21 @@ const exchangeLines = (socket: Socket, onMessage: (id: number, value: unknown) =
   }
 }
 
+const onSocket = (socket: Socket): void => {
+  const send = exchangeLines(socket, (id, question) => {
+    void handle(question as Question).then((answer) => send(id, answer))
+  })
+}
+
 /** A bare socket. */
 export const system: CallSystem = {
   serve: ({ port, tls }) => {
-    const onSocket = (socket: Socket): void => {
-      const send = exchangeLines(socket, (id, question) => {
-        void handle(question as Question).then((answer) => send(id, answer))
-      })
-    }
     const server = tls === undefined ? createServer(onSocket) : secure.createServer(tls, onSocket)
     return once(server.listen(port, "127.0.0.1"), "listening")
   },
   connect: async ({ port, tls }) => {
- const host = "127.0.0.1"
- const socket = tls === undefined ? connect(port, host) : secure.connect({ port, host, ca: tls.cert })
+    const host = "127.0.0.1"
+    const socket = tls === undefined ? connect(port, host) : secure.connect({ port, host, ca: tls.cert })
     const open = new Map<number, (answer: Answer) => void>()
     const send = exchangeLines(socket, (id, answer) => {
       open.get(id)?.(answer as Answer)
