@@ -1,5 +1,14 @@
 /** One agent with `mode: act` beside a real Valkey Cluster in which slots must not or cannot move. */
-import { requireEngine, startValkeyCluster, type ValkeyCluster } from "@coterie/tools-engines"
+import { execFile } from "node:child_process"
+import { dirname } from "node:path"
+import { promisify } from "node:util"
+
+import {
+  locateCompanion,
+  requireEngine,
+  startValkeyCluster,
+  type ValkeyCluster
+} from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
@@ -7,14 +16,14 @@ import { agentConfig, eventually, run, startAgent } from "./AgentProcess.ts"
 
 const { available } = requireEngine("valkey", "slots that do not move")
 
-const startBeside = Effect.fn(function* ({ primaries }: ValkeyCluster) {
+const startBeside = Effect.fn(function* ({ primaries }: ValkeyCluster, status = "ok") {
   const [address = ""] = primaries.map(({ ports }) => `127.0.0.1:${ports["client"]}`)
   const more = `backend: { kind: valkey, url: "valkey://${address}" }\nrebalancer: { mode: act, interval: 1h }\n`
   const agent = yield* Effect.promise(() => startAgent(agentConfig("n1", more)))
   const coterie = (...args: ReadonlyArray<string>) => run([...args, "--endpoint", agent.url])
   const until = (path: string, satisfies: (text: string) => boolean) =>
     Effect.promise(() => eventually(() => agent.text(path), satisfies))
-  yield* until("/v1/status", (text) => text.includes('"status":"ok"'))
+  yield* until("/v1/status", (text) => text.includes(`"status":"${status}"`))
   return { address, agent, coterie, until }
 })
 
@@ -42,6 +51,56 @@ describe.skipIf(!available)("an agent that moves slots", () => {
         yield* until("/metrics", (text) => text.includes('outcome="completed"} 1\n'))
         assert.strictEqual(yield* servers.command(b, "GET", "b"), "kept")
       }).pipe(Effect.scoped)
+  )
+
+  it.live(
+    "gives a new primary no slots without the functions, and without a replica only when the operator allows it",
+    () =>
+      Effect.gen(function* () {
+        const servers = yield* startValkeyCluster({ replicasPerPrimary: 1 })
+        const { command, primaries, replicas } = servers
+        const [first, , , , , newcomer] = [...primaries, ...replicas]
+        const library =
+          "#!lua name=shop\nredis.register_function('bump', function(k) return redis.call('incr', k[1]) end)"
+        for (const primary of primaries) {
+          yield* command(primary, "FUNCTION", "LOAD", library)
+          yield* command(primary, "EVAL", "for i=1,40000 do redis.pcall('set','k'..i,1) end", "0")
+        }
+        // The third shard loses its replica, which comes back as a new server.
+        const oldId = String(yield* command(newcomer, "CLUSTER", "MYID"))
+        yield* command(newcomer, "CLUSTER", "RESET", "HARD")
+        yield* command(newcomer, "FUNCTION", "FLUSH")
+        for (const node of [...primaries, ...replicas.slice(0, 2)])
+          yield* Effect.exit(command(node, "CLUSTER", "FORGET", oldId))
+        yield* command(
+          first,
+          "CLUSTER",
+          "MEET",
+          "127.0.0.1",
+          String(newcomer.ports["client"]),
+          String(newcomer.ports["bus"])
+        )
+        const { coterie, until } = yield* startBeside(servers, "degraded")
+
+        const status = yield* until("/v1/status", (text) => text.includes("the function library shop"))
+        assert.include(status, `while 127.0.0.1:${primaries[2].ports["client"]} has no replica`)
+        const lacking = yield* Effect.promise(() => coterie("rebalance", "apply", "--allow-no-replica"))
+        assert.include(lacking.stdout, "the function library shop", lacking.stderr)
+        assert.strictEqual(yield* command(newcomer, "DBSIZE"), 0)
+
+        const [copy] = /valkey-cli [^"]* REPLACE/.exec(status)
+        const PATH = dirname(locateCompanion("valkey", "valkey-cli"))
+        yield* Effect.promise(() => promisify(execFile)("/bin/sh", ["-c", copy], { env: { PATH } }))
+        const waiting = yield* Effect.promise(() => coterie("rebalance", "apply"))
+        assert.notInclude(waiting.stdout, "function library")
+        assert.include(waiting.stdout, "CLUSTER REPLICATE", waiting.stderr)
+        assert.strictEqual(yield* command(newcomer, "DBSIZE"), 0)
+
+        const allowed = yield* Effect.promise(() => coterie("rebalance", "apply", "--allow-no-replica"))
+        assert.strictEqual(allowed.code, 0, allowed.stderr)
+        assert.isAbove(Number(yield* command(newcomer, "DBSIZE")), 8000)
+      }).pipe(Effect.scoped),
+    180_000
   )
 
   it.live("starts no further job after an undrain, ends the wait for the drain, and warns of nothing", () =>

@@ -7,6 +7,7 @@
  *
  * The user needs `+info +config|get +cluster|shards +cluster|nodes +cluster|info +cluster|slot-stats`, on Valkey
  * `+cluster|getslotmigrations +cluster|migrateslots`, on Redis `+cluster|migration`, and `+config|set` for `enableSlotStats`.
+ * With `+function|list` it compares the code of function libraries, and without it their number.
  */
 import { checkOptions } from "@coterie/membership/options"
 import { Context, Effect, Layer } from "effect"
@@ -28,10 +29,11 @@ import { ValkeySurvey } from "./valkey/ValkeySurvey.ts"
 
 export type { ClusterNode } from "./valkey/core/clusterNodes.ts"
 export { howToMakeRoom } from "./valkey/core/drainFit.ts"
+export type { Readiness, SlotWait } from "./valkey/core/readiness.ts"
 export type { ServerInfo } from "./valkey/core/serverInfo.ts"
 export { formatSlots } from "./valkey/core/slots.ts"
 export { ClusterUnreachable } from "./valkey/readCluster.ts"
-export { type MoveProblem, SlotMover } from "./valkey/SlotMover.ts"
+export { AllowsNoReplica, type MoveProblem, SlotMover } from "./valkey/SlotMover.ts"
 export { ValkeyClientMissing, ValkeyCommandFailed } from "./valkey/ValkeyClient.ts"
 export { ValkeyCluster, type ValkeyServer, type ValkeyShard } from "./valkey/ValkeyCluster.ts"
 export { ValkeyEvent } from "./valkey/ValkeyEvent.ts"

@@ -1,6 +1,6 @@
 /** What `coterie store` and `coterie rebalance` would say about a Valkey Cluster, for `coterie check`. It only reads. */
 import { Placement, planShards } from "@coterie/rebalancer"
-import { ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
+import { SlotMover, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { Context, Duration, Effect } from "effect"
 
 import { noteLines } from "../../cli/print/describeProblems.ts"
@@ -17,8 +17,8 @@ import { clusterTable } from "./health/core/clusterTable.ts"
 import type { Survey } from "./health/core/clusterView.ts"
 import { shardReport } from "./health/valkeyReport.ts"
 
-type Parts = Context.Context<Placement | ValkeyCluster>
-type Plan = Pick<BalanceReport, "balance" | "hot" | "moves" | "obstacle">
+type Parts = Context.Context<Placement | SlotMover | ValkeyCluster>
+type Plan = Pick<BalanceReport, "balance" | "hot" | "moves" | "notes" | "obstacle">
 
 interface Limits {
   readonly hasOutage: boolean
@@ -70,8 +70,11 @@ const measurePlan = Effect.fnUntraced(function* (
     plan: renamePlan(planShards(snapshot, slotPlanning), names)
   }
   const keysOnly = yield* cluster.keysOnly ?? Effect.succeed([])
+  const { unchecked = [], waits = [] } =
+    (yield* Context.get(parts, SlotMover).readiness ?? Effect.undefined) ?? {}
+  const notes = [...waits.filter(({ isEmpty }) => isEmpty).map(({ sentence }) => sentence), ...unchecked]
   return {
-    plan: { ...planReport(planned), obstacle: yield* cluster.obstacle },
+    plan: { ...planReport(planned), notes, obstacle: yield* cluster.obstacle },
     unmeasured: [
       keysOnly.length === 0
         ? `the load beyond this ${Duration.toSeconds(window)} s; the agents measure it all the time`
@@ -81,12 +84,12 @@ const measurePlan = Effect.fnUntraced(function* (
 })
 
 /** A kind of load of which no node has much is 0 %, and the plan ignores it. An obstacle is no fault of the engine, so it is a note. */
-const planLines = ({ balance, obstacle, ...plan }: Plan, paint: Paint): ReadonlyArray<string> => {
+const planLines = ({ balance, notes = [], obstacle, ...plan }: Plan, paint: Paint): ReadonlyArray<string> => {
   const counted = balance.filter(({ before }) => before > 0)
   return [
     ...(counted.length === 0
       ? ["the cluster has too little load and data to need balancing"]
       : describeBalance({ ...plan, balance: counted }, paint)),
-    ...noteLines(obstacle === undefined ? [] : [`slots cannot move yet: ${obstacle}`], paint)
+    ...noteLines([...(obstacle === undefined ? [] : [`slots cannot move yet: ${obstacle}`]), ...notes], paint)
   ]
 }

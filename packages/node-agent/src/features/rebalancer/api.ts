@@ -18,12 +18,12 @@ const planFailures = [NotThere, EngineUnavailable, AssumptionUnreadable] as cons
 export const BalanceGroup = HttpApiGroup.make("balance")
   .add(
     HttpApiEndpoint.get("balance", "/v1/balance", {
-      query: { if: assumptions },
+      query: { if: assumptions, allowNoReplica: Schema.optionalKey(Schema.Literals(["true", "false"])) },
       success: BalanceReport,
       error: planFailures
     }).annotateMerge(
       describe(
-        "Measures the load, for some seconds in a Valkey Cluster, and plans which slots or shards should move; with ?if=add 2 nodes, ?if=drain NODE or ?if=lose NODE for such a cluster."
+        "Measures the load, for some seconds in a Valkey Cluster, and plans which slots or shards should move; with ?if=add 2 nodes, ?if=drain NODE or ?if=lose NODE for such a cluster. With ?allowNoReplica=true, primaries without a replica get slots too."
       )
     ),
     HttpApiEndpoint.get("explainSlot", "/v1/explain/slot", {

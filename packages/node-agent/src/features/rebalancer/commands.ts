@@ -5,6 +5,12 @@ import { asking } from "../../cli/runCommand.ts"
 
 const rebalanceModule = () => import("./cli/rebalance.ts")
 
+const allowsNoReplica = Flag.Boolean("allow-no-replica").pipe(
+  Flag.withDescription("Give slots also to primaries that wait for a replica"),
+  Flag.withDefault(false),
+  Flag.withoutNegation
+)
+
 /** `coterie rebalance` */
 export const rebalanceCommand = Command.make(
   "rebalance",
@@ -18,16 +24,18 @@ export const rebalanceCommand = Command.make(
       Flag.withDescription("Print only the commands for moving the slots manually"),
       Flag.withDefault(false),
       Flag.withoutNegation
-    )
+    ),
+    allowsNoReplica
   },
-  ({ assumptions, commands }) =>
-    asking(rebalanceModule, ({ showBalance }) => showBalance(assumptions, commands))
+  ({ commands, ...wanted }) => asking(rebalanceModule, ({ showBalance }) => showBalance(wanted, commands))
 ).pipe(
   Command.withDescription(
     "Measure the load and print which slots or shards should move, and what that gains"
   ),
   Command.withSubcommands([
-    Command.make("apply", {}, () => asking(rebalanceModule, ({ applyBalance }) => applyBalance)).pipe(
+    Command.make("apply", { allowsNoReplica }, (flags) =>
+      asking(rebalanceModule, ({ applyBalance }) => applyBalance(flags.allowsNoReplica))
+    ).pipe(
       Command.withDescription("Carry the plan out; Ctrl-C stops, and the next call continues from there")
     )
   ])

@@ -35,6 +35,8 @@ export const BalanceReport = Schema.Struct({
   moves: Schema.Array(SlotMove),
   /** What no move mends, a sentence each: nodes that stay hot or full, and moves that were given up. */
   hot: Schema.Array(Schema.String),
+  /** What else to know before slots move, a sentence each. Absent for shards. */
+  notes: Schema.optional(Schema.Array(Schema.String)),
   /** How many shards should move and have nowhere to go; `hot` names them. Absent for slots. */
   stranded: Schema.optional(Count),
   /** Drained nodes that still have slots, and how long they take to empty at the pace so far. */

@@ -12,6 +12,7 @@ import type { UnreadableEdit } from "../rebalancer/core/clusterEdit.ts"
 import type { SlotsConfig } from "./config.ts"
 import type { Premises } from "./core/premises.ts"
 import type { Drains } from "./core/shardDrains.ts"
+import type { Waits } from "./core/waitSentences.ts"
 
 /** What the balance needs from the agent. */
 export interface BalanceSurroundings {
@@ -31,6 +32,8 @@ export interface SlotPlan {
   readonly plan: ExplainedPlan
   /** The shards, drains and pins that the plan was made for. */
   readonly premises: Premises
+  /** Whether an operator let primaries without a replica have slots. */
+  readonly allowsNoReplica?: boolean
   /** The plan describes the cluster as long as `planBasis` returns this. */
   readonly basis?: string
 }
@@ -72,6 +75,10 @@ export interface SlotBalance {
   readonly stuck?: Effect.Effect<string | undefined>
   /** Says that balancing leaves slots alone for a very large key; with `slot`, only if that slot is among them. */
   largeKeyNotes?(slot?: number): Effect.Effect<ReadonlyArray<string>>
+  /** What primaries wait for before they get slots, from a fresh reading. */
+  readonly waits?: Effect.Effect<Waits>
+  /** The same as the elected agent saw it a few seconds ago. */
+  readonly recentWaits?: Effect.Effect<Waits>
   /** Has the elected agent forget what failed, and try drains and pins again at once. */
   readonly retry?: Effect.Effect<void>
   /** Why the shard cannot give its slots away beside those that are draining, with the bytes that are missing; undefined when it can. */

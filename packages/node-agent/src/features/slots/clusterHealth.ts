@@ -13,6 +13,7 @@ import { Overrides } from "../drain/Overrides.ts"
 import { agentMarks } from "./core/agentMarks.ts"
 import { repeatsFinding } from "./core/slotDiagnosis.ts"
 import { lostPins } from "./core/slotPins.ts"
+import { noWaits } from "./core/waitSentences.ts"
 import { Slots } from "./Slots.ts"
 
 const label = "valkey"
@@ -76,13 +77,20 @@ export const slotFindings = Effect.fnUntraced(function* (survey: "survey" | "rec
   const hasOutage = table.length === 0 || findingsIn(reports).some(({ level }) => level === "outage")
   const slots = yield* Slots
   // That no slots move during an outage would only repeat it.
-  const [moves, largeKeys] = yield* Effect.all(
-    [hasOutage ? Effect.undefined : slots.trouble, slots.largeKeyNotes?.() ?? Effect.succeed([])],
-    { concurrency: 2 }
+  const [moves, largeKeys, waits] = yield* Effect.all(
+    [
+      hasOutage ? Effect.undefined : slots.trouble,
+      slots.largeKeyNotes?.() ?? Effect.succeed([]),
+      slots.recentWaits ?? Effect.succeed(noWaits)
+    ],
+    { concurrency: 3 }
   )
   yield* reportSlotMetrics(table, moves !== undefined)
   const isNews = moves !== undefined && !repeatsFinding(table, moves)
-  return { problems: isNews ? [aboutValkey(moves)] : [], notes: [...pins, ...largeKeys].map(aboutValkey) }
+  return {
+    problems: [...new Set([...(isNews ? [moves] : []), ...waits.problems])].map(aboutValkey),
+    notes: [...pins, ...largeKeys, ...waits.notes].map(aboutValkey)
+  }
 })
 
 const aboutValkey = (sentence: string): string => `${label}: ${sentence}`

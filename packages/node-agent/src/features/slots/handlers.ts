@@ -1,4 +1,5 @@
 /** Serves the routes about slots, and adds the Valkey Cluster to `/v1/store`. */
+import { AllowsNoReplica } from "@coterie/rebalancer/engine/valkey"
 import { Effect, Ref } from "effect"
 
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
@@ -26,7 +27,14 @@ const answer = <E, R>(report: Effect.Effect<object, E, R>, status = 200) =>
 /** Serves the routes of `api.ts`. */
 export const serveSlots = Effect.gen(function* () {
   yield* serve(BalanceGroup, {
-    balance: ({ query }) => answer(balanceReport(listOf(query.if))),
+    balance: ({ query }) =>
+      answer(
+        Effect.provideService(
+          balanceReport(listOf(query.if)),
+          AllowsNoReplica,
+          query.allowNoReplica === "true"
+        )
+      ),
     explainSlot: Effect.fnUntraced(function* ({ query: { slot } }) {
       const report = yield* explainSlotReport(slot)
       return jsonAnswer({ ...report, sentences: [...report.sentences, ...(yield* pinNotes(slot))] })

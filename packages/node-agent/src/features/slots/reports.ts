@@ -9,6 +9,7 @@ import { Overrides } from "../drain/Overrides.ts"
 import { Workloads } from "../drain/Workloads.ts"
 import type { BalanceReport, BalanceRunReport, ExplainBalanceReport } from "../rebalancer/responses.ts"
 import { planReport } from "./balance/planReport.ts"
+import { noWaits } from "./core/waitSentences.ts"
 import type { EditRefused, SlotRun } from "./SlotBalance.ts"
 import { Slots } from "./Slots.ts"
 
@@ -38,6 +39,7 @@ export const balanceReport = Effect.fnUntraced(function* (assumptions: ReadonlyA
   const planned = planReport(decided)
   const obstacle = isReal ? yield* balance.obstacle : undefined
   const stuck = isReal ? yield* balance.stuck ?? Effect.undefined : undefined
+  const waits = yield* currentWaits
   return {
     schema: "balance/v1",
     ...(yield* head),
@@ -47,14 +49,18 @@ export const balanceReport = Effect.fnUntraced(function* (assumptions: ReadonlyA
     ...planned,
     hot: [
       ...planned.hot,
+      ...waits.problems.filter((sentence) => sentence !== stuck),
       ...(yield* balance.largeKeyNotes?.() ?? Effect.succeed([])),
       ...(stuck === undefined || stuck === obstacle ? [] : [stuck])
     ],
+    notes: waits.notes.filter((sentence) => sentence !== stuck),
     drains: isReal ? yield* slotDrains : [],
     obstacle,
     commands: isReal ? yield* balance.commands(decided) : []
   } satisfies BalanceReport
 })
+
+const currentWaits = Effect.flatMap(Slots, ({ waits }) => waits ?? Effect.succeed(noWaits))
 
 const recentPlan = Effect.flatMap(Slots, ({ recent }) => Effect.mapError(recent, unavailable))
 
@@ -71,7 +77,9 @@ export const explainSlotReport = Effect.fnUntraced(function* (slot: number) {
 export const explainNodeReport = Effect.fnUntraced(function* (node: string) {
   const decided = yield* recentPlan
   const explained = explainNode(decided, node, "slot")
-  if (explained !== undefined) return yield* explanation(node, explained.sentences)
+  const { notes, problems } = yield* currentWaits
+  const waits = [...problems, ...notes].filter((sentence) => sentence.startsWith(`${node} `))
+  if (explained !== undefined) return yield* explanation(node, [...explained.sentences, ...waits])
   const known = decided.snapshot.nodes.map(({ id }) => id).join(", ")
   return yield* new NotThere({ detail: `there is no node ${node}; the primaries are ${known}` })
 })

@@ -134,7 +134,7 @@ const isStillStuck = ({ lastArrival, round, stuck }: Memory, { nodes, unease }: 
   stuck !== undefined && stuck.nodes === nodes && unease < stuck.unease + worseBy && lastArrival !== round
 
 const standingOfNodes = ({ nodes }: ClusterSnapshot): string =>
-  nodes.map(({ condition, id }) => `${id} ${condition}`).join("\n")
+  nodes.map(({ attributes = [], condition, id }) => [id, condition, ...attributes].join(" ")).join("\n")
 
 const fits = ({ steadiness }: Memory, { dimensions, shards }: ClusterSnapshot): boolean =>
   steadiness.readings.length === shards.count && steadiness.observed.length === dimensions.length

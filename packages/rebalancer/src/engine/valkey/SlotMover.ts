@@ -2,6 +2,7 @@
 import { Context, type Effect } from "effect"
 
 import type { DispatchFailed, PlannedMove } from "../../MigrationDispatcher.ts"
+import type { Readiness } from "./core/readiness.ts"
 import type { ClusterUnreachable } from "./readCluster.ts"
 
 /** Something that keeps slots from moving. */
@@ -11,6 +12,12 @@ export interface MoveProblem {
   /** True once the moves were given up. Until then the mover is waiting or trying again. */
   readonly isStuck: boolean
 }
+
+/** Provide `true` to a reading of `Placement` and to its moves, and primaries without a replica get slots too. Default false. */
+export const AllowsNoReplica: Context.Reference<boolean> = Context.Reference(
+  "@coterie/rebalancer/engine/valkey/AllowsNoReplica",
+  { defaultValue: () => false }
+)
 
 /** Moves the slots of a Valkey or Redis Cluster. */
 export class SlotMover extends Context.Service<
@@ -34,6 +41,8 @@ export class SlotMover extends Context.Service<
     readonly largeKeySlots?: Effect.Effect<ReadonlyArray<{ readonly first: number; readonly last: number }>>
     /** A slot that another tool left open, with the remedy; undefined when there is none. */
     readonly openSlots: Effect.Effect<string | undefined, ClusterUnreachable>
+    /** Which primaries get no slots, because they could not serve them as their source does. `layerValkey` always gives it. */
+    readonly readiness?: Effect.Effect<Readiness, ClusterUnreachable>
     /** Why these shards cannot give all their slots away, with the bytes that are missing; undefined when the others have room. */
     drainRefusal(shards: ReadonlySet<string>): Effect.Effect<string | undefined, ClusterUnreachable>
   }

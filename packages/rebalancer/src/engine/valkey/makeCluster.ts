@@ -5,11 +5,13 @@ import { Effect, PubSub, type Scope, Stream } from "effect"
 import { type ClusterView, findObstacle, findOldServer } from "./core/clusterView.ts"
 import { handCommands } from "./core/handCommands.ts"
 import type { LargeKeys } from "./core/largeKeys.ts"
+import type { Readiness } from "./core/readiness.ts"
 import { explainCommandFailure } from "./core/refusals.ts"
 import type { Shard } from "./core/replies.ts"
 import { findRisk, readSettings, settingNames } from "./core/settings.ts"
 import type { Reading } from "./core/slotLoads.ts"
 import { countSlots } from "./core/slots.ts"
+import { makeReadiness } from "./makeReadiness.ts"
 import { countMigration } from "./migrationMetrics.ts"
 import { askNodes, observe, primaryOf } from "./observe.ts"
 import { type ClusterUnreachable, findShards, hasSlots, type Listed } from "./readCluster.ts"
@@ -31,6 +33,8 @@ export interface Cluster {
   readonly obstacleIn: (view: ClusterView) => Effect.Effect<string | undefined>
   /** Why slots must not be moved until somebody changes the servers; undefined when they may. */
   readonly refusal: (view: ClusterView) => Effect.Effect<string | undefined>
+  /** Which primaries cannot take slots. */
+  readonly readiness: (view: ClusterView) => Effect.Effect<Readiness, ValkeyCommandFailed>
   /** Reads the counters of all slots, and estimates their memory. */
   readonly readCounters: (view: ClusterView) => Effect.Effect<Reading, ValkeyCommandFailed>
   /** Corrects the estimates of slots that turned out to take this many times the memory. */
@@ -62,6 +66,7 @@ export const makeCluster: (
       return options.tls !== undefined
     }
   }
+  const { noteServers, readiness } = makeReadiness(send)
   let found: ReadonlyArray<Listed> = []
   const shards = Effect.suspend(() => findShards(asking, options.nodes, found)).pipe(
     Effect.tap((all) =>
@@ -69,7 +74,8 @@ export const makeCluster: (
         const online = all.flatMap(({ nodes }) => nodes.filter(({ isOnline }) => isOnline))
         if (hasSlots(all)) found = online.slice(0, nodesMax)
       })
-    )
+    ),
+    Effect.tap(noteServers)
   )
   const look = Effect.flatMap(shards, (all) => observe(asking, all))
 
@@ -88,6 +94,7 @@ export const makeCluster: (
     observe: look,
     obstacleIn,
     refusal,
+    readiness,
     ...reader,
     publish: (event) => Effect.andThen(PubSub.publish(published, event), countMigration(event)),
     service: {

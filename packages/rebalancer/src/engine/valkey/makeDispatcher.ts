@@ -4,7 +4,7 @@ import { Duration, Effect, Semaphore } from "effect"
 
 import type { ElectionGate } from "../../ElectionGate.ts"
 import { DispatchFailed, type MigrationDispatcher, type PlannedMove } from "../../MigrationDispatcher.ts"
-import { findOpenSlots } from "./core/clusterView.ts"
+import { type ClusterView, findOpenSlots } from "./core/clusterView.ts"
 import type { SlotMove } from "./core/cutJobs.ts"
 import { findDrainRefusal } from "./core/drainFit.ts"
 import { toRanges } from "./core/slots.ts"
@@ -65,18 +65,8 @@ export const makeDispatcher = (
       forgetFailures: Effect.sync(() => history.forgetFailures()),
       largeKeySlots: Effect.sync(() => toRanges(cluster.slotsWithLargeKeys())),
       openSlots: Effect.map(cluster.observe, findOpenSlots),
-      drainRefusal: (shards) =>
-        Effect.flatMap(cluster.observe, ({ owners, primaries, silent: [detail] }) =>
-          detail === undefined
-            ? Effect.succeed(
-                findDrainRefusal(
-                  primaries.filter(({ shard }) => !shards.has(shard) || owners.includes(shard)),
-                  shards,
-                  options()
-                )
-              )
-            : Effect.fail(new ClusterUnreachable({ detail }))
-        )
+      readiness: Effect.flatMap(cluster.observe, (view) => readinessIn(cluster, view)),
+      drainRefusal: (shards) => drainRefusal(cluster, shards)
     },
     service: {
       dispatchAll,
@@ -88,6 +78,21 @@ export const makeDispatcher = (
     gate: makeGate(cluster, () => moving, noteResumes)
   }
 }
+
+const readinessIn = (cluster: Cluster, view: ClusterView) =>
+  Effect.mapError(cluster.readiness(view), ({ message }) => new ClusterUnreachable({ detail: message }))
+
+const drainRefusal = Effect.fnUntraced(function* (cluster: Cluster, shards: ReadonlySet<string>) {
+  const view = yield* cluster.observe
+  const [detail] = view.silent
+  if (detail !== undefined) return yield* new ClusterUnreachable({ detail })
+  return findDrainRefusal(
+    view.primaries.filter(({ shard }) => !shards.has(shard) || view.owners.includes(shard)),
+    shards,
+    cluster.options(),
+    (yield* readinessIn(cluster, view)).waits
+  )
+})
 
 /** Translates between the port's moves and the engine's. */
 const moveAll = Effect.fnUntraced(function* (

@@ -45,7 +45,8 @@ export const makeInspector = (
     const message = refusal ?? findObstacle(view)
     if (message !== undefined)
       return yield* new Obstructed({ message, isLasting: refusal !== undefined, view })
-    return { view, cpu, reading: yield* cluster.readCounters(view) }
+    const { waits } = yield* cluster.readiness(view)
+    return { view, cpu, waits, reading: yield* cluster.readCounters(view) }
   }).pipe(
     Effect.mapError((error) =>
       error._tag === "Obstructed" ? error : new Obstructed({ message: explainError(error), isLasting: false })

@@ -6,7 +6,7 @@ import { type Placement, PlacementUnavailable } from "../../Placement.ts"
 import { explainUnknownLoads, type PrimaryView } from "./core/clusterView.ts"
 import { predictionErrors, sharesOf } from "./core/predictionError.ts"
 import { loadDimensions, loadsBetween, type Reading } from "./core/slotLoads.ts"
-import { snapshotOf } from "./core/snapshotOf.ts"
+import { snapshotOf, withWaits } from "./core/snapshotOf.ts"
 import type { Cluster } from "./makeCluster.ts"
 import { reportPredictionError } from "./migrationMetrics.ts"
 import { askNodes, explainError } from "./observe.ts"
@@ -53,9 +53,10 @@ export const makePlacement = (cluster: Cluster): ClusterPlacement => {
     const { loads, view } = first.loads._tag === "Known" ? first : yield* compare
     if (loads._tag === "Known") {
       const rules = rulesOf(options())
+      const { waits } = yield* cluster.readiness(view)
       const snapshot = snapshotOf(view, loads.load, rules, cluster.slotsWithLargeKeys())
       yield* judge.take(snapshot.shards.load)
-      return snapshot
+      return withWaits(snapshot, waits)
     }
     return yield* new PlacementUnavailable({ detail: explainUnknownLoads(view, loads.slots) })
   })

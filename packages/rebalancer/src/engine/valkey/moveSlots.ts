@@ -56,7 +56,7 @@ export const moveSlots: (
     const now = yield* monotonicMillis
     const { kind, reason } = step.obstacle
     if (now - movedAt >= giveUpAfter(kind, world.patienceMillis)) {
-      for (const move of left) dropped.push({ move, reason, kind: kind === "full" ? "full" : "stuck" })
+      for (const move of left) dropped.push({ move, reason, kind: kind === "unfit" ? "unfit" : "stuck" })
       return dropped
     }
     history.noteWait(reason, now)
@@ -105,6 +105,6 @@ const runJobs = Effect.fnUntraced(function* (world: MoveWorld, jobs: ReadonlyArr
   return new Set((yield* Effect.forEach(jobs, run, { concurrency: "unbounded" })).flat())
 })
 
-/** Why moves were given up. A full target is no problem while other slots moved: the next plan chooses another target. */
+/** Why moves were given up. An unfit target is no problem while other slots moved: the next plan chooses another target. */
 const stuckAt = (dropped: ReadonlyArray<Dropped>, moves: number): string | undefined =>
-  dropped.find(({ kind }) => kind === "stuck" || (kind === "full" && dropped.length === moves))?.reason
+  dropped.find(({ kind }) => kind === "stuck" || (kind === "unfit" && dropped.length === moves))?.reason

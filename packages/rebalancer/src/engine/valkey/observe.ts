@@ -3,6 +3,7 @@ import { Effect } from "effect"
 
 import { ownNode } from "./core/clusterNodes.ts"
 import { type ClusterView, type PrimaryView, viewOf } from "./core/clusterView.ts"
+import { readEquipment } from "./core/equipment.ts"
 import { explainCommandFailure } from "./core/refusals.ts"
 import { readInfo, type Shard, type ShardNode, textOf } from "./core/replies.ts"
 import { readVersion } from "./core/settings.ts"
@@ -62,6 +63,7 @@ const askPrimary = Effect.fnUntraced(function* (asking: Asking, address: string)
           id,
           version,
           usage: readUsage(info),
+          equipment: readEquipment(info),
           openSlots: ownNode(nodes)?.openSlots ?? [],
           migrations
         }))

@@ -1,4 +1,5 @@
 /** Plans for slots or shards as lines for people. */
+import { noteLines } from "../../../cli/print/describeProblems.ts"
 import type { Paint } from "../../../cli/print/output.ts"
 import { toGo } from "../../../cli/print/progressLine.ts"
 import { tableLines } from "../../../cli/print/table.ts"
@@ -13,10 +14,11 @@ export const describeBalance = (
     drains = [],
     hot,
     moves,
+    notes = [],
     obstacle,
     stranded = 0,
     unit
-  }: Pick<BalanceReport, "balance" | "drains" | "hot" | "moves" | "obstacle" | "stranded" | "unit">,
+  }: Pick<BalanceReport, "balance" | "drains" | "hot" | "moves" | "notes" | "obstacle" | "stranded" | "unit">,
   paint: Paint
 ): ReadonlyArray<string> => [
   // The figures leave out the nodes that must be emptied, and mislead if those stay full.
@@ -33,7 +35,10 @@ export const describeBalance = (
       : `${node} is drained: ${slots} slots are still there${toGo(etaMs)}`
   ),
   ...hot.map((sentence) => `${paint.bad("!")} ${sentence}`),
-  ...(obstacle === undefined ? [] : [`${paint.bad("!")} ${unit ?? "slot"}s cannot be moved now: ${obstacle}`])
+  ...(obstacle === undefined
+    ? []
+    : [`${paint.bad("!")} ${unit ?? "slot"}s cannot be moved now: ${obstacle}`]),
+  ...noteLines(notes, paint)
 ]
 
 const loadLines = (balance: BalanceReport["balance"], paint: Paint): ReadonlyArray<string> => [

@@ -13,18 +13,30 @@ import { describeBalance, describeProgress, describeRun } from "./describeBalanc
 /** Measuring takes the agent 5 s, and up to three times as long right after slots moved. */
 const measuring = Duration.seconds(30)
 
-const plan = (assumptions: ReadonlyArray<string>) =>
-  ask(BalanceGroup, (agent) => agent.balance.balance({ query: { if: assumptions } }), measuring)
+/** Which plan the operator asks for. */
+export interface Wanted {
+  readonly assumptions: ReadonlyArray<string>
+  readonly allowsNoReplica: boolean
+}
+
+const plan = ({ allowsNoReplica, assumptions }: Wanted) => {
+  const query = { if: assumptions, ...(allowsNoReplica && { allowNoReplica: "true" as const }) }
+  return ask(BalanceGroup, (agent) => agent.balance.balance({ query }), measuring)
+}
 
 /** `coterie rebalance`: the plan; with `byHand` only the command lines that do it. */
-export const showBalance = Effect.fnUntraced(function* (assumptions: ReadonlyArray<string>, byHand: boolean) {
-  const report = yield* plan(assumptions)
+export const showBalance = Effect.fnUntraced(function* (wanted: Wanted, byHand: boolean) {
+  const report = yield* plan(wanted)
   if (byHand && report.unit === "shard")
     return yield* new CliFailure({ code: exitCode.usage, detail: "--commands is only for a Valkey Cluster" })
   if (byHand) return yield* Console.log(report.commands.join("\n"))
   yield* printReport(BalanceReport, report, (paint) => describeBalance(report, paint))
-  if (report.moves.length === 0 || assumptions.length > 0) return
-  yield* note(whatNext(report))
+  if (report.moves.length === 0 || wanted.assumptions.length > 0) return
+  yield* note(
+    wanted.allowsNoReplica && report.unit === undefined
+      ? "coterie rebalance apply --allow-no-replica moves the slots"
+      : whatNext(report)
+  )
 })
 
 const whatNext = ({ mode, obstacle, unit }: BalanceReport): string => {
@@ -57,8 +69,8 @@ export const whyPlaced = Effect.fnUntraced(function* (
 const pollInterval = Duration.millis(500)
 
 /** `coterie rebalance apply`: carries the plan out and shows how far it is. Interrupted, it stops the run; the next one goes on from there. */
-export const applyBalance = Effect.gen(function* () {
-  const report = yield* plan([])
+export const applyBalance = Effect.fnUntraced(function* (allowsNoReplica: boolean) {
+  const report = yield* plan({ assumptions: [], allowsNoReplica })
   const json = yield* Json
   if (!json) yield* printReport(BalanceReport, report, (paint) => describeBalance(report, paint))
   if (report.moves.length === 0) return

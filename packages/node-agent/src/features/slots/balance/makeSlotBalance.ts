@@ -1,6 +1,6 @@
 /** Builds the balance of a Valkey Cluster: the engine, its plans, the runs that operators start, and the duty of the elected node. */
 import { ElectionGate, Placement } from "@coterie/rebalancer"
-import { layerValkey, SlotMover, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
+import { AllowsNoReplica, layerValkey, SlotMover, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { Context, Effect, Layer, Option, SubscriptionRef } from "effect"
 
 import { AgentFailed } from "../../../AgentFailed.ts"
@@ -19,6 +19,7 @@ import { type OrderedPlacement, orderedPlacement } from "./orderedPlacement.ts"
 import { makeSlotPlans } from "./slotPlans.ts"
 import { makeSlotProblems } from "./slotProblems.ts"
 import { makeSlotRuns } from "./slotRuns.ts"
+import { makeSlotWaits } from "./slotWaits.ts"
 import { valkeyOptions } from "./valkeyOptions.ts"
 
 /** Starts the balance; it stops with the scope. Fails with `AgentFailed` for options that cannot be used. */
@@ -67,12 +68,9 @@ export const makeSlotBalance = Effect.fnUntraced(function* (
       problem?.isStuck === true ? problem.sentence : undefined
     ),
     largeKeyNotes: (slot) => Effect.map(problems.largeKeySlots, (ranges) => largeKeyNotes(ranges, slot)),
+    ...(yield* makeSlotWaits(mover, cluster, surroundings)),
     retry: problems.retry,
-    drainRefusal: Effect.fnUntraced(function* (shard: string, drains: Drains) {
-      const { members } = surroundings.membership
-      const draining = drainingShards({ shards: yield* cluster.shards, members: yield* members }, drains)
-      return yield* mover.drainRefusal(new Set([...draining, shard]))
-    }),
+    ...drainChecks(mover, cluster, surroundings),
     latest,
     plan,
     recent,
@@ -83,6 +81,24 @@ export const makeSlotBalance = Effect.fnUntraced(function* (
     stop: runs.stop
   } satisfies SlotBalance
 })
+
+const drainChecks = (
+  mover: SlotMover["Service"],
+  cluster: ValkeyCluster["Service"],
+  { membership }: BalanceSurroundings
+) => {
+  const drainingWith = Effect.fnUntraced(function* (shard: string, drains: Drains) {
+    const topology = { shards: yield* cluster.shards, members: yield* membership.members }
+    return new Set([...drainingShards(topology, drains), shard])
+  })
+  return {
+    drainRefusal: (shard: string, drains: Drains) =>
+      Effect.flatMap(drainingWith(shard, drains), (shards) => mover.drainRefusal(shards)).pipe(
+        // The operator can overrule the wait for a replica, but only once the drain is there.
+        Effect.provideService(AllowsNoReplica, true)
+      )
+  }
+}
 
 const followReloads = (
   engine: ValkeyEngine,
@@ -121,5 +137,8 @@ const makeApply = ({ cluster, placement, plans: { byId, forget, movesOf }, runs 
       movesOf(wanted.plan.moves),
       ({ message }) => new RunRefused({ detail: message })
     )
-    return yield* Effect.tap(runs.start(moves, placement.stillWanted(wanted.premises)), forget)
+    return yield* runs.start(moves, placement.stillWanted(wanted.premises)).pipe(
+      Effect.provideService(AllowsNoReplica, wanted.allowsNoReplica === true),
+      Effect.tap(forget)
+    )
   })

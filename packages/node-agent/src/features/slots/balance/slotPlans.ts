@@ -8,7 +8,7 @@ import {
   reportPlanning,
   whatIf
 } from "@coterie/rebalancer"
-import type { ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
+import { AllowsNoReplica, type ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { Effect } from "effect"
 
 import { readEdits } from "../../rebalancer/core/clusterEdit.ts"
@@ -60,7 +60,8 @@ export const makeSlotPlans = (
       snapshot: renameNodes(snapshot, found),
       plan: renamePlan(planned, found),
       premises,
-      basis
+      basis,
+      allowsNoReplica: yield* AllowsNoReplica
     }
     kept = keep(kept, { made, at: yield* monotonicMillis })
     yield* reportPlan(made)

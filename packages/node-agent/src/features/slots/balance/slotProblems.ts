@@ -37,8 +37,8 @@ const SlotRanges = Schema.Array(Schema.Struct({ first: Schema.Natural, last: Sch
 const largeKeysCall = PeerCall.make({ name: "slots.largeKeys", reply: SlotRanges })
 const retryCall = PeerCall.make({ name: "slots.retry" })
 
-/** Time between two checks for open slots. */
-const watchInterval = "4 seconds"
+/** Time between two checks of the elected agent. */
+export const watchInterval = "4 seconds"
 
 /** Answers the other agents until the scope closes. */
 export const makeSlotProblems = Effect.fnUntraced(function* (
@@ -103,7 +103,7 @@ export const makeSlotProblems = Effect.fnUntraced(function* (
 })
 
 /** Gives `otherwise` when this agent leads, none does, or the leader does not answer: `status` reports a missing leader by itself. */
-const askOtherLeader = <Reply>(
+export const askOtherLeader = <Reply>(
   { calls, election }: BalanceSurroundings,
   call: PeerCall<void, Reply>,
   otherwise: Reply
@@ -116,9 +116,7 @@ const askOtherLeader = <Reply>(
 
 const explainUnmet = (mover: SlotMover["Service"], unmet: UnmetOrder): Effect.Effect<string> =>
   unmet._tag === "pin"
-    ? Effect.succeed(
-        `slot ${unmet.slot} is pinned to a primary that has no room for it: raise maxmemory there, or unpin the slot`
-      )
+    ? explainPin(mover, unmet)
     : mover.drainRefusal(unmet.shards).pipe(
         Effect.orElseSucceed(() => undefined),
         Effect.map(
@@ -127,3 +125,14 @@ const explainUnmet = (mover: SlotMover["Service"], unmet: UnmetOrder): Effect.Ef
             `no primary has room for the slots that are left on a drained node: ${howToMakeRoom({ evicts: false })}`
         )
       )
+
+const explainPin = Effect.fnUntraced(function* (
+  { readiness }: SlotMover["Service"],
+  { from, slot, to }: Extract<UnmetOrder, { _tag: "pin" }>
+) {
+  const found = readiness && (yield* Effect.orElseSucceed(readiness, () => undefined))
+  const wait = found?.waits.find(({ shard, sources }) => shard === to && sources.includes(from))
+  return wait === undefined
+    ? `slot ${slot} is pinned to a primary that has no room for it: raise maxmemory there, or unpin the slot`
+    : `slot ${slot} cannot follow its pin: ${wait.sentence}`
+})

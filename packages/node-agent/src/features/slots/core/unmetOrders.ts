@@ -5,7 +5,7 @@ import type { ClusterSnapshot } from "@coterie/rebalancer/core/planner/snapshot"
 /** An operator's order that the planner cannot carry out. */
 export type UnmetOrder =
   | { readonly _tag: "drain"; readonly shards: ReadonlySet<string> }
-  | { readonly _tag: "pin"; readonly slot: number }
+  | { readonly _tag: "pin"; readonly slot: number; readonly from: string; readonly to: string }
 
 /** The first order that is not met and that the plan does nothing about; undefined when there is none. */
 export const findUnmetOrder = (snapshot: ClusterSnapshot, { moves }: Plan): UnmetOrder | undefined => {
@@ -22,5 +22,5 @@ export const findUnmetOrder = (snapshot: ClusterSnapshot, { moves }: Plan): Unme
   }
   const moving = new Set(moves.map(({ shard }) => shard))
   const pin = pins.find(({ node, shard }) => ownerOf(shard)?.id !== node && !moving.has(shard))
-  return pin && { _tag: "pin", slot: pin.shard }
+  return pin && { _tag: "pin", slot: pin.shard, from: ownerOf(pin.shard)?.id ?? "", to: pin.node }
 }

@@ -1,4 +1,6 @@
 /** What the servers of a cluster say about it at one moment, and what that means for a move. */
+import { clientOf } from "./commandLine.ts"
+import type { Equipment } from "./equipment.ts"
 import { hasEnded, type Migration, type Shard } from "./replies.ts"
 import { migrationOf, type ServerVersion } from "./settings.ts"
 import { briefSlots, formatSlots, majorityOwners } from "./slots.ts"
@@ -20,6 +22,7 @@ export interface PrimaryView {
   readonly openSlots: ReadonlyArray<number>
   readonly migrations: ReadonlyArray<Migration>
   readonly usage: Usage
+  readonly equipment: Equipment
 }
 
 /** The cluster at one moment. */
@@ -96,10 +99,9 @@ export const findOpenSlots = ({ primaries }: ClusterView): string | undefined =>
     .filter(({ openSlots }) => openSlots.length > 0)
     .toSorted((a, b) => a.address.localeCompare(b.address))
   if (open === undefined) return undefined
-  const tool = open.version.name === "Valkey" ? "valkey-cli" : "redis-cli"
   return (
     `${open.address} has slots open for a move key by key (${formatSlots(open.openSlots)}), and no other slot can move meanwhile: ` +
-    `if no tool is moving them, run ${tool} --cluster fix ${open.address}`
+    `if no tool is moving them, run ${clientOf(open.version)} --cluster fix ${open.address}`
   )
 }
 

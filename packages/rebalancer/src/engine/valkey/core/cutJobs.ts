@@ -24,10 +24,10 @@ export interface Job {
 /** Why no job may start. */
 export interface Hold {
   /**
-   * `unsettled`: the cluster is not ready; `busy` and `full`: the target is; `backoff`: the last job failed a moment ago; `givenUp`: waiting
-   * would not help.
+   * `unsettled`: the cluster is not ready; `busy`: the target is; `unfit`: the target has no room, or could not serve the slots; `backoff`: the
+   * last job failed a moment ago; `givenUp`: waiting would not help.
    */
-  readonly kind: "unsettled" | "busy" | "full" | "backoff" | "givenUp"
+  readonly kind: "unsettled" | "busy" | "unfit" | "backoff" | "givenUp"
   readonly reason: string
 }
 

@@ -4,6 +4,7 @@ import { type Hold, type JobLimits, routeOf, type SlotMove } from "./cutJobs.ts"
 import { howToMakeRoom } from "./drainFit.ts"
 import { allowedBytes, firstTrust, type Trust } from "./jobBytes.ts"
 import { firstJobKeys, slotKeysMax } from "./pause.ts"
+import { type SlotWait, waitBetween } from "./readiness.ts"
 import { isGivenUp, type Setback } from "./setbacks.ts"
 import type { Reading } from "./slotLoads.ts"
 import type { MemoryRules } from "./usage.ts"
@@ -12,6 +13,7 @@ import type { MemoryRules } from "./usage.ts"
 export interface Inspection {
   readonly view: ClusterView
   readonly reading: Reading
+  readonly waits: ReadonlyArray<SlotWait>
   /** The part of the time in which each primary has been busy lately, by node id. */
   readonly cpu: ReadonlyMap<string, number>
 }
@@ -34,7 +36,7 @@ export interface JobRules extends MemoryRules {
 
 /** The limits of the next jobs. */
 export const jobLimits = (inspection: Inspection, experience: Experience, rules: JobRules): JobLimits => {
-  const { cpu, reading, view } = inspection
+  const { cpu, reading, view, waits } = inspection
   const primaries = new Map(view.primaries.map((primary) => [primary.shard, primary]))
   const keysMax = (from: string): number => experience.keys.get(from) ?? firstJobKeys(rules.pauseMaxMillis)
   const bytesOf = (slot: number): number => reading.slots[slot]?.memory ?? 0
@@ -48,6 +50,8 @@ export const jobLimits = (inspection: Inspection, experience: Experience, rules:
     if (setback !== undefined && setback.retryAtMillis > reading.atMillis)
       return { kind: isGivenUp(setback) ? "givenUp" : "backoff", reason: setback.problem }
     if (target === undefined) return undefined
+    const wait = waitBetween(waits, move.from, move.to)
+    if (wait !== undefined) return { kind: "unfit", reason: wait.sentence }
     if (bytesOf(move.slot) >= allowed(move.from, move.to).slot) return full(target, move.slot)
     // A primary that has just taken over has no figure yet.
     return (cpu.get(target.id) ?? Infinity) > rules.backpressureCpu ? busy(target, rules) : undefined
@@ -63,7 +67,7 @@ export const jobLimits = (inspection: Inspection, experience: Experience, rules:
 }
 
 const full = (target: PrimaryView, slot: number): Hold => ({
-  kind: "full",
+  kind: "unfit",
   reason: `${target.address} has no room for slot ${slot}: ${howToMakeRoom(target.usage)}`
 })
 

@@ -9,8 +9,8 @@ import { cutJobs, type Hold, type Job, type JobLimits, routeOf, type SlotMove } 
 export interface Dropped {
   readonly move: SlotMove
   readonly reason: string
-  /** `withdrawn`: it is no longer wanted; `outdated`: the cluster changed; `full`: the target has no room; `stuck`: it needs an operator. */
-  readonly kind: "withdrawn" | "outdated" | "full" | "stuck"
+  /** `withdrawn`: it is no longer wanted; `outdated`: the cluster changed; `unfit`: the target cannot take the slot; `stuck`: it needs an operator. */
+  readonly kind: "withdrawn" | "outdated" | "unfit" | "stuck"
 }
 
 /** A job with the servers that it concerns now. */
@@ -69,14 +69,14 @@ export const obstructedStep = (
 }
 
 /** Of the holds of several routes, the first kind in this list decides how long the run goes on. */
-const worthWaiting: ReadonlyArray<Hold["kind"]> = ["unsettled", "busy", "backoff", "givenUp", "full"]
+const worthWaiting: ReadonlyArray<Hold["kind"]> = ["unsettled", "busy", "backoff", "givenUp", "unfit"]
 
 /** A source frees the memory of slots that left in the background, within about this time. */
 const freeingMillis = 2000
 
 /** For how many ms moves wait for an obstacle of this kind while nothing moves. */
 export const giveUpAfter = (kind: Hold["kind"], patienceMillis: number): number =>
-  kind === "givenUp" ? 0 : kind === "full" ? Math.min(freeingMillis, patienceMillis) : patienceMillis
+  kind === "givenUp" ? 0 : kind === "unfit" ? Math.min(freeingMillis, patienceMillis) : patienceMillis
 
 /** Leaves out the moves that are done, and splits the rest. */
 const sortOut = (

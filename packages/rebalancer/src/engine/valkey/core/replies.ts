@@ -114,6 +114,14 @@ const taskEnds = new Map([
   ["canceled", "cancelled"]
 ])
 
+/** Reads `FUNCTION LIST WITHCODE`: the code of each library, by name. */
+export const readLibraries = (reply: unknown): ReadonlyMap<string, string> =>
+  new Map(
+    listOf(reply)
+      .map(fieldsOf)
+      .map((library) => [textOf(library.get("library_name")), textOf(library.get("library_code"))])
+  )
+
 /** Whether a migration has come to its end. */
 export const hasEnded = ({ state }: Migration): boolean =>
   state === "success" || state === "failed" || state === "cancelled"

@@ -26,6 +26,18 @@ export const migrationOf = ({ name, version }: ServerVersion): "source" | "targe
 export const countsSlots = ({ name, version }: ServerVersion): boolean =>
   name === "Valkey" ? isAtLeast(version, 8, 0) : isAtLeast(version, 8, 2)
 
+/** Whether the target reads keys as the source writes them. Valkey's format changes with major versions, Redis's also with minor ones; they parted after 7.2. */
+export const readsDataOf = (target: ServerVersion, source: ServerVersion): boolean => {
+  const [major = 0, minor = 0] = source.version.split(".").map(Number)
+  if (source.name === "Redis")
+    return target.name === "Redis"
+      ? isAtLeast(target.version, major, minor)
+      : !isAtLeast(source.version, 7, 4)
+  return major < 9
+    ? isAtLeast(target.version, 7, 2)
+    : target.name === "Valkey" && isAtLeast(target.version, major, 0)
+}
+
 const isAtLeast = (version: string, major: number, minor: number): boolean => {
   const [ownMajor = 0, ownMinor = 0] = version.split(".").map(Number)
   return ownMajor > major || (ownMajor === major && ownMinor >= minor)

@@ -3,6 +3,7 @@ import type { ClusterSnapshot, SnapshotNode } from "../../../core/planner/snapsh
 import type { ClusterView } from "./clusterView.ts"
 import type { JobRules } from "./jobLimits.ts"
 import { firstJobKeys, slotKeysMax } from "./pause.ts"
+import type { SlotWait } from "./readiness.ts"
 import { keysIn, loadDimensions, slotsAbove, withoutTrifles } from "./slotLoads.ts"
 import { slotCount } from "./slots.ts"
 import { roomOf } from "./usage.ts"
@@ -53,6 +54,30 @@ export const snapshotOf = (
     pins: [...staying].map((slot) => ({ shard: slot, node: owners[slot] ?? "" }))
   }
 }
+
+/**
+ * The snapshot in which no plan gives a primary slots that it must wait for. An empty primary that can take none is `joining`, so the others share
+ * the whole load. For any other wait, the slots of each source are a tenant that keeps off the primaries that wait.
+ */
+export const withWaits = (snapshot: ClusterSnapshot, waits: ReadonlyArray<SlotWait>): ClusterSnapshot => {
+  if (waits.length === 0) return snapshot
+  const { nodes, shards } = snapshot
+  const tenants = [
+    ...Map.groupBy(shards.replicas.keys(), (slot) => nodes[shards.replicas[slot] ?? -1]?.id ?? "")
+  ]
+  return {
+    ...snapshot,
+    nodes: nodes.map((node): SnapshotNode => {
+      const sources = new Set(waits.flatMap((wait) => (wait.shard === node.id ? wait.sources : [])))
+      const isJoining = tenants.every(([source]) => sources.has(source))
+      const condition = isJoining ? "joining" : node.condition
+      return Object.assign({}, node, { attributes: [...sources].map(waitsFor), condition })
+    }),
+    tenants: tenants.map(([source, slots]) => ({ shards: slots, forbids: [waitsFor(source)] }))
+  }
+}
+
+const waitsFor = (source: string): string => `cannot serve ${source}`
 
 const memoryByNode = (load: Float64Array, replicas: Int32Array, nodes: number): Float64Array => {
   const [width, column] = [loadDimensions.length, loadDimensions.indexOf("memory")]

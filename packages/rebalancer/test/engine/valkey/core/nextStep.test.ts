@@ -108,7 +108,7 @@ describe("nextStep", () => {
   })
 
   it("sends nothing to a target that is held, and goes on with another", () => {
-    const hold = { kind: "full", reason: "b is full" } as const
+    const hold = { kind: "unfit", reason: "b is full" } as const
     const held = { ...limits, holdOf: ({ to }: SlotMove) => (to === b ? hold : undefined) }
     const other = { slot: fourth + 1, from: a, to: c }
     assert.deepStrictEqual(
