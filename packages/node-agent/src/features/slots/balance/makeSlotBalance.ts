@@ -137,8 +137,7 @@ const makeApply = ({ cluster, placement, plans: { byId, forget, movesOf }, runs 
       movesOf(wanted.plan.moves),
       ({ message }) => new RunRefused({ detail: message })
     )
-    return yield* runs.start(moves, placement.stillWanted(wanted.premises)).pipe(
-      Effect.provideService(AllowsNoReplica, wanted.allowsNoReplica === true),
-      Effect.tap(forget)
-    )
+    return yield* runs
+      .start(moves, placement.stillWanted(wanted.premises))
+      .pipe(Effect.provideService(AllowsNoReplica, wanted.allowsNoReplica === true), Effect.tap(forget))
   })

@@ -55,7 +55,7 @@ describe("a cluster in which only a has room", () => {
 
   it("cannot meet a drain of a, or a pin to b", () => {
     assert.deepStrictEqual(unmetBy(draining("a")), { _tag: "drain", shards: new Set("a") })
-    assert.deepStrictEqual(unmetBy(pinnedTo("b")), { _tag: "pin", slot: 7 })
+    assert.deepStrictEqual(unmetBy(pinnedTo("b")), { _tag: "pin", slot: 7, from: "a", to: "b" })
   })
 
   it("meets a drain of b, and a pin to a", () => {

@@ -29,14 +29,14 @@ const sentences = (...primaries: Array<Candidate>) =>
 const empty = { isEmpty: true }
 
 const withModules = (id: string, modules: ReadonlyArray<string>, changes = {}) =>
-      primary(id, changes, following + modules.map((module) => `module:name=${module},api=1\r\n`).join(""))
+  primary(id, changes, following + modules.map((module) => `module:name=${module},api=1\r\n`).join(""))
 
 const counting = (id: string, functions: number, isEmpty = false) =>
-      primary(
-        id,
-        { code: undefined, isEmpty },
-        `${following}number_of_libraries:1\r\nnumber_of_functions:${functions}\r\n`
-      )
+  primary(
+    id,
+    { code: undefined, isEmpty },
+    `${following}number_of_libraries:1\r\nnumber_of_functions:${functions}\r\n`
+  )
 
 describe("a primary gets no slots", () => {
   it.each([
@@ -106,21 +106,21 @@ describe("a primary gets no slots", () => {
 })
 
 const routes = (weights: ReadonlyArray<number>, primaries: ReadonlyArray<Candidate>) => {
-    const snapshot = withWaits(
-      makeSnapshot({
-        dimensions: ["keys"],
-        nodes: primaries.map(({ id }) => ({ id })),
-        shards: Array.from({ length: 300 }, (_, slot) => ({
-          replicas: ["abc"[slot % 3]],
-          load: [weights[slot % 3]]
-        }))
-      }),
-      readinessOf(primaries).waits
-    )
-    assert.isUndefined(findSnapshotFault(snapshot))
-    const { hot, moves } = planShards({ ...snapshot, prefersRuns: true }, { maxMoves: 300 })
-    return { hot, routes: new Set(moves.map(({ from, to }) => `${from} to ${to}`)) }
-  }
+  const snapshot = withWaits(
+    makeSnapshot({
+      dimensions: ["keys"],
+      nodes: primaries.map(({ id }) => ({ id })),
+      shards: Array.from({ length: 300 }, (_, slot) => ({
+        replicas: ["abc"[slot % 3]],
+        load: [weights[slot % 3]]
+      }))
+    }),
+    readinessOf(primaries).waits
+  )
+  assert.isUndefined(findSnapshotFault(snapshot))
+  const { hot, moves } = planShards({ ...snapshot, prefersRuns: true }, { maxMoves: 300 })
+  return { hot, routes: new Set(moves.map(({ from, to }) => `${from} to ${to}`)) }
+}
 
 describe("a plan", () => {
   it("leaves out an empty primary that waits, and calls nobody hot for it", () => {
