@@ -7,7 +7,13 @@ import { DecommissionGroup } from "../features/decommission/api.ts"
 import { decommissionStatus } from "../features/decommission/status.ts"
 import { OverridesApi } from "../features/drain/api.ts"
 import { overridesStatus } from "../features/drain/status.ts"
-import { GroupPinsApi, GroupsApi, GroupTransferApi } from "../features/groups/api.ts"
+import {
+  GroupPinsApi,
+  GroupsApi,
+  GroupTransferApi,
+  PrimariesApi,
+  StepDownApi
+} from "../features/groups/api.ts"
 import { backendStatus } from "../features/groups/status.ts"
 import { KeyringGroup } from "../features/keyring/api.ts"
 import { DecisionsApi, LocalityGroup } from "../features/locality/api.ts"
@@ -46,7 +52,7 @@ const { leader, member, notice } = AgentEvent.cases
 export const BuiltInEvent = Schema.Union([member, notice, leader, LocalityEvent])
 
 const ofRuntime = joinGroups(statusApi(BuiltInStatus), LeaderApi)
-const ofGroups = joinGroups(joinGroups(ofRuntime, MemberListApi), GroupsApi)
+const ofGroups = joinGroups(joinGroups(ofRuntime, MemberListApi), joinGroups(GroupsApi, PrimariesApi))
 const state = joinGroups(joinGroups(joinGroups(ofGroups, OkToStopApi), DecisionsApi), ValkeyStoreApi)
 const steering = joinGroups(joinGroups(joinGroups(OverridesApi, GroupPinsApi), SlotPinsApi), ShardPinsApi)
 
@@ -55,7 +61,7 @@ export const AgentApi = apiOf(
   HealthGroup,
   state,
   MembersGroup,
-  joinGroups(LeadershipGroup, GroupTransferApi),
+  joinGroups(LeadershipGroup, joinGroups(GroupTransferApi, StepDownApi)),
   LocalityGroup,
   BalanceGroup,
   eventsApi(BuiltInEvent),

@@ -293,6 +293,8 @@ describe("everything else", () => {
           "/v1/explain/leader",
           "/v1/leader/transfer",
           "/v1/groups/{group}/transfer",
+          "/v1/primaries",
+          "/v1/step-down",
           "/v1/explain/group",
           "/v1/rtt",
           "/v1/locality/plan",

@@ -4,6 +4,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"
 
 import { NodeDrainReport } from "../../src/features/drain/responses.ts"
+import { HistoryReport } from "../../src/features/groups/responses.ts"
 import type { ValkeyShardReport } from "../../src/features/slots/responses.ts"
 import { agreedLeader, makeLead } from "./AgentCluster.ts"
 import { addressOf, makes, startFleet, until } from "./ValkeyFleet.ts"
@@ -21,7 +22,7 @@ const isMigrating = (
 for (const make of makes)
   describe.skipIf(!make.available)(`agents beside a cluster of ${make.engine}`, () => {
     it.live(
-      "show each server with its agent, pin slots, and name commands that mend what is wrong",
+      "show each server with its agent, pin slots, fail over by hand, and name commands that mend what is wrong",
       () =>
         Effect.gen(function* () {
           const { agent, at, cluster, follow, servers } = yield* startFleet(make, {
@@ -104,6 +105,53 @@ for (const make of makes)
           assert.deepInclude(yield* coterie("pin", "slot", "5", "n9"), { code: 5, stdout: "" })
           assert.strictEqual((yield* coterie("unpin", "slot", String(slot))).code, 0)
           assert.strictEqual((yield* coterie("pin")).stdout, "nothing is pinned\n")
+
+          const replicaOfB = addressOf(servers[4])
+          const transfer = (...words: Array<string>) =>
+            Effect.map(
+              at("n2").coterie("leader", ...words),
+              (ran) => `${ran.code} ${ran.stdout}${ran.stderr}`
+            )
+          assert.match(yield* transfer(b, "--transfer", replicaOfB), /^5 .*grant .* \+cluster\|failover/)
+          for (const server of servers)
+            yield* cluster.command(server, "ACL", "SETUSER", "coterie", "+cluster|failover")
+          assert.match(yield* transfer(b, "--transfer", replicaOfB, "--stay"), /^5 .*cannot be pinned/)
+          assert.match(
+            yield* transfer(b, "--transfer", replicaOfA),
+            /^5 .*is not a replica of shard 5461-10922/
+          )
+          assert.match(
+            yield* transfer("6000", "--transfer", replicaOfB),
+            new RegExp(`^0 [^]*leader +${replicaOfB}`)
+          )
+          const whyB = yield* coterie("why", "group", "n1")
+          assert.include(whyB.stdout, `${replicaOfB} is the primary of shard 5461-10922`, whyB.stderr)
+          const stepDown = (json: object) =>
+            Effect.promise(async () => {
+              const headers = { "content-type": "application/json" }
+              const body = JSON.stringify({ node: replicaOfB, ...json })
+              return (
+                await fetch(`${agent("n1").url}/v1/step-down`, { method: "POST", headers, body })
+              ).json()
+            })
+          const moved = [{ group: "5461-10922", from: replicaOfB, to: b }]
+          assert.deepInclude(yield* stepDown({ dryRun: true }), { moved })
+          assert.deepInclude(yield* stepDown({}), { moved })
+          assert.deepInclude(yield* stepDown({}), { moved: [] })
+          const { changes } = yield* Effect.promise(() => agent("n2").read(HistoryReport, "/v1/history"))
+          assert.deepStrictEqual(
+            changes.filter(({ group }) => group !== undefined).map(({ cause, to }) => [to, cause?.kind]),
+            [
+              [replicaOfA, undefined],
+              [a, undefined],
+              [replicaOfB, "operator"],
+              [b, "operator"]
+            ]
+          )
+          assert.include(
+            (yield* coterie("events")).stdout,
+            `${replicaOfA} is the primary of shard 0-5460 in place of ${a}`
+          )
 
           yield* servers[5].kill
           const isDead = (line = "") =>

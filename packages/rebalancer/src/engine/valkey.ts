@@ -6,23 +6,25 @@
  * over sees what its predecessor began. Older servers are watched: `ValkeyCluster.commands` says how to move their slots by hand.
  *
  * The user needs `+info +config|get +cluster|shards +cluster|nodes +cluster|info +cluster|slot-stats`, on Valkey
- * `+cluster|getslotmigrations +cluster|migrateslots`, on Redis `+cluster|migration`, and `+config|set` for `enableSlotStats`.
- * With `+function|list` it compares the code of function libraries, and without it their number.
+ * `+cluster|getslotmigrations +cluster|migrateslots`, on Redis `+cluster|migration`, `+config|set` for `enableSlotStats`, and
+ * `+cluster|failover` for `ValkeyFailover`. With `+function|list` it compares the code of function libraries, and without it their number.
  */
 import { checkOptions } from "@coterie/membership/options"
-import { Context, Effect, Layer } from "effect"
+import { Context, Effect, Layer, Semaphore } from "effect"
 
 import { ElectionGate } from "../ElectionGate.ts"
 import { MigrationDispatcher } from "../MigrationDispatcher.ts"
 import { Placement } from "../Placement.ts"
 import { makeCluster } from "./valkey/makeCluster.ts"
 import { makeDispatcher } from "./valkey/makeDispatcher.ts"
+import { makeFailover } from "./valkey/makeFailover.ts"
 import { makePlacement } from "./valkey/makePlacement.ts"
 import { makeServers } from "./valkey/makeServers.ts"
 import { makeSurvey } from "./valkey/makeSurvey.ts"
 import { SlotMover } from "./valkey/SlotMover.ts"
 import type { ValkeyClientMissing } from "./valkey/ValkeyClient.ts"
 import { ValkeyCluster } from "./valkey/ValkeyCluster.ts"
+import { ValkeyFailover } from "./valkey/ValkeyFailover.ts"
 import { ValkeyOptions } from "./valkey/ValkeyOptions.ts"
 import { ValkeyServers } from "./valkey/ValkeyServers.ts"
 import { ValkeySurvey } from "./valkey/ValkeySurvey.ts"
@@ -37,6 +39,7 @@ export { AllowsNoReplica, type MoveProblem, SlotMover } from "./valkey/SlotMover
 export { ValkeyClientMissing, ValkeyCommandFailed } from "./valkey/ValkeyClient.ts"
 export { ValkeyCluster, type ValkeyServer, type ValkeyShard } from "./valkey/ValkeyCluster.ts"
 export { ValkeyEvent } from "./valkey/ValkeyEvent.ts"
+export { FailoverFailed, ValkeyFailover } from "./valkey/ValkeyFailover.ts"
 export { ValkeyOptions } from "./valkey/ValkeyOptions.ts"
 export { ValkeyServers } from "./valkey/ValkeyServers.ts"
 export {
@@ -55,14 +58,19 @@ export type ValkeyPorts = ElectionGate | MigrationDispatcher | Placement | Valke
  */
 export const layerValkey = (
   options: (typeof ValkeyOptions)["~type.make.in"]
-): Layer.Layer<ValkeyPorts | SlotMover | ValkeyServers | ValkeySurvey, ValkeyClientMissing> =>
+): Layer.Layer<
+  ValkeyPorts | SlotMover | ValkeyFailover | ValkeyServers | ValkeySurvey,
+  ValkeyClientMissing
+> =>
   Layer.effectContext(
     Effect.gen(function* () {
       const cluster = yield* makeCluster(yield* checkOptions("engine/valkey", ValkeyOptions, options))
       const placement = makePlacement(cluster)
-      const dispatcher = makeDispatcher(cluster, placement.restart)
+      const turn = yield* Semaphore.make(1)
+      const dispatcher = makeDispatcher(cluster, placement.restart, turn)
       return Context.make(ValkeyCluster, cluster.service).pipe(
         Context.add(ValkeyServers, makeServers(cluster)),
+        Context.add(ValkeyFailover, makeFailover(cluster, turn)),
         Context.add(ValkeySurvey, makeSurvey(cluster)),
         Context.add(SlotMover, { ...dispatcher.mover, hurry: placement.hurry }),
         Context.add(Placement, placement.service),

@@ -5,6 +5,7 @@ import { Context, type Effect, type Ref } from "effect"
 import type { LeaderHistory } from "./history/LeaderHistory.ts"
 import type { LeaderPlacer } from "./LeaderPlacer.ts"
 import type { ObserverUpdates, GroupObserver } from "./observe/GroupObserver.ts"
+import type { Primaries } from "./Primaries.ts"
 import type { GroupsReport } from "./responses.ts"
 
 /** Asks these agents how far the replicas beside them may be behind: ms by agent and group. */
@@ -31,6 +32,8 @@ export class Groups extends Context.Service<
     setPlacer(placer: LeaderPlacer): Effect.Effect<void>
     /** Holds undefined unless a feature of this agent tracks the age of replicas. */
     readonly replicaAges: Ref.Ref<ReadReplicaAges | undefined>
+    /** Holds undefined unless this agent has an engine that promotes replicas. */
+    readonly primaries: Ref.Ref<Primaries | undefined>
     readonly storeFields: Ref.Ref<StoreFields>
   }
 >()("@coterie/node-agent/features/groups/Groups") {}

@@ -7,7 +7,14 @@ import { Target, transferRefusals } from "../../runtime/election/api.ts"
 import type { Engines } from "../../runtime/engines/Engines.ts"
 import { overrideRefusals } from "../drain/api.ts"
 import { OverridesReport } from "../drain/responses.ts"
-import { GroupsReport, GroupTransferReport, HistoryReport, StoreReport } from "./responses.ts"
+import {
+  GroupsReport,
+  GroupTransferReport,
+  HistoryReport,
+  PrimariesReport,
+  StepDownReport,
+  StoreReport
+} from "./responses.ts"
 
 /** `/v1/store`, with the schema that the kinds of engine make of it. */
 export const storeApi = <Report extends Schema.Codec<StoreReport, unknown>>(report: Report) =>
@@ -58,9 +65,31 @@ export const GroupTransferApi = HttpApiGroup.make("leadership").add(
     error: [...transferRefusals, EngineUnavailable, LeaderUnavailable]
   }).annotateMerge(
     describe(
-      "Transfers a group's leadership to a voter, or to the voter beside a node. Any agent accepts the request. The response names the resulting leader."
+      "Transfers a group's leadership to a voter, or to the voter beside a node; a shard fails over to that replica. Any agent accepts the request. The response names the resulting leader."
     )
   )
+)
+
+/** Fail-overs away from a member that is about to stop. */
+export const StepDownApi = HttpApiGroup.make("leadership").add(
+  HttpApiEndpoint.post("stepDown", "/v1/step-down", {
+    payload: Schema.Struct({ node: GroupId, dryRun: Schema.optionalKey(Schema.Boolean) }),
+    success: StepDownReport,
+    error: [...transferRefusals, EngineUnavailable, LeaderUnavailable]
+  }).annotateMerge(
+    describe(
+      "If the member is the primary of a shard, fails it over to the best replica. No data moves. Any agent accepts the request."
+    )
+  )
+)
+
+/** The primaries of an engine that promotes replicas. */
+export const PrimariesApi = HttpApiGroup.make("state").add(
+  HttpApiEndpoint.get("primaries", "/v1/primaries", {
+    query: { group: Schema.optionalKey(GroupId) },
+    success: PrimariesReport,
+    error: [NotThere, EngineUnavailable, LeaderUnavailable]
+  }).annotateMerge(describe("Why the primary of each shard is where it is, and which fail-overs would help."))
 )
 
 /** Pins of a group's leader. */

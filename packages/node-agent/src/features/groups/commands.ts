@@ -47,7 +47,9 @@ export const groupLeaderCommand = Command.make(
   "leader",
   {
     group: Argument.String("group").pipe(
-      Argument.withDescription("A group of the engine; without it, the agents' own leader"),
+      Argument.withDescription(
+        "A group of the engine, or a shard by one of its slots or servers; without it, the agents' own leader"
+      ),
       Argument.optional
     ),
     transfer: leaderFlags.transfer,

@@ -17,7 +17,15 @@ import {
 import { Engines } from "../../runtime/engines/Engines.ts"
 import { pinOf } from "../drain/core/pins.ts"
 import { unpin } from "../drain/decide.ts"
-import { GroupPinsApi, GroupsApi, GroupTransferApi, loadStoreFields, storeApi } from "./api.ts"
+import {
+  GroupPinsApi,
+  GroupsApi,
+  GroupTransferApi,
+  loadStoreFields,
+  PrimariesApi,
+  StepDownApi,
+  storeApi
+} from "./api.ts"
 import type { Neighbour } from "./core/target.ts"
 import { Groups } from "./Groups.ts"
 import { groupLeaderReport } from "./reports/groupReports.ts"
@@ -25,6 +33,7 @@ import { mergeGroups, withDiagnosis } from "./reports/mergedReports.ts"
 import { othersAnswers } from "./reports/peerAnswers.ts"
 import { historyReport, storeReport } from "./reports/storeReport.ts"
 import { GroupsReport } from "./responses.ts"
+import { explainPrimaries, isShard, primaryReport, promote, stepDown } from "./transfer/failOver.ts"
 import { noteHandOver } from "./transfer/noteTransfer.ts"
 import { transferGroup } from "./transfer/transferGroup.ts"
 import { whoDrains } from "./transfer/whoDrains.ts"
@@ -64,10 +73,19 @@ export const serveGroups = Effect.gen(function* () {
     })
   })
   yield* serve(GroupTransferApi, {
-    transferGroup: ({ params, payload }) => transferGroup({ ...params, ...payload })
+    transferGroup: Effect.fnUntraced(function* ({ params: { group }, payload }) {
+      const wanted = { group, ...payload }
+      return (yield* isShard(group)) ? yield* promote(wanted) : yield* transferGroup(wanted)
+    })
   })
+  yield* serve(StepDownApi, { stepDown: ({ payload }) => stepDown(payload) })
+  yield* serve(PrimariesApi, { primaries: ({ query }) => explainPrimaries(query.group) })
   yield* serve(GroupPinsApi, { unpinGroup: ({ params: { group } }) => unpin(pinOf(group)) })
-  yield* serveLeader(groupLeaderReport)
+  yield* serveLeader(
+    Effect.fnUntraced(function* (group: string) {
+      return (yield* primaryReport(group)) ?? (yield* groupLeaderReport(group))
+    })
+  )
   yield* serveLeadership(transferWithCause)
 })
 

@@ -26,6 +26,7 @@ import { recordAgentLeaders } from "./history/recordLeaders.ts"
 import type { LeaderPlacer } from "./LeaderPlacer.ts"
 import { makeGroupObserver } from "./observe/GroupObserver.ts"
 import { findRejectedPeers } from "./observe/rejectedPeers.ts"
+import type { Primaries } from "./Primaries.ts"
 import { groupProblems } from "./problems.ts"
 import { groupsReport } from "./reports/groupReports.ts"
 import type { GroupsReport } from "./responses.ts"
@@ -78,7 +79,18 @@ const makeGroups = Effect.fnUntraced(function* (
   const setPlacer = (next: LeaderPlacer) => Effect.andThen(Ref.set(placerRef, next), observer.forget)
   const replicaAges = yield* Ref.make<ReadReplicaAges | undefined>(undefined)
   const storeFields = yield* Ref.make<StoreFields>({})
-  return Groups.of({ engine, observer, history, report, placer, setPlacer, replicaAges, storeFields })
+  const primaries = yield* Ref.make<Primaries | undefined>(undefined)
+  return Groups.of({
+    engine,
+    observer,
+    history,
+    report,
+    placer,
+    setPlacer,
+    replicaAges,
+    primaries,
+    storeFields
+  })
 })
 
 /** A driver that was given in code takes the place of the configured engines' readers too. */

@@ -86,10 +86,51 @@ export const GroupTransferReport = Schema.Struct({
   /** The agents pin the leader there until the next manual transfer. */
   stays: Schema.optional(Schema.Boolean),
   /** Who takes over again, as the agents prefer that place, and how soon at the earliest. */
-  next: Schema.optional(Schema.Struct({ leader: Schema.String, inMs: Schema.Finite }))
+  next: Schema.optional(Schema.Struct({ leader: Schema.String, inMs: Schema.Finite })),
+  /** What else the operator should know. */
+  note: Schema.optional(Schema.String)
 })
 /** Who leads a group of the engine after a transfer was asked for. */
 export type GroupTransferReport = typeof GroupTransferReport.Type
+
+/** A fail-over: `to` takes the group over from its primary. */
+export const Failover = Schema.Struct({ group: Schema.String, from: Schema.String, to: Schema.String })
+/** A fail-over. */
+export type Failover = typeof Failover.Type
+
+/** The groups that a member has handed to replicas; in a dry run, those that it would. */
+export const StepDownReport = Schema.Struct({
+  schema: Schema.Literal("step-down/v1"),
+  node: Schema.String,
+  moved: Schema.Array(Failover)
+})
+/** The groups that a member has handed to replicas. */
+export type StepDownReport = typeof StepDownReport.Type
+
+/** Where primaries sit, and why. */
+export const PrimariesReport = Schema.Struct({
+  schema: Schema.Literal("primaries/v1"),
+  /** The node that explains: the agents' leader, if it answers. */
+  node: Schema.String,
+  /** Its `primaries.mode`. */
+  mode: Schema.String,
+  /** The fail-overs that would place the primaries better, in their order. */
+  wanted: Schema.Array(Schema.Struct({ ...Failover.fields, reason: Schema.String })),
+  /** Why the first of them does not start now. */
+  waitsFor: Schema.optional(Schema.String),
+  groups: Schema.Array(
+    Schema.Struct({
+      group: Schema.String,
+      leader: Schema.String,
+      /** The replicas that could take over now. */
+      promotable: Schema.Array(Schema.String),
+      /** About the primary, then about each replica. */
+      sentences: Schema.Array(Schema.String)
+    })
+  )
+})
+/** Where primaries sit, and why. */
+export type PrimariesReport = typeof PrimariesReport.Type
 
 /** A replica of a group. */
 const ReplicaReport = Schema.Struct({

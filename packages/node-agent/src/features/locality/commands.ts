@@ -62,7 +62,11 @@ export const decisionsCommand = Command.make(
 /** `coterie why group` */
 export const whyGroupCommand = Command.make(
   "group",
-  { group: Argument.String("group").pipe(Argument.withDescription("A group of the engine")) },
+  {
+    group: Argument.String("group").pipe(
+      Argument.withDescription("A group of the engine, or a shard by one of its slots or servers")
+    )
+  },
   ({ group }) =>
     asking(
       () => import("./cli/queries.ts"),

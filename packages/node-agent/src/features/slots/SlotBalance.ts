@@ -2,7 +2,7 @@
 import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
 import type { ClusterSnapshot, ExplainedPlan, PlacementUnavailable } from "@coterie/rebalancer"
-import type { ClusterUnreachable, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
+import type { ClusterUnreachable, ValkeyCluster, ValkeyFailover } from "@coterie/rebalancer/engine/valkey"
 import { Data, type Effect, type SubscriptionRef } from "effect"
 
 import type { ServerWatch } from "../../engines/valkey/health/watchServers.ts"
@@ -67,6 +67,8 @@ export interface SlotBalance {
   readonly shards: ValkeyCluster["Service"]["shards"]
   /** What the servers say about themselves. */
   readonly servers?: ServerWatch
+  /** Promotes replicas, between the moves of slots. */
+  readonly failover?: ValkeyFailover["Service"]
   /** Why slots cannot be moved now, in one sentence with what to do; undefined when they can. */
   readonly obstacle: Effect.Effect<string | undefined>
   /** What keeps slots from being planned or moved, with the remedy; the same at every agent. Undefined when nothing does. */

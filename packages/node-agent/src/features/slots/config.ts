@@ -4,6 +4,8 @@ import type { Schema } from "effect"
 import {
   durationBetween,
   issueAt,
+  name,
+  oneOf,
   optional,
   percentUpTo,
   Switch,
@@ -43,11 +45,30 @@ const keys = {
   )
 }
 
-/** The keys of `rebalancer` that concern slots. */
-export const slotsSections = { rebalancer: keys }
+const primariesKeys = {
+  mode: withDefault(
+    oneOf("advise", "act"),
+    "advise",
+    "Valkey Cluster: `advise` names the fail-overs that would place the primaries better; with `act` the elected agent starts them."
+  ),
+  cooldown: withDefault(
+    durationBetween("1s", "7d"),
+    "1m",
+    "Time after any fail-over before the agents start another, and that a replica must have been running before they promote it."
+  ),
+  preferredZone: optional(
+    name(256),
+    "The zone that gets a primary whenever the spread over hosts and zones stays as even."
+  )
+}
+
+/** The keys of `rebalancer` that concern slots, and the section `primaries`. */
+export const slotsSections = { rebalancer: keys, primaries: primariesKeys }
 
 /** A reload may change all of them. */
-export const slotsReloadable: ReadonlyArray<string> = Object.keys(keys).map((key) => `rebalancer.${key}`)
+export const slotsReloadable: ReadonlyArray<string> = Object.entries(slotsSections).flatMap(
+  ([section, within]) => Object.keys(within).map((key) => `${section}.${key}`)
+)
 
 /** A configuration with these keys. */
 export type SlotsConfig = ConfigWith<typeof slotsSections>

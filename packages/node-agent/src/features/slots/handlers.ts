@@ -24,6 +24,13 @@ import {
 const answer = <E, R>(report: Effect.Effect<object, E, R>, status = 200) =>
   Effect.map(report, (found) => jsonAnswer(found, status))
 
+/** Why the primary of the shard with this slot or server is where it is. */
+const primaryNotes = Effect.fnUntraced(function* (name: string) {
+  const primaries = yield* Ref.get((yield* Groups).primaries)
+  const report = primaries && (yield* Effect.orElseSucceed(primaries.explain(name), () => undefined))
+  return report?.groups.flatMap(({ sentences }) => sentences) ?? []
+})
+
 /** Serves the routes of `api.ts`. */
 export const serveSlots = Effect.gen(function* () {
   yield* serve(BalanceGroup, {
@@ -37,12 +44,18 @@ export const serveSlots = Effect.gen(function* () {
       ),
     explainSlot: Effect.fnUntraced(function* ({ query: { slot } }) {
       const report = yield* explainSlotReport(slot)
-      return jsonAnswer({ ...report, sentences: [...report.sentences, ...(yield* pinNotes(slot))] })
+      return jsonAnswer({
+        ...report,
+        sentences: [...report.sentences, ...(yield* pinNotes(slot)), ...(yield* primaryNotes(`${slot}`))]
+      })
     }),
     explainNode: Effect.fnUntraced(function* ({ query }) {
       const { notes, primary } = yield* primaryNamed(query.node)
       const report = yield* explainNodeReport(primary)
-      return jsonAnswer({ ...report, sentences: [...notes, ...report.sentences] })
+      return jsonAnswer({
+        ...report,
+        sentences: [...notes, ...report.sentences, ...(yield* primaryNotes(query.node))]
+      })
     }),
     balanceRun: () => answer(balanceRunReport),
     applyBalance: ({ payload }) => answer(applyBalance(payload.plan), 202),

@@ -20,6 +20,7 @@ import { serveSlots } from "./handlers.ts"
 import { recordDrains } from "./overrides/recordDrains.ts"
 import { drainedAs, drainOutlook, isServer, slotPin, undrainOutlook } from "./overrides/slotOverrides.ts"
 import { slotWorkloads } from "./overrides/slotWorkloads.ts"
+import { startPrimaries } from "./primaries/startPrimaries.ts"
 import type { BalanceSurroundings } from "./SlotBalance.ts"
 import { Slots } from "./Slots.ts"
 import { valkeyStatus } from "./status.ts"
@@ -37,6 +38,7 @@ export const slotsLayer = (engine: ValkeyEngine, config: SlotsConfig) =>
           yield* reportSlots({ config, settings })
           yield* registerWorkloads
           yield* recordDrains
+          yield* startPrimaries(config)
           yield* serveSlots
         })
       ).pipe(Layer.provideMerge(Layer.effect(Slots, startBalance(engine, { config, settings }))))

@@ -1,6 +1,6 @@
 /** The mover and the dispatcher port over a cluster, and the gate that holds sweeps back while slots move or the cluster is not settled. */
 import { monotonicMillis } from "@coterie/membership"
-import { Duration, Effect, Semaphore } from "effect"
+import { Duration, Effect, type Semaphore } from "effect"
 
 import type { ElectionGate } from "../../ElectionGate.ts"
 import { DispatchFailed, type MigrationDispatcher, type PlannedMove } from "../../MigrationDispatcher.ts"
@@ -25,13 +25,13 @@ export interface ClusterDispatcher {
   readonly gate: ElectionGate["Service"]
 }
 
-/** Makes the services. `settled` hears after each run which slots moved. */
+/** Makes the services. `settled` hears after each run which slots moved, and `turn` is held while they move. */
 export const makeDispatcher = (
   cluster: Cluster,
-  settled: (moved: ReadonlyArray<number>) => Effect.Effect<void>
+  settled: (moved: ReadonlyArray<number>) => Effect.Effect<void>,
+  turn: Semaphore.Semaphore
 ): ClusterDispatcher => {
   const { options } = cluster
-  const turn = Semaphore.makeUnsafe(1)
   let moving = 0
   const noteResumes = makeNoteResumes()
   const rules = () => rulesOf(options())

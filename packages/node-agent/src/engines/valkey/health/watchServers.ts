@@ -12,6 +12,8 @@ import { surveyCluster } from "./surveyCluster.ts"
 
 /** What the servers say about themselves. */
 export interface ServerWatch {
+  /** Begins now, and renews `recentSurvey`. */
+  readonly freshSurvey: Effect.Effect<Survey, ClusterUnreachable>
   /** At most 1 s old, plus the time that it took. */
   readonly survey: Effect.Effect<Survey, ClusterUnreachable>
   /** At most 10 s old: every agent watches in the background, and a survey asks every server. */
@@ -42,11 +44,21 @@ export const watchServers = Effect.fnUntraced(function* (
     Effect.repeat(Schedule.spaced(identifyInterval)),
     Effect.forkScoped
   )
+  let begun = 0
   const { forget, get: recentSurvey } = yield* makeSteadyCache(
-    surveyCluster(Context.get(engine, ValkeySurvey), timeout),
+    Effect.suspend(() => {
+      begun += 1
+      return surveyCluster(Context.get(engine, ValkeySurvey), timeout)
+    }),
     "10 seconds"
   )
-  const { get: survey } = yield* makeSteadyCache(Effect.andThen(forget, recentSurvey), "1 second")
+  const renew = Effect.andThen(forget, recentSurvey)
+  const { get: survey } = yield* makeSteadyCache(renew, "1 second")
+  // `renew` joins a survey that is under way, which may be older than the caller's last change.
+  const freshSurvey = Effect.suspend(() => {
+    const before = begun
+    return Effect.repeat(renew, { until: () => begun > before })
+  })
   let client: Client | undefined
   const findClient = Effect.match(recentSurvey, {
     onFailure: () => clientFor(undefined),
@@ -54,6 +66,7 @@ export const watchServers = Effect.fnUntraced(function* (
       (client = clientFor(found.servers.find(({ answer }) => answer !== undefined)?.answer?.summary.version))
   })
   return {
+    freshSurvey,
     survey,
     recentSurvey,
     remedy: `start the server, or correct backend.url and its login${tls === undefined ? "" : "; with TLS, run coterie reload if backend.tls was renewed"}`,

@@ -50,6 +50,7 @@ export const describeGroupTransfer = ({
   group,
   leader = "no node",
   next,
+  note,
   stays,
   term
 }: GroupTransferReport): ReadonlyArray<string> => [
@@ -57,7 +58,8 @@ export const describeGroupTransfer = ({
   ...(stays === true ? [`${leader} stays the leader until the next manual transfer`] : []),
   ...(next === undefined
     ? []
-    : [`${next.leader} takes over again in ${shortDuration(next.inMs)}; --stay keeps ${leader}`])
+    : [`${next.leader} takes over again in ${shortDuration(next.inMs)}; --stay keeps ${leader}`]),
+  ...(note === undefined ? [] : [note])
 ]
 
 /** Keeps the leader of a group nowhere. */

@@ -106,7 +106,7 @@ export const explainCause = ({ cause, from = "the node" }: Pick<LeaderChange, "c
     case "operator":
       return `${cause.who ?? "an operator"} requested it${cause.reason === undefined ? "" : ` (${cause.reason})`}`
     case "locality":
-      return "an agent found a better place"
+      return `an agent found a better place${cause.reason === undefined ? "" : ` (${cause.reason})`}`
     case "drain":
       return `${from} is draining`
     default:

@@ -5,10 +5,15 @@ import { Caller } from "../../../api/Caller.ts"
 import { Groups } from "../Groups.ts"
 import type { HandOver } from "../history/LeaderChange.ts"
 
+/** The cause of a change that the caller asks for. */
+export const callersCause = Effect.gen(function* () {
+  const { reason, who } = yield* Caller
+  return { kind: "operator", who, ...(reason === undefined ? {} : { reason }) }
+})
+
 /** Tells the other agents that the caller asks for this transfer; returns its cause, and `end` to say how it ended. */
 export const noteHandOver = Effect.fnUntraced(function* (wanted: Omit<HandOver, "cause">) {
-  const { reason, who } = yield* Caller
-  const cause = { kind: "operator", who, ...(reason === undefined ? {} : { reason }) }
+  const cause = yield* callersCause
   const end = yield* (yield* Groups).observer.noteHandOver({ ...wanted, cause })
   return { cause, end }
 })

@@ -4,13 +4,21 @@ import { Effect, Option } from "effect"
 import { ask } from "../../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note, noteMissing, printReport } from "../../../cli/print/output.ts"
+import { whyPrimary } from "../../groups/cli/whyPrimary.ts"
 import { LocalityGroup } from "../api.ts"
 import { ExplainGroupReport, LocalityPlanReport, RttReport } from "../responses.ts"
 import { describeGroupExplanation, describePlan } from "./describeLocality.ts"
 import { describeLinks, describeMatrix, matrixPlacesMax, placeCalled, zoneMeans } from "./describeRtt.ts"
 
-/** `coterie why group`. */
-export const whyGroup = Effect.fnUntraced(function* (group: string) {
+/** `coterie why group`. A name that is no consensus group may be a shard's. */
+export const whyGroup = (group: string) =>
+  Effect.catchIf(
+    whyLeader(group),
+    ({ code }) => code === exitCode.internal,
+    (failure) => whyPrimary(group, failure)
+  )
+
+const whyLeader = Effect.fnUntraced(function* (group: string) {
   const report = yield* ask(LocalityGroup, (agent) => agent.locality.explainGroup({ query: { group } }))
   yield* printReport(ExplainGroupReport, report, (paint) => describeGroupExplanation(report, paint))
 })

@@ -1,6 +1,12 @@
 /** Builds the balance of a Valkey Cluster: the engine, its plans, the runs that operators start, and the duty of the elected node. */
 import { ElectionGate, Placement } from "@coterie/rebalancer"
-import { AllowsNoReplica, layerValkey, SlotMover, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
+import {
+  AllowsNoReplica,
+  layerValkey,
+  SlotMover,
+  ValkeyCluster,
+  ValkeyFailover
+} from "@coterie/rebalancer/engine/valkey"
 import { Context, Effect, Layer, Option, SubscriptionRef } from "effect"
 
 import { AgentFailed } from "../../../AgentFailed.ts"
@@ -62,6 +68,7 @@ export const makeSlotBalance = Effect.fnUntraced(function* (
     leaderMode: problems.leaderMode,
     shards: cluster.shards,
     servers: yield* watchServers(engineParts, surroundings, options),
+    failover: Context.get(engineParts, ValkeyFailover),
     obstacle: cluster.obstacle,
     trouble: Effect.map(problems.current, (problem) => problem?.sentence),
     stuck: Effect.map(problems.current, (problem) =>

@@ -6,11 +6,11 @@
 import type { EngineMember, EngineReading } from "@coterie/election"
 
 import type { Rearrange } from "../../../../runtime/engines/core/domainFindings.ts"
-import { majorityOf, placeOf } from "../../../../runtime/engines/core/survival.ts"
+import { type FailureDomain, majorityOf, placeOf } from "../../../../runtime/engines/core/survival.ts"
 import { type Client, clientFor, clusterCommand, serverCommand } from "./serverCommands.ts"
 
 /** For each shard, the servers that may lead it, with its primary first. */
-type Layout = ReadonlyArray<ReadonlyArray<EngineMember>>
+export type Layout = ReadonlyArray<ReadonlyArray<EngineMember>>
 
 /** A replica takes over from `primary`, or follows it; in a swap, `other` then follows the replica's former primary. */
 interface Step {
@@ -72,27 +72,33 @@ const plan = (first: Layout, movable: ReadonlySet<EngineMember>): ReadonlyArray<
   return from(first, stepsMax)
 }
 
-/** Counts the shards whose servers share a place, and the primaries too many in each place where there are enough places to spread them. */
+/** How many primaries a host or zone may hold so that the others keep a majority; no limit where there are too few places for that. */
+export const primariesMax = (layout: Layout, kind: FailureDomain["kind"]): number => {
+  const spare = layout.length - majorityOf(layout.length)
+  const room = sum(
+    sizesBy((member) => placeOf(kind, member), layout.flat()).map((size) => Math.min(size, spare))
+  )
+  return room >= layout.length ? spare : Infinity
+}
+
+/** Counts the shards whose servers share a place, and the primaries too many in each place. */
 const riskFor = (first: Layout) => {
-  const spare = first.length - majorityOf(first.length)
   const risks = (["host", "zone"] as const).map((kind) => {
     const places = new Map(first.flat().map((member) => [member, placeOf(kind, member)]))
-    const sizes = (members: ReadonlyArray<EngineMember>) =>
-      [...Map.groupBy(members, (member) => places.get(member))].flatMap(([place, { length }]) =>
-        place === undefined ? [] : [length]
-      )
-    const canSpread = sum(sizes(first.flat()).map((size) => Math.min(size, spare))) >= first.length
+    const sizes = (members: ReadonlyArray<EngineMember>) => sizesBy((member) => places.get(member), members)
+    const limit = primariesMax(first, kind)
     const hasSeveral = sizes(first.flat()).length > 1
     return (layout: Layout) =>
       (hasSeveral
         ? layout.filter((shard) => shard.length > 1 && sizes(shard)[0] === shard.length).length
         : 0) +
-      (canSpread
-        ? sum(sizes(layout.flatMap((shard) => shard.slice(0, 1))).map((size) => Math.max(0, size - spare)))
-        : 0)
+      sum(sizes(layout.flatMap((shard) => shard.slice(0, 1))).map((size) => Math.max(0, size - limit)))
   })
   return (layout: Layout): number => sum(risks.map((risk) => risk(layout)))
 }
+
+const sizesBy = (place: (member: EngineMember) => string | undefined, members: ReadonlyArray<EngineMember>) =>
+  [...Map.groupBy(members, place)].flatMap(([name, { length }]) => (name === undefined ? [] : [length]))
 
 const sum = (numbers: ReadonlyArray<number>): number => numbers.reduce((total, number) => total + number, 0)
 

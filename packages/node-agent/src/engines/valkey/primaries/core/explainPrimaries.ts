@@ -1,0 +1,67 @@
+/** Where the primaries sit and why, in sentences. */
+import type { Finding } from "@coterie/election"
+
+import { listed } from "../../../../core/listed.ts"
+import { judgeFailovers, type Promotion } from "./placePrimaries.ts"
+import type { Replica, ShardRoles } from "./shardRoles.ts"
+
+/** What placement wants, and why it does not start. */
+export interface Wish {
+  readonly wanted: ReadonlyArray<Promotion>
+  readonly waitsFor: string | undefined
+}
+
+/** The command that carries a fail-over out by hand. */
+const transferCommand = ({ replica, shard }: Promotion): string =>
+  `coterie leader ${shard.name} --transfer ${replica.name}`
+
+/** A function that explains one of these shards. `findings` have the commands for copies that share a place, which no fail-over mends. */
+export const shardExplainer = (
+  shards: ReadonlyArray<ShardRoles>,
+  preferredZone: string | undefined,
+  { waitsFor, wanted }: Wish,
+  findings: ReadonlyArray<Finding>
+) => {
+  const { effect, loadAt } = judgeFailovers(shards, preferredZone)
+  const aboutReplica = (shard: ShardRoles, replica: Replica): string => {
+    const { name, passedOver, unfit } = replica
+    const step = wanted.find((promotion) => promotion.replica === replica)
+    if (unfit !== undefined) return `replica ${name} cannot take over: it ${unfit}`
+    if (passedOver !== undefined) return `the agents don't promote replica ${name}: it ${passedOver}`
+    if (step === undefined) return `a fail-over to replica ${name} would ${effect(shard, replica)}`
+    const hold = step === wanted[0] ? waitsFor : "another fail-over comes first"
+    return `replica ${name} should take over, because ${step.reason}${hold === undefined ? "" : `; ${hold}`}; by hand: ${transferCommand(step)}`
+  }
+  return (shard: ShardRoles): ReadonlyArray<string> => {
+    const { name, primary, replicas } = shard
+    const shared = findings.filter(
+      ({ code, members }) =>
+        code.endsWith(".badLayout") && [primary, ...replicas].every((server) => members.includes(server.name))
+    )
+    return [
+      `${primary.name} is the primary of shard ${name}; its ${listed(loadAt(primary)) || "host is unknown"}`,
+      ...(replicas.length === 0 ? ["the shard has no replica"] : []),
+      ...replicas.map((replica) => aboutReplica(shard, replica)),
+      ...shared.map(
+        ({ command, remedy, summary }) =>
+          `${summary}; ${remedy}${command === undefined ? "" : `: ${command}`}`
+      )
+    ]
+  }
+}
+
+/** For the status: the next fail-over, and why the last attempt failed. The sentences stay the same while nothing changes. */
+export const placementFindings = (
+  next: Promotion | undefined,
+  mode: "advise" | "act",
+  failure: string | undefined
+) => {
+  if (next === undefined) return { problems: [], notes: [] }
+  const advice = `valkey: ${next.replica.name} should be a primary, because ${next.reason}`
+  if (failure !== undefined) return { problems: [`${advice}; but ${failure}`], notes: [] }
+  const remedy =
+    mode === "act"
+      ? `coterie why group ${next.shard.name} says when`
+      : `set primaries.mode: act, or run ${transferCommand(next)}`
+  return { problems: [], notes: [`${advice}; ${remedy}`] }
+}

@@ -1,0 +1,146 @@
+/** Who leads each shard, and which replicas could take over now without making clients wait. */
+import type { EngineMember, EngineReading, ReplicaGroup } from "@coterie/election"
+
+import { majorityOf } from "../../../../runtime/engines/core/survival.ts"
+import {
+  type Answering,
+  answers,
+  type ClusterView,
+  countOf,
+  isMarkedFailed,
+  type Server,
+  type Shard
+} from "../../health/core/clusterView.ts"
+import { mayFailOver } from "../../health/core/replicaFindings.ts"
+import { type Ranges, rangesName } from "../../health/core/slotRanges.ts"
+
+/** A server, with its host, its zone and its other names. */
+export interface Role extends EngineMember {
+  readonly id: string
+  readonly address: string
+}
+
+/** A replica. Both reasons continue a sentence that begins with its name. */
+export interface Replica extends Role {
+  /** Why it must not be promoted now. */
+  readonly unfit?: string | undefined
+  /** Why only an operator may promote it now. */
+  readonly passedOver?: string | undefined
+}
+
+/** A shard that has slots. */
+export interface ShardRoles {
+  /** Its name as a group, such as `0-5460`. */
+  readonly name: string
+  readonly ranges: Ranges
+  /** Rises with each fail-over. */
+  readonly epoch: number
+  readonly primary: Role
+  readonly replicas: ReadonlyArray<Replica>
+}
+
+/** What only the agent knows. */
+export interface AgentFacts {
+  /** For how long a replica must have been running before placement promotes it. */
+  readonly uptimeMinMillis: number
+  /** Names of servers that are about to stop, or to leave. */
+  readonly leaving: ReadonlyArray<string>
+  /** How long ago each server was last promoted, by node id. */
+  readonly promotedAgoMillis: ReadonlyMap<string, number>
+}
+
+/** The shards in the order of their slots. `reading` is made of the same survey as `view`. */
+export const shardRoles = (
+  view: ClusterView,
+  { groups, members }: EngineReading,
+  facts: AgentFacts
+): ReadonlyArray<ShardRoles> => {
+  const byName = new Map(members.map((member) => [member.name, member]))
+  const roleOf = ({ address, id, name }: Server): Role => ({ ...byName.get(name), id, name, address })
+  return view.shards.map((shard) => {
+    const group = groups.find(({ leader }) => leader === shard.primary.name)
+    const replicaOf = (server: Server): Replica => {
+      const role = roleOf(server)
+      if (!answers(server)) return { ...role, unfit: "does not answer" }
+      return {
+        ...role,
+        unfit: unfitToLead(shard, server, group) ?? wouldLoseVote(view, shard, server, facts),
+        passedOver: facts.leaving.some((name) => isNamed(role, name))
+          ? "is about to stop"
+          : passedOver(shard, server, facts)
+      }
+    }
+    const { primary, ranges, replicas } = shard
+    return {
+      name: rangesName(ranges),
+      ranges,
+      epoch: primary.node.epoch,
+      primary: roleOf(primary),
+      replicas: replicas.map(replicaOf)
+    }
+  })
+}
+
+/** Whether operators mean this server by the name: its address, its node id, or the id of its agent. */
+export const isNamed = ({ aliases = [], name }: Role, wanted: string): boolean =>
+  name === wanted || aliases.includes(wanted)
+
+/** The shard that has a server of this name, or else this slot. Of a list of ranges only the first slot counts, because slots move. */
+export const findShard = (shards: ReadonlyArray<ShardRoles>, name: string): ShardRoles | undefined => {
+  const slot = Number(/^(\d+)(?:[-,][\d,.-]*)?$/.exec(name)?.[1])
+  return (
+    shards.find(({ primary, replicas }) => [primary, ...replicas].some((role) => isNamed(role, name))) ??
+    shards.find(({ ranges }) => ranges.some(({ first, last }) => first <= slot && slot <= last))
+  )
+}
+
+const unfitToLead = ({ primary }: Shard, replica: Answering, group: ReplicaGroup | undefined) => {
+  const copy = group?.copies.find(({ member }) => member === replica.name)
+  if (!answers(primary)) return "has no primary that answers"
+  if (copy?.state !== "current") return "is not in sync"
+  if (!mayFailOver(replica)) return "has cluster-replica-no-failover set"
+  if (!copy.canLead) return "would refuse writes"
+  if (group?.candidates?.includes(replica.name) === false) return "is drained"
+  // A replica ignores its own limit until it is promoted.
+  const [{ maxBytes = Infinity, usedBytes }, ofPrimary] = [replica.answer.summary, primary.answer.summary]
+  return maxBytes < (ofPrimary.maxBytes ?? Infinity) && usedBytes > 0.9 * maxBytes
+    ? "has a smaller maxmemory than its primary, and would be full"
+    : undefined
+}
+
+const epochOf = ({ answer }: Server) => countOf(answer, "cluster_current_epoch")
+
+/** The primary holds writes back for 10 s if its replica asks for votes in vain. */
+const wouldLoseVote = (view: ClusterView, shard: Shard, replica: Answering, facts: AgentFacts) => {
+  const { primary } = shard
+  const wouldVote = (voter: Server) => {
+    const seen = replica.opinions.find(({ of }) => of === voter.id)?.node
+    return (
+      seen?.primaryId === primary.id &&
+      seen.isConnected &&
+      !isMarkedFailed(seen) &&
+      epochOf(voter) <= epochOf(replica)
+    )
+  }
+  const votes = view.shards.filter((other) => wouldVote(other.primary)).length
+  const knownEpoch = primary.opinions.find(({ of }) => of === replica.id)?.node.epoch ?? 0
+  if (!wouldVote(primary) || votes < majorityOf(view.shards.length) || knownEpoch < primary.node.epoch)
+    return "would not get the primaries' votes yet"
+  const { settings, summary } = replica.answer
+  // Before Valkey 8.1, and on Redis, a server begins no election while its last one is recent.
+  const restMillis = /^(Redis|Valkey (7|8\.0))/.test(summary.version)
+    ? 4 * Number(settings?.["cluster-node-timeout"] ?? 15_000)
+    : 0
+  return (facts.promotedAgoMillis.get(replica.id) ?? Infinity) < restMillis
+    ? `was promoted less than ${restMillis / 1000} s ago, and cannot begin another election yet`
+    : undefined
+}
+
+const passedOver = ({ primary }: Shard, { answer }: Answering, { uptimeMinMillis }: AgentFacts) => {
+  // An upgrade is under way, and its order is the operator's.
+  if (answer.summary.version !== primary.answer?.summary.version)
+    return "runs another version than its primary"
+  return 1000 * countOf(answer, "uptime_in_seconds") < uptimeMinMillis
+    ? "has been running for less than primaries.cooldown"
+    : undefined
+}

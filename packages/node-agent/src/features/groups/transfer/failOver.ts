@@ -1,0 +1,98 @@
+/** Answers the requests about primaries, at any agent: the agents' leader carries fail-overs out. */
+import { Membership } from "@coterie/membership"
+import { Effect, Ref } from "effect"
+
+import { forwardTo } from "../../../api/forward.ts"
+import { jsonAnswer } from "../../../api/jsonAnswer.ts"
+import { leaderUnavailable, MutationRefused, NotThere } from "../../../api/problems.ts"
+import { noServer, serverLabel } from "../../../runtime/cluster/core/labels.ts"
+import { AgentElection } from "../../../runtime/election/AgentElection.ts"
+import { Groups } from "../Groups.ts"
+import type { Primaries } from "../Primaries.ts"
+import type { GroupTransferReport, PrimariesReport, StepDownReport } from "../responses.ts"
+import { callersCause } from "./noteTransfer.ts"
+
+const ownPrimaries = Groups.use(({ primaries }) => Ref.get(primaries))
+
+/** Whether this agent or another one has an engine with primaries. */
+const hasPrimaries = Effect.gen(function* () {
+  if ((yield* ownPrimaries) !== undefined) return true
+  return (yield* (yield* Membership).members).some(
+    ({ metadata }) => (metadata[serverLabel] ?? noServer) !== noServer
+  )
+})
+
+/** Whether the name can only mean a shard. */
+export const isShard = Effect.fnUntraced(function* (name: string) {
+  if (!(yield* hasPrimaries)) return false
+  return !(yield* (yield* Groups).observer.situation).groups.some(({ group }) => group === name)
+})
+
+/** Answers here if this agent leads, or if the agents elect no leader. */
+const atLeader = Effect.fnUntraced(function* <E>(
+  answer: (primaries: Primaries) => Effect.Effect<object, E>,
+  status?: 202
+) {
+  const { self } = yield* Membership
+  const { election } = yield* AgentElection
+  const leader = election === undefined ? self : (yield* election.leadership).leader
+  if (leader === undefined) return yield* leaderUnavailable({ detail: "the agents have no leader" })
+  if (leader !== self) return yield* forwardTo(leader)
+  const primaries = yield* ownPrimaries
+  if (primaries === undefined)
+    return yield* new NotThere({
+      detail: `${self} leads the agents but does not manage this engine; coterie leader --transfer NODE chooses an agent that does`
+    })
+  return jsonAnswer(yield* answer(primaries), status)
+})
+
+/** Fails a shard over to one of its replicas. */
+export const promote = Effect.fnUntraced(function* (wanted: {
+  readonly group: string
+  readonly to: string
+  readonly stay?: boolean
+}) {
+  if (wanted.stay === true)
+    return yield* new MutationRefused({
+      detail:
+        "a primary cannot be pinned; transfer without --stay, and run coterie pause to keep the agents from moving it"
+    })
+  const head = { schema: "group-transfer/v1", node: (yield* Membership).self } as const
+  const cause = yield* callersCause
+  return yield* atLeader(
+    (primaries) =>
+      Effect.map(primaries.promote(wanted, cause), (ended): GroupTransferReport => ({ ...head, ...ended })),
+    202
+  )
+})
+
+/** Fails a member's shard over, if it is a primary. */
+export const stepDown = Effect.fnUntraced(function* (wanted: Parameters<Primaries["stepDown"]>[0]) {
+  const none: StepDownReport = { schema: "step-down/v1", node: (yield* Membership).self, moved: [] }
+  if (!(yield* hasPrimaries)) return jsonAnswer(none)
+  const cause = yield* callersCause
+  return yield* atLeader((primaries) =>
+    Effect.map(primaries.stepDown(wanted, cause), (moved) => ({ ...none, moved }))
+  )
+})
+
+/** Why primaries are where they are. Without an engine that has any, the report has no groups. */
+export const explainPrimaries = Effect.fnUntraced(function* (group: string | undefined) {
+  const own = yield* ownPrimaries
+  if (own !== undefined) return jsonAnswer(yield* own.explain(group))
+  if (yield* hasPrimaries) return yield* atLeader((primaries) => primaries.explain(group))
+  const node = (yield* Membership).self
+  return jsonAnswer({
+    schema: "primaries/v1",
+    node,
+    mode: "off",
+    wanted: [],
+    groups: []
+  } satisfies PrimariesReport)
+})
+
+/** Who leads the shard of this name; undefined if it is no shard that this agent can read. */
+export const primaryReport = Effect.fnUntraced(function* (group: string) {
+  const own = yield* ownPrimaries
+  return own !== undefined && (yield* isShard(group)) ? yield* own.leaderOf(group) : undefined
+})

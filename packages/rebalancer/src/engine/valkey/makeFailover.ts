@@ -1,0 +1,71 @@
+/** Sends `CLUSTER FAILOVER`, and reads the servers until they show its outcome. */
+import { Effect, Option, Schedule, type Semaphore } from "effect"
+
+import { ownNode } from "./core/clusterNodes.ts"
+import { findObstacle } from "./core/clusterView.ts"
+import type { Cluster } from "./makeCluster.ts"
+import { askNodeList } from "./readCluster.ts"
+import type { ValkeyCommandFailed } from "./ValkeyClient.ts"
+import { FailoverFailed, type ValkeyFailover } from "./ValkeyFailover.ts"
+
+/** By default the servers give a fail-over up after 5 s. */
+const polling = Schedule.upTo(Schedule.spaced("50 millis"), { duration: "8 seconds" })
+
+const slotsAreMoving = "slots are moving"
+
+/** `turn` is held while this process moves slots. Redis 8.8 can crash when a fail-over meets a slot that is changing hands. */
+export const makeFailover = (
+  { observe, send }: Cluster,
+  turn: Semaphore.Semaphore
+): ValkeyFailover["Service"] => {
+  const isMoving = Effect.map(turn.withPermitsIfAvailable(1)(Effect.void), Option.isNone)
+  const serversObstacle = Effect.match(observe, {
+    onSuccess: findObstacle,
+    onFailure: ({ message }) => message
+  })
+  const ownNodeAt = (address: string) =>
+    Effect.match(askNodeList(send, address), { onSuccess: ownNode, onFailure: () => undefined })
+
+  const promote: ValkeyFailover["Service"]["promote"] = Effect.fnUntraced(function* (replica, primary) {
+    const obstacle = yield* serversObstacle
+    if (obstacle !== undefined) return yield* new FailoverFailed({ kind: "blocked", detail: obstacle })
+    // A command that got no answer may have arrived.
+    yield* send(replica.address, "CLUSTER FAILOVER").pipe(
+      Effect.catch((error) => (error.isRefusal ? Effect.fail(refused(error)) : Effect.void))
+    )
+    yield* Effect.repeat(ownNodeAt(primary.address), {
+      schedule: polling,
+      until: (former) => former?.primaryId === replica.id
+    })
+    const promoted = yield* ownNodeAt(replica.address)
+    if (promoted === undefined)
+      return yield* new FailoverFailed({
+        kind: "unknown",
+        detail: `${replica.address} stopped answering during its fail-over; coterie store shows the primary`
+      })
+    if (promoted.slots.length === 0)
+      return yield* new FailoverFailed({
+        kind: "timedOut",
+        detail: `${replica.address} did not take over from ${primary.address} in time; its log says why`
+      })
+  })
+
+  return {
+    isMoving,
+    obstacle: Effect.flatMap(isMoving, (is) => (is ? Effect.succeed(slotsAreMoving) : serversObstacle)),
+    promote: (replica, primary) =>
+      Effect.flatMap(turn.withPermitsIfAvailable(1)(promote(replica, primary)), (done) =>
+        Option.isSome(done)
+          ? Effect.void
+          : Effect.fail(new FailoverFailed({ kind: "blocked", detail: slotsAreMoving }))
+      )
+  }
+}
+
+const refused = ({ address, detail, message }: ValkeyCommandFailed): FailoverFailed =>
+  detail.startsWith("NOPERM")
+    ? new FailoverFailed({
+        kind: "denied",
+        detail: `${address} refuses CLUSTER FAILOVER; grant the agent's user +cluster|failover on every server`
+      })
+    : new FailoverFailed({ kind: "blocked", detail: message })
