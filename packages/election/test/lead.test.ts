@@ -177,7 +177,7 @@ describe("lead", () => {
     ],
     [
       { store: "mysql://me:pw@host/db" },
-      'lead: store must begin with sqlite:, postgres:, rqlite:, etcd: or kubernetes:, not "mysql://***@host/db"'
+      'lead: store must begin with sqlite:, postgres:, redis:, rqlite:, etcd: or kubernetes:, not "mysql://***@host/db"'
     ],
     [
       { store: "sqlite:app.db", lease: "10 ms" },

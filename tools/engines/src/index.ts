@@ -46,6 +46,13 @@ export { type PgBouncerOptions, startPgBouncer } from "./engine/pgbouncer.ts"
 export { type Postgres, type PostgresOptions, startPostgres } from "./engine/postgres.ts"
 export { type PrometheusOptions, startPrometheus } from "./engine/prometheus.ts"
 export {
+  type RedisPlacement,
+  type RedisSetup,
+  type RedisSetupOptions,
+  type RedisTopology,
+  startRedisSetup
+} from "./engine/redisSetup.ts"
+export {
   type RqliteCluster,
   type RqliteClusterOptions,
   type RqliteNode,

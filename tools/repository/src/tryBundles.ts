@@ -23,13 +23,14 @@ const main = async () => {
   console.log((await caller.call("key", 7n)).get("got"))
   await caller.stop()
   await owner.stop()
-  await lead({ store: "postgres://127.0.0.1:1/app" }, () => {}).catch(({ message }) => console.log(message))
+  for (const store of ["postgres://127.0.0.1:1/app", "redis://127.0.0.1:1"])
+    await lead({ store }, () => {}).catch(({ message }) => console.log(message))
 }
 main()`
 
-const expected = /^leads\n7n\n.*npm install pg installs it\n$/
+const expected = /^leads\n7n\n.*npm install pg installs it\n.*npm install ioredis installs it\n$/
 
-/** `folder` has the packages but not `pg`. The bundles run where no package is installed. */
+/** `folder` has the packages but neither `pg` nor `ioredis`. The bundles run where no package is installed. */
 export const tryBundles = (folder: string, home: string, tools: { esbuild: string; bun: string }): void => {
   const program = join(folder, "rooms.js")
   writeFileSync(program, source)

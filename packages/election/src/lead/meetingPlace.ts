@@ -20,8 +20,8 @@ const leaseRange = { minimum: Duration.millis(500), maximum: Duration.days(1) }
 export const placeOptions = {
   /**
    * The database that all processes reach: `sqlite:app.db` for processes of one machine, `postgres://user:password@host/database` (install
-   * `pg`), `rqlite:http://10.0.0.1:4001` or `etcd:http://10.0.0.1:2379`, where further nodes may follow after commas. In a pod,
-   * `kubernetes:` uses a Lease.
+   * `pg`), `redis://10.0.0.1:6379` (install `ioredis`), `rqlite:http://10.0.0.1:4001` or `etcd:http://10.0.0.1:2379`, where further nodes
+   * may follow after commas. In a pod, `kubernetes:` uses a Lease.
    */
   store: Schema.optionalKey(Schema.NonEmptyString),
   /**
@@ -47,7 +47,11 @@ export const placeProblem = (options: Place) => {
     return "set store to a database that all processes reach, such as sqlite:app.db, or peers to the processes themselves"
   }
   if (store !== undefined && !storeName.test(store)) {
-    return wrongOption(options, "store", "must begin with sqlite:, postgres:, rqlite:, etcd: or kubernetes:")
+    return wrongOption(
+      options,
+      "store",
+      "must begin with sqlite:, postgres:, redis:, rqlite:, etcd: or kubernetes:"
+    )
   }
   if (lease !== undefined && !Duration.between(lease, leaseRange)) {
     return wrongOption(options, "lease", "must be 500 ms to 1 day")

@@ -5,7 +5,8 @@ import { Duration, Effect, type Layer, Redacted } from "effect"
 import type { LeaseStore, LeaseStoreError } from "../LeaseStore.ts"
 
 /** What a store's name looks like. */
-export const storeName = /^(sqlite|postgres|postgresql|rqlite|etcd|kubernetes):(.+|(?<=kubernetes:))$/
+export const storeName =
+  /^(sqlite|postgres|postgresql|rediss?|valkeys?|rqlite|etcd|kubernetes):(.+|(?<=kubernetes:))$/
 
 /** Whether the store is a Lease of Kubernetes. Many accounts may read one, so it keeps no secret. */
 export const isKubernetes = (name: string | undefined): boolean => name?.startsWith("kubernetes:") === true
@@ -32,6 +33,12 @@ export const openStore = (
       return (await import("../store/kubernetes.ts")).layerKubernetes({
         ...accessIn(place),
         timeout: Math.max(5000, Math.round(Duration.toMillis(lease) / 3))
+      })
+    if (/^(redis|valkey)/.test(name))
+      return (await import("../store/redis.ts")).layerRedis({
+        url: Redacted.make(name),
+        // Before the election gives a call up, so that a silent server is left in time for another try.
+        timeout: Math.min(2000, Duration.toMillis(lease) / 4)
       })
     return (await import("../store/postgres.ts")).layerPostgres({ url: Redacted.make(name) })
   })

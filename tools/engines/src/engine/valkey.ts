@@ -80,7 +80,8 @@ const startCluster = (
     } satisfies ValkeyCluster
   })
 
-interface ValkeyPlan extends NodePlan {
+/** How a node starts, and how to reach it. */
+export interface ValkeyPlan extends NodePlan {
   readonly host: string
   readonly send: (words: ReadonlyArray<string>) => Promise<unknown>
 }
@@ -146,7 +147,7 @@ ${options.extraConfiguration?.(index) ?? ""}
 `
 
 /** Sends one command on a connection of its own, which also works while nodes come and go. */
-const sender =
+export const sender =
   (host: string, port: number, password: string | undefined) =>
   async ([name = "", ...words]: ReadonlyArray<string>): Promise<unknown> => {
     const client = new Redis({
@@ -167,7 +168,8 @@ const sender =
     }
   }
 
-const joinNodes = async (
+/** Shares the slots among the primaries, and gives each its replicas. */
+export const joinNodes = async (
   primaries: ReadonlyArray<ValkeyPlan>,
   replicas: ReadonlyArray<ValkeyPlan>
 ): Promise<void> => {
@@ -196,7 +198,8 @@ const untilKnown = (node: ValkeyPlan, id: string): Promise<void> =>
     { timeoutMillis: 10_000 }
   )
 
-const notReady = async (node: ValkeyPlan, size: number): Promise<NotYet> => {
+/** Why a node does not yet serve in a cluster of this size. */
+export const notReady = async (node: ValkeyPlan, size: number): Promise<NotYet> => {
   const info = String(await node.send(["CLUSTER", "INFO"]))
   if (!info.includes("cluster_state:ok") || !info.includes(`cluster_known_nodes:${size}\r`)) {
     return `node ${node.id} says ${summary(info)}`

@@ -18,7 +18,7 @@ export const leaseSections = {
   election: {
     store: optional(
       Store,
-      "`lease`: the database that all agents reach: `etcd:http://10.0.0.1:2379` or `rqlite:http://10.0.0.1:4001`, further nodes after commas; `postgres://user:password@host/database`; or `sqlite:/path/lease.db` for agents of one machine. In a pod, `kubernetes:` uses a Lease; set `lease: 15s` with it. With a password, prefer `store_file`."
+      "`lease`: the database that all agents reach: `etcd:http://10.0.0.1:2379` or `rqlite:http://10.0.0.1:4001`, further nodes after commas; `postgres://user:password@host/database`; `redis://10.0.0.1:6379`; or `sqlite:/path/lease.db` for agents of one machine. In a pod, `kubernetes:` uses a Lease; set `lease: 15s` with it. With a password, prefer `store_file`."
     ),
     store_file: optional(FilePath, "`lease`: file that holds the address of the store.")
   }
@@ -46,6 +46,8 @@ export const storeProblem = ({ election }: LeaseConfig): string | undefined => {
 
 /** What is wrong with the address of a store, if anything. */
 export const addressProblem = (address: string): string | undefined =>
-  /^(kubernetes:($|\?|https?:\/\/.)|sqlite:.|postgres(ql)?:\/\/.|(etcd|rqlite):https?:\/\/.)/.test(address)
+  /^(kubernetes:($|\?|https?:\/\/.)|sqlite:.|(postgres(ql)?|rediss?|valkeys?):\/\/.|(etcd|rqlite):https?:\/\/.)/.test(
+    address
+  )
     ? undefined
-    : "must begin with etcd:http, rqlite:http, postgres:// or sqlite:, or be kubernetes:"
+    : "must begin with etcd:http, rqlite:http, postgres://, redis:// or sqlite:, or be kubernetes:"

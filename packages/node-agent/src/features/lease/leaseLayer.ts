@@ -48,11 +48,11 @@ export const leaseNote = (config: LeaseConfig) =>
     })
   ).pipe(Layer.provide(StoreNote.layer({ name: leaseName(config) })), Layer.provide(noteStore(config)))
 
-/** The note has connections of its own, except in Kubernetes: there the election's store puts it back into a deleted Lease, and must have seen it. */
+/** The note has connections of its own, except in Kubernetes and Redis: there the election's store puts it back after a loss, and must have seen it. */
 const noteStore = (config: LeaseConfig) =>
   Layer.unwrap(
     Effect.map(Effect.serviceOption(LeaseStore), (store) =>
-      Option.isSome(store) && isKubernetes(storeOf(config.election))
+      Option.isSome(store) && ["kubernetes", "redis"].includes(store.value.system)
         ? Layer.succeed(LeaseStore, store.value)
         : storeLayer(config)
     )

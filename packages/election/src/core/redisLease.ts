@@ -1,0 +1,73 @@
+/**
+ * What makes a lease safe in Redis, which may forget it: by a fail-over, a restart, `FLUSHALL` or eviction.
+ *
+ * A holder that the server has forgotten does not know, and leads until its time to live ends. So a process waits that time out wherever a
+ * write may be missing. A primary that was replaced does not know either, so its word alone confirms no write.
+ */
+import type { Lease } from "./leaseContenderState.ts"
+
+/** What a server said of one lease. */
+export interface RedisReading {
+  readonly lease: Lease | undefined
+  /** The server's replication id, which changes with every restart and promotion. */
+  readonly server: string
+  /** The replication id under which the lease was last changed. */
+  readonly writtenAt: string | undefined
+}
+
+/** What one process remembers of one lease. */
+export interface RedisMemory {
+  readonly reading: RedisReading
+  /** Since when the same reading may have lacked a write, on this process's clock; undefined if it lacks none. */
+  readonly doubtedSinceMillis: number | undefined
+  /** The lease with the highest epoch that was ever read. */
+  readonly latest: Lease | undefined
+}
+
+/** Adds a reading to the memory. */
+export const remember = (
+  memory: RedisMemory | undefined,
+  reading: RedisReading,
+  nowMillis: number
+): RedisMemory => {
+  const { lease, server, writtenAt } = reading
+  const before = memory?.reading.lease
+  const looksSame = memory !== undefined && lease?.epoch === before?.epoch && lease?.seq === before?.seq
+  if (looksSame && server === memory.reading.server) return memory
+  const latest = epochOf(lease) >= epochOf(memory?.latest) ? lease : memory?.latest
+  // At another server, a renewal can repeat the `seq` of one that was lost, and the lease then looks unchanged.
+  const isInherited = lease !== undefined && (writtenAt !== server || looksSame)
+  return { reading, latest, doubtedSinceMillis: isInherited || latest !== lease ? nowMillis : undefined }
+}
+
+const epochOf = (lease: Lease | undefined): number => lease?.epoch ?? 0
+
+/** The largest `drift` that an election may have. */
+const driftMax = 0.1
+
+/**
+ * How much longer a forgotten holder may lead, in ms; 0 if the server has forgotten none. A holder that this process never saw is taken to
+ * have `ttlMillis`, the process's own time to live.
+ */
+export const forgottenLeadsMillis = (
+  { doubtedSinceMillis = -Infinity, latest }: RedisMemory,
+  ttlMillis: number,
+  nowMillis: number
+): number =>
+  Math.max(0, doubtedSinceMillis + Math.max(ttlMillis, latest?.ttlMillis ?? 0) * (1 + driftMax) - nowMillis)
+
+/** Who could take a primary's place, and who has its last write. */
+export interface Replication {
+  /** Replicas that have acknowledged the write. */
+  readonly acknowledged: number
+  /** Replicas that are connected now. */
+  readonly connected: number
+  /** The most replicas that this process has seen at this server. One that has left may have been promoted. */
+  readonly known: number
+  /** Whether Sentinels or the other primaries of a Cluster can say who the primary is. */
+  readonly hasWitnesses: boolean
+}
+
+/** Whether `WAIT` has confirmed a write. If not, the write counts only once a majority of the witnesses still names the server. */
+export const isReplicated = ({ acknowledged, connected, hasWitnesses, known }: Replication): boolean =>
+  acknowledged >= (hasWitnesses ? Math.max(1, known) : Math.min(1, connected))

@@ -1,0 +1,91 @@
+/** A lease and its notes as one hash, and the script that reads and changes it in one step. */
+import { Effect, Schema } from "effect"
+
+import { ProtocolViolation } from "../ConsensusGroups.ts"
+import type { RedisReading } from "../core/redisLease.ts"
+import type { LeaseNote } from "../LeaseStore.ts"
+
+/**
+ * Arguments: the operation; the time of the notes that the caller remembers; those notes if the server has lost them; the operation's own.
+ * Numbers stay text where they can, because Lua prints only 14 digits. Epochs and the notes' time rise with the server's clock, in ms.
+ */
+export const leaseScript = `
+local info = redis.call('INFO', 'replication')
+if not info:find('role:master', 1, true) then return redis.error_reply('READONLY this server is a replica') end
+local server = info:match('master_replid:(%x+)')
+local operation, knownAt, known = ARGV[1], ARGV[2], ARGV[3]
+local function get(field) return redis.call('HGET', KEYS[1], field) or '' end
+local function set(...) redis.call('HSET', KEYS[1], ...) end
+local function number(field) return tonumber(get(field)) or 0 end
+local function rising(least)
+  local time = redis.call('TIME')
+  return string.format('%.0f', math.max(least, time[1] * 1000 + math.floor(time[2] / 1000)))
+end
+
+local done = false
+if operation == 'takeOver' then
+  done = get('epoch') == ARGV[4] and get('seq') == ARGV[5] and server == ARGV[6]
+  if done then set('holder', ARGV[7], 'ttl', ARGV[8], 'epoch', rising(tonumber(ARGV[9])), 'seq', 1, 'server', server) end
+elseif operation ~= 'read' then
+  done = get('holder') == ARGV[4] and get('epoch') == ARGV[5]
+end
+if done and known ~= '' and number('notesAt') < tonumber(knownAt) then set('notes', known, 'notesAt', knownAt) end
+if done and operation == 'writeNote' then
+  local notes = get('notes') == '' and {} or cjson.decode(get('notes'))
+  local version = notes[ARGV[6]] and notes[ARGV[6]].version or 0
+  done = version == tonumber(ARGV[7])
+  notes[ARGV[6]] = { version = version + 1, text = ARGV[8] }
+  if done then set('notes', cjson.encode(notes), 'notesAt', rising(math.max(number('notesAt'), tonumber(knownAt)) + 1)) end
+elseif done and operation ~= 'takeOver' then
+  set('holder', operation == 'renew' and ARGV[4] or '', 'seq', number('seq') + 1, 'server', server)
+end
+
+return { done and 1 or 0, tonumber(info:match('connected_slaves:(%d+)')), server, get('server'), get('holder'),
+  number('epoch'), number('seq'), number('ttl'), number('notesAt'), get('notesAt') == knownAt and '' or get('notes') }
+`
+
+/** All notes of a lease. */
+export interface Notes {
+  /** When they were last changed, on the server's clock; 0 if never. */
+  readonly atMillis: number
+  readonly byName: Readonly<Record<string, LeaseNote>>
+}
+
+/** What the script returned. */
+export interface ScriptReply extends RedisReading {
+  readonly isDone: boolean
+  readonly replicas: number
+  readonly notes: Notes
+}
+
+const { Int, String: Text } = Schema
+const NotesText = Schema.fromJsonString(Schema.Record(Text, Schema.Struct({ version: Int, text: Text })))
+const decode = Schema.decodeUnknownEffect(
+  Schema.Tuple([
+    Int,
+    Int,
+    Text,
+    Text,
+    Text,
+    Int,
+    Int,
+    Int,
+    Int,
+    Schema.Union([Schema.Literal(""), NotesText])
+  ])
+)
+
+/** Reads the reply to a call that named `known` as the notes that it remembers. */
+export const readReply = (reply: unknown, known: Notes): Effect.Effect<ScriptReply, ProtocolViolation> =>
+  Effect.mapBoth(decode(reply), {
+    onFailure: () =>
+      new ProtocolViolation({ detail: "the key of the lease has a value that no lease store wrote" }),
+    onSuccess: ([done, replicas, server, writtenAt, holder, epoch, seq, ttlMillis, atMillis, byName]) => ({
+      isDone: done === 1,
+      replicas,
+      server,
+      writtenAt,
+      lease: epoch === 0 ? undefined : { holder: holder === "" ? undefined : holder, epoch, seq, ttlMillis },
+      notes: atMillis === known.atMillis ? known : { atMillis, byName: byName === "" ? {} : byName }
+    })
+  })

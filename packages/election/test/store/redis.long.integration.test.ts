@@ -1,0 +1,211 @@
+/** The store in real servers. `trial:election -- --over redis` has the fail-overs and cuts. */
+import { skippable } from "@coterie/membership/testing"
+import {
+  freePorts,
+  type RedisSetup,
+  requireEngine,
+  selfSigned,
+  startRedisSetup
+} from "@coterie/tools-engines"
+import { assert, describe, it, layer } from "@effect/vitest"
+import { Context, Effect, Layer, Logger, Redacted, Schedule } from "effect"
+
+import { LeaseStore } from "../../src/index.ts"
+import { layerRedis } from "../../src/store/redis.ts"
+import { leaseStoreContract } from "../../src/testing/index.ts"
+
+class Setup extends Context.Service<Setup, RedisSetup>()(
+  "@coterie/election/test/store/redis.long.integration.test/Setup"
+) {}
+
+type Store = LeaseStore["Service"]
+
+const storeAt = (url: string) => layerRedis({ url: Redacted.make(url) })
+/** The store of another process. */
+const open = (url: string) => Effect.map(Layer.build(storeAt(url)), Context.get(LeaseStore))
+const often = { schedule: Schedule.spaced(50), times: 600 }
+
+const tryTaking = Effect.fnUntraced(function* (store: Store, name: string, holder: string, ttlMillis = 300) {
+  const from = yield* store.read(name)
+  const epoch = yield* store.takeOver(name, { from, holder, ttlMillis, epochMin: (from?.epoch ?? 0) + 1 })
+  return epoch === undefined ? undefined : { holder, epoch }
+})
+
+const take = (...given: Parameters<typeof tryTaking>) =>
+  tryTaking(...given).pipe(
+    Effect.filterOrFail((by) => by !== undefined),
+    Effect.retry(often)
+  )
+
+const problemOf = (url: string) =>
+  Effect.flatMap(open(url), (store) =>
+    Effect.map(Effect.flip(tryTaking(store, "problem", "a")), ({ message }) => message)
+  )
+
+const start = (extraConfiguration = "") =>
+  startRedisSetup({ engine: "redis", topology: "single", extraConfiguration })
+
+const setups = [
+  ["redis", "single"],
+  ["redis8", "sentinel"],
+  ["valkey", "cluster"]
+] as const
+
+for (const [engine, topology] of setups) {
+  const started = Layer.effect(Setup, Effect.orDie(startRedisSetup({ engine, topology })))
+  const store = Layer.unwrap(Effect.map(Setup, ({ url }) => storeAt(url)))
+  describe.skipIf(!requireEngine(engine, "leases in Redis").available)(
+    `leases in ${engine}, ${topology}`,
+    () => {
+      layer(Layer.provideMerge(store, started), { timeout: "60 seconds", excludeTestServices: true })(
+        (it) => {
+          for (const { name, run } of leaseStoreContract) it.effect(name, ({ skip }) => skippable(run, skip))
+
+          it.effect("a lease that has vanished is waited out for its own time, and its notes come back", () =>
+            Effect.gen(function* () {
+              const { settled, url } = yield* Setup
+              const [a, b] = [yield* LeaseStore, yield* open(url)]
+              const first = yield* take(a, "lost", "a", 1500)
+              yield* a.notes.write("lost", "text", { by: first, from: 0, text: "n1 is drained" })
+              yield* b.read("lost")
+              yield* (yield* settled("{coterie}")).primary.command("FLUSHALL")
+              const lostAt = performance.now()
+              assert.isFalse(yield* a.renew("lost", first))
+              assert.isAbove((yield* take(b, "lost", "b", 1)).epoch, first.epoch)
+              assert.isAtLeast(performance.now() - lostAt, 1500)
+              const note = yield* (yield* open(url)).notes.read("lost", "text")
+              assert.deepStrictEqual(note, { version: 1, text: "n1 is drained" })
+            }).pipe(Effect.scoped)
+          )
+
+          it.effect("tokens go on rising when no process remembers", () =>
+            Effect.gen(function* () {
+              const { settled, url } = yield* Setup
+              const first = yield* take(yield* open(url), "new", "a")
+              yield* (yield* settled("{coterie}")).primary.command("FLUSHALL")
+              assert.isAbove((yield* take(yield* open(url), "new", "b")).epoch, first.epoch)
+            }).pipe(Effect.scoped)
+          )
+
+          if (topology === "sentinel")
+            it.effect(
+              "a write counts if all replicas have it or most Sentinels name the server, and not otherwise",
+              () =>
+                Effect.gen(function* () {
+                  const { sentinels, settled } = yield* Setup
+                  const store = yield* LeaseStore
+                  const by = yield* take(store, "confirmed", "a")
+                  const [replica] = (yield* settled("{coterie}")).replicas
+                  const most = sentinels.slice(1).map(({ node }) => node)
+                  yield* Effect.forEach(most, (node) => node.kill)
+                  assert.isTrue(yield* store.renew("confirmed", by))
+                  yield* replica.node.kill
+                  assert.include(
+                    (yield* Effect.flip(store.renew("confirmed", by))).message,
+                    "no majority of the Sentinels"
+                  )
+                  yield* most[0].restart
+                  assert.isTrue(yield* Effect.retry(store.renew("confirmed", by), often))
+                })
+            )
+
+          if (topology === "cluster")
+            it.effect("a lease is renewed while its slot moves to another primary, and after that", () =>
+              Effect.gen(function* () {
+                const { servers, settled } = yield* Setup
+                const { primary: from } = yield* settled("{coterie}")
+                const to = servers[servers.indexOf(from) === 0 ? 1 : 0]
+                const store = yield* open(from.node.url.replace("127.0.0.1", "localhost"))
+                const by = yield* take(store, "moving", "a")
+                const slot = String(yield* from.command("CLUSTER", "KEYSLOT", "{coterie}"))
+                const [fromId, toId] = yield* Effect.forEach([from, to], (server: typeof from) =>
+                  server.command("CLUSTER", "MYID")
+                )
+                yield* to.command("CLUSTER", "SETSLOT", slot, "IMPORTING", fromId)
+                yield* from.command("CLUSTER", "SETSLOT", slot, "MIGRATING", toId)
+                const keys = yield* from.command("CLUSTER", "GETKEYSINSLOT", slot, "1000")
+                yield* from.command(
+                  "MIGRATE",
+                  "127.0.0.1",
+                  String(to.node.ports.client),
+                  "",
+                  "0",
+                  "5000",
+                  "KEYS",
+                  ...keys
+                )
+                assert.isTrue(yield* store.renew("moving", by))
+                for (const server of [to, from] as Array<typeof from>) yield* server.command("CLUSTER", "SETSLOT", slot, "NODE", toId)
+                assert.isTrue(yield* store.renew("moving", by))
+              }).pipe(Effect.scoped)
+            )
+        }
+      )
+    }
+  )
+}
+
+describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a store in one Redis", () => {
+  it.live(
+    "waits out a free lease that was restored from a snapshot, also in a process that has just started",
+    () =>
+      Effect.gen(function* () {
+        const { servers, url } = yield* start()
+        const a = yield* open(url)
+        yield* a.release("old", yield* take(a, "old", "a"))
+        yield* servers[0].command("SAVE")
+        yield* take(a, "old", "a")
+        yield* servers[0].node.restart
+        const b = yield* open(url)
+        assert.isUndefined(yield* tryTaking(b, "old", "b", 60_000))
+        yield* take(b, "old", "b")
+      }).pipe(Effect.scoped)
+  )
+
+  it.live(
+    "needs only the documented rights, and says what is wrong with a login, a database or a replica",
+    () =>
+      Effect.gen(function* () {
+        const { servers, url } = yield* start(
+          "user app on >right ~{coterie}:* +eval +exists +hget +hset +info +time +wait +select"
+        )
+        const as = (login: string) => url.replace("//", `//${login}@`)
+        yield* take(yield* open(`${as("app:right")}/2`), "mine", "a")
+        assert.include(yield* servers[0].command("INFO", "keyspace"), "db2:keys=1")
+        assert.match(yield* problemOf(as("app:wrong")), /access was refused: .*WRONGPASS/)
+        assert.match(yield* problemOf(`${url}/99`), /DB index is out of range/)
+        yield* servers[0].command(
+          "REPLICAOF",
+          "127.0.0.1",
+          String((yield* Effect.promise(() => freePorts(1)))[0])
+        )
+        assert.match(yield* problemOf(url), /this server is a replica/)
+      }).pipe(Effect.scoped)
+  )
+
+  it.live("speaks TLS, and verifies the server", () =>
+    Effect.gen(function* () {
+      const { certificate: cert, key } = (yield* selfSigned).files
+      const [port] = yield* Effect.promise(() => freePorts(1))
+      yield* start(`tls-port ${port}\ntls-cert-file ${cert}\ntls-key-file ${key}\ntls-auth-clients no`)
+      yield* take(yield* open(`rediss://127.0.0.1:${port}?caFile=${cert}`), "secure", "a")
+      assert.match(yield* problemOf(`rediss://127.0.0.1:${port}`), /self-signed certificate/)
+    }).pipe(Effect.scoped)
+  )
+
+  it.live.each([
+    ["allkeys-lru", 1],
+    ["volatile-lru", 0]
+  ])("warns if the policy may evict the lease: %s", ([policy, count]) =>
+    Effect.gen(function* () {
+      const { url } = yield* start(`maxmemory 100mb\nmaxmemory-policy ${policy}`)
+      const logged: Array<string> = []
+      const logger = Logger.layer([Logger.make(({ message }) => void logged.push(String(message)))])
+      yield* Effect.provide(take(yield* open(url), "evicted", "a"), logger)
+      assert.lengthOf(
+        logged.filter((line) => line.includes("may evict the lease")),
+        count
+      )
+    }).pipe(Effect.scoped)
+  )
+})

@@ -1,0 +1,32 @@
+import { assert, describe, it } from "vitest"
+
+import { readRedisUrl } from "../../src/store/redisUrl.ts"
+
+describe("the URL of a store in Redis", () => {
+  it("names servers, a login and a database", () => {
+    const { addresses, login, tls } = readRedisUrl("valkey://app:p%2F@ss@a,[::1]:7000/3")
+    assert.deepStrictEqual(addresses, ["a:6379", "::1:7000"])
+    assert.deepStrictEqual(login, { username: "app", password: "p/@ss", db: 3 })
+    assert.isUndefined(tls)
+  })
+
+  it("names Sentinels, which have a port and a login of their own", () => {
+    const { addresses, login, sentinel } = readRedisUrl("redis://:one@a,b?sentinel=main&sentinelPassword=t+o")
+    assert.deepStrictEqual(addresses, ["a:26379", "b:26379"])
+    assert.deepStrictEqual([login.password, sentinel], ["one", { name: "main", login: { password: "t+o" } }])
+  })
+
+  it.each([
+    ["redis://:s3cr3t/x@host", /must look like/],
+    ["redis://:s3cr3t%@host", /must look like/],
+    ["redis:host", /must look like/],
+    ["redis://:s3cr3t@host:0", /port from 1/],
+    ["redis://host?s3cr3t", /unknown parameter; it may have sentinel/],
+    ["redis://host?caFile=ca.pem", /must begin with rediss/],
+    ["rediss://host?caFile=/nowhere", /caFile that cannot be read/],
+    ["redis://host?sentinelPassword=s3cr3t", /needs sentinel=NAME/]
+  ])("%s is refused without showing the password", (url, expected) => {
+    const { message } = assert.throws(() => readRedisUrl(url), expected) as unknown as Error
+    assert.notInclude(message, "s3cr3t")
+  })
+})
