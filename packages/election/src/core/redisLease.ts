@@ -31,14 +31,16 @@ export const remember = (
   nowMillis: number
 ): RedisMemory => {
   const { lease, server, writtenAt } = reading
-  const before = memory?.reading.lease
-  const looksSame = memory !== undefined && lease?.epoch === before?.epoch && lease?.seq === before?.seq
+  const looksSame = memory !== undefined && isSame(lease, memory.reading.lease)
   if (looksSame && server === memory.reading.server) return memory
   const latest = epochOf(lease) >= epochOf(memory?.latest) ? lease : memory?.latest
   // At another server, a renewal can repeat the `seq` of one that was lost, and the lease then looks unchanged.
   const isInherited = lease !== undefined && (writtenAt !== server || looksSame)
   return { reading, latest, doubtedSinceMillis: isInherited || latest !== lease ? nowMillis : undefined }
 }
+
+const isSame = (one: Lease | undefined, other: Lease | undefined): boolean =>
+  one?.epoch === other?.epoch && one?.seq === other?.seq
 
 const epochOf = (lease: Lease | undefined): number => lease?.epoch ?? 0
 

@@ -91,10 +91,15 @@ const askWitness = Effect.fnUntraced(function* (
     return yield* new Unavailable({ detail: `${witness} knows no primary named ${sentinel.name}` })
   }
   // A node redirects unless the key is its own. A Sentinel that was taken for a server does not know the command, and `find` says so.
-  return yield* connect(witness, login)("EXISTS", key).pipe(Effect.as(witness), Effect.catch((failure) => {
-    const named = / (ASK|ERR unknown command) /.test(failure.detail) ? witness : redirection("MOVED", failure)
-    return named === undefined ? Effect.fail(failure) : Effect.succeed(named)
-  }))
+  return yield* connect(witness, login)("EXISTS", key).pipe(
+    Effect.as(witness),
+    Effect.catch((failure) => {
+      const named = / (ASK|ERR unknown command) /.test(failure.detail)
+        ? witness
+        : redirection("MOVED", failure)
+      return named === undefined ? Effect.fail(failure) : Effect.succeed(named)
+    })
+  )
 })
 
 const Node = Schema.TupleWithRest(Schema.Tuple([Schema.NullOr(Schema.String), Schema.Int]), [Schema.Unknown])

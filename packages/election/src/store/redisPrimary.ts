@@ -26,7 +26,8 @@ export const makeRedisPrimary = (place: RedisPlace, connect: Connect, waitMillis
   const { askMajority, find } = makeDiscovery(place, connect)
   const replicasKnown = new Map<string, number>()
   let primary: Primary | undefined
-  const forgetOnError = <A>(call: Effect.Effect<A, Failure>) => Effect.onError(call, () => Effect.sync(() => void (primary = undefined)))
+  const forgetOnError = <A>(call: Effect.Effect<A, Failure>) =>
+    Effect.onError(call, () => Effect.sync(() => void (primary = undefined)))
 
   const runAt = Effect.fnUntraced(function* (
     { address, witnesses }: Primary,
@@ -63,11 +64,13 @@ export const makeRedisPrimary = (place: RedisPlace, connect: Connect, waitMillis
   ): Effect.fn.Return<Answered, Failure> {
     const at = (movedTo === undefined ? primary : undefined) ?? (yield* find(script.key, movedTo))
     primary = at
-    return yield* runAt(at, script).pipe(Effect.catch((failure) => {
-      const [importer, owner] = [redirection("ASK", failure), redirection("MOVED", failure)]
-      if (importer !== undefined) return runAt(at, script, importer)
-      return owner === undefined || movedTo !== undefined ? Effect.fail(failure) : run(script, owner)
-    }))
+    return yield* runAt(at, script).pipe(
+      Effect.catch((failure) => {
+        const [importer, owner] = [redirection("ASK", failure), redirection("MOVED", failure)]
+        if (importer !== undefined) return runAt(at, script, importer)
+        return owner === undefined || movedTo !== undefined ? Effect.fail(failure) : run(script, owner)
+      })
+    )
   })
   return (script: Script): Effect.Effect<Answered, Failure> => forgetOnError(run(script))
 }

@@ -121,8 +121,8 @@ for (const [engine, topology] of setups) {
                 const [fromId, toId] = yield* Effect.forEach([from, to], (server: typeof from) =>
                   server.command("CLUSTER", "MYID")
                 )
-                yield* to.command("CLUSTER", "SETSLOT", slot, "IMPORTING", fromId)
-                yield* from.command("CLUSTER", "SETSLOT", slot, "MIGRATING", toId)
+                yield* to.command("CLUSTER", "SETSLOT", slot, "IMPORTING", String(fromId))
+                yield* from.command("CLUSTER", "SETSLOT", slot, "MIGRATING", String(toId))
                 const keys = yield* from.command("CLUSTER", "GETKEYSINSLOT", slot, "1000")
                 yield* from.command(
                   "MIGRATE",
@@ -135,7 +135,8 @@ for (const [engine, topology] of setups) {
                   ...keys
                 )
                 assert.isTrue(yield* store.renew("moving", by))
-                for (const server of [to, from] as Array<typeof from>) yield* server.command("CLUSTER", "SETSLOT", slot, "NODE", toId)
+                for (const server of [to, from] as Array<typeof from>)
+                  yield* server.command("CLUSTER", "SETSLOT", slot, "NODE", String(toId))
                 assert.isTrue(yield* store.renew("moving", by))
               }).pipe(Effect.scoped)
             )

@@ -156,7 +156,9 @@ class Client implements Contender<Message> {
   }
 
   #waits(): boolean {
-    return this.#memory !== undefined && forgottenLeadsMillis(this.#memory, timing.ttlMillis, this.#nowMillis) > 0
+    return (
+      this.#memory !== undefined && forgottenLeadsMillis(this.#memory, timing.ttlMillis, this.#nowMillis) > 0
+    )
   }
 
   #remember(reading: RedisReading): void {
