@@ -9,6 +9,7 @@ import { silenceOf } from "../core/silenceOf.ts"
 import type { EngineTls } from "../optionFields.ts"
 import type { Reason } from "../transferLeadership.ts"
 import { checkCertificates, checkPeerCertificates } from "./certificates.ts"
+import { checkAnnounced } from "./checkAnnounced.ts"
 import type { Checked } from "./core/certificateFindings.ts"
 import { type ClusterView, clusterView, isChanging, unwellOf } from "./core/clusterView.ts"
 import { type EngineVerdict, raftReading, twinOf } from "./core/raftReading.ts"
@@ -61,6 +62,8 @@ export const makeInspectCluster = <State extends NodeState>(
 ): InspectCluster => {
   let memory: Memory = { members: [], twins: [] }
   const checkPeers = makeCheckPeers(reader)
+  const askAlone = (origin: string, timeout: Duration.Duration) =>
+    reader.ask(origin, timeout, () => Effect.void)
   return Effect.fnUntraced(function* (timeout) {
     const due = (yield* monotonicMillis) + lastShare * Duration.toMillis(timeout)
     const survey = makeSurvey(
@@ -89,20 +92,21 @@ export const makeInspectCluster = <State extends NodeState>(
               "the node has not joined a cluster: check that the nodes it is to join run, and that it reaches their peer addresses"
           })
       )
-    const [certificates, [peerCertificates, peerPorts]] = yield* Effect.all(
+    const [certificates, [peerCertificates, peerPorts], announced] = yield* Effect.all(
       [
         checkCertificates(reader, survey.view().running, yield* until(due)),
         Fiber.join(probing),
+        checkAnnounced(reader.engine, survey.view(), askAlone, yield* until(due)),
         survey.settle(due)
       ],
-      { concurrency: 3 }
+      { concurrency: "unbounded" }
     )
     const view = survey.view(peerPorts)
     memory = memoryOf(view)
     const verdict = reader.judge(view)
     return raftReading(group, view, {
       ...verdict,
-      findings: [...peerCertificates.findings, ...verdict.findings, ...certificates.findings],
+      findings: [...peerCertificates.findings, ...verdict.findings, ...certificates.findings, ...announced],
       unchecked: [...verdict.unchecked, ...certificates.unchecked, ...peerCertificates.unchecked]
     })
   })

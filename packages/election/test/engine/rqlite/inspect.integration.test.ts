@@ -50,8 +50,8 @@ const start = Effect.gen(function* () {
       }),
       (process) => Effect.promise(() => process.kill())
     )
-  const groups = yield* driverAt(n1.url, { tls: { ca: certificate } })
-  return { execute, groups, n1, n2, n3, rqlited }
+  const tls = { ca: certificate }
+  return { execute, groups: yield* driverAt(n1.url, { tls }), n1, n2, n3, rqlited, tls }
 })
 type World = Effect.Success<typeof start>
 
@@ -110,6 +110,26 @@ const bootstrappedAlone = Effect.fnUntraced(function* ({ groups, n1, rqlited }: 
   yield* untilFaults(groups, ["1 down", "1 silent: otherCluster"])
 }, Effect.scoped)
 
+const announcesAnotherPort = Effect.fnUntraced(function* ({ n2, rqlited, tls }: World) {
+  const [http, raft, other] = yield* Effect.promise(() => freePorts(3))
+  const addresses = [`-http-addr=127.0.0.1:${http}`, `-raft-addr=127.0.0.1:${raft}`]
+  yield* rqlited("4", [
+    "-node-id=4",
+    "-raft-non-voter",
+    ...addresses,
+    `-http-adv-addr=127.0.0.2:${other}`,
+    `-join=${n2.raftAddress}`
+  ])
+  const beside = yield* driverAt(`https://127.0.0.1:${http}`, { tls })
+  const inspect = Effect.orElseSucceed(
+    present(beside.inspect)({ timeout: Duration.seconds(3) }),
+    () => undefined
+  )
+  yield* Effect.repeat(Effect.delay(inspect, "200 millis"), {
+    until: (reading) => reading?.findings.some(({ code }) => code === "rqlite.wrongAddress") === true
+  })
+}, Effect.scoped)
+
 const oneIdTwice = Effect.fnUntraced(function* ({ groups, n1, n2, n3, rqlited }: World) {
   yield* n1.restart
   yield* untilFaults(groups, [])
@@ -122,7 +142,7 @@ const oneIdTwice = Effect.fnUntraced(function* ({ groups, n1, n2, n3, rqlited }:
 
 describe.skipIf(!available)("the inspection of rqlite", () => {
   it.live(
-    "names an open transaction, a long write, each silence, a node of another cluster and a doubled id",
+    "names an open transaction, a long write, each silence, a node of another cluster, a doubled id and a wrong address",
     () =>
       Effect.gen(function* () {
         const world = yield* start
@@ -132,7 +152,8 @@ describe.skipIf(!available)("the inspection of rqlite", () => {
           longWrite,
           silences,
           bootstrappedAlone,
-          oneIdTwice
+          oneIdTwice,
+          announcesAnotherPort
         ])
           yield* step(world)
       }),

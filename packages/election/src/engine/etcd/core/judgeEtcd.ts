@@ -163,7 +163,7 @@ const peerPortClosed = ({ leader, running }: View): ReadonlyArray<Finding> =>
       level: "problem",
       members: [name],
       summary: `${name} runs, but its peer address ${peerAddress} refuses connections`,
-      remedy: `check its --listen-peer-urls and its firewall; if it has moved, ${leader === undefined ? "give it that address back" : `run etcdctl member update ${id} with its new --peer-urls`}`
+      remedy: `check its --listen-peer-urls and its firewall; if that address is out of date, ${leader === undefined ? "bring it back or restore the quorum first; then " : ""}run etcdctl member update ${id} with the right --peer-urls`
     }))
 
 /** As when a member gets TLS between peers, and nobody updates its entry in the list. */
@@ -276,6 +276,9 @@ const unchecked = ({ running }: View): ReadonlyArray<Unchecked> => {
       what: "whether the members' keys are undamaged and equal",
       needs: "etcdctl endpoint hashkv --cluster, which reads every database whole"
     },
-    { what: "your clients' logins, rights, request sizes, watches and leases", needs: "their own errors" }
+    {
+      what: "whether your own requests succeed: their logins, rights, sizes, watches and leases",
+      needs: "their own errors"
+    }
   ]
 }

@@ -118,7 +118,7 @@ const uncheckedOf = (survey: NatsSurvey, members: ReadonlyArray<EngineMember>): 
       needs: "reading every message from each copy"
     },
     {
-      what: "your clients' logins, rights, subjects and message sizes, and whether consumers keep up",
+      what: "whether your own requests succeed: their logins, rights, subjects and sizes, consumers' deliveries, and placing or scaling a stream",
       needs: "their own errors"
     },
     {

@@ -1,6 +1,6 @@
 /** The reading of one Raft cluster, with the findings that need no knowledge of its engine. */
-import { isDowngrade } from "../../../core/isDowngrade.ts"
 import type { EngineMember, EngineReading, Finding, ReplicaCopy, Unchecked } from "../../../EngineReading.ts"
+import { addressFindings } from "./addressFindings.ts"
 import { canSpare, type ClusterView, type MemberView } from "./clusterView.ts"
 import type { NodeState } from "./RaftSurvey.ts"
 
@@ -22,8 +22,7 @@ export const raftReading = (group: string, view: View, verdict: EngineVerdict): 
   const shared = [
     ...changedIds(view),
     ...strays(view),
-    ...plainAddresses(view),
-    ...localAddresses(view),
+    ...addressFindings(view),
     ...cutLinks(view),
     ...mixedVersions(view, series)
   ]
@@ -175,40 +174,6 @@ const changedIds = ({ members }: View): ReadonlyArray<Finding> =>
       summary: `the node at ${peerAddress} runs with the id ${newId}, but the cluster knows it as ${id}`,
       remedy: `keep its data, and restart it with the id ${id}`
     }))
-
-const plainAddresses = ({ local, members }: View): ReadonlyArray<Finding> =>
-  members
-    .filter(({ origin }) => origin !== undefined && isDowngrade(local, origin))
-    .map(({ name, origin }) => ({
-      code: "noTls",
-      level: "problem",
-      members: [name],
-      cause: "unknown",
-      summary: `${name} announces ${origin}, without TLS, so Coterie does not ask it`,
-      remedy: "give it the TLS settings of the other members"
-    }))
-
-const isLocalOnly = (address: string): boolean =>
-  /^(\w+:\/\/)?(localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1?\]):\d+$/.test(address)
-
-/** Such an address leads each client to its own host. If every member has one, that is by design: clients then run beside them. */
-const localAddresses = ({ members, running }: View): ReadonlyArray<Finding> => {
-  const known = running.flatMap(({ last }) => last.members)
-  const local = members.flatMap(({ id, name, peerAddress }) => {
-    const origin = known.find((member) => member.id === id && member.origin !== undefined)?.origin
-    return origin !== undefined && isLocalOnly(origin) && !isLocalOnly(peerAddress) ? [{ name, origin }] : []
-  })
-  return local.length === members.length
-    ? []
-    : local.map(({ name, origin }) => ({
-        code: "localAddress",
-        level: "problem",
-        members: [name],
-        cause: "staleAddress",
-        summary: `${name} announces ${origin} to clients, which leads to it only from its own host`,
-        remedy: "have it announce an address that other hosts reach"
-      }))
-}
 
 /** A member that has just started needs a moment to connect. */
 const linkMillisMax = 30_000

@@ -79,7 +79,7 @@ const unchecked = ({ running }: View): ReadonlyArray<Unchecked> => {
       needs: "PRAGMA integrity_check and your own queries on each node, with level=none"
     },
     {
-      what: "your clients' logins and rights, also on forwarded requests, and their queued writes",
+      what: "whether your own statements succeed: their logins and rights, also when forwarded, SQLite's limits, and queued writes",
       needs: "their own errors"
     }
   ]

@@ -39,7 +39,7 @@ const readingOf = (members: ReadonlyArray<ReturnType<typeof member>>, asked: obj
 it("a member that announces localhost is a problem, also when it is the one that is asked", () => {
   const members = [member("a", "http://localhost:1"), member("b")]
   const { findings } = readingOf(members, { a: "http://a", b: "http://b" })
-  expect(findings).toMatchObject([{ code: "e.localAddress", level: "problem", members: ["a"] }])
+  expect(findings).toMatchObject([{ code: "e.wrongAddress", level: "problem", members: ["a"] }])
 })
 
 it("members that all announce localhost are set up for clients beside them", () => {
@@ -54,4 +54,12 @@ it("a silence that only the peers have met says so", () => {
     cause: "refused",
     isOfPeerPort: true
   })
+})
+
+it("a peer address on localhost is a note on a single member, and a problem among others", () => {
+  const local = { ...member("a"), peerAddress: "localhost:2380" }
+  const levels = [[local], [local, member("b")]].map((members) =>
+    readingOf(members, { a: "http://a" }).findings.map(({ code, level }) => `${code} ${level}`)
+  )
+  expect(levels).toEqual([["e.wrongAddress note"], ["e.wrongAddress problem"]])
 })

@@ -32,6 +32,8 @@ const passingCodes = new Set(["group.noLeader", "group.twoLeaders", "group.unkno
 /** An answer may also be late only because this machine is busy. */
 const mayPass = ({ cause, code }: Finding): boolean => passingCodes.has(code) || cause === "timedOut"
 
+const ifGone = (member: string): string => `remove ${member} from the cluster`
+
 /** Longer than most elections. */
 const secondLookDelay = Duration.seconds(2)
 
@@ -39,7 +41,7 @@ const secondLookDelay = Duration.seconds(2)
 export const takeLook = Effect.fnUntraced(function* (contact: Contact, session: EngineSession) {
   const look = Effect.map(read(contact, session), (seen): Look => ({
     ...seen,
-    diagnosis: diagnose(seen.reading, { rearrange: session.rearrange })
+    diagnosis: diagnose(seen.reading, { rearrange: session.rearrange, ifGone })
   }))
   const [took, first] = yield* Effect.timed(look)
   const problems = first.diagnosis.findings.filter(({ level }) => level !== "note")

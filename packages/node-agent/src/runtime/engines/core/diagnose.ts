@@ -26,6 +26,8 @@ export interface DiagnoseOptions {
   /** For how many ms the finding has lasted. Default 0: one look cannot tell. */
   readonly ageOf?: ((finding: Finding) => number) | undefined
   readonly rearrange?: Rearrange | undefined
+  /** What to do about a member that is gone for good, where the engine names no command. */
+  readonly ifGone?: ((member: string) => string) | undefined
 }
 
 const levels: ReadonlyArray<Finding["level"]> = ["outage", "problem", "note"]
@@ -33,7 +35,7 @@ const levels: ReadonlyArray<Finding["level"]> = ["outage", "problem", "note"]
 /** Judges a reading. */
 export const diagnose = (
   reading: EngineReading,
-  { ageOf = () => 0, rearrange }: DiagnoseOptions = {}
+  { ageOf = () => 0, ifGone, rearrange }: DiagnoseOptions = {}
 ): EngineDiagnosis => {
   const overdue = (finding: Finding): Finding =>
     finding.level === "note" && ageOf(finding) >= (finding.problemAfterMillis ?? Infinity)
@@ -42,7 +44,7 @@ export const diagnose = (
   const findings = [
     ...groupFindings(reading),
     ...reading.findings,
-    ...memberFindings(reading),
+    ...memberFindings(reading, ifGone),
     ...domainFindings(reading, rearrange)
   ]
     .map(overdue)

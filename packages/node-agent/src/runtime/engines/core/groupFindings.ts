@@ -121,7 +121,7 @@ const copyFaults = (
         ...about,
         code: "copy.cutOff",
         describe: (groups) => `${member} runs, but does not follow the leader of ${groups}`,
-        remedy: `check its log, and the network between ${member} and the other members`
+        remedy: `check its log, its disk, and the network between ${member} and the other members`
       }
     ]
   if (state !== "behind") return []

@@ -63,11 +63,14 @@ const peersSay = (isReached: boolean | undefined): string => {
 }
 
 /** The findings about silent members, but for those whose silence one of the engine's own findings explains. */
-export const memberFindings = (reading: EngineReading): ReadonlyArray<Finding> =>
+export const memberFindings = (
+  reading: EngineReading,
+  ifGone?: (member: string) => string
+): ReadonlyArray<Finding> =>
   reading.members.flatMap((member) =>
     member.silence === undefined || isExplained(reading, member)
       ? []
-      : [silentMember(reading, member, member.silence)]
+      : [silentMember(reading, member, member.silence, ifGone?.(member.name))]
   )
 
 const isExplained = ({ findings }: EngineReading, { name }: EngineMember): boolean =>
@@ -76,7 +79,8 @@ const isExplained = ({ findings }: EngineReading, { name }: EngineMember): boole
 const silentMember = (
   reading: EngineReading,
   member: EngineMember,
-  { cause, detail }: MemberSilence
+  { cause, detail }: MemberSilence,
+  ifGone: string | undefined
 ): Finding => {
   const { address, name, removeCommand } = member
   const at = address === undefined || address === name ? "" : ` at ${address}`
@@ -85,8 +89,11 @@ const silentMember = (
     (group) => group.recovery === undefined || survives(group, new Set())
   )
   const { remedy, summary } = explanations[cause]({ ...member, at, detail, hasQuorum })
-  const isGone = member.isReachedByPeers !== true && ["refused", "staleAddress", "timedOut"].includes(cause)
-  const removal = isGone && removeCommand !== undefined ? `, or if it is gone for good: ${removeCommand}` : ""
+  const isGone =
+    (member.isReachedByPeers !== true && ["refused", "staleAddress", "timedOut"].includes(cause)) ||
+    (member.isReachedByPeers === false && ["nameNotFound", "unknown"].includes(cause))
+  const wayOut = removeCommand ?? (hasQuorum && cause !== "staleAddress" ? ifGone : undefined)
+  const removal = isGone && wayOut !== undefined ? `, or if it is gone for good: ${wayOut}` : ""
   // While it loads, its clients fail, so even a short wait is no "ok".
   return {
     code: "member.silent",

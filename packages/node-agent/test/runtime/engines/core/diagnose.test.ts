@@ -40,6 +40,12 @@ describe("diagnose", () => {
     assert.include(sentences(reading), "one more loss stops group db")
   })
 
+  it("names the way out for a member that is gone for good", () => {
+    const reading = readingOf(silent(three, "refused", "n3"), groupOf("db", { ...current, n3: "down" }))
+    const { findings } = diagnose(reading, { ifGone: (name) => `remove ${name}` })
+    assert.strictEqual(findings[0]?.remedy, "start n3, or if it is gone for good: remove n3")
+  })
+
   it("allows that a member runs if only its port for peers has refused", () => {
     const members = silent(three, "refused", "n3").map(({ silence, ...member }) =>
       Object.assign(member, { silence: silence && { ...silence, isOfPeerPort: true } })

@@ -277,7 +277,7 @@ const uncheckedIn = ({ answering }: ClusterView): ReadonlyArray<Unchecked> =>
     },
     {
       isMissing: true,
-      what: "your clients' logins, rights, scripts and maps of the slots",
+      what: "whether your own commands succeed: their logins, rights, scripts, buffers and maps of the slots",
       needs: "their own errors"
     },
     {

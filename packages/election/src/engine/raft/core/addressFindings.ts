@@ -1,0 +1,73 @@
+/** Addresses that members announce, and that their clients or peers cannot use. */
+import { isDowngrade } from "../../../core/isDowngrade.ts"
+import type { Finding } from "../../../EngineReading.ts"
+import type { ClusterView } from "./clusterView.ts"
+import type { ListedMember, NodeState } from "./RaftSurvey.ts"
+
+type View = ClusterView<NodeState>
+
+/** What the list of members alone shows. */
+export const addressFindings = (view: View): ReadonlyArray<Finding> => [
+  ...plainAddresses(view),
+  ...localClientAddresses(view),
+  ...localPeerAddresses(view)
+]
+
+/** Whether the address leads every caller to its own host. */
+const isLocalOnly = (address: string): boolean =>
+  /^(\w+:\/\/)?(localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1?\]):\d+$/.test(address)
+
+/** Whether the list shows that clients on other hosts cannot use this member. On one machine, any loopback address will do. */
+export const isHiddenFromClients = (view: View, { id, peerAddress }: ListedMember): boolean =>
+  isLocalOnly(announcedBy(view, id) ?? "") && !isLoopback(peerAddress)
+
+const isLoopback = (address: string): boolean => isLocalOnly(address) || address.startsWith("127.")
+
+/** The address that a member announces to clients. The configured node may have been asked at another. */
+export const announcedBy = ({ running }: View, id: string): string | undefined =>
+  running
+    .flatMap(({ last }) => last.members)
+    .find((member) => member.id === id && member.origin !== undefined)?.origin
+
+const plainAddresses = ({ local, members }: View): ReadonlyArray<Finding> =>
+  members
+    .filter(({ origin }) => origin !== undefined && isDowngrade(local, origin))
+    .map(({ name, origin }) => ({
+      code: "noTls",
+      level: "problem",
+      members: [name],
+      cause: "unknown",
+      summary: `${name} announces ${origin}, without TLS, so Coterie does not ask it`,
+      remedy: "give it the TLS settings of the other members"
+    }))
+
+/** If every member announces such an address, that is by design: their clients run beside them. */
+const localClientAddresses = (view: View): ReadonlyArray<Finding> => {
+  const local = view.members.filter((member) => isHiddenFromClients(view, member))
+  return local.length === view.members.length
+    ? []
+    : local.map(({ id, name }) => ({
+        code: "wrongAddress",
+        level: "problem",
+        members: [name],
+        cause: "staleAddress",
+        summary: `${name} announces ${announcedBy(view, id)} to clients, which leads to it only from its own host`,
+        remedy: "have it announce an address that other hosts reach"
+      }))
+}
+
+/** A single node works with such an address, until a second one is added. */
+const localPeerAddresses = (view: View): ReadonlyArray<Finding> => {
+  const local = view.members.filter(({ peerAddress }) => isLocalOnly(peerAddress))
+  const isSingle = view.members.length === 1
+  if (!isSingle && view.members.every(({ peerAddress }) => isLoopback(peerAddress))) return []
+  return local
+    .filter(({ id }) => !isSingle || !isLocalOnly(announcedBy(view, id) ?? "localhost:0"))
+    .map(({ name, peerAddress }) => ({
+      code: "wrongAddress",
+      level: isSingle ? "note" : "problem",
+      members: [name],
+      summary: `the cluster knows ${name} at the peer address ${peerAddress}, where no member on another host reaches it`,
+      remedy: `correct that address in the list of members${isSingle ? " before you add one" : ", which needs a quorum"}`
+    }))
+}
