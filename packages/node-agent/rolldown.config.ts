@@ -102,8 +102,9 @@ const sources = {
   resolve: { conditionNames: ["@coterie/source", "node", "default"] }
 } satisfies InputOptions
 
-/** What only daemons import: the agent, the layers of its features, the demo, the SQL console with its tables, `check` and `init`. */
-const ofDaemons = /\/(runAgent|startAgent|dev|node|layer|\w+Layer|runConsole|runCheck|runInit|tables)\.ts$/
+/** What only daemons import: the agent, the layers of its features, the demo, the SQL console with its tables, `check`, `init` and `lead`. */
+const ofDaemons =
+  /\/(runAgent|startAgent|dev|node|layer|\w+Layer|runConsole|runCheck|runInit|runLead|tables)\.ts$/
 
 /** Writes the script of short commands. It leaves out the daemons, which `launch` never starts from it. */
 const commandsScript: Plugin = {

@@ -3,26 +3,19 @@
  *
  * Options name the place where the processes meet, and nothing else is to be assembled; the election is the same as that of the layers.
  */
-import { Cause, Data, Duration, Effect, Exit, Fiber, References, Schema, Stream } from "effect"
+import { Cause, Data, Duration, Effect, Exit, Fiber, References, Schema } from "effect"
 
 import { Election } from "./Election.ts"
 import { checkLeadOptions, electionAt, type LeadOptions } from "./lead/electionAt.ts"
-import { holderAddress, nameTaken } from "./lead/holderAddress.ts"
-import { promiseWork } from "./lead/promiseWork.ts"
+import { refuseShards } from "./lead/holderAddress.ts"
+import { type Leading, promiseWork } from "./lead/promiseWork.ts"
 import { untilProcessStops } from "./lead/untilProcessStops.ts"
 import { LeaderLease, LeadershipLost } from "./LeaderLease.ts"
+import { type LeaderHandle, makeHandle } from "./leadership/leaderHandle.ts"
 
 export { type LeadOptions } from "./lead/electionAt.ts"
-
-/** One leadership of this process. */
-export interface Leading {
-  /** Aborted when this process leads no more or is to stop. Hand it to everything that waits, and return soon after. */
-  readonly signal: AbortSignal
-  /** Fencing token: higher than that of every leader before. A database that keeps the highest one can refuse those who come late. */
-  readonly token: number
-  /** Throws `LeadershipLost` unless this process leads at this moment, by the clock. Call it right before what only a leader may do. */
-  readonly check: () => void
-}
+export { type Leading } from "./lead/promiseWork.ts"
+export { type LeaderHandle, type LeaderState } from "./leadership/leaderHandle.ts"
 
 /**
  * Runs `work` while this process leads, and returns what it returns; leadership is then handed over.
@@ -35,21 +28,59 @@ export interface Leading {
  * - A store that does not answer is waited for, with a warning. Wrong options, files that cannot be opened and a name that `runShards` uses in
  *   the same store reject the promise.
  */
-export const lead = async <A>(
+export const lead = <A>(
   options: LeadOptions,
   work: (leading: Leading) => Promise<A> | A
-): Promise<A | undefined> => {
+): Promise<A | undefined> => run(options, { work })
+
+/**
+ * Takes part in the election of `lead`, for code that is not one function, such as the jobs of a scheduler. It stops as `lead` does, and at
+ * `stop()`. Resolves without waiting for the store or a leader, and rejects if an option is wrong.
+ */
+export const joinElection = (options: LeadOptions): Promise<LeaderHandle> =>
+  new Promise((resolve, reject) => {
+    const stopped = new AbortController()
+    const { follow, handle, work } = makeHandle(() => {
+      stopped.abort()
+      return ended
+    })
+    let hasJoined = false
+    const watch = (election: Election["Service"]) => {
+      hasJoined = true
+      resolve(handle)
+      return follow(election)
+    }
+    const ended: Promise<void> = run(options, { work, watch, stopped: stopped.signal }).then(
+      () => resolve(handle),
+      (cause: unknown) =>
+        hasJoined
+          ? Effect.runSync(Effect.logError("this process has left the election", cause))
+          : reject(cause)
+    )
+  })
+
+/** What runs in an election. */
+interface Program<A> {
+  readonly work: (leading: Leading) => Promise<A> | A
+  /** Runs beside the work, also while another process leads. */
+  readonly watch?: (election: Election["Service"]) => Effect.Effect<void>
+  /** Stops, as `options.signal` does. */
+  readonly stopped?: AbortSignal
+}
+
+const run = async <A>(options: LeadOptions, program: Program<A>): Promise<A | undefined> => {
   const { handOver } = await Effect.runPromise(checkLeadOptions(options))
   const grace = Duration.times(handOver, 2)
   const stop =
     options.signal === undefined
       ? untilProcessStops(Duration.toMillis(grace))
       : { signal: options.signal, ended: () => {} }
-  const isStopped = () => stop.signal.aborted
-  const afterStop = (time: Duration.Duration) => Effect.andThen(untilAborted(stop.signal), Effect.sleep(time))
+  const signal = program.stopped === undefined ? stop.signal : AbortSignal.any([stop.signal, program.stopped])
+  const isStopped = () => signal.aborted
+  const afterStop = (time: Duration.Duration) => Effect.andThen(untilAborted(signal), Effect.sleep(time))
   try {
     if (isStopped()) return undefined
-    const leading = Effect.runFork(whenLeading(options, work, afterStop(handOver)), { signal: stop.signal })
+    const leading = Effect.runFork(whenLeading(options, program, afterStop(handOver)), { signal })
     const exit = await Effect.runPromise(
       Effect.raceFirst(Fiber.await(leading), Effect.as(afterStop(grace), Exit.succeed(undefined)))
     )
@@ -71,13 +102,10 @@ const untilAborted = (signal: AbortSignal): Effect.Effect<void> =>
 /** What the work threw. */
 class WorkFailed extends Data.TaggedError("WorkFailed")<{ readonly cause: unknown }> {}
 
-const whenLeading = <A>(
-  options: LeadOptions,
-  work: (leading: Leading) => Promise<A> | A,
-  giveUp: Effect.Effect<void>
-) =>
+const whenLeading = <A>(options: LeadOptions, { watch, work }: Program<A>, giveUp: Effect.Effect<void>) =>
   Effect.gen(function* () {
     const election = yield* Election
+    if (watch !== undefined) yield* Effect.forkChild(watch(election), { startImmediately: true })
     const leading = Effect.gen(function* () {
       const { check, term, token = term } = yield* LeaderLease
       const runSync = Effect.runSyncWith(yield* Effect.context())
@@ -97,24 +125,5 @@ const whenLeading = <A>(
     // Who does not know Effect has no logger of its own: only trouble is told.
     Effect.provideService(References.MinimumLogLevel, "Warn")
   )
-
-/** Fails if the first leader that this process sees is `runShards`, which would never hand over. */
-const refuseShards = Effect.fnUntraced(function* (
-  { confirmedChanges, self }: Election["Service"],
-  name: string
-) {
-  // Processes that are named like this themselves cannot tell the two apart.
-  if (confirmedChanges === undefined || holderAddress(self) !== undefined) return yield* Effect.never
-  let isFirst = true
-  yield* Stream.runForEach(confirmedChanges, ({ leader }) => {
-    if (leader === undefined) return Effect.void
-    const wasFirst = isFirst
-    isFirst = false
-    if (holderAddress(leader) === undefined) return Effect.void
-    const taken = nameTaken("lead", name, leader)
-    return wasFirst ? Effect.fail(taken) : Effect.logError(taken.message)
-  })
-  return yield* Effect.never
-})
 
 const isLost = Schema.is(LeadershipLost)

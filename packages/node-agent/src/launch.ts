@@ -17,7 +17,7 @@ const script = join(import.meta.dirname, "commands.cjs")
 /** Runs the command line. */
 export const launch = (): void => {
   const words = process.argv.slice(2).filter((word) => /^[a-z]+$/.test(word))
-  const mayBeDaemon = words.includes("agent") || words.includes("dev")
+  const mayBeDaemon = ["agent", "dev", "lead"].some((daemon) => words.includes(daemon))
   if (words[0] === "agent") surviveHangUps()
   const folder = mayBeDaemon ? undefined : cacheFolder()
   // The script leaves out the SQL console and the engines' drivers, so that other commands need not read them.

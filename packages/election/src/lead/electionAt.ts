@@ -7,6 +7,7 @@ import { Effect, Layer, Schema } from "effect"
 
 import type { Election } from "../Election.ts"
 import { LeaseElection } from "../LeaseElection.ts"
+import { LeaseStore } from "../LeaseStore.ts"
 import { layerSuspendClock } from "../SuspendClock.ts"
 import { placeOptions, placeProblem, warnOfStateFile } from "./meetingPlace.ts"
 import { isKubernetes, kubernetesLease, openStore } from "./openStore.ts"
@@ -29,12 +30,17 @@ export type LeadOptions = (typeof Options)["~type.make.in"] & {
 export const checkLeadOptions = (input: LeadOptions): Effect.Effect<typeof Options.Type> =>
   checkOptions("lead", Options, input)
 
-/** The election at the place that the options name. */
-export const electionAt = (input: (typeof Options)["~type.make.in"]): Layer.Layer<Election, unknown> =>
+type Store = LeaseStore["Service"]
+
+/** The election at the place that the options name. With a store, the election uses what `wrap` makes of it. */
+export const electionAt = (
+  input: (typeof Options)["~type.make.in"],
+  wrap = (store: Store): Store => store
+): Layer.Layer<Election, unknown> =>
   warnOfUnknown(input).pipe(
     Effect.andThen(warnOfStateFile("lead", input)),
     Effect.andThen(checkLeadOptions(input)),
-    Effect.flatMap(choose),
+    Effect.flatMap((options) => choose(options, wrap)),
     Layer.unwrap,
     Layer.provide(layerSuspendClock)
   )
@@ -48,7 +54,10 @@ const warnOfUnknown = (input: object): Effect.Effect<void> => {
   return Effect.logWarning(`lead: ignores ${names}; the options are ${known.join(", ")}`)
 }
 
-const choose = (options: typeof Options.Type): Effect.Effect<Layer.Layer<Election, unknown>> => {
+const choose = (
+  options: typeof Options.Type,
+  wrap: (store: Store) => Store
+): Effect.Effect<Layer.Layer<Election, unknown>> => {
   const { name, peers, self, stateFile, store = "" } = options
   const { lease = isKubernetes(store) ? kubernetesLease : undefined } = options
   if (peers !== undefined && self !== undefined && stateFile !== undefined) {
@@ -62,5 +71,8 @@ const choose = (options: typeof Options.Type): Effect.Effect<Layer.Layer<Electio
     name,
     ...(lease === undefined ? {} : { ttl: lease })
   })
-  return Effect.map(openStore(store, lease), (opened) => Layer.provide(election, opened))
+  const wrapped = Layer.effect(LeaseStore, Effect.map(LeaseStore, wrap))
+  return Effect.map(openStore(store, lease), (opened) =>
+    Layer.provide(election, Layer.provide(wrapped, opened))
+  )
 }

@@ -3,6 +3,16 @@ import { Effect, Schema } from "effect"
 
 import { LeadershipLost } from "../LeaderLease.ts"
 
+/** One leadership of this process. */
+export interface Leading {
+  /** Aborted when this process leads no more or is to stop. Hand it to everything that waits, and return soon after. */
+  readonly signal: AbortSignal
+  /** Fencing token: higher than that of every leader before. A database that keeps the highest one can refuse those who come late. */
+  readonly token: number
+  /** Throws `LeadershipLost` unless this process leads at this moment, by the clock. Call it right before what only a leader may do. */
+  readonly check: () => void
+}
+
 /** How long a function may take to notice its signal before it is warned of. */
 const patience = "10 seconds"
 

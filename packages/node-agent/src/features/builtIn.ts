@@ -3,6 +3,7 @@ import { decommission } from "./decommission/feature.ts"
 import { drain } from "./drain/feature.ts"
 import { groups } from "./groups/feature.ts"
 import { keyring } from "./keyring/feature.ts"
+import { lead } from "./lead/feature.ts"
 import { lease } from "./lease/feature.ts"
 import { locality } from "./locality/feature.ts"
 import { members } from "./members/feature.ts"
@@ -30,6 +31,7 @@ export const builtInFeatures = [
   shards,
   decommission,
   lease,
+  lead,
   sql,
   ui
 ] as const

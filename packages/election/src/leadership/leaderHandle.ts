@@ -1,0 +1,123 @@
+/** Leadership as something to ask, made of the work that `lead` runs. */
+import { once } from "node:events"
+import { performance } from "node:perf_hooks"
+import { setTimeout } from "node:timers/promises"
+
+import { Effect, Stream } from "effect"
+
+import type { Election } from "../Election.ts"
+import type { Leading } from "../lead/promiseWork.ts"
+
+/** Who leads, as one process knows it. */
+export interface LeaderState {
+  readonly isLeader: boolean
+  /** The fencing token while this process leads. */
+  readonly token: number | undefined
+  /** The leader's `self`; undefined while none is known. */
+  readonly leader: string | undefined
+}
+
+/** This process's part in an election. */
+export interface LeaderHandle {
+  /** Whether this process leads at this moment, by the clock. */
+  readonly isLeader: () => boolean
+  /** The fencing token; undefined unless this process leads at this moment. */
+  readonly token: () => number | undefined
+  /** The leader's `self`; undefined while none is known. */
+  readonly leader: () => string | undefined
+  /**
+   * Calls the listener now and after every change, until the returned function is called. A hand-over waits for the promise that the
+   * listener returns, for `handOver` at most. What the listener throws is logged.
+   */
+  readonly onChange: (listener: (state: LeaderState) => unknown) => () => void
+  /** Leaves the election, and resolves once leadership is handed over. */
+  readonly stop: () => Promise<void>
+}
+
+/** The lease is kept this long after the last yes. A successor whose timer or clock is a little late would otherwise run the same job again. */
+const quietMillis = 1000
+
+/** A handle, the work that keeps it true, and what tells it of other leaders. */
+export const makeHandle = (stop: () => Promise<void>) => {
+  let own: Leading | undefined
+  let self: string | undefined
+  let other: string | undefined
+  let answeredAtMillis = -Infinity
+
+  const read = (): LeaderState => {
+    const token = own !== undefined && holds(own) ? own.token : undefined
+    return { isLeader: token !== undefined, token, leader: token === undefined ? other : self }
+  }
+  const ask = (): LeaderState => {
+    const state = read()
+    if (state.isLeader) answeredAtMillis = performance.now()
+    return state
+  }
+  const { onChange, publish, running } = makeListeners(read)
+
+  const handle: LeaderHandle = {
+    isLeader: () => ask().isLeader,
+    token: () => ask().token,
+    leader: () => read().leader,
+    onChange,
+    stop
+  }
+  const work = async (leading: Leading): Promise<void> => {
+    const ended = once(leading.signal, "abort")
+    own = leading
+    publish()
+    await ended
+    publish()
+    await Promise.all([
+      ...running,
+      setTimeout(Math.max(0, answeredAtMillis + quietMillis - performance.now()))
+    ])
+  }
+  const see = (leader: string | undefined) =>
+    Effect.sync(() => {
+      other = leader === self ? undefined : leader
+      publish()
+    })
+  const follow = (election: Election["Service"]): Effect.Effect<void> => {
+    self = election.self
+    return Effect.ensuring(
+      Stream.runForEach(election.changes, ({ leader }) => see(leader)),
+      see(undefined)
+    )
+  }
+  return { follow, handle, work }
+}
+
+const makeListeners = (read: () => LeaderState) => {
+  const listeners = new Set<(state: LeaderState) => unknown>()
+  const running = new Set<Promise<unknown>>()
+  let told = read()
+  const tell = (listener: (state: LeaderState) => unknown): void => {
+    const call: Promise<unknown> = (async () => listener(told))()
+      .catch((cause: unknown) => Effect.runSync(Effect.logError("a listener of onChange failed", cause)))
+      .finally(() => running.delete(call))
+    running.add(call)
+  }
+  const publish = (): void => {
+    const state = read()
+    if (state.token === told.token && state.leader === told.leader) return
+    told = state
+    for (const listener of Array.from(listeners)) tell(listener)
+  }
+  const onChange: LeaderHandle["onChange"] = (listener) => {
+    publish()
+    listeners.add(listener)
+    tell(listener)
+    return () => void listeners.delete(listener)
+  }
+  return { onChange, publish, running }
+}
+
+const holds = ({ check, signal }: Leading): boolean => {
+  try {
+    check()
+    return !signal.aborted
+  } catch {
+    return false
+  }
+}

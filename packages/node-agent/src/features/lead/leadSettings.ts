@@ -1,0 +1,60 @@
+/** Checks what `coterie lead` is given before it waits: a mistake must not stay hidden until the day on which this process leads. */
+import { accessSync, constants, readFileSync, statSync } from "node:fs"
+import { delimiter, join } from "node:path"
+
+import { isKubernetes, kubernetesLease } from "@coterie/election/lead/openStore"
+import { Duration, Effect, Option } from "effect"
+
+import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { environment } from "../../cli/process/environment.ts"
+import type { LeadFlags } from "./commands.ts"
+
+const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
+
+/** The options of the election. */
+export const leadSettings = Effect.fnUntraced(function* (flags: LeadFlags) {
+  const [program] = flags.command
+  if (program === undefined && flags.skipIfHeld)
+    return yield* usage("--skip-if-held needs a command after --")
+  if (program !== undefined && process.platform === "win32")
+    return yield* usage("a command needs process groups, which Windows lacks; ask /leader instead")
+  const store = yield* storeOf(flags)
+  if (program !== undefined) yield* findProgram(program)
+  const lease = Option.getOrElse(flags.lease, () =>
+    isKubernetes(store) ? kubernetesLease : Duration.seconds(10)
+  )
+  return { store, lease, name: flags.name, ...(Option.isSome(flags.self) ? { self: flags.self.value } : {}) }
+})
+
+const storeOf = ({ store, storeFile }: LeadFlags): Effect.Effect<string, CliFailure> => {
+  if (Option.isNone(storeFile)) {
+    const url = Option.getOrElse(store, () => environment["COTERIE_STORE"] ?? "")
+    return url === ""
+      ? usage("name a store with --store, --store-file or COTERIE_STORE, such as redis://10.0.0.1:6379")
+      : Effect.succeed(url)
+  }
+  if (Option.isSome(store)) return usage("--store cannot be combined with --store-file")
+  return Effect.try({
+    try: () => readFileSync(storeFile.value, "utf8").trim(),
+    catch: (cause) => usage(`cannot read --store-file: ${String(cause)}`)
+  })
+}
+
+/** Fails with the codes of a shell. */
+const findProgram = (program: string): Effect.Effect<void, CliFailure> => {
+  const folders = (environment["PATH"] ?? "/usr/bin:/bin").split(delimiter)
+  const paths = program.includes("/") ? [program] : folders.map((folder) => join(folder, program))
+  const files = paths.filter((path) => allows(path, constants.F_OK))
+  if (files.some((path) => allows(path, constants.X_OK))) return Effect.void
+  const [code, problem] = files.length === 0 ? [127, "command not found"] : [126, "not executable"]
+  return new CliFailure({ code, detail: `${program}: ${problem}` })
+}
+
+const allows = (path: string, mode: number): boolean => {
+  try {
+    accessSync(path, mode)
+    return statSync(path).isFile()
+  } catch {
+    return false
+  }
+}

@@ -1,0 +1,98 @@
+/** `coterie lead`: takes part in an election, and runs the command or serves `/leader`. */
+import { Election } from "@coterie/election"
+import { electionAt } from "@coterie/election/lead/electionAt"
+import { refuseShards } from "@coterie/election/lead/holderAddress"
+import { OptionInvalid } from "@coterie/membership/options"
+import { Console, Effect, Option, References, Schema, Stream } from "effect"
+
+import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { Timeout } from "../../cli/options.ts"
+import { type StopReason, StopSignal } from "../../cli/StopSignal.ts"
+import type { LeadFlags } from "./commands.ts"
+import { leadSettings } from "./leadSettings.ts"
+import { serveLeader } from "./serveLeader.ts"
+import { failWithoutStore, watchForHolder } from "./skipIfHeld.ts"
+import { supervise, type Supervision } from "./supervise.ts"
+
+const sidecarAddress = { host: "127.0.0.1", port: 4040 }
+
+/** Runs until the command has ended or a signal stops it. Ends the process with the command's exit code. */
+export const runLead = Effect.fnUntraced(function* (flags: LeadFlags) {
+  const { command, handOver, listen, skipIfHeld } = flags
+  // Node makes a pipe non-blocking when it first uses it, for the command too. Starting the command undoes that, so it must come second.
+  const isTerminal = process.stderr.isTTY
+  // A closed pipe must not end this process while it holds the lease.
+  process.stderr.on("error", () => {})
+  // Ctrl-Z would stop this process, and leave the command reading the terminal beside the shell.
+  if (command.length > 0 && process.platform !== "win32") process.on("SIGTSTP", () => {})
+  const settings = yield* leadSettings(flags)
+  const stopped = yield* (yield* StopSignal).claim
+  const holder = skipIfHeld ? yield* watchForHolder : undefined
+
+  const code = yield* Effect.gen(function* () {
+    const election = yield* Election
+    if (command.length === 0 || Option.isSome(listen))
+      yield* serveLeader(
+        election,
+        Option.getOrElse(listen, () => sidecarAddress)
+      )
+    if (isTerminal) yield* Effect.forkScoped(sayWhoLeads(election))
+    const work =
+      command.length === 0
+        ? Effect.as(stopped, exitCode.ok)
+        : runCommand(election, { command, handOver, stopped, lease: settings.lease }, holder?.held)
+    return yield* Effect.raceFirst(work, refuseShards(election, settings.name))
+  }).pipe(
+    Effect.scoped,
+    Effect.provide(electionAt(settings, holder?.wrap)),
+    Effect.catchDefect((defect) => (isWrongOption(defect) ? Effect.fail(defect) : Effect.die(defect))),
+    Effect.mapError((error) =>
+      isWrongOption(error) ? new CliFailure({ code: exitCode.usage, detail: error.message }) : error
+    ),
+    Effect.provideService(References.MinimumLogLevel, "Warn")
+  )
+  return yield* Effect.sync(() => process.exit(code))
+})
+
+const isWrongOption = Schema.is(OptionInvalid)
+
+/** The exit code after a signal that came while no command ran. */
+const signalCodes = { SIGINT: 130, SIGTERM: 143 } satisfies Record<StopReason, number>
+
+/** Runs the command whenever this process leads, until it ends by itself or by a signal. With `held`, it runs at most once. */
+const runCommand = Effect.fnUntraced(function* (
+  election: Election["Service"],
+  supervision: Supervision,
+  held: Effect.Effect<void> | undefined
+) {
+  const reasonsToGiveUp = [
+    Effect.map(supervision.stopped, (signal) => signalCodes[signal]),
+    ...(held === undefined ? [] : [Effect.as(held, exitCode.ok), failWithoutStore(election, yield* Timeout)])
+  ]
+  for (;;) {
+    let hasStarted = false
+    const giveUp = Effect.flatMap(Effect.exit(Effect.raceAllFirst(reasonsToGiveUp)), (exit) =>
+      hasStarted ? Effect.never : exit
+    )
+    const run = election.whileLeader(supervise(supervision, () => (hasStarted = true))).pipe(
+      Effect.tap(({ problem }) =>
+        problem === undefined
+          ? Effect.void
+          : Console.error(`coterie: cannot run ${supervision.command[0]}: ${problem}`)
+      ),
+      Effect.map(({ code, wasCut }) => (wasCut ? undefined : code)),
+      Effect.catchTag("LeadershipLost", () => Effect.undefined)
+    )
+    const code = yield* Effect.raceFirst(giveUp, run)
+    if (code !== undefined) return code
+    const detail = "the lease was lost or not renewed in time, so the command was stopped"
+    if (held !== undefined) return yield* new CliFailure({ code: exitCode.underWay, detail })
+    yield* Console.error(`coterie: ${detail}; it starts again when this process leads`)
+  }
+})
+
+/** Without it, a person would not know why nothing happens. */
+const sayWhoLeads = ({ changes, self }: Election["Service"]) =>
+  Stream.runForEach(changes, ({ leader }) =>
+    leader === undefined || leader === self ? Effect.void : Console.error(`coterie: ${leader} leads`)
+  )

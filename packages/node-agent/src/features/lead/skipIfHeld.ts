@@ -1,0 +1,46 @@
+/** `--skip-if-held`: tells a lease whose holder is alive from one that is running out. */
+import type { Election, LeaseStore } from "@coterie/election"
+import { Deferred, Duration, Effect } from "effect"
+
+import { CliFailure, exitCode } from "../../cli/exit.ts"
+
+/**
+ * Watches the reads of a store. `held` completes when another process has taken, renewed or released the lease. A release counts too: a short
+ * job ends before its first renewal, and must not run again here.
+ */
+export const watchForHolder = Effect.map(Deferred.make<void>(), (held) => {
+  let first: string | undefined
+  let own: string | undefined
+  const wrap = (store: LeaseStore["Service"]): LeaseStore["Service"] => ({
+    ...store,
+    read: (name) =>
+      Effect.tap(store.read(name), (lease) => {
+        const state = `${lease?.epoch} ${lease?.seq}`
+        first ??= state
+        const isOwn = own !== undefined && lease?.holder === own
+        // The read never returns, so the election cannot take a lease that it shows as free.
+        return state === first || isOwn
+          ? Effect.void
+          : Effect.andThen(Deferred.succeed(held, undefined), Effect.never)
+      }),
+    takeOver: (name, claim) => {
+      own = claim.holder
+      return store.takeOver(name, claim)
+    }
+  })
+  return { wrap, held: Deferred.await(held) }
+})
+
+/** Fails once the store has not answered for this long. Jobs of cron would otherwise pile up during an outage. */
+export const failWithoutStore = Effect.fnUntraced(function* (
+  { quorum }: Election["Service"],
+  timeout: Duration.Duration
+) {
+  const stepMillis = 100
+  for (let silentMillis = 0; silentMillis < Duration.toMillis(timeout);) {
+    yield* Effect.sleep(stepMillis)
+    silentMillis = (yield* quorum).present ? 0 : silentMillis + stepMillis
+  }
+  const detail = `the store has not answered for ${Duration.format(timeout)}, so the command was not run`
+  return yield* new CliFailure({ code: exitCode.unreachable, detail })
+})

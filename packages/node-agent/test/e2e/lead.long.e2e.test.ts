@@ -1,0 +1,212 @@
+/** `coterie lead` with real shells. `bench -- lead` measures it beside `etcdctl lock`. */
+import { spawn } from "node:child_process"
+import { once } from "node:events"
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { join } from "node:path"
+import { DatabaseSync } from "node:sqlite"
+
+import { freePorts, httpAnswer, pollUntil } from "@coterie/tools-engines"
+import { afterAll, assert, describe, it } from "vitest"
+
+import { program } from "./program.ts"
+
+const folder = mkdtempSync(join(tmpdir(), "coterie-lead-"))
+const started: Array<ReturnType<typeof spawn>> = []
+afterAll(() => {
+  for (const child of started) child.kill("SIGKILL")
+  rmSync(folder, { recursive: true })
+})
+
+let stores = 0
+const newStore = () => `sqlite:${join(folder, `${++stores}.db`)}`
+
+const until = (condition: () => Promise<boolean> | boolean, state = () => "") =>
+  pollUntil(async () => ((await condition()) ? undefined : `not yet: ${state()}`), { timeoutMillis: 60_000 })
+
+const start = ([command = "", ...words]: ReadonlyArray<string>, env = {}) => {
+  const child = spawn(command, words, { env: { ...process.env, ...env } })
+  started.push(child)
+  let output = ""
+  for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (output += text))
+  return {
+    child,
+    output: () => output,
+    code: once(child, "close").then(([code]) => code as number | null),
+    /** Waits for the pattern, and gives the numbers in its groups. */
+    prints: async (pattern: RegExp) => {
+      await until(
+        () => pattern.test(output),
+        () => output
+      )
+      return (pattern.exec(output) ?? []).slice(1).map(Number)
+    }
+  }
+}
+
+const coterie = (words: ReadonlyArray<string>, env = {}) =>
+  start([process.execPath, program, "lead", ...words], env)
+const lead = (store: string, script: string, ...flags: Array<string>) =>
+  coterie(["--store", store, ...flags, "--", "sh", "-c", script])
+
+const isRunning = (pid: number): boolean => {
+  try {
+    return !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, "utf8"))
+  } catch {
+    return false
+  }
+}
+
+/** Ignores SIGTERM, as its child does. Prints the watchdog, itself and the child. */
+const stubborn = 'trap "" TERM; sleep 100 & echo "runs $PPID $$ $!"; wait'
+const runs = /runs (\d+) (\d+) (\d+)/
+const unreachable = async () => `redis://:s3cr3t@127.0.0.1:${(await freePorts(1))[0]}`
+
+describe("coterie lead", () => {
+  it("gives the command its token, arguments and streams, and passes its exit code on", async () => {
+    const script = 'read line; echo "$line $COTERIE_FENCING_TOKEN $1 [$COTERIE_STORE]"; exit 42'
+    const first = coterie(["--lease=1h", "--", "sh", "-c", script, "sh", "--help"], {
+      COTERIE_STORE: `sqlite:${folder}/env.db`
+    })
+    first.child.stdin.end("hello\n")
+    assert.deepStrictEqual([await first.code, first.output()], [42, "hello 1 --help []\n"])
+    writeFileSync(join(folder, "url"), `sqlite:${folder}/env.db\n`)
+    const next = coterie([
+      "--store-file",
+      join(folder, "url"),
+      "--",
+      "sh",
+      "-c",
+      "echo $COTERIE_FENCING_TOKEN; kill -9 $$"
+    ])
+    assert.deepStrictEqual([await next.code, next.output()], [137, "2\n"])
+  })
+
+  it("refuses mistakes before it waits", async () => {
+    const store = await unreachable()
+    for (const [words, code, message] of [
+      [["--store", store, "--", "no-such-program"], 127, "no-such-program: command not found"],
+      [["--store", store, "--", import.meta.filename], 126, "not executable"],
+      [["--", "true"], 2, "name a store"],
+      [["--store", "redis://:s3cr3t@host:0", "--", "true"], 2, "must have a port"]
+    ] as const) {
+      const run = coterie(words)
+      assert.strictEqual(await run.code, code, run.output())
+      assert.include(run.output(), message)
+      assert.notInclude(run.output(), "s3cr3t")
+    }
+  })
+
+  it("waits for a store that is away, with its password out of the list of processes; a job of cron gives up", async () => {
+    const waiting = lead(await unreachable(), "echo ran")
+    await waiting.prints(/ECONNREFUSED/)
+    assert.notInclude(readFileSync(`/proc/${waiting.child.pid}/cmdline`, "utf8") + waiting.output(), "s3cr3t")
+    waiting.child.kill("SIGTERM")
+    assert.strictEqual(await waiting.code, 143)
+    assert.strictEqual(
+      await lead(await unreachable(), "echo ran", "--skip-if-held", "--timeout=300ms").code,
+      3
+    )
+  })
+
+  it("passes SIGHUP and SIGTERM on, and kills what ignores SIGTERM or outlives the command", async () => {
+    const run = lead(
+      newStore(),
+      `trap "echo hup" HUP; trap "exit 7" TERM; (trap "" HUP; ${stubborn}) & while :; do wait; done`,
+      "--hand-over=300ms"
+    )
+    const [, , child] = await run.prints(runs)
+    await until(() => run.child.kill("SIGHUP") && run.output().includes("hup"))
+    run.child.kill("SIGTERM")
+    assert.strictEqual(await run.code, 7)
+    await until(() => !isRunning(child))
+  })
+
+  it.concurrent.each(["SIGKILL", "SIGSTOP"] as const)(
+    "after %s, the group is gone before the next command starts",
+    async (signal) => {
+      const store = newStore()
+      const first = lead(store, stubborn, "--lease=3s")
+      const [, ...group] = await first.prints(runs)
+      const next = lead(
+        store,
+        `cat ${group.map((pid) => `/proc/${pid}/cmdline`).join(" ")} 2>/dev/null; echo next`,
+        "--lease=3s"
+      )
+      first.child.kill(signal)
+      assert.deepStrictEqual([await next.code, next.output()], [0, "next\n"])
+      if (signal === "SIGKILL") return
+      first.child.kill("SIGCONT")
+      await first.prints(/it starts again when this process leads\nruns/)
+    }
+  )
+
+  it.concurrent("stops the command with SIGTERM first when the lease is not renewed", async () => {
+    const store = newStore()
+    const run = lead(
+      store,
+      'trap "echo tidied; exit" TERM; echo runs; sleep 100 & wait',
+      "--lease=3s",
+      "--skip-if-held"
+    )
+    await run.prints(/runs/)
+    using database = new DatabaseSync(store.slice("sqlite:".length), { timeout: 5000 })
+    database.exec("BEGIN EXCLUSIVE")
+    await run.prints(/tidied/)
+    database.exec("ROLLBACK")
+    assert.strictEqual(await run.code, 6)
+  })
+
+  it("kills the group itself when the watchdog is killed", async () => {
+    const run = lead(newStore(), `sleep 0.2; ${stubborn}`)
+    const [watchdog, ...group] = await run.prints(runs)
+    process.kill(watchdog, "SIGKILL")
+    assert.strictEqual(await run.code, 1)
+    assert.include(run.output(), "the watchdog has died")
+    await until(() => !group.some(isRunning))
+  })
+
+  it.concurrent("--skip-if-held skips beside a living holder, and takes over from a dead one", async () => {
+    const store = newStore()
+    const holder = lead(store, stubborn, "--lease=3s")
+    await holder.prints(runs)
+    const skipped = lead(store, "echo ran", "--skip-if-held")
+    assert.deepStrictEqual([await skipped.code, skipped.output()], [0, ""])
+    holder.child.kill("SIGKILL")
+    const successor = lead(store, "echo ran", "--skip-if-held")
+    assert.deepStrictEqual([await successor.code, successor.output()], [0, "ran\n"])
+  })
+
+  it("--skip-if-held skips a job that ends before its first renewal; --listen says who leads", async () => {
+    const [store, [port]] = [newStore(), await freePorts(1)]
+    const holder = lead(store, "echo runs; read line", "--lease=1h", "--self=a")
+    await holder.prints(/runs/)
+    const skipped = lead(store, "echo ran", "--skip-if-held", `--listen=127.0.0.1:${port}`)
+    await until(async () => (await leaderAt(port)) === '503 {"isLeader":false,"token":null,"leader":"a"}\n')
+    holder.child.stdin.end("\n")
+    assert.deepStrictEqual([await skipped.code, skipped.output()], [0, ""])
+  })
+
+  it("serves /leader without a command", async () => {
+    const [port] = await freePorts(1)
+    const sidecar = coterie(["--store", newStore(), "--self=a", `--listen=127.0.0.1:${port}`])
+    await until(async () => (await leaderAt(port)) === '200 {"isLeader":true,"token":1,"leader":"a"}\n')
+    sidecar.child.kill("SIGTERM")
+    assert.strictEqual(await sidecar.code, 0)
+  })
+
+  it("lets the command read a terminal, and passes Ctrl-C on", async () => {
+    const script = `trap "echo interrupted; exit 9" INT; test -t 0 && echo asks; read line; echo "got $line"; while :; do sleep 0.1; done`
+    const line = `exec ${process.execPath} ${program} lead --store ${newStore()} -- sh -c '${script}'`
+    const terminal = start(["script", "-qec", line, "/dev/null"])
+    await terminal.prints(/asks/)
+    terminal.child.stdin.write("\u001Aword\n")
+    await terminal.prints(/got word/)
+    terminal.child.stdin.write("\u0003")
+    await terminal.prints(/interrupted/)
+    assert.strictEqual(await terminal.code, 9)
+  })
+})
+
+const leaderAt = (port: number) =>
+  httpAnswer(`http://127.0.0.1:${port}/leader`).then(({ body, status }) => `${status} ${body}`, String)
