@@ -26,7 +26,9 @@ export class ShardCallFailed extends Schema.TaggedError<ShardCallFailed>()("Shar
       "ownerLost",
       "timeout",
       "aborted",
-      "stopped"
+      "stopped",
+      "ownKey",
+      "unsupported"
     ])
   ),
   /** The cause, for a person. */

@@ -3,7 +3,7 @@ import type { Effect, Schema, Scope } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
 import type { ShardCallFailure } from "./ShardCallFailed.ts"
-import { ShardLease, type ShardQuestion } from "./ShardLease.ts"
+import { type AnswerOptions, ShardLease, type ShardQuestion } from "./ShardLease.ts"
 import { Shards } from "./Shards.ts"
 import type { ShardCallOptions } from "./ShardsService.ts"
 
@@ -17,7 +17,8 @@ export interface ShardCalls<Question, Answer, Failure = never, Asked = Question>
   ) => Effect.Effect<Answer, ShardCallFailure<Failure | Error>, Shards>
   /** Answers the calls to this shard until the scope closes. */
   readonly answer: <R>(
-    handler: (asked: ShardQuestion<Question>) => Effect.Effect<Answer, Failure, R>
+    handler: (asked: ShardQuestion<Question>) => Effect.Effect<Answer, Failure, R>,
+    options?: Pick<AnswerOptions, "oneAtATime">
   ) => Effect.Effect<void, never, R | ShardLease | Scope.Scope>
 }
 
@@ -30,8 +31,8 @@ export const ShardCalls = {
     const untyped: unknown = {
       call: (key: string, question: Schema.Json, options?: ShardCallOptions) =>
         Shards.use((shards) => shards.call(key, question, options)),
-      answer: (handler: (asked: ShardQuestion) => Effect.Effect<Schema.Json>) =>
-        ShardLease.use((lease) => lease.answer(handler, options))
+      answer: (handler: (asked: ShardQuestion) => Effect.Effect<Schema.Json>, given?: AnswerOptions) =>
+        ShardLease.use((lease) => lease.answer(handler, { ...given, ...options }))
     }
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The services say JSON, but carry any value and any error.
     return untyped as ShardCalls<Question, Answer, Failure, Asked>

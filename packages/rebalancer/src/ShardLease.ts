@@ -4,9 +4,12 @@
  * `Shards` provides it to `run`. Work is interrupted when its shard leaves, but a process that stood still learns of that late: ask `check` right
  * before an effect that only the owner may have, and give the resource `token` so that it can refuse what comes too late.
  */
-import type { NodeId } from "@coterie/membership"
-import { Context, type Duration, type Effect, Schema, type Scope } from "effect"
+import { Context, type Duration, Effect, Schema, type Scope, type Stream } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
+
+import type { ShardQuestion, ShardSubscription } from "./ShardQuestion.ts"
+
+export type { ShardQuestion }
 
 /** This process no longer owns the shard, or no longer under this token. */
 export class ShardLost extends Schema.TaggedError<ShardLost>()("ShardLost", {
@@ -20,15 +23,6 @@ export class ShardLost extends Schema.TaggedError<ShardLost>()("ShardLost", {
   }
 }
 
-/** A question as `Shards.call` asked it. */
-export interface ShardQuestion<Question = Schema.Json> {
-  /** The key that led to this shard. */
-  readonly key: string
-  readonly question: Question
-  /** The node that asks. */
-  readonly from: NodeId
-}
-
 /** A question as a handler of `runShards` gets it. */
 export interface ShardCall<Question = Schema.Json> extends ShardQuestion<Question> {
   /** Aborted when nobody waits for the answer any more: the caller gave up or died, or the shard has left. */
@@ -39,6 +33,8 @@ export interface ShardCall<Question = Schema.Json> extends ShardQuestion<Questio
 export interface AnswerOptions {
   /** A Standard Schema that every question must pass. The handler gets its output; an invalid question is not run. */
   readonly schema?: StandardSchemaV1 | undefined
+  /** Runs the calls of each key one after another. A handler's call to its own key is then refused. Default false. */
+  readonly oneAtATime?: boolean | undefined
 }
 
 /** One ownership of a shard by this process, from its start to its end. */
@@ -61,5 +57,17 @@ export class ShardLease extends Context.Service<
       handler: (asked: ShardQuestion) => Effect.Effect<Schema.Json, never, R>,
       options?: AnswerOptions
     ): Effect.Effect<void, never, R | Scope.Scope>
+    /** What `ShardStreams` calls. Every layer of this package has it; one of your own may leave it out. */
+    stream?<R>(
+      handler: (asked: ShardSubscription<unknown, unknown>) => Stream.Stream<unknown, unknown, R>,
+      options?: Pick<AnswerOptions, "schema">
+    ): Effect.Effect<void, never, R | Scope.Scope>
+    /** What `ShardLease.leaving` waits for; likewise optional. */
+    readonly leaving?: Effect.Effect<void>
   }
->()("@coterie/rebalancer/ShardLease") {}
+>()("@coterie/rebalancer/ShardLease") {
+  /** Returns when the shard begins to leave, before its calls are waited for. A handler that waits for news should answer then. */
+  static readonly leaving: Effect.Effect<void, never, ShardLease> = ShardLease.use(
+    (lease) => lease.leaving ?? Effect.never
+  )
+}

@@ -3,6 +3,7 @@ import type { NodeId } from "@coterie/membership"
 import type { Duration, Effect, Schema, Stream } from "effect"
 
 import type { ShardCallFailed } from "./ShardCallFailed.ts"
+import type { ShardStreamOptions } from "./ShardQuestion.ts"
 import type { ShardRead, ShardReadFailed, ShardReadOptions } from "./ShardRead.ts"
 
 /** The owner of a key's shard. */
@@ -50,6 +51,12 @@ export interface ShardsService {
     question: Schema.Json,
     options?: ShardCallOptions
   ): Effect.Effect<Schema.Json, ShardCallFailed>
+  /** What `ShardStreams` calls. Every layer of this package has it; one of your own may leave it out. */
+  subscribe?(
+    key: string,
+    question: unknown,
+    options?: ShardStreamOptions<Effect.Effect<void>>
+  ): Stream.Stream<unknown, ShardCallFailed>
   /** What `Shards.read` calls. Every layer of this package has it; one of your own may leave it out. */
   read?(
     key: string,

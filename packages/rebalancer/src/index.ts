@@ -77,11 +77,13 @@ export {
   ShardWanted
 } from "./shards/shardReports.ts"
 export { ShardLease, ShardLost, type ShardQuestion } from "./ShardLease.ts"
+export type { ShardStreamOptions, ShardSubscription } from "./ShardQuestion.ts"
 export { type ShardRead, ShardReadFailed, type ShardReadOptions } from "./ShardRead.ts"
 export { Shards } from "./Shards.ts"
 export type { ShardAccount, ShardCallOptions, ShardOwner } from "./ShardsService.ts"
 export { ShardsOptions, type ShardsOptionsInput, type StatefulShardsOptions } from "./ShardsOptions.ts"
 export { CatchUpFailed, type OwnedState, type ShardState, type StateQuestion } from "./ShardState.ts"
+export { ShardStreams } from "./ShardStreams.ts"
 export { ShardsStopped } from "./ShardsStopped.ts"
 export { explainSkip, SkipReason, SweepAction, SweepDecision, SweepTrigger } from "./sweep/SweepDecision.ts"
 export {

@@ -8,6 +8,7 @@ import { Cause, Deferred, Duration, Effect, Exit, Fiber, Layer, Predicate, type 
 
 import { checkProgramOptions, type ProgramOptions } from "./calls/programOptions.ts"
 import { promiseCalls, type PromiseCalls } from "./calls/promiseApi.ts"
+import type { ShardTypes } from "./calls/QuestionTypes.ts"
 import { layerLogger } from "./calls/userLogger.ts"
 import { RunOptions } from "./runShards/bootstrap.ts"
 import { metricsText } from "./runShards/metricsText.ts"
@@ -26,6 +27,8 @@ export { type ShardRead, ShardReadFailed } from "./ShardRead.ts"
 export { CatchUpFailed } from "./ShardState.ts"
 export type { OwnedShardWithState } from "./standbys/asyncAdapter.ts"
 export type { ReadOptions, StateOptions } from "./standbys/promiseState.ts"
+export type { StreamCall } from "./streams/streamHandler.ts"
+export type { SubscribeOptions } from "./streams/subscribe.ts"
 export { ShardsStopped } from "./ShardsStopped.ts"
 
 /** Where the processes meet, what the shards are called, and what runs for one. */
@@ -35,16 +38,20 @@ export type RunShardsOptions<
   Asked = Question,
   State = never,
   ReadQuestion = Schema.Json,
-  ReadAnswer = Schema.Json
+  ReadAnswer = Schema.Json,
+  Failure = Error,
+  Answers = never
 > = (typeof RunOptions)["~type.make.in"] &
   ProgramOptions<Question, Asked> & {
+    /** The types of questions, answers and failures, in place of type arguments. Its value is not read. */
+    readonly types?: ShardTypes<Question, Answer, Failure, Answers>
     /** State that each shard keeps in memory. With it, shards move warm, and copies answer `read`. At most 4,096 shards. */
     readonly state?: StateOptions<State, ReadQuestion, ReadAnswer>
     /**
      * The work of one shard. It may return early: the shard stays here, and `answer` goes on. When it throws, the error is logged and the work
      * starts again after a moment. Without `run` this process owns nothing, knows the owners and calls them.
      */
-    readonly run?: RunFunction<Question, Answer, State>
+    readonly run?: RunFunction<Question, Answer, State, Answers>
     /** Hands all shards over when aborted. Without it SIGTERM and SIGINT do this, and then end the process as ever. */
     readonly signal?: AbortSignal
   }
@@ -55,9 +62,10 @@ export interface RunningShards<
   Answer = Schema.Json,
   Failure = Error,
   ReadQuestion = Schema.Json,
-  ReadAnswer = Schema.Json
+  ReadAnswer = Schema.Json,
+  Answers = never
 >
-  extends PromiseCalls<Question, Answer, Failure>, PromiseReads<ReadQuestion, ReadAnswer> {
+  extends PromiseCalls<Question, Answer, Failure, Answers>, PromiseReads<ReadQuestion, ReadAnswer> {
   /** Who owns the key's shard, from the local copy; undefined while nobody is known to. */
   readonly ownerOf: (key: string) => ShardOwner | undefined
   /** Resolves when this process takes part, every shard is owned and its copies are warm: a rolling restart may go on then. Rejects with `ShardsStopped` after a stop. */
@@ -82,6 +90,7 @@ const quietTime = "2 seconds"
  * Takes part, and resolves when other processes can reach this one. Wrong options and a port that cannot be opened reject the promise.
  *
  * The type arguments are what handlers get, return and throw, and what callers pass if `schema` transforms it; then the state of a shard, and what its `read` gets and returns.
+ * The option `types` names the first three and leaves the rest to be inferred.
  */
 export const runShards = async <
   Question = Schema.Json,
@@ -90,22 +99,24 @@ export const runShards = async <
   Asked = Question,
   State = never,
   ReadQuestion = Schema.Json,
-  ReadAnswer = Schema.Json
+  ReadAnswer = Schema.Json,
+  Answers = never
 >(
-  input: RunShardsOptions<Question, Answer, Asked, State, ReadQuestion, ReadAnswer>
-): Promise<RunningShards<Asked, Answer, Failure, ReadQuestion, ReadAnswer>> => {
+  input: RunShardsOptions<Question, Answer, Asked, State, ReadQuestion, ReadAnswer, Failure, Answers>
+): Promise<RunningShards<Asked, Answer, Failure, ReadQuestion, ReadAnswer, Answers>> => {
   const options = checkProgramOptions("runShards", RunOptions, input, {
     signal: [(value) => Predicate.hasProperty(value, "addEventListener"), "an AbortSignal"]
   })
   const { logger, signal } = input
   const duty = signal === undefined ? untilProcessStops(2 * Duration.toMillis(options.handOver)) : undefined
   const stopCalled = Deferred.makeUnsafe<void>()
-  const started = Promise.withResolvers<RunningShards<Asked, Answer, Failure, ReadQuestion, ReadAnswer>>()
+  const started =
+    Promise.withResolvers<RunningShards<Asked, Answer, Failure, ReadQuestion, ReadAnswer, Answers>>()
   const { promise: ended, resolve: end } = Promise.withResolvers<void>()
 
   const joinShards = ClusterShards.use(({ caller, leave, reader, shards }) => {
     started.resolve({
-      ...promiseCalls(caller),
+      ...promiseCalls<Asked, Answer, Failure, Answers>(caller),
       ...promiseReads(reader),
       ownerOf: (key) => Effect.runSync(shards.ownerOf(key)),
       ready: () => Effect.runPromise(shards.ready),

@@ -8,6 +8,7 @@ import { OptionInvalid, timeProblem, withDefault } from "@coterie/membership/opt
 import { type Array as Arr, Effect, Predicate, Schema } from "effect"
 
 import { checkProgramOptions, type ProgramOptions } from "./calls/programOptions.ts"
+import type { ShardTypes } from "./calls/QuestionTypes.ts"
 import { layerLogger } from "./calls/userLogger.ts"
 import { ShardsOptions, shardSetOptions } from "./ShardsOptions.ts"
 import { type Owned, asyncAdapter } from "./standbys/asyncAdapter.ts"
@@ -39,15 +40,19 @@ export type TestShardsOptions<
   Asked = Question,
   State = never,
   ReadQuestion = Schema.Json,
-  ReadAnswer = Schema.Json
+  ReadAnswer = Schema.Json,
+  Failure = Error,
+  Answers = never
 > = (typeof Options)["~type.make.in"] &
   ProgramOptions<Question, Asked> & {
+    /** As in `runShards`. */
+    readonly types?: ShardTypes<Question, Answer, Failure, Answers>
     /** As in `runShards`, but only owners have copies: a shard is loaded anew when it moves. */
     readonly state?: StateOptions<State, ReadQuestion, ReadAnswer>
     /** As in `runShards`, for every host; `host` is the name of the one that runs the shard. */
     readonly run: (
       shard: number,
-      owned: Owned<Question, Answer, State> & { readonly host: string }
+      owned: Owned<Question, Answer, State, Answers> & { readonly host: string }
     ) => unknown
   }
 
@@ -57,14 +62,19 @@ export interface TestShards<
   Answer = Schema.Json,
   Failure = Error,
   ReadQuestion = Schema.Json,
-  ReadAnswer = Schema.Json
+  ReadAnswer = Schema.Json,
+  Answers = never
 > {
   /** All hosts in the order in which they were started, also those that have stopped. */
-  readonly hosts: Arr.NonEmptyReadonlyArray<TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer>>
+  readonly hosts: Arr.NonEmptyReadonlyArray<
+    TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer, Answers>
+  >
   /** The running host that owns a key. Throws while there is none. */
-  readonly hostOf: (key: string) => TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer>
+  readonly hostOf: (key: string) => TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer, Answers>
   /** Starts another host, and resolves when it has its share. */
-  readonly add: (self?: string) => Promise<TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer>>
+  readonly add: (
+    self?: string
+  ) => Promise<TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer, Answers>>
   /** Stops all hosts. */
   readonly stop: () => Promise<void>
 }
@@ -77,27 +87,28 @@ export const testShards = async <
   Asked = Question,
   State = never,
   ReadQuestion = Schema.Json,
-  ReadAnswer = Schema.Json
+  ReadAnswer = Schema.Json,
+  Answers = never
 >(
-  input: TestShardsOptions<Question, Answer, Asked, State, ReadQuestion, ReadAnswer>
-): Promise<TestShards<Asked, Answer, Failure, ReadQuestion, ReadAnswer>> => {
+  input: TestShardsOptions<Question, Answer, Asked, State, ReadQuestion, ReadAnswer, Failure, Answers>
+): Promise<TestShards<Asked, Answer, Failure, ReadQuestion, ReadAnswer, Answers>> => {
   const options = checkProgramOptions("testShards", Options, input)
   if (!Predicate.isFunction(input.run))
     throw new OptionInvalid({ of: "testShards", option: "run", detail: "run must be a function" })
   const cluster = makeMemoryCluster(options)
   const run: RunEffect = (effect) => Effect.runPromise(Effect.provide(effect, layerLogger(input.logger)))
   const start = (self: string) =>
-    startTestHost<Asked, Answer, Failure, State, ReadQuestion, ReadAnswer>(cluster, run, {
+    startTestHost<Asked, Answer, Failure, State, ReadQuestion, ReadAnswer, Answers>(cluster, run, {
       self,
       work: (ended) =>
-        asyncAdapter<Question, Answer, State, ReadQuestion, ReadAnswer>(
+        asyncAdapter<Question, Answer, State, ReadQuestion, ReadAnswer, Answers>(
           { ...input, run: (shard, owned) => input.run(shard, { ...owned, host: self }) },
           ended
         )
     })
 
   const [first, ...others] = namesOf(options.hosts)
-  const hosts: Arr.NonEmptyArray<TestHost<Asked, Answer, Failure, ReadQuestion, ReadAnswer>> = [
+  const hosts: Arr.NonEmptyArray<TestHost<Asked, Answer, Failure, ReadQuestion, ReadAnswer, Answers>> = [
     await start(first)
   ]
   for (const self of others) hosts.push(await start(self))

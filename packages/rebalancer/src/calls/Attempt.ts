@@ -6,6 +6,7 @@
 import type { NodeId } from "@coterie/membership"
 
 import type { ShardCallFailed } from "../ShardCallFailed.ts"
+import type { Channel } from "./Channel.ts"
 import type { Encoded } from "./values.ts"
 
 /** A call on its way to the process that is thought to own its shard. */
@@ -20,6 +21,8 @@ export interface Attempt {
   readonly waitMillis: number
   /** How long the caller waits for the reply, in ms. Known only in the caller's process. */
   readonly timeoutMillis?: number
+  /** Set for a stream or a connection. */
+  readonly channel?: Channel | undefined
 }
 
 /** Why there is no answer. */
@@ -41,6 +44,21 @@ export type Send = (attempt: Attempt, onReply: (reply: Reply) => void) => Withdr
 
 /** The reply of a process where the shard does not run. */
 export const notMine: NoAnswer = { _tag: "Retry", code: "noOwner", detail: "no process owned the shard" }
+
+/** The reply when the shard leaves while a handler runs. */
+export const ownerLost: NoAnswer = {
+  _tag: "Unknown",
+  code: "ownerLost",
+  detail: "the shard left its owner during the call"
+}
+
+/** The reply to a stream or a connection for an owner that cannot carry it. The shard may move on, as in a rolling upgrade. */
+export const noChannels: NoAnswer = {
+  _tag: "Retry",
+  code: "unsupported",
+  detail:
+    "its owner takes no streams or connections: it runs an earlier release, Bun, or a transport without streams"
+}
 
 /** Replies at once, without running anything. */
 export const refuse = (onReply: (reply: Reply) => void, reply: NoAnswer): Withdraw => {

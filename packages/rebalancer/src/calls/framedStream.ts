@@ -5,6 +5,7 @@ import type { Duplex } from "node:stream"
 import { makeAlarm } from "@coterie/membership/alarm"
 import type { Clock } from "effect"
 
+import type { Peer } from "./Channel.ts"
 import { addFrame, type Batch, type Frame, frameBytes, prefixBytes, readFrame, writeBatch } from "./frames.ts"
 import { describeThrown } from "./values.ts"
 
@@ -25,6 +26,8 @@ export interface FramedStream {
   readonly send: (frame: Frame) => void
   /** Whether so much waits to be sent that more should be held back. */
   readonly isBackedUp: () => boolean
+  /** The other end of the channel with this id. Once it is no longer `isOpen`, messages are dropped: another call may have the id. */
+  readonly peerOf: (id: number, isOpen: () => boolean) => Peer
   /** Sends what waits, and then nothing more. The connection closes when the other end has closed it too. */
   readonly end: () => void
   readonly destroy: () => void
@@ -34,6 +37,9 @@ export interface FramedStream {
 const batchFrames = 32
 
 const backlogBytesMax = 1024 * 1024
+
+/** Channels stop well before calls do, so that a call waits behind little of their data. */
+const channelBacklogBytesMax = 256 * 1024
 
 /** Above any frame with a value of 16 MiB and the longest key. */
 const frameBytesMax = 32 * 1024 * 1024
@@ -87,16 +93,29 @@ const makeWriter = (stream: Duplex, onDrain: () => void): Omit<FramedStream, "de
     batch = { parts: [], bytesMax: 0 }
     if (stream.writable) stream.write(bytes, onWritten)
   }
+  const isFull = () => stream.writableLength + batch.bytesMax >= channelBacklogBytesMax
+  let drained: PromiseWithResolvers<void> | undefined
+  const backlog = () => (isFull() ? (drained ??= Promise.withResolvers()).promise : undefined)
   const onWritten = (): void => {
     flush()
     onDrain()
+    if (isFull()) return
+    drained?.resolve()
+    drained = undefined
+  }
+  const send = (frame: Frame): void => {
+    if (batch.parts.length === 0 && stream.writableLength === 0) nextTick(flush)
+    addFrame(batch, frame)
+    if (batch.parts.length >= 2 * batchFrames || batch.bytesMax >= backlogBytesMax) flush()
   }
   return {
-    send: (frame) => {
-      if (batch.parts.length === 0 && stream.writableLength === 0) nextTick(flush)
-      addFrame(batch, frame)
-      if (batch.parts.length >= 2 * batchFrames || batch.bytesMax >= backlogBytesMax) flush()
-    },
+    send,
+    peerOf: (id, isOpen) => ({
+      receive: (message) => {
+        if (isOpen()) send({ _tag: "Message", id, message })
+      },
+      backlog
+    }),
     isBackedUp: () => stream.writableLength >= backlogBytesMax,
     end: () => {
       flush()

@@ -8,17 +8,26 @@ import { Schema } from "effect"
 
 import { ShardCallFailed } from "../ShardCallFailed.ts"
 import type { Attempt, NoAnswer, Reply } from "./Attempt.ts"
+import type { ChannelKind, ChannelMessage } from "./Channel.ts"
 import type { Encoded } from "./values.ts"
 
 /** One message. The caller numbers its calls. */
 export type Frame =
-  | { readonly _tag: "Call"; readonly id: number; readonly attempt: Attempt }
+  | {
+      readonly _tag: "Call"
+      readonly id: number
+      readonly attempt: Attempt
+      readonly kind?: ChannelKind | undefined
+    }
+  /** The owner has taken a call with a `kind`. Until the reply, both ends may send messages. */
+  | { readonly _tag: "Opened"; readonly id: number }
+  | { readonly _tag: "Message"; readonly id: number; readonly message: ChannelMessage }
   /** The caller has given up. */
   | { readonly _tag: "Cancel"; readonly id: number }
   | { readonly _tag: "Reply"; readonly id: number; readonly reply: Reply }
   /** The call did not run: this connection was opened under a key that its shards no longer use. */
   | { readonly _tag: "Reconnect"; readonly id: number }
-  /** The owner's first message. Earlier releases send none. */
+  /** The owner's first message. Earlier releases send none, and must get no call with a `kind`. */
   | { readonly _tag: "Hello" }
   /** The owner's last message: calls without a reply did not run. */
   | { readonly _tag: "Goodbye" }
@@ -49,7 +58,12 @@ export const addFrame = (batch: Batch, frame: Frame): void => {
 const headOf = (frame: Frame): ReadonlyArray<string | number> => {
   if (frame._tag === "Call") {
     const { from, key, name, shard, waitMillis } = frame.attempt
-    return ["Call", frame.id, name, shard, key, from, waitMillis]
+    const head = ["Call", frame.id, name, shard, key, from, waitMillis]
+    return frame.kind === undefined ? head : [...head, frame.kind]
+  }
+  if (frame._tag === "Message") {
+    const { id, message } = frame
+    return message._tag === "Credit" ? [message._tag, id, message.bytes] : [message._tag, id]
   }
   if (frame._tag !== "Reply") return "id" in frame ? [frame._tag, frame.id] : [frame._tag]
   const { id, reply } = frame
@@ -58,6 +72,7 @@ const headOf = (frame: Frame): ReadonlyArray<string | number> => {
 
 const valueOf = (frame: Frame): Encoded => {
   if (frame._tag === "Call") return frame.attempt.question
+  if (frame._tag === "Message") return "value" in frame.message ? frame.message.value : ""
   return frame._tag === "Reply" && "value" in frame.reply ? frame.reply.value : ""
 }
 
@@ -101,7 +116,7 @@ const frameOf = (head: ReadonlyArray<unknown>, value: Encoded): Frame | undefine
   const [kind, id] = head
   switch (kind) {
     case "Call":
-      return { _tag: "Call", id: number(id), attempt: attemptOf(head, value) }
+      return { _tag: "Call", id: number(id), attempt: attemptOf(head, value), kind: channelKind(head[7]) }
     case "Answered":
     case "Threw":
       return { _tag: "Reply", id: number(id), reply: { _tag: kind, value } }
@@ -113,6 +128,7 @@ const frameOf = (head: ReadonlyArray<unknown>, value: Encoded): Frame | undefine
         id: number(id),
         reply: { _tag: kind, code: code(head[2]), detail: text(head[3]) }
       }
+    case "Opened":
     case "Cancel":
     case "Reconnect":
       return { _tag: kind, id: number(id) }
@@ -120,9 +136,25 @@ const frameOf = (head: ReadonlyArray<unknown>, value: Encoded): Frame | undefine
     case "Goodbye":
     case "Ping":
       return { _tag: kind }
-    default:
-      return undefined
+    default: {
+      const message = messageOf(head, value)
+      return message && { _tag: "Message", id: number(id), message }
+    }
   }
+}
+
+const messageOf = (head: ReadonlyArray<unknown>, value: Encoded): ChannelMessage | undefined => {
+  const [kind] = head
+  // A copy: bytes that wait for a slow reader must not keep the whole chunk that they came in.
+  if (kind === "Data" || kind === "Position")
+    return { _tag: kind, value: typeof value === "string" ? value : new Uint8Array(value) }
+  if (kind === "Credit") return { _tag: kind, bytes: number(head[2]) }
+  return kind === "End" ? { _tag: kind } : undefined
+}
+
+const channelKind = (value: unknown): ChannelKind | undefined => {
+  if (value === undefined || value === "stream" || value === "connection") return value
+  throw new TypeError("the head of a frame has an unknown kind of channel")
 }
 
 const attemptOf = (head: ReadonlyArray<unknown>, question: Encoded): Attempt => ({

@@ -1,20 +1,51 @@
 /** The two kinds of handlers that users write, async functions and effects, in the one form that `RequestHandler` runs. */
 import type { NodeId } from "@coterie/membership"
-import { Cause, Context, Effect, Exit, Predicate, Tracer } from "effect"
+import { Cause, type Clock, Context, Effect, Exit, Predicate, Tracer } from "effect"
 
 import type { ShardCall, ShardQuestion } from "../ShardLease.ts"
+import type { Attempt, NoAnswer } from "./Attempt.ts"
 import { type Account, switchAccount } from "./computeTime.ts"
+import { HeldKey } from "./HeldKey.ts"
+import { describeThrown } from "./values.ts"
 
-/** One run of a handler. It ends with exactly one of `answer` and `fail`. */
+/** One run of a handler. The first of `answer`, `fail` and `end` ends it. */
 export interface HandlerRun {
+  readonly attempt: Attempt
+  readonly clock: Clock.Clock
+  /** Whether this process owns the shard at this moment. */
+  readonly isMine: () => boolean
+  /** Set when calls run one at a time. */
+  readonly held?: HeldKey
   /** Where its compute time goes; undefined when that is not measured. */
   readonly account: Account | undefined
   readonly answer: (value: unknown) => void
   readonly fail: (thrown: unknown) => void
+  readonly end: (reply: NoAnswer) => void
+  /** Sets the function that is called when the shard begins to leave, or its work has failed. */
+  readonly onLeaving: (listener: () => void) => void
 }
 
 /** Starts to handle a question, and returns how to abort that. Never throws. */
 export type Handler = (asked: ShardQuestion<unknown>, run: HandlerRun) => () => void
+
+/** The reply when an answer or an item cannot be encoded. */
+export const unsendableAnswer = (thrown: unknown): NoAnswer => ({
+  _tag: "Unknown",
+  code: "invalidAnswer",
+  detail: `the handler ran, but its answer cannot be sent: ${describeThrown(thrown)}`
+})
+
+/** Chooses a handler by the question's field `type`. */
+export const handlerByType =
+  (handlers: ReadonlyMap<unknown, Handler>): Handler =>
+  (asked, run) => {
+    const type = Predicate.hasProperty(asked.question, "type") ? asked.question.type : undefined
+    const handler = handlers.get(type)
+    if (handler !== undefined) return handler(asked, run)
+    const detail = `the question's type is ${describeThrown(type)}, and the owner takes ${[...handlers.keys()].join(", ")}`
+    run.end({ _tag: "NotRun", code: "invalidQuestion", detail })
+    return () => undefined
+  }
 
 /** The type of questions is the user's promise, unless a schema has checked it. */
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion
@@ -63,8 +94,9 @@ export const effectHandler =
     handle: (asked: ShardQuestion<Question>) => Effect.Effect<unknown, unknown, R>,
     services: Context.Context<R>
   ): Handler =>
-  (asked, { account, answer, fail }) => {
-    const context = account === undefined ? services : charging(services, account)
+  (asked, { account, answer, fail, held }) => {
+    const own = held === undefined ? services : Context.add(services, HeldKey, held)
+    const context = account === undefined ? own : charging(own, account)
     const fiber = Effect.runForkWith(context)(Effect.suspend(() => handle(typed<Question>(asked))))
     fiber.addObserver((exit) => (Exit.isSuccess(exit) ? answer(exit.value) : fail(Cause.squash(exit.cause))))
     return () => fiber.interruptUnsafe()

@@ -5,7 +5,9 @@ import type { Clock } from "effect"
 
 import type { Attempt, NoAnswer, Send, Withdraw } from "./Attempt.ts"
 import { makeCallQueue } from "./callQueue.ts"
+import type { Peer } from "./Channel.ts"
 import { makeFramedStream } from "./framedStream.ts"
+import type { Frame } from "./frames.ts"
 
 /** What a connection leads to. */
 export interface InboundParts {
@@ -23,6 +25,22 @@ export interface InboundConnection {
   readonly destroy: () => void
 }
 
+interface Open {
+  readonly withdraw: Withdraw
+  /** The owner's end, once a channel is open. */
+  peer: Peer | undefined
+}
+
+/** By id. Not a `Map`, for the reason that `Slots` gives. */
+type OpenCalls = Record<number, Open | undefined>
+
+/** Returns false when the handler may have run. */
+const withdraw = (open: OpenCalls, id: number): boolean => {
+  const isNotRun = open[id]?.withdraw() ?? true
+  delete open[id]
+  return isNotRun
+}
+
 /** Generous, because a caller that only stood still would learn nothing about the calls that it writes next. */
 const silenceMillis = 60_000
 
@@ -33,31 +51,35 @@ export const serveConnection = (
   duplex: Duplex,
   { admits, clock, deliver, onClose }: InboundParts
 ): InboundConnection => {
-  // Not a `Map`, for the reason that `Slots` gives.
-  const open: Record<number, Withdraw | undefined> = {}
+  const open: OpenCalls = {}
   // A caller that doesn't read its answers gets no further ones made.
   const queue = makeCallQueue(deliver, () => stream.isBackedUp())
   let isLeaving = false
 
-  const call = (id: number, attempt: Attempt): void => {
+  const call = ({ attempt, id, kind }: Extract<Frame, { _tag: "Call" }>): void => {
     if (!admits(attempt)) return stream.send({ _tag: "Reconnect", id })
-    open[id] = queue.send(attempt, (reply) => {
+    const asked =
+      kind === undefined
+        ? attempt
+        : { ...attempt, channel: { kind, open: (owner: Peer) => openChannel(id, owner) } }
+    const withdraw = queue.send(asked, (reply) => {
       delete open[id]
       stream.send({ _tag: "Reply", id, reply })
     })
+    open[id] = { withdraw, peer: undefined }
   }
 
-  /** Returns false when the handler may have run. */
-  const withdraw = (id: number): boolean => {
-    const isNotRun = open[id]?.() ?? true
-    delete open[id]
-    return isNotRun
+  const openChannel = (id: number, owner: Peer): Peer => {
+    const opened = open[id]
+    if (opened !== undefined) opened.peer = owner
+    stream.send({ _tag: "Opened", id })
+    return stream.peerOf(id, () => open[id] === opened)
   }
 
   const withdrawAll = (): void => {
     isLeaving = true
     for (const id of Object.keys(open).map(Number))
-      if (!withdraw(id)) stream.send({ _tag: "Reply", id, reply: stopped })
+      if (!withdraw(open, id)) stream.send({ _tag: "Reply", id, reply: stopped })
   }
 
   const stream = makeFramedStream(
@@ -65,8 +87,9 @@ export const serveConnection = (
     { clock, silenceMillis },
     {
       onFrame: (frame) => {
-        if (frame._tag === "Call" && !isLeaving) call(frame.id, frame.attempt)
-        if (frame._tag === "Cancel") withdraw(frame.id)
+        if (frame._tag === "Call" && !isLeaving) call(frame)
+        if (frame._tag === "Message") open[frame.id]?.peer?.receive(frame.message)
+        if (frame._tag === "Cancel") withdraw(open, frame.id)
       },
       onRead: queue.startNow,
       onDrain: queue.resume,

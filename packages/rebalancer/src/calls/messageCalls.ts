@@ -6,7 +6,7 @@
 import { type CallFailed, type NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 import { Duration, Effect, FiberSet, RcMap, Schema, Semaphore } from "effect"
 
-import { type Attempt, type NoAnswer, notMine, refuse, type Reply, type Send } from "./Attempt.ts"
+import { type Attempt, type NoAnswer, noChannels, notMine, refuse, type Reply, type Send } from "./Attempt.ts"
 import { readRequest, readResponse, writeRequest, writeResponse } from "./callMessages.ts"
 import { makeCallQueue } from "./callQueue.ts"
 import { makeSharedResource } from "./sharedResource.ts"
@@ -71,6 +71,7 @@ const makeSendTo = Effect.fnUntraced(function* (calls: PeerCalls["Service"]) {
 
   return (owner: NodeId): Send =>
     (attempt, onReply) => {
+      if (attempt.channel !== undefined) return refuse(onReply, noChannels)
       const payload = writeRequest(attempt)
       if (Buffer.byteLength(JSON.stringify(payload)) > questionBytesMax) return refuse(onReply, tooLarge)
       let isSent = false

@@ -3,7 +3,8 @@ import type { Duplex } from "node:stream"
 
 import type { Clock } from "effect"
 
-import type { Attempt, NoAnswer, Reply, Send } from "./Attempt.ts"
+import { type Attempt, type NoAnswer, noChannels, type Reply, type Send } from "./Attempt.ts"
+import type { Peer } from "./Channel.ts"
 import { type FramedStream, makeFramedStream } from "./framedStream.ts"
 import type { Frame } from "./frames.ts"
 import { Slots } from "./Slots.ts"
@@ -26,6 +27,8 @@ interface Open {
   readonly onReply: (reply: Reply) => void
   /** Given when it is written. Modulo `slotsMax`, it is its slot. */
   id: number
+  /** The caller's end, once a channel is open. */
+  peer: Peer | undefined
 }
 
 interface Connection {
@@ -36,8 +39,8 @@ interface Connection {
   /** How many calls were cancelled. It is part of every later id, so that a late reply fits no other call in the same slot. */
   cancelled: number
   stream: FramedStream | undefined
-  /** Whether the owner has sent anything. Until then its end may still be in the handshake, where a stop closes it without a goodbye. */
-  isGreeted: boolean
+  /** The kind of the owner's first frame. Until it arrives, the owner's end may be in the handshake, where a stop closes it without a goodbye. */
+  greeting: Frame["_tag"] | undefined
   isRetired: boolean
 }
 
@@ -62,13 +65,13 @@ export const makeOutboundConnection = (timing: {
     sent: new Slots(),
     cancelled: 0,
     stream: undefined,
-    isGreeted: false,
+    greeting: undefined,
     isRetired: false
   }
   const { sent, waiting } = connection
   return {
     send: (attempt, onReply) => {
-      const open: Open = { attempt, onReply, id: 0 }
+      const open: Open = { attempt, onReply, id: 0, peer: undefined }
       if (waiting.size === 0 && canWrite(connection)) write(connection, open)
       else waiting.add(open)
       return () => {
@@ -100,11 +103,26 @@ export const makeOutboundConnection = (timing: {
   }
 }
 
-const canWrite = ({ isGreeted, stream }: Connection): boolean => isGreeted && stream?.isBackedUp() === false
+const canWrite = ({ greeting, stream }: Connection): boolean =>
+  greeting !== undefined && stream?.isBackedUp() === false
 
-const write = ({ cancelled, sent, stream }: Connection, open: Open): void => {
+const write = ({ cancelled, greeting, sent, stream }: Connection, open: Open): void => {
+  const { attempt } = open
+  const kind = attempt.channel?.kind
+  if (kind !== undefined && greeting !== "Hello") return open.onReply(noChannels)
   open.id = cancelled * slotsMax + sent.add(open)
-  stream?.send({ _tag: "Call", id: open.id, attempt: open.attempt })
+  stream?.send({ _tag: "Call", id: open.id, attempt, kind })
+}
+
+const findSent = ({ sent }: Connection, id: number): Open | undefined => {
+  const open = sent.get(id % slotsMax)
+  return open?.id === id ? open : undefined
+}
+
+const openChannel = (connection: Connection, id: number): void => {
+  const open = findSent(connection, id)
+  const owner = connection.stream?.peerOf(id, () => findSent(connection, id) === open)
+  if (open !== undefined && owner !== undefined) open.peer = open.attempt.channel?.open(owner)
 }
 
 const writeWaiting = (connection: Connection): void => {
@@ -116,11 +134,13 @@ const writeWaiting = (connection: Connection): void => {
 }
 
 const receive = (connection: Connection, frame: Frame): void => {
-  if (!connection.isGreeted) {
-    connection.isGreeted = true
+  if (connection.greeting === undefined) {
+    connection.greeting = frame._tag
     writeWaiting(connection)
   }
   if (frame._tag === "Reply") return reply(connection, frame.id, frame.reply)
+  if (frame._tag === "Message") return findSent(connection, frame.id)?.peer?.receive(frame.message)
+  if (frame._tag === "Opened") return openChannel(connection, frame.id)
   if (frame._tag === "Reconnect") {
     retire(connection)
     reply(connection, frame.id, closed)
@@ -131,8 +151,8 @@ const receive = (connection: Connection, frame: Frame): void => {
 }
 
 const reply = (connection: Connection, id: number, reply: Reply): void => {
-  const open = connection.sent.get(id % slotsMax)
-  if (open?.id !== id) return
+  const open = findSent(connection, id)
+  if (open === undefined) return
   connection.sent.delete(id % slotsMax, open)
   open.onReply(reply)
   endWhenDone(connection)

@@ -22,6 +22,7 @@ const programOptions: Readonly<Record<string, ObjectOption>> = {
     isStateOptions,
     "an object with the functions open and catchUp, and optionally fence, read and close"
   ],
+  types: [Predicate.isObject, "an object, of which only the type counts"],
   run: [Predicate.isFunction, "a function"],
   schema: [
     (value) => Predicate.hasProperty(value, "~standard"),

@@ -1,26 +1,53 @@
-/** The work and the calls of shards as functions and promises, for `runShards` and `testShards`. */
+/** The work, calls, streams and connections of shards as functions and promises, for `runShards` and `testShards`. */
+import { setMaxListeners } from "node:events"
+import { createServer, type RequestListener, type Server } from "node:http"
+
 import { promiseWork } from "@coterie/election/lead/promiseWork"
 import { Effect, Result, type Schema, type Scope } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
 import type { ShardCallFailure } from "../ShardCallFailed.ts"
-import { type ShardCall, ShardLease } from "../ShardLease.ts"
+import { type AnswerOptions, type ShardCall, ShardLease } from "../ShardLease.ts"
 import type { Caller, CallResult } from "../shards/callOwner.ts"
-import { RequestHandler } from "../shards/requestHandler.ts"
+import { type Offer, RequestHandler } from "../shards/requestHandler.ts"
 import type { RunShard, ShardOwn } from "../shards/shardWork.ts"
 import type { ShardCallOptions } from "../ShardsService.ts"
-import { promiseHandler } from "./handlers.ts"
+import { connectionHandler } from "../streams/connectionHandler.ts"
+import { type Forward, makeForward } from "../streams/forward.ts"
+import { type StreamCall, streamHandler } from "../streams/streamHandler.ts"
+import { subscribe, type SubscribeOptions } from "../streams/subscribe.ts"
+import { type Handler, handlerByType, promiseHandler } from "./handlers.ts"
+import { heldKeys } from "./HeldKey.ts"
+import type { OfType } from "./QuestionTypes.ts"
+
+type AnswerFunction<Question, Answer> = (call: ShardCall<Question>) => Promise<Answer> | Answer
+type StreamFunction<Question, Item> = (call: StreamCall<Question, Item>) => AsyncIterable<Item>
 
 /** One ownership of a shard by this process. */
-export interface OwnedShard<Question = Schema.Json, Answer = Schema.Json> {
+export interface OwnedShard<Question = Schema.Json, Answer = Schema.Json, Answers = never> {
+  /** Aborted when the shard begins to leave, before its calls are waited for. A handler that waits for news should answer then. */
+  readonly leaving: AbortSignal
   /** Aborted when the shard leaves this process. Hand it to everything that waits, and return soon after: the next owner waits for you. */
   readonly signal: AbortSignal
   /** Fencing token: higher than that of every owner before. A database that keeps the highest one can refuse those who come late. */
   readonly token: number
   /** Throws `ShardLost` unless this process owns the shard at this moment, by the clock. Call it right before what only the owner may do. */
   readonly check: () => void
-  /** Answers what `call` asks about the keys of this shard, in whatever process, until the shard leaves. Calls are handled concurrently. */
-  readonly answer: (handler: (call: ShardCall<Question>) => Promise<Answer> | Answer) => void
+  /** Answers what `call` asks about the keys of this shard, in whatever process, until the shard leaves. Takes one function, or one for each `type` of question. */
+  readonly answer: (
+    handler: [Answers] extends [never]
+      ? AnswerFunction<Question, Answer>
+      : { readonly [Type in keyof Answers]?: AnswerFunction<OfType<Question, Type>, Answers[Type]> },
+    options?: Pick<AnswerOptions, "oneAtATime">
+  ) => void
+  /** Serves what `subscribe` asks for, with one async generator, or one for each `type` of question. */
+  readonly stream: (
+    generator: [Answers] extends [never]
+      ? StreamFunction<Question, Answer>
+      : { readonly [Type in keyof Answers]?: StreamFunction<OfType<Question, Type>, Answers[Type]> }
+  ) => void
+  /** Serves what `forward` sends here, with a listener of requests or an HTTP server that does not listen. */
+  readonly serve: (server: Server | RequestListener) => void
 }
 
 /** How to ask the owner of a key. */
@@ -34,22 +61,39 @@ export type ShardCallResult<Answer = Schema.Json, Failure = Error> =
   | { readonly outcome: "answered"; readonly answer: Answer }
   | ShardCallFailure<Failure>
 
-/** Calls as promises. */
-export interface PromiseCalls<Question, Answer, Failure> {
+/** What the owner gives for a question: the answer to a call, or the items of a stream. */
+interface Gives<Answer, Failure> {
+  call: Promise<Answer>
+  tryCall: Promise<ShardCallResult<Answer, Failure>>
+  subscribe: AsyncIterable<Answer>
+}
+
+type Asking<Method extends keyof Gives<never, never>, Options, Question, Answer, Failure, Answers> = [
+  Answers
+] extends [never]
+  ? (key: string, question: Question, options?: Options) => Gives<Answer, Failure>[Method]
+  : <Type extends keyof Answers>(
+      key: string,
+      question: Question & { readonly type: Type },
+      options?: Options
+    ) => Gives<Answers[Type], Failure>[Method]
+
+/** The ways to reach the owner of a key. */
+export interface PromiseCalls<Question, Answer, Failure, Answers = never> {
   /** Asks the owner of a key, whose handler runs at most once. Rejects with `ShardCallFailed`, whose `outcome` says whether it ran. */
-  readonly call: (key: string, question: Question, options?: CallOptions) => Promise<Answer>
+  readonly call: Asking<"call", CallOptions, Question, Answer, Failure, Answers>
   /** Like `call`, but never rejects: it returns the outcome, and so the handler's error has a type. */
-  readonly tryCall: (
-    key: string,
-    question: Question,
-    options?: CallOptions
-  ) => Promise<ShardCallResult<Answer, Failure>>
+  readonly tryCall: Asking<"tryCall", CallOptions, Question, Answer, Failure, Answers>
+  /** The items that the owner of a key yields, in order. When the shard moves, the stream opens again at the next owner. Throws `ShardCallFailed`. */
+  readonly subscribe: Asking<"subscribe", SubscribeOptions, Question, Answer, Failure, Answers>
+  /** Has the owner of a key serve an HTTP request or a WebSocket upgrade. A request that reaches no owner within 5 s gets the status 503. */
+  readonly forward: Forward
 }
 
 /** The calls of a caller as promises. */
-export const promiseCalls = <Question, Answer, Failure>(
+export const promiseCalls = <Question, Answer, Failure, Answers>(
   caller: Caller
-): PromiseCalls<Question, Answer, Failure> => {
+): PromiseCalls<Question, Answer, Failure, Answers> => {
   const start = (
     key: string,
     question: Question,
@@ -57,15 +101,16 @@ export const promiseCalls = <Question, Answer, Failure>(
     onResult: (result: CallResult<Answer>) => void
   ): void => {
     const signal = options?.signal
-    if (signal === undefined) return void caller.call(key, question, options, onResult)
+    const own = { timeout: options?.timeout, signal, held: heldKeys.getStore() }
+    if (signal === undefined) return void caller.call(key, question, own, onResult)
     const onAbort = () => abort()
     signal.addEventListener("abort", onAbort)
-    const abort = caller.call<Answer>(key, question, options, (result) => {
+    const abort = caller.call<Answer>(key, question, own, (result) => {
       signal.removeEventListener("abort", onAbort)
       onResult(result)
     })
   }
-  return {
+  const calls: PromiseCalls<Question, Answer, Failure> = {
     call: (key, question, options) =>
       new Promise((resolve, reject) =>
         start(key, question, options, (result) =>
@@ -73,8 +118,12 @@ export const promiseCalls = <Question, Answer, Failure>(
         )
       ),
     tryCall: (key, question, options) =>
-      new Promise((resolve) => start(key, question, options, (result) => resolve(outcomeOf(result))))
+      new Promise((resolve) => start(key, question, options, (result) => resolve(outcomeOf(result)))),
+    subscribe: (key, question, options) => subscribe(caller, key, question, options),
+    forward: makeForward(caller)
   }
+  // `Answers` changes only types.
+  return calls as PromiseCalls<Question, Answer, Failure, Answers>
 }
 
 const outcomeOf = <Answer, Failure>(result: CallResult<Answer>): ShardCallResult<Answer, Failure> => {
@@ -82,6 +131,14 @@ const outcomeOf = <Answer, Failure>(result: CallResult<Answer>): ShardCallResult
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The type of errors is the user's promise.
   return result.failure as ShardCallFailure<Failure>
 }
+
+const handlerOf = <F extends Function>(
+  given: F | Readonly<Record<string, F>>,
+  toHandler: (one: F) => Handler
+): Handler =>
+  typeof given === "function"
+    ? toHandler(given)
+    : handlerByType(new Map(Object.entries(given).map(([type, one]) => [type, toHandler(one)])))
 
 /** An async function as the work of a shard. Once `ended` has resolved, a function that ignores its signal is no longer waited for. */
 export const promiseShard = <Question, Answer>(
@@ -97,23 +154,42 @@ export const promiseShard = <Question, Answer>(
       Effect.logInfo("the work of a shard has ended", fields)
     )
     // Tells work that has returned as well.
-    const leaving = yield* Effect.acquireRelease(
-      Effect.sync(() => new AbortController()),
-      (controller) => Effect.sync(() => controller.abort())
-    )
-    const { signal } = leaving
+    const [leaving, left] = [new AbortController(), new AbortController()]
+    const abort = (): void => {
+      leaving.abort()
+      left.abort()
+    }
+    yield* Effect.addFinalizer(() => Effect.sync(abort))
+    yield* Effect.forkScoped(Effect.map(requests.leaving, () => leaving.abort()))
+    // Thousands of calls may wait for it.
+    setMaxListeners(0, leaving.signal)
+    const offer = (offered: Offer): void => {
+      // Else a run that has failed could replace the handler of the next one.
+      if (!left.signal.aborted) runSync(requests.offer(offered))
+    }
     const owned: OwnedShard<Question, Answer> = {
-      signal,
+      leaving: leaving.signal,
+      signal: left.signal,
       token: lease.token,
       check: () => runSync(lease.check),
-      answer: (handler) => {
-        // Else a run that has failed could replace the handler of the next one.
-        if (!signal.aborted) runSync(requests.offer({ handler: promiseHandler(handler), schema }))
-      }
+      answer: (handlers, options) =>
+        offer({
+          kind: "call",
+          handler: handlerOf(handlers, promiseHandler),
+          schema,
+          oneAtATime: options?.oneAtATime
+        }),
+      stream: (generators) =>
+        offer({ kind: "stream", handler: handlerOf(generators, streamHandler), schema }),
+      serve: (server) =>
+        offer({
+          kind: "connection",
+          handler: connectionHandler(typeof server === "function" ? createServer(server) : server)
+        })
     }
     yield* promiseWork(
       (interrupted) => {
-        interrupted.addEventListener("abort", () => leaving.abort())
+        interrupted.addEventListener("abort", abort)
         return run(shard, owned)
       },
       (cause) => cause,

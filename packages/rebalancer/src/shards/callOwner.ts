@@ -3,7 +3,9 @@ import { monotonicMillisOf, type NodeId } from "@coterie/membership"
 import { type Alarm, makeAlarm } from "@coterie/membership/alarm"
 import { Clock, Duration, Effect, Latch, Metric, Result, type Schema } from "effect"
 
-import type { NoAnswer, Reply, Send, Withdraw } from "../calls/Attempt.ts"
+import { type NoAnswer, ownerLost, type Reply, type Send, type Withdraw } from "../calls/Attempt.ts"
+import type { Channel } from "../calls/Channel.ts"
+import { HeldKey } from "../calls/HeldKey.ts"
 import {
   checkRequest,
   defaultTimeoutMillis,
@@ -11,7 +13,6 @@ import {
   locateKey,
   makeOpenRequests,
   type OpenRequests,
-  type Refusal,
   unsendableQuestion
 } from "../calls/openRequests.ts"
 import { Slots } from "../calls/Slots.ts"
@@ -36,8 +37,14 @@ export interface Route {
 /** The answer, or why there is none. */
 export type CallResult<Answer = unknown> = Result.Result<Answer, ShardCallFailed>
 
-/** A call is refused if its signal is aborted already. Later the signal is not looked at. */
-type CallerOptions = ShardCallOptions & { readonly signal?: AbortSignal | undefined }
+interface CallerOptions extends ShardCallOptions {
+  /** The call is refused if this is aborted already. Later it is not looked at. */
+  readonly signal?: AbortSignal | undefined
+  /** Makes the call a stream or a connection. `timeout` then ends when the channel opens, and a stop does not wait for it. */
+  readonly channel?: Channel
+  /** The key of the handler that makes this call. */
+  readonly held?: HeldKey | undefined
+}
 
 /** The calls that one process makes to the shards of one name. */
 export interface Caller extends Finishing {
@@ -83,6 +90,7 @@ export const makeCaller = Effect.fnUntraced(function* (route: Route) {
     open: new Slots(),
     openBytes: 0,
     requests: makeOpenRequests("calls"),
+    channels: makeOpenRequests("streams and connections"),
     wantsNews,
     count: (outcome) =>
       (outcome === "answered" ? answered : callsMade(route.name, outcome)).updateUnsafe(1, context)
@@ -97,6 +105,7 @@ export const makeCaller = Effect.fnUntraced(function* (route: Route) {
   )
   const stop = (): void => {
     calls.requests.stop()
+    calls.channels.stop()
     calls.alarm.clear()
     for (const call of calls.open.values()) giveUp(calls, call, "stopped", "this process stopped")
   }
@@ -112,13 +121,12 @@ export const makeCaller = Effect.fnUntraced(function* (route: Route) {
 
 /** `Shards.call` by a caller. */
 export const effectCall = (caller: Caller): ShardsService["call"] =>
-  Effect.fn("Shards.call")((key, question, options) =>
-    Effect.callback<Schema.Json, ShardCallFailed>((resume) =>
-      Effect.sync(
-        caller.call<Schema.Json>(key, question, options, (result) => resume(Effect.fromResult(result)))
-      )
+  Effect.fn("Shards.call")(function* (key, question, options) {
+    const own = { timeout: options?.timeout, held: yield* HeldKey }
+    return yield* Effect.callback<Schema.Json, ShardCallFailed>((resume) =>
+      Effect.sync(caller.call<Schema.Json>(key, question, own, (result) => resume(Effect.fromResult(result))))
     )
-  )
+  })
 
 interface Calls {
   readonly route: Route
@@ -130,6 +138,7 @@ interface Calls {
   /** Size of the open calls' keys and questions. */
   openBytes: number
   readonly requests: OpenRequests
+  readonly channels: OpenRequests
   readonly wantsNews: Latch.Latch
   readonly count: (outcome: "answered" | ShardCallFailed["outcome"]) => void
 }
@@ -137,6 +146,7 @@ interface Calls {
 /** Whom a result goes to. */
 interface Asker {
   readonly key: string
+  readonly options: CallerOptions | undefined
   readonly onResult: (result: CallResult) => void
 }
 
@@ -154,6 +164,8 @@ interface Call extends Asker {
   slot: number
   /** Set during an attempt. */
   withdraw: Withdraw | undefined
+  /** Whether its channel has opened. */
+  isOpened: boolean
   /** Why the latest attempt was not taken. */
   refusal: NoAnswer | undefined
   pauseMillis: number
@@ -161,11 +173,10 @@ interface Call extends Asker {
 
 interface Request extends Asker {
   readonly question: unknown
-  readonly options: CallerOptions | undefined
 }
 
 const start = (calls: Calls, request: Request): (() => void) => {
-  const { key, onResult } = request
+  const { key, onResult, options } = request
   const prepared = prepare(calls, request)
   if ("code" in prepared) {
     report(calls, request, { _tag: "NotRun", ...prepared })
@@ -177,6 +188,7 @@ const start = (calls: Calls, request: Request): (() => void) => {
   const call: Call = {
     key,
     shard: shardOfKey(key, calls.route.count),
+    options,
     onResult,
     question,
     timeoutMillis,
@@ -185,30 +197,45 @@ const start = (calls: Calls, request: Request): (() => void) => {
     dueMillis: Infinity,
     slot: -1,
     withdraw: undefined,
+    isOpened: false,
     refusal: undefined,
     pauseMillis: pauseMillis.first
   }
   call.slot = calls.open.add(call)
   calls.openBytes += key.length + question.length
-  calls.requests.begin()
+  requestsOf(calls, call).begin()
   attempt(calls, call, nowMillis)
   return () => giveUp(calls, call, "aborted", abortedDetail)
 }
+
+const requestsOf = (calls: Calls, { options }: Asker): OpenRequests =>
+  options?.channel === undefined ? calls.requests : calls.channels
 
 const abortedDetail = "the caller aborted the call"
 
 const notRun = (code: NoAnswer["code"], detail: string): NoAnswer => ({ _tag: "NotRun", code, detail })
 
-const tooManyBytes: Refusal = { code: "overloaded", detail: "this process has 256 MiB of questions open" }
+type Unsent = Omit<NoAnswer, "_tag">
 
-const prepare = (
-  calls: Calls,
-  { key, options, question }: Request
-): Pick<Call, "question" | "timeoutMillis"> | Refusal => {
+const tooManyBytes: Unsent = { code: "overloaded", detail: "this process has 256 MiB of questions open" }
+
+const ownKey: Unsent = {
+  code: "ownKey",
+  detail: "the handler of this key made the call, and calls of a key run one at a time"
+}
+
+const refusalOf = (calls: Calls, asker: Asker): Unsent | undefined => {
+  const { held, signal } = asker.options ?? {}
+  if (signal?.aborted === true) return { code: "aborted", detail: abortedDetail }
+  if (held?.isHeld === true && held.key === asker.key && held.name === calls.route.name) return ownKey
+  return requestsOf(calls, asker).refusal() ?? (calls.openBytes >= openBytesMax ? tooManyBytes : undefined)
+}
+
+const prepare = (calls: Calls, request: Request): Pick<Call, "question" | "timeoutMillis"> | Unsent => {
+  const { key, options, question } = request
   const checked = checkRequest(key, options?.timeout)
   if (typeof checked !== "number") return checked
-  if (options?.signal?.aborted === true) return { code: "aborted", detail: abortedDetail }
-  const refusal = calls.requests.refusal() ?? (calls.openBytes >= openBytesMax ? tooManyBytes : undefined)
+  const refusal = refusalOf(calls, request)
   if (refusal !== undefined) return refusal
   try {
     return {
@@ -228,14 +255,37 @@ const attempt = (calls: Calls, call: Call, nowMillis: number): void => {
     call.timeoutMillis === undefined ? defaultTimeoutMillis : call.deadlineMillis - nowMillis
   wakeAt(calls, call, nowMillis + timeoutMillis)
   let hasReply = false as boolean
-  const withdraw = send({ name, shard, key, from: self, question, waitMillis, timeoutMillis }, (reply) => {
-    hasReply = true
-    if (!isOpen(calls, call)) return
-    call.withdraw = undefined
-    if (reply._tag === "Retry") pause(calls, call, reply)
-    else end(calls, call, reply)
-  })
+  const channel = call.options?.channel && watchOpening(call, call.options.channel)
+  const withdraw = send(
+    { name, shard, key, from: self, question, waitMillis, timeoutMillis, channel },
+    (given) => {
+      hasReply = true
+      if (!isOpen(calls, call)) return
+      call.withdraw = undefined
+      const reply = channel === undefined ? given : channelReply(call, given)
+      if (reply._tag === "Retry") pause(calls, call, reply)
+      else end(calls, call, reply)
+    }
+  )
   if (!hasReply) call.withdraw = withdraw
+}
+
+const watchOpening = (call: Call, { kind, open }: Channel): Channel => ({
+  kind,
+  open: (owner) => {
+    call.isOpened = true
+    call.dueMillis = Infinity
+    return open(owner)
+  }
+})
+
+/** The user's code gets a channel only after it has opened. So until then any attempt may be repeated, and afterwards none. */
+const channelReply = ({ isOpened }: Call, reply: Reply): Reply => {
+  if ("value" in reply) return reply
+  if (isOpened) return reply._tag === "Retry" ? ownerLost : reply
+  return reply.code === "ownerLost" || reply.code === "shardFailing"
+    ? { ...reply, _tag: "Retry", code: reply.code === "ownerLost" ? "unreachable" : reply.code }
+    : reply
 }
 
 const pause = (calls: Calls, call: Call, refusal: NoAnswer): void => {
@@ -292,12 +342,13 @@ const end = (calls: Calls, call: Call, reply: Reply): void => {
   if (!calls.open.delete(call.slot, call)) return
   calls.openBytes -= call.key.length + call.question.length
   report(calls, call, reply)
-  calls.requests.end()
+  requestsOf(calls, call).end()
 }
 
 const report = (calls: Calls, asker: Asker, reply: Reply): void => {
   const result = resultOf(calls.route, asker.key, reply)
-  calls.count(Result.isSuccess(result) ? "answered" : result.failure.outcome)
+  if (asker.options?.channel === undefined)
+    calls.count(Result.isSuccess(result) ? "answered" : result.failure.outcome)
   asker.onResult(result)
 }
 

@@ -12,6 +12,7 @@ import { ShardsStopped } from "../ShardsStopped.ts"
 import { deliverReads, type ShardCode } from "../standbys/hostWork.ts"
 import { effectRead, makeReader, type Reader } from "../standbys/readCopies.ts"
 import { readsOf } from "../standbys/readMessages.ts"
+import { effectSubscribe } from "../streams/subscribe.ts"
 import { type Caller, effectCall, makeCaller } from "./callOwner.ts"
 import { joinShards } from "./joinShards.ts"
 import { drainShards, leaveShards } from "./leaveShards.ts"
@@ -71,6 +72,7 @@ export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(inpu
     count,
     ownerOf: (key) => Effect.sync(() => ownerOfShard(shardOfKey(key, count))),
     call: effectCall(caller),
+    subscribe: effectSubscribe(caller),
     read: effectRead(reader),
     ready: Effect.raceFirst(
       stopped,

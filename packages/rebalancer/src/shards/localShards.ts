@@ -8,6 +8,7 @@ import { shardSetOptions } from "../ShardsOptions.ts"
 import type { ShardsService } from "../ShardsService.ts"
 import { deliverReads, hostWork, type ShardCode, soleHost } from "../standbys/hostWork.ts"
 import { effectRead, makeReader } from "../standbys/readCopies.ts"
+import { effectSubscribe } from "../streams/subscribe.ts"
 import { effectCall, makeCaller } from "./callOwner.ts"
 import { handOverTime } from "./leaveShards.ts"
 import type { RunShard } from "./shardWork.ts"
@@ -76,6 +77,7 @@ export const makeLocalShards = Effect.fnUntraced(function* <State, R, R2>(
         isOwned() ? { shard: shardOfKey(key, count), owner: self, address: undefined, token } : undefined
       ),
     call: effectCall(caller),
+    subscribe: effectSubscribe(caller),
     read: effectRead(reader),
     ready: Effect.void,
     owned: SubscriptionRef.changes(owned),

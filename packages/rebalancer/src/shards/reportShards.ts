@@ -9,7 +9,7 @@ import { Planner } from "../Planner.ts"
 import type { ShardsOptions } from "../ShardsOptions.ts"
 import type { HostedWork } from "../standbys/hostWork.ts"
 import { makeCopiesReport } from "../standbys/reportCopies.ts"
-import { countCall, emptyMeter, levelAt, readMeter, summarize } from "./core/usageMeter.ts"
+import { countCall, emptyMeter, levelAt, readMeter, summarize, withChannels } from "./core/usageMeter.ts"
 import type { ShardHost } from "./hostShards.ts"
 import { makeMeasureLoads } from "./measureLoads.ts"
 import type { ShardWork } from "./shardWork.ts"
@@ -17,6 +17,11 @@ import type { ShardWork } from "./shardWork.ts"
 const ownedGauge = Metric.gauge("shards_owned", { description: "Shards that this process owns" })
 const failingGauge = Metric.gauge("shards_failing", {
   description: "Shards of this process whose work keeps failing"
+})
+
+const streamsGauge = Metric.gauge("shards_streams", { description: "Streams that this process serves" })
+const connectionsGauge = Metric.gauge("shards_connections", {
+  description: "Forwarded connections that this process serves"
 })
 
 /** A report names so many failing shards: it must fit into a renewal. */
@@ -31,9 +36,11 @@ export const reportShards = Effect.fnUntraced(function* (
   const context = yield* Effect.context()
   const owned = Metric.withAttributes(ownedGauge, { space: options.name })
   const failingNow = Metric.withAttributes(failingGauge, { space: options.name })
+  const streams = Metric.withAttributes(streamsGauge, { space: options.name })
+  const connections = Metric.withAttributes(connectionsGauge, { space: options.name })
   yield* Effect.addFinalizer(() =>
     Effect.sync(() => {
-      for (const gauge of [owned, failingNow]) Metric.removeUnsafe(gauge, context)
+      for (const gauge of [owned, failingNow, streams, connections]) Metric.removeUnsafe(gauge, context)
     })
   )
   const measure = yield* chooseMeasure(options, host, work)
@@ -43,6 +50,15 @@ export const reportShards = Effect.fnUntraced(function* (
     const failing = work.failing()
     yield* Metric.update(owned, shards.length)
     yield* Metric.update(failingNow, failing.length)
+    const channels = work.channels()
+    yield* Metric.update(
+      streams,
+      channels.reduce((sum, open) => sum + open.streams, 0)
+    )
+    yield* Metric.update(
+      connections,
+      channels.reduce((sum, open) => sum + open.connections, 0)
+    )
     const usage = yield* measure(shards)
     yield* host.apply({
       _tag: "Reported",
@@ -98,7 +114,9 @@ const measureUsage = Effect.fnUntraced(function* (
     })
     before = now
     return {
-      ...summarize(measureLoads === undefined ? calls : yield* measureLoads(shards)),
+      ...summarize(
+        measureLoads === undefined ? withChannels(calls, work.channels()) : yield* measureLoads(shards)
+      ),
       // A load of the user's, such as memory, need not show in the processor.
       level: measureLoads === undefined ? levelAt(meter.cpu, backpressureCpu) : "busy",
       hasRoom: meter.cpu <= backpressureCpu

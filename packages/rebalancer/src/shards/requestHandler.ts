@@ -1,4 +1,4 @@
-/** Where one shard's calls are handled while this process owns it. Each attempt gets one reply, and runs the handler at most once. */
+/** Where one shard's calls, streams and connections are handled while this process owns it. Each attempt gets one reply, and runs the handler at most once. */
 import { type Alarm, makeAlarm } from "@coterie/membership/alarm"
 import { type Clock, Context, Effect, Latch, type Scope } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
@@ -7,22 +7,29 @@ import {
   type Attempt,
   type NoAnswer,
   notMine,
+  ownerLost,
   refuse,
   type Reply,
   type Send,
   type Withdraw
 } from "../calls/Attempt.ts"
 import { makeCallQueue } from "../calls/callQueue.ts"
+import type { ChannelKind } from "../calls/Channel.ts"
 import { type Checked, checkQuestion } from "../calls/checkQuestion.ts"
 import { type Account, computeMillis, switchAccount } from "../calls/computeTime.ts"
-import type { Handler } from "../calls/handlers.ts"
+import { type Handler, unsendableAnswer } from "../calls/handlers.ts"
+import { oneAtATime } from "../calls/oneAtATime.ts"
 import { Slots } from "../calls/Slots.ts"
-import { describeThrown, encodeThrown, encodeValue } from "../calls/values.ts"
+import { encodeThrown, encodeValue } from "../calls/values.ts"
+
+type Kind = "call" | ChannelKind
 
 /** A handler, and the schema that its questions must pass. */
 export interface Offer {
+  readonly kind: Kind
   readonly handler: Handler
   readonly schema?: StandardSchemaV1 | undefined
+  readonly oneAtATime?: boolean | undefined
 }
 
 /** The calls to one shard. */
@@ -36,7 +43,11 @@ export class RequestHandler extends Context.Service<
     readonly refuseWith: (reply: NoAnswer | undefined) => void
     /** Says why there is no handler yet, for the calls that wait for one in vain. With undefined, the work has not offered one. */
     readonly explainWait: (why: (() => string) | undefined) => void
-    /** Takes no further call. */
+    /** How many of each kind wait or run. */
+    readonly open: Readonly<Record<Kind, number>>
+    /** Returns after `close`. */
+    readonly leaving: Effect.Effect<void>
+    /** Takes no further call, and tells the handlers that run. */
     readonly close: () => void
     /** Takes no further call, aborts the handlers that run, and tells their callers that the outcome is unknown. */
     readonly cut: () => void
@@ -56,28 +67,27 @@ export interface RequestHandlerOptions {
   readonly meter: () => ((key: string, computeMillis: number) => void) | undefined
 }
 
-/** Maximum number of calls that run or wait at one shard. */
-const callsMax = 20_000
+/** Maximum number of each kind that run or wait at one shard. */
+const openMax = 20_000
 
-const overloaded: NoAnswer = {
+const overloaded = (kind: Kind): NoAnswer => ({
   _tag: "NotRun",
   code: "overloaded",
-  detail: `the shard has ${callsMax} calls open`
-}
-const starting: NoAnswer = {
+  detail: `the shard has ${openMax} ${kind}s open`
+})
+
+const offeredBy = { call: "answer", stream: "stream", connection: "serve" }
+
+const starting = (state: State, { kind }: Call): NoAnswer => ({
   _tag: "Retry",
   code: "starting",
-  detail: "the shard's work did not call answer()"
-}
-const lost: NoAnswer = {
-  _tag: "Unknown",
-  code: "ownerLost",
-  detail: "the shard left its owner during the call"
-}
+  detail: state.whyWaiting?.() ?? `the shard's work did not call ${offeredBy[kind]}()`
+})
 
 /** An attempt that waits or runs. */
 interface Call {
   readonly attempt: Attempt
+  readonly kind: Kind
   /** Its place in `running`. */
   slot: number
   /** Undefined after the reply, and after the caller gave up. */
@@ -86,6 +96,7 @@ interface Call {
   alarm: Alarm | undefined
   /** Set once the handler has started. */
   abort: (() => void) | undefined
+  onLeaving: (() => void) | undefined
   /** Set when it has waited and is being asked anew. */
   forwarded: Withdraw | undefined
 }
@@ -96,10 +107,11 @@ interface State extends RequestHandlerOptions {
   /** Calls that are being checked or handled. */
   readonly running: Slots<Call>
   readonly isIdle: Latch.Latch
-  offer: Offer | undefined
+  readonly isClosed: Latch.Latch
+  readonly open: Record<Kind, number>
+  readonly offers: Partial<Record<Kind, Offer>>
   refusal: NoAnswer | undefined
   whyWaiting: (() => string) | undefined
-  isClosed: boolean
 }
 
 /** Starts without a handler; `offer` adds one. */
@@ -109,41 +121,38 @@ export const makeRequestHandler = (options: RequestHandlerOptions): RequestHandl
     waiting: new Set(),
     running: new Slots(),
     isIdle: Latch.makeUnsafe(true),
-    offer: undefined,
+    isClosed: Latch.makeUnsafe(),
+    open: { call: 0, stream: 0, connection: 0 },
+    offers: {},
     refusal: undefined,
-    whyWaiting: undefined,
-    isClosed: false
-  }
-  const replyToWaiting = (reply: NoAnswer): void => {
-    for (const call of state.waiting) end(state, call, reply)
+    whyWaiting: undefined
   }
   const close = (): void => {
-    state.isClosed = true
-    replyToWaiting(notMine)
+    if (!state.isClosed.openUnsafe()) return
+    for (const call of state.waiting) end(state, call, notMine)
+    for (const call of state.running.values()) call.onLeaving?.()
   }
   return {
     ask: (attempt, onReply) => ask(state, attempt, onReply),
     offer: (offer) =>
-      Effect.acquireRelease(
-        Effect.sync(() => {
-          state.offer = offer
-          admitWaiting(state)
-        }),
-        () =>
-          Effect.sync(() => {
-            if (state.offer === offer) state.offer = undefined
-          })
+      Effect.asVoid(
+        Effect.acquireRelease(
+          Effect.sync(() => addOffer(state, offer)),
+          (added) => Effect.sync(() => removeOffer(state, added))
+        )
       ),
     refuseWith: (reply) => {
       state.refusal = reply
-      if (reply !== undefined) replyToWaiting(reply)
+      if (reply !== undefined) for (const call of state.waiting) end(state, call, reply)
     },
+    open: state.open,
+    leaving: state.isClosed.await,
     explainWait: (why) => (state.whyWaiting = why),
     close,
     cut: () => {
       close()
       for (const call of state.running.values()) {
-        end(state, call, call.abort === undefined ? notMine : lost)
+        end(state, call, call.abort === undefined ? notMine : ownerLost)
         call.abort?.()
       }
     },
@@ -151,39 +160,66 @@ export const makeRequestHandler = (options: RequestHandlerOptions): RequestHandl
   }
 }
 
+const addOffer = (state: State, given: Offer): Offer => {
+  const offer = given.oneAtATime === true ? { ...given, handler: oneAtATime(given.handler) } : given
+  state.offers[offer.kind] = offer
+  admitWaiting(state, offer.kind)
+  return offer
+}
+
+const removeOffer = (state: State, offer: Offer): void => {
+  if (state.offers[offer.kind] !== offer) return
+  delete state.offers[offer.kind]
+  if (state.isClosed.isOpen()) return
+  for (const call of state.running.values()) if (call.kind === offer.kind) call.onLeaving?.()
+}
+
 /** The calls that waited are asked anew through a queue, so that thousands of them take turns with the rest of the process. */
-const admitWaiting = (state: State): void => {
+const admitWaiting = (state: State, kind: Kind): void => {
   if (state.waiting.size === 0) return
   const queue = makeCallQueue((attempt, onReply) => ask(state, attempt, onReply))
   for (const call of state.waiting) {
+    if (call.kind !== kind) continue
     call.alarm?.clear()
     call.forwarded = queue.send(call.attempt, (reply) => call.onReply?.(reply))
+    state.waiting.delete(call)
+    state.open[kind]--
   }
-  state.waiting.clear()
 }
 
 const ask = (state: State, attempt: Attempt, onReply: (reply: Reply) => void): Withdraw => {
-  if (state.isClosed) return refuse(onReply, notMine)
-  if (state.waiting.size + state.running.size >= callsMax) return refuse(onReply, overloaded)
-  const call: Call = { attempt, onReply, slot: 0, alarm: undefined, abort: undefined, forwarded: undefined }
-  if (state.offer === undefined) wait(state, call)
-  else begin(state, call, state.offer)
+  const kind = attempt.channel?.kind ?? "call"
+  const offer = state.offers[kind]
+  if (state.isClosed.isOpen()) return refuse(onReply, notMine)
+  if (state.open[kind] >= openMax) return refuse(onReply, overloaded(kind))
+  if (offer === undefined && state.refusal !== undefined) return refuse(onReply, state.refusal)
+  const call: Call = {
+    attempt,
+    kind,
+    onReply,
+    slot: 0,
+    alarm: undefined,
+    abort: undefined,
+    onLeaving: undefined,
+    forwarded: undefined
+  }
+  state.open[kind]++
+  if (offer === undefined) wait(state, call)
+  else begin(state, call, offer)
   return () => call.forwarded?.() ?? withdraw(state, call)
 }
 
 const wait = (state: State, call: Call): void => {
-  if (state.refusal !== undefined) return end(state, call, state.refusal)
   state.waiting.add(call)
-  call.alarm = makeAlarm(state.clock, () =>
-    end(state, call, { ...starting, detail: state.whyWaiting?.() ?? starting.detail })
-  )
+  call.alarm = makeAlarm(state.clock, () => end(state, call, starting(state, call)))
   call.alarm.setIn(call.attempt.waitMillis)
 }
 
 const begin = (state: State, call: Call, { handler, schema }: Offer): void => {
   call.slot = state.running.add(call)
   state.isIdle.closeUnsafe()
-  const meter = state.meter()
+  // Streams and connections count by their number.
+  const meter = call.kind === "call" ? state.meter() : undefined
   const account = meter && { millis: 0 }
   const finish = (reply: Reply): void => {
     if (account !== undefined) meter?.(call.attempt.key, computeMillis(account))
@@ -191,8 +227,9 @@ const begin = (state: State, call: Call, { handler, schema }: Offer): void => {
   }
   const handle = (checked: Checked): void => {
     if (checked._tag !== "Valid") return finish(checked)
-    if (call.onReply === undefined || !state.isMine()) return end(state, call, notMine)
-    run(call, handler, { question: checked.question, account, finish })
+    if (call.onReply === undefined || state.isClosed.isOpen() || !state.isMine())
+      return end(state, call, notMine)
+    run(state, call, handler, { question: checked.question, account, finish })
   }
   const previous = switchAccount(account)
   const checked = checkQuestion(call.attempt.question, schema)
@@ -202,6 +239,7 @@ const begin = (state: State, call: Call, { handler, schema }: Offer): void => {
 }
 
 const run = (
+  { clock, isMine }: State,
   call: Call,
   handler: Handler,
   {
@@ -210,13 +248,19 @@ const run = (
     question
   }: { question: unknown; account: Account | undefined; finish: (reply: Reply) => void }
 ): void => {
-  const { from, key } = call.attempt
+  const { attempt } = call
+  const { from, key } = attempt
   // The handler may cause its own call to be cut or withdrawn before it returns.
   call.abort = abortLater
   call.abort = handler(
     { key, question, from },
     {
+      attempt,
+      clock,
+      isMine,
       account,
+      end: finish,
+      onLeaving: (listener) => (call.onLeaving = listener),
       answer: (value) => finish(answered(value)),
       fail: (thrown) => finish({ _tag: "Threw", value: encodeThrown(thrown) })
     }
@@ -229,8 +273,7 @@ const answered = (value: unknown): Reply => {
   try {
     return { _tag: "Answered", value: encodeValue(value) }
   } catch (thrown) {
-    const detail = `the handler ran, but its answer cannot be sent: ${describeThrown(thrown)}`
-    return { _tag: "Unknown", code: "invalidAnswer", detail }
+    return unsendableAnswer(thrown)
   }
 }
 
@@ -242,8 +285,8 @@ const withdraw = (state: State, call: Call): boolean => {
     return true
   }
   if (state.running.get(call.slot) === call) {
-    // A handler that ignores its signal for ever must not use up `callsMax`, or hold up every later hand-over.
-    call.alarm = makeAlarm(state.clock, () => end(state, call, lost))
+    // A handler that ignores its signal for ever must not use up `openMax`, or hold up every later hand-over.
+    call.alarm = makeAlarm(state.clock, () => end(state, call, ownerLost))
     call.alarm.setIn(state.abandonedMillis)
     abort()
   }
@@ -254,7 +297,7 @@ const end = (state: State, call: Call, reply: Reply): void => {
   const { onReply } = call
   call.onReply = undefined
   call.alarm?.clear()
-  if (!state.running.delete(call.slot, call)) state.waiting.delete(call)
+  if (state.running.delete(call.slot, call) || state.waiting.delete(call)) state.open[call.kind]--
   onReply?.(reply)
   if (state.running.size === 0) state.isIdle.openUnsafe()
 }

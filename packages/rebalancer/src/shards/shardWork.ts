@@ -1,11 +1,26 @@
 /** Runs the work of the shards that this process owns, and brings calls to it. It decides nothing: who owns what comes from outside. */
-import { Cause, Clock, Context, Duration, Effect, Fiber, Metric, Random, type Schema, Scope } from "effect"
+import {
+  Cause,
+  Clock,
+  Context,
+  Duration,
+  Effect,
+  Fiber,
+  Metric,
+  Random,
+  type Schema,
+  Scope,
+  Stream
+} from "effect"
 
 import { notMine, refuse, type Send } from "../calls/Attempt.ts"
 import { followPromises } from "../calls/computeTime.ts"
 import { effectHandler } from "../calls/handlers.ts"
 import { describeThrown } from "../calls/values.ts"
 import { type AnswerOptions, ShardLease, ShardLost, type ShardQuestion } from "../ShardLease.ts"
+import type { ShardSubscription } from "../ShardQuestion.ts"
+import { streamHandler } from "../streams/streamHandler.ts"
+import type { OpenChannels } from "./core/usageMeter.ts"
 import { RequestHandler, makeRequestHandler } from "./requestHandler.ts"
 
 const failuresTotal = Metric.counter("shards_work_failures_total", {
@@ -65,6 +80,8 @@ export interface ShardWork {
   /** Measures calls from now on. Call it at most once. */
   readonly measure: (onCall: OnCall) => void
   readonly failing: () => ReadonlyArray<FailingShard>
+  /** The shards that have streams or connections open. */
+  readonly channels: () => ReadonlyArray<OpenChannels>
 }
 
 /** No work yet. What still runs when the scope closes is interrupted, and not waited for. */
@@ -115,6 +132,18 @@ export const makeShardWork = Effect.fnUntraced(function* <R>(
       context.onCall = onCall
       stopMeasuring ??= followPromises()
     },
+    channels: () =>
+      [...running].flatMap(
+        ([
+          shard,
+          {
+            requests: { open }
+          }
+        ]) =>
+          open.stream + open.connection > 0
+            ? { shard, streams: open.stream, connections: open.connection }
+            : []
+      ),
     failing: () => [...running.values()].flatMap(({ state }) => state.failing ?? [])
   } satisfies ShardWork
 })
@@ -241,8 +270,17 @@ const leaseOf = (name: string, { leftMillis, shard, token }: Grant, requests: Re
       options?: AnswerOptions
     ) =>
       Effect.contextWith((services: Context.Context<R>) =>
-        requests.offer({ handler: effectHandler(handler, services), schema: options?.schema })
-      )
+        requests.offer({ ...options, kind: "call", handler: effectHandler(handler, services) })
+      ),
+    stream: <R>(
+      generate: (asked: ShardSubscription<unknown, unknown>) => Stream.Stream<unknown, unknown, R>,
+      options?: AnswerOptions
+    ) =>
+      Effect.contextWith((services: Context.Context<R>) => {
+        const handler = streamHandler((asked) => Stream.toAsyncIterableWith(generate(asked), services))
+        return requests.offer({ kind: "stream", handler, schema: options?.schema })
+      }),
+    leaving: requests.leaving
   })
 
 /** Returns when an ownership has ended that may be renewed meanwhile. */

@@ -8,10 +8,12 @@ import type { ShardCode } from "./hostWork.ts"
 import { promiseState, type StateOptions } from "./promiseState.ts"
 
 /** One ownership of a shard that has state. */
-export interface OwnedShardWithState<State, Question = Schema.Json, Answer = Schema.Json> extends OwnedShard<
-  Question,
-  Answer
-> {
+export interface OwnedShardWithState<
+  State,
+  Question = Schema.Json,
+  Answer = Schema.Json,
+  Answers = never
+> extends OwnedShard<Question, Answer, Answers> {
   /** Holds every write of every earlier owner. */
   readonly state: State
   /** Resolves with the position after a catch-up that begins from now on. Call it after a write, to apply that write. Rejects with `CatchUpFailed`. */
@@ -19,24 +21,24 @@ export interface OwnedShardWithState<State, Question = Schema.Json, Answer = Sch
 }
 
 /** What `run` gets; `State` is `never` for shards without state. */
-export type Owned<Question, Answer, State> = [State] extends [never]
-  ? OwnedShard<Question, Answer>
-  : OwnedShardWithState<State, Question, Answer>
+export type Owned<Question, Answer, State, Answers> = [State] extends [never]
+  ? OwnedShard<Question, Answer, Answers>
+  : OwnedShardWithState<State, Question, Answer, Answers>
 
 /** The work of one shard. */
-export type RunFunction<Question, Answer, State> = (
+export type RunFunction<Question, Answer, State, Answers> = (
   shard: number,
-  owned: Owned<Question, Answer, State>
+  owned: Owned<Question, Answer, State, Answers>
 ) => unknown
 
 /** The user's functions as effects. Once `ended` has resolved, work that ignores its signal is no longer waited for. */
-export const asyncAdapter = <Question, Answer, State, ReadQuestion, ReadAnswer>(
+export const asyncAdapter = <Question, Answer, State, ReadQuestion, ReadAnswer, Answers>(
   {
     run,
     schema,
     state
   }: {
-    readonly run?: RunFunction<Question, Answer, State> | undefined
+    readonly run?: RunFunction<Question, Answer, State, Answers> | undefined
     readonly state?: StateOptions<State, ReadQuestion, ReadAnswer> | undefined
     readonly schema?: StandardSchemaV1 | undefined
   },
@@ -44,8 +46,9 @@ export const asyncAdapter = <Question, Answer, State, ReadQuestion, ReadAnswer>(
 ): ShardCode<State, ShardOwn, never> => {
   const runWith = (more: object) =>
     promiseShard<Question, Answer>(
-      // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The compiler cannot relate `State` to the option `state`.
-      (shard, owned) => run?.(shard, { ...owned, ...more } as Owned<Question, Answer, State>),
+      (shard, owned) =>
+        // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The compiler cannot relate `State` to the option `state`.
+        run?.(shard, { ...owned, ...more } as unknown as Owned<Question, Answer, State, Answers>),
       { schema, ended }
     )
   if (state === undefined) return { run: run && runWith({}) }

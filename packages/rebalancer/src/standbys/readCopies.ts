@@ -2,9 +2,6 @@
  * The caller's side of a read: it asks the nearest copy, and the next one when that refuses or is slow. A read changes nothing, so several copies may
  * work on it at once.
  */
-import { performance } from "node:perf_hooks"
-import { setImmediate } from "node:timers"
-
 import { stalenessMillisOf } from "@coterie/election"
 import type { NodeId } from "@coterie/membership"
 import { Deferred, Duration, Effect, Latch, Metric, Result, Schedule, Schema } from "effect"
@@ -18,6 +15,7 @@ import {
   makeOpenRequests,
   unsendableQuestion
 } from "../calls/openRequests.ts"
+import { untilNextTurn } from "../calls/turnTimer.ts"
 import {
   copyValue,
   decodeThrown,
@@ -75,9 +73,6 @@ const hedgeTime = Duration.millis(250)
 /** Between rounds in which no process had a copy. */
 const pauses = Schedule.min([Schedule.exponential("10 millis"), Schedule.spaced("200 millis")])
 
-/** Reads that are answered at once give the event loop a turn after this long: a loop of them must not hold up the renewal of leases. */
-const turnMillis = 10
-
 /** With its attributes built in: `Metric.withAttributes` would cost each read as much as all the rest. */
 const readsMade = (space: string, outcome: string) =>
   Metric.counter("shards_reads_total", {
@@ -95,7 +90,6 @@ export const makeReader = Effect.fnUntraced(function* (given: ReadRoute) {
   const context = yield* Effect.context()
   const answered = readsMade(name, "answered")
   const stopped = yield* Deferred.make<Outcome>()
-  const hasTime = makeTurnTimer()
   const reads = makeOpenRequests("reads")
 
   yield* Effect.addFinalizer(() =>
@@ -112,7 +106,8 @@ export const makeReader = Effect.fnUntraced(function* (given: ReadRoute) {
     readNow: (key, question, options) => {
       const checked = check(key, options)
       if ("code" in checked) return resultOf(key, checked)
-      if (local === undefined || reads.refusal() !== undefined || !hasTime()) return undefined
+      if (local === undefined || reads.refusal() !== undefined || untilNextTurn() !== undefined)
+        return undefined
       reads.begin()
       const outcome = readHere(local, shardOfKey(key, count), { key, question }, checked)
       reads.end()
@@ -145,17 +140,6 @@ export const effectRead =
     })
 
 const abortedByCaller: Outcome = { code: "aborted", detail: "the caller aborted the read" }
-
-/** Makes a function that says whether this turn of the event loop has time for another read. */
-const makeTurnTimer = (): (() => boolean) => {
-  let endMillis: number | undefined
-  return () => {
-    if (endMillis !== undefined) return performance.now() < endMillis
-    endMillis = performance.now() + turnMillis
-    setImmediate(() => (endMillis = undefined))
-    return true
-  }
-}
 
 interface Checked {
   readonly stalenessMillis: number

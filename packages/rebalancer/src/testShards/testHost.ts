@@ -17,8 +17,9 @@ export interface TestHost<
   Answer = Schema.Json,
   Failure = Error,
   ReadQuestion = Schema.Json,
-  ReadAnswer = Schema.Json
-> extends RunningShards<Question, Answer, Failure, ReadQuestion, ReadAnswer> {
+  ReadAnswer = Schema.Json,
+  Answers = never
+> extends RunningShards<Question, Answer, Failure, ReadQuestion, ReadAnswer, Answers> {
   readonly self: string
   /**
    * Like a crash: the outcome of calls under way is `unknown`, `check` throws, and the next owners start without waiting for this host's work. That
@@ -31,14 +32,14 @@ export interface TestHost<
 export type RunEffect = <A>(effect: Effect.Effect<A>) => Promise<A>
 
 /** Adds a host to the cluster; it gets its shards at the next `rebalance`. `work` is given the host's `ended`. */
-export const startTestHost = async <Question, Answer, Failure, State, ReadQuestion, ReadAnswer>(
+export const startTestHost = async <Question, Answer, Failure, State, ReadQuestion, ReadAnswer, Answers>(
   cluster: ReturnType<typeof makeMemoryCluster>,
   run: RunEffect,
   {
     self,
     work
   }: { readonly self: string; readonly work: (ended: Promise<void>) => ShardCode<State, ShardOwn, never> }
-): Promise<TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer>> => {
+): Promise<TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer, Answers>> => {
   const { handOver, name } = cluster.options
   const { promise: ended, resolve: end } = Promise.withResolvers<void>()
   const { caller, close, cordon, isRunning, reader } = await run(cluster.join(self, work(ended)))
@@ -50,7 +51,7 @@ export const startTestHost = async <Question, Answer, Failure, State, ReadQuesti
     Effect.andThen(kill)
   )
   return {
-    ...promiseCalls(caller),
+    ...promiseCalls<Question, Answer, Failure, Answers>(caller),
     ...promiseReads(reader),
     self,
     metrics: metricsText,

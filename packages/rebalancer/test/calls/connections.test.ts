@@ -105,6 +105,29 @@ it("a port whose shards have stopped still accepts connections, and says goodbye
   expect(frames.at(-1)).toEqual({ _tag: "Goodbye" })
 })
 
+it("an owner of an earlier release gets calls, and no stream", async () => {
+  const [near, far] = duplexPair()
+  const asked: Array<string> = []
+  // As `serveConnection` was: it sends no Hello, and would take a stream for a call.
+  const owner = makeFramedStream(far, timing, {
+    onFrame: (frame) => {
+      if (frame._tag !== "Call") return
+      asked.push(frame.attempt.key)
+      owner.send({ _tag: "Reply", id: frame.id, reply: notMine })
+    },
+    onDrain() {},
+    onClose() {}
+  })
+  const outbound = makeOutboundConnection(timing)
+  outbound.open(near)
+  onTestFinished(() => [owner, outbound].forEach((end) => end.destroy()))
+  const send = (changes: Partial<Attempt>) =>
+    new Promise((resolve) => outbound.send({ ...attempt, ...changes }, resolve))
+  expect(await send({ key: "stream", channel: { kind: "stream" } })).toMatchObject({ code: "unsupported" })
+  expect(await send({ key: "call" })).toEqual(notMine)
+  expect(asked).not.toContain("stream")
+})
+
 it("the late answer to a cancelled call is not taken for that of the next", async () => {
   const replies: Array<(reply: Reply) => void> = []
   const { call, outbound } = connect((_, onReply) => (replies.push(onReply), () => false))

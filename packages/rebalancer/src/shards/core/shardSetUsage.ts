@@ -12,6 +12,9 @@ export interface ShardSetUsage {
   readonly shareOf: (usage: HostUsage, amounts: ReadonlyArray<number>) => number
 }
 
+/** Fewer streams or connections than this are no load. Else a single one would weigh as much as all calls. */
+const channelsMin = 100
+
 /** Adds up the reports. */
 export const usageOf = ({ hosts }: Space): ShardSetUsage => {
   const totals = new Map<string, number>()
@@ -19,7 +22,9 @@ export const usageOf = ({ hosts }: Space): ShardSetUsage => {
     for (const [index, dimension] of report?.usage?.dimensions.entries() ?? [])
       totals.set(dimension, (totals.get(dimension) ?? 0) + (report?.usage?.totals[index] ?? 0))
   const dimensions = [...totals.keys()]
-  const carried = [...totals].filter(([, total]) => total > 0)
+  const isFewChannels = (dimension: string, total: number) =>
+    totals.has("calls") && (dimension === "streams" || dimension === "connections") && total < channelsMin
+  const carried = [...totals].filter(([dimension, total]) => total > 0 && !isFewChannels(dimension, total))
   return {
     dimensions,
     amountsOf: (usage, amounts) => dimensions.map((dimension) => amountOf(usage, amounts, dimension)),

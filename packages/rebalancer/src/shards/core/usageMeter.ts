@@ -87,6 +87,27 @@ export const readMeter = (
   return { dimensions: ["calls", "cpu"], shards }
 }
 
+/** The streams and connections that one shard has open. */
+export interface OpenChannels {
+  readonly shard: number
+  readonly streams: number
+  readonly connections: number
+}
+
+/** Adds streams and connections to what `readMeter` gave, if there are any. */
+export const withChannels = (calls: Measured, channels: ReadonlyArray<OpenChannels>): Measured => {
+  if (channels.length === 0) return calls
+  const shards = new Map(
+    calls.shards.map((usage) => [usage.shard, { ...usage, amounts: [...usage.amounts, 0, 0] }])
+  )
+  for (const { connections, shard, streams } of channels) {
+    const usage = shards.get(shard)
+    const [perSecond = 0, cpu = 0] = usage?.amounts ?? []
+    shards.set(shard, { ...usage, shard, amounts: [perSecond, cpu, streams, connections] })
+  }
+  return { dimensions: [...calls.dimensions, "streams", "connections"], shards: [...shards.values()] }
+}
+
 const hotKeyOf = ({ calls, computeMillis, key, keyCost }: Tally): { readonly hotKey?: HotKey } => {
   const share = Math.min(1, keyCost / (calls * callMillis + computeMillis))
   return share > 0.5 ? { hotKey: { key: key.slice(0, 100), share } } : {}

@@ -1,0 +1,34 @@
+/** What the owner of a key is asked, by a call or by a subscription. */
+import type { NodeId } from "@coterie/membership"
+import type { Duration, Schema } from "effect"
+
+/** A question as `Shards.call` asked it. */
+export interface ShardQuestion<Question = Schema.Json> {
+  /** The key that led to this shard. */
+  readonly key: string
+  readonly question: Question
+  /** The node that asks. */
+  readonly from: NodeId
+}
+
+/** A subscription as the owner's generator gets it. When the shard moves, the next owner gets it again. */
+export interface ShardSubscription<
+  Question = Schema.Json,
+  Item = Schema.Json
+> extends ShardQuestion<Question> {
+  /** The last item that the reader took from an earlier owner; undefined if it took none. */
+  readonly last: Item | undefined
+  /**
+   * Declares that the stream resumes without a gap, so that its reader is not told of reopenings. Call it before the first item, with the position
+   * at which a new stream starts. Returns the position at which this subscription started, at whichever owner.
+   */
+  readonly resume: <Position>(start: Position) => Position
+}
+
+/** How to subscribe to a key. `OnReopen` is a function for `runShards`, and an effect for `Shards`. */
+export interface ShardStreamOptions<OnReopen> {
+  /** How long each opening may wait for an owner. By default the first waits 5 s, and each reopening 1 min. */
+  readonly timeout?: Duration.Input | undefined
+  /** Runs before the first item of each later owner, unless the stream resumes: items may have been missed. */
+  readonly onReopen?: OnReopen | undefined
+}

@@ -1,0 +1,95 @@
+/** Runs the calls of each key one after another, in the order in which they arrive. */
+import { setImmediate } from "node:timers"
+
+import { makeAlarm } from "@coterie/membership/alarm"
+
+import { type NoAnswer, notMine } from "./Attempt.ts"
+import { switchAccount } from "./computeTime.ts"
+import type { Handler, HandlerRun } from "./handlers.ts"
+import { heldKeys } from "./HeldKey.ts"
+
+const busy: NoAnswer = { _tag: "Retry", code: "overloaded", detail: "earlier calls of its key had not ended" }
+
+/** A key stays held until its handler has ended, also when the caller has given up. */
+export const oneAtATime = (handler: Handler): Handler => {
+  /** For each key that is held, how to start the calls that wait for it. */
+  const queues = new Map<string, Set<() => void>>()
+
+  const passOn = (key: string): void => {
+    const [next] = queues.get(key) ?? []
+    if (next === undefined) queues.delete(key)
+    else next()
+  }
+
+  const release = (key: string): void => {
+    if (queues.get(key)?.size === 0) queues.delete(key)
+    // In a later turn, so that a long queue does not hold up the process.
+    else setImmediate(passOn, key)
+  }
+
+  return (asked, run) => {
+    const { key } = asked
+    const start = () =>
+      holdKey(
+        run,
+        () => release(key),
+        (held) => handler(asked, held)
+      )
+    const queue = queues.get(key)
+    if (queue !== undefined) return waitIn(queue, run, { start, skip: () => release(key) })
+    queues.set(key, new Set())
+    return start()
+  }
+}
+
+const holdKey = (
+  run: HandlerRun,
+  release: () => void,
+  handle: (run: HandlerRun) => () => void
+): (() => void) => {
+  const held = { name: run.attempt.name, key: run.attempt.key, isHeld: true }
+  const releasing =
+    <A>(finish: (value: A) => void) =>
+    (value: A): void => {
+      held.isHeld = false
+      release()
+      finish(value)
+    }
+  const { answer, end, fail } = run
+  return heldKeys.run(held, handle, {
+    ...run,
+    held,
+    answer: releasing(answer),
+    fail: releasing(fail),
+    end: releasing(end)
+  })
+}
+
+/** Returns how to abort the call, whether it still waits or has started. */
+const waitIn = (
+  queue: Set<() => void>,
+  run: HandlerRun,
+  { skip, start }: { readonly start: () => () => void; readonly skip: () => void }
+): (() => void) => {
+  const giveUp = (reply: NoAnswer): void => {
+    alarm.clear()
+    if (queue.delete(takeTurn)) run.end(reply)
+  }
+  let abort = () => giveUp(notMine)
+  const takeTurn = (): void => {
+    if (!run.isMine()) {
+      giveUp(notMine)
+      return skip()
+    }
+    alarm.clear()
+    queue.delete(takeTurn)
+    const previous = switchAccount(run.account)
+    abort = start()
+    switchAccount(previous)
+  }
+  const alarm = makeAlarm(run.clock, () => giveUp(busy))
+  alarm.setIn(run.attempt.waitMillis)
+  queue.add(takeTurn)
+  run.onLeaving(() => giveUp(notMine))
+  return () => abort()
+}

@@ -1,0 +1,138 @@
+/** Has the owner of a key serve an HTTP request or an upgrade: a reverse proxy whose connection to the owner is a channel. */
+import { type IncomingMessage, request as httpRequest, ServerResponse } from "node:http"
+import type { Socket } from "node:net"
+import { type Duplex, pipeline } from "node:stream"
+
+import { Result } from "effect"
+
+import type { Peer } from "../calls/Channel.ts"
+import type { Caller } from "../shards/callOwner.ts"
+import { ChannelSocket } from "./ChannelSocket.ts"
+import { ForwardedSocket } from "./connectionHandler.ts"
+
+/** Forwards what the events `request` and `upgrade` of an HTTP server give. */
+export interface Forward {
+  (key: string, request: IncomingMessage, response: ServerResponse): void
+  (key: string, request: IncomingMessage, socket: Duplex, head: Uint8Array): void
+}
+
+/** One request of a client. */
+interface Exchange {
+  readonly request: IncomingMessage
+  readonly response: ServerResponse
+  readonly isUpgrade: boolean
+}
+
+/** `forward` by a caller. */
+export const makeForward =
+  (caller: Caller): Forward =>
+  (key: string, request: IncomingMessage, target: ServerResponse | Duplex, head?: Uint8Array) => {
+    if (target.destroyed) return
+    const isUpgrade = !("writeHead" in target)
+    if (isUpgrade && head !== undefined) target.unshift(head)
+    const exchange = { request, response: isUpgrade ? responseOn(request) : target, isUpgrade }
+    const mistake = mistakeIn(key, request)
+    if (mistake !== undefined) return refuse(exchange, 500, mistake)
+
+    // No byte goes to an owner before it has taken the connection, so earlier attempts have reached no handler.
+    let socket: ChannelSocket | undefined
+    const open = (owner: Peer): Peer => {
+      socket = new ChannelSocket()
+      socket.channel.peer = owner
+      queueMicrotask(sendRequest.bind(undefined, exchange, socket))
+      return socket.channel
+    }
+    const abort = caller.call(
+      key,
+      addressesOf(request.socket),
+      { channel: { kind: "connection", open } },
+      (result) => {
+        if (socket !== undefined) socket.channel.receive({ _tag: "End" })
+        else if (Result.isFailure(result))
+          refuse(exchange, 503, `no owner took the request: ${result.failure.code}`)
+      }
+    )
+    target.once("close", () => {
+      abort()
+      socket?.destroy()
+    })
+  }
+
+const mistakeIn = (key: string, request: IncomingMessage): string | undefined => {
+  if (request.httpVersionMajor !== 1) return "forward takes only HTTP/1"
+  if (request.readableDidRead)
+    return "the body was read before forward; forward first, and parse it at the owner"
+  if (request.socket instanceof ForwardedSocket && request.socket.shardKey === key)
+    return "the owner forwarded the request again; give serve a server of its own"
+  return undefined
+}
+
+const addressesOf = (socket: Socket) => {
+  const { localAddress, localPort, remoteAddress, remoteFamily, remotePort } = socket
+  const addresses = { localAddress, localPort, remoteAddress, remoteFamily, remotePort }
+  return "encrypted" in socket ? { ...addresses, encrypted: socket.encrypted } : addresses
+}
+
+/** The response to an upgrade that does not happen. The socket then closes: later requests on it may be for other keys. */
+const responseOn = (request: IncomingMessage): ServerResponse => {
+  const { socket } = request
+  const response = new ServerResponse(request)
+  response.shouldKeepAlive = false
+  response.assignSocket(socket.on("error", ignore))
+  socket.on("drain", () => response.emit("drain"))
+  return response.once("finish", () => socket.destroySoon())
+}
+
+const refuse = ({ request, response }: Exchange, status: number, text: string): void => {
+  request.unpipe().resume()
+  if (response.headersSent) return
+  response.writeHead(status, { "content-type": "text/plain", ...(status === 503 && { "retry-after": "1" }) })
+  response.end(`${text}\n`)
+}
+
+/** Headers that concern only one connection. The client's own server has answered `expect`. */
+const ownToRequest = new Set(["connection", "keep-alive", "upgrade", "expect"])
+const ownToResponse = new Set(["connection", "keep-alive", "transfer-encoding"])
+
+const without = (names: ReadonlySet<string>, rawHeaders: ReadonlyArray<string>): Array<string> =>
+  rawHeaders.filter((_, index) => !names.has(rawHeaders[index - (index % 2)]?.toLowerCase() ?? ""))
+
+const sendRequest = (exchange: Exchange, socket: ChannelSocket): void => {
+  const { isUpgrade, request, response } = exchange
+  const { method, rawHeaders, url: path } = request
+  const headers = isUpgrade ? rawHeaders : [...without(ownToRequest, rawHeaders), "Connection", "close"]
+  const lost = () => refuse(exchange, 502, "the owner closed the connection without a response")
+  try {
+    const outgoing = httpRequest({ method, path, headers, createConnection: () => socket })
+    outgoing.on("error", lost).on("close", () => request.unpipe().resume())
+    outgoing.on("response", (incoming) => {
+      response.writeHead(
+        incoming.statusCode ?? 502,
+        incoming.statusMessage,
+        without(ownToResponse, incoming.rawHeaders)
+      )
+      response.flushHeaders()
+      pipeline(incoming, response, ignore)
+    })
+    if (isUpgrade)
+      outgoing.on("upgrade", (incoming, _, head) => tunnel(request.socket, socket, { incoming, head })).end()
+    else request.pipe(outgoing).flushHeaders()
+  } catch {
+    refuse(exchange, 400, "the request has a path or a header that cannot be forwarded")
+  }
+}
+
+/** From the owner's "101 Switching Protocols" on, bytes pass both ways. */
+const tunnel = (
+  client: Socket,
+  owner: ChannelSocket,
+  { head, incoming }: { readonly incoming: IncomingMessage; readonly head: Uint8Array }
+): void => {
+  const lines = incoming.rawHeaders.map((text, index) => `${text}${index % 2 === 0 ? ": " : "\r\n"}`)
+  client.write(`HTTP/1.1 101 ${incoming.statusMessage}\r\n${lines.join("")}\r\n`, "latin1")
+  client.write(head)
+  client.once("finish", () => client.destroy())
+  client.pipe(owner).pipe(client)
+}
+
+const ignore = (): void => undefined
