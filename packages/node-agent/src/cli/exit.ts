@@ -48,3 +48,9 @@ export class CliFailure extends Schema.TaggedError<CliFailure>()("CliFailure", {
     return this.detail
   }
 }
+
+/** The failure of a command that may have changed something already: `refused` would promise that it has not. */
+export const afterChange = (failure: CliFailure): CliFailure =>
+  failure.code === exitCode.refused
+    ? new CliFailure({ code: exitCode.underWay, detail: failure.detail })
+    : failure

@@ -49,6 +49,20 @@ for (const make of makes) {
             "start n9 as a replica in the same shard, then run coterie decommission n1"
           )
 
+          const grant = async (rights: string) => {
+            for (const node of [first, second, third, heir, dead, last])
+              await command(node, "ACL", "SETUSER", "coterie", ...rights.split(" "))
+          }
+          const wholeShard = `decommission ${addressOf(first)} --shard --allow-fewer --dry-run`
+          assert.include(await fleet.coterie("boss", wholeShard, 5), "lacks +acl|dryrun")
+          const right = make.moving.split(" ").at(-1)
+          await grant(`+acl|dryrun ${right.replace("+", "-")}`)
+          const found = await fleet.coterie("boss", wholeShard, 5)
+          for (const blocker of [`lacks ${right} on`, "lacks +cluster|forget on", "the agent n1 reaches"])
+            assert.include(found, blocker)
+          assert.notMatch(found, /cluster\|(reset|syncslots)|dryrun/)
+          await grant(`-acl|dryrun ${right}`)
+
           const leaving = fleet.begin("boss", "decommission n1")
           await fleet.untilStatusSays(
             "boss",

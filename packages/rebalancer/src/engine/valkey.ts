@@ -29,6 +29,7 @@ import { ValkeyOptions } from "./valkey/ValkeyOptions.ts"
 import { ValkeyServers } from "./valkey/ValkeyServers.ts"
 import { ValkeySurvey } from "./valkey/ValkeySurvey.ts"
 
+export type { Precheck } from "./valkey/checkRights.ts"
 export type { ClusterNode } from "./valkey/core/clusterNodes.ts"
 export { howToMakeRoom } from "./valkey/core/drainFit.ts"
 export type { Readiness, SlotWait } from "./valkey/core/readiness.ts"

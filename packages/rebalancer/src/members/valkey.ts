@@ -1,11 +1,13 @@
 /**
  * Takes servers out of a Valkey or Redis Cluster. It is apart from `engine/valkey`, which never changes the cluster's members.
  *
- * The user needs `+info +cluster|shards +cluster|nodes +cluster|failover +cluster|reset +cluster|forget`.
+ * The user needs `+info +cluster|shards +cluster|nodes +cluster|failover +cluster|reset +cluster|forget`, and `+acl|dryrun` for `checkRights`.
  */
 import { checkOptions } from "@coterie/membership/options"
 import { Effect, type Scope } from "effect"
 
+import { checkRights, type Precheck } from "../engine/valkey/checkRights.ts"
+import { rightFor } from "../engine/valkey/core/refusals.ts"
 import { readInfo, readShards, type Shard } from "../engine/valkey/core/replies.ts"
 import { countSlots } from "../engine/valkey/core/slots.ts"
 import { askServer, askServers, hasPort, hasSlots, type ServerView } from "../engine/valkey/readCluster.ts"
@@ -16,7 +18,12 @@ import {
   ValkeyCommandFailed
 } from "../engine/valkey/ValkeyClient.ts"
 import { ValkeyOptions } from "../engine/valkey/ValkeyOptions.ts"
-import type { ClusterServer, ServerCommand } from "./core/nextServerStep.ts"
+import {
+  type ClusterServer,
+  laterCommands,
+  type ServerCommand,
+  type ServerRemoval
+} from "./core/nextServerStep.ts"
 
 export {
   checkServerRemoval,
@@ -29,6 +36,8 @@ export {
 export interface ValkeyMembers {
   /** Asks every server. `seeds` are tried after the configured nodes, which may have left the cluster. */
   read(seeds?: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<ClusterServer>, ValkeyCommandFailed>
+  /** Whether the user may send all that the removal will. `makeValkeyMembers` always gives it. */
+  checkRights?(removal: ServerRemoval, all: ReadonlyArray<ClusterServer>): Effect.Effect<Precheck>
   /** Sends the command to all its addresses, and then fails with the first failure. */
   send(command: ServerCommand): Effect.Effect<void, ValkeyCommandFailed>
 }
@@ -65,6 +74,18 @@ export const makeValkeyMembers = Effect.fnUntraced(function* (
       if (refusal !== undefined) return yield* refusal
       return serversIn(new Map(asked.map(({ answer, id }) => [id, answer])))
     }),
+    checkRights: (removal, all) =>
+      checkRights(
+        send,
+        laterCommands(removal, all).flatMap(({ at, command, words }) =>
+          at.map((address) => ({
+            address,
+            user: options.username ?? "default",
+            right: rightFor(command),
+            command: [command, ...words].join(" ")
+          }))
+        )
+      ),
     send: (command) => sendAll(send, command)
   }
 })

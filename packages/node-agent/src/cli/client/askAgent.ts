@@ -1,5 +1,5 @@
 /** How commands ask a running agent, and what they say when that fails. */
-import { Duration, Effect, Option, Predicate, Schema } from "effect"
+import { Duration, Effect, Option, Schema } from "effect"
 import { HttpClientError } from "effect/http"
 import { HttpApi, HttpApiClient, type HttpApiGroup, HttpApiMiddleware } from "effect/http-api"
 
@@ -54,7 +54,8 @@ const problemOf = (error: object) => {
             onNone: () => undefined,
             onSome: ({ detail }) =>
               new CliFailure({
-                code: response.status === 503 ? exitCode.unreachable : exitCode.refused,
+                // A server error does not say whether the request took effect.
+                code: response.status < 500 ? exitCode.refused : exitCodeOf({ status: response.status }),
                 detail
               })
           })
@@ -65,8 +66,8 @@ const problemOf = (error: object) => {
 const unreachable = (detail: string) => new CliFailure({ code: exitCode.unreachable, detail })
 
 /** The exit code for a problem that the API declares, by its HTTP status. */
-const exitCodeOf = (problem: { readonly _tag: string }): number => {
-  const status = Predicate.hasProperty(problem, "status") ? Number(problem.status) : 500
+const exitCodeOf = (problem: { readonly _tag?: string; readonly status?: unknown }): number => {
+  const status = Number(problem.status ?? 500)
   // A part that is switched off, or an unknown name, has always ended with 1.
   if (problem._tag === "NotThere" || status === 500) return exitCode.internal
   if (status === 400) return exitCode.usage

@@ -80,7 +80,16 @@ const step = Effect.fnUntraced(function* (
   }
   const isHalfOut = leaving.some(({ answers, knows }) => answers && knows.length === 0)
   if (mode === "undo" && !isHalfOut) return { ...report, blockers: [], isDone: true }
-  if (mode === "check" || next._tag === "Blocked" || next._tag === "Done") return report
+  if (mode === "check") {
+    const { blockers = [], unchecked = [] } =
+      (yield* valkey.checkRights?.(removal, read.success) ?? Effect.undefined) ?? {}
+    return {
+      ...report,
+      blockers: [...report.blockers, ...blockers],
+      warnings: [...report.warnings, ...unchecked]
+    }
+  }
+  if (next._tag === "Blocked" || next._tag === "Done") return report
   if (next._tag === "Wait") return { ...report, waitsFor: next.waitsFor }
   const { summary } = next
   return yield* Effect.match(valkey.send(next.change), {

@@ -1,8 +1,10 @@
 /** The check of a whole operation, which changes nothing: every blocker, and the steps. */
+import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import { agentsFacts, followUpsOf } from "./agentsFacts.ts"
 import { agentBlockers } from "./core/agentsOutlook.ts"
+import { dependentAgents } from "./core/dependentAgents.ts"
 import type { Survey } from "./groupDelegates.ts"
 import { hasLeft, type Operation } from "./Operation.ts"
 import { partsOf } from "./parts/partsOf.ts"
@@ -42,6 +44,7 @@ export const checkOperation = Effect.fnUntraced(function* (
     presences.length === 0 ? facts.isAlive : presences.includes("answers") && !presences.includes("silent")
   const isFalselyDead = consent.isDead === true && isComplete && answers
   const retired = all.filter((other) => hasLeft(other) && other.node === replacement?.name)
+  const staying = (yield* (yield* Membership).members).filter(({ id }) => facts.staying.includes(id))
   const blockers = [
     ...unresolved,
     ...(isFalselyDead ? [{ problem: `${node} answers`, remedy: "leave --dead out" }] : []),
@@ -50,6 +53,7 @@ export const checkOperation = Effect.fnUntraced(function* (
       remedy: `run coterie recommission ${other.node} first`
     })),
     ...agentBlockers(facts),
+    ...dependentAgents(staying, operation.valkey?.servers ?? []),
     ...reports.flatMap((report) => report.blockers)
   ]
   const plan: Progress = {

@@ -3,6 +3,7 @@ import type { Decided } from "@coterie/rebalancer"
 import { Context, type Effect } from "effect"
 
 import type { NotThere } from "../../api/problems.ts"
+import type { PartReport } from "../../runtime/engines/MemberRemover.ts"
 import type { Place } from "./batch/Batch.ts"
 import type { Workload } from "./responses.ts"
 
@@ -34,6 +35,8 @@ export interface WorkloadSource {
   on(node: string, decided: Decided): Effect.Effect<ReadonlyArray<Workload>>
   /** Asked before a drain, which it may refuse, and for each report on one. */
   outlook?(node: string, decided: Decided): Effect.Effect<DrainOutlook>
+  /** What would keep a drain of the node from ending. `decommission` asks before its first step. */
+  precheck?(node: string, decided: Decided): Effect.Effect<Pick<PartReport, "blockers" | "warnings">>
   /** Checks a pin of a batch against what is decided with the batch; undefined for another kind of workload. A failure refuses the batch. */
   checkPin?(
     pin: Place & { readonly node: string },

@@ -2,7 +2,7 @@
 import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
 import type { ClusterSnapshot, ExplainedPlan, PlacementUnavailable } from "@coterie/rebalancer"
-import type { ClusterUnreachable, ValkeyCluster, ValkeyFailover } from "@coterie/rebalancer/engine/valkey"
+import type { ClusterUnreachable, Precheck, ValkeyCluster, ValkeyFailover } from "@coterie/rebalancer/engine/valkey"
 import { Data, type Effect, type SubscriptionRef } from "effect"
 
 import type { ServerWatch } from "../../engines/valkey/health/watchServers.ts"
@@ -85,6 +85,8 @@ export interface SlotBalance {
   readonly retry?: Effect.Effect<void>
   /** Why the shard cannot give its slots away beside those that are draining, with the bytes that are missing; undefined when it can. */
   drainRefusal?(shard: string, drains: Drains): Effect.Effect<string | undefined, ClusterUnreachable>
+  /** All that would keep the shard's slots from moving, rights and versions included. */
+  checkDrain?(shard: string, drains: Drains): Effect.Effect<Precheck | undefined, ClusterUnreachable>
   /** The last plan of this node for the cluster as it is; undefined before the first. */
   readonly latest: Effect.Effect<SlotPlan | undefined>
   /** Measures the cluster, which takes up to 15 s, and plans. */

@@ -18,7 +18,14 @@ import { slotDiagnosis } from "./core/slotDiagnosis.ts"
 import { pinMovesNote } from "./core/slotPins.ts"
 import { serveSlots } from "./handlers.ts"
 import { recordDrains } from "./overrides/recordDrains.ts"
-import { drainedAs, drainOutlook, isServer, slotPin, undrainOutlook } from "./overrides/slotOverrides.ts"
+import {
+  drainedAs,
+  drainOutlook,
+  drainPrecheck,
+  isServer,
+  slotPin,
+  undrainOutlook
+} from "./overrides/slotOverrides.ts"
 import { slotWorkloads } from "./overrides/slotWorkloads.ts"
 import { startPrimaries } from "./primaries/startPrimaries.ts"
 import type { BalanceSurroundings } from "./SlotBalance.ts"
@@ -111,6 +118,7 @@ const registerWorkloads = Effect.gen(function* () {
     isCounted: true,
     on: (node, decided) => provide(slotWorkloads(decided, node)),
     outlook: (node, decided) => provide(drainOutlook(decided, node)),
+    precheck: (node, decided) => provide(drainPrecheck(decided, node)),
     checkPin: (pin, decided) =>
       "slot" in pin
         ? Effect.map(provide(slotPin(pin.slot, pin.node, decided)), ({ node }) => ({

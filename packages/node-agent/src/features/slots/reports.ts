@@ -43,7 +43,7 @@ export const balanceReport = Effect.fnUntraced(function* (assumptions: ReadonlyA
   return {
     schema: "balance/v1",
     ...(yield* head),
-    mode: balance.mode,
+    mode: yield* balance.leaderMode ?? Effect.succeed(balance.mode),
     plan: decided.plan.id,
     assumptions,
     ...planned,

@@ -2,6 +2,7 @@
 import { Context, type Effect } from "effect"
 
 import type { DispatchFailed, PlannedMove } from "../../MigrationDispatcher.ts"
+import type { Precheck } from "./checkRights.ts"
 import type { Readiness } from "./core/readiness.ts"
 import type { ClusterUnreachable } from "./readCluster.ts"
 
@@ -43,7 +44,9 @@ export class SlotMover extends Context.Service<
     readonly openSlots: Effect.Effect<string | undefined, ClusterUnreachable>
     /** Which primaries get no slots, because they could not serve them as their source does. `layerValkey` always gives it. */
     readonly readiness?: Effect.Effect<Readiness, ClusterUnreachable>
-    /** Why these shards cannot give all their slots away, with the bytes that are missing; undefined when the others have room. */
+    /** Why these shards cannot give all their slots away, such as the bytes that are missing; undefined when the others can take them. */
     drainRefusal(shards: ReadonlySet<string>): Effect.Effect<string | undefined, ClusterUnreachable>
+    /** The same, and all else that their moves need: versions, settings and rights. `layerValkey` always gives it. */
+    checkDrain?(shards: ReadonlySet<string>): Effect.Effect<Precheck>
   }
 >()("@coterie/rebalancer/engine/valkey/SlotMover") {}

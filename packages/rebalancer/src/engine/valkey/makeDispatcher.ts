@@ -4,9 +4,9 @@ import { Duration, Effect, type Semaphore } from "effect"
 
 import type { ElectionGate } from "../../ElectionGate.ts"
 import { DispatchFailed, type MigrationDispatcher, type PlannedMove } from "../../MigrationDispatcher.ts"
-import { type ClusterView, findOpenSlots } from "./core/clusterView.ts"
+import { checkDrain, drainRefusal } from "./checkDrain.ts"
+import { findOpenSlots } from "./core/clusterView.ts"
 import type { SlotMove } from "./core/cutJobs.ts"
-import { findDrainRefusal } from "./core/drainFit.ts"
 import { toRanges } from "./core/slots.ts"
 import { makeJobHistory } from "./jobHistory.ts"
 import type { Cluster } from "./makeCluster.ts"
@@ -16,6 +16,7 @@ import { moveSlots, type MoveWorld } from "./moveSlots.ts"
 import { makeNoteResumes } from "./noteResumes.ts"
 import { ClusterUnreachable } from "./readCluster.ts"
 import type { SlotMover } from "./SlotMover.ts"
+import type { ValkeyCommandFailed } from "./ValkeyClient.ts"
 import { rulesOf } from "./ValkeyOptions.ts"
 
 /** The three services. */
@@ -65,8 +66,9 @@ export const makeDispatcher = (
       forgetFailures: Effect.sync(() => history.forgetFailures()),
       largeKeySlots: Effect.sync(() => toRanges(cluster.slotsWithLargeKeys())),
       openSlots: Effect.map(cluster.observe, findOpenSlots),
-      readiness: Effect.flatMap(cluster.observe, (view) => readinessIn(cluster, view)),
-      drainRefusal: (shards) => drainRefusal(cluster, shards)
+      readiness: Effect.mapError(Effect.flatMap(cluster.observe, cluster.readiness), unreachable),
+      drainRefusal: (shards) => Effect.mapError(drainRefusal(cluster, shards), unreachable),
+      checkDrain: (shards) => checkDrain(cluster, shards)
     },
     service: {
       dispatchAll,
@@ -79,20 +81,8 @@ export const makeDispatcher = (
   }
 }
 
-const readinessIn = (cluster: Cluster, view: ClusterView) =>
-  Effect.mapError(cluster.readiness(view), ({ message }) => new ClusterUnreachable({ detail: message }))
-
-const drainRefusal = Effect.fnUntraced(function* (cluster: Cluster, shards: ReadonlySet<string>) {
-  const view = yield* cluster.observe
-  const [detail] = view.silent
-  if (detail !== undefined) return yield* new ClusterUnreachable({ detail })
-  return findDrainRefusal(
-    view.primaries.filter(({ shard }) => !shards.has(shard) || view.owners.includes(shard)),
-    shards,
-    cluster.options(),
-    (yield* readinessIn(cluster, view)).waits
-  )
-})
+const unreachable = (error: ClusterUnreachable | ValkeyCommandFailed): ClusterUnreachable =>
+  error._tag === "ClusterUnreachable" ? error : new ClusterUnreachable({ detail: error.message })
 
 /** Translates between the port's moves and the engine's. */
 const moveAll = Effect.fnUntraced(function* (

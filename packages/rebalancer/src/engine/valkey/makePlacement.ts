@@ -117,7 +117,8 @@ const makeJudge = () => {
   }
 }
 
-const explainStatsOff = ({ address, version }: PrimaryView): string =>
+/** Names the primary and the remedy. */
+export const explainStatsOff = ({ address, version }: PrimaryView): string =>
   `${address} does not count load by slot: set enableSlotStats: true (an agent's rebalancer.enableSlotStats), or run ` +
   `CONFIG SET cluster-slot-stats-enabled ${version.name === "Redis" ? '"cpu net"' : "yes"} on every node, replicas too, and write it to their configuration files`
 

@@ -98,7 +98,7 @@ export const nextServerStep = (removal: ServerRemoval, all: Servers): ServerStep
  * forgotten it, and no later reading finds it. So it is reset once more.
  */
 const forget = ({ address, answers, id }: ClusterServer, knowing: Servers): ServerCommand => ({
-  at: knowing.map((server) => server.address),
+  at: addressesOf(knowing),
   command: "CLUSTER FORGET",
   words: [id],
   ...(answers && { next: { at: [address], command: "CLUSTER RESET", words: ["SOFT"] } })
@@ -120,6 +120,19 @@ export const checkServerRemoval = (removal: ServerRemoval, all: Servers) => {
       )
     ]
   }
+}
+
+/** The commands that the removal will still send, and to which servers. */
+export const laterCommands = (removal: ServerRemoval, all: Servers): ReadonlyArray<ServerCommand> => {
+  const { leaving, staying } = split(removal, all)
+  const owner = removal.isWholeShard ? undefined : leaving.find(({ slots }) => slots > 0)
+  const successors = owner?.answers === true ? staying.filter(({ primaryId }) => primaryId === owner.id) : []
+  const knowing = all.filter(({ knows }) => leaving.some(({ id }) => knows.includes(id)))
+  return [
+    { at: addressesOf(successors), command: "CLUSTER FAILOVER", words: [] },
+    { at: addressesOf(leaving.filter(({ answers }) => answers)), command: "CLUSTER RESET", words: ["SOFT"] },
+    { at: addressesOf(knowing), command: "CLUSTER FORGET", words: removal.servers.slice(0, 1) }
+  ]
 }
 
 const serverBlockers = (removal: ServerRemoval, all: Servers): ReadonlyArray<Blocker> => {
@@ -164,6 +177,7 @@ const noHeirRemedy = ({ answers }: ClusterServer): string =>
     ? "wait until one is in sync, or add --shard to move the slots to other primaries"
     : "start it: it has their only copy"
 
+const addressesOf = (servers: Servers) => servers.map(({ address }) => address)
 const isPrimary = ({ primaryId }: ClusterServer): boolean => primaryId === undefined
 const blocker = (problem: string, remedy: string): Blocker => ({ problem, remedy })
 const wait = (waitsFor: string): ServerStep => ({ _tag: "Wait", waitsFor })
@@ -174,6 +188,6 @@ const change = (
   summary: string
 ): ServerStep => ({
   _tag: "Change",
-  change: { at: at.map(({ address }) => address), command, words },
+  change: { at: addressesOf(at), command, words },
   summary
 })

@@ -2,7 +2,7 @@
 import { Duration, Effect, Schedule, Schema } from "effect"
 
 import { type Agent, ask as askAgent } from "../../../cli/client/askAgent.ts"
-import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { afterChange, CliFailure, exitCode } from "../../../cli/exit.ts"
 import { nodeId } from "../../../cli/nodeId.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { makeProgressLine } from "../../../cli/print/progressLine.ts"
@@ -118,9 +118,8 @@ const watch = Effect.fnUntraced(function* (first: DecommissionReport) {
   let lastStart = ""
   const read = ask((routes) => routes.progress({ params: { id: first.member } })).pipe(
     Effect.retry({ while: ({ code }) => code === exitCode.unreachable, schedule: outage }),
-    Effect.mapError(
-      ({ code, detail }) =>
-        new CliFailure({ code, detail: `${detail}; the same command shows the operation again` })
+    Effect.mapError(({ code, detail }) =>
+      afterChange(new CliFailure({ code, detail: `${detail}; the same command shows the operation again` }))
     )
   )
   for (let report = first; ; report = yield* Effect.delay(read, "300 millis")) {

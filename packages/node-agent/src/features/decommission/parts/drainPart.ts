@@ -4,7 +4,7 @@ import { type Decided, ShardDirectory } from "@coterie/rebalancer"
 import { decide } from "@coterie/rebalancer/core/decided"
 import { Effect, Option, Result } from "effect"
 
-import { type Mode, type PartReport, pending } from "../../../runtime/engines/MemberRemover.ts"
+import { type Blocker, type Mode, type PartReport, pending } from "../../../runtime/engines/MemberRemover.ts"
 import { describeWorkloads } from "../../drain/cli/awaitEmpty.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import type { Workload } from "../../drain/responses.ts"
@@ -40,13 +40,20 @@ export const stepInDrain = Effect.fnUntraced(function* (operation: Operation, mo
   // In mode advise, the operator moves the slots once the drain is there.
   const blockers = stuck.filter(({ kind }) => mode === "act" || kind !== "slots")
   const noRoom = [...shards.blockers, ...(isDrained ? [] : yield* refusals(operation, decided))]
+  const later = yield* prechecks(operation, decided, mode)
   const report: PartReport = {
     steps: [
       ...(isDrained ? [] : [`drain ${node}`]),
       ...held.map((one) => `move ${describeWorkloads([one])} off ${node}`)
     ],
-    blockers: [...noRoom, ...blockers.map(({ problem, remedy }) => ({ problem, remedy }))],
-    warnings: stuck.filter((one) => !blockers.includes(one)).map(({ remedy }) => remedy),
+    blockers: withNew(
+      [...noRoom, ...blockers.map(({ problem, remedy }) => ({ problem, remedy }))],
+      later.flatMap((found) => found.blockers)
+    ),
+    warnings: stuck
+      .filter((one) => !blockers.includes(one))
+      .map(({ remedy }) => remedy)
+      .concat(later.flatMap((found) => found.warnings)),
     isDone: isDrained && held.length === 0 && noRoom.length === 0
   }
   if (mode === "check" || report.isDone || noRoom.length > 0) return report
@@ -101,11 +108,27 @@ const coversTheRightServers = (
   return valkey.isWholeShard ? !hasSlots || (covered?.length ?? 0) > 0 : covered?.length === 0
 }
 
-const refusals = Effect.fnUntraced(function* (operation: Operation, decided: Decided) {
-  const { node, valkey } = operation
-  const sources = (yield* (yield* Workloads).sources).filter(
+/** The kinds of work that the operation moves. */
+const sourcesOf = Effect.fnUntraced(function* ({ valkey }: Operation) {
+  return (yield* (yield* Workloads).sources).filter(
     ({ kind }) => kind !== "slots" || valkey?.isWholeShard === true
   )
+})
+
+const prechecks = Effect.fnUntraced(function* (operation: Operation, decided: Decided, mode: Mode) {
+  const sources = mode === "check" ? yield* sourcesOf(operation) : []
+  return yield* Effect.all(sources.flatMap((source) => source.precheck?.(operation.node, decided) ?? []))
+})
+
+/** A precheck may find the cause that a refusal has named already. */
+const withNew = (known: ReadonlyArray<Blocker>, found: ReadonlyArray<Blocker>): ReadonlyArray<Blocker> => [
+  ...known,
+  ...found.filter(({ remedy }) => !known.some((other) => other.remedy === remedy))
+]
+
+const refusals = Effect.fnUntraced(function* (operation: Operation, decided: Decided) {
+  const { node } = operation
+  const sources = yield* sourcesOf(operation)
   const outlooks = yield* Effect.forEach(
     sources,
     (source) => source.outlook?.(node, decided) ?? Effect.undefined

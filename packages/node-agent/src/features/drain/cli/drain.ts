@@ -3,7 +3,7 @@ import { Duration, Effect, Option } from "effect"
 import type { HttpApiGroup } from "effect/http-api"
 
 import { type Agent, ask as askAgent } from "../../../cli/client/askAgent.ts"
-import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { afterChange, CliFailure, exitCode } from "../../../cli/exit.ts"
 import { nodeId } from "../../../cli/nodeId.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { OverridesApi } from "../api.ts"
@@ -50,7 +50,9 @@ export const drainNode = Effect.fnUntraced(function* ({ dryRun, node, wait }: Dr
   const begun = yield* askOverrides(OverridesApi, (agent) => agent.steering.drainNode({ params }))
   // While work is still there, the notes say what will happen. That is of no use after the wait.
   if (wait && hasCounted(begun)) yield* Effect.forEach(begun.notes ?? [], note)
-  const report = wait ? yield* awaitEmpty(whileDrained(begun, poll, readOverrides)) : begun
+  const report = wait
+    ? yield* awaitEmpty(Effect.mapError(whileDrained(begun, poll, readOverrides), afterChange))
+    : begun
   const notes = wait && hasCounted(report) ? [] : (report.notes ?? [])
   // A wait that fails gives the reasons in its error.
   const reasons = wait ? [] : reasonsIn(report.holds)

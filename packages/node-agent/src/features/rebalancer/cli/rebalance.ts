@@ -2,7 +2,7 @@
 import { Console, Duration, Effect } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
-import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { afterChange, CliFailure, exitCode } from "../../../cli/exit.ts"
 import { Json } from "../../../cli/options.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { StopSignal } from "../../../cli/StopSignal.ts"
@@ -75,14 +75,21 @@ export const applyBalance = Effect.fnUntraced(function* (allowsNoReplica: boolea
   if (!json) yield* printReport(BalanceReport, report, (paint) => describeBalance(report, paint))
   if (report.moves.length === 0) return
   const stopped = yield* (yield* StopSignal).claim
-  yield* ask(BalanceGroup, (agent) => agent.balance.applyBalance({ payload: { plan: report.plan } }))
+  const isSlots = report.unit === undefined
+  yield* ask(BalanceGroup, (agent) =>
+    Effect.catchTag(
+      agent.balance.applyBalance({ payload: { plan: report.plan } }),
+      "BalanceRefused",
+      (refusal) => Effect.fail(isSlots && report.mode === "act" ? besideAgents(refusal) : refusal)
+    )
+  )
   const run = yield* Effect.raceFirst(
     followRun,
     Effect.andThen(
       stopped,
       ask(BalanceGroup, (agent) => agent.balance.stopBalance())
     )
-  )
+  ).pipe(Effect.mapError(afterChange))
   yield* printReport(BalanceRunReport, run, () => [describeRun(run)])
   if (run.state === "stopped")
     return yield* new CliFailure({
@@ -91,12 +98,17 @@ export const applyBalance = Effect.fnUntraced(function* (allowsNoReplica: boolea
     })
   const [failure] = run.failures
   if (failure === undefined) return
-  // `refused` promises that nothing was changed.
-  return yield* new CliFailure({
-    code: run.moved > 0 ? exitCode.underWay : exitCode.refused,
-    detail: failure
-  })
+  // A migration that a server calls failed may still have moved its slots.
+  const isUnchanged = run.moved === 0 && report.mode === "advise" && !isSlots
+  return yield* new CliFailure({ code: isUnchanged ? exitCode.refused : exitCode.underWay, detail: failure })
 })
+
+/** The agents may have moved slots of this plan meanwhile, so the refusal cannot promise that nothing has changed. */
+const besideAgents = ({ message }: { readonly message: string }) =>
+  new CliFailure({
+    code: exitCode.underWay,
+    detail: `${message}; with rebalancer.mode: act, the agents also move slots by themselves`
+  })
 
 /** Polls until the run has ended, and draws a progress bar on a terminal. */
 const followRun = Effect.gen(function* () {

@@ -103,7 +103,9 @@ const drainChecks = (
       Effect.flatMap(drainingWith(shard, drains), (shards) => mover.drainRefusal(shards)).pipe(
         // The operator can overrule the wait for a replica, but only once the drain is there.
         Effect.provideService(AllowsNoReplica, true)
-      )
+      ),
+    checkDrain: (shard: string, drains: Drains) =>
+      Effect.flatMap(drainingWith(shard, drains), (shards) => mover.checkDrain?.(shards) ?? Effect.undefined)
   }
 }
 

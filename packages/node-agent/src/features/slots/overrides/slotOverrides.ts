@@ -7,6 +7,7 @@ import { BalanceRefused, EngineUnavailable, NotThere } from "../../../api/proble
 import { fewOf } from "../../../core/listed.ts"
 import { isFit } from "../../../engines/valkey/health/core/clusterTable.ts"
 import { ownerOf, primaryIn, type Topology } from "../../../engines/valkey/health/core/topology.ts"
+import type { Blocker } from "../../../runtime/engines/MemberRemover.ts"
 import { pinOfSlot, slotOfPin } from "../../drain/core/pins.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { clusterState } from "../clusterHealth.ts"
@@ -43,17 +44,43 @@ export const isServer = (name: string) =>
 export const drainOutlook = Effect.fnUntraced(function* (drains: Drains, name: string) {
   const topology = yield* Effect.orElseSucceed(currentTopology, () => undefined)
   if (topology === undefined) return {}
+  const refusal = yield* drainRefusal(topology, drains, name)
+  // Only a drain that is still being considered needs these readings, and a wait asks twice a second.
+  const isConsidered = !drains.drained.includes(name)
+  const found = isConsidered && refusal === undefined ? yield* drainPrecheck(drains, name) : undefined
+  const about = {
+    name,
+    client: yield* serverClient,
+    fitReplicas: isConsidered ? yield* fitReplicas : new Set<string>()
+  }
   return {
     servers: serversToDrain(topology, drains, name),
-    refusal: yield* drainRefusal(topology, drains, name),
-    notes: drainNotes(topology, drains, {
-      name,
-      client: yield* serverClient,
-      // Only a drain that is still being considered needs them, and a wait asks twice a second.
-      fitReplicas: drains.drained.includes(name) ? new Set() : yield* fitReplicas
-    })
+    refusal,
+    notes: [
+      ...(found?.blockers.map(sayBlocker) ?? []),
+      ...(found?.warnings ?? []),
+      ...drainNotes(topology, drains, about)
+    ]
   }
 })
+
+/** What would keep the node's slots from leaving. In mode `advise` the operator may move them by hand, so nothing blocks. */
+export const drainPrecheck = Effect.fnUntraced(
+  function* (drains: Drains, name: string) {
+    const balance = yield* Slots
+    const shard = shardsToDrain(yield* currentTopology, drains, name).find(({ slots }) => slots > 0)
+    const { blockers = [], unchecked = [] } =
+      (shard && (yield* balance.checkDrain?.(shard.id, drains) ?? Effect.undefined)) ?? {}
+    const mode = yield* balance.leaderMode ?? Effect.succeed(balance.mode)
+    return mode === "act"
+      ? { blockers, warnings: unchecked }
+      : { blockers: [], warnings: [...blockers.map(sayBlocker), ...unchecked] }
+  },
+  // The node's workloads report a cluster that does not answer.
+  Effect.orElseSucceed(() => ({ blockers: [], warnings: [] }))
+)
+
+const sayBlocker = ({ problem, remedy }: Blocker): string => `${problem}: ${remedy}`
 
 /** A drain that is under way is never refused: its data counts twice while it moves, and its workloads say why it is stuck. */
 const drainRefusal = Effect.fnUntraced(function* (topology: Topology, drains: Drains, name: string) {

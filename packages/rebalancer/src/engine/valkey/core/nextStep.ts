@@ -108,6 +108,9 @@ const findFault = (
   if (!primaries.some(({ shard }) => shard === to))
     return { move, kind: "outdated", reason: `the cluster has no shard ${to} any more` }
   if (limits.keysOf(slot) <= limits.slotKeysMax(from)) return undefined
-  const reason = `slot ${slot} has more than ${limits.slotKeysMax(from)} keys, so clients would wait too long: raise rebalancer.pauseMax`
-  return { move, kind: "stuck", reason }
+  return { move, kind: "stuck", reason: explainHeavySlot(slot, limits.slotKeysMax(from)) }
 }
+
+/** Why a slot with too many keys stays, and the remedy. */
+export const explainHeavySlot = (slot: number, keysMax: number): string =>
+  `slot ${slot} has more than ${keysMax} keys, so clients would wait too long: raise rebalancer.pauseMax`

@@ -1,0 +1,16 @@
+/** Agents that stay, though their `backend.url` leads to a server that leaves. They would lose the cluster. */
+import { serverLabel } from "../../../runtime/cluster/core/labels.ts"
+
+interface Agent {
+  readonly id: string
+  readonly metadata: Readonly<Record<string, string>>
+}
+
+/** One blocker for each of the `staying` agents that belongs to one of these servers. */
+export const dependentAgents = (staying: ReadonlyArray<Agent>, servers: ReadonlyArray<string>) =>
+  staying
+    .filter(({ metadata }) => servers.includes(metadata[serverLabel] ?? ""))
+    .map(({ id }) => ({
+      problem: `the agent ${id} reaches the cluster through a server that would leave`,
+      remedy: `point its backend.url at a server that stays and restart it, or stop it; to take it out with its server, run coterie decommission ${id}`
+    }))
