@@ -1,6 +1,7 @@
 /**
  * `npm run trial:valkey [-- --server valkey|redis] [--scenario NAME ...] [--json]`: real servers on loopback, and an agent that balances by
  * load while it or a server is killed; some four minutes. With `--scenario chaos [--seed N | --seed FIRST-LAST]`: three agents under seeded faults.
+ * With `--scenario scale-out`: a fourth shard joins three, and the slots that move are counted; about a minute.
  */
 import { Cause, Effect, Exit, Fiber } from "effect"
 
@@ -8,10 +9,15 @@ import { markdownTable } from "./trial/table.ts"
 import { balanceTrial } from "./valkey/balanceTrial.ts"
 import { chaosTrial } from "./valkey/chaos/chaosTrial.ts"
 import { readTrialCommand, type TrialCommand } from "./valkey/readTrialCommand.ts"
+import { scaleOutTrial } from "./valkey/scaleOutTrial.ts"
 
 const run = async ({ json, server, trial }: TrialCommand): Promise<void> => {
   const fiber = Effect.runFork(
-    trial._tag === "Chaos" ? chaosTrial(server, trial.seeds) : balanceTrial(server, trial.scenarios)
+    trial._tag === "ScaleOut"
+      ? scaleOutTrial(server)
+      : trial._tag === "Chaos"
+        ? chaosTrial(server, trial.seeds)
+        : balanceTrial(server, trial.scenarios)
   )
   for (const signal of ["SIGINT", "SIGTERM"] as const)
     process.once(signal, () => Effect.runFork(Fiber.interrupt(fiber)))

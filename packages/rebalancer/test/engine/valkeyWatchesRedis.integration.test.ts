@@ -45,11 +45,14 @@ describe.skipIf(!requireEngine("redis", "watching a Redis Cluster").available)("
         const slotsOf = (id: string) =>
           Effect.map(cluster.shards, (all) => all.find((shard) => shard.id === id)?.slots ?? 0)
         const [had, got] = [yield* slotsOf(source), yield* slotsOf(target)]
-        const [line = ""] = yield* cluster.commands(moves)
-        yield* Effect.promise(() => run("sh", ["-c", line]))
+        const script = (yield* cluster.commands(moves)).join("\n")
+        yield* Effect.promise(() => run("sh", ["-c", script]))
         const schedule = Schedule.spaced("50 millis")
         yield* Effect.repeat(slotsOf(source), { schedule, until: (count) => count === had - 2 })
         yield* Effect.repeat(slotsOf(target), { schedule, until: (count) => count === got + 2 })
+
+        const again = yield* Effect.flip(Effect.tryPromise(() => run("sh", ["-c", script])))
+        assert.match(String(again.cause), /already the owner[^]*slots did not move/)
       })
       yield* Effect.provide(watched, layerValkey({ nodes: seeds, window: "300 millis" }))
     }).pipe(Effect.scoped)

@@ -1,5 +1,5 @@
 /** What `coterie store` and `coterie rebalance` would say about a Valkey Cluster, for `coterie check`. It only reads. */
-import { Placement, planShards } from "@coterie/rebalancer"
+import { makeSteadyPlanner, Placement, planShards } from "@coterie/rebalancer"
 import { SlotMover, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { Context, Duration, Effect } from "effect"
 
@@ -65,9 +65,14 @@ const measurePlan = Effect.fnUntraced(function* (
   const cluster = Context.get(parts, ValkeyCluster)
   const snapshot = yield* Context.get(parts, Placement).read
   const names = primaryNames(shards)
+  // One short reading may show an imbalance, but it must not add moves between the old primaries to those for a new one.
+  const isGrowing = snapshot.nodes.some(
+    ({ condition }, node) => condition === "active" && !snapshot.shards.replicas.includes(node)
+  )
+  const plan = isGrowing ? makeSteadyPlanner(slotPlanning)(snapshot) : planShards(snapshot, slotPlanning)
   const planned = {
     snapshot: renameNodes(snapshot, names),
-    plan: renamePlan(planShards(snapshot, slotPlanning), names)
+    plan: renamePlan(plan, names)
   }
   const keysOnly = yield* cluster.keysOnly ?? Effect.succeed([])
   const { unchecked = [], waits = [] } =

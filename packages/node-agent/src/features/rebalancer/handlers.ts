@@ -4,7 +4,6 @@ import {
   explainNode,
   explainShard,
   type PlacementUnavailable,
-  planShards,
   sayHotNode,
   whatIf
 } from "@coterie/rebalancer"
@@ -19,6 +18,7 @@ import { serve } from "../../api/Routes.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { BalanceGroup } from "./api.ts"
+import { makeExplainingPlanner } from "./balance/explainingPlanner.ts"
 import { readEdits } from "./core/clusterEdit.ts"
 import { copiesOn, describeStranded, isEmptying } from "./core/drainedShards.ts"
 import { movesByWay } from "./core/movesByWay.ts"
@@ -108,9 +108,10 @@ const planIf = Effect.fnUntraced(function* (assumptions: ReadonlyArray<string>) 
     return yield* new AssumptionUnreadable({ detail, text, part: text, at: 0, expected })
   }
   const assumed = whatIf(snapshot, edit)
-  const plan = planShards(assumed)
+  const planOnce = yield* makeExplainingPlanner()
+  const plan = yield* Effect.mapError(planOnce(assumed), unavailable)
   return { id: plan.id, plan, snapshot: assumed }
-})
+}, Effect.scoped)
 
 const explanation = Effect.fnUntraced(function* (
   subject: string,

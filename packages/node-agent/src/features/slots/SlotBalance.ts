@@ -2,7 +2,12 @@
 import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
 import type { ClusterSnapshot, ExplainedPlan, PlacementUnavailable } from "@coterie/rebalancer"
-import type { ClusterUnreachable, Precheck, ValkeyCluster, ValkeyFailover } from "@coterie/rebalancer/engine/valkey"
+import type {
+  ClusterUnreachable,
+  Precheck,
+  ValkeyCluster,
+  ValkeyFailover
+} from "@coterie/rebalancer/engine/valkey"
 import { Data, type Effect, type SubscriptionRef } from "effect"
 
 import type { ServerWatch } from "../../engines/valkey/health/watchServers.ts"
@@ -95,6 +100,8 @@ export interface SlotBalance {
   readonly recent: Effect.Effect<SlotPlan, PlacementUnavailable>
   /** A plan for the cluster that assumptions such as `add 2 nodes` describe, from loads as of `recent`. */
   whatIf(assumptions: ReadonlyArray<string>): Effect.Effect<SlotPlan, PlacementUnavailable | EditRefused>
+  /** What to know before the plan is carried out, one sentence each. */
+  notesOn?(plan: SlotPlan): Effect.Effect<ReadonlyArray<string>>
   /** The command lines that carry the plan out by hand. */
   commands(plan: SlotPlan): Effect.Effect<ReadonlyArray<string>>
   /** Begins to carry out the recent plan with this id. Fails with `RunRefused`, also while a run is under way. */

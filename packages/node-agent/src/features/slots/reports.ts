@@ -53,7 +53,10 @@ export const balanceReport = Effect.fnUntraced(function* (assumptions: ReadonlyA
       ...(yield* balance.largeKeyNotes?.() ?? Effect.succeed([])),
       ...(stuck === undefined || stuck === obstacle ? [] : [stuck])
     ],
-    notes: waits.notes.filter((sentence) => sentence !== stuck),
+    notes: [
+      ...waits.notes.filter((sentence) => sentence !== stuck),
+      ...(yield* balance.notesOn?.(decided) ?? Effect.succeed([]))
+    ],
     drains: isReal ? yield* slotDrains : [],
     obstacle,
     commands: isReal ? yield* balance.commands(decided) : []

@@ -4,6 +4,7 @@
  * Its aims in their order: no broken constraint, no node above a limit, the fullest node as little full as possible, few moves. It looks at
  * the fullest kind of load of each node and never adds up different kinds.
  */
+import { growByRuns } from "../../planner/core/growByRuns.ts"
 import { isEmptying } from "../../planner/core/isEmptying.ts"
 import { type Bounds, lowerBounds } from "./bounds.ts"
 import { fillEmpty } from "./fill.ts"
@@ -14,7 +15,7 @@ import { handOverLeads } from "./leads.ts"
 import type { ExplainedPlan } from "./plan.ts"
 import { prune } from "./prune.ts"
 import { relieve } from "./relieve.ts"
-import { repair } from "./repair.ts"
+import { type Mended, repair } from "./repair.ts"
 import type { Search } from "./search.ts"
 import { defaultSettings, type PlannerSettings } from "./settings.ts"
 import { shed } from "./shed.ts"
@@ -65,24 +66,47 @@ export const planLayout = (
     seed: settings.seed,
     roomy: new Int32Array()
   }
-  const prefersRuns = snapshot.prefersRuns === true
-  // A drain's moves come first, and alone in a pause. So its runs must fit without the room that other moves would make: those wait for the next plan.
-  const mended = repair(search, prefersRuns)
-  const isCertain = isStuck || isHotBeyondDoubt()
-  const isUncertain = !isCertain && isHot()
-  const isDraining = prefersRuns && isEmptying(layout)
-  const isBalancing = isCertain && !isStuck && !isDraining
-  if (isBalancing) balance(search, settings)
-  const hasRuns = prefersRuns && gatherRuns(search, { initial, isBalancing, settings })
-  const plan = writePlan({
-    ...findings,
-    initialLoad: initial.load,
-    isUncertain,
-    mended: hasRuns ? mendedByRuns(layout, mended) : mended,
-    hasRuns
-  })
+  const isHotEnough = (): boolean => !isStuck && isHotBeyondDoubt()
+  const { hasRuns, mended, wasHot } =
+    snapshot.prefersRuns === true
+      ? searchRuns(search, settings, isHotEnough)
+      : searchSingles(search, settings, isHotEnough)
+  const isUncertain = !isStuck && !wasHot && isHot()
+  const plan = writePlan({ ...findings, initialLoad: initial.load, isUncertain, mended, hasRuns })
   restore(layout, initial)
   return plan
+}
+
+/** What a search did. `wasHot`: whether the cluster was out of balance beyond doubt once it was mended. */
+interface Outcome {
+  readonly mended: Mended
+  readonly wasHot: boolean
+  readonly hasRuns: boolean
+}
+
+const searchSingles = (search: Search, settings: PlannerSettings, isHot: () => boolean): Outcome => {
+  const mended = repair(search)
+  const wasHot = isHot()
+  if (wasHot) balance(search, settings)
+  return { mended, wasHot, hasRuns: false }
+}
+
+/** New nodes are filled first. Balance goes on from there only if a node is still hot. */
+const searchRuns = (search: Search, settings: PlannerSettings, isHot: () => boolean): Outcome => {
+  const { layout } = search
+  const hasGrown = isHot() && growByRuns(layout, settings)
+  const initial = standingOf(layout)
+  // A drain's moves come first, and alone in a pause. So its runs must fit without the room that other moves would make: those wait for the next plan.
+  const mended = repair(search, true)
+  const wasHot = isHot()
+  const isBalancing = wasHot && !isEmptying(layout)
+  if (isBalancing) balance(search, settings)
+  const isGathered = gatherRuns(search, { initial, isBalancing, settings })
+  return {
+    mended: isGathered ? mendedByRuns(layout, mended) : mended,
+    wasHot,
+    hasRuns: hasGrown || isGathered
+  }
 }
 
 /** A balance that removes less than this part of the unfairness is not worth its moves. */

@@ -1,4 +1,5 @@
 /** The planner with a memory: it plans from loads averaged over rounds, so that noise moves nothing, and lets shards rest that just moved. */
+import { newNodes } from "../../planner/core/growByRuns.ts"
 import { lowerBounds } from "./bounds.ts"
 import { findHotNodes } from "./hotNodes.ts"
 import { isReadable, type Layout, makeLayout } from "./layout.ts"
@@ -64,7 +65,9 @@ export const makeSteadyPlanner = (
       resting,
       shards: { ...snapshot.shards, load: loadsToPlanWith(load, snapshot) }
     })
-    const caution = cautionOf(memory)
+    // Runs for a new node rest on no reading of a rate. So they leave nothing to finish, and any other move needs the full evidence.
+    const takers = snapshot.prefersRuns === true ? newNodes(layout, settings).map((node) => ids[node]) : []
+    const caution = takers.length > 0 ? 1 : cautionOf(memory)
     const standing: Stuck = { nodes: standingOfNodes(snapshot), unease: unease(layout, settings) }
     const plan = planLayout(
       {
@@ -77,7 +80,8 @@ export const makeSteadyPlanner = (
       memory.isUnfinished ? { ...settings, start: settings.settle } : settings
     )
     const isBalancing = plan.moves.some(({ cause }) => cause === "balance")
-    if (isBalancing) memory.lastBalance = memory.round
+    if (plan.moves.some(({ cause, to }) => cause === "balance" && !takers.includes(to)))
+      memory.lastBalance = memory.round
     memory.isUnfinished = plan.remaining > 0 || plan.moves.some(({ wave }) => wave > 0)
     // Shards that rest now may move soon: a search without them says little.
     const isWaiting = memory.arrivals.size > 0 && plan.hot.some(({ reason }) => reason._tag === "shardsRest")

@@ -41,10 +41,12 @@ export class ValkeyCluster extends Context.Service<
     readonly shards: Effect.Effect<ReadonlyArray<ValkeyShard>, ClusterUnreachable>
     /** Why slots cannot be moved now, in one sentence with what to do about it; undefined when they can. */
     readonly obstacle: Effect.Effect<string | undefined>
-    /** The command lines that carry moves out by hand, also on servers that this engine only watches. */
+    /** The lines of a shell script that carries moves out by hand, also on servers that this engine only watches. */
     commands(moves: ReadonlyArray<PlannedMove>): Effect.Effect<ReadonlyArray<string>, ClusterUnreachable>
     /** Addresses of the primaries that counted only keys by slot at the last reading. `layerValkey` always gives it. */
     readonly keysOnly?: Effect.Effect<ReadonlyArray<string>>
+    /** Addresses of the primaries that were too old to count load by slot at the last reading. `layerValkey` always gives it. */
+    readonly nodeLoadsOnly?: Effect.Effect<ReadonlyArray<string>>
     /** What happens while slots move, from now on; a reader that is 1000 events behind loses the oldest. */
     readonly events: Stream.Stream<ValkeyEvent>
     /**

@@ -48,7 +48,9 @@ export const checkDrain = Effect.fnUntraced(
     const refusal = yield* cluster.refusal(view)
     const causes = [
       noTarget,
-      refusal && `${refusal}; or move them by hand: coterie drain, then coterie rebalance --commands`,
+      refusal === undefined
+        ? undefined
+        : `${refusal}; or move them by hand: coterie drain, then coterie rebalance --commands`,
       findOpenSlots(view),
       options.enableSlotStats ? undefined : statsOff.map(explainStatsOff)[0],
       heavy < 0 ? undefined : explainHeavySlot(heavy, keysMax)

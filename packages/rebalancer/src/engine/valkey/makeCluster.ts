@@ -2,6 +2,7 @@
 import { checkOptions } from "@coterie/membership/options"
 import { Effect, PubSub, type Scope, Stream } from "effect"
 
+import type { PlannedMove } from "../../MigrationDispatcher.ts"
 import { type ClusterView, findObstacle, findOldServer } from "./core/clusterView.ts"
 import { handCommands } from "./core/handCommands.ts"
 import type { LargeKeys } from "./core/largeKeys.ts"
@@ -79,7 +80,7 @@ export const makeCluster: (
   )
   const look = Effect.flatMap(shards, (all) => observe(asking, all))
 
-  const { keysOnly, ...reader } = makeSlotReader(send)
+  const { keysOnly, nodeLoadsOnly, ...reader } = makeSlotReader(send)
 
   const refusal = (view: ClusterView) =>
     Effect.map(findRiskIn(send, view), (risk) => risk ?? findOldServer(view))
@@ -103,23 +104,28 @@ export const makeCluster: (
         Effect.flatMap(obstacleIn),
         Effect.catch(({ message }) => Effect.succeed(message))
       ),
-      commands: (moves) =>
-        Effect.flatMap(look, (view) =>
-          Effect.map(findRiskIn(send, view), (risk) =>
-            handCommands(
-              view.primaries,
-              moves.map(({ shard, source, target }) => ({ slot: shard, from: source, to: target })),
-              risk
-            )
-          )
-        ),
+      commands: (moves) => Effect.flatMap(look, (view) => commandsFor({ send, options }, view, moves)),
       keysOnly,
+      nodeLoadsOnly,
       events: Stream.fromPubSub(published),
       reconfigure: (next) =>
         Effect.map(checkOptions("engine/valkey", ValkeyOptions, next), (checked) => void (options = checked))
     }
   }
 })
+
+const commandsFor = (
+  { options, send }: { readonly options: ValkeyOptions; readonly send: Send },
+  view: ClusterView,
+  moves: ReadonlyArray<PlannedMove>
+) =>
+  Effect.map(findRiskIn(send, view), (risk) =>
+    handCommands(
+      view.primaries,
+      moves.map(({ shard, source, target }) => ({ slot: shard, from: source, to: target })),
+      { risk, needsLogin: options.password !== undefined }
+    )
+  )
 
 /** Why a migration could lose writes, naming the server; undefined when it cannot, and where slots move key by key. */
 const findRiskIn = (send: Send, view: ClusterView): Effect.Effect<string | undefined> => {

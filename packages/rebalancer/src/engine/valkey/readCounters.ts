@@ -24,17 +24,22 @@ const concurrency = 4
 export const makeSlotReader = (send: Send) => {
   let slots: Reading["slots"] = []
   let keysOnly: Reading["keysOnly"] = []
+  let nodeLoadsOnly: ReadonlyArray<string> = []
   let large: ReadonlyArray<LargeKeys> = []
   return {
     readCounters: (view: ClusterView): Effect.Effect<Reading, ValkeyCommandFailed> =>
       Effect.map(readCounters(send, view), (reading) => {
         keysOnly = reading.keysOnly
+        nodeLoadsOnly = view.primaries.flatMap(({ address, version }) =>
+          countsSlots(version) ? [] : [address]
+        )
         slots = estimateMemory(slots, reading.slots, view.primaries)
         // A reading that lacks a primary says nothing about that primary's slots.
         if (view.silent.length === 0) large = large.filter((keys) => areStillLarge(keys, slots))
         return { ...reading, slots }
       }),
     keysOnly: Effect.sync(() => keysOnly.toSorted()),
+    nodeLoadsOnly: Effect.sync(() => nodeLoadsOnly.toSorted()),
     correctMemory: (moved: ReadonlyArray<number>, ratio: number): void => {
       slots = rescale(slots, moved, ratio)
     },

@@ -4,7 +4,7 @@ import { Console, Duration, Effect } from "effect"
 import { ask } from "../../../cli/client/askAgent.ts"
 import { afterChange, CliFailure, exitCode } from "../../../cli/exit.ts"
 import { Json } from "../../../cli/options.ts"
-import { note, printReport } from "../../../cli/print/output.ts"
+import { note, plain, printReport } from "../../../cli/print/output.ts"
 import { StopSignal } from "../../../cli/StopSignal.ts"
 import { BalanceGroup } from "../api.ts"
 import { BalanceReport, BalanceRunReport, ExplainBalanceReport } from "../responses.ts"
@@ -29,7 +29,7 @@ export const showBalance = Effect.fnUntraced(function* (wanted: Wanted, byHand: 
   const report = yield* plan(wanted)
   if (byHand && report.unit === "shard")
     return yield* new CliFailure({ code: exitCode.usage, detail: "--commands is only for a Valkey Cluster" })
-  if (byHand) return yield* Console.log(report.commands.join("\n"))
+  if (byHand) return yield* printScript(report)
   yield* printReport(BalanceReport, report, (paint) => describeBalance(report, paint))
   if (report.moves.length === 0 || wanted.assumptions.length > 0) return
   yield* note(
@@ -38,6 +38,19 @@ export const showBalance = Effect.fnUntraced(function* (wanted: Wanted, byHand: 
       : whatNext(report)
   )
 })
+
+/** The script begins with its own plan as a comment, since each call plans anew. */
+const printScript = (report: BalanceReport) => {
+  if (report.moves.length > 0 && report.commands.length === 0 && report.assumptions.length === 0)
+    return Effect.fail(
+      new CliFailure({
+        code: exitCode.unreachable,
+        detail: "the cluster stopped answering after the plan was made; try again"
+      })
+    )
+  const plan = describeBalance({ ...report, obstacle: undefined }, plain).flatMap((line) => line.split("\n"))
+  return Console.log([...plan.map((line) => `# ${line}`.trim()), ...report.commands].join("\n"))
+}
 
 const whatNext = ({ mode, obstacle, unit }: BalanceReport): string => {
   if (unit === "shard")

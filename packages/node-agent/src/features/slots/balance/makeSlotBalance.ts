@@ -5,7 +5,8 @@ import {
   layerValkey,
   SlotMover,
   ValkeyCluster,
-  ValkeyFailover
+  ValkeyFailover,
+  ValkeyServers
 } from "@coterie/rebalancer/engine/valkey"
 import { Context, Effect, Layer, Option, SubscriptionRef } from "effect"
 
@@ -22,6 +23,7 @@ import { type BalanceSurroundings, RunRefused, type SlotBalance } from "../SlotB
 import { balanceDuty } from "./balanceDuty.ts"
 import { noteMigrations } from "./migrationNotice.ts"
 import { type OrderedPlacement, orderedPlacement } from "./orderedPlacement.ts"
+import { planNotes } from "./planNotes.ts"
 import { makeSlotPlans } from "./slotPlans.ts"
 import { makeSlotProblems } from "./slotProblems.ts"
 import { makeSlotRuns } from "./slotRuns.ts"
@@ -48,7 +50,7 @@ export const makeSlotBalance = Effect.fnUntraced(function* (
   const cluster = Context.get(engineParts, ValkeyCluster)
   const mover = Context.get(engineParts, SlotMover)
   const placement = orderedPlacement(Context.get(engineParts, Placement), cluster, surroundings)
-  const plans = makeSlotPlans(cluster, placement)
+  const plans = yield* makeSlotPlans(cluster, placement)
   const { commands, latest, plan, recent, whatIf } = plans
   const runs = yield* makeSlotRuns(mover, cluster.events)
   const problems = yield* makeSlotProblems(mover, surroundings)
@@ -82,6 +84,7 @@ export const makeSlotBalance = Effect.fnUntraced(function* (
     plan,
     recent,
     whatIf,
+    notesOn: (made) => planNotes(cluster, Context.get(engineParts, ValkeyServers), made.plan),
     commands,
     apply: makeApply({ cluster, placement, plans, runs }),
     run: runs.run,
@@ -128,7 +131,7 @@ const followReloads = (
 interface ApplyParts {
   readonly cluster: ValkeyCluster["Service"]
   readonly placement: OrderedPlacement
-  readonly plans: ReturnType<typeof makeSlotPlans>
+  readonly plans: Effect.Success<ReturnType<typeof makeSlotPlans>>
   readonly runs: Effect.Success<ReturnType<typeof makeSlotRuns>>
 }
 

@@ -1,16 +1,10 @@
 /** Plans for the slots of a Valkey Cluster, in which nodes go by the addresses of their primaries. */
 import { monotonicMillis } from "@coterie/membership"
-import {
-  makeSteadyPlanner,
-  PlacementUnavailable,
-  planShards,
-  reportPlan,
-  reportPlanning,
-  whatIf
-} from "@coterie/rebalancer"
+import { PlacementUnavailable, reportPlan, reportPlanning, whatIf } from "@coterie/rebalancer"
 import { AllowsNoReplica, type ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { Effect } from "effect"
 
+import { makeExplainingPlanner } from "../../rebalancer/balance/explainingPlanner.ts"
 import { readEdits } from "../../rebalancer/core/clusterEdit.ts"
 import { EditRefused, type SlotPlan } from "../SlotBalance.ts"
 import type { OrderedPlacement } from "./orderedPlacement.ts"
@@ -38,12 +32,12 @@ const keep = (kept: ReadonlyArray<Kept>, newest: Kept): ReadonlyArray<Kept> =>
   ].slice(0, keptMax)
 
 /** Makes plans, and remembers the recent ones for the cluster as it is. */
-export const makeSlotPlans = (
+export const makeSlotPlans = Effect.fnUntraced(function* (
   cluster: Pick<ValkeyCluster["Service"], "shards" | "commands">,
   placement: Pick<OrderedPlacement, "read" | "basis">
-) => {
+) {
   // It remembers earlier readings, so that a cluster that was balanced a minute ago is not balanced again for noise.
-  const planSteadily = makeSteadyPlanner(slotPlanning)
+  const planSteadily = yield* makeExplainingPlanner(slotPlanning)
   let kept: ReadonlyArray<Kept> = []
 
   const names = Effect.mapBoth(cluster.shards, {
@@ -54,7 +48,7 @@ export const makeSlotPlans = (
     const { basis, premises, snapshot } = yield* placement.read
     const found = yield* names
     // Planned with the shards' own ids: their primaries change with each fail-over.
-    const [took, planned] = yield* Effect.timed(Effect.sync(() => planSteadily(snapshot)))
+    const [took, planned] = yield* Effect.timed(planSteadily(snapshot))
     yield* reportPlanning(took)
     const made: SlotPlan = {
       snapshot: renameNodes(snapshot, found),
@@ -95,16 +89,16 @@ export const makeSlotPlans = (
     whatIf: (assumptions: ReadonlyArray<string>) =>
       Effect.flatMap(recent, (real) => planIf(real, assumptions)),
     movesOf,
-    /** A later wave needs the room that the earlier ones make, so no line mixes waves. The warning that begins each wave's lines stands once. */
+    /** A later wave needs the room that the earlier ones make, so no line mixes waves. What begins each wave's lines stands once. */
     commands: ({ plan: { moves } }: SlotPlan) =>
       Effect.forEach(Map.groupBy(moves, ({ wave }) => wave).values(), (wave) =>
         Effect.flatMap(movesOf(wave), (planned) => cluster.commands(planned))
       ).pipe(
-        Effect.map((lines) => lines.flat().filter((line, index) => index === 0 || !line.startsWith("#"))),
+        Effect.map((lines) => [...new Set(lines.flat())]),
         Effect.orElseSucceed(() => [])
       )
   }
-}
+})
 
 /** A plan for the cluster that the assumptions describe, from the loads of a real plan. */
 const planIf = Effect.fn("SlotBalance.whatIf")(function* (
@@ -117,5 +111,7 @@ const planIf = Effect.fn("SlotBalance.whatIf")(function* (
   )
   if ("text" in edit) return yield* new EditRefused(edit)
   const imagined = whatIf(snapshot, edit)
-  return { snapshot: imagined, plan: planShards(imagined, slotPlanning), premises }
-})
+  // A planner of its own: the other one's memory must not see that cluster.
+  const planOnce = yield* makeExplainingPlanner(slotPlanning)
+  return { snapshot: imagined, plan: yield* planOnce(imagined), premises }
+}, Effect.scoped)

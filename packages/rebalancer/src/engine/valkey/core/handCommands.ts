@@ -1,35 +1,52 @@
 /** The command lines with which a person moves slots by hand: what a server's version offers. */
 import type { PrimaryView } from "./clusterView.ts"
+import { clientOf, hostAndPort, quote } from "./commandLine.ts"
 import { routeOf, type SlotMove } from "./cutJobs.ts"
+import { moveKeyByKey } from "./moveKeyByKey.ts"
 import { parseAddress } from "./replies.ts"
 import { migrationOf } from "./settings.ts"
 import { toRanges } from "./slots.ts"
 
+/** What the script must say first. */
+export interface Cautions {
+  /** Why a move could lose writes. */
+  readonly risk?: string | undefined
+  /** Whether the servers ask for a login. */
+  readonly needsLogin?: boolean
+}
+
 /**
- * One line of shell for each pair of shards, after a comment with the `risk` of lost writes if there is one. A line ends when its slots have moved,
- * and ends the script when they have not. Run the lines one after another: Valkey 9.1 can stall or crash when two primaries exchange slots at
- * once. Servers that move slots key by key get `--cluster reshard`, which moves as many slots as planned, but chooses the lowest ones of the source.
+ * A shell script with one line for each pair of shards. A line ends when its slots have moved, and ends the script when they have not. Run the
+ * lines one after another: Valkey 9.1 can stall or crash when two primaries exchange slots at once. Lines for servers that move slots key by key
+ * call a function, which comes first.
  */
 export const handCommands = (
   primaries: ReadonlyArray<PrimaryView>,
   moves: ReadonlyArray<SlotMove>,
-  risk?: string
+  { needsLogin = false, risk }: Cautions = {}
 ): ReadonlyArray<string> => {
   const leaders = new Map(primaries.map((node) => [node.shard, node]))
-  const pairs = Map.groupBy(moves, routeOf)
-  const lines = [...pairs.values()].flatMap((group) => {
+  const lines = [...Map.groupBy(moves, routeOf).values()].map((group) => {
     const [source, target] = [leaders.get(group[0]?.from ?? ""), leaders.get(group[0]?.to ?? "")]
-    if (source === undefined || target === undefined) return []
+    if (source === undefined || target === undefined)
+      return "echo 'a primary of this plan did not answer; make a new plan' >&2; exit 1"
     const slots = group.map(({ slot }) => slot).toSorted((left, right) => left - right)
-    return [commandFor(source, target, slots)]
+    return commandFor(source, target, slots)
   })
-  if (risk === undefined || lines.length === 0) return lines
-  return [`# WARNING: ${risk.replaceAll(/\s+/g, " ")}`, ...lines]
+  const old = primaries.find(
+    ({ shard, version }) => migrationOf(version) === "keys" && moves.some(({ from }) => from === shard)
+  )
+  return [
+    ...(risk === undefined || lines.length === 0 ? [] : [`# WARNING: ${risk.replaceAll(/\s+/g, " ")}`]),
+    ...(old === undefined ? [] : [moveKeyByKey(clientOf(old.version), needsLogin)]),
+    ...lines
+  ]
 }
 
 const commandFor = (source: PrimaryView, target: PrimaryView, slots: ReadonlyArray<number>): string => {
-  const tool = source.version.name === "Valkey" ? "valkey-cli" : "redis-cli"
-  const [atSource, atTarget] = [source, target].map((node) => `${tool} -e ${at(node)}`)
+  const [atSource, atTarget] = [source, target].map(
+    ({ address }) => `${clientOf(source.version)} -e ${hostAndPort(address)}`
+  )
   const ranges = toRanges(slots)
     .map(({ first, last }) => `${first} ${last}`)
     .join(" ")
@@ -52,21 +69,14 @@ const commandFor = (source: PrimaryView, target: PrimaryView, slots: ReadonlyArr
         `${hasArrived} || { ${atTarget} CLUSTER MIGRATION CANCEL ID "$id"; ${fail}; }`
       )
     case "keys":
-      return (
-        `${tool} --cluster reshard ${quote(source.address)} --cluster-from ${quote(source.id)} --cluster-to ${quote(target.id)} ` +
-        `--cluster-slots ${slots.length} --cluster-yes || exit 1`
-      )
+      return `move_slots ${serverWords(source)} ${serverWords(target)} ${ranges} || exit 1`
   }
 }
 
 /** Succeeds if the list of migrations that it reads has one in another state than these. */
 const hasStateBut = (ends: string): string => `grep -A1 '^state$' | grep -qvE '^(--|state|${ends})$'`
 
-const at = ({ address }: PrimaryView): string => {
+const serverWords = ({ address, id }: PrimaryView): string => {
   const { host, port } = parseAddress(address)
-  return `-h ${quote(host)} -p ${port}`
+  return `${quote(host)} ${port} ${quote(id)}`
 }
-
-/** A server may announce any text as its host. */
-const quote = (word: string): string =>
-  /^[\w.:-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`

@@ -46,7 +46,7 @@ export const snapshotOf = (
   const staying = new Set([...heavy, ...withLargeKeys.filter((slot) => roomy.has(owners[slot] ?? ""))])
   return {
     dimensions: loadDimensions,
-    amounts: ["memory"],
+    amounts: ["keys", "memory"],
     prefersRuns: true,
     nodes,
     shards: { count: slotCount, copies: 1, replicas, load: counted, size: keysIn(load) },

@@ -30,18 +30,16 @@ describe("handCommands", () => {
       "8.4.0",
       "id=$(redis-cli -e -h ::1 -p 7002 CLUSTER MIGRATION IMPORT 1 3 9 9) || exit 1; while "
     ],
-    [
-      "Redis",
-      "7.0.15",
-      "redis-cli --cluster reshard 10.0.0.1:7001 --cluster-from a-id --cluster-to b-id --cluster-slots 4 --cluster-yes || exit 1"
-    ]
+    ["Redis", "7.0.15", "move_slots 10.0.0.1 7001 a-id ::1 7002 b-id 1 3 9 9 || exit 1"]
   ])("are one line for each pair of shards on %s %s", (name, version, line) => {
     const servers = [
       primary("a", "10.0.0.1:7001", { name, version }),
       primary("b", "[::1]:7002", { name, version })
     ]
     assert.deepStrictEqual(
-      handCommands(servers, moves).map((each) => each.slice(0, line.length)),
+      handCommands(servers, moves)
+        .filter((each) => !each.startsWith("#"))
+        .map((each) => each.slice(0, line.length)),
       [line]
     )
   })
@@ -51,10 +49,14 @@ describe("handCommands", () => {
   it("begin with the warning about lost writes, as a comment of one line", () => {
     const servers = [primary("a", "a:1", version), primary("b", "b:1", version)]
     assert.strictEqual(
-      handCommands(servers, moves, "a:1: writes\ncan be lost")[0],
+      handCommands(servers, moves, { risk: "a:1: writes\ncan be lost" })[0],
       "# WARNING: a:1: writes can be lost"
     )
-    assert.deepStrictEqual(handCommands(servers, [], "writes can be lost"), [])
+    assert.deepStrictEqual(handCommands(servers, [], { risk: "writes can be lost" }), [])
+  })
+
+  it("end the script where a primary of the plan did not answer", () => {
+    assert.match(handCommands([primary("a", "a:1", version)], moves).join(), /did not answer.*exit 1$/)
   })
 
   it("quote a host that a shell would read as a command", () => {
