@@ -1,26 +1,18 @@
 /**
- * A chat server of three processes. Each room lives in exactly one of them, with the sockets of everybody in it, so a message reaches them
- * without a broker. When a process stops or dies, its rooms open elsewhere and their sockets reconnect.
+ * A chat server behind one load balancer. Each room lives in one process, with the sockets of everybody in it, so messages need no broker. When a
+ * process stops or dies, its rooms open elsewhere and their clients reconnect.
  *
  *     npm install @coterie/rebalancer effect ws && npm pkg set type=module
- *     node chat.ts a & node chat.ts b & node chat.ts c
+ *     node chat.ts 8001 & node chat.ts 8002 & node chat.ts 8003
  *
- * Connect to any process, `ws://127.0.0.1:8001/lobby?after=0`. If the room lives elsewhere, the socket closes with 4000 and the right address.
- * Say something with `{"id":"<unique>","text":"hello"}`, and say it again with the same id until you hear it: it is kept once.
+ * Connect to any process, `ws://127.0.0.1:8001/lobby?after=0`. Say something with `{"id":"<unique>","text":"hello"}`, and say it again with the
+ * same id until you hear it: it is kept once.
  */
-import { once } from "node:events"
+import { createServer } from "node:http"
 import { DatabaseSync } from "node:sqlite"
 
 import { runShards } from "@coterie/rebalancer/runShards"
 import { type WebSocket, WebSocketServer } from "ws"
-
-const self = process.argv[2] ?? "a"
-/** Where clients find each process. */
-const doors: Record<string, string> = {
-  a: "ws://127.0.0.1:8001",
-  b: "ws://127.0.0.1:8002",
-  c: "ws://127.0.0.1:8003"
-}
 
 const database = new DatabaseSync("chat.db", { timeout: 5000 })
 database.exec(`
@@ -50,40 +42,35 @@ const keep = (shard: number, token: number, room: string, { id, text }: { id: st
   }
 }
 
-/** The shards that live here, each with the sockets in its rooms. */
-const here = new Map<number, { token: number; sockets: Map<WebSocket, string> }>()
+const urlOf = ({ url = "" }: { url?: string | undefined }) =>
+  URL.parse(url, "ws://chat") ?? new URL("ws://chat")
 
-const shards = await runShards({
+const rooms = await runShards({
   name: "rooms",
   shards: 64,
-  self,
   store: "sqlite:chat.db",
-  run: async (shard, { signal, token }) => {
-    const sockets = new Map<WebSocket, string>()
-    here.set(shard, { token, sockets })
-    if (!signal.aborted) await once(signal, "abort")
-    here.delete(shard)
-    for (const socket of sockets.keys()) socket.close(1012, "this room moves")
+  run: (shard, { serve, token }) => {
+    const server = createServer()
+    const guests = new Map<WebSocket, string>()
+    new WebSocketServer({ server }).on("connection", (socket, request) => {
+      const { pathname: room, searchParams } = urlOf(request)
+      guests.set(socket, room)
+      for (const message of since.all(room, Number(searchParams.get("after"))))
+        socket.send(JSON.stringify(message))
+      socket.on("close", () => guests.delete(socket)).on("error", console.error)
+      socket.on("message", (data) => {
+        try {
+          const message = JSON.stringify(keep(shard, token, room, JSON.parse(String(data))))
+          for (const [guest, place] of guests) if (place === room) guest.send(message)
+        } catch (error) {
+          socket.close(1011, String(error).slice(0, 40))
+        }
+      })
+    })
+    serve(server)
   }
 })
 
-new WebSocketServer({ port: Number(new URL(doors[self] ?? "").port) }).on("connection", (socket, request) => {
-  const url = new URL(request.url ?? "", doors[self])
-  const room = url.pathname
-  const owner = shards.ownerOf(room)
-  const home = owner && here.get(owner.shard)
-  if (owner === undefined || home === undefined) return socket.close(4000, doors[owner?.owner ?? self])
-
-  home.sockets.set(socket, room)
-  for (const message of since.all(room, Number(url.searchParams.get("after"))))
-    socket.send(JSON.stringify(message))
-  socket.on("close", () => home.sockets.delete(socket))
-  socket.on("message", (data) => {
-    try {
-      const message = JSON.stringify(keep(owner.shard, home.token, room, JSON.parse(String(data))))
-      for (const [other, place] of home.sockets) if (place === room) other.send(message)
-    } catch (error) {
-      socket.close(1011, String(error).slice(0, 100))
-    }
-  })
-})
+createServer()
+  .on("upgrade", (request, socket, head) => rooms.forward(urlOf(request).pathname, request, socket, head))
+  .listen(Number(process.argv[2] ?? 8001))

@@ -15,6 +15,7 @@ import { commandTable, slowCommands } from "./rest/commandTimes.ts"
 import { brokenAtRest, restBenchmark, restTable } from "./restBenchmark.ts"
 import { shardsBenchmark, shardsTables } from "./shardsBenchmark.ts"
 import { sqlBenchmark } from "./sqlBenchmark.ts"
+import { streamsBenchmark, streamsTables } from "./streamsBenchmark.ts"
 import { timingTable } from "./timingTable.ts"
 import { uiBenchmark } from "./uiBenchmark.ts"
 
@@ -108,5 +109,9 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     return { tables: shardsTables({ ...data, broken }), data, broken }
   },
   sql: ({ rounds = 5 }) => sqlBenchmark(rounds),
+  streams: async ({ full, rounds = full ? 7 : 3, systems }) => {
+    const { broken, ...data } = await streamsBenchmark({ rounds, systems })
+    return { tables: streamsTables({ ...data, broken }), data, broken }
+  },
   ui: ({ seconds = 15 }) => uiBenchmark(seconds)
 }

@@ -1,6 +1,4 @@
 /** Calls between two processes on one machine: Coterie beside plain HTTP, Effect's RPC and cluster, and a bare socket as the limit. */
-import { type ChildProcess, fork } from "node:child_process"
-import { once } from "node:events"
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
@@ -12,6 +10,7 @@ import { Effect } from "effect"
 import type { Burst, EndSettings, Order, Steady, Strain } from "./calls/callProcess.ts"
 import { callSystems, type SystemName } from "./calls/callSystems.ts"
 import { CommandError } from "./CommandError.ts"
+import { forkProgram } from "./trial/forkProgram.ts"
 import { markdownTable } from "./trial/table.ts"
 
 /** The median round of one system. */
@@ -40,20 +39,8 @@ const burstCalls = 10_000
 /** Leases are renewed this often, so a shorter stall makes no renewal miss its turn. */
 const renewalMillis = 1000
 
-const startEnd = Effect.fnUntraced(function* (settings: EndSettings) {
-  const child = yield* Effect.acquireRelease(
-    Effect.sync(() => fork(new URL("calls/callProcess.ts", import.meta.url), [JSON.stringify(settings)])),
-    (child) => Effect.sync(() => child.kill("SIGKILL"))
-  )
-  const died = abortAtExit(child, `the ${settings.role} of ${settings.system} has ended`)
-  const reply = <A>() => Effect.promise(async () => (await once(child, "message", { signal: died }))[0] as A)
-  yield* reply()
-  return <A>(order: Order) =>
-    Effect.andThen(
-      Effect.sync(() => child.send(order)),
-      reply<A>()
-    )
-})
+const startEnd = (settings: EndSettings) =>
+  Effect.map(forkProgram<Order>(new URL("calls/callProcess.ts", import.meta.url), settings), ({ ask }) => ask)
 
 const startPair = Effect.fnUntraced(function* (system: SystemName) {
   const folder = yield* Effect.acquireRelease(
@@ -187,9 +174,3 @@ export const callsTables = ({ burst, rows }: CallsReport): ReadonlyArray<string>
     ])
   )
 ]
-
-const abortAtExit = (child: ChildProcess, reason: string): AbortSignal => {
-  const controller = new AbortController()
-  child.once("exit", () => controller.abort(reason))
-  return controller.signal
-}

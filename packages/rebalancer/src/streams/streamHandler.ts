@@ -2,6 +2,7 @@
 import { ownerLost } from "../calls/Attempt.ts"
 import { ChannelEnd } from "../calls/Channel.ts"
 import { type Handler, type HandlerRun, unsendableAnswer } from "../calls/handlers.ts"
+import { untilNextTurn } from "../calls/turnTimer.ts"
 import { decodeValue, type Encoded, encodeValue } from "../calls/values.ts"
 import type { ShardQuestion, ShardSubscription } from "../ShardQuestion.ts"
 
@@ -37,16 +38,25 @@ export const streamHandler =
       else
         void serve()
           .catch(run.fail)
-          .finally(() => controller.abort())
+          .finally(() => controller.abort(closed))
     })
     const close = (): void => {
       run.end(ownerLost)
-      controller.abort()
+      void abortInTurn(controller)
     }
     run.onLeaving(close)
     end.peer = run.attempt.channel?.open(end)
     return close
   }
+
+/** One reason for all signals: making an error takes longer than closing a stream. */
+const closed = new DOMException("the stream was closed", "AbortError")
+
+/** Thousands of generators end together when their shard leaves. They take turns with the hand-over and with leases. */
+const abortInTurn = async (controller: AbortController): Promise<void> => {
+  for (let turn = untilNextTurn(); turn !== undefined; turn = untilNextTurn()) await turn
+  controller.abort(closed)
+}
 
 const subscriptionOf = (
   asked: ShardQuestion<unknown>,

@@ -1,4 +1,4 @@
-/** A user of the chat: says things until it hears them, and finds its room again whenever the socket closes. */
+/** A user of the chat: says things until it hears them, and connects again whenever the socket closes. */
 interface Message {
   readonly number: number
   readonly id: string
@@ -9,15 +9,15 @@ export class ChatGuest {
   /** Messages in the order in which they were heard. */
   readonly heard: Array<Message> = []
   readonly #unheard = new Map<string, string>()
-  readonly #doors: ReadonlyArray<string>
+  readonly #addresses: ReadonlyArray<string>
   readonly #room: string
   #socket: WebSocket | undefined
   #attempts = 0
   #left = false
 
-  constructor(room: string, doors: ReadonlyArray<string>) {
+  constructor(room: string, addresses: ReadonlyArray<string>) {
     this.#room = room
-    this.#doors = doors
+    this.#addresses = addresses
     this.#connect()
   }
 
@@ -42,10 +42,11 @@ export class ChatGuest {
     this.#socket?.close()
   }
 
-  /** At the door that it was sent to, otherwise at one after the other. */
-  #connect(door = this.#doors[this.#attempts++ % this.#doors.length]): void {
+  /** To one process after the other, as a load balancer would. */
+  #connect(): void {
+    const address = this.#addresses[this.#attempts++ % this.#addresses.length]
     if (this.#left) return
-    const socket = new WebSocket(`${door}/${this.#room}?after=${this.heard.at(-1)?.number ?? 0}`)
+    const socket = new WebSocket(`${address}/${this.#room}?after=${this.heard.at(-1)?.number ?? 0}`)
     this.#socket = socket
     socket.addEventListener("open", () => {
       for (const message of this.#unheard.values()) socket.send(message)
@@ -56,10 +57,10 @@ export class ChatGuest {
       if (message.number > (this.heard.at(-1)?.number ?? 0)) this.heard.push(message)
       this.#unheard.delete(message.id)
     })
-    socket.addEventListener("close", ({ code, reason }) => {
+    socket.addEventListener("close", () => {
       if (this.#socket !== socket) return
       this.#socket = undefined
-      setTimeout(() => this.#connect(code === 4000 ? reason : undefined), 50)
+      setTimeout(() => this.#connect(), 50)
     })
   }
 }

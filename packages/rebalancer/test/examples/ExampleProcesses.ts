@@ -57,6 +57,11 @@ export class ExampleProcesses {
     this.#running.set(id, this.#spawn([id]))
   }
 
+  /** The id of a running process. */
+  pid(id: string): number | undefined {
+    return this.#running.get(id)?.pid
+  }
+
   /** Runs the program to its end. */
   async run(...args: ReadonlyArray<string>): Promise<void> {
     await once(this.#spawn(args), "exit")

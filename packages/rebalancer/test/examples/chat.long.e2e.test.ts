@@ -1,4 +1,4 @@
-import { pollUntil } from "@coterie/tools-engines"
+import { freePorts, pollUntil } from "@coterie/tools-engines"
 import { assert, describe, it } from "vitest"
 
 import { ChatGuest } from "./ChatGuest.ts"
@@ -9,9 +9,10 @@ const rooms = Array.from({ length: 12 }, (_, index) => `room-${index}`)
 describe("examples/chat.ts", () => {
   it("loses and doubles no message while processes start, stop and die", async () => {
     const processes = await ExampleProcesses.prepare("chat")
-    const doors = [8001, 8002, 8003].map((port) => `ws://127.0.0.1:${processes.port(port)}`)
-    for (const id of ["a", "b", "c"]) processes.start(id)
-    const guests = rooms.flatMap((room) => [new ChatGuest(room, doors), new ChatGuest(room, doors)])
+    const ports = (await freePorts(3)).map(String)
+    const addresses = ports.map((port) => `ws://127.0.0.1:${port}`)
+    for (const id of ports) processes.start(id)
+    const guests = rooms.flatMap((room) => [new ChatGuest(room, addresses), new ChatGuest(room, addresses)])
     const said = new Map(rooms.map((room) => [room, 0]))
     const speak = () => {
       for (const [index, guest] of guests.entries()) {
@@ -39,13 +40,13 @@ describe("examples/chat.ts", () => {
     const talking = setInterval(speak, 100)
     try {
       await allHeard("start")
-      for (const id of ["a", "b", "c"]) {
+      for (const id of ports) {
         await processes.stop(id, "SIGTERM")
         processes.start(id)
         await allHeard(`restart of ${id}`)
       }
-      await processes.stop("b", "SIGKILL")
-      await allHeard("death of b")
+      await processes.stop(ports[1] ?? "", "SIGKILL")
+      await allHeard("death of a process")
     } finally {
       clearInterval(talking)
     }
