@@ -6,6 +6,8 @@ import { deployTables } from "./deploy/deployTables.ts"
 import { electionBenchmark } from "./electionBenchmark.ts"
 import { failoverBenchmark, failoverTable } from "./failoverBenchmark.ts"
 import { idleBenchmark, idleTable } from "./idleBenchmark.ts"
+import { cronTrial } from "./lead/cronTrial.ts"
+import { leadBenchmark } from "./lead/leadBenchmark.ts"
 import { localityBenchmark } from "./localityBenchmark.ts"
 import { localityTables } from "./localityTables.ts"
 import { coreThroughput } from "./membership/coreThroughput.ts"
@@ -59,6 +61,7 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     const { broken, ...data } = await callsBenchmark({ rounds, scenarios, seconds })
     return { tables: callsTables({ ...data, broken }), data, broken }
   },
+  cron: ({ seconds = 300 }) => cronTrial(seconds),
   deploy: async ({ scenarios, seconds = 10, systems }) => {
     const data = await deployBenchmark({ scenarios, seconds, systems }, say)
     return { tables: deployTables(data), data, broken: missedGoals(data.rows, data.localReadsPerSecond) }
@@ -73,6 +76,7 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
       broken: []
     }
   },
+  lead: ({ rounds = 3, seconds = 10 }) => leadBenchmark({ rounds, leaseSeconds: seconds }, say),
   locality: ({ full }) => {
     const { broken, ...data } = localityBenchmark(full)
     return { tables: localityTables(data), data, broken }
