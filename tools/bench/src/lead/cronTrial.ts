@@ -52,6 +52,10 @@ const compile = async (recipe: Recipe, options: string): Promise<string> => {
   return join(dir, `${recipe}.js`)
 }
 
+/** How many seconds are missing between the first and the last. */
+const skipped = (part: ReadonlyArray<number>) =>
+  Math.max(...part) - Math.min(...part) + 1 - new Set(part).size
+
 /** Deploys after a quarter of the time, and kills the leader after half of it. */
 const runReplicas = Effect.fnUntraced(function* (program: string, seconds: number) {
   const runs: Array<{ readonly second: string; readonly by: ChildProcess }> = []
@@ -94,8 +98,6 @@ const runReplicas = Effect.fnUntraced(function* (program: string, seconds: numbe
   yield* Effect.all([start, until(1), nextRun])
 
   const times = runs.map(({ second }) => Date.parse(`${second}Z`) / 1000)
-  const skipped = (part: ReadonlyArray<number>) =>
-    Math.max(...part) - Math.min(...part) + 1 - new Set(part).size
   return {
     runs: runs.length,
     leaders: new Set(runs.map(({ by }) => by)).size,
