@@ -126,25 +126,32 @@ describe.skipIf(!available)("an agent that moves slots", () => {
     }).pipe(Effect.scoped)
   )
 
-  it.live("warns once for each failed job, not for each slot", () =>
-    Effect.gen(function* () {
-      const servers = yield* startValkeyCluster({
-        extraConfiguration: () => "primaryuser repl\nprimaryauth pw\nuser repl on >pw +psync +replconf +ping"
-      })
-      const { address, agent, coterie } = yield* startBeside(servers)
-      const { code, stderr, stdout } = yield* Effect.promise(() => coterie("drain", address, "--wait"))
-      assert.strictEqual(code, 6)
-      assert.include(stdout + stderr, "+cluster|syncslots")
-      const warnings = agent
-        .stderr()
-        .split("\n")
-        .filter((line) => line.includes('"level":"warn"'))
-      // Four tries for each of two targets.
-      assert.lengthOf(
-        warnings.filter((line) => line.includes("migration.failed")),
-        8
-      )
-      assert.isBelow(warnings.length, 16)
-    }).pipe(Effect.scoped)
+  it.live(
+    "names a right that the source's login lacks, and warns once for each failed job, not for each slot",
+    () =>
+      Effect.gen(function* () {
+        const servers = yield* startValkeyCluster({
+          extraConfiguration: () =>
+            "primaryuser repl\nprimaryauth pw\nuser repl on >pw +psync +replconf +ping"
+        })
+        const { address, agent, coterie } = yield* startBeside(servers)
+        const dryRun = yield* Effect.promise(() => coterie("drain", address, "--dry-run"))
+        assert.include(dryRun.stdout, "the user repl lacks +cluster|syncslots +select +@write ~* on ")
+        const { code, stderr, stdout } = yield* Effect.promise(() => coterie("drain", address, "--wait"))
+        assert.strictEqual(code, 6)
+        assert.include(stdout + stderr, "+cluster|syncslots")
+        const warnings = agent
+          .stderr()
+          .split("\n")
+          .filter((line) => line.includes('"level":"warn"'))
+        // Four tries for each of two targets.
+        assert.lengthOf(
+          warnings.filter((line) => line.includes("migration.failed")),
+          8
+        )
+        assert.isBelow(warnings.length, 16)
+        // The agent may move slots meanwhile, so 5 would promise too much.
+        assert.strictEqual((yield* Effect.promise(() => coterie("rebalance", "apply"))).code, 6)
+      }).pipe(Effect.scoped)
   )
 })

@@ -89,7 +89,7 @@ export const slotFindings = Effect.fnUntraced(function* (survey: "survey" | "rec
   const isNews = moves !== undefined && !repeatsFinding(table, moves)
   return {
     problems: [...new Set([...(isNews ? [moves] : []), ...waits.problems])].map(aboutValkey),
-    notes: [...pins, ...largeKeys, ...waits.notes].map(aboutValkey)
+    notes: [...pins, ...largeKeys, ...waits.notes.filter((note) => note !== moves)].map(aboutValkey)
   }
 })
 

@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 
 import { checkRights, type NeededRight, type Precheck } from "./checkRights.ts"
-import { type ClusterView, findOpenSlots, type PrimaryView } from "./core/clusterView.ts"
+import { type ClusterView, findOldServer, findOpenSlots, type PrimaryView } from "./core/clusterView.ts"
 import { findDrainRefusal } from "./core/drainFit.ts"
 import { explainHeavySlot } from "./core/nextStep.ts"
 import { firstJobKeys, slotKeysMax } from "./core/pause.ts"
@@ -45,12 +45,12 @@ export const checkDrain = Effect.fnUntraced(
         need(address, options.username, "+config|set", "CONFIG SET cluster-slot-stats-enabled yes")
       )
     ])
-    const refusal = yield* cluster.refusal(view)
+    const old = findOldServer(view)
     const causes = [
       noTarget,
-      refusal === undefined
-        ? undefined
-        : `${refusal}; or move them by hand: coterie drain, then coterie rebalance --commands`,
+      old === undefined
+        ? yield* cluster.refusal(view)
+        : `${old}; move them by hand first: coterie drain, then coterie rebalance --commands`,
       findOpenSlots(view),
       options.enableSlotStats ? undefined : statsOff.map(explainStatsOff)[0],
       heavy < 0 ? undefined : explainHeavySlot(heavy, keysMax)
