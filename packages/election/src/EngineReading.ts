@@ -41,6 +41,8 @@ export const EngineMember = Schema.Struct({
   host: Schema.optional(Schema.String),
   zone: Schema.optional(Schema.String),
   version: Schema.optional(Schema.String),
+  /** Differs after each start of its process. Absent while it is silent, or if the engine does not tell. */
+  runId: Schema.optional(Schema.String),
   /** Absent when it answers. */
   silence: Schema.optional(MemberSilence),
   /** Of a silent member: whether the other members still reach it. Absent if the engine does not tell. */

@@ -10,6 +10,7 @@ import { members } from "./members/feature.ts"
 import { okToStop } from "./okToStop/feature.ts"
 import { reads } from "./reads/feature.ts"
 import { rebalancer } from "./rebalancer/feature.ts"
+import { restart } from "./restart/feature.ts"
 import { setup } from "./setup/feature.ts"
 import { shards } from "./shards/feature.ts"
 import { slots } from "./slots/feature.ts"
@@ -30,6 +31,7 @@ export const builtInFeatures = [
   slots,
   shards,
   decommission,
+  restart,
   lease,
   lead,
   sql,

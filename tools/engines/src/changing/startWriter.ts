@@ -16,6 +16,8 @@ export interface WriteReport {
   /** Acknowledged writes that the cluster doesn't have. */
   readonly lost: number
   readonly longestGapMillis: number
+  /** The same for each shard by itself, where there are several. */
+  readonly longestShardGapMillis: number
 }
 
 /** The cluster that is written to. */
@@ -44,9 +46,10 @@ export const startWriter = (
         { timeoutMillis: 60_000 }
       )
     yield* Effect.promise(() => anywhere(store.prepare))
-    const run = { isOn: true, failed: 0, longestGapMillis: 0, acknowledged: [] as Array<number> }
+    const run = { isOn: true, failed: 0, acknowledged: [] as Array<number> }
+    const [gaps, shardGaps] = [makeGaps(1), makeGaps(cluster.engine === "valkey" ? valkeyKeys.length : 1)]
     const writing = (async () => {
-      for (let last = performance.now(); run.isOn; await pause(40)) {
+      for (; run.isOn; await pause(40)) {
         const value = nextValue++
         if (
           await store.write(url(), value).then(
@@ -55,8 +58,7 @@ export const startWriter = (
           )
         ) {
           run.acknowledged.push(value)
-          run.longestGapMillis = Math.max(run.longestGapMillis, performance.now() - last)
-          last = performance.now()
+          for (const { note } of [gaps, shardGaps]) note(value)
         } else {
           run.failed++
           turn++
@@ -68,17 +70,31 @@ export const startWriter = (
     const report = Effect.promise(async () => {
       let found = new Set<number>()
       await anywhere(async (at) => (found = new Set(await store.read(at))))
-      const { acknowledged, failed, longestGapMillis } = run
+      const { acknowledged, failed } = run
       const lost = acknowledged.filter((value) => !found.has(value)).length
       return {
         acknowledged: acknowledged.length,
         failed,
         lost,
-        longestGapMillis: Math.round(longestGapMillis)
+        longestGapMillis: gaps.longest(),
+        longestShardGapMillis: shardGaps.longest()
       }
     })
     return { stop: Effect.andThen(end, report) }
   })
+
+/** The longest time between two acknowledged writes to one of these shards, which take the values in turn. */
+const makeGaps = (shards: number) => {
+  const last = Array.from({ length: shards }, () => performance.now())
+  let longest = 0
+  return {
+    note: (value: number) => {
+      longest = Math.max(longest, performance.now() - (last[value % shards] ?? 0))
+      last[value % shards] = performance.now()
+    },
+    longest: () => Math.round(longest)
+  }
+}
 
 /** Shared by all writers of a process, so that a later one never finds an earlier one's number. */
 let nextValue = 0

@@ -128,6 +128,8 @@ export type AccountReport = typeof AccountReport.Type
 
 const Server = Schema.Struct({
   name: Text,
+  /** New at each start. */
+  id: optional(Text),
   ver: optional(Text),
   cluster: optional(Text),
   domain: optional(Text),

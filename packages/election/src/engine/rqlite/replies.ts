@@ -56,7 +56,12 @@ const ClosedStore = Schema.Struct({ open: Schema.Literal(false) })
 
 const StatusReply = Schema.Struct({
   build: Schema.optionalKey(Schema.Struct({ version: Schema.optionalKey(Schema.String) })),
-  node: Schema.optionalKey(Schema.Struct({ uptime: Schema.optionalKey(Schema.String) })),
+  node: Schema.optionalKey(
+    Schema.Struct({
+      uptime: Schema.optionalKey(Schema.String),
+      start_time: Schema.optionalKey(Schema.String)
+    })
+  ),
   mux: Schema.optionalKey(Schema.Struct({ tls: Schema.optionalKey(Schema.Unknown) })),
   store: Schema.Union([ClosedStore, OpenStore])
 })
@@ -66,6 +71,8 @@ const decodeStatusReply = Schema.decodeUnknownResult(Schema.fromJsonString(Statu
 export interface StatusReading {
   readonly status: GroupStatus
   readonly version: string | undefined
+  /** When its process started, as it words that. */
+  readonly startTime?: string | undefined
   /** rqlite's `-raft-election-timeout`. */
   readonly electionTimeoutMillis: number | undefined
   readonly health: RqliteHealth
@@ -105,6 +112,7 @@ export const decodeStatus = (
       applied: store.raft.applied_index
     },
     version: build?.version,
+    startTime: node?.start_time,
     electionTimeoutMillis: goDurationMillis(store.election_timeout ?? ""),
     health: healthOf(store, mux?.tls === "enabled", node?.uptime)
   })

@@ -81,6 +81,7 @@ export const stateOf = (
     id,
     clusterId,
     version,
+    runId: metrics?.startTime,
     members,
     leader,
     log: { term, committed, applied },

@@ -4,6 +4,8 @@
 export interface EtcdMetrics {
   /** Hexadecimal. */
   readonly id: string
+  /** When its process started, as it words that. */
+  readonly startTime: string | undefined
   readonly hasLeader: boolean
   readonly isLeader: boolean
   readonly isDefragmenting: boolean
@@ -31,6 +33,7 @@ export const readEtcdMetrics = (text: string): EtcdMetrics | undefined => {
   const peers = text.matchAll(/^etcd_network_active_peers\{Local="\w+",Remote="([\da-f]{1,16})"\} (\S+)$/gm)
   return {
     id,
+    startTime: /^process_start_time_seconds (\S+)$/m.exec(text)?.[1],
     hasLeader: value("etcd_server_has_leader") === 1,
     isLeader: value("etcd_server_is_leader") === 1,
     isDefragmenting: value("etcd_disk_defrag_inflight") === 1,

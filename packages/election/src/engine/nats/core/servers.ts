@@ -54,13 +54,20 @@ const namesOf = (
   return [...new Set([...assets.flatMap(holdersOf), ...running, ...remembered.keys()])]
 }
 
-const memberOf = (survey: NatsSurvey, name: string, isHeardFrom: boolean): EngineMember => {
-  const { contacts, remembered, system } = survey
+const contactOf = (survey: NatsSurvey, name: string): Contact | undefined => {
+  const { contacts, remembered } = survey
   const own = contacts.filter(({ info }) => info?.server_name === name)
-  const contact =
+  return (
     own.find(({ silence }) => silence === undefined) ??
     own[0] ??
     contacts.find(({ address }) => address === (remembered.get(name) ?? listeningAddress(survey, name)))
+  )
+}
+
+const memberOf = (survey: NatsSurvey, name: string, isHeardFrom: boolean): EngineMember => {
+  const { contacts, system } = survey
+  const contact = contactOf(survey, name)
+  const greeting = contacts.find(({ info }) => info?.server_name === name)?.info
   const server = system?.jetStream.find((report) => report.server.name === name)?.server
   const silence = silenceAt(survey, name, contact, isHeardFrom)
   return {
@@ -68,7 +75,8 @@ const memberOf = (survey: NatsSurvey, name: string, isHeardFrom: boolean): Engin
     address: contact?.address,
     host: contact === undefined ? listeningHost(survey, name) : undefined,
     zone: zoneOf(server?.tags ?? []),
-    version: server?.ver ?? own[0]?.info?.version,
+    version: server?.ver ?? greeting?.version,
+    runId: server?.id ?? greeting?.server_id,
     ...(silence && { silence, isReachedByPeers: isHeardFrom })
   }
 }

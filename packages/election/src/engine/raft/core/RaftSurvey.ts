@@ -32,6 +32,8 @@ export interface NodeState {
   /** Where operators choose the ids, this tells two nodes with one id apart. */
   readonly peerAddress?: string | undefined
   readonly version: string | undefined
+  /** Differs after each start of its process. */
+  readonly runId?: string | undefined
   /** Empty if it has not joined a cluster, or does not tell. */
   readonly members: ReadonlyArray<ListedMember>
   readonly leader: string | undefined

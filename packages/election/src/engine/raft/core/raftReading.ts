@@ -102,6 +102,7 @@ const memberOf = (member: MemberView<NodeState>): EngineMember => {
     // The configured URL often names localhost.
     host: peerAddress.replace(/:\d+$/, ""),
     version: answers?.last.version,
+    runId: answers?.last.runId,
     silence,
     isReachedByPeers
   }

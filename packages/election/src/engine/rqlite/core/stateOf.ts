@@ -21,7 +21,7 @@ const linksOf = (nodes: Nodes): RqliteState["links"] =>
 
 /** The state of a node that gave its status. What was not asked again is taken from `before`. */
 export const stateOf = (
-  { health, status }: StatusReading,
+  { health, startTime, status }: StatusReading,
   nodes: Nodes | undefined,
   counters: RqliteCounters | undefined,
   before?: RqliteState
@@ -35,6 +35,7 @@ export const stateOf = (
     id: self,
     peerAddress: listedAddress ?? health.raftAddress,
     version,
+    runId: startTime,
     members: replicas.map((replica) => ({
       id: replica.id,
       name: replica.id,

@@ -159,6 +159,7 @@ const memberOf = (view: ClusterView, server: Server): EngineMember => {
     name,
     ...(!server.id.startsWith(address) && { address }),
     version: answer?.summary.version,
+    runId: answer?.fields["run_id"],
     ...(silence && {
       silence,
       isReachedByPeers: isReachedByPeers(server),

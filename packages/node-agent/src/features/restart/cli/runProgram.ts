@@ -1,0 +1,23 @@
+/** Runs the operator's command. */
+import { spawn } from "node:child_process"
+
+import { Effect } from "effect"
+
+import { CliFailure, exitCode } from "../../../cli/exit.ts"
+
+/**
+ * The program keeps the terminal, so that it can ask for a password; its output goes to the standard error output. It gets SIGTERM if it is
+ * interrupted. Fails unless it ends with 0.
+ */
+export const runProgram = ([program = "", ...words]: ReadonlyArray<string>): Effect.Effect<
+  void,
+  CliFailure
+> =>
+  Effect.callback((resume, signal) => {
+    const fail = (detail: string) => resume(Effect.fail(new CliFailure({ code: exitCode.internal, detail })))
+    spawn(program, words, { stdio: ["inherit", process.stderr, "inherit"], signal })
+      .on("error", ({ message }) => fail(`the command cannot be run: ${message}`))
+      .on("exit", (code, name) =>
+        code === 0 ? resume(Effect.void) : fail(`the command ended with ${name ?? `exit code ${code}`}`)
+      )
+  })

@@ -1,0 +1,40 @@
+/** How a restart waits: it shows what for, outlasts agents that restart, and gives up after its limit. */
+import { monotonicMillis } from "@coterie/membership"
+import { Data, Duration, Effect, Result } from "effect"
+
+import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { makeProgressLine } from "../../../cli/print/progressLine.ts"
+import { printable, shortDuration } from "../../../cli/print/table.ts"
+
+/** The step is to be tried again. */
+export class NotYet extends Data.TaggedError("NotYet")<{ readonly reason: string }> {}
+
+/** The agents' reading is renewed no sooner. */
+const pollInterval = Duration.seconds(1)
+
+/** Repeats the attempt while it fails with `NotYet`, or the agent or its leader does not answer. */
+export const patiently = Effect.fnUntraced(function* <A, R>(
+  limit: Duration.Duration,
+  attempt: Effect.Effect<A, CliFailure | NotYet, R>
+) {
+  const line = makeProgressLine()
+  const endMillis = (yield* monotonicMillis) + Duration.toMillis(limit)
+  for (;;) {
+    const result = yield* Effect.result(attempt)
+    if (Result.isSuccess(result)) return yield* Effect.as(line.end, result.success)
+    const { failure } = result
+    if (failure._tag === "CliFailure" && failure.code !== exitCode.unreachable)
+      return yield* Effect.andThen(line.end, failure)
+    const reason = printable(failure._tag === "NotYet" ? failure.reason : failure.detail)
+    if ((yield* monotonicMillis) >= endMillis) return yield* Effect.andThen(line.end, timedOut(limit, reason))
+    yield* line.show(`  waiting: ${reason}`)
+    yield* Effect.sleep(pollInterval)
+  }
+})
+
+/** The failure of a step that has used up `--wait`. */
+export const timedOut = (limit: Duration.Duration, reason: string): CliFailure =>
+  new CliFailure({
+    code: exitCode.underWay,
+    detail: `gave up after ${shortDuration(Duration.toMillis(limit))}: ${reason}`
+  })

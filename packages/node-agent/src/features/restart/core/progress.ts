@@ -1,0 +1,47 @@
+/** Which nodes a restart takes, in which order, and when one has restarted. */
+import { fewOf } from "../../../core/listed.ts"
+import type { RestartNode, RestartProgress } from "../responses.ts"
+
+const isCalled = ({ aliases, name }: RestartNode, given: string) => name === given || aliases.includes(given)
+
+/** The nodes of these names, or all; a sentence if a name matches none. */
+export const selectNodes = (
+  all: ReadonlyArray<RestartNode>,
+  names: ReadonlyArray<string>
+): ReadonlyArray<RestartNode> | string => {
+  const unknown = names.filter((given) => !all.some((node) => isCalled(node, given)))
+  if (unknown.length > 0)
+    return `the engine has no node ${fewOf(unknown)}; nodes: ${fewOf(all.map(({ name }) => name))}`
+  return all.filter((node) => names.length === 0 || names.some((given) => isCalled(node, given)))
+}
+
+/** Where a restart of these nodes begins. It goes on with an unfinished one of the same nodes. A sentence if it must not begin. */
+export const progressFor = (
+  nodes: ReadonlyArray<string>,
+  earlier: RestartProgress | undefined
+): RestartProgress | string => {
+  const { done = [], left = [], started } = earlier ?? {}
+  if (started !== undefined && !nodes.includes(started.node))
+    return `an earlier restart stopped at ${started.node}, which may still go down; restart ${started.node} too, or run coterie restart --cancel`
+  const planned = new Set([...done, ...left])
+  const isSame = planned.size === nodes.length && nodes.every((node) => planned.has(node))
+  return isSame ? { done, left, started } : { done: [], left: nodes, started }
+}
+
+/** The nodes that are left. One that is unwell goes first, since no other may stop before it is back; leaders go last. */
+export const inOrder = (
+  nodes: ReadonlyArray<RestartNode>,
+  { left, started }: RestartProgress
+): ReadonlyArray<RestartNode> => {
+  const ranks = ({ agent, answers, leadCount, name, trouble }: RestartNode) =>
+    [name !== started?.node, answers, trouble === undefined, leadCount, agent?.isLeader === true].map(Number)
+  const byRank = (one: RestartNode, other: RestartNode) =>
+    ranks(one)
+      .map((rank, index) => rank - (ranks(other)[index] ?? 0))
+      .find((difference) => difference !== 0) ?? 0
+  return nodes.filter(({ name }) => left.includes(name)).toSorted(byRank)
+}
+
+/** Whether another process answers than the one of `runId`. Without an id to compare, the node must have been seen down. */
+export const hasRestarted = (runId: string | undefined, now: RestartNode, wasDown: boolean): boolean =>
+  now.answers && (runId === undefined ? wasDown : now.runId !== undefined && now.runId !== runId)

@@ -1,0 +1,29 @@
+/** Starts the feature `restart`. */
+import { Effect, Layer } from "effect"
+
+import { Caller } from "../../api/Caller.ts"
+import { serve } from "../../api/Routes.ts"
+import { RestartApi } from "./api.ts"
+import { readNodes } from "./readNodes.ts"
+import { openTurns, type TurnRequest } from "./turns.ts"
+
+const caller = Caller.useSync(({ who }) => who.slice(0, 128))
+
+/** Serves the routes of `api.ts`. */
+export const restartLayer = Layer.effectDiscard(
+  Effect.gen(function* () {
+    const askLeader = yield* openTurns
+    const ask = (request: TurnRequest) =>
+      Effect.map(askLeader(request), (found) => ({
+        schema: "restart/v1" as const,
+        unfinished: found ?? undefined
+      }))
+    yield* serve(RestartApi, {
+      nodes: () => Effect.map(readNodes, (nodes) => ({ schema: "restart-nodes/v1" as const, nodes })),
+      show: () => ask({ _tag: "show" }),
+      claim: ({ payload }) => Effect.flatMap(caller, (by) => ask({ _tag: "claim", by, ...payload })),
+      renew: ({ payload }) => ask({ _tag: "renew", ...payload }),
+      cancel: () => ask({ _tag: "cancel" })
+    })
+  })
+)

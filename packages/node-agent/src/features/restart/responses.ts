@@ -1,0 +1,89 @@
+/** What the API says about a rolling restart. Agents of different releases store and exchange these shapes: add only optional fields. */
+import { Schema } from "effect"
+
+const Names = Schema.Array(Schema.String)
+
+/** A member of the engines, as a restart needs to know it. */
+export const RestartNode = Schema.Struct({
+  name: Schema.String,
+  aliases: Names,
+  host: Schema.optional(Schema.String),
+  port: Schema.optional(Schema.String),
+  answers: Schema.Boolean,
+  /** Differs after each start of its process. Absent while it is silent, or if its engine does not tell. */
+  runId: Schema.optional(Schema.String),
+  /** Why it is not back in service; absent when it answers and is caught up. */
+  trouble: Schema.optional(Schema.String),
+  /** How many groups it leads. */
+  leadCount: Schema.Natural,
+  /** The groups that its agent can hand over, each with the replicas that may take it. */
+  transfers: Schema.Array(Schema.Struct({ group: Schema.String, successors: Names })),
+  /** The live agent beside it. */
+  agent: Schema.optional(
+    Schema.Struct({
+      id: Schema.String,
+      isLeader: Schema.Boolean,
+      /** It has run for long enough to vote again. */
+      isSettled: Schema.Boolean,
+      /** False where a drain would move data, such as slots. */
+      isDrainable: Schema.Boolean
+    })
+  )
+})
+/** A member of the engines. */
+export type RestartNode = typeof RestartNode.Type
+
+/** All members, from a reading that is about a second old. */
+export const RestartNodesReport = Schema.Struct({
+  schema: Schema.Literal("restart-nodes/v1"),
+  nodes: Schema.Array(RestartNode)
+})
+
+/** How far a restart is. */
+export const RestartProgress = Schema.Struct({
+  done: Names,
+  left: Names,
+  /** The agent that is to be drained now. */
+  drain: Schema.optional(Schema.String),
+  /** The node whose command has begun, as it was before. Until it is done it may go down at any time, so no other node has a turn. */
+  started: Schema.optional(
+    Schema.Struct({
+      node: Schema.String,
+      runId: Schema.optional(Schema.String),
+      agent: Schema.optional(Schema.String)
+    })
+  )
+})
+/** How far a restart is. */
+export type RestartProgress = typeof RestartProgress.Type
+
+/** A restart that is not finished. */
+export const Unfinished = Schema.Struct({
+  ...RestartProgress.fields,
+  by: Schema.String,
+  /** For how many ms its command line has not been heard; absent once that has stopped. */
+  silentMs: Schema.optional(Schema.Finite)
+})
+/** A restart that is not finished. */
+export type Unfinished = typeof Unfinished.Type
+
+/** The restart that is under way or has stopped halfway, if there is one. */
+export const RestartReport = Schema.Struct({
+  schema: Schema.Literal("restart/v1"),
+  unfinished: Schema.optional(Unfinished)
+})
+
+/** A random id that one run of the command line gives itself. */
+const Runner = Schema.NonEmptyString.check(Schema.isMaxLength(64))
+
+/** Asks for the turn to restart these nodes. */
+export const Claim = Schema.Struct({ runner: Runner, nodes: Names })
+
+/** Keeps the turn, or with `stops` gives it up. A restart without nodes left is forgotten. */
+export const Renewal = Schema.Struct({
+  runner: Runner,
+  progress: Schema.optional(RestartProgress),
+  stops: Schema.optional(Schema.Boolean)
+})
+/** Keeps the turn, or gives it up. */
+export type Renewal = typeof Renewal.Type

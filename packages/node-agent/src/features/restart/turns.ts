@@ -1,0 +1,174 @@
+/**
+ * Whose turn it is to restart nodes, and how far the restart is. The agent that leads keeps that beside the operators' overrides. It also drains
+ * and undrains for the restart, so that a command line that is killed leaves nothing drained.
+ */
+import { askLeader } from "@coterie/election"
+import { monotonicMillis, PeerCall, PeerCalls } from "@coterie/membership"
+import type { DecisionRefused, Decisions, DecisionsUnavailable } from "@coterie/rebalancer"
+import { Effect, Latch, Result, Schedule, Schema, Semaphore } from "effect"
+
+import { leaderUnavailable, LeaderUnavailable, MutationRefused } from "../../api/problems.ts"
+import { AgentElection } from "../../runtime/election/AgentElection.ts"
+import { makeLedger } from "../decommission/Ledger.ts"
+import { commandOf, isUnderWay } from "../decommission/Operation.ts"
+import { Overrides } from "../drain/Overrides.ts"
+import { RestartRefused } from "./api.ts"
+import { progressFor } from "./core/progress.ts"
+import { Claim, Renewal, RestartProgress, Unfinished } from "./responses.ts"
+
+const TurnRequest = Schema.TaggedUnion({
+  show: {},
+  claim: { ...Claim.fields, by: Schema.String },
+  renew: Renewal.fields,
+  cancel: {}
+})
+/** A request to the agent that leads. Each may be repeated. */
+export type TurnRequest = typeof TurnRequest.Type
+
+const Refusal = Schema.Union([LeaderUnavailable, MutationRefused, RestartRefused])
+type Answer = Effect.Effect<Unfinished | null, typeof Refusal.Type>
+
+const turnCall = PeerCall.make({
+  name: "restart.turn",
+  request: TurnRequest,
+  reply: Schema.NullOr(Unfinished),
+  error: Refusal,
+  // Up to three writes to the voters' disks.
+  timeout: "5 seconds"
+})
+
+const Turn = Schema.Struct({
+  progress: RestartProgress,
+  by: Schema.String,
+  /** Absent once it has given up. One that was only silent may go on, unless another has claimed the turn. */
+  runner: Schema.optional(Schema.String),
+  isRunning: Schema.Boolean,
+  /** The agent whose drain is this restart's own, and ends with it. */
+  drained: Schema.optional(Schema.String)
+})
+type Turn = typeof Turn.Type
+const Stored = Schema.toCodecJson(Schema.NullOr(Turn))
+
+/** A runner that is silent for this long loses its turn. It renews every 5 s. */
+const turnMillis = 20_000
+
+/** Answers whenever this agent leads, until the scope closes. Returns how to ask the agent that leads. */
+export const openTurns = Effect.gen(function* () {
+  const agents = yield* AgentElection
+  const { election } = agents
+  const kept = yield* Effect.result((yield* Overrides).required)
+  const decisions = Result.getOrUndefined(kept)
+  const changeIntent = decisions?.changeIntent?.bind(decisions)
+  if (election === undefined || decisions === undefined || changeIntent === undefined) {
+    const detail = Result.isFailure(kept) ? kept.failure : "the agents keep no overrides"
+    return (): Answer => Effect.fail(new MutationRefused({ detail }))
+  }
+  const { duty, here } = yield* makeKeeper(makeStore(decisions, changeIntent))
+  const calls = yield* PeerCalls
+  yield* turnCall.serve(calls, here)
+  yield* agents.whileLeading(duty)
+  const isTransient = Schema.is(LeaderUnavailable)
+  const ask = askLeader(turnCall, { election, calls, here, patience: "2 seconds", isTransient })
+  return (request: TurnRequest): Answer =>
+    Effect.catchTag(ask(request), "NoLeader", (error) => Effect.fail(leaderUnavailable(error)))
+})
+
+const problemOf = (error: DecisionRefused | DecisionsUnavailable | Schema.SchemaError) =>
+  error._tag === "DecisionsUnavailable"
+    ? leaderUnavailable(error)
+    : new MutationRefused({ detail: error.message })
+
+const makeStore = (
+  decisions: Decisions["Service"],
+  changeIntent: NonNullable<Decisions["Service"]["changeIntent"]>
+) => ({
+  operations: makeLedger(changeIntent).read,
+  read: changeIntent("restart", (intent) => intent).pipe(
+    Effect.flatMap(Schema.decodeEffect(Stored)),
+    Effect.mapError(problemOf)
+  ),
+  /** A drain is recorded before it begins and until it has ended, so a crash in between leaves none behind. */
+  write: Effect.fnUntraced(function* (before: Turn | null, turn: Turn | null) {
+    const wanted = turn?.isRunning === true ? turn.progress.drain : undefined
+    const asked = { by: (turn ?? before)?.by ?? "", reason: "coterie restart" }
+    if (before?.drained !== undefined && before.drained !== wanted)
+      yield* decisions.decide({ _tag: "undrain", node: before.drained, ...asked })
+    const isOperators = wanted !== before?.drained && (yield* decisions.read).drained.includes(wanted ?? "")
+    const drained = isOperators ? undefined : wanted
+    const next = yield* Schema.encodeEffect(Stored)(turn && { ...turn, drained })
+    yield* changeIntent("restart", (intent) =>
+      JSON.stringify(intent) === JSON.stringify(next) ? intent : next
+    )
+    if (drained !== undefined) yield* decisions.decide({ _tag: "drain", node: drained, ...asked })
+  }, Effect.mapError(problemOf))
+})
+
+type Store = ReturnType<typeof makeStore>
+
+const makeKeeper = Effect.fnUntraced(function* (store: Store) {
+  const lock = yield* Semaphore.make(1)
+  const heard = Latch.makeUnsafe()
+  let heardAtMillis = 0
+  const hear = Effect.flatMap(monotonicMillis, (now) => ((heardAtMillis = now), heard.open))
+  const silentMillis = Effect.map(monotonicMillis, (now) => now - heardAtMillis)
+
+  const here = Effect.fnUntraced(function* (request: TurnRequest) {
+    const before = yield* store.read
+    const turn = yield* turnAfter(request, before, store)
+    if (request._tag === "claim" || request._tag === "renew") yield* hear
+    if (turn !== before) yield* store.write(before, turn)
+    const silentMs = turn?.isRunning === true ? yield* silentMillis : undefined
+    return turn && { ...turn.progress, by: turn.by, silentMs }
+  }, lock.withPermits(1))
+
+  const expire = Effect.gen(function* () {
+    const turn = yield* store.read
+    if (turn?.isRunning === true && (yield* silentMillis) >= turnMillis)
+      yield* store.write(turn, { ...turn, isRunning: false })
+  }).pipe(lock.withPermits(1), Effect.retry(Schedule.spaced("1 second")), Effect.ignore)
+  const untilSilent = Effect.repeat(
+    Effect.andThen(heard.close, Effect.timeoutOption(heard.await, turnMillis + 100)),
+    {
+      while: ({ _tag }) => _tag === "Some"
+    }
+  )
+  // A new leader gives the runner its full time again.
+  const duty = Effect.andThen(hear, Effect.forever(Effect.all([heard.await, untilSilent, expire])))
+  return { here, duty }
+})
+
+const refuse = (detail: string) => new RestartRefused({ detail })
+
+const underWay = ({ by, progress: { done, left } }: Turn) =>
+  refuse(`${by} is restarting nodes (${done.length} of ${done.length + left.length} are done); wait for that`)
+
+const turnAfter = Effect.fnUntraced(function* (request: TurnRequest, turn: Turn | null, store: Store) {
+  if (request._tag === "show") return turn
+  if (request._tag === "cancel") return turn?.isRunning === true ? yield* underWay(turn) : null
+  const startsNode = request._tag === "claim" || request.progress?.started !== undefined
+  const operation = startsNode ? (yield* store.operations).find(isUnderWay) : undefined
+  if (operation !== undefined) return yield* refuse(`${commandOf(operation)} is under way; wait for that`)
+  if (request._tag === "renew") return yield* renewed(turn, request)
+  const { by, nodes, runner } = request
+  if (turn?.isRunning === true && turn.runner !== runner) return yield* underWay(turn)
+  const progress = progressFor(nodes, turn?.progress)
+  return typeof progress === "string" ? yield* refuse(progress) : { progress, by, runner, isRunning: true }
+})
+
+const renewed = (
+  turn: Turn | null,
+  { progress, runner, stops = false }: Renewal
+): Effect.Effect<Turn | null, RestartRefused> => {
+  const isOver = stops || progress?.left.length === 0
+  if (turn?.runner !== runner)
+    return isOver
+      ? Effect.succeed(turn)
+      : Effect.fail(
+          refuse("this command was silent for too long, and another has taken over or cancelled it")
+        )
+  const next = progress ?? turn.progress
+  const isEmpty = next.left.length === 0 || (stops && next.done.length === 0 && next.started === undefined)
+  return Effect.succeed(
+    isEmpty ? null : { ...turn, progress: next, runner: stops ? undefined : runner, isRunning: !stops }
+  )
+}
