@@ -33,6 +33,8 @@ data:
     backend: { kind: rqlite, url: "http://127.0.0.1:4001" }
     # With `advise` the agents only report, and hand no leadership over when a pod stops.
     locality: { mode: act }
+    # To scale down, or to replace a node:
+    # decommission: { enabled: true }
 ---
 # For the pods among themselves, which must find each other to become ready.
 apiVersion: v1

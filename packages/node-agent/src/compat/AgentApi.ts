@@ -24,6 +24,7 @@ import { OkToStopApi } from "../features/okToStop/api.ts"
 import { ReadsGroup } from "../features/reads/api.ts"
 import { BalanceGroup } from "../features/rebalancer/api.ts"
 import { rebalancerStatus } from "../features/rebalancer/status.ts"
+import { RestartApi } from "../features/restart/api.ts"
 import { ShardPinsApi } from "../features/shards/api.ts"
 import { SlotPinsApi, ValkeyStoreApi } from "../features/slots/api.ts"
 import { valkeyStatus } from "../features/slots/status.ts"
@@ -69,6 +70,7 @@ export const AgentApi = apiOf(
   steering,
   ShardsGroup,
   DecommissionGroup,
+  RestartApi,
   ReadsGroup,
   ReloadGroup
 )

@@ -278,6 +278,8 @@ describe("everything else", () => {
           "/v1/members/{id}/decommission",
           "/v1/members/{id}/decommission/cancel",
           "/v1/decommissions",
+          "/v1/restart",
+          "/v1/restart/nodes",
           "/v1/steering",
           "/v1/steering/batch",
           "/v1/steering/local",

@@ -14,7 +14,7 @@ import { Effect, Exit, Schema, Scope } from "effect"
 import { assert, beforeAll, describe, expect, it, type TestContext } from "vitest"
 
 import { newSwimKey } from "../../src/config/sections/swimKey.ts"
-import { GroupsReport } from "../../src/features/groups/responses.ts"
+import { GroupsReport, StoreReport } from "../../src/features/groups/responses.ts"
 import { MembersReport } from "../../src/features/members/responses.ts"
 import { LeaderReport } from "../../src/runtime/election/responses.ts"
 import { start } from "./AgentProcess.ts"
@@ -147,7 +147,7 @@ describe.skipIf(!requireKubernetes(suite).available)("manifests for Kubernetes",
       let kubelet: Awaited<ReturnType<typeof startKubelet>>
       let machines: Array<Machine>
       beforeAll(async () => {
-        const [node = assert.fail(), ...others] = connectMachines(10, lifetimeNow())
+        const [node = assert.fail(), ...others] = connectMachines(12, lifetimeNow())
         machines = others
         kubelet = await startKubelet(server, node, lifetimeNow())
       })
@@ -226,10 +226,13 @@ describe.skipIf(!requireKubernetes(suite).available)("manifests for Kubernetes",
         )
       })
 
-      it("an agent beside rqlite hands the engine's leadership over before the engine stops, and returns at a new address", async (context) => {
+      it("an agent beside rqlite hands the engine's leadership over before the engine stops, returns at a new address, and is scaled up and down", async (context) => {
         const kubectl = await restricted("sidecar")
         await kubectl(`create secret generic coterie-rqlite --from-literal=keys=${newSwimKey()}`)
-        await kubectl("apply --filename=-", manifest("sidecar.yaml"))
+        await kubectl(
+          "apply --filename=-",
+          manifest("sidecar.yaml").replace("# decommission:", "decommission:")
+        )
         const startPod = podsOf("sidecar", "statefulset", "rqlite", context)
         const pods = await Promise.all(["rqlite-0", "rqlite-1", "rqlite-2"].map((name) => startPod(name)))
         for (const pod of pods) await pod.ready()
@@ -261,6 +264,26 @@ describe.skipIf(!requireKubernetes(suite).available)("manifests for Kubernetes",
                 address.startsWith(`${again.machine.address}:`) && state === "alive"
             )
         )
+
+        const untilVoters = (count: number) =>
+          until(
+            () => other.read(StoreReport, "store"),
+            ({ groups: [group] }) => group?.replicas.length === count && group.alive === count
+          )
+        const fourth = await startPod("rqlite-3")
+        await untilVoters(4)
+        const { stdout } = await until(
+          () => other.coterie("decommission rqlite-3"),
+          ({ code }) => code === 0
+        )
+        assert.include(stdout, "rqlite-3 is decommissioned")
+        for (const container of fourth.containers) await container.stop()
+        fourth.forget()
+        fourth.deleteClaims()
+        await untilVoters(3)
+        assert.strictEqual((await other.coterie("recommission rqlite-3")).code, 0)
+        await (await startPod("rqlite-3")).ready()
+        await untilVoters(4)
       })
 
       it("the tenants' pods share their shards, and the Lease does not hold their secret", async (context) => {

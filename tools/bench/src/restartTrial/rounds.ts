@@ -56,6 +56,7 @@ export const withCoterie = (site: Site) =>
       })
       const serving = yield* Effect.forkChild(Effect.forever(Effect.andThen(site.nextRequest, serve)))
       const said = yield* Effect.raceFirst(ended, Fiber.join(serving))
+      console.error(said)
       const isComplete = String(restarted.toSorted()) === String(site.nodes.map(({ id }) => id))
       if (!said.startsWith("exit code 0") || !isComplete)
         return yield* Effect.die(`restarted: ${restarted.join(", ")}; coterie restart ended with ${said}`)

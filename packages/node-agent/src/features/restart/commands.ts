@@ -11,9 +11,9 @@ const onOff = (name: string, description: string) =>
 export const restartCommand = Command.make(
   "restart",
   {
-    words: Argument.String("[node...] -- command").pipe(
+    words: Argument.String("word").pipe(
       Argument.withDescription(
-        "The nodes (default: all), and the command that restarts one. It runs here, without a shell, with {node}, {host}, {port} and {agent} filled in"
+        "NODE... -- COMMAND: the nodes (default: all), and the command that restarts one. It runs here, without a shell, with {node}, {host}, {port} and {agent} filled in"
       ),
       Argument.atLeast(0)
     ),

@@ -86,6 +86,10 @@ export const startKubelet = async (server: Kubernetes, node: Machine, atEnd: Lif
             ({ status }) => status === 200
           )
       },
+      deleteClaims: () => {
+        for (const { metadata } of owner.spec.volumeClaimTemplates ?? [])
+          rmSync(volumes.get(metadata.name) ?? assert.fail(), { recursive: true })
+      },
       /** Takes its names out of the DNS. */
       forget: () => publish(machine.address, [])
     }
