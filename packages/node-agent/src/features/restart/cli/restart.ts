@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto"
 
 import { Cause, Duration, Effect, Exit, Schema, Stdio } from "effect"
 
-import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { afterChange, CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
 import { fewOf } from "../../../core/listed.ts"
@@ -102,6 +102,7 @@ const restartAll = Effect.fnUntraced(function* (
         ? Effect.void
         : Effect.andThen(giveUp, Cause.hasInterruptsOnly(exit.cause) ? note(`\n${stopped()}`) : Effect.void)
     ),
+    Effect.mapError(afterChange),
     Effect.mapError(({ code, detail }) => new CliFailure({ code, detail: `${detail}\n${stopped()}` }))
   )
   return progress.done
