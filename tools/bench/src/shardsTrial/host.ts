@@ -10,6 +10,7 @@ import { isDeepStrictEqual } from "node:util"
 import {
   type OwnedShard,
   type OwnedShardWithState,
+  type RunningShards,
   runShards,
   type ShardCallResult
 } from "@coterie/rebalancer/runShards"
@@ -19,6 +20,7 @@ import { drawFrom } from "../fuzz/randomNumbers.ts"
 import type { CallKind, Method, ProcessReport } from "./core/History.ts"
 import { openLedger } from "./ledger.ts"
 import { appendToLedger, type CopyAnswer, type LedgerCopy, ledgerState } from "./ledgerState.ts"
+import { serveLiveKeys, useLiveKeys, type Watch } from "./liveKeys.ts"
 import { type Command, type HostSettings, now, shardOptions } from "./protocol.ts"
 import { readAtRandom } from "./readAtRandom.ts"
 
@@ -98,12 +100,20 @@ const recordStart = (
   signal.addEventListener("abort", () => record({ _tag: "Ended", shard, token }))
 }
 
-const serve = (shard: number, { answer, check, token }: OwnedShard<Question, Answer>, write: Write): void =>
+const live = { settings, draw, record }
+
+const serve = (shard: number, owned: OwnedShard<Question, Answer>, write: Write): void => {
+  const { answer, check, token } = owned
   answer(({ question }) => {
     const at = now()
     record({ _tag: "Handled", id: question.id, shard, token, isOwner: passes(check) }, at)
     return handle(question, write)
   })
+  serveLiveKeys(live, shard, {
+    ...(owned as unknown as OwnedShard<Watch, number>),
+    isOwner: () => passes(check)
+  })
+}
 
 /** Never throws, because work that starts again would repeat its token. */
 const runWithoutState = async (shard: number, owned: OwnedShard<Question, Answer>) => {
@@ -229,4 +239,5 @@ const stop = async (): Promise<void> => {
 }
 if (settings.onSigterm !== "nothing") process.once("SIGTERM", () => void stop())
 process.on("exit", () => record({ _tag: "Exiting" }))
+void useLiveKeys(live, shards as unknown as RunningShards<Watch, number>)
 void invoke("ready")

@@ -5,6 +5,7 @@ import { join } from "node:path"
 
 import { Effect } from "effect"
 
+import { stalledChannel } from "./core/channelRules.ts"
 import { checkHistory } from "./core/checkHistory.ts"
 import { type Coverage, coverageOf, gapsIn } from "./core/coverage.ts"
 import { eventsOf, type History } from "./core/History.ts"
@@ -81,11 +82,13 @@ const goThroughFaults = Effect.fnUntraced(function* (
 
 const sendCalmBurst = ({ hosts }: Cluster) => {
   const [prefix, count] = ["calm", 1000]
-  hosts.record({ _tag: "CalmBurst", prefix })
+  const { at } = hosts.record({ _tag: "CalmBurst", prefix })
   hosts.send(0, { _tag: "Burst", prefix, count, kinds: ["read"], timeoutMillis: 20_000 })
   return waitFor(() => {
     const open = count - eventsOf(hosts.events(), "Returned").filter(({ id }) => id.startsWith(prefix)).length
-    return open === 0 ? undefined : `${open} calls of a burst are open`
+    return open === 0
+      ? stalledChannel(hosts.events(), { at, processes: hosts.names })
+      : `${open} calls of a burst are open`
   })
 }
 

@@ -43,6 +43,18 @@ export type ProcessReport =
   /** The process is ending by itself: nothing is left that could settle a promise. */
   | { readonly _tag: "Exiting" }
   | StateReport
+  | ChannelReport
+
+/** What a process records of streams and forwarded WebSockets: first as their client, then as their owner. */
+export type ChannelReport =
+  | { readonly _tag: "Opening"; readonly id: string; readonly kind: "resuming" | "plain" | "socket" }
+  | { readonly _tag: "Item"; readonly id: string; readonly number: number }
+  | { readonly _tag: "Reopened"; readonly id: string }
+  /** `code` is that of a stream's failure. */
+  | { readonly _tag: "Closed"; readonly id: string; readonly code: string | undefined }
+  | { readonly _tag: "Serving"; readonly id: string; readonly shard: number; readonly token: number }
+  | ({ readonly _tag: "Echoed"; readonly id: string } & Ownership)
+  | { readonly _tag: "Served"; readonly id: string; readonly token: number }
 
 /** What a process records only for shards with state. */
 export type StateReport =

@@ -1,4 +1,5 @@
 /** The checker: which promises of `runShards` a history breaks. Each rule allows for a process that stood still at any moment. */
+import { channelRules } from "./channelRules.ts"
 import {
   type Call,
   type CallKind,
@@ -171,6 +172,7 @@ const rules = {
   openPromise,
   shardNotRunning,
   badExit,
+  ...channelRules,
   ...stateRules
 }
 

@@ -1,4 +1,5 @@
 /** What a run put to the test. A run in which little happened breaks no promise, and proves nothing either. */
+import { channelCounts } from "./channelRules.ts"
 import {
   type CallKind,
   callsOf,
@@ -12,6 +13,7 @@ import { type AnsweredRead, answeredReadsOf } from "./reads.ts"
 /** Counts of one run. */
 export const coverageOf = (history: History): Coverage => ({
   ...callCounts(history),
+  ...channelCounts(history.events),
   ...(history.hasState && readCounts(history))
 })
 
@@ -58,7 +60,9 @@ const readCounts = ({ events }: History) => {
 }
 
 /** The counts by name; those of reads only for shards with state. */
-export type Coverage = ReturnType<typeof callCounts> & Partial<ReturnType<typeof readCounts>>
+export type Coverage = ReturnType<typeof callCounts> &
+  ReturnType<typeof channelCounts> &
+  Partial<ReturnType<typeof readCounts>>
 
 /** Far below the usual counts. Whether a deposed owner tries to write depends on timing, and so does a read's failure: those have no minimum. */
 const minimum: Readonly<Record<Exclude<keyof Coverage, "refusedWrites" | "failedReads">, number>> = {
@@ -75,6 +79,10 @@ const minimum: Readonly<Record<Exclude<keyof Coverage, "refusedWrites" | "failed
   writes: 300,
   moves: 12,
   coordinators: 2,
+  items: 500,
+  resumed: 1,
+  reopened: 1,
+  sockets: 10,
   strongReads: 100,
   boundedReads: 300,
   eventualReads: 200,
