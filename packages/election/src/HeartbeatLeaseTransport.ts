@@ -114,7 +114,11 @@ const make = Effect.fnUntraced(function* () {
       if (exchange.handlers !== undefined)
         return yield* Effect.die("an election is attached to this transport already")
       exchange.handlers = handlers
-      yield* piggybackConfig(heartbeats, handlers.config, (from, config) => handlers.onConfig(from, config))
+      yield* piggybackConfig(
+        heartbeats,
+        () => handlers.config,
+        (from, config) => handlers.onConfig(from, config)
+      )
       yield* Effect.addFinalizer(() => Effect.sync(() => (exchange.handlers = undefined)))
     })
   })

@@ -6,6 +6,8 @@
  */
 import { Context, type Duration, type Effect, Schema } from "effect"
 
+import type { ListedVoters } from "./ChangingVoters.ts"
+
 /** Leadership ended while work depended on it, or was never held when it was asked for. */
 export class LeadershipLost extends Schema.TaggedError<LeadershipLost>()("LeadershipLost", {
   node: Schema.String,
@@ -38,6 +40,8 @@ export class LeaderLease extends Context.Service<
     readonly smallTermAbove?: ((floor: number) => Effect.Effect<number, LeadershipLost>) | undefined
     /** How long an earlier leader may still lead, from the start of the work, because the store has forgotten it. Undefined counts as zero. */
     readonly overlap?: Duration.Duration | undefined
+    /** The list of voters under which this term was won. Undefined where the strategy has none. */
+    readonly voters?: ListedVoters | undefined
     /** Fails once this leadership has ended, decided by the clock at the moment of the call. */
     readonly check: Effect.Effect<void, LeadershipLost>
     /** How long this leadership lasts unless it is renewed: zero once it ended, infinite where the strategy knows no deadline. */

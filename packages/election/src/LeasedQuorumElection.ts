@@ -5,12 +5,14 @@
  * it belongs to one leader only and rises, so it is a fencing token. It also rises without a change of leader when somebody bid in vain; work
  * then ends and starts again under the new token. The rules are in `core/leasedQuorum.ts`.
  *
- * Wall clocks play no part. Provide `layerSuspendClock` where machines may be suspended. Change the members one at a time.
+ * Wall clocks play no part. Provide `layerSuspendClock` where machines may be suspended. Change the members one at a time, by restarts
+ * or through `ChangingVoters`.
  */
 import type { NodeId } from "@coterie/membership"
 import { checkOptions } from "@coterie/membership/options"
-import { Duration, Effect, Layer, Scope } from "effect"
+import { Duration, Effect, Layer, Option, Scope, Stream } from "effect"
 
+import { ChangingVoters, type ListedVoters } from "./ChangingVoters.ts"
 import { transferRefusal } from "./core/leasedQuorumHindrance.ts"
 import { explainLeasedQuorum } from "./core/leasedQuorumReasons.ts"
 import { continuedEpoch, isLeader, leaseLeftMillis, liveMembers } from "./core/leasedQuorumState.ts"
@@ -28,7 +30,7 @@ import {
   outlastsRound,
   timingOf
 } from "./LeasedQuorumOptions.ts"
-import { LeaseTransport } from "./LeaseTransport.ts"
+import { type LeaseHandlers, LeaseTransport } from "./LeaseTransport.ts"
 import { PromiseStore, type PromiseStoreFailed } from "./PromiseStore.ts"
 
 /** Elects the smallest live id that a majority lends its votes to; the term is a fencing token. */
@@ -47,6 +49,30 @@ export const LeasedQuorumElection = {
     )
 }
 
+type Node = Effect.Success<ReturnType<typeof makeLeasedQuorumNode>>
+
+const handlersOf = (node: Node): LeaseHandlers => ({
+  onRound: node.offer({ _tag: "Beat" }),
+  onMessage: (from, message) => node.offer({ _tag: "Received", from, message }),
+  get config() {
+    return node.config()
+  },
+  onConfig: (from, config) => node.offer({ _tag: "ConfigHeard", from, config })
+})
+
+/** Gives the node each later list of voters, until the scope closes. */
+const followVoters = Effect.fnUntraced(function* (node: Node) {
+  const voters = yield* Effect.serviceOption(ChangingVoters)
+  if (Option.isNone(voters)) return
+  yield* voters.value.changes.pipe(
+    Stream.filter((listed) => listed !== undefined),
+    Stream.runForEach(({ ids, version }) =>
+      node.apply({ _tag: "Relisted", members: ids, listVersion: version })
+    ),
+    Effect.forkScoped
+  )
+})
+
 const make = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Type) {
   const transport = yield* LeaseTransport
   yield* outlastsRound(options, transport)
@@ -59,21 +85,15 @@ const make = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Ty
       Effect.map(node.query(leaseLeftMillis(term)), Duration.millis),
     termIsFencingToken: true,
     continues: (term): Effect.Effect<number | undefined> => node.query(continuedEpoch(term)),
-    smallTerm: Effect.succeed
+    smallTerm: Effect.succeed,
+    voters: (term): ListedVoters | undefined => node.votersOf(term)
   })
   const node = yield* makeLeasedQuorumNode(timingOf(options, transport), {
     announce,
     // In a fiber of the node: work that resigns is itself interrupted, and must not take the hand-over with it.
     stopWork: (stopped) => Effect.asVoid(Effect.forkIn(work.afterWork(stopped), scope))
   }).pipe(Scope.provide(scope))
-  yield* transport
-    .attach({
-      onRound: node.offer({ _tag: "Beat" }),
-      onMessage: (from, message) => node.offer({ _tag: "Received", from, message }),
-      config: yield* node.query(({ config }) => config),
-      onConfig: (from, config) => node.offer({ _tag: "ConfigHeard", from, config })
-    })
-    .pipe(Scope.provide(scope))
+  yield* Effect.andThen(followVoters(node), transport.attach(handlersOf(node))).pipe(Scope.provide(scope))
   yield* Effect.forkIn(keepPolling(node, options.poll), scope)
 
   const view = { self, isLeader: node.query(isLeader), leadership: node.leadership }

@@ -5,8 +5,9 @@
  */
 import { Heartbeats, type NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/logSeldom"
-import { Deferred, Duration, Effect, Layer, Schema } from "effect"
+import { Deferred, Duration, Effect, Layer, Option, Schema } from "effect"
 
+import { ChangingVoters, type ListedVoters } from "./ChangingVoters.ts"
 import { hearVoter, startNoteLeader, writeNote } from "./core/noteLeader.ts"
 import type { NoteQuestion } from "./core/noteVoter.ts"
 import { LeaderLease, type LeadershipLost } from "./LeaderLease.ts"
@@ -22,10 +23,10 @@ export const VotersNote = {
     Layer.effect(LeaderNote, make(options))
 }
 
-/** The reply is null if the voter could not answer. */
+/** `list` is the version of the leader's list of voters, unless that is 0. The reply is null if the voter could not answer. */
 const noteCall = PeerCall.make({
   name: "leader.note",
-  request: WrittenNote,
+  request: Schema.Struct({ ...WrittenNote.fields, list: Schema.optionalKey(Schema.Natural) }),
   reply: Schema.Union([
     Schema.TaggedStruct("Keeps", { note: WrittenNote }),
     Schema.TaggedStruct("Taken", {}),
@@ -45,24 +46,40 @@ const leaveUnanswered = (error: unknown) =>
 /** Longest pause between two rounds of questions without a majority: while voters are still to be upgraded. */
 const pauseMax = Duration.seconds(10)
 
-const make = Effect.fnUntraced(function* ({ file }: { readonly file: string }) {
-  const { configured: voters, intervalMillis, self } = yield* Heartbeats
+/** Serves this node's copy, and returns how a leader asks any voter. A voter answers only a leader with its own version of the list. */
+const serveVoter = Effect.fnUntraced(function* (file: string, configured: ListedVoters) {
+  const { intervalMillis, self } = yield* Heartbeats
+  const changing = Option.getOrUndefined(yield* Effect.serviceOption(ChangingVoters))
   const calls = yield* PeerCalls
   const own = yield* openNoteFile(file)
-  const interval = Duration.millis(intervalMillis)
-
+  const answer = (leader: NodeId, question: NoteQuestion, list: number) =>
+    Effect.suspend(() => {
+      const listed = changing === undefined ? configured : changing.current()
+      return listed?.version === list && listed.ids.includes(leader)
+        ? own.answer(question)
+        : Effect.succeed(null)
+    })
   yield* noteCall.serve(
     calls,
-    (question, from) =>
-      voters.includes(from) ? own.answer(question).pipe(Effect.catch(leaveUnanswered)) : Effect.succeed(null),
+    ({ list = 0, ...question }, from) => answer(from, question, list).pipe(Effect.catch(leaveUnanswered)),
     leaveUnanswered
   )
+  return (voter: NodeId, question: NoteQuestion, list: number) =>
+    voter === self
+      ? answer(self, question, list)
+      : noteCall.call(calls, voter, list === 0 ? question : { ...question, list }, {
+          timeout: intervalMillis
+        })
+})
 
-  const askVoter = (voter: NodeId, question: NoteQuestion) =>
-    voter === self ? own.answer(question) : noteCall.call(calls, voter, question, { timeout: interval })
+const make = Effect.fnUntraced(function* ({ file }: { readonly file: string }) {
+  const { configured: ids, intervalMillis, self } = yield* Heartbeats
+  const configured = { version: 0, ids }
+  const askVoter = yield* serveVoter(file, configured)
+  const interval = Duration.millis(intervalMillis)
 
   const open = Effect.gen(function* () {
-    const { check, token } = yield* LeaderLease
+    const { check, token, voters: { ids: voters, version } = configured } = yield* LeaderLease
     if (token === undefined) return yield* Effect.die("a leader's note needs an election with fencing tokens")
     let leader = startNoteLeader(token, voters)
 
@@ -70,7 +87,7 @@ const make = Effect.fnUntraced(function* ({ file }: { readonly file: string }) {
     const askAll = Effect.fnUntraced(function* (question: NoteQuestion) {
       const movedOn = yield* Deferred.make<void>()
       const ask = Effect.fnUntraced(function* (voter: NodeId) {
-        const answer = yield* askVoter(voter, question)
+        const answer = yield* askVoter(voter, question, version)
         if (answer === null) return
         leader = hearVoter(leader, voter, { question, answer })
         if (leader.question !== question) yield* Deferred.succeed(movedOn, undefined)

@@ -97,6 +97,7 @@ export {
 export { type ReadLevel, stalenessMillisOf } from "./reads/core/readLevel.ts"
 export { layerSuspendClock, leaseNowMillis, leaseTimeReader, SuspendClock } from "./SuspendClock.ts"
 export { SqlitePromiseStore } from "./SqlitePromiseStore.ts"
+export { ChangingVoters, type ListedVoters } from "./ChangingVoters.ts"
 export { Election, type Leadership, NotLeading, type Quorum, TransferRefused } from "./Election.ts"
 export { LeaderLease, LeadershipLost } from "./LeaderLease.ts"
 export {

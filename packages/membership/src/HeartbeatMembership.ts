@@ -27,8 +27,8 @@ const build = Effect.fnUntraced(function* (input: HeartbeatOptionsInput) {
   const options = yield* checked(HeartbeatOptions, HeartbeatOptionsInvalid, input)
   const transport = yield* HeartbeatTransport
   const node = yield* makeHeartbeatNode(options)
-  const voters = options.voters?.toSorted() ?? node.configured
-  const piggybacks = makePiggybacks((peer) => voters.includes(options.self) && voters.includes(peer))
+  const voters = () => node.voters ?? node.configured
+  const piggybacks = makePiggybacks((peer) => voters().includes(options.self) && voters().includes(peer))
   const inbound = makeInbound(node, piggybacks)
   const exchange = makeExchange(node, piggybacks, transport)
   const inFlight = yield* FiberSet.make()
@@ -55,7 +55,13 @@ const build = Effect.fnUntraced(function* (input: HeartbeatOptionsInput) {
   })
   const heartbeats = Heartbeats.of({
     self: options.self,
-    configured: voters,
+    get configured() {
+      return voters().toSorted()
+    },
+    relist: (list) => {
+      const peers = list.peers.flatMap(({ address, id }) => (id === options.self ? [] : [{ id, address }]))
+      return Effect.asVoid(node.apply({ _tag: "Relisted", peers, voters: list.voters }))
+    },
     intervalMillis: Duration.toMillis(options.interval),
     deadAfterMillis: Duration.toMillis(options.deadAfter),
     beatNow: node

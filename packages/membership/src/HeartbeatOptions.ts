@@ -56,6 +56,8 @@ export const HeartbeatOptions = Schema.Struct({
    * than nine peers, name a few: the other members are then watched in a ring.
    */
   voters: Schema.optionalKey(Schema.Array(NodeId).check(Schema.isMinLength(1))),
+  /** Names of the calls that any node of the cluster may make, such as one that asks to be listed. Default: none. */
+  openCalls: Schema.optionalKey(Schema.Array(Schema.String)),
   ...beatTiming
 }).check(
   Schema.makeFilter(timingProblem),

@@ -52,6 +52,11 @@ export class Heartbeats extends Context.Service<
      * such as a leader's end. Without it, news waits for the next round.
      */
     readonly beatNow?: Effect.Effect<void>
+    /** Replaces the configured list; `configured` follows. Over SWIM only the voters matter. Without it, the list is fixed. */
+    relist?(list: {
+      readonly peers: ReadonlyArray<{ readonly id: NodeId; readonly address?: string | undefined }>
+      readonly voters: ReadonlyArray<NodeId> | undefined
+    }): Effect.Effect<void>
     /** Adds a piggyback until the scope closes. Dies when the name is taken. */
     ride(rider: HeartbeatPiggyback): Effect.Effect<void, never, Scope.Scope>
   }

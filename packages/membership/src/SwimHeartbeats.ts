@@ -51,14 +51,14 @@ const build = Effect.fnUntraced(function* (input: SwimHeartbeatsOptionsInput) {
   const { deadAfter, interval, voters } = yield* checked(SwimHeartbeatsOptions, SwimHeartbeatsInvalid, input)
   const { changes, self } = yield* Membership
   const calls = yield* PeerCalls
-  const configured = voters.toSorted()
+  let configured = voters.toSorted()
   // A node without a vote takes no part in elections, whoever beats it.
   const piggybacks = makePiggybacks((peer) => configured.includes(self) && configured.includes(peer))
   const inFlight = yield* FiberMap.make<NodeId>()
   const sent = yield* makeSentPayloads(piggybacks, changes)
   const round = makeSwimRound({
     self,
-    configured,
+    voters: () => configured,
     interval,
     swim: yield* Swim,
     calls,
@@ -79,7 +79,10 @@ const build = Effect.fnUntraced(function* (input: SwimHeartbeatsOptionsInput) {
   )
   return Heartbeats.of({
     self,
-    configured,
+    get configured() {
+      return configured
+    },
+    relist: (list) => Effect.sync(() => void (configured = list.voters?.toSorted() ?? configured)),
     intervalMillis: Duration.toMillis(interval),
     deadAfterMillis: Duration.toMillis(deadAfter),
     // Whoever has not answered the last beat yet would be left out.

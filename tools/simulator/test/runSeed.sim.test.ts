@@ -16,6 +16,7 @@ import { runReads } from "../src/reads/run.ts"
 import { runRemoval } from "../src/removal/run.ts"
 import { runShards } from "../src/shards/run.ts"
 import { scenarios as shardScenarios } from "../src/shards/scenarios.ts"
+import { runVoters } from "../src/voters/run.ts"
 
 const firstSeed = Number(process.env["COTERIE_SEED"])
 
@@ -35,6 +36,7 @@ const searches: ReadonlyArray<Search> = [
     [`the leased quorum, ${nodes} nodes`, 3, (seed) => electionViolation("leased", nodes, seed)],
     [`the lease in a store, ${nodes} nodes`, 3, (seed) => electionViolation("lease", nodes, seed)],
     [`decisions, ${nodes} nodes`, 1, (seed) => runNote({ scenario: restless, nodes, seed }).broken],
+    [`changing voters, ${nodes} nodes`, 5, (seed) => failureOf(runVoters({ nodes, seed }))],
     [`locality, ${nodes} nodes`, 1, (seed) => runPlacement({ nodes, seed }).broken]
   ]),
   ...shardScenarios

@@ -114,7 +114,12 @@ const settleBid = (state: LeasedQuorumState, bid: Bid, nowMillis: number): Step 
 }
 
 /** Frees the votes lent to a bid that came to nothing; its epoch is never counted again. */
-const abandon = (state: LeasedQuorumState, bid: Bid, nowMillis: number, backOffUntilMillis: number): Step => {
+export const abandon = (
+  state: LeasedQuorumState,
+  bid: Bid,
+  nowMillis: number,
+  backOffUntilMillis: number
+): Step => {
   const release: LeaseRelease = { _tag: "Release", epoch: bid.epoch, reserveFor: null, run: state.run }
   const acceptor = acceptRelease(state.acceptor, state.self, release, {
     nowMillis,

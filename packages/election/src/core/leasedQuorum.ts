@@ -7,7 +7,14 @@
 import { predecessorLeftMillis, rivalOf, sameRuns, twoRuns, votes } from "./incarnations.ts"
 import { acceptRelease, activeGrant, isOf, reportGrant, reservedFor, startAcceptor } from "./leaseAcceptor.ts"
 import { nothing, persisted, query, type Step, vote } from "./leaseBid.ts"
-import { countCandidateVote, countRefusal, pollCandidate, pollFollower, tryToBid } from "./leaseCandidate.ts"
+import {
+  abandon,
+  countCandidateVote,
+  countRefusal,
+  pollCandidate,
+  pollFollower,
+  tryToBid
+} from "./leaseCandidate.ts"
 import {
   configOf,
   isYounger,
@@ -40,6 +47,8 @@ export const startLeasedQuorum = (options: {
   readonly nowMillis: number
   /** Name of this process, see `runName`; without one it cannot be told from another with its id. */
   readonly run?: string
+  /** The version of `members`. Default 0, the configured list. */
+  readonly listVersion?: number
 }): LeasedQuorumState => {
   const members = [...new Set([...options.members, options.self])].toSorted()
   return {
@@ -48,7 +57,8 @@ export const startLeasedQuorum = (options: {
     startedMillis: options.nowMillis,
     namedRival: undefined,
     members,
-    config: configOf(members, options.timing),
+    listVersion: options.listVersion ?? 0,
+    config: configOf(members, options.timing, options.listVersion),
     others: new Map(),
     timing: options.timing,
     contacts: new Map(),
@@ -88,6 +98,8 @@ const react = (state: LeasedQuorumState, event: LeasedQuorumEvent): Step => {
         : hear(state, event.from, event.message, event.nowMillis)
     case "ConfigHeard":
       return event.from === state.self ? [state, nothing] : configHeard(state, event)
+    case "Relisted":
+      return event.listVersion > state.listVersion ? relist(state, event) : [state, nothing]
     case "StepDown":
       return stepDown(state, event.to, event.nowMillis)
     case "StandAside":
@@ -114,6 +126,32 @@ const epochLeapMax = 2 ** 32
 
 const isOtherMember = ({ members, self }: LeasedQuorumState, id: string): boolean =>
   id !== self && members.includes(id)
+
+/**
+ * The vote that this node has lent stays lent, and its promise stands. No bid spans two lists. A holder leads on with the lease that it has, and
+ * bids for a new term at its next beat.
+ */
+const relist = (
+  state: LeasedQuorumState,
+  { listVersion, members, nowMillis }: Extract<LeasedQuorumEvent, { readonly _tag: "Relisted" }>
+): Step => {
+  const ofMembers = <A>(all: ReadonlyMap<string, A>) =>
+    new Map([...all].filter(([id]) => members.includes(id)))
+  const next: LeasedQuorumState = {
+    ...state,
+    members: members.toSorted(),
+    listVersion,
+    config: configOf(members, state.timing, listVersion),
+    others: new Map(),
+    contacts: ofMembers(state.contacts),
+    peers: ofMembers(state.peers)
+  }
+  const { role } = state
+  if (role._tag === "Follower") return [next, nothing]
+  if (role._tag === "Candidate") return abandon(next, role.bid, nowMillis, nowMillis)
+  const highestEpoch = Math.max(state.highestEpoch, role.epoch + 1)
+  return [{ ...next, highestEpoch, role: { ...role, votes: new Map(), rebid: undefined } }, nothing]
+}
 
 const stepDown = (state: LeasedQuorumState, to: string | undefined, nowMillis: number): Step => {
   if (state.role._tag !== "Holder" || (to !== undefined && !isOtherMember(state, to))) return [state, nothing]

@@ -3,7 +3,7 @@ import type { MemberRun, RunTiming } from "./incarnations.ts"
 import { activeGrant, type LeaseAcceptor, type LeaseTiming } from "./leaseAcceptor.ts"
 import type { GrantReport, LeaseMessage } from "./leaseMessages.ts"
 import { type Contact, isLive } from "./liveness.ts"
-import { type ConfigNews, electionConfig, type OtherConfigs } from "./otherConfigs.ts"
+import { type ConfigNews, electionConfig, listSuffix, type OtherConfigs } from "./otherConfigs.ts"
 import { quorumSize } from "./quorumSize.ts"
 
 /** Timing of a leased quorum; every member must use the same. */
@@ -88,6 +88,8 @@ export interface LeasedQuorumState {
   readonly namedRival: string | undefined
   /** Every member including self, sorted. */
   readonly members: ReadonlyArray<string>
+  /** The version of `members`: see `voterList.ts`. */
+  readonly listVersion: number
   /** What all members must agree on, as `configOf` writes it. */
   readonly config: string
   /** Nodes that have another configuration: members among them count as absent. */
@@ -133,6 +135,13 @@ export type LeasedQuorumEvent =
       readonly from: string
       readonly config: string
     }
+  /** A later list of voters, with this node in it, is on this node's disk. */
+  | {
+      readonly _tag: "Relisted"
+      readonly nowMillis: number
+      readonly members: ReadonlyArray<string>
+      readonly listVersion: number
+    }
   /** Leadership is to be handed over, to `to` or the best other member; ignored when this node does not lead or `to` is no other member. */
   | { readonly _tag: "StepDown"; readonly nowMillis: number; readonly to: string | undefined }
   /** This node is from now on to lead only while no other member can, or may lead again like any other. */
@@ -171,13 +180,14 @@ export interface Doubled {
 export type LossReason = "expired" | "overdue" | Stopping["reason"]
 
 /**
- * What members must have in common before one may vote for another: the member list and the lease. A shorter lease at an acceptor than at
- * the holder would let two lead.
+ * What members must have in common before one may vote for another: the member list, its version and the lease. A shorter lease at an
+ * acceptor than at the holder would let two lead.
  */
 export const configOf = (
   members: ReadonlyArray<string>,
-  { leaseMillis }: Pick<LeaseTiming, "leaseMillis">
-): string => electionConfig(members, `leased ${leaseMillis} ms`)
+  { leaseMillis }: Pick<LeaseTiming, "leaseMillis">,
+  listVersion = 0
+): string => electionConfig(members, `leased ${leaseMillis} ms${listSuffix(listVersion)}`)
 
 /** When another process of a member is over, and when it is beside the first. */
 export const runTimingOf = ({

@@ -29,6 +29,13 @@ const keptMillis = 3_600_000
 export const electionConfig = (voters: ReadonlyArray<string>, strategy: string): string =>
   `${hashOf([...new Set(voters)].toSorted().join(" "))} ${strategy}`
 
+/** Ends the configuration of an election whose list of voters has changed. */
+export const listSuffix = (version: number): string => (version === 0 ? "" : `, list ${version}`)
+
+/** Whether two configurations name different versions of the list. The node that is behind catches up by itself. */
+export const isOtherVersion = (one: string, other: string): boolean =>
+  one.split(", list ")[1] !== other.split(", list ")[1]
+
 /** FNV-1a of 64 bits, in hexadecimal: against mistakes, not against enemies, who would have to be members. */
 const hashOf = (text: string): string => {
   let hash = 0xcb_f2_9c_e4_84_22_23_25n

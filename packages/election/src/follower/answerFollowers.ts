@@ -26,18 +26,19 @@ export const leadershipCall = PeerCall.make({
 /** A voter makes a follower ask again. */
 export const hintCall = PeerCall.make({ name: "leader.changed" })
 
-/** Tells followers who leads, or that this node follows too, until the scope closes. */
+/** Tells followers who leads, or that this node follows too, until the scope closes. `votes` is a function where it may change. */
 export const answerFollowers = Effect.fnUntraced(function* (
   election: Election["Service"],
   calls: PeerCalls["Service"],
-  votes: boolean
+  votes: boolean | (() => boolean)
 ) {
-  if (!votes) return yield* leadershipCall.serve(calls, () => Effect.succeed(noVote))
+  if (votes === false) return yield* leadershipCall.serve(calls, () => Effect.succeed(noVote))
   const hints = yield* makeChangeHints(calls, hintCall.name)
   yield* Effect.forkScoped(Stream.runForEach(election.changes, () => hints.send))
   yield* leadershipCall.serve(
     calls,
     Effect.fnUntraced(function* (_, from) {
+      if (votes !== true && !votes()) return noVote
       const isPromised = hints.promise(from)
       const { leader = null, term } = yield* election.leadership
       return { leader, term, quorum: yield* election.quorum, hints: isPromised }

@@ -60,7 +60,7 @@ export const explainCall = PeerCall.make({ name: "leader.explain", reply: Leader
 export const makeClusterLeader = Effect.fnUntraced(function* (
   election: Election["Service"],
   calls: PeerCalls["Service"],
-  votes: boolean
+  votes: boolean | (() => boolean)
 ) {
   const { self } = election
 
@@ -78,7 +78,10 @@ export const makeClusterLeader = Effect.fnUntraced(function* (
   yield* transferCall.serve(calls, transferHere, () =>
     Effect.fail(new NoLeader({ detail: `${self} did not understand whom to hand leadership to` }))
   )
-  if (votes) yield* explainCall.serve(calls, () => election.explain)
+  if (votes !== false)
+    yield* explainCall.serve(calls, () =>
+      votes === true || votes() ? election.explain : Effect.die(`${self} has no vote`)
+    )
 
   const transfer = askLeader(transferCall, { election, calls, here: transferHere })
   const explain = askLeader(explainCall, { election, calls, here: () => election.explain })

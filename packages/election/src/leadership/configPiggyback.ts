@@ -2,7 +2,13 @@
 import { type Heartbeats, monotonicMillis, type NodeId } from "@coterie/membership"
 import { Effect, Metric, Option, Schema } from "effect"
 
-import { type ConfigNews, disagrees, hearConfig, type HeardConfigs } from "../core/otherConfigs.ts"
+import {
+  type ConfigNews,
+  disagrees,
+  hearConfig,
+  type HeardConfigs,
+  isOtherVersion
+} from "../core/otherConfigs.ts"
 
 /** An `electionConfig` as it is sent. */
 export const ElectionConfig = Schema.String.check(Schema.isPattern(/^[0-9a-f]{16}[ -~]{1,48}$/))
@@ -18,7 +24,7 @@ const metrics = {
   })
 }
 
-/** How often a node outside our list gets our settings again. A node whose list changes restarts, and then sends its own settings. */
+/** How often a node outside our list gets our settings again, while they stay the same. */
 const resendMillis = 600_000
 /** Maximum number of nodes for which we remember when we sent our settings. */
 const sentMax = 4096
@@ -26,12 +32,12 @@ const sentMax = 4096
 /** Piggybacks `config` on all heartbeats until the scope closes, and passes the other nodes' settings to `onConfig`. */
 export const piggybackConfig = Effect.fnUntraced(function* (
   heartbeats: Heartbeats["Service"],
-  config: string,
+  config: () => string,
   onConfig: (from: NodeId, config: string) => Effect.Effect<void>
 ) {
   yield* Metric.update(metrics.others, 0)
   const sentAtMillis = new Map<NodeId, number>()
-  const peers = new Set(heartbeats.configured)
+  let sent = config()
 
   const receive = Effect.fnUntraced(function* (from: NodeId, payload: Schema.Json) {
     const theirs = decodeConfig(payload)
@@ -45,12 +51,17 @@ export const piggybackConfig = Effect.fnUntraced(function* (
     audience: "everybody",
     maySkipRepeats: true,
     request: Effect.fnUntraced(function* (peer) {
+      if (sent !== config()) {
+        sent = config()
+        sentAtMillis.clear()
+        yield* Metric.update(metrics.others, 0)
+      }
       const isFresh = (yield* monotonicMillis) - (sentAtMillis.get(peer) ?? -Infinity) < resendMillis
-      return isFresh && !peers.has(peer) ? undefined : config
+      return isFresh && !heartbeats.configured.includes(peer) ? undefined : sent
     }),
     onTick: Effect.void,
     onBeat: (from, payload) =>
-      payload === undefined ? Effect.undefined : Effect.as(receive(from, payload), config),
+      payload === undefined ? Effect.undefined : Effect.map(receive(from, payload), config),
     onReply: Effect.fnUntraced(function* (from, payload) {
       if (payload === undefined) return
       if (sentAtMillis.size >= sentMax) sentAtMillis.clear()
@@ -63,12 +74,15 @@ export const piggybackConfig = Effect.fnUntraced(function* (
 /** `piggybackConfig` for an election whose core ignores other nodes' settings: warns about differences, and returns the settings received. */
 export const watchConfigs = Effect.fnUntraced(function* (heartbeats: Heartbeats["Service"], own: string) {
   let heard: HeardConfigs = { own, voters: heartbeats.configured, others: new Map() }
-  yield* piggybackConfig(heartbeats, own, (from, config) =>
-    Effect.flatMap(monotonicMillis, (nowMillis) => {
-      const [others, news] = hearConfig(heard, from, config, nowMillis)
-      heard = { ...heard, others }
-      return news === undefined ? Effect.void : reportConfigNews(news)
-    })
+  yield* piggybackConfig(
+    heartbeats,
+    () => own,
+    (from, config) =>
+      Effect.flatMap(monotonicMillis, (nowMillis) => {
+        const [others, news] = hearConfig(heard, from, config, nowMillis)
+        heard = { ...heard, others }
+        return news === undefined ? Effect.void : reportConfigNews(news)
+      })
   )
   return () => heard
 }, Effect.map(Effect.sync))
@@ -78,6 +92,8 @@ export const reportConfigNews = Effect.fnUntraced(function* ({ count, from, othe
   yield* Metric.update(metrics.others, count)
   if (other === undefined)
     return yield* Effect.logInfo("a node's election settings now match this node's", { from })
+  if (isOtherVersion(own, other.config))
+    return yield* Effect.logInfo("a node has another version of the list of voters", { from })
   yield* Effect.logWarning(
     "a node has different election settings, so two nodes may lead: give every node the same voters, strategy and lease",
     {

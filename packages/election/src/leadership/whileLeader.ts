@@ -8,6 +8,7 @@
 import type { NodeId } from "@coterie/membership"
 import { Duration, Effect, Option, type Scope, Stream, SubscriptionRef } from "effect"
 
+import type { ListedVoters } from "../ChangingVoters.ts"
 import type { Leadership } from "../Election.ts"
 import { LeaderLease, LeadershipLost } from "../LeaderLease.ts"
 import { retryDelay, untilKnown } from "./untilKnown.ts"
@@ -36,6 +37,8 @@ export interface LeaderWorkOptions {
   readonly smallTermAbove?: (term: number, floor: number) => Effect.Effect<number | undefined>
   /** `LeaderLease.overlap` as of now. Default undefined. */
   readonly overlap?: Effect.Effect<Duration.Duration>
+  /** `LeaderLease.voters` of this node's leadership of `term`. Default undefined. */
+  readonly voters?: (term: number) => ListedVoters | undefined
 }
 
 const unlimited = () => Effect.succeed(Duration.infinity)
@@ -105,7 +108,8 @@ const makeLeaseOf = (
     remaining = unlimited,
     smallTerm,
     smallTermAbove,
-    termIsFencingToken = false
+    termIsFencingToken = false,
+    voters
   }: LeaderWorkOptions
 ) =>
   Effect.fnUntraced(function* (term: number) {
@@ -122,6 +126,7 @@ const makeLeaseOf = (
       smallTermAbove:
         smallTermAbove && ((floor) => untilKnown(Effect.andThen(check, smallTermAbove(term, floor)))),
       overlap: yield* overlap ?? Effect.undefined,
+      voters: voters?.(term),
       remaining: remaining(term),
       check
     })

@@ -1,6 +1,7 @@
 /** One node of a leased quorum: drives the core, saves its promises and sends its messages. */
-import { Clock, Effect, Random } from "effect"
+import { Clock, Effect, Option, Random } from "effect"
 
+import { ChangingVoters, type ListedVoters } from "../ChangingVoters.ts"
 import { runName } from "../core/incarnations.ts"
 import { startLeasedQuorum, stepLeasedQuorum } from "../core/leasedQuorum.ts"
 import {
@@ -36,6 +37,21 @@ export interface LeasedQuorumOwner {
 /** Events that may wait while a promise is saved; a disk that stalls must not pile up messages. */
 const waitingMax = 256
 
+/** The state of a node that starts now, with the list of `ChangingVoters` or else the transport's members. */
+const firstState = Effect.fnUntraced(function* (timing: LeasedQuorumTiming) {
+  const { members, self } = yield* LeaseTransport
+  const listed = Option.getOrUndefined(yield* Effect.serviceOption(ChangingVoters))?.current()
+  return startLeasedQuorum({
+    self,
+    members: listed?.ids ?? members,
+    listVersion: listed?.version ?? 0,
+    timing,
+    promised: yield* (yield* PromiseStore).load,
+    nowMillis: yield* yield* leaseClock,
+    run: runName(yield* Clock.currentTimeMillis, yield* Random.next)
+  })
+})
+
 /** A node that starts now. */
 export const makeLeasedQuorumNode = Effect.fnUntraced(function* (
   timing: LeasedQuorumTiming,
@@ -46,15 +62,9 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (
   const store = yield* PromiseStore
   const nowMillis = yield* leaseClock
   const { self } = transport
-  let state = startLeasedQuorum({
-    self,
-    members: transport.members,
-    timing,
-    promised: yield* store.load,
-    nowMillis: yield* nowMillis,
-    run: runName(yield* Clock.currentTimeMillis, yield* Random.next)
-  })
+  let state = yield* firstState(timing)
   let restEndMillis = -Infinity
+  let won: { readonly epoch: number; readonly voters: ListedVoters } | undefined
   const leadershipOf = makeLeadershipReader()
   const leadership = Effect.map(nowMillis, (millis) => leadershipOf(knownLeader(state, millis)))
   const announce = Effect.flatMap(leadership, (now) => owner.announce(now))
@@ -67,6 +77,9 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (
     const promise = effects.find(({ _tag }) => _tag === "Persist")
     if (promise?._tag === "Persist") yield* saveIn(store, promise.promised)
     state = next
+    for (const effect of effects)
+      if (effect._tag === "Lead")
+        won = { epoch: effect.epoch, voters: { version: state.listVersion, ids: state.members } }
     restEndMillis = restsUntilMillis(state, nowMillis)
     return effects
   })
@@ -99,6 +112,9 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (
     offer: (event: UndatedEvent): Effect.Effect<void> => unlessOverloaded(apply(event)),
     poll: apply({ _tag: "Poll" }),
     restsUntilMillis: () => restEndMillis,
+    config: () => state.config,
+    /** The list under which this node won the epoch, if that is its latest. */
+    votersOf: (epoch: number) => (won?.epoch === epoch ? won.voters : undefined),
     /** Answers a question about the state of this moment. */
     query: <A>(ask: (state: LeasedQuorumState, nowMillis: number) => A): Effect.Effect<A> =>
       Effect.map(nowMillis, (millis) => ask(state, millis)),

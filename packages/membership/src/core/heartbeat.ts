@@ -71,6 +71,8 @@ export type HeartbeatEvent =
       /** It answered our beat. */
       readonly isReply?: boolean
     }
+  /** The list has changed. */
+  | ({ readonly _tag: "Relisted"; readonly nowMillis: number } & Pick<HeartbeatSettings, "peers" | "voters">)
   /** This node has news that every peer must hear. */
   | { readonly _tag: "News"; readonly nowMillis: number }
   | { readonly _tag: "Goodbye"; readonly nowMillis: number; readonly from: string; readonly instance: string }
@@ -142,6 +144,10 @@ export const step = (state: HeartbeatState, event: HeartbeatEvent): Step => {
     }
     case "News":
       return [withRing(awake, noteNews), stalled]
+    case "Relisted": {
+      const [next, effects] = relist(awake, event)
+      return [next, [...stalled, ...effects]]
+    }
     case "Heard": {
       const [next, effects] = heard(awake, event)
       return [next, [...stalled, ...effects]]
@@ -172,6 +178,26 @@ const absorbStall = (state: HeartbeatState, nowMillis: number): Step => {
     [...state.peers].map(([id, peer]) => [id, { ...peer, lastSeenMillis: peer.lastSeenMillis + lateMillis }])
   )
   return [{ ...state, peers, dueMillis: nowMillis }, [{ _tag: "Stalled", millis: lateMillis }]]
+}
+
+/** What is known of the peers that stay is kept. A new peer begins as at the start, and one that is no longer listed has left. */
+const relist = (state: HeartbeatState, event: Extract<HeartbeatEvent, { _tag: "Relisted" }>): Step => {
+  const { nowMillis, peers: listed, voters } = event
+  const fresh = initial({ ...state.settings, peers: listed, voters }, nowMillis)
+  const peers = new Map(fresh.peers)
+  const gone: Array<Changed> = []
+  for (const [id, known] of state.peers) {
+    const peer = fresh.peers.get(id)
+    // The new ring watches every peer at first, also those that the old one left to others.
+    const lastSeenMillis = isUnwatched(state, id) ? nowMillis : known.lastSeenMillis
+    if (peer !== undefined)
+      peers.set(id, { ...known, lastSeenMillis, configuredAddress: peer.configuredAddress })
+    else if (known.state !== "left") {
+      const left: Peer = { ...known, state: "left", sinceMillis: nowMillis }
+      gone.push({ _tag: "Changed", peer: left, previous: known.state, reason: "no longer listed" })
+    }
+  }
+  return [{ ...fresh, peers, dueMillis: state.dueMillis }, gone]
 }
 
 const ringOf = ({ peers, self, voters }: HeartbeatSettings): Pick<HeartbeatState, "ring"> => {

@@ -12,12 +12,12 @@ export interface BeatFailures {
 }
 
 /** Starts without failures. Failures of peers that are not watched are only counted. */
-export const makeBeatFailures = (watched: ReadonlyArray<NodeId>): BeatFailures => {
+export const makeBeatFailures = (watched: () => ReadonlyArray<NodeId>): BeatFailures => {
   const kinds = new Map<NodeId, string>()
   return {
     failed: (peer, { detail, kind }) =>
       Effect.suspend(() => {
-        const isNews = watched.includes(peer) && kinds.get(peer) !== kind
+        const isNews = watched().includes(peer) && kinds.get(peer) !== kind
         if (isNews) kinds.set(peer, kind)
         return Effect.andThen(
           heartbeatLoop.failed(kind),

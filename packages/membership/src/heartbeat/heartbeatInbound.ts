@@ -83,7 +83,8 @@ const admit = (node: HeartbeatNode, request: HeartbeatRequest): Refusal | undefi
   if (request.from === self) {
     return refusal("own_id", `this node is ${self} as well; give each node an id of its own`)
   }
-  if (!node.configured.includes(request.from)) {
+  const isOpen = request._tag === "Call" && node.options.openCalls?.includes(request.name) === true
+  if (!isOpen && !node.configured.includes(request.from)) {
     return refusal("unknown_sender", `${request.from} is not among the configured members of ${self}`)
   }
   return node.hasLeft() ? refusal("left", `${self} has left the cluster`) : undefined

@@ -19,6 +19,8 @@ export interface HeartbeatNode {
   readonly options: HeartbeatOptions
   /** Self and peers, sorted. */
   readonly configured: ReadonlyArray<NodeId>
+  /** The voters, if they are named. */
+  readonly voters: ReadonlyArray<NodeId> | undefined
   /** Applies an event now, publishes the changes, and returns the effects that are left to do. */
   apply(event: Undated<Core.HeartbeatEvent>): Effect.Effect<ReadonlyArray<Core.HeartbeatEffect>>
   envelope(): Envelope
@@ -43,21 +45,27 @@ export interface HeartbeatNode {
 
 type Undated<Event> = Event extends unknown ? Omit<Event, "nowMillis"> : never
 
+const settingsOf = ({
+  deadAfter,
+  interval,
+  peers,
+  self,
+  voters
+}: HeartbeatOptions): Core.HeartbeatSettings => ({
+  self,
+  peers: peers.flatMap(({ address, id }) => (id === self ? [] : [{ id, address }])),
+  voters,
+  intervalMillis: Duration.toMillis(interval),
+  deadAfterMillis: Duration.toMillis(deadAfter)
+})
+
 /** A node that starts now. */
 export const makeHeartbeatNode = Effect.fnUntraced(function* (options: HeartbeatOptions) {
-  const peers = options.peers.filter(({ id }) => id !== options.self)
   const feed = yield* makeChangeFeed<MembershipChange>("membership")
   const own = yield* makeOwnPresence(options, feed)
-  let view = Core.initial(
-    {
-      self: options.self,
-      peers: peers.map(({ id, address }) => ({ id, address })),
-      voters: options.voters,
-      intervalMillis: Duration.toMillis(options.interval),
-      deadAfterMillis: Duration.toMillis(options.deadAfter)
-    },
-    yield* monotonicMillis
-  )
+  let view = Core.initial(settingsOf(options), yield* monotonicMillis)
+  const listed = () => [options.self, ...view.peers.keys()].toSorted()
+  let configured = listed()
 
   const apply: HeartbeatNode["apply"] = (event) =>
     Clock.clockWith((clock) =>
@@ -65,6 +73,7 @@ export const makeHeartbeatNode = Effect.fnUntraced(function* (options: Heartbeat
         const nowMillis = monotonicMillisOf(clock)
         const [next, effects] = Core.step(view, { ...event, nowMillis })
         view = next
+        if (event._tag === "Relisted") configured = listed()
         for (const effect of effects) if (effect._tag === "Changed") feed.publishUnsafe(toChange(effect))
         return Effect.as(Effect.forEach(effects, observe(options), { discard: true }), effects)
       })
@@ -85,9 +94,16 @@ export const makeHeartbeatNode = Effect.fnUntraced(function* (options: Heartbeat
       riders,
       ...(view.ring === undefined ? {} : { ring: reportOf(view.ring) })
     }),
-    hasRing: view.ring !== undefined,
+    get hasRing() {
+      return view.ring !== undefined
+    },
     unwatched: () => view.ring?.unwatched ?? [],
-    configured: [options.self, ...peers.map(({ id }) => id)].toSorted(),
+    get configured() {
+      return configured
+    },
+    get voters() {
+      return view.settings.voters
+    },
     apply,
     addressOf: (id) => {
       const peer = view.peers.get(id)

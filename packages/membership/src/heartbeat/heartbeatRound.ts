@@ -33,7 +33,7 @@ export const makeRound = ({
   piggybacks,
   sent
 }: RoundParts): Effect.Effect<void> => {
-  const failures = makeBeatFailures(node.configured)
+  const failures = makeBeatFailures(() => node.configured)
 
   const beat = (peer: NodeId, address: string, payloads: Payloads, ticked: Latch.Latch) =>
     Effect.gen(function* () {
@@ -76,7 +76,7 @@ export const makeRound = ({
 
   const beatForPiggybacks = Effect.fnUntraced(function* (ticked: Latch.Latch) {
     const unwatched = [...node.unwatched()]
-    const { voters = [] } = node.options
+    const { voters = [] } = node
     for (const peer of unwatched) if (voters.includes(peer)) yield* offerBeat(peer, ticked)
     const others = unwatched.filter((peer) => !voters.includes(peer))
     yield* offerToOthers(others, (peer) => offerBeat(peer, ticked))

@@ -23,7 +23,7 @@ const deadlineShare = 0.95
 /** What a round is made of. */
 export interface SwimRoundParts {
   readonly self: NodeId
-  readonly configured: ReadonlyArray<NodeId>
+  readonly voters: () => ReadonlyArray<NodeId>
   readonly interval: Duration.Duration
   readonly swim: Swim["Service"]
   readonly calls: PeerCalls["Service"]
@@ -35,10 +35,9 @@ export interface SwimRoundParts {
 
 /** A round: sends a beat to each peer for which a piggyback has a payload, without waiting, and lets the piggybacks tick before any reply counts. */
 export const makeSwimRound = (parts: SwimRoundParts): Effect.Effect<void> => {
-  const { calls, configured, inFlight, interval, piggybacks, self, swim, sent } = parts
-  const failures = makeBeatFailures(configured)
+  const { calls, inFlight, interval, piggybacks, self, swim, sent, voters } = parts
+  const failures = makeBeatFailures(voters)
   const timeout = Duration.times(interval, deadlineShare)
-  const fromVoter = configured.includes(self)
 
   const beat = Effect.fnUntraced(
     function* (peer: NodeId, payload: Payloads, ticked: Latch.Latch) {
@@ -55,6 +54,8 @@ export const makeSwimRound = (parts: SwimRoundParts): Effect.Effect<void> => {
 
   return Effect.gen(function* () {
     const ticked = Latch.makeUnsafe()
+    const configured = voters()
+    const fromVoter = configured.includes(self)
     const guests = (yield* swim.size) - configured.length
     for (const peer of yield* targets(parts)) {
       const chance = beatChance({ fromVoter, toVoter: configured.includes(peer), guests })
@@ -76,12 +77,11 @@ export const makeSwimRound = (parts: SwimRoundParts): Effect.Effect<void> => {
 }
 
 /** The other voters, and some random members. Empty while this node is not a member. */
-const targets = Effect.fnUntraced(function* ({ configured, self, swim }: SwimRoundParts) {
+const targets = Effect.fnUntraced(function* ({ self, swim, voters }: SwimRoundParts) {
   const { phase } = yield* swim.health
   if (phase !== "member") return []
-  const voters = configured.filter((id) => id !== self)
-  const met = yield* swim.sample(metPerRound, new Set(configured))
-  return [...voters, ...met]
+  const met = yield* swim.sample(metPerRound, new Set(voters()))
+  return [...voters().filter((id) => id !== self), ...met]
 })
 
 /** Answers the beats of others with what the piggybacks say, until the scope closes. */

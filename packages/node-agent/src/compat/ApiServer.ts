@@ -10,6 +10,7 @@ import { makeRoutes, Routes } from "../api/Routes.ts"
 import { listen } from "../api/server/listen.ts"
 import { membersLayer } from "../features/members/layer.ts"
 import type { Health } from "../Health.ts"
+import { configuredList } from "../runtime/agents/keepList.ts"
 import { PeerNetwork } from "../runtime/cluster/PeerNetwork.ts"
 import { CurrentConfig } from "../runtime/CurrentConfig.ts"
 import { AgentElection } from "../runtime/election/AgentElection.ts"
@@ -30,7 +31,13 @@ export class ApiServer extends Listener {
 const servicesOf = Effect.fnUntraced(function* (blocks: AgentBlocks["Service"]) {
   const { clusterLeader, election, leaderlessMillis = Effect.succeed(0), reachability, routes, swim } = blocks
   const services = Context.make(Routes, routes ?? makeRoutes()).pipe(
-    Context.add(PeerNetwork, { calls: reachability.calls, keyring: undefined, swim })
+    Context.add(PeerNetwork, {
+      agents: configuredList(blocks.config),
+      agentsExchange: undefined,
+      calls: reachability.calls,
+      keyring: undefined,
+      swim
+    })
   )
   if (routes !== undefined) return services
   const runtime = services.pipe(

@@ -1,6 +1,8 @@
 /**
  * A configuration as text: each value with where it came from, secrets as `***`.
  */
+import { dirname, resolve, sep } from "node:path"
+
 import { Schema } from "effect"
 
 import type { LoadedConfig } from "./loadConfig.ts"
@@ -30,6 +32,24 @@ export const describeConfig = <Config>(
       origin: origin === undefined ? "default" : formatOrigin(origin)
     }
   })
+
+/** The values that are not defaults, as text. Paths in the folder of `file` are relative to it again. */
+export const writtenValues = <Config>(
+  schema: Schema.Codec<Config, unknown>,
+  loaded: LoadedConfig<Config>,
+  file = "."
+): ReadonlyMap<string, string> => {
+  const folder = resolve(dirname(file)) + sep
+  const written = describeConfig(schema, loaded).filter(
+    ({ origin, value }) => origin !== "default" && typeof value !== "object"
+  )
+  return new Map(
+    written.map(({ path, value }) => {
+      const text = String(value)
+      return [path, text.startsWith(folder) ? text.slice(folder.length) : text]
+    })
+  )
+}
 
 /**
  * Where the value itself was written: a variable sets all that is below its key, a line of a file only its own value. A secret out of a file of its

@@ -3,9 +3,9 @@ import type { Election } from "@coterie/election"
 import type { Membership } from "@coterie/membership"
 import { Duration, Effect, Latch, Schedule } from "effect"
 
-import type { RuntimeConfig } from "../config/runtimeConfig.ts"
 import { hasVote } from "../config/voters.ts"
 import { type DrainActions, Health } from "../Health.ts"
+import type { KeptAgents } from "./agents/keepList.ts"
 import { drainingLabel, isDraining, setLabel } from "./cluster/memberLabels.ts"
 
 /** Announces a drain by a label, so that no member transfers leadership to this node. */
@@ -21,18 +21,18 @@ export const announceDrain = (membership: Membership["Service"]): DrainActions =
 })
 
 interface Neighbours {
-  readonly config: RuntimeConfig
+  readonly agents: Pick<KeptAgents, "config">
   readonly membership: Membership["Service"]
 }
 
 /** Does not resign if all other nodes are draining too: each successor would only resign in turn. */
 const giveUpLeadership = Effect.fnUntraced(function* (
   election: Election["Service"],
-  { config, membership }: Neighbours
+  { agents, membership }: Neighbours
 ) {
   const others = (yield* membership.members).filter(({ id }) => id !== election.self)
   const mayFollow = others.some(
-    (member) => member.state === "alive" && hasVote(config, member.id) && !isDraining(member)
+    (member) => member.state === "alive" && hasVote(agents.config(), member.id) && !isDraining(member)
   )
   if (mayFollow && (yield* election.isLeader)) yield* Effect.ignore(election.resign)
 })
@@ -50,7 +50,7 @@ export const withholdLeadership = Effect.fnUntraced(function* (
   neighbours: Neighbours
 ) {
   const health = yield* Health
-  const { interval } = neighbours.config.membership
+  const { interval } = neighbours.agents.config().membership
   const notice = Duration.times(interval, noticeRounds)
   let isAside = false
   const standAside = Effect.fnUntraced(function* (aside: boolean) {

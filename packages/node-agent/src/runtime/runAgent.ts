@@ -13,7 +13,7 @@ import type { Feature } from "../Feature.ts"
 import { Health } from "../Health.ts"
 import { version } from "../version.ts"
 import { awaitBreakdown } from "./awaitBreakdown.ts"
-import { CurrentConfig } from "./CurrentConfig.ts"
+import { PeerNetwork } from "./cluster/PeerNetwork.ts"
 import { drain } from "./drain.ts"
 import { AgentElection } from "./election/AgentElection.ts"
 import type { EventLog } from "./events/EventLog.ts"
@@ -82,7 +82,7 @@ const run = Effect.fnUntraced(function* (
 })
 
 const sayStarted = Effect.gen(function* () {
-  const config = yield* CurrentConfig
+  const config = (yield* PeerNetwork).agents.config()
   const { election } = yield* AgentElection
   const { url } = yield* ApiServer
   yield* Effect.logInfo("started", {

@@ -111,8 +111,15 @@ export const startAgent = async (
   configuration: string,
   environment: Readonly<Record<string, string>> = {},
   atEnd = lifetimeNow()
+): Promise<RunningAgent> => startAgentFrom(await configFile(configuration, atEnd), environment, atEnd)
+
+/** Starts an agent from a file that is there already. */
+export const startAgentFrom = async (
+  file: string,
+  environment: Readonly<Record<string, string>> = {},
+  atEnd = lifetimeNow()
 ): Promise<RunningAgent> => {
-  const running = start(["agent", "-c", await configFile(configuration, atEnd)], environment, atEnd)
+  const running = start(["agent", "-c", file], environment, atEnd)
   const started = await eventually(
     async () =>
       running

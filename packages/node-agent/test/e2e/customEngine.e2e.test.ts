@@ -87,7 +87,11 @@ it(
       status,
       (report) => report.findings?.[0]?.cause === "refused"
     )
-    expect(findings?.[0]).toMatchObject({ code: "member.silent", members: ["b"], remedy: "start b" })
+    expect(findings?.[0]).toMatchObject({
+      code: "member.silent",
+      members: ["b"],
+      remedy: "start b, or if it is gone for good: coterie decommission b --dead"
+    })
     expect(problems[0]).toContain("b does not answer")
     expect(
       (await at("sql", "-c", "select code, cause from findings where level = 'problem'")).stdout

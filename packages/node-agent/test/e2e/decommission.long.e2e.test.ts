@@ -86,7 +86,7 @@ on(
     assert.match(
       stdout,
       new RegExp(
-        `^n4 has replaced ${old}\n[^]*add n4 to membership.peers[^]*take ${old} out of[^]*stop the agent of ${old}`
+        `^n4 has replaced ${old}\n[^]*start an agent beside n4; that of ${old} then ends by itself[^]*coterie join n4 `
       )
     )
     assert.match(
@@ -116,7 +116,11 @@ on(
     await fleet.untilStatusSays(third, new RegExp(`${old} was decommissioned, and is back in group default`))
     assert.include(await fleet.coterie(third, `decommission ${old}`), `remove ${old}`)
 
+    assert.strictEqual((await fleet.agent(old).ended).code, 0)
+
     await fleet.coterie(third, `recommission ${old}`)
+    await fleet.restart(old)
+    await fleet.untilStatusSays(old, /"alive":3,"needed":2/)
     await eventually(
       () => fleet.agent(old).status("/readyz"),
       (status) => status === 200

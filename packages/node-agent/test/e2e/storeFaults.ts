@@ -71,7 +71,9 @@ const faults: Readonly<Record<string, Fault>> = {
   "an engine node is killed": {
     isQuick: true,
     begin: ({ nodes }) => does(nodes[2].kill),
-    says: thirdIsSilent((id) => `start ${id}`),
+    says: thirdIsSilent(
+      (id) => `start ${id}, or if it is gone for good: coterie replace ${id} --with NEW --dead`
+    ),
     end: ({ nodes }) => does(nodes[2].restart)
   },
   "an engine node hangs": {

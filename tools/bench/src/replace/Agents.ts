@@ -1,12 +1,13 @@
-/** The agents of the trial: three voters that stay, and one agent beside each node. They find each other by SWIM. */
-import { execFileSync } from "node:child_process"
-import { readFileSync, writeFileSync } from "node:fs"
+/** The agents of the trial, one beside each node, from the files that `coterie init` and `coterie join` write. The trial edits no file. */
+import { execFile } from "node:child_process"
+import { readFileSync, rmSync } from "node:fs"
 import { join } from "node:path"
+import { promisify } from "node:util"
 
-import { EngineProcess, freePorts, httpAnswer, pollUntil } from "@coterie/tools-engines"
+import { EngineProcess, httpAnswer, listens, pollUntil } from "@coterie/tools-engines"
 import { Effect, type Scope } from "effect"
 
-const voters = ["a1", "a2", "a3"]
+import { type LeadersReport, watchLeaders } from "./watchLeaders.ts"
 
 /** Waits for a condition of the trial, for two minutes at most. */
 export const until = (what: string, holds: () => Promise<boolean> | boolean): Promise<void> =>
@@ -19,13 +20,26 @@ export const makeAgents = (program: string, directory: string): Effect.Effect<Ag
     (agents) => Effect.promise(() => agents.close())
   )
 
+/** What the agents went through. */
+export interface AgentsReport extends LeadersReport {
+  /** Edits and restarts of agents that the commands asked for. */
+  readonly chores: number
+}
+
+/** `init` and `join` give the agents of one host ports that are ten apart. These lie below the ports of `freePorts` and of the system. */
+const firstFreePort = async (): Promise<number> => {
+  const first = 10_000 + 100 * Math.floor(Math.random() * 19)
+  const ports = Array.from({ length: 20 }, (_, index) => first + 10 * Math.floor(index / 2) + (index % 2))
+  return (await Promise.all(ports.map((port) => listens(port)))).includes(undefined) ? firstFreePort() : first
+}
+
 /** Agents and commands, as processes of the bundled program. */
 export class Agents {
   readonly #program: string
   readonly #directory: string
   readonly #agents = new Map<string, { readonly process: EngineProcess; readonly url: string }>()
   readonly #commands: Array<EngineProcess> = []
-  #voterPorts: ReadonlyArray<number> = []
+  #watch: ReturnType<typeof watchLeaders> | undefined
 
   /** Files go to `directory`. */
   constructor(program: string, directory: string) {
@@ -33,53 +47,48 @@ export class Agents {
     this.#directory = directory
   }
 
-  /** Starts the voters, with this `backend` if any, and an agent for each entry of `backends`. */
-  async start(backends: ReadonlyMap<string, object>, ofVoters?: object): Promise<void> {
-    writeFileSync(
-      this.#path("keys"),
-      execFileSync(process.execPath, [this.#program, "keyring", "generate"]),
-      { mode: 0o600 }
-    )
-    this.#voterPorts = await freePorts(voters.length)
-    await Promise.all([
-      ...voters.map((id) => this.add(id, ofVoters)),
-      ...[...backends].map(([id, backend]) => this.add(id, backend))
-    ])
+  /** Runs `init` with these words, and starts its agents. Returns their ids by the URLs of their nodes. */
+  async start(words: string): Promise<ReadonlyMap<string, string>> {
+    const line = `coterie init ${words} --allow-replace --cluster trial --port ${await firstFreePort()} --json`
+    const { agents } = JSON.parse(await this.#shell(line)) as {
+      agents: Array<{ id: string; backend: string }>
+    }
+    await Promise.all(agents.map(({ id }) => this.#startAgent(id)))
     await this.leader()
+    this.#watch = watchLeaders(() => this.#running())
+    return new Map(agents.map(({ backend, id }) => [backend, id]))
   }
 
-  /** Starts an agent, whose engine need not run yet. */
-  async add(id: string, backend: object | undefined): Promise<void> {
-    const [api, peer] = await freePorts(2)
-    const peers = voters.map((voter, index) => ({
-      id: voter,
-      address: `127.0.0.1:${this.#voterPorts[index]}`
-    }))
-    const configuration = {
-      cluster: "trial",
-      node: { id, stateFolder: this.#path("state") },
-      api: { ops: `127.0.0.1:${api}` },
-      peer: { listen: `127.0.0.1:${this.#voterPorts[voters.indexOf(id)] ?? peer}` },
-      membership: { mode: "swim", keys_file: this.#path("keys"), peers },
-      backend,
-      decommission: { enabled: true }
-    }
-    writeFileSync(this.#path(`${id}.yaml`), JSON.stringify(configuration), { mode: 0o600 })
-    const url = `http://127.0.0.1:${api}`
-    this.#agents.set(id, {
-      process: this.#spawn(`agent-${id}`, ["agent", "-c", this.#path(`${id}.yaml`)]),
-      url
+  /** Pastes the line that `replace` has printed into a shell, and starts the new agent. */
+  async join(id: string, printed: string): Promise<void> {
+    await this.#shell(
+      /^ *coterie join .*$/m.exec(printed)?.[0] ?? "echo no join command was printed >&2; false"
+    )
+    await this.#startAgent(id)
+  }
+
+  /** Waits until every agent lists exactly these agents, and the leader counts a vote of each. */
+  async settled(ids: ReadonlyArray<string>): Promise<void> {
+    await until(`the agents to be ${ids.join(", ")}`, async () => {
+      const answers = await Promise.all(ids.map((id) => httpAnswer(`${this.#agents.get(id)?.url}/v1/status`)))
+      const lists = await Promise.all(ids.map((id) => httpAnswer(`${this.#agents.get(id)?.url}/v1/members`)))
+      const listed = lists.map(({ body }) =>
+        (JSON.parse(body) as { members: Array<{ id: string }> }).members.map(({ id }) => id)
+      )
+      const quorum = `"alive":${ids.length},"needed":${Math.floor(ids.length / 2) + 1}`
+      return (
+        listed.every((one) => one.join() === ids.toSorted().join()) &&
+        answers.every(({ body }) => body.includes(quorum))
+      )
     })
-    await this.#answering(url)
   }
 
   /** The agent that leads. */
   async leader(): Promise<string> {
     let leader = ""
     await until("a leader of the agents", async () => {
-      leader =
-        /"leader":"(\w+)"/.exec((await httpAnswer(`${this.#agents.get("a1")?.url}/leader`)).body)?.[1] ?? ""
-      return leader !== ""
+      leader = /"leader":"([^"]+)"/.exec((await httpAnswer(`${this.#endpoint()}/leader`)).body)?.[1] ?? ""
+      return this.#running().has(leader)
     })
     return leader
   }
@@ -87,22 +96,35 @@ export class Agents {
   /** Kills the agent that leads, and starts it again as a supervisor would. */
   async killLeader(): Promise<void> {
     const agent = this.#agents.get(await this.leader())
-    if (agent === undefined) return
-    await agent.process.kill()
-    agent.process.start()
-    await this.#answering(agent.url)
+    await this.#watch?.excuse(async () => {
+      await agent?.process.kill()
+      agent?.process.start()
+      await this.#answering(agent?.url)
+    })
   }
 
-  /** How the agent ended; undefined while it runs. */
-  exitOf(id: string): string | undefined {
-    return this.#agents.get(id)?.process.exit
+  /** The agent's machine is gone, with its file and its state folder. */
+  async destroy(id: string): Promise<void> {
+    await this.#agents.get(id)?.process.kill()
+    this.#agents.delete(id)
+    for (const path of [`coterie-${id}.yaml`, `state/trial/${id}`])
+      rmSync(this.#path(path), { recursive: true })
   }
 
-  /** Starts a command at the first voter. */
+  /** Waits until a decommissioned agent has ended by itself. */
+  ended(id: string): Promise<void> {
+    return until(
+      `the agent of ${id} to end with 0`,
+      () => this.#agents.get(id)?.process.exit === "exit code 0"
+    )
+  }
+
+  /** Starts a command at an agent that the command does not name. */
   begin(line: string): { readonly printed: () => string; readonly ended: () => Promise<string | undefined> } {
+    const words = line.split(" ")
     const command = this.#spawn(`command-${this.#commands.length}`, [
-      ...line.split(" "),
-      `--endpoint=${this.#agents.get("a1")?.url}`
+      ...words,
+      `--endpoint=${this.#endpoint(words)}`
     ])
     this.#commands.push(command)
     const printed = () => readFileSync(command.spec.logPath, "utf8")
@@ -122,23 +144,52 @@ export class Agents {
     return printed()
   }
 
+  /** Ends the watch on the agents' leadership. */
+  async report(): Promise<AgentsReport> {
+    const printed = this.#commands.flatMap(({ spec }) => readFileSync(spec.logPath, "utf8").split("\n"))
+    const chores = printed.filter((line) => /^ +\d+\. .*(restart|membership\.peers)/.test(line)).length
+    return { twoLeaders: 0, leaderlessMillis: 0, ...(await this.#watch?.stop()), chores }
+  }
+
   /** Ends every process. */
   async close(): Promise<void> {
+    await this.#watch?.stop()
     const agents = [...this.#agents.values()].map(({ process }) => process)
     await Promise.all([...agents, ...this.#commands].map((process) => process.kill()))
+  }
+
+  async #startAgent(id: string): Promise<void> {
+    const file = this.#path(`coterie-${id}.yaml`)
+    const url = `http://${/ops: "?([\d.:]+)/.exec(readFileSync(file, "utf8"))?.[1]}`
+    const started = this.#spawn(`agent-${id}`, ["agent", "-c", file])
+    this.#agents.set(id, { process: started, url })
+    await this.#answering(url)
   }
 
   #spawn(id: string, words: ReadonlyArray<string>): EngineProcess {
     const spawned = new EngineProcess({
       id,
-      command: [process.execPath, this.#program, ...words],
+      command: ["env", `STATE_DIRECTORY=${this.#path("state")}`, process.execPath, this.#program, ...words],
       logPath: this.#path(`${id}.log`)
     })
     spawned.start()
     return spawned
   }
 
-  #answering = (url: string) =>
+  async #shell(line: string): Promise<string> {
+    const script = `coterie() { "${process.execPath}" "${this.#program}" "$@"; }; ${line}`
+    return (await promisify(execFile)("sh", ["-c", script], { cwd: this.#directory })).stdout
+  }
+
+  #running = () =>
+    new Map(
+      [...this.#agents].flatMap(([id, { process, url }]) =>
+        process.exit === undefined ? [[id, url] as const] : []
+      )
+    )
+  #endpoint = (avoided: ReadonlyArray<string> = []) =>
+    [...this.#running()].find(([id]) => !avoided.includes(id))?.[1]
+  #answering = (url: string | undefined) =>
     until(`an agent at ${url}`, async () => (await httpAnswer(`${url}/livez`)).status === 200)
   #path = (name: string) => join(this.#directory, name)
 }

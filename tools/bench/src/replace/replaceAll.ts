@@ -1,5 +1,5 @@
-/** Replaces all three members of a cluster under a writer, and kills the leading agent in the middle of each replacement. */
-import { type ChangingCluster, startWriter, type WriteReport } from "@coterie/tools-engines"
+/** Replaces all three members of a cluster, each with its agent, under a writer, and kills the leading agent in the middle of each replacement. */
+import { type ChangingCluster, type NewPlace, startWriter, type WriteReport } from "@coterie/tools-engines"
 import { Effect, type Scope } from "effect"
 
 import { type Agents, until } from "./Agents.ts"
@@ -10,13 +10,6 @@ export interface ReplaceReport {
   readonly replacements: WriteReport
   readonly seconds: number
 }
-
-/** The section `backend` of an agent beside the node at this URL. */
-export const backendAt = ({ engine }: ChangingCluster, url: string): object => ({
-  kind: engine,
-  url,
-  ...(engine === "nats" && { system: { username: "sys", password: "sys" } })
-})
 
 /** Leaves the members n4 to n6. */
 export const replaceAll = Effect.fnUntraced(function* (
@@ -36,27 +29,63 @@ export const replaceAll = Effect.fnUntraced(function* (
 
   const writer = yield* startWriter(cluster)
   const startedMillis = performance.now()
-  for (const old of ["n1", "n2", "n3"]) yield* replaceOne(cluster, agents, old)
+  for (const [index, old] of ["n1", "n2", "n3"].entries()) {
+    const place = yield* cluster.place
+    yield* replace({ cluster, agents }, `${old} --with ${place.name}`, place)
+    yield* cluster.node(old).stop
+    yield* Effect.promise(() => agents.ended(old))
+    yield* Effect.promise(() => agents.settled([2, 3, 4].map((number) => `n${number + index}`)))
+  }
   return { transfers, seconds: (performance.now() - startedMillis) / 1000, replacements: yield* writer.stop }
 })
 
-const replaceOne = Effect.fnUntraced(function* (cluster: ChangingCluster, agents: Agents, old: string) {
-  const place = yield* cluster.place
-  const [peerPort, clientPort] = [place.peerAddress, place.clientAddress].map(
-    (address) => address.split(":")[1]
+/** The machine of n6 dies with its disks, and a new one takes its name and addresses. Returns how many acknowledged writes were lost. */
+export const replaceUnderItsName = Effect.fnUntraced(function* (cluster: ChangingCluster, agents: Agents) {
+  const { id: name, kill, ports } = cluster.node("n6")
+  const writer = yield* startWriter(cluster)
+  yield* Effect.andThen(
+    kill,
+    Effect.promise(() => agents.destroy(name))
   )
-  yield* Effect.promise(() => agents.add(place.name, backendAt(cluster, cluster.urlOf(place))))
-  const line = `replace ${old} --with ${place.name} --host 127.0.0.1 --peer-port ${peerPort} --client-port ${clientPort}`
+  const words = `${name} --with ${name} --dead`
+  const passes = async () => {
+    const { ended, printed } = agents.begin(`replace ${words} ${flagsOf(place)} --dry-run`)
+    return (await ended()) === "exit code 0" && printed().includes("coterie join")
+  }
+  const place = {
+    name,
+    peerAddress: `127.0.0.1:${ports["peer"]}`,
+    clientAddress: `127.0.0.1:${ports["client"]}`
+  }
+  yield* Effect.promise(() => until(`${name} to count as dead`, passes))
+  yield* replace({ cluster, agents }, words, place)
+  yield* Effect.promise(() => agents.settled(["n4", "n5", "n6"]))
+  // Only a voter can lead.
+  const leads = async () => {
+    await agents.begin(`leader --transfer ${name}`).ended()
+    return (await agents.leader()) === name
+  }
+  yield* Effect.promise(() => until(`${name} to lead the agents`, leads))
+  return (yield* writer.stop).lost
+}, Effect.scoped)
+
+const flagsOf = ({ clientAddress, peerAddress }: NewPlace): string =>
+  `--host 127.0.0.1 --peer-port ${peerAddress.split(":")[1]} --client-port ${clientAddress.split(":")[1]}`
+
+/** Runs the command, and the two that it prints. While all agents live, the one that leads is killed as the new one joins. */
+const replace = Effect.fnUntraced(function* (
+  { agents, cluster }: { readonly cluster: ChangingCluster; readonly agents: Agents },
+  words: string,
+  place: NewPlace
+) {
+  const line = `replace ${words} ${flagsOf(place)}`
   const { ended, printed } = agents.begin(line)
   const command = () => /now:\n(.*)\n/.exec(printed())?.[1]?.trim().split(" ")
   yield* Effect.promise(() => until(`the start command of ${line}`, () => command() !== undefined))
   yield* cluster.start(place, command() ?? [])
   yield* Effect.promise(async () => {
-    await agents.killLeader()
+    await agents.join(place.name, printed())
+    if (!words.includes("--dead")) await agents.killLeader()
     if ((await ended()) !== "exit code 0") throw new Error(`coterie ${line} failed:\n${printed()}`)
   })
-  yield* cluster.node(old).stop
-  yield* Effect.promise(() =>
-    until(`the agent of ${old} to end with 0`, () => agents.exitOf(old) === "exit code 0")
-  )
 })

@@ -5,10 +5,7 @@ import { Effect } from "effect"
 import { makeAgents, until } from "./Agents.ts"
 import type { ReplaceReport } from "./replaceAll.ts"
 
-const backendAt = ({ ports }: EngineNode) => ({
-  kind: "valkey",
-  url: `valkey://127.0.0.1:${ports["client"]}`
-})
+const addressOf = ({ ports }: EngineNode) => `127.0.0.1:${ports["client"]}`
 
 /** The plain transfers are a `CLUSTER FAILOVER` in each shard, after which the first replicas are the primaries that leave. */
 export const replacePrimaries = Effect.fnUntraced(function* (program: string) {
@@ -19,9 +16,8 @@ export const replacePrimaries = Effect.fnUntraced(function* (program: string) {
     nodes: new Map([...leaving, ...staying].map((node) => [node.id, node]))
   } as const
   const agents = yield* makeAgents(program, cluster.directory)
-  yield* Effect.promise(() =>
-    agents.start(new Map(leaving.map((node) => [node.id, backendAt(node)])), staying.map(backendAt)[0])
-  )
+  const ids = yield* Effect.promise(() => agents.start(staying.map(addressOf)[0] ?? ""))
+  const agentOf = (node: EngineNode) => [...ids].find(([url]) => url.endsWith(addressOf(node)))?.[1] ?? ""
 
   const baseline = yield* startWriter(written)
   for (const replica of leaving) {
@@ -37,19 +33,22 @@ export const replacePrimaries = Effect.fnUntraced(function* (program: string) {
   const writer = yield* startWriter(written)
   const startedMillis = performance.now()
   for (const node of leaving) {
+    const id = agentOf(node)
     yield* Effect.promise(async () => {
       // Refused until the former primary is in sync again.
       await until(
-        `${node.id} to pass the check`,
-        async () => (await agents.begin(`decommission ${node.id} --dry-run`).ended()) === "exit code 0"
+        `${id} to pass the check`,
+        async () => (await agents.begin(`decommission ${id} --dry-run`).ended()) === "exit code 0"
       )
-      await agents.run(`decommission ${node.id} --detach`)
+      await agents.run(`decommission ${id} --detach`)
       await agents.killLeader()
-      await agents.run(`decommission ${node.id}`)
-      await until(`the agent of ${node.id} to end with 0`, () => agents.exitOf(node.id) === "exit code 0")
+      await agents.run(`decommission ${id}`)
+      await agents.ended(id)
     })
     yield* node.stop
   }
   const seconds = (performance.now() - startedMillis) / 1000
-  return { transfers, seconds, replacements: yield* writer.stop } satisfies ReplaceReport
+  const report: ReplaceReport = { transfers, seconds, replacements: yield* writer.stop }
+  yield* Effect.promise(() => agents.settled(staying.map(agentOf)))
+  return { ...report, agents: yield* Effect.promise(() => agents.report()) }
 })

@@ -40,13 +40,17 @@ export interface ChangingCluster {
   start(place: NewPlace, command: ReadonlyArray<string>): Effect.Effect<EngineNode>
 }
 
-/** Starts three nodes, or as many as `nodes` says. All nodes end with the scope. */
+/** Starts three nodes, or as many as `nodes` says. `extraConfiguration` is for NATS. All nodes end with the scope. */
 export const startChangingCluster = Effect.fnUntraced(function* (
   engine: ChangingEngine,
-  options: { readonly program?: string | undefined; readonly nodes?: number } = {}
+  options: {
+    readonly program?: string | undefined
+    readonly nodes?: number
+    readonly extraConfiguration?: string
+  } = {}
 ): Effect.fn.Return<ChangingCluster, EngineStartError, Scope.Scope> {
   const { nodes: count = 3, program = locate(engine) ?? engine } = options
-  const first = yield* startFirst(engine, program, count)
+  const first = yield* startFirst(engine, program, count, options.extraConfiguration)
   const nodes = new Map<string, EngineNode>(first.nodes.map((node) => [node.id, node]))
   const added: Array<EngineProcess> = []
   yield* Effect.addFinalizer(() => Effect.promise(() => Promise.all(added.map((process) => process.kill()))))
@@ -105,13 +109,14 @@ const portOf = (address: string): number => Number(address.split(":").at(-1))
 const startFirst = (
   engine: ChangingEngine,
   program: string,
-  nodes: number
+  nodes: number,
+  extraConfiguration = ""
 ): Effect.Effect<{ nodes: ReadonlyArray<EngineNode>; directory: string }, EngineStartError, Scope.Scope> => {
   switch (engine) {
     case "etcd":
       return startEtcdCluster({ program, nodes })
     case "nats":
-      return startNatsCluster({ program, nodes })
+      return startNatsCluster({ program, nodes, extraConfiguration })
     case "rqlite":
       return startRqliteCluster({
         program,

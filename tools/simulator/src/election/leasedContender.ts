@@ -23,21 +23,30 @@ export interface LeasedContenderOptions {
   readonly nameless: boolean
   /** This node's list of voters, which others may not share. Default all members. */
   readonly voters?: ReadonlyArray<string>
+  /** The version of `voters`. Default 0. */
+  readonly listVersion?: number
   /** Is told every effect but those of the protocol itself. Default nobody. */
-  readonly told?: (effect: LeasedQuorumEffect) => void
+  readonly told?: (effect: LeasedQuorumEffect, state: LeasedQuorumState) => void
 }
 
 /** A node of the leased strategy; its leader's work needs up to `stopMillisMax` to stop. */
 export class LeasedContender implements Contender<LeaseMessage> {
   readonly #context: NodeContext<LeaseMessage>
   readonly #stopMillisMax: number
-  readonly #told: (effect: LeasedQuorumEffect) => void
+  readonly #told: (effect: LeasedQuorumEffect, state: LeasedQuorumState) => void
   #state: LeasedQuorumState
 
   constructor(
     context: NodeContext<LeaseMessage>,
     nowMillis: number,
-    { nameless, stopMillisMax, timing, told = () => {}, voters = context.members }: LeasedContenderOptions
+    {
+      listVersion = 0,
+      nameless,
+      stopMillisMax,
+      timing,
+      told = () => {},
+      voters = context.members
+    }: LeasedContenderOptions
   ) {
     this.#context = context
     this.#stopMillisMax = stopMillisMax
@@ -46,6 +55,7 @@ export class LeasedContender implements Contender<LeaseMessage> {
     this.#state = startLeasedQuorum({
       self: context.id,
       members: voters,
+      listVersion,
       timing,
       promised,
       nowMillis,
@@ -90,6 +100,11 @@ export class LeasedContender implements Contender<LeaseMessage> {
     this.#apply({ _tag: "StepDown", nowMillis, to })
   }
 
+  /** Gives the node a later list of voters. */
+  relist(nowMillis: number, members: ReadonlyArray<string>, listVersion: number): void {
+    this.#apply({ _tag: "Relisted", nowMillis, members, listVersion })
+  }
+
   /** As in the shell, a step counts only once its promise is on disk. */
   #apply(event: LeasedQuorumEvent): void {
     const [state, effects] = stepLeasedQuorum(this.#state, event)
@@ -113,7 +128,7 @@ export class LeasedContender implements Contender<LeaseMessage> {
         return
       case "StopLeading":
         this.#context.after(this.#context.random.between(0, this.#stopMillisMax), `${effect.epoch}`)
-        this.#told(effect)
+        this.#told(effect, this.#state)
         return
       case "Persist":
         return
@@ -122,7 +137,7 @@ export class LeasedContender implements Contender<LeaseMessage> {
       case "ConfigNews":
       case "Doubled":
       case "Ignored":
-        this.#told(effect)
+        this.#told(effect, this.#state)
     }
   }
 }

@@ -1,4 +1,5 @@
 /** Runs every scenario many times and sums up what each strategy showed. */
+import { changingVoters, runVoters } from "../voters/run.ts"
 import type { ElectionMeasure } from "./measure.ts"
 import { runElection, strategies, type Strategy, timing } from "./run.ts"
 import { type Scenario, scenarios } from "./scenarios.ts"
@@ -100,5 +101,16 @@ export const electionReport = function* (options: ElectionReportOptions): Genera
         if (!scenario.needsStore || strategy === "lease") yield row(scenario, nodes, strategy, options)
       }
     }
+  }
+  yield* changingVotersRows(options)
+}
+
+/** Only the leased quorum has voters that change. */
+const changingVotersRows = function* (options: ElectionReportOptions): Generator<ElectionRow> {
+  const { firstSeed, runs, scenario = changingVoters, strategy = "leased" } = options
+  if (scenario !== changingVoters || strategy !== "leased") return
+  for (const nodes of options.nodes === undefined ? [3, 5] : [options.nodes]) {
+    const measures = Array.from({ length: runs }, (_, index) => runVoters({ nodes, seed: firstSeed + index }))
+    yield summarize(measures, { scenario, nodes, strategy }, firstSeed)
   }
 }

@@ -54,6 +54,10 @@ const keys = {
     ),
     "The keys themselves; prefer `keys_file`."
   ),
+  join: optional(
+    Switch,
+    "This agent joins a running cluster: it asks the agents' leader to add it, and has no vote until then. `coterie join` sets it. Needs keys, and `decommission.enabled` on the other agents."
+  ),
   plaintext: optional(
     Switch,
     "Trust anyone who reaches the port. With SWIM: use no keys. With heartbeats and keys: also accept nodes without keys while you roll the keys out."
@@ -121,7 +125,7 @@ export const MembershipSection = sectionBy({
   cases: modes,
   untagged: likelyMode
 }).check(
-  Schema.makeFilter(({ deadAfter, interval, keys, keys_file, mode, plaintext }) => [
+  Schema.makeFilter(({ deadAfter, interval, join, keys, keys_file, mode, plaintext }) => [
     ...(Duration.isLessThan(deadAfter, Duration.times(interval, 2))
       ? [
           {
@@ -132,6 +136,9 @@ export const MembershipSection = sectionBy({
       : []),
     ...(keys !== undefined && keys_file !== undefined
       ? [{ path: ["keys"], issue: "cannot be combined with keys_file; keep the file" }]
+      : []),
+    ...(join === true && ((keys ?? keys_file) === undefined || plaintext === true)
+      ? [{ path: ["join"], issue: "needs the cluster's keys in membership.keys_file, and no plaintext" }]
       : []),
     ...trustProblems(mode, (keys ?? keys_file) !== undefined, plaintext)
   ])

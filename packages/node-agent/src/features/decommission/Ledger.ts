@@ -3,19 +3,28 @@ import type { DecisionRefused, Decisions, DecisionsUnavailable } from "@coterie/
 import { Effect, Schema } from "effect"
 
 import { leaderUnavailable, type LeaderUnavailable, MutationRefused } from "../../api/problems.ts"
+import { AgentList } from "../../runtime/agents/AgentList.ts"
 import { isUnderWay, Operation } from "./Operation.ts"
 
-/** Both fail with `LeaderUnavailable` unless this agent leads. */
+/** All fail with `LeaderUnavailable` unless this agent leads. */
 export interface Ledger {
   /** Oldest first; at most one is under way, and each node has at most one. */
   readonly read: Effect.Effect<ReadonlyArray<Operation>, LedgerFailure>
   /** Replaces the node's operation; without one, forgets it. */
   write(node: string, operation?: Operation): Effect.Effect<void, LedgerFailure>
+  /** Replaces the stored list of agents, and returns it once it is confirmed. The same list is not written. */
+  changeList(next: (stored: StoredList) => StoredList): Effect.Effect<StoredList, LedgerFailure>
 }
+
+type StoredList = typeof AgentList.Type | undefined
 
 type LedgerFailure = LeaderUnavailable | MutationRefused
 
 const Stored = Schema.toCodecJson(Schema.Array(Operation))
+
+const ListJson = Schema.toCodecJson(AgentList)
+const listIn = (intent: Schema.Json): StoredList =>
+  intent === null ? undefined : Schema.decodeSync(ListJson)(intent)
 
 /** The overrides share 32 KiB. A node that is forgotten here stays drained. */
 const finishedMax = 16
@@ -35,6 +44,12 @@ export const makeLedger = (changeIntent: NonNullable<Decisions["Service"]["chang
   )
   return {
     read,
+    changeList: (next) =>
+      changeIntent("agents", (intent) => {
+        const before = listIn(intent)
+        const after = next(before)
+        return after === before || after === undefined ? intent : Schema.encodeSync(ListJson)(after)
+      }).pipe(Effect.mapBoth({ onSuccess: listIn, onFailure: problemOf })),
     write: Effect.fnUntraced(function* (node, operation) {
       const others = (yield* read).filter((other) => other.node !== node)
       const kept = others.filter((other, index) => isUnderWay(other) || index >= others.length - finishedMax)

@@ -49,6 +49,12 @@ export const Operation = Schema.Struct({
   valkey: Schema.optionalKey(ValkeyIntent),
   /** The intents of all other engines. */
   engines: Schema.optionalKey(Schema.Array(EngineIntent)),
+  /** Present if the list of agents follows by itself; else the operator edits it. `successor` is the agent of the replacement. */
+  agents: Schema.optionalKey(
+    Schema.Struct({
+      successor: Schema.optionalKey(Schema.Struct({ address: Schema.String, votes: Schema.Boolean }))
+    })
+  ),
   /** How many steps each part had at first, for the progress bar. */
   stepCounts: Schema.Array(Schema.Natural)
 })

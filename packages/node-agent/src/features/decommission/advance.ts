@@ -7,6 +7,7 @@ import { type PartReport, pending } from "../../runtime/engines/MemberRemover.ts
 import { EventLog } from "../../runtime/events/EventLog.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { agentsFacts } from "./agentsFacts.ts"
+import { leaveList } from "./changeList.ts"
 import { agentBlockers } from "./core/agentsOutlook.ts"
 import type { Ledger } from "./Ledger.ts"
 import { commandOf, intentsOf, type Operation } from "./Operation.ts"
@@ -34,6 +35,8 @@ export const advance = Effect.fnUntraced(function* (
     }
     finished.push(report)
   }
+  const inList = isCancelling ? undefined : yield* leaveList(ledger, operation, all)
+  if (inList?.isDone === false) return { report: inList, stepsLeft: 1 }
   // After its last removal, an operation cannot be undone.
   const engines = finished.slice(1)
   const isOut =

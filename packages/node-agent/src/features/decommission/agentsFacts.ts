@@ -3,16 +3,17 @@ import { Membership } from "@coterie/membership"
 import { Effect, Predicate, Redacted } from "effect"
 
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
-import { votersOf } from "../../config/voters.ts"
 import { listed } from "../../core/listed.ts"
-import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
+import { shellLine } from "../../core/shellLine.ts"
+import { voterIds } from "../../runtime/agents/core/ownList.ts"
+import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { livingAgents } from "../../runtime/peers/gather.ts"
 import { agentEdits, type AgentsFacts } from "./core/agentsOutlook.ts"
+import { joinOf } from "./newAgent.ts"
 import { changesMembers, hasLeft, intentsOf, type Operation } from "./Operation.ts"
 
-/** The fixed list of voters; empty where the election has none. */
-export const listedVoters = (config: RuntimeConfig): ReadonlyArray<string> =>
-  config.election.strategy === "leased" ? votersOf(config) : []
+/** The agents' voters; empty where the election has none. */
+export const listedVoters = PeerNetwork.useSync(({ agents }) => voterIds(agents.current().list))
 
 /** The facts about an operation among all stored ones. `answering` are the agents that have just answered, if they were asked. */
 export const agentsFacts = Effect.fnUntraced(function* (
@@ -21,7 +22,8 @@ export const agentsFacts = Effect.fnUntraced(function* (
   answering?: ReadonlyArray<string>
 ) {
   const { node, replacement } = operation
-  const config = yield* CurrentConfig
+  const config = (yield* PeerNetwork).agents.config()
+  const join = yield* joinOf(operation)
   const members = yield* (yield* Membership).members
   const living = answering ?? livingAgents(members)
   const leaving = [...all.filter((other) => other.node !== node && hasLeft(other)), operation]
@@ -31,7 +33,12 @@ export const agentsFacts = Effect.fnUntraced(function* (
   return {
     node,
     replacement: replacement?.name,
-    voters: listedVoters(config),
+    voters: yield* listedVoters,
+    byItself: operation.agents && {
+      hasSuccessor: operation.agents.successor !== undefined,
+      join: join && [shellLine(join.command), ...join.notes].join("\n     "),
+      isSwim: config.membership.mode === "swim"
+    },
     staying: living.filter((id) => !leaving.some((one) => one.node === id)),
     isAlive: living.includes(node),
     isDead: members.some(({ id, state }) => id === node && state === "dead"),

@@ -4,10 +4,10 @@ import { Effect, Schema, Stream } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
 import { Health } from "../../Health.ts"
-import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
+import { voterIds } from "../../runtime/agents/core/ownList.ts"
+import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { livingAgents } from "../../runtime/peers/gather.ts"
 import { Status } from "../../runtime/status/Status.ts"
-import { listedVoters } from "./agentsFacts.ts"
 import { decommissionStatus } from "./status.ts"
 
 const Bulletin = Schema.Struct({
@@ -32,7 +32,7 @@ const farewell = "3 seconds"
 export const openBulletin = Effect.gen(function* () {
   const status = yield* Status
   const { members } = yield* Membership
-  const voters = listedVoters(yield* CurrentConfig)
+  const { agents } = yield* PeerNetwork
   const document = yield* Effect.mapError(
     VersionedDocument.make({ name: "decommission", schema: Bulletin, initial: { value: empty, version: 0 } }),
     ({ message }) => new AgentFailed({ key: "decommission.enabled", detail: message })
@@ -48,6 +48,7 @@ export const openBulletin = Effect.gen(function* () {
       current,
       Effect.map(members, livingAgents),
       ({ decommissioned, notes, problems }, living) => {
+        const voters = voterIds(agents.current().list)
         const lost = decommissioned.filter((node) => voters.includes(node) && !living.includes(node))
         return { notes, problems: [...problems, ...lost.map(stillListed)] }
       }
@@ -76,17 +77,17 @@ const stillListed = (voter: string): string =>
 
 /**
  * Only a process that saw itself leave stops: one that is started again afterwards stays up and not ready, or its supervisor would restart it for
- * ever. A listed voter stays too, as the others still count on its vote.
+ * ever. A voter stays while it is listed, as the others still count on its vote.
  */
 const stopOnceDecommissioned = Effect.fnUntraced(function* (bulletins: Stream.Stream<Bulletin>) {
-  const config = yield* CurrentConfig
+  const { agents } = yield* PeerNetwork
   const health = yield* Health
-  const self = config.node.id
-  if (listedVoters(config).includes(self)) return
+  const { self } = agents.part
+  const unlisted = Stream.filter(agents.changes, ({ list }) => !voterIds(list).includes(self))
   yield* bulletins.pipe(
     // Not by `leaving`: a node pulls only the latest bulletin, and may never see that of a short operation.
     Stream.dropWhile(({ decommissioned }) => decommissioned.includes(self)),
-    Stream.filter(({ decommissioned }) => decommissioned.includes(self)),
+    Stream.switchMap(({ decommissioned }) => (decommissioned.includes(self) ? unlisted : Stream.empty)),
     Stream.take(1),
     Stream.runForEach(() => Effect.delay(health.requestStop?.("decommissioned") ?? Effect.void, farewell))
   )

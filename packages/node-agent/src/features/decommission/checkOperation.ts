@@ -3,6 +3,7 @@ import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import { agentsFacts, followUpsOf } from "./agentsFacts.ts"
+import { listSteps } from "./changeList.ts"
 import { agentBlockers } from "./core/agentsOutlook.ts"
 import { dependentAgents } from "./core/dependentAgents.ts"
 import type { Survey } from "./groupDelegates.ts"
@@ -63,7 +64,7 @@ export const checkOperation = Effect.fnUntraced(function* (
     warnings: reports.flatMap(({ warnings }) => warnings),
     // The steps of some parts alone would mislead.
     ...(isComplete && {
-      steps: reports.flatMap(({ steps }) => steps),
+      steps: [...reports.flatMap(({ steps }) => steps), ...(yield* listSteps(operation))],
       followUps: followUpsOf(operation, facts)
     })
   }

@@ -7,7 +7,11 @@ export const decommissionSections = {
     enabled: withDefault(
       Switch,
       false,
-      "Allow `coterie decommission` and `replace`, which change the engines' members. Set it on every agent."
+      "Allow `coterie decommission` and `replace`, which change the engines' members. Set it on every agent; a reload applies it."
     )
   }
 }
+
+/** What an operator is told while the feature is switched off. */
+export const switchedOff =
+  "the agents may not change members; set decommission.enabled: true on every agent, and run coterie reload for each"

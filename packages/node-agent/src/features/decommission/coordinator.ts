@@ -1,22 +1,28 @@
 /** The agent that leads carries the operations out. Whichever agent leads next goes on from the stored intent. */
-import type { Election } from "@coterie/election"
+import { type Election, LeaderLease } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
-import { Effect, Latch, Semaphore, Stream } from "effect"
+import { Effect, Latch, Option, Semaphore, Stream } from "effect"
 
+import type { AgentList } from "../../runtime/agents/core/ownList.ts"
+import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import type { PartReport } from "../../runtime/engines/MemberRemover.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { advance, record } from "./advance.ts"
 import { agentsFacts, followUpsOf } from "./agentsFacts.ts"
 import { type Bulletin, openBulletin } from "./bulletin.ts"
+import { listNews, stepInList } from "./changeList.ts"
 import { blankProgress } from "./checkOperation.ts"
 import { track, type Tracking, untracked } from "./core/tracking.ts"
 import type { Ledger } from "./Ledger.ts"
+import { joinOf } from "./newAgent.ts"
 import { changesMembers, commandOf, hasLeft, isUnderWay, type Operation } from "./Operation.ts"
 import type { Progress } from "./responses.ts"
 import { watchDecommissioned } from "./returnedNodes.ts"
 
 /** Time between two checks for decommissioned nodes that are back. */
 const watchMillis = 10_000
+/** Pause after a change of the list of agents. Among voters, a new term ends it. */
+const relistMillis = 300
 
 /** The latest turn of an operation. */
 interface Latest {
@@ -26,12 +32,23 @@ interface Latest {
 }
 
 /** `duty` runs while this agent leads. Orders run through `between`, so that none overlaps a step. */
-export const makeCoordinator = Effect.fnUntraced(function* (ledger: Ledger, election: Election["Service"]) {
+export const makeCoordinator = Effect.fnUntraced(function* (
+  ledger: Ledger,
+  election: Election["Service"],
+  isEnabled: () => boolean
+) {
   const publish = yield* openBulletin
   const lock = yield* Semaphore.make(1)
   const ordered = Latch.makeUnsafe()
   let latest: Latest | undefined
   let returned: ReadonlyArray<string> = []
+  let stored: ReadonlyArray<Operation> = []
+  yield* Effect.forkScoped(
+    Stream.runForEach(
+      listNews(() => stored),
+      () => ordered.open
+    )
+  )
   // An undrain of a decommissioned node is taken back at once.
   yield* Effect.forkScoped(Stream.runForEach((yield* Overrides).changes, () => ordered.open))
 
@@ -41,7 +58,9 @@ export const makeCoordinator = Effect.fnUntraced(function* (ledger: Ledger, elec
   /** Returns how long to wait before the next turn. */
   const turn = Effect.gen(function* () {
     yield* ordered.close
-    const all = yield* ledger.read
+    if (!isEnabled()) return Infinity
+    const all = (stored = yield* ledger.read)
+    if (yield* stepInList(ledger, all)) return relistMillis
     const operation = all.find(isUnderWay)
     returned = operation === undefined ? yield* watchDecommissioned(all) : []
     if (operation !== undefined) {
@@ -53,6 +72,10 @@ export const makeCoordinator = Effect.fnUntraced(function* (ledger: Ledger, elec
     if (operation !== undefined) return latest?.tracking.pauseMillis ?? 0
     return all.some(hasLeft) ? watchMillis : Infinity
   })
+  // Each change of the list of agents begins a term, under the same leader.
+  const forgetAfterGap = Effect.map(Effect.serviceOption(LeaderLease), (lease) => {
+    if (Option.getOrUndefined(lease)?.continues === undefined) latest = undefined
+  })
   return {
     duty: lock
       .withPermits(1)(turn)
@@ -61,8 +84,9 @@ export const makeCoordinator = Effect.fnUntraced(function* (ledger: Ledger, elec
         Effect.orElseSucceed(() => 500),
         Effect.flatMap((millis) => Effect.timeoutOption(ordered.await, millis)),
         Effect.forever,
-        Effect.ensuring(Effect.sync(() => void (latest = undefined)))
+        (turns) => Effect.andThen(forgetAfterGap, turns)
       ),
+    wake: Effect.asVoid(ordered.open),
     between: <A, E, R>(order: Effect.Effect<A, E, R>) =>
       lock.withPermits(1)(Effect.ensuring(order, ordered.open)),
     /** Forgets the last operation's turns, as a new one has begun or this one is turned round. */
@@ -110,24 +134,34 @@ const progressOf = Effect.fnUntraced(function* (
 ) {
   const blank = blankProgress(operation)
   const { blockers, changes, etaMs, stepsLeft = blank.stepsTotal, waitsFor } = latest?.tracking ?? untracked
+  const join =
+    operation.state === "running" || operation.state === "done" ? yield* joinOf(operation) : undefined
   if (!isUnderWay(operation)) {
     const followUps =
       operation.state === "done"
         ? followUpsOf(operation, yield* agentsFacts(operation, all))
-        : afterCancel(operation)
-    return { ...blank, changes, followUps } satisfies Progress
+        : afterCancel(operation, (yield* PeerNetwork).agents.current().list)
+    return { ...blank, changes, join, followUps } satisfies Progress
   }
   const stepsDone = Math.max(0, blank.stepsTotal - stepsLeft)
   const { start, steps = [] } = latest?.report ?? {}
-  return { ...blank, stepsDone, steps, changes, waitsFor, etaMs, start, blockers } satisfies Progress
+  return { ...blank, stepsDone, steps, changes, waitsFor, etaMs, start, join, blockers } satisfies Progress
 })
 
-const afterCancel = (operation: Operation): ReadonlyArray<string> => [
+const afterCancel = (operation: Operation, { peers }: AgentList): ReadonlyArray<string> => [
   ...(operation.replacement === undefined
     ? []
     : [
         `stop ${operation.replacement.name} if you have started it, unless coterie store lists it: a new member that votes stays until you decommission it`
       ]),
+  ...peers
+    .filter(
+      ({ id }) =>
+        operation.agents?.successor !== undefined &&
+        id === operation.replacement?.name &&
+        id !== operation.node
+    )
+    .map(({ id }) => `run coterie decommission ${id}, unless its agent is to stay: it has joined the others`),
   ...(changesMembers(operation)
     ? ["check coterie store: data that has moved, and members that were removed, are not brought back"]
     : [])

@@ -14,11 +14,10 @@ import { decommissionStatus } from "./status.ts"
 export const decommission = defineFeature({
   name: "decommission",
   config: decommissionSections,
+  reloadable: ["decommission.enabled"],
   commands: [decommissionCommand, replaceCommand, recommissionCommand],
   status: [decommissionStatus],
   tables: async () => (await import("./tables.ts")).decommissionTables,
   layer: async (config): Promise<Layer.Layer<never, AgentFailed, Groups | Overrides | Runtime | Workloads>> =>
-    config.decommission.enabled
-      ? (await import("./layer.ts")).decommissionLayer
-      : (await import("./offLayer.ts")).offLayer
+    (await import("./layer.ts")).decommissionLayer(config)
 })

@@ -12,8 +12,10 @@ import { localGroups } from "./localGroups.ts"
 import { GroupIntent } from "./Operation.ts"
 import { type GroupOrder, stepInGroup } from "./parts/groupPart.ts"
 
+/** The request says whether the caller only checks, as it is switched off itself. Earlier releases send null. */
 const listCall = PeerCall.make({
   name: "decommission.groups",
+  request: Schema.NullOr(Schema.Boolean),
   reply: Schema.Array(Schema.String),
   error: Schema.String,
   timeout: "3 seconds"
@@ -63,7 +65,7 @@ export interface GroupDelegates {
 }
 
 /** Serves this agent's groups to the others until the scope closes. */
-export const makeGroupDelegates = Effect.gen(function* () {
+export const makeGroupDelegates = Effect.fnUntraced(function* (isEnabled: () => boolean) {
   const membership = yield* Membership
   // Without the circuit breaker: a check must know whether an agent answers now, not whether it did 10 s ago.
   const calls = yield* PeerCalls
@@ -77,17 +79,21 @@ export const makeGroupDelegates = Effect.gen(function* () {
     return (agent: string, request: Request): Effect.Effect<Reply, CallFailed | string> =>
       agent === membership.self ? handler(request) : call(calls, agent, request)
   })
-  const listAt = yield* serve(listCall, () => local.list)
+  const listAt = yield* serve(listCall, (onlyChecks) =>
+    isEnabled() || onlyChecks === true ? local.list : Effect.fail(notEnabled)
+  )
   const membersAt = yield* serve(membersCall, (group) =>
     Effect.map(local.read(group), ({ reading }) => reading)
   )
   const stepAt = yield* serve(stepCall, (order) =>
-    Effect.flatMap(local.read(order.intent.group), (view) => stepInGroup(view, order))
+    isEnabled() || order.mode === "check"
+      ? Effect.flatMap(local.read(order.intent.group), (view) => stepInGroup(view, order))
+      : Effect.fail(notEnabled)
   )
   const living = Effect.map(membership.members, livingAgents)
   const survey = Effect.gen(function* () {
     const agents = new Set([membership.self, ...(yield* living)])
-    const { answers } = yield* gather(agents, (agent) => orReason(listAt(agent, undefined)))
+    const { answers } = yield* gather(agents, (agent) => orReason(listAt(agent, isEnabled() ? null : true)))
     return new Map(answers.map(({ agent, value }) => [agent, value]))
   })
   /** A delegate is kept while it can read, as it counts how long a member has been silent. */

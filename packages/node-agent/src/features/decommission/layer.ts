@@ -2,34 +2,63 @@
 import { Effect, Layer } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
+import { serveNotThere } from "../../api/Routes.ts"
+import type { ConfigWith } from "../../config/runtimeConfig.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
+import { onReload } from "../../runtime/reload/Reloader.ts"
 import { Overrides } from "../drain/Overrides.ts"
+import { DecommissionGroup } from "./api.ts"
+import { type decommissionSections, switchedOff } from "./config.ts"
 import { makeGroupDelegates } from "./groupDelegates.ts"
 import { serveDecommissions } from "./handlers.ts"
 import { makeLeaderRequests } from "./leaderRequests.ts"
 import { makeLedger } from "./Ledger.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
 
-/** A remover that cannot be opened stops the start, not the first operation. */
-const removingEngines = OpenEngines.use(({ all }) =>
-  Effect.filter(all, ({ remover }) => Effect.map(remover, (found) => found !== undefined))
-)
+type Config = ConfigWith<typeof decommissionSections>
 
-/** Fails with `AgentFailed` where the agents keep no overrides, as an operation could not be stored. */
-export const decommissionLayer = Layer.effectDiscard(
-  Effect.gen(function* () {
-    const decisions = yield* Effect.mapError((yield* Overrides).required, unusable)
-    const { election } = yield* AgentElection
-    const changeIntent = decisions.changeIntent?.bind(decisions)
-    if (election === undefined || changeIntent === undefined)
-      return yield* unusable("the agents keep no overrides")
-    yield* serveDecommissions(yield* makeLeaderRequests(makeLedger(changeIntent), election))
-  })
-).pipe(
-  Layer.provide(
-    Layer.effect(MemberDrivers, Effect.all({ groups: makeGroupDelegates, removing: removingEngines }))
+/** While it is switched off, the agent serves dry runs only. Fails with `AgentFailed` if it is switched on where no operation could run. */
+export const decommissionLayer = (config: Config) =>
+  Layer.effectDiscard(
+    Effect.gen(function* () {
+      let isEnabled = false
+      const prepare = yield* serve(() => isEnabled).pipe(Effect.catch(serveNothing))
+      const prepareSwitch = Effect.fnUntraced(function* ({ decommission: { enabled } }: Config) {
+        const start = enabled ? yield* prepare : Effect.void
+        return Effect.andThen(
+          Effect.sync(() => void (isEnabled = enabled)),
+          start
+        )
+      })
+      yield* Effect.flatten(prepareSwitch(config))
+      yield* onReload(prepareSwitch)
+    })
   )
-)
 
-const unusable = (detail: string) => new AgentFailed({ key: "decommission.enabled", detail })
+/** Returns what prepares the start. Fails with a sentence where the agents keep no overrides, as an operation could not be stored. */
+const serve = Effect.fnUntraced(function* (isEnabled: () => boolean) {
+  const decisions = yield* (yield* Overrides).required
+  const { election } = yield* AgentElection
+  const changeIntent = decisions.changeIntent?.bind(decisions)
+  if (election === undefined || changeIntent === undefined)
+    return yield* Effect.fail("the agents keep no overrides")
+  const { all } = yield* OpenEngines
+  const removing = all.filter(({ session }) => session().removal !== undefined)
+  const drivers = { groups: yield* makeGroupDelegates(isEnabled), removing }
+  const { ask, start } = yield* makeLeaderRequests(makeLedger(changeIntent), election, isEnabled).pipe(
+    Effect.provideService(MemberDrivers, drivers)
+  )
+  yield* serveDecommissions(ask)
+  // A driver that cannot be opened stops the start or the reload, not the first operation.
+  const open = Effect.forEach(all, ({ members, remover, session }) =>
+    session().groups === undefined ? remover : Effect.andThen(members, remover)
+  )
+  return Effect.as(open, start)
+})
+
+const serveNothing = (detail: string) =>
+  Effect.as(
+    serveNotThere(DecommissionGroup, switchedOff),
+    Effect.fail(new AgentFailed({ key: "decommission.enabled", detail }))
+  )

@@ -1,12 +1,13 @@
 /** How an operator's request gets from any agent to the one that leads, and how that one answers it. */
 import { askLeader, type Election } from "@coterie/election"
 import { NodeId, PeerCall, PeerCalls } from "@coterie/membership"
-import { Effect, Schedule, Schema } from "effect"
+import { Effect, Schedule, Schema, type Scope } from "effect"
 
 import { leaderUnavailable, LeaderUnavailable, MutationRefused, NotThere } from "../../api/problems.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { abandonWhen } from "./abandonCall.ts"
 import { DecommissionRefused } from "./api.ts"
+import { switchedOff } from "./config.ts"
 import { type Coordinator, makeCoordinator } from "./coordinator.ts"
 import type { Ledger } from "./Ledger.ts"
 import { begin, cancel, find, recommission } from "./orders.ts"
@@ -38,24 +39,52 @@ const requestCall = PeerCall.make({
   replyBytesMax: 4_194_304
 })
 
-/** Answers requests and carries the operations out whenever this agent leads, until the scope closes. */
+/** Answers requests until the scope closes. After `start`, it also carries the operations out whenever this agent leads. */
 export const makeLeaderRequests = Effect.fnUntraced(function* (
   ledger: Ledger,
-  election: Election["Service"]
+  election: Election["Service"],
+  isEnabled: () => boolean
 ) {
-  const coordinator = yield* makeCoordinator(ledger, election)
-  const services = yield* Effect.context<Effect.Services<ReturnType<typeof answer> | Coordinator["duty"]>>()
-  const here: AskLeader = (request) => Effect.provideContext(answer(ledger, coordinator, request), services)
+  const agentElection = yield* AgentElection
+  const services = yield* Effect.context<
+    Effect.Services<ReturnType<typeof answer | typeof makeCoordinator> | Coordinator["duty"]> | Scope.Scope
+  >()
+  const started = yield* Effect.cached(
+    Effect.tap(Effect.orDie(makeCoordinator(ledger, election, isEnabled)), ({ duty }) =>
+      agentElection.whileLeading(Effect.provideContext(duty, services))
+    ).pipe(Effect.provideContext(services), Effect.uninterruptible)
+  )
+  const here: AskLeader = (request) =>
+    Effect.provideContext(
+      isEnabled()
+        ? Effect.flatMap(started, (coordinator) => answer(ledger, coordinator, request))
+        : onlyCheck(ledger, request),
+      services
+    )
   // Without the circuit breaker: it would refuse an operator for 10 s after the leader is back.
   const calls = yield* PeerCalls
   yield* requestCall.serve(calls, here)
-  yield* (yield* AgentElection).whileLeading(Effect.provideContext(coordinator.duty, services))
   const ask = askLeader(
     abandonWhen(requestCall, (leader) => untilDeposed(election, leader)),
     { election, calls, here, patience: "10 seconds", isTransient: Schema.is(LeaderUnavailable) }
   )
-  return (request: Request) =>
-    Effect.catchTag(ask(request), "NoLeader", (error) => Effect.fail(leaderUnavailable(error)))
+  return {
+    start: Effect.flatMap(started, ({ wake }) => wake),
+    ask: (request: Request) =>
+      isEnabled() || isDryRun(request)
+        ? Effect.catchTag(ask(request), "NoLeader", (error) => Effect.fail(leaderUnavailable(error)))
+        : Effect.fail(new NotThere({ detail: switchedOff }))
+  }
+})
+
+const isDryRun = (request: Request): boolean => request._tag === "begin" && request.request.dryRun === true
+
+/** The answer of a leader that is switched off. */
+const onlyCheck = Effect.fnUntraced(function* (ledger: Ledger, request: Request) {
+  const plan =
+    request._tag === "begin" && isDryRun(request) ? yield* begin(ledger, request, request.request) : undefined
+  if (plan === undefined) return yield* new NotThere({ detail: switchedOff })
+  return [{ ...plan, warnings: [switchedOff, ...plan.warnings] }]
 })
 
 const untilDeposed = Effect.fnUntraced(function* ({ leadership }: Election["Service"], leader: string) {
@@ -80,13 +109,12 @@ const answer = Effect.fnUntraced(function* (ledger: Ledger, coordinator: Coordin
     case "show":
       return [yield* show(request.node)]
     case "begin": {
-      const isDryRun = request.request.dryRun === true
       const plan = yield* between(
         Effect.tap(begin(ledger, request, request.request), (made) =>
-          made === undefined || isDryRun ? Effect.void : forget
+          made === undefined || isDryRun(request) ? Effect.void : forget
         )
       )
-      if (isDryRun && plan !== undefined) return [plan]
+      if (isDryRun(request) && plan !== undefined) return [plan]
       return [{ ...(yield* show(request.node)), warnings: plan?.warnings ?? [] }]
     }
     case "cancel":

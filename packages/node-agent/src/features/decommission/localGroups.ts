@@ -5,8 +5,6 @@ import { type OpenEngine, OpenEngines } from "../../runtime/engines/OpenEngines.
 /** The groups of this agent's own engines. With several engines, a group's name begins with its engine's, as everywhere else. */
 export const localGroups = Effect.gen(function* () {
   const engines = (yield* OpenEngines).all.filter(({ session }) => session().groups !== undefined)
-  // A driver that cannot be opened stops the start, not the first operation.
-  for (const { members } of engines) yield* members
   const listOf = Effect.fnUntraced(function* (engine: OpenEngine) {
     const groups = yield* Effect.mapError((yield* driverOf(engine)).list, ({ message }) => message)
     return groups.map((group) => engine.prefix + group)

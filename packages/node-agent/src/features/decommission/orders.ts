@@ -9,6 +9,7 @@ import { blankProgress, checkOperation } from "./checkOperation.ts"
 import { describeBlockers } from "./cli/describeProgress.ts"
 import type { Ledger } from "./Ledger.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
+import { planAgents } from "./newAgent.ts"
 import { changesMembers, commandOf, hasLeft, isUnderWay, type Operation } from "./Operation.ts"
 import { resolveNode } from "./resolveNode.ts"
 import type { DecommissionRequest, Progress } from "./responses.ts"
@@ -52,7 +53,7 @@ export const begin = Effect.fnUntraced(function* (
   const consent = { isDead, allowsFewer, acceptsLoss }
   const wanted = { node, by, consent, ...found.parts, ...(replacement && { replacement }), stepCounts: [] }
   const { operation, plan } = yield* checkOperation(
-    { ...wanted, state: "running" },
+    { ...wanted, ...(yield* planAgents(wanted)), state: "running" },
     { all, survey, unresolved: found.blockers }
   )
   if (dryRun === true) return plan

@@ -6,7 +6,6 @@ import { NotThere } from "../../api/problems.ts"
 import { fewOf, listed } from "../../core/listed.ts"
 import { noServer, serverLabel } from "../../runtime/cluster/core/labels.ts"
 import { versionLabel } from "../../runtime/cluster/memberLabels.ts"
-import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import type { Blocker } from "../../runtime/engines/MemberRemover.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import type { GroupView } from "../groups/core/groupView.ts"
@@ -116,7 +115,7 @@ const resolveGroups = Effect.fnUntraced(function* (
 ) {
   const delegates = (yield* MemberDrivers).groups
   const { groups: views } = yield* (yield* Groups).observer.fresh
-  const voters = listedVoters(yield* CurrentConfig)
+  const voters = yield* listedVoters
   // Any voter may have to go on with the operation. A silent one is like a dead one: `agentBlockers` counts those.
   const unable = [...survey].flatMap(([agent, groups]): ReadonlyArray<Blocker> =>
     Result.isFailure(groups) && (voters.length === 0 || voters.includes(agent) || agent === wanted.node)

@@ -56,6 +56,8 @@ export const Progress = Schema.Struct({
   /** At the pace so far; absent until something has happened, and while an operator must act. */
   etaMs: Schema.optional(Schema.Finite),
   start: Schema.optional(Start),
+  /** The command that writes the file of the new node's agent, until that agent runs. */
+  join: Schema.optional(Start),
   blockers: Schema.Array(Blocker),
   warnings: Lines,
   /** What is left for the operator to do, in a safe order. */

@@ -66,11 +66,13 @@ const makeGroups = Effect.fnUntraced(function* (
   const history = yield* makeLeaderHistory(calls, membership, yield* historyFile(config))
   const placerRef = yield* Ref.make<LeaderPlacer | undefined>(undefined)
   const placer = Ref.get(placerRef)
+  const events = yield* EventLog
+  const { agents } = yield* PeerNetwork
   const observer = yield* makeGroupObserver({
     membership,
     calls,
     allCalls: yield* PeerCalls,
-    outsiders: findRejectedPeers({ config, events: yield* EventLog, membership, swim }),
+    outsiders: Effect.suspend(() => findRejectedPeers({ config: agents.config(), events, membership, swim })),
     heartbeat: config.membership.interval,
     groups: engine,
     placer

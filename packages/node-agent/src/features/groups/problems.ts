@@ -3,6 +3,7 @@ import { Membership } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Duration, Effect, Option } from "effect"
 
+import type { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import type { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { missingLeader } from "../../runtime/election/missingLeader.ts"
@@ -23,7 +24,7 @@ import type { GroupsReport } from "./responses.ts"
 /** The source of these problems. It also gives `EngineHealth` the groups of these engines, as it observes them anyway. */
 export const groupProblems = Effect.fnUntraced(function* (engines: Parameters<typeof groupsByEngine>[1]) {
   const services = yield* Effect.context<
-    AgentElection | CurrentConfig | EngineHealth | EventLog | Groups | Membership | Status
+    AgentElection | CurrentConfig | EngineHealth | EventLog | Groups | Membership | PeerNetwork | Status
   >()
   const { observer } = yield* Groups
   const health = yield* EngineHealth

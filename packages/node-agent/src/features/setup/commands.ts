@@ -57,12 +57,19 @@ export const checkCommand = (features: ReadonlyArray<Feature>) =>
     )
   )
 
+const folder = Flag.String("folder").pipe(
+  Flag.withMetavar("FOLDER"),
+  Flag.withDescription("Where to write the files (default: the current folder)"),
+  Flag.withDefault(".")
+)
+
 const initFlags = {
   ...engineFlags,
-  folder: Flag.String("folder").pipe(
-    Flag.withMetavar("FOLDER"),
-    Flag.withDescription("Where to write the files (default: the current folder)"),
-    Flag.withDefault(".")
+  folder,
+  allowsReplace: Flag.Boolean("allow-replace").pipe(
+    Flag.withDescription("Let the agents change members, for replace and decommission"),
+    Flag.withDefault(false),
+    Flag.withoutNegation
   ),
   cluster: Flag.String("cluster").pipe(
     Flag.withMetavar("NAME"),
@@ -95,5 +102,35 @@ export const initCommand = (features: ReadonlyArray<Feature>) =>
   ).pipe(
     Command.withDescription(
       "Write a configuration for each member of an engine, and a key file; overwrites nothing"
+    )
+  )
+
+const joinFlags = {
+  id: Argument.String("id").pipe(Argument.withDescription("Id of the new agent")),
+  settings: Argument.String("key=value").pipe(
+    Argument.withDescription("Keys of its configuration, such as cluster=prod"),
+    Argument.atLeast(0)
+  ),
+  peers: Flag.String("peer").pipe(
+    Flag.withMetavar("ID=ADDRESS"),
+    Flag.withDescription("An agent of the cluster, or the new one; repeat it for each"),
+    Flag.atLeast(0)
+  ),
+  folder
+}
+
+/** What `coterie join` is given. */
+export type JoinFlags = Command.Command.Config.Infer<typeof joinFlags>
+
+/** `coterie join` */
+export const joinCommand = (features: ReadonlyArray<Feature>) =>
+  Command.make("join", joinFlags, (flags) =>
+    Effect.flatMap(
+      Effect.promise(() => import("./join/runJoin.ts")),
+      ({ runJoin }) => runJoin(features, flags)
+    )
+  ).pipe(
+    Command.withDescription(
+      "Write the configuration of an agent that joins a running cluster; replace prints the whole command"
     )
   )

@@ -2,6 +2,9 @@
 import type { OwnKeyring, PeerCalls, Swim } from "@coterie/membership"
 import { Context } from "effect"
 
+import type { KeptAgents } from "../agents/keepList.ts"
+import type { AgentsExchange } from "../agents/spreadList.ts"
+
 /** Calls to other agents, and what only some modes of membership have. */
 export class PeerNetwork extends Context.Service<
   PeerNetwork,
@@ -10,6 +13,10 @@ export class PeerNetwork extends Context.Service<
     readonly calls: PeerCalls["Service"]
     /** Defined with `membership.mode: swim`. */
     readonly swim: Swim["Service"] | undefined
+    /** The peers and voters in use, which `replace` and `decommission` change. */
+    readonly agents: KeptAgents
+    /** Defined where the list of agents can change. */
+    readonly agentsExchange: AgentsExchange | undefined
     /** This node's keys; defined when all traffic between peers is sealed. */
     readonly keyring: OwnKeyring | undefined
   }

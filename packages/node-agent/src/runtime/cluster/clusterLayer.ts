@@ -4,6 +4,8 @@ import { Context, Duration, Effect, Layer } from "effect"
 import { AgentFailed } from "../../AgentFailed.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { Health } from "../../Health.ts"
+import { keepList } from "../agents/keepList.ts"
+import { spreadList } from "../agents/spreadList.ts"
 import { announceDrain } from "../drain.ts"
 import { EventLog } from "../events/EventLog.ts"
 import { memberLabels } from "./memberLabels.ts"
@@ -18,7 +20,11 @@ const leaveTimeout = Duration.seconds(2)
 export const clusterLayer = (config: RuntimeConfig, given: GivenTransports) =>
   Layer.effectContext(
     Effect.gen(function* () {
-      const { keyring, services, swim } = yield* startCluster(config, given)
+      const agents = yield* keepList(config)
+      const { keyring, services, swim } = yield* startCluster(agents.config(), given)
+      const agentsExchange = agents.canChange
+        ? yield* Effect.provideContext(spreadList(agents), services)
+        : undefined
       const membership = Context.get(services, Membership)
       const reachability = yield* Effect.provideContext(Layer.build(Reachability.layer()), services)
       const { calls } = Context.get(reachability, Reachability)
@@ -35,7 +41,13 @@ export const clusterLayer = (config: RuntimeConfig, given: GivenTransports) =>
       yield* health.watchLoop({ name: "heartbeat", interval, counters: ["heartbeat_loop_iterations_total"] })
       if (swim !== undefined) yield* health.watchLoop(swimLoop)
       yield* health.onDrain?.(announceDrain(membership)) ?? Effect.void
-      return Context.add(Context.merge(services, reachability), PeerNetwork, { calls, keyring, swim })
+      return Context.add(Context.merge(services, reachability), PeerNetwork, {
+        agents,
+        agentsExchange,
+        calls,
+        keyring,
+        swim
+      })
     })
   )
 

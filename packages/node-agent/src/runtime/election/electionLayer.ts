@@ -18,8 +18,8 @@ export const electionLayer = (
 ) =>
   Layer.effect(
     AgentElection,
-    Effect.suspend(() => {
-      const strategy = { ...builtInStrategies, ...strategies }[config.election.strategy]
+    PeerNetwork.use(({ agents }) => {
+      const strategy = { ...builtInStrategies(agents), ...strategies }[config.election.strategy]
       return strategy === undefined ? Effect.succeed(noElection) : startElection(config, strategy)
     })
   )
@@ -37,10 +37,11 @@ const startElection = Effect.fnUntraced(function* (config: RuntimeConfig, strate
   if (notice !== undefined) yield* Effect.logWarning(notice, { event: "election.no_vote" })
   const built = yield* Layer.build(strategy.layer(config))
   const election = Context.get(built, Election)
-  const { calls } = yield* PeerNetwork
-  yield* Effect.forkScoped(withholdLeadership(election, { config, membership: yield* Membership }))
-  const clusterLeader = yield* makeClusterLeader(election, calls, hasVote(config))
-  yield* answerFollowers(election, calls, hasVote(config))
+  const { agents, calls } = yield* PeerNetwork
+  yield* Effect.forkScoped(withholdLeadership(election, { agents, membership: yield* Membership }))
+  const votes = () => (config.election.strategy === "leased" ? agents.current().votes : hasVote(config))
+  const clusterLeader = yield* makeClusterLeader(election, calls, votes)
+  yield* answerFollowers(election, calls, votes)
   yield* recordLeaderEvents(election)
   const service: AgentElection["Service"] = {
     election,

@@ -17,6 +17,7 @@ import { asOf } from "../../api/responses.ts"
 import { serve, servePlain } from "../../api/Routes.ts"
 import { noVoteNotice } from "../../config/voters.ts"
 import { isDraining } from "../cluster/memberLabels.ts"
+import type { PeerNetwork } from "../cluster/PeerNetwork.ts"
 import { CurrentConfig } from "../CurrentConfig.ts"
 import { AgentElection } from "./AgentElection.ts"
 import { LeaderApi, LeadershipGroup } from "./api.ts"
@@ -35,7 +36,7 @@ export const serveElection = Effect.gen(function* () {
 export const serveLeader = Effect.fnUntraced(function* <R>(
   ofGroup: (group: string) => Effect.Effect<LeaderReport, EngineUnavailable | NotThere, R>
 ) {
-  const services = yield* Effect.context<AgentElection | CurrentConfig | Membership | R>()
+  const services = yield* Effect.context<AgentElection | Membership | PeerNetwork | R>()
   const probe = ({ group }: { readonly group?: string | undefined }) =>
     Effect.gen(function* () {
       const report: LeaderReport = group === undefined ? yield* ownLeaderReport : yield* ofGroup(group)
@@ -133,7 +134,7 @@ const ownLeaderReport = Effect.gen(function* () {
     })
   const { leader, term } = yield* election.leadership
   const isLeader = yield* election.isLeader
-  const quorum = yield* quorumNow(election, { config: yield* CurrentConfig, membership: yield* Membership })
+  const quorum = yield* quorumNow(election)
   return {
     schema: "leader/v1",
     self: election.self,

@@ -1,9 +1,9 @@
 import type { Election } from "@coterie/election"
-import { Membership, monotonicMillis } from "@coterie/membership"
+import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Stream } from "effect"
 
 import { electsByStore, hasVote } from "../../config/voters.ts"
-import { CurrentConfig } from "../CurrentConfig.ts"
+import { PeerNetwork } from "../cluster/PeerNetwork.ts"
 import { AgentElection } from "./AgentElection.ts"
 import { electionMillis, type NoLeader } from "./core/leaderless.ts"
 import { quorumNow } from "./quorumNow.ts"
@@ -23,10 +23,10 @@ export const timeLeaderless = Effect.fnUntraced(function* (election: Election["S
 
 /** Undefined while the agents have a leader, are still within the time of an election, or elect none. */
 export const missingLeader = Effect.fnUntraced(function* (gone: ReadonlyArray<{ readonly id: string }>) {
-  const config = yield* CurrentConfig
+  const config = (yield* PeerNetwork).agents.config()
   const { election, leaderlessMillis } = yield* AgentElection
   if (election === undefined) return undefined
-  const { alive, needed, present } = yield* quorumNow(election, { config, membership: yield* Membership })
+  const { alive, needed, present } = yield* quorumNow(election)
   const patienceMillis = electionMillis({
     leaseMillis: Duration.toMillis(config.election.lease),
     heartbeatMillis: Duration.toMillis(config.membership.interval)

@@ -2,6 +2,7 @@
 import { join } from "node:path"
 
 import {
+  ChangingVoters,
   FilePromiseStore,
   FollowedElection,
   HeartbeatLeaseTransport,
@@ -16,37 +17,61 @@ import {
 import { configOf } from "@coterie/election/core/leasedQuorumState"
 import { electionConfig } from "@coterie/election/core/otherConfigs"
 import { Heartbeats } from "@coterie/membership"
-import { Duration, Effect, Layer } from "effect"
+import { Duration, Effect, Layer, Stream } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { hasVote, votersOf } from "../../config/voters.ts"
+import { type OwnList, voterIds } from "../agents/core/ownList.ts"
+import type { KeptAgents } from "../agents/keepList.ts"
 import { openStateFolder } from "../stateFolder.ts"
 import type { ElectionStrategy } from "./AgentElection.ts"
+import { changingElection } from "./changingElection.ts"
 
 /** The strategies that every agent has. With both, a node without a vote follows the election. */
-export const builtInStrategies: Readonly<Record<string, ElectionStrategy>> = {
+export const builtInStrategies = (agents: KeptAgents): Readonly<Record<string, ElectionStrategy>> => ({
   leased: {
-    layer: (config) => (hasVote(config) ? leased(config) : followed(config)),
+    layer: (config) => {
+      const layerFor = ({ list, version, votes }: OwnList) =>
+        votes
+          ? Layer.provide(leased(config), changingVoters(agents))
+          : followed(agents.config(), agents.part.joins && version === 0 ? undefined : list.version)
+      return agents.canChange ? changingElection(agents, layerFor) : layerFor(agents.current())
+    },
     note: (config) =>
       Layer.unwrap(
         Effect.map(openStateFolder(config), (folder) =>
           VotersNote.layer({ file: join(folder, "decisions.json") })
         )
-      ).pipe(Layer.catchTag("NoteFileFailed", (failure) => Layer.effectContext(damagedNote(failure))))
+      ).pipe(
+        Layer.provide(changingVoters(agents)),
+        Layer.catchTag("NoteFileFailed", (failure) => Layer.effectContext(damagedNote(failure)))
+      )
   },
   quorum: {
     layer: (config) =>
-      hasVote(config) ? QuorumElection.layer({ masterCooldown: config.election.cooldown }) : followed(config)
+      hasVote(config)
+        ? QuorumElection.layer({ masterCooldown: config.election.cooldown })
+        : followed(config, 0)
   }
-}
+})
 
-const followed = (config: RuntimeConfig) => {
+const listedIn = ({ list, votes }: OwnList) =>
+  votes ? { version: list.version, ids: voterIds(list) } : undefined
+
+const changingVoters = (agents: KeptAgents) =>
+  Layer.succeed(ChangingVoters, {
+    current: () => listedIn(agents.current()),
+    changes: Stream.map(agents.changes, listedIn)
+  })
+
+/** `listVersion` is undefined for an agent that joins, whose list differs from the others' until it is added. */
+const followed = (config: RuntimeConfig, listVersion: number | undefined) => {
   const { election, membership } = config
   const voters = votersOf(config)
   const termsFence = election.strategy === "leased"
   const configured = termsFence
-    ? configOf(voters, { leaseMillis: Duration.toMillis(election.lease) })
+    ? configOf(voters, { leaseMillis: Duration.toMillis(election.lease) }, listVersion)
     : electionConfig(voters, election.strategy)
   return Layer.merge(
     FollowedElection.layer({
@@ -56,7 +81,9 @@ const followed = (config: RuntimeConfig) => {
       termsFence
     }),
     // A node with a different list of voters may see a different leader.
-    Layer.effectDiscard(Effect.flatMap(Heartbeats, (heartbeats) => watchConfigs(heartbeats, configured)))
+    listVersion === undefined
+      ? Layer.empty
+      : Layer.effectDiscard(Effect.flatMap(Heartbeats, (heartbeats) => watchConfigs(heartbeats, configured)))
   )
 }
 

@@ -4,6 +4,7 @@ import { type CallFailed, type Member, Membership, monotonicMillis } from "@cote
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Effect, Hash, Latch } from "effect"
 
+import { shellLine } from "../../core/shellLine.ts"
 import { noServer, serverLabel } from "../cluster/core/labels.ts"
 import { gather, livingAgents } from "../peers/gather.ts"
 import { Status } from "../status/Status.ts"
@@ -12,7 +13,7 @@ import { chooseReadings, type ChosenReading, lendersFor, type NamedReading } fro
 import { diagnose, findingKey } from "./core/diagnose.ts"
 import { mergeReadings, unreachedMembers, withUncheckedMembers } from "./core/mergeReadings.ts"
 import type { EngineHealth, EngineReader, EngineReport, GroupsSource } from "./EngineHealth.ts"
-import { OpenEngines } from "./OpenEngines.ts"
+import { type OpenEngine, OpenEngines } from "./OpenEngines.ts"
 import { readerOf, shareReadings } from "./shareReadings.ts"
 import { reportEngineProblems } from "./watchEngines.ts"
 
@@ -39,7 +40,7 @@ export const makeEngineHealth = Effect.gen(function* () {
     ])
   )
   const shared = yield* shareReadings(readers)
-  const judge = makeJudge(readers, (yield* Status).retiredMembers)
+  const judge = makeJudge(readers, (yield* Status).retiredMembers, engines)
   const news = Latch.makeUnsafe()
   let groups: GroupsSource = { fresh: Effect.succeed([]), known: Effect.succeed([]) }
   let last: { readonly atMillis: number; readonly reports: ReadonlyArray<EngineReport> } | undefined
@@ -110,10 +111,19 @@ const complete = Effect.fnUntraced(function* (chosen: ChosenReading, { ask, livi
 
 const keyOf = (engine: string, finding: Finding) => engine + findingKey(finding)
 
+/** `replace` adds no member to an engine that takes members out by itself. */
+const ifGone = (engine: OpenEngine | undefined) => (member: string) =>
+  shellLine(
+    engine?.session().removal === undefined
+      ? ["coterie", "replace", member, "--with", "NEW", "--dead"]
+      : ["coterie", "decommission", member, "--dead"]
+  )
+
 /** Remembers since when each finding has lasted, so that a state that should pass becomes a problem. */
 const makeJudge = (
   readers: ReadonlyMap<string, EngineReader>,
-  retired: Effect.Effect<ReadonlyArray<string>>
+  retired: Effect.Effect<ReadonlyArray<string>>,
+  engines: ReadonlyArray<OpenEngine>
 ) => {
   let sinceMillis: ReadonlyMap<string, number> = new Map()
   return Effect.fnUntraced(function* (readings: ReadonlyArray<NamedReading>) {
@@ -123,7 +133,8 @@ const makeJudge = (
     const reports = readings.map(({ label, name, reading }): EngineReport => {
       const { findings, ...rest } = diagnose(reading, {
         ageOf: (finding) => nowMillis - since(keyOf(name, finding)),
-        rearrange: readers.get(name)?.rearrange
+        rearrange: readers.get(name)?.rearrange,
+        ifGone: ifGone(engines.find((engine) => engine.name === name))
       })
       return {
         name,

@@ -30,6 +30,8 @@ export interface Reloaded {
 /** Reads the configuration again and applies all of it, or none. */
 export interface Reloader {
   register(prepare: PrepareReload<RuntimeConfig>): void
+  /** The values that the running configuration sets, by key. Secrets are `***`, and files beside the configuration have relative paths. */
+  written(): ReadonlyMap<string, string>
   /** Waits for a reload that is under way. */
   readonly reload: Effect.Effect<Reloaded, ReloadFailed>
   /** Why the last reload failed; undefined if it did not. */

@@ -2,6 +2,7 @@
 import { Effect, type FileSystem, Redacted, Semaphore } from "effect"
 
 import { configSchema } from "../../config/configSchema.ts"
+import { writtenValues } from "../../config/describeConfig.ts"
 import { type ConfigSources, readConfig } from "../../config/loadConfig.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import type { Feature } from "../../Feature.ts"
@@ -21,14 +22,13 @@ export const makeReloader = Effect.fnUntraced(function* (
 ) {
   const schema = configSchema(features)
   const read = Effect.gen(function* () {
-    const { config } = yield* readConfig(schema, sources)
-    return { config, settings: yield* settingsOf(schema, config) }
+    const loaded = yield* readConfig(schema, sources)
+    return { ...loaded, settings: yield* settingsOf(schema, loaded.config) }
   }).pipe(Effect.provideContext(yield* Effect.context<FileSystem.FileSystem>()))
-  const first = yield* read
-  const reloadable = reloadableKeys(features, first.config)
+  let running = yield* read
+  const reloadable = reloadableKeys(features, running.config)
   const parts: Array<PrepareReload<RuntimeConfig>> = []
   const turn = yield* Semaphore.make(1)
-  let running = first.settings
   let lastFailure: ReloadFailed | undefined
 
   /** Reads until two readings agree, so that it does not mix the files of before and after a deployment. */
@@ -42,15 +42,15 @@ export const makeReloader = Effect.fnUntraced(function* (
   }).pipe(Effect.mapError(({ problems }) => invalid(...problems)))
 
   const prepare = Effect.gen(function* () {
-    const { config, settings } = yield* readAtRest
-    const { changes, notes } = withoutClusterKeys(changesBetween(running, settings), config)
+    const next = yield* readAtRest
+    const { changes, notes } = withoutClusterKeys(changesBetween(running.settings, next.settings), next)
     const changed = changes.map(({ key }) => key)
     yield* refuseRestart(changed.filter((key) => !reloadable.some((section) => isWithin(key, section))))
-    yield* refuseEmptySecrets(settings, changed)
+    yield* refuseEmptySecrets(next.settings, changed)
     const commits = yield* Effect.forEach(changed.length === 0 ? [] : parts, (part) =>
-      Effect.mapError(part(config, changed), ({ message }) => invalid(message))
+      Effect.mapError(part(next.config, changed), ({ message }) => invalid(message))
     )
-    return { changes, commits, notes, settings }
+    return { changes, commits, notes, next }
   }).pipe(
     Effect.catchDefect((defect) =>
       Effect.fail(invalid(`a feature failed to prepare the reload: ${String(defect)}`))
@@ -63,11 +63,12 @@ export const makeReloader = Effect.fnUntraced(function* (
 
   const reloader: Reloader = {
     register: (part) => void parts.push(part),
+    written: () => writtenValues(schema, running, sources.file),
     lastFailure: Effect.sync(() => lastFailure),
     reload: Effect.gen(function* () {
-      const { changes, commits, notes, settings } = yield* prepare
+      const { changes, commits, notes, next } = yield* prepare
       yield* Effect.all(commits, { discard: true }).pipe(Effect.catchDefect(halfApplied))
-      running = settings
+      running = next
       lastFailure = undefined
       return { changes, notes }
     }).pipe(
@@ -76,7 +77,7 @@ export const makeReloader = Effect.fnUntraced(function* (
       turn.withPermits(1)
     )
   }
-  return { config: first.config, reloader }
+  return { config: running.config, reloader }
 })
 
 /** A feature broke its promise not to fail. The settings still count as changed, so the next reload applies them again. */
@@ -84,7 +85,10 @@ const halfApplied = (defect: unknown) =>
   Effect.fail(invalid(`a feature failed to apply the reload, so restart the agent: ${String(defect)}`))
 
 /** After `coterie keyring` has rotated the keys, operators update `keys_file` for the next start. That must not block every later reload. */
-const withoutClusterKeys = (all: ReadonlyArray<Change>, { membership }: RuntimeConfig) => {
+const withoutClusterKeys = (
+  all: ReadonlyArray<Change>,
+  { config: { membership } }: { readonly config: RuntimeConfig }
+) => {
   const changes = all.filter(({ key }) => key !== "membership.keys" || membership.keys_file === undefined)
   const note = "the keys in membership.keys_file apply at the next start; coterie keyring changes them now"
   return { changes, notes: changes.length < all.length ? [note] : [] }

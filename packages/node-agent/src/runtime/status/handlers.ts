@@ -7,6 +7,8 @@ import { asOf } from "../../api/responses.ts"
 import { serve } from "../../api/Routes.ts"
 import { Health } from "../../Health.ts"
 import { version } from "../../version.ts"
+import { needsChange } from "../agents/core/ownList.ts"
+import { PeerNetwork } from "../cluster/PeerNetwork.ts"
 import { CurrentConfig } from "../CurrentConfig.ts"
 import { AgentElection } from "../election/AgentElection.ts"
 import { leaderless } from "../election/core/leaderless.ts"
@@ -20,7 +22,7 @@ import { featureLines, type StatusField } from "./StatusField.ts"
 
 /** Serves the status with these fields of features. */
 export const serveStatus = Effect.fnUntraced(function* (fields: ReadonlyArray<StatusField>) {
-  const services = yield* Effect.context<AgentElection | CurrentConfig | Membership | Status>()
+  const services = yield* Effect.context<AgentElection | Membership | PeerNetwork | Status>()
   yield* (yield* Status).reportProblems("agents", { read: Effect.provideContext(agentProblems, services) })
   yield* serve(statusApi(statusSchema(fields)), {
     status: () =>
@@ -32,15 +34,22 @@ export const serveStatus = Effect.fnUntraced(function* (fields: ReadonlyArray<St
   })
 })
 
-/** A missing leader, and dead members. */
+const notAdded = (id: string): string =>
+  `agent ${id} is waiting for its place in the agents' list; if that lasts, set decommission.enabled on every agent, upgrade those of earlier releases, and check that ${id} is not decommissioned or running twice`
+
+/** A missing leader, dead members, and a wait to be added. */
 const agentProblems = Effect.gen(function* () {
   const gone = (yield* (yield* Membership).members).filter(
     ({ state }) => state === "dead" || state === "left"
   )
   const noLeader = yield* missingLeader(gone)
   const retired = yield* (yield* Status).retiredMembers
+  const { agents, swim } = yield* PeerNetwork
+  const { self } = agents.part
+  const waits = needsChange(agents.part, agents.current(), swim === undefined) && !retired.includes(self)
   return {
     problems: [
+      ...(waits ? [notAdded(self)] : []),
       ...(noLeader === undefined ? [] : leaderless(noLeader, [])),
       ...gone.flatMap(({ id, state }) =>
         state === "dead" && !retired.includes(id) ? [`agent ${id} is dead: start it`] : []
@@ -89,7 +98,7 @@ const electionReport = Effect.gen(function* () {
   if (election === undefined) return undefined
   const { leader, term } = yield* election.leadership
   const isLeader = yield* election.isLeader
-  const quorum = yield* quorumNow(election, { config, membership: yield* Membership })
+  const quorum = yield* quorumNow(election)
   return { strategy: config.election.strategy, leader, isLeader, term, quorum }
 })
 

@@ -41,7 +41,7 @@ describe("coterie decommission", () => {
         )
         assert.match(
           yield* n2.run("decommission n1"),
-          /only 0 of the agents' 1 voters would be left; add a voter/
+          /only 0 of the agents' 1 voters would be left; start another agent first/
         )
         assert.match(yield* n2.run("replace n2 --with n3"), /n2 is not a member of any group of an engine/)
 
@@ -80,6 +80,20 @@ describe("coterie decommission", () => {
       yield* loaded.open
       assert.match(yield* n1.run("decommission n2"), /n2 is decommissioned$/)
       assert.match(yield* n1.run("shards"), /all have a warm standby[^]*\nn3 .* 4 warm/)
+    }).pipe(quietly)
+  )
+
+  it.live("prints the edits while a member could not follow a change of the agents' list", () =>
+    Effect.gen(function* () {
+      const { start, startBare } = yield* makeFleet(["n1", "n2"])
+      const [n1] = yield* Effect.all([start("n1"), start("n2")], { concurrency: 2 })
+      const check = "decommission n2 --dry-run"
+      assert.notInclude(yield* n1.until(check, /take n2 out of the agents' voters/), "restart")
+      yield* startBare("n3")
+      assert.notInclude(
+        yield* n1.until(check, /take n2 out of membership.peers/),
+        "out of the agents' voters"
+      )
     }).pipe(quietly)
   )
 

@@ -42,8 +42,10 @@ describe.concurrent("an agent that dies", () => {
 
       yield* leader.until("status", new RegExp(`agent ${dead.id} is dead: start it`))
       assert.match(yield* other.run(`decommission ${dead.id} --dead`), /is decommissioned\n/)
-      const status = yield* other.until("status", /is decommissioned and down, but still a listed voter/)
-      assert.notInclude(status, "start it")
+      const status = yield* other.until("status", /decommissioned: /)
+      assert.notMatch(status, /start it|still a listed voter/)
+      assert.deepStrictEqual(yield* leader.election.quorum, { alive: 2, needed: 2, present: true })
+      assert.notInclude(yield* leader.run("why leader"), dead.id)
     }).pipe(quietly)
   )
 

@@ -1,10 +1,10 @@
 /** Agents in this process that may change members, and an operator at their command line. */
 import { Election } from "@coterie/election"
-import { Membership, PeerCalls, Reachability } from "@coterie/membership"
+import { Membership, PeerCalls, Reachability, SwimMembership } from "@coterie/membership"
 import { makeSwimMemoryNetwork } from "@coterie/membership/testing"
 import { Shards } from "@coterie/rebalancer"
 import { assert } from "@effect/vitest"
-import { Cause, Context, Effect, Exit, Layer, References, Runtime, Schedule } from "effect"
+import { Cause, Context, Effect, Exit, Layer, References, Redacted, Runtime, Schedule } from "effect"
 
 import { AgentElection, ApiServer, makeAgent } from "../../../src/compose.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
@@ -87,6 +87,14 @@ export const makeFleet = Effect.fnUntraced(function* (voters = ["n1"], members: 
   return {
     engine,
     start,
+    /** A member that answers no call, as an earlier release answers none about the list of agents. */
+    startBare: (id: string) =>
+      SwimMembership.layer({
+        cluster: "test",
+        self: id,
+        keys: [Redacted.make(keys[0])],
+        seeds: [addressOf("n1")]
+      }).pipe(Layer.provide(network.layer(addressOf(id))), Layer.build, together),
     /** To the others, that is a machine that has lost its power. */
     cutOff: (id: string) =>
       network.part([addressOf(id)], everybody.filter((one) => one !== id).map(addressOf))

@@ -113,7 +113,10 @@ describe("agents that each reach only the engine node beside them", () => {
       down = "m3"
       yield* world.kill("m3")
       for (const { problems } of yield* statuses)
-        assert.match(problems.join("\n"), /^m3 does not answer.*; start m3$/)
+        assert.match(
+          problems.join("\n"),
+          /^m3 does not answer.*; start m3, .*: coterie replace m3 --with NEW --dead$/
+        )
       yield* Context.get(agents[0], Status).retireMembers(Effect.succeed(["a3"]))
       assert.match(
         (yield* statuses)[0].problems.join("\n"),

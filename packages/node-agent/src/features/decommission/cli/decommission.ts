@@ -123,10 +123,12 @@ const watch = Effect.fnUntraced(function* (first: DecommissionReport) {
     )
   )
   for (let report = first; ; report = yield* Effect.delay(read, "300 millis")) {
-    const start = describeStart(report).join("\n")
+    const start = describeStart({ start: report.start }).join("\n")
     const news = [
       ...report.changes.filter((text) => !printed.has(text)),
-      ...(start === "" || start === lastStart ? [] : [lastStart === "" ? start : `${outdated}\n${start}`]),
+      ...(start === "" || start === lastStart
+        ? []
+        : [lastStart === "" ? describeStart(report).join("\n") : `${outdated}\n${start}`]),
       ...describeBlockers(report).filter((text) => !printed.has(text))
     ]
     lastStart = start || lastStart

@@ -17,11 +17,18 @@ export const describePlan = (plan: Progress): ReadonlyArray<string> => [
 export const describeBlockers = ({ blockers }: Pick<Progress, "blockers">): ReadonlyArray<string> =>
   blockers.map(({ problem, remedy }) => `blocked: ${problem}; ${remedy}`)
 
-/** The command for the new node, ready to be pasted into a shell. */
-export const describeStart = ({ start }: Pick<Progress, "start">): ReadonlyArray<string> =>
+/** The commands for the new node and its agent, ready to be pasted into a shell. */
+export const describeStart = ({ join, start }: Pick<Progress, "join" | "start">): ReadonlyArray<string> =>
   start === undefined
     ? []
-    : [`start ${start.name} now:`, `  ${shellLine(start.command)}`, ...start.notes.map((note) => `  ${note}`)]
+    : [
+        `start ${start.name} now:`,
+        ...commandLines(start),
+        ...(join === undefined ? [] : ["and write the file of its agent there:", ...commandLines(join)])
+      ]
+
+const commandLines = ({ command, notes }: NonNullable<Progress["start"]>) =>
+  [shellLine(command), ...notes].map((line) => `  ${line}`)
 
 /** Such as "[####------] 2/5 waiting for n4 to catch up, about 8s to go". */
 export const progressBar = ({ blockers, etaMs, stepsDone, stepsTotal, waitsFor }: Progress): string => {

@@ -5,8 +5,12 @@ import { listed } from "../../../core/listed.ts"
 export interface AgentsFacts {
   readonly node: string
   readonly replacement: string | undefined
-  /** The fixed list of voters; empty where the election has none. */
+  /** The agents' voters; empty where the election has none. */
   readonly voters: ReadonlyArray<string>
+  /** Present if the list of agents follows by itself. `join` is the command for the new node's agent, with its notes. */
+  readonly byItself?:
+    | { readonly hasSuccessor: boolean; readonly join: string | undefined; readonly isSwim: boolean }
+    | undefined
   /** Agents that are alive, and neither decommissioned nor leaving. */
   readonly staying: ReadonlyArray<string>
   /** Whether the node's agent is alive, and whether `membership.peers` lists it. */
@@ -25,6 +29,7 @@ export interface AgentsFacts {
 
 /** A decommissioned voter stays up and votes, but it doesn't count here: its machine may be switched off at any time. */
 export const agentBlockers = ({
+  byItself,
   leavingAddresses,
   node,
   replacement,
@@ -40,10 +45,7 @@ export const agentBlockers = ({
   return [
     lacksQuorum && {
       problem: `without ${node}, only ${left.length} of the agents' ${voters.length} voters would be left`,
-      remedy:
-        missing.length === 0
-          ? "add a voter to the list of voters first"
-          : `start ${listed(missing)} if down; if decommissioned, finish the edits to the list of voters first`
+      remedy: quorumRemedy(missing, byItself !== undefined)
     },
     !lacksQuorum &&
       staying.length === 0 && {
@@ -57,11 +59,52 @@ export const agentBlockers = ({
   ].filter((blocker) => blocker !== false)
 }
 
+const quorumRemedy = (missing: ReadonlyArray<string>, isByItself: boolean): string => {
+  if (missing.length === 0)
+    return isByItself
+      ? "start another agent first, with coterie join"
+      : "add a voter to the list of voters first"
+  const ifGone = isByItself
+    ? "if replaced, start the new node's agent first"
+    : "if decommissioned, finish the edits to the list of voters first"
+  return `start ${listed(missing)} if down; ${ifGone}`
+}
+
 /** The edits that remain, in a safe order: a list of voters changes by one at a time, and a dead voter goes first. */
-export const agentEdits = (facts: AgentsFacts): ReadonlyArray<string> =>
-  facts.replacement === facts.node
-    ? storeEdits(facts)
-    : [...storeEdits(facts), ...seedEdits(facts), ...listEdits(facts), ...newAgent(facts)]
+export const agentEdits = (facts: AgentsFacts): ReadonlyArray<string> => {
+  if (facts.replacement === facts.node) return [...storeEdits(facts), ...joining(facts)]
+  const inList =
+    facts.byItself === undefined
+      ? [...listEdits(facts), ...newAgent(facts)]
+      : [...forgetting(facts), ...joining(facts)]
+  return [...storeEdits(facts), ...seedEdits(facts), ...inList]
+}
+
+const forgetting = ({ byItself, isDead, node }: AgentsFacts): ReadonlyArray<string> =>
+  isDead && byItself?.isSwim === true ? [`run coterie force-leave ${node}`] : []
+
+/** A living voter keeps its vote until its successor has one. */
+const joining = ({
+  byItself,
+  isAlive,
+  node,
+  replacement,
+  staying,
+  voters
+}: AgentsFacts): ReadonlyArray<string> => {
+  if (byItself?.hasSuccessor !== true || replacement === undefined) return []
+  const waits = isAlive && replacement !== node && voters.includes(node) && !voters.includes(replacement)
+  if (replacement === node ? isAlive : staying.includes(replacement))
+    return waits
+      ? [`stop the agent of ${node}, unless it ends by itself: it does once ${replacement} votes`]
+      : []
+  const start = `start an agent beside ${replacement}${waits ? `; that of ${node} then ends by itself` : ""}`
+  return [
+    byItself.join === undefined
+      ? `${start}. It needs membership.join: true`
+      : `${start}. This writes its file:\n     ${byItself.join}`
+  ]
+}
 
 const rolling = "on every agent, and restart them one at a time"
 

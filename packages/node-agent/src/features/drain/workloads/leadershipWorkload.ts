@@ -3,13 +3,13 @@ import type { Decided } from "@coterie/rebalancer"
 import { Effect } from "effect"
 
 import { hasVote } from "../../../config/voters.ts"
-import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
+import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import type { WorkloadSource } from "../Workloads.ts"
 
 /** The leader holds it, unless it is drained and has no other member to lead. */
 export const leadershipWorkload = Effect.gen(function* () {
-  const config = yield* CurrentConfig
+  const { agents } = yield* PeerNetwork
   const { election } = yield* AgentElection
   const { members } = yield* Membership
   const workload = { kind: "leadership", name: "agents" }
@@ -20,7 +20,7 @@ export const leadershipWorkload = Effect.gen(function* () {
     if (others.length === 0) return []
     const hasSuccessor = others.some(
       ({ id, state }) =>
-        (state === "alive" || state === "suspect") && hasVote(config, id) && !drained.includes(id)
+        (state === "alive" || state === "suspect") && hasVote(agents.config(), id) && !drained.includes(id)
     )
     return [
       hasSuccessor ? workload : { ...workload, stays: "no other agent can lead: start or undrain a voter" }

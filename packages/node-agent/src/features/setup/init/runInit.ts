@@ -55,7 +55,7 @@ export const runInit = Effect.fnUntraced(
       cluster: Option.getOrElse(flags.cluster, () => kind.name),
       kind: kind.name,
       backendAt: (url: string) => kind.address.configFor(url, access),
-      settings: advice?.settings ?? [],
+      settings: [...replaceLines(features, flags), ...(advice?.settings ?? [])],
       places
     }
     const inFolder = (file: NewFile): NewFile => ({ ...file, path: join(flags.folder, file.path) })
@@ -103,6 +103,16 @@ const leaderAdvice = (features: ReadonlyArray<Feature>): InitAdvice | undefined 
         command: "decisions"
       }
     : undefined
+
+const replaceLines = (
+  features: ReadonlyArray<Feature>,
+  { allowsReplace }: InitFlags
+): ReadonlyArray<string> =>
+  features.some(({ config = {} }) => "decommission" in config)
+    ? [
+        `${allowsReplace ? "" : "# "}decommission: { enabled: true } # lets \`coterie replace\` and \`decommission\` change members`
+      ]
+    : []
 
 /** A secret that came in the URL gets a file of its own, so that the configurations can be shared. */
 const withSecretsInFiles = (access: Access): { access: Access; secrets: ReadonlyArray<NewFile> } => {

@@ -1,0 +1,157 @@
+/** The agent that leads changes the list of agents: for the operations, and for agents that ask. The rules are in `@coterie/election/core/voterList`. */
+import { LeaderLease } from "@coterie/election"
+import { Membership } from "@coterie/membership"
+import { heartbeatPeersMax, votersMax } from "@coterie/membership/core/clusterLimits"
+import { Effect, Option, Stream } from "effect"
+
+import { type AgentList, voterIds } from "../../runtime/agents/core/ownList.ts"
+import type { KeptAgents } from "../../runtime/agents/keepList.ts"
+import type { AgentsExchange } from "../../runtime/agents/spreadList.ts"
+import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
+import { type PartReport, pending } from "../../runtime/engines/MemberRemover.ts"
+import { EventLog } from "../../runtime/events/EventLog.ts"
+import { gather } from "../../runtime/peers/gather.ts"
+import { nextList } from "./core/nextList.ts"
+import type { Ledger } from "./Ledger.ts"
+import { hasLeft, isUnderWay, type Operation } from "./Operation.ts"
+
+const livingMembers = Membership.use(({ members }) =>
+  Effect.map(members, (all) =>
+    all.filter(({ state }) => state === "alive" || state === "suspect").map(({ id }) => id)
+  )
+)
+
+/** Whether the list of agents can change now: every living member would follow. */
+export const canChangeList = Effect.gen(function* () {
+  const { agentsExchange: exchange } = yield* PeerNetwork
+  if (exchange === undefined) return false
+  const { self } = yield* Membership
+  const others = (yield* livingMembers).filter((id) => id !== self)
+  const { answers } = yield* gather(others, (member) => exchange.refusesLists(member))
+  return !answers.some(({ value }) => value)
+})
+
+/** Agents that may not return to the list. */
+const barredBy = (all: ReadonlyArray<Operation>): ReadonlyArray<string> =>
+  all
+    .filter((one) => hasLeft(one) || (one.state === "running" && one.replacement?.name !== one.node))
+    .map(({ node }) => node)
+
+/** Emits whenever the list may have to change, given the stored operations. */
+export const listNews = (all: () => ReadonlyArray<Operation>) =>
+  Stream.unwrap(
+    Effect.gen(function* () {
+      const { agentsExchange: exchange } = yield* PeerNetwork
+      return Stream.merge(
+        Stream.filter(exchange?.applications ?? Stream.empty, (id) => !barredBy(all()).includes(id)),
+        Stream.filter((yield* Membership).changes, ({ member }) => barredBy(all()).includes(member.id))
+      )
+    })
+  )
+
+const wonUnder = Effect.map(
+  Effect.serviceOption(LeaderLease),
+  (lease) => Option.getOrUndefined(lease)?.voters?.version
+)
+
+/** Takes the next step, if there is one, and returns whether there was. Agents of the operations in `ended` are taken out. */
+export const stepInList = Effect.fnUntraced(function* (
+  ledger: Ledger,
+  all: ReadonlyArray<Operation>,
+  ended: ReadonlyArray<Operation> = all.filter(hasLeft)
+) {
+  const { agents, agentsExchange: exchange } = yield* PeerNetwork
+  if (exchange === undefined) return false
+  const own = agents.current()
+  const stored = yield* ledger.changeList((same) => same)
+  if (stored !== undefined && stored.version > own.version)
+    return yield* Effect.as(exchange.announce(stored), true)
+  // The next list needs a term that was won under this one.
+  if (own.list.voters.length > 0 && (yield* wonUnder) !== own.list.version) return true
+  const changes = yield* wantedChanges({ agents, exchange }, all, ended)
+  const next = changes && nextList(own, changes)
+  if (next === undefined || next.peers.length > heartbeatPeersMax || !(yield* canChangeList)) return false
+  const confirmed = yield* ledger.changeList((now) => (now?.version === stored?.version ? next : now))
+  if (confirmed?.version !== next.version) return true
+  return yield* Effect.as(Effect.andThen(record(confirmed), exchange.announce(confirmed)), true)
+})
+
+const record = Effect.fnUntraced(function* (next: AgentList) {
+  const reason = `version ${next.version} has the peers ${next.peers.map(({ id }) => id).join(", ")} and the voters ${voterIds(next).join(", ") || "none"}`
+  yield* (yield* EventLog).record({ _tag: "notice", notice: "AgentsChanged", reason })
+  yield* Effect.logInfo("the list of agents has changed", { event: "audit", who: "coterie", change: reason })
+})
+
+/** Undefined, without a call to any agent, if nothing is wanted. */
+const wantedChanges = Effect.fnUntraced(function* (
+  { agents, exchange }: { readonly agents: KeptAgents; readonly exchange: AgentsExchange },
+  all: ReadonlyArray<Operation>,
+  ended: ReadonlyArray<Operation>
+) {
+  const { list, version } = agents.current()
+  const { self: leader } = agents.part
+  const barred = barredBy(all)
+  const applicants = [...(yield* exchange.applicants)].filter(([id]) => !barred.includes(id))
+  const leaving = ended
+    .filter(
+      (one) => one.agents !== undefined && [...list.peers, ...list.voters].some(({ id }) => id === one.node)
+    )
+    .map(({ node, replacement }) => ({ id: node, successor: replacement?.name }))
+  // A stored list keeps a voter that is replaced under its own name from voting with an empty folder.
+  const losesFolder = all.some(
+    (one) =>
+      isUnderWay(one) &&
+      one.agents !== undefined &&
+      one.replacement?.name === one.node &&
+      voterIds(list).includes(one.node)
+  )
+  const mustStore = list.version === 0 && (version > 0 || losesFolder)
+  if (applicants.length === 0 && leaving.length === 0 && !mustStore) return undefined
+  const asked = new Set([leader, ...voterIds(list), ...applicants.map(([id]) => id)])
+  const { answers } = yield* gather(asked, (agent) => exchange.reportOf(agent))
+  const reports = new Map(answers.map(({ agent, value }) => [agent, value]))
+  const isSwim = agents.config().membership.mode === "swim"
+  return {
+    leader,
+    leaving,
+    reports,
+    newcomers: applicants
+      // With SWIM the peers are seeds, which only voters need to be.
+      .filter(([, { folder }]) => !isSwim || folder !== undefined)
+      // An agent that answers at its listed address keeps it, whoever else has its id.
+      .filter(([id, { address }]) => (reports.get(id)?.address ?? address) === address)
+      .map(([id, { address }]) => ({ id, address })),
+    living: yield* livingMembers,
+    votersMax: isSwim ? votersMax : Infinity
+  }
+})
+
+/** The step of an operation that takes its agent out of the voters; none where the agent stays one until its successor votes. */
+export const listSteps = Effect.fnUntraced(function* ({ agents, node, replacement }: Operation) {
+  const voters = voterIds((yield* PeerNetwork).agents.current().list)
+  if (agents === undefined || replacement?.name === node || !voters.includes(node)) return []
+  const waits =
+    replacement !== undefined && !voters.includes(replacement.name) && (yield* livingMembers).includes(node)
+  return waits ? [] : [`take ${node} out of the agents' voters`]
+})
+
+/** The last part of an operation. */
+export const leaveList = Effect.fnUntraced(function* (
+  ledger: Ledger,
+  operation: Operation,
+  all: ReadonlyArray<Operation>
+) {
+  const steps = yield* listSteps(operation)
+  if (steps.length === 0) return { ...pending, isDone: true } satisfies PartReport
+  const isMoving = yield* stepInList(ledger, all, [...all.filter(hasLeft), operation])
+  const blocker = {
+    problem: `${operation.node} cannot be taken out of the agents' voters`,
+    remedy: "start the other voters, and upgrade every agent of an earlier release"
+  }
+  return {
+    ...pending,
+    steps,
+    blockers: isMoving ? [] : [blocker],
+    waitsFor: "the agents' new list"
+  } satisfies PartReport
+})

@@ -1,0 +1,101 @@
+/** The `coterie join` for a new agent: the settings of the agent that leads, with the addresses of the new one. */
+import { listed } from "../../../core/listed.ts"
+import type { Peer } from "../../../runtime/agents/core/ownList.ts"
+import { hostIn } from "./replacementAddress.ts"
+
+/** The agent that leads, and the new one. */
+export interface JoinFacts {
+  /** The values that the leader's configuration sets, by key. Secrets are `***`. */
+  readonly settings: ReadonlyMap<string, string>
+  readonly leaderAddress: string
+  readonly id: string
+  readonly address: string
+  /** The new agent's `membership.peers`, and its `election.voters` if the leader names any. */
+  readonly peers: ReadonlyArray<Peer>
+  readonly voters: ReadonlyArray<string>
+  /** The new member's client address in each group. */
+  readonly members: ReadonlyArray<{ readonly group: string; readonly clientAddress: string }>
+}
+
+const portIn = (address: string): number => Number(/:(\d+)\/?$/.exec(address)?.[1] ?? 0)
+const withPlace = (address: string, place: string): string =>
+  address.replace(/^(\w+:\/\/)?[^/]*/, `$1${place}`)
+
+/** The old agent's port on the new host, or the next one that no agent has there, ten apart as with `init`. */
+export const newAgentAddress = (
+  old: string,
+  host: string,
+  taken: ReadonlyArray<string | undefined>
+): string => {
+  for (let port = portIn(old); ; port += 10) {
+    const address = withPlace(old, `${host}:${port}`)
+    if (!taken.includes(address)) return address
+  }
+}
+
+/** Keys that describe one agent, or that the command sets itself. */
+const isOwn = /^(node\.(id|advertise|zone|tags)|membership\.(peers|join)|election\.voters)(\.|$)/
+
+/** Where the new agent reads a secret that the leader has in its configuration itself. */
+const fileFor = (key: string) => `coterie.${key.replace(/^(membership|backend)\./, "")}`
+
+/** The command, and what the operator must know about it. */
+export const joinCommand = (facts: JoinFacts) => {
+  const { address, id, peers, settings, voters } = facts
+  const shared = [...settings].filter(([key]) => !isOwn.test(key))
+  const secrets = shared.flatMap(([key, value]) => (value === "***" ? [key.replace(/\.\d+$/, "")] : []))
+  const inline = [...new Set(secrets)].filter((key) => !settings.has(`${key}_file`))
+  const values = [
+    ...shared.flatMap(([key, value]) => (value === "***" ? [] : [`${key}=${moved(key, value, facts)}`])),
+    ...inline.map((key) => `${key}_file=${fileFor(key)}`),
+    ...(peers.some((peer) => peer.id === id) ? [] : [`node.advertise=${address}`]),
+    ...(settings.has("election.voters.0")
+      ? voters.map((voter, index) => `election.voters.${index}=${voter}`)
+      : [])
+  ]
+  const files = shared.filter(([key]) => /(_file|\.tls\.(ca|cert|key))$/.test(key)).map(([, path]) => path)
+  const unset = ["node.zone", "node.tags"].filter((key) =>
+    [...settings.keys()].some((one) => one.startsWith(key))
+  )
+  const hasBackend = settings.has("backend.kind") || settings.has("backends.0.kind")
+  return {
+    name: id,
+    command: [
+      "coterie",
+      "join",
+      id,
+      ...peers.map((peer) => `--peer=${peer.id}${peer.address === undefined ? "" : `=${peer.address}`}`),
+      ...values
+    ],
+    notes: [
+      ...(files.length === 0 ? [] : [`The agent needs a copy of ${listed([...new Set(files)])}.`]),
+      ...inline.map((key) => `Put the other agents' ${key} into the file ${fileFor(key)}.`),
+      ...(unset.length === 0 && hasBackend
+        ? []
+        : [`Add its own ${listed(hasBackend ? unset : [...unset, "backend"])} to its file.`])
+    ]
+  }
+}
+
+/** The new agent listens as the leader does, moved to its own host and ports. */
+const moved = (
+  key: string,
+  value: string,
+  { address, leaderAddress, members, settings }: JoinFacts
+): string => {
+  const [, engine] = /^(backend|backends\.\d+)\.url$/.exec(key) ?? []
+  if (engine !== undefined) {
+    const prefix = `${settings.get(`${engine}.name`)}/`
+    const member = engine === "backend" ? members[0] : members.find(({ group }) => group.startsWith(prefix))
+    if (member !== undefined) return withPlace(value, member.clientAddress)
+  }
+  const host = hostIn(address) ?? ""
+  const isLeaders = hostIn(value) === hostIn(leaderAddress)
+  if (engine !== undefined) return isLeaders ? withPlace(value, `${host}:${portIn(value)}`) : value
+  if (!/^api\.|\.listen$/.test(key) || !/^[^/]+:[1-9]\d*$/.test(value)) return value
+  const port = portIn(value) + portIn(address) - portIn(leaderAddress)
+  // A name may resolve to loopback on its own machine.
+  const listens = /^[\d.]+$|^\[/.test(host) ? host : "0.0.0.0"
+  const staysLocal = key !== "peer.listen" && value.startsWith("127.")
+  return isLeaders && !staysLocal ? `${listens}:${port}` : value.replace(/\d+$/, String(port))
+}

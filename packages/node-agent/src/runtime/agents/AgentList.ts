@@ -1,0 +1,19 @@
+/** The list of agents as it is stored and sent. Agents of different releases read it: add only optional fields. */
+import { NodeId } from "@coterie/membership"
+import { Schema } from "effect"
+
+/** The agents' peers and voters. */
+export const AgentList = Schema.Struct({
+  version: Schema.Natural,
+  peers: Schema.Array(Schema.Struct({ id: NodeId, address: Schema.optional(Schema.String) })),
+  voters: Schema.Array(Schema.Struct({ id: NodeId, folder: Schema.optional(Schema.String) }))
+})
+
+/** What an agent tells the leader about itself. `folder` is absent unless its configuration gives it a vote. */
+export const AgentReport = Schema.Struct({
+  address: Schema.optional(Schema.String),
+  folder: Schema.optional(Schema.String),
+  votes: Schema.Boolean
+})
+/** What an agent tells the leader about itself. */
+export type AgentReport = typeof AgentReport.Type

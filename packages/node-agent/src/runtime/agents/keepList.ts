@@ -1,0 +1,145 @@
+/** This agent's list of agents, in `agents.json` of its state folder. The file does not exist until the list first changes. */
+import { randomUUID } from "node:crypto"
+import { readFile } from "node:fs/promises"
+import { join } from "node:path"
+
+import { replaceFile } from "@coterie/membership/replaceFile"
+import { Effect, Predicate, Schema, Semaphore, Stream, SubscriptionRef } from "effect"
+
+import { AgentFailed } from "../../AgentFailed.ts"
+import { arePeersProven } from "../../config/peerTrust.ts"
+import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
+import { votersOf } from "../../config/voters.ts"
+import { openStateFolder } from "../stateFolder.ts"
+import { AgentList } from "./AgentList.ts"
+import * as Core from "./core/ownList.ts"
+
+/** The list of agents that this agent uses. */
+export interface KeptAgents {
+  /** Lists change only among agents that believe each other and keep overrides. */
+  readonly canChange: boolean
+  readonly part: Core.OwnPart
+  current(): Core.OwnList
+  /** `current`, then each change. */
+  readonly changes: Stream.Stream<Core.OwnList>
+  /** The configuration, with the peers and voters in use. */
+  config(): RuntimeConfig
+  /** The name of the state folder, which it gets when it is first asked for. */
+  readonly folder: Effect.Effect<string, AgentFailed>
+  /** Uses a list that the leader's note has confirmed, unless it is an old one. */
+  adopt(list: Core.AgentList): Effect.Effect<void, AgentFailed>
+}
+
+const Content = Schema.fromJsonString(
+  Schema.Struct({
+    folder: Schema.String,
+    configured: AgentList,
+    version: Schema.Natural,
+    list: Schema.optional(AgentList)
+  })
+)
+
+/** The list of the configuration, for good. */
+export const configuredList = (config: RuntimeConfig): KeptAgents => {
+  const { election, membership, node } = config
+  const voters = election.strategy === "leased" ? votersOf(config).map((id) => ({ id })) : []
+  const configured = { version: 0, peers: membership.peers, voters }
+  const part = { self: node.id, configured, joins: membership.join === true }
+  const own = Core.ownList(part, undefined)
+  const refusal = Effect.fail(failed("keeps no list of agents"))
+  return {
+    canChange: false,
+    part,
+    current: () => own,
+    changes: Stream.succeed(own),
+    config: () => config,
+    folder: refusal,
+    adopt: () => refusal
+  }
+}
+
+/** Fails with `AgentFailed` when the file is damaged. */
+export const keepList = Effect.fnUntraced(function* (config: RuntimeConfig) {
+  const fixed = configuredList(config)
+  if (!arePeersProven(config) || !["leased", "lease"].includes(config.election.strategy)) return fixed
+  const { part } = fixed
+  const { configured } = part
+  const path = join(yield* openStateFolder(config), "agents.json")
+  let kept = yield* start(path, configured)
+  const own = yield* SubscriptionRef.make(Core.ownList(part, kept))
+  const current = () => SubscriptionRef.getUnsafe(own)
+  const turn = yield* Semaphore.make(1)
+  const change = Effect.fnUntraced(
+    function* (next: (before: Core.KeptList) => Core.KeptList) {
+      const after = next(kept ?? { folder: randomUUID(), configured, version: 0 })
+      if (after !== kept) yield* write(path, after)
+      kept = after
+      if (after.version > current().version) yield* SubscriptionRef.set(own, Core.ownList(part, after))
+      return after
+    },
+    turn.withPermits(1),
+    Effect.uninterruptible
+  )
+  const agents: KeptAgents = {
+    canChange: true,
+    part,
+    current,
+    changes: SubscriptionRef.changes(own),
+    config: () => withList(config, current().list),
+    folder: Effect.map(
+      change((same) => same),
+      ({ folder }) => folder
+    ),
+    adopt: (list) =>
+      Effect.asVoid(
+        change((before) =>
+          list.version > before.version ? { ...before, version: list.version, list } : before
+        )
+      )
+  }
+  return agents
+})
+
+const withList = (config: RuntimeConfig, list: Core.AgentList): RuntimeConfig =>
+  list.version === 0
+    ? config
+    : {
+        ...config,
+        membership: Object.assign({}, config.membership, { peers: list.peers }),
+        election: { ...config.election, ...(list.voters.length > 0 && { voters: Core.voterIds(list) }) }
+      }
+
+const start = Effect.fnUntraced(function* (path: string, configured: Core.AgentList) {
+  const found = yield* read(path)
+  if (found === undefined) return undefined
+  const kept = Core.afterEdits(found, configured)
+  if (kept !== found) yield* write(path, kept)
+  if (kept.list === undefined && kept.version > 0)
+    yield* Effect.logWarning(
+      "the edited list of voters replaces the list that the agents have stored; give every agent the same list",
+      { event: "agents.edited", voters: Core.voterIds(configured) }
+    )
+  return kept
+})
+
+const read = (path: string) =>
+  Effect.tryPromise({
+    try: async (): Promise<Core.KeptList> => Schema.decodeSync(Content)(await readFile(path, "utf8")),
+    catch: (cause) => cause
+  }).pipe(
+    Effect.catch((cause) =>
+      Predicate.hasProperty(cause, "code") && cause.code === "ENOENT"
+        ? Effect.undefined
+        : failed(
+            `${path} cannot be read (${String(cause)}); delete it and set membership.join: true, so that this agent joins anew`
+          )
+    )
+  )
+
+const write = (path: string, kept: Core.KeptList) =>
+  Effect.tryPromise({
+    try: () => replaceFile(path, `${JSON.stringify(kept)}\n`),
+    catch: (cause) => failed(`${path} cannot be written: ${String(cause)}`)
+  })
+
+const failed = (detail: string) => new AgentFailed({ key: "node.stateFolder", detail })

@@ -1,0 +1,173 @@
+/** How a stored list of agents reaches every agent, and how an agent asks for its place in it. Nothing is sent until there is such a list. */
+import {
+  type CallFailed,
+  Heartbeats,
+  Membership,
+  monotonicMillis,
+  PeerCall,
+  PeerCalls
+} from "@coterie/membership"
+import { logSeldom } from "@coterie/membership/logSeldom"
+import { Effect, FiberMap, PubSub, Schema, Stream } from "effect"
+
+import type { AgentFailed } from "../../AgentFailed.ts"
+import { AgentList, AgentReport } from "./AgentList.ts"
+import * as Core from "./core/ownList.ts"
+import type { KeptAgents } from "./keepList.ts"
+
+const list = Schema.optional(AgentList)
+
+/** Each side gets the other's list. With `report`, the caller asks for a change. Agents that do not list the caller answer too. */
+export const listCall = PeerCall.make({
+  name: "agents.list",
+  request: Schema.Struct({ list, report: Schema.optional(AgentReport) }),
+  reply: Schema.Struct({ list }),
+  timeout: "2 seconds"
+})
+
+const reportCall = PeerCall.make({
+  name: "agents.report",
+  reply: AgentReport,
+  error: Schema.String,
+  timeout: "2 seconds"
+})
+
+/** What the leader needs to change the list. */
+export interface AgentsExchange {
+  /** The agents that have lately asked for a change. */
+  readonly applicants: Effect.Effect<ReadonlyMap<string, AgentReport>>
+  /** The id of each agent that asks. */
+  readonly applications: Stream.Stream<string>
+  reportOf(agent: string): Effect.Effect<AgentReport, CallFailed | string>
+  /** Whether the member says that it cannot follow a stored list, as an earlier release does. */
+  refusesLists(member: string): Effect.Effect<boolean>
+  /** Adopts a list that the note has confirmed, and sends it to its voters. */
+  announce(list: Core.AgentList): Effect.Effect<void>
+}
+
+/** Rounds of heartbeats between two requests of an agent, and for which its request counts. */
+const askRounds = 2
+const lastsRounds = 5
+
+/** Takes part until the scope closes. */
+export const spreadList = Effect.fnUntraced(function* (agents: KeptAgents) {
+  const heartbeats = yield* Heartbeats
+  const calls = yield* PeerCalls
+  const { members, self } = yield* Membership
+  const { exchange, hear, stored } = yield* makeExchange(agents)
+  const applicants = new Map<string, { readonly report: AgentReport; readonly atMillis: number }>()
+  const applications = yield* PubSub.sliding<string>(16)
+  const report = Effect.gen(function* () {
+    const wantsVote = Core.voterIds(agents.part.configured).includes(self)
+    const folder = wantsVote ? yield* Effect.mapError(agents.folder, ({ message }) => message) : undefined
+    const address = (yield* members).find(({ id }) => id === self)?.address
+    return { address, folder, votes: agents.current().votes }
+  })
+  yield* reportCall.serve(calls, () => report)
+  yield* listCall.serve(
+    calls,
+    Effect.fnUntraced(function* (request, from) {
+      yield* hear(request.list)
+      if (request.report !== undefined) {
+        applicants.set(from, { report: request.report, atMillis: yield* monotonicMillis })
+        yield* PubSub.publish(applications, from)
+      }
+      return { list: stored() }
+    })
+  )
+  yield* Effect.forkScoped(followList(agents, heartbeats))
+  yield* Effect.forkScoped(keepInTouch(agents, exchange, report))
+  return {
+    applicants: Effect.map(monotonicMillis, (nowMillis) => {
+      for (const [id, { atMillis }] of applicants)
+        if (nowMillis - atMillis > lastsRounds * heartbeats.intervalMillis) applicants.delete(id)
+      return new Map([...applicants].map(([id, one]) => [id, one.report]))
+    }),
+    applications: Stream.fromPubSub(applications),
+    reportOf: (agent) => (agent === self ? report : reportCall.call(calls, agent)),
+    refusesLists: (member) =>
+      Effect.match(listCall.call(calls, member, {}), {
+        onSuccess: () => false,
+        onFailure: ({ reason }) => reason === "no_answer"
+      }),
+    announce: Effect.fnUntraced(function* (next) {
+      yield* hear(next)
+      applicants.clear()
+      yield* Effect.forEach(Core.voterIds(next), (voter) => exchange(voter), { discard: true })
+    }, Effect.uninterruptible)
+  } satisfies AgentsExchange
+})
+
+const warnUnsaved = ({ message }: AgentFailed) =>
+  logSeldom("list not saved")(Effect.logWarning("the list of agents was not saved", { detail: message }))
+
+/** The version rides on heartbeats, and an agent that hears a higher one fetches the list. `exchange` returns at once. */
+const makeExchange = Effect.fnUntraced(function* (agents: KeptAgents) {
+  const calls = yield* PeerCalls
+  const inFlight = yield* FiberMap.make<string>()
+  const stored = () => (agents.current().list.version === 0 ? undefined : agents.current().list)
+  const hear = (heard: Core.AgentList | undefined) =>
+    heard === undefined ? Effect.void : agents.adopt(heard).pipe(Effect.catch(warnUnsaved))
+  const exchange = (peer: string, report?: AgentReport): Effect.Effect<void> =>
+    peer === agents.part.self
+      ? Effect.void
+      : listCall.call(calls, peer, { list: stored(), report }).pipe(
+          Effect.flatMap((reply) => hear(reply.list)),
+          Effect.ignore,
+          FiberMap.run(inFlight, `${peer} ${agents.current().version}`, { onlyIfMissing: true }),
+          Effect.asVoid
+        )
+  const version = Effect.sync(() => stored()?.version)
+  const compare = (peer: string, heard: Schema.Json | undefined) =>
+    typeof heard === "number" && heard > agents.current().version ? exchange(peer) : Effect.void
+  yield* (yield* Heartbeats).ride({
+    name: "agents.version",
+    audience: "everybody",
+    maySkipRepeats: true,
+    request: () => version,
+    onTick: Effect.void,
+    onBeat: (from, heard) => Effect.andThen(compare(from, heard), version),
+    onReply: compare
+  })
+  return { exchange, hear, stored }
+})
+
+const followList = (agents: KeptAgents, heartbeats: Heartbeats["Service"]) =>
+  Stream.runForEach(
+    Stream.filter(agents.changes, ({ list }) => list.version > 0),
+    Effect.fnUntraced(function* ({ list: { peers, version }, votes }) {
+      const { voters } = agents.config().election
+      yield* heartbeats.relist?.({ peers, voters }) ?? Effect.void
+      const fields = { event: "agents.list", version, peers: peers.map(({ id }) => id), voters, votes }
+      yield* Effect.logInfo("using a stored list of agents", fields)
+    })
+  )
+
+/**
+ * An agent that needs a change asks all voters, or all peers where there are none, since it may not know the leader. Any other agent calls
+ * those that seem silent: with different lists, two agents may refuse each other's heartbeats.
+ */
+const keepInTouch = Effect.fnUntraced(function* (
+  agents: KeptAgents,
+  exchange: (peer: string, report?: AgentReport) => Effect.Effect<void>,
+  report: Effect.Effect<AgentReport, string>
+) {
+  const { intervalMillis } = yield* Heartbeats
+  const { members } = yield* Membership
+  if (!agents.part.joins) yield* Stream.runHead(Stream.filter(agents.changes, ({ list }) => list.version > 0))
+  const listsAll = agents.config().membership.mode === "heartbeat"
+  const round = Effect.gen(function* () {
+    const own = agents.current()
+    const { peers, voters } = own.list
+    const asks = Core.needsChange(agents.part, own, listsAll)
+    const request = asks ? yield* report : undefined
+    const living = new Set((yield* members).filter(({ state }) => state === "alive").map(({ id }) => id))
+    for (const { id } of voters.length > 0 ? voters : peers)
+      if (asks || !living.has(id)) yield* exchange(id, request)
+  })
+  const pause = Effect.raceFirst(
+    Effect.sleep(askRounds * intervalMillis),
+    Stream.runHead(Stream.drop(agents.changes, 1))
+  )
+  return yield* Effect.forever(Effect.andThen(Effect.ignore(round, { log: "Warn" }), pause))
+})

@@ -1,0 +1,131 @@
+/** Real agents on heartbeats whose list changes while they run. They have no engine. */
+import { appendFile, readdir, readFile, rm, writeFile } from "node:fs/promises"
+import { dirname, join } from "node:path"
+
+import { assert, it } from "@effect/vitest"
+
+import { newSwimKey } from "../../src/config/sections/swimKey.ts"
+import type { KeptList } from "../../src/runtime/agents/core/ownList.ts"
+import { agreedLeader } from "./AgentCluster.ts"
+import {
+  configFile,
+  eventually,
+  freePorts,
+  type RunningAgent,
+  start,
+  startAgentFrom
+} from "./AgentProcess.ts"
+
+const run = async (line: string, code = 0) => {
+  const ended = await start(line.split(" ")).ended
+  assert.strictEqual(ended.code, code, `coterie ${line}\n${ended.stderr}${ended.stdout}`)
+  return ended.stderr + ended.stdout
+}
+
+const keptIn = (folder: string) =>
+  readFile(join(folder, "agents.json"), "utf8").then(
+    (text) => JSON.parse(text) as Partial<KeptList>,
+    (): Partial<KeptList> => ({})
+  )
+
+it("agents join, leave and lose their folders without an edit, and an edit still applies", async () => {
+  const keys = await configFile(`${newSwimKey()}\n`)
+  const folder = dirname(keys)
+  const ports = await freePorts(4)
+  const address = (id: string) => `127.0.0.1:${ports[Number(id.slice(1)) - 1]}`
+  const fileOf = (id: string) => join(folder, `coterie-${id}.yaml`)
+  const stateOf = (id: string) => join(folder, "state", "e2e", id)
+  const agents = new Map<string, RunningAgent>()
+  const agent = (id: string) => agents.get(id) ?? assert.fail(`no agent ${id}`)
+  const at = (id: string, line: string, code = 0) => run(`${line} --endpoint ${agent(id).url}`, code)
+  const begin = async (id: string) => void agents.set(id, await startAgentFrom(fileOf(id)))
+  const kill = async (id: string) => {
+    agent(id).child.kill("SIGKILL")
+    await agent(id).ended
+    agents.delete(id)
+  }
+  const settings = (id: string) => ({
+    cluster: "e2e",
+    "node.stateFolder": "state",
+    "api.ops": "127.0.0.1:0",
+    "peer.listen": address(id),
+    "membership.keys_file": keys,
+    "membership.interval": "250ms",
+    "election.lease": "2s",
+    "drain.readinessDelay": "0s"
+  })
+  const write = (id: string, peers: Array<string>) =>
+    writeFile(
+      fileOf(id),
+      `cluster: e2e
+node: { id: ${id}, stateFolder: state }
+api: { ops: "127.0.0.1:0" }
+peer: { listen: "${address(id)}" }
+membership: { interval: 250ms, keys_file: "${keys}", peers: ${JSON.stringify(peers.map((peer) => ({ id: peer, address: `http://${address(peer)}` })))} }
+election: { lease: 2s }
+drain: { readinessDelay: 0s }
+`
+    )
+  const allow = (id: string) => appendFile(fileOf(id), "decommission: { enabled: true }\n")
+  /** Every one of these agents has stored them as its peers, and as voters with their present folders. */
+  const untilListed = (ids: Array<string>) =>
+    eventually(
+      () => Promise.all(ids.map((id) => keptIn(stateOf(id)))),
+      (files) =>
+        files.every(
+          ({ list }) =>
+            list?.peers.length === ids.length &&
+            list.voters.length === ids.length &&
+            files.every(({ folder }) => list.voters.some((voter) => voter.folder === folder))
+        )
+    )
+
+  const founders = ["n1", "n2", "n3"]
+  for (const id of founders) await write(id, founders)
+  await Promise.all(founders.map(begin))
+  await agreedLeader(agents)
+  await at("n1", "pause --for 1h")
+
+  // Switched off, only a dry run works. A reload switches it on.
+  assert.match(
+    await at("n1", "decommission n3 --dry-run"),
+    /take n3 out of the agents' voters\nwarning: .*set decommission.enabled/
+  )
+  assert.include(await at("n1", "decommission n3", 5), "set decommission.enabled: true")
+  for (const id of founders) await allow(id).then(() => agent(id).child.kill("SIGHUP"))
+  await eventually(
+    async () => [...agents.values()].every((one) => one.stderr().includes("decommission.enabled")),
+    Boolean
+  )
+  assert.notInclude(await readdir(stateOf("n1")), "agents.json")
+
+  const peers = ["n1", "n2", "n4"].map((id) => `--peer=${id}=http://${address(id)}`)
+  const values = Object.entries(settings("n4")).map(([key, value]) => `${key}=${value}`)
+  const joinLine = `join n4 --folder ${folder} ${[...peers, ...values].join(" ")} decommission.enabled=true`
+  assert.include(await run(`${joinLine} backend.knd=etcd`, 2), "got backend.knd; no file was written")
+  await run(joinLine)
+  await begin("n4")
+  await untilListed(["n1", "n2", "n3", "n4"])
+
+  assert.match(await at("n4", "decommission n1"), /n1 is decommissioned\n$/)
+  assert.strictEqual((await agent("n1").ended).code, 0)
+  agents.delete("n1")
+  await untilListed(["n2", "n3", "n4"])
+
+  // The file of n4 does not name n3, and its folder is lost.
+  await kill("n4")
+  await rm(stateOf("n4"), { recursive: true })
+  await begin("n4")
+  await untilListed(["n2", "n3", "n4"])
+
+  // With n4 gone for good, the operator edits the two other files.
+  await kill("n4")
+  for (const id of ["n2", "n3"]) {
+    await kill(id)
+    await write(id, ["n2", "n3"])
+    await allow(id)
+    await begin(id)
+  }
+  await untilListed(["n2", "n3"])
+  assert.include(await at("n3", "drain"), "paused")
+}, 180_000)

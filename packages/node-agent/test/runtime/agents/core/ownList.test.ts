@@ -1,0 +1,52 @@
+import { assert, describe, it } from "vitest"
+
+import {
+  afterEdits,
+  type KeptList,
+  needsChange,
+  ownList,
+  type OwnPart
+} from "../../../../src/runtime/agents/core/ownList.ts"
+
+const listOf = (version: number, ...ids: Array<string>) => ({
+  version,
+  peers: ids.map((id) => ({ id, address: `http://${id}:7481` })),
+  voters: ids.map((id) => (version === 0 ? { id } : { id, folder: `of ${id}` }))
+})
+const configured = listOf(0, "n1", "n2", "n3")
+const kept = { folder: "of n1", configured, version: 4, list: listOf(4, "n1", "n2", "n4") }
+const part = { self: "n1", configured, joins: false }
+
+describe("a configured list", () => {
+  it("does not apply while it says what it said, in any order", () => {
+    assert.strictEqual(afterEdits(kept, listOf(0, "n3", "n2", "n1")), kept)
+  })
+
+  it("applies once it is edited, and stored lists of before stay out", () => {
+    const edited = listOf(0, "n1", "n2", "n4", "n5")
+    assert.deepStrictEqual(ownList({ ...part, configured: edited }, afterEdits(kept, edited)), {
+      list: edited,
+      version: 4,
+      votes: true
+    })
+  })
+
+  it("leaves the election alone when it is edited to name the voters in use", () => {
+    const edited = { ...listOf(0, "n1", "n2", "n4"), peers: [{ id: "n2", address: "http://elsewhere:1" }] }
+    assert.deepStrictEqual(afterEdits(kept, edited).list, { ...kept.list, peers: edited.peers })
+  })
+})
+
+/** Whether the agent votes, and whether it asks for a change. */
+const standing = (own: OwnPart, file: KeptList | undefined) => [
+  ownList(own, file).votes,
+  needsChange(own, ownList(own, file), true)
+]
+
+it("an agent votes only from the folder that the list names, and asks for its vote otherwise", () => {
+  assert.deepStrictEqual(standing(part, undefined), [true, false])
+  assert.deepStrictEqual(standing(part, kept), [true, false])
+  assert.deepStrictEqual(standing(part, { ...kept, folder: "a new one" }), [false, true])
+  assert.deepStrictEqual(standing({ ...part, joins: true }, undefined), [false, true])
+  assert.deepStrictEqual(standing({ ...part, joins: true }, kept), [true, false])
+})

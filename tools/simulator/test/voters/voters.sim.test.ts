@@ -1,0 +1,41 @@
+/** The leased election and its note while the list of voters changes. `COTERIE_LONG=1` runs twenty times the seeds. */
+import { assert, describe, it } from "vitest"
+
+import { failureOf } from "../../src/election/report.ts"
+import { runVoters } from "../../src/voters/run.ts"
+import { type Rule, rules } from "../../src/voters/Stage.ts"
+import { seedCount } from "../seedCount.ts"
+
+describe("while voters are replaced", () => {
+  it.each([3, 5])("two never lead, no token falls and no override is lost: %i voters at first", (nodes) => {
+    for (let seed = 1; seed <= seedCount(1); seed++)
+      assert.isUndefined(failureOf(runVoters({ nodes, seed })), `seed ${seed}`)
+  })
+
+  it("the list changes all the time, also under faults", () => {
+    assert.isAbove(runVoters({ nodes: 3, seed: 1 }).lists, 20)
+  })
+
+  it("without faults, a leader is missing for less than a lease", () => {
+    const { gapMillis, lists } = runVoters({ nodes: 3, seed: 1, isCalm: true })
+    assert.isAbove(lists, 40)
+    assert.isBelow(gapMillis, 4000)
+  })
+})
+
+/** A seed that fails without the rule, and how. After a change to the simulation, search for new ones. */
+const failures: Record<Rule, readonly [seed: number, broken: RegExp]> = {
+  confirmedFirst: [246, /two lists have version/],
+  listOnDisk: [1, /leads with token \d+ after/],
+  oneVoterApart: [1, /comes up in term/],
+  newTerm: [1, /comes up in term/],
+  sameListForVotes: [346, /\w and \w lead/],
+  sameListForNote: [37, /comes up in term/],
+  voteOfFolder: [26, /comes up in term/]
+}
+
+it.each(rules)("the simulation fails without the rule %s, and passes with it", (without) => {
+  const [seed, broken] = failures[without]
+  assert.match(failureOf(runVoters({ nodes: 3, seed, without })) ?? "", broken)
+  assert.isUndefined(failureOf(runVoters({ nodes: 3, seed })))
+})
