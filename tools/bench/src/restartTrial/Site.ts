@@ -49,9 +49,9 @@ const startEngine = Effect.fnUntraced(function* (engine: Engine) {
 })
 
 const makeRestarter = Effect.map(Effect.scope, (scope) => {
-  let isPaused = false
+  let paused: EngineNode | undefined
   return {
-    isPaused: () => isPaused,
+    paused: () => paused,
     /** Returns when the node's port is open again. */
     restart: Effect.fnUntraced(function* (node: EngineNode, isSlow: boolean) {
       yield* Effect.andThen(node.stop, Effect.sleep(downTime))
@@ -63,8 +63,8 @@ const makeRestarter = Effect.map(Effect.scope, (scope) => {
       )
       if (!isSlow) return
       yield* node.pause
-      isPaused = true
-      const resume = Effect.suspend(() => ((isPaused = false), node.resume))
+      paused = node
+      const resume = Effect.suspend(() => ((paused = undefined), node.resume))
       yield* Effect.forkIn(Effect.delay(resume, slowTime), scope)
     })
   }
@@ -102,17 +102,23 @@ export const startSite = Effect.fnUntraced(function* (program: string, engine: E
   )
   yield* Effect.timeout(untilWell, "2 minutes")
 
-  const { isPaused, restart } = yield* makeRestarter
+  const { paused, restart } = yield* makeRestarter
   const requests = join(directory, "requests")
   mkdirSync(requests)
   const nextRequest = until("a request to restart", () => readdirSync(requests).length > 0)
   return {
-    written: { engine: kind, nodes: new Map(nodes.map((node) => [node.id, node])) },
+    written: {
+      engine: kind,
+      /** As behind a load balancer, the writer is not sent to the slow node. */
+      get nodes() {
+        return new Map(nodes.filter((node) => node !== paused()).map((node) => [node.id, node]))
+      }
+    },
     nodes,
     begin,
     untilWell,
     restart,
-    isPaused,
+    paused,
     nextRequest,
     /** Asks for a restart, and returns before the node has even stopped. */
     command: ["touch", join(requests, "{agent}")],
@@ -150,6 +156,7 @@ const writeAgentFiles = async (
       peer: { listen: addresses[2 * index + 1] },
       membership: { keys_file: keys, peers, interval: "500ms" },
       election: { voters: peers.slice(0, 3).map((peer) => peer.id), lease: "3s" },
+      drain: { readinessDelay: "100ms" },
       backend: { kind, url, ...(kind === "nats" && { system: { username: "sys", password: "sys" } }) }
     }
     const path = join(directory, `agent-${id}.yaml`)

@@ -51,7 +51,8 @@ export const withCoterie = (site: Site) =>
       const { ended } = site.begin("restart", "--wait=2m", "--", ...site.command)
       const restarted: Array<string> = []
       const serve = Effect.gen(function* () {
-        if (site.isPaused()) return yield* Effect.die("a node was restarted while the slow one was behind")
+        if (site.paused() !== undefined)
+          return yield* Effect.die("a node was restarted while the slow one was behind")
         restarted.push((yield* site.serveRequest(restarted.length === 0)).id)
       })
       const serving = yield* Effect.forkChild(Effect.forever(Effect.andThen(site.nextRequest, serve)))

@@ -137,6 +137,18 @@ describe.concurrent("a replacement", () => {
     }).pipe(quietly)
   )
 
+  it.live("of an agent is refused while it reaches no member, and a member has no agent", () =>
+    Effect.gen(function* () {
+      const { engine, start } = yield* makeFleet(["n1"], ["n1", "m2"])
+      const [n1] = [yield* start("n1"), yield* start("n2", { member: "m2" })]
+      Object.assign(engine.state.members[1] ?? {}, { id: "m3", name: "m3" })
+      yield* n1.until(
+        "decommission n2 --dry-run",
+        /^5: .*n2 reaches no member of group default, and may belong to m3/
+      )
+    }).pipe(quietly)
+  )
+
   it.live("whose old member dies says that the start command has changed; a cancel then leaves it out", () =>
     Effect.gen(function* () {
       const { engine, start } = yield* makeFleet(["n1"], ["n1", "n2", "n3"])
