@@ -43,23 +43,34 @@ export interface OwnList {
 /** The ids of the voters. */
 export const voterIds = ({ voters }: VoterList): ReadonlyArray<string> => voters.map(({ id }) => id)
 
-const votersText = (list: AgentList): string => voterIds(list).toSorted().join(" ")
-const peersText = ({ peers }: AgentList): string =>
-  peers
-    .map(({ address = "", id }) => `${id} ${address}`)
-    .toSorted()
-    .join(" ")
+const haveSameVoters = (one: AgentList, other: AgentList): boolean =>
+  voterIds(one).toSorted().join(" ") === voterIds(other).toSorted().join(" ")
 
-/** At the start: a configured list applies if it has been edited. Where it names the voters in use, the election goes on undisturbed. */
-export const afterEdits = (kept: KeptList, configured: AgentList): KeptList => {
-  const { list } = kept
-  if (
-    votersText(kept.configured) === votersText(configured) &&
-    peersText(kept.configured) === peersText(configured)
+/** The peers of the first list that the second lacks, or has at another address. */
+const onlyIn = (one: AgentList, other: AgentList): ReadonlyArray<Peer> =>
+  one.peers.filter(
+    ({ address, id }) => !other.peers.some((peer) => peer.id === id && peer.address === address)
   )
-    return kept
-  const keepsVoters = list !== undefined && votersText(list) === votersText(configured)
-  return { ...kept, configured, list: keepsVoters ? { ...list, peers: configured.peers } : undefined }
+
+/**
+ * At the start: what was edited in the configuration applies. Its voters replace the stored ones only if they were edited themselves, so that a
+ * new address in an old file does not bring old voters back.
+ */
+export const afterEdits = (kept: KeptList, configured: AgentList): KeptList => {
+  const { configured: before, list } = kept
+  const [added, removed] = [onlyIn(configured, before), onlyIn(before, configured)]
+  const votersStay = haveSameVoters(before, configured)
+  if (votersStay && added.length + removed.length === 0) return kept
+  if (list === undefined || !(votersStay || haveSameVoters(list, configured)))
+    return { ...kept, configured, list: undefined }
+  const isEdited = (id: string) =>
+    added.some((peer) => peer.id === id) ||
+    (removed.some((peer) => peer.id === id) && !voterIds(list).includes(id))
+  return {
+    ...kept,
+    configured,
+    list: { ...list, peers: [...list.peers.filter(({ id }) => !isEdited(id)), ...added] }
+  }
 }
 
 /** An agent that joins has no vote under its configured list: it may have the name of a voter whose promises are lost. */

@@ -32,8 +32,14 @@ describe("a configured list", () => {
   })
 
   it("leaves the election alone when it is edited to name the voters in use", () => {
-    const edited = { ...listOf(0, "n1", "n2", "n4"), peers: [{ id: "n2", address: "http://elsewhere:1" }] }
-    assert.deepStrictEqual(afterEdits(kept, edited).list, { ...kept.list, peers: edited.peers })
+    assert.deepStrictEqual(afterEdits(kept, listOf(0, "n1", "n2", "n4")).list, kept.list)
+  })
+
+  it("brings no old voter back when only an address is edited", () => {
+    const moved = { id: "n2", address: "http://elsewhere:1" }
+    const [n1, , n4] = kept.list.peers
+    const { list } = afterEdits(kept, { ...configured, peers: configured.peers.with(1, moved) })
+    assert.deepStrictEqual(list, { ...kept.list, peers: [n1, n4, moved] })
   })
 })
 
