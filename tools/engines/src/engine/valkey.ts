@@ -19,8 +19,10 @@ export interface ValkeyClusterOptions extends LaunchOptions {
   readonly replicasPerPrimary?: number
   /** Silence after which a node counts as failing. Default 2 s. */
   readonly nodeTimeout?: Duration.Input
-  /** Address that the nodes listen on and announce. Default 127.0.0.1. */
-  readonly host?: string
+  /** Number of further servers, which run but have not met the cluster. They count after the replicas. Default 0. */
+  readonly spares?: number
+  /** Address that the nodes listen on, or that of each node. Default 127.0.0.1. */
+  readonly host?: string | ((node: number) => string)
   /** Password of the default user, also between the nodes. Default none. */
   readonly password?: string
   /** Further lines for the configuration file of each node; nodes count from 0, primaries first. */
@@ -33,6 +35,8 @@ export interface ValkeyCluster {
   readonly primaries: ReadonlyArray<EngineNode>
   /** The nodes that began as replicas: those of the first primary, then those of the second, and so on. */
   readonly replicas: ReadonlyArray<EngineNode>
+  /** The servers that have not met the cluster. */
+  readonly spares: ReadonlyArray<EngineNode>
   /** Sends one command to a node and answers its reply in the shapes of RESP2; a failure is a defect. */
   readonly command: (
     node: EngineNode,
@@ -62,12 +66,12 @@ const startCluster = (
     const primaryCount = options.primaries ?? 3
     const size = primaryCount * (1 + (options.replicasPerPrimary ?? 0))
     const launched = yield* launchCluster(engine, options, async ({ directory, program }) => {
-      const nodes = await planNodes({ program, directory, size, options })
+      const nodes = await planNodes({ program, directory, size: size + (options.spares ?? 0), options })
       const primaries = nodes.slice(0, primaryCount)
       return {
         nodes,
-        join: () => joinNodes(primaries, nodes.slice(primaryCount)),
-        ready: async () => firstReason(nodes.map((node) => notReady(node, size)))
+        join: () => joinNodes(primaries, nodes.slice(primaryCount, size)),
+        ready: async () => firstReason(nodes.slice(0, size).map((node) => notReady(node, size)))
       }
     })
     const nodes = launched.nodes.map(({ node }) => node)
@@ -75,7 +79,8 @@ const startCluster = (
     return {
       directory: launched.directory,
       primaries: nodes.slice(0, primaryCount),
-      replicas: nodes.slice(primaryCount),
+      replicas: nodes.slice(primaryCount, size),
+      spares: nodes.slice(size),
       command: (node, ...words) => Effect.promise(async () => clients.get(node.id)?.(words))
     } satisfies ValkeyCluster
   })
@@ -95,10 +100,10 @@ interface PlanParts {
 
 const planNodes = async (parts: PlanParts): Promise<ReadonlyArray<ValkeyPlan>> => {
   const { directory, options, program, size } = parts
-  const host = options.host ?? "127.0.0.1"
   const ports = await freePorts(2 * size)
   return Array.from({ length: size }, (_, index): ValkeyPlan => {
     const id = `n${index + 1}`
+    const host = typeof options.host === "function" ? options.host(index) : (options.host ?? "127.0.0.1")
     const data = join(directory, "data", id)
     mkdirSync(data)
     const client = ports[2 * index] ?? 0

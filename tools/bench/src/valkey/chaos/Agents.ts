@@ -1,4 +1,4 @@
-/** Three agents with `mode: act`, each beside one of the first primaries. The trial knows them only by their HTTP API. */
+/** Three agents that place primaries, each on the host of one of the first primaries. The trial knows them only by their HTTP API. */
 import { randomBytes } from "node:crypto"
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
@@ -6,7 +6,9 @@ import { join } from "node:path"
 import { EngineProcess, freePorts, pollUntil } from "@coterie/tools-engines"
 import { Effect, Schema, type Scope } from "effect"
 
-import { agentLogin, type Node, type Servers } from "./Servers.ts"
+import type { History } from "./core/History.ts"
+import type { Setup } from "./core/script.ts"
+import { agentLogin, hostAddress, type Node, type Servers } from "./Servers.ts"
 
 const agentCount = 3
 
@@ -19,6 +21,21 @@ const Status = Schema.Struct({
   election: Schema.Struct({ isLeader: Schema.Boolean })
 })
 
+const Changes = Schema.Struct({
+  changes: Schema.Array(
+    Schema.Struct({
+      group: Schema.optional(Schema.String),
+      to: Schema.String,
+      cause: Schema.optional(Schema.Struct({ kind: Schema.String }))
+    })
+  )
+})
+
+interface AgentOptions {
+  readonly setup: Setup
+  readonly movesSlots: boolean
+}
+
 interface Agent {
   readonly id: string
   readonly url: string
@@ -27,9 +44,9 @@ interface Agent {
 }
 
 /** Starts the agents and waits until one leads. They are killed with the scope; their logs lie beside the servers'. */
-export const startAgents = (program: string, servers: Servers): Effect.Effect<Agents, never, Scope.Scope> =>
+export const startAgents = (program: string, servers: Servers, options: AgentOptions): Effect.Effect<Agents, never, Scope.Scope> =>
   Effect.gen(function* () {
-    const all = configure(program, servers, yield* Effect.promise(() => freePorts(2 * agentCount)))
+    const all = configure(program, servers, options, yield* Effect.promise(() => freePorts(2 * agentCount)))
     yield* Effect.addFinalizer(() =>
       Effect.promise(() => Promise.all(all.map(({ process }) => process.kill())))
     )
@@ -42,19 +59,20 @@ export const startAgents = (program: string, servers: Servers): Effect.Effect<Ag
 const configure = (
   program: string,
   { directory, nodes }: Servers,
+  { movesSlots, setup: { preferredZone, zones } }: AgentOptions,
   ports: ReadonlyArray<number>
 ): ReadonlyArray<Agent> => {
   const key = randomBytes(32).toString("base64")
   const places = nodes.slice(0, agentCount).map((server, index) => ({
     id: `a${index}`,
     server,
-    peer: `127.0.0.1:${ports[2 * index]}`,
+    peer: `${hostAddress(server.host)}:${ports[2 * index]}`,
     ops: `127.0.0.1:${ports[2 * index + 1]}`
   }))
   return places.map(({ id, ops, peer, server }) => {
     const config = {
       cluster: "chaos",
-      node: { id, stateFolder: join(directory, "data", "agents") },
+      node: { id, zone: zones[server.host], stateFolder: join(directory, "data", "agents") },
       peer: { listen: peer },
       api: { ops },
       membership: {
@@ -62,7 +80,8 @@ const configure = (
         peers: places.map((place) => ({ id: place.id, address: `http://${place.peer}` }))
       },
       backend: { kind: "valkey", url: `valkey://${server.address}`, ...agentLogin },
-      rebalancer: { mode: "act", interval: "1s" }
+      rebalancer: movesSlots ? { mode: "act", interval: "1s" } : {},
+      primaries: { mode: "act", cooldown: "1s", preferredZone }
     }
     const file = join(directory, `${id}.yaml`)
     // JSON is YAML.
@@ -94,7 +113,8 @@ export class Agents {
 
   /** Gives an order, each time to another agent, and repeats it while no leader answers. Returns the refusal, if there is one. */
   async order(method: "POST" | "DELETE", path: string, json?: unknown): Promise<string | undefined> {
-    const { url } = this.#all[this.#orders++ % this.#all.length] as Agent
+    const running = this.#all.filter(({ process }) => process.exit === undefined)
+    const { url } = running[this.#orders++ % running.length] as Agent
     const body =
       json === undefined
         ? {}
@@ -107,6 +127,25 @@ export class Agents {
       return response.status >= 500 ? `${method} ${path}: ${answer}` : undefined
     }, patience)
     return refusal
+  }
+
+  /** The fail-overs in the agents' history. */
+  async failovers(): Promise<History["recorded"]> {
+    const response = await fetch(`${this.#all[0]?.url}/v1/history?limit=1000`, { signal: AbortSignal.timeout(10_000) })
+    return Schema.decodeUnknownSync(Changes)(await response.json())
+      .changes.filter(({ group }) => group !== undefined)
+      .map(({ cause, to }) => ({ address: to, cause: cause?.kind }))
+  }
+
+  /** Kills the agent on the host with SIGKILL, if there is one. */
+  async kill(host: number): Promise<void> {
+    await this.#all.find(({ server }) => server.host === host)?.process.kill()
+  }
+
+  /** Starts that agent again, and waits until an agent leads. */
+  async restart(host: number): Promise<void> {
+    this.#all.find(({ server }) => server.host === host)?.process.start()
+    await this.leader()
   }
 
   /** Kills the leader with SIGKILL, starts it again, and waits until an agent leads. Returns the id of the killed agent. */

@@ -1,24 +1,23 @@
 /** Carries out the steps of a script, and records the orders and faults. It judges nothing: a wait that is in vain just ends. */
 import { setTimeout as pause } from "node:timers/promises"
 
-import type { Agents } from "./Agents.ts"
 import { namedMillisMax } from "./core/brokenPromises.ts"
 import type { History, Order, StuckMove } from "./core/History.ts"
-import type { Step } from "./core/script.ts"
-import type { Observer } from "./Observer.ts"
-import { fillOf, type Node, readInfo, type Servers } from "./Servers.ts"
-import type { Timeline } from "./Timeline.ts"
-
-/** What the operator works with. */
-export interface Stage {
-  readonly servers: Servers
-  readonly agents: Agents
-  readonly observer: Observer
-  readonly timeline: Timeline
-}
+import { newShard, noShard, type Setup, type Step } from "./core/script.ts"
+import { awaitSpread, loseHost, returnHost, type Stage } from "./Hosts.ts"
+import { fillOf, loadFunctions, type Node, readInfo } from "./Servers.ts"
+import { until } from "./until.ts"
 
 /** How long each kind of wait may take, in milliseconds. */
-const waits = { watch: 2500, job: 8000, failOver: 6000, empty: 120_000 }
+const waits = { watch: 2500, job: 8000, failOver: 6000, empty: 120_000, growth: 45_000 }
+
+/** Redis begins no election for four node timeouts after its last one. */
+const electionRestMillis = 20_000
+
+/** The steps that change the servers or their roles. */
+const reshaping = ["AwaitSpread", "LoadFunctions", "LoseHost", "Meet", "Replicate", "Transfer"] as const
+type Reshaping = Extract<Step, { _tag: (typeof reshaping)[number] }>
+const isReshaping = (step: Step): step is Reshaping => reshaping.some((tag) => tag === step._tag)
 
 /** The operator of one run. */
 export class Operator {
@@ -28,9 +27,11 @@ export class Operator {
   readonly #unfinished: Array<History["unfinished"][number]> = []
   /** The path of each drain that is in force, by shard. */
   readonly #drains = new Map<number, string>()
-  #failOvers = 0
+  readonly #missed: Array<string> = []
+  readonly #setup: Setup
 
-  constructor(stage: Stage) {
+  constructor(stage: Stage, setup: Setup) {
+    this.#setup = setup
     this.#stage = stage
   }
 
@@ -38,6 +39,7 @@ export class Operator {
   async perform(step: Step): Promise<unknown> {
     const { agents, servers, timeline } = this.#stage
     timeline.note(JSON.stringify(step))
+    if (isReshaping(step)) return this.#reshape(step)
     switch (step._tag) {
       case "Drain":
         return this.#drain(step.shard, step.byAgent)
@@ -65,14 +67,59 @@ export class Operator {
     }
   }
 
+  async #reshape(step: Reshaping): Promise<unknown> {
+    const stage = this.#stage
+    const { observer, servers } = stage
+    switch (step._tag) {
+      case "Meet": {
+        const node = servers.nodes[step.server] as Node
+        if (servers.members.some(({ shard }) => shard === node.shard)) node.shard = noShard
+        return servers.meet(node)
+      }
+      case "Replicate": {
+        const [node, shard] = [servers.nodes[step.server] as Node, this.#setup.servers[step.server]?.shard]
+        const primary = this.#primaryOf(shard) ?? (servers.nodes.find((first) => first.shard === shard) as Node)
+        return servers.replicate(node, primary).catch((cause: unknown) => this.#expect(false, `${node.address} could not become a replica: ${String(cause)}`))
+      }
+      case "LoadFunctions":
+        await loadFunctions(this.#primaryOf(newShard) ?? (servers.nodes.find(({ shard }) => shard === newShard) as Node))
+        await this.#expect(await until(waits.growth, () => observer.slotsOf(newShard) > 0), "the new shard got no slots")
+        // Clients must meet it, and every agent must have seen the last fail-over.
+        return pause(waits.watch)
+      case "LoseHost":
+        await this.#expect(await loseHost(stage, step.host), `the loss of host ${step.host} stopped the cluster`)
+        return returnHost(stage, step.host)
+      case "AwaitSpread":
+        return this.#expect(await awaitSpread(stage), "a host kept two primaries")
+      case "Transfer":
+        return this.#transfer(step.shard)
+    }
+  }
+
+  async #expect(hasHappened: boolean, otherwise: string): Promise<void> {
+    if (hasHappened) return
+    this.#missed.push(otherwise)
+    await this.#noteProblems()
+  }
+
+  async #transfer(shard: number): Promise<void> {
+    const { agents, servers } = this.#stage
+    const primary = this.#primaryOf(shard)
+    const replica = servers.members.find((node) => node.shard === shard && node !== primary)
+    const refusal = await agents.order("POST", `/v1/groups/${primary?.address}/transfer`, { to: replica?.address })
+    const hasMoved = await until(waits.failOver, () => this.#primaryOf(shard) === replica)
+    await this.#expect(hasMoved, `the agents did not fail shard ${shard} over: ${refusal ?? "they accepted the order"}`)
+  }
+
   /** This operator's part of the history; to be called after the last step. */
-  async finish(): Promise<Pick<History, "failOvers" | "orders" | "stuck" | "unfinished">> {
+  async finish(): Promise<Pick<History, "missed" | "orders" | "recorded" | "stuck" | "unfinished">> {
     const problems = (await this.#noteProblems()).flat()
     return {
       orders: this.#orders,
       stuck: this.#stuck.map((move) => Object.assign({ isStillNamed: names(problems, move.right) }, move)),
       unfinished: this.#unfinished,
-      failOvers: this.#failOvers
+      missed: this.#missed,
+      recorded: await this.#stage.agents.failovers()
     }
   }
 
@@ -116,13 +163,14 @@ export class Operator {
     const { observer, servers, timeline } = this.#stage
     const shard = which === "target" ? observer.observed.jobs.at(-1)?.to : which
     const primary = this.#primaryOf(shard)
-    const replica = servers.nodes.find((node) => node.shard === shard && node !== primary)
+    const replica = servers.members.find((node) => node.shard === shard && node !== primary)
     if (primary === undefined || replica === undefined) return
+    const promoted = observer.observed.promotions.findLast(({ address }) => address === replica.address)
+    if (servers.make === "redis" && timeline.now() - (promoted?.seenAt ?? -Infinity) < electionRestMillis) return
     // The replica of a shard that has just been emptied may follow another shard's primary.
     if (!primary.address.endsWith(`:${(await readInfo(replica, "replication"))("master_port")}`)) return
     await replica.connection.call("CLUSTER", "FAILOVER")
     const hasTakenOver = await until(waits.failOver, () => this.#primaryOf(shard) === replica)
-    if (hasTakenOver) this.#failOvers += 1
     timeline.note(`${replica.address} ${hasTakenOver ? "took" : "did not take"} shard ${shard} over`)
   }
 
@@ -168,11 +216,3 @@ export class Operator {
 
 const names = (problems: ReadonlyArray<string>, right: string): boolean =>
   problems.some((problem) => problem.toLowerCase().includes(right))
-
-/** Whether the condition came true in time. */
-const until = async (millis: number, condition: () => boolean | Promise<boolean>): Promise<boolean> => {
-  for (const deadline = performance.now() + millis; performance.now() < deadline; await pause(100)) {
-    if (await condition()) return true
-  }
-  return false
-}

@@ -9,8 +9,9 @@ import type { Draw } from "../../fuzz/randomNumbers.ts"
 import { SlotClient } from "../SlotClient.ts"
 import { slotTags } from "../slotTags.ts"
 import type { Writes } from "./core/History.ts"
-import { type Setup, type ShardData, shardCount } from "./core/script.ts"
-import { fillOf, maxmemoryBytes, type Node, type Servers } from "./Servers.ts"
+import type { Setup, ShardData } from "./core/script.ts"
+import { counterFunction, fillOf, maxmemoryBytes, type Node, readInfo, type Servers } from "./Servers.ts"
+import { until } from "./until.ts"
 
 const writerCount = 4
 
@@ -34,15 +35,20 @@ export class Workload {
   readonly #keysByShard: ReadonlyArray<ReadonlyArray<Key>>
   readonly #client: SlotClient
   readonly #writers: ReadonlyArray<Promise<void>>
+  /** When each write that is under way began. */
+  readonly #underWay = new Set<{ readonly since: number }>()
+  #longestWait = 0
   #refused = 0
+  #lacking = 0
+  #isResting = false
   #isStopped = false
 
   /** Fills the servers, which must still have their first slots, and starts the writers. */
   static async start({ nodes }: Servers, { hotShard, shards }: Setup, draw: Draw): Promise<Workload> {
     const keys: Array<ReadonlyArray<Key>> = []
-    for (const [shard, data] of shards.entries()) keys.push(await fill(nodes[shard] as Node, data, draw))
+    for (const [shard, data] of shards.entries()) keys.push(await fill(nodes[shard] as Node, data, shards.length, draw))
     return new Workload(nodes, keys, () => {
-      const own = keys[draw.next() < 0.5 ? hotShard : draw.below(shardCount)] ?? []
+      const own = keys[draw.next() < 0.5 ? hotShard : draw.below(shards.length)] ?? []
       return own[draw.below(own.length)] as Key
     })
   }
@@ -54,10 +60,28 @@ export class Workload {
   ) {
     this.#keysByShard = keys
     this.#client = new SlotClient(
-      nodes.map(({ address }) => address),
-      (refusal) => void (this.#refused += refusal.startsWith("OOM") ? 1 : 0)
+      nodes.filter(({ state }) => state === "member").map(({ address }) => address),
+      (refusal) => {
+        if (refusal.includes("OOM")) this.#refused += 1
+        if (refusal.includes("Function not found")) this.#lacking += 1
+      }
     )
-    this.#writers = Array.from({ length: writerCount }, () => this.#write(nextKey))
+    this.#writers = Array.from({ length: writerCount }, (_, index) => this.#write(nextKey, index % 2 === 0))
+  }
+
+  /** Runs the work while no write is under way. */
+  async whileResting(work: () => Promise<void>): Promise<void> {
+    this.#isResting = true
+    await until(30_000, () => this.#underWay.size === 0)
+    await work()
+    this.#isResting = false
+  }
+
+  /** The longest time in ms that a write has taken since the last call, with its retries, or is still taking. */
+  takeLongestWait(): number {
+    const longest = Math.max(this.#longestWait, ...[...this.#underWay].map(({ since }) => performance.now() - since))
+    this.#longestWait = 0
+    return longest
   }
 
   /** Ends the writers, and compares every key with what they were told. */
@@ -77,7 +101,7 @@ export class Workload {
     for (let first = 0; first < keys.length; first += 500) {
       await Promise.all(keys.slice(first, first + 500).map(check))
     }
-    return { ...writes, refused: this.#refused }
+    return { ...writes, refused: this.#refused, lacking: this.#lacking }
   }
 
   /** Ends the writers and closes their connections. */
@@ -86,26 +110,33 @@ export class Workload {
     this.#client.close()
   }
 
-  async #write(nextKey: () => Key): Promise<void> {
-    while (!this.#isStopped) {
+  async #write(nextKey: () => Key, callsFunction: boolean): Promise<void> {
+    for (; !this.#isStopped; await pause(writePauseMillis)) {
+      if (this.#isResting) continue
       const key = nextKey()
-      const outcome = await this.#client.write(key.slot, "BITFIELD", key.name, "INCRBY", "u32", "0", "1")
+      const write = { since: performance.now() }
+      this.#underWay.add(write)
+      const outcome = await (callsFunction
+        ? this.#client.write(key.slot, "FCALL", counterFunction, "1", key.name)
+        : this.#client.write(key.slot, "BITFIELD", key.name, "INCRBY", "u32", "0", "1"))
+      this.#underWay.delete(write)
+      this.#longestWait = Math.max(this.#longestWait, performance.now() - write.since)
       if (outcome !== "unknown") key.acknowledged += 1
-      await pause(writePauseMillis)
     }
   }
 }
 
-const fill = async (primary: Node, data: ShardData, draw: Draw): Promise<ReadonlyArray<Key>> => {
+const fill = async (primary: Node, data: ShardData, shardCount: number, draw: Draw): Promise<ReadonlyArray<Key>> => {
   const { connection, shard } = primary
-  const slotsPerShard = tags.length / shardCount
+  const [first = 0, end = 0] = [shard, shard + 1].map((index) => Math.round((index * tags.length) / shardCount))
+  const replicas = Number((await readInfo(primary, "replication"))("connected_slaves"))
   // Random, so that a snapshot cannot compress it.
   const value = randomBytes(Math.max(...data.valueBytes)).fill(0, 0, 4)
   const keys: Array<Key> = []
   while ((await fillOf(primary)) < data.fill) {
     const batch = connection.pipeline()
     for (let sent = 0; sent < batchBytes;) {
-      const slot = shard * slotsPerShard + draw.below(slotsPerShard)
+      const slot = first + draw.below(end - first)
       const key = {
         name: `${tags[slot]}${keys.length}`,
         slot,
@@ -119,7 +150,7 @@ const fill = async (primary: Node, data: ShardData, draw: Draw): Promise<Readonl
     const failure = (await batch.exec())?.find(([error]) => error !== null)?.[0]
     if (failure instanceof Error) throw failure
     // What the replica has not read yet would count as used memory.
-    await connection.wait(1, 10_000)
+    await connection.wait(replicas, 10_000)
   }
   return keys
 }

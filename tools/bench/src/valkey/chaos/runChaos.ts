@@ -58,9 +58,10 @@ const run = Effect.fnUntraced(function* (program: string, server: Server, seed: 
     const operator = new Operator({
       servers,
       observer,
+      workload,
       timeline,
-      agents: yield* startAgents(program, servers)
-    })
+      agents: yield* startAgents(program, servers, { setup, movesSlots: true })
+    }, setup)
     for (const step of steps) yield* Effect.promise(() => operator.perform(step))
     return yield* Effect.promise(() => operator.finish())
   }).pipe(Effect.raceFirst(Effect.forever(Effect.delay(read, readingInterval))))

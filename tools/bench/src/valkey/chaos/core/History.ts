@@ -31,7 +31,17 @@ export interface Job {
   readonly slots: number
   readonly unlistedAt: number
   readonly listedAt: number
+  /** When it was last seen running, if ever. */
+  readonly runningAt?: number
   readonly isCompleted: boolean
+}
+
+/** A server that took a shard over between `unseenAt` and `seenAt`. */
+export interface Promotion {
+  readonly shard: number
+  readonly address: string
+  readonly unseenAt: number
+  readonly seenAt: number
 }
 
 /** A drain that a missing right held up. */
@@ -50,6 +60,8 @@ export interface Writes {
   readonly lost: number
   /** Writes that a server answered with `OOM`. */
   readonly refused: number
+  /** Calls of a function that the server did not have. */
+  readonly lacking: number
   /** Keys that were gone or had another size at the end. */
   readonly keysDamaged: number
 }
@@ -67,7 +79,12 @@ export interface History {
   readonly unfinished: ReadonlyArray<{ readonly shard: number; readonly slotsLeft: number }>
   readonly writes: Writes
   readonly evictedKeys: number
-  readonly failOvers: number
+  /** Oldest first. */
+  readonly promotions: ReadonlyArray<Promotion>
+  /** The fail-overs in the agents' history at the end, oldest first. The cause is `locality` for placement, and `operator` for an order. */
+  readonly recorded: ReadonlyArray<{ readonly address: string; readonly cause: string | undefined }>
+  /** What else the run waited for in vain, such as "the new shard got no slots". */
+  readonly missed: ReadonlyArray<string>
   /** The most ranges that the slot map had. */
   readonly rangesMax: number
   /** The most used memory over `maxmemory` that a primary had. */

@@ -1,5 +1,6 @@
 /** The checker of the chaos trial: what a history shows that must not happen, and what it lacks to prove anything. */
 import type { DrainOrder, History, Job, Order } from "./History.ts"
+import { noShard } from "./script.ts"
 
 /** A job that was decided just before an order may reach its server this long after the order's answer. */
 const graceMillis = 1000
@@ -18,7 +19,7 @@ const overheadMax = 0.1
 
 /** One sentence for each broken promise; none for a run that passes. */
 export const brokenPromises = (history: History): ReadonlyArray<string> =>
-  [harm, unwantedJobs, emptiedWithoutDrain, wrongDrains, hiddenProblems, vacuity].flatMap((check) =>
+  [harm, unwantedJobs, emptiedWithoutDrain, wrongDrains, wrongFailovers, hiddenProblems, vacuity].flatMap((check) =>
     check(history).filter((sentence) => sentence !== false)
   )
 
@@ -28,6 +29,9 @@ const harm: Check = ({ evictedKeys, writes, ...history }) => [
   evictedKeys > 0 && `${evictedKeys} keys were evicted`,
   writes.refused > 0 && `${writes.refused} writes were refused for memory`,
   writes.lost > 0 && `${writes.lost} acknowledged writes were lost`,
+  writes.lacking > 0 && `${writes.lacking} calls failed for a function that their primary lacked`,
+  history.jobs.some(({ to }) => to === noShard) && "a future replica was given slots",
+  ...history.missed,
   writes.keysDamaged > 0 && `${writes.keysDamaged} keys are gone or have another size`,
   history.rangesMax > rangesMax && `the slot map grew to ${history.rangesMax} ranges, more than ${rangesMax}`
 ]
@@ -68,6 +72,30 @@ const wrongDrains: Check = ({ orders, unfinished }) => [
   )
 ]
 
+/** The agents look every 2 s, so they may miss a fail-over in a shard that is gone right after it. */
+const recordedWithinMillis = 5000
+
+const wrongFailovers: Check = ({ emptied, jobs, orders, promotions, recorded }) =>
+  promotions.map((promotion, index) => {
+    const { address, seenAt, shard, unseenAt } = promotion
+    const name = `the fail-over to ${address} at ${seconds(seenAt)}`
+    const earlier = promotions.slice(0, index).filter((other) => other.address === address).length
+    const record = recorded.filter((other) => other.address === address)[earlier]
+    if (record === undefined)
+      return (
+        !emptied.some((gone) => gone.shard === shard && gone.at < seenAt + recordedWithinMillis) &&
+        `${name} is not in the agents' history`
+      )
+    if (record.cause === undefined) return false
+    if (jobs.some(({ listedAt, runningAt = 0 }) => listedAt < unseenAt && seenAt < runningAt))
+      return `the agents started ${name} while slots were moving`
+    return (
+      record.cause === "locality" &&
+      pausesOf(orders).some((pause) => surelyBeganIn({ unlistedAt: unseenAt, listedAt: seenAt }, pause)) &&
+      `the agents started ${name} in a pause`
+    )
+  })
+
 const hiddenProblems: Check = ({ stuck }) =>
   stuck.flatMap(({ isStillNamed, namedAfterMillis = Infinity, right }) => [
     namedAfterMillis > namedMillisMax &&
@@ -75,13 +103,13 @@ const hiddenProblems: Check = ({ stuck }) =>
     isStillNamed && `status still names the right ${right}, which was given back`
   ])
 
-const vacuity: Check = ({ emptied, failOvers, jobs, stuck, writes }) =>
+const vacuity: Check = ({ emptied, jobs, recorded, stuck, writes }) =>
   [
     writes.acknowledged === 0 && "no write was acknowledged",
     !jobs.some(({ isCompleted }) => isCompleted) && "no slot moved",
     emptied.length === 0 && "no drain finished",
     stuck.length === 0 && "no move was stuck",
-    failOvers === 0 && "no fail-over succeeded"
+    !recorded.some(({ cause }) => cause === "locality") && "placement started no fail-over"
   ].map((lack) => lack !== false && `the run proves too little: ${lack}`)
 
 /** The time of a drain or a pause: from the order that began it to the order that ended it, if any did. */
@@ -111,7 +139,7 @@ const drainsOf = (orders: ReadonlyArray<Order>, shard: number): ReadonlyArray<Pe
     (order) => order._tag === "Undrain" && order.shard === shard
   )
 
-const surelyBeganIn = (job: Job, { begin, end }: Period): boolean =>
+const surelyBeganIn = (job: Pick<Job, "listedAt" | "unlistedAt">, { begin, end }: Period): boolean =>
   job.unlistedAt > begin.answeredAt + graceMillis && job.listedAt < (end?.askedAt ?? Infinity)
 
 const mayServeDrain = (job: Job, orders: ReadonlyArray<Order>): boolean =>

@@ -1,8 +1,26 @@
 /** Turns a seed into a cluster's set-up and the steps of a run. Equal seeds give equal scripts. */
 import { type Draw, drawFrom } from "../../../fuzz/randomNumbers.ts"
 
-/** Number of shards. Each is a primary with one replica, and is named by its index. */
-export const shardCount = 4
+/** Number of shards at the start, and of hosts. Each shard is a primary with one replica, and is named by its index. */
+const shardCount = 4
+
+/** The shard that joins during the run. */
+export const newShard = shardCount
+
+/** Stands for the shard of a future replica, from `CLUSTER MEET` until `CLUSTER REPLICATE`. */
+export const noShard = -1
+
+/** One server. */
+export interface ServerPlace {
+  readonly shard: number
+  readonly host: number
+  /** It joins only in a step `Meet`. */
+  readonly isLate?: boolean
+}
+
+/** A primary on each host, and then its replica on the next host. */
+export const ringOf = (hosts: number): ReadonlyArray<ServerPlace> =>
+  [0, 1].flatMap((copy) => Array.from({ length: hosts }, (_, shard) => ({ shard, host: (shard + copy) % hosts })))
 
 /** What a shard holds at the start. */
 export interface ShardData {
@@ -22,6 +40,11 @@ export interface Setup {
   readonly shards: ReadonlyArray<ShardData>
   /** The shard whose keys get half of all writes. */
   readonly hotShard: number
+  /** The first server of each shard begins as its primary. */
+  readonly servers: ReadonlyArray<ServerPlace>
+  /** The zone of each host. */
+  readonly zones: ReadonlyArray<string>
+  readonly preferredZone?: string
 }
 
 /** The user that loses a right: that of the agents, or the one with which the servers log in to each other. */
@@ -36,6 +59,18 @@ export type Step =
   | { readonly _tag: "Resume" }
   /** `target` is the shard that the latest job went to. */
   | { readonly _tag: "FailOver"; readonly shard: number | "target" }
+  /** The same through the agents. */
+  | { readonly _tag: "Transfer"; readonly shard: number }
+  /** A late server, by its index, joins as an empty primary without functions. */
+  | { readonly _tag: "Meet"; readonly server: number }
+  /** It becomes the replica that it was meant to be. */
+  | { readonly _tag: "Replicate"; readonly server: number }
+  /** The new shard gets the clients' functions, and then should get slots. */
+  | { readonly _tag: "LoadFunctions" }
+  /** The host fails, replicas take over, and it returns. */
+  | { readonly _tag: "LoseHost"; readonly host: number }
+  /** Waits until no host has two primaries. */
+  | { readonly _tag: "AwaitSpread" }
   | { readonly _tag: "KillLeader" }
   | { readonly _tag: "Revoke"; readonly user: User }
   | { readonly _tag: "Grant"; readonly user: User }
@@ -65,8 +100,9 @@ const valueSizes: ReadonlyArray<ShardData["valueBytes"]> = [
 ]
 
 /**
- * The script of a seed. Episodes that leave all shards in place come first, in any order. Then one drain runs to its end through a fail-over
- * and a killed agent. The last drain cannot fit.
+ * The script of a seed. A future replica joins while the agents balance, and a host fails. Episodes that leave all shards in place follow, in
+ * any order. Then a new shard joins without functions, and one drain runs to its end through a fail-over and a killed agent. The last drain
+ * cannot fit. At the end the new shard gets its functions.
  */
 export const scriptOf = (seed: number): Script => {
   const draw = drawFrom(seed)
@@ -76,9 +112,7 @@ export const scriptOf = (seed: number): Script => {
   const isFullDrainStuck = toss(draw)
   const other = draw.below(shardCount)
   const episodes: ReadonlyArray<ReadonlyArray<Step>> = [
-    [{ _tag: "AwaitJob" }, { _tag: "Pause" }, { _tag: "Watch" }, { _tag: "Resume" }],
     drainTakenBack(draw),
-    [{ _tag: "FailOver", shard: draw.below(shardCount) }],
     isFullDrainStuck ? [] : [...stuckDrain(draw, other, user), { _tag: "Undrain", shard: other }]
   ]
   const faults: ReadonlyArray<Step> = [
@@ -93,23 +127,53 @@ export const scriptOf = (seed: number): Script => {
   return {
     setup,
     steps: [
+      ...lostHost(draw, setup),
       ...shuffled(draw, episodes).flat(),
+      { _tag: "Meet", server: 2 * shardCount },
+      { _tag: "Meet", server: 2 * shardCount + 1 },
+      { _tag: "Replicate", server: 2 * shardCount + 1 },
       ...(toss(draw) ? paused(fullDrain) : fullDrain),
       drain(draw, tooMuch),
-      { _tag: "Watch" }
+      { _tag: "LoadFunctions" }
     ]
   }
 }
 
 const setupOf = (draw: Draw): Setup => {
   const order = shuffled(draw, fills)
+  const [lateReplica, newHost] = [shardCount + draw.below(shardCount), draw.below(shardCount)]
+  const ring = ringOf(shardCount)
+  const zones = draw.pick([["a", "b", "c", "d"], ["a", "b", "a", "b"], ["a", "a", "b", "b"]])
   return {
     policy: draw.pick(["allkeys-lru", "noeviction"]),
     allowsReplicaMigration: toss(draw),
     hasSlotStats: toss(draw),
     shards: shuffled(draw, valueSizes).map((valueBytes, shard) => ({ valueBytes, fill: order[shard] ?? 0 })),
-    hotShard: draw.below(shardCount)
+    hotShard: draw.below(shardCount),
+    servers: [
+      ...ring.map((place, index) => Object.assign(place, { isLate: index === lateReplica })),
+      ...[0, 1].map((copy) => ({ shard: newShard, host: (newHost + copy) % shardCount, isLate: true }))
+    ],
+    zones,
+    ...(toss(draw) && { preferredZone: "b" })
   }
+}
+
+/** The host returns in a pause, where no job and no fail-over may begin. An operator then moves a second primary, so placement has two to mend. */
+const lostHost = (draw: Draw, { servers }: Setup): ReadonlyArray<Step> => {
+  const server = servers.findIndex(({ isLate }) => isLate === true)
+  const [host = 0, shard = 0] = shuffled(draw, [0, 1, 2, 3])
+  return [
+    { _tag: "Meet", server },
+    { _tag: "AwaitJob" },
+    ...paused([
+      { _tag: "Replicate", server },
+      { _tag: "LoseHost", host },
+      { _tag: "Watch" },
+      { _tag: "Transfer", shard }
+    ]),
+    { _tag: "AwaitSpread" }
+  ]
 }
 
 /** Mostly in a pause, where no job at all may begin after the undrain. */

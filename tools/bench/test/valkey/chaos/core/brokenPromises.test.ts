@@ -25,7 +25,9 @@ const job = (seconds, from, to, more = {}) => ({
 })
 
 const stuck = { right: "cluster|migration", namedAfterMillis: 10_000, isStillNamed: false }
-const writes = { acknowledged: 1000, lost: 0, refused: 0, keysDamaged: 0 }
+const writes = { acknowledged: 1000, lost: 0, refused: 0, lacking: 0, keysDamaged: 0 }
+const promotion = (seconds, shard = 0) => ({ shard, address: "x:1", unseenAt: seconds * 1000, seenAt: seconds * 1000 + 200 })
+const placed = { address: "x:1", cause: "locality" }
 
 /** A run that passes: shard 3 is drained from second 100 on. */
 const good = {
@@ -36,7 +38,9 @@ const good = {
   stuck: [stuck],
   writes,
   evictedKeys: 0,
-  failOvers: 1,
+  promotions: [promotion(90)],
+  recorded: [placed],
+  missed: [],
   rangesMax: 200,
   fillMax: 0.9
 }
@@ -76,7 +80,16 @@ describe("the checker of the chaos trial", () => {
     ["the run proves too little: no slot moved", { jobs: [job(102, 3, 0, { isCompleted: false })] }],
     ["the run proves too little: no drain finished", { emptied: [] }],
     ["the run proves too little: no move was stuck", { stuck: [] }],
-    ["the run proves too little: no fail-over succeeded", { failOvers: 0 }]
+    ["the run proves too little: placement started no fail-over", { recorded: [{ address: "x:1" }] }],
+    ["6 calls failed for a function that their primary lacked", { writes: { ...writes, lacking: 6 } }],
+    ["a future replica was given slots", { jobs: [job(5, 0, -1), ...good.jobs] }],
+    ["a host kept two primaries", { missed: ["a host kept two primaries"] }],
+    ["the fail-over to x:1 at 95.2 s is not in the agents' history", { promotions: [promotion(90), promotion(95)] }],
+    ["the agents started the fail-over to x:1 at 90.2 s in a pause", { orders: [pause(80), resume(99), ...good.orders] }],
+    [
+      "the agents started the fail-over to x:1 at 90.2 s while slots were moving",
+      { jobs: [job(89, 0, 1, { runningAt: 91_000 }), ...good.jobs] }
+    ]
   ])("finds that %s", (sentence, change) => {
     assert.deepStrictEqual(brokenPromises({ ...good, ...change }), [sentence])
   })

@@ -13,6 +13,7 @@ describe("the script of a seed", () => {
   it.each(seeds)("has every fault, and ends each pause and gives each right back (seed %i)", (seed) => {
     const tags = scriptOf(seed).steps.map(({ _tag }) => _tag)
     assert.includeMembers(tags, ["Drain", "Undrain", "FailOver", "KillLeader", "AwaitProblem", "AwaitEmpty"])
+    assert.includeMembers(tags, ["Meet", "Replicate", "LoadFunctions", "LoseHost", "Transfer", "AwaitSpread"])
     assert.match(tags.filter((tag) => tag === "Pause" || tag === "Resume").join(""), /^(PauseResume)+$/)
     assert.deepStrictEqual(
       tags.filter((tag) => tag === "Revoke" || tag === "Grant"),
