@@ -1,24 +1,31 @@
 /**
  * `npm run trial:valkey [-- --server valkey|redis] [--scenario NAME ...] [--json]`: real servers on loopback, and an agent that balances by
+<<<<<<< HEAD
  * load while it or a server is killed; some four minutes. With `--scenario chaos [--seed N | --seed FIRST-LAST]`: three agents under seeded faults.
  * With `--scenario scale-out`: a fourth shard joins three, and the slots that move are counted; about a minute.
+=======
+ * load while it or a server is killed; some four minutes. With `--scenario chaos [--seed N | --seed FIRST-LAST] [--jobs N]`: three agents
+ * under seeded faults. With `--scenario hosts`: two hosts fail one after the other, with and without agents.
+>>>>>>> 35979ecf (node-agent: the page shows where primaries sit, and fails a shard over)
  */
 import { Cause, Effect, Exit, Fiber } from "effect"
 
 import { markdownTable } from "./trial/table.ts"
 import { balanceTrial } from "./valkey/balanceTrial.ts"
 import { chaosTrial } from "./valkey/chaos/chaosTrial.ts"
+import { hostsTrial } from "./valkey/chaos/hostsTrial.ts"
 import { readTrialCommand, type TrialCommand } from "./valkey/readTrialCommand.ts"
 import { scaleOutTrial } from "./valkey/scaleOutTrial.ts"
 
-const run = async ({ json, server, trial }: TrialCommand): Promise<void> => {
-  const fiber = Effect.runFork(
-    trial._tag === "ScaleOut"
-      ? scaleOutTrial(server)
-      : trial._tag === "Chaos"
-        ? chaosTrial(server, trial.seeds)
-        : balanceTrial(server, trial.scenarios)
-  )
+const trialOf = ({ server, trial }: TrialCommand) => {
+  if (trial._tag === "Balance") return balanceTrial(server, trial.scenarios)
+  if (trial._tag === "Chaos") return chaosTrial(server, trial.seeds, trial.jobs)
+  return trial._tag === "Hosts" ? hostsTrial(server) : scaleOutTrial(server)
+}
+
+const run = async (command: TrialCommand): Promise<void> => {
+  const { json } = command
+  const fiber = Effect.runFork(trialOf(command))
   for (const signal of ["SIGINT", "SIGTERM"] as const)
     process.once(signal, () => Effect.runFork(Fiber.interrupt(fiber)))
   const exit = await Effect.runPromise(Fiber.await(fiber))

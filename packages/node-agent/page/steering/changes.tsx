@@ -76,6 +76,29 @@ const describeTransfer = (
   return { tone: "good", text: `Node ${named(leader)} now leads ${group}.${later}` }
 }
 
+/** Fails a shard over to one of these replicas. The request names the shard by its primary, because its slots may have moved. */
+export const failOver = (group: string, leader: string, replicas: ReadonlyArray<string>): Change => ({
+  title: `Fail shard ${group} over`,
+  verb: "Fail over",
+  choice: { label: "To", values: replicas },
+  preview: (to) => ({
+    effects: (
+      <p>
+        {to} takes over from {leader}. Writes to the shard pause until it has them all and leads.
+      </p>
+    ),
+    command: ["leader", leader, "--transfer", to],
+    carryOut: async (send) => {
+      const path = `v1/groups/${encodeURIComponent(leader)}/transfer`
+      const { note, outcome }: GroupTransferReport = await send("POST", path, { to })
+      const more = note === undefined ? "" : sentence(note)
+      return outcome === "moved"
+        ? { tone: "good", text: `${to} is now the primary. ${more}` }
+        : { tone: "warn", text: more }
+    }
+  })
+})
+
 /** Hands the agents' own leadership to one of these nodes. */
 export const handOverAgents = (candidates: ReadonlyArray<string>): Change => ({
   title: "Hand over the agents' leadership",

@@ -28,6 +28,7 @@ import {
 import { applyPlan, askForPlan } from "../steering/changes.tsx"
 import { Propose } from "../steering/Confirm.tsx"
 import { SlotRun } from "./Operations.tsx"
+import { Primaries } from "./Primaries.tsx"
 import { Ago } from "./Timeline.tsx"
 
 interface Planned {
@@ -74,6 +75,7 @@ export const Slots = () => {
           columns={columnsOf(shards, planned.plan?.moves ?? [])}
         />
       </Card>
+      <Primaries />
     </>
   )
 }

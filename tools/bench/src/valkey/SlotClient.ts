@@ -140,7 +140,8 @@ export class SlotClient {
         >
         const owners: Array<string> = []
         for (const [first, last, [host, port]] of ranges) {
-          for (let slot = first; slot <= last; slot++) owners[slot] = `${host}:${port}`
+          owners.length = Math.max(owners.length, last + 1)
+          owners.fill(`${host}:${port}`, first, last + 1)
         }
         return owners
       } catch {

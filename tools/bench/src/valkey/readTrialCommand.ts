@@ -13,7 +13,8 @@ export interface TrialCommand {
   readonly trial:
     | { readonly _tag: "Balance"; readonly scenarios: ReadonlyArray<Scenario> }
     | { readonly _tag: "ScaleOut" }
-    | { readonly _tag: "Chaos"; readonly seeds: ReadonlyArray<number> }
+    | { readonly _tag: "Chaos"; readonly seeds: ReadonlyArray<number>; readonly jobs: number }
+    | { readonly _tag: "Hosts" }
 }
 
 /** Reads the arguments; throws a sentence on what is wrong with them. */
@@ -24,6 +25,7 @@ export const readTrialCommand = (args: ReadonlyArray<string>): TrialCommand => {
       server: { type: "string", default: "valkey" },
       scenario: { type: "string", multiple: true },
       seed: { type: "string" },
+      jobs: { type: "string", default: "1" },
       json: { type: "boolean", default: false }
     }
   })
@@ -32,9 +34,18 @@ export const readTrialCommand = (args: ReadonlyArray<string>): TrialCommand => {
     throw new CommandError(`--server is valkey or redis, not "${server}"`)
   if (names.includes("chaos")) {
     if (names.length > 1) throw new CommandError("the scenario chaos runs alone; leave the others out")
-    return { server, json, trial: { _tag: "Chaos", seeds: readSeeds(seed ?? "1") } }
+    return {
+      server,
+      json,
+      trial: {
+        _tag: "Chaos",
+        seeds: readSeeds(seed ?? "1"),
+        jobs: Math.max(1, wholeNumber("jobs", values.jobs))
+      }
+    }
   }
   if (seed !== undefined) throw new CommandError("--seed needs --scenario chaos")
+  if (names.join() === "hosts") return { server, json, trial: { _tag: "Hosts" } }
   if (names.includes("scale-out")) {
     if (names.length > 1) throw new CommandError("the scenario scale-out runs alone; leave the others out")
     return { server, json, trial: { _tag: "ScaleOut" } }
@@ -43,7 +54,7 @@ export const readTrialCommand = (args: ReadonlyArray<string>): TrialCommand => {
   const unknown = names.find((name) => !known.includes(name))
   if (unknown !== undefined)
     throw new CommandError(
-      `no scenario "${unknown}"; there are ${[...known, "scale-out", "chaos"].join("; ")}`
+      `no scenario "${unknown}"; there are ${[...known, "scale-out", "hosts", "chaos"].join("; ")}`
     )
   return {
     server,

@@ -19,7 +19,7 @@ describe("the command line of trial:valkey", () => {
     assert.deepStrictEqual(read("--scenario chaos --seed 3-5 --server redis"), {
       server: "redis",
       json: false,
-      trial: { _tag: "Chaos", seeds: [3, 4, 5] }
+      trial: { _tag: "Chaos", seeds: [3, 4, 5], jobs: 1 }
     })
   })
 

@@ -44,7 +44,11 @@ interface Agent {
 }
 
 /** Starts the agents and waits until one leads. They are killed with the scope; their logs lie beside the servers'. */
-export const startAgents = (program: string, servers: Servers, options: AgentOptions): Effect.Effect<Agents, never, Scope.Scope> =>
+export const startAgents = (
+  program: string,
+  servers: Servers,
+  options: AgentOptions
+): Effect.Effect<Agents, never, Scope.Scope> =>
   Effect.gen(function* () {
     const all = configure(program, servers, options, yield* Effect.promise(() => freePorts(2 * agentCount)))
     yield* Effect.addFinalizer(() =>
@@ -131,7 +135,9 @@ export class Agents {
 
   /** The fail-overs in the agents' history. */
   async failovers(): Promise<History["recorded"]> {
-    const response = await fetch(`${this.#all[0]?.url}/v1/history?limit=1000`, { signal: AbortSignal.timeout(10_000) })
+    const response = await fetch(`${this.#all[0]?.url}/v1/history?limit=1000`, {
+      signal: AbortSignal.timeout(10_000)
+    })
     return Schema.decodeUnknownSync(Changes)(await response.json())
       .changes.filter(({ group }) => group !== undefined)
       .map(({ cause, to }) => ({ address: to, cause: cause?.kind }))

@@ -30,7 +30,10 @@ export const loseHost = async (stage: HostStage, host: number): Promise<boolean>
   await until(waits.sync, () => !observer.isMoving)
   await workload.whileResting(async () => {
     await awaitSync(stage)
-    await Promise.all([...onHost(servers.members, host).map((node) => servers.kill(node)), agents?.kill(host)])
+    await Promise.all([
+      ...onHost(servers.members, host).map((node) => servers.kill(node)),
+      agents?.kill(host)
+    ])
   })
   timeline.note(`host ${host} is gone`)
   return until(waits.failOver, () => onHost(observer.primaries, host).length === 0)
@@ -46,7 +49,10 @@ export const returnHost = async (stage: HostStage, host: number): Promise<void> 
 
 /** Whether every host came to hold at most one primary. */
 export const awaitSpread = ({ observer }: HostStage): Promise<boolean> =>
-  until(waits.placement, () => new Set(observer.primaries.map(({ host }) => host)).size === observer.primaries.length)
+  until(
+    waits.placement,
+    () => new Set(observer.primaries.map(({ host }) => host)).size === observer.primaries.length
+  )
 
 const onHost = (nodes: ReadonlyArray<Node>, host: number) => nodes.filter((node) => node.host === host)
 

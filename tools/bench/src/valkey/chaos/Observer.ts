@@ -85,7 +85,8 @@ export class Observer {
       this.#promotions.push({ shard, address, unseenAt: this.#mappedAt, seenAt: this.#timeline.now() })
       this.#timeline.note(`${address} leads shard ${shard}`)
     }
-    for (const { primary, replicas } of this.#slotMap) for (const replica of replicas) this.#follows.set(replica, primary)
+    for (const { primary, replicas } of this.#slotMap)
+      for (const replica of replicas) this.#follows.set(replica, primary)
   }
 
   /** Returns whether one of the server's jobs is running. */
@@ -98,7 +99,13 @@ export class Observer {
     for (const { isRunning, name, ...job } of listed.toReversed()) {
       const known = this.#jobs.get(name)
       if (known === undefined) this.#timeline.note(`job of ${job.slots} slots from ${job.from} to ${job.to}`)
-      this.#jobs.set(name, { ...began, ...job, ...known, isCompleted: job.isCompleted, ...(isRunning && { runningAt: askedAt }) })
+      this.#jobs.set(name, {
+        ...began,
+        ...job,
+        ...known,
+        isCompleted: job.isCompleted,
+        ...(isRunning && { runningAt: askedAt })
+      })
     }
     return listed.some(({ isRunning }) => isRunning)
   }
@@ -108,6 +115,7 @@ export class Observer {
 const unlessAway =
   (node: Node) =>
   (cause: unknown): undefined => {
-    if (node.state === "down" || (cause instanceof Error && cause.message.startsWith("LOADING"))) return undefined
+    if (node.state === "down" || (cause instanceof Error && cause.message.startsWith("LOADING")))
+      return undefined
     throw cause
   }

@@ -78,16 +78,26 @@ export class Operator {
       }
       case "Replicate": {
         const [node, shard] = [servers.nodes[step.server] as Node, this.#setup.servers[step.server]?.shard]
-        const primary = this.#primaryOf(shard) ?? (servers.nodes.find((first) => first.shard === shard) as Node)
-        return servers.replicate(node, primary).catch((cause: unknown) => this.#expect(false, `${node.address} could not become a replica: ${String(cause)}`))
+        const primary = this.#leaderOf(shard)
+        return servers
+          .replicate(node, primary)
+          .catch((cause: unknown) =>
+            this.#expect(false, `${node.address} could not become a replica: ${String(cause)}`)
+          )
       }
       case "LoadFunctions":
-        await loadFunctions(this.#primaryOf(newShard) ?? (servers.nodes.find(({ shard }) => shard === newShard) as Node))
-        await this.#expect(await until(waits.growth, () => observer.slotsOf(newShard) > 0), "the new shard got no slots")
+        await loadFunctions(this.#leaderOf(newShard))
+        await this.#expect(
+          await until(waits.growth, () => observer.slotsOf(newShard) > 0),
+          "the new shard got no slots"
+        )
         // Clients must meet it, and every agent must have seen the last fail-over.
         return pause(waits.watch)
       case "LoseHost":
-        await this.#expect(await loseHost(stage, step.host), `the loss of host ${step.host} stopped the cluster`)
+        await this.#expect(
+          await loseHost(stage, step.host),
+          `the loss of host ${step.host} stopped the cluster`
+        )
         return returnHost(stage, step.host)
       case "AwaitSpread":
         return this.#expect(await awaitSpread(stage), "a host kept two primaries")
@@ -106,9 +116,14 @@ export class Operator {
     const { agents, servers } = this.#stage
     const primary = this.#primaryOf(shard)
     const replica = servers.members.find((node) => node.shard === shard && node !== primary)
-    const refusal = await agents.order("POST", `/v1/groups/${primary?.address}/transfer`, { to: replica?.address })
+    const refusal = await agents.order("POST", `/v1/groups/${primary?.address}/transfer`, {
+      to: replica?.address
+    })
     const hasMoved = await until(waits.failOver, () => this.#primaryOf(shard) === replica)
-    await this.#expect(hasMoved, `the agents did not fail shard ${shard} over: ${refusal ?? "they accepted the order"}`)
+    await this.#expect(
+      hasMoved,
+      `the agents did not fail shard ${shard} over: ${refusal ?? "they accepted the order"}`
+    )
   }
 
   /** This operator's part of the history; to be called after the last step. */
@@ -166,7 +181,8 @@ export class Operator {
     const replica = servers.members.find((node) => node.shard === shard && node !== primary)
     if (primary === undefined || replica === undefined) return
     const promoted = observer.observed.promotions.findLast(({ address }) => address === replica.address)
-    if (servers.make === "redis" && timeline.now() - (promoted?.seenAt ?? -Infinity) < electionRestMillis) return
+    if (servers.make === "redis" && timeline.now() - (promoted?.seenAt ?? -Infinity) < electionRestMillis)
+      return
     // The replica of a shard that has just been emptied may follow another shard's primary.
     if (!primary.address.endsWith(`:${(await readInfo(replica, "replication"))("master_port")}`)) return
     await replica.connection.call("CLUSTER", "FAILOVER")
@@ -207,6 +223,13 @@ export class Operator {
 
   #hasSlotsToDrain(shard: number): boolean {
     return this.#drains.has(shard) && this.#stage.observer.slotsOf(shard) > 0
+  }
+
+  /** Also of a shard without slots, which still has its first primary. */
+  #leaderOf(shard: number | undefined): Node {
+    const leader = this.#primaryOf(shard) ?? this.#stage.servers.nodes.find((node) => node.shard === shard)
+    if (leader === undefined) throw new Error(`there is no shard ${shard}`)
+    return leader
   }
 
   #primaryOf(shard: number | undefined): Node | undefined {

@@ -72,14 +72,20 @@ export const startServers = (
     const servers = new Servers(server, directory, nodes)
     yield* Effect.promise(async () => {
       await Promise.all(servers.members.map(loadFunctions))
-      const replicas = nodes.filter(({ state }, index) => state === "outside" && setup.servers[index]?.isLate !== true)
+      const replicas = nodes.filter(
+        ({ state }, index) => state === "outside" && setup.servers[index]?.isLate !== true
+      )
       for (const replica of replicas) await servers.meet(replica)
       await Promise.all(replicas.map((replica) => servers.replicate(replica, nodes[replica.shard] as Node)))
     })
     return servers
   })
 
-const connect = Effect.fnUntraced(function* (process: EngineNode, { host, shard }: ServerPlace, isMember: boolean) {
+const connect = Effect.fnUntraced(function* (
+  process: EngineNode,
+  { host, shard }: ServerPlace,
+  isMember: boolean
+) {
   // A command to a server that was killed fails at once.
   const options = { commandTimeout: 15_000, maxRetriesPerRequest: 0, retryStrategy: () => 100 }
   const connection = yield* Effect.acquireRelease(
@@ -98,11 +104,18 @@ export const loadFunctions = ({ connection }: Node) => connection.call("FUNCTION
 const patience = { timeoutMillis: 60_000 }
 
 const awaitCopy = (node: Node) =>
-  pollUntil(async () => ((await readInfo(node, "replication"))("master_link_status") === "up" ? undefined : `${node.address} has no copy`), patience)
+  pollUntil(
+    async () =>
+      (await readInfo(node, "replication"))("master_link_status") === "up"
+        ? undefined
+        : `${node.address} has no copy`,
+    patience
+  )
 
 /** The rights that the manual asks for, and no others. */
 const rights = {
-  agent: "+info +config|get +config|set +cluster|shards +cluster|nodes +cluster|info +cluster|slot-stats +cluster|failover",
+  agent:
+    "+info +config|get +config|set +cluster|shards +cluster|nodes +cluster|info +cluster|slot-stats +cluster|failover",
   replication: "+psync +replconf +ping",
   valkey: {
     agent: "+cluster|getslotmigrations +cluster|migrateslots",
@@ -155,9 +168,19 @@ export class Servers {
   /** Has the server join as an empty primary, and waits until all members know it. */
   async meet(node: Node): Promise<void> {
     const { members } = this
-    for (const { host, process: { ports } } of members)
-      await node.connection.call("CLUSTER", "MEET", hostAddress(host), String(ports["client"]), String(ports["bus"]))
-    const knows = async (one: Node, { id }: Node) => String(await one.connection.call("CLUSTER", "NODES")).includes(id)
+    for (const {
+      host,
+      process: { ports }
+    } of members)
+      await node.connection.call(
+        "CLUSTER",
+        "MEET",
+        hostAddress(host),
+        String(ports["client"]),
+        String(ports["bus"])
+      )
+    const knows = async (one: Node, { id }: Node) =>
+      String(await one.connection.call("CLUSTER", "NODES")).includes(id)
     await pollUntil(async () => {
       const known = await Promise.all(members.flatMap((member) => [knows(member, node), knows(node, member)]))
       return known.includes(false) ? `${node.address} is joining` : undefined

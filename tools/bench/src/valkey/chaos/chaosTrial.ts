@@ -24,7 +24,8 @@ export const chaosTrial = (
     })
     const reports = yield* Effect.forEach(seeds, runSeed, { concurrency: jobs })
     const failed = reports.filter(({ broken }) => broken.length > 0).length
-    const total = (count: (history: History) => number) => reports.reduce((sum, { history }) => sum + count(history), 0)
+    const total = (count: (history: History) => number) =>
+      reports.reduce((sum, { history }) => sum + count(history), 0)
     console.error(
       `${seeds.length} seeds on ${server}, ${failed} broken: ${total(placed)} fail-overs by placement, ${total(({ writes }) => writes.acknowledged)} writes, ${total(({ writes }) => writes.lost)} lost`
     )

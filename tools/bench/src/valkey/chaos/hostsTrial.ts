@@ -44,7 +44,9 @@ export const hostsTrial = (server: Server): Effect.Effect<Results, EngineStartEr
       rows: [
         row("the first host fails: longest wait of a client", ({ first }) => describe(first)),
         row("it returns: primaries by host", ({ primariesByHost }) => primariesByHost.join(", ")),
-        row("Coterie's fail-over: longest wait of a client", ({ placing }) => (placing === undefined ? "-" : describe(placing))),
+        row("Coterie's fail-over: longest wait of a client", ({ placing }) =>
+          placing === undefined ? "-" : describe(placing)
+        ),
         row("the second host fails: longest wait of a client", ({ second }) => describe(second)),
         row("acknowledged writes lost", ({ lost }) => (lost === undefined ? "-" : String(lost)))
       ],
@@ -73,7 +75,8 @@ const describe = ({ goesOn, longestWaitMillis: millis }: Phase): string => {
 const run = Effect.fnUntraced(function* (server: Server, program: string | undefined) {
   const servers = yield* startServers(server, setup)
   const timeline = new Timeline(join(servers.directory, "timeline.log"))
-  const agents = program === undefined ? undefined : yield* startAgents(program, servers, { setup, movesSlots: false })
+  const agents =
+    program === undefined ? undefined : yield* startAgents(program, servers, { setup, movesSlots: false })
   const workload = yield* Effect.acquireRelease(
     Effect.promise(() => Workload.start(servers, setup, drawFrom(1))),
     (started) => Effect.sync(() => started.close())
@@ -93,9 +96,11 @@ const run = Effect.fnUntraced(function* (server: Server, program: string | undef
     // The pause keeps the return of the host and the agents' fail-over apart, so that each wait has one cause.
     await agents?.order("POST", "/v1/pause", { forMs: 3_600_000 })
     await returnHost(stage, 0)
-    await agents?.order("DELETE", "/v1/pause")
-    const placing = agents && (await phase(awaitSpread(stage)))
-    const primariesByHost = setup.zones.map((_, host) => observer.primaries.filter((node) => node.host === host).length)
+    const placing =
+      agents && (await phase(agents.order("DELETE", "/v1/pause").then(() => awaitSpread(stage))))
+    const primariesByHost = setup.zones.map(
+      (_, host) => observer.primaries.filter((node) => node.host === host).length
+    )
     const second = await phase(loseHost(stage, 1))
     const lost = second.goesOn ? (await workload.verify()).lost : undefined
     return { hasAgents: agents !== undefined, first, placing, primariesByHost, second, lost }

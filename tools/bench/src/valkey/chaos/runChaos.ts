@@ -55,13 +55,16 @@ const run = Effect.fnUntraced(function* (program: string, server: Server, seed: 
   const read = Effect.promise(() => observer.read())
   yield* read
   const operated = yield* Effect.gen(function* () {
-    const operator = new Operator({
-      servers,
-      observer,
-      workload,
-      timeline,
-      agents: yield* startAgents(program, servers, { setup, movesSlots: true })
-    }, setup)
+    const operator = new Operator(
+      {
+        servers,
+        observer,
+        workload,
+        timeline,
+        agents: yield* startAgents(program, servers, { setup, movesSlots: true })
+      },
+      setup
+    )
     for (const step of steps) yield* Effect.promise(() => operator.perform(step))
     return yield* Effect.promise(() => operator.finish())
   }).pipe(Effect.raceFirst(Effect.forever(Effect.delay(read, readingInterval))))

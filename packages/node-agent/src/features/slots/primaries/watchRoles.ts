@@ -17,6 +17,7 @@ import { Status } from "../../../runtime/status/Status.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { explainCause } from "../../groups/core/leaderChanges.ts"
 import { Groups } from "../../groups/Groups.ts"
+import type { HandOver } from "../../groups/history/LeaderChange.ts"
 import type { SlotsConfig } from "../config.ts"
 import { agentMarks } from "../core/agentMarks.ts"
 import { Slots } from "../Slots.ts"
@@ -114,15 +115,19 @@ const failoverRecorder = Effect.gen(function* () {
   const [{ history, observer }, events] = [yield* Groups, yield* EventLog]
   return Effect.fnUntraced(function* (failovers: ReadonlyArray<SeenFailover>) {
     const [known, asked] = yield* Effect.all([history.all, observer.handOvers], { concurrency: 2 })
-    for (const { from, shard } of failovers) {
-      const [to, term] = [shard.primary.name, shard.epoch]
-      // Slots may have moved since another agent recorded it, and the shard's name with them.
-      const same = known.findLast((change) => change.to === to && change.term === term)
-      const cause =
-        same?.cause ?? asked.findLast((one) => one.to === to && (one.term ?? term) === term)?.cause
-      const change = { group: same?.group ?? shard.name, from, to, term, ...(cause && { cause }) }
+    for (const { from, fromEpoch, shard } of failovers) {
+      const to = shard.primary.name
+      // Slots may have moved since another agent saw it, which changes the shard's name and its epoch.
+      const isIt = ({ term = shard.epoch, ...other }: Pick<HandOver, "term" | "to">) =>
+        other.to === to && fromEpoch < term && term <= shard.epoch
+      const {
+        cause = asked.findLast(isIt)?.cause,
+        group = shard.name,
+        term = shard.epoch
+      } = known.findLast(isIt) ?? {}
+      const change = { group, from, to, term, ...(cause && { cause }) }
       yield* history.record([change])
-      const reason = `${to} is the primary of shard ${change.group} in place of ${from}: ${explainCause(change)}`
+      const reason = `${to} is the primary of shard ${group} in place of ${from}: ${explainCause(change)}`
       yield* events.record({ _tag: "notice", notice: "StoreLeader", reason })
     }
   })

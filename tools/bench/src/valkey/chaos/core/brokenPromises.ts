@@ -19,8 +19,8 @@ const overheadMax = 0.1
 
 /** One sentence for each broken promise; none for a run that passes. */
 export const brokenPromises = (history: History): ReadonlyArray<string> =>
-  [harm, unwantedJobs, emptiedWithoutDrain, wrongDrains, wrongFailovers, hiddenProblems, vacuity].flatMap((check) =>
-    check(history).filter((sentence) => sentence !== false)
+  [harm, unwantedJobs, emptiedWithoutDrain, wrongDrains, wrongFailovers, hiddenProblems, vacuity].flatMap(
+    (check) => check(history).filter((sentence) => sentence !== false)
   )
 
 type Check = (history: History) => ReadonlyArray<string | false>

@@ -20,7 +20,9 @@ export interface ServerPlace {
 
 /** A primary on each host, and then its replica on the next host. */
 export const ringOf = (hosts: number): ReadonlyArray<ServerPlace> =>
-  [0, 1].flatMap((copy) => Array.from({ length: hosts }, (_, shard) => ({ shard, host: (shard + copy) % hosts })))
+  [0, 1].flatMap((copy) =>
+    Array.from({ length: hosts }, (_, shard) => ({ shard, host: (shard + copy) % hosts }))
+  )
 
 /** What a shard holds at the start. */
 export interface ShardData {
@@ -100,9 +102,8 @@ const valueSizes: ReadonlyArray<ShardData["valueBytes"]> = [
 ]
 
 /**
- * The script of a seed. A future replica joins while the agents balance, and a host fails. Episodes that leave all shards in place follow, in
- * any order. Then a new shard joins without functions, and one drain runs to its end through a fail-over and a killed agent. The last drain
- * cannot fit. At the end the new shard gets its functions.
+ * The script of a seed. Servers join and a host fails. Episodes that leave all shards in place follow, in any order. Then one drain runs to its
+ * end through a fail-over and a killed agent. The last drain cannot fit. Only at the end does the new shard get the clients' functions.
  */
 export const scriptOf = (seed: number): Script => {
   const draw = drawFrom(seed)
@@ -129,9 +130,6 @@ export const scriptOf = (seed: number): Script => {
     steps: [
       ...lostHost(draw, setup),
       ...shuffled(draw, episodes).flat(),
-      { _tag: "Meet", server: 2 * shardCount },
-      { _tag: "Meet", server: 2 * shardCount + 1 },
-      { _tag: "Replicate", server: 2 * shardCount + 1 },
       ...(toss(draw) ? paused(fullDrain) : fullDrain),
       drain(draw, tooMuch),
       { _tag: "LoadFunctions" }
@@ -143,7 +141,11 @@ const setupOf = (draw: Draw): Setup => {
   const order = shuffled(draw, fills)
   const [lateReplica, newHost] = [shardCount + draw.below(shardCount), draw.below(shardCount)]
   const ring = ringOf(shardCount)
-  const zones = draw.pick([["a", "b", "c", "d"], ["a", "b", "a", "b"], ["a", "a", "b", "b"]])
+  const zones = draw.pick([
+    ["a", "b", "c", "d"],
+    ["a", "b", "a", "b"],
+    ["a", "a", "b", "b"]
+  ])
   return {
     policy: draw.pick(["allkeys-lru", "noeviction"]),
     allowsReplicaMigration: toss(draw),
@@ -159,18 +161,27 @@ const setupOf = (draw: Draw): Setup => {
   }
 }
 
-/** The host returns in a pause, where no job and no fail-over may begin. An operator then moves a second primary, so placement has two to mend. */
+/** An operator misplaces a primary, and then the loss of a host does. Both happen in a pause, where no job and no placement may begin. */
 const lostHost = (draw: Draw, { servers }: Setup): ReadonlyArray<Step> => {
   const server = servers.findIndex(({ isLate }) => isLate === true)
-  const [host = 0, shard = 0] = shuffled(draw, [0, 1, 2, 3])
+  const [shard = 0, host = 0] = shuffled(
+    draw,
+    [0, 1, 2, 3].filter((one) => one !== servers[server]?.shard)
+  )
   return [
-    { _tag: "Meet", server },
+    ...paused([
+      { _tag: "Transfer", shard },
+      { _tag: "Meet", server }
+    ]),
+    { _tag: "AwaitSpread" },
     { _tag: "AwaitJob" },
     ...paused([
       { _tag: "Replicate", server },
       { _tag: "LoseHost", host },
-      { _tag: "Watch" },
-      { _tag: "Transfer", shard }
+      { _tag: "Meet", server: 2 * shardCount },
+      { _tag: "Meet", server: 2 * shardCount + 1 },
+      { _tag: "Replicate", server: 2 * shardCount + 1 },
+      { _tag: "Watch" }
     ]),
     { _tag: "AwaitSpread" }
   ]

@@ -26,7 +26,12 @@ const job = (seconds, from, to, more = {}) => ({
 
 const stuck = { right: "cluster|migration", namedAfterMillis: 10_000, isStillNamed: false }
 const writes = { acknowledged: 1000, lost: 0, refused: 0, lacking: 0, keysDamaged: 0 }
-const promotion = (seconds, shard = 0) => ({ shard, address: "x:1", unseenAt: seconds * 1000, seenAt: seconds * 1000 + 200 })
+const promotion = (seconds, shard = 0) => ({
+  shard,
+  address: "x:1",
+  unseenAt: seconds * 1000,
+  seenAt: seconds * 1000 + 200
+})
 const placed = { address: "x:1", cause: "locality" }
 
 /** A run that passes: shard 3 is drained from second 100 on. */
@@ -84,8 +89,14 @@ describe("the checker of the chaos trial", () => {
     ["6 calls failed for a function that their primary lacked", { writes: { ...writes, lacking: 6 } }],
     ["a future replica was given slots", { jobs: [job(5, 0, -1), ...good.jobs] }],
     ["a host kept two primaries", { missed: ["a host kept two primaries"] }],
-    ["the fail-over to x:1 at 95.2 s is not in the agents' history", { promotions: [promotion(90), promotion(95)] }],
-    ["the agents started the fail-over to x:1 at 90.2 s in a pause", { orders: [pause(80), resume(99), ...good.orders] }],
+    [
+      "the fail-over to x:1 at 95.2 s is not in the agents' history",
+      { promotions: [promotion(90), promotion(95)] }
+    ],
+    [
+      "the agents started the fail-over to x:1 at 90.2 s in a pause",
+      { orders: [pause(80), resume(99), ...good.orders] }
+    ],
     [
       "the agents started the fail-over to x:1 at 90.2 s while slots were moving",
       { jobs: [job(89, 0, 1, { runningAt: 91_000 }), ...good.jobs] }

@@ -11,9 +11,9 @@ export interface Wish {
   readonly waitsFor: string | undefined
 }
 
-/** The command that carries a fail-over out by hand. */
+/** The command that carries a fail-over out by hand. It names the shard by its primary, because slots move. */
 const transferCommand = ({ replica, shard }: Promotion): string =>
-  `coterie leader ${shard.name} --transfer ${replica.name}`
+  `coterie leader ${shard.primary.name} --transfer ${replica.name}`
 
 /** A function that explains one of these shards. `findings` have the commands for copies that share a place, which no fail-over mends. */
 export const shardExplainer = (

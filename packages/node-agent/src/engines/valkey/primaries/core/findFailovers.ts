@@ -5,6 +5,7 @@ import type { ShardRoles } from "./shardRoles.ts"
 export interface SeenFailover {
   readonly shard: ShardRoles
   readonly from: string
+  readonly fromEpoch: number
 }
 
 /** A primary counts only if it was a replica before, and so not one that got its slots by a move. */
@@ -21,6 +22,6 @@ export const findFailovers = (
     // A server that returns claims its old slots for a moment, in its old epoch.
     return former === undefined || primaries.has(former.primary.id) || shard.epoch <= former.epoch
       ? []
-      : [{ shard, from: former.primary.name }]
+      : [{ shard, from: former.primary.name, fromEpoch: former.epoch }]
   })
 }

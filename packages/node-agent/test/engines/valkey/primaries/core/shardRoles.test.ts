@@ -70,7 +70,9 @@ describe("a shard", () => {
       replicas: [replica]
     } = before[0]
     const after = before.with(0, { ...before[0], epoch: 99, primary: replica, replicas: [primary] })
-    assert.deepStrictEqual(findFailovers(before, after), [{ shard: after[0], from: "a:6379" }])
+    assert.deepStrictEqual(findFailovers(before, after), [
+      { shard: after[0], from: "a:6379", fromEpoch: before[0].epoch }
+    ])
     assert.isEmpty(findFailovers(after, before))
   })
 })
