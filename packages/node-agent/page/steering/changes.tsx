@@ -78,7 +78,7 @@ const describeTransfer = (
 
 /** Fails a shard over to one of these replicas. The request names the shard by its primary, because its slots may have moved. */
 export const failOver = (group: string, leader: string, replicas: ReadonlyArray<string>): Change => ({
-  title: `Fail shard ${group} over`,
+  title: `Fail over shard ${group}`,
   verb: "Fail over",
   choice: { label: "To", values: replicas },
   preview: (to) => ({

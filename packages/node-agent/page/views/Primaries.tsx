@@ -9,7 +9,11 @@ export const Primaries = () => {
   const reading = useReading<PrimariesReport>("v1/primaries", 10_000)
   const { groups = [], mode, wanted = [] } = reading.data ?? {}
   return (
-    <Card title="Placement of primaries" about={mode && `mode ${mode}`} from={reading}>
+    <Card
+      title="Placement of primaries"
+      about={mode === undefined ? undefined : `mode ${mode}`}
+      from={reading}
+    >
       {wanted.slice(0, 1).map(({ from, reason, to }) => (
         <Note key={to} tone="warn">
           {sentence(`${to} should take over from ${from}, because ${reason}`)}
@@ -31,7 +35,9 @@ export const Primaries = () => {
             title: "Change",
             cell: ({ group, leader, promotable }) =>
               promotable.length > 0 && (
-                <Propose change={failOver(group, leader, promotable)}>Fail over</Propose>
+                <Propose change={failOver(group, leader, promotable)} name={`Fail over shard ${group}`}>
+                  Fail over
+                </Propose>
               )
           }
         ]}

@@ -12,10 +12,11 @@ import { assertAccessible, card, click, confirm, hasBrowser, open, sees, show } 
 
 describe.skipIf(!hasBrowser)("the page", { timeout: 240_000 }, () => {
   it.live.skipIf(!requireEngine("valkey", "the page beside a Valkey Cluster").available)(
-    "shows slots and memory before and after the plan, and applies the plan that it showed",
+    "shows slots and memory before and after the plan, applies the plan that it showed, and fails a shard over",
     () =>
       Effect.gen(function* () {
         const cluster = yield* startValkeyCluster({
+          replicasPerPrimary: 1,
           extraConfiguration: () => "cluster-slot-stats-enabled yes"
         })
         const first = cluster.primaries[0] ?? assert.fail("no primary")
@@ -43,6 +44,16 @@ describe.skipIf(!hasBrowser)("the page", { timeout: 240_000 }, () => {
           assert.deepStrictEqual((await applied).postDataJSON(), { plan })
           await show(page, "Operations")
           await sees(page, `${slots} of ${slots} slots moved`)
+
+          await show(page, "Load")
+          await card(page, "Placement of primaries")
+            .getByRole("button", { name: /^Fail over shard/ })
+            .first()
+            .click()
+          await sees(page.getByRole("dialog"), "takes over from")
+          await confirm(page, "Fail over")
+          await show(page, "Timeline")
+          await sees(card(page, "What happened"), /127\.0\.0\.1:\d+ leads \d.*asked for it/)
         })
         assert.isAbove(Number(yield* cluster.command(cluster.primaries[1] ?? first, "DBSIZE")), 0)
       })
