@@ -43,7 +43,7 @@ export const handOvers = (site: Site) => {
   return underWriter(site, Effect.forEach(moves, move, { discard: true }))
 }
 
-/** Each agent restarts with its node. Dies unless every node restarts once, and none while the slow one is behind. */
+/** Each agent restarts with its node. Dies unless every node restarts once, none while it leads, and none while the slow one is behind. */
 export const withCoterie = (site: Site) =>
   underWriter(
     site,
@@ -59,7 +59,7 @@ export const withCoterie = (site: Site) =>
       const said = yield* Effect.raceFirst(ended, Fiber.join(serving))
       console.error(said)
       const isComplete = String(restarted.toSorted()) === String(site.nodes.map(({ id }) => id))
-      if (!said.startsWith("exit code 0") || !isComplete)
+      if (!said.startsWith("exit code 0") || !isComplete || said.includes("will pause"))
         return yield* Effect.die(`restarted: ${restarted.join(", ")}; coterie restart ended with ${said}`)
     })
   )

@@ -83,7 +83,7 @@ const tooFewVoters: Rule = (facts) => {
   const listed = removal.replacement === undefined ? "" : ` (${removal.replacement.name} is a member already)`
   return (
     removal.allowsFewer !== true && {
-      problem: `only ${left === 1 ? "1 voter" : `${left} voters`} would be left, so that any failure stops the group`,
+      problem: `only ${left === 1 ? "1 voter" : `${left} voters`} would be left, and any failure would then stop the group`,
       remedy: `replace ${old.name} with a new node${listed}, or add --allow-fewer`
     }
   )

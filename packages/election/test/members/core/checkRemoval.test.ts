@@ -56,7 +56,7 @@ it("lists every blocker, not only the first", () => {
   assert.deepStrictEqual(problems(three.with(2, member("n3", silent)), {}), [
     "voter n3 does not answer",
     "without n1 there would be no quorum: 1 of 2 voters answer and are caught up",
-    "only 2 voters would be left, so that any failure stops the group"
+    "only 2 voters would be left, and any failure would then stop the group"
   ])
 })
 

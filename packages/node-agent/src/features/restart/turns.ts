@@ -5,7 +5,7 @@
 import { askLeader } from "@coterie/election"
 import { monotonicMillis, PeerCall, PeerCalls } from "@coterie/membership"
 import type { DecisionRefused, Decisions, DecisionsUnavailable } from "@coterie/rebalancer"
-import { Effect, Latch, Result, Schedule, Schema, Semaphore } from "effect"
+import { Effect, Latch, Option, Result, Schedule, Schema, Semaphore } from "effect"
 
 import { leaderUnavailable, LeaderUnavailable, MutationRefused } from "../../api/problems.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
@@ -93,8 +93,9 @@ const makeStore = (
     const asked = { by: (turn ?? before)?.by ?? "", reason: "coterie restart" }
     if (before?.drained !== undefined && before.drained !== wanted)
       yield* decisions.decide({ _tag: "undrain", node: before.drained, ...asked })
-    const isOperators = wanted !== before?.drained && (yield* decisions.read).drained.includes(wanted ?? "")
-    const drained = isOperators ? undefined : wanted
+    // An operator's own drain must outlast the restart.
+    const wasDrained = wanted !== before?.drained && (yield* decisions.read).drained.includes(wanted ?? "")
+    const drained = wasDrained ? undefined : wanted
     const next = yield* Schema.encodeEffect(Stored)(turn && { ...turn, drained })
     yield* changeIntent("restart", (intent) =>
       JSON.stringify(intent) === JSON.stringify(next) ? intent : next
@@ -105,6 +106,7 @@ const makeStore = (
 
 type Store = ReturnType<typeof makeStore>
 
+/** `here` answers a request at the leader; `duty` ends the turn of a runner that has gone silent. */
 const makeKeeper = Effect.fnUntraced(function* (store: Store) {
   const lock = yield* Semaphore.make(1)
   const heard = Latch.makeUnsafe()
@@ -126,13 +128,12 @@ const makeKeeper = Effect.fnUntraced(function* (store: Store) {
     if (turn?.isRunning === true && (yield* silentMillis) >= turnMillis)
       yield* store.write(turn, { ...turn, isRunning: false })
   }).pipe(lock.withPermits(1), Effect.retry(Schedule.spaced("1 second")), Effect.ignore)
-  const untilSilent = Effect.repeat(
-    Effect.andThen(heard.close, Effect.timeoutOption(heard.await, turnMillis + 100)),
-    {
-      while: ({ _tag }) => _tag === "Some"
-    }
+  const isHeardInTime = heard.close.pipe(
+    Effect.andThen(Effect.timeoutOption(heard.await, turnMillis + 100)),
+    Effect.map(Option.isSome)
   )
-  // A new leader gives the runner its full time again.
+  const untilSilent = Effect.repeat(isHeardInTime, { while: (isHeard) => isHeard })
+  // A new leader gives the runner its full time again. Without a restart, the loop sleeps.
   const duty = Effect.andThen(hear, Effect.forever(Effect.all([heard.await, untilSilent, expire])))
   return { here, duty }
 })
@@ -142,6 +143,7 @@ const refuse = (detail: string) => new RestartRefused({ detail })
 const underWay = ({ by, progress: { done, left } }: Turn) =>
   refuse(`${by} is restarting nodes (${done.length} of ${done.length + left.length} are done); wait for that`)
 
+/** What is to be stored after the request; the same value if nothing changes. */
 const turnAfter = Effect.fnUntraced(function* (request: TurnRequest, turn: Turn | null, store: Store) {
   if (request._tag === "show") return turn
   if (request._tag === "cancel") return turn?.isRunning === true ? yield* underWay(turn) : null

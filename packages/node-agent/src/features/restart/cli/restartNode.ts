@@ -1,6 +1,5 @@
 /** The restart of one node, from the check to its return. */
 import { type Duration, Effect, Fiber } from "effect"
-import type { HttpClient } from "effect/http"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note } from "../../../cli/print/output.ts"
@@ -20,9 +19,10 @@ export interface NodeRestart {
   readonly progress: RestartProgress
   /** Maximum time for each step. */
   readonly limit: Duration.Duration
+  /** Stores the progress at the agents, which drain as it says. */
   readonly save: (
     progress: RestartProgress
-  ) => Effect.Effect<unknown, CliFailure, Effect.Services<typeof readNodes> | HttpClient.HttpClient>
+  ) => Effect.Effect<unknown, CliFailure, Effect.Services<typeof readNodes>>
 }
 
 /** Ends when the node is back and caught up. A node that an earlier run has restarted is only waited for. */
