@@ -8,6 +8,9 @@ export const redisSetups = ["redis-sentinel", "redis-cluster", "valkey-sentinel"
 /** One of them. */
 export type RedisSetupName = (typeof redisSetups)[number]
 
+/** Whether a value of `--over` is one of them. */
+export const isRedis = (name: string): name is RedisSetupName => redisSetups.some((one) => one === name)
+
 /** Starts the servers on three machines. Redis is 7.0 with Sentinel, and 8 as a Cluster. */
 export const startRedis = (name: RedisSetupName, placements: ReadonlyArray<RedisPlacement>) =>
   startRedisSetup({

@@ -1,18 +1,19 @@
 /**
  * `npm run trial:shards -- --seed N`: real processes that use only `runShards` go through the faults of a seed, over PostgreSQL and over
- * `peers` at once, or `--over kubernetes`. Needs PostgreSQL, and root for network namespaces. Fails when the checker finds a broken promise or too little happened.
+ * `peers` at once, or `--over` Kubernetes, Redis or Valkey. Needs PostgreSQL, and root for network namespaces. Fails when the checker finds a broken promise or too little happened.
  */
 import { parseArgs } from "node:util"
 
 import { Cause, Effect, Exit, Fiber } from "effect"
 
+import { redisSetups } from "./redisSetups.ts"
 import { bundleHost } from "./shardsTrial/bundleHost.ts"
 import { type Place, planStandbys } from "./shardsTrial/planFaults.ts"
 import { runShardsTrial, type ShardsTrialOptions } from "./shardsTrial/runShardsTrial.ts"
 import { wholeNumber } from "./wholeNumber.ts"
 
 const usage =
-  "usage: npm run trial:shards -- [--seed N | --seed FIRST-LAST] [--over postgres|peers|kubernetes] [--calm SECONDS]"
+  "usage: npm run trial:shards -- [--seed N | --seed FIRST-LAST] [--over postgres|peers|kubernetes|valkey-cluster|...] [--calm SECONDS]"
 
 const readCommand = () => {
   try {
@@ -22,10 +23,12 @@ const readCommand = () => {
     const [first = 1, last = first, ...more] = values.seed.split("-").map((text) => wholeNumber("seed", text))
     if (last < first || more.length > 0)
       return `--seed is a number or a range such as 1-50, not "${values.seed}"`
-    const places = (["postgres", "peers", "kubernetes"] satisfies Array<Place>).filter((place) =>
-      values.over === undefined ? place !== "kubernetes" : values.over === place
+    const places = (["postgres", "peers", "kubernetes", ...redisSetups] satisfies Array<Place>).filter(
+      (place) =>
+        values.over === undefined ? place === "postgres" || place === "peers" : values.over === place
     )
-    if (places.length === 0) return `--over is postgres, peers or kubernetes, not "${values.over}"`
+    if (places.length === 0)
+      return `--over is postgres, peers, kubernetes, ${redisSetups.join(", ")}, not "${values.over}"`
     const seeds = Array.from({ length: last - first + 1 }, (_, index) => first + index)
     return { seeds, places, calmSeconds: values.calm === undefined ? 0 : wholeNumber("calm", values.calm) }
   } catch (cause) {

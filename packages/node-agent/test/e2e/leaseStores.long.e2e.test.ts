@@ -2,7 +2,13 @@
 import { chmod, mkdir, writeFile } from "node:fs/promises"
 import { dirname, join } from "node:path"
 
-import { requireEngine, startEtcdCluster, startPostgres, startRqliteCluster } from "@coterie/tools-engines"
+import {
+  requireEngine,
+  startEtcdCluster,
+  startPostgres,
+  startRedisSetup,
+  startRqliteCluster
+} from "@coterie/tools-engines"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
@@ -30,7 +36,10 @@ const saying = ({ url }: { url: string }, words: ReadonlyArray<string>, text: st
     ({ stdout }) => stdout.includes(text)
   )
 
-const failOver = async (store: string) => {
+const failOver = async (
+  store: string,
+  beforeCrash?: (follower: RunningAgent) => Promise<void>
+) => {
   const keys = await configFile(`${newSwimKey()}\n`)
   const storeFile = await configFile(`${store}\n`)
   const ports = await freePorts(2)
@@ -52,6 +61,7 @@ election: { strategy: lease, ${index === 0 ? `store: "${store}"` : `store_file: 
   const { term } = await leading(first, "n0")
   assert.isAbove(term, formerTerm)
   const second = await start(1)
+  await beforeCrash?.(second)
   first.child.kill("SIGKILL")
   assert.isAbove((await leading(second, "n1")).term, term)
   await saying(second, ["drain"], "paused until")
@@ -63,6 +73,19 @@ for (const engine of ["postgres", "etcd", "rqlite"] as const) {
     () => Effect.flatMap(stores[engine], (store) => Effect.promise(() => failOver(store)))
   )
 }
+
+it.live.skipIf(!requireEngine("valkey", "the agents' lease").available)(
+  "valkey: the next leader finds the operators' decisions also after FLUSHALL",
+  () =>
+    Effect.flatMap(startRedisSetup({ engine: "valkey", topology: "single" }), ({ servers, url }) =>
+      Effect.promise(() =>
+        failOver(url, async (follower) => {
+          await leading(follower, "n0")
+          await Effect.runPromise(servers[0].command("FLUSHALL"))
+        })
+      )
+    )
+)
 
 const checkShared = async (store: string) => {
   const file = await configFile(`{ cluster: e2e, election: { strategy: lease, store: "${store}" } }`)

@@ -1,13 +1,12 @@
 /** Makes one fault happen, and returns when it is over. The cluster may still be recovering then. */
 import { Effect } from "effect"
 
-import type { TrialStore } from "./leaseStores.ts"
 import type { Fault } from "./planFaults.ts"
 import { allHosts, type Cluster, recover, waitFor } from "./startCluster.ts"
 
 /** Injects the fault, during a burst of calls. */
 export const injectFault = Effect.fnUntraced(function* (cluster: Cluster, fault: Fault) {
-  const { hosts, store } = cluster
+  const { hosts } = cluster
   const { kind, millis, variant } = fault
   const victim = victimOf(cluster, fault)
   const strike = (what: string) => announce(cluster, fault, victim, what)
@@ -16,7 +15,7 @@ export const injectFault = Effect.fnUntraced(function* (cluster: Cluster, fault:
       yield* strike("kill -9 of HOST")
       yield* Effect.promise(() => hosts.kill(victim))
       // In half of the runs the new process comes back while the old one's leases still run.
-      yield* Effect.sleep(variant % 2 === 0 ? 0 : millis / 2)
+      yield* Effect.sleep(((variant % 2) * millis) / 2)
       return yield* restart(cluster, victim)
     case "terminate":
       yield* strike("SIGTERM to HOST")
@@ -47,17 +46,20 @@ export const injectFault = Effect.fnUntraced(function* (cluster: Cluster, fault:
       return yield* takeStoreDown(cluster, victim, millis)
     case "emptied":
     case "restored":
+    case "restarted":
+    case "failedOver":
     case "rotated":
-      if (store !== undefined) yield* changeStore(cluster, store, kind, strike)
+      return yield* changeStore(cluster, kind, strike)
   }
 })
 
 const changeStore = Effect.fnUntraced(function* (
   cluster: Cluster,
-  store: TrialStore,
-  kind: "emptied" | "restored" | "rotated",
+  kind: "emptied" | "restored" | "restarted" | "failedOver" | "rotated",
   strike: (what: string) => Effect.Effect<void>
 ) {
+  const { store } = cluster
+  if (store === undefined) return
   switch (kind) {
     case "emptied":
       yield* strike("lease deleted")
@@ -66,6 +68,15 @@ const changeStore = Effect.fnUntraced(function* (
       if (!(yield* store.isBackupOutdated)) yield* beginNewTerm(cluster)
       yield* strike("lease restored from the start of the run")
       return yield* forget(cluster, store.restore)
+    case "restarted":
+      yield* strike("primary restarted without its data")
+      return yield* forget(cluster, store.restart ?? Effect.void)
+    case "failedOver": {
+      const failOver = yield* store.stopReplication ?? Effect.succeed(Effect.void)
+      yield* beginNewTerm(cluster)
+      yield* strike("fail-over to a replica that lacks the new term")
+      return yield* forget(cluster, failOver)
+    }
     case "rotated":
       yield* strike("token rotated, and the old one revoked")
       return yield* store.rotateToken ?? Effect.void

@@ -12,7 +12,7 @@ import type { Wan } from "@coterie/tools-wan"
 import { Effect, Schedule } from "effect"
 
 import { shardOptions } from "./protocol.ts"
-import { relayAddress } from "./startRelay.ts"
+import { type Relay, relayAddress } from "./startRelay.ts"
 
 /** A store of leases as the faults see it. */
 export interface TrialStore {
@@ -30,6 +30,12 @@ export interface TrialStore {
   readonly restore: Effect.Effect<unknown>
   /** Gives the hosts a new token, and returns once the server refuses the old one. */
   readonly rotateToken?: Effect.Effect<void>
+  /** Restarts the primary, which persists nothing. */
+  readonly restart?: Effect.Effect<void>
+  /** Stops replication, and gives the fail-over that loses all writes since. */
+  readonly stopReplication?: Effect.Effect<Effect.Effect<void>>
+  /** Each host's way to the store, if it is not a TCP relay to `url`. */
+  readonly relays?: ReadonlyArray<Relay>
 }
 
 const { name } = shardOptions

@@ -1,13 +1,16 @@
 /** The faults of one seed: each kind once, in an order and with details that only the seed determines. */
 import { type Draw, drawFrom } from "../fuzz/randomNumbers.ts"
+import { isRedis, type RedisSetupName } from "../redisSetups.ts"
 
 /** Where the processes meet. */
-export type Place = "postgres" | "peers" | "kubernetes"
+export type Place = "postgres" | "peers" | "kubernetes" | RedisSetupName
 
 /** Faults that need a store. */
 const forgetting = ["emptied", "restored"] as const
 
 const faultsOfStore = { peers: [], postgres: forgetting, kubernetes: [...forgetting, "rotated"] } as const
+
+const faultsOfRedis = ["emptied", "restarted", "failedOver"] as const
 
 const others = [
   "kill",
@@ -23,7 +26,7 @@ const others = [
 
 /** One fault. Each kind reads the details that apply to it. */
 export interface Fault {
-  readonly kind: (typeof forgetting | typeof others)[number] | "rotated"
+  readonly kind: (typeof forgetting | typeof faultsOfRedis | typeof others)[number] | "rotated"
   /** The coordinator, or the first or second of the other hosts. */
   readonly victim: "coordinator" | 0 | 1
   readonly millis: number
@@ -36,7 +39,7 @@ export interface Fault {
 /** Plans a run. The durations suit a lease of 1 s: most faults outlast the shards' leases, and some end near that limit. */
 export const planFaults = (seed: number, place: Place): ReadonlyArray<Fault> => {
   const draw = drawFrom(2 * seed + (place === "peers" ? 1 : 0))
-  const kinds = shuffle([...others, ...faultsOfStore[place]], draw)
+  const kinds = shuffle([...others, ...(isRedis(place) ? faultsOfRedis : faultsOfStore[place])], draw)
   // Every run loses a coordinator for good.
   const deposing = draw.pick(["kill", "terminate"])
   return kinds.map((kind) => ({
@@ -45,7 +48,7 @@ export const planFaults = (seed: number, place: Place): ReadonlyArray<Fault> => 
     millis: kind === "storeDown" || draw.below(3) > 0 ? 2500 + draw.below(1000) : 300 + draw.below(2000),
     variant: draw.below(12),
     // Tokens are promised across a store that forgets only while the processes reach each other.
-    awaitsRecovery: draw.below(3) > 0 || forgetting.some((one) => one === kind)
+    awaitsRecovery: draw.below(3) > 0 || [...forgetting, ...faultsOfRedis].some((one) => one === kind)
   }))
 }
 

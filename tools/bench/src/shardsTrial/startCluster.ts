@@ -9,12 +9,14 @@ import { Effect, Schema } from "effect"
 
 import { boundToUs } from "../boundToUs.ts"
 import { drawFrom } from "../fuzz/randomNumbers.ts"
+import { isRedis } from "../redisSetups.ts"
 import { missingService, recoveryMillis } from "./core/missingService.ts"
 import { type HostPlan, Hosts } from "./Hosts.ts"
 import { kubernetesStore, postgresStore, type TrialStore } from "./leaseStores.ts"
 import { createLedger } from "./ledger.ts"
 import { type Place, planStandbys } from "./planFaults.ts"
 import { shardOptions } from "./protocol.ts"
+import { redisStore } from "./redisStore.ts"
 import { type Relay, startRelay } from "./startRelay.ts"
 
 /** The cluster did not get somewhere in a minute, so the run cannot go on. */
@@ -60,16 +62,18 @@ export const startCluster = Effect.fnUntraced(function* (
   yield* postgres.query(createLedger)
   // A socket file is reachable from every namespace, so a host that is cut off can still try to write.
   const database = `${postgres.url}?host=${yield* postgres.query("SHOW unix_socket_directories")}`
-  const wan = yield* startWan({ nodes: allHosts.length, rttMillis: 0 })
+  const wan = yield* startWan({ nodes: allHosts.length + (isRedis(place) ? 1 : 0), rttMillis: 0 })
   const secret = randomBytes(32).toString("base64")
   const store: TrialStore | undefined =
     place === "peers"
       ? undefined
       : place === "postgres"
         ? postgresStore(postgres)
-        : yield* kubernetesStore(wan, secret)
+        : yield* isRedis(place) ? redisStore(place, wan) : kubernetesStore(wan, secret)
   const relays =
-    store === undefined ? [] : yield* Effect.forEach(wan.nodes, (node) => startRelay(node, store.url))
+    store === undefined
+      ? []
+      : (store.relays ?? (yield* Effect.forEach(wan.nodes, (node) => startRelay(node, store.url))))
   const peers = Object.fromEntries(
     wan.nodes.map(({ address, index }) => [nameOf(index), `http://${address}:7070`])
   )
