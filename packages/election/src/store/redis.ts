@@ -43,6 +43,7 @@ const make = Effect.fnUntraced(function* (options: typeof RedisLeaseOptions.Type
     if (memory === undefined) return undefined
     const waitMillis = Math.ceil(forgottenLeadsMillis(memory, ttlMillis, yield* monotonicMillis))
     if (waitMillis > 0) {
+      // `runShards` keeps records in the form of leases of 1 ms, and nobody leads by those.
       if (ttlMillis > 1)
         yield* Effect.logWarning(waitsOut, { name, waitMillis }).pipe(logSeldom(`redis: ${name}`))
       return undefined
@@ -69,7 +70,8 @@ const make = Effect.fnUntraced(function* (options: typeof RedisLeaseOptions.Type
       write: (name, note, { by, from, text }) =>
         change(name, "writeNote", [by.holder, by.epoch, note, from, text])
     },
-    keepsReleased: true
+    keepsReleased: true,
+    mayLoseWrites: true
   })
 })
 

@@ -36,10 +36,7 @@ const saying = ({ url }: { url: string }, words: ReadonlyArray<string>, text: st
     ({ stdout }) => stdout.includes(text)
   )
 
-const failOver = async (
-  store: string,
-  beforeCrash?: (follower: RunningAgent) => Promise<void>
-) => {
+const failOver = async (store: string, beforeCrash?: (follower: RunningAgent) => Promise<void>) => {
   const keys = await configFile(`${newSwimKey()}\n`)
   const storeFile = await configFile(`${store}\n`)
   const ports = await freePorts(2)
