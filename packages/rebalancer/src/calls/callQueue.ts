@@ -1,7 +1,7 @@
 /**
  * Calls from one source, a connection or this process, wait here for their turn.
  *
- * Handlers start in small batches, one per turn of the event loop. However many calls arrive at once, timers and sockets get their turn in between,
+ * Handlers start in small batches, at most two per turn of the event loop. However many calls arrive at once, timers and sockets get their turn in between,
  * so leases are renewed in time.
  */
 import { AsyncResource } from "node:async_hooks"
@@ -40,7 +40,6 @@ const isStarting: Withdraw = () => false
 export const makeCallQueue = (deliver: Send, isPaused: () => boolean = () => false): CallQueue => {
   const queue: Array<Queued> = []
   let isScheduled = false
-
   let hasStartedEarly = false
 
   const runBatch = (): void => {

@@ -3,7 +3,7 @@ import type { Duplex } from "node:stream"
 
 import type { Clock } from "effect"
 
-import type { Attempt, NoAnswer, Send, Withdraw } from "./Attempt.ts"
+import type { Attempt, NoAnswer, Reply, Send, Withdraw } from "./Attempt.ts"
 import { makeCallQueue } from "./callQueue.ts"
 import type { Peer } from "./Channel.ts"
 import { makeFramedStream } from "./framedStream.ts"
@@ -62,11 +62,11 @@ export const serveConnection = (
       kind === undefined
         ? attempt
         : { ...attempt, channel: { kind, open: (owner: Peer) => openChannel(id, owner) } }
-    const withdraw = queue.send(asked, (reply) => {
+    const onReply = (reply: Reply): void => {
       delete open[id]
       stream.send({ _tag: "Reply", id, reply })
-    })
-    open[id] = { withdraw, peer: undefined }
+    }
+    open[id] = { withdraw: queue.send(asked, onReply), peer: undefined }
   }
 
   const openChannel = (id: number, owner: Peer): Peer => {

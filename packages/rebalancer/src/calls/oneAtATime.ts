@@ -10,11 +10,11 @@ import { heldKeys } from "./HeldKey.ts"
 
 const busy: NoAnswer = { _tag: "Retry", code: "overloaded", detail: "earlier calls of its key had not ended" }
 
-/** A key stays held until its handler has ended, also when the caller has given up. */
-export const oneAtATime = (handler: Handler): Handler => {
-  /** For each key that is held, how to start the calls that wait for it. */
-  const queues = new Map<string, Set<() => void>>()
+/** For each key that is held, how to start the calls that wait for it. A shard keeps one when its handler is replaced. */
+export type KeyQueues = Map<string, Set<() => void>>
 
+/** A key stays held until its handler has ended, also when the caller has given up. */
+export const oneAtATime = (handler: Handler, queues: KeyQueues): Handler => {
   const passOn = (key: string): void => {
     const [next] = queues.get(key) ?? []
     if (next === undefined) queues.delete(key)

@@ -44,7 +44,8 @@ interface Connection {
   isRetired: boolean
 }
 
-const slotsMax = 2 ** 22
+/** Their product is a safe integer. */
+const [slotsMax, cancelledMax] = [2 ** 22, 2 ** 30]
 
 const closed: NoAnswer = { _tag: "Retry", code: "unreachable", detail: "the owner closed the connection" }
 
@@ -77,7 +78,7 @@ export const makeOutboundConnection = (timing: {
       return () => {
         if (waiting.delete(open)) return true
         if (sent.delete(open.id % slotsMax, open)) {
-          connection.cancelled++
+          connection.cancelled = (connection.cancelled + 1) % cancelledMax
           connection.stream?.send({ _tag: "Cancel", id: open.id })
         }
         endWhenDone(connection)

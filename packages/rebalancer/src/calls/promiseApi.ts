@@ -1,6 +1,6 @@
 /** The work, calls, streams and connections of shards as functions and promises, for `runShards` and `testShards`. */
 import { setMaxListeners } from "node:events"
-import { createServer, type RequestListener, type Server } from "node:http"
+import type { RequestListener, Server } from "node:http"
 
 import { promiseWork } from "@coterie/election/lead/promiseWork"
 import { Effect, Result, type Schema, type Scope } from "effect"
@@ -68,6 +68,7 @@ interface Gives<Answer, Failure> {
   subscribe: AsyncIterable<Answer>
 }
 
+/** The type of a method. With `Answers`, the question's `type` chooses the answer. */
 type Asking<Method extends keyof Gives<never, never>, Options, Question, Answer, Failure, Answers> = [
   Answers
 ] extends [never]
@@ -153,12 +154,12 @@ export const promiseShard = <Question, Answer>(
     yield* Effect.acquireRelease(Effect.logInfo("the work of a shard starts", fields), () =>
       Effect.logInfo("the work of a shard has ended", fields)
     )
-    // Tells work that has returned as well.
     const [leaving, left] = [new AbortController(), new AbortController()]
     const abort = (): void => {
       leaving.abort()
       left.abort()
     }
+    // Tells work that has returned as well.
     yield* Effect.addFinalizer(() => Effect.sync(abort))
     yield* Effect.forkScoped(Effect.map(requests.leaving, () => leaving.abort()))
     // Thousands of calls may wait for it.
@@ -181,11 +182,7 @@ export const promiseShard = <Question, Answer>(
         }),
       stream: (generators) =>
         offer({ kind: "stream", handler: handlerOf(generators, streamHandler), schema }),
-      serve: (server) =>
-        offer({
-          kind: "connection",
-          handler: connectionHandler(typeof server === "function" ? createServer(server) : server)
-        })
+      serve: (server) => offer({ kind: "connection", handler: connectionHandler(server) })
     }
     yield* promiseWork(
       (interrupted) => {

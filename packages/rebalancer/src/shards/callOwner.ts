@@ -283,9 +283,8 @@ const watchOpening = (call: Call, { kind, open }: Channel): Channel => ({
 const channelReply = ({ isOpened }: Call, reply: Reply): Reply => {
   if ("value" in reply) return reply
   if (isOpened) return reply._tag === "Retry" ? ownerLost : reply
-  return reply.code === "ownerLost" || reply.code === "shardFailing"
-    ? { ...reply, _tag: "Retry", code: reply.code === "ownerLost" ? "unreachable" : reply.code }
-    : reply
+  if (reply.code === "ownerLost") return { ...reply, _tag: "Retry", code: "unreachable" }
+  return reply.code === "shardFailing" ? { ...reply, _tag: "Retry" } : reply
 }
 
 const pause = (calls: Calls, call: Call, refusal: NoAnswer): void => {

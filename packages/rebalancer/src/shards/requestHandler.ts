@@ -18,7 +18,7 @@ import type { ChannelKind } from "../calls/Channel.ts"
 import { type Checked, checkQuestion } from "../calls/checkQuestion.ts"
 import { type Account, computeMillis, switchAccount } from "../calls/computeTime.ts"
 import { type Handler, unsendableAnswer } from "../calls/handlers.ts"
-import { oneAtATime } from "../calls/oneAtATime.ts"
+import { type KeyQueues, oneAtATime } from "../calls/oneAtATime.ts"
 import { Slots } from "../calls/Slots.ts"
 import { encodeThrown, encodeValue } from "../calls/values.ts"
 
@@ -110,6 +110,7 @@ interface State extends RequestHandlerOptions {
   readonly isClosed: Latch.Latch
   readonly open: Record<Kind, number>
   readonly offers: Partial<Record<Kind, Offer>>
+  keyQueues?: KeyQueues
   refusal: NoAnswer | undefined
   whyWaiting: (() => string) | undefined
 }
@@ -161,7 +162,10 @@ export const makeRequestHandler = (options: RequestHandlerOptions): RequestHandl
 }
 
 const addOffer = (state: State, given: Offer): Offer => {
-  const offer = given.oneAtATime === true ? { ...given, handler: oneAtATime(given.handler) } : given
+  const offer =
+    given.oneAtATime === true
+      ? { ...given, handler: oneAtATime(given.handler, (state.keyQueues ??= new Map())) }
+      : given
   state.offers[offer.kind] = offer
   admitWaiting(state, offer.kind)
   return offer

@@ -1,7 +1,9 @@
 /** The owner's end of a forwarded connection: the user's HTTP server gets it as a socket. */
-import type { Server } from "node:http"
+import { createServer, type RequestListener, Server } from "node:http"
 import { nextTick } from "node:process"
 import { setTimeout } from "node:timers"
+
+import { OptionInvalid } from "@coterie/membership"
 
 import type { Handler } from "../calls/handlers.ts"
 import { ChannelSocket } from "./ChannelSocket.ts"
@@ -16,9 +18,14 @@ export class ForwardedSocket extends ChannelSocket {
 }
 
 /** A handler of connections. When the shard is leaving, a request without a response is waited for like a call, and all others are closed. */
-export const connectionHandler =
-  (server: Pick<Server, "emit">): Handler =>
-  ({ key, question: addresses }, run) => {
+export const connectionHandler = (given: Server | RequestListener): Handler => {
+  const server = typeof given === "function" ? createServer(given) : given
+  if (!(server instanceof Server)) {
+    const detail =
+      "serve takes a request listener or a Server of node:http, such as the one that a WebSocket server is attached to"
+    throw new OptionInvalid({ of: "runShards", option: "serve", detail })
+  }
+  return ({ key, question: addresses }, run) => {
     const socket = Object.assign(new ForwardedSocket(run.isMine), addresses, { shardKey: key })
     socket.once("close", () => run.answer(null))
     run.onLeaving(() => {
@@ -32,3 +39,4 @@ export const connectionHandler =
     nextTick(() => socket.destroyed || server.emit("connection", socket))
     return () => socket.destroy()
   }
+}

@@ -1,11 +1,10 @@
-/** The processes of an example, in a folder of their own and on ports that are free. */
+/** The processes of an example, in a folder of their own. */
 import { type ChildProcess, spawn } from "node:child_process"
 import { once } from "node:events"
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises"
+import { mkdtemp, rm } from "node:fs/promises"
 import { tmpdir } from "node:os"
-import { basename, join } from "node:path"
+import { join } from "node:path"
 
-import { freePorts } from "@coterie/tools-engines"
 import { onTestFinished } from "vitest"
 
 /** Bundled before the tests begin. */
@@ -15,41 +14,24 @@ const programs = process.env["COTERIE_PROGRAMS"] ?? ""
 export class ExampleProcesses {
   readonly folder: string
   readonly #program: string
-  readonly #ports: ReadonlyMap<string, number>
   readonly #running = new Map<string, ChildProcess>()
   /** What all of them printed. */
   output = ""
 
-  private constructor(folder: string, program: string, ports: ReadonlyMap<string, number>) {
+  private constructor(folder: string, program: string) {
     this.folder = folder
     this.#program = program
-    this.#ports = ports
   }
 
   /** Prepares an example; its processes end with the test. */
   static async prepare(name: string): Promise<ExampleProcesses> {
     const folder = await mkdtemp(join(tmpdir(), "coterie-example-"))
-    const source = await readFile(join(programs, `${name}.js`), "utf8")
-    const written = [...new Set(source.match(/(?<=127\.0\.0\.1:)\d{4}\b/g))]
-    const free = await freePorts(written.length)
-    const ports = new Map(written.map((port, index) => [port, free[index] ?? 0]))
-    // Beside the bundle, where what it imports is.
-    const program = join(programs, `${basename(folder)}.js`)
-    await writeFile(
-      program,
-      source.replace(/(?<=127\.0\.0\.1:)\d{4}\b/g, (port) => `${ports.get(port)}`)
-    )
-    const processes = new ExampleProcesses(folder, program, ports)
+    const processes = new ExampleProcesses(folder, join(programs, `${name}.js`))
     onTestFinished(async () => {
       await Promise.all([...processes.#running.keys()].map((id) => processes.stop(id, "SIGKILL")))
-      await Promise.all([rm(program), rm(folder, { recursive: true })])
+      await rm(folder, { recursive: true })
     })
     return processes
-  }
-
-  /** The port that stands in for one of the source. */
-  port(written: number): number {
-    return this.#ports.get(`${written}`) ?? 0
   }
 
   /** Starts a process. */

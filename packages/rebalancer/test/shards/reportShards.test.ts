@@ -1,7 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Stream } from "effect"
 import { TestClock } from "effect/testing"
 
+import { ShardStreams } from "../../src/index.ts"
 import { metricsText } from "../../src/runShards/metricsText.ts"
 import { finish, makeShardsCluster, until } from "../support/shardProcesses.ts"
 
@@ -35,6 +36,23 @@ describe("what hosts report", () => {
         hot.map((shard) => owners.get(shard)),
         nodes
       )
+    })
+  )
+
+  it.effect("shows open streams as a load", () =>
+    Effect.gen(function* () {
+      const cluster = yield* makeShardsCluster(["a"])
+      const { stream } = ShardStreams.make<null, never>()
+      const { directory, shards } = yield* cluster.start("a", { run: () => stream(() => Stream.never) })
+      yield* finish(shards.ready)
+      for (const key of ["x", "y"]) yield* Effect.forkChild(Stream.runDrain(shards.subscribe(key, null)))
+      yield* until(
+        () => metricsText().includes('coterie_shards_streams{space="rooms"} 2'),
+        "two open streams"
+      )
+      yield* pass(3)
+      const [, [{ dimensions, processes }]] = yield* finish(directory.spaces)
+      assert.strictEqual(processes[0].loads[dimensions.indexOf("streams")], 2)
     })
   )
 

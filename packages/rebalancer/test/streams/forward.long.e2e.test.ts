@@ -130,6 +130,20 @@ describe("forwarding", () => {
     expect(asked).toBe(1)
   })
 
+  it("refuses to serve with what is no HTTP server", async () => {
+    let refusal: unknown
+    await start({
+      run: (_, { serve }) => {
+        try {
+          serve(new WebSocketServer({ noServer: true }))
+        } catch (error) {
+          refusal = error
+        }
+      }
+    })
+    await until(() => String(refusal).includes("Server of node:http"))
+  })
+
   it("passes on the refusal of an upgrade, and closes that socket", async () => {
     const { reader } = await start({
       run: (_, { serve }) => serve((_, response) => void response.writeHead(401).end("who?"))
