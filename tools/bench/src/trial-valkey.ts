@@ -1,12 +1,8 @@
 /**
  * `npm run trial:valkey [-- --server valkey|redis] [--scenario NAME ...] [--json]`: real servers on loopback, and an agent that balances by
-<<<<<<< HEAD
- * load while it or a server is killed; some four minutes. With `--scenario chaos [--seed N | --seed FIRST-LAST]`: three agents under seeded faults.
- * With `--scenario scale-out`: a fourth shard joins three, and the slots that move are counted; about a minute.
-=======
  * load while it or a server is killed; some four minutes. With `--scenario chaos [--seed N | --seed FIRST-LAST] [--jobs N]`: three agents
  * under seeded faults. With `--scenario hosts`: two hosts fail one after the other, with and without agents.
->>>>>>> 35979ecf (node-agent: the page shows where primaries sit, and fails a shard over)
+ * With `--scenario scale-out`: a fourth shard joins three, and the slots that move are counted; about a minute.
  */
 import { Cause, Effect, Exit, Fiber } from "effect"
 
