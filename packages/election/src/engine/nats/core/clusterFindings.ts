@@ -24,6 +24,7 @@ export const clusterFindings = (
       "its log says why: a server turns it off when its disk is full or cannot be written, or when it was removed"
   })),
   ...renamedServers(survey, members, assets),
+  ...outsiders(survey, members),
   ...duplicateNames(survey),
   ...backlog(survey),
   ...healthErrors(survey)
@@ -148,6 +149,28 @@ const renamedServers = (
       remedy: "give the servers their former names, and keep their data"
     }
   ]
+}
+
+/** A server that was removed while it was down comes back with JetStream on, and gets no copies. A new one joins within seconds. */
+const outsiders = (
+  { contacts, entry }: NatsSurvey,
+  members: ReadonlyArray<EngineMember>
+): ReadonlyArray<Finding> => {
+  const running = contacts.flatMap(({ info }) =>
+    info?.jetstream === true && info.cluster !== undefined && info.cluster === entry?.cluster
+      ? [info.server_name]
+      : []
+  )
+  return [...new Set(running)]
+    .filter((name) => !members.some((member) => member.name === name))
+    .map((name) => ({
+      code: "nats.notMember",
+      level: "note",
+      problemAfterMillis: graceMillis,
+      members: [],
+      summary: `${name} runs JetStream, but is not in the meta group, so it gets no copies`,
+      remedy: "if it was removed, stop it, or start it with an empty store_dir and a new server_name"
+    }))
 }
 
 const duplicateNames = ({ contacts }: NatsSurvey): ReadonlyArray<Finding> =>

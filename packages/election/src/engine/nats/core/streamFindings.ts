@@ -120,7 +120,7 @@ const rewoundOrigin = (assets: ReadonlyArray<Asset>) => {
         code: "nats.sourceBroken",
         level: "problem",
         predicate: `ahead of the source ${rewound.name}, which has lost messages or was created anew, so its new messages may be skipped`,
-        remedy: "remove that source and add it again; a mirror must be created anew"
+        remedy: `save its messages and create it anew, or create ${rewound.name} anew with a first_seq above what was copied`
       }
     )
   }

@@ -59,7 +59,7 @@ const unseen = (view: View): ReadonlyArray<Unchecked> => {
     needs: `the log there${canSpare(view, down) ? "; a member whose data is lost or damaged must be removed, and added anew" : ""}`
   }
   const missing = {
-    what: "nodes that were meant to join, and have not or have founded a cluster of their own",
+    what: "nodes outside the list of members: removed, dropped by a forced recovery, never joined, or running as a cluster of their own",
     needs: "a check at each node's URL"
   }
   const voters = view.members.filter(({ isVoter }) => isVoter).length

@@ -109,6 +109,7 @@ const faults: ReadonlyArray<readonly [string, (answers: Answers) => unknown]> = 
           (data.meta_cluster = { cluster_size: 3, replicas: [{ name: "k3VxQ0aB", offline: true }] })
       )
   ],
+  ["note nats.notMember", ({ infos }) => infos.push({ ...n2(infos), server_name: "n4", port: 1 })],
   ["note nats.streamLimit", ({ account }) => (account.limits = { max_streams: 1 })],
   ["note nats.streamSealed", everyCopy(({ config }) => (config.sealed = true))],
   ["problem nats.tooFewReplicas", everyCopy(({ config }) => (config.num_replicas = 5))],
