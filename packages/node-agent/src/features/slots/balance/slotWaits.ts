@@ -1,5 +1,6 @@
 /** What primaries wait for before they get slots. The elected agent keeps looking, and the others ask it for their `status`. */
 import { PeerCall } from "@coterie/membership"
+import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import type { SlotMover, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { Effect, Schedule, Schema } from "effect"
 
@@ -36,5 +37,7 @@ export const makeSlotWaits = Effect.fnUntraced(function* (
   )
   yield* (yield* AgentElection).whileLeading(keepLooking)
   yield* waitsCall.serve(calls, () => Effect.succeed(latest))
-  return { waits, recentWaits: Effect.suspend(() => askOtherLeader(surroundings, waitsCall, latest)) }
+  // The status asks every second, and each call to a slow leader counts against its circuit breaker.
+  const askLeader = Effect.suspend(() => askOtherLeader(surroundings, waitsCall, latest))
+  return { waits, recentWaits: (yield* makeSteadyCache(askLeader, watchInterval)).get }
 })
