@@ -42,6 +42,8 @@ export class LeaderLease extends Context.Service<
     readonly overlap?: Duration.Duration | undefined
     /** The list of voters under which this term was won. Undefined where the strategy has none. */
     readonly voters?: ListedVoters | undefined
+    /** How long no node had led when this leadership began, as during an outage of the store. Undefined counts as zero. */
+    readonly vacancy?: Duration.Duration | undefined
     /** Fails once this leadership has ended, decided by the clock at the moment of the call. */
     readonly check: Effect.Effect<void, LeadershipLost>
     /** How long this leadership lasts unless it is renewed: zero once it ended, infinite where the strategy knows no deadline. */

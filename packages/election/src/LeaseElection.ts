@@ -1,5 +1,5 @@
 /**
- * `Election` by a lease in a store that all nodes reach: whoever holds the lease leads, and nobody leads without the store.
+ * `Election` by a lease in a store that all nodes reach: whoever holds the lease leads, and nobody leads without the store, unless `storeOutage` is set.
  *
  * Safe under pauses, lost answers, clocks that jump, and clocks whose rates are up to `drift` from true; as available as the store. The term
  * is the lease's epoch: it belongs to one leader only and rises, so it is a fencing token. The rules are in `core/leaseContender.ts`.
@@ -11,6 +11,7 @@ import { Duration, Effect, Layer, Random, Scope } from "effect"
 
 import { explainLease } from "./core/leaseContenderReasons.ts"
 import {
+  type ContenderState,
   holderName,
   isLeader,
   isSteppingDown,
@@ -54,17 +55,17 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
   const confirmed = yield* makeLeadershipNews
   const announceAll = (leadership: Leadership) =>
     Effect.andThen(announce(leadership), confirmed.announce(leadership))
+  const timeOf = (millis: (state: ContenderState, now: number) => number): Effect.Effect<Duration.Duration> =>
+    Effect.suspend(() => Effect.map(node.query(millis), Duration.millis))
   const work = yield* makeLeaderWork(self, changes, {
-    remaining: (term): Effect.Effect<Duration.Duration> =>
-      Effect.map(node.query(leaseLeftMillis(term)), Duration.millis),
+    remaining: (term) => timeOf(leaseLeftMillis(term)),
     termIsFencingToken: true,
     smallTerm: (term): Effect.Effect<number | undefined> =>
       countLeader(store, options.name, { holder, epoch: term }, termsAbove),
     smallTermAbove: (term, floor): Effect.Effect<number | undefined> =>
       countLeader(store, options.name, { holder, epoch: term }, Math.max(floor, termsAbove)),
-    overlap: Effect.suspend((): Effect.Effect<Duration.Duration> =>
-      Effect.map(node.query(overlapLeftMillis), Duration.millis)
-    )
+    overlap: timeOf(overlapLeftMillis),
+    vacancy: timeOf(({ role }) => (role._tag === "Holding" ? (role.vacancyMillis ?? 0) : 0))
   })
   yield* leaseElectionLoop.register
   const node = yield* makeLeaseElectionNode(

@@ -37,13 +37,20 @@ export const LeaseElectionOptions = Schema.Struct({
    * This node leads only in terms above this one, such as the last term of an earlier election whose fencing tokens are still in use. Default 0.
    * etcd chooses the terms itself, so the first leader takes the lease over and over until they have risen that far.
    */
-  termsAbove: Schema.optionalKey(Schema.Natural)
+  termsAbove: Schema.optionalKey(Schema.Natural),
+  /**
+   * How long a leader goes on without the store, while all its followers confirm it over `PeerCalls`; above `ttl`, up to 1 day. A node that
+   * has not followed the leader waits this long for its lease. By default no node leads without the store.
+   */
+  storeOutage: Schema.optionalKey(Time)
 }).check(
   Schema.makeFilter((options) => {
-    const { guardMillis, pollMillis, ttlMillis } = timingOf(options)
+    const { guardMillis, outageMillis, pollMillis, ttlMillis } = timingOf(options)
     const problem = leaseProblem("ttl", options)
     if (problem !== undefined) return problem
     if (guardMillis > ttlMillis / 3) return wrongOption(options, "guard", "must be at most a third of ttl")
+    if (outageMillis !== undefined && !(outageMillis > ttlMillis && outageMillis <= 86_400_000))
+      return wrongOption(options, "storeOutage", "must be longer than ttl, and 1 day at most")
     return pollMillis >= 10 && pollMillis <= ttlMillis
       ? undefined
       : wrongOption(options, "poll", "must be at least 10 ms and at most ttl")
@@ -59,6 +66,7 @@ interface TimingOptions {
   readonly poll?: Duration.Duration
   readonly cooldown?: Duration.Duration
   readonly drain: Duration.Duration
+  readonly storeOutage?: Duration.Duration
 }
 
 /** How long nobody leads after a leader died: the others see its last renewal a poll late, wait for its end, and take over within another poll. */
@@ -66,11 +74,20 @@ export const failOverOf = ({ drift, pollMillis, ttlMillis }: ContenderTiming): D
   Duration.millis(ttlMillis * (1 + drift) + 2 * pollMillis)
 
 /** The core's timing for these options. */
-export const timingOf = ({ cooldown, drain, drift, guard, poll, ttl }: TimingOptions): ContenderTiming => ({
+export const timingOf = ({
+  cooldown,
+  drain,
+  drift,
+  guard,
+  poll,
+  storeOutage,
+  ttl
+}: TimingOptions): ContenderTiming => ({
   ttlMillis: Duration.toMillis(ttl),
   guardMillis: guardMillisOf(ttl, guard),
   drift,
   pollMillis: poll === undefined ? Math.min(1000, Duration.toMillis(ttl) / 20) : Duration.toMillis(poll),
   cooldownMillis: Duration.toMillis(cooldown ?? ttl),
-  drainMillis: Duration.toMillis(drain)
+  drainMillis: Duration.toMillis(drain),
+  ...(storeOutage && { outageMillis: Math.ceil(Duration.toMillis(storeOutage)) })
 })

@@ -14,7 +14,7 @@ export const shardSetOptions = {
       message: "must be 1 to 32 lower-case letters, digits and ._- and begin with a letter"
     })
   ),
-  /** How many shards the keys are spread over, 1 to 1,000,000; the same in every process, and for good. Ten per process is a good start. */
+  /** How many shards the keys are spread over, 1 to 1,000,000; the same in every process. Ten per process is a good start. */
   shards: Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000_000 }))
 }
 

@@ -63,7 +63,7 @@ export interface ShardsService {
     question: unknown,
     options?: ShardReadOptions
   ): Effect.Effect<ShardRead<unknown>, ShardReadFailed>
-  /** Returns when this process takes part, every shard is owned and its copies are warm: a rolling restart may go on to the next process then. Dies with `ShardsStopped` after a stop. */
+  /** Returns when this process takes part, its work has started, every shard is owned and its copies are warm: a rolling restart may go on to the next process then. Dies with `ShardsStopped` after a stop. */
   readonly ready: Effect.Effect<void>
   /** The shards that this process owns, in order: those of now, then whenever they change. */
   readonly owned: Stream.Stream<ReadonlyArray<number>>

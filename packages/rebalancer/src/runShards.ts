@@ -21,6 +21,7 @@ import { promiseReads, type PromiseReads, type StateOptions, untilAborted } from
 
 export type { CallOptions, OwnedShard, ShardCallResult } from "./calls/promiseApi.ts"
 export type { ShardsLogger } from "./calls/userLogger.ts"
+export { shardOfKey } from "./core/shardOfKey.ts"
 export { ShardCallFailed } from "./ShardCallFailed.ts"
 export type { ShardCall } from "./ShardLease.ts"
 export { type ShardRead, ShardReadFailed } from "./ShardRead.ts"
@@ -68,7 +69,7 @@ export interface RunningShards<
   extends PromiseCalls<Question, Answer, Failure, Answers>, PromiseReads<ReadQuestion, ReadAnswer> {
   /** Who owns the key's shard, from the local copy; undefined while nobody is known to. */
   readonly ownerOf: (key: string) => ShardOwner | undefined
-  /** Resolves when this process takes part, every shard is owned and its copies are warm: a rolling restart may go on then. Rejects with `ShardsStopped` after a stop. */
+  /** Resolves when this process takes part, its work has started, every shard is owned and its copies are warm: a rolling restart may go on then. Rejects with `ShardsStopped` after a stop. */
   readonly ready: () => Promise<void>
   /** Hands all shards over and takes no more; resolves when the last one is gone. Shards that no other process can take are stopped. */
   readonly drain: () => Promise<void>

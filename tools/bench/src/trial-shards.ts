@@ -1,6 +1,8 @@
 /**
  * `npm run trial:shards -- --seed N`: real processes that use only `runShards` go through the faults of a seed, over PostgreSQL and over
  * `peers` at once, or `--over` Kubernetes, Redis or Valkey. Needs PostgreSQL, and root for network namespaces. Fails when the checker finds a broken promise or too little happened.
+ * `peers` at once, or `--over kubernetes`. With `--bad-days` the faults are long outages of the store and a broken release.
+ * Needs PostgreSQL, and root for network namespaces. Fails when the checker finds a broken promise or too little happened.
  */
 import { parseArgs } from "node:util"
 
@@ -13,12 +15,17 @@ import { runShardsTrial, type ShardsTrialOptions } from "./shardsTrial/runShards
 import { wholeNumber } from "./wholeNumber.ts"
 
 const usage =
-  "usage: npm run trial:shards -- [--seed N | --seed FIRST-LAST] [--over postgres|peers|kubernetes|valkey-cluster|...] [--calm SECONDS]"
+  "usage: npm run trial:shards -- [--seed N | --seed FIRST-LAST] [--over postgres|peers|kubernetes|valkey-cluster|...] [--calm SECONDS] [--bad-days]"
 
 const readCommand = () => {
   try {
     const { values } = parseArgs({
-      options: { seed: { type: "string", default: "1" }, over: { type: "string" }, calm: { type: "string" } }
+      options: {
+        seed: { type: "string", default: "1" },
+        over: { type: "string" },
+        calm: { type: "string" },
+        "bad-days": { type: "boolean", default: false }
+      }
     })
     const [first = 1, last = first, ...more] = values.seed.split("-").map((text) => wholeNumber("seed", text))
     if (last < first || more.length > 0)
@@ -29,8 +36,15 @@ const readCommand = () => {
     )
     if (places.length === 0)
       return `--over is postgres, peers, kubernetes, ${redisSetups.join(", ")}, not "${values.over}"`
+    const badDays = values["bad-days"]
+    if (badDays && values.over === "peers") return "--bad-days needs a store"
     const seeds = Array.from({ length: last - first + 1 }, (_, index) => first + index)
-    return { seeds, places, calmSeconds: values.calm === undefined ? 0 : wholeNumber("calm", values.calm) }
+    return {
+      seeds,
+      places: places.filter((place) => !badDays || place !== "peers"),
+      badDays,
+      calmSeconds: values.calm === undefined ? 0 : wholeNumber("calm", values.calm)
+    }
   } catch (cause) {
     return cause instanceof Error ? cause.message : String(cause)
   }
@@ -49,6 +63,7 @@ const runAndPrint = (options: ShardsTrialOptions) =>
   })
 
 const runSeeds = Effect.fnUntraced(function* ({
+  badDays,
   calmSeconds,
   places,
   seeds
@@ -58,7 +73,7 @@ const runSeeds = Effect.fnUntraced(function* ({
   for (const seed of seeds) {
     const passed = yield* Effect.forEach(
       places,
-      (place) => runAndPrint({ place, seed, program, calmSeconds }),
+      (place) => runAndPrint({ place, seed, program, calmSeconds, badDays }),
       {
         concurrency: "unbounded"
       }

@@ -6,6 +6,16 @@
  * if it is still the same in the store. An epoch that has ended is never held again. Rules A-* of the specification.
  */
 import {
+  dropSilent,
+  earlyExpiryMillis,
+  failsafeUntilMillis,
+  followIntervalMillis,
+  type FollowRequest,
+  isSameTerm,
+  listFollower,
+  takeReply
+} from "../lease/core/failsafe.ts"
+import {
   type ContenderEffect,
   type ContenderEvent,
   type ContenderRole,
@@ -62,6 +72,12 @@ export const stepContender = (state: ContenderState, event: ContenderEvent): Ste
     const [next, more] = stepContender(lost, event)
     return [next, [...effects, ...more]]
   }
+  const [next, effects] = react(state, event)
+  const [asking, requests] = follow(next, event.nowMillis)
+  return [extend(asking), requests.length === 0 ? effects : [...effects, ...requests]]
+}
+
+const react = (state: ContenderState, event: ContenderEvent): Step => {
   switch (event._tag) {
     case "Tick":
       return tick(state, event)
@@ -71,7 +87,70 @@ export const stepContender = (state: ContenderState, event: ContenderEvent): Ste
       return stepDown(state, event)
     case "WorkStopped":
       return workStopped(state, event)
+    case "Followed":
+      return followed(state, event.request, event.nowMillis)
+    case "Replied":
+      return isSameTerm(event.reply, state.sighting?.lease)
+        ? [
+            { ...state, following: takeReply(state.following, event.reply, event.nowMillis, state.timing) },
+            nothing
+          ]
+        : [state, nothing]
   }
+}
+
+/** In failsafe mode, asks a holder that writes to this store to list this node. */
+const follow = (state: ContenderState, nowMillis: number): Step => {
+  const { asked, following, holder: follower, sighting, timing } = state
+  if (timing.outageMillis === undefined || sighting?.isConfirmed !== true) return [state, nothing]
+  const { epoch = 0, holder = follower } = sighting.lease ?? {}
+  if (holder === follower || (asked?.epoch === epoch && nowMillis < asked.againAtMillis))
+    return [state, nothing]
+  const reply = isSameTerm(following?.reply, sighting.lease) ? following?.reply : undefined
+  const request = {
+    holder,
+    epoch,
+    follower,
+    sentAtMillis: nowMillis,
+    ...(reply && { confirms: reply.repliedAtMillis })
+  }
+  return [
+    { ...state, asked: { epoch, againAtMillis: nowMillis + followIntervalMillis(timing) } },
+    [{ _tag: "Follow", request }]
+  ]
+}
+
+/** A leader that no longer renews binds no follower either, so that its lease runs out. */
+const followed = (state: ContenderState, request: FollowRequest, nowMillis: number): Step => {
+  const { holder, role, timing } = state
+  if (role._tag !== "Holding" || role.failsafe === undefined) return [state, nothing]
+  const { epoch, failsafe } = role
+  if (!isSameTerm(request, { holder, epoch }) || !renews(role, nowMillis)) return [state, nothing]
+  const followers = listFollower(failsafe.followers, request, nowMillis)
+  const { sentAtMillis } = request
+  return [
+    { ...state, role: { ...role, failsafe: { ...failsafe, followers } } },
+    [
+      {
+        _tag: "Reply",
+        reply: { holder, epoch, sentAtMillis, repliedAtMillis: nowMillis, ttlMillis: timing.ttlMillis }
+      }
+    ]
+  ]
+}
+
+/** In failsafe mode a leader leads beyond its last renewal. The end may also come closer: when the first follower is listed. */
+const extend = (state: ContenderState): ContenderState => {
+  const { role, timing } = state
+  const { outageMillis } = timing
+  if (outageMillis === undefined || role._tag !== "Holding" || role.failsafe === undefined) return state
+  const { followers, renewedAtMillis } = role.failsafe
+  const failsafeUntil = failsafeUntilMillis(followers, renewedAtMillis, { ...timing, outageMillis })
+  const validUntilMillis = Math.max(
+    renewedAtMillis + timing.ttlMillis - timing.guardMillis,
+    Math.min(failsafeUntil, role.stopUntilMillis ?? Infinity)
+  )
+  return { ...state, role: { ...role, validUntilMillis } }
 }
 
 type Moment = { readonly nowMillis: number; readonly random: number }
@@ -84,7 +163,8 @@ const tick = (state: ContenderState, { nowMillis }: Moment): Step => {
       : [state, nothing]
   }
   const claim = state.mustRead ? undefined : claimOn(state, nowMillis)
-  if (claim !== undefined) return ask(state, claim, nowMillis)
+  if (claim !== undefined)
+    return ask({ ...state, vacantSinceMillis: vacantSince(state, nowMillis) }, claim, nowMillis)
   return nowMillis >= state.lookAtMillis ? ask(state, { _tag: "Read" }, nowMillis) : [state, nothing]
 }
 
@@ -100,6 +180,13 @@ const claimOn = (state: ContenderState, nowMillis: number): LeaseCall | undefine
   return !standsBack && (isOurs || nowMillis >= expiresAtMillis(state))
     ? { _tag: "TakeOver", from: lease, epochMin: highestEpoch + 1 }
     : undefined
+}
+
+/** Since when no node can have led, by the lease as it was last seen. A lease in our name has had no other holder since we lost or claimed it. */
+const vacantSince = (state: ContenderState, nowMillis: number): number => {
+  const holder = state.sighting?.lease?.holder
+  if (holder === undefined) return nowMillis
+  return holder === state.holder ? (state.vacantSinceMillis ?? nowMillis) : expiresAtMillis(state)
 }
 
 const answered = (state: ContenderState, event: Moment & { readonly answer: LeaseAnswer }): Step => {
@@ -174,7 +261,8 @@ const wasForgotten = (
   lease === undefined ? keepsReleased === true : lease.epoch < (sighting?.lease?.epoch ?? highestEpoch)
 
 /** The forgotten holder renewed no later than now. */
-const overlapEnd = ({ sighting, timing }: ContenderState, nowMillis: number): number =>
+const overlapEnd = ({ following, sighting, timing }: ContenderState, nowMillis: number): number =>
+  earlyExpiryMillis(following, sighting?.lease, nowMillis, timing) ??
   nowMillis + (sighting?.lease?.ttlMillis ?? timing.ttlMillis) * (1 + timing.drift)
 
 /**
@@ -188,12 +276,14 @@ const taken = (
   event: Moment
 ): Step => {
   const next = { ...state, highestEpoch: Math.max(state.highestEpoch, epoch), sighting: undefined }
+  const { overlapUntilMillis = -Infinity, vacantSinceMillis = sentAtMillis } = state
   const vacant: Holding = {
     _tag: "Holding",
     epoch,
     validUntilMillis: -Infinity,
     renewAtMillis: 0,
-    stopUntilMillis: undefined
+    stopUntilMillis: undefined,
+    vacancyMillis: Math.max(0, sentAtMillis - Math.max(vacantSinceMillis, overlapUntilMillis))
   }
   const leading = { ...next, role: confirmed(next, vacant, sentAtMillis) }
   const { highestEpoch } = state
@@ -207,7 +297,13 @@ const taken = (
 const confirmed = ({ timing }: ContenderState, role: Holding, sentAtMillis: number): Holding => ({
   ...role,
   validUntilMillis: Math.max(role.validUntilMillis, sentAtMillis + timing.ttlMillis - timing.guardMillis),
-  renewAtMillis: sentAtMillis + timing.ttlMillis / 3
+  renewAtMillis: sentAtMillis + timing.ttlMillis / 3,
+  ...(timing.outageMillis !== undefined && {
+    failsafe: {
+      renewedAtMillis: sentAtMillis,
+      followers: dropSilent(role.failsafe?.followers ?? new Map(), sentAtMillis, timing)
+    }
+  })
 })
 
 /** Keeps the lease while the work stops, for the drain time at most. */
@@ -234,7 +330,7 @@ const workStopped = (state: ContenderState, event: Moment & { readonly epoch: nu
 /** Who stepped down stands back from now, not from when it was asked: only now can others take the lease. */
 const lose = (
   state: ContenderState,
-  { epoch, stopUntilMillis }: Holding,
+  { epoch, stopUntilMillis, validUntilMillis }: Holding,
   reason: LossReason,
   nowMillis: number
 ): Step => [
@@ -243,6 +339,7 @@ const lose = (
     standBackUntilMillis:
       stopUntilMillis === undefined ? state.standBackUntilMillis : nowMillis + state.timing.cooldownMillis,
     role: waiting,
+    vacantSinceMillis: Math.min(nowMillis, validUntilMillis),
     pending: undefined,
     sighting: undefined,
     lookAtMillis: nowMillis

@@ -1,4 +1,11 @@
 /** State, events and effects of one contender for a lease in a store, and the questions that can be asked of a state. */
+import {
+  earlyExpiryMillis,
+  type Followers,
+  type Following,
+  type FollowReply,
+  type FollowRequest
+} from "../lease/core/failsafe.ts"
 
 /** Timing of a contender. Contenders of one lease may differ in it: each waits for the holder's own `ttlMillis`. */
 export interface ContenderTiming {
@@ -14,6 +21,8 @@ export interface ContenderTiming {
   readonly cooldownMillis: number
   /** How long a leader that steps down renews for work that does not stop; then it lets the lease run out. */
   readonly drainMillis: number
+  /** Turns failsafe mode on: how long a leader may go on without the store. It is stored as the lease's time to live. */
+  readonly outageMillis?: number | undefined
 }
 
 /** A lease as its store keeps it. */
@@ -74,6 +83,10 @@ export type ContenderRole =
       readonly renewAtMillis: number
       /** While work stops, so that the lease can be released: until when to renew for it. Undefined otherwise. */
       readonly stopUntilMillis: number | undefined
+      /** How long no node had led when this one took the lease. */
+      readonly vacancyMillis?: number
+      /** In failsafe mode: when the last call that the store confirmed was sent, and the listed followers. */
+      readonly failsafe?: { readonly renewedAtMillis: number; readonly followers: Followers }
     }
 
 /** The role of a node that holds the lease. */
@@ -94,6 +107,11 @@ export interface ContenderState {
   readonly keepsReleased?: boolean
   /** The store has lost the lease or gone back to an earlier one: until then its last holder may not know, and still lead. */
   readonly overlapUntilMillis?: number
+  /** No node has led since this moment, if this node's last claim on the lease succeeds. */
+  readonly vacantSinceMillis?: number
+  /** In failsafe mode: what the leader last replied, and the epoch that this node asked last, with the time to ask again. */
+  readonly following?: Following
+  readonly asked?: { readonly epoch: number; readonly againAtMillis: number }
   /** Something else than a read has been asked since the lease was read: it must be read before it is claimed. */
   readonly mustRead: boolean
   readonly pending: PendingCall | undefined
@@ -119,6 +137,20 @@ export type ContenderEvent =
       readonly id: number
       readonly answer: LeaseAnswer
     }
+  /** A follower's `Follow` has arrived. The effects contain a `Reply` if this node leads that term. */
+  | {
+      readonly _tag: "Followed"
+      readonly nowMillis: number
+      readonly random: number
+      readonly request: FollowRequest
+    }
+  /** The leader's `Reply` to this run has arrived. */
+  | {
+      readonly _tag: "Replied"
+      readonly nowMillis: number
+      readonly random: number
+      readonly reply: FollowReply
+    }
   /** Leadership is to be given up; ignored by a node that does not lead. */
   | { readonly _tag: "StepDown"; readonly nowMillis: number; readonly random: number }
   /** The leader's work has ended after `StopLeading`. */
@@ -133,6 +165,10 @@ export type ContenderEvent =
 export type ContenderEffect =
   /** Ask the store, without waiting for it here, and report the answer under this id. */
   | { readonly _tag: "Ask"; readonly id: number; readonly call: LeaseCall }
+  /** In failsafe mode: send the request to the holder that it names. A call that fails needs no report. */
+  | { readonly _tag: "Follow"; readonly request: FollowRequest }
+  /** The reply to `Followed`. */
+  | { readonly _tag: "Reply"; readonly reply: FollowReply }
   /** This node leads, with this fencing token. */
   | { readonly _tag: "Lead"; readonly epoch: number }
   /** Interrupt the leader's work, then report `WorkStopped`. */
@@ -189,11 +225,15 @@ export const overlapLeftMillis = (
   nowMillis: number
 ): number => Math.max(0, overlapUntilMillis - nowMillis)
 
-/** When we may treat the lease as expired: `ttl` after we last saw it change, by our own clock. */
-export const expiresAtMillis = ({ sighting, timing }: ContenderState): number =>
-  sighting?.lease?.holder === undefined
-    ? -Infinity
-    : sighting.sinceMillis + sighting.lease.ttlMillis * (1 + timing.drift)
+/** When we may treat the lease as expired: `ttl` after we last saw it change, by our own clock. A listed follower may do so sooner. */
+export const expiresAtMillis = ({ following, sighting, timing }: ContenderState): number => {
+  if (sighting?.lease?.holder === undefined) return -Infinity
+  const { lease, sinceMillis } = sighting
+  return Math.min(
+    sinceMillis + lease.ttlMillis * (1 + timing.drift),
+    earlyExpiryMillis(following, lease, sinceMillis, timing) ?? Infinity
+  )
+}
 
 /** When something is due next: a renewal, a look, or the end of somebody's lease; undefined while only an answer is waited for. */
 export const dueAtMillis = (state: ContenderState, nowMillis: number): number | undefined => {
@@ -206,7 +246,9 @@ export const dueAtMillis = (state: ContenderState, nowMillis: number): number | 
         ]
       : [
           ...(pending === undefined ? [state.lookAtMillis] : []),
-          ...[expiresAtMillis(state)].filter((moment) => moment > nowMillis)
+          ...[expiresAtMillis(state), state.asked?.againAtMillis ?? -Infinity].filter(
+            (moment) => moment > nowMillis
+          )
         ]
   return moments.length === 0 ? undefined : Math.min(...moments)
 }

@@ -39,6 +39,8 @@ export interface LeaderWorkOptions {
   readonly overlap?: Effect.Effect<Duration.Duration>
   /** `LeaderLease.voters` of this node's leadership of `term`. Default undefined. */
   readonly voters?: (term: number) => ListedVoters | undefined
+  /** `LeaderLease.vacancy` of the present leadership. Default undefined. */
+  readonly vacancy?: Effect.Effect<Duration.Duration>
 }
 
 const unlimited = () => Effect.succeed(Duration.infinity)
@@ -109,7 +111,8 @@ const makeLeaseOf = (
     smallTerm,
     smallTermAbove,
     termIsFencingToken = false,
-    voters
+    voters,
+    vacancy
   }: LeaderWorkOptions
 ) =>
   Effect.fnUntraced(function* (term: number) {
@@ -127,6 +130,7 @@ const makeLeaseOf = (
         smallTermAbove && ((floor) => untilKnown(Effect.andThen(check, smallTermAbove(term, floor)))),
       overlap: yield* overlap ?? Effect.undefined,
       voters: voters?.(term),
+      vacancy: yield* vacancy ?? Effect.undefined,
       remaining: remaining(term),
       check
     })

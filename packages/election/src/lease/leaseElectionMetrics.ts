@@ -22,7 +22,7 @@ export const makeStoreReporter = (name: string, ttlMillis: number) => {
       outage.lastMillis = nowMillis
       outage.awaitsWrite ||= error.operation !== "read"
       yield* leaseElectionLoop.failed(error.reason._tag)
-      yield* Effect.logWarning(failing, { reason: error.message }).pipe(
+      yield* Effect.logWarning(failing, { reason: error.message, ...likelyCause(error) }).pipe(
         logSeldom(`lease store: ${name} ${outage.id} ${error.reason._tag}`)
       )
     }),
@@ -37,6 +37,17 @@ export const makeStoreReporter = (name: string, ttlMillis: number) => {
 }
 
 const failing = "calls to the lease store are failing, so this node cannot take or renew the lease"
+
+/** The lease has connections of its own. Where they wait or are turned away, the program's other connections have often filled a pool. */
+const likelyCause = ({ message, reason, store }: LeaseStoreError) =>
+  store === "postgres" && (reason._tag === "TimedOut" || turnedAway.test(message))
+    ? {
+        likelyCause:
+          "if PostgreSQL is up, a connection pool such as PgBouncer's is full, or max_connections is reached. Give the lease a direct connection or a pool of its own"
+      }
+    : {}
+
+const turnedAway = /timeout|too many|connection slots|no more connections/i
 
 /** Warns that no node leads until the store's epochs have risen above those that were given out before. */
 export const warnOfOldStore = (

@@ -1,7 +1,7 @@
 /** One node of a lease election: drives the core, and makes the calls to the store that the core requests. */
 import type { NodeId } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/logSeldom"
-import { Duration, Effect, Random } from "effect"
+import { Duration, Effect, Random, type Scope } from "effect"
 
 import { ProtocolViolation, TimedOut } from "../ConsensusGroups.ts"
 import { startContender, stepContender } from "../core/leaseContender.ts"
@@ -22,6 +22,7 @@ import { makeElectionReporter } from "../leadership/electionMetrics.ts"
 import { makeLeadershipReader } from "../leadership/leadershipNews.ts"
 import { LeaseStore, LeaseStoreError } from "../LeaseStore.ts"
 import { describeReason } from "../store/describeReason.ts"
+import { type FollowCall, makeFollowCall } from "./followCall.ts"
 import { leaseElectionLoop, makeStoreReporter, warnOfOldStore } from "./leaseElectionMetrics.ts"
 
 /** An event without its time and random number, which the node adds. */
@@ -57,31 +58,14 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
 ) {
   const nowMillis = yield* leaseClock
   const scope = yield* Effect.scope
-  const call = yield* makeCaller({ name, holder, ttlMillis: timing.ttlMillis })
+  const call = yield* makeCaller({ name, holder, timing })
+  const followCall = yield* makeFollowCall(name, timing)
   const { keepsReleased, system } = yield* LeaseStore
   let state = startContender({ node: self, holder, timing, keepsReleased, nowMillis: yield* nowMillis })
   const reporter = makeElectionReporter(name)
   yield* reporter.start
   const leadershipOf = makeLeadershipReader()
   const leadership = Effect.map(nowMillis, (millis) => leadershipOf(knownLeader(state, millis)))
-
-  const perform = (effect: ContenderEffect): Effect.Effect<void> => {
-    switch (effect._tag) {
-      case "Ask":
-        return call(effect.call).pipe(
-          Effect.flatMap((answer) => apply({ _tag: "Answered", id: effect.id, answer })),
-          Effect.forkIn(scope),
-          Effect.asVoid
-        )
-      case "StopLeading":
-        return owner.stopWork(apply({ _tag: "WorkStopped", epoch: effect.epoch }))
-      case "Lead":
-      case "Lost":
-        return reporter.own(self, effect)
-      case "WentBack":
-        return warnOfOldStore(system, effect)
-    }
-  }
 
   const driver = yield* driveCore<BareEvent, ContenderEffect>({
     nowMillis,
@@ -97,7 +81,8 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
       return due === undefined ? Infinity : Math.min(now + timing.pollMillis, due)
     },
     tick: { _tag: "Tick" },
-    perform,
+    perform: (effect): Effect.Effect<unknown> =>
+      perform(effect, { apply, call, followCall, owner, reporter, scope, self, system }),
     settled: Effect.gen(function* () {
       yield* owner.announce(yield* leadership)
       yield* owner.announceConfirmed(leadershipOf(confirmedLeader(state, yield* nowMillis)))
@@ -106,6 +91,7 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
   })
   const apply = (event: BareEvent): Effect.Effect<void> => Effect.asVoid(driver.apply(event))
 
+  yield* followCall.serve((request) => driver.apply({ _tag: "Followed", request }))
   yield* apply({ _tag: "Tick" })
   return {
     apply,
@@ -116,16 +102,52 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
   }
 })
 
+/** What a node acts with. */
+interface Dependencies {
+  readonly self: NodeId
+  readonly system: string
+  readonly scope: Scope.Scope
+  readonly owner: LeaseElectionOwner
+  readonly reporter: ReturnType<typeof makeElectionReporter>
+  readonly call: (call: LeaseCall) => Effect.Effect<LeaseAnswer>
+  readonly followCall: FollowCall
+  readonly apply: (event: BareEvent) => Effect.Effect<void>
+}
+
+const perform = (
+  effect: ContenderEffect,
+  { apply, call, followCall, owner, reporter, scope, self, system }: Dependencies
+): Effect.Effect<unknown> => {
+  switch (effect._tag) {
+    case "Ask":
+      return call(effect.call).pipe(
+        Effect.flatMap((answer) => apply({ _tag: "Answered", id: effect.id, answer })),
+        Effect.forkIn(scope)
+      )
+    case "Follow":
+      return followCall.ask(effect.request).pipe(
+        Effect.flatMap((reply) => (reply === null ? Effect.void : apply({ _tag: "Replied", reply }))),
+        Effect.forkIn(scope)
+      )
+    case "Reply":
+      // `followCall` sends it.
+      return Effect.void
+    case "StopLeading":
+      return owner.stopWork(apply({ _tag: "WorkStopped", epoch: effect.epoch }))
+    case "Lead":
+    case "Lost":
+      return reporter.own(self, effect)
+    case "WentBack":
+      return warnOfOldStore(system, effect)
+  }
+}
+
 /** Calls the store for the core. A call times out after a third of the time to live, so that a failed renewal can be retried. */
-const makeCaller = Effect.fnUntraced(function* (mine: {
-  readonly name: string
-  readonly holder: string
-  readonly ttlMillis: number
-}) {
+const makeCaller = Effect.fnUntraced(function* ({ holder, name, timing }: Omit<LeaseContender, "self">) {
   const store = yield* LeaseStore
-  const { holder, name, ttlMillis } = mine
-  const timeoutMillis = ttlMillis / 3
-  const reportStore = makeStoreReporter(name, ttlMillis)
+  const timeoutMillis = timing.ttlMillis / 3
+  const ttlMillis = timing.outageMillis ?? timing.ttlMillis
+  const reportStore = makeStoreReporter(name, timing.ttlMillis)
 
   const request = (call: LeaseCall): Effect.Effect<LeaseAnswer, LeaseStoreError> => {
     switch (call._tag) {

@@ -80,10 +80,11 @@ export const makeSwimPublisher = Effect.fnUntraced(function* (run: RunFork) {
 const logChange = ({ change, current, fact, id, previous }: MemberChanged) =>
   Effect.logInfo("member changed", { member: id, change, from: previous, to: current, fact: fact.kind })
 
-const logNotice = ({ _tag, ...fields }: SwimNotice) =>
-  _tag === "Refuted"
-    ? Effect.logInfo(noticeTexts[_tag], fields)
-    : Effect.logWarning(noticeTexts[_tag], fields)
+const logNotice = ({ _tag, ...fields }: SwimNotice) => {
+  const isNameTaken = _tag === "JoinFailed" && "reason" in fields && fields.reason === "name_conflict"
+  const text = isNameTaken ? `${noticeTexts.JoinFailed}: ${noticeTexts.NameConflict}` : noticeTexts[_tag]
+  return _tag === "Refuted" ? Effect.logInfo(text, fields) : Effect.logWarning(text, fields)
+}
 
 /** What may come again and again, by its cause: the port of a stream is another each time, its host is not. */
 const causeOf = (news: SwimNotice): string | undefined => {

@@ -8,7 +8,7 @@ import { placeOptions, placeProblem, warnOfStateFile } from "@coterie/election/l
 import { isKubernetes, kubernetesLease } from "@coterie/election/lead/openStore"
 import type { Membership, PeerCalls } from "@coterie/membership"
 import { formatHostPort, parseHostPort } from "@coterie/membership/hostPort"
-import { Time } from "@coterie/membership/options"
+import { Time, wrongOption } from "@coterie/membership/options"
 import { Duration, Effect, Layer, Schema } from "effect"
 
 import { ShardsOptions } from "../ShardsOptions.ts"
@@ -56,11 +56,21 @@ const secretProblem = (options: {
   return sealed === false ? { path: ["sealed"], issue: "sealed cannot be false with kubernetes:" } : undefined
 }
 
+const isOutageTime = (time: Duration.Duration, lease: Duration.Duration): boolean =>
+  Duration.isGreaterThan(time, lease) && Duration.isLessThanOrEqualTo(time, Duration.days(1))
+
 /** Where the processes meet, and what they run shards of. */
 export const RunOptions = Schema.Struct({
   ...placeOptions,
   /** How long the others wait for a silent process that coordinates, 500 ms to 1 day; shards of a dead process are elsewhere after about twice as long. Default 4 s, and 15 s with `kubernetes:`. */
   lease: Schema.optionalKey(Time),
+  /**
+   * With a store: how long shards keep running while it is down, above `lease` and up to 1 day. After all processes have crashed, the next ones
+   * wait this long. By default shards stop after about twice `lease`.
+   */
+  storeOutage: Schema.optionalKey(Time),
+  /** With a store: the number of shards that it remembers, to allow another in `shards`. Stop all processes first. */
+  previousShards: Schema.optionalKey(shards),
   /**
    * With a store: the IP address at which this process listens and, without `advertise`, at which the others reach it. Default 127.0.0.1 with
    * `sqlite:`, whose processes are on one machine; needed with other stores.
@@ -117,8 +127,11 @@ export const RunOptions = Schema.Struct({
   Schema.makeFilter((options) => {
     const problem = placeProblem(options)
     if (problem !== undefined) return problem
-    const { host, store } = options
+    const { host, store, storeOutage } = options
     if (store === undefined) {
+      const needsStore = (["storeOutage", "previousShards"] as const).find((option) => option in options)
+      if (needsStore !== undefined)
+        return { path: [needsStore], issue: `${needsStore} is for a store, not for peers` }
       const misplaced = (["port", "advertise", "sealed"] as const).find((option) => option in options)
       return (
         misplaced && {
@@ -127,6 +140,8 @@ export const RunOptions = Schema.Struct({
         }
       )
     }
+    if (storeOutage !== undefined && !isOutageTime(storeOutage, leaseOf(options)))
+      return wrongOption(options, "storeOutage", "must be longer than lease, and 1 day at most")
     const aboutSecret = secretProblem(options)
     if (aboutSecret !== undefined) return aboutSecret
     if (store.startsWith("sqlite:") || host !== undefined) return undefined
@@ -140,8 +155,13 @@ export const RunOptions = Schema.Struct({
 export type RunOptions = typeof RunOptions.Type
 
 /** The option `lease`, or its default at this place. */
-export const leaseOf = ({ lease, store }: RunOptions): Duration.Duration =>
-  lease ?? (isKubernetes(store) ? kubernetesLease : Duration.seconds(4))
+export const leaseOf = ({
+  lease,
+  store
+}: {
+  readonly lease?: Duration.Duration
+  readonly store?: string
+}): Duration.Duration => lease ?? (isKubernetes(store) ? kubernetesLease : Duration.seconds(4))
 
 /** Meets the other processes. Fails when a port or a file cannot be opened. */
 export const bootstrap = (options: RunOptions): Layer.Layer<Election | Membership | PeerCalls, unknown> =>
@@ -175,6 +195,9 @@ const choose = (
         port,
         advertise: advertise === undefined ? undefined : withPort(advertise),
         lease,
+        storeOutage: options.storeOutage,
+        shards: options.shards,
+        previousShards: options.previousShards,
         sealed,
         secret
       })

@@ -5,16 +5,18 @@
 import { Election, LeaseElection, LeaseStore } from "@coterie/election"
 import { openStore } from "@coterie/election/lead/openStore"
 import { type NodeId, SwimMembership, SwimTransport } from "@coterie/membership"
+import { logSeldom } from "@coterie/membership/logSeldom"
 import { splitSwimTransport, UdpTransport } from "@coterie/membership/transport/udp"
 import { Context, type Duration, Effect, Layer } from "effect"
 
-import { followHolder } from "./followHolder.ts"
+import { firstAnswerTimeout, followHolder } from "./followHolder.ts"
+import { checkShardCount, type ShardCount } from "./shardCount.ts"
 import { sharedByProcess } from "./sharedByProcess.ts"
 import { withStandAside } from "./standAside.ts"
 import { givenSecret, makeStoreSecret } from "./storeSecret.ts"
 
 /** Where and how processes meet. */
-export interface StoreBootstrap {
+export interface StoreBootstrap extends ShardCount {
   readonly store: string
   /** Name of the lease and of the cluster. */
   readonly name: string
@@ -25,6 +27,7 @@ export interface StoreBootstrap {
   /** Where the others reach it, if that differs, as `UdpTransport` takes it. */
   readonly advertise: string | undefined
   readonly lease: Duration.Duration
+  readonly storeOutage: Duration.Duration | undefined
   readonly sealed: boolean | undefined
   /** Used instead of a secret in the store. */
   readonly secret: string | undefined
@@ -34,17 +37,38 @@ export interface StoreBootstrap {
 export const bootstrapAtStore = (options: StoreBootstrap) =>
   Layer.unwrap(
     Effect.gen(function* () {
-      const { lease, name, sealed, self } = options
+      const { lease, name, sealed, self, storeOutage } = options
       const transport = yield* openPort(options)
       const { standAside, store } = withStandAside(yield* LeaseStore, lease)
+      const checkCount = checkShardCount(store, options)
+      // A store that is down does not hold up the start. The number is checked again before this process coordinates.
+      yield* checkCount.pipe(
+        Effect.catchTag("LeaseStoreError", () => Effect.void),
+        Effect.timeoutOption(firstAnswerTimeout)
+      )
       const secret =
         options.secret === undefined ? yield* makeStoreSecret(name, sealed) : givenSecret(options.secret)
-      const holding = LeaseElection.layer({ self: `${self}@${transport.address}`, name, ttl: lease }).pipe(
-        // A coordinator overwrites the sign that an earlier release began the cluster, so it must know the secret first.
+      const holding = LeaseElection.layer({
+        self: `${self}@${transport.address}`,
+        name,
+        ttl: lease,
+        ...(storeOutage && { storeOutage })
+      }).pipe(
         Layer.provide(
           Layer.succeed(LeaseStore, {
             ...store,
-            takeOver: (name, claim) => Effect.andThen(secret.known, store.takeOver(name, claim))
+            // A coordinator overwrites the sign that an earlier release began the cluster, so it must know the secret first.
+            takeOver: (name, claim) =>
+              secret.known.pipe(
+                Effect.andThen(checkCount),
+                Effect.andThen(store.takeOver(name, claim)),
+                Effect.catchTag("OptionInvalid", ({ message }) =>
+                  Effect.as(
+                    Effect.logError(message).pipe(logSeldom(`other number of shards: ${name}`)),
+                    undefined
+                  )
+                )
+              )
           })
         )
       )
@@ -58,7 +82,7 @@ export const bootstrapAtStore = (options: StoreBootstrap) =>
         Layer.provide(Layer.succeed(SwimTransport, transport))
       )
     })
-  ).pipe(Layer.provide(Layer.unwrap(openStore(options.store, options.lease))))
+  ).pipe(Layer.provideMerge(Layer.unwrap(openStore(options.store, options.lease))))
 
 const ports = sharedByProcess<(cluster: string) => SwimTransport["Service"]>()
 

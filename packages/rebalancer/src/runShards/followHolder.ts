@@ -17,8 +17,8 @@ export interface Follower {
 /** How soon a process tries again to read the secret, or to join the leader. */
 const retryAfter = "200 millis"
 
-/** How long the start waits for a store that does not say who holds the lease. */
-const firstAnswerTimeout = "1 second"
+/** How long the start waits for a store that does not answer. */
+export const firstAnswerTimeout = "1 second"
 
 /** Follows until the scope closes. Fails with `OptionInvalid` when `lead` holds the lease. */
 export const followHolder = Effect.fnUntraced(function* (follower: Follower) {
@@ -63,11 +63,13 @@ export const followHolder = Effect.fnUntraced(function* (follower: Follower) {
 })
 
 /** Joins the holder whenever it is not a living member. Warns once when that fails for longer than a lease. */
-const stayWith = Effect.fnUntraced(function* (holder: string, { lease, name }: Follower) {
+const stayWith = Effect.fnUntraced(function* (holder: string, { lease, name, self }: Follower) {
   const membership = yield* Membership
   const leader = holderAddress(holder)
   if (leader === undefined) return yield* Effect.logError(nameTaken("runShards", name, holder).message)
   const { address, node } = leader
+  // Membership would not notice, because this process would never try to join.
+  if (node === self) return yield* Effect.logError(sameName, { name, self, other: address })
   const nextWarning = Effect.map(monotonicMillis, (now) => now + Duration.toMillis(lease))
   let warnAtMillis = yield* nextWarning
   const join = Effect.gen(function* () {
@@ -84,6 +86,9 @@ const stayWith = Effect.fnUntraced(function* (holder: string, { lease, name }: F
   })
   return yield* join.pipe(Effect.catch(warn), Effect.repeat(Schedule.spaced(retryAfter)))
 })
+
+const sameName =
+  "another process uses this process's name, so this one gets no shards. Give each process its own self"
 
 const cannotJoin =
   "this process gets no shards, because it cannot join their coordinator. Its address must be reachable over UDP and TCP, and a sealed cluster needs this release in all processes"

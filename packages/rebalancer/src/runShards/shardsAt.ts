@@ -9,6 +9,7 @@ import type { ShardOwn } from "../shards/shardWork.ts"
 import type { ShardCode } from "../standbys/hostWork.ts"
 import { bootstrap, leaseOf, type RunOptions } from "./bootstrap.ts"
 import { serveProbes } from "./serveProbes.ts"
+import { rememberShardCount } from "./shardCount.ts"
 
 /** Takes part at the place that the options name. Fails when a port or a file cannot be opened. */
 export const shardsAt = <State>(
@@ -24,9 +25,10 @@ export const shardsAt = <State>(
   })
   const asked =
     ops === undefined ? Layer.empty : Layer.provide(serving(ops), [ShardDirectory.layer(), asShards])
-  return Layer.provideMerge(Layer.merge(asked, serveProbes(options)), running).pipe(
-    Layer.provideMerge(bootstrap(options))
-  )
+  return Layer.provideMerge(
+    Layer.mergeAll(asked, serveProbes(options), rememberShardCount(options)),
+    running
+  ).pipe(Layer.provideMerge(bootstrap(options)))
 }
 
 const asShards = Layer.effect(

@@ -25,6 +25,8 @@ export class ClusterShards extends Context.Service<
     readonly shards: ShardsService
     readonly caller: Caller
     readonly reader: Reader
+    /** Returns once a coordinator has placed shards, and has accepted this process's number of them. */
+    readonly accepted: Effect.Effect<void>
     /** Whether this process is draining or stopping. */
     readonly isWithdrawing: () => boolean
     /** Does now what closing the scope would do first. Between the hand-over and the end of calls it waits for `linger`. */
@@ -76,7 +78,7 @@ export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(inpu
     read: effectRead(reader),
     ready: Effect.raceFirst(
       stopped,
-      host.until(() => host.state.isSettled && !Deferred.isDoneUnsafe(leaving))
+      host.until(() => host.state.isReady === true && !Deferred.isDoneUnsafe(leaving))
     ),
     owned: SubscriptionRef.changes(host.owned),
     drain: Effect.raceFirst(
@@ -92,7 +94,8 @@ export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(inpu
       )
   }
   const isWithdrawing = () => host.state.draining || Deferred.isDoneUnsafe(leaving)
-  return { shards, caller, reader, isWithdrawing, leave }
+  const accepted = host.until(() => host.state.owners.known.version > 0)
+  return { shards, caller, reader, accepted, isWithdrawing, leave }
 })
 
 /** Takes the calls and reads of other processes, and makes those of this one. */

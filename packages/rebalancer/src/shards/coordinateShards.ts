@@ -75,13 +75,12 @@ export const coordinateShards = Effect.fnUntraced(function* (
       latest === undefined ? Effect.void : perform(effect, latest, { requestRenewal, planned, scope })
   })
 
-  const coordinate = Effect.fnUntraced(function* ({ hasPredecessor, lease, term }: Term) {
+  const coordinate = Effect.fnUntraced(function* ({ lease, ...taken }: Term) {
     const known = latest !== undefined && isContinuedBy(latest, lease) ? latest.state : undefined
-    const state =
-      known ?? startCoordinator({ id: yield* drawId, term, timing, hasPredecessor }, yield* nowMillis)
+    const state = known ?? startCoordinator({ ...taken, id: yield* drawId, timing }, yield* nowMillis)
     const outranked = yield* Deferred.make<number>()
     latest = { lease, state, outranked, plan: yield* planShardSets }
-    if (known !== undefined) yield* driver.apply({ _tag: "TermRose", term })
+    if (known !== undefined) yield* driver.apply({ _tag: "TermRose", term: taken.term })
     isLeading = true
     yield* Effect.addFinalizer(() => Effect.sync(() => reporting(void (isLeading = false))))
     return yield* Effect.raceFirst(Deferred.await(outranked), watch(driver.apply))
@@ -128,10 +127,15 @@ const perform = (
       )
     case "Outranked":
       return Deferred.succeed(outranked, effect.term)
+    case "Probation":
+      return Effect.logWarning(onProbation, { name: effect.space, node: effect.node, shard: effect.shard })
     case "Dropped":
       return countDropped(effect.reason)
   }
 }
+
+const onProbation =
+  "a shard that ran well before fails at its new owner, so it goes back. That process gets shards only on trial until one runs there; its log has the error"
 
 const drawId = Effect.zipWith(Clock.currentTimeMillis, Random.next, runName)
 

@@ -62,7 +62,9 @@ export const hostShards = Effect.fnUntraced(function* (
       case "Start": {
         const { shard, token } = effect
         const leftMillis = () => leaseLeftMillis(state, { shard, token, nowMillis: readMillis() })
-        return Effect.andThen(work.start({ shard, token, leftMillis }), publishOwned)
+        const onChange = (now: "running" | "failing") =>
+          driver.apply({ _tag: "WorkChanged", shard, token, work: now })
+        return Effect.andThen(work.start({ shard, token, leftMillis, onChange }), publishOwned)
       }
       case "Stop": {
         const { reason, shard, token } = effect

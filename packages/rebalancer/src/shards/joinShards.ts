@@ -1,9 +1,10 @@
 /** Joins the shards of one name: this process hosts the shards that the coordinator leases to it, and tracks the owners of the others. */
 import { Election } from "@coterie/election"
 import { runName } from "@coterie/election/core/memberRuns"
-import { Clock, Duration, Effect, Random, Stream } from "effect"
+import { Clock, Duration, Effect, Option, Random, Stream } from "effect"
 
 import { clockDrift } from "../core/shards/timing.ts"
+import { Planner } from "../Planner.ts"
 import type { ShardsOptions } from "../ShardsOptions.ts"
 import { announceCopies } from "../standbys/announceCopies.ts"
 import { hostWork, type ShardCode } from "../standbys/hostWork.ts"
@@ -33,6 +34,8 @@ export const joinShards = Effect.fnUntraced(function* <State, R, R2>(
       intervalMillis: Duration.toMillis(interval),
       zone,
       drift: clockDrift,
+      // A planner of the user's chooses the owners alone.
+      tellsUptime: Option.isNone(yield* Effect.serviceOption(Planner)),
       obeysOnlyLeader: election.confirmedChanges !== undefined
     },
     {

@@ -67,7 +67,10 @@ const RenewalMessage = Schema.Struct({
       states: Schema.String,
       roles: Schema.String
     })
-  )
+  ),
+  work: Schema.optionalKey(Schema.Struct({ starting: count, running: count, failing: integers })),
+  uptimeMillis: Schema.optionalKey(Schema.Finite),
+  rolloutMillis: Schema.optionalKey(Schema.Finite)
 })
 
 const signature = { term: count, by: Schema.optionalKey(run) }
@@ -97,6 +100,8 @@ const AnswerMessage = Schema.NullOr(
       }),
       hasOthers: Schema.Boolean,
       isSettled: Schema.Boolean,
+      isReady: Schema.optionalKey(Schema.Boolean),
+      rolloutMillis: Schema.optionalKey(Schema.Finite),
       more: Schema.Boolean,
       roles: Schema.optionalKey(Schema.String)
     }),

@@ -22,6 +22,7 @@ import type { ShardSubscription } from "../ShardQuestion.ts"
 import { streamHandler } from "../streams/streamHandler.ts"
 import type { OpenChannels } from "./core/usageMeter.ts"
 import { RequestHandler, makeRequestHandler } from "./requestHandler.ts"
+import { WorkStarted } from "./workStart.ts"
 
 const failuresTotal = Metric.counter("shards_work_failures_total", {
   description: "Times that the work of a shard failed and was started again",
@@ -50,6 +51,8 @@ export interface Grant {
   readonly token: number
   /** Time left in ms unless the ownership is renewed: zero once it ended. */
   readonly leftMillis: () => number
+  /** Is told whenever the work has started or failed. */
+  readonly onChange?: (work: "running" | "failing") => Effect.Effect<unknown>
 }
 
 /** A shard whose work failed, and has not run for a minute since. */
@@ -185,7 +188,7 @@ function provideWork<R>(run: RunShard<R | ShardOwn>, services: Context.Context<R
 /** The fiber belongs to no scope, because closing one would wait for work that never ends. */
 const startWork = Effect.fnUntraced(function* (context: WorkContext, grant: Grant) {
   const { clock, handOver, name, run } = context
-  const { shard } = grant
+  const { onChange = () => Effect.void, shard } = grant
   const state: WorkState = { hasEnded: false, failing: undefined }
   const leftMillis = () => (state.hasEnded ? 0 : grant.leftMillis())
   const onCall = (key: string, computeMillis: number) => context.onCall?.(shard, key, computeMillis)
@@ -201,11 +204,12 @@ const startWork = Effect.fnUntraced(function* (context: WorkContext, grant: Gran
     Effect.scoped,
     Effect.provideService(ShardLease, leaseOf(name, { ...grant, leftMillis }, requests)),
     Effect.provideService(RequestHandler, requests),
+    Effect.provideService(WorkStarted, onChange("running")),
     Effect.sandbox,
     Effect.flip
   )
   const fiber = yield* Effect.forkDetach(
-    Effect.forever(runAndPause(untilFailure, { name, shard, requests, state }))
+    Effect.forever(runAndPause(untilFailure, { name, shard, requests, state, failed: onChange("failing") }))
   )
   return { grant, requests, fiber, state } satisfies Running
 })
@@ -214,11 +218,18 @@ const startWork = Effect.fnUntraced(function* (context: WorkContext, grant: Gran
 const runAndPause = Effect.fnUntraced(function* (
   untilFailure: Effect.Effect<Cause.Cause<unknown>>,
   {
+    failed,
     requests,
     name,
     shard,
     state
-  }: { name: string; shard: number; requests: RequestHandler["Service"]; state: WorkState }
+  }: {
+    name: string
+    shard: number
+    requests: RequestHandler["Service"]
+    state: WorkState
+    failed: Effect.Effect<unknown>
+  }
 ) {
   const recovering = Effect.delay(
     Effect.sync(() => (state.failing = undefined)),
@@ -232,6 +243,7 @@ const runAndPause = Effect.fnUntraced(function* (
   state.failing = { shard, failures, lastError }
   yield* Metric.update(failuresTotal, 1)
   yield* Effect.logError("the work of a shard failed and is started again", { name, shard, failures }, cause)
+  yield* failed
   // After a single failure the pause is short, and callers wait for the next start.
   if (failures > 1) {
     const detail = `the shard's work has failed ${failures} times in a row, last with ${lastError}`

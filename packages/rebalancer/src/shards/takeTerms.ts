@@ -13,6 +13,8 @@ export interface Term {
   readonly lease: LeaderLease["Service"]
   /** False only for the first term of an election whose state survives restarts. */
   readonly hasPredecessor: boolean
+  /** How long no node has coordinated. */
+  readonly vacancyMillis: number
 }
 
 /** Runs `coordinate` whenever this node leads. When `coordinate` returns the term of a host that outranks it, it runs again with a higher term. */
@@ -21,12 +23,15 @@ export const takeTerms = Effect.fnUntraced(function* (
 ) {
   const election = yield* Election
   const nowMillis = yield* leaseClock
+  const termAtStart = (yield* election.leadership).term
   let highest = 0
 
   const lead = Effect.gen(function* () {
     const lease = yield* LeaderLease
     const wonAtMillis = yield* nowMillis
     let { overlap = Duration.zero } = lease
+    // Under a leadership that began before this call, an earlier layer of this process may have coordinated.
+    let vacancyMillis = lease.term > termAtStart ? Duration.toMillis(lease.vacancy ?? Duration.zero) : 0
     // A new store has no lease either.
     if (highest > 0 && Duration.isPositive(overlap)) yield* Effect.logWarning(forgotten, { highest })
     for (;;) {
@@ -35,11 +40,12 @@ export const takeTerms = Effect.fnUntraced(function* (
       const hasPredecessor = !(term === 1 && election.survivesRestarts === true)
       const leftMillis = wonAtMillis + Duration.toMillis(overlap) - (yield* nowMillis)
       if (hasPredecessor && leftMillis > 0) yield* Effect.sleep(leftMillis)
-      highest = yield* Effect.scoped(coordinate({ term, lease, hasPredecessor }))
+      highest = yield* Effect.scoped(coordinate({ term, lease, hasPredecessor, vacancyMillis }))
       // A host that outranks a leader who has been replaced is no news.
       yield* lease.check
       yield* Effect.logWarning(forgotten, { highest })
       overlap = election.failOver ?? Duration.zero
+      vacancyMillis = 0
     }
   })
   return yield* Effect.retry(election.whileLeader(lead), { while: isLost })

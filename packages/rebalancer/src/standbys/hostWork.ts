@@ -11,6 +11,7 @@ import {
   type ShardWork,
   type WorkNeeds
 } from "../shards/shardWork.ts"
+import { reportingStart } from "../shards/workStart.ts"
 import { ShardsOptions } from "../ShardsOptions.ts"
 import type { ShardState } from "../ShardState.ts"
 import { type Copies, keepCopies } from "./keepCopies.ts"
@@ -63,7 +64,8 @@ export const hostWork = Effect.fnUntraced(function* <State, R, R2>(
   if (code.state === undefined) {
     if (options.standbys > 0 && code.run !== undefined)
       return yield* invalid("standbys", "standbys needs the option state")
-    const work = yield* makeShardWork(name, code.run ?? (() => Effect.void), handOver)
+    const { run = () => Effect.void } = code
+    const work = yield* makeShardWork(name, (shard) => reportingStart(run(shard)), handOver)
     return { work, copies: undefined, reads: undefined }
   }
   if (code.run === undefined)

@@ -8,6 +8,7 @@ import { Duration, Effect } from "effect"
 import { ShardLease } from "../ShardLease.ts"
 import { RequestHandler } from "../shards/requestHandler.ts"
 import type { RunShard, ShardOwn } from "../shards/shardWork.ts"
+import { reportingStart } from "../shards/workStart.ts"
 import type { OwnedState } from "../ShardState.ts"
 import type { Copies } from "./keepCopies.ts"
 
@@ -34,7 +35,7 @@ export const promoteThen = <State, R>(
       yield* fence(copies, shard, token)
       yield* catchUp
       requests.explainWait(undefined)
-      yield* run(shard, { state, catchUp })
+      yield* reportingStart(run(shard, { state, catchUp }))
       return yield* Effect.never
     })
     return yield* Effect.raceFirst(lost, work)

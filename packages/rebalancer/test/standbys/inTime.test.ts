@@ -91,6 +91,20 @@ describe("shards with a standby", () => {
 })
 
 describe("a process that cannot load", () => {
+  it.effect("is not ready after `warmUp` either", () =>
+    Effect.gen(function* () {
+      const { start } = yield* makeCluster()
+      const options = { warmUp: "3 seconds" }
+      const a = yield* start("a", options)
+      yield* start("b", options)
+      yield* finish(a.shards.ready)
+      const broken = { open: () => Effect.fail("broken"), catchUp: () => Effect.succeed(0) }
+      const c = yield* start("c", { ...options, state: broken })
+      const [, ready] = yield* finish(Effect.timeoutOption(c.shards.ready, "15 seconds"))
+      assert.strictEqual(ready._tag, "None")
+    })
+  )
+
   const broken = { open: () => Effect.fail("no disk"), catchUp: () => Effect.succeed(0) }
 
   it.effect("loses its shards to their warm standbys", () =>

@@ -5,7 +5,7 @@ import type { ClusterSnapshot } from "../../src/core/planner/snapshot.ts"
 import { startCoordinator, stepCoordinator } from "../../src/core/shards/coordinator.ts"
 import type { CoordinatorEvent, ShardDecisions } from "../../src/core/shards/coordinatorState.ts"
 import { hostDeadlineMillis, startHost, stepHost } from "../../src/core/shards/host.ts"
-import type { HostEffect, HostEvent } from "../../src/core/shards/hostState.ts"
+import type { HostEffect, HostEvent, HostOptions } from "../../src/core/shards/hostState.ts"
 import type { Answer, SpaceSettings } from "../../src/core/shards/messages.ts"
 
 const timing = { intervalMillis: 1000, leaseMillis: 7500, waitMillis: 7500 }
@@ -69,7 +69,7 @@ export const makeCluster = (settings: Partial<SpaceSettings> = {}, planner = pla
     get nowMillis() {
       return nowMillis
     },
-    join(node: string, options: { readonly space?: SpaceSettings; readonly capacity?: number } = {}): void {
+    join(node: string, options: Partial<HostOptions> = {}): void {
       const run = `${node} ${nowMillis}`
       const started = { space, run, capacity: 1, handOverMillis: 10_000, intervalMillis: 1000, drift: 0.025 }
       hosts.set(node, startHost({ ...started, ...options }, nowMillis))

@@ -23,7 +23,7 @@ export const costAtRest = Effect.fnUntraced(function* (
     loadMillis: 0,
     hasClients: false
   })
-  yield* Effect.promise(() => Promise.all(firstProcesses.map(start)).then(atRest))
+  yield* Effect.promise(() => Promise.all(firstProcesses.map((name) => start(name))).then(() => atRest()))
   const [own, database] = yield* Effect.promise(() =>
     Promise.all([
       processCost(processes.pids, seconds),

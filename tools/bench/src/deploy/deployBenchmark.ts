@@ -7,7 +7,7 @@ import type { ScenarioName, SystemName } from "./core/missedGoals.ts"
 import { costAtRest } from "./costAtRest.ts"
 import type { DeployReport } from "./deployTables.ts"
 import { localReads } from "./localReads.ts"
-import { runScenarios, scenarioNames } from "./runScenarios.ts"
+import { needsOwnStore, runScenarios, scenarioNames, shardCount } from "./runScenarios.ts"
 import { startService } from "./startService.ts"
 
 /** What to run; an empty list means all. */
@@ -20,6 +20,9 @@ export interface DeployOptions {
 }
 
 const systemNames = ["standbys", "no-state", "effect"] as const
+
+/** One service, and what happens to it. */
+type Run = readonly [SystemName, ReadonlyArray<ScenarioName>]
 
 const select = <Name extends string>(
   flag: string,
@@ -39,9 +42,11 @@ export const deployBenchmark = (
   const parts = select("scenario", [...scenarioNames, "reads", "rest"], options.scenarios)
   const systems = select("system", systemNames, options.systems)
   const names = scenarioNames.filter((name) => parts.includes(name))
-  const runs: Array<readonly [SystemName, ReadonlyArray<ScenarioName>]> =
-    names.length === 0 ? [] : systems.map((system) => [system, names])
+  const runsOf = (its: ReadonlyArray<ScenarioName>): Array<Run> =>
+    its.length === 0 ? [] : systems.map((system) => [system, its])
+  const runs = runsOf(names.filter((name) => !needsOwnStore(name)))
   if (systems.includes("standbys") && names.includes("kill")) runs.push(["nothing-to-load", ["kill"]])
+  const waves = [runs, runsOf(names.filter(needsOwnStore))]
   const rests = (parts.includes("rest") ? [64, 640] : []).flatMap((shards) =>
     [true, false].map((hasState) => ({ shards, hasState }))
   )
@@ -49,10 +54,11 @@ export const deployBenchmark = (
   return Effect.gen(function* () {
     const coterie = yield* bundleProgram("deploy/coterieService")
     const effect = yield* bundleProgram("deploy/effectService")
-    const runSystem = Effect.fnUntraced(function* ([system, its]: (typeof runs)[number]) {
+    const runSystem = Effect.fnUntraced(function* ([system, its]: Run) {
       const service = yield* startService({
         program: system === "effect" ? effect : coterie,
-        shards: 30,
+        shards: shardCount,
+        hasOwnStore: its.some(needsOwnStore),
         loadMillis: system === "nothing-to-load" ? 0 : 7000,
         hasClients: true,
         hasState: system === "standbys"
@@ -60,9 +66,11 @@ export const deployBenchmark = (
       return yield* Effect.promise(() => runScenarios(service, { names: its, say, system }))
     }, Effect.scoped)
     // The systems mostly wait, so they run at the same time. The parts that measure the processor run alone.
-    const found = yield* Effect.forEach(runs, runSystem, { concurrency: "unbounded" })
+    const found = yield* Effect.forEach(waves, (wave) =>
+      Effect.forEach(wave, runSystem, { concurrency: "unbounded" })
+    )
     const rows = found
-      .flat()
+      .flat(2)
       .toSorted((left, right) => names.indexOf(left.scenario) - names.indexOf(right.scenario))
     const localReadsPerSecond = parts.includes("reads") ? yield* localReads : undefined
     const atRest = yield* Effect.forEach(rests, (rest) =>

@@ -14,7 +14,10 @@ const scenarioTitles: Readonly<Record<ScenarioName, string>> = {
   "rolling-restart": "rolling restart",
   "store-outage": "10 s without PostgreSQL",
   kill: "`kill -9`",
-  "fourth-process": "a fourth process"
+  "fourth-process": "a fourth process",
+  "long-outage": "60 s without the store, data elsewhere",
+  "new-first": "rolling restart, new process first",
+  "broken-release": "a broken release"
 }
 
 const systemTitles: Readonly<Record<SystemName, string>> = {
@@ -39,15 +42,17 @@ const scenarioTable = (rows: ReadonlyArray<DeployRow>): string =>
       "failed calls",
       "longest wait",
       "loads",
+      "moves a shard",
       "failed reads",
       "longest wait of a read"
     ],
-    rows.map(({ calls, loads, reads, scenario, stuck, system }) => [
-      scenarioTitles[scenario],
+    rows.map(({ brokenProcesses, calls, loads, movesPerShard, reads, scenario, stuck, system }) => [
+      scenarioTitles[scenario] + (brokenProcesses === 0 ? "" : `, ${brokenProcesses} of 3 processes started`),
       systemTitles[system],
       `${whole(calls.failed)} of ${whole(calls.count)}`,
       stuck === undefined ? duration(calls.longestWaitMillis) : "did not come to rest",
       whole(loads),
+      movesPerShard.toFixed(2),
       reads.count === 0 ? "" : `${whole(reads.failed)} of ${whole(reads.count)}`,
       reads.count === 0 ? "" : duration(reads.longestWaitMillis)
     ])

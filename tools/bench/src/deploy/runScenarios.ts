@@ -7,7 +7,16 @@ import { Effect } from "effect"
 import { now } from "../shardsTrial/protocol.ts"
 import { figuresOf } from "./core/figures.ts"
 import type { DeployRow, ScenarioName, SystemName } from "./core/missedGoals.ts"
-import { firstProcesses, fourthProcess, type Service } from "./startService.ts"
+import {
+  brokenProcesses,
+  firstProcesses,
+  fourthProcess,
+  nextProcesses,
+  type Service
+} from "./startService.ts"
+
+/** How many shards each service has. */
+export const shardCount = 30
 
 /** Begins at rest. May give a step that restores the service afterwards, which is not measured. */
 type Scenario = (service: Service, system: SystemName) => Promise<(() => Promise<void>) | void>
@@ -34,8 +43,40 @@ const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
     await processes.stop(victim, "SIGKILL")
     return () => start(victim)
   },
-  "fourth-process": ({ start }) => start(fourthProcess)
+  "fourth-process": ({ start }) => start(fourthProcess),
+  "long-outage": async ({ postgres }) => {
+    await Effect.runPromise(postgres.node.stop)
+    await sleep(60_000)
+    await Effect.runPromise(postgres.node.restart)
+    await sleep(5000)
+  },
+  "new-first": async ({ atRest, processes, start }, system) => {
+    // Coterie takes a process for the start of a rollout only if it is much younger than the others.
+    await sleep(30_000)
+    for (const [index, name] of nextProcesses.entries()) {
+      await start(name)
+      if (system !== "standbys") await atRest({ isInRollout: true })
+      await processes.stop(firstProcesses[index] ?? "", "SIGTERM")
+      if (system !== "standbys") await atRest({ isInRollout: true })
+    }
+  },
+  "broken-release": async ({ processes, start }) => {
+    const minute = sleep(60_000)
+    for (const name of brokenProcesses) {
+      const isReady = await start(name, 60_000).then(
+        () => true,
+        () => false
+      )
+      if (!isReady) break
+      await processes.stop(processes.names[0] ?? "", "SIGTERM")
+    }
+    await minute
+  }
 }
+
+/** These run in a service of their own, whose store holds no data. */
+export const needsOwnStore = (name: ScenarioName): boolean =>
+  name === "long-outage" || name === "new-first" || name === "broken-release"
 
 /** In the order in which they run. */
 export const scenarioNames = Object.keys(scenarios) as ReadonlyArray<ScenarioName>
@@ -54,17 +95,20 @@ export const runScenarios = async (
   }
 ): Promise<ReadonlyArray<DeployRow>> => {
   const rows: Array<DeployRow> = []
-  let prepare: (() => Promise<unknown>) | void = () => Promise.all(firstProcesses.map(service.start))
+  let prepare: (() => Promise<unknown>) | void = () =>
+    Promise.all(firstProcesses.map((name) => service.start(name)))
   let stuck: string | undefined
   for (const scenario of names) {
-    let fromMillis = now()
+    let [fromMillis, startsBefore] = [now(), service.processes.starts]
     try {
       if (stuck === undefined) {
         await prepare?.()
         await service.atRest()
         fromMillis = now()
+        startsBefore = service.processes.starts
         prepare = await scenarios[scenario](service, system)
-        await service.atRest()
+        // A broken release never comes to rest.
+        if (scenario !== "broken-release") await service.atRest()
       }
     } catch (cause) {
       if (!(cause instanceof PollTimeout)) throw cause
@@ -79,6 +123,10 @@ export const runScenarios = async (
       calls,
       reads,
       loads,
+      // Without standbys, a shard that moves on during its load was never served.
+      movesPerShard:
+        Math.max(service.processes.starts - startsBefore, system === "standbys" ? 0 : loads) / shardCount,
+      brokenProcesses: brokenProcesses.filter((name) => service.processes.names.includes(name)).length,
       seconds: (window.toMillis - fromMillis) / 1000,
       stuck
     })

@@ -28,6 +28,7 @@ export class ShardProcesses {
   readonly #members = new Map<string, Member>()
   readonly #shards: number
   #changedAt = 0
+  #starts = 0
   readonly #command: (name: string) => ReadonlyArray<string>
   readonly #onLine: (name: string, line: string) => void
 
@@ -47,6 +48,16 @@ export class ShardProcesses {
     return [...this.#members.values()].flatMap(({ process: child }) => child.pid ?? [])
   }
 
+  /** The names of the processes, the oldest first. */
+  get names(): ReadonlyArray<string> {
+    return [...this.#members.keys()]
+  }
+
+  /** How often a process has begun to serve a shard. */
+  get starts(): number {
+    return this.#starts
+  }
+
   /** Starts a process. */
   start(name: string): void {
     const [program = "", ...args] = [
@@ -61,15 +72,16 @@ export class ShardProcesses {
     createInterface({ input: child.stdout }).on("line", (line) => {
       if (!line.startsWith('{"owned"')) return this.#onLine(name, line)
       const { coordinates = false, owned } = JSON.parse(line) as OwnedShards
+      this.#starts += owned.filter((shard) => !member.owned.has(shard)).length
       member.owned = new Set(owned)
       this.#changedAt = performance.now()
       member.coordinates = coordinates
     })
   }
 
-  /** Waits until every shard has one owner, every process at least half of its share, and nothing moves any more. */
-  async settled(): Promise<void> {
-    const share = Math.floor(this.#shards / this.#members.size / 2)
+  /** Waits until every shard has one owner, every process at least this part of its share, and nothing moves any more. */
+  async settled(part = 0.5): Promise<void> {
+    const share = Math.floor((part * this.#shards) / this.#members.size)
     await this.#until(() => {
       const counts = [...this.#members.values()].map(({ owned }) => owned.size)
       const total = counts.reduce((sum, count) => sum + count, 0)

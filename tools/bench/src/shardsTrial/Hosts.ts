@@ -71,13 +71,18 @@ export class Hosts {
   }
 
   /** Starts a process for the host. */
-  start(host: number): void {
+  start(host: number, release: Pick<HostSettings, "isBroken"> = {}): void {
     const { command, settings } = this.#plan(host)
     const { self } = settings.meeting
     const name = `${self}${[...this.#files.keys()].filter((other) => other.startsWith(self)).length + 1}`
     const historyFile = join(this.#folder, `${name}.jsonl`)
     this.#files.set(name, { descriptor: openSync(historyFile, "w+"), rest: "" })
-    const argument = JSON.stringify({ ...settings, process: name, historyFile } satisfies HostSettings)
+    const argument = JSON.stringify({
+      ...settings,
+      ...release,
+      process: name,
+      historyFile
+    } satisfies HostSettings)
     const [program, ...words] = [...command, argument]
     const log = openSync(join(this.#folder, `${name}.log`), "w")
     const child = spawn(program, words, { stdio: ["ignore", log, log, "ipc"] })

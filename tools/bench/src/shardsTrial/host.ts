@@ -95,6 +95,10 @@ const recordStart = (
   { check, signal, token }: OwnedShard<Question, Answer>,
   position?: number
 ): void => {
+  if (settings.isBroken === true) {
+    record({ _tag: "Threw", shard, token })
+    throw new Error("this release is broken")
+  }
   const startedAt = now()
   record({ _tag: "Started", shard, token, position, isOwner: passes(check) }, startedAt)
   signal.addEventListener("abort", () => record({ _tag: "Ended", shard, token }))
@@ -115,7 +119,7 @@ const serve = (shard: number, owned: OwnedShard<Question, Answer>, write: Write)
   })
 }
 
-/** Never throws, because work that starts again would repeat its token. */
+/** Throws only in a broken release, because work that starts again would repeat its token. */
 const runWithoutState = async (shard: number, owned: OwnedShard<Question, Answer>) => {
   recordStart(shard, owned)
   while (!owned.signal.aborted) {
@@ -139,7 +143,12 @@ const log = (fields: object, message: string): void =>
   console.log(now().toFixed(0), message, JSON.stringify(fields))
 
 const { standbys } = settings
-const options = { ...shardOptions, ...settings.meeting, logger: { info: log, warn: log, error: log } }
+const options = {
+  ...shardOptions,
+  ...settings.timing,
+  ...settings.meeting,
+  logger: { info: log, warn: log, error: log }
+}
 const shards =
   standbys === undefined
     ? await runShards<Question, Answer, Error, Question, never, string, CopyAnswer>({

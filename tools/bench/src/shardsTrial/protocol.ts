@@ -18,6 +18,10 @@ export interface HostSettings {
   readonly keys: ReadonlyArray<string>
   /** The option `standbys`; undefined for shards without state. */
   readonly standbys: number | undefined
+  /** Options of `runShards` in place of `shardOptions`, or beyond them. */
+  readonly timing?: { readonly lease: number; readonly storeOutage: number } | undefined
+  /** Whether the work of every shard throws at its start. */
+  readonly isBroken?: boolean
   /** What the program does on SIGTERM. With `nothing` it has no listener, and `runShards` ends the process. */
   readonly onSigterm: "nothing" | "stop" | "drainAndStop"
   readonly meeting:

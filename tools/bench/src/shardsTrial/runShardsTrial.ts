@@ -5,6 +5,7 @@ import { join } from "node:path"
 
 import { Effect } from "effect"
 
+import { badDayOptions, goThroughBadDays } from "./badDays.ts"
 import { stalledChannel } from "./core/channelRules.ts"
 import { checkHistory } from "./core/checkHistory.ts"
 import { type Coverage, coverageOf, gapsIn } from "./core/coverage.ts"
@@ -26,6 +27,8 @@ import {
 export interface ShardsTrialOptions extends ClusterOptions {
   /** Seconds after the recovery from the last fault at which every shard must still be running. Default 0. */
   readonly calmSeconds?: number
+  /** Whether long outages of the store and a broken release take the place of the usual faults. Needs a store. */
+  readonly badDays?: boolean
 }
 
 /** How a run went. */
@@ -38,11 +41,11 @@ export interface ShardsTrialResult {
 
 /** Runs the trial. Fails only when the machine cannot: a server or network namespaces are missing. */
 export const runShardsTrial = Effect.fnUntraced(function* (options: ShardsTrialOptions) {
-  const { place, seed } = options
+  const { badDays = false, place, seed } = options
   const startedAt = now()
   const folder = mkdtempSync(join(tmpdir(), `coterie-trial-shards-${seed}-${place}-`))
-  const cluster = yield* startCluster(options, folder)
-  const stuck = yield* goThroughFaults(cluster, options).pipe(
+  const cluster = yield* startCluster({ ...options, timing: badDays ? badDayOptions : undefined }, folder)
+  const stuck = yield* (badDays ? goThroughBadDays(cluster, seed) : goThroughFaults(cluster, options)).pipe(
     Effect.as([]),
     Effect.catchTag("Stuck", ({ message }) => Effect.succeed([`STUCK: ${message}`]))
   )
@@ -53,7 +56,7 @@ export const runShardsTrial = Effect.fnUntraced(function* (options: ShardsTrialO
   const history = { shards: shardOptions.shards, hasState, events: cluster.hosts.events(), stored }
   const coverage = coverageOf(history)
   const violations = describeViolations(history)
-  const gaps = gapsIn(coverage).map((gap) => `TOO LITTLE HAPPENED: ${gap}`)
+  const gaps = (badDays ? [] : gapsIn(coverage)).map((gap) => `TOO LITTLE HAPPENED: ${gap}`)
   const hasPassed = violations.length + stuck.length + gaps.length === 0
   if (hasPassed) rmSync(folder, { recursive: true })
   const faults = eventsOf(history.events, "Fault").map(({ at, description }) => ({ at, text: description }))

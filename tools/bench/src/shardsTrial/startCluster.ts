@@ -15,7 +15,7 @@ import { type HostPlan, Hosts } from "./Hosts.ts"
 import { kubernetesStore, postgresStore, type TrialStore } from "./leaseStores.ts"
 import { createLedger } from "./ledger.ts"
 import { type Place, planStandbys } from "./planFaults.ts"
-import { shardOptions } from "./protocol.ts"
+import { type HostSettings, shardOptions } from "./protocol.ts"
 import { redisStore } from "./redisStore.ts"
 import { type Relay, startRelay } from "./startRelay.ts"
 
@@ -28,6 +28,7 @@ export interface ClusterOptions {
   readonly seed: number
   /** The path that `bundleHost` gave. */
   readonly program: string
+  readonly timing?: HostSettings["timing"]
 }
 
 /** What faults act on. */
@@ -55,7 +56,7 @@ const keys = Array.from(
 
 /** Starts everything; it ends with the scope. */
 export const startCluster = Effect.fnUntraced(function* (
-  { place, program, seed }: ClusterOptions,
+  { place, program, seed, timing }: ClusterOptions,
   folder: string
 ) {
   const postgres = yield* startPostgres()
@@ -88,7 +89,10 @@ export const startCluster = Effect.fnUntraced(function* (
         : { self, host: address, ...store.optionsAt(relays[host]?.url ?? "") }
     const onSigterm = draw.pick(["nothing", "stop", "drainAndStop"] as const)
     const command = [...execPrefix, ...boundToUs, process.execPath, program]
-    return { command, settings: { seed: draw.below(2 ** 32), database, keys, standbys, onSigterm, meeting } }
+    return {
+      command,
+      settings: { seed: draw.below(2 ** 32), database, keys, standbys, onSigterm, meeting, timing }
+    }
   }
   const hosts = yield* Effect.acquireRelease(
     Effect.sync(() => new Hosts(folder, plan)),

@@ -22,6 +22,9 @@ export type StoreMessage =
   | ({ readonly kind: "call"; readonly id: number } & LeaseRequest)
   | { readonly kind: "answer"; readonly id: number; readonly holder: string; readonly answer: LeaseAnswer }
 
+/** What a follower and its leader say to each other. `told` must send it. */
+export type FailsafeMessage = Extract<ContenderEffect, { readonly _tag: "Follow" | "Reply" }>
+
 /** What a contender is made of. */
 export interface StoreContenderOptions {
   readonly timing: ContenderTiming
@@ -29,6 +32,8 @@ export interface StoreContenderOptions {
   readonly stopMillisMax: number
   /** Is given every effect of the core. */
   readonly told?: (effect: ContenderEffect) => void
+  /** Changes the state after each event, to leave a rule out. */
+  readonly amend?: (state: ContenderState, nowMillis: number) => ContenderState
 }
 
 /** A contender for the lease. */
@@ -36,6 +41,7 @@ export class StoreContender implements Contender<StoreMessage> {
   readonly #context: NodeContext<StoreMessage>
   readonly #stopMillisMax: number
   readonly #told: StoreContenderOptions["told"]
+  readonly #amend: StoreContenderOptions["amend"]
   #state: ContenderState
   /** Which alarm counts: timers of a world cannot be taken back. */
   #alarm = 0
@@ -43,11 +49,12 @@ export class StoreContender implements Contender<StoreMessage> {
   constructor(
     context: NodeContext<StoreMessage>,
     nowMillis: number,
-    { stopMillisMax, timing, told }: StoreContenderOptions
+    { amend, stopMillisMax, timing, told }: StoreContenderOptions
   ) {
     this.#context = context
     this.#stopMillisMax = stopMillisMax
     this.#told = told
+    this.#amend = amend
     const holder = holderName(context.id, Math.floor(context.random.between(0, 2 ** 53)).toString(36))
     this.#state = startContender({ node: context.id, holder, timing, nowMillis, keepsReleased: true })
     context.after(0, "alarm 0")
@@ -90,12 +97,23 @@ export class StoreContender implements Contender<StoreMessage> {
     this.#apply({ _tag: "StepDown", ...this.#moment(nowMillis) })
   }
 
+  /** Takes a message of failsafe mode. */
+  hear(nowMillis: number, message: FailsafeMessage): void {
+    const moment = this.#moment(nowMillis)
+    this.#apply(
+      message._tag === "Follow"
+        ? { _tag: "Followed", request: message.request, ...moment }
+        : { _tag: "Replied", reply: message.reply, ...moment }
+    )
+  }
+
   #moment(nowMillis: number) {
     return { nowMillis, random: this.#context.random.next() }
   }
 
   #apply(event: ContenderEvent): void {
-    const [state, effects] = stepContender(this.#state, event)
+    const [stepped, effects] = stepContender(this.#state, event)
+    const state = this.#amend?.(stepped, event.nowMillis) ?? stepped
     this.#state = state
     for (const effect of effects) this.#do(effect)
     const due = dueAtMillis(state, event.nowMillis)
@@ -115,7 +133,7 @@ export class StoreContender implements Contender<StoreMessage> {
           id: effect.id,
           call: effect.call,
           holder,
-          ttlMillis: timing.ttlMillis
+          ttlMillis: timing.outageMillis ?? timing.ttlMillis
         })
         // As the shell waits for a store.
         this.#context.after(timing.ttlMillis / 3, `timeout ${effect.id}`)
@@ -123,6 +141,8 @@ export class StoreContender implements Contender<StoreMessage> {
       case "StopLeading":
         this.#context.after(this.#context.random.between(0, this.#stopMillisMax), `stopped ${effect.epoch}`)
         return
+      case "Follow":
+      case "Reply":
       case "Lead":
       case "Lost":
       case "WentBack":

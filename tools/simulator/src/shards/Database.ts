@@ -21,6 +21,10 @@ export class Database {
   readonly record = new LeaseRecord()
   /** Nodes that cannot reach it. */
   readonly cutOff = new Set<string>()
+  /** Nodes whose calls and answers take seconds, nodes whose connections it refuses, and nodes whose writes it refuses. */
+  readonly slow = new Set<string>()
+  readonly refused = new Set<string>()
+  readonly readOnly = new Set<string>()
   #term = 0
 
   backUp(): Backup {

@@ -1,5 +1,4 @@
 /** A process that takes part in the election, runs shards, and coordinates them while it leads: the real cores in a simulated world. */
-import type { LeaseMessage } from "@coterie/election/core/leaseMessages"
 import { planShards } from "@coterie/rebalancer/core/planner/planShards"
 import {
   coordinatorDeadlineMillis,
@@ -24,11 +23,17 @@ import { type BrokenRule, misread } from "./brokenRules.ts"
 import { NodeCopies } from "./copies/NodeCopies.ts"
 import type { StateWorld } from "./copies/StateWorld.ts"
 import type { Database } from "./Database.ts"
-import { electAt, electByVotes, type ElectionOwner, type ShardElection } from "./elections.ts"
+import {
+  electAt,
+  electByVotes,
+  type ElectionMessage,
+  type ElectionOwner,
+  type ShardElection
+} from "./elections.ts"
 
 /** What the nodes send each other. */
 export type ShardMessage =
-  | { readonly _tag: "Election"; readonly message: LeaseMessage }
+  | { readonly _tag: "Election"; readonly message: ElectionMessage }
   | { readonly _tag: "Renewal"; readonly renewal: Renewal }
   | { readonly _tag: "Answer"; readonly answer: Answer }
   | { readonly _tag: "Ask"; readonly ask: Ask }
@@ -55,6 +60,8 @@ export interface ShardNodeOptions {
   readonly stallMillis: () => number
   /** How long it takes a coordinator to learn that it no longer leads, in ms. */
   readonly noticeMillis: () => number
+  /** What the work of every shard does soon after its start; undefined where nobody is told. */
+  readonly work: "running" | "failing" | undefined
   /** A rule that is left out, to see what it is for. */
   readonly broken: BrokenRule | undefined
   /** Where shards have state: the users' data. */
@@ -75,7 +82,7 @@ export class ShardNode implements Contender<ShardMessage> {
   /** Whether the lead was lost since the coordinator began: then its memory is worth nothing to the next one. */
   #hasLost = false
   /** The latest leadership, and the latest term that this process has coordinated with. */
-  #won = { token: 0, atMillis: 0 }
+  #won = { token: 0, atMillis: 0, vacancyMillis: 0 }
   #term = 0
   /** The token of the leadership in which that term was drawn. */
   #coordinatesUnder = 0
@@ -102,7 +109,7 @@ export class ShardNode implements Contender<ShardMessage> {
     this.#election =
       database === undefined
         ? electByVotes(owner, nowMillis)
-        : electAt(owner, nowMillis, { database, trustsAnyLease: broken === "confirmed" })
+        : electAt(owner, nowMillis, { database, broken })
     this.host = startHost(
       {
         space: { name: "rooms", shards: options.shards },
@@ -112,6 +119,7 @@ export class ShardNode implements Contender<ShardMessage> {
         intervalMillis: options.timing.intervalMillis,
         drift: options.drift,
         obeysOnlyLeader: database !== undefined && broken !== "onlyLeader",
+        tellsUptime: true,
         zone: options.data?.zoneOf(context.id)
       },
       nowMillis
@@ -196,7 +204,7 @@ export class ShardNode implements Contender<ShardMessage> {
   }
 
   #lead(nowMillis: number): void {
-    this.#won = { token: this.token, atMillis: nowMillis }
+    this.#won = { token: this.token, atMillis: nowMillis, vacancyMillis: this.#election.vacancyMillis() }
     this.#drawTerm(this.#term, nowMillis + this.#election.overlapMillis(nowMillis), nowMillis)
   }
 
@@ -225,7 +233,10 @@ export class ShardNode implements Contender<ShardMessage> {
     const { broken, timing } = this.#options
     const hasPredecessor = term !== 1 && broken !== "takeOver"
     const id = broken === "sameTerm" ? {} : { id: `${this.run} ${nowMillis}` }
-    this.#coordinator = startCoordinator({ ...id, term, timing, hasPredecessor }, nowMillis)
+    this.#coordinator = startCoordinator(
+      { ...id, term, timing, hasPredecessor, vacancyMillis: this.#won.vacancyMillis },
+      nowMillis
+    )
     const members = this.#context.members.map((node) => ({ node, isAlive: true }))
     this.#stepCoordinator({ _tag: "Members", members }, nowMillis)
     this.#tickCoordinator(this.#coordinator)
@@ -234,6 +245,7 @@ export class ShardNode implements Contender<ShardMessage> {
   #outranked(term: number, nowMillis: number): void {
     if (this.#options.broken === "higherTerm" || !this.#leads(nowMillis, this.#coordinatesUnder)) return
     this.#coordinator = undefined
+    this.#won.vacancyMillis = 0
     this.#drawTerm(term, this.#won.atMillis + this.#options.failOverMillis, nowMillis)
   }
 
@@ -271,7 +283,7 @@ export class ShardNode implements Contender<ShardMessage> {
         this.#stepCoordinator({ _tag: "Planned", space: effect.space, plan }, nowMillis)
       } else if (effect._tag === "Outranked") {
         this.#outranked(effect.term, nowMillis)
-      } else if (effect._tag !== "Dropped") {
+      } else if (effect._tag === "Answer" || effect._tag === "Ask") {
         this.#whileLeading(token, nowMillis, (now) => this.#send(origin, effect, now))
       }
     }
@@ -326,9 +338,13 @@ export class ShardNode implements Contender<ShardMessage> {
           return this.#stepCoordinator({ _tag: "Renewed", from: to, renewal }, nowMillis)
         return this.#context.send(to, { _tag: "Renewal", renewal })
       }
-      case "Start":
-        this.#options.report(this.run, { ...effect, _tag: "Started" })
+      case "Start": {
+        const { report, work } = this.#options
+        report(this.run, { ...effect, _tag: "Started" })
+        if (work !== undefined)
+          this.#after(20, (now) => this.#stepHost({ ...effect, _tag: "WorkChanged", work }, now))
         return this.copies?.own(effect.shard, effect.token, nowMillis)
+      }
       case "Stop": {
         const { shard, token } = effect
         this.#options.report(this.run, { ...effect, _tag: "Stopped" })

@@ -28,6 +28,7 @@ export class Watch {
   readonly #unownedSince: Float64Array
   readonly #owners: Array<string | undefined>
   #measuredFrom = 0
+  #expectsOneLeader = false
   #broken: string | undefined
   #starts = 0
   #ranOut = 0
@@ -50,6 +51,11 @@ export class Watch {
     this.#ranOut = 0
     this.#stops = 0
     this.#unownedMillis = 0
+  }
+
+  /** From now on, fails when two processes lead. Only a store that forgets may cause that. */
+  expectOneLeader(): void {
+    this.#expectsOneLeader = true
   }
 
   /** Fails unless shards started, stopped and were without an owner as little as this. */
@@ -126,6 +132,7 @@ export class Watch {
   /** No shard is owned by two processes. Between two events owners change only by a lease that runs out. */
   #look(untilMillis: number): void {
     const { now, seats } = this.#world
+    if (this.#expectsOneLeader) this.#lookAtLeaders()
     this.#owners.fill(undefined)
     for (const seat of seats) {
       if (seat.node === undefined || seat.id === staging) continue
@@ -141,6 +148,12 @@ export class Watch {
       const since = Math.max(this.#unownedSince[shard] ?? 0, this.#measuredFrom)
       this.#unownedMillis = Math.max(this.#unownedMillis, untilMillis - since)
     }
+  }
+
+  #lookAtLeaders(): void {
+    const { now, seats } = this.#world
+    const leaders = seats.filter((seat) => realTimeOf(seat, seat.node?.leadsUntil() ?? -Infinity) > now)
+    if (leaders.length > 1) this.fail(`${leaders.map(({ node }) => node?.run).join(" and ")} both lead`)
   }
 
   /** Adds a line to the trace. */

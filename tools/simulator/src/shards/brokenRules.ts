@@ -1,6 +1,9 @@
-/** Rules of `packages/rebalancer/src/core/shards` that a simulation can leave out, to show what each is for. */
+/** Rules of shards and of their election that a simulation can leave out, to show what each is for. */
+import { type ContenderState, nodeOf } from "@coterie/election/core/leaseContenderState"
 import type { HostState } from "@coterie/rebalancer/core/shards/hostState"
 import type { Answer } from "@coterie/rebalancer/core/shards/messages"
+
+import type { FailsafeMessage } from "../election/storeContender.ts"
 
 /** What each rule says, by the name that `--without` takes. */
 export const rules = {
@@ -15,6 +18,15 @@ export const rules = {
   overlap: "a coordinator waits until one that the store has forgotten leads no more",
   confirmed: "a process follows only a leader that it sees renewing in its own store",
   onlyLeader: "a process obeys no other node than that leader",
+  vacancy:
+    "after an outage, old leases count from when the last leader's lease ended, not from its last renewal",
+  confirm: "without the store, a leader leads only while every listed follower confirms it",
+  outage: "without the store, a leader leads for storeOutage at most",
+  listed: "only a follower that the leader has listed takes the lease over before storeOutage",
+  bound: "a follower takes nothing over for one lease after the leader's reply",
+  covered: "a listing covers only the states of the lease that were read soon after it",
+  drop: "a leader drops a follower only once the store has confirmed a later renewal",
+  followerRun: "followers are listed by their run, not by their name",
   K1: "a read or an owner that needs a catch-up gets one that begins after it asked",
   K2: "a copy is as fresh as the beginning of its latest catch-up, not as its end",
   K5: "a new owner fences first and catches up after that"
@@ -31,3 +43,41 @@ export const misread = (answer: Answer, host: HostState, rule: BrokenRule | unde
   if (rule === "spentTokens") host.spentTokens.fill(0)
   return rule === "run" ? { ...answer, run: host.options.run } : answer
 }
+
+/** Has a contender forget what a rule of failsafe mode rests on. */
+export const forget = (
+  state: ContenderState,
+  rule: BrokenRule | undefined,
+  nowMillis: number
+): ContenderState => {
+  const { role, timing } = state
+  if (rule === undefined) return state
+  if (role._tag !== "Holding") return forgetAsFollower(state, rule)
+  if (role.failsafe === undefined) return state
+  const followers = [...role.failsafe.followers]
+    .filter(
+      ([, { repliedAtMillis }]) => rule !== "drop" || nowMillis - repliedAtMillis < timing.ttlMillis / 2
+    )
+    .map(([run, one]) => [run, rule === "confirm" ? { ...one, confirmedAtMillis: nowMillis } : one] as const)
+  const renewedAtMillis = rule === "outage" ? nowMillis : role.failsafe.renewedAtMillis
+  return { ...state, role: { ...role, failsafe: { followers: new Map(followers), renewedAtMillis } } }
+}
+
+const forgetAsFollower = (state: ContenderState, rule: BrokenRule): ContenderState => {
+  const { following, sighting, timing } = state
+  if (following !== undefined) {
+    if (rule === "bound") return { ...state, following: { ...following, boundUntilMillis: -Infinity } }
+    return rule === "covered" ? { ...state, following: { ...following, listedUntilMillis: Infinity } } : state
+  }
+  if (rule !== "listed" || sighting?.lease === undefined) return state
+  return { ...state, sighting: { ...sighting, lease: { ...sighting.lease, ttlMillis: timing.ttlMillis } } }
+}
+
+/** Has a follower give its name in place of its run. */
+export const misname = (
+  follow: Extract<FailsafeMessage, { readonly _tag: "Follow" }>,
+  rule: BrokenRule | undefined
+): FailsafeMessage =>
+  rule === "followerRun"
+    ? { ...follow, request: { ...follow.request, follower: nodeOf(follow.request.follower) } }
+    : follow

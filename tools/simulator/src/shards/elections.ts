@@ -1,29 +1,40 @@
 /** The elections that a simulated process can stand on: votes among the processes, or a lease in a database. */
-import { confirmedLeader, knownLeader, overlapLeftMillis } from "@coterie/election/core/leaseContenderState"
+import {
+  confirmedLeader,
+  knownLeader,
+  nodeOf,
+  overlapLeftMillis
+} from "@coterie/election/core/leaseContenderState"
 import type { LeaseMessage } from "@coterie/election/core/leaseMessages"
 
 import type { Contender } from "../election/Contender.ts"
 import { LeasedContender } from "../election/leasedContender.ts"
 import type { SimulatedTiming } from "../election/run.ts"
-import { StoreContender, type StoreMessage } from "../election/storeContender.ts"
+import { type FailsafeMessage, StoreContender, type StoreMessage } from "../election/storeContender.ts"
 import type { NodeContext } from "../World.ts"
+import { type BrokenRule, forget, misname } from "./brokenRules.ts"
 import type { Database } from "./Database.ts"
+
+/** What the processes of an election send each other. In failsafe mode it is a call, which `run` made. */
+export type ElectionMessage = LeaseMessage | { readonly run: string; readonly failsafe: FailsafeMessage }
 
 /** What shards need of an election. */
 export interface ShardElection {
   readonly contender: Omit<Contender<LeaseMessage>, "receive">
-  readonly receive: Contender<LeaseMessage>["receive"]
+  readonly receive: Contender<ElectionMessage>["receive"]
   /** Whom the host is to follow, given whom it follows now. */
   readonly leader: (nowMillis: number, followed: string | undefined) => string | undefined
   /** `LeaderLease.smallTermAbove`; undefined to be asked again. */
   readonly drawTerm: (floor: number) => number | undefined
   /** `LeaderLease.overlap`. */
   readonly overlapMillis: (nowMillis: number) => number
+  /** `LeaderLease.vacancy`. */
+  readonly vacancyMillis: () => number
 }
 
 /** What an election needs of its process. */
 export interface ElectionOwner {
-  readonly context: NodeContext<LeaseMessage>
+  readonly context: NodeContext<ElectionMessage>
   readonly timing: SimulatedTiming
   readonly after: (millis: number, action: (nowMillis: number) => void) => void
   /** Is called when the process begins or ceases to lead. */
@@ -45,41 +56,71 @@ export const electByVotes = (
   })
   return {
     contender,
-    receive: (now, from, message) => contender.receive(now, from, message),
+    receive: (now, from, message) =>
+      "failsafe" in message ? undefined : contender.receive(now, from, message),
     // An unknown leader is no news: the last one known may still answer.
     leader: (now, followed) => contender.leader(now) ?? followed,
     drawTerm: (floor) => Math.max(contender.token, floor + 1),
-    overlapMillis: () => 0
+    overlapMillis: () => 0,
+    vacancyMillis: () => 0
   }
 }
 
-/** `LeaseElection`. With `trustsAnyLease` a process follows a holder that it has never seen renew. */
+/** `LeaseElection`. */
 export const electAt = (
   { after, changed, context, timing }: ElectionOwner,
   nowMillis: number,
-  { database, trustsAnyLease }: { readonly database: Database; readonly trustsAnyLease: boolean }
+  { broken, database }: { readonly database: Database; readonly broken: BrokenRule | undefined }
 ): ShardElection => {
-  const isReached = () => !database.cutOff.has(context.id)
+  const { id, random } = context
+  const isRefused = (isWrite: boolean) => database.refused.has(id) || (isWrite && database.readOnly.has(id))
+  const delayMillis = () => random.between(0.5, database.slow.has(id) ? 8000 : 5)
   const send = (_: string, call: StoreMessage): void =>
-    after(context.random.between(0.5, 5), () => {
-      if (call.kind !== "call" || !isReached()) return
-      const answer = database.record.answer(call, 0)
-      after(context.random.between(0.5, 5), (now) =>
+    after(delayMillis(), () => {
+      if (call.kind !== "call" || database.cutOff.has(id)) return
+      const answer = isRefused(call.call._tag !== "Read")
+        ? ({ _tag: "Unknown" } as const)
+        : database.record.answer(call, 0)
+      after(delayMillis(), (now) =>
         contender.receive(now, "", { kind: "answer", id: call.id, holder: call.holder, answer })
       )
     })
-  const contender = new StoreContender({ ...context, send }, nowMillis, {
+  /** The run whose request is being answered. */
+  let asker = ""
+  const contender: StoreContender = new StoreContender({ ...context, send }, nowMillis, {
     timing,
     stopMillisMax: 50,
-    told: ({ _tag }) => {
+    amend: (state, now) => forget(state, broken, now),
+    told: (effect) => {
+      const { _tag } = effect
       if (_tag === "Lost" || _tag === "StopLeading" || _tag === "Lead") changed(_tag === "Lead")
+      else if (_tag === "Reply") context.send(nodeOf(asker), { run: asker, failsafe: effect })
+      else if (_tag === "Follow")
+        context.send(nodeOf(effect.request.holder), {
+          run: contender.state.holder,
+          failsafe: misname(effect, broken)
+        })
     }
   })
   return {
     contender,
-    receive: () => {},
-    leader: (now) => (trustsAnyLease ? knownLeader : confirmedLeader)(contender.state, now)?.holder,
-    drawTerm: (floor) => (isReached() ? database.drawTerm(contender.state.holder, floor) : undefined),
-    overlapMillis: (now) => overlapLeftMillis(contender.state, now)
+    receive: (now, _, message) => {
+      if (!("failsafe" in message)) return
+      const { failsafe, run } = message
+      if (failsafe._tag === "Follow") asker = run
+      if (failsafe._tag === "Follow" || run === contender.state.holder) contender.hear(now, failsafe)
+    },
+    leader: (now) => (broken === "confirmed" ? knownLeader : confirmedLeader)(contender.state, now)?.holder,
+    drawTerm: (floor) =>
+      database.cutOff.has(id) || isRefused(true)
+        ? undefined
+        : database.drawTerm(contender.state.holder, floor),
+    overlapMillis: (now) => overlapLeftMillis(contender.state, now),
+    vacancyMillis: () => {
+      const { role } = contender.state
+      return role._tag === "Holding"
+        ? (role.vacancyMillis ?? 0) + (broken === "vacancy" ? timing.ttlMillis : 0)
+        : 0
+    }
   }
 }

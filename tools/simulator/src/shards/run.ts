@@ -8,7 +8,7 @@ import type { BrokenRule } from "./brokenRules.ts"
 import { StateWorld } from "./copies/StateWorld.ts"
 import { unsettledCopies } from "./copies/unsettledCopies.ts"
 import { Database, staging } from "./Database.ts"
-import { type ShardMessage, ShardNode } from "./ShardNode.ts"
+import { type ShardMessage, ShardNode, type ShardNodeOptions } from "./ShardNode.ts"
 import type { ShardScenario, Stage } from "./Stage.ts"
 import { type ShardMeasure, Watch } from "./Watch.ts"
 
@@ -49,7 +49,7 @@ export const runShards = ({ broken, nodes, scenario, seed, trace }: ShardRun): S
     clockSkew: election.drift,
     start: (context, now) =>
       new ShardNode(context, now, {
-        election,
+        ...releaseOf(world, scenario),
         failOverMillis,
         database: context.id === staging ? stagingDatabase : scenario.atStore === true ? database : undefined,
         timing: broken === "wait" ? { ...timing, waitMillis: timing.leaseMillis / 2 } : timing,
@@ -110,6 +110,17 @@ const runUntilSettled = (
   }
   const left = watch.isBroken ? undefined : unsettled()
   if (left !== undefined) watch.fail(left)
+}
+
+/** What a process that starts is made of. */
+const releaseOf = (
+  { random }: World<ShardMessage, ShardNode>,
+  { hasOtherReleases = false, outageMillis }: ShardScenario
+): Pick<ShardNodeOptions, "election" | "work"> => {
+  const present = { ...election, outageMillis }
+  if (!hasOtherReleases) return { election: present, work: undefined }
+  if (random.chance(0.25)) return { election, work: undefined }
+  return { election: present, work: random.chance(0.2) ? "failing" : "running" }
 }
 
 /** Some finalizers take longer than a hand-over waits. */

@@ -2,6 +2,7 @@
 import { startAll } from "../faults.ts"
 import { chaos } from "./chaos.ts"
 import { copyScenarios } from "./copies/scenarios.ts"
+import { afflict, outageChaos } from "./outages.ts"
 import { restartInTurn, stop } from "./restarts.ts"
 import { coordinatorOf, type ShardScenario, type ShardWorld, type Stage } from "./Stage.ts"
 import { storeFaults } from "./storeFaults.ts"
@@ -56,6 +57,36 @@ const crashCoordinator = ({ failOverMillis, intervalMillis, leaseMillis, world }
   world.crash(coordinatorOf(world))
   return { unownedMillisMax: failOverMillis + leaseMillis + intervalMillis, startsMax: shareMax, stopsMax: 0 }
 }
+
+const withOutage = { atStore: true, outageMillis: 70_000 }
+
+/** The database is down, with `storeOutage` and without. */
+const outages: ReadonlyArray<ShardScenario> = [
+  {
+    ...scripted("store is back", (stage) => {
+      const { database, watch, world } = stage
+      const millis = world.random.between(12_000, 40_000)
+      afflict(stage, database.refused, world.members, millis)
+      world.at(world.now + millis, () => watch.measureFromNow())
+      return { unownedMillisMax: 1000, startsMax: shards, stopsMax: 0 }
+    }),
+    atStore: true
+  },
+  {
+    ...scripted("store is down for 60 s, with storeOutage", (stage) => {
+      const { database, world } = stage
+      afflict(
+        stage,
+        world.random.pick([database.cutOff, database.refused, database.readOnly]),
+        world.members,
+        60_000
+      )
+      return { unownedMillisMax: 0, startsMax: 0, stopsMax: 0 }
+    }),
+    ...withOutage
+  },
+  { ...scripted("lease holder crashes, with storeOutage", crashCoordinator), ...withOutage }
+]
 
 /** Scripts of one event, then random faults. */
 export const scenarios: ReadonlyArray<ShardScenario> = [
@@ -122,8 +153,10 @@ export const scenarios: ReadonlyArray<ShardScenario> = [
     }
   },
   ...storeFaults,
+  ...outages,
   { name: "chaos", isWild: true, plan: chaos },
   { name: "chaos at a store", isWild: true, atStore: true, plan: chaos },
+  outageChaos,
   ...copyScenarios
 ]
 

@@ -64,10 +64,13 @@ const copied: ShardScenario = {
   }
 }
 
+const deleted = forgets("lease is deleted", (_, now) => ({ ...now, lease: undefined }))
+
 /** Scripts of faults of the database. */
 export const storeFaults: ReadonlyArray<ShardScenario> = [
   forgets("store is emptied", () => emptyBackup),
   forgets("store is restored", (backup) => backup),
-  forgets("lease is deleted", (_, now) => ({ ...now, lease: undefined })),
+  deleted,
+  { ...deleted, name: "lease is deleted, with storeOutage", outageMillis: 20_000 },
   copied
 ]

@@ -20,7 +20,8 @@ const named = (name: string): ShardScenario => {
 
 describe("every shard runs in exactly one process", () => {
   for (const scenario of scenarios) {
-    const runs = seedCount((scenario.isWild ? 300 : 50) / (scenario.state === undefined ? 1 : 5))
+    const isCostly = scenario.state !== undefined || scenario.outageMillis !== undefined
+    const runs = seedCount((scenario.isWild ? 300 : 50) / (isCostly ? 5 : 1))
     it(`${scenario.name}, ${runs} seeds`, () => {
       const options = { runs, firstSeed: 1, nodes: undefined, broken: undefined }
       for (const row of shardReport({ ...options, scenarios: [scenario] }))
@@ -47,14 +48,32 @@ const shownBy: Partial<Record<BrokenRule, string>> = {
   overlap: "lease is deleted",
   confirmed: "database is copied",
   onlyLeader: "database is copied",
+  vacancy: "chaos at a store",
+  confirm: "chaos with storeOutage",
+  outage: "chaos with storeOutage",
+  listed: "chaos with storeOutage",
+  bound: "chaos with storeOutage",
+  covered: "chaos with storeOutage",
+  drop: "chaos with storeOutage",
+  followerRun: "chaos with storeOutage",
   K1: "chaos with copies",
   K2: "chaos with copies",
   K5: "chaos with copies"
 }
 
+/** Where to begin, for rules that few seeds need. */
+const firstSeeds: Partial<Record<BrokenRule, number>> = {
+  vacancy: 9,
+  outage: 18,
+  bound: 3,
+  covered: 61,
+  drop: 16,
+  followerRun: 7
+}
+
 /** The first of many runs that fails without the rule. */
 const firstFailure = (broken: BrokenRule): string | undefined => {
-  for (let seed = 1; seed <= seedsMax; seed++) {
+  for (let seed = firstSeeds[broken] ?? 1; seed <= seedsMax; seed++) {
     const failure = runShards({ scenario: named(shownBy[broken] ?? "chaos"), seed, broken }).broken
     if (failure !== undefined) return failure
   }

@@ -2,6 +2,8 @@
  * The coordinator's answer to a renewal. It decides first and writes the answer; its shell then asks whether this leadership still lasts, and
  * sends exactly what was decided. In the other order a coordinator that stood still in between could lease what is no longer its own.
  */
+import { hasProvedItself, takeWork } from "../../shards/core/probation.ts"
+import { noteStart, noteStop, tellRollout } from "../../shards/core/rollout.ts"
 import { writeRoles } from "../../standbys/core/copyRoles.ts"
 import { awaitsCopies, countMissing, readersOf } from "../../standbys/core/reconcileCopies.ts"
 import { isStateful, takeCopies } from "../../standbys/core/shardSetCopies.ts"
@@ -74,8 +76,10 @@ const noteRenewal = (turn: CoordinatorTurn, space: Space, host: SpaceHost, renew
   const { nowMillis, state } = turn
   if (renewal.sentAtMillis <= host.sentAtMillis) return false
   const { capacity, draining, ending, heard, term } = renewal
-  const isNews =
-    host.sentAtMillis === Number.NEGATIVE_INFINITY || host.capacity !== capacity || host.draining !== draining
+  const isFirst = host.sentAtMillis === Number.NEGATIVE_INFINITY
+  const isNews = isFirst || host.capacity !== capacity || host.draining !== draining
+  if (isFirst) noteStart(turn, space, host, renewal)
+  if (draining && !host.draining) noteStop(turn, space, host)
   host.sentAtMillis = renewal.sentAtMillis
   host.seenAtMillis = nowMillis
   host.capacity = capacity
@@ -89,6 +93,7 @@ const noteRenewal = (turn: CoordinatorTurn, space: Space, host: SpaceHost, renew
     host.heardAtMillis = nowMillis
     confirmListing(host.listing, heard.version)
   }
+  takeWork(turn, space, host, renewal)
   return isNews
 }
 
@@ -106,6 +111,9 @@ const answer = (
   host.tableVersion = table.version
   const more =
     table.version < space.log.version || (listing !== undefined && listing.version < host.listing.version)
+  // After an outage no shard starts until every host has confirmed an answer.
+  const mustConfirm = state.outageEndsAtMillis !== undefined && host.heardMillis === -Infinity
+  const isSettled = isAtRest(space) && !awaitsCopies(space, nowMillis)
   effects.push({
     _tag: "Answer",
     answer: {
@@ -118,8 +126,10 @@ const answer = (
       ...(listing === undefined ? {} : { listing }),
       table,
       hasOthers: hasOthers(state, space, host, nowMillis),
-      isSettled: isAtRest(space) && !awaitsCopies(space, nowMillis),
-      more,
+      isSettled,
+      isReady: isSettled && hasProvedItself(space, host),
+      ...tellRollout(space, host, nowMillis),
+      more: more || mustConfirm,
       ...(isStateful(space) && host.copies !== undefined
         ? { roles: writeRoles(state, space, host, nowMillis) }
         : {})

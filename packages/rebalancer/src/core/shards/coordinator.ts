@@ -4,7 +4,10 @@
  * One event and the time go in, effects come out; the state is changed in place. A shell calls `Tick` at `coordinatorDeadlineMillis` and does
  * what the effects say; it decides nothing.
  */
+import { hasHeardAll } from "../../shards/core/hasHeardAll.ts"
 import { relieveHosts } from "../../shards/core/hotShards.ts"
+import { superviseProbation } from "../../shards/core/probation.ts"
+import { expireRollout } from "../../shards/core/rollout.ts"
 import { missesOwners, reconcileCopies } from "../../standbys/core/reconcileCopies.ts"
 import { isStateful } from "../../standbys/core/shardSetCopies.ts"
 import { answerRenewal } from "./answerRenewal.ts"
@@ -26,13 +29,16 @@ import { isAtRest, noteHosts, noteRest, requestPlan } from "./whenToPlan.ts"
 
 /** A leader that has just been elected and knows nothing yet. Tell it the members at once, so that it can ask them. */
 export const startCoordinator = (
-  { hasPredecessor, id, term, timing }: CoordinatorOptions,
+  { hasPredecessor, id, term, timing, vacancyMillis = 0 }: CoordinatorOptions,
   nowMillis: number
 ): CoordinatorState => ({
   term,
   id,
   timing,
   unreportedAreFreeAtMillis: hasPredecessor ? nowMillis + timing.waitMillis : nowMillis,
+  ...(vacancyMillis > timing.intervalMillis && {
+    outageEndsAtMillis: nowMillis + timing.waitMillis - vacancyMillis
+  }),
   spaces: new Map(),
   members: new Map(),
   decisions: { drained: [], pins: [], paused: false },
@@ -48,6 +54,8 @@ export const stepCoordinator = (
 ): ReadonlyArray<CoordinatorEffect> => {
   const turn: CoordinatorTurn = { state, nowMillis, effects: [] }
   for (const space of react(turn, event)) {
+    if (state.outageEndsAtMillis !== undefined) space.hasResumed ||= hasHeardAll(state, space)
+    superviseProbation(turn, space)
     if (isStateful(space)) reconcileCopies(turn, space)
     else beginMoves(turn, space)
     requestPlan(turn, space)
@@ -119,6 +127,7 @@ const tick = (turn: CoordinatorTurn): Iterable<Space> => {
   state.tickAtMillis = nowMillis + state.timing.intervalMillis / 4
   for (const space of state.spaces.values()) {
     expireHosts(turn, space)
+    expireRollout(turn, space)
     for (const host of space.hosts.values()) if (isAwaited(turn, space, host)) want(turn, host.node)
     noteHosts(turn, space)
     if (isAtRest(space)) relieveHosts(turn, space)

@@ -23,6 +23,8 @@ export interface CoordinatorOptions {
   readonly timing: ShardTiming
   /** Whether somebody may have coordinated before; false only for term 1 of an election whose state survives restarts. */
   readonly hasPredecessor: boolean
+  /** How long no node has coordinated: earlier leases have been running out for this long. Default 0. */
+  readonly vacancyMillis?: number
   /** A name that no other coordinator ever has. Without it, a term that was given out twice goes unnoticed. */
   readonly id?: string
 }
@@ -73,6 +75,8 @@ export type CoordinatorEffect =
    * coordinator: wait until it leads no more, and start anew with a higher term and a predecessor.
    */
   | { readonly _tag: "Outranked"; readonly term: number }
+  /** To be logged: this shard ran well before, and fails at the node, which gets no more shards for now. */
+  | { readonly _tag: "Probation"; readonly space: string; readonly node: string; readonly shard: number }
   /** Something was dropped, to be counted: a renewal of a host that obeys a higher term; an assignment beyond the last token of a term. */
   | { readonly _tag: "Dropped"; readonly reason: "higherTerm" | "tokensSpent" }
 
@@ -83,6 +87,8 @@ export interface CoordinatorState {
   readonly timing: ShardTiming
   /** Shards that no host reported belong to nobody from this moment on. */
   readonly unreportedAreFreeAtMillis: number
+  /** After a time without a coordinator, as in an outage of the store: the earlier moment at which all old leases have ended. */
+  readonly outageEndsAtMillis?: number
   readonly spaces: Map<string, Space>
   /** By node. */
   members: ReadonlyMap<string, ClusterMember>

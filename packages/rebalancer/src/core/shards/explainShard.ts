@@ -59,6 +59,8 @@ export const reasonOf = ({ cause, former = "the previous owner" }: ShardStanding
       return "no process had the shard when this coordinator began"
     case "orphaned":
       return `${former} stopped it`
+    case "failed":
+      return `its work failed at ${former}`
     case "dead":
       return `${former} died`
     case "removed":

@@ -15,7 +15,10 @@ import { eachToken } from "./tokenList.ts"
  * of that time has run out.
  */
 export const isFree = (state: CoordinatorState, space: Space, shard: number, nowMillis: number): boolean =>
-  space.owners[shard] === -1 && (space.tokens[shard] !== 0 || nowMillis >= state.unreportedAreFreeAtMillis)
+  space.owners[shard] === -1 &&
+  (space.tokens[shard] !== 0 ||
+    nowMillis >= state.unreportedAreFreeAtMillis ||
+    (space.hasResumed === true && nowMillis >= (state.outageEndsAtMillis ?? Infinity)))
 
 /** Takes back what this run let go, under this token or an earlier one; its next owner is asked to come for it. */
 export const takeLetGo = (turn: CoordinatorTurn, space: Space, host: SpaceHost, { letGo }: Renewal): void => {

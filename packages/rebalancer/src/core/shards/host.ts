@@ -15,6 +15,7 @@ import { renewSoon, renewWhenDue } from "./renewLeases.ts"
 /** A process that has just started and owns nothing. */
 export const startHost = (options: HostOptions, nowMillis: number): HostState => ({
   options,
+  startedAtMillis: nowMillis,
   shards: new Map(),
   spentTokens: new Float64Array(options.space.shards),
   letGo: new Map(),
@@ -63,6 +64,8 @@ const react = (turn: HostTurn, event: HostEvent): void => {
       return takeAsk(turn, event.from, event.ask)
     case "Answered":
       return takeAnswer(turn, event.answer)
+    case "WorkChanged":
+      return noteWork(turn, event)
     case "WorkInterrupted":
       return workInterrupted(turn, event.shard, event.token)
     case "WorkEnded":
@@ -84,6 +87,17 @@ const react = (turn: HostTurn, event: HostEvent): void => {
     case "Leave":
       return leave(turn)
   }
+}
+
+/** The coordinator hears of a failure at once, and of a start only while `ready` waits for it. */
+const noteWork = (
+  turn: HostTurn,
+  { shard, token, work }: Extract<HostEvent, { _tag: "WorkChanged" }>
+): void => {
+  const hosted = turn.state.shards.get(shard)
+  if (hosted?.token !== token || hosted.work === work) return
+  hosted.work = work
+  if (work === "failing" || turn.state.isReady !== true) renewSoon(turn)
 }
 
 const followLeader = (turn: HostTurn, node: string | undefined): void => {

@@ -20,6 +20,13 @@ export const conditionOf = (state: CoordinatorState, host: SpaceHost, nowMillis:
 export const isDeaf = ({ timing }: CoordinatorState, host: SpaceHost, nowMillis: number): boolean =>
   nowMillis - host.heardAtMillis > 3 * timing.intervalMillis
 
-/** Whether the host may be given a shard. */
-export const mayTake = (state: CoordinatorState, host: SpaceHost, nowMillis: number): boolean =>
-  host.capacity > 0 && conditionOf(state, host, nowMillis) === "active"
+/** Whether the host may be given a shard. A host that is barred may be given only its shard on trial. */
+export const mayTake = (
+  state: CoordinatorState,
+  host: SpaceHost,
+  nowMillis: number,
+  shard?: number
+): boolean =>
+  host.capacity > 0 &&
+  conditionOf(state, host, nowMillis) === "active" &&
+  (host.isBarred !== true || (shard !== undefined && shard === host.probation?.trial))

@@ -29,6 +29,8 @@ export interface HostOptions {
   readonly obeysOnlyLeader?: boolean
   /** The failure domain of this process. */
   readonly zone?: string | undefined
+  /** Whether the coordinator may redirect the planner's moves during a rollout. Default false. */
+  readonly tellsUptime?: boolean
 }
 
 /**
@@ -43,6 +45,13 @@ export type HostEvent =
   | { readonly _tag: "Asked"; readonly from: string; readonly ask: Ask }
   /** The coordinator answered a `Renew`. */
   | { readonly _tag: "Answered"; readonly answer: Answer }
+  /** The work of a shard has started or has failed. After a failure it is tried again, and may start. */
+  | {
+      readonly _tag: "WorkChanged"
+      readonly shard: number
+      readonly token: number
+      readonly work: "running" | "failing"
+    }
   /** The calls that were under way at a `Stop` have ended, and the work is interrupted now: its time to end counts from here. */
   | { readonly _tag: "WorkInterrupted"; readonly shard: number; readonly token: number }
   /** The work that a `Stop` interrupted has ended, finalizers included. */
@@ -86,6 +95,8 @@ export type StopReason = "moved" | "leaseRanOut" | "leaving"
 export interface HostedShard {
   readonly token: number
   phase: "running" | "stopping" | "ending"
+  /** Undefined until its work has started or failed. */
+  work?: "running" | "failing"
   /** The shard is owned before this moment, never after. */
   leasedUntilMillis: number
   /** When finalizers have had their time and the shard is let go; infinite while it runs, and after it was let go. */
@@ -101,6 +112,7 @@ export interface HostedShard {
 /** A host. Changed in place: a renewal of thousands of shards must not copy them. */
 export interface HostState {
   readonly options: HostOptions
+  readonly startedAtMillis?: number
   readonly shards: Map<number, HostedShard>
   /** By shard: the highest token that ever started here or was to be stopped. Nothing up to it starts again. */
   readonly spentTokens: Float64Array
@@ -130,6 +142,8 @@ export interface HostState {
   /** What the newest answer said of the space: see `Leases`. */
   hasOthers: boolean
   isSettled: boolean
+  isReady?: boolean
+  rolloutUntilMillis?: number
   refused: RefusalReason | undefined
   /** Where shards have state: what each renewal says of the copies here, and the roles in the newest answer. */
   copies?: HostCopies

@@ -20,6 +20,7 @@ export const takeLeases = (turn: HostTurn, answer: Leases): void => {
   state.refused = undefined
   state.hasOthers = answer.hasOthers
   state.isSettled = answer.isSettled
+  state.rolloutUntilMillis = sentAtMillis + (answer.rolloutMillis ?? 0)
   takeChanges(state.owners, answer.term, answer.table)
 
   const heard = state.heard ?? { sentAtMillis, version: 0 }
@@ -31,7 +32,12 @@ export const takeLeases = (turn: HostTurn, answer: Leases): void => {
     version: isNew ? listing.version : heard.version
   }
   if (isNew) takeListing(turn, listing, untilMillis)
+  state.isReady = answer.isReady ?? (answer.isSettled && hasStarted(state))
 }
+
+/** What a host knows by itself, under a coordinator of an earlier release. */
+const hasStarted = ({ shards }: HostState): boolean =>
+  shards.size === 0 || [...shards.values()].some(({ work }) => work === "running")
 
 /** Whether a listing brings the known one further, or says that it still holds. */
 const continues = (listing: Listing, version: number): boolean =>

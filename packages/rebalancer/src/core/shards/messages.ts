@@ -84,6 +84,15 @@ export interface HostReport {
   readonly copies?: CopiesReport
 }
 
+/** How the work of a host's shards is doing at this moment. */
+export interface HostWork {
+  /** How many shards have neither started nor failed yet, and how many have started. */
+  readonly starting: number
+  readonly running: number
+  /** The first 100 shards whose work has failed and has not started since. */
+  readonly failing: ReadonlyArray<number>
+}
+
 /** A host asks to keep its shards. Sent every interval, and at once when the coordinator asks or a shard ended. */
 export interface Renewal {
   readonly space: SpaceSettings
@@ -117,6 +126,12 @@ export interface Renewal {
   readonly zone?: string
   /** Undefined where shards have no state, and from hosts of earlier releases. */
   readonly copies?: HostCopies
+  /** Undefined from hosts of earlier releases. */
+  readonly work?: HostWork
+  /** How long this run has lasted. A host that does not say counts as old in a rollout. */
+  readonly uptimeMillis?: number
+  /** What is left of the `rolloutMillis` that it was told last. */
+  readonly rolloutMillis?: number
 }
 
 /** A state of the table of owners: versions rise with every change and begin anew with every term. */
@@ -175,6 +190,10 @@ export interface Leases {
   readonly hasOthers: boolean
   /** Whether every shard has an owner and none is to move: a rolling restart may go on. */
   readonly isSettled: boolean
+  /** `isSettled`, and this host's work has started. Undefined from coordinators of earlier releases. */
+  readonly isReady?: boolean
+  /** To the new hosts of a rollout: how long it lasts if no other host starts or stops. */
+  readonly rolloutMillis?: number
   /** Whether there is more to tell than fits: the host renews again at once. */
   readonly more: boolean
   /** Which copies to keep: one letter of `copyRole` per shard. Undefined for a host without copies, and from coordinators of earlier releases. */

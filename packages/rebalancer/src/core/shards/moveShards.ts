@@ -61,9 +61,8 @@ export const stopForMove = (
 /** Gives a host that renews the free shards that wait for it. */
 export const giveShards = (turn: CoordinatorTurn, space: Space, host: SpaceHost): void => {
   const { effects, nowMillis, state } = turn
-  if (host.incoming.size === 0 || !mayTake(state, host, nowMillis)) return
   for (const [shard, cause] of host.incoming) {
-    if (!isFree(state, space, shard, nowMillis)) continue
+    if (!mayTake(state, host, nowMillis, shard) || !isFree(state, space, shard, nowMillis)) continue
     if (host.ending.has(shard)) {
       sendElsewhere(turn, space, shard)
       continue

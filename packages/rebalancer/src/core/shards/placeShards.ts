@@ -1,5 +1,6 @@
 /** Who should own what: the planner decides, from a snapshot of the space. */
 import { keptForLoad } from "../../shards/core/hotShards.ts"
+import { redirectMoves } from "../../shards/core/rollout.ts"
 import { movesTo } from "../../standbys/core/shardSetCopies.ts"
 import type { ExplainedPlan, Plan } from "../planner/plan.ts"
 import type { ClusterSnapshot, SnapshotNode } from "../planner/snapshot.ts"
@@ -20,9 +21,11 @@ export const takeSnapshot = (state: CoordinatorState, space: Space, nowMillis: n
   const nodes: Array<SnapshotNode> = []
   for (const [id, host] of hosts) {
     indexes[host.slot] = nodes.length
+    const condition = conditionOf(state, host, nowMillis)
     nodes.push({
       id,
-      condition: conditionOf(state, host, nowMillis),
+      // To the planner, a suspect node keeps what it has and gets nothing.
+      condition: condition === "active" && host.isBarred === true ? "suspect" : condition,
       capacity: space.loads.dimensions.map(() => host.capacity)
     })
   }
@@ -64,7 +67,7 @@ const nameHosts = ({ hosts }: Space): ReadonlyMap<string, SpaceHost> => {
 export const takePlan = (turn: CoordinatorTurn, space: Space, plan: Plan | ExplainedPlan): void => {
   space.isPlanning = false
   space.queue = []
-  for (const move of plan.moves) {
+  for (const move of redirectMoves(turn, space, plan.moves)) {
     const host = space.plannedHosts.get(move.to)
     if (host === undefined || space.slots[host.slot] !== host) continue
     if (space.owners[move.shard] !== -1 && space.stopping[move.shard] === 0) {

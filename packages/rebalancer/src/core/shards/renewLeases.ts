@@ -4,7 +4,7 @@
  * A renewal tells only what the coordinator of this term does not know yet. It is told again until an answer shows that it arrived.
  */
 import type { HostState, HostTurn } from "./hostState.ts"
-import type { Renewal, ShardLoads } from "./messages.ts"
+import type { HostWork, Renewal, ShardLoads } from "./messages.ts"
 import { listBytesMax, tokensPerList } from "./messageSize.ts"
 
 /** Sends a renewal when it is time. Nobody is asked while nobody is known to coordinate. */
@@ -56,9 +56,36 @@ const writeRenewal = (state: HostState, nowMillis: number): Renewal => {
     ...(loads === undefined ? {} : { loads }),
     ...(report === undefined ? {} : { report }),
     ...(zone === undefined ? {} : { zone }),
-    ...(copies === undefined ? {} : { copies })
+    ...(copies === undefined ? {} : { copies }),
+    work: writeWork(state),
+    ...writeAges(state, nowMillis)
   }
 }
+
+const failingMax = 100
+
+const writeWork = ({ shards }: HostState): HostWork => {
+  const failing: Array<number> = []
+  let [starting, running] = [0, 0]
+  for (const [shard, { phase, work }] of shards) {
+    if (phase !== "running") continue
+    if (work === undefined) starting++
+    else if (work === "running") running++
+    else if (failing.length < failingMax) failing.push(shard)
+  }
+  return { starting, running, failing }
+}
+
+const writeAges = (
+  { options, rolloutUntilMillis = -Infinity, startedAtMillis }: HostState,
+  nowMillis: number
+): Pick<Renewal, "uptimeMillis" | "rolloutMillis"> =>
+  options.tellsUptime !== true || startedAtMillis === undefined
+    ? {}
+    : {
+        uptimeMillis: nowMillis - startedAtMillis,
+        ...(rolloutUntilMillis > nowMillis && { rolloutMillis: rolloutUntilMillis - nowMillis })
+      }
 
 /** The oldest news first, so that what was told once is told again until it is known. */
 const writeShards = (state: HostState, nowMillis: number): Pick<Renewal, "owned" | "letGo" | "ending"> => {

@@ -3,11 +3,11 @@ import type { MoveCause, ShardMove } from "../planner/plan.ts"
 import { type ChangeLog, emptyLog, logChange } from "./changeLog.ts"
 import type { HostCopies } from "./copyMessages.ts"
 import { emptyListing, type HostListing, noteListed } from "./hostListing.ts"
-import type { HostReport, Renewal, SpaceSettings } from "./messages.ts"
+import type { HostReport, HostWork, Renewal, SpaceSettings } from "./messages.ts"
 import { emptyLoads, type SpaceLoads } from "./spaceLoads.ts"
 
-/** Why a shard is where it is: found there by a new coordinator, given out for the first time, or put there for the planner's reason. */
-export type PlacementCause = "found" | "first" | MoveCause
+/** Why a shard is where it is: found there by a new coordinator, given out for the first time, taken from a host where it failed, or put there for the planner's reason. */
+export type PlacementCause = "found" | "first" | "failed" | MoveCause
 
 /** One run of a process that has the space. Changed in place. */
 export interface SpaceHost {
@@ -43,6 +43,16 @@ export interface SpaceHost {
   listedStates?: string | undefined
   /** The version of the table of owners that it was sent last. */
   tableVersion?: number
+  /** Undefined for a host of an earlier release. */
+  work?: HostWork | undefined
+  /** When its run began, if it says so. */
+  startedAtMillis?: number
+  /** The shards that failed here and ran well before, the one that it may take on trial, and when the next trial is due. */
+  probation?: { readonly shards: Set<number>; trial: number | undefined; trialAtMillis: number } | undefined
+  /** How many trials it has had. */
+  trials?: number
+  /** Whether it is on probation while another host can take shards. */
+  isBarred?: boolean
 }
 
 /** A host that loads a shard while its owner works on, in order to take it over. */
@@ -66,7 +76,12 @@ export interface SpaceCopies {
   /** By shard: learners that recently did not get warm in time. */
   readonly givenUp: Map<
     number,
-    { readonly host: SpaceHost; readonly atMillis: number; readonly isDrain: boolean }
+    {
+      readonly host: SpaceHost
+      readonly atMillis: number
+      readonly isDrain: boolean
+      readonly wasLoaded?: boolean
+    }
   >
   /** By shard: since when its owner has been behind while another copy is warm. */
   readonly overtaken: Map<number, number>
@@ -87,6 +102,8 @@ export interface Space {
   readonly beganAtMillis: number
   /** Whether the number of shards is known from a host that had shards before, or from having given some out. */
   isEstablished: boolean
+  /** After an outage: whether every living member has reported, so that the first to come back does not get all shards. */
+  hasResumed?: boolean
   /** By run. */
   readonly hosts: Map<string, SpaceHost>
   readonly slots: Array<SpaceHost | undefined>
@@ -105,6 +122,11 @@ export interface Space {
   readonly sinceMillis: Float64Array
   /** The node that had the shard before, by shard. */
   readonly formers: Array<string | undefined>
+  /** Shards whose work fails at their latest owner, and those whose work failed at the owner before that. */
+  readonly failing: Set<number>
+  readonly failedBefore: Set<number>
+  /** During a rollout: hosts that started from `newSinceMillis` on are its new ones. */
+  rollout?: { readonly newSinceMillis: number; readonly untilMillis: number } | undefined
   readonly log: ChangeLog
   /** How many shards nobody owns. */
   unowned: number
@@ -149,6 +171,8 @@ export const openSpace = (settings: SpaceSettings, nowMillis: number): Space => 
   causes: Array.from({ length: settings.shards }, () => "first"),
   sinceMillis: new Float64Array(settings.shards).fill(nowMillis),
   formers: Array.from({ length: settings.shards }, () => undefined),
+  failing: new Set(),
+  failedBefore: new Set(),
   log: emptyLog(settings.shards),
   unowned: settings.shards,
   loads: emptyLoads(settings.shards),
@@ -219,6 +243,8 @@ export const setOwner = (
   space.sinceMillis[shard] = nowMillis
   space.isEstablished = true
   space.moving.delete(shard)
+  if (space.failing.delete(shard)) space.failedBefore.add(shard)
+  else space.failedBefore.delete(shard)
   host.held++
   noteListed(host.listing, shard)
   logChange(space.log, shard)
@@ -238,7 +264,7 @@ export const removeOwner = (
   space.owners[shard] = -1
   space.unowned++
   space.stopping[shard] = 0
-  space.causes[shard] = cause
+  space.causes[shard] = cause === "orphaned" && owner.probation?.shards.has(shard) === true ? "failed" : cause
   space.sinceMillis[shard] = nowMillis
   space.formers[shard] = owner.node
   logChange(space.log, shard)

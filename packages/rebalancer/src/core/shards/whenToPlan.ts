@@ -2,7 +2,7 @@
 import type { ExplainedPlan, Plan } from "../planner/plan.ts"
 import { want } from "./askToRenew.ts"
 import type { CoordinatorState, CoordinatorTurn } from "./coordinatorState.ts"
-import { conditionOf } from "./hostCondition.ts"
+import { conditionOf, mayTake } from "./hostCondition.ts"
 import { runsShards, takeSnapshot } from "./placeShards.ts"
 import { clearTarget, type Space } from "./space.ts"
 
@@ -26,11 +26,18 @@ export const noteHosts = (turn: CoordinatorTurn, space: Space): void => {
   const { nowMillis, state } = turn
   let seen = ""
   space.hasTakers = false
+  const hasSoundTaker = [...space.hosts.values()].some(
+    (host) =>
+      host.probation === undefined && runsShards(host) && conditionOf(state, host, nowMillis) === "active"
+  )
   for (const host of space.hosts.values()) {
     const condition = conditionOf(state, host, nowMillis)
-    seen += `${host.run} ${condition} ${host.capacity}\n`
-    if (condition !== "active") for (const shard of host.incoming.keys()) clearTarget(space, shard)
-    else if (runsShards(host)) space.hasTakers = true
+    host.isBarred = host.probation !== undefined && hasSoundTaker
+    seen += `${host.run} ${condition} ${host.capacity} ${host.isBarred}\n`
+    if (mayTake(state, host, nowMillis)) space.hasTakers = true
+    else
+      for (const shard of host.incoming.keys())
+        if (!mayTake(state, host, nowMillis, shard)) clearTarget(space, shard)
   }
   if (seen === space.hostsSeen) return
   space.hostsSeen = seen
@@ -81,6 +88,7 @@ export const isAtRest = (space: Space): boolean =>
   space.copies?.isPlacementDue !== true
 
 const hasSettled = ({ timing }: CoordinatorState, space: Space, nowMillis: number): boolean => {
+  if (space.hasResumed === true) return true
   const { expect } = space.settings
   const waited = (nowMillis - space.beganAtMillis) / timing.intervalMillis
   if (expect === undefined) return waited >= intervalsToSettle

@@ -125,7 +125,10 @@ const readier = (choice: Choice, shard: number, present: SpaceHost | undefined):
   const { space, takers } = choice
   const rankOf = (host: SpaceHost): number => {
     const rank = readiness[stateAt(host, shard)] ?? 0
-    return rank > 0 && host.node === space.formers[shard] ? rank + 1 : rank
+    if (rank === 0 || host.node !== space.formers[shard]) return rank
+    // Right after an outage, a standby may have caught up a moment before the last owner.
+    const isResuming = space.hasResumed === true && space.tokens[shard] === 0 && isLoadedAt(host, shard)
+    return isResuming ? Infinity : rank + 1
   }
   const able = takers.filter(({ ending }) => !ending.has(shard))
   const best = Math.max(...able.map(rankOf))

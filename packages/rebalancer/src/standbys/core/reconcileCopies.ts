@@ -4,6 +4,7 @@ import { logChange } from "../../core/shards/changeLog.ts"
 import type { CoordinatorTurn } from "../../core/shards/coordinatorState.ts"
 import { conditionOf } from "../../core/shards/hostCondition.ts"
 import type { Space, SpaceHost } from "../../core/shards/space.ts"
+import { hasHeardAll } from "../../shards/core/hasHeardAll.ts"
 import { chooseSuccessors } from "./chooseSuccessors.ts"
 import { placeStandbys } from "./placeStandbys.ts"
 import { copySettings, isLoadedAt, isOwnerLoaded, isWarmAt, type StatefulShardSet } from "./shardSetCopies.ts"
@@ -48,16 +49,8 @@ const announceOwners = (turn: CoordinatorTurn, space: Space): void => {
 export const missesOwners = ({ copies }: Space, { tableVersion = 0 }: SpaceHost): boolean =>
   copies !== undefined && tableVersion < copies.ownersVersion
 
-const haveAllReported = ({ nowMillis, state }: CoordinatorTurn, { hosts }: Space): boolean => {
-  if (nowMillis >= state.unreportedAreFreeAtMillis) return true
-  const heard = new Set(
-    [...hosts.values()].flatMap(({ heardMillis, node }) => (heardMillis > -Infinity ? node : []))
-  )
-  return (
-    state.members.size > 0 &&
-    [...state.members.values()].every(({ isAlive, node }) => !isAlive || heard.has(node))
-  )
-}
+const haveAllReported = ({ nowMillis, state }: CoordinatorTurn, space: Space): boolean =>
+  nowMillis >= state.unreportedAreFreeAtMillis || hasHeardAll(state, space)
 
 /** Notes in the table of owners where the copies that answer reads have changed. A suspect host is left out. */
 const listReadable = (

@@ -10,7 +10,7 @@ import { copyState } from "../../core/shards/copyMessages.ts"
 import { conditionOf, mayTake } from "../../core/shards/hostCondition.ts"
 import { mayBeginMove, stopForMove } from "../../core/shards/moveShards.ts"
 import { type Learner, ownerOfShard, type SpaceHost } from "../../core/shards/space.ts"
-import { copySettings, isWarmAt, stateAt, type StatefulShardSet } from "./shardSetCopies.ts"
+import { copySettings, isLoadedAt, isWarmAt, stateAt, type StatefulShardSet } from "./shardSetCopies.ts"
 
 /** Makes a host the learner of a shard, or with undefined nobody. */
 export const setLearner = (
@@ -90,6 +90,7 @@ const isWanted = (
   const { nowMillis, state } = turn
   const owner = ownerOfShard(space, shard)
   if (space.slots[host.slot] !== host || host.draining || isDraining(turn, host)) return false
+  if (host.isBarred === true && host.probation?.trial !== shard) return false
   if (owner === undefined) return !space.copies.isInformed
   if (owner === host || space.stopping[shard] === 1) return false
   if (conditionOf(state, owner, nowMillis) !== "active") return true
@@ -110,13 +111,18 @@ const advance = (
   const isWarm = host.copies === undefined || isWarmAt(host, shard)
   const cause = isDraining(turn, owner) ? "draining" : learner.cause
   if (isWarm || (isOverdue && cause === "draining")) {
-    if (!mayBeginMove(space) || !mayTake(state, host, nowMillis)) return
+    if (!mayBeginMove(space) || !mayTake(state, host, nowMillis, shard)) return
     space.copies.learners.delete(shard)
     stopForMove(turn, space, { shard, owner, target: host, cause })
     if (isWarm) noteProgress(space, host, nowMillis)
     else space.copies.givenUp.set(shard, { host, atMillis: nowMillis, isDrain: true })
   } else if (isOverdue) {
-    space.copies.givenUp.set(shard, { host, atMillis: nowMillis, isDrain: false })
+    space.copies.givenUp.set(shard, {
+      host,
+      atMillis: nowMillis,
+      isDrain: false,
+      wasLoaded: isLoadedAt(host, shard)
+    })
     dismiss(turn, space, shard)
   }
 }

@@ -2,7 +2,14 @@
 import type { Figures } from "./figures.ts"
 
 /** What happens to a running service. */
-export type ScenarioName = "rolling-restart" | "store-outage" | "kill" | "fourth-process"
+export type ScenarioName =
+  | "rolling-restart"
+  | "store-outage"
+  | "kill"
+  | "fourth-process"
+  | "long-outage"
+  | "new-first"
+  | "broken-release"
 
 /** `nothing-to-load` is the yardstick for `kill`: shards without state that answer as soon as they have an owner. */
 export type SystemName = "standbys" | "no-state" | "effect" | "nothing-to-load"
@@ -16,12 +23,18 @@ export interface DeployRow {
   readonly reads: Figures
   /** How often a process began to load a shard. */
   readonly loads: number
+  readonly movesPerShard: number
+  /** How many processes of a broken release the rollout has started. */
+  readonly brokenProcesses: number
   readonly seconds: number
   /** What the service still lacked when the benchmark stopped waiting; undefined when it came to rest. */
   readonly stuck: string | undefined
 }
 
 const slowestMillis = 500
+const movesPerShardMax = 1.3
+/** Of the calls during a broken release. */
+const failedShareMax = 0.01
 const localReadsPerSecondMin = 200_000
 /** Fewer requests prove nothing. The clients send at least 120 a second. */
 const requestsMin = 500
@@ -34,9 +47,11 @@ export const missedGoals = (
   localReadsPerSecond: number | undefined
 ): ReadonlyArray<string> => {
   const yardstick = rows.find(({ system }) => system === "nothing-to-load")
-  const missed = rows
-    .filter(({ system }) => system === "standbys")
-    .flatMap((row) => missedIn(row, yardstick).map((goal) => `${row.scenario}: ${goal}`))
+  const missed = rows.flatMap((row) =>
+    (row.system === "standbys" ? missedIn(row, yardstick) : missedWithoutState(row)).map(
+      (goal) => `${row.scenario}: ${goal}`
+    )
+  )
   return localReadsPerSecond === undefined || localReadsPerSecond > localReadsPerSecondMin
     ? missed
     : [
@@ -57,10 +72,32 @@ const missedIn = (row: DeployRow, yardstick: DeployRow | undefined): ReadonlyArr
       ...failures(reads, "bounded reads"),
       ...slowness(reads, "bounded read", slowestMillis)
     ],
-    "fourth-process": failures(calls, "calls")
+    "fourth-process": failures(calls, "calls"),
+    "long-outage": failures(calls, "calls"),
+    "new-first": failures(calls, "calls"),
+    "broken-release": [
+      ...notStalled(row),
+      ...(calls.failed > failedShareMax * calls.count ? failures(calls, "calls") : [])
+    ]
   }
   return [...tooFew(calls, "calls"), ...goals[scenario]]
 }
+
+/** With standbys a shard goes where it is warm, so only shards without state have a goal for their moves. */
+const missedWithoutState = (row: DeployRow): ReadonlyArray<string> => {
+  const { calls, movesPerShard, scenario, system } = row
+  if (system !== "no-state") return []
+  if (scenario === "long-outage") return failures(calls, "calls without state")
+  if (scenario === "broken-release") return notStalled(row)
+  return scenario === "new-first" && movesPerShard > movesPerShardMax
+    ? [`${movesPerShard.toFixed(2)} moves a shard; the goal is at most ${movesPerShardMax}`]
+    : []
+}
+
+const notStalled = ({ brokenProcesses }: DeployRow): ReadonlyArray<string> =>
+  brokenProcesses === 1
+    ? []
+    : [`the rollout started ${brokenProcesses} processes; it must stall at the first`]
 
 const tooFew = ({ count }: Figures, what: string): ReadonlyArray<string> =>
   count >= requestsMin ? [] : [`only ${count} ${what} were made; the benchmark needs ${requestsMin}`]

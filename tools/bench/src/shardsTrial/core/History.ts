@@ -37,6 +37,8 @@ export type ProcessReport =
   | ({ readonly _tag: "Started"; readonly position?: number | undefined } & Ownership)
   | ({ readonly _tag: "Handled"; readonly id: string } & Ownership)
   | { readonly _tag: "Ended"; readonly shard: number; readonly token: number }
+  /** The work of a broken release has failed. */
+  | { readonly _tag: "Threw"; readonly shard: number; readonly token: number }
   /** The database refused a write for its token. */
   | { readonly _tag: "Refused"; readonly id: string }
   | { readonly _tag: "Coordinating"; readonly isCoordinator: boolean }

@@ -16,6 +16,8 @@ const row = (scenario: ScenarioName, changes: Partial<DeployRow> = {}): DeployRo
   calls: figures(),
   reads: figures(),
   loads: 0,
+  movesPerShard: 0,
+  brokenProcesses: 0,
   seconds: 20,
   stuck: undefined,
   ...changes
@@ -45,7 +47,11 @@ describe("missedGoals", () => {
     [row("kill", { reads: figures({ failed: 1 }) }), "1 of 1000 bounded reads failed"],
     [row("kill", { reads: figures({ longestWaitMillis: 4000 }) }), "a bounded read waited 4000 ms"],
     [row("kill", { reads: figures({ count: 0 }) }), "only 0 bounded reads"],
-    [row("fourth-process", { calls: figures({ failed: 1 }) }), "1 of 1000 calls failed"]
+    [row("fourth-process", { calls: figures({ failed: 1 }) }), "1 of 1000 calls failed"],
+    [row("long-outage", { calls: figures({ failed: 1 }) }), "1 of 1000 calls failed"],
+    [row("new-first", { system: "no-state", movesPerShard: 1.31 }), "1.31 moves a shard"],
+    [row("broken-release", { brokenProcesses: 2 }), "started 2 processes"],
+    [row("broken-release", { brokenProcesses: 1, calls: figures({ failed: 11 }) }), "11 of 1000 calls failed"]
   ])("finds a missed goal: %$, $1", (missed, sentence) => {
     const found = missedGoals([missed, yardstick], undefined)
     assert.lengthOf(found, 1)
