@@ -51,8 +51,8 @@ describe("what hosts report", () => {
         "two open streams"
       )
       yield* pass(3)
-      const [, [{ dimensions, processes }]] = yield* finish(directory.spaces)
-      assert.strictEqual(processes[0].loads[dimensions.indexOf("streams")], 2)
+      const [space] = yield* directory.spaces
+      assert.nestedInclude(space, { "dimensions[2]": "streams", "processes[0].loads[2]": 2 })
     })
   )
 

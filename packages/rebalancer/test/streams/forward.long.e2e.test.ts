@@ -141,7 +141,8 @@ describe("forwarding", () => {
         }
       }
     })
-    await until(() => String(refusal).includes("Server of node:http"))
+    await until(() => refusal !== undefined)
+    expect(String(refusal)).toContain("Server of node:http")
   })
 
   it("passes on the refusal of an upgrade, and closes that socket", async () => {
