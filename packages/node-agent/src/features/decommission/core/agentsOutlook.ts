@@ -81,7 +81,7 @@ export const agentEdits = (facts: AgentsFacts): ReadonlyArray<string> => {
 }
 
 const forgetting = ({ byItself, isDead, node }: AgentsFacts): ReadonlyArray<string> =>
-  isDead && byItself?.isSwim === true ? [`run coterie force-leave ${node}`] : []
+  isDead && byItself?.isSwim === true ? [`run coterie members force-leave ${node}`] : []
 
 /** A living voter keeps its vote until its successor has one. */
 const joining = ({
@@ -158,7 +158,7 @@ const listEdits = ({
     isVoter || isListedPeer
       ? [`take ${node} out of ${lists} on every other agent, and restart them one at a time`]
       : []
-  const forget = isDead && drop.length === 0 ? [`run coterie force-leave ${node}`] : []
+  const forget = isDead && drop.length === 0 ? [`run coterie members force-leave ${node}`] : []
   return [
     ...forget,
     ...(isAlive ? [...add, ...drop] : [...drop, ...add]).map((edit) =>
