@@ -65,7 +65,10 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
     smallTermAbove: (term, floor): Effect.Effect<number | undefined> =>
       countLeader(store, options.name, { holder, epoch: term }, Math.max(floor, termsAbove)),
     overlap: timeOf(overlapLeftMillis),
-    vacancy: timeOf(({ role }) => (role._tag === "Holding" ? (role.vacancyMillis ?? 0) : 0))
+    // Where writes may be lost, a lease that looks unchanged may have had another holder.
+    ...(store.mayLoseWrites !== true && {
+      vacancy: timeOf(({ role }) => (role._tag === "Holding" ? (role.vacancyMillis ?? 0) : 0))
+    })
   })
   yield* leaseElectionLoop.register
   const node = yield* makeLeaseElectionNode(
