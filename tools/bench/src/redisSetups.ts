@@ -43,11 +43,12 @@ export const stopReplication = Effect.fnUntraced(function* (setup: RedisSetup) {
     Effect.forEach(replicas, ({ command }) => command("ROLE")),
     (roles) => roles.some((role) => String(role).startsWith("master"))
   )
-  return Effect.gen(function* () {
+  const failOver = Effect.gen(function* () {
     yield* primary.node.kill
     yield* logIn("")
     yield* Effect.timeout(Effect.repeat(Effect.delay(isPromoted, 100), { until: (is) => is }), "1 minute")
     yield* Effect.sleep(500)
     yield* primary.node.restart
   })
+  return { failOver }
 })

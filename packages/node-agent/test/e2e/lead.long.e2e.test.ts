@@ -133,7 +133,11 @@ describe("coterie lead", () => {
         `cat ${group.map((pid) => `/proc/${pid}/cmdline`).join(" ")} 2>/dev/null; echo next`,
         "--lease=3s"
       )
+      // A process that is stopped in the middle of a renewal would keep the file locked.
+      using database = new DatabaseSync(store.slice("sqlite:".length), { timeout: 60_000 })
+      database.exec("BEGIN IMMEDIATE")
       first.child.kill(signal)
+      database.exec("ROLLBACK")
       assert.deepStrictEqual([await next.code, next.output()], [0, "next\n"])
       if (signal === "SIGKILL") return
       first.child.kill("SIGCONT")

@@ -107,15 +107,15 @@ const prepare = Effect.fnUntraced(function* (
 ) {
   const { machine } = (yield* setup.settled(tag)).primary
   yield* moveLeaders(all, machine)
-  if (fault === "FLUSHALL") return flush(setup)
-  if (fault === "restart") return restartPrimary(setup, 0)
+  if (fault === "FLUSHALL") return { inject: flush(setup) }
+  if (fault === "restart") return { inject: restartPrimary(setup, 0) }
   if (fault === "primary cut off with the leader") {
     const cut = (partitioned: boolean) => wan.setNode(machine, { partitioned })
-    return Effect.all([cut(true), Effect.sleep(3 * leaseMillis), cut(false)])
+    return { inject: Effect.all([cut(true), Effect.sleep(3 * leaseMillis), cut(false)]) }
   }
-  const failOver = yield* stopReplication(setup)
+  const { failOver } = yield* stopReplication(setup)
   yield* moveLeaders(all, machine + 1)
-  return failOver
+  return { inject: failOver }
 })
 
 /** Runs the faults in turn. Needs root, for the three machines' network namespaces. */
@@ -136,7 +136,7 @@ export const redisTrial = Effect.fnUntraced(function* (
   for (let round = 0; round < rounds; round++) {
     const fault = faults[round % faults.length] ?? "restart"
     say(`${name}: round ${round + 1} of ${rounds}: ${fault}`)
-    const inject: Effect.Effect<unknown, unknown> = yield* prepare(fault, setup, wan, all)
+    const { inject } = yield* prepare(fault, setup, wan, all)
     const struckAt = now()
     yield* inject
     yield* Effect.sleep(leaseMillis)

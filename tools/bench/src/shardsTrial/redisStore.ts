@@ -10,18 +10,19 @@ export const redisStore = Effect.fnUntraced(function* (name: RedisSetupName, wan
   const machine = wan.node(wan.nodes.length - 1)
   const setup = yield* startRedis(name, [machine, machine, machine])
   const { url } = setup
+  const runFork = Effect.runForkWith(yield* Effect.context())
   return {
     url,
     optionsAt: (store) => ({ store }),
     relays: wan.nodes.slice(0, -1).map(({ index }) => ({
       url,
-      setCut: (partitioned) => void Effect.runFork(wan.setPair(index, machine.index, { partitioned }))
+      setCut: (partitioned) => void runFork(wan.setPair(index, machine.index, { partitioned }))
     })),
     outage: "primary down",
     takeDown: (millis) => restartPrimary(setup, millis),
     empty: flush(setup),
     restart: Effect.orDie(restartPrimary(setup, 0)),
-    stopReplication: Effect.map(stopReplication(setup), Effect.orDie),
+    stopReplication: Effect.map(stopReplication(setup), ({ failOver }) => Effect.orDie(failOver)),
     // The fail-over takes the place of a restore.
     backUp: Effect.void,
     isBackupOutdated: Effect.succeed(true),
