@@ -66,9 +66,7 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
       countLeader(store, options.name, { holder, epoch: term }, Math.max(floor, termsAbove)),
     overlap: timeOf(overlapLeftMillis),
     // Where writes may be lost, a lease that looks unchanged may have had another holder.
-    ...(store.mayLoseWrites !== true && {
-      vacancy: timeOf(({ role }) => (role._tag === "Holding" ? (role.vacancyMillis ?? 0) : 0))
-    })
+    ...(store.mayLoseWrites !== true && { vacancy: timeOf(vacancyMillis) })
   })
   yield* leaseElectionLoop.register
   const node = yield* makeLeaseElectionNode(
@@ -110,6 +108,9 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
     )
   })
 })
+
+const vacancyMillis = ({ role }: ContenderState): number =>
+  role._tag === "Holding" ? (role.vacancyMillis ?? 0) : 0
 
 /** Names this run of the node; 53 random bits, so that no two runs of one node are taken for one. */
 const randomRun = Effect.map(Random.nextInt, (bits) => Math.abs(bits).toString(36))
