@@ -124,6 +124,8 @@ export const makeContenderWorld = (options: {
         return at(now + random() * timing.ttlMillis, () =>
           deliver(seat, run, { _tag: "WorkStopped", epoch: effect.epoch })
         )
+      case "Follow":
+      case "Reply":
       case "Lost":
       case "WentBack":
     }

@@ -37,7 +37,8 @@ export interface Route {
 /** The answer, or why there is none. */
 export type CallResult<Answer = unknown> = Result.Result<Answer, ShardCallFailed>
 
-interface CallerOptions extends ShardCallOptions {
+/** The options of one call, with what only this package may set. */
+export interface CallerOptions extends ShardCallOptions {
   /** The call is refused if this is aborted already. Later it is not looked at. */
   readonly signal?: AbortSignal | undefined
   /** Makes the call a stream or a connection. `timeout` then ends when the channel opens, and a stop does not wait for it. */
