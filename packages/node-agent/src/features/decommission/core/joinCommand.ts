@@ -21,16 +21,20 @@ const portIn = (address: string): number => Number(/:(\d+)\/?$/.exec(address)?.[
 const withPlace = (address: string, place: string): string =>
   address.replace(/^(\w+:\/\/)?[^/]*/, `$1${place}`)
 
-/** The old agent's port on the new host, or the next one that no agent has there, ten apart as with `init`. */
+/** All loopback addresses are one machine, whose agents all answer commands on 127.0.0.1. */
+const machineOf = (address: string) => hostIn(address)?.replace(/^(127\.[\d.]+|localhost|\[::1\])$/, "")
+
+/** The old agent's port on the new host, or the next one that no agent has on that machine, ten apart as with `init`. */
 export const newAgentAddress = (
   old: string,
   host: string,
   taken: ReadonlyArray<string | undefined>
 ): string => {
-  for (let port = portIn(old); ; port += 10) {
-    const address = withPlace(old, `${host}:${port}`)
-    if (!taken.includes(address)) return address
-  }
+  if (hostIn(old) === host && !taken.includes(old)) return old
+  const ports = taken.flatMap((one = "") => (machineOf(one) === machineOf(host) ? [portIn(one)] : []))
+  let port = portIn(old)
+  while (ports.includes(port)) port += 10
+  return withPlace(old, `${host}:${port}`)
 }
 
 /** Keys that describe one agent, or that the command sets itself. */

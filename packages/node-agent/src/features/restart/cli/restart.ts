@@ -8,7 +8,7 @@ import { note, printReport } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
 import { fewOf } from "../../../core/listed.ts"
 import { commandsFor } from "../core/commandsFor.ts"
-import { inOrder, selectNodes } from "../core/progress.ts"
+import { inOrder, selectNodes, stoppedAt } from "../core/progress.ts"
 import { type Renewal, type RestartProgress, RestartReport } from "../responses.ts"
 import { askRestart, readNodes } from "./askAgents.ts"
 import { restartNode } from "./restartNode.ts"
@@ -95,7 +95,7 @@ const restartAll = Effect.fnUntraced(function* (
     Effect.timeout("5 seconds"),
     Effect.catch(() => note("the agents do not answer; they end this restart's drain after 20 s"))
   )
-  const stopped = () => `stopped at ${current}; the same command goes on from there`
+  const stopped = () => stoppedAt(current ?? "", progress)
   yield* Effect.raceFirst(work, keepTurn).pipe(
     Effect.onExit((exit) =>
       Exit.isSuccess(exit)

@@ -42,6 +42,10 @@ export const inOrder = (
   return nodes.filter(({ name }) => left.includes(name)).toSorted(byRank)
 }
 
+/** Where an unfinished restart stands. A command that failed or was interrupted may have left its node stopped. */
+export const stoppedAt = (node: string, { started }: RestartProgress): string =>
+  `stopped at ${node}${started?.node === node ? ", which may be down" : ""}; the same command goes on from there`
+
 /** Whether another process answers than the one of `runId`. Without an id to compare, the node must have been seen down. */
 export const hasRestarted = (runId: string | undefined, now: RestartNode, wasDown: boolean): boolean =>
   now.answers && (runId === undefined ? wasDown : now.runId !== undefined && now.runId !== runId)

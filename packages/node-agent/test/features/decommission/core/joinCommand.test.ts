@@ -57,3 +57,14 @@ it("on a host that has an agent, the new one gets the next free ports", () => {
     "peer.listen=0.0.0.0:7501"
   ])
 })
+
+it("all loopback addresses are one machine, on which the agents share the ports for commands", () => {
+  const taken = ["http://127.0.0.1:7481", "http://localhost:7491", "http://[::1]:7501"]
+  assert.strictEqual(newAgentAddress("http://127.0.0.1:7481", "127.0.0.5", taken), "http://127.0.0.5:7511")
+  assert.strictEqual(newAgentAddress("http://127.0.0.1:7481", "10.0.0.5", taken), "http://10.0.0.5:7481")
+})
+
+it("an agent that keeps its name and its host keeps its address", () => {
+  const old = "http://127.0.0.3:7481"
+  assert.strictEqual(newAgentAddress(old, "127.0.0.3", ["http://127.0.0.1:7481"]), old)
+})

@@ -4,7 +4,8 @@ import {
   hasRestarted,
   inOrder,
   progressFor,
-  selectNodes
+  selectNodes,
+  stoppedAt
 } from "../../../../src/features/restart/core/progress.ts"
 import type { RestartNode } from "../../../../src/features/restart/responses.ts"
 
@@ -59,4 +60,10 @@ it("a silence proves a restart only where there is no run id", () => {
   assert.isTrue(hasRestarted("a", node("n1", { runId: "b" }), false))
   assert.isFalse(hasRestarted(undefined, node("n1", { runId: "b" }), false))
   assert.isTrue(hasRestarted(undefined, node("n1"), true))
+})
+
+it("a restart that stops warns of a node whose command has begun, and of no other", () => {
+  const progress = { done: [], left: ["n2"] }
+  assert.include(stoppedAt("n2", progress), "stopped at n2; ")
+  assert.include(stoppedAt("n2", { ...progress, started: { node: "n2" } }), "n2, which may be down; ")
 })
