@@ -1,5 +1,5 @@
 /** Where this node keeps what must survive a restart. */
-import { constants } from "node:fs"
+import { constants, existsSync } from "node:fs"
 import { access, mkdir } from "node:fs/promises"
 import { resolve } from "node:path"
 
@@ -21,6 +21,17 @@ export const openStateFolder = Effect.fn("openStateFolder")(function* ({ cluster
   )
   return folder
 })
+
+/** The cluster's folder in the default place, if one of these nodes has kept something there. */
+export const earlierState = (
+  cluster: string,
+  ids: ReadonlyArray<string>
+): Effect.Effect<string | undefined> =>
+  Effect.match(defaultFolder, {
+    onFailure: () => undefined,
+    onSuccess: (root) =>
+      ids.some((id) => existsSync(resolve(root, cluster, fileName(id)))) ? resolve(root, cluster) : undefined
+  })
 
 /** The folder that systemd made for this service, the first where there are several; else where this user keeps the state of programs. */
 const defaultFolder = Effect.gen(function* () {

@@ -6,7 +6,7 @@ import { ConfigProvider, Effect, Layer, References } from "effect"
 
 import { configFrom } from "../../src/AgentConfig.ts"
 import { Agent } from "../../src/compat/Agent.ts"
-import { openStateFolder } from "../../src/runtime/stateFolder.ts"
+import { earlierState, openStateFolder } from "../../src/runtime/stateFolder.ts"
 import { temporaryFolder } from "../temporaryFolder.ts"
 
 /** Opens the state folder of a node in this environment. */
@@ -19,6 +19,23 @@ const open = (
   )
 
 describe("the state folder of a node", () => {
+  it.live("is found by a later init with the same names", () =>
+    Effect.gen(function* () {
+      const env = { STATE_DIRECTORY: yield* temporaryFolder }
+      yield* open({ id: "n2" }, env)
+      const found = yield* Effect.provideService(
+        Effect.all([
+          earlierState("prod", ["n1", "n2"]),
+          earlierState("prod", ["n1"]),
+          earlierState("test", ["n2"])
+        ]),
+        ConfigProvider.ConfigProvider,
+        ConfigProvider.fromEnv({ env })
+      )
+      assert.deepStrictEqual(found, [join(env.STATE_DIRECTORY, "prod"), undefined, undefined])
+    })
+  )
+
   it.live("is its own below node.stateFolder, and nobody else may look into it", () =>
     Effect.gen(function* () {
       const stateFolder = yield* temporaryFolder

@@ -31,9 +31,11 @@ export const newAgentAddress = (
   taken: ReadonlyArray<string | undefined>
 ): string => {
   if (hostIn(old) === host && !taken.includes(old)) return old
-  const ports = taken.flatMap((one = "") => (machineOf(one) === machineOf(host) ? [portIn(one)] : []))
+  const ports = new Set(
+    taken.flatMap((one = "") => (machineOf(one) === machineOf(host) ? [portIn(one)] : []))
+  )
   let port = portIn(old)
-  while (ports.includes(port)) port += 10
+  while (ports.has(port)) port += 10
   return withPlace(old, `${host}:${port}`)
 }
 

@@ -13,6 +13,7 @@ import { listed, plural } from "../../../core/listed.ts"
 import { shellLine } from "../../../core/shellLine.ts"
 import type { Feature } from "../../../Feature.ts"
 import type { Access, InitAdvice } from "../../../runtime/engines/EngineAddress.ts"
+import { earlierState } from "../../../runtime/stateFolder.ts"
 import type { InitFlags } from "../commands.ts"
 import { makeContact } from "../contact/makeContact.ts"
 import { openNode } from "../contact/openNode.ts"
@@ -66,6 +67,10 @@ export const runInit = Effect.fnUntraced(
       ...shared,
       inFolder({ path: schemaFile, text: jsonSchemaText(configSchema(features)) })
     ])
+    const earlier = yield* earlierState(
+      fleet.cluster,
+      places.map(({ id }) => id)
+    )
     const report = {
       schema: "init/v1",
       engine: kind.name,
@@ -83,6 +88,11 @@ export const runInit = Effect.fnUntraced(
               `only the first ${agentsMax} of ${members.length} members have an agent; more need SWIM (membership.seeds)`
             ]
           : []),
+        ...(earlier === undefined
+          ? []
+          : [
+              `the new agents would take over the voters and drains of earlier ones, from ${earlier}; delete that folder if those agents are gone for good, or else choose another --cluster`
+            ]),
         ...notes
       ]
     } as const
