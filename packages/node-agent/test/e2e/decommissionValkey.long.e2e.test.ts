@@ -63,6 +63,14 @@ for (const make of makes) {
           assert.notMatch(found, /cluster\|(reset|syncslots)|dryrun/)
           await grant(`-acl|dryrun ${right}`)
 
+          // An emptied primary ends up like this: a drained replica in a shard that is to stay.
+          await fleet.coterie("boss", `drain ${addressOf(last)}`)
+          assert.include(
+            await fleet.coterie("boss", `decommission ${addressOf(last)} --shard --allow-fewer --dry-run`, 5),
+            `is now a replica of ${addressOf(third)}`
+          )
+          await fleet.coterie("boss", `undrain ${addressOf(last)}`)
+
           const leaving = fleet.begin("boss", "decommission n1")
           await fleet.untilStatusSays(
             "boss",

@@ -1,6 +1,7 @@
 /** Takes servers out of a Valkey Cluster, one step at a time. */
 import {
   checkServerRemoval,
+  type ClusterServer,
   makeValkeyMembers,
   nextServerStep,
   type ValkeyMembers
@@ -38,18 +39,41 @@ export const openRemoval = Effect.fnUntraced(function* (engine: ValkeyConfig, ke
   } satisfies MemberRemover
 })
 
-const resolve = Effect.fnUntraced(function* (
-  valkey: ValkeyMembers,
-  { labels, name: node, wholeShard }: LeavingNode
-) {
-  const name = labels === undefined ? node : labels[serverLabel]
+/** The id or the address of the node's server. */
+const serverOf = ({ labels, name }: Pick<LeavingNode, "labels" | "name">) =>
+  labels === undefined ? name : labels[serverLabel]
+
+const isNamed = ({ address, id }: ClusterServer, name: string | undefined) =>
+  id === name || address === name || address === `node ${name}`
+
+/** An emptied primary follows the primary that took its last slot. `--shard` would then take out that shard, which no operator chose. */
+const wrongShard = (
+  { drains = [], name }: LeavingNode,
+  server: ClusterServer,
+  all: ReadonlyArray<ClusterServer>
+) => {
+  const primary = all.find(({ id, slots }) => id === server.primaryId && slots > 0)
+  const own = drains.filter((drain) => isNamed(server, serverOf(drain)))
+  if (primary === undefined || own.length === 0 || own.some(({ servers }) => servers.includes(primary.id)))
+    return undefined
+  return {
+    problem: `${name} is drained and is now a replica of ${primary.address}, so --shard would take out that primary and its slots too`,
+    remedy: `leave --shard out, and decommission each emptied server by itself; to take out that other shard, name ${primary.address}`
+  }
+}
+
+const resolve = Effect.fnUntraced(function* (valkey: ValkeyMembers, node: LeavingNode) {
+  const { wholeShard } = node
+  const name = serverOf(node)
   if (name === undefined || name === noServer) return undefined
   const all = yield* Effect.mapError(valkey.read(), ({ message }) => ({
     problem: message,
     remedy: unreadableRemedy
   }))
-  const server = all.find(({ address, id }) => id === name || address === name || address === `node ${name}`)
+  const server = all.find((one) => isNamed(one, name))
   if (server === undefined) return undefined
+  const mistake = wholeShard ? wrongShard(node, server, all) : undefined
+  if (mistake !== undefined) return yield* Effect.fail(mistake)
   const isWholeShard = wholeShard || (server.slots > 0 && server.shardPeers.length === 0)
   const servers = isWholeShard ? [server.id, ...server.shardPeers] : [server.id]
   const staying = all.filter(({ answers, id }) => answers && !servers.includes(id))

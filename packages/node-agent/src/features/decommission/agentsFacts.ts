@@ -73,7 +73,7 @@ export const followUpsOf = (operation: Operation, facts: AgentsFacts): ReadonlyA
   const stop =
     replacement?.name === node
       ? `never start ${what} on its old data again`
-      : `stop ${what} for good, and never start it on its data again`
+      : `stop ${what} for good, and never start ${valkey?.isWholeShard === true ? "them on their" : "it on its"} data again`
   const blind = groups
     .filter(({ old, replacement: next }) => next?.name !== old.name)
     .flatMap(({ agents = [] }) => agents)

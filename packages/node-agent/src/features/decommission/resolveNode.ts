@@ -30,7 +30,7 @@ export const resolveNode = Effect.fnUntraced(function* (wanted: Wanted, survey: 
   const members = yield* (yield* Membership).members
   const agent = members.find(({ id }) => id === node)
   const inGroups = yield* resolveGroups(wanted, members, survey)
-  const inEngines = yield* resolveEngines(wanted, agent)
+  const inEngines = yield* resolveEngines(wanted, agent, members)
   const groups = inGroups.flatMap((found) => ("group" in found ? [found] : []))
   const intents = inEngines.flatMap((found) => ("intent" in found ? [found] : []))
   const engines = storedIntents(intents)
@@ -44,7 +44,7 @@ export const resolveNode = Effect.fnUntraced(function* (wanted: Wanted, survey: 
   }
   const answers = survey.has(node) || isOtherProcess(agent)
   const drain = earlier?.drain ?? (yield* drainOf(node, agent ?? engines.valkey))
-  const blockers = [...unresolved, ...misfits(wanted, { groups, intents, hasNothing, answers })]
+  const blockers = [...unresolved, ...misfits(wanted, { groups, intents, hasNothing, answers, unresolved })]
   return {
     parts: { groups, ...engines, ...(drain && { drain }) },
     blockers,
@@ -66,17 +66,19 @@ interface Found {
   readonly groups: ReadonlyArray<GroupIntent>
   readonly intents: ReadonlyArray<EngineIntent>
   readonly hasNothing: boolean
+  readonly unresolved: ReadonlyArray<Blocker>
   /** Whether its agent answers. */
   readonly answers: boolean
 }
 
 /** What the request asks for that the node doesn't have. */
 const misfits = ({ earlier, isDead, node, replacement, wholeShard }: Wanted, found: Found) => {
-  const { answers, hasNothing, intents } = found
+  const { answers, hasNothing, intents, unresolved } = found
   const isUnknown = hasNothing && !answers && earlier === undefined
   return [
     replacement !== undefined && replacementMisfit(node, replacement, found),
     wholeShard === true &&
+      unresolved.length === 0 &&
       intents.length === 0 && { problem: `${node} has no server of a shard`, remedy: "leave --shard out" },
     isUnknown &&
       isDead !== true && {
@@ -255,16 +257,24 @@ const placeNewcomer = (
 /** What each engine that takes members out by itself has on the node. */
 const resolveEngines = Effect.fnUntraced(function* (
   { node, wholeShard = false }: Wanted,
-  agent: Member | undefined
+  agent: Member | undefined,
+  members: ReadonlyArray<Member>
 ) {
   const { removing } = yield* MemberDrivers
   const hasServer = (agent?.metadata[serverLabel] ?? noServer) !== noServer
   if (hasServer && removing.length === 0)
     return [{ problem: `the agent that leads lacks the backend of ${node}`, remedy: backendRemedy }]
+  const { drained, drainedServers } = yield* (yield* Overrides).latest()
+  const drains = drained.map((name) => ({
+    name,
+    labels: members.find(({ id }) => id === name)?.metadata,
+    servers: drainedServers?.find((drain) => drain.node === name)?.servers ?? []
+  }))
   const found = yield* Effect.forEach(removing, (engine) =>
     removerOf(engine).pipe(
       Effect.flatMap(
-        (remover) => remover?.resolve({ name: node, labels: agent?.metadata, wholeShard }) ?? Effect.undefined
+        (remover) =>
+          remover?.resolve({ name: node, labels: agent?.metadata, wholeShard, drains }) ?? Effect.undefined
       ),
       Effect.match({
         onFailure: (blocker) => blocker,

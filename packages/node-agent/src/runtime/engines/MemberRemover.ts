@@ -69,6 +69,10 @@ export interface LeavingNode {
   readonly labels: Readonly<Record<string, string>> | undefined
   /** `--shard`: the other copies of its data leave too. */
   readonly wholeShard: boolean
+  /** All drained nodes, each with the ids of the servers whose shard its drain empties. */
+  readonly drains?: ReadonlyArray<
+    Pick<LeavingNode, "labels" | "name"> & { readonly servers: ReadonlyArray<string> }
+  >
 }
 
 /** Takes members out. The agent that leads calls it. Only the intent is stored, so any agent can go on after a crash. */

@@ -84,7 +84,7 @@ export const makeSlotBalance = Effect.fnUntraced(function* (
     plan,
     recent,
     whatIf,
-    notesOn: (made) => planNotes(cluster, Context.get(engineParts, ValkeyServers), made.plan),
+    notesOn: (made) => planNotes(cluster, Context.get(engineParts, ValkeyServers), made),
     commands,
     apply: makeApply({ cluster, placement, plans, runs }),
     run: runs.run,

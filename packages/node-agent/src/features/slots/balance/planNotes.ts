@@ -3,6 +3,7 @@ import type { ValkeyCluster, ValkeyServers } from "@coterie/rebalancer/engine/va
 import { Effect } from "effect"
 
 import { fewOf, plural } from "../../../core/listed.ts"
+import { idleNotes } from "../core/idleNotes.ts"
 import { keySlot } from "../core/keySlot.ts"
 import type { SlotPlan } from "../SlotBalance.ts"
 
@@ -11,9 +12,9 @@ export const planNotes = Effect.fnUntraced(
   function* (
     cluster: ValkeyCluster["Service"],
     servers: ValkeyServers["Service"],
-    { moves }: SlotPlan["plan"]
+    { plan: { moves }, snapshot }: SlotPlan
   ) {
-    if (moves.length === 0) return []
+    if (moves.length === 0) return idleNotes(snapshot)
     const givers = new Set(moves.map(({ from }) => from))
     const moving = new Set(moves.map(({ shard }) => shard))
     // Clients may subscribe at replicas too.

@@ -171,8 +171,9 @@ const commandsOf = (
   const isInSync = (server: EngineMember) =>
     `${serverCommand(client, at(server), "INFO replication")} | grep -q link_status:up`
   const waitFor = (server: EngineMember) => `until ${isInSync(server)}; do sleep 1; done`
+  // Without -e, the client ends with 0 after a refusal, and the next step would take a shard's last replica away.
   const follow = (server: EngineMember, { aliases = [] }: EngineMember) =>
-    clusterCommand(client, at(server), `REPLICATE ${aliases[0]}`)
+    clusterCommand(client, at(server), `REPLICATE ${aliases[0]}`).replace(client, `${client} -e`)
   if (other === undefined) {
     const failover = clusterCommand(client, at(replica), "FAILOVER")
     // Primaries refuse their votes until they have heard of the step before.

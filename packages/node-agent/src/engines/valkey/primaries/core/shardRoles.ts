@@ -126,13 +126,19 @@ const wouldLoseVote = (view: ClusterView, shard: Shard, replica: Answering, fact
   const knownEpoch = primary.opinions.find(({ of }) => of === replica.id)?.node.epoch ?? 0
   if (!wouldVote(primary) || votes < majorityOf(view.shards.length) || knownEpoch < primary.node.epoch)
     return "would not get the primaries' votes yet"
-  const { settings, summary } = replica.answer
-  // Before Valkey 8.1, and on Redis, a server begins no election while its last one is recent.
-  const restMillis = /^(Redis|Valkey (7|8\.0))/.test(summary.version)
-    ? 4 * Number(settings?.["cluster-node-timeout"] ?? 15_000)
-    : 0
-  return (facts.promotedAgoMillis.get(replica.id) ?? Infinity) < restMillis
-    ? `was promoted less than ${restMillis / 1000} s ago, and cannot begin another election yet`
+  return tooSoon(shard, replica, facts)
+}
+
+/** Before Valkey 8.1, and on Redis, a recent election stands in the way of the next one. */
+const tooSoon = ({ replicas }: Shard, { answer, id }: Answering, { promotedAgoMillis }: AgentFacts) => {
+  if (!/^(Redis|Valkey (7|8\.0))/.test(answer.summary.version)) return undefined
+  const timeoutSeconds = Number(answer.settings?.["cluster-node-timeout"] ?? 15_000) / 1000
+  const secondsAgo = (server: string) => (promotedAgoMillis.get(server) ?? Infinity) / 1000
+  if (secondsAgo(id) < 4 * timeoutSeconds)
+    return `was promoted less than ${4 * timeoutSeconds} s ago, and cannot begin another election yet`
+  // Primaries don't vote twice in a short time to replace the same server. If a replica led just now, it may have replaced today's primary.
+  return replicas.some((other) => secondsAgo(other.id) < 2 * timeoutSeconds)
+    ? `would not get the primaries' votes yet, because its shard failed over twice less than ${2 * timeoutSeconds} s ago`
     : undefined
 }
 

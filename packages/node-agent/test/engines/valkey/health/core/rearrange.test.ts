@@ -72,7 +72,7 @@ describe("the cure of a bad layout", () => {
     assert.isEmpty(problemsOf(readingOf(after(twoOnOneHost, command))))
   })
 
-  it("moves the replica beside its primary first, and waits for its copy", () =>
+  it("moves the replica beside its primary first, waits for its copy, and stops at a refusal", () =>
     assert.match(
       problemsOf(
         readingOf([
@@ -81,7 +81,7 @@ describe("the cure of a bad layout", () => {
           ["z:5", "z:6"]
         ])
       )[0].command,
-      /^valkey-cli -h z -p 6 CLUSTER REPLICATE x:1 && until .*-h z -p 6 .*done && valkey-cli -h y -p 2 CLUSTER REPLICATE z:5 /
+      /^valkey-cli -e -h z -p 6 CLUSTER REPLICATE x:1 && until .*-h z -p 6 .*done && valkey-cli -e -h y -p 2 CLUSTER REPLICATE z:5 /
     ))
 
   it("has no command while a copy is not current", () => {

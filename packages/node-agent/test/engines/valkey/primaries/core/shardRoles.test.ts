@@ -16,6 +16,15 @@ const rolesOf = ({ survey }: Recorded, facts = {}) =>
 
 const replicaOfA = (cluster: Recorded, facts = {}) => rolesOf(cluster, facts)[0].replicas[0]
 
+/** Why `a2` is unfit, this long after a second replica of its shard was promoted. */
+const unfitAfter = (millis: number, make?: "redis-7.0.15") => {
+  const cluster = recorded(make)
+  cluster.line("b2", { primaryId: "a" })
+  Object.assign(cluster.server("a2").answer.settings, { "cluster-node-timeout": "15000" })
+  const roles = rolesOf(cluster, { promotedAgoMillis: new Map([["b2", millis]]) })
+  return roles.flatMap(({ replicas }) => replicas).find(({ id }) => id === "a2")?.unfit
+}
+
 describe("a replica", () => {
   it("of a healthy cluster may be promoted", () =>
     assert.include(replicaOfA(recorded()), { id: "a2", unfit: undefined, passedOver: undefined }))
@@ -40,6 +49,12 @@ describe("a replica", () => {
     const facts = { promotedAgoMillis: new Map([["a2", 1000]]) }
     assert.include(replicaOfA(recorded("redis-7.0.15"), facts).unfit, "another election")
     assert.isUndefined(replicaOfA(recorded(), facts).unfit)
+  })
+
+  it("of Redis waits while the primaries remember their vote for another replica of its shard", () => {
+    assert.include(unfitAfter(29_000, "redis-7.0.15"), "less than 30 s ago")
+    assert.isUndefined(unfitAfter(31_000, "redis-7.0.15"))
+    assert.isUndefined(unfitAfter(1000))
   })
 
   it("is left to operators while it is new, about to stop, or of another version", () => {
