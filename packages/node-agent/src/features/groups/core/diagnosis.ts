@@ -170,7 +170,7 @@ const abandoned = (
     return [`agent ${id} is not at its address (${instead}): correct node.id there, or membership.peers here`]
   if (refusal !== undefined)
     return [
-      `agent ${id} is running but rejects this agent (${refusal}): correct node.id or cluster here, or membership.peers there`
+      `agent ${id} is running but rejects this agent (${refusal}): correct node.id or cluster here, or membership.peers there; if this node was replaced or decommissioned, stop its agent`
     ]
   if (refuses)
     return [
