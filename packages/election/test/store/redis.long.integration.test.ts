@@ -13,6 +13,7 @@ import { Context, Effect, Layer, Logger, Redacted, Schedule } from "effect"
 import { LeaseStore } from "../../src/index.ts"
 import { layerRedis } from "../../src/store/redis.ts"
 import { leaseStoreContract } from "../../src/testing/index.ts"
+import { present } from "../support/present.ts"
 
 class Setup extends Context.Service<Setup, RedisSetup>()(
   "@coterie/election/test/store/redis.long.integration.test/Setup"
@@ -114,13 +115,12 @@ for (const [engine, topology] of setups) {
               Effect.gen(function* () {
                 const { servers, settled } = yield* Setup
                 const { primary: from } = yield* settled("{coterie}")
-                const to = servers[servers.indexOf(from) === 0 ? 1 : 0]
+                const to = present(servers[servers.indexOf(from) === 0 ? 1 : 0])
                 const store = yield* open(from.node.url.replace("127.0.0.1", "localhost"))
                 const by = yield* take(store, "moving", "a")
                 const slot = String(yield* from.command("CLUSTER", "KEYSLOT", "{coterie}"))
-                const [fromId, toId] = yield* Effect.forEach([from, to], (server: typeof from) =>
-                  server.command("CLUSTER", "MYID")
-                )
+                const fromId = yield* from.command("CLUSTER", "MYID")
+                const toId = yield* to.command("CLUSTER", "MYID")
                 yield* to.command("CLUSTER", "SETSLOT", slot, "IMPORTING", String(fromId))
                 yield* from.command("CLUSTER", "SETSLOT", slot, "MIGRATING", String(toId))
                 const keys = yield* from.command("CLUSTER", "GETKEYSINSLOT", slot, "1000")
@@ -135,7 +135,7 @@ for (const [engine, topology] of setups) {
                   ...keys
                 )
                 assert.isTrue(yield* store.renew("moving", by))
-                for (const server of [to, from] as Array<typeof from>)
+                for (const server of [to, from])
                   yield* server.command("CLUSTER", "SETSLOT", slot, "NODE", String(toId))
                 assert.isTrue(yield* store.renew("moving", by))
               }).pipe(Effect.scoped)

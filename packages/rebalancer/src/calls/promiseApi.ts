@@ -154,7 +154,7 @@ export const promiseShard = <Question, Answer>(
     yield* Effect.acquireRelease(Effect.logInfo("the work of a shard starts", fields), () =>
       Effect.logInfo("the work of a shard has ended", fields)
     )
-    const [leaving, left] = [new AbortController(), new AbortController()]
+    const [leaving, left] = makeControllers()
     const abort = (): void => {
       leaving.abort()
       left.abort()
@@ -193,3 +193,6 @@ export const promiseShard = <Question, Answer>(
       Effect.promise(() => ended)
     ).pipe(Effect.annotateLogs({ shard }))
   })
+
+/** Each aborts before its scope closes, so `Effect.abortSignal` does not fit. */
+const makeControllers = () => [new AbortController(), new AbortController()] as const

@@ -132,7 +132,8 @@ const tunnel = (
   client.write(`HTTP/1.1 101 ${incoming.statusMessage}\r\n${lines.join("")}\r\n`, "latin1")
   client.write(head)
   client.once("finish", () => client.destroy())
-  client.pipe(owner).pipe(client)
+  client.pipe(owner)
+  owner.pipe(client)
 }
 
 const ignore = (): void => undefined

@@ -57,7 +57,8 @@ const longOutage = Effect.fnUntraced(function* (cluster: Cluster, variant: numbe
   yield* takeStoreAway(cluster, variant)
   yield* recover(cluster)
   const ended = eventsOf(cluster.hosts.events(), "Ended").filter(({ at }) => at >= from)
-  if (ended.length > 0) yield* new Stuck({ message: `${ended.length} shards stopped during the outage` })
+  if (ended.length > 0)
+    return yield* new Stuck({ message: `${ended.length} shards stopped during the outage` })
 })
 
 /** Shards stop then. The host's next process has not followed the coordinator, and must not take its lease. */
@@ -78,7 +79,7 @@ const coordinatorCrash = Effect.fnUntraced(function* (cluster: Cluster) {
   yield* replace(cluster, victim, "kill")
   yield* waitFor(() => (hosts.coordinator() === undefined ? "no host coordinates" : undefined))
   if (now() - from >= storeOutage)
-    yield* new Stuck({ message: "the next coordinator waited for storeOutage" })
+    return yield* new Stuck({ message: "the next coordinator waited for storeOutage" })
 })
 
 const brokenRelease = Effect.fnUntraced(function* (cluster: Cluster, variant: number) {
@@ -96,7 +97,7 @@ const brokenRelease = Effect.fnUntraced(function* (cluster: Cluster, variant: nu
   })
   const calm = { _tag: "Calm", at: now(), processes: hosts.names.filter((name) => name !== broken) } as const
   yield* waitFor(() => missingService(hosts.events(), calm, shardOptions.shards))
-  if (isReady(cluster, broken)) yield* new Stuck({ message: `${broken} is broken, and became ready` })
+  if (isReady(cluster, broken)) return yield* new Stuck({ message: `${broken} is broken, and became ready` })
   yield* replace(cluster, victim, "terminate")
 })
 

@@ -20,10 +20,8 @@ export const forkProgram = Effect.fnUntraced(function* <Order extends object>(
     Effect.sync(() => fork(module, [argument])),
     (started) => Effect.sync(() => started.kill("SIGKILL"))
   )
-  const died = new AbortController()
-  child.once("exit", () => died.abort(`the process has ended: ${argument}`))
-  const reply = <A>() =>
-    Effect.promise(async () => (await once(child, "message", { signal: died.signal }))[0] as A)
+  const died = signalOfExit(child, `the process has ended: ${argument}`)
+  const reply = <A>() => Effect.promise(async () => (await once(child, "message", { signal: died }))[0] as A)
   yield* reply()
   const ask = <A>(order: Order) =>
     Effect.andThen(
@@ -32,3 +30,9 @@ export const forkProgram = Effect.fnUntraced(function* <Order extends object>(
     )
   return { ask, child }
 })
+
+const signalOfExit = (child: ChildProcess, reason: string): AbortSignal => {
+  const died = new AbortController()
+  child.once("exit", () => died.abort(reason))
+  return died.signal
+}

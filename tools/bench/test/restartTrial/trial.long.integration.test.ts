@@ -6,7 +6,9 @@ import { withCoterie } from "../../src/restartTrial/rounds.ts"
 import { type Site, startSite, until } from "../../src/restartTrial/Site.ts"
 import { bundleAgent } from "../../src/valkey/chaos/bundleAgent.ts"
 
-class Shared extends Context.Service<Shared, Site>()("@coterie/tools-bench/test/restartTrial/Shared") {}
+class Shared extends Context.Service<Shared, Site>()(
+  "@coterie/tools-bench/test/restartTrial/trial.long.integration.test/Shared"
+) {}
 
 const shared = Layer.effect(
   Shared,

@@ -123,10 +123,10 @@ const start = Effect.fnUntraced(function* (path: string, configured: Core.AgentL
 })
 
 const read = (path: string) =>
-  Effect.tryPromise({
-    try: async (): Promise<Core.KeptList> => Schema.decodeSync(Content)(await readFile(path, "utf8")),
-    catch: (cause) => cause
-  }).pipe(
+  Effect.tryPromise(() => readFile(path, "utf8")).pipe(
+    Effect.mapError(({ cause }) => (cause instanceof Error ? cause : String(cause))),
+    Effect.flatMap(Schema.decodeEffect(Content)),
+    Effect.map((kept): Core.KeptList => kept),
     Effect.catch((cause) =>
       Predicate.hasProperty(cause, "code") && cause.code === "ENOENT"
         ? Effect.undefined

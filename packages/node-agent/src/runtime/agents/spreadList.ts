@@ -165,9 +165,9 @@ const keepInTouch = Effect.fnUntraced(function* (
     for (const { id } of voters.length > 0 ? voters : peers)
       if (asks || !living.has(id)) yield* exchange(id, request)
   })
-  const pause = Effect.raceFirst(
-    Effect.sleep(askRounds * intervalMillis),
-    Stream.runHead(Stream.drop(agents.changes, 1))
+  const pause = Effect.timeoutOption(
+    Stream.runHead(Stream.drop(agents.changes, 1)),
+    askRounds * intervalMillis
   )
   return yield* Effect.forever(Effect.andThen(Effect.ignore(round, { log: "Warn" }), pause))
 })

@@ -1,8 +1,10 @@
+import { Membership } from "@coterie/membership"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, References, Scope } from "effect"
 
 import { AgentBlocks } from "../../../src/AgentBlocks.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
+import { PeerNetwork } from "../../../src/runtime/cluster/PeerNetwork.ts"
 import { quorumNow } from "../../../src/runtime/election/quorumNow.ts"
 import { eventually, makeSwimFleet } from "../../swimFleet.ts"
 
@@ -24,12 +26,16 @@ describe("the quorum of the agents", () => {
       yield* Effect.provideService(agent("n3"), Scope.Scope, third)
       const { election, membership } = blocks
       if (election === undefined) return assert.fail("no election")
-      yield* eventually(quorumNow(election, blocks), ({ alive }) => alive === 3)
+      const quorum = quorumNow(election).pipe(
+        Effect.provideService(Membership, membership),
+        Effect.provideService(PeerNetwork, { agents: { config: () => blocks.config } } as never)
+      )
+      yield* eventually(quorum, ({ alive }) => alive === 3)
       yield* Scope.close(third, Exit.void)
       yield* eventually(membership.members, (members) =>
         members.some(({ id, state }) => id === "n3" && state === "left")
       )
-      assert.deepStrictEqual(yield* quorumNow(election, blocks), { alive: 2, needed: 2, present: true })
+      assert.deepStrictEqual(yield* quorum, { alive: 2, needed: 2, present: true })
     }).pipe(Effect.scoped, Effect.provideService(References.MinimumLogLevel, "None"))
   )
 })

@@ -15,9 +15,7 @@ export const makeExplainingPlanner = Effect.fnUntraced(function* (options: Plann
   return (snapshot: ClusterSnapshot): Effect.Effect<ExplainedPlan, PlacementUnavailable> =>
     planner.plan(snapshot).pipe(
       Effect.mapError(({ message }) => new PlacementUnavailable({ detail: message })),
-      Effect.flatMap((plan) =>
-        isExplained(plan) ? Effect.succeed(plan) : Effect.die("a plan without figures")
-      )
+      Effect.filterOrElse(isExplained, () => Effect.die("a plan without figures"))
     )
 })
 

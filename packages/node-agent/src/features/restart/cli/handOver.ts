@@ -27,7 +27,8 @@ export const awaitDrain = (id: string, limit: Duration.Duration) => {
     const leaving = holds.filter(
       ({ kind, stays }) => stays === undefined && (kind !== "group" || polls <= pollsForGroups)
     )
-    if (leaving.length > 0) yield* new NotYet({ reason: `${id} still has ${describeWorkloads(leaving)}` })
+    if (leaving.length > 0)
+      return yield* new NotYet({ reason: `${id} still has ${describeWorkloads(leaving)}` })
   })
   return patiently(limit, attempt)
 }
