@@ -87,7 +87,7 @@ export const redirectMoves = (
     for (const one of takers) one.count += Number(one.name === move.to) - Number(one.name === move.from)
   }
   for (const move of needed) {
-    const to = move.cause === "draining" ? young.toSorted(byFullness).find(hasRoom) : undefined
+    const to = leavesHost(space, move) ? young.toSorted(byFullness).find(hasRoom) : undefined
     add({ ...move, to: to?.name ?? move.to })
   }
   for (const to of takers)
@@ -99,6 +99,10 @@ export const redirectMoves = (
     }
   return moves
 }
+
+/** A host that runs out of time to stop lets its last shards go all at once. */
+const leavesHost = ({ causes }: Space, { cause, from, shard }: ShardMove): boolean =>
+  cause === "draining" || (from === undefined && causes[shard] === "orphaned")
 
 /** A host that may be given shards. */
 interface Taker {

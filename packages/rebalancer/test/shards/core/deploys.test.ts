@@ -66,6 +66,14 @@ describe("a rollout", () => {
     assert.deepStrictEqual(cluster.counts(), { b: 8, c: 8, new: 8 })
   })
 
+  it("also gives the new host the shards that an old one lets go all at once", () => {
+    const { cluster, join, pass } = oldCluster(24)
+    join("new")
+    cluster.tell("a", { _tag: "Leave" })
+    pass(2000)
+    assert.deepStrictEqual(cluster.counts(), { a: 0, b: 6, c: 6, new: 12 })
+  })
+
   it("is not assumed when one of several hosts of the same age stops", () => {
     const { cluster, stop } = oldCluster(24)
     stop("a")
