@@ -4,12 +4,15 @@ import { Effect, Schema } from "effect"
 
 import { leaderUnavailable, type LeaderUnavailable, MutationRefused } from "../../api/problems.ts"
 import { AgentList } from "../../runtime/agents/AgentList.ts"
+import { StoredTurn, type Turn } from "../restart/responses.ts"
 import { isUnderWay, Operation } from "./Operation.ts"
 
 /** All fail with `LeaderUnavailable` unless this agent leads. */
 export interface Ledger {
   /** Oldest first; at most one is under way, and each node has at most one. */
   readonly read: Effect.Effect<ReadonlyArray<Operation>, LedgerFailure>
+  /** The rolling restart that is not finished, if there is one. */
+  readonly restart: Effect.Effect<Turn | null, LedgerFailure>
   /** Replaces the node's operation; without one, forgets it. */
   write(node: string, operation?: Operation): Effect.Effect<void, LedgerFailure>
   /** Replaces the stored list of agents, and returns it once it is confirmed. The same list is not written. */
@@ -44,6 +47,16 @@ export const makeLedger = (changeIntent: NonNullable<Decisions["Service"]["chang
   )
   return {
     read,
+    restart: changeIntent("restart", (intent) => intent).pipe(
+      Effect.mapError(problemOf),
+      Effect.flatMap((intent) =>
+        Effect.mapError(
+          Schema.decodeEffect(StoredTurn)(intent),
+          ({ message }) =>
+            new MutationRefused({ detail: `the stored restart is of a later release: ${message}` })
+        )
+      )
+    ),
     changeList: (next) =>
       changeIntent("agents", (intent) => {
         const before = listIn(intent)

@@ -3,6 +3,7 @@ import { Effect } from "effect"
 
 import { NotThere } from "../../api/problems.ts"
 import type { Consent } from "../../runtime/engines/MemberRemover.ts"
+import type { Turn } from "../restart/responses.ts"
 import { record, undrain } from "./advance.ts"
 import { DecommissionRefused } from "./api.ts"
 import { blankProgress, checkOperation } from "./checkOperation.ts"
@@ -52,16 +53,31 @@ export const begin = Effect.fnUntraced(function* (
   if (earlier !== undefined && found.isEmpty) return undefined
   const consent = { isDead, allowsFewer, acceptsLoss }
   const wanted = { node, by, consent, ...found.parts, ...(replacement && { replacement }), stepCounts: [] }
-  const { operation, plan } = yield* checkOperation(
+  const { operation, plan: checked } = yield* checkOperation(
     { ...wanted, ...(yield* planAgents(wanted)), state: "running" },
     { all, survey, unresolved: found.blockers }
   )
+  // Read last, since the check takes seconds. A restart in turn looks for operations before each command.
+  const plan = {
+    ...checked,
+    blockers: [...restartBlockers(yield* ledger.restart, node), ...checked.blockers]
+  }
   if (dryRun === true) return plan
   yield* refuseIfBlocked(plan)
   yield* ledger.write(node, operation)
   yield* record(operation, "begun")
   return plan
 })
+
+/** The check counts on a node that a restart is about to stop. Where a restart has given up, that node itself may be taken out. */
+const restartBlockers = (turn: Turn | null, node: string): Progress["blockers"] => {
+  if (turn?.isRunning === true)
+    return [{ problem: `${turn.by} is restarting nodes`, remedy: "wait for that" }]
+  const started = turn?.progress.started
+  if (started === undefined || [started.node, started.agent].includes(node)) return []
+  const problem = `a restart stopped at ${started.node}, which may still go down`
+  return [{ problem, remedy: "finish the restart, or run coterie restart --cancel" }]
+}
 
 /** The same command again shows the operation, and may allow more than it did. */
 const repeat = Effect.fnUntraced(function* (

@@ -57,6 +57,20 @@ export const RestartProgress = Schema.Struct({
 /** How far a restart is. */
 export type RestartProgress = typeof RestartProgress.Type
 
+const Turn = Schema.Struct({
+  progress: RestartProgress,
+  by: Schema.String,
+  /** Absent once it has given up. One that was only silent may go on, unless another has claimed the turn. */
+  runner: Schema.optional(Schema.String),
+  isRunning: Schema.Boolean,
+  /** The agent whose drain is this restart's own, and ends with it. */
+  drained: Schema.optional(Schema.String)
+})
+/** Whose turn it is to restart nodes. */
+export type Turn = typeof Turn.Type
+/** The turn as the agents store it. */
+export const StoredTurn = Schema.toCodecJson(Schema.NullOr(Turn))
+
 /** A restart that is not finished. */
 export const Unfinished = Schema.Struct({
   ...RestartProgress.fields,

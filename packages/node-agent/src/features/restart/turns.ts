@@ -14,7 +14,7 @@ import { commandOf, isUnderWay } from "../decommission/Operation.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { RestartRefused } from "./api.ts"
 import { progressFor } from "./core/progress.ts"
-import { Claim, Renewal, RestartProgress, Unfinished } from "./responses.ts"
+import { Claim, Renewal, StoredTurn, type Turn, Unfinished } from "./responses.ts"
 
 const TurnRequest = Schema.TaggedUnion({
   show: {},
@@ -36,18 +36,6 @@ const turnCall = PeerCall.make({
   // Up to three writes to the voters' disks.
   timeout: "5 seconds"
 })
-
-const Turn = Schema.Struct({
-  progress: RestartProgress,
-  by: Schema.String,
-  /** Absent once it has given up. One that was only silent may go on, unless another has claimed the turn. */
-  runner: Schema.optional(Schema.String),
-  isRunning: Schema.Boolean,
-  /** The agent whose drain is this restart's own, and ends with it. */
-  drained: Schema.optional(Schema.String)
-})
-type Turn = typeof Turn.Type
-const Stored = Schema.toCodecJson(Schema.NullOr(Turn))
 
 /** A runner that is silent for this long loses its turn. It renews every 5 s. */
 const turnMillis = 20_000
@@ -83,10 +71,7 @@ const makeStore = (
   changeIntent: NonNullable<Decisions["Service"]["changeIntent"]>
 ) => ({
   operations: makeLedger(changeIntent).read,
-  read: changeIntent("restart", (intent) => intent).pipe(
-    Effect.flatMap(Schema.decodeEffect(Stored)),
-    Effect.mapError(problemOf)
-  ),
+  read: makeLedger(changeIntent).restart,
   /** A drain is recorded before it begins and until it has ended, so a crash in between leaves none behind. */
   write: Effect.fnUntraced(function* (before: Turn | null, turn: Turn | null) {
     const wanted = turn?.isRunning === true ? turn.progress.drain : undefined
@@ -96,7 +81,7 @@ const makeStore = (
     // An operator's own drain must outlast the restart.
     const wasDrained = wanted !== before?.drained && (yield* decisions.read).drained.includes(wanted ?? "")
     const drained = wasDrained ? undefined : wanted
-    const next = yield* Schema.encodeEffect(Stored)(turn && { ...turn, drained })
+    const next = yield* Schema.encodeEffect(StoredTurn)(turn && { ...turn, drained })
     yield* changeIntent("restart", (intent) =>
       JSON.stringify(intent) === JSON.stringify(next) ? intent : next
     )

@@ -97,6 +97,31 @@ describe("coterie decommission", () => {
     }).pipe(quietly)
   )
 
+  it.live("takes no node out while a restart runs, and then only the node at which it stopped", () =>
+    Effect.gen(function* () {
+      const { start } = yield* makeFleet()
+      const [n1] = [yield* start("n1"), yield* start("n2"), yield* start("n3")]
+      const restart = (method: string, body: object) =>
+        Effect.promise(async () => {
+          const headers = { "content-type": "application/json" }
+          const request = { method, headers, body: JSON.stringify({ runner: "r", ...body }) }
+          const response = await fetch(`${n1.url}/v1/restart`, request)
+          assert.isTrue(response.ok, await response.text())
+        })
+      for (const node of ["n2", "n3"]) yield* n1.until(`decommission ${node} --dry-run`, /^0: /)
+
+      yield* restart("POST", { nodes: ["n2", "n3"] })
+      assert.match(yield* n1.run("decommission n2 --detach"), /^5: [^]*is restarting nodes; wait for that/)
+
+      const progress = { done: [], left: ["n2", "n3"], started: { node: "n3" } }
+      yield* restart("PUT", { progress, stops: true })
+      assert.match(yield* n1.run("decommission n2 --dry-run"), /^5: [^]*a restart stopped at n3/)
+      assert.match(yield* n1.run("decommission n3 --dry-run"), /^0: /)
+      yield* n1.run("restart --cancel")
+      assert.match(yield* n1.run("decommission n2 --dry-run"), /^0: /)
+    }).pipe(quietly)
+  )
+
   it.live("refuses a node whose own agent does not allow it", () =>
     Effect.gen(function* () {
       const { start } = yield* makeFleet()

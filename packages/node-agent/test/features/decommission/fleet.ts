@@ -60,10 +60,11 @@ export const makeFleet = Effect.fnUntraced(function* (voters = ["n1"], members: 
       Layer.succeed(Membership, Context.get(agent, Membership)),
       Layer.succeed(PeerCalls, reachability.calls)
     )
-    const run = (line: string, notes?: Array<string>) =>
-      coterie(Context.get(agent, ApiServer).url, line, notes)
+    const { url } = Context.get(agent, ApiServer)
+    const run = (line: string, notes?: Array<string>) => coterie(url, line, notes)
     return {
       id,
+      url,
       election,
       reachability,
       health: Context.get(agent, Health),
