@@ -1,7 +1,6 @@
 /**
  * `npm run trial:shards -- --seed N`: real processes that use only `runShards` go through the faults of a seed, over PostgreSQL and over
- * `peers` at once, or `--over` Kubernetes, Redis or Valkey. Needs PostgreSQL, and root for network namespaces. Fails when the checker finds a broken promise or too little happened.
- * `peers` at once, or `--over kubernetes`. With `--bad-days` the faults are long outages of the store and a broken release.
+ * `peers` at once, or `--over` Kubernetes, Redis or Valkey. With `--bad-days` the faults are long outages of the store and a broken release.
  * Needs PostgreSQL, and root for network namespaces. Fails when the checker finds a broken promise or too little happened.
  */
 import { parseArgs } from "node:util"
