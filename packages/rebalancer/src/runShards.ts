@@ -120,7 +120,8 @@ export const runShards = async <
       ...promiseCalls<Asked, Answer, Failure, Answers>(caller),
       ...promiseReads(reader),
       ownerOf: (key) => Effect.runSync(shards.ownerOf(key)),
-      ready: () => Effect.runPromise(shards.ready),
+      // A rejection ends a program that awaits `ready()` at its top level, so it must not come during the hand-over.
+      ready: () => Effect.runPromise(Effect.tapDefect(shards.ready, () => Effect.promise(() => ended))),
       drain: () => Effect.runPromise(shards.drain),
       stop: () => {
         Deferred.doneUnsafe(stopCalled, Effect.void)

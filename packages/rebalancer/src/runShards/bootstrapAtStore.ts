@@ -14,6 +14,7 @@ import { checkShardCount, type ShardCount } from "./shardCount.ts"
 import { sharedByProcess } from "./sharedByProcess.ts"
 import { withStandAside } from "./standAside.ts"
 import { givenSecret, makeStoreSecret } from "./storeSecret.ts"
+import { waitForName } from "./waitForName.ts"
 
 /** Where and how processes meet. */
 export interface StoreBootstrap extends ShardCount {
@@ -48,6 +49,15 @@ export const bootstrapAtStore = (options: StoreBootstrap) =>
       )
       const secret =
         options.secret === undefined ? yield* makeStoreSecret(name, sealed) : givenSecret(options.secret)
+      // A coordinator overwrites the sign that an earlier release began the cluster, so it must know the secret first.
+      const takeOver: typeof store.takeOver = (name, claim) =>
+        secret.known.pipe(
+          Effect.andThen(checkCount),
+          Effect.andThen(store.takeOver(name, claim)),
+          Effect.catchTag("OptionInvalid", ({ message }) =>
+            Effect.as(Effect.logError(message).pipe(logSeldom(`other number of shards: ${name}`)), undefined)
+          )
+        )
       const holding = LeaseElection.layer({
         self: `${self}@${transport.address}`,
         name,
@@ -55,21 +65,14 @@ export const bootstrapAtStore = (options: StoreBootstrap) =>
         ...(storeOutage && { storeOutage })
       }).pipe(
         Layer.provide(
-          Layer.succeed(LeaseStore, {
-            ...store,
-            // A coordinator overwrites the sign that an earlier release began the cluster, so it must know the secret first.
-            takeOver: (name, claim) =>
-              secret.known.pipe(
-                Effect.andThen(checkCount),
-                Effect.andThen(store.takeOver(name, claim)),
-                Effect.catchTag("OptionInvalid", ({ message }) =>
-                  Effect.as(
-                    Effect.logError(message).pipe(logSeldom(`other number of shards: ${name}`)),
-                    undefined
-                  )
-                )
-              )
-          })
+          Layer.effect(
+            LeaseStore,
+            Effect.map(waitForName, ({ hasName }) => ({
+              ...store,
+              takeOver: (name, claim) =>
+                Effect.flatMap(hasName, (has) => (has ? takeOver(name, claim) : Effect.undefined))
+            }))
+          )
         )
       )
       const following = followHolder({ lease, name, secret, self })

@@ -6,6 +6,7 @@
 import { leaseTimeReader } from "@coterie/election"
 import { type CoreDriver, driveCore } from "@coterie/election/driveCore"
 import type { NodeId } from "@coterie/membership"
+import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect, SubscriptionRef } from "effect"
 
 import { hostDeadlineMillis, startHost, stepHost } from "../core/shards/host.ts"
@@ -70,7 +71,7 @@ export const hostShards = Effect.fnUntraced(function* (
         const { reason, shard, token } = effect
         return (
           reason === "leaseRanOut"
-            ? work.cut(shard)
+            ? Effect.andThen(work.cut(shard), logExpiry(options.space.name))
             : work.handOver(shard, driver.apply({ _tag: "WorkInterrupted", shard, token }))
         ).pipe(
           Effect.andThen(driver.apply({ _tag: "WorkEnded", shard, token })),
@@ -96,6 +97,12 @@ export const hostShards = Effect.fnUntraced(function* (
   })
   return { ...driver, state, owned } satisfies ShardHost
 })
+
+const logExpiry = (name: string): Effect.Effect<void> =>
+  Effect.logWarning(
+    "this process is stopping its shards, because no coordinator has renewed their leases. Look for a store that is down, or a process that died, stalled or is cut off",
+    { name }
+  ).pipe(logSeldom(`leases of shards expired: ${name}`))
 
 const logRefusal = (name: string, { expected, shards }: RefusalReason): Effect.Effect<void> =>
   Effect.logError(

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises"
 
 import { assert, describe, it } from "vitest"
 
-import { shardOfKey } from "../../src/runShards.ts"
+import { shardOfKey, type ShardsStopped } from "../../src/runShards.ts"
 import { hostsHere, until } from "../support/hostsHere.ts"
 
 describe("the number of shards", () => {
@@ -57,4 +57,45 @@ it("a process whose work fails after a while gives its shards back, and never be
   await (await start("mended")).ready()
   assert.isAbove(runs("mended"), 0)
   assert.isFalse(isReady)
+})
+
+it("a second process with one name does not coordinate, and takes part once the first has stopped", async () => {
+  const { runs, sql, start, warnings } = hostsHere()
+  const coordinator = await start("coordinator")
+  await coordinator.ready()
+  const first = await start("twin")
+  await until(() => runs("twin") === 2)
+  const second = await start("twin")
+  await until(() => warnings.some((warning) => warning.includes("another process")))
+  await first.ready()
+  const address = ["a", "b", "c", "d", "e", "f"]
+    .map(first.ownerOf)
+    .find((one) => one?.owner === "twin")?.address
+  await coordinator.stop()
+  const holders = () => JSON.stringify(sql("SELECT holder FROM coterie_lease"))
+  await until(() => holders().includes("twin@"))
+  assert.include(holders(), `twin@${address}`)
+  await first.stop()
+  await second.ready()
+  assert.strictEqual(runs("twin"), 4)
+})
+
+it("ready() rejects only after the stop, so that a program that awaits it hands its shards over", async () => {
+  const host = await hostsHere().start("a", { expect: 2 })
+  const events: Array<string> = []
+  const ended = host.ended.then(() => events.push("ended"))
+  const ready = host.ready().catch(({ _tag }: ShardsStopped) => events.push(_tag))
+  await Promise.all([host.stop(), ended, ready])
+  assert.deepStrictEqual(events, ["ended", "ShardsStopped"])
+})
+
+it("a process says so when its shards stop for want of the store", async () => {
+  const { runs, sql, start, warnings } = hostsHere()
+  await (await start("a")).ready()
+  sql("CREATE TRIGGER down BEFORE UPDATE ON coterie_lease BEGIN SELECT RAISE(FAIL, 'down'); END")
+  await until(() => runs("a") === 0)
+  assert.lengthOf(
+    warnings.filter((warning) => warning.includes("is stopping its shards")),
+    1
+  )
 })
