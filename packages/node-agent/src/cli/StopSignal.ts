@@ -13,6 +13,8 @@ export class StopSignal extends Context.Service<
      * its own time. A second signal ends the process at once.
      */
     readonly claim: Effect.Effect<Effect.Effect<StopReason>>
+    /** From now on a second signal does nothing. For a command that limits the time of its own end. */
+    readonly ignoreRepeats?: Effect.Effect<void>
     /** Ends the process with this exit code after that time, whatever it is still doing. */
     endWithin(millis: number, exitCode: number): Effect.Effect<void>
   }

@@ -87,6 +87,7 @@ describe("coterie lead", () => {
     for (const [words, code, message] of [
       [["--store", store, "--", "no-such-program"], 127, "no-such-program: command not found"],
       [["--store", store, "--", import.meta.filename], 126, "not executable"],
+      [["--store", store, "--skip-if-held", "--"], 2, "no command follows --"],
       [["--", "true"], 2, "name a store"],
       [["--store", "redis://:s3cr3t@host:0", "--", "true"], 2, "must have a port"]
     ] as const) {
@@ -95,6 +96,23 @@ describe("coterie lead", () => {
       assert.include(run.output(), message)
       assert.notInclude(run.output(), "s3cr3t")
     }
+  })
+
+  it("says that a script's interpreter is missing", async () => {
+    writeFileSync(join(folder, "script"), "#!/no/such/python\n", { mode: 0o755 })
+    const run = coterie(["--store", newStore(), "--", join(folder, "script")])
+    assert.strictEqual(await run.code, 127)
+    assert.include(run.output(), "the interpreter in its #! line")
+  })
+
+  it("lets the command finish after a second signal", async () => {
+    const run = lead(newStore(), 'trap "echo tidies; read line; exit 7" TERM; echo runs; sleep 100 & wait')
+    await run.prints(/runs/)
+    run.child.kill("SIGTERM")
+    await run.prints(/tidies/)
+    run.child.kill("SIGTERM")
+    run.child.stdin.end("\n")
+    assert.strictEqual(await run.code, 7)
   })
 
   it("waits for a store that is away, with its password out of the list of processes; a job of cron gives up", async () => {
@@ -126,19 +144,21 @@ describe("coterie lead", () => {
     "after %s, the group is gone before the next command starts",
     async (signal) => {
       const store = newStore()
-      const first = lead(store, stubborn, "--lease=3s")
+      const first = lead(store, stubborn, "--lease=3s", "--self=a")
       const [, ...group] = await first.prints(runs)
       const next = lead(
         store,
         `cat ${group.map((pid) => `/proc/${pid}/cmdline`).join(" ")} 2>/dev/null; echo next`,
         "--lease=3s"
       )
+      await next.prints(/a leads/)
       // A process that is stopped in the middle of a renewal would keep the file locked.
       using database = new DatabaseSync(store.slice("sqlite:".length), { timeout: 60_000 })
       database.exec("BEGIN IMMEDIATE")
       first.child.kill(signal)
       database.exec("ROLLBACK")
-      assert.deepStrictEqual([await next.code, next.output()], [0, "next\n"])
+      assert.strictEqual(await next.code, 0)
+      assert.match(next.output(), /^(coterie: a leads\n)+next\n$/)
       if (signal === "SIGKILL") return
       first.child.kill("SIGCONT")
       await first.prints(/it starts again when this process leads\nruns/)

@@ -10,9 +10,10 @@ import type { StopReason, StopSignal } from "../StopSignal.ts"
 export const listenForSignals = (interrupt: () => void): StopSignal["Service"] => {
   let claimed: ((reason: StopReason) => void) | undefined
   let received = false
+  let ignoresRepeats = false
 
   const onSignal = (signal: StopReason) => {
-    if (received) process.exit(exitCode.interrupted)
+    if (received && !ignoresRepeats) process.exit(exitCode.interrupted)
     received = true
     if (claimed === undefined) interrupt()
     else claimed(signal)
@@ -27,6 +28,7 @@ export const listenForSignals = (interrupt: () => void): StopSignal["Service"] =
       })
       return Effect.promise(() => signalled)
     }),
+    ignoreRepeats: Effect.sync(() => void (ignoresRepeats = true)),
     endWithin: (millis, code) =>
       Effect.sleep(millis).pipe(
         Effect.andThen(Effect.sync(() => process.exit(code))),

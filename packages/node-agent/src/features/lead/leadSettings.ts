@@ -14,6 +14,9 @@ const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail 
 /** The options of the election. */
 export const leadSettings = Effect.fnUntraced(function* (flags: LeadFlags) {
   const [program] = flags.command
+  // `-- $UNSET` must not become a sidecar, which would hold the lease and run nothing.
+  if (program === undefined && process.argv.at(-1) === "--")
+    return yield* usage("no command follows --; name one, or omit -- to serve only /leader")
   if (program === undefined && flags.skipIfHeld)
     return yield* usage("--skip-if-held needs a command after --")
   if (program !== undefined && process.platform === "win32")

@@ -26,7 +26,10 @@ export const runLead = Effect.fnUntraced(function* (flags: LeadFlags) {
   // Ctrl-Z would stop this process, and leave the command reading the terminal beside the shell.
   if (command.length > 0 && process.platform !== "win32") process.on("SIGTSTP", () => {})
   const settings = yield* leadSettings(flags)
-  const stopped = yield* (yield* StopSignal).claim
+  const { claim, ignoreRepeats = Effect.void } = yield* StopSignal
+  const stopped = yield* claim
+  // `timeout` and npm deliver one signal twice. Ending at the second would cut `--hand-over` short, and leave the lease held.
+  yield* ignoreRepeats
   const holder = skipIfHeld ? yield* watchForHolder : undefined
 
   const code = yield* Effect.gen(function* () {
@@ -36,7 +39,8 @@ export const runLead = Effect.fnUntraced(function* (flags: LeadFlags) {
         election,
         Option.getOrElse(listen, () => sidecarAddress)
       )
-    if (isTerminal) yield* Effect.forkScoped(sayWhoLeads(election))
+    // cron mails whatever a job prints.
+    if (isTerminal || !skipIfHeld) yield* Effect.forkScoped(sayWhoLeads(election))
     const work =
       command.length === 0
         ? Effect.as(stopped, exitCode.ok)
@@ -78,7 +82,7 @@ const runCommand = Effect.fnUntraced(function* (
       Effect.tap(({ problem }) =>
         problem === undefined
           ? Effect.void
-          : Console.error(`coterie: cannot run ${supervision.command[0]}: ${problem}`)
+          : Console.error(`coterie: cannot run ${supervision.command[0]}: ${inWords(problem)}`)
       ),
       Effect.map(({ code, wasCut }) => (wasCut ? undefined : code)),
       Effect.catchTag("LeadershipLost", () => Effect.undefined)
@@ -90,6 +94,10 @@ const runCommand = Effect.fnUntraced(function* (
     yield* Console.error(`coterie: ${detail}; it starts again when this process leads`)
   }
 })
+
+/** The file was there at the start, so a bare ENOENT would mislead. */
+const inWords = (problem: string) =>
+  problem === "ENOENT" ? "the file, or the interpreter in its #! line, was not found" : problem
 
 /** Without it, a person would not know why nothing happens. */
 const sayWhoLeads = ({ changes, self }: Election["Service"]) =>

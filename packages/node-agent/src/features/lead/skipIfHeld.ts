@@ -31,7 +31,7 @@ export const watchForHolder = Effect.map(Deferred.make<void>(), (held) => {
   return { wrap, held: Deferred.await(held) }
 })
 
-/** Fails once the store has not answered for this long. Jobs of cron would otherwise pile up during an outage. */
+/** Fails once calls to the store have failed for this long. Jobs of cron would otherwise pile up during an outage. */
 export const failWithoutStore = Effect.fnUntraced(function* (
   { quorum }: Election["Service"],
   timeout: Duration.Duration
@@ -41,6 +41,6 @@ export const failWithoutStore = Effect.fnUntraced(function* (
     yield* Effect.sleep(stepMillis)
     silentMillis = (yield* quorum).present ? 0 : silentMillis + stepMillis
   }
-  const detail = `the store has not answered for ${Duration.format(timeout)}, so the command was not run`
+  const detail = `calls to the store have failed for ${Duration.format(timeout)}, so the command was not run`
   return yield* new CliFailure({ code: exitCode.unreachable, detail })
 })
