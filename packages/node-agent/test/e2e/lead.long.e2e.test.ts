@@ -181,6 +181,21 @@ describe("coterie lead", () => {
     assert.strictEqual(await run.code, 6)
   })
 
+  it.concurrent("says once that it stopped the command, and starts it again after an outage", async () => {
+    const store = newStore()
+    const run = lead(store, "echo runs; exec sleep 100", "--lease=3s")
+    await run.prints(/runs/)
+    using database = new DatabaseSync(store.slice("sqlite:".length), { timeout: 60_000 })
+    database.exec("BEGIN EXCLUSIVE")
+    await run.prints(/was stopped/)
+    // The command is stopped a little before leadership ends.
+    await new Promise((resolve) => setTimeout(resolve, 1500))
+    database.exec("ROLLBACK")
+    const again = /runs\n([^]*?)runs\n/
+    await run.prints(again)
+    assert.lengthOf(again.exec(run.output())?.[1]?.match(/was stopped/g) ?? [], 1)
+  })
+
   it("kills the group itself when the watchdog is killed", async () => {
     const run = lead(newStore(), `sleep 0.2; ${stubborn}`)
     const [watchdog, ...group] = await run.prints(runs)

@@ -74,7 +74,7 @@ const runCommand = Effect.fnUntraced(function* (
     ...(held === undefined ? [] : [Effect.as(held, exitCode.ok), failWithoutStore(election, yield* Timeout)])
   ]
   for (;;) {
-    let hasStarted = false
+    let hasStarted = false as boolean
     const giveUp = Effect.flatMap(Effect.exit(Effect.raceAllFirst(reasonsToGiveUp)), (exit) =>
       hasStarted ? Effect.never : exit
     )
@@ -89,6 +89,7 @@ const runCommand = Effect.fnUntraced(function* (
     )
     const code = yield* Effect.raceFirst(giveUp, run)
     if (code !== undefined) return code
+    if (!hasStarted) continue
     const detail = "the lease was lost or not renewed in time, so the command was stopped"
     if (held !== undefined) return yield* new CliFailure({ code: exitCode.underWay, detail })
     yield* Console.error(`coterie: ${detail}; it starts again when this process leads`)
