@@ -60,7 +60,7 @@ export const makeConnect = Effect.fnUntraced(function* (tls: RedisPlace["tls"], 
         // In the promise, so that a silent connection is closed also when its caller has given up.
         try: () =>
           client.call(command, ...words).catch((cause: Error) => {
-            if (cause.name !== "ReplyError") close()
+            if (cause.name !== "ReplyError" || mayBeReplaced.test(cause.message)) close()
             throw cause
           }),
         catch: (cause) => failure(address, problem ?? cause)
@@ -75,6 +75,9 @@ export const makeConnect = Effect.fnUntraced(function* (tls: RedisPlace["tls"], 
   }
   return connect
 })
+
+/** Answers of a primary that was replaced. It keeps its connections, and only a new one follows a name or a proxy to its successor. */
+const mayBeReplaced = /^(READONLY|NOREPLICAS|MASTERDOWN|LOADING) /
 
 const connectionOptions = {
   protocol: 2,

@@ -5,6 +5,7 @@ import { type Unauthorized, Unavailable } from "../ConsensusGroups.ts"
 import { isReplicated } from "../core/redisLease.ts"
 import type { Connect } from "./redisConnections.ts"
 import { makeDiscovery, type Primary, redirection } from "./redisDiscovery.ts"
+import type { Replicas } from "./redisScript.ts"
 import type { RedisPlace } from "./redisUrl.ts"
 
 type Failure = Unauthorized | Unavailable
@@ -17,8 +18,8 @@ interface Script {
 
 interface Answered {
   readonly reply: unknown
-  /** Succeeds once the script's write counts; `connected` is the number of the server's replicas. */
-  readonly confirm: (connected: number) => Effect.Effect<void, Failure>
+  /** Succeeds once the script's write counts. */
+  readonly confirm: (replicas: Replicas) => Effect.Effect<void, Failure>
 }
 
 /** A failed call is not repeated, because it may have been done. The next call looks for the primary anew. */
@@ -43,18 +44,20 @@ export const makeRedisPrimary = (place: RedisPlace, connect: Connect, waitMillis
       ],
       { concurrency: 2 }
     )
-    const confirm = Effect.fnUntraced(function* (connected: number) {
+    const confirm = Effect.fnUntraced(function* (replicas: Replicas) {
+      const hasWitnesses = witnesses.length > 0
+      // Witnesses stand in for a replica that is loading. Without them, nobody would lead until it is done.
+      const connected = hasWitnesses ? replicas.connected : replicas.synced
       const known = Math.max(replicasKnown.get(address) ?? 0, connected)
       replicasKnown.set(address, known)
       const acknowledged = connected === 0 ? 0 : Number(yield* send("WAIT", connected, waitMillis))
-      const hasWitnesses = witnesses.length > 0
       if (isReplicated({ acknowledged, connected, known, hasWitnesses })) return
       const named = hasWitnesses ? yield* askMajority(witnesses, script.key) : undefined
       const problem =
         named === undefined ? "no replica has acknowledged the write" : `the primary is now ${named}`
       if (named !== address) return yield* new Unavailable({ detail: `${address}: ${problem}` })
     })
-    return { reply, confirm: (connected) => forgetOnError(confirm(connected)) } satisfies Answered
+    return { reply, confirm: (replicas) => forgetOnError(confirm(replicas)) } satisfies Answered
   })
 
   /** Follows one `MOVED`, and one `ASK` while the key's slot is migrating. */

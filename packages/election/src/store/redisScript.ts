@@ -40,7 +40,8 @@ elseif done and operation ~= 'takeOver' then
   set('holder', operation == 'renew' and ARGV[4] or '', 'seq', number('seq') + 1, 'server', server)
 end
 
-return { done and 1 or 0, tonumber(info:match('connected_slaves:(%d+)')), server, get('server'), get('holder'),
+local _, synced = info:gsub('state=online,offset=[1-9]', '')
+return { done and 1 or 0, tonumber(info:match('connected_slaves:(%d+)')), synced, server, get('server'), get('holder'),
   number('epoch'), number('seq'), number('ttl'), number('notesAt'), get('notesAt') == knownAt and '' or get('notes') }
 `
 
@@ -51,10 +52,17 @@ export interface Notes {
   readonly byName: Readonly<Record<string, LeaseNote>>
 }
 
+/** The replicas of a server. */
+export interface Replicas {
+  readonly connected: number
+  /** Those that have loaded the data. The others acknowledge nothing until they have, which can take minutes. */
+  readonly synced: number
+}
+
 /** What the script returned. */
 export interface ScriptReply extends RedisReading {
   readonly isDone: boolean
-  readonly replicas: number
+  readonly replicas: Replicas
   readonly notes: Notes
 }
 
@@ -62,6 +70,7 @@ const { Int, String: Text } = Schema
 const NotesText = Schema.fromJsonString(Schema.Record(Text, Schema.Struct({ version: Int, text: Text })))
 const decode = Schema.decodeUnknownEffect(
   Schema.Tuple([
+    Int,
     Int,
     Int,
     Text,
@@ -80,9 +89,21 @@ export const readReply = (reply: unknown, known: Notes): Effect.Effect<ScriptRep
   Effect.mapBoth(decode(reply), {
     onFailure: () =>
       new ProtocolViolation({ detail: "the key of the lease has a value that no lease store wrote" }),
-    onSuccess: ([done, replicas, server, writtenAt, holder, epoch, seq, ttlMillis, atMillis, byName]) => ({
+    onSuccess: ([
+      done,
+      connected,
+      synced,
+      server,
+      writtenAt,
+      holder,
+      epoch,
+      seq,
+      ttlMillis,
+      atMillis,
+      byName
+    ]) => ({
       isDone: done === 1,
-      replicas,
+      replicas: { connected, synced },
       server,
       writtenAt,
       lease: epoch === 0 ? undefined : { holder: holder === "" ? undefined : holder, epoch, seq, ttlMillis },

@@ -1,4 +1,7 @@
 /** The store in real servers. `trial:election -- --over redis` has the fail-overs and cuts. */
+import { connect, createServer } from "node:net"
+import { pipeline } from "node:stream"
+
 import { skippable } from "@coterie/membership/testing"
 import {
   freePorts,
@@ -45,6 +48,19 @@ const problemOf = (url: string) =>
 
 const start = (extraConfiguration = "") =>
   startRedisSetup({ engine: "redis", topology: "single", extraConfiguration })
+
+/** One address, as a managed service has it: new connections go to `target()`, and open ones stay where they are. */
+const addressFor = Effect.fnUntraced(function* (target: () => string) {
+  const [port] = yield* Effect.promise(() => freePorts(1))
+  const relay = createServer((client) =>
+    pipeline(client, connect(Number(new URL(target()).port), "127.0.0.1"), client, () => {})
+  )
+  yield* Effect.acquireRelease(
+    Effect.callback<void>((resume) => void relay.listen(port, "127.0.0.1", () => resume(Effect.void))),
+    () => Effect.sync(() => relay.close())
+  )
+  return `redis://127.0.0.1:${port}`
+})
 
 const setups = [
   ["redis", "single"],
@@ -182,6 +198,44 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
         )
         assert.match(yield* problemOf(url), /this server is a replica/)
       }).pipe(Effect.scoped)
+  )
+
+  it.live.each([
+    ["has become a replica", (port: string) => ["REPLICAOF", "127.0.0.1", port]],
+    ["has lost its replicas", () => ["CONFIG", "SET", "min-replicas-to-write", "1"]]
+  ] as const)("follows its address to the new primary when the old one %s", ([, demotion]) =>
+    Effect.gen(function* () {
+      const [old, next] = [yield* start(), yield* start()]
+      let primary = old
+      const store = yield* open(yield* addressFor(() => primary.url))
+      const by = yield* take(store, "moved", "a")
+      yield* old.servers[0].command(...demotion(new URL(next.url).port))
+      primary = next
+      assert.match((yield* Effect.flip(store.renew("moved", by))).message, /READONLY|NOREPLICAS/)
+      assert.isUndefined(yield* store.read("moved"))
+      assert.isAbove((yield* take(store, "moved", "a")).epoch, by.epoch)
+    }).pipe(Effect.scoped)
+  )
+
+  it.live("waits for a replica only once it has loaded the data", () =>
+    Effect.gen(function* () {
+      const [{ servers, url }, other] = [yield* start("repl-diskless-sync-delay 600"), yield* start()]
+      const replicaIs = (state: RegExp) =>
+        servers[0].command("INFO", "replication").pipe(
+          Effect.filterOrFail((info) => state.test(String(info))),
+          Effect.retry(often)
+        )
+      const store = yield* open(url)
+      const by = yield* take(store, "syncing", "a")
+      yield* other.servers[0].command("REPLICAOF", "127.0.0.1", new URL(url).port)
+      yield* replicaIs(/state=wait_bgsave/)
+      assert.isTrue(yield* store.renew("syncing", by))
+
+      yield* servers[0].command("CONFIG", "SET", "repl-diskless-sync-delay", "0")
+      yield* replicaIs(/state=online,offset=[1-9]/)
+      yield* other.servers[0].node.pause
+      assert.include((yield* Effect.flip(store.renew("syncing", by))).message, "no replica has acknowledged")
+    }).pipe(Effect.scoped)
   )
 
   it.live("speaks TLS, and verifies the server", () =>
