@@ -169,7 +169,8 @@ const outsiders = (
       problemAfterMillis: graceMillis,
       members: [],
       summary: `${name} runs JetStream, but is not in the meta group, so it gets no copies`,
-      remedy: "if it was removed, stop it, or start it with an empty store_dir and a new server_name"
+      remedy:
+        "if it was removed, stop it; to bring it back, restart it with an empty store_dir, at the earliest five minutes after its removal"
     }))
 }
 
