@@ -1,5 +1,5 @@
 /** Has the owner of a key serve an HTTP request or an upgrade: a reverse proxy whose connection to the owner is a channel. */
-import { type IncomingMessage, request as httpRequest, ServerResponse } from "node:http"
+import { type IncomingMessage, type OutgoingMessage, request as httpRequest, ServerResponse } from "node:http"
 import type { Socket } from "node:net"
 import { type Duplex, pipeline } from "node:stream"
 
@@ -94,32 +94,68 @@ const refuse = ({ request, response }: Exchange, status: number, text: string): 
 const ownToRequest = new Set(["connection", "keep-alive", "upgrade", "expect"])
 const ownToResponse = new Set(["connection", "keep-alive", "transfer-encoding"])
 
-const without = (names: ReadonlySet<string>, rawHeaders: ReadonlyArray<string>): Array<string> =>
-  rawHeaders.filter((_, index) => !names.has(rawHeaders[index - (index % 2)]?.toLowerCase() ?? ""))
+/**
+ * The headers that pass on. Node throws on `trailer` unless it sends chunks, and decodes a
+ * `content-disposition` that follows `content-length` as UTF-8, so the length goes last.
+ */
+const headersOf = ({ headers, rawHeaders }: IncomingMessage, own: ReadonlySet<string>): Array<string> => {
+  const kept = rawHeaders.filter((_, index) => {
+    const name = rawHeaders[index - (index % 2)]?.toLowerCase() ?? ""
+    return !own.has(name) && name !== "trailer" && name !== "content-length"
+  })
+  const length = headers["content-length"]
+  return length === undefined ? kept : [...kept, "Content-Length", length]
+}
+
+/** Node sends every other method in chunks unless it has a length, and servers take chunks for a body. */
+const bodilessMethods = new Set(["GET", "HEAD", "DELETE", "OPTIONS", "TRACE"])
+
+const requestHeaders = (request: IncomingMessage): Array<string> => {
+  const { headers, httpVersionMinor, method = "GET" } = request
+  const hasBody = "content-length" in headers || "transfer-encoding" in headers
+  return [
+    ...(httpVersionMinor === 0 && headers.host === undefined ? ["Host", ""] : []),
+    ...headersOf(request, ownToRequest),
+    ...(hasBody || bodilessMethods.has(method) ? [] : ["Content-Length", "0"]),
+    "Connection",
+    "close"
+  ]
+}
+
+/** Sends the headers now. `flushHeaders` would encode their bytes as UTF-8 once more. */
+const flush = (message: OutgoingMessage): void => void message.write("", "latin1")
 
 const sendRequest = (exchange: Exchange, socket: ChannelSocket): void => {
-  const { isUpgrade, request, response } = exchange
+  const { isUpgrade, request } = exchange
   const { method, rawHeaders, url: path } = request
-  const headers = isUpgrade ? rawHeaders : [...without(ownToRequest, rawHeaders), "Connection", "close"]
+  const headers = isUpgrade ? rawHeaders : requestHeaders(request)
   const lost = () => refuse(exchange, 502, "the owner closed the connection without a response")
   try {
     const outgoing = httpRequest({ method, path, headers, createConnection: () => socket })
     outgoing.on("error", lost).on("close", () => request.unpipe().resume())
-    outgoing.on("response", (incoming) => {
-      response.writeHead(
-        incoming.statusCode ?? 502,
-        incoming.statusMessage,
-        without(ownToResponse, incoming.rawHeaders)
-      )
-      response.flushHeaders()
-      pipeline(incoming, response, ignore)
-    })
+    outgoing.on("response", (incoming) => sendResponse(exchange, incoming))
     if (isUpgrade)
       outgoing.on("upgrade", (incoming, _, head) => tunnel(request.socket, socket, { incoming, head })).end()
-    else request.pipe(outgoing).flushHeaders()
+    else flush(request.pipe(outgoing))
   } catch {
     refuse(exchange, 400, "the request has a path or a header that cannot be forwarded")
   }
+}
+
+const sendResponse = ({ request, response }: Exchange, incoming: IncomingMessage): void => {
+  // The public server may have responded by itself, as after a timeout of its own.
+  if (response.headersSent) return void incoming.destroy()
+  const { statusCode = 502, statusMessage } = incoming
+  try {
+    response.writeHead(statusCode, statusMessage, headersOf(incoming, ownToResponse))
+    if (request.method !== "HEAD" && statusCode !== 204 && statusCode !== 304) flush(response)
+  } catch {
+    // Node reads status lines that it refuses to write.
+    response.destroy()
+    return void incoming.destroy()
+  }
+  incoming.once("end", () => response.addTrailers(incoming.trailersDistinct))
+  pipeline(incoming, response, ignore)
 }
 
 /** From the owner's "101 Switching Protocols" on, bytes pass both ways. */

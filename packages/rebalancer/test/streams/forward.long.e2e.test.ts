@@ -2,6 +2,7 @@
 import { createHash, randomBytes } from "node:crypto"
 import { once } from "node:events"
 import { type ClientRequest, createServer, type IncomingMessage, request } from "node:http"
+import { connect } from "node:net"
 import { buffer, text } from "node:stream/consumers"
 
 import { describe, expect, it, onTestFinished } from "vitest"
@@ -24,6 +25,13 @@ const listen = async ({ forward }: RunningShards, before = async (_request: Inco
 
 const responseTo = (sent: ClientRequest) =>
   new Promise<IncomingMessage>((resolve) => sent.once("response", resolve))
+
+/** Sends bytes that Node's client would not, and gives all that comes back. Each character is one byte. */
+const exchange = async (address: string, lines: ReadonlyArray<string>, body = "") => {
+  const socket = connect(Number(address.split(":")[1]), "127.0.0.1")
+  socket.write([...lines, "Connection: close", "", body].join("\r\n"), "latin1")
+  return (await buffer(socket)).toString("latin1")
+}
 
 const digest = (bytes: Uint8Array) => createHash("sha1").update(bytes).digest("hex")
 
@@ -128,6 +136,66 @@ describe("forwarding", () => {
     expect([refused.status, await refused.text()]).toEqual([503, "no owner took the request: stopped\n"])
     expect(String((await once(new WebSocket(`ws://${address}/`), "error"))[0])).toContain("503")
     expect(asked).toBe(1)
+  })
+
+  it("passes on trailers, and leaves them out for a client of HTTP/1.0", async () => {
+    const { reader } = await start({
+      run: (_, { serve }) =>
+        serve((_, response) => {
+          response.writeHead(200, { trailer: "sum" }).addTrailers({ sum: "7" })
+          response.end("body")
+        })
+    })
+    const address = await listen(reader)
+    expect(await exchange(address, ["GET / HTTP/1.0", "Host: h"])).toMatch(/200 OK.*\r\n\r\nbody$/s)
+    expect(await exchange(address, ["GET / HTTP/1.1", "Host: h"])).toMatch(/body\r\n0\r\nsum: 7\r\n\r\n$/)
+  })
+
+  it("keeps the bytes of headers that are not ASCII", async () => {
+    const name = Buffer.from("café 文件").toString("latin1")
+    const { reader } = await start({
+      run: (_, { serve }) =>
+        serve(({ headers, socket }) => {
+          const lines = ["Content-Length: 1", `Content-Disposition: ${headers["content-disposition"]}`]
+          socket.end(`HTTP/1.1 200 OK\r\n${lines.join("\r\n")}\r\nName: ${headers.cookie}\r\n\r\nx`, "latin1")
+        })
+    })
+    const headers = ["Host: h", `Cookie: ${name}`, "Content-Length: 1", `Content-Disposition: ${name}`]
+    const reply = await exchange(await listen(reader), ["PUT / HTTP/1.1", ...headers], "x")
+    expect(reply).toContain(`Content-Disposition: ${name}\r\nName: ${name}\r\n`)
+  })
+
+  it("invents no body for a request without one, and takes HTTP/1.0 without a host", async () => {
+    const { reader } = await start({
+      run: (_, { serve }) =>
+        serve(({ headers }, response) => void response.end(headers["transfer-encoding"] ?? "no body"))
+    })
+    const address = await listen(reader)
+    expect(await exchange(address, ["POST / HTTP/1.1", "Host: h"])).toMatch(/no body$/)
+    expect(await exchange(address, ["GET / HTTP/1.0"])).toMatch(/no body$/)
+  })
+
+  it("drops the owner's response if the public server has responded meanwhile", async () => {
+    let isClosed = false
+    let respondFirst: () => unknown
+    const { reader } = await start({
+      run: (_, { serve }) =>
+        serve((_, response) => {
+          respondFirst()
+          response.on("close", () => (isClosed = true)).write("late")
+        })
+    })
+    const server = createServer((request, response) => {
+      respondFirst = () => {
+        response.writeHead(504).write("too ")
+        setTimeout(() => response.end("slow"), 100)
+      }
+      reader.forward("key", request, response)
+    })
+    await once(server.listen(0, "127.0.0.1"), "listening")
+    onTestFinished(() => server.close().closeAllConnections())
+    expect(await (await fetch(`http://127.0.0.1:${server.address().port}/`)).text()).toBe("too slow")
+    await until(() => isClosed)
   })
 
   it("refuses to serve with what is no HTTP server", async () => {
