@@ -6,22 +6,25 @@ import { CliFailure, exitCode } from "../../cli/exit.ts"
 
 /**
  * Watches the reads of a store. `held` completes when another process has taken, renewed or released the lease. A release counts too: a short
- * job ends before its first renewal, and must not run again here.
+ * job ends before its first renewal, and must not run again here. A store that has lost writes shows no other process, so the job is not skipped.
  */
 export const watchForHolder = Effect.map(Deferred.make<void>(), (held) => {
-  let first: string | undefined
+  let known: { readonly epoch: number; readonly seq: number } | undefined
   let own: string | undefined
   const wrap = (store: LeaseStore["Service"]): LeaseStore["Service"] => ({
     ...store,
     read: (name) =>
       Effect.tap(store.read(name), (lease) => {
-        const state = `${lease?.epoch} ${lease?.seq}`
-        first ??= state
+        const state = lease ?? { epoch: 0, seq: 0 }
+        const before = known ?? state
+        known = state
+        const hasAdvanced = (state.epoch - before.epoch || state.seq - before.seq) > 0
+        const isReleased = lease === undefined && before.epoch > 0 && store.keepsReleased !== true
         const isOwn = own !== undefined && lease?.holder === own
         // The read never returns, so the election cannot take a lease that it shows as free.
-        return state === first || isOwn
-          ? Effect.void
-          : Effect.andThen(Deferred.succeed(held, undefined), Effect.never)
+        return (hasAdvanced || isReleased) && !isOwn
+          ? Effect.andThen(Deferred.succeed(held, undefined), Effect.never)
+          : Effect.void
       }),
     takeOver: (name, claim) => {
       own = claim.holder
