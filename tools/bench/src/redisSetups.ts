@@ -39,8 +39,9 @@ export const stopReplication = Effect.fnUntraced(function* (setup: RedisSetup) {
     Effect.forEach(replicas, ({ command }) => command("CONFIG", "SET", "masterauth", password))
   yield* logIn("wrong")
   yield* primary.command("CLIENT", "KILL", "TYPE", "replica")
+  // Sentinel closes the connections of a server whose role it changes.
   const isPromoted = Effect.map(
-    Effect.forEach(replicas, ({ command }) => command("ROLE")),
+    Effect.forEach(replicas, ({ command }) => Effect.catchDefect(command("ROLE"), () => Effect.succeed(""))),
     (roles) => roles.some((role) => String(role).startsWith("master"))
   )
   const failOver = Effect.gen(function* () {
