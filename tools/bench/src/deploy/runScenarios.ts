@@ -27,7 +27,7 @@ const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
       await processes.stop(name, "SIGTERM")
       await start(name)
       // With standbys `ready()` alone must be enough. The others cannot know of their loads, so they get all the time they need.
-      if (system !== "standbys") await atRest()
+      if (system !== "standbys") await atRest({ isInRollout: system === "no-state" })
     }
   },
   "store-outage": async ({ postgres }) => {
