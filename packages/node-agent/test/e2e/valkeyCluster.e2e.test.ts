@@ -78,7 +78,17 @@ for (const make of makes)
             problems.some((line) => /n2 is drained but.*FAILOVER$/.test(line))
           )
           assert.isFalse((yield* Effect.promise(shards)).some(({ draining }) => draining === true))
+          // Agents look every 2 s, so they would miss a quicker way there and back.
+          const untilRecorded = (primary: string) =>
+            Effect.forEach(["n1", "n2"], (id) =>
+              until(
+                () => agent(id).text("/v1/events/recent?limit=1000"),
+                (text) => text.includes(`${primary} is the primary of shard 0-5460`)
+              )
+            )
+          yield* untilRecorded(replicaOfA)
           yield* follow(promoted.problems[0])
+          yield* untilRecorded(a)
           yield* until(shards, ([first]) => first?.servers[0]?.address === a)
           const undrained = yield* coterie("undrain", "n2")
           assert.include(undrained.stdout, `is a replica of ${a}, as before`, undrained.stderr)
