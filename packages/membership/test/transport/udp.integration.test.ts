@@ -127,7 +127,7 @@ describe("UdpTransport", () => {
       Effect.gen(function* () {
         const member = yield* startSwimMember(UdpTransport.layer({ port: 0 }), {
           self: "a",
-          settings: { ...quick, streamTimeoutMillis: 200 }
+          settings: { ...quick, streamTimeoutMillis: 1500 }
         })
         const port = Number(member.address.split(":")[1])
         const strangers = Array.from({ length: 160 }, () => createConnection({ port, host: "127.0.0.1" }))

@@ -6,7 +6,7 @@ import { assert, it } from "@effect/vitest"
 
 import { newSwimKey } from "../../src/config/sections/swimKey.ts"
 import type { KeptList } from "../../src/runtime/agents/core/ownList.ts"
-import { agreedLeader } from "./AgentCluster.ts"
+import { agreedLeader, makeLead } from "./AgentCluster.ts"
 import {
   configFile,
   eventually,
@@ -104,6 +104,8 @@ drain: { readinessDelay: 0s }
   const joinLine = `join n4 --folder ${folder} ${[...peers, ...values].join(" ")} decommission.enabled=true`
   assert.include(await run(`${joinLine} backend.knd=etcd`, 2), "got backend.knd; no file was written")
   await run(joinLine)
+  // A new agent asks only the peers that its file names.
+  await makeLead(agents, "n1")
   await begin("n4")
   await untilListed(["n1", "n2", "n3", "n4"])
 

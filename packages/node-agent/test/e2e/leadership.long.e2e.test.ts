@@ -45,14 +45,16 @@ describe("leadership of three agents", () => {
   beforeEach(() => makeLead(agents, "n1"))
 
   it("is explained by the leader wherever it is asked, and by others while the leader is silent", async () => {
-    const text = await coterie(n2, "why", "leader")
+    // A majority elects the leader, so the third vote may come later.
+    const text = await eventually(
+      () => coterie(n2, "why", "leader"),
+      ({ stdout }) => /^n3 +granted +(lessPreferred|unwilling) /m.test(stdout)
+    )
     assert.strictEqual(text.code, 0, text.stderr)
     assert.match(text.stdout, /^leader +n1$/m, text.stdout)
     assert.match(text.stdout, /^source +n1$/m)
     assert.match(text.stdout, /^lease +[\d.]+m?s left$/m)
     assert.match(text.stdout, /^n1 \* +granted +leads /m)
-    // It may have been the first to lead.
-    assert.match(text.stdout, /^n3 +granted +(lessPreferred|unwilling) /m)
 
     const json = JSON.parse((await coterie(n2, "why", "leader", "--json")).stdout) as ExplainLeaderReport
     assert.deepInclude(json, { schema: "explain-leader/v1", node: "n2", servedBy: "n1" })

@@ -67,7 +67,7 @@ export const bootstrapAtStore = (options: StoreBootstrap) =>
         Layer.provide(
           Layer.effect(
             LeaseStore,
-            Effect.map(waitForName, ({ hasName }) => ({
+            Effect.map(waitForName(lease), ({ hasName }) => ({
               ...store,
               takeOver: (name, claim) =>
                 Effect.flatMap(hasName, (has) => (has ? takeOver(name, claim) : Effect.undefined))

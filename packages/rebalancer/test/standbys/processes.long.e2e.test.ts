@@ -140,7 +140,7 @@ describe.skipIf(!requireEngine("postgres", "shards with state").available)(
         } = await startCluster(["a"], { warmUp: "2 seconds" })
         const b = await start("b", { faults })
         await until(async () => (await b.ask("seen")).opens > 0)
-        await b.ask("ready")
+        await until(async () => (await b.ask("seen")).warnings.join("\n").includes(reason))
         await raiseAll(b)
         expect(await a.owned()).toBe(6)
 
@@ -151,11 +151,11 @@ describe.skipIf(!requireEngine("postgres", "shards with state").available)(
             (error: Error) => error.message.includes(reason)
           )
         )
-        expect((await b.ask("seen")).warnings.join("\n")).toContain(reason)
         expect(await b.ask("metrics")).toMatch(/coterie_shards_copy_failures_total\{space="counters"\} [1-9]/)
 
         await b.ask("fault", {})
         await until(async () => (await b.owned()) === 6)
+        await b.ask("ready")
         await raiseAll(a)
       }
     )
