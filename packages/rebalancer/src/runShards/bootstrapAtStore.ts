@@ -67,10 +67,12 @@ export const bootstrapAtStore = (options: StoreBootstrap) =>
         Layer.provide(
           Layer.effect(
             LeaseStore,
-            Effect.map(waitForName(lease), ({ hasName }) => ({
+            Effect.map(waitForName(lease), ({ mayTake }) => ({
               ...store,
               takeOver: (name, claim) =>
-                Effect.flatMap(hasName, (has) => (has ? takeOver(name, claim) : Effect.undefined))
+                Effect.flatMap(mayTake(claim.epochMin), (may) =>
+                  may ? takeOver(name, claim) : Effect.undefined
+                )
             }))
           )
         )

@@ -2,28 +2,32 @@
 import { Membership, monotonicMillis, Swim } from "@coterie/membership"
 import { Duration, Effect, Schedule } from "effect"
 
-/** While another process has this one's name, tries to join every second, until the scope closes. */
+/** While another process has this one's name, tries to join every second, until the scope closes. `mayTake` says whether it may claim an epoch now. */
 export const waitForName = Effect.fnUntraced(function* (lease: Duration.Duration) {
   const membership = yield* Membership
-  const isSuperseded = Effect.map((yield* Swim).health, ({ phase }) => phase === "superseded")
-  let waitsUntilMillis = -Infinity
+  const { health } = yield* Swim
+  let isInDoubt = false
+  let free: { readonly epoch: number; readonly sinceMillis: number } | undefined
+  const isSuperseded = Effect.map(health, ({ lastJoin, phase }) => {
+    isInDoubt = phase === "superseded" || (isInDoubt && lastJoin !== "answered")
+    return phase === "superseded"
+  })
   const joinAgain = Effect.gen(function* () {
     if (!(yield* isSuperseded)) return
     const others = (yield* membership.members).flatMap(({ address, state }) =>
       address === undefined || state === "left" || state === "dead" ? [] : [address]
     )
-    waitsUntilMillis = Infinity
     // Membership logs why a join fails.
     yield* Effect.ignore(membership.join(others))
-    // A join that nobody answers does not show that the first process is gone, so that one gets the first chance to lead.
-    waitsUntilMillis = (yield* monotonicMillis) + Duration.toMillis(lease)
   })
   yield* Effect.forkScoped(Effect.repeat(joinAgain, Schedule.spaced("1 second")))
-  return {
-    hasName: Effect.zipWith(
-      isSuperseded,
-      monotonicMillis,
-      (superseded, now) => !superseded && now >= waitsUntilMillis
-    )
-  }
+  const mayTake = Effect.fnUntraced(function* (epoch: number) {
+    if (yield* isSuperseded) return false
+    if (!isInDoubt) return true
+    // A join that nobody answers does not show that the first process is gone, so that one has a lease's time to take the lead.
+    const nowMillis = yield* monotonicMillis
+    if (free?.epoch !== epoch) free = { epoch, sinceMillis: nowMillis }
+    return nowMillis - free.sinceMillis >= Duration.toMillis(lease)
+  })
+  return { mayTake }
 })

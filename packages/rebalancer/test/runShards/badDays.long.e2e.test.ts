@@ -67,6 +67,8 @@ it("a second process with one name does not coordinate, and takes part once the 
   await until(() => runs("twin") === 2)
   const second = await start("twin")
   await until(() => warnings.some((warning) => warning.includes("another process")))
+  // The second looks once a second whether it has its name, and shows that nowhere.
+  await sleep(2500)
   await first.ready()
   const address = ["a", "b", "c", "d", "e", "f"]
     .map(first.ownerOf)
