@@ -32,7 +32,8 @@ const fullest = ({ balance }: ExplainedPlan) => Math.max(...balance.map(({ after
 
 type Traffic = Record<"busy" | "keysPerSlot" | "nodeNoise" | "readingsBefore" | "seed", number>
 
-const assertFewMoves = ({ busy, keysPerSlot, nodeNoise, readingsBefore, seed }: Traffic) => {
+/** The slots that a scale-out moves, over the fewest for its balance. */
+const excessOf = ({ busy, keysPerSlot, nodeNoise, readingsBefore, seed }: Traffic) => {
   const state = { seed }
   const random = () => randomBelow(state, 1e6) / 1e6
   const plan = makeSteadyPlanner(whole)
@@ -51,7 +52,7 @@ const assertFewMoves = ({ busy, keysPerSlot, nodeNoise, readingsBefore, seed }: 
   // All slots are alike, so a node's true load is its number of slots.
   const most = Math.max(...[0, 1, 2, 3].map((node) => owners.filter((owner) => owner === node).length))
   assert.isAtMost(most, (1.05 * count) / 4)
-  assert.isAtMost(moved, 1.15 * (count - 3 * most))
+  return moved / (count - 3 * most)
 }
 
 describe("a scale-out", () => {
@@ -66,11 +67,15 @@ describe("a scale-out", () => {
       readingsBefore: fc.nat(4)
     })
     // The seed is fixed while the next test fails: other seeds find such cases too.
-    fc.assert(fc.property(traffic, assertFewMoves), { numRuns: 25, seed: 151_116_287 })
+    fc.assert(
+      fc.property(traffic, (one) => assert.isAtMost(excessOf(one), 1.15)),
+      { numRuns: 25, seed: 151_116_287 }
+    )
   })
 
   it.fails("misses that bound where few slots are busy and only one reading came before", () => {
-    assertFewMoves({ seed: 1_375_693_317, busy: 0.05, nodeNoise: 0, keysPerSlot: 10, readingsBefore: 1 })
+    const traffic = { seed: 1_375_693_317, busy: 0.05, nodeNoise: 0, keysPerSlot: 10, readingsBefore: 1 }
+    assert.isAtMost(excessOf(traffic), 1.15)
   })
 
   it("takes more from the node with more keys, and shares it out between two new nodes", () => {
