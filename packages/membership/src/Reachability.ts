@@ -185,7 +185,6 @@ const makeCircuits = Effect.fnUntraced(function* ({ failuresMax, rest }: typeof 
         Effect.orDie
       ),
     renew: Effect.fnUntraced(function* (peer: NodeId) {
-      if (!unreachable.has(peer)) return
       lives.set(peer, (lives.get(peer) ?? 0) + 1)
       yield* note(peer, "reachable")
     }),
@@ -219,7 +218,11 @@ const keepTrying = Effect.fnUntraced(function* (
   })
   yield* loop.register
   yield* membership.changes.pipe(
-    Stream.filter(({ member }) => member.state === "alive"),
+    // Even a closed circuit begins anew: failures from before the peer came alive, and calls still under way, would open it later.
+    Stream.filter(
+      ({ member, previous }) =>
+        member.state === "alive" && (previous !== "alive" || unreachable.has(member.id))
+    ),
     Stream.runForEach(({ member }) => renew(member.id)),
     Effect.forkScoped({ startImmediately: true })
   )

@@ -138,6 +138,21 @@ describe("Reachability", () => {
     }).pipe(Effect.scoped)
   )
 
+  it.effect("calls that began before a peer came alive do not count against it", () =>
+    Effect.gen(function* () {
+      const { behaviour, call, setState } = yield* world
+      yield* setState("b", "dead", "silent")
+      behaviour.set("b", "silent")
+      const early = yield* Effect.forkChild(Effect.replicateEffect(call("b"), 5, { concurrency: 5 }))
+      yield* TestClock.adjust("500 millis")
+      behaviour.delete("b")
+      yield* setState("b", "alive", "it answers")
+      yield* TestClock.adjust("500 millis")
+      assert.deepStrictEqual(new Set(yield* Fiber.join(early)), new Set(["timeout"]))
+      assert.strictEqual(yield* call("b"), "answered")
+    })
+  )
+
   it.effect(
     "a peer that comes alive again is called at once, and so is one that was no member for a while",
     () =>
