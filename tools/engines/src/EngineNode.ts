@@ -82,7 +82,7 @@ export const makeNode = (parts: NodeParts): EngineNode => {
     get pid() {
       return process.pid
     },
-    pause: Effect.sync(() => void process.signal("SIGSTOP")),
+    pause: Effect.promise(() => process.pause()),
     resume: Effect.sync(() => void process.signal("SIGCONT")),
     kill: Effect.promise(() => process.kill()),
     stop: Effect.promise(() => process.stop(stopDeadlineMillis)),

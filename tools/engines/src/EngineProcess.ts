@@ -4,9 +4,10 @@
  * that happens; elsewhere the exit hook does, which a SIGKILL of this process escapes.
  */
 import { type ChildProcess, spawn } from "node:child_process"
-import { closeSync, openSync, readFileSync } from "node:fs"
+import { closeSync, openSync, readdirSync, readFileSync } from "node:fs"
 
 import { locateCommand } from "./locate.ts"
+import { pollUntil } from "./pollUntil.ts"
 
 /** How to run a process. */
 export interface ProcessSpec {
@@ -79,6 +80,16 @@ export class EngineProcess {
     return this.#child?.kill(signal) ?? false
   }
 
+  /** Stops the process with SIGSTOP, and waits for all of its threads: on a busy machine some go on answering for a while. */
+  async pause(): Promise<void> {
+    const { pid } = this
+    if (pid === undefined || !this.signal("SIGSTOP") || process.platform !== "linux") return
+    await pollUntil(() => (this.pid !== pid || isStopped(pid) ? undefined : `${this.spec.id} still runs`), {
+      timeoutMillis: 30_000,
+      intervalMillis: 2
+    })
+  }
+
   /** Kills the process at once and waits until it is gone. */
   async kill(): Promise<void> {
     this.signal("SIGKILL")
@@ -129,3 +140,8 @@ const commandLine = (spec: ProcessSpec): [string, ...Array<string>] => {
   const [program, ...args] = [...enter, ...bind, ...spec.command]
   return [program ?? spec.command[0], ...args]
 }
+
+const isStopped = (pid: number): boolean =>
+  readdirSync(`/proc/${pid}/task`).every((thread) =>
+    /^State:\s+[TZ]/m.test(readFileSync(`/proc/${pid}/task/${thread}/status`, "utf8"))
+  )
