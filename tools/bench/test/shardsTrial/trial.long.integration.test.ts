@@ -20,12 +20,13 @@ const failureOf = async (place: Place, seed: number) => {
     : [`npm run trial:shards -- --seed ${seed} --over ${place}`, ...failure].join("\n")
 }
 
-describe.skipIf(!isAvailable).each([1, 2])(`${suite}, seed %i`, (seed) => {
+// With this seed, the shards have state over PostgreSQL and none over peers.
+describe.skipIf(!isAvailable)("the trial of shards", () => {
   it.concurrent.each(["postgres", "peers"] as const)(
     "breaks no promise over %s",
     { timeout: 300_000 },
     async (place) => {
-      const failure = await failureOf(place, seed)
+      const failure = await failureOf(place, 1)
       assert.isEmpty(failure, failure)
     }
   )

@@ -1,7 +1,6 @@
 /** Carries out the steps of a script, and records the orders and faults. It judges nothing: a wait that is in vain just ends. */
 import { setTimeout as pause } from "node:timers/promises"
 
-import { namedMillisMax } from "./core/brokenPromises.ts"
 import type { History, Order, StuckMove } from "./core/History.ts"
 import { newShard, noShard, type Setup, type Step } from "./core/script.ts"
 import { awaitSpread, loseHost, returnHost, type Stage } from "./Hosts.ts"
@@ -201,8 +200,8 @@ export class Operator {
     const { agents, timeline } = this.#stage
     if (!this.#hasSlotsToDrain(shard)) return
     const since = timeline.now()
-    // Somewhat longer than allowed, to tell late from never.
-    const isNamed = await until(1.5 * namedMillisMax, async () =>
+    // Much longer than allowed, to tell late from never.
+    const isNamed = await until(60_000, async () =>
       (await agents.problems()).every((problems) => names(problems, right))
     )
     this.#stuck.push(isNamed ? { right, namedAfterMillis: timeline.now() - since } : { right })

@@ -6,7 +6,7 @@ import { noShard } from "./script.ts"
 const graceMillis = 1000
 
 /** Time within which `status` must name a stuck move. */
-export const namedMillisMax = 10_000
+const namedMillisMax = 10_000
 
 /** Most ranges that the slot map may have. Every client loads it, at about 100 bytes a range. */
 const rangesMax = 200
@@ -97,9 +97,11 @@ const wrongFailovers: Check = ({ emptied, jobs, orders, promotions, recorded }) 
   })
 
 const hiddenProblems: Check = ({ stuck }) =>
-  stuck.flatMap(({ isStillNamed, namedAfterMillis = Infinity, right }) => [
-    namedAfterMillis > namedMillisMax &&
-      `status did not name the missing right ${right} at every agent within ${seconds(namedMillisMax)}`,
+  stuck.flatMap(({ isStillNamed, namedAfterMillis, right }) => [
+    namedAfterMillis === undefined
+      ? `status did not name the missing right ${right} at every agent`
+      : namedAfterMillis > namedMillisMax &&
+        `too slow: status named the missing right ${right} after ${seconds(namedAfterMillis)}, not within ${seconds(namedMillisMax)}`,
     isStillNamed && `status still names the right ${right}, which was given back`
   ])
 

@@ -105,14 +105,12 @@ describe("the checker of the chaos trial", () => {
     assert.deepStrictEqual(brokenPromises({ ...good, ...change }), [sentence])
   })
 
-  it.each([10_001, undefined])(
-    "finds a stuck move that status names late or never (%s ms)",
-    (namedAfterMillis) => {
-      assert.deepStrictEqual(brokenPromises({ ...good, stuck: [{ ...stuck, namedAfterMillis }] }), [
-        "status did not name the missing right cluster|migration at every agent within 10.0 s"
-      ])
-    }
-  )
+  it.each([
+    [10_100, "too slow: status named the missing right cluster|migration after 10.1 s, not within 10.0 s"],
+    [undefined, "status did not name the missing right cluster|migration at every agent"]
+  ])("finds a stuck move that status names late or never (%s ms)", (namedAfterMillis, sentence) => {
+    assert.deepStrictEqual(brokenPromises({ ...good, stuck: [{ ...stuck, namedAfterMillis }] }), [sentence])
+  })
 
   it("finds a job that balances in a pause", () => {
     assert.deepStrictEqual(after([pause(10), resume(20)], [job(11.2, 0, 1)]), [
