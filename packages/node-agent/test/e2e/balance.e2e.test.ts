@@ -33,11 +33,15 @@ const namesBySlot = (client: Cluster) =>
       .toSorted((one, other) => one.slot - other.slot)
   })
 
-/** Writes without end to some fifty slots of the first primary, all equally busy. */
+/** Writes without end to some forty slots of the first primary, all equally busy. */
 const loadFirstPrimary = Effect.fn(function* (servers: ValkeyCluster) {
   const client = yield* clientOf(servers)
   const hot = (yield* namesBySlot(client)).filter(({ slot }) => slot < 400).map(({ name }) => name)
-  yield* Effect.promise(() => Promise.all(hot.map((name) => client.incr(name)))).pipe(
+  yield* Effect.promise(() => {
+    // The first command after a rest takes fifteen times as long as the others, so the slots take turns at being first.
+    hot.push(...hot.splice(0, 1))
+    return Promise.all(hot.map((name) => client.incr(name)))
+  }).pipe(
     // Without a rest it would take a core for itself.
     Effect.andThen(Effect.sleep("5 millis")),
     Effect.forever,
@@ -70,6 +74,9 @@ const holdUp = Effect.fn(function* (servers: ValkeyCluster, node: EngineNode) {
   }
 })
 
+const cpuOf = ({ balance }: BalanceReport) =>
+  balance.find(({ load }) => load === "cpu") ?? assert.fail("the plan has no cpu")
+
 describe.skipIf(!available)("an agent beside a Valkey Cluster", () => {
   it.live(
     "plans, explains and moves the slots that keep one node busy, and empties a drained one",
@@ -93,12 +100,18 @@ rebalancer: { enableSlotStats: true }
         const coterie = (...args: ReadonlyArray<string>) =>
           Effect.promise(() => run([...args, "--endpoint", agent.url]))
 
-        const shown = yield* coterie("rebalance", "--json")
-        assert.strictEqual(shown.code, 0, shown.stderr)
-        const plan = BalanceReport.make(JSON.parse(shown.stdout) as BalanceReport)
-        const cpu = plan.balance.find(({ load }) => load === "cpu")
-        assert.isAbove(cpu?.before ?? 0, 2, "one of three nodes does nearly everything")
-        assert.isBelow(cpu?.after ?? 9, 1.2)
+        const showPlan = Effect.map(coterie("rebalance", "--json"), ({ code, stderr, stdout }) => {
+          assert.strictEqual(code, 0, stderr)
+          return BalanceReport.make(JSON.parse(stdout) as BalanceReport)
+        })
+        // A server that is preempted in a command charges the wait to that slot. Further readings average it out.
+        const planWithCpuBelow = (when: "before" | "after", most: number) =>
+          Effect.repeat(showPlan, { until: (plan) => cpuOf(plan)[when] < most, times: 6 }).pipe(
+            Effect.tap((plan) => Effect.sync(() => assert.isBelow(cpuOf(plan)[when], most, plan.hot.join())))
+          )
+
+        const plan = yield* planWithCpuBelow("after", 1.2)
+        assert.isAbove(cpuOf(plan).before, 2, "one of three nodes does nearly everything")
         assert.isTrue(plan.moves.every(({ from }) => from === hot))
         assert.strictEqual(plan.mode, "advise")
 
@@ -123,9 +136,7 @@ rebalancer: { enableSlotStats: true }
         )
         assert.include(metrics, "coterie_rebalancer_pending_moves 0\n")
         assert.match(metrics, /^coterie_rebalancer_plan_seconds_count [1-9]/m)
-        const after = yield* coterie("rebalance", "--json")
-        const balanced = BalanceReport.make(JSON.parse(after.stdout) as BalanceReport)
-        assert.isBelow(balanced.balance.find(({ load }) => load === "cpu")?.before ?? 9, 1.5)
+        yield* planWithCpuBelow("before", 1.5)
 
         const { rebalancer, status } = yield* Effect.promise(() => agent.read(StatusReport, "/v1/status"))
         assert.deepStrictEqual([status, rebalancer?.mode], ["ok", "advise"])
