@@ -60,9 +60,8 @@ export const moveSlots = (sweeps: SlotSweeps): Effect.Effect<void> => {
 
   return Effect.gen(function* () {
     const rebalancer = yield* Rebalancer
-    const kickForOrders = Effect.suspend(() =>
-      hasOrders ? Effect.andThen(hurry, rebalancer.kick) : Effect.void
-    )
+    const kickInHurry = Effect.andThen(hurry, rebalancer.kick)
+    const kickForOrders = Effect.suspend(() => (hasOrders ? kickInHurry : Effect.void))
     const follow = Stream.runForEach(Stream.concat(overrides, Stream.never), ({ drained, paused, pins }) => {
       isPaused = paused !== null
       hasOrders = drained.length + pins.length > 0
@@ -71,8 +70,10 @@ export const moveSlots = (sweeps: SlotSweeps): Effect.Effect<void> => {
     const report = Stream.runForEach(rebalancer.decisions, (decision) =>
       Effect.flatMap(isStuck, (stuck) => {
         watch(decision)
-        const delay = nextSweepIn(decision, hasOrders && !stuck)
-        return delay === undefined ? Effect.void : Effect.delay(rebalancer.kick, delay)
+        const isAwaited = hasOrders && !stuck
+        const delay = nextSweepIn(decision, isAwaited)
+        if (delay === undefined) return Effect.void
+        return Effect.delay(isAwaited ? kickInHurry : rebalancer.kick, delay)
       })
     )
     yield* Effect.raceAllFirst([

@@ -19,14 +19,18 @@ const makeWorld = Effect.gen(function* () {
   const moved: Array<PlannedMove> = []
   let onTheirWay = 0
   let drained: ReadonlyArray<string> = []
+  let isHurried = false
+  const readings: Array<"short" | "full"> = []
   const ports = Context.make(Placement, {
-    read: Effect.sync(() =>
-      makeSnapshot({
+    read: Effect.sync(() => {
+      readings.push(isHurried ? "short" : "full")
+      isHurried = false
+      return makeSnapshot({
         dimensions: ["cpu"],
         nodes: ["a", "b", "c"].map((id) => ({ id, condition: drained.includes(id) ? "draining" : "active" })),
         shards: owners.map((owner) => ({ replicas: [owner], load: [100] }))
       })
-    )
+    })
   }).pipe(
     Context.add(ElectionGate, {
       anyGroupElecting: Effect.sync(() =>
@@ -49,13 +53,14 @@ const makeWorld = Effect.gen(function* () {
       watch: () => undefined,
       watchPlan: () => Effect.void,
       isStuck: Effect.succeed(false),
-      hurry: Effect.void,
+      hurry: Effect.sync(() => void (isHurried = true)),
       retries: Stream.never
     })
   )
   return {
     moved,
     owners,
+    readings,
     pause: decisions.decide({ _tag: "pause", untilMillis: 3_600_000 }),
     /** Drains a node while slots are on their way for some looks. */
     drain: (node: string, looks: number) =>
@@ -86,6 +91,16 @@ describe("an agent that moves slots by itself", () => {
       assert.deepStrictEqual(moved, [])
       yield* pass(5)
       assert.deepStrictEqual(owners, ["a", "a", "a", "a", "a", "c"])
+    }).pipe(Effect.provide(Decisions.layerMemory))
+  )
+
+  it.effect("shortens every reading that a drain waits for, and no later one", () =>
+    Effect.gen(function* () {
+      const { drain, pause, readings } = yield* makeWorld
+      yield* pause
+      yield* drain("b", 0)
+      yield* pass(31)
+      assert.deepStrictEqual(readings, ["short", "short", "full"])
     }).pipe(Effect.provide(Decisions.layerMemory))
   )
 
