@@ -66,14 +66,13 @@ describe("a scale-out", () => {
       keysPerSlot: fc.constantFrom(0, 10),
       readingsBefore: fc.nat(4)
     })
-    // The seed is fixed while the next test fails: other seeds find such cases too.
     fc.assert(
       fc.property(traffic, (one) => assert.isAtMost(excessOf(one), 1.15)),
-      { numRuns: 25, seed: 151_116_287 }
+      { numRuns: 25 }
     )
   })
 
-  it.fails("misses that bound where few slots are busy and only one reading came before", () => {
+  it("keeps that bound where few slots are busy and only one reading came before", () => {
     const traffic = { seed: 1_375_693_317, busy: 0.05, nodeNoise: 0, keysPerSlot: 10, readingsBefore: 1 }
     assert.isAtMost(excessOf(traffic), 1.15)
   })

@@ -64,6 +64,7 @@ export const takeReading = (memory: Steadiness, layout: Layout, ids: ReadonlyArr
   const jumped = findJumps(memory, sums, ids)
   const { average, readings } = memory
   const { copies, dimensions, home, lead, shards, unreadable } = layout
+  const scatter = new Float64Array(sums.read.length)
   for (let shard = 0; shard < shards; shard++) {
     const node = home[shard * copies]!
     if (node >= 0 && unreadable[node] === 1) continue
@@ -71,11 +72,14 @@ export const takeReading = (memory: Steadiness, layout: Layout, ids: ReadonlyArr
     // Two readings agreed on the jump.
     readings[shard] = starts ? (readings[shard] === 0 ? 1 : 2) : Math.min(window, readings[shard]! + 1)
     const weight = starts ? 1 : 1 / readings[shard]!
-    for (let index = shard * dimensions; index < (shard + 1) * dimensions; index++) {
-      average[index]! += weight * (lead[index]! - average[index]!)
+    for (let d = 0; d < dimensions; d++) {
+      const index = shard * dimensions + d
+      const off = lead[index]! - average[index]!
+      average[index]! += weight * off
+      if (node >= 0 && !starts) scatter[node * dimensions + d]! += off * off
     }
   }
-  return { load: average, doubt: doubtOf(memory, layout, sums) }
+  return { load: average, doubt: doubtOf(memory, sums, jumped, scatter) }
 }
 
 /** Sums over the shards that each node leads. */
@@ -181,16 +185,23 @@ const findJumps = (memory: Steadiness, sums: NodeSums, ids: ReadonlyArray<string
 const noiseIn = ({ deviation, observed }: Steadiness, d: number): number =>
   Math.sqrt(deviation[d]! / observed[d]!)
 
+/** `scatter` is N x D: the squared deviations of each node's shards from their averages, in this reading. */
 const doubtOf = (
   memory: Steadiness,
-  { nodes }: Layout,
-  { dimensions, readings, shards }: NodeSums
+  { dimensions, expected, readings, shards }: NodeSums,
+  jumped: Uint8Array,
+  scatter: Float64Array
 ): Float64Array => {
-  const doubt = new Float64Array(nodes * dimensions)
-  for (let node = 0; node < nodes; node++) {
-    const behind = Math.min(window, 1 + readings[node]! / Math.max(1, shards[node]!))
+  const doubt = new Float64Array(scatter.length)
+  for (let node = 0; node < jumped.length; node++) {
+    // After a jump the averages are this one reading.
+    const behind = jumped[node] === 1 ? 1 : Math.min(window, 1 + readings[node]! / Math.max(1, shards[node]!))
     for (let d = 0; d < dimensions; d++) {
-      doubt[node * dimensions + d] = (certainty * noiseIn(memory, d)) / Math.sqrt(behind)
+      const index = node * dimensions + d
+      // A few readings of a few nodes can agree by chance. So the first guess stands as far as the node's many shards confirm it.
+      const ofShards = expected[index]! > 0 ? Math.sqrt(scatter[index]!) / expected[index]! : 0
+      const noise = Math.max(noiseIn(memory, d), Math.min(noiseAtFirst, ofShards))
+      doubt[index] = (certainty * noise) / Math.sqrt(behind)
     }
   }
   return doubt

@@ -5,6 +5,9 @@ import type { PlannerSettings } from "./settings.ts"
 /** A node at the threshold itself is not above it, whatever the last bit of a division says. */
 const rounding = 1e-9
 
+/** A node that carries next to nothing is too empty, however noisy the readings are. */
+const doubtMax = 0.75
+
 /** What is known about how far a plan may rest on the loads. */
 export interface Evidence {
   /** D: what no placement can avoid, as a part of a fair share. */
@@ -21,10 +24,10 @@ export const isOutOfBalance = (
 ): boolean => {
   for (let node = 0; node < layout.nodes; node++) {
     if (layout.open[node] === 0) continue
-    const doubt = largestDoubt(layout, node, evidence)
-    if (fullness(layout, node) * (1 + doubt) < 1 - 2 * start || isTooFull(layout, node, evidence, start)) {
-      return true
-    }
+    // A reading may be too low by this part of the true load.
+    const doubt = Math.min(doubtMax, largestDoubt(layout, node, evidence))
+    const isTooEmpty = fullness(layout, node) < (1 - 2 * start) * (1 - doubt)
+    if (isTooEmpty || isTooFull(layout, node, evidence, start)) return true
   }
   return false
 }

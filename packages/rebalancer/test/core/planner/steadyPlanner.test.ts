@@ -28,3 +28,34 @@ it("load that comes in bursts still counts between them", () => {
   const plan = lastPlan([...bursts, ...idle(15), 90, ...idle(15)])
   assert.include(plan?.hot[0], { node: "a", dimension: "cpu" })
 })
+
+/** Ten nodes with twenty shards each; all shards of a node read alike. */
+const tenNodes = (loadOf: (node: number) => number) => {
+  const replicas = Int32Array.from({ length: 200 }, (_, shard) => shard % 10)
+  return {
+    dimensions: ["cpu"],
+    nodes: Array.from({ length: 10 }, (_, node) => ({ id: `n${node}`, condition: "active" as const })),
+    shards: { count: 200, copies: 1, replicas, load: Float64Array.from(replicas, loadOf) }
+  }
+}
+
+/** Whether each plan moves anything when n0 reads as given, after fifty rounds in which nodes read up to 10 % off. */
+const movesAfterNoise = (readings: ReadonlyArray<number>) => {
+  const plan = makeSteadyPlanner()
+  for (let round = 0; round < 50; round++) plan(tenNodes((node) => 0.9 + 0.1 * ((node + round) % 3)))
+  return readings.map((load) => plan(tenNodes((node) => (node === 0 ? load : 1))).moves.length > 0)
+}
+
+it("two outliers in a row move nothing", () => {
+  assert.notInclude(movesAfterNoise([1.4, 1.4, 1, 1, 1, 1]), true)
+})
+
+it("a load that doubles is moved at its second reading", () => {
+  assert.deepStrictEqual(movesAfterNoise([2, 2]), [false, true])
+})
+
+it("a first reading fills a node without load, but not one that reads half of the others' load", () => {
+  const plans = [0, 0.45].map((load) => makeSteadyPlanner()(tenNodes((node) => (node === 0 ? load : 1))))
+  assert.isNotEmpty(plans[0]?.moves)
+  assert.isEmpty(plans[1]?.moves)
+})
