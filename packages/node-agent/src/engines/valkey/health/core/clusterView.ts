@@ -8,7 +8,7 @@ import type {
 } from "@coterie/rebalancer/engine/valkey"
 
 import { type Client, clientFor } from "./serverCommands.ts"
-import { ownersBy, type Ranges, rangesBy } from "./slotRanges.ts"
+import { cutAt, type OwnerOf, ownersBy, type Ranges, rangesBy } from "./slotRanges.ts"
 
 /** A survey, and one from a second before if that one left a doubt. */
 export interface Survey extends ClusterSurvey {
@@ -59,8 +59,7 @@ export interface ClusterView {
   readonly answering: ReadonlyArray<Answering>
   /** In the order of their slots. */
   readonly shards: ReadonlyArray<Shard>
-  /** The id of the owner of each slot. */
-  readonly owners: ReadonlyArray<string | undefined>
+  readonly ownerOf: OwnerOf
   readonly client: Client
   /** The configured address, if the cluster does not announce it. */
   readonly entryAddress: string | undefined
@@ -130,13 +129,13 @@ export const clusterView = (survey: Survey): ClusterView => {
     })
     .toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }))
   const answering = servers.filter(answers)
-  const owners = ownersBy(servers.map(({ node }) => node))
+  const ownerOf = ownersBy(servers.map(({ node }) => node))
   const client = clientFor(answering[0]?.answer.summary.version)
   return {
     servers,
     answering,
-    shards: shardsOf(survey, servers, owners),
-    owners,
+    shards: shardsOf(survey, servers, ownerOf),
+    ownerOf,
     client,
     entryAddress: survey.entry?.address
   }
@@ -211,16 +210,16 @@ const stale = (detail: string): MemberSilence => ({ cause: "staleAddress", detai
 const shardsOf = (
   survey: ClusterSurvey,
   servers: ReadonlyArray<Server>,
-  owners: ClusterView["owners"]
+  ownerOf: OwnerOf
 ): ReadonlyArray<Shard> => {
-  const ranges = rangesBy((slot) => owners[slot])
+  const ranges = rangesBy(cutAt(servers.flatMap(({ node }) => node.slots)), ownerOf)
   const byId = new Map(servers.map((server) => [server.id, server]))
   const ownerFor = ({ answer, id, node }: Server, seen: ReadonlyArray<string> = []): string | undefined => {
     if (ranges.has(id)) return id
     const followed = node.primaryId === undefined || seen.includes(id) ? undefined : byId.get(node.primaryId)
     if (followed !== undefined) return ownerFor(followed, [...seen, id])
     // A primary that has lost its slots in a fail-over has not heard of it yet.
-    if (node.slots[0] !== undefined) return owners[node.slots[0].first]
+    if (node.slots[0] !== undefined) return ownerOf(node.slots[0].first)
     const listed = survey.shards.find((shard) => isIn(shard, id))
     return answer === undefined ? listed?.servers?.find((server) => ranges.has(server.id))?.id : undefined
   }

@@ -2,7 +2,7 @@
 import { fewOf } from "../../../../core/listed.ts"
 import { type Answering, type ClusterView, passing, type ValkeyFinding } from "./clusterView.ts"
 import { clusterCommand } from "./serverCommands.ts"
-import { ownersBy, type Ranges, rangesBy, slotsName } from "./slotRanges.ts"
+import { cutAt, type OwnerOf, ownersBy, type Ranges, rangesBy, slotsName } from "./slotRanges.ts"
 
 /** The findings about slots. */
 export const slotFindings = (view: ClusterView): ReadonlyArray<ValkeyFinding> => {
@@ -21,10 +21,15 @@ export const slotFindings = (view: ClusterView): ReadonlyArray<ValkeyFinding> =>
     ]
   const opinions = view.answering
     .filter(({ answer }) => answer.nodes.length > 0)
-    .map((server) => ({ server, owners: ownersBy(server.answer.nodes) }))
+    .map((server) => ({ server, ownerOf: ownersBy(server.answer.nodes) }))
+  const nodes = [
+    ...view.servers.map(({ node }) => node),
+    ...opinions.flatMap(({ server }) => server.answer.nodes)
+  ]
+  const pieces = cutAt(nodes.flatMap(({ slots }) => slots))
   return [
-    ...unowned(view, first, opinions),
-    ...disagreements(view, opinions),
+    ...unowned(view, first, opinions, pieces),
+    ...disagreements(view, opinions, pieces),
     ...clusterDown(view),
     ...openSlots(view)
   ]
@@ -33,19 +38,20 @@ export const slotFindings = (view: ClusterView): ReadonlyArray<ValkeyFinding> =>
 /** Whom one server takes for the owner of each slot. */
 interface SlotMap {
   readonly server: Answering
-  readonly owners: ClusterView["owners"]
+  readonly ownerOf: OwnerOf
 }
 
 const unowned = (
-  { answering, client, owners }: ClusterView,
+  { answering, client, ownerOf }: ClusterView,
   first: Answering,
-  maps: ReadonlyArray<SlotMap>
+  maps: ReadonlyArray<SlotMap>,
+  pieces: Ranges
 ): ReadonlyArray<ValkeyFinding> => {
   const formerOwner = (slot: number) => {
-    const id = maps.find((map) => map.owners[slot] !== undefined)?.owners[slot]
+    const id = maps.find((map) => map.ownerOf(slot) !== undefined)?.ownerOf(slot)
     return answering.find((server) => server.id === id && server.node.primaryId === undefined)
   }
-  return [...rangesBy((slot) => (owners[slot] === undefined ? formerOwner(slot) : "owned"))].flatMap(
+  return [...rangesBy(pieces, (slot) => (ownerOf(slot) === undefined ? formerOwner(slot) : "owned"))].flatMap(
     ([former, ranges]): ReadonlyArray<ValkeyFinding> => {
       if (former === "owned") return []
       const summary = `no primary owns ${slotsName(ranges)}`
@@ -73,15 +79,16 @@ const unowned = (
 const bounds = (ranges: Ranges): string => ranges.map(({ first, last }) => `${first} ${last}`).join(" ")
 
 const disagreements = (
-  { owners }: ClusterView,
-  maps: ReadonlyArray<SlotMap>
+  { ownerOf }: ClusterView,
+  maps: ReadonlyArray<SlotMap>,
+  pieces: Ranges
 ): ReadonlyArray<ValkeyFinding> => {
   const wrong = maps.flatMap((map) => {
-    const differs = (slot: number) => owners[slot] !== undefined && map.owners[slot] !== owners[slot]
-    const ranges = rangesBy(differs).get(true)
+    const differs = (slot: number) => ownerOf(slot) !== undefined && map.ownerOf(slot) !== ownerOf(slot)
+    const ranges = rangesBy(pieces, differs).get(true)
     if (ranges === undefined) return []
     const { answer, id, name } = map.server
-    const claims = rangesBy((slot) => differs(slot) && map.owners[slot] === id).get(true)
+    const claims = rangesBy(pieces, (slot) => differs(slot) && map.ownerOf(slot) === id).get(true)
     const isServing = claims !== undefined && answer.fields["cluster_state"] !== "fail"
     return [{ name, isServing, slots: slotsName(isServing ? claims : ranges) }]
   })
@@ -144,13 +151,15 @@ const openSlots = ({ answering, client }: ClusterView): ReadonlyArray<ValkeyFind
   const [first] = open
   if (first === undefined) return []
   const slots = new Set(open.flatMap(({ node }) => node.openSlots))
+  const pieces = cutAt([...slots].map((slot) => ({ first: slot, last: slot })))
+  const ranges = rangesBy(pieces, (slot) => slots.has(slot)).get(true) ?? []
   const members = open.map(({ name }) => name)
   return [
     {
       ...passing("problem"),
       code: "valkey.openSlots",
       members,
-      summary: `${fewOf(members)} ${open.length === 1 ? "has" : "have"} ${slotsName(rangesBy((slot) => slots.has(slot)).get(true) ?? [])} open for a move key by key, and no other slot can move meanwhile`,
+      summary: `${fewOf(members)} ${open.length === 1 ? "has" : "have"} ${slotsName(ranges)} open for a move key by key, and no other slot can move meanwhile`,
       remedy: "if no tool is moving them, close them",
       command: `${client} --cluster fix ${first.address}`
     }

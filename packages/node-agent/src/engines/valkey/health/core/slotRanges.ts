@@ -7,22 +7,35 @@ export type Ranges = ClusterNode["slots"]
 /** Slots of a cluster: 0 to 16383. */
 export const slotCount = 16_384
 
-/** The id of the owner of each slot. Of two claims, the one with the higher epoch wins, as in the servers. */
-export const ownersBy = (nodes: ReadonlyArray<ClusterNode>): ReadonlyArray<string | undefined> => {
-  const owners = Array.from<string | undefined>({ length: slotCount })
-  for (const { id, slots } of nodes.toSorted((a, b) => a.epoch - b.epoch))
-    for (const { first, last } of slots) owners.fill(id, first, last + 1)
-  return owners
+/** Gives the id of a slot's owner. */
+export type OwnerOf = (slot: number) => string | undefined
+
+/** Of two claims, the one with the higher epoch wins, as in the servers. */
+export const ownersBy = (nodes: ReadonlyArray<ClusterNode>): OwnerOf => {
+  const ids: Array<string | undefined> = [undefined]
+  const indexes = new Uint16Array(slotCount)
+  for (const { id, slots } of nodes.toSorted((a, b) => a.epoch - b.epoch)) {
+    for (const { first, last } of slots) indexes.fill(ids.length, first, last + 1)
+    ids.push(id)
+  }
+  return (slot) => ids[indexes[slot] ?? 0]
 }
 
-/** The slots for which `keyOf` gives each key. */
-export const rangesBy = <Key>(keyOf: (slot: number) => Key): ReadonlyMap<Key, Ranges> => {
+/** All slots, cut wherever one of these ranges begins or ends. */
+export const cutAt = (ranges: Ranges): Ranges => {
+  const cuts = new Set([0, ...ranges.flatMap(({ first, last }) => [first, last + 1])])
+  const firsts = [...cuts].filter((slot) => slot < slotCount).toSorted((a, b) => a - b)
+  return firsts.map((first, index) => ({ first, last: (firsts[index + 1] ?? slotCount) - 1 }))
+}
+
+/** Joins the pieces by the key that `keyOf` gives to the first slot of each. */
+export const rangesBy = <Key>(pieces: Ranges, keyOf: (slot: number) => Key): ReadonlyMap<Key, Ranges> => {
   const found = new Map<Key, Array<Ranges[number]>>()
-  for (let first = 0, last = 0; first < slotCount; first = last + 1) {
+  for (const { first, last } of pieces) {
     const key = keyOf(first)
-    for (last = first; last + 1 < slotCount && keyOf(last + 1) === key;) last += 1
     const ranges = found.get(key) ?? []
-    ranges.push({ first, last })
+    const before = ranges.at(-1)?.last === first - 1 ? ranges.pop() : undefined
+    ranges.push({ first: before?.first ?? first, last })
     found.set(key, ranges)
   }
   return found
