@@ -41,17 +41,21 @@ export const rememberShardCount = ({
       const write = Effect.gen(function* () {
         const { term } = yield* LeaderLease
         const stored = yield* notes.read(name, note)
-        if (stored?.text === String(shards)) return
+        if (stored?.text === String(shards)) return true
         const { epoch, holder } = (yield* store.read(name)) ?? {}
-        if (epoch !== term || holder === undefined) return
-        yield* notes.write(name, note, {
+        if (epoch !== term || holder === undefined) return false
+        return yield* notes.write(name, note, {
           by: { holder, epoch },
           from: stored?.version ?? 0,
           text: String(shards)
         })
       })
       // The election reports problems with the store.
-      const whileLeading = Effect.andThen(Effect.retry(write, Schedule.spaced("1 second")), Effect.never)
+      const whileLeading = write.pipe(
+        Effect.orElseSucceed(() => false),
+        Effect.repeat({ until: (isStored) => isStored, schedule: Schedule.spaced("1 second") }),
+        Effect.andThen(Effect.never)
+      )
       yield* accepted.pipe(
         Effect.andThen(Effect.forever(Effect.ignore(election.whileLeader(whileLeading)))),
         Effect.forkScoped

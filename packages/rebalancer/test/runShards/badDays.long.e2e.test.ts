@@ -8,17 +8,26 @@ import { hostsHere, until } from "../support/hostsHere.ts"
 
 describe("the number of shards", () => {
   it("is remembered after a full stop, and changes only with previousShards", async () => {
-    const { start } = hostsHere()
+    const { sql, start } = hostsHere()
+    const remembered = () =>
+      sql("SELECT holder FROM coterie_lease WHERE name = 'rooms#shards'")[0]?.["holder"]
     const refusal = (options: object) => start("refused", options).then(() => "accepted", String)
     const first = await start("a")
     await first.ready()
+    await until(() => remembered() === "4")
     await first.stop()
     assert.match(await refusal({ shards: 8 }), /shards is 8, but the store remembers 4 .* previousShards: 4/)
     assert.match(await refusal({ shards: 8, previousShards: 5 }), /remembers 4/)
 
+    // The first write of the new number loses its compare-and-swap.
+    sql("CREATE TABLE lost (name)")
+    sql(`CREATE TRIGGER lose BEFORE UPDATE ON coterie_lease WHEN NEW.name = 'rooms#shards' AND NOT EXISTS (SELECT * FROM lost)
+      BEGIN INSERT INTO lost VALUES (NEW.name); SELECT RAISE(IGNORE); END`)
     const second = await start("b", { shards: 8, previousShards: 4 })
     await second.ready()
     assert.strictEqual(second.ownerOf("cart-3")?.shard, shardOfKey("cart-3", 8))
+    await until(() => remembered() === "8")
+    assert.lengthOf(sql("SELECT * FROM lost"), 1)
     assert.match(await refusal({ shards: 4 }), /remembers 8/)
   })
 
@@ -60,15 +69,16 @@ it("a process whose work fails after a while gives its shards back, and never be
 })
 
 it("a second process with one name does not coordinate, and takes part once the first has stopped", async () => {
-  const { runs, sql, start, warnings } = hostsHere()
+  const { runs, sql, start } = hostsHere()
   const coordinator = await start("coordinator")
   await coordinator.ready()
   const first = await start("twin")
   await until(() => runs("twin") === 2)
+  const conflicts = () => Number(/^coterie_swim_conflicts_total (\d+)/m.exec(first.metrics())?.[1] ?? 0)
+  const before = conflicts()
   const second = await start("twin")
-  await until(() => warnings.some((warning) => warning.includes("another process")))
-  // The second looks once a second whether it has its name, and shows that nowhere.
-  await sleep(2500)
+  // The second has found its name taken, and has tried again. All hosts here share their metrics.
+  await until(() => conflicts() >= before + 2)
   await first.ready()
   const address = ["a", "b", "c", "d", "e", "f"]
     .map(first.ownerOf)
