@@ -80,7 +80,12 @@ const columnsOf = (
     },
     {
       title: "State",
-      cell: ({ condition }) => <State tone={tones[condition]}>{condition}</State>
+      cell: ({ condition, isFailing }) =>
+        condition === "active" && isFailing === true ? (
+          <State tone="bad">failing</State>
+        ) : (
+          <State tone={tones[condition]}>{condition}</State>
+        )
     },
     {
       title: "Count",

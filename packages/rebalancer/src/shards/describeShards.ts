@@ -13,6 +13,7 @@ import { explainShard, reasonOf } from "../core/shards/explainShard.ts"
 import type { Space } from "../core/shards/space.ts"
 import { copiesAt, describeCopies, describeHostCopies } from "../standbys/core/describeCopies.ts"
 import { isStateful } from "../standbys/core/shardSetCopies.ts"
+import { isFailing } from "./core/probation.ts"
 import type { DirectoryAnswer, DirectoryQuestion } from "./directoryMessages.ts"
 import {
   type ShardArrival,
@@ -66,7 +67,12 @@ const processOf = (
 ): ShardSpace["processes"][number] => {
   const host = space.hosts.get(run)
   const copies = host && isStateful(space) ? describeHostCopies(state, space, host, nowMillis) : undefined
-  return { ...standing, ...(host?.zone === undefined ? {} : { zone: host.zone }), ...(copies && { copies }) }
+  return {
+    ...standing,
+    ...(host && isFailing(space, host) && { isFailing: true }),
+    ...(host?.zone === undefined ? {} : { zone: host.zone }),
+    ...(copies && { copies })
+  }
 }
 
 /** Describes shards with their copies, if they have state. */

@@ -45,6 +45,8 @@ export const ShardProcess = Schema.Struct({
   node: Schema.String,
   /** `active` ones give and take shards, `draining` ones only give; `suspect` ones are silent and keep shards until their leases end. */
   condition: Schema.Literals(["active", "draining", "suspect"]),
+  /** Present while the process is unready because shards fail there or cannot be loaded, as with a broken release. */
+  isFailing: Schema.optionalKey(Schema.Boolean),
   /** 0 for a process that runs no shards. */
   capacity: Schema.Finite,
   /** How many shards it owns. */

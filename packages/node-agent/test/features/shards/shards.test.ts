@@ -2,7 +2,7 @@ import { Election } from "@coterie/election"
 import { Membership, PeerCalls } from "@coterie/membership"
 import { Shards } from "@coterie/rebalancer"
 import { assert, describe, it } from "@effect/vitest"
-import { Cause, Effect, Exit, Layer, Runtime } from "effect"
+import { Cause, Effect, Exit, Layer, Runtime, Schedule } from "effect"
 
 import { AgentBlocks } from "../../../src/AgentBlocks.ts"
 import { describeCollecting, describeMissing } from "../../../src/features/shards/cli/shards.ts"
@@ -10,7 +10,7 @@ import { withAgent } from "../../api/withAgent.ts"
 import { runCommand } from "../../cli/localityFleet.ts"
 
 /** A program that embeds its agent, and runs shards with it. */
-const startRooms = Effect.fnUntraced(function* (options: object = {}) {
+const joinRooms = Effect.fnUntraced(function* (options: object = {}) {
   const { config, election, membership, reachability } = yield* AgentBlocks
   assert.isDefined(election)
   const clusterServices = Layer.mergeAll(
@@ -25,9 +25,10 @@ const startRooms = Effect.fnUntraced(function* (options: object = {}) {
     run: () => Effect.void,
     ...options
   })
-  const shards = yield* Effect.provide(Shards, yield* Layer.build(Layer.provide(layer, clusterServices)))
-  yield* shards.ready
+  return yield* Effect.provide(Shards, yield* Layer.build(Layer.provide(layer, clusterServices)))
 })
+
+const startRooms = (options?: object) => Effect.flatMap(joinRooms(options), ({ ready }) => ready)
 
 const runAt =
   (url: string) =>
@@ -85,6 +86,20 @@ describe("coterie shards and coterie shard", () => {
             (yield* run("shard", "room-17")).out,
             /it has 0 of 1 standbys: no other process can take one[^]+COPY +ZONE +ROLE +STATE +AGE\nn1 +eu-1a +owner +warm/
           )
+        }).pipe(Effect.scoped),
+      { membership: { interval: "500ms", deadAfter: "3s" } }
+    )
+  )
+
+  it.live("show a process as failing when no shard runs there", () =>
+    withAgent(
+      (_, url) =>
+        Effect.gen(function* () {
+          yield* joinRooms({ expect: 1, run: () => Effect.fail("broken") })
+          yield* Effect.repeat(runAt(url)("shards"), {
+            until: ({ out }) => /\nn1 +failing +4/.test(out),
+            schedule: Schedule.spaced("100 millis")
+          })
         }).pipe(Effect.scoped),
       { membership: { interval: "500ms", deadAfter: "3s" } }
     )

@@ -129,21 +129,25 @@ const beginTrial = (
   else stopForMove(turn, space, { shard, owner, target, cause: "balance" })
 }
 
-/**
- * Whether a rollout may trust the host: each of its shards has had its first try, and one of them runs. A host without a running shard is trusted
- * only if it is to get none, or if its failures may be the shards' own.
- */
-export const hasProvedItself = (space: Space, host: SpaceHost): boolean => {
-  const { listing, probation, work } = host
-  if (work === undefined || probation !== undefined || listing.news.size > 0) return false
-  const unloadable =
-    host.copies === undefined
-      ? 0
-      : shardsOf(space, host).filter((shard) => stateAt(host, shard) === copyState.failing).length
-  if (work.starting > unloadable) return false
-  if (work.running > 0) return true
+/** Whether a rollout may trust the host: each of its shards has had its first try, and it is not failing. */
+export const hasProvedItself = (space: Space, host: SpaceHost): boolean =>
+  host.work !== undefined &&
+  host.listing.news.size === 0 &&
+  host.work.starting <= countUnloadable(space, host) &&
+  !isFailing(space, host)
+
+/** Whether shards fail because of the host: it is on probation, or it runs no shard and its failures cannot be the shards' own. */
+export const isFailing = (space: Space, host: SpaceHost): boolean => {
+  const { probation, work } = host
+  if (probation !== undefined) return true
+  if (work === undefined || work.running > 0) return false
   const givenUp = [...(space.copies?.givenUp.values() ?? [])].filter((move) => move.host === host)
   const cannotLoad = givenUp.length > 0 && !givenUp.some(({ wasLoaded }) => wasLoaded === true)
-  const unexplained = unloadable + work.failing.filter((shard) => !space.failedBefore.has(shard)).length
-  return !cannotLoad && unexplained <= 1
+  const unexplained = work.failing.filter((shard) => !space.failedBefore.has(shard)).length
+  return cannotLoad || countUnloadable(space, host) + unexplained > 1
 }
+
+const countUnloadable = (space: Space, host: SpaceHost): number =>
+  host.copies === undefined
+    ? 0
+    : shardsOf(space, host).filter((shard) => stateAt(host, shard) === copyState.failing).length

@@ -1,7 +1,9 @@
 /** Rollouts of sound and of broken releases, with the real hosts, coordinator and planner. */
 import { assert, describe, it } from "@effect/vitest"
+import { Result } from "effect"
 
 import { explainShard } from "../../../src/core/shards/explainShard.ts"
+import { describeShards } from "../../../src/shards/describeShards.ts"
 import { makeCluster } from "../../support/shardCluster.ts"
 
 type Fails = (node: string, shard: number) => boolean
@@ -36,7 +38,12 @@ const oldCluster = (shards: number, fails: Fails = () => false) => {
   /** The starts of shards since the cluster came to rest. */
   const starts = () => cluster.effects.slice(from).filter((effect) => effect._tag === "Start")
   const isReady = (node: string) => cluster.hosts.get(node)?.isReady
-  return { cluster, pass, join, stop, starts, isReady }
+  const shownAsFailing = () => {
+    const answer = Result.getOrThrow(describeShards(cluster.coordinator, { _tag: "Spaces" }, 0))
+    const processes = answer._tag === "Spaces" ? answer.spaces.flatMap((space) => space.processes) : []
+    return processes.filter(({ isFailing }) => isFailing === true).map(({ node }) => node)
+  }
+  return { cluster, pass, join, stop, starts, isReady, shownAsFailing }
 }
 
 describe("a rollout", () => {
@@ -84,7 +91,10 @@ describe("a rollout", () => {
 describe("a broken release", () => {
   it("gives its shards back, stays unready, and gets one on trial at growing intervals until one runs", () => {
     let isBroken = true
-    const { cluster, isReady, join, pass, starts } = oldCluster(12, (node) => isBroken && node === "new")
+    const { cluster, isReady, join, pass, shownAsFailing, starts } = oldCluster(
+      12,
+      (node) => isBroken && node === "new"
+    )
     join("new", 2000)
     assert.deepStrictEqual(cluster.counts(), { a: 4, b: 4, c: 4, new: 0 })
     const explained = explainShard(cluster.coordinator, { space: "rooms", shard: starts()[0].shard }, 0)
@@ -99,11 +109,13 @@ describe("a broken release", () => {
     }
     assert.deepStrictEqual([5000, 10_000, 10_000, 10_000, 30_000].map(trialsAfter), [1, 2, 2, 3, 3])
     assert.deepStrictEqual([isReady("a"), isReady("new")], [true, false])
+    assert.deepStrictEqual(shownAsFailing(), ["new"])
 
     isBroken = false
     pass(15_000)
     assert.deepStrictEqual(cluster.counts(), { a: 3, b: 3, c: 3, new: 3 })
     assert.isTrue(isReady("new"))
+    assert.isEmpty(shownAsFailing())
   })
 
   it("stays unready although only one shard fails there", () => {

@@ -130,6 +130,15 @@ export const describeCollecting = ({
         `the coordinator is new and is collecting reports for up to ${shortDuration(collectingMs)} more; processes and owners may be missing here`
       ]
 
+const describeState = (
+  { capacity, condition, isFailing }: ShardSpace["processes"][number],
+  paint: Paint
+): string => {
+  if (condition === "suspect") return paint.bad(condition)
+  if (capacity === 0) return "client"
+  return condition === "active" && isFailing === true ? paint.bad("failing") : condition
+}
+
 /** One line about all shards of a name, then a table of the processes. */
 const describeSpace = (space: ShardSpace, paint: Paint): ReadonlyArray<string> => {
   const { dimensions, failing, moving, name, processes, shards, unowned } = space
@@ -137,11 +146,7 @@ const describeSpace = (space: ShardSpace, paint: Paint): ReadonlyArray<string> =
   const missing = describeMissing(unowned, processes)
   const rowOf = (process: ShardSpace["processes"][number]) => [
     process.node,
-    process.condition === "suspect"
-      ? paint.bad("suspect")
-      : process.capacity === 0
-        ? "client"
-        : process.condition,
+    describeState(process, paint),
     String(process.shards),
     ...measured.map((dimension) => shortNumber(process.loads[dimensions.indexOf(dimension)] ?? 0)),
     ...copyCells(space, process, paint)
