@@ -113,8 +113,8 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     return { tables: shardsTables({ ...data, broken }), data, broken }
   },
   sql: ({ rounds = 5 }) => sqlBenchmark(rounds),
-  streams: async ({ full, rounds = full ? 7 : 3, systems }) => {
-    const { broken, ...data } = await streamsBenchmark({ rounds, systems })
+  streams: async ({ full, rounds = full ? 7 : 3, scenarios, systems }) => {
+    const { broken, ...data } = await streamsBenchmark({ rounds, scenarios, systems })
     return { tables: streamsTables({ ...data, broken }), data, broken }
   },
   ui: ({ seconds = 15 }) => uiBenchmark(seconds)

@@ -135,9 +135,10 @@ const measureMany = Effect.gen(function* () {
   return { openMillis, flowingAgainMillis, ends }
 }).pipe(Effect.scoped)
 
-/** Measures the systems whose names contain one of `systems`, or all. */
+/** Measures the systems whose names contain one of `systems`, or all. The scenario `many` leaves them out. */
 export const streamsBenchmark = async (options: {
   readonly rounds: number
+  readonly scenarios: ReadonlyArray<string>
   readonly systems: ReadonlyArray<string>
 }): Promise<StreamsReport> => {
   const all = Object.keys(streamSystems) as Array<SystemName>
@@ -146,7 +147,9 @@ export const streamsBenchmark = async (options: {
   )
   if (systems.length === 0)
     throw new CommandError(`a system is a part of one of these names: ${all.join("; ")}`)
-  const rows = await Effect.runPromise(measureSystems(systems, options.rounds))
+  if (options.scenarios.some((name) => name !== "many")) throw new CommandError("the only scenario is many")
+  const rows =
+    options.scenarios.length > 0 ? [] : await Effect.runPromise(measureSystems(systems, options.rounds))
   const many = await Effect.runPromise(measureMany)
   return { rows, many, broken: [...behindPeers(rows), ...brokenByMany(many)] }
 }
@@ -177,10 +180,18 @@ const whole = (value: number): string => Math.round(value).toLocaleString("en")
 
 /** The report for people. */
 export const streamsTables = ({ many, rows }: StreamsReport): ReadonlyArray<string> => [
-  markdownTable(
-    ["system", "messages/s, each to two readers", `p99 at ${whole(paced.perSecond)}/s`],
-    rows.map(({ p99Millis, perSecond, system }) => [system, whole(perSecond), `${p99Millis.toFixed(2)} ms`])
-  ),
+  ...(rows.length === 0
+    ? []
+    : [
+        markdownTable(
+          ["system", "messages/s, each to two readers", `p99 at ${whole(paced.perSecond)}/s`],
+          rows.map(({ p99Millis, perSecond, system }) => [
+            system,
+            whole(perSecond),
+            `${p99Millis.toFixed(2)} ms`
+          ])
+        )
+      ]),
   `${whole(manyStreams)} streams opened in ${whole(many.openMillis)} ms. All were flowing again ${whole(many.flowingAgainMillis)} ms after a SIGTERM to one of their two owners.`,
   markdownTable(
     ["process", "shards lost", "longest stall", "heap for each stream", "memory before", "with all streams"],
