@@ -43,6 +43,8 @@ export interface CallerOptions extends ShardCallOptions {
   readonly signal?: AbortSignal | undefined
   /** Makes the call a stream or a connection. `timeout` then ends when the channel opens, and a stop does not wait for it. */
   readonly channel?: Channel
+  /** Called in place of `onResult` when the owner is lost. Thousands of streams reopen together, and an error for each would cost more than that. */
+  readonly onOwnerLost?: () => void
   /** The key of the handler that makes this call. */
   readonly held?: HeldKey | undefined
 }
@@ -346,6 +348,8 @@ const end = (calls: Calls, call: Call, reply: Reply): void => {
 }
 
 const report = (calls: Calls, asker: Asker, reply: Reply): void => {
+  const onOwnerLost = asker.options?.onOwnerLost
+  if (onOwnerLost !== undefined && "code" in reply && reply.code === "ownerLost") return onOwnerLost()
   const result = resultOf(calls.route, asker.key, reply)
   if (asker.options?.channel === undefined)
     calls.count(Result.isSuccess(result) ? "answered" : result.failure.outcome)

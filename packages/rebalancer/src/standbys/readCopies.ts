@@ -15,7 +15,7 @@ import {
   makeOpenRequests,
   unsendableQuestion
 } from "../calls/openRequests.ts"
-import { untilNextTurn } from "../calls/turnTimer.ts"
+import { hasTimeInTurn } from "../calls/turnTimer.ts"
 import {
   copyValue,
   decodeThrown,
@@ -106,8 +106,7 @@ export const makeReader = Effect.fnUntraced(function* (given: ReadRoute) {
     readNow: (key, question, options) => {
       const checked = check(key, options)
       if ("code" in checked) return resultOf(key, checked)
-      if (local === undefined || reads.refusal() !== undefined || untilNextTurn() !== undefined)
-        return undefined
+      if (local === undefined || reads.refusal() !== undefined || !hasTimeInTurn()) return undefined
       reads.begin()
       const outcome = readHere(local, shardOfKey(key, count), { key, question }, checked)
       reads.end()

@@ -37,7 +37,8 @@ export const streamHandler =
       if (payload._tag !== "End") earlier[payload._tag] = payload.value
       else
         void serve()
-          .catch(run.fail)
+          // A generator usually throws when its signal is aborted. Nobody would get that error.
+          .catch((thrown: unknown) => signal.aborted || run.fail(thrown))
           .finally(() => controller.abort(closed))
     })
     const close = (): void => {

@@ -123,7 +123,7 @@ class Subscription<Item> implements AsyncIterator<Item> {
     this.#abortCall = this.#caller.call(
       key,
       question,
-      { timeout, signal: options.signal, channel },
+      { timeout, signal: options.signal, channel, onOwnerLost: () => this.#reopen() },
       (result) => this.#close(result)
     )
   }
@@ -148,12 +148,14 @@ class Subscription<Item> implements AsyncIterator<Item> {
     this.#wake()
   }
 
+  #reopen(): void {
+    this.#end = undefined
+    this.#items = []
+    this.#call()
+  }
+
   #close(result: CallResult): void {
     this.#end = undefined
-    if (Result.isFailure(result) && result.failure.code === "ownerLost") {
-      this.#items = []
-      return this.#call()
-    }
     this.#result = result
     this.#request.options.signal?.removeEventListener("abort", this.#abort)
     this.#wake()
