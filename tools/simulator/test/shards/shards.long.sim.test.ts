@@ -66,9 +66,9 @@ const firstSeeds: Partial<Record<BrokenRule, number>> = {
   vacancy: 9,
   outage: 18,
   bound: 3,
-  covered: 61,
+  covered: 442,
   drop: 16,
-  followerRun: 7
+  followerRun: 113
 }
 
 /** The first of many runs that fails without the rule. */

@@ -4,11 +4,12 @@
  * One event and the time go in, effects come out; the state is changed in place. A shell calls `Tick` at `coordinatorDeadlineMillis` and does
  * what the effects say; it decides nothing.
  */
+import { announceOwners, isAnnouncing } from "../../shards/core/announceOwners.ts"
 import { hasHeardAll } from "../../shards/core/hasHeardAll.ts"
 import { relieveHosts } from "../../shards/core/hotShards.ts"
 import { superviseProbation } from "../../shards/core/probation.ts"
 import { expireRollout } from "../../shards/core/rollout.ts"
-import { missesOwners, reconcileCopies } from "../../standbys/core/reconcileCopies.ts"
+import { reconcileCopies } from "../../standbys/core/reconcileCopies.ts"
 import { isStateful } from "../../standbys/core/shardSetCopies.ts"
 import { answerRenewal } from "./answerRenewal.ts"
 import { askWanted, want } from "./askToRenew.ts"
@@ -58,6 +59,7 @@ export const stepCoordinator = (
     superviseProbation(turn, space)
     if (isStateful(space)) reconcileCopies(turn, space)
     else beginMoves(turn, space)
+    announceOwners(turn, space)
     requestPlan(turn, space)
   }
   askWanted(turn)
@@ -74,12 +76,8 @@ export const coordinatorDeadlineMillis = ({ spaces, tickAtMillis, wanted }: Coor
  */
 export const mayResign = (state: CoordinatorState): boolean => {
   const mayHaveTakers = [...state.wanted.keys()].some((node) => state.members.get(node)?.isAlive === true)
-  const isBeingTold = (space: Space, host: SpaceHost) =>
-    missesOwners(space, host) && state.wanted.has(host.node) && state.members.get(host.node)?.isAlive === true
   return [...state.spaces.values()].every(
-    (space) =>
-      isHandedOver(space, mayHaveTakers || space.hasTakers) &&
-      ![...space.hosts.values()].some((host) => isBeingTold(space, host))
+    (space) => isHandedOver(space, mayHaveTakers || space.hasTakers) && !isAnnouncing(state, space)
   )
 }
 

@@ -33,21 +33,7 @@ export const reconcileCopies = (turn: CoordinatorTurn, space: StatefulShardSet):
     for (const host of space.hosts.values()) if (host.copies !== undefined) want(turn, host.node)
   }
   for (const host of space.hosts.values()) listReadable(turn, space, host)
-  if (space.moving.size + space.unowned === 0) announceOwners(turn, space)
 }
-
-const announceOwners = (turn: CoordinatorTurn, space: Space): void => {
-  for (const host of space.hosts.values())
-    if (missesOwners(space, host) && conditionOf(turn.state, host, turn.nowMillis) !== "suspect")
-      want(turn, host.node)
-}
-
-/**
- * Whether the process has not been told the newest owners of shards with state. A coordinator that stops tells it first: otherwise its calls would
- * wait for the next coordinator.
- */
-export const missesOwners = ({ copies }: Space, { tableVersion = 0 }: SpaceHost): boolean =>
-  copies !== undefined && tableVersion < copies.ownersVersion
 
 const haveAllReported = ({ nowMillis, state }: CoordinatorTurn, space: Space): boolean =>
   nowMillis >= state.unreportedAreFreeAtMillis || hasHeardAll(state, space)

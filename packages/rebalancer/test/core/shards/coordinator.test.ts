@@ -190,6 +190,23 @@ describe("the coordinator", () => {
     assert.isTrue(mayResign(cluster.coordinator))
   })
 
+  it("may resign only when a client knows the new owners, and does not wait for the client's next renewal", () => {
+    const cluster = makeCluster()
+    for (const node of ["a", "b"]) cluster.join(node)
+    cluster.join("client", { capacity: 0 })
+    cluster.pass(5500)
+    cluster.tell("a", { _tag: "Drain", draining: true })
+    for (
+      let millis = 0;
+      millis < 100 && !(cluster.counts()["b"] === 12 && mayResign(cluster.coordinator));
+      millis++
+    )
+      cluster.pass(1)
+    assert.isTrue(mayResign(cluster.coordinator))
+    for (let shard = 0; shard < 12; shard++)
+      assert.strictEqual(ownerOf(cluster.hosts.get("client").owners, shard)?.node, "b")
+  })
+
   it("tells everybody who owns what, clients too", () => {
     const cluster = makeCluster()
     for (const node of ["a", "b"]) cluster.join(node)
