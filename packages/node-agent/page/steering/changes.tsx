@@ -253,7 +253,7 @@ export const applyPlan: Change = {
           </ul>
         </>
       ),
-      obstacle: obstacle ?? (moves.length === 0 ? "No slot needs to move" : undefined),
+      obstacle: obstacle ?? (moves.length === 0 ? "The plan moves no slot" : undefined),
       command: ["rebalance", "apply"],
       carryOut: simply(`Moving ${slots}. Operations shows the progress.`, "POST", "v1/balance/run", { plan })
     }

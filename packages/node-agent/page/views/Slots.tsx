@@ -94,7 +94,7 @@ const Plan = ({
       about={
         plan && (
           <>
-            {slots === 0 ? "no slot needs to move" : `moves ${counted(slots, "slot")}`} · measured{" "}
+            {slots === 0 ? "moves no slot" : `moves ${counted(slots, "slot")}`} · measured{" "}
             <Ago atMs={Date.parse(plan.asOf)} />
           </>
         )

@@ -54,7 +54,9 @@ for (const make of makes) {
               await command(node, "ACL", "SETUSER", "coterie", ...rights.split(" "))
           }
           const wholeShard = `decommission ${addressOf(first)} --shard --allow-fewer --dry-run`
-          assert.include(await fleet.coterie("boss", wholeShard, 5), "lacks +acl|dryrun")
+          const unchecked = await fleet.coterie("boss", wholeShard, 5)
+          assert.match(unchecked, /the user coterie needs .*\+cluster\|forget.*lacks \+acl\|dryrun/)
+          assert.match(unchecked, new RegExp(`stop ${addressOf(first)}.* for good`))
           const right = make.moving.split(" ").at(-1)
           await grant(`+acl|dryrun ${right.replace("+", "-")}`)
           const found = await fleet.coterie("boss", wholeShard, 5)

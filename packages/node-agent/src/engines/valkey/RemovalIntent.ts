@@ -5,6 +5,8 @@ import { Schema } from "effect"
 export const ValkeyIntent = Schema.Struct({
   servers: Schema.Array(Schema.String),
   isWholeShard: Schema.Boolean,
+  /** Of a whole shard: the operator must stop these servers when the cluster no longer lists them. */
+  addresses: Schema.optionalKey(Schema.Array(Schema.String)),
   /** Addresses of some servers that stay. */
   seeds: Schema.Array(Schema.String)
 })

@@ -80,6 +80,9 @@ const resolve = Effect.fnUntraced(function* (valkey: ValkeyMembers, node: Leavin
   return {
     servers,
     isWholeShard,
+    ...(isWholeShard && {
+      addresses: servers.flatMap((id) => all.find((one) => one.id === id)?.address ?? [])
+    }),
     seeds: staying.slice(0, 3).map(({ address }) => address)
   } satisfies ValkeyIntent
 })

@@ -66,14 +66,15 @@ export const followUpsOf = (operation: Operation, facts: AgentsFacts): ReadonlyA
   const members = [...new Set(groups.map(({ old }) => old.name))]
   const what =
     valkey?.isWholeShard === true
-      ? `the servers of the shard of ${node}`
+      ? listed(valkey.addresses ?? [`the servers of the shard of ${node}`])
       : intentsOf(operation).length === 0
         ? `the old member ${listed(members)}`
         : `the engine on ${node}`
+  const isSeveral = valkey?.isWholeShard === true && valkey.addresses?.length !== 1
   const stop =
     replacement?.name === node
       ? `never start ${what} on its old data again`
-      : `stop ${what} for good, and never start ${valkey?.isWholeShard === true ? "them on their" : "it on its"} data again`
+      : `stop ${what} for good, and never start ${isSeveral ? "them on their" : "it on its"} data again`
   const blind = groups
     .filter(({ old, replacement: next }) => next?.name !== old.name)
     .flatMap(({ agents = [] }) => agents)

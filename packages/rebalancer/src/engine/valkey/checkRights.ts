@@ -34,12 +34,10 @@ export const checkRights = Effect.fnUntraced(function* (
       problem: `the user ${user} lacks ${rightsIn(lacks)} on ${[...new Set(lacks.map(({ address }) => address))].toSorted().join(", ")}`,
       remedy: `run ACL SETUSER ${user} ${rightsIn(lacks)} on every server, and add it to their configuration`
     })),
-    unchecked:
-      unchecked.length === 0
-        ? []
-        : [
-            `later steps need ${rightsIn(unchecked)}; that is not checked, because the agent's user lacks +acl|dryrun`
-          ]
+    unchecked: [...Map.groupBy(unchecked, ({ user }) => user)].map(
+      ([user, needs]) =>
+        `the user ${user} needs ${rightsIn(needs)} for later steps; that is not checked, because the agent's user lacks +acl|dryrun`
+    )
   }
 })
 

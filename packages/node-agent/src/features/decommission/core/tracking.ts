@@ -62,7 +62,7 @@ export const track = (before: Tracking, turn: Turn, nowMillis: number): Tracking
     changes: isNew ? [...before.changes, sent.summary].slice(-100) : before.changes,
     blockers,
     waitsFor: waitOf(turn),
-    etaMs: turn.etaMs ?? (pace && etaMillis(pace, nowMillis)),
+    etaMs: turn.blockers.length > 0 ? undefined : (turn.etaMs ?? (pace && etaMillis(pace, nowMillis))),
     stepsLeft,
     pauseMillis: pauseAfter(turn, { isNew, isBlocked: blockers.length > 0 }),
     pace,

@@ -35,7 +35,7 @@ export const stepInDrain = Effect.fnUntraced(function* (operation: Operation, mo
   const stuck = held.flatMap(({ stays, ...holding }) =>
     stays === undefined
       ? []
-      : [{ problem: `${describeWorkloads([holding])} cannot leave ${node}`, remedy: stays, ...holding }]
+      : [{ problem: `${node} still holds ${describeWorkloads([holding])}`, remedy: stays, ...holding }]
   )
   // In mode advise, the operator moves the slots once the drain is there.
   const blockers = stuck.filter(({ kind }) => mode === "act" || kind !== "slots")

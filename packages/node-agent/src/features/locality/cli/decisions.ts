@@ -22,7 +22,9 @@ export const showDecisions = Effect.fnUntraced(function* (options: {
   yield* printReport(DecisionsReport, report, (paint) => describeDecisions(report.decisions, paint))
   yield* noteMissing(report)
   if (report.decisions.length === 0)
-    yield* note("no agent has decided about a leader yet; coterie groups says whether they see an engine")
+    yield* note(
+      "no agent has decided about a leader yet; coterie groups says whether they see an engine, and coterie history lists the fail-overs of a Valkey Cluster"
+    )
 })
 
 /** One line for each decision, as JSON or for people. */

@@ -24,7 +24,7 @@ export const describeBalance = (
   // The figures leave out the nodes that must be emptied, and mislead if those stay full.
   ...(stranded > 0 && moves.length === 0 ? [] : loadLines(balance, paint)),
   ...(moves.length === 0
-    ? [`no ${unit ?? "slot"} ${stranded > 0 ? "can" : "needs to"} move`]
+    ? [unit === undefined ? "the plan moves no slot" : `no ${unit} ${stranded > 0 ? "can" : "needs to"} move`]
     : tableLines(
         ["FROM", "TO", unit === "shard" ? "SHARDS" : "SLOTS", "WHICH"].map(paint.strong),
         moves.map(({ count, from, slots, to }) => [from, to, String(count), shortenSlots(slots)])

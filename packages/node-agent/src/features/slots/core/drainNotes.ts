@@ -2,11 +2,7 @@
 import type { Decided } from "@coterie/rebalancer/core/decided"
 
 import { listed } from "../../../core/listed.ts"
-import {
-  type Client,
-  clusterCommand,
-  makePrimary
-} from "../../../engines/valkey/health/core/serverCommands.ts"
+import { type Client, makePrimary } from "../../../engines/valkey/health/core/serverCommands.ts"
 import {
   primaryIn,
   type Server,
@@ -107,11 +103,11 @@ const primariesLeft = (count: number): string => {
     : left
 }
 
-const failOverInstead = (shard: Shard, { client, fitReplicas }: Subject): string => {
+const failOverInstead = (shard: Shard, { fitReplicas }: Subject): string => {
   const heir = replicasIn(shard).find(({ id }) => fitReplicas.has(id))
   return heir === undefined
     ? "the shard has no working replica, so you cannot fail over instead"
-    : `to take only this server out and keep its shard, fail over first: ${clusterCommand(client, heir, "FAILOVER")}`
+    : `to take only this server out and keep its shard, fail over first: coterie leader ${(primaryIn(shard) ?? heir).address} --transfer ${heir.address}`
 }
 
 const replicasIn = ({ servers = [] }: Shard): ReadonlyArray<Server> =>

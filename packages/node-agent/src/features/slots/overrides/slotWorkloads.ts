@@ -61,7 +61,7 @@ const hindrance = Effect.fnUntraced(function* (
   const { leader } = yield* election.leadership
   if ((yield* balance.leaderMode ?? Effect.succeed(balance.mode)) !== "act") {
     const where = balance.mode === "act" ? ` on ${leader}, which leads the agents` : ""
-    return { stays: `rebalancer.mode is advise${where}: coterie rebalance apply moves them` }
+    return { stays: `rebalancer.mode is advise${where}: coterie rebalance apply moves the slots` }
   }
   if (leader === undefined)
     return { waitsFor: "the agents have no leader; coterie status says what to start" }

@@ -32,8 +32,8 @@ export const shardNamed = (shards: ReadonlyArray<ShardRoles>, name: string) => {
   return shard === undefined ? Effect.fail(new NotThere({ detail })) : Effect.succeed(shard)
 }
 
-/** Just after another fail-over, the servers need a moment to hear of it. */
-const hearing = Schedule.upTo(Schedule.spaced("500 millis"), { duration: "3 seconds" })
+/** Just after another fail-over, the servers need a moment to hear of it. The jitter parts two agents that have refused each other. */
+const hearing = Schedule.upTo(Schedule.jittered(Schedule.spaced("500 millis")), { duration: "3 seconds" })
 
 /** `attempt` begins with a fresh reading. */
 const inTurn = <A>({ turn }: Failovers, attempt: Effect.Effect<A, FailoverRefusal>) =>
@@ -87,9 +87,10 @@ const replicaNamed = Effect.fnUntraced(function* ({ name, primary, replicas }: S
     })
   const replica = replicas.find((role) => isNamed(role, to))
   if (replica === undefined) {
-    const known = replicas.length === 0 ? "none" : fewOf(replicas.map((role) => role.name))
+    const known =
+      replicas.length === 0 ? "it has none" : `its replicas: ${fewOf(replicas.map((role) => role.name))}`
     return yield* new TargetUnfit({
-      detail: `${to} is not a replica of shard ${name}, which has ${known}`,
+      detail: `${to} is not a replica of shard ${name}; ${known}`,
       reason: "unknownMember"
     })
   }

@@ -22,7 +22,7 @@ export interface Failovers {
   readonly askedAtMillis: () => number
 }
 
-/** `rebalance apply` moves slots at the agent that was asked, which need not lead. */
+/** Whether an agent moves slots or fails a shard over. It does both when an operator asks it, and need not lead for that. */
 const movingCall = PeerCall.make({ name: "slots.moving", reply: Schema.Boolean })
 
 const failoversTotal = Metric.counter("slots_failovers_total", {
@@ -38,13 +38,15 @@ export const makeFailovers = Effect.fnUntraced(function* (
   const [{ members, self }, { calls }, { observer }] = [yield* Membership, yield* PeerNetwork, yield* Groups]
   const turn = yield* Semaphore.make(1)
   let askedAtMillis = -Infinity
-  yield* movingCall.serve(calls, () => engine.isMoving)
+  /** Set before the others are asked: of two agents that begin at the same moment, at least one hears of the other. */
+  let isFailingOver = false
+  yield* movingCall.serve(calls, () => Effect.map(engine.isMoving, (isMoving) => isMoving || isFailingOver))
 
   const othersMoves = Effect.gen(function* () {
     const others = livingAgents(yield* members).filter((id) => id !== self)
     const { answers } = yield* gather(others, (agent) => movingCall.call(calls, agent))
     const mover = answers.find(({ value }) => value)?.agent
-    return mover === undefined ? undefined : `the agent ${mover} is moving slots`
+    return mover === undefined ? undefined : `the agent ${mover} is moving slots or a primary`
   })
 
   const count = Effect.fnUntraced(function* (outcome: string, fields: object) {
@@ -80,7 +82,12 @@ export const makeFailovers = Effect.fnUntraced(function* (
       () => othersMoves
     ),
     // The servers go on when the caller gives up, and slots must not move meanwhile.
-    run: (move, cause) => Effect.uninterruptible(run(move, cause)),
+    run: (move, cause) =>
+      Effect.acquireUseRelease(
+        Effect.sync(() => void (isFailingOver = true)),
+        () => Effect.uninterruptible(run(move, cause)),
+        () => Effect.sync(() => void (isFailingOver = false))
+      ),
     askedAtMillis: () => askedAtMillis
   } satisfies Failovers
 })

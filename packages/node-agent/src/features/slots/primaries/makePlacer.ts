@@ -44,8 +44,9 @@ export const makePlacer = Effect.fnUntraced(function* ({ failovers, roles, setti
   const step = Effect.gen(function* () {
     if ((yield* waitsFor) !== undefined) return
     const [next] = plan(yield* roles.fresh)
+    if (next === undefined || next.replica.passedOver !== undefined) return
     // The reading took time, in which an operator may have paused, or the lease may have ended.
-    if (next === undefined || (yield* hold) !== undefined) return
+    if ((yield* hold) !== undefined) return
     yield* Effect.match(failovers.run(next, { kind: "locality", reason: next.reason }), {
       onSuccess: () => void ([timeouts, failure] = [0, undefined]),
       onFailure: ({ detail, kind }) => {
@@ -59,7 +60,8 @@ export const makePlacer = Effect.fnUntraced(function* ({ failovers, roles, setti
     wanted = plan(roles.latest())
     yield* Metric.update(wantedGauge, Number(wanted.length > 0))
     if (wanted.length === 0 || settings().mode !== "act") failure = undefined
-    else yield* Effect.ignore(failovers.turn.withPermits(1)(step))
+    else if (wanted[0]?.replica.passedOver === undefined)
+      yield* Effect.ignore(failovers.turn.withPermits(1)(step))
   })
 
   const forget = Effect.map(Metric.remove(wantedGauge), () => void (wanted = []))
@@ -76,6 +78,6 @@ export const makePlacer = Effect.fnUntraced(function* ({ failovers, roles, setti
       return { wanted: now, waitsFor: now.length === 0 ? undefined : yield* waitsFor }
     }),
     /** For the status; empty unless this agent leads. */
-    findings: Effect.sync(() => placementFindings(wanted[0], settings().mode, failure))
+    findings: Effect.sync(() => placementFindings(wanted, settings().mode, failure))
   }
 })

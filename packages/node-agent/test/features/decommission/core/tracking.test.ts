@@ -28,6 +28,10 @@ it("a refused change blocks at once and is retried slowly; any other blocks when
   assert.lengthOf(after([0, sent("Accepted")], [20, sent("Accepted")]).blockers, 1)
 })
 
+it("a blocked operation promises no end", () => {
+  assert.isUndefined(after([0, { ...blocked, etaMs: 12_000 }]).etaMs)
+})
+
 it("a repeated change is listed once", () => {
   assert.deepStrictEqual(after([0, sent("Unknown")], [1, sent("Accepted")], [2, sent("Accepted")]).changes, [
     "remove n2"

@@ -18,7 +18,7 @@ const advice = (...fit: ReadonlyArray<string>) =>
 
 describe("the notes about a drain", () => {
   it("recommend a fail-over only to a replica that works", () => {
-    assert.match(advice("a3"), /-h a3 -p 6379 CLUSTER FAILOVER$/)
+    assert.match(advice("a3"), /coterie leader a1:6379 --transfer a3:6379$/)
     assert.include(advice("b2"), "the shard has no working replica")
   })
 

@@ -27,9 +27,11 @@ export const shardExplainer = (
     const { name, passedOver, unfit } = replica
     const step = wanted.find((promotion) => promotion.replica === replica)
     if (unfit !== undefined) return `replica ${name} cannot take over: it ${unfit}`
-    if (passedOver !== undefined) return `the agents don't promote replica ${name}: it ${passedOver}`
+    if (step === undefined && passedOver !== undefined)
+      return `the agents don't promote replica ${name}: it ${passedOver}`
     if (step === undefined) return `a fail-over to replica ${name} would ${effect(shard, replica)}`
-    const hold = step === wanted[0] ? waitsFor : "another fail-over comes first"
+    const tooNew = passedOver === undefined ? undefined : `it ${passedOver}`
+    const hold = step === wanted[0] ? (waitsFor ?? tooNew) : "another fail-over comes first"
     return `replica ${name} should take over, because ${step.reason}${hold === undefined ? "" : `; ${hold}`}; by hand: ${transferCommand(step)}`
   }
   return (shard: ShardRoles): ReadonlyArray<string> => {
@@ -50,18 +52,20 @@ export const shardExplainer = (
   }
 }
 
-/** For the status: the next fail-over, and why the last attempt failed. The sentences stay the same while nothing changes. */
+/** For the status: the next fail-overs, and why the last attempt failed. The sentences stay the same while nothing changes. */
 export const placementFindings = (
-  next: Promotion | undefined,
+  wanted: Wish["wanted"],
   mode: "advise" | "act",
   failure: string | undefined
 ) => {
+  const [next] = wanted
   if (next === undefined) return { problems: [], notes: [] }
-  const advice = `valkey: ${next.replica.name} should be a primary, because ${next.reason}`
+  const names = wanted.map(({ replica }) => replica.name).join(" and then ")
+  const advice = `valkey: ${names} should ${wanted.length === 1 ? "be a primary" : "become primaries"}, because ${next.reason}`
   if (failure !== undefined) return { problems: [`${advice}; but ${failure}`], notes: [] }
   const remedy =
     mode === "act"
       ? `coterie why group ${next.shard.name} says when`
-      : `set primaries.mode: act, or run ${transferCommand(next)}`
+      : `set primaries.mode: act, or run ${wanted.map(transferCommand).join(" && ")}`
   return { problems: [], notes: [`${advice}; ${remedy}`] }
 }

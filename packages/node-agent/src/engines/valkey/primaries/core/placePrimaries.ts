@@ -113,16 +113,34 @@ const byGoals = (goals: ReadonlyArray<Goal>, counts: Counts) => (a: Move, b: Mov
 /**
  * The next fail-overs, in their order; none if the primaries are placed as well as the fit replicas allow. Usually it is one. There are
  * several when others must first make room for it, and none of those harms the goal that it serves, or a higher one.
+ *
+ * A replica that has just started is named if that saves fail-overs. The caller waits while the first replica is `passedOver`.
  */
 export const placePrimaries = (
   shards: ReadonlyArray<ShardRoles>,
   preferredZone: string | undefined
 ): ReadonlyArray<Promotion> => {
+  const now = promotions(shards, preferredZone, ({ passedOver }) => passedOver === undefined)
+  if (now.length < 2) return now
+  // A cooldown lies between two fail-overs, so waiting for the new replica takes no longer than the detour.
+  const soon = promotions(
+    shards,
+    preferredZone,
+    ({ isNew, passedOver }) => isNew === true || passedOver === undefined
+  )
+  return soon.length < now.length ? soon : now
+}
+
+const promotions = (
+  shards: ReadonlyArray<ShardRoles>,
+  preferredZone: string | undefined,
+  mayLead: (replica: Replica) => boolean
+): ReadonlyArray<Promotion> => {
   const [goals, counts] = [goalsFor(shards, preferredZone), countsOf(shards)]
   const moves = shards
     .flatMap((shard) =>
       shard.replicas
-        .filter(({ passedOver, unfit }) => (unfit ?? passedOver) === undefined)
+        .filter((replica) => replica.unfit === undefined && mayLead(replica))
         .map((replica) => moveOf(shard, replica))
     )
     .toSorted(byGoals(goals, counts))

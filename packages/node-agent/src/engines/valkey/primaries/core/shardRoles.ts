@@ -26,6 +26,8 @@ export interface Replica extends Role {
   readonly unfit?: string | undefined
   /** Why only an operator may promote it now. */
   readonly passedOver?: string | undefined
+  /** Whether it is passed over only because it has just started, which ends by itself. */
+  readonly isNew?: boolean
 }
 
 /** A shard that has slots. */
@@ -62,12 +64,14 @@ export const shardRoles = (
     const replicaOf = (server: Server): Replica => {
       const role = roleOf(server)
       if (!answers(server)) return { ...role, unfit: "does not answer" }
+      const reason = facts.leaving.some((name) => isNamed(role, name))
+        ? "is about to stop"
+        : passedOver(shard, server, facts)
       return {
         ...role,
         unfit: unfitToLead(shard, server, group) ?? wouldLoseVote(view, shard, server, facts),
-        passedOver: facts.leaving.some((name) => isNamed(role, name))
-          ? "is about to stop"
-          : passedOver(shard, server, facts)
+        passedOver: reason,
+        isNew: reason === justStarted
       }
     }
     const { primary, ranges, replicas } = shard
@@ -142,11 +146,11 @@ const tooSoon = ({ replicas }: Shard, { answer, id }: Answering, { promotedAgoMi
     : undefined
 }
 
+const justStarted = "has been running for less than primaries.cooldown"
+
 const passedOver = ({ primary }: Shard, { answer }: Answering, { uptimeMinMillis }: AgentFacts) => {
   // An upgrade is under way, and its order is the operator's.
   if (answer.summary.version !== primary.answer?.summary.version)
     return "runs another version than its primary"
-  return 1000 * countOf(answer, "uptime_in_seconds") < uptimeMinMillis
-    ? "has been running for less than primaries.cooldown"
-    : undefined
+  return 1000 * countOf(answer, "uptime_in_seconds") < uptimeMinMillis ? justStarted : undefined
 }

@@ -4,6 +4,7 @@ import { assert, describe, it } from "vitest"
 
 import { rearrange } from "../../../../../src/engines/valkey/health/core/rearrange.ts"
 import { diagnose } from "../../../../../src/runtime/engines/core/diagnose.ts"
+import { sentencesOf } from "../../../../../src/runtime/engines/core/sentencesOf.ts"
 
 /** For each shard the addresses of its servers, the primary first. An address is its server's id too. */
 type Layout = ReadonlyArray<ReadonlyArray<string>>
@@ -83,6 +84,15 @@ describe("the cure of a bad layout", () => {
       )[0].command,
       /^valkey-cli -e -h z -p 6 CLUSTER REPLICATE x:1 && until .*-h z -p 6 .*done && valkey-cli -e -h y -p 2 CLUSTER REPLICATE z:5 /
     ))
+
+  it("is printed once, though it cures several hosts", () => {
+    const layout = ["x", "y", "z"].map((host) => [`${host}:1`, `${host}:2`])
+    const [first, ...others] = sentencesOf(problemsOf(readingOf(layout))).problems
+    assert.include(first, "CLUSTER REPLICATE")
+    assert.lengthOf(others, 2)
+    for (const other of others)
+      assert.match(other, /^the loss of host [^;]*; the commands above mend this too$/)
+  })
 
   it("has no command while a copy is not current", () => {
     const reading = readingOf(twoOnOneHost)

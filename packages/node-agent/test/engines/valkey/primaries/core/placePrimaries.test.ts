@@ -1,6 +1,7 @@
 import * as fc from "fast-check"
 import { assert, describe, it } from "vitest"
 
+import { placementFindings } from "../../../../../src/engines/valkey/primaries/core/explainPrimaries.ts"
 import {
   judgeFailovers,
   placePrimaries
@@ -55,6 +56,22 @@ describe("the placement of primaries", () => {
 
   it("makes room first, so that no step fills another host", () =>
     assert.deepStrictEqual(steps(shardsOf(["yX", "yz", "zx"])), ["2 to x", "1 to z"]))
+
+  it("says that a fail-over which only makes room mends nothing yet", () => {
+    const wanted = placePrimaries(shardsOf(["yX", "yz", "zx"]), undefined)
+    assert.include(
+      placementFindings(wanted, "advise", undefined).notes[0],
+      "x:21 and then z:11 should become primaries"
+    )
+  })
+
+  it("waits for a replica that has just started, and takes no detour meanwhile", () => {
+    const shards = shardsOf(["yx", "yz", "zx"])
+    Object.assign(shards[0].replicas[0], { passedOver: "has just started", isNew: true })
+    assert.deepStrictEqual(steps(shards), ["0 to x"])
+    Object.assign(shards[0].replicas[0], { passedOver: "is about to stop", isNew: false })
+    assert.deepStrictEqual(steps(shards), ["2 to x", "1 to z"])
+  })
 
   it("promotes no replica that is unfit", () => assert.isEmpty(steps(shardsOf(["yX", "yz", "zX"]))))
 

@@ -60,6 +60,8 @@ describe("a replica", () => {
   it("is left to operators while it is new, about to stop, or of another version", () => {
     const cluster = recorded()
     assert.include(replicaOfA(cluster, { uptimeMinMillis: 1e9 }).passedOver, "running for less")
+    assert.isTrue(replicaOfA(cluster, { uptimeMinMillis: 1e9 }).isNew)
+    assert.isFalse(replicaOfA(cluster, { uptimeMinMillis: 1e9, leaving: ["a2:6379"] }).isNew)
     assert.include(replicaOfA(cluster, { leaving: ["a2:6379"] }).passedOver, "about to stop")
     cluster.says("a2", {}, { version: "Valkey 9.2.0" })
     assert.include(replicaOfA(cluster).passedOver, "another version")
