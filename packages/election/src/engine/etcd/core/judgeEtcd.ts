@@ -87,6 +87,7 @@ const divergence = (view: View): ReadonlyArray<Finding> => {
   return [
     {
       code: "etcd.diverged",
+      impairs: "copy",
       level: "problem",
       members: namesOf(few),
       summary: `the data of ${listed(namesOf(few))} differs from that of ${listed(namesOf(many))}: the same log has led to different revisions`,

@@ -100,6 +100,7 @@ const noSpace = (raisers: ReadonlyArray<string>, view: ClusterView<EtcdState>, a
 /** etcd names no member if no majority has the same hash. */
 const corruption = (view: ClusterView<EtcdState>, members: ReadonlyArray<string>): Finding => ({
   code: "etcd.corrupt",
+  impairs: "copy",
   level: "outage",
   members,
   summary: `etcd refuses writes: the alarm CORRUPT says that ${members.length === 0 ? "the members' data differs" : `the data of ${listed(members)} differs from the others'`}`,

@@ -18,6 +18,7 @@ export const linkFindings = (
 
 const noRoute = (members: ReadonlyArray<string>, summary: string): Finding => ({
   code: "nats.noRoute",
+  impairs: "link",
   level: "problem",
   members,
   summary: `${summary}, so messages do not pass between them`,
@@ -79,6 +80,7 @@ const isolation = (
   return [
     {
       code: "nats.isolated",
+      impairs: "view",
       level: "outage",
       members: [entry.server_name, ...others.map(({ name }) => name)],
       cause: "unknown",

@@ -185,6 +185,7 @@ const differingCopy =
         (isSettled || config.deny_delete === true || isUnchanged(asset, other.server.name, later)))
     return {
       code: "nats.copiesDiffer",
+      impairs: "copy",
       ...(isCertain ? { level: "problem" } : { level: "note", problemAfterMillis: graceMillis }),
       members: [other.server.name],
       predicate: `not the same on ${other.server.name} as on the leader`,

@@ -30,6 +30,7 @@ export const differingCopies = (
     {
       code,
       level: "problem",
+      impairs: "copy",
       members: namesOf(odd),
       summary: `the data of ${listed(namesOf(odd))} differs from that of ${listed(namesOf(usual))}: ${evidence(odd[0], usual[0])}`,
       remedy: reconciling(view, namesOf(odd))

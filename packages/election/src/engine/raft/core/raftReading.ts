@@ -189,6 +189,7 @@ const cutLinks = ({ running }: View): ReadonlyArray<Finding> => {
     if (unreached.length === 0) return []
     return {
       code: "linkDown",
+      impairs: "link",
       level: "note",
       problemAfterMillis: linkMillisMax,
       members: [name, ...unreached],

@@ -42,6 +42,7 @@ const failedWrites = (view: View): ReadonlyArray<Finding> => {
     if (!isFailingNow && !hasFailed) return []
     return {
       code: "rqlite.writesFailed",
+      impairs: "copy",
       level: isFailingNow && id === view.leader?.id ? "outage" : "problem",
       members: [name],
       summary: `${name} has failed to apply writes that other nodes applied, so its data differs`,
@@ -74,6 +75,7 @@ const sizeFindings = (view: View): ReadonlyArray<Finding> => {
   return [
     {
       code: "rqlite.diverged",
+      impairs: "copy",
       level: "problem",
       members: namesOf(odd),
       summary: `the data of ${listed(namesOf(odd))} differs from that of ${listed(namesOf(others))}: the same log has led to databases of different sizes`,

@@ -27,6 +27,7 @@ export const judgeData = (view: ClusterView<RqliteState>, readings: ReadonlyArra
   const digests = isAtRest ? sound.map(({ name, rows }) => ({ name, value: JSON.stringify(rows) })) : []
   const corrupt: Finding = {
     code: "rqlite.corrupt",
+    impairs: "copy",
     level: "problem",
     members: damaged,
     summary: `the SQLite file of ${listed(damaged)} is corrupt: it fails PRAGMA quick_check`,

@@ -150,6 +150,7 @@ const databaseUnreadable: Rule = ({ last, name }, view) =>
   last.health !== undefined && last.health.database === undefined
     ? {
         code: "rqlite.databaseUnreadable",
+        impairs: "copy",
         level: "problem",
         summary: `${name} cannot query its SQLite database`,
         remedy: `check its log, its disk and its limit of file descriptors, and restart it; if that does not help, ${replacing(view, [name])}`

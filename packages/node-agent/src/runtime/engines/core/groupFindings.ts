@@ -47,6 +47,7 @@ const isUnread = (group: ReplicaGroup, silent: ReadonlySet<string>): boolean =>
 
 const unread = ({ copies }: ReplicaGroup): GroupFault => ({
   code: "group.unknown",
+  impairs: "view",
   level: "problem",
   members: namesOf(copies),
   describe: (groups) => `no member of ${groups} can be read`

@@ -128,7 +128,9 @@ export const okToStop = (reading: EngineReading, members: ReadonlyArray<string>)
   const outages = findings.filter(({ level }) => level === "outage")
   const reasons = [
     ...(stopped.length === 0 ? [] : [`${groupNames(stopped)} would stop${whoIsMissing(stopped, gone)}`]),
-    ...findings.filter(({ code }) => code === "group.unknown").map(({ summary }) => summary),
+    ...findings
+      .filter(({ impairs, level }) => impairs === "view" && level !== "outage")
+      .map(({ summary }) => summary),
     ...outages.map(({ summary }) => `there is an outage already: ${summary}`),
     ...brokenLinks(
       reading,
@@ -140,7 +142,7 @@ export const okToStop = (reading: EngineReading, members: ReadonlyArray<string>)
       outages.length === 0 ? affected : affected.filter(({ leader }) => leader !== undefined),
       gone
     ),
-    ...otherData(reading, affected, gone)
+    ...impairedCopies(reading, affected, gone)
   ]
   const isOk = reasons.length === 0
   return {
@@ -158,7 +160,7 @@ const brokenLinks = (
   gone: ReadonlySet<string>
 ): ReadonlyArray<string> =>
   findings
-    .filter(({ code }) => /\.(noRoute|linkDown)$/.test(code))
+    .filter(({ impairs }) => impairs === "link")
     .flatMap(({ members: [first = "", ...others], summary }) => {
       const stopped = groups.filter(
         (group) =>
@@ -169,24 +171,26 @@ const brokenLinks = (
       return stopped.length === 0 ? [] : [`${groupNames(stopped)} would stop, because ${summary}`]
     })
 
-/** A copy with other data is no substitute for a sound one, and may come to lead. Such copies may stop themselves, to be replaced. */
-const otherData = (
+/** An impaired copy is no substitute for a sound one, and may come to lead. It may stop itself, to be replaced, while a sound copy remains. */
+const impairedCopies = (
   { findings }: EngineReading,
   groups: ReadonlyArray<ReplicaGroup>,
   gone: ReadonlySet<string>
 ): ReadonlyArray<string> => {
-  const odd = new Set(
-    findings
-      .filter(({ code }) => /\.(copiesDiffer|corrupt|databaseUnreadable|diverged|writesFailed)$/.test(code))
-      .flatMap(({ members }) => members)
+  const relevant = findings.filter(({ impairs }) => impairs === "copy")
+  const impaired = new Set(relevant.flatMap(({ members }) => members))
+  const needed = new Set(
+    groups
+      .filter(({ copies, rule }) => {
+        const sound = copies.filter(({ member }) => !impaired.has(member))
+        return rule !== "vote" && (sound.length === 0 || sound.some(({ member }) => gone.has(member)))
+      })
+      .flatMap(({ copies }) => copies.map(({ member }) => member))
   )
-  const remaining = groups
-    .filter(({ copies }) => copies.some(({ member }) => gone.has(member) && !odd.has(member)))
-    .flatMap(({ copies }) => copies.map(({ member }) => member))
-    .filter((member) => odd.has(member) && !gone.has(member))
-  return remaining.length === 0
-    ? []
-    : [`the data of ${fewOf([...new Set(remaining)])} differs or cannot be read; mend that first`]
+  return relevant.flatMap(({ members, summary }) => {
+    const remaining = members.filter((member) => needed.has(member) && !gone.has(member))
+    return remaining.length === 0 ? [] : [`${fewOf(remaining)} cannot stand in: ${summary}`]
+  })
 }
 
 /** Names the members that would have kept these groups going. */

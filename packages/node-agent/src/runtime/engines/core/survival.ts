@@ -21,7 +21,7 @@ export interface FailureDomain {
 
 /** Whether all that is known comes from one member that reaches no other. The others may well run, and have a quorum. */
 export const isOneMembersView = ({ findings, members }: EngineReading): boolean =>
-  findings.some(({ code }) => code.endsWith(".isolated")) &&
+  findings.some(({ impairs }) => impairs === "view") &&
   members.filter(({ silence }) => silence === undefined).length <= 1
 
 /** The copies that vote, or that may be promoted. */

@@ -41,7 +41,13 @@ describe("diagnose", () => {
   })
 
   it("concludes nothing about groups and hosts from the view of a member that reaches no other", () => {
-    const isolated = { code: "x.isolated", level: "outage", cause: "unknown", summary: "alone" } as const
+    const isolated = {
+      code: "x.isolated",
+      impairs: "view",
+      level: "outage",
+      cause: "unknown",
+      summary: "alone"
+    } as const
     const alone = (members: ReadonlyArray<EngineMember>, copies: Parameters<typeof groupOf>[1]) =>
       levelsAndCodes({
         ...readingOf(members, groupOf("db", copies, { leader: undefined })),

@@ -20,6 +20,14 @@ const withLearner = (group: ReplicaGroup): ReplicaGroup => ({
   copies: [...group.copies, { member: "n5", state: "down", canLead: false }]
 })
 
+const finding = (impairs, members, summary) => ({
+  code: "x.y",
+  level: "problem",
+  impairs,
+  members,
+  summary
+})
+
 describe("okToStop", () => {
   it("lets a minority stop, and no more", () => {
     const reading = readingOf(five, groupOf("db", current))
@@ -81,28 +89,31 @@ describe("okToStop", () => {
     assert.deepStrictEqual([okToStop(reading, ["n2"]).isOk, okToStop(reading, ["n5"]).isOk], [false, true])
   })
 
-  it.for([
-    "etcd.diverged",
-    "rqlite.corrupt",
-    "rqlite.databaseUnreadable",
-    "rqlite.diverged",
-    "rqlite.writesFailed",
-    "nats.copiesDiffer"
-  ])("lets only the members with other data stop after %s", (code) => {
-    const findings = [{ code, level: "problem", members: ["n4", "n5"], summary: "" }] as const
+  it("lets only the members with impaired copies stop", () => {
+    const findings = [finding("copy", ["n4", "n5"], "other data")]
     const reading = { ...readingOf(five, groupOf("db", current)), findings }
     assert.deepStrictEqual(
       [["n2"], ["n5"], ["n2", "n5"]].map((names) => okToStop(reading, names).reasons),
-      [
-        ["the data of n4 and n5 differs or cannot be read; mend that first"],
-        [],
-        ["the data of n4 differs or cannot be read; mend that first"]
-      ]
+      [["n4 and n5 cannot stand in: other data"], [], ["n4 cannot stand in: other data"]]
     )
   })
 
-  it.for(["nats.noRoute", "etcd.linkDown"])("keeps a majority that can reach each other after %s", (code) => {
-    const findings = [{ code, level: "problem", members: ["n2", "n3"], summary: "no link" }] as const
+  it("lets no impaired copy stop while there is no sound one", () => {
+    const shard = groupOf("a", { n1: "current", n2: "current" }, { rule: "promotion" })
+    const reading = { ...readingOf(five, shard), findings: [finding("copy", ["n1", "n2"], "disk full")] }
+    assert.deepStrictEqual(okToStop(reading, ["n1"]).reasons, ["n2 cannot stand in: disk full"])
+  })
+
+  it("lets nothing stop on the view of one member", () => {
+    const reading = {
+      ...readingOf(five, groupOf("db", current)),
+      findings: [finding("view", ["n1"], "alone")]
+    }
+    assert.deepStrictEqual(okToStop(reading, ["n2"]).reasons, ["alone"])
+  })
+
+  it("keeps a majority that can reach each other", () => {
+    const findings = [finding("link", ["n2", "n3"], "no link")]
     const three = groupOf("db", { n1: "current", n2: "current", n3: "current" })
     const reasons = (group: typeof three, name: string) =>
       okToStop({ ...readingOf(five, group), findings }, [name]).reasons
