@@ -166,7 +166,7 @@ describe("a feature", () => {
       const config = yield* custom.configFrom({ ...alone, backend: { kind: "trio" } })
       const { url } = Context.get(yield* Layer.build(custom.layer(config)), ApiServer)
       const report = yield* Effect.promise(() => fetch(`${url}/v1/status`).then((answer) => answer.text()))
-      assert.include(report, "group all has no quorum: b and c are down")
+      assert.include(report, "group all has no quorum: b and c are unreachable")
       assert.include(report, "whether the replicas have caught up")
     }).pipe(Effect.scoped, quiet)
   )

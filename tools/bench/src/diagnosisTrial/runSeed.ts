@@ -7,7 +7,7 @@ import type { TlsFiles } from "@coterie/tools-engines"
 import type { Timeline } from "../valkey/chaos/Timeline.ts"
 import { Client } from "./Client.ts"
 import { failedFor, names, outageMillis, recoveryMillis } from "./core/brokenDemands.ts"
-import type { History, Injected, Look, Remedy, Stop } from "./core/History.ts"
+import type { History, Injected, Look, LookAtHurt, Remedy, Stop } from "./core/History.ts"
 import type { Plan } from "./core/planSeed.ts"
 import type { Coterie, Verdict } from "./Coterie.ts"
 import { demand, type Engine, type Fault, type Servers } from "./Engine.ts"
@@ -74,7 +74,7 @@ class Run {
     const { engine, servers, timeline } = this.#parts
     await this.#watchHealthy()
     const repairs = await this.#inject()
-    const { complaints, spare, verdict } = await this.#diagnose()
+    const { complaints, looksAtHurt, spare, verdict } = await this.#diagnose()
     const running = servers.filter(({ isRunning }) => isRunning).map(({ name }) => name)
     this.#enter("changing")
     await this.#runRemedies(verdict.findings)
@@ -95,6 +95,7 @@ class Run {
       repairedAt,
       rounds,
       looks: this.#looks,
+      looksAtHurt,
       remedies: this.#remedies,
       stops: this.#stops
     }
@@ -139,10 +140,26 @@ class Run {
     const asked = await this.#check([spare])
     // `--without` ends with a usage error if Coterie does not know the member by that name.
     const verdict = asked.stop.answer === undefined ? await this.#check() : asked
+    const looksAtHurt = await this.#checkAtHurt(asked.stop.answer === undefined ? [] : [spare], asked)
     const complaints = await engine.complaints(servers, this.#entry())
     for (const line of complaints) timeline.note(`own tools: ${line}`)
     await this.#status()
-    return { complaints: complaints.map((line) => this.#withOurNames(line)), spare, verdict }
+    return { complaints: complaints.map((line) => this.#withOurNames(line)), looksAtHurt, spare, verdict }
+  }
+
+  /** An operator often asks the very member that seems to be sick. */
+  async #checkAtHurt(without: ReadonlyArray<Server>, { stop }: Verdict): Promise<ReadonlyArray<LookAtHurt>> {
+    const { coterie, servers, timeline } = this.#parts
+    const hurt = servers.filter((server) => server.isRunning && this.#isHurt(server) && server !== this.#entry())
+    const looks: Array<LookAtHurt> = []
+    for (const server of hurt.slice(0, 2)) {
+      const from = timeline.now()
+      const verdict = await coterie.check(server, without)
+      timeline.note(`check at ${server.name}: ${verdict.isOk ? "ok" : verdict.said}`)
+      const allowsMore = verdict.stop.answer?.isOk === true && stop.answer?.isOk === false
+      looks.push({ source: "check", phase: "sick", from, to: timeline.now(), member: server.name, allowsMore, ...verdict })
+    }
+    return looks
   }
 
   async #runRemedies(findings: ReadonlyArray<Finding>): Promise<void> {

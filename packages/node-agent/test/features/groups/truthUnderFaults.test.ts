@@ -25,7 +25,7 @@ describe("right after a fault", () => {
       assert.include((yield* run(["locality", "plan"])).out, "losing far or n1 too would lose the quorum")
       yield* Effect.all([world.kill("n1"), world.elect("db", undefined)])
       yield* moment
-      const problem = "\n! group db has no quorum: n1 and n2 are down"
+      const problem = "\n! group db has no quorum: n1 and n2 are unreachable"
       const plan = (yield* run(["locality", "plan"])).out
       assert.match(plan, /^db +no quorum +no quorum +none +waits for voters\n!/m)
       assert.include(plan, problem)

@@ -23,6 +23,13 @@ export interface Look {
   readonly said: string
 }
 
+/** `check` during the faults, at the address of a hurt member that runs. */
+export interface LookAtHurt extends Look {
+  readonly member: string
+  /** It allowed a stop that `check` at another address had refused. */
+  readonly allowsMore: boolean
+}
+
 /** What a fault did, and so what a right diagnosis says. With neither `causes` nor `words`, it only has to name the members. */
 export interface Harm {
   /** Each must be named. Empty for a fault of the whole cluster. */
@@ -73,6 +80,7 @@ export interface History {
   readonly repairedAt: number
   readonly rounds: ReadonlyArray<Round>
   readonly looks: ReadonlyArray<Look>
+  readonly looksAtHurt: ReadonlyArray<LookAtHurt>
   readonly remedies: ReadonlyArray<Remedy>
   readonly stops: ReadonlyArray<Stop>
 }

@@ -1,7 +1,7 @@
 /** The checker: which demands on the diagnosis a seed's history breaks. */
 import type { Finding } from "@coterie/election"
 
-import type { Harm, History, Injected, Look, Remedy, Round, Stop } from "./History.ts"
+import type { Harm, History, Injected, Look, LookAtHurt, Remedy, Round, Stop } from "./History.ts"
 
 /** Once the client has failed for this long, "ok" is wrong. */
 export const outageMillis = 10_000
@@ -20,6 +20,9 @@ export const brokenDemands = (history: History): ReadonlyArray<string> => [
       ...misdiagnoses(history, looks)
     ].map(([demand, detail]) => `${demand}: ${source} ${detail}`)
   }),
+  ...history.looksAtHurt.flatMap((look) =>
+    ownViews(history, look).map(([demand, detail]) => `${demand}: check at ${look.member} ${detail}`)
+  ),
   ...history.remedies.flatMap(failedRemedy),
   ...history.stops.flatMap(wrongStop)
 ]
@@ -89,6 +92,16 @@ const misdiagnoses = (history: History, looks: ReadonlyArray<Look>): ReadonlyArr
         const where = members.length === 0 ? "" : ` (${members.join(", ")})`
         return ["unnamed", `missed "${name}"${where}, and said: ${look.isOk ? "ok" : look.said}`]
       }),
+    ...look.findings.flatMap((finding) => untruths(history, look, finding))
+  ]
+}
+
+/** A hurt member may refuse the look or know little, but its own view must not pass for the cluster's. */
+const ownViews = (history: History, look: LookAtHurt): ReadonlyArray<Broken> => {
+  const other = history.looks.findLast(({ phase, source }) => phase === "sick" && source === "check")
+  return [
+    ...(look.isOk && other?.isOk === false ? [["falseOk", `said ok, and elsewhere: ${other.said}`] as const] : []),
+    ...(look.allowsMore ? [["wrongStop", "allowed a stop that was refused elsewhere"] as const] : []),
     ...look.findings.flatMap((finding) => untruths(history, look, finding))
   ]
 }

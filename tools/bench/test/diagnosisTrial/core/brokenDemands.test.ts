@@ -43,6 +43,7 @@ const history = ({ sick = [silent], more = [], ...changes } = {}) => ({
     ]),
     ...more
   ],
+  looksAtHurt: [{ ...look("check", "sick", 31, [silent]), member: "n2", allowsMore: false }],
   remedies: [{ command: "mend", isFindingGone: true, isServed: true }],
   stops: [
     { ...stop, answer: { isOk: true, members: ["n1"] }, isServed: true },
@@ -56,6 +57,18 @@ const faults = (words) => [{ name: "quota", members: [], affected: ["n2"], words
 
 describe("the checker of the diagnosis", () => {
   it("passes a right diagnosis", () => expect(demands()).toEqual([]))
+
+  it("fails a hurt member's own view that passes for the cluster's", () => {
+    const at = (findings, allowsMore = false) =>
+      demands({ looksAtHurt: [{ ...look("check", "sick", 31, findings), member: "n2", allowsMore }] })
+    const noLeader = { ...silent, code: "group.noLeader", level: "outage" }
+    expect([at([]), at([noLeader]), at([{ ...silent, members: ["n1"] }]), at([silent], true)]).toEqual([
+      ["falseOk"],
+      ["falseOutage"],
+      ["wrongMember"],
+      ["wrongStop"]
+    ])
+  })
 
   it.each([
     ["after 10 s of failures", rounds(10, 35), ["falseOk"]],

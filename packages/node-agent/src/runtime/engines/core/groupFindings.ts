@@ -2,6 +2,7 @@
 import type { EngineReading, Finding, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 
 import { listed } from "../../../core/listed.ts"
+import { absence } from "./absence.ts"
 import { groupNames, isOneMembersView, survives, takesPart, votersOf } from "./survival.ts"
 
 /** A copy that is behind for longer than this is not catching up. */
@@ -26,7 +27,10 @@ export const groupFindings = (reading: EngineReading): ReadonlyArray<Finding> =>
   )
   const isNews = ({ member }: ReplicaCopy) => !silent.has(member) && !explained.has(member)
   const found = reading.groups.flatMap((group) =>
-    (isUnread(group, silent) ? [unread(group)] : faultsOf(group, isNews)).map((fault) => ({ fault, group }))
+    (isUnread(group, silent) ? [unread(group)] : faultsOf(reading, group, isNews)).map((fault) => ({
+      fault,
+      group
+    }))
   )
   return [...Map.groupBy(found, ({ fault }) => fault.describe("", "has")).values()].flatMap(
     ([first, ...others]) => {
@@ -53,8 +57,12 @@ const unread = ({ copies }: ReplicaGroup): GroupFault => ({
   describe: (groups) => `no member of ${groups} can be read`
 })
 
-const faultsOf = (group: ReplicaGroup, isNews: (copy: ReplicaCopy) => boolean): ReadonlyArray<GroupFault> => {
-  const outage = outageOf(group, isNews)
+const faultsOf = (
+  reading: EngineReading,
+  group: ReplicaGroup,
+  isNews: (copy: ReplicaCopy) => boolean
+): ReadonlyArray<GroupFault> => {
+  const outage = outageOf(reading, group, isNews)
   if (outage !== undefined)
     return [
       outage.remedy === undefined && group.recovery !== undefined
@@ -64,14 +72,18 @@ const faultsOf = (group: ReplicaGroup, isNews: (copy: ReplicaCopy) => boolean): 
   return group.rule === "vote" ? [] : group.copies.filter(isNews).flatMap((copy) => copyFaults(group, copy))
 }
 
-const outageOf = (group: ReplicaGroup, isNews: (copy: ReplicaCopy) => boolean): GroupFault | undefined => {
+const outageOf = (
+  reading: EngineReading,
+  group: ReplicaGroup,
+  isNews: (copy: ReplicaCopy) => boolean
+): GroupFault | undefined => {
   const { copies, leader, rule } = group
   const missing = copies.filter((copy) => !takesPart(group, copy))
   if (copies.length > 0 && copies.every(({ state }) => state === "down") && rule !== "vote")
     return outage(
       "group.noCopy",
       copies,
-      (groups, has) => `${groups} ${has} no copy that serves: ${absence(copies)}`
+      (groups, has) => `${groups} ${has} no copy that serves: ${absence(reading, copies)}`
     )
   if (rule === "promotion") {
     const isServed = copies.some((copy) => copy.member === leader && takesPart(group, copy))
@@ -82,12 +94,16 @@ const outageOf = (group: ReplicaGroup, isNews: (copy: ReplicaCopy) => boolean): 
           "group.noLeader",
           primary,
           (groups, has) =>
-            `${groups} ${has} no primary that serves${primary.length === 0 ? "" : `: ${absence(primary)}, and no replica has taken over`}`
+            `${groups} ${has} no primary that serves${primary.length === 0 ? "" : `: ${absence(reading, primary)}, and no replica has taken over`}`
         )
   }
   if (copies.length > 0 && !survives(group, new Set())) {
     const voters = missing.filter(({ canLead }) => canLead)
-    return outage("group.noQuorum", voters, (groups, has) => `${groups} ${has} no quorum: ${absence(voters)}`)
+    return outage(
+      "group.noQuorum",
+      voters,
+      (groups, has) => `${groups} ${has} no quorum: ${absence(reading, voters)}`
+    )
   }
   if (leader !== undefined || rule === "vote") return undefined
   return {
@@ -152,15 +168,3 @@ const outage = (
 
 const namesOf = (copies: ReadonlyArray<ReplicaCopy>): ReadonlyArray<string> =>
   copies.map(({ member }) => member)
-
-const absences: Readonly<Record<string, string>> = {
-  down: "down",
-  cutOff: "cut off",
-  unknown: "of unknown state"
-}
-
-/** Such as "n2 and n3 are down, and n1 is cut off". */
-const absence = (copies: ReadonlyArray<ReplicaCopy>): string =>
-  [...Map.groupBy(copies, ({ state }) => absences[state] ?? state)]
-    .map(([state, same]) => `${listed(namesOf(same))} ${same.length === 1 ? "is" : "are"} ${state}`)
-    .join(", and ")

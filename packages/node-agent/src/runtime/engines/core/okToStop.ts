@@ -2,6 +2,7 @@
 import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 
 import { fewOf, listed } from "../../../core/listed.ts"
+import { absence } from "./absence.ts"
 import { groupFindings } from "./groupFindings.ts"
 import { failureDomains, groupNames, lossOf, placeOf, survives } from "./survival.ts"
 
@@ -127,7 +128,9 @@ export const okToStop = (reading: EngineReading, members: ReadonlyArray<string>)
   const findings = [...groupFindings(reading), ...reading.findings]
   const outages = findings.filter(({ level }) => level === "outage")
   const reasons = [
-    ...(stopped.length === 0 ? [] : [`${groupNames(stopped)} would stop${whoIsMissing(stopped, gone)}`]),
+    ...(stopped.length === 0
+      ? []
+      : [`${groupNames(stopped)} would stop${whoIsMissing(reading, stopped, gone)}`]),
     ...findings
       .filter(({ impairs, level }) => impairs === "view" && level !== "outage")
       .map(({ summary }) => summary),
@@ -194,7 +197,11 @@ const impairedCopies = (
 }
 
 /** Names the members that would have kept these groups going. */
-const whoIsMissing = (groups: ReadonlyArray<ReplicaGroup>, gone: ReadonlySet<string>): string => {
+const whoIsMissing = (
+  reading: EngineReading,
+  groups: ReadonlyArray<ReplicaGroup>,
+  gone: ReadonlySet<string>
+): string => {
   const down = groups
     .filter((group) => survives({ ...group, copies: group.copies.map(asCurrent) }, gone))
     .flatMap(({ copies, copiesMin = 1 }) =>
@@ -202,8 +209,7 @@ const whoIsMissing = (groups: ReadonlyArray<ReplicaGroup>, gone: ReadonlySet<str
         ({ canLead, member, state }) => state === "down" && !gone.has(member) && (canLead || copiesMin > 1)
       )
     )
-  const names = [...new Set(down.map(({ member }) => member))]
-  return names.length === 0 ? "" : `, because ${fewOf(names)} ${names.length === 1 ? "is" : "are"} down`
+  return down.length === 0 ? "" : `, because ${absence(reading, down)}`
 }
 
 const asCurrent = (copy: ReplicaCopy): ReplicaCopy => ({ ...copy, state: "current" })

@@ -208,7 +208,7 @@ const cases: Readonly<Record<string, Case>> = {
         looks(1)
       ),
     rule: "electing",
-    says: ["why      no leader: ", "! group db has no quorum: far and n2 are down"]
+    says: ["why      no leader: ", "! group db has no quorum: far and n2 are unreachable"]
   },
   engineError: {
     options: acting,

@@ -63,6 +63,17 @@ describe("diagnose", () => {
     )
   })
 
+  it.for([
+    ["refused", "down"],
+    ["timedOut", "unreachable"],
+    ["unknown", "unreachable"],
+    ["loading", "still loading"],
+    ["otherCluster", "not taking part"]
+  ] as const)("calls the voters of a lost quorum down only if they refuse: %s", ([cause, word]) => {
+    const group = groupOf("db", { n1: "current", n2: "down", n3: "down" }, { leader: undefined })
+    assert.include(sentences(readingOf(silent(three, cause, "n2", "n3"), group)), `n2 and n3 are ${word}`)
+  })
+
   it("names the way out for a member that is gone for good", () => {
     const reading = readingOf(silent(three, "refused", "n3"), groupOf("db", { ...current, n3: "down" }))
     const { findings } = diagnose(reading, { ifGone: (name) => `remove ${name}` })
@@ -115,7 +126,7 @@ describe("diagnose", () => {
     (cause) => {
       const group = groupOf("db", { n1: "current", n2: "down", n3: "down" }, { recovery: "recover" })
       const text = sentences(readingOf(silent(three, cause, "n2", "n3"), group))
-      assert.include(text, "n2 and n3 are down; recover")
+      assert.match(text, /n2 and n3 are (not taking part|unreachable); recover/)
       assert.notMatch(text, /remove it|add it/)
     }
   )

@@ -45,7 +45,7 @@ describe("okToStop", () => {
 
   it("names the member whose absence makes the stop unsafe", () => {
     const { reasons } = okToStop(readingOf(five, groupOf("db", { ...current, n5: "down" })), ["n2", "n3"])
-    assert.deepStrictEqual(reasons, ["group db would stop, because n5 is down"])
+    assert.deepStrictEqual(reasons, ["group db would stop, because n5 is not taking part"])
   })
 
   it("blames no member whose return would change nothing", () => {
@@ -63,8 +63,8 @@ describe("okToStop", () => {
       [
         ["group db would stop"],
         ["group db would stop"],
-        ["group db would stop, because n3 is down"],
-        ["group db would stop, because n5 is down"]
+        ["group db would stop, because n3 is not taking part"],
+        ["group db would stop, because n5 is not taking part"]
       ]
     )
   })
