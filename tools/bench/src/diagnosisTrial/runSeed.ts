@@ -150,14 +150,24 @@ class Run {
   /** An operator often asks the very member that seems to be sick. */
   async #checkAtHurt(without: ReadonlyArray<Server>, { stop }: Verdict): Promise<ReadonlyArray<LookAtHurt>> {
     const { coterie, servers, timeline } = this.#parts
-    const hurt = servers.filter((server) => server.isRunning && this.#isHurt(server) && server !== this.#entry())
+    const hurt = servers.filter(
+      (server) => server.isRunning && this.#isHurt(server) && server !== this.#entry()
+    )
     const looks: Array<LookAtHurt> = []
     for (const server of hurt.slice(0, 2)) {
       const from = timeline.now()
       const verdict = await coterie.check(server, without)
       timeline.note(`check at ${server.name}: ${verdict.isOk ? "ok" : verdict.said}`)
       const allowsMore = verdict.stop.answer?.isOk === true && stop.answer?.isOk === false
-      looks.push({ source: "check", phase: "sick", from, to: timeline.now(), member: server.name, allowsMore, ...verdict })
+      looks.push({
+        source: "check",
+        phase: "sick",
+        from,
+        to: timeline.now(),
+        member: server.name,
+        allowsMore,
+        ...verdict
+      })
     }
     return looks
   }

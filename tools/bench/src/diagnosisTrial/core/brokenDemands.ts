@@ -100,7 +100,9 @@ const misdiagnoses = (history: History, looks: ReadonlyArray<Look>): ReadonlyArr
 const ownViews = (history: History, look: LookAtHurt): ReadonlyArray<Broken> => {
   const other = history.looks.findLast(({ phase, source }) => phase === "sick" && source === "check")
   return [
-    ...(look.isOk && other?.isOk === false ? [["falseOk", `said ok, and elsewhere: ${other.said}`] as const] : []),
+    ...(look.isOk && other?.isOk === false
+      ? [["falseOk", `said ok, and elsewhere: ${other.said}`] as const]
+      : []),
     ...(look.allowsMore ? [["wrongStop", "allowed a stop that was refused elsewhere"] as const] : []),
     ...look.findings.flatMap((finding) => untruths(history, look, finding))
   ]

@@ -53,14 +53,15 @@ const history = ({ sick = [silent], more = [], ...changes } = {}) => ({
 })
 const demands = (changes = {}) => brokenDemands(history(changes)).map((line) => line.split(":")[0])
 
+const at = (findings = [silent], allowsMore = false) =>
+  demands({ looksAtHurt: [{ ...look("check", "sick", 31, findings), member: "n2", allowsMore }] })
+
 const faults = (words) => [{ name: "quota", members: [], affected: ["n2"], words }]
 
 describe("the checker of the diagnosis", () => {
   it("passes a right diagnosis", () => expect(demands()).toEqual([]))
 
   it("fails a hurt member's own view that passes for the cluster's", () => {
-    const at = (findings, allowsMore = false) =>
-      demands({ looksAtHurt: [{ ...look("check", "sick", 31, findings), member: "n2", allowsMore }] })
     const noLeader = { ...silent, code: "group.noLeader", level: "outage" }
     expect([at([]), at([noLeader]), at([{ ...silent, members: ["n1"] }]), at([silent], true)]).toEqual([
       ["falseOk"],
