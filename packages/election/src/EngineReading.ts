@@ -117,7 +117,7 @@ export const Finding = Schema.Struct({
    * What `ok-to-stop` must not rely on while the finding lasts.
    * - `copy`: the copies of `members` cannot stand in for others: they differ, are damaged, or would fail as the leader.
    * - `link`: the first of `members` has no connection to the rest of them, or if it stands alone, to some other member.
-   * - `view`: the reading shows no member, or one that reaches no other. The others may well run, and have a quorum.
+   * - `view`: the reading shows only part of the cluster. The silent ones of `members` may well run, and have a quorum.
    */
   impairs: Schema.optional(Schema.Literals(["copy", "link", "view"])),
   /** Of a note about a state that should pass: it becomes a problem once it has lasted this long. */

@@ -2,6 +2,7 @@
 import type { EngineReading, Finding } from "@coterie/election"
 
 import { fewOf } from "../../../core/listed.ts"
+import { isPartialView } from "../../../runtime/engines/core/survival.ts"
 import { type GroupView, viewGroups } from "../../groups/core/groupView.ts"
 import { type Healths, type ReplicaHealth, replicaKey } from "../../groups/core/replicaHealth.ts"
 import { groupsReading } from "../../groups/groupsReading.ts"
@@ -42,7 +43,8 @@ export const checkGroups = (
   const groups = views.map((view) => groupReport(view, distances))
   const unread = nodes.filter(({ problem }) => problem !== undefined)
   const named = new Set(views.flatMap(({ replicas }) => replicas.map(({ id }) => id)))
-  const unlocated = [...named].filter((id) => !nodes.some(({ name }) => name === id))
+  const reached = [...nodes, ...(inspected?.members.filter(({ silence }) => silence === undefined) ?? [])]
+  const unlocated = [...named].filter((id) => !reached.some(({ name }) => name === id))
   const isMute = groups.length === 0 && unread.length > 0
   const reading = inspected ?? readingOf(contact, views, isMute ? unread : [])
   const notes = isMute ? [] : [...notesOn(views, nodes), ...peerPortNotes(contact, views, nodes)]
@@ -106,12 +108,14 @@ const healthsOf = (
       ? (health ?? { answers: false })
       : { answers: false, detail }
   }
+  const isPartial = inspected !== undefined && isPartialView(inspected)
   return new Map(
     views.flatMap(({ leader, replicas }) => {
       const voters = replicas.filter(({ role }) => role !== "nonVoter")
       // A leader proves a majority. If we see none, the fault is on the way from here.
       const isHidden =
-        leader !== undefined && 2 * voters.filter(({ id }) => healthOf(id).answers).length <= voters.length
+        isPartial ||
+        (leader !== undefined && 2 * voters.filter(({ id }) => healthOf(id).answers).length <= voters.length)
       return replicas
         .filter(({ id }) => healthOf(id).answers || !isHidden || unreachable.has(id))
         .map((replica) => [replicaKey(replica), healthOf(replica.id)] as const)

@@ -5,7 +5,7 @@ import {
   type FailureDomain,
   failureDomains,
   groupNames,
-  isOneMembersView,
+  isPartialView,
   lossOf,
   majorityOf,
   placeOf,
@@ -21,7 +21,7 @@ export type Rearrange = (
 
 /** At most two findings for each host and zone. They judge the layout, as if every copy were up. */
 export const domainFindings = (reading: EngineReading, rearrange?: Rearrange): ReadonlyArray<Finding> => {
-  if (isOneMembersView(reading)) return []
+  if (isPartialView(reading)) return []
   const groups = reading.groups.map(asIfHealthy)
   // A zone with the members of one host would only repeat that host's finding.
   const domains = failureDomains(reading).filter(

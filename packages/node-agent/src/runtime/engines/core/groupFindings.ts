@@ -3,7 +3,7 @@ import type { EngineReading, Finding, ReplicaCopy, ReplicaGroup } from "@coterie
 
 import { listed } from "../../../core/listed.ts"
 import { absence } from "./absence.ts"
-import { groupNames, isOneMembersView, survives, takesPart, votersOf } from "./survival.ts"
+import { groupNames, isPartialView, survives, takesPart, votersOf } from "./survival.ts"
 
 /** A copy that is behind for longer than this is not catching up. */
 const behindMillisMax = 30_000
@@ -15,7 +15,7 @@ interface GroupFault extends Omit<Finding, "summary"> {
 
 /** The findings about the groups and their copies. */
 export const groupFindings = (reading: EngineReading): ReadonlyArray<Finding> => {
-  if (isOneMembersView(reading)) return []
+  if (isPartialView(reading)) return []
   const silent = new Set(
     reading.members.filter(({ silence }) => silence !== undefined).map(({ name }) => name)
   )

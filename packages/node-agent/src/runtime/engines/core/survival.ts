@@ -19,10 +19,14 @@ export interface FailureDomain {
   readonly members: ReadonlyArray<string>
 }
 
-/** Whether all that is known comes from one member that reaches no other. The others may well run, and have a quorum. */
-export const isOneMembersView = ({ findings, members }: EngineReading): boolean =>
-  findings.some(({ impairs }) => impairs === "view") &&
-  members.filter(({ silence }) => silence === undefined).length <= 1
+/** Whether all that is known comes from members that reach no majority. It no longer holds once another agent has read a further member. */
+export const isPartialView = ({ findings, members }: EngineReading): boolean =>
+  findings.some(
+    (finding) =>
+      finding.impairs === "view" &&
+      members.filter(({ name, silence }) => silence === undefined && finding.members.includes(name)).length <=
+        1
+  )
 
 /** The copies that vote, or that may be promoted. */
 export const votersOf = ({ copies }: ReplicaGroup): ReadonlyArray<ReplicaCopy> =>

@@ -63,6 +63,23 @@ describe("diagnose", () => {
     )
   })
 
+  it("concludes nothing from a minority that cannot find the others", () => {
+    const members = silent(membersOn("a", "b", "c", "d", "e"), "unknown", "n3", "n4", "n5")
+    const copies = { n1: "current", n2: "current", n3: "down", n4: "down", n5: "down" } as const
+    const finding = {
+      code: "x.isolated",
+      impairs: "view",
+      level: "outage",
+      cause: "unknown",
+      summary: ""
+    } as const
+    const reading = readingOf(members, groupOf("db", copies, { leader: undefined }))
+    assert.deepStrictEqual(
+      levelsAndCodes({ ...reading, findings: [{ ...finding, members: ["n3", "n4", "n5"] }] }),
+      ["outage x.isolated"]
+    )
+  })
+
   it.for([
     ["refused", "down"],
     ["timedOut", "unreachable"],
