@@ -79,9 +79,9 @@ class Run {
     this.#enter("changing")
     await this.#runRemedies(verdict.findings)
     // During a fault, a no may be mere caution, so only a yes can be proved wrong.
-    const killsSpare = this.#remedies.length === 0 && verdict.stop.answer?.isOk === true
-    if (killsSpare)
-      await this.#prove(`check --without ${spare.name} during the faults`, [spare], verdict.stop)
+    const yes = [verdict, ...looksAtHurt].find(({ stop }) => stop.answer?.isOk === true)
+    const killsSpare = this.#remedies.length === 0 && yes !== undefined
+    if (killsSpare) await this.#prove(`check --without ${spare.name} during the faults`, [spare], yes.stop)
     await Promise.all([...repairs.map(async (repair) => repair()), killsSpare && spare.start()])
     await retry(() => engine.settle(servers))
     const repairedAt = timeline.now()
@@ -140,7 +140,7 @@ class Run {
     const asked = await this.#check([spare])
     // `--without` ends with a usage error if Coterie does not know the member by that name.
     const verdict = asked.stop.answer === undefined ? await this.#check() : asked
-    const looksAtHurt = await this.#checkAtHurt(asked.stop.answer === undefined ? [] : [spare], asked)
+    const looksAtHurt = await this.#checkAtHurt(asked.stop.answer === undefined ? [] : [spare])
     const complaints = await engine.complaints(servers, this.#entry())
     for (const line of complaints) timeline.note(`own tools: ${line}`)
     await this.#status()
@@ -148,24 +148,22 @@ class Run {
   }
 
   /** An operator often asks the very member that seems to be sick. */
-  async #checkAtHurt(without: ReadonlyArray<Server>, { stop }: Verdict): Promise<ReadonlyArray<LookAtHurt>> {
+  async #checkAtHurt(without: ReadonlyArray<Server>): Promise<ReadonlyArray<LookAtHurt & Verdict>> {
     const { coterie, servers, timeline } = this.#parts
     const hurt = servers.filter(
       (server) => server.isRunning && this.#isHurt(server) && server !== this.#entry()
     )
-    const looks: Array<LookAtHurt> = []
+    const looks: Array<LookAtHurt & Verdict> = []
     for (const server of hurt.slice(0, 2)) {
       const from = timeline.now()
       const verdict = await coterie.check(server, without)
       timeline.note(`check at ${server.name}: ${verdict.isOk ? "ok" : verdict.said}`)
-      const allowsMore = verdict.stop.answer?.isOk === true && stop.answer?.isOk === false
       looks.push({
         source: "check",
         phase: "sick",
         from,
         to: timeline.now(),
         member: server.name,
-        allowsMore,
         ...verdict
       })
     }

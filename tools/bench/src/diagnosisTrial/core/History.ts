@@ -26,8 +26,6 @@ export interface Look {
 /** `check` during the faults, at the address of a hurt member that runs. */
 export interface LookAtHurt extends Look {
   readonly member: string
-  /** It allowed a stop that `check` at another address had refused. */
-  readonly allowsMore: boolean
 }
 
 /** What a fault did, and so what a right diagnosis says. With neither `causes` nor `words`, it only has to name the members. */

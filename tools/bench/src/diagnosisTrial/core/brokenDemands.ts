@@ -103,7 +103,6 @@ const ownViews = (history: History, look: LookAtHurt): ReadonlyArray<Broken> => 
     ...(look.isOk && other?.isOk === false
       ? [["falseOk", `said ok, and elsewhere: ${other.said}`] as const]
       : []),
-    ...(look.allowsMore ? [["wrongStop", "allowed a stop that was refused elsewhere"] as const] : []),
     ...look.findings.flatMap((finding) => untruths(history, look, finding))
   ]
 }

@@ -43,7 +43,7 @@ const history = ({ sick = [silent], more = [], ...changes } = {}) => ({
     ]),
     ...more
   ],
-  looksAtHurt: [{ ...look("check", "sick", 31, [silent]), member: "n2", allowsMore: false }],
+  looksAtHurt: [{ ...look("check", "sick", 31, [silent]), member: "n2" }],
   remedies: [{ command: "mend", isFindingGone: true, isServed: true }],
   stops: [
     { ...stop, answer: { isOk: true, members: ["n1"] }, isServed: true },
@@ -53,8 +53,8 @@ const history = ({ sick = [silent], more = [], ...changes } = {}) => ({
 })
 const demands = (changes = {}) => brokenDemands(history(changes)).map((line) => line.split(":")[0])
 
-const at = (findings = [silent], allowsMore = false) =>
-  demands({ looksAtHurt: [{ ...look("check", "sick", 31, findings), member: "n2", allowsMore }] })
+const at = (findings = [silent]) =>
+  demands({ looksAtHurt: [{ ...look("check", "sick", 31, findings), member: "n2" }] })
 
 const faults = (words) => [{ name: "quota", members: [], affected: ["n2"], words }]
 
@@ -63,11 +63,10 @@ describe("the checker of the diagnosis", () => {
 
   it("fails a hurt member's own view that passes for the cluster's", () => {
     const noLeader = { ...silent, code: "group.noLeader", level: "outage" }
-    expect([at([]), at([noLeader]), at([{ ...silent, members: ["n1"] }]), at([silent], true)]).toEqual([
+    expect([at([]), at([noLeader]), at([{ ...silent, members: ["n1"] }])]).toEqual([
       ["falseOk"],
       ["falseOutage"],
-      ["wrongMember"],
-      ["wrongStop"]
+      ["wrongMember"]
     ])
   })
 
