@@ -74,7 +74,7 @@ const read = Effect.fnUntraced(function* (
   const reading = Result.getOrUndefined(inspected)
   if (Result.isFailure(surveyed))
     return reading === undefined
-      ? yield* surveyed.failure
+      ? yield* Result.isFailure(inspected) ? explainProblem(contact, inspected.failure) : surveyed.failure
       : { reading, groups: [], unmeasured: [`the groups' leaders: ${surveyed.failure.detail}`] }
   const { nodes } = surveyed.success
   const names = new Set(nodes.flatMap((node) => node.groups.map(({ group }) => group)))

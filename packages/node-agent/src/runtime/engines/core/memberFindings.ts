@@ -52,7 +52,7 @@ const explanations: Readonly<Record<SilenceCause, (member: Silent) => Explanatio
   otherCluster: ({ at, detail, hasQuorum, name }) => ({
     summary: `the node${at} that should be ${name} belongs to another cluster (${detail})`,
     remedy: hasQuorum
-      ? "keep clients away from it, and add it to this cluster again"
+      ? "keep clients away from it, and keep a copy of its data; if this cluster has the right data, remove the node and add it anew"
       : "keep its data until this cluster has a quorum again, and find out which of the two has the data that you need"
   }),
   unknown: ({ at, isReachedByPeers, name }) => ({
@@ -99,7 +99,8 @@ const silentMember = (
     (member.isReachedByPeers !== true && ["refused", "staleAddress", "timedOut"].includes(cause)) ||
     (member.isReachedByPeers === false && ["nameNotFound", "unknown"].includes(cause))
   const wayOut = removeCommand ?? (hasQuorum && cause !== "staleAddress" ? ifGone : undefined)
-  const removal = isGone && wayOut !== undefined ? `, or if it is gone for good: ${wayOut}` : ""
+  const or = remedy?.includes(";") === true ? ";" : ", or"
+  const removal = isGone && wayOut !== undefined ? `${or} if it is gone for good: ${wayOut}` : ""
   // While it loads, its clients fail, so even a short wait is no "ok".
   return {
     code: "member.silent",

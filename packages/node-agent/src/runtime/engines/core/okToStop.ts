@@ -51,6 +51,17 @@ export const answerStop = (
   }
   const all = engines.flatMap(({ reading }) => reading.members)
   const { selected, unknown } = selectMembers(all, selection)
+  // A partial view may lack the very members that were named.
+  const partial = engines.flatMap(({ reading }) =>
+    reading.findings.filter(({ impairs }) => impairs === "view")
+  )
+  if (unknown.length > 0 && partial.length > 0)
+    return {
+      isOk: false,
+      members: [...selection.nodes, ...selection.hosts, ...selection.zones],
+      reasons: partial.map(({ summary }) => summary),
+      notes: []
+    }
   if (unknown.length > 0)
     return { mistake: `the engine has no ${listed(unknown, "or")}; ${whatThereIs(all)}` }
   if (selected.length === 0) return { mistake: `name a node, a host or a zone; ${whatThereIs(all)}` }

@@ -110,6 +110,15 @@ describe("okToStop", () => {
       findings: [finding("view", ["n1"], "alone")]
     }
     assert.deepStrictEqual(okToStop(reading, ["n2"]).reasons, ["alone"])
+    assert.deepStrictEqual(
+      answerStop([{ name: "e", reading }], { nodes: ["unseen"], hosts: [], zones: [] }),
+      {
+        isOk: false,
+        members: ["unseen"],
+        reasons: ["alone"],
+        notes: []
+      }
+    )
   })
 
   it("keeps a majority that can reach each other", () => {
