@@ -48,7 +48,9 @@ export const EngineMember = Schema.Struct({
   /** Of a silent member: whether the other members still reach it. Absent if the engine does not tell. */
   isReachedByPeers: Schema.optional(Schema.Boolean),
   /** The shell command that removes it if it is gone for good, where Coterie's own `decommission` is not the way. */
-  removeCommand: Schema.optional(Schema.String)
+  removeCommand: Schema.optional(Schema.String),
+  /** Of a silent member: what to do, where the usual advice to start or remove it would do harm. */
+  remedy: Schema.optional(Schema.String)
 })
 /** A node that the cluster counts as its own. */
 export type EngineMember = typeof EngineMember.Type

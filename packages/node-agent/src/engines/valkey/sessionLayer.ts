@@ -32,9 +32,9 @@ export const open = Effect.fnUntraced(function* (
   let last: Survey | undefined
   const session: EngineSession = {
     rearrange,
-    inspect: Effect.fnUntraced(function* ({ timeout }) {
+    inspect: Effect.fnUntraced(function* ({ readsData, timeout }) {
       last = yield* Effect.mapError(
-        surveyCluster(Context.get(yield* connect, ValkeySurvey), timeout),
+        surveyCluster(Context.get(yield* connect, ValkeySurvey), timeout, readsData),
         problemOf
       )
       return clusterReading(last)

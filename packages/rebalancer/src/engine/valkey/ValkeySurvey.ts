@@ -18,6 +18,8 @@ export interface ServerAnswer {
   readonly nodes: ReadonlyArray<ClusterNode>
   /** The ids of the nodes that have a bus connection to it. Asked only while it misses a node, and empty without `+cluster|links`. */
   readonly linksFrom?: ReadonlyArray<string>
+  /** How many of a primary's keys are in slots that it does not own. Only with `countsKeys`, on a server with `CLUSTER SLOT-STATS`. */
+  readonly hiddenKeys?: number | undefined
   /** The settings that decide when it refuses writes or drops a peer; undefined when it refuses `CONFIG GET`. */
   readonly settings: Readonly<Record<string, string>> | undefined
 }
@@ -34,6 +36,10 @@ export interface SurveyedServer {
   readonly failure?: (MemberSilence & { readonly isRefusal: boolean }) | undefined
   /** The answer of another server, which has its address now. */
   readonly otherServer?: ServerAnswer
+  /** The address that it gives clients for itself, if that does not lead to it and the other servers know one that does. */
+  readonly wrongAddress?: string | undefined
+  /** Where a second process answers under its id. */
+  readonly twinAddress?: string | undefined
 }
 
 /** A cluster at one moment. */
@@ -49,7 +55,10 @@ export interface ClusterSurvey {
 export class ValkeySurvey extends Context.Service<
   ValkeySurvey,
   {
-    /** Asks all servers at once, and returns within `timeout`. Fails only when no server says what the cluster is. */
-    take(timeout: Duration.Duration): Effect.Effect<ClusterSurvey, ClusterUnreachable>
+    /** Asks all servers at once, and returns within `timeout`. Fails only when no server says what the cluster is. `countsKeys` reads a line for each slot. */
+    take(
+      timeout: Duration.Duration,
+      options?: { readonly countsKeys?: boolean | undefined }
+    ): Effect.Effect<ClusterSurvey, ClusterUnreachable>
   }
 >()("@coterie/rebalancer/engine/valkey/ValkeySurvey") {}

@@ -2,8 +2,11 @@
 import { type SilenceCause, silenceOf } from "@coterie/election"
 import { Clock, Duration, Effect } from "effect"
 
+import { ownNode } from "./core/clusterNodes.ts"
 import { fieldsOf, listOf, readFields, textOf } from "./core/replies.ts"
+import { secondAddresses, withSecondAnswer } from "./core/secondAddress.ts"
 import { readServerInfo } from "./core/serverInfo.ts"
+import { readSlotStats } from "./core/slotLoads.ts"
 import type { Cluster } from "./makeCluster.ts"
 import { type Asked, askServer, askServers, ClusterUnreachable, type Listed } from "./readCluster.ts"
 import { withGreeting } from "./readGreeting.ts"
@@ -12,18 +15,24 @@ import type { ServerAnswer, SurveyedServer, ValkeySurvey } from "./ValkeySurvey.
 
 const settingNames = [
   "client-output-buffer-limit",
+  "cluster-allow-reads-when-down",
   "cluster-node-timeout",
   "min-replicas-to-write",
   "save",
-  "stop-writes-on-bgsave-error"
+  "stop-writes-on-bgsave-error",
+  "tls-cluster",
+  "tls-replication"
 ]
+
+/** How long a server's second address may take to answer. */
+const secondMillis = 1500
 
 /** Uses the cluster's connections. `zones` keeps the last zone of each server. */
 export const makeSurvey = (
   { options, send, service }: Cluster,
   zones = new Map<string, string | undefined>()
 ): ValkeySurvey["Service"] => ({
-  take: Effect.fnUntraced(function* (timeout) {
+  take: Effect.fnUntraced(function* (timeout, { countsKeys = false } = {}) {
     const deadline = (yield* Clock.currentTimeMillis) + Duration.toMillis(timeout)
     const detail = `no answer within ${Duration.format(timeout)}`
     const inTime = <A, E>(effect: Effect.Effect<A, E>, late: () => E) =>
@@ -32,13 +41,13 @@ export const makeSurvey = (
       )
     const ask = ({ address, id }: Listed & { readonly address: string }) =>
       inTime(
-        askHealth(send, address, id).pipe(Effect.catch(withGreeting)),
+        askHealth(send, address, id, countsKeys).pipe(Effect.catch(withGreeting)),
         () => new ValkeyCommandFailed({ address, command: "INFO", isRefusal: false, detail })
       )
     const shards = yield* inTime(service.shards, () => new ClusterUnreachable({ detail }))
     const listed = shards.flatMap(({ servers = [] }) => servers)
     const [first = ""] = options().nodes
-    const [servers, entry] = yield* Effect.all(
+    const [asked, entry] = yield* Effect.all(
       [
         askServers(listed, ask, ({ nodes }) => nodes.filter(({ flags }) => !flags.includes("handshake"))),
         listed.some(({ address }) => address === first)
@@ -50,8 +59,29 @@ export const makeSurvey = (
       ],
       { concurrency: 2 }
     )
-    for (const { answer, id } of servers) if (answer !== undefined) zones.set(id, answer.summary.zone)
-    return { shards, servers: servers.map((server) => surveyed(server, zones.get(server.id))), entry }
+    for (const { answer, id } of asked) if (answer !== undefined) zones.set(id, answer.summary.zone)
+    // A forgotten server still lists the others, but they don't list it.
+    const isForgotten =
+      entry !== undefined &&
+      !asked.some(({ id }) => id === entry.answer.id) &&
+      entry.answer.nodes.some((node) => asked.some(({ id }) => id === node.id))
+    const found = [...asked, ...(isForgotten ? [{ id: entry.answer.id, ...entry }] : [])].map((server) =>
+      surveyed(server, zones.get(server.id))
+    )
+    const hasTime = deadline - (yield* Clock.currentTimeMillis) > secondMillis
+    const answers = [...found, entry].flatMap((one) => one?.answer ?? [])
+    const askAgain = Effect.fnUntraced(function* (listedServer: SurveyedServer) {
+      let server = listedServer
+      for (const address of hasTime ? secondAddresses(server, answers) : []) {
+        const second = Effect.timeout(ask({ address, id: "" }), secondMillis)
+        server = withSecondAnswer(server, address, yield* Effect.orElseSucceed(second, () => undefined))
+      }
+      const isKnownThere = server.answer !== undefined || secondAddresses(server, answers).includes(first)
+      return entry?.answer.id === server.id && isKnownThere
+        ? withSecondAnswer(server, first, entry.answer)
+        : server
+    })
+    return { shards, servers: yield* Effect.forEach(found, askAgain, { concurrency: "unbounded" }), entry }
   })
 })
 
@@ -68,7 +98,7 @@ const causeOf = ({ detail, isRefusal }: ValkeyCommandFailed): SilenceCause => {
 }
 
 /** `id` stands in while the server cannot tell its own. */
-const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: string) {
+const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: string, countsKeys: boolean) {
   const ifGranted = (command: string, ...words: ReadonlyArray<string>) =>
     Effect.catchIf(
       send(address, command, ...words),
@@ -91,12 +121,23 @@ const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: 
   )
   const isWaiting = view.nodes.some(({ isConnected, pingSentAt }) => !isConnected || pingSentAt > 0)
   const links = listOf(isWaiting ? yield* ifGranted("CLUSTER LINKS") : []).map(fieldsOf)
+  const summary = readServerInfo(info)
+  const isCounted = countsKeys && summary.keys > 0 && ownNode(view.nodes)?.flags.includes("master") === true
+  const keys = Effect.map(send(address, "INFO", "keyspace"), (reply) => readServerInfo(textOf(reply)).keys)
+  // Sent together, so that few writes come between them.
+  const [before = 0, stats, after = 0] = isCounted
+    ? yield* Effect.all([keys, ifGranted("CLUSTER SLOT-STATS", "SLOTSRANGE", "0", "16383"), keys], {
+        concurrency: 3
+      })
+    : []
+  const served = [...readSlotStats(stats).values()].reduce((sum, slot) => sum + slot.keys, 0)
   return {
     ...view,
+    ...(stats !== undefined && { hiddenKeys: Math.max(0, Math.min(before, after) - served) }),
     linksFrom: links
       .filter((link) => link.get("direction") === "from")
       .map((link) => textOf(link.get("node"))),
-    summary: readServerInfo(info),
+    summary,
     fields: readFields(`${info}\n${textOf(clusterInfo)}`),
     settings:
       settings === undefined

@@ -11,12 +11,13 @@ const gap = Duration.millis(1200)
 /** Returns within `timeout`, and as soon as all servers have answered if the cluster is well. */
 export const surveyCluster = Effect.fnUntraced(function* (
   surveys: ValkeySurvey["Service"],
-  timeout: Duration.Duration
+  timeout: Duration.Duration,
+  countsKeys?: boolean
 ): Effect.fn.Return<Survey, ClusterUnreachable> {
-  const [took, earlier] = yield* Effect.timed(surveys.take(timeout))
+  const [took, earlier] = yield* Effect.timed(surveys.take(timeout, { countsKeys }))
   const left = Duration.subtract(timeout, Duration.sum(took, gap))
   if (!Duration.isGreaterThan(left, took) || !isInDoubt(earlier)) return earlier
-  const later = yield* surveys.take(left).pipe(
+  const later = yield* surveys.take(left, { countsKeys }).pipe(
     Effect.delay(gap),
     Effect.orElseSucceed(() => undefined)
   )

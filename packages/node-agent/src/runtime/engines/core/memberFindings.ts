@@ -108,7 +108,7 @@ const silentMember = (
     members: [name],
     cause,
     summary: summary + riskOf(reading, name),
-    remedy: remedy === undefined ? undefined : remedy + removal
+    remedy: member.remedy ?? (remedy === undefined ? undefined : remedy + removal)
   }
 }
 

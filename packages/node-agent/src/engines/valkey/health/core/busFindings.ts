@@ -2,7 +2,9 @@
 import { fewOf } from "../../../../core/listed.ts"
 import {
   type Answering,
+  answers,
   type ClusterView,
+  hasRun,
   type Opinion,
   passing,
   type Server,
@@ -32,6 +34,20 @@ export const isCutOff = ({ opinions }: Server): boolean =>
 const misses = (from: Server, to: Server): boolean =>
   to.opinions.some((opinion) => opinion.of === from.id && isBroken(opinion))
 
+const usesTls = ({ answer }: Server): string | undefined => answer?.settings?.["tls-cluster"]
+
+const linkRemedy = (server: Server, peers: ReadonlyArray<Server>): string => {
+  const { address, failure, node, opinions } = server
+  const isOwn = (other: string) =>
+    other === address || (other === node.address && failure?.cause !== "staleAddress")
+  const wrong = opinions.flatMap((opinion) => opinion.node.address ?? []).find((other) => !isOwn(other))
+  if (wrong !== undefined)
+    return `other servers look for it at ${wrong}: set its cluster-announce-ip to an address that they reach`
+  if (new Set([server, ...peers].flatMap((one) => usesTls(one) ?? [])).size > 1)
+    return "give all servers the same tls-cluster"
+  return `check the firewall for the bus ports (it announces ${node.busPort})${usesTls(server) === "yes" ? ", the certificates," : ""} and the addresses in CLUSTER NODES`
+}
+
 /** Blames the server with the most broken links first, so that one blocked port is one finding. */
 const brokenLinks = ({ answering }: ClusterView): ReadonlyArray<ValkeyFinding> => {
   const suspects = answering.filter(({ opinions }) => opinions.some(isBroken))
@@ -50,21 +66,27 @@ const brokenLinks = ({ answering }: ClusterView): ReadonlyArray<ValkeyFinding> =
         {
           ...passing("problem"),
           code: "valkey.busBlocked",
+          impairs: "link",
           members: isAlone ? [server.name] : [server.name, ...names],
           summary: `${server.name} runs, but the cluster bus between it and ${isAlone ? "the other servers" : fewOf(names)} does not work`,
-          remedy: `check the firewall for the bus ports (its own is ${server.node.busPort}), and the addresses in CLUSTER NODES; CLUSTER MEET tells a server a new address`
+          remedy: linkRemedy(server, peers)
         }
       ]
     })
 }
 
-const isUnknownAt = (server: Server, { answer, id }: Server): boolean =>
+/** Whether the second server has answered without a line about the first. */
+export const isUnknownAt = (server: Server, { answer, id }: Server): boolean =>
   id !== server.id && (answer?.nodes.length ?? 0) > 0 && !server.opinions.some(({ of }) => of === id)
 
-/** Whether so many primaries do not know the replica that it cannot win their vote. */
+/** Whether so many primaries do not know or reach the replica that it cannot win their vote. */
 export const lacksVoters = ({ shards }: ClusterView, { primary }: Shard, replica: Server): boolean => {
   const voters = shards.map((shard) => shard.primary).filter((voter) => voter !== primary)
-  const strangers = voters.filter((voter) => isUnknownAt(replica, voter))
+  const strangers = voters.filter(
+    (voter) =>
+      isUnknownAt(replica, voter) ||
+      (answers(voter) && answers(replica) && (misses(replica, voter) || misses(voter, replica)))
+  )
   return strangers.length > 0 && 2 * (voters.length - strangers.length) <= shards.length
 }
 
@@ -78,18 +100,20 @@ const unknownTo = (
   // A forgotten replica still runs, and single servers may know it again for a moment.
   const own = primaries.find(({ id }) => id === server.node.primaryId)
   const isForgotten = own !== undefined && 2 * primaries.length > shards.length
+  const wasForgetRun = primaries.length > 0 && answering.some((other) => hasRun(other, "forget"))
   const [, ip, port] = /^\[?(.*?)\]?:(\d+)$/.exec(server.node.address ?? "") ?? []
   const meet = (at: Server) => clusterCommand(client, at, `MEET ${ip} ${port} ${server.node.busPort}`)
   return [
     {
       // News of a server that has joined takes some seconds to spread.
-      ...(isForgotten || server.opinions.length === 0
+      ...(isForgotten || wasForgetRun || server.opinions.length === 0
         ? passing("problem")
         : { level: "note", problemAfterMillis: 60_000 }),
       code: "valkey.unknownMember",
+      key: server.id,
       members: [server.name],
       summary: `${server.name} is not known to ${isForgotten ? `its primary ${own.name}` : fewOf(others.map(({ name }) => name))}`,
-      remedy: "if it is to leave the cluster, run CLUSTER RESET on it; otherwise introduce it",
+      remedy: `${server.node.slots.length > 0 ? "" : "if it is to leave the cluster, run CLUSTER RESET on it; otherwise "}introduce it`,
       ...(ip !== undefined && { command: others.map(meet).join(" && ") })
     }
   ]

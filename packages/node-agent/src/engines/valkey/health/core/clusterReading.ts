@@ -10,7 +10,7 @@ import type {
 } from "@coterie/election"
 
 import { fewOf } from "../../../../core/listed.ts"
-import { addressFindings, mayRunElsewhere } from "./addressFindings.ts"
+import { addressFindings, hasLostContact, mayRunElsewhere } from "./addressFindings.ts"
 import { busFindings, isCutOff, lacksVoters } from "./busFindings.ts"
 import { isFit, type ShardRow } from "./clusterTable.ts"
 import {
@@ -24,10 +24,11 @@ import {
   type Survey,
   type ValkeyFinding
 } from "./clusterView.ts"
+import { adviceFor, noFailover } from "./lostServers.ts"
 import { mayFailOver, replicaFindings, replicaState } from "./replicaFindings.ts"
 import { clusterCommand } from "./serverCommands.ts"
 import { cannotWrite, isRefusing, replicasNeededBy, serverFindings } from "./serverFindings.ts"
-import { slotFindings } from "./slotFindings.ts"
+import { noCluster, slotFindings } from "./slotFindings.ts"
 import { rangesName } from "./slotRanges.ts"
 
 /** Each shard is a group, and so is the vote of the primaries. An agent's `table` adds the names and zones of agents, and the drains. */
@@ -52,8 +53,7 @@ export const clusterReading = (survey: Survey, table: ReadonlyArray<ShardRow> = 
         agents = [],
         zone = server.answer?.summary.zone ?? survey.servers.find(({ id }) => id === server.id)?.zone
       } = rows.find(({ id }) => id === server.id) ?? {}
-      const moved =
-        server.failure !== undefined && survey.entry?.answer.id === server.id ? [survey.entry.address] : []
+      const moved = server.address === server.name || !answers(server) ? [] : [server.address]
       return { ...memberOf(view, server), aliases: [server.id, ...agents, ...moved], zone }
     }),
     groups: [
@@ -78,17 +78,27 @@ export const isInDoubt = (survey: Survey): boolean => {
   )
 }
 
-const ownFindings = (view: ClusterView, drained: ReadonlySet<string>): ReadonlyArray<ValkeyFinding> => [
-  ...addressFindings(view),
-  ...serverFindings(view),
-  ...replicaFindings(view, drained),
-  ...busFindings(view),
-  ...slotFindings(view),
-  ...setupNotes(view)
-]
+const ownFindings = (view: ClusterView, drained: ReadonlySet<string>): ReadonlyArray<ValkeyFinding> => {
+  const stray = noCluster(view)
+  if (stray !== undefined) return [stray, ...serverFindings(view), ...busFindings(view)]
+  return [
+    ...addressFindings(view),
+    ...serverFindings(view),
+    // The primary may only have moved, and a takeover would give the shard two.
+    ...(hasLostContact(view) ? [] : view.shards.flatMap((shard) => noFailover(view, shard))),
+    ...replicaFindings(view, drained),
+    ...busFindings(view),
+    ...slotFindings(view),
+    ...setupNotes(view)
+  ]
+}
 
-const settled = ({ ifLasting, ...finding }: ValkeyFinding, earlier: ReadonlyArray<Finding> = []): Finding =>
-  ifLasting !== undefined && earlier.some(({ summary }) => summary === finding.summary)
+const settled = (
+  { ifLasting, key, ...finding }: ValkeyFinding,
+  earlier: ReadonlyArray<ValkeyFinding> = []
+): Finding =>
+  ifLasting !== undefined &&
+  earlier.some((other) => (other.key ?? other.summary) === (key ?? finding.summary))
     ? { ...finding, level: ifLasting }
     : finding
 
@@ -135,7 +145,7 @@ const setupNotes = ({ answering, shards }: ClusterView): ReadonlyArray<Finding> 
     code: "valkey.tooFewPrimaries",
     level: "note",
     members: [],
-    summary: "with fewer than 3 primaries, no replica takes over by itself",
+    summary: "with fewer than 3 primaries that own slots, no replica takes over by itself",
     remedy: "add a shard"
   }
   const lacksVotes = shards.length < 3 && shards.some(({ replicas }) => replicas.length > 0)
@@ -159,28 +169,15 @@ const memberOf = (view: ClusterView, server: Server): EngineMember => {
   const silence = silenceOf(server)
   return {
     name,
-    ...(!server.id.startsWith(address) && { address }),
+    ...(!server.id.startsWith(address) && { address: answers(server) ? name : address }),
     version: answer?.summary.version,
     runId: answer?.fields["run_id"],
     ...(silence && {
       silence,
       isReachedByPeers: isReachedByPeers(server),
-      removeCommand: forget(view, server)
+      ...adviceFor(view, server)
     })
   }
-}
-
-/** To forget an owner of slots would take the cluster down. Since Redis 7.2 one server tells the others. */
-const forget = ({ answering, client, shards }: ClusterView, server: Server): string | undefined => {
-  const knowing = answering
-    .filter(({ id, node }) => node.primaryId !== server.id && server.opinions.some(({ of }) => of === id))
-    .toSorted((a, b) => Number(a.node.primaryId !== undefined) - Number(b.node.primaryId !== undefined))
-  if (answers(server) || knowing.length === 0 || shards.some(({ primary }) => primary === server))
-    return undefined
-  const isSpread = !knowing.some(({ answer }) => answer.summary.version.startsWith("Redis 7.0."))
-  return (isSpread ? knowing.slice(0, 1) : knowing)
-    .map((at) => clusterCommand(client, at, `FORGET ${server.id}`))
-    .join(" && ")
 }
 
 /** The state of a server that gives no usable answer; undefined if it gives one. */
@@ -275,6 +272,14 @@ const uncheckedIn = ({ answering }: ClusterView): ReadonlyArray<Unchecked> =>
       isMissing: answering.some(({ answer }) => answer.fields["paused_actions"] === undefined),
       what: "CLIENT PAUSE, while no client is waiting for its end",
       needs: "Valkey 8.1 or later"
+    },
+    {
+      isMissing: answering.some(
+        ({ answer, node }) =>
+          node.slots.length > 0 && answer.summary.keys > 0 && answer.hiddenKeys === undefined
+      ),
+      what: "keys in slots that their server does not own",
+      needs: "coterie check with +cluster|slot-stats, on Valkey 8 or Redis 8.2"
     },
     {
       isMissing: true,

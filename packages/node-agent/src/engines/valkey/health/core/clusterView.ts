@@ -16,11 +16,11 @@ export interface Survey extends ClusterSurvey {
 }
 
 /** One server. */
-export interface Server {
+export interface Server extends Pick<SurveyedServer, "twinAddress" | "wrongAddress"> {
   readonly id: string
   /** Its address, or the start of its id if it has none of its own. `decommission` takes both. */
   readonly name: string
-  /** Where the cluster sends clients; its name if the cluster has dropped that. */
+  /** Where it answers, or else where the cluster sends clients; its name if the cluster has dropped that. */
   readonly address: string
   /** Its own line of `CLUSTER NODES`, or else the newest that another server has. */
   readonly node: ClusterNode
@@ -61,14 +61,14 @@ export interface ClusterView {
   readonly shards: ReadonlyArray<Shard>
   readonly ownerOf: OwnerOf
   readonly client: Client
-  /** The configured address, if the cluster does not announce it. */
-  readonly entryAddress: string | undefined
 }
 
 /** A finding of Valkey's own. */
 export interface ValkeyFinding extends Finding {
   /** Of a state that is normal for a moment: the level that it gets when two surveys in a row find it. */
   readonly ifLasting?: Finding["level"]
+  /** What must be the same in both surveys. Default: the summary. */
+  readonly key?: string
 }
 
 /** The level of a state that is normal for a moment. */
@@ -82,15 +82,28 @@ export const answers = (server: Server): server is Answering => server.answer !=
 export const countOf = (answer: ServerAnswer | undefined, field: string): number =>
   Number(answer?.fields[field] ?? 0)
 
-/** By how much a counter of `INFO` has risen since the earlier survey; 0 without one. Error counts read like `count=3`. */
+/** By how much a counter of `INFO` has risen since the earlier survey; 0 without one. Errors read like `count=3`, commands like `failed_calls=3`. */
 export const riseOf = ({ answer, earlier }: Server, field: string): number => {
-  const read = ({ fields }: ServerAnswer) => Number(fields[field]?.replace("count=", "") ?? 0)
+  const read = ({ fields }: ServerAnswer) =>
+    Number(fields[field]?.replace(/^.*(count|failed_calls)=/, "") ?? 0)
   return answer === undefined || earlier === undefined ? 0 : read(answer) - read(earlier)
 }
 
-/** Whether a server has marked the node as failing, or the cluster as failed. */
+/** Whether a server has marked the node as failing or failed, or has dropped its address, after which it pings it no more. */
 export const isMarkedFailed = ({ flags }: ClusterNode): boolean =>
-  flags.includes("fail") || flags.includes("fail?")
+  flags.includes("fail") || flags.includes("fail?") || flags.includes("noaddr")
+
+/** Whether whole slots are on their way to or from the server. */
+export const isMigrating = (answer: ServerAnswer): boolean =>
+  [
+    "mem_cluster_slot_import",
+    "cluster_slot_migration_active_tasks",
+    "cluster_slot_migration_active_trim_running"
+  ].some((field) => countOf(answer, field) > 0)
+
+/** Whether the server has run one of these subcommands of `CLUSTER` since it started. */
+export const hasRun = ({ answer }: Answering, ...names: ReadonlyArray<string>): boolean =>
+  names.some((name) => `cmdstat_cluster|${name}` in answer.fields)
 
 /** Whether most of the other servers reach it over the cluster bus; undefined when no other server answers. */
 export const isReachedByPeers = ({ opinions }: Server): boolean | undefined => {
@@ -100,13 +113,19 @@ export const isReachedByPeers = ({ opinions }: Server): boolean | undefined => {
   return opinions.length === 0 ? undefined : 2 * reaching.length > opinions.length
 }
 
+/** Whether it is silent, and the others have given it up. */
+export const hasFailed = (server: Server): boolean =>
+  !answers(server) &&
+  isReachedByPeers(server) === false &&
+  server.opinions.some(({ node }) => isMarkedFailed(node))
+
 /** Puts the answers together. */
 export const clusterView = (survey: Survey): ClusterView => {
   const [now, earlier] = [answersIn(survey), survey.earlier && answersIn(survey.earlier)]
   const lines = Map.groupBy([...now.values()].flatMap(opinionsOf), ({ node }) => node.id)
   const servers = survey.servers
     .flatMap((surveyed): ReadonlyArray<Server> => {
-      const { address, id } = surveyed
+      const { address, id, twinAddress, wrongAddress } = surveyed
       const all = lines.get(id) ?? []
       const own = all.find(({ of }) => of === id)
       const node = (own ?? all.toSorted(newestFirst)[0])?.node ?? listedNode(survey, id)
@@ -118,7 +137,9 @@ export const clusterView = (survey: Survey): ClusterView => {
         {
           id,
           name,
-          address: address ?? name,
+          address: (failure && survey.entry?.answer.id === id ? survey.entry.address : address) ?? name,
+          twinAddress,
+          wrongAddress,
           node,
           answer: now.get(id),
           earlier: earlier?.get(id),
@@ -136,8 +157,7 @@ export const clusterView = (survey: Survey): ClusterView => {
     answering,
     shards: shardsOf(survey, servers, ownerOf),
     ownerOf,
-    client,
-    entryAddress: survey.entry?.address
+    client
   }
 }
 
@@ -193,14 +213,15 @@ const failureOf = (
   { entry, servers }: ClusterSurvey
 ): MemberSilence | undefined => {
   if (address === undefined)
-    return stale("the cluster has dropped that address, because another server answers there")
+    return stale("the cluster has dropped that address, because a server with another node id answered there")
   if (otherServer !== undefined) {
     const other = `node ${otherServer.id.slice(0, 8)}`
     if (servers.some((server) => server.id === otherServer.id)) return stale(`${other} answers there`)
-    const detail =
-      otherServer.nodes.length > 1 ? `it is ${other}` : "it has a new node id, and knows no other node"
-    return { cause: "otherCluster", detail }
+    return otherServer.nodes.length > 1
+      ? { cause: "otherCluster", detail: `it is ${other}` }
+      : stale("a server with a new node id answers there, and knows no other")
   }
+  if (failure?.cause === "otherCluster") return stale("a server without cluster-enabled answers there")
   const leadsNowhere = failure?.cause === "refused" || address.startsWith("?:")
   if (leadsNowhere && entry?.answer.id === id) return stale(`it answers at ${entry.address}`)
   return failure && { cause: failure.cause, detail: failure.detail }

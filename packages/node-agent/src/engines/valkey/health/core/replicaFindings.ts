@@ -2,13 +2,13 @@
 import type { ReplicaCopy } from "@coterie/election"
 import type { ServerAnswer } from "@coterie/rebalancer/engine/valkey"
 
-import { hasMoved } from "./addressFindings.ts"
 import {
   type Answering,
   answers,
   type ClusterView,
   countOf,
-  isMarkedFailed,
+  hasRun,
+  isMigrating,
   passing,
   riseOf,
   type Server,
@@ -26,13 +26,13 @@ export const replicaFindings = (
   drained: ReadonlySet<string>
 ): ReadonlyArray<ValkeyFinding> => [
   ...view.shards.flatMap((shard) => [
-    // Its primary has most likely moved too, and a takeover would give the shard two.
-    ...(hasMoved(view) ? [] : noFailover(view, shard)),
+    ...cameBackEmpty(view, shard),
     ...shard.replicas
       .filter(answers)
       .flatMap((replica) => replicationFault(view.client, shard, replica) ?? []),
     ...failoverDisabled(view.client, shard)
   ]),
+  ...orphans(view),
   ...missingReplicas(view, drained)
 ]
 
@@ -53,7 +53,9 @@ export const replicaState = (shard: Shard, replica: Answering): ReplicaCopy["sta
 }
 
 const isLinked = ({ summary }: ServerAnswer): boolean => summary.isReplicating === true
-const offsetOf = (answer: ServerAnswer | undefined): number => countOf(answer, "master_repl_offset")
+
+/** How much of the stream of writes a server has. */
+export const offsetOf = (answer: ServerAnswer | undefined): number => countOf(answer, "master_repl_offset")
 
 /** A replica that waits for its copy to begin is connected, but only its primary says so. */
 const isLoadingCopy = (
@@ -78,26 +80,30 @@ const replicationFault = (client: Client, shard: Shard, replica: Answering): Val
   const { name, node } = replica
   // A primary that is silent is the finding, and one that has lost its slots is for the rules about slots.
   if (!answers(primary) || node.primaryId === undefined) return undefined
-  if (node.primaryId !== primary.id)
-    return {
-      ...passing("problem"),
-      code: "valkey.wrongPrimary",
-      members: [name],
-      summary: `replica ${name} follows a server that is not the primary of its shard, so it cannot take over`,
-      remedy: `have it follow ${primary.name}`,
-      command: clusterCommand(client, replica, `REPLICATE ${primary.id}`)
-    }
-  const fault = whyNotInSync({ ...shard, primary, client }, replica)
-  // One code for all causes: a replica that fails passes through several, and the finding must keep its age.
-  return (
-    fault && {
-      ...fault,
-      code: "valkey.replicaNotInSync",
-      members: [name],
-      summary: `replica ${name} of ${primary.name} ${fault.summary}`
-    }
-  )
+  const fault =
+    node.primaryId === primary.id
+      ? whyNotInSync({ ...shard, primary, client }, replica)
+      : wrongPrimary(client, primary, replica)
+  if (fault === undefined) return undefined
+  const hasMore =
+    replica.answer.summary.keys > 2 * primary.answer.summary.keys &&
+    replica.answer.fields["master_replid"] !== primary.answer.fields["master_replid"]
+  return {
+    // One code for all causes: a replica that fails passes through several, and the finding must keep its age.
+    code: node.primaryId === primary.id ? "valkey.replicaNotInSync" : "valkey.wrongPrimary",
+    ...fault,
+    members: [name],
+    summary: `replica ${name} of ${primary.name} ${fault.summary}`,
+    remedy: `${hasMore ? "back it up first, because its primary has far fewer keys and a sync would drop the rest; " : ""}${fault.remedy}`
+  }
 }
+
+const wrongPrimary = (client: Client, primary: Server, replica: Server): Fault => ({
+  ...passing("problem"),
+  summary: "follows another server, so it cannot take over",
+  remedy: `have it follow ${primary.name}`,
+  command: clusterCommand(client, replica, `REPLICATE ${primary.id}`)
+})
 
 type Fault = Omit<ValkeyFinding, "code" | "members">
 type Served = Shard & { readonly primary: Answering; readonly client: Client }
@@ -126,15 +132,11 @@ const whyNotInSync = (shard: Served, replica: Answering): Fault | undefined => {
 const otherKeys = (primary: ServerAnswer, replica: ServerAnswer): Fault | undefined =>
   offsetOf(primary) !== offsetOf(replica) ||
   primary.summary.keys === replica.summary.keys ||
-  [primary, replica].some(
-    (answer) =>
-      countOf(answer, "mem_cluster_slot_import") +
-        countOf(answer, "cluster_slot_migration_active_trim_running") >
-      0
-  )
+  [primary, replica].some(isMigrating)
     ? undefined
     : {
         ...passing("problem"),
+        impairs: "copy",
         summary: "has other keys than its primary, though it has received every write",
         remedy:
           countOf(replica, "evicted_keys") > 0
@@ -152,7 +154,9 @@ const overrunsBuffer = (primary: Answering): boolean => {
 }
 
 const isRefusingLogins = (primary: Server): boolean =>
-  ["WRONGPASS", "NOAUTH", "NOPERM"].some((error) => riseOf(primary, `errorstat_${error}`) > 0)
+  ["errorstat_WRONGPASS", "errorstat_NOAUTH", "errorstat_NOPERM", "cmdstat_auth"].some(
+    (field) => riseOf(primary, field) > 0
+  )
 
 const failingSync = ({ client, primary, ...shard }: Served, replica: Answering): Fault | undefined => {
   const [own, wanted] = [replica.answer.summary.version, primary.answer.summary.version]
@@ -211,6 +215,13 @@ const unlinked = (shard: Served, replica: Answering): Fault => {
     }
   }
   const summary = "is not replicating"
+  const { "tls-cluster": isTlsPort, "tls-replication": usesTls } = replica.answer.settings ?? {}
+  if (isTlsPort === "yes" && usesTls === "no")
+    return {
+      ...passing("problem"),
+      summary,
+      remedy: "it has tls-cluster without tls-replication: set tls-replication yes"
+    }
   const role = replica.answer.summary.version.startsWith("Valkey") ? "primary" : "master"
   return {
     ...passing("problem"),
@@ -230,44 +241,62 @@ const secondsOutOfSync = (primary: ServerAnswer, replica: ServerAnswer): number 
       (countOf(replica, "server_time_usec") / 1e6 - countOf(replica, "loading_start_time"))
   )
 
-const hasFailed = (server: Server): boolean =>
-  !answers(server) && server.opinions.some(({ node }) => isMarkedFailed(node))
-
-const noFailover = (
-  { client, shards }: ClusterView,
+/** A primary that was neither given its slots nor promoted since it started has them from its nodes.conf. */
+const cameBackEmpty = (
+  { answering, client, shards }: ClusterView,
   { primary, replicas }: Shard
 ): ReadonlyArray<ValkeyFinding> => {
-  const [successor] = replicas
+  if (!answers(primary)) return []
+  const { fields, summary } = primary.answer
+  const uptime = countOf(primary.answer, "uptime_in_seconds")
+  const hasRestarted =
+    uptime < 3600 &&
+    answering.some(({ answer }) => countOf(answer, "uptime_in_seconds") > uptime + 2) &&
+    fields["second_repl_offset"] === "-1" &&
+    !hasRun(primary, "addslots", "addslotsrange", "setslot", "syncslots", "migration")
+  const hasLoaded =
+    countOf(primary.answer, "rdb_last_load_keys_loaded") > 0 ||
+    (fields["aof_enabled"] === "1" && summary.keys > 0)
+  const others = shards.flatMap((shard) => (shard.primary === primary ? [] : (shard.primary.answer ?? [])))
+  const isOdd = others.length > 0 && others.every((other) => other.summary.keys >= 10 * (summary.keys + 1))
+  const heir = replicas
     .filter(answers)
-    .filter(({ node }) => node.primaryId === primary.id)
-    .toSorted((a, b) => offsetOf(b.answer) - offsetOf(a.answer))
-  if (!hasFailed(primary) || successor === undefined) return []
-  const hasMajority = 2 * shards.filter((shard) => !hasFailed(shard.primary)).length > shards.length
-  const isEmpty =
-    successor.answer.summary.keys === 0 && countOf(successor.answer, "master_link_down_since_seconds") < 0
-  const reason = hasMajority
-    ? mayFailOver(successor)
-      ? ""
-      : ", because cluster-replica-no-failover is set"
-    : ", because too few primaries are left to vote"
-  const finding = {
-    code: "valkey.noFailover",
-    level: "outage",
-    members: [primary.name],
-    summary: `primary ${primary.name} has failed, and its replica ${successor.name} has not taken over${reason}`
-  } as const
-  if (isEmpty)
-    return [{ ...finding, remedy: "bring the primary back: the replica has never received its data" }]
-  // The link may have broken long before the primary failed. The figure itself would make this a new problem at each look.
-  const promote =
-    "promote the replica, which lacks any writes since its link broke (see master_link_down_since_seconds in its INFO)"
-  return [
-    {
-      ...finding,
-      remedy: `bring the primary back, or ${hasMajority ? "" : "if it is not merely cut off, "}${promote}`,
-      command: clusterCommand(client, successor, hasMajority ? "FAILOVER FORCE" : "FAILOVER TAKEOVER")
-    }
-  ]
+    .find(({ answer }) => !isLinked(answer) && answer.summary.keys > summary.keys)
+  return hasRestarted && !hasLoaded && isOdd
+    ? [
+        {
+          code: "valkey.restartedEmpty",
+          level: "problem",
+          members: [primary.name],
+          summary: `primary ${primary.name} has restarted without any keys, though the other primaries have many`,
+          remedy:
+            heir === undefined
+              ? "unless this is a cache, restore its keys from a backup, and keep an append-only file on a disk that lasts"
+              : "promote the replica that still has keys, before it syncs",
+          command: heir && clusterCommand(client, heir, "FAILOVER FORCE")
+        }
+      ]
+    : []
+}
+
+/** Replicas of a server that has lost its slots and is gone, or of each other. A running primary may have replicas before it gets slots. */
+const orphans = ({ answering, client, shards }: ClusterView): ReadonlyArray<ValkeyFinding> => {
+  const [neediest] = shards
+    .filter(({ primary }) => answers(primary))
+    .toSorted((a, b) => a.replicas.length - b.replicas.length)
+  const isOrphan = (server: Answering) =>
+    server.node.primaryId !== undefined &&
+    !shards.some(({ replicas }) => replicas.includes(server)) &&
+    !answering.some(({ id, node }) => id === server.node.primaryId && node.primaryId === undefined)
+  return answering.filter(isOrphan).map((replica) =>
+    Object.assign(passing("problem"), {
+      code: "valkey.wrongPrimary",
+      members: [replica.name],
+      summary: `replica ${replica.name} follows no primary that owns slots`,
+      remedy: `${replica.answer.summary.keys > 0 ? "back it up, because it may have the only copy of its keys; then " : ""}have it follow one`,
+      command: neediest && clusterCommand(client, replica, `REPLICATE ${neediest.primary.id}`)
+    })
+  )
 }
 
 const failoverDisabled = (client: Client, { primary, replicas }: Shard): ReadonlyArray<ValkeyFinding> => {
@@ -301,7 +330,8 @@ const missingReplicas = (
   const bare = staying.filter(({ replicas }) =>
     replicas.every((replica) => !answers(replica) && replica.node.flags.includes("noaddr"))
   )
-  const [first] = bare
+  const served = bare.filter(({ primary }) => answers(primary))
+  const [first] = served
   if (first === undefined) return []
   if (shards.every(({ replicas }) => replicas.every(({ id }) => drained.has(id)))) {
     const subject =
@@ -328,7 +358,7 @@ const missingReplicas = (
         !drained.has(id)
     )
   ]
-  return bare.map(({ primary, replicas }, index) => {
+  return served.map(({ primary, replicas }, index) => {
     const spare = spares[index]
     const outsider = replicas.length === 0 ? followerOf(primary) : undefined
     const add = spare === undefined ? `add one: ${addReplica(client, primary)}` : "give it a spare server"

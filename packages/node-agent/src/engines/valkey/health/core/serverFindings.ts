@@ -74,6 +74,7 @@ const refusal = ({ client, level, server }: Subject<Server>): Fault | undefined 
 
 const atMaxclients = (name: string, level: Subject["level"]): Fault => ({
   code: "valkey.maxClients",
+  impairs: "copy",
   level,
   summary: `${name} has reached maxclients, and refuses new connections`,
   remedy: "close idle connections, or raise maxclients over a connection that is open"
@@ -143,6 +144,7 @@ const memory = (subject: Subject): Fault | undefined => {
   if (ofPrimary === undefined || fullnessOf(ofPrimary) >= nearlyFull) return undefined
   return {
     code: "valkey.replicaTooSmall",
+    impairs: "copy",
     level,
     summary: `the data of replica ${name} fills its maxmemory, so it would refuse writes after a fail-over`,
     remedy: "raise its limit",
@@ -201,6 +203,7 @@ const snapshots = ({ level, server: { answer, name } }: Subject): Fault | undefi
     return {
       ...failed,
       level,
+      impairs: "copy",
       summary: `${name} ${refuses(level)} (MISCONF), because it could not save its snapshot`
     }
   const isScheduled = answer.settings?.["save"] !== ""
@@ -217,6 +220,7 @@ const appendOnlyFile = ({ level, server: { answer, name } }: Subject): Fault | u
   if (fields["aof_last_write_status"] === "err")
     return {
       code: "valkey.aofWriteFailed",
+      impairs: "copy",
       level,
       summary: `${name} ${refuses(level)} (MISCONF), because it cannot write its append-only file`,
       remedy: checkDisk
@@ -258,6 +262,7 @@ const pause = ({ client, level, server }: Subject): Fault | undefined => {
   }
   return {
     ...paused,
+    impairs: "copy",
     ...(countOf(answer, "paused_timeout_milliseconds") > 2000 && { level }),
     summary: `${name} holds all writes back (CLIENT PAUSE)`,
     remedy: "unless a tool needs the pause, end it",

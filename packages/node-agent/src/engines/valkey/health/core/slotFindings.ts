@@ -1,15 +1,23 @@
 /** Slots that no server serves, that servers disagree about, or that are half moved. */
 import { fewOf } from "../../../../core/listed.ts"
-import { isCutOff } from "./busFindings.ts"
-import { type Answering, type ClusterView, passing, type ValkeyFinding } from "./clusterView.ts"
+import { isCutOff, isUnknownAt } from "./busFindings.ts"
+import {
+  type Answering,
+  answers,
+  type ClusterView,
+  countOf,
+  hasRun,
+  isMigrating,
+  passing,
+  type ValkeyFinding
+} from "./clusterView.ts"
 import { clusterCommand } from "./serverCommands.ts"
-import { cutAt, type OwnerOf, ownersBy, type Ranges, rangesBy, slotsName } from "./slotRanges.ts"
+import { cutAt, type OwnerOf, ownersBy, type Ranges, rangesBy, slotCount, slotsName } from "./slotRanges.ts"
 
 /** The findings about slots. */
 export const slotFindings = (view: ClusterView): ReadonlyArray<ValkeyFinding> => {
   const [first] = view.answering
   if (first === undefined) return []
-  if (view.shards.length === 0) return [noSlots(view, first)]
   const opinions = view.answering
     .filter(({ answer }) => answer.nodes.length > 0)
     .map((server) => ({ server, ownerOf: ownersBy(server.answer.nodes) }))
@@ -21,23 +29,53 @@ export const slotFindings = (view: ClusterView): ReadonlyArray<ValkeyFinding> =>
   return [
     ...unowned(view, first, opinions, pieces),
     ...disagreements(view, opinions, pieces),
-    ...superseded(view),
+    ...hiddenKeys(view),
     ...clusterDown(view),
     ...openSlots(view)
   ]
 }
 
-/** A server that was reset looks like one whose cluster was never created. To assign it the slots would start a second cluster. */
-const noSlots = ({ client, servers }: ClusterView, { address, name }: Answering): ValkeyFinding => {
-  // The tool refuses servers that know each other.
-  const reset = servers.length > 1 ? ", run CLUSTER RESET on each server, and then" : ""
+/**
+ * Servers that form no cluster: they have no slots, or one is alone with some. A server that was reset looks like one whose cluster was never
+ * created, and to assign it the slots would start a second cluster.
+ */
+export const noCluster = (view: ClusterView): ValkeyFinding | undefined => {
+  const {
+    answering: [first],
+    client,
+    servers,
+    shards: [shard]
+  } = view
+  const owned = shard?.ranges.reduce((sum, range) => sum + range.last - range.first + 1, 0) ?? 0
+  if (first === undefined || owned === slotCount || (owned > 0 && servers.length > 1)) return undefined
+  // It tells nothing about its slots yet.
+  if (first.answer.nodes.length === 0) return undefined
+  const own =
+    shard === undefined
+      ? "belongs to no cluster with slots"
+      : `knows no other server, and owns only ${slotsName(shard.ranges)}`
+  const alone = `only if it is to serve all slots alone: ${client} --cluster fix ${first.address}`
   return {
     code: "valkey.noSlots",
     level: "outage",
-    members: [name],
-    summary: `${name} belongs to no cluster with slots`,
-    remedy: `to add it to one: ${client} --cluster add-node ${address} CLUSTER_HOST:PORT; if the cluster has never been created${reset}: ${client} --cluster create ${address} OTHER_HOST:PORT...`
+    members: [first.name],
+    impairs: "view",
+    summary: `${first.name} ${own}`,
+    remedy: `${howToJoin(view, first)}${shard === undefined ? "" : `; ${alone}`}`
   }
+}
+
+const howToJoin = ({ client, servers }: ClusterView, server: Answering): string => {
+  const { address, answer, node } = server
+  const wasHeard = countOf(answer, "cluster_stats_messages_pong_received") > 0
+  const meet = `open the bus ports between the servers (it announces ${node.busPort}), and run CLUSTER MEET IP PORT BUS_PORT`
+  if (!wasHeard && hasRun(server, "meet", "set-config-epoch"))
+    return `it has never been in contact with another server: ${meet}`
+  if (answer.summary.keys > 0 || node.slots.length > 0)
+    return "if it was in a cluster and has been reset or has lost its nodes.conf, keep its data, and run coterie check at another server of that cluster"
+  // The tool refuses servers that know each other.
+  const reset = servers.length > 1 ? ", run CLUSTER RESET on each server, and then" : ""
+  return `if it was in a cluster and has been reset or has lost its nodes.conf, coterie check at another server shows where it is missing; to add it: ${client} --cluster add-node ${address} CLUSTER_HOST:PORT; if the cluster has never been created${reset}: ${client} --cluster create ${address} OTHER_HOST:PORT...`
 }
 
 /** Whom one server takes for the owner of each slot. */
@@ -59,35 +97,32 @@ const unowned = (
   return [...rangesBy(pieces, (slot) => (ownerOf(slot) === undefined ? formerOwner(slot) : "owned"))].flatMap(
     ([former, ranges]): ReadonlyArray<ValkeyFinding> => {
       if (former === "owned") return []
-      const summary = `no primary owns ${slotsName(ranges)}`
-      const code = "valkey.unownedSlots"
-      if (former === undefined) {
-        // The tool asks before it assigns slots, also with --cluster-yes.
-        const command = `yes yes | ${client} --cluster fix ${first.address}`
-        return [{ code, level: "outage", members: [], summary, remedy: "assign them", command }]
-      }
-      // A source that has just handed slots over may be asked after its target was.
+      const assign = "assign each to the primary that has its keys, or to any if none has"
       return [
         {
-          ...passing("outage"),
-          code,
-          members: [former.name],
-          summary: `${summary}: ${former.name} has given them up`,
-          remedy: `if CLUSTER COUNTKEYSINSLOT finds their keys on another primary, name that primary with CLUSTER SETSLOT NODE on every primary; otherwise have ${former.name} take them again`,
-          command: clusterCommand(client, former, `ADDSLOTSRANGE ${bounds(ranges)}`)
+          // A source that has just handed slots over may be asked after its target was.
+          ...(former === undefined ? { level: "outage" } : passing("outage")),
+          code: "valkey.unownedSlots",
+          members: former === undefined ? [] : [former.name],
+          summary: `no primary owns ${slotsName(ranges)}${former === undefined ? "" : `: ${former.name} has given them up`}`,
+          remedy:
+            former === undefined
+              ? `if their primary was forgotten or has never joined, open the bus ports to it and CLUSTER MEET it; otherwise ${assign}`
+              : assign,
+          // The tool asks before it assigns slots, also with --cluster-yes.
+          command: `yes yes | ${client} --cluster fix ${(former ?? first).address}`
         }
       ]
     }
   )
 }
 
-const bounds = (ranges: Ranges): string => ranges.map(({ first, last }) => `${first} ${last}`).join(" ")
-
 const disagreements = (
-  { ownerOf }: ClusterView,
+  view: ClusterView,
   maps: ReadonlyArray<SlotMap>,
   pieces: Ranges
 ): ReadonlyArray<ValkeyFinding> => {
+  const { ownerOf } = view
   const wrong = maps.flatMap((map) => {
     const differs = (slot: number) => ownerOf(slot) !== undefined && map.ownerOf(slot) !== ownerOf(slot)
     const ranges = rangesBy(pieces, differs).get(true)
@@ -95,7 +130,13 @@ const disagreements = (
     const { answer, id, name } = map.server
     const claims = rangesBy(pieces, (slot) => differs(slot) && map.ownerOf(slot) === id).get(true)
     const isServing = claims !== undefined && answer.fields["cluster_state"] !== "fail"
-    return [{ name, isServing, slots: slotsName(isServing ? claims : ranges) }]
+    const owner = view.answering.find((server) => server.id === ownerOf(ranges[0]?.first ?? 0))
+    // Otherwise another finding tells why the news does not arrive.
+    const isHeard =
+      owner !== undefined && !isUnknownAt(owner, map.server) && !isCutOff(owner) && !isCutOff(map.server)
+    return [
+      { name, isServing, owner: isHeard ? owner : undefined, slots: slotsName(isServing ? claims : ranges) }
+    ]
   })
   const outdated = Map.groupBy(
     wrong.filter(({ isServing }) => !isServing),
@@ -105,8 +146,10 @@ const disagreements = (
     ...wrong.filter(({ isServing }) => isServing).map(({ name, slots }) => twoOwners(name, slots)),
     ...[...outdated].map(([slots, servers]) =>
       disputed(
+        view,
         servers.map(({ name }) => name),
-        slots
+        slots,
+        servers[0]?.owner
       )
     )
   ]
@@ -117,33 +160,45 @@ const twoOwners = (name: string, slots: string): ValkeyFinding => ({
   code: "valkey.twoOwners",
   members: [name],
   summary: `${name} accepts writes to ${slots}, which another primary has taken over; those writes will be lost`,
-  remedy: "keep clients away from it until it has heard from the other servers"
+  remedy: "keep clients away from it, and copy the keys that you need before it hears from that primary"
 })
 
-const disputed = (members: ReadonlyArray<string>, slots: string): ValkeyFinding => ({
+const disputed = (
+  { client }: ClusterView,
+  members: ReadonlyArray<string>,
+  slots: string,
+  owner?: Answering
+): ValkeyFinding => ({
   ...passing("problem"),
   code: "valkey.slotsDisputed",
   members,
   summary: `${fewOf(members)} cannot send clients to the owner of ${slots}`,
-  remedy: "check the cluster bus to that owner"
+  ...(owner && {
+    remedy: `if the cluster bus works, have ${owner.name} claim them anew`,
+    command: clusterCommand(client, owner, "BUMPEPOCH")
+  })
 })
 
-/** A stopped primary learns of its successor from the other servers. If they have not heard of it either, it serves its old slots again. */
-const superseded = ({ shards }: ClusterView): ReadonlyArray<ValkeyFinding> =>
-  shards
-    .filter(({ primary }) => primary.answer !== undefined && isCutOff(primary))
-    .flatMap(({ primary, replicas }) =>
-      replicas
-        .filter(({ failure, node }) => failure?.cause === "refused" && node.slots.length > 0)
-        .map(({ name }) => ({
-          code: "member.silent",
-          level: "problem",
-          members: [name],
-          cause: "refused",
-          summary: `${name} does not answer: it refuses connections`,
-          remedy: `don't start it until the other servers reach ${primary.name}: that server has taken over, so writes to ${name} would be lost`
-        }))
+/** A server that imports slots has their keys before it owns them, and one that has exported them deletes the keys afterwards. */
+const hiddenKeys = ({ answering }: ClusterView): ReadonlyArray<ValkeyFinding> =>
+  answering
+    .filter(
+      ({ answer, node }) =>
+        node.flags.includes("master") && node.openSlots.length === 0 && !isMigrating(answer)
     )
+    .filter(
+      ({ answer, node }) => (node.slots.length === 0 ? answer.summary.keys : (answer.hiddenKeys ?? 0)) > 0
+    )
+    .map(({ name }) => ({
+      level: "note",
+      ifLasting: "problem",
+      problemAfterMillis: 60_000,
+      code: "valkey.hiddenKeys",
+      members: [name],
+      summary: `${name} has keys in slots that it does not own, so no client can read them`,
+      remedy:
+        "back it up; CLUSTER COUNTKEYSINSLOT on it shows the slots, whose owners may lack these keys or have newer ones"
+    }))
 
 const clusterDown = ({ answering, servers, shards }: ClusterView): ReadonlyArray<ValkeyFinding> => {
   const down = answering.filter(
@@ -158,6 +213,7 @@ const clusterDown = ({ answering, servers, shards }: ClusterView): ReadonlyArray
     down.length === servers.length
       ? "every server refuses"
       : `${fewOf(names)} ${down.length === 1 ? "refuses" : "refuse"}`
+  const allowsReads = down.some(({ answer }) => answer.settings?.["cluster-allow-reads-when-down"] === "yes")
   const isServing = shards.some(({ primary }) => down.some(({ id }) => id === primary.id))
   return [
     {
@@ -165,12 +221,12 @@ const clusterDown = ({ answering, servers, shards }: ClusterView): ReadonlyArray
       ...(isServing || isEverywhere ? { level: "outage" } : passing("problem")),
       code: "valkey.clusterDown",
       members,
-      summary: `${subject} commands on keys (CLUSTERDOWN)`
+      summary: `${subject} ${allowsReads ? "writes" : "commands on keys"} (CLUSTERDOWN)`
     }
   ]
 }
 
-const openSlots = ({ answering, client }: ClusterView): ReadonlyArray<ValkeyFinding> => {
+const openSlots = ({ answering, client, shards }: ClusterView): ReadonlyArray<ValkeyFinding> => {
   // Valkey's replicas show the open slots of their primaries.
   const open = answering.filter(({ node }) => node.openSlots.length > 0 && node.primaryId === undefined)
   const [first] = open
@@ -179,6 +235,19 @@ const openSlots = ({ answering, client }: ClusterView): ReadonlyArray<ValkeyFind
   const pieces = cutAt([...slots].map((slot) => ({ first: slot, last: slot })))
   const ranges = rangesBy(pieces, (slot) => slots.has(slot)).get(true) ?? []
   const members = open.map(({ name }) => name)
+  const unaware = shards
+    .filter(({ primary }) => members.includes(primary.name))
+    .flatMap(({ replicas }) =>
+      replicas.filter((replica) => answers(replica) && replica.node.openSlots.length === 0)
+    )
+    .map(({ name }) => name)
+  const risk: ValkeyFinding = {
+    code: "valkey.openSlots",
+    level: "note",
+    members: unaware,
+    impairs: "copy",
+    summary: `a fail-over to ${fewOf(unaware)} would hide the keys that have moved, because replicas do not know of open slots`
+  }
   return [
     {
       ...passing("problem"),
@@ -187,6 +256,7 @@ const openSlots = ({ answering, client }: ClusterView): ReadonlyArray<ValkeyFind
       summary: `${fewOf(members)} ${open.length === 1 ? "has" : "have"} ${slotsName(ranges)} open for a move key by key, and no other slot can move meanwhile`,
       remedy: "if no tool is moving them, close them",
       command: `${client} --cluster fix ${first.address}`
-    }
+    },
+    ...(unaware.length === 0 ? [] : [risk])
   ]
 }

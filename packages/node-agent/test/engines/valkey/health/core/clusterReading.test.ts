@@ -1,25 +1,10 @@
 import { assert, describe, it } from "vitest"
 
 import { clusterReading, isInDoubt } from "../../../../../src/engines/valkey/health/core/clusterReading.ts"
-import { diagnose, sentenceOf } from "../../../../../src/runtime/engines/core/diagnose.ts"
+import { diagnose } from "../../../../../src/runtime/engines/core/diagnose.ts"
 import { okToStop } from "../../../../../src/runtime/engines/core/okToStop.ts"
+import { type Change, findingsAfter, forgetsA2, readingAfter } from "../afterChange.ts"
 import { type Recorded, recorded } from "../recorded.ts"
-
-type Change = (cluster: Recorded, isLater: boolean) => void
-
-/** Two surveys in a row, with the same change. */
-const readingAfter = (change: Change, make?: "redis-7.0.15") => {
-  const [earlier, later] = [recorded(make), recorded(make)]
-  change(earlier, false)
-  change(later, true)
-  return clusterReading({ ...later.survey, earlier: earlier.survey })
-}
-
-const findingsAfter = (change: Change, make?: "redis-7.0.15") =>
-  diagnose(readingAfter(change, make))
-    .findings.filter(({ code }) => !code.endsWith(".singlePointOfFailure"))
-    .map((finding) => `${finding.level} ${finding.code}: ${sentenceOf(finding)}`)
-    .join("\n")
 
 const onRedisWith = (fields: Record<string, string>) =>
   findingsAfter((c) => c.says("a", fields), "redis-7.0.15")
@@ -39,11 +24,6 @@ const waitsForCopy = (cluster: Recorded) => {
 const blocksBus = (cluster: Recorded) => {
   cluster.line("b2", { flags: ["slave", "fail?"] }, "a", "b", "c", "a2", "c2")
   for (const id of ["a", "b", "c"]) cluster.line(id, { flags: ["master", "fail?"] }, "b2")
-}
-
-const forgetsA2 = (cluster: Recorded, ...ids: ReadonlyArray<string>) => {
-  for (const { answer, id } of cluster.survey.servers)
-    answer.nodes = answer.nodes.filter((node) => node.id !== "a2" || !ids.includes(id))
 }
 
 describe.each(["valkey-9.1.0", "redis-7.0.15"] as const)("a healthy cluster of %s", (make) => {
@@ -264,7 +244,7 @@ describe("the findings about a Valkey Cluster", () => {
         c.says("a2", { master_link_down_since_seconds: "-1" })
         c.dies("a")
       },
-      /the replica has never received its data$/m
+      /has not synced since it started; .* only if that is impossible, promote the replica, which has no keys/
     ],
     [
       "a ghost without an address",
@@ -399,15 +379,16 @@ describe("the findings about a Valkey Cluster", () => {
       "a failed primary whose replica lost its link long before",
       (c) => {
         c.unlinks("a2")
-        c.says("a2", { master_link_down_since_seconds: "900" })
+        c.says("a2", { master_link_down_since_seconds: "900" }, { keys: 5 })
         c.dies("a")
+        c.line("a", { pingSentAt: Number(c.server("b").answer.fields["server_time_usec"]) / 1000 - 9000 })
       },
-      /valkey.noFailover: .*promote the replica, which lacks any writes since its link broke \D*: .*FORCE$/m
+      /lost its link before the primary failed; .* only if that is impossible, promote the replica, which lacks any writes.*FORCE$/m
     ],
     [
       "slots that their owner has given up",
       (c) => c.line("a", { slots: [{ first: 100, last: 5460 }] }, "a"),
-      /valkey.unownedSlots: .*COUNTKEYSINSLOT.*otherwise .*-h a -p 6379 CLUSTER ADDSLOTSRANGE 0 99$/m
+      /valkey.unownedSlots: .*given them up; assign each to the primary that has its keys.*--cluster fix a:6379$/m
     ],
     [
       "a new replica that only its primary knows yet",
@@ -516,6 +497,12 @@ describe("the findings about a Valkey Cluster", () => {
       readingAfter((c) => void (c.server("a").answer.settings = undefined)).unchecked.map(
         ({ needs }) => needs
       ),
-      ["the right +config|get", "reading all of the data", "their own errors", "monitoring over time"]
+      [
+        "the right +config|get",
+        "coterie check with +cluster|slot-stats, on Valkey 8 or Redis 8.2",
+        "reading all of the data",
+        "their own errors",
+        "monitoring over time"
+      ]
     ))
 })
