@@ -28,6 +28,10 @@ export interface RaftReader<State extends NodeState> {
   readonly ask: (origin: string, timeout: Duration.Duration, follow: Follow) => Effect.Effect<State, Reason>
   /** Asks a node for what changes within seconds. */
   readonly askAgain: (answers: Answers<State>, timeout: Duration.Duration) => Effect.Effect<State, Reason>
+  /** Origins that no node has announced, each with the peer address of the node sought there. A reader with a login must not guess. */
+  readonly guess?: ((view: ClusterView<State>) => ReadonlyMap<string, string>) | undefined
+  /** What a node without members is waiting for, and what to check. */
+  readonly whyNotJoined?: (state: State) => string
   /** The members demand that a peer's certificate names the host of its peer address. */
   readonly verifiesPeerHosts?: boolean
   /** Asks a member's peer port who is there. */
@@ -56,6 +60,7 @@ const peerTimeoutMax = Duration.millis(700)
 const peerRestMillis = 3_600_000
 /** A healthy cluster is checked within 3 s. */
 const dataTimeoutMax = Duration.millis(1500)
+const guessTimeoutMax = Duration.millis(1200)
 /** Nodes that one inspection asks at most. */
 const nodesMax = 100
 
@@ -88,7 +93,8 @@ export const makeInspectCluster = <State extends NodeState>(
       })
     )
     yield* Fiber.join(asking)
-    if (survey.view().members.length === 0) return yield* survey.failures.get(reader.local) ?? notJoined
+    if (survey.view().members.length === 0)
+      return yield* survey.failures.get(reader.local) ?? notJoined(reader, survey.view())
     const [certificates, [peerCertificates, peerPorts], announced] = yield* Effect.all(
       [
         checkCertificates(reader, survey.view().running, yield* until(due)),
@@ -121,10 +127,12 @@ export const makeInspectCluster = <State extends NodeState>(
   })
 }
 
-const notJoined = new Unavailable({
-  detail:
-    "the node has not joined a cluster: check that the nodes it is to join run, and that it reaches their peer addresses"
-})
+const notJoined = <State extends NodeState>(reader: RaftReader<State>, { strays }: ClusterView<State>) => {
+  const why = strays[0] && reader.whyNotJoined?.(strays[0].last)
+  return new Unavailable({
+    detail: `the node has not joined a cluster: ${why ?? "check that the nodes it is to join run, and that it reaches their peer addresses"}`
+  })
+}
 
 const dataUnread: Checked = {
   findings: [],
@@ -209,6 +217,9 @@ const until = (dueMillis: number) =>
 
 const keyOf = ({ id, peerAddress }: ListedMember) => `${id} ${peerAddress}`
 
+const hasPeer = (nodes: ReadonlyArray<Pick<NodeState, "peerAddress">>, address: string | undefined) =>
+  address !== undefined && nodes.some(({ peerAddress }) => peerAddress === address)
+
 const makeSurvey = <State extends NodeState>(
   reader: RaftReader<State>,
   memory: Memory,
@@ -228,15 +239,15 @@ const makeSurvey = <State extends NodeState>(
   const askEach = (origins: ReadonlyArray<string | undefined>, due: number): Effect.Effect<void> =>
     Effect.forEach(origins, (origin) => askOne(origin, due), { concurrency: "unbounded", discard: true })
 
-  const askOne = Effect.fnUntraced(function* (origin: string | undefined, due: number) {
+  const askOne = Effect.fnUntraced(function* (origin: string | undefined, due: number, sought?: string) {
     if (origin === undefined || asked.has(origin) || asked.size >= nodesMax || isDowngrade(local, origin))
       return
     asked.add(origin)
     const follow: Follow = (members, self) =>
       Effect.suspend(() => {
         // A node of another cluster may have taken over a member's address. Our login must not go to that cluster's members.
-        if (origin !== local && members.filter((member) => known.has(keyOf(member))).length < 2)
-          return Effect.void
+        const isOurs = members.filter((member) => known.has(keyOf(member))).length >= 2
+        if (origin !== local && !isOurs && !hasPeer(members, sought)) return Effect.void
         if (origin === local) localId = self ?? localId
         for (const member of members) known.add(keyOf(member))
         return askEach(
@@ -244,11 +255,11 @@ const makeSurvey = <State extends NodeState>(
           due
         )
       })
-    const answer = yield* Effect.result(
-      reader.ask(origin, Duration.min(firstTimeout, yield* until(due)), follow)
-    )
+    const timeout = Duration.min(sought === undefined ? firstTimeout : guessTimeoutMax, yield* until(due))
+    const answer = yield* Effect.result(reader.ask(origin, timeout, follow))
     if (Result.isFailure(answer)) failures.set(origin, answer.failure)
-    else answers.set(origin, { origin, first: answer.success, last: answer.success })
+    else if (sought === undefined || hasPeer([answer.success, ...answer.success.members], sought))
+      answers.set(origin, { origin, first: answer.success, last: answer.success })
   })
 
   const askAgain = Effect.fnUntraced(function* (before: Answers<State>, due: number) {
@@ -272,7 +283,11 @@ const makeSurvey = <State extends NodeState>(
   })
 
   const seeds = [local, ...remembered.map(({ origin }) => origin), ...memory.twins]
-  return { askAll: (due: number) => askEach(seeds, due), settle, view, failures }
+  const askAll = (due: number) =>
+    Effect.flatMap(askEach(seeds, due), () =>
+      Effect.forEach(reader.guess?.(view()) ?? [], ([at, peer]) => askOne(at, due, peer), { concurrency: 16 })
+    )
+  return { askAll, settle, view, failures }
 }
 
 const silencesOf = (failures: ReadonlyMap<string, Reason>) => ({

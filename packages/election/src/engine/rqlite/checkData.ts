@@ -1,5 +1,5 @@
-/** Has each node check its SQLite file and count its rows. The queries stay on that node, and add nothing to the log. */
-import { Duration, Effect, Result, Schema } from "effect"
+/** Has each node check its SQLite file, count its rows and sum up their values. The queries stay on that node, and add nothing to the log. */
+import { Duration, Effect, Schema } from "effect"
 
 import type { Checked } from "../raft/core/certificateFindings.ts"
 import type { ClusterView, RunningMember } from "../raft/core/clusterView.ts"
@@ -21,8 +21,20 @@ export interface DataSource {
 }
 
 const pageBytes = 4096
-const tablesQuery =
-  "SELECT name FROM sqlite_master WHERE type = 'table' AND rootpage > 0 AND name NOT GLOB 'sqlite_*' ORDER BY 1"
+const columnsQuery = `SELECT t.name, c.name FROM sqlite_master t, pragma_table_info(t.name) c
+  WHERE t.type = 'table' AND t.rootpage > 0 AND t.name NOT GLOB 'sqlite_*' ORDER BY 1, 2`
+
+/** The checksums of all columns share these amounts, and read at most twice as much. */
+const [valuesMax, digitsMax] = [100_000, 3_000_000]
+
+const quoted = (name: string) => `"${name.replaceAll('"', '""')}"`
+
+/** SQLite has no hash function, so this counts how often each hexadecimal digit occurs in the column's first values. */
+const checksumOf = ([table = "", column = ""]: ReadonlyArray<string>, share: number) => {
+  const values = `SELECT hex(substr(${quoted(column)}, 1, 200)) v FROM ${quoted(table)} NOT INDEXED LIMIT ${Math.ceil(valuesMax * share)}`
+  const digits = `SELECT substr(group_concat(v), 1, ${Math.ceil(digitsMax * share)}) h FROM (${values})`
+  return `(SELECT group_concat(length(replace(h, printf('%X', key), ''))) FROM (${digits}) CROSS JOIN json_each('[${Array.from({ length: 16 }, () => 0).join()}]')) c`
+}
 
 const decodeRows = Schema.decodeUnknownEffect(
   Schema.fromJsonString(
@@ -54,8 +66,8 @@ const readData = (
   { last, name, origin }: RunningMember<RqliteState>,
   timeout: Duration.Duration
 ): Effect.Effect<DataReading> => {
-  /** The values of all rows. Fails with SQLite's own words, if it gave any. */
-  const select = (sql: string): Effect.Effect<ReadonlyArray<string>, string> =>
+  /** Fails with SQLite's own words, if it gave any. */
+  const select = (sql: string): Effect.Effect<ReadonlyArray<ReadonlyArray<string>>, string> =>
     query(
       origin,
       `level=none&db_timeout=${Math.ceil(Duration.toMillis(timeout))}ms&q=${encodeURIComponent(sql)}`,
@@ -64,29 +76,45 @@ const readData = (
       Effect.flatMap(decodeRows),
       Effect.mapError(() => ""),
       Effect.flatMap(({ results: [{ error, values = [] }] }) =>
-        error === undefined ? Effect.succeed(values.flat().map(String)) : Effect.fail(error)
+        error === undefined ? Effect.succeed(values.map((row) => row.map(String))) : Effect.fail(error)
       )
     )
-  const countRows = Effect.gen(function* () {
-    const tables = yield* select(tablesQuery)
-    const counts = tables.map((table) => `(SELECT count(*) FROM "${table.replaceAll('"', '""')}")`)
-    const rows = tables.length === 0 ? [] : yield* select(`SELECT ${counts.join(", ")}`)
+  /** One value for each expression. Fails if a write came between. */
+  const compute = Effect.fnUntraced(function* (expressions: ReadonlyArray<string>) {
+    const [row = []] = expressions.length === 0 ? [] : yield* select(`SELECT ${expressions.join(", ")}`)
     const { health } = yield* status(origin, timeout)
     const hasRested = health.committed === last.log?.applied && health.fsmIndex === last.health?.fsmIndex
-    return hasRested ? tables.map((table, index) => [table, Number(rows[index])] as const) : undefined
+    return hasRested ? row : yield* Effect.fail("")
   })
-  const read = Effect.gen(function* (): Effect.fn.Return<DataReading> {
-    const checked = yield* Effect.result(select("PRAGMA quick_check(1)"))
-    if (Result.isFailure(checked))
-      return { name, isDamaged: /malformed|not a database|I\/O error/.test(checked.failure) || undefined }
-    const [verdict = ""] = checked.success
+  // Each step adds to the reading, so one that fails or is late loses nothing.
+  let reading: DataReading = { name, isDamaged: undefined }
+  const read = Effect.gen(function* () {
+    const [[verdict = ""] = []] = yield* Effect.catchIf(
+      select("PRAGMA quick_check(1)"),
+      (error) => /malformed|not a database|I\/O error/.test(error),
+      (error) => Effect.succeed([[error]])
+    )
     // Some versions of SQLite cannot check a full-text index over a read-only connection.
-    if (verdict !== "ok") return { name, isDamaged: !verdict.includes("unable to validate") || undefined }
-    const rows = yield* Effect.orElseSucceed(countRows, () => undefined)
-    return { name, isDamaged: false, position: last.log?.applied, rows }
+    if (verdict.includes("unable to validate")) return
+    reading = { name, isDamaged: verdict !== "ok", position: last.log?.applied }
+    if (verdict !== "ok") return
+    const columns = yield* select(columnsQuery)
+    const tables = [...new Set(columns.map(([table = ""]) => table))]
+    const counts = yield* compute(tables.map((table) => `(SELECT count(*) FROM ${quoted(table)})`))
+    const rows = new Map(tables.map((table, index) => [table, counts[index]]))
+    reading = { ...reading, rows }
+    // Equal counts give every node the same shares.
+    const sizes = columns.map(([table = ""]) => Number(rows.get(table)))
+    const total = sizes.reduce((sum, size) => sum + size, 1)
+    const sums = yield* compute(
+      columns.map((column, index) =>
+        checksumOf(column, Math.max((sizes[index] ?? 0) / total, 1 / columns.length))
+      )
+    )
+    const labels = columns.map(([table, column]) => `${table}.${column}`)
+    reading = { ...reading, values: new Map(labels.map((label, index) => [label, sums[index]])) }
   })
   const isSmall =
     last.health !== undefined && (last.health.database?.usedPages ?? 0) * pageBytes <= readBytesMax
-  const unread = Effect.succeed({ name, isDamaged: undefined })
-  return isSmall ? Effect.timeoutOrElse(read, { duration: timeout, orElse: () => unread }) : unread
+  return Effect.map(isSmall ? Effect.ignore(Effect.timeout(read, timeout)) : Effect.void, () => reading)
 }

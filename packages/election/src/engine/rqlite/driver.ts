@@ -10,11 +10,10 @@ import {
   Unsupported
 } from "../../ConsensusGroups.ts"
 import { isDowngrade } from "../../core/isDowngrade.ts"
-import { readFailure, timesNodes, type RqliteAnswer } from "../../core/rqliteAnswers.ts"
-import { failureReason } from "../failureReason.ts"
+import { timesNodes } from "../../core/rqliteAnswers.ts"
 import type { Reason } from "../transferLeadership.ts"
 import type { GroupDirectory } from "./groupDirectory.ts"
-import { decodeNodes, decodeStatus, type NodeReading, type StatusReading } from "./replies.ts"
+import { bodyOf, decodeNodes, decodeStatus, type NodeReading, type StatusReading } from "./replies.ts"
 import type { RqliteClient, RqliteEndpoint, RqliteRequest } from "./RqliteClient.ts"
 import type { RqliteOptions } from "./RqliteOptions.ts"
 
@@ -49,11 +48,8 @@ export const readStatus = (driver: Driver, group: string): Effect.Effect<StatusR
   Effect.gen(function* () {
     const endpoint = yield* driver.directory.find(group)
     const timeout = driver.options.statusTimeout
-    const { body } = yield* succeed(
-      driver.client.ask(endpoint, { method: "GET", path: "/status", timeout }),
-      "/status"
-    )
-    return yield* decodeStatus(group, body)
+    const answer = yield* driver.client.ask(endpoint, { method: "GET", path: "/status", timeout })
+    return yield* decodeStatus(group, yield* bodyOf("/status")(answer))
   })
 
 /** Asks the local node which replicas answer it. */
@@ -106,7 +102,7 @@ const askNodes = (
       query: `nonvoters&ver=2&timeout=${Math.ceil(Duration.toMillis(patience))}ms`,
       timeout: options.nodesTimeout
     }
-    const { body } = yield* succeed(client.ask(endpoint, request), request.path)
+    const body = yield* Effect.flatMap(client.ask(endpoint, request), bodyOf(request.path))
     return yield* decodeNodes(body)
   })
 
@@ -135,7 +131,7 @@ export const probeReplica = (
       // It may have moved: look its address up again next time.
       Effect.tapErrorTag("Unavailable", () => Cache.invalidate(driver.nodes, group))
     )
-    yield* refuseFailure(request.path, answer)
+    yield* bodyOf(request.path)(answer)
     return roundTrip
   })
 
@@ -153,14 +149,4 @@ const endpointOf = (
         new ProtocolViolation({ detail: `${apiOrigin} is advertised without TLS, credentials stay here` })
       )
     : Effect.succeed({ ...own, origin: apiOrigin })
-}
-
-const succeed = <E>(
-  ask: Effect.Effect<RqliteAnswer, E>,
-  path: string
-): Effect.Effect<RqliteAnswer, E | Reason> => Effect.tap(ask, (answer) => refuseFailure(path, answer))
-
-const refuseFailure = (path: string, answer: RqliteAnswer): Effect.Effect<void, Reason> => {
-  const failure = readFailure(path, answer)
-  return failure === undefined ? Effect.void : Effect.fail(failureReason(failure))
 }

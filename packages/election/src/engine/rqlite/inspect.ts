@@ -2,18 +2,17 @@
 import { Duration, Effect, Fiber, Option, Result } from "effect"
 
 import type { InspectOptions } from "../../ConsensusGroups.ts"
-import { readFailure } from "../../core/rqliteAnswers.ts"
 import type { EngineHooks } from "../EngineHttp.ts"
-import { failureReason } from "../failureReason.ts"
 import { type InspectCluster, makeInspectCluster, type RaftReader } from "../raft/inspectCluster.ts"
 import { inspectGroups } from "../raft/inspectGroups.ts"
-import { during, type Reason } from "../transferLeadership.ts"
+import { during } from "../transferLeadership.ts"
 import { checkData } from "./checkData.ts"
+import { guessOrigins, whyNotJoined } from "./core/clusterFindings.ts"
 import { isUnsureOfRqlite, judgeRqlite } from "./core/judgeRqlite.ts"
 import type { RqliteState } from "./core/RqliteState.ts"
 import { busyState, hasStaleConnection, membersOf, stateOf } from "./core/stateOf.ts"
 import type { Driver } from "./driver.ts"
-import { decodeCounters, decodeNodes, decodeStatus } from "./replies.ts"
+import { bodyOf, decodeCounters, decodeNodes, decodeStatus } from "./replies.ts"
 import { makeRqliteClient, type RqliteClient, type RqliteEndpoint } from "./RqliteClient.ts"
 
 /** Makes `inspect`. A status may hang, so it has connections of its own. */
@@ -54,10 +53,7 @@ const makeReader = (client: RqliteClient, endpoint: RqliteEndpoint): RaftReader<
   ) =>
     Effect.flatMap(
       client.ask({ ...endpoint, origin }, { ...request, method: "GET", timeout }),
-      (answer): Effect.Effect<string, Reason> => {
-        const failure = readFailure(request.path, answer)
-        return failure === undefined ? Effect.succeed(answer.body) : Effect.fail(failureReason(failure))
-      }
+      bodyOf(request.path)
     )
   const readStatus = (origin: string, timeout: Duration.Duration) =>
     Effect.flatMap(get(origin, { path: "/status" }, timeout), (body) => decodeStatus("", body))
@@ -104,6 +100,8 @@ const makeReader = (client: RqliteClient, endpoint: RqliteEndpoint): RaftReader<
       return stateOf(status, nodes, counters ?? last.counters, last)
     }),
     checkData: (view, timeout) => checkData({ query, status: readStatus }, view, timeout),
+    guess: endpoint.auth === undefined ? guessOrigins : undefined,
+    whyNotJoined,
     isUnsure: isUnsureOfRqlite,
     judge: judgeRqlite
   }

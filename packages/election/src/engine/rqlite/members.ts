@@ -8,7 +8,7 @@ import { Duration, Effect, Layer } from "effect"
 
 import { ProtocolViolation, Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
 import { isDowngrade } from "../../core/isDowngrade.ts"
-import { readFailure, type RqliteAnswer } from "../../core/rqliteAnswers.ts"
+import type { RqliteAnswer } from "../../core/rqliteAnswers.ts"
 import { type ChangeOutcome, GroupMembers, type StartCommand } from "../../GroupMembers.ts"
 import type { MemberChange, Newcomer } from "../../members/core/MembersReading.ts"
 import {
@@ -21,9 +21,8 @@ import {
   untilCaughtUp
 } from "../../members/MembersDriver.ts"
 import { type EngineHooks, type EngineHttp, type HttpQuestion, makeEngineHttp } from "../EngineHttp.ts"
-import { failureReason } from "../failureReason.ts"
 import { makeGroupDirectory } from "./groupDirectory.ts"
-import { decodeNodes, decodeStatus } from "./replies.ts"
+import { bodyOf, decodeNodes, decodeStatus } from "./replies.ts"
 import { rqliteHeaders, type RqliteEndpoint } from "./RqliteClient.ts"
 import { RqliteOptions } from "./RqliteOptions.ts"
 
@@ -142,10 +141,7 @@ const readNodes = (at: Group, origin: string) => {
 }
 
 const get = (at: Group, origin: string, request: Pick<HttpQuestion, "path" | "query" | "timeout">) =>
-  Effect.flatMap(ask(at, origin, { ...request, method: "GET" }), (answer) => {
-    const failure = readFailure(request.path, answer)
-    return failure === undefined ? Effect.succeed(answer.body) : Effect.fail(failureReason(failure))
-  })
+  Effect.flatMap(ask(at, origin, { ...request, method: "GET" }), bodyOf(request.path))
 
 const ask = Effect.fnUntraced(function* (
   { http, local }: Group,

@@ -8,6 +8,7 @@ import { failureReason } from "../failureReason.ts"
 import type { Reason } from "../transferLeadership.ts"
 import type { Driver } from "./driver.ts"
 import { makeReadable, type NodeRequests } from "./duringLongWrites.ts"
+import { violation } from "./replies.ts"
 import { type RqliteEndpoint, rqliteHeaders } from "./RqliteClient.ts"
 
 /** Makes `confirmed` and `readable`. */
@@ -123,7 +124,7 @@ const decoded = <A>(
   }
   if (failure !== undefined) return Effect.fail(failureReason(failure))
   const reply = decode(answer.body)
-  if (Result.isSuccess(reply)) return Effect.succeed(reply.success)
-  const problem = reply.failure.message.slice(0, 200).replaceAll(/\s+/gu, " ")
-  return Effect.fail(new ProtocolViolation({ detail: `GET ${path}: ${problem}` }))
+  return Result.isSuccess(reply)
+    ? Effect.succeed(reply.success)
+    : Effect.fail(violation(path, reply.failure.message))
 }

@@ -8,7 +8,17 @@ import {
   Unavailable
 } from "../../ConsensusGroups.ts"
 import { goDurationMillis } from "../../core/goDuration.ts"
+import { readFailure, type RqliteAnswer } from "../../core/rqliteAnswers.ts"
+import { failureReason } from "../failureReason.ts"
 import type { RqliteCounters, RqliteHealth } from "./core/RqliteState.ts"
+
+/** The body of a good answer to a request for this path. */
+export const bodyOf =
+  (path: string) =>
+  (answer: RqliteAnswer): Effect.Effect<string, ReturnType<typeof failureReason>> => {
+    const failure = readFailure(path, answer)
+    return failure === undefined ? Effect.succeed(answer.body) : Effect.fail(failureReason(failure))
+  }
 
 const NodeId = Schema.String.check(Schema.isMaxLength(256))
 const Address = Schema.String.check(Schema.isMaxLength(512))
@@ -25,7 +35,7 @@ const Database = Schema.Struct({
 
 const OpenStore = Schema.Struct({
   node_id: NodeId.check(Schema.isNonEmpty()),
-  leader: Schema.Struct({ node_id: NodeId }),
+  leader: Schema.Struct({ node_id: NodeId, addr: Schema.optionalKey(Address) }),
   nodes: Schema.Array(
     Schema.Struct({ id: NodeId.check(Schema.isNonEmpty()), addr: Address, suffrage: Schema.String })
   ).check(Schema.isMaxLength(1000)),
@@ -63,6 +73,7 @@ const StatusReply = Schema.Struct({
       start_time: Schema.optionalKey(Schema.String)
     })
   ),
+  disco: Schema.optionalKey(Schema.Struct({ last_error: Schema.optionalKey(Schema.String) })),
   mux: Schema.optionalKey(Schema.Struct({ tls: Schema.optionalKey(Schema.Unknown) })),
   store: Schema.Union([ClosedStore, OpenStore])
 })
@@ -89,7 +100,7 @@ export const decodeStatus = (
 ): Effect.Effect<StatusReading, ProtocolViolation | Unavailable> => {
   const reply = decodeStatusReply(body)
   if (Result.isFailure(reply)) return Effect.fail(violation("/status", reply.failure.message))
-  const { build, mux, node, store } = reply.success
+  const { build, node, store } = reply.success
   if (!("node_id" in store)) return Effect.fail(new Unavailable({ detail: "its store is not open yet" }))
   const replicas = (votes: boolean) =>
     store.nodes
@@ -115,17 +126,19 @@ export const decodeStatus = (
     version: build?.version,
     startTime: node?.start_time,
     electionTimeoutMillis: goDurationMillis(store.election_timeout ?? ""),
-    health: healthOf(store, mux?.tls === "enabled", node?.uptime)
+    health: healthOf(store, reply.success, node?.uptime)
   })
 }
 
 const healthOf = (
   { raft, sqlite3 = {}, ...store }: typeof OpenStore.Type,
-  hasPeerTls: boolean,
+  { disco, mux = {} }: typeof StatusReply.Type,
   uptime = ""
 ): RqliteHealth => ({
   raftAddress: store.addr,
-  hasPeerTls,
+  leaderAddress: store.leader.addr,
+  discoveryError: disco?.last_error,
+  hasPeerTls: mux.tls === "enabled",
   uptimeMillis: goDurationMillis(uptime),
   contactMillis: typeof raft.last_contact === "string" ? goDurationMillis(raft.last_contact) : undefined,
   isReady: store.ready !== false,
@@ -155,6 +168,7 @@ const databaseOf = ({ extensions, mem_stats: pages, transaction, wal_size = 0 }:
 const decodeVars = Schema.decodeUnknownResult(
   Schema.fromJsonString(
     Schema.Struct({
+      cmdline: Schema.optionalKey(Schema.Array(Schema.String)),
       db: Schema.Struct({ execution_errors: Schema.Finite }),
       store: Schema.Record(Schema.String, Schema.Unknown),
       uploader: Schema.optionalKey(Schema.Struct({ num_uploads_ok: Count, num_uploads_fail: Count }))
@@ -166,7 +180,7 @@ const decodeVars = Schema.decodeUnknownResult(
 export const decodeCounters = (body: string): Effect.Effect<RqliteCounters, ProtocolViolation> => {
   const reply = decodeVars(body)
   if (Result.isFailure(reply)) return Effect.fail(violation("/debug/vars", reply.failure.message))
-  const { db, store, uploader } = reply.success
+  const { cmdline = [], db, store, uploader } = reply.success
   const total = (names: RegExp) =>
     Object.entries(store).reduce((sum, [name, count]) => sum + (names.test(name) ? Number(count) : 0), 0)
   return Effect.succeed({
@@ -174,6 +188,10 @@ export const decodeCounters = (body: string): Effect.Effect<RqliteCounters, Prot
     // By prefix: later versions count apart a start that keeps its database.
     ranWholeLog: total(/^num_(restores|recoveries)/) === 0,
     snapshotsFailed: total(/^num_snapshot(s|_persists)_failed$/),
+    // Other flags may hold secrets, and so may an address with a login.
+    joinFlags: (
+      cmdline.join(" ").match(/-(bootstrap-expect|disco-mode|join)[ =][^\s@]{1,500}(?= |$)/g) ?? []
+    ).join(" "),
     backups: { succeeded: uploader?.num_uploads_ok ?? 0, failed: uploader?.num_uploads_fail ?? 0 }
   })
 }
@@ -238,5 +256,6 @@ export const decodeNodes = (
 const originOf = (url: string | undefined): string | undefined =>
   url !== undefined && /^https?:/.test(url) && URL.canParse(url) ? new URL(url).origin : undefined
 
-const violation = (path: string, problem: string) =>
+/** The error for a body that cannot be decoded. */
+export const violation = (path: string, problem: string) =>
   new ProtocolViolation({ detail: `GET ${path}: ${problem.slice(0, 200).replaceAll(/\s+/gu, " ")}` })

@@ -156,7 +156,7 @@ const oneIdTwice = Effect.fnUntraced(function* ({ groups, n1, n2, n3, rqlited }:
 
 describe.skipIf(!available)("the inspection of rqlite", () => {
   it.live(
-    "finds a row too many and a corrupt file when it may read the data, and says so when it may not",
+    "finds another value, a row too many and a corrupt file when it may read the data, and says so when it may not",
     () =>
       Effect.gen(function* () {
         const { directory, execute, groups } = yield* start
@@ -168,11 +168,17 @@ describe.skipIf(!available)("the inspection of rqlite", () => {
           database.exec(sql)
         }
         const reading = (...faults: ReadonlyArray<string>) => untilFaults(groups, faults, { readsData: true })
-        yield* execute('create table "a ""b"" & c" (x); create table lost (x)')
+        yield* execute(
+          'create table "a ""b"" & c" (x); create table lost (x); insert into lost values (\'abc\')'
+        )
         yield* Effect.repeat(reading(), {
-          until: ({ unchecked }) => /same values/.test(unchecked[0]?.what ?? ""),
+          until: ({ unchecked }) => /beyond a checksum/.test(unchecked[0]?.what ?? ""),
           times: 25
         })
+
+        behindItsBack("3", "update lost set x = 'abd'")
+        const changed = yield* reading("rqlite.diverged problem 3")
+        assert.include(changed.findings[0]?.summary, "the column lost.x has different values")
 
         behindItsBack("3", 'insert into "a ""b"" & c" values (1)')
         const { findings } = yield* reading("rqlite.diverged problem 3")

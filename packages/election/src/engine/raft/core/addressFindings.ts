@@ -70,6 +70,6 @@ const localPeerAddresses = (view: View): ReadonlyArray<Finding> => {
       // An rqlite node asks that address for the member's URL, reaches itself, and lists its own. The member has not moved.
       cause: silence?.cause === "staleAddress" ? silence.cause : undefined,
       summary: `the cluster knows ${name} at the peer address ${peerAddress}, where no member on another host reaches it`,
-      remedy: `correct that address in the list of members${isSingle ? " before you add one" : ", which needs a quorum"}`
+      remedy: `correct that address in the list of members${isSingle ? " before you add one" : ", which needs a quorum or else a forced recovery"}`
     }))
 }

@@ -14,7 +14,7 @@ interface AskedMember<State extends NodeState> extends ListedMember {
   readonly peerPort: PeerPort | undefined
   /** The peer address that a node with its id has now, if the member does not answer at its own. */
   readonly movedTo: string | undefined
-  /** The id of the node that has its peer address now, if that is another. */
+  /** The id of the node that has its peer address now, if that is no member's id. */
   readonly newId?: string | undefined
 }
 
@@ -163,7 +163,7 @@ const askedMember = <State extends NodeState>(
     }
   const links = own.flatMap(({ last }) => last.links.get(member.id) ?? [])
   const link = links.find((one) => one !== "up")
-  const movedTo = own.find(({ last }) => last.id === member.id)?.last.peerAddress
+  const movedTo = own.find(({ last }) => last.id === member.id && !isNode(member, last))?.last.peerAddress
   const moved: MemberSilence | undefined =
     movedTo === undefined
       ? undefined
@@ -174,7 +174,7 @@ const askedMember = <State extends NodeState>(
     answers,
     peerPort,
     movedTo,
-    newId: own.find(({ last }) => last.peerAddress === member.peerAddress && last.id !== member.id)?.last.id,
+    newId: own.find(({ last }) => hasNewId(member, last))?.last.id,
     silence:
       moved ??
       foreignAt(peerPort, own) ??
@@ -185,6 +185,9 @@ const askedMember = <State extends NodeState>(
     isReachedByPeers: links.length === 0 ? undefined : links.includes("up")
   }
 }
+
+const hasNewId = (member: ListedMember, { id, members, peerAddress }: NodeState): boolean =>
+  peerAddress === member.peerAddress && [member, ...members].every((one) => one.id !== id)
 
 const foreignAt = (
   port: PeerPort | undefined,

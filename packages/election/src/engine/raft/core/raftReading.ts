@@ -1,5 +1,12 @@
 /** The reading of one Raft cluster, with the findings that need no knowledge of its engine. */
-import type { EngineMember, EngineReading, Finding, ReplicaCopy, Unchecked } from "../../../EngineReading.ts"
+import type {
+  EngineMember,
+  EngineReading,
+  Finding,
+  MemberSilence,
+  ReplicaCopy,
+  Unchecked
+} from "../../../EngineReading.ts"
 import { addressFindings } from "./addressFindings.ts"
 import { canSpare, type ClusterView, type MemberView } from "./clusterView.ts"
 import type { NodeState } from "./RaftSurvey.ts"
@@ -179,23 +186,37 @@ const changedIds = ({ members }: View): ReadonlyArray<Finding> =>
 /** A member that has just started needs a moment to connect. */
 const linkMillisMax = 30_000
 
-/** Cuts between members that both work. They stop nothing until one end leads. */
-const cutLinks = ({ running }: View): ReadonlyArray<Finding> => {
+const linkFaults: Readonly<Record<string, readonly [string, string]>> = {
+  refused: ["connection refused", "check the firewall and the announced peer addresses"],
+  timedOut: ["no answer in time", "check the firewall, the network and the announced peer addresses"],
+  nameNotFound: ["host name not found", "check DNS and the announced peer addresses"],
+  certificate: ["a certificate is refused", "correct the peer certificates, or the CA that the members trust"]
+}
+
+/** Why a connection between members fails, to append to a sentence, and what to do. The error's own text holds ports and times that change. */
+export const linkFault = ({ cause, detail }: MemberSilence) => {
+  const [why, remedy = "check the network, the peer addresses and the peer certificates"] =
+    linkFaults[cause] ?? []
+  return { why: why === undefined ? "" : ` (${/x509: [^:]*/.exec(detail)?.[0] ?? why})`, remedy }
+}
+
+/** Cuts between members that both work. While there is a leader, they stop nothing until one end leads. */
+const cutLinks = ({ leader, running }: View): ReadonlyArray<Finding> => {
   const working = running.filter(({ state }) => state !== "cutOff")
   return working.flatMap(({ last, name }) => {
-    const unreached = namesOf(
-      working.filter(({ id }) => id !== last.leader && (last.links.get(id) ?? "up") !== "up")
-    )
-    if (unreached.length === 0) return []
-    return {
+    const cuts = working.flatMap((other) => {
+      const link = last.links.get(other.id) ?? "up"
+      return link === "up" || other.id === last.leader ? [] : [{ name: other.name, ...linkFault(link) }]
+    })
+    return [...Map.groupBy(cuts, ({ why }) => why)].map(([why, same]): Finding => ({
       code: "linkDown",
       impairs: "link",
-      level: "note",
+      level: leader === undefined && why !== "" ? "problem" : "note",
       problemAfterMillis: linkMillisMax,
-      members: [name, ...unreached],
-      summary: `${name} has no connection to ${listed(unreached)}`,
-      remedy: "check the network, the peer addresses and the peer certificates"
-    }
+      members: [name, ...namesOf(same)],
+      summary: `${name} has no connection to ${listed(namesOf(same))}${why}`,
+      remedy: same[0]?.remedy
+    }))
   })
 }
 

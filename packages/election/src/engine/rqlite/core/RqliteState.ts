@@ -4,6 +4,9 @@ import type { NodeState } from "../../raft/core/RaftSurvey.ts"
 /** The facts of `GET /status` that placement does not need. Those that a version lacks are undefined. */
 export interface RqliteHealth {
   readonly raftAddress: string | undefined
+  readonly leaderAddress: string | undefined
+  /** Why the last lookup of `-disco-mode dns` or `dns-srv` failed. */
+  readonly discoveryError: string | undefined
   readonly hasPeerTls: boolean
   readonly uptimeMillis: number | undefined
   /** Time since a follower last heard from its leader. */
@@ -40,6 +43,8 @@ export interface RqliteCounters {
   /** It has executed every entry of the log itself, and none came in a snapshot. */
   readonly ranWholeLog: boolean
   readonly snapshotsFailed: number
+  /** The part of its command line that says how it finds its cluster. */
+  readonly joinFlags: string
   readonly backups: { readonly succeeded: number; readonly failed: number }
 }
 

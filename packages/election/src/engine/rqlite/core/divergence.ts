@@ -85,11 +85,13 @@ const sizeFindings = (view: View): ReadonlyArray<Finding> => {
 }
 
 const settings = ({ running }: View): ReadonlyArray<Finding> => {
-  const values: ReadonlyArray<readonly [string, (state: RqliteState) => unknown]> = [
-    ["-fk", ({ health }) => health?.hasForeignKeys],
-    ["-extensions-path", ({ health }) => health?.database?.extensions.toSorted().join()]
+  const fails = "a write can succeed on one node and fail on another"
+  const values: ReadonlyArray<readonly [string, string, (state: RqliteState) => unknown]> = [
+    ["flag -fk", fails, ({ health }) => health?.hasForeignKeys],
+    ["flag -extensions-path", fails, ({ health }) => health?.database?.extensions.toSorted().join()],
+    ["TLS setting (-node-cert)", "they cannot connect to each other", ({ health }) => health?.hasPeerTls]
   ]
-  return values.flatMap(([flag, valueOf]) => {
+  return values.flatMap(([flag, effect, valueOf]) => {
     const known = running.filter(({ last }) => valueOf(last) !== undefined)
     const [usual = [], ...others] = [...Map.groupBy(known, ({ last }) => valueOf(last)).values()].toSorted(
       (a, b) => b.length - a.length
@@ -100,7 +102,7 @@ const settings = ({ running }: View): ReadonlyArray<Finding> => {
       code: "rqlite.settingsDiffer",
       level: "problem",
       members,
-      summary: `${flag} differs between ${listed(members)} and ${listed(namesOf(usual))}, so a write can succeed on one node and fail on another`,
+      summary: `the ${flag} is not the same on ${listed(members)} as on ${listed(namesOf(usual))}, so ${effect}`,
       remedy: `start every node with the same ${flag}`
     }
   })

@@ -1,8 +1,8 @@
-/** Damaged files, and tables whose number of rows differs between nodes. */
+/** Damaged files, and tables whose rows or values differ between nodes. */
 import type { Finding, Unchecked } from "../../../EngineReading.ts"
 import type { Checked } from "../../raft/core/certificateFindings.ts"
 import type { ClusterView } from "../../raft/core/clusterView.ts"
-import { differingCopies } from "../../raft/core/copyComparison.ts"
+import { differingCopies, type Digest } from "../../raft/core/copyComparison.ts"
 import { listed, namesOf, replacing } from "../../raft/core/raftReading.ts"
 import type { RqliteState } from "./RqliteState.ts"
 
@@ -13,8 +13,10 @@ export interface DataReading {
   readonly isDamaged: boolean | undefined
   /** The index of the last entry that it had applied. */
   readonly position?: number | undefined
-  /** By table. Absent if a write came between, or they were not counted. */
-  readonly rows?: ReadonlyArray<readonly [string, number]> | undefined
+  /** The number of rows by table. Absent if a write came between, or they were not counted. */
+  readonly rows?: ReadonlyMap<string, string | undefined>
+  /** The same for a checksum of each column, by `table.column`. */
+  readonly values?: ReadonlyMap<string, string | undefined>
 }
 
 /** Judges the readings of the nodes that are caught up. */
@@ -22,9 +24,24 @@ export const judgeData = (view: ClusterView<RqliteState>, readings: ReadonlyArra
   const damaged = namesOf(readings.filter(({ isDamaged }) => isDamaged === true))
   const unread = namesOf(readings.filter(({ isDamaged }) => isDamaged === undefined))
   const sound = readings.filter(({ isDamaged }) => isDamaged === false)
-  const isAtRest = sound.every(({ position, rows }) => rows !== undefined && position === sound[0]?.position)
-  const rowsOf = (name: string) => new Map(sound.find((reading) => reading.name === name)?.rows)
-  const digests = isAtRest ? sound.map(({ name, rows }) => ({ name, value: JSON.stringify(rows) })) : []
+  const compare = (part: "rows" | "values", describe: (key: string | undefined) => string) => {
+    if (sound.some((one) => one[part] === undefined || one.position !== sound[0]?.position)) return undefined
+    const partOf = ({ name }: Digest) => new Map(sound.find((one) => one.name === name)?.[part])
+    const digests = sound.map((one) => ({ name: one.name, value: JSON.stringify([...(one[part] ?? [])]) }))
+    return differingCopies(view, digests, {
+      code: "rqlite.diverged",
+      evidence: (odd, usual) => {
+        const [few, many] = [partOf(odd), partOf(usual)]
+        return describe([...many.keys(), ...few.keys()].find((key) => few.get(key) !== many.get(key)))
+      }
+    })
+  }
+  const counted = compare("rows", (table) => `the table ${table} has a different number of rows`)
+  // Versions of SQLite differ in how they print a real number.
+  const isOneVersion = new Set(view.running.map(({ last }) => last.version)).size === 1
+  const summed = isOneVersion
+    ? compare("values", (column) => `the column ${column} has different values`)
+    : undefined
   const corrupt: Finding = {
     code: "rqlite.corrupt",
     impairs: "copy",
@@ -38,24 +55,25 @@ export const judgeData = (view: ClusterView<RqliteState>, readings: ReadonlyArra
     needs:
       "the permission query, at most 100 MB and an answer in time, or else PRAGMA quick_check and your own queries with level=none"
   }
-  const rows: Unchecked = isAtRest
-    ? { what: "whether rows have the same values on all nodes", needs: "your own queries with level=none" }
-    : {
-        what: "whether the nodes' rows are equal",
-        needs: "a moment without writes, and counts that end in time"
-      }
+  const rows: Unchecked = {
+    what:
+      counted === undefined
+        ? "whether the nodes' rows are equal"
+        : `whether rows have the same values on all nodes${summed === undefined ? "" : ", beyond a checksum of each table's first rows"}`,
+    needs:
+      counted === undefined
+        ? "a moment without writes, and counts that end in time"
+        : "your own queries with level=none"
+  }
+  const differences = counted?.length === 0 ? summed?.map(withCauses) : counted
   return {
-    findings: [
-      ...(damaged.length === 0 ? [] : [corrupt]),
-      ...differingCopies(view, digests, {
-        code: "rqlite.diverged",
-        evidence: (odd, usual) => {
-          const [few, many] = [rowsOf(odd.name), rowsOf(usual.name)]
-          const table = [...many.keys(), ...few.keys()].find((name) => few.get(name) !== many.get(name))
-          return `the table ${table} has a different number of rows`
-        }
-      })
-    ],
+    findings: [...(damaged.length === 0 ? [] : [corrupt]), ...(differences ?? [])],
     unchecked: [...(unread.length === 0 ? [] : [files]), ...(sound.length > 1 ? [rows] : [])]
   }
 }
+
+/** A node that is replaced would soon differ again. */
+const withCauses = (finding: Finding): Finding => ({
+  ...finding,
+  remedy: `if a default, trigger or statement computes them from the time or at random, send fixed values instead; if not, ${finding.remedy}`
+})

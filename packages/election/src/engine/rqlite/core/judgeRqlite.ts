@@ -1,7 +1,8 @@
 /** What only rqlite can know to be wrong. Read in rqlite 8.43.4, and checked against recorded answers of 10.2.7. */
 import type { Finding, Unchecked } from "../../../EngineReading.ts"
 import type { ClusterView, RunningMember } from "../../raft/core/clusterView.ts"
-import { type EngineVerdict, listed, namesOf, replacing } from "../../raft/core/raftReading.ts"
+import { type EngineVerdict, linkFault, listed, namesOf, replacing } from "../../raft/core/raftReading.ts"
+import { clusterFindings, recovery } from "./clusterFindings.ts"
 import { divergenceFindings, mayDiverge } from "./divergence.ts"
 import type { RqliteState } from "./RqliteState.ts"
 
@@ -13,12 +14,14 @@ const looksMin = 3
 
 /** Judges a cluster. */
 export const judgeRqlite = (view: View): EngineVerdict => {
+  const whole = clusterFindings(view)
   return {
     engine: "rqlite",
     series: /\d+/,
-    recovery: `stop all nodes, back up their data folders, and start them with ${peersFile}`,
+    recovery,
     findings: [
-      ...moved(view),
+      ...whole,
+      ...(whole.some(({ impairs }) => impairs === "view") ? [] : cannotForward(view)),
       ...view.running.flatMap((member) =>
         [...(member.last.looks.count >= looksMin ? passing : []), ...lasting].flatMap(
           (rule): ReadonlyArray<Finding> => {
@@ -33,38 +36,6 @@ export const judgeRqlite = (view: View): EngineVerdict => {
   }
 }
 
-const peersFile = "a raft/peers.json that lists the remaining nodes at their present addresses"
-
-/** The list of members keeps a node's old address until a leader changes it. Where one node has moved, the silent ones may have too. */
-const moved = ({ leader, members }: View): ReadonlyArray<Finding> => {
-  const known = members.filter(({ movedTo }) => movedTo !== undefined)
-  if (known.length === 0) return []
-  const others = members.filter(
-    ({ movedTo, state }) => leader === undefined && movedTo === undefined && state === "down"
-  )
-  const moves = known.map(
-    ({ movedTo, name, peerAddress }) =>
-      `${name} runs with the Raft address ${movedTo}, but the cluster knows it at ${peerAddress}`
-  )
-  const rest =
-    others.length === 0
-      ? ""
-      : `; nothing answers for ${listed(namesOf(others))} at the known addresses either`
-  return [
-    {
-      code: "rqlite.addressChanged",
-      level: "problem",
-      members: namesOf([...known, ...others]),
-      cause: "staleAddress",
-      summary: moves.join("; ") + rest,
-      remedy:
-        leader === undefined
-          ? `keep the data folders; give the nodes their former addresses, or stop all and start them with ${peersFile}`
-          : "restart it with its data and -join, so that the leader learns the new address"
-    }
-  ]
-}
-
 const unchecked = ({ running }: View): ReadonlyArray<Unchecked> => {
   const blind = running.filter(({ last }) => last.counters === undefined)
   return [
@@ -72,7 +43,7 @@ const unchecked = ({ running }: View): ReadonlyArray<Unchecked> => {
       ? []
       : [{ what: `failed writes and backups of ${listed(namesOf(blind))}`, needs: "GET /debug/vars" }]),
     {
-      what: "whether your own statements succeed: their logins and rights, also when forwarded, SQLite's limits, and queued writes",
+      what: "whether your own statements succeed: their logins and rights, also when forwarded, SQLite's limits and PRAGMAs, a full disk, and queued writes",
       needs: "their own errors"
     }
   ]
@@ -80,7 +51,11 @@ const unchecked = ({ running }: View): ReadonlyArray<Unchecked> => {
 
 /** Whether something looks wrong that may pass in a moment. */
 export const isUnsureOfRqlite = (view: View): boolean =>
-  mayDiverge(view) || view.running.some((member) => passing.some((rule) => rule(member, view) !== undefined))
+  mayDiverge(view) ||
+  // Only further looks show whether a leader that no node can connect to still sends heartbeats.
+  view.running.some(
+    (member) => isCutFromLeader(member) || passing.some((rule) => rule(member, view) !== undefined)
+  )
 
 type Rule = (member: Member, view: View) => Omit<Finding, "members"> | undefined
 
@@ -95,7 +70,7 @@ const noCommit: Rule = ({ first, id, last, name }, { leader }) =>
       }
     : undefined
 
-/** After a failure, the leader waits for up to 10 s before it sends entries to a node again. */
+/** After a failure, the leader waits for up to 10 s before it sends entries to a node again. Until then, a restarted node has no commit index. */
 const startMillisMax = 15_000
 
 const logStuck: Rule = ({ first, id, last: { health, leader: followed }, name }, { leader }) => {
@@ -104,9 +79,10 @@ const logStuck: Rule = ({ first, id, last: { health, leader: followed }, name },
   const isStuck =
     health.lastLogIndex === first.health?.lastLogIndex &&
     health.lastLogIndex < (leader.answers?.first.health?.lastLogIndex ?? 0)
-  return isStuck && (health.uptimeMillis ?? Infinity) > startMillisMax
+  return isStuck && (health.committed > 0 || (health.uptimeMillis ?? Infinity) > startMillisMax)
     ? {
         code: "rqlite.logStuck",
+        impairs: "copy",
         level: "problem",
         summary: `${name} hears from the leader, but stores none of its new entries`,
         remedy:
@@ -115,21 +91,49 @@ const logStuck: Rule = ({ first, id, last: { health, leader: followed }, name },
     : undefined
 }
 
-/** The leader's own connections carry the log, so a cut in the other direction leaves the node up to date. */
-const cannotForward: Rule = ({ last, name }, { leader }) =>
-  leader !== undefined && last.leader === leader.id && (last.links.get(leader.id) ?? "up") !== "up"
-    ? {
-        code: "rqlite.cannotForward",
-        level: "problem",
-        summary: `${name} cannot connect to the leader ${leader.name} at ${leader.peerAddress}, so it cannot forward writes`,
-        remedy: `check the network from ${name} to that address, and the nodes' certificates`
-      }
-    : undefined
+const isCutFromLeader = ({ id, last: { leader = id, links } }: Member) =>
+  leader !== id && (links.get(leader) ?? "up") !== "up"
+
+/** The leader's own connections carry the log, so a cut in the other direction leaves a node up to date. */
+const cannotForward = ({ leader, running }: View): ReadonlyArray<Finding> => {
+  const cut = running.filter(
+    (member) =>
+      member.last.looks.count >= looksMin && member.last.leader === leader?.id && isCutFromLeader(member)
+  )
+  const link = leader && cut[0]?.last.links.get(leader.id)
+  if (leader === undefined || link === undefined || link === "up") return []
+  const { remedy, why } = linkFault(link)
+  // Its heartbeats show that it runs, though no node can name its URL.
+  const isHeard = leader.isHeard === true && leader.silence?.isOfPeerPort === true
+  return [
+    {
+      code: "rqlite.cannotForward",
+      level: "problem",
+      members: namesOf(isHeard ? [...cut, leader] : cut),
+      cause: isHeard ? link.cause : undefined,
+      summary: `${listed(namesOf(cut))} cannot connect to the leader ${leader.name} at ${leader.peerAddress}${why}, so writes that need forwarding fail`,
+      remedy
+    }
+  ]
+}
+
+const unreached: Rule = ({ id, name, peerAddress, state }, { leader }) => {
+  const link = leader?.answers?.last.links.get(id) ?? "up"
+  if (state !== "cutOff" || link === "up") return undefined
+  const { remedy, why } = linkFault(link)
+  return {
+    code: "rqlite.linkDown",
+    level: "problem",
+    summary: `${name} runs, but does not follow the leader ${leader?.name}, which cannot connect to it at ${peerAddress}${why}`,
+    remedy
+  }
+}
 
 const notReady: Rule = ({ id, last, name }, { leader }) =>
   last.leader !== undefined && last.health?.isReady === false
     ? {
         code: "rqlite.notReady",
+        impairs: "copy",
         level: id === leader?.id ? "outage" : "problem",
         summary: `${name} has a leader, but is not ready for requests`,
         remedy: "wait for its automatic restore to end, or check its log"
@@ -169,41 +173,37 @@ const snapshotsUnfinished: Rule = ({ first, last, name }, view) =>
     : undefined
 
 /** A node that has moved can still win an election, because its own connections work. */
-const leaderMoved: Rule = ({ id, last: { health }, name, peerAddress }, { leader, running }) =>
+const leaderMoved: Rule = ({ id, last: { health }, name, peerAddress }, { leader, members, running }) =>
   id === leader?.id &&
   (health?.raftAddress ?? peerAddress) !== peerAddress &&
-  running.some(({ last }) => last.id !== id && (last.links.get(id) ?? "up") !== "up")
+  running.some(({ last }) => (last.links.get(id) ?? "up") !== "up")
     ? {
         code: "rqlite.addressChanged",
         level: "problem",
         summary: `${name} leads with the Raft address ${health?.raftAddress}, but the cluster knows it at ${peerAddress}`,
-        remedy: "restart it with its data and -join, so that the next leader learns the new address"
+        remedy:
+          members.length === 1
+            ? `give it its former address, or ${recovery}`
+            : "restart it with its data and -join, so that the next leader learns the new address"
       }
     : undefined
 
 /** Rules that a healthy cluster meets for a moment. */
-const passing = [
-  noCommit,
-  logStuck,
-  cannotForward,
-  notReady,
-  openTransaction,
-  databaseUnreadable,
-  snapshotsUnfinished
-]
+const passing = [noCommit, logStuck, notReady, openTransaction, databaseUnreadable, snapshotsUnfinished]
 
 /** rqlite applies one write at a time, and its status waits for that write. So does a snapshot for a long read, and the writes for the snapshot. */
 const busy: Rule = ({ id, last, name }, { leader }) =>
   last.health === undefined
     ? {
         code: "rqlite.busy",
+        impairs: "copy",
         // A long write holds every node, and the leader's finding reports it.
         ...(id !== leader?.id && leader?.answers !== undefined && leader.answers.last.health === undefined
           ? { level: "note", problemAfterMillis: 30_000 }
           : { level: "problem" }),
         summary: `${name} runs, but its database is busy, and ${id === leader?.id ? "all writes wait" : "applies no new writes"}`,
         remedy:
-          "if this persists, look for a long write, a VACUUM, or a long read that holds up its snapshots, and check its disk"
+          "if this persists, look for a long write, read or VACUUM, or another process that locks its SQLite file, and check its disk"
       }
     : undefined
 
@@ -241,4 +241,4 @@ const backupsFail: Rule = ({ id, last: { counters }, name }, { leader }) =>
       }
     : undefined
 
-const lasting = [busy, leaderMoved, snapshotOverdue, backupsFail]
+const lasting = [unreached, busy, leaderMoved, snapshotOverdue, backupsFail]

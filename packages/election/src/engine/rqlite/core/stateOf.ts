@@ -48,8 +48,9 @@ export const stateOf = (
   const { applied = 0, leader, nonVoters, self, term = 0, version, voters } = status
   const known = [...membersOf(nodes), ...(before?.members ?? [])]
   const replicas = [...voters, ...nonVoters]
-  // A node that has a leader takes part, whatever it calls itself: its listed address may be another name for it.
-  const listedAddress = leader === undefined ? undefined : replicas.find(({ id }) => id === self)?.address
+  // A node that has a leader takes part, whatever it calls itself: its listed address may be another name for it. Another member's is not.
+  const isListed = leader !== undefined && replicas.every(({ address }) => address !== health.raftAddress)
+  const listedAddress = isListed ? replicas.find(({ id }) => id === self)?.address : undefined
   return {
     id: self,
     peerAddress: listedAddress ?? health.raftAddress,

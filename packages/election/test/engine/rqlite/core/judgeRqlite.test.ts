@@ -3,10 +3,12 @@ import { Effect } from "effect"
 
 import { clusterView } from "../../../../src/engine/raft/core/clusterView.ts"
 import { raftReading } from "../../../../src/engine/raft/core/raftReading.ts"
+import { guessOrigins, whyNotJoined } from "../../../../src/engine/rqlite/core/clusterFindings.ts"
 import { judgeRqlite } from "../../../../src/engine/rqlite/core/judgeRqlite.ts"
 import type { RqliteState } from "../../../../src/engine/rqlite/core/RqliteState.ts"
 import { busyState, stateOf } from "../../../../src/engine/rqlite/core/stateOf.ts"
 import { decodeCounters, decodeNodes, decodeStatus } from "../../../../src/engine/rqlite/replies.ts"
+import type { SilenceCause } from "../../../../src/EngineReading.ts"
 import { type Changes, faultsIn, recorded, viewOf } from "../../../support/inspections.ts"
 import { present } from "../../../support/present.ts"
 
@@ -33,9 +35,19 @@ const at = (index: number) =>
     withHealth({ lastLogIndex: index, committed: index, uptimeMillis: 60_000 }),
     merged({ log: { term: 2, committed: index, applied: index } })
   )
+const askedOnce = merged({ looks: { count: 1, withNewErrors: 0 } })
 const restored = withCounters({ ranWholeLog: false })
 
 const counters = Effect.runSync(decodeCounters(present(recorded("rqlite-8")[2])))
+
+const linksThat = (cause: SilenceCause, detail = "") =>
+  new Map(["n2", "n3"].map((id) => [id, { cause, detail }]))
+
+const startedWith = (...flags: ReadonlyArray<string>) => {
+  const cmdline = JSON.stringify(["rqlited", ...flags, "data"])
+  const body = present(recorded("rqlite-8")[2]).replace("{", `{"cmdline":${cmdline},`)
+  return merged({ counters: Effect.runSync(decodeCounters(body)) })
+}
 
 // `/status` and `/nodes` of the leader n1.
 describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) => {
@@ -75,13 +87,32 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
     ],
     [
       "a follower that has just started",
-      { n1: at(50), n2: at(50), n3: all(at(40), withHealth({ uptimeMillis: 900 })) },
+      { n1: at(50), n2: at(50), n3: all(at(40), withHealth({ uptimeMillis: 900, committed: 0 })) },
       ["n3 behind"]
     ],
-    ["a leader that cannot commit", { n1: withHealth({ lastLogIndex: 99 }) }, ["rqlite.noCommit outage n1"]],
+    [
+      "a follower that has just started, and stored entries before it got stuck",
+      { n1: at(50), n2: at(50), n3: all(at(40), withHealth({ uptimeMillis: 900 })) },
+      ["n3 behind", "rqlite.logStuck problem n3"]
+    ],
+    [
+      "a follower that the leader cannot connect to",
+      { n1: cutFrom("n2"), n2: merged({ leader: undefined }) },
+      ["n2 cutOff", "rqlite.linkDown problem n2"]
+    ],
+    [
+      "a node without TLS for its peers",
+      { n2: withHealth({ hasPeerTls: true }) },
+      ["rqlite.settingsDiffer problem n2"]
+    ],
+    [
+      "a leader that cannot commit",
+      { n1: withHealth({ lastLogIndex: 99 }) },
+      ["rqlite.logStuck problem n2", "rqlite.logStuck problem n3", "rqlite.noCommit outage n1"]
+    ],
     [
       "a write in flight, when there was no time for another look",
-      { n1: all(withHealth({ lastLogIndex: 99 }), merged({ looks: { count: 1, withNewErrors: 0 } })) },
+      { n1: all(withHealth({ lastLogIndex: 99 }), askedOnce), n2: askedOnce, n3: askedOnce },
       []
     ],
     ["a cut towards the leader", { n2: cutFrom("n1") }, ["rqlite.cannotForward problem n2"]],
@@ -164,19 +195,106 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
   ])("%s", ([, changes, faults]) => assert.deepStrictEqual(faultsIn(read(changes)), faults))
 
   /** A first look at n1, which reaches no address of its list. */
-  const alone = (more: Partial<RqliteState>) => {
+  const viewAlone = (more: Partial<RqliteState>) => {
     const members = leader.members.map((member) => Object.assign({}, member, { origin: undefined }))
     const links = new Map(members.map(({ id }) => [id, { cause: "refused", detail: "" } as const]))
     const last = { ...leader, leader: undefined, members, links, ...more }
     const origin = "http://new:4001"
-    const view = clusterView({
+    return clusterView({
       local: origin,
       answers: [{ origin, first: last, last }],
       silences: new Map(),
       remembered: []
     })
-    return raftReading("default", view, judgeRqlite(view))
   }
+  const alone = (more: Partial<RqliteState>) =>
+    raftReading("default", viewAlone(more), judgeRqlite(viewAlone(more)))
+
+  it("does not take the view of a node that reaches no other for the cluster's", () => {
+    const [cut, ...rest] = alone({ links: linksThat("timedOut") }).findings
+    assert.deepInclude(cut, {
+      code: "rqlite.isolated",
+      level: "outage",
+      impairs: "view",
+      members: ["n2", "n3"]
+    })
+    assert.isEmpty(rest)
+    assert.isEmpty(alone({ links: linksThat("refused") }).findings)
+    const heard = alone({ links: linksThat("timedOut"), leader: "n2", hearsLeader: true }).findings
+    assert.deepStrictEqual(
+      heard.map(({ code, level, remedy }) => [code, level, remedy?.split(",")[0]]),
+      [["rqlite.isolated", "problem", "n2 still leads"]]
+    )
+  })
+
+  it("names the cause where nodes answer, and have no leader because they cannot connect", () => {
+    const detail =
+      "tls: failed to verify certificate: x509: certificate has expired or is not yet valid: current time 12:00"
+    const lost = merged({ leader: undefined })
+    const [found] = read({
+      n1: all(lost, merged({ links: linksThat("certificate", detail) })),
+      n2: lost,
+      n3: lost
+    }).findings
+    assert.deepInclude(found, {
+      level: "problem",
+      summary: "n1 has no connection to n2 and n3 (x509: certificate has expired or is not yet valid)"
+    })
+  })
+
+  it("looks for a node's URL only on a host that it has to itself", () => {
+    const members = leader.members.map((member) =>
+      Object.assign({}, member, member.id === "n1" ? {} : { origin: undefined })
+    )
+    assert.deepStrictEqual(
+      [...guessOrigins(viewAlone({ members })).keys()],
+      version === "rqlite-8" ? ["http://127.0.0.2:4001", "http://127.0.0.3:4001"] : []
+    )
+  })
+
+  const single = { members: leader.members.slice(0, 1), leader: "n1", links: new Map() }
+  it.for<[string, Change, ReadonlyArray<string>]>([
+    ["is meant to be", startedWith("-bootstrap-expect", "1"), []],
+    ["should have two others", startedWith("--bootstrap-expect", "3"), ["rqlite.alone problem n1"]],
+    [
+      "follows another cluster's leader",
+      all(merged({ leader: "n2" }), withHealth({ leaderAddress: "n2:4002" })),
+      ["no leader", "rqlite.alone problem n1"]
+    ],
+    [
+      "has moved",
+      all(
+        cutFrom("n1"),
+        withHealth({ raftAddress: "new:4002" }),
+        merged({ looks: { count: 4, withNewErrors: 0 } })
+      ),
+      ["rqlite.addressChanged problem n1"]
+    ]
+  ])("a single node that %s", ([, change, faults]) =>
+    assert.deepStrictEqual(faultsIn(alone(change({ ...leader, ...single }))), faults)
+  )
+
+  it("says what a node that has not joined is waiting for, and shows no password", () => {
+    assert.match(
+      whyNotJoined(startedWith("-join-as=bob", "-join=a:1,b:1", "-bootstrap-expect=3")(leader)),
+      /\(-join=a:1,b:1 -bootstrap-expect=3\)/
+    )
+    assert.notMatch(whyNotJoined(startedWith("-join", "http://bob:secret@a:1")(leader)), /bob|secret/)
+  })
+
+  it("has nodes that swapped their addresses neither join nor swap their ids", () => {
+    const { health, ...rest } = Effect.runSync(decodeStatus("", status))
+    const raftAddress = leader.members[1]?.peerAddress
+    const { peerAddress } = stateOf({ ...rest, health: { ...health, raftAddress } }, nodes, counters)
+    assert.deepStrictEqual(
+      read({
+        n1: merged({ peerAddress, leader: "n3" }),
+        n2: "refused",
+        n3: merged({ leader: "n3" })
+      }).findings.map(({ code, remedy }) => [code, remedy?.split(";")[0]]),
+      [["rqlite.addressChanged", "keep the data folders"]]
+    )
+  })
 
   it("tells a node that has only another id from one that has moved", () => {
     const { findings } = alone({ id: "other" })
@@ -199,6 +317,17 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
     assert.include(groups[0]?.recovery, "peers.json")
   })
 
+  it("does not call a node moved that has only changed its URL", () => {
+    const last = { ...leader, id: "n3", peerAddress: leader.members[2]?.peerAddress }
+    const { members } = clusterView({
+      local: "http://n1",
+      answers: [{ origin: "http://old", first: last, last }],
+      silences: new Map([[present(leader.members[2]?.origin), { cause: "refused", detail: "" }]]),
+      remembered: []
+    })
+    assert.deepInclude(members[2], { movedTo: undefined, silence: { cause: "refused", detail: "" } })
+  })
+
   it("says to replace a node only if a quorum remains without it", () => {
     const n3 = withCounters({ statementErrors: 1 })
     assert.include(read({ n3 }).findings[0]?.remedy, "replace n3")
@@ -210,7 +339,7 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
     assert.match(findings[0]?.remedy ?? "", /restart it.*replace n2/)
   })
 
-  const cannotForward = ["n2", "n3"].map((name) => `rqlite.cannotForward problem ${name}`)
+  const cannotForward = ["rqlite.cannotForward problem n2,n3"]
   it.for<[string, string, number, ReadonlyArray<string>]>([
     ["still sends heartbeats", "80.5ms", 4, ["n1 silent: refused", "n1 unknown", ...cannotForward]],
     ["has stopped", "1.2s", 4, ["n1 down", "n1 silent: refused", "no leader"]],

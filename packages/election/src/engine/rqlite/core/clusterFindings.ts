@@ -1,0 +1,124 @@
+/** Nodes that do not find each other: they have moved, are cut off, or have formed no cluster together. */
+import { quorumSize } from "../../../core/quorumSize.ts"
+import type { Finding } from "../../../EngineReading.ts"
+import type { ClusterView } from "../../raft/core/clusterView.ts"
+import { linkFault, listed, namesOf } from "../../raft/core/raftReading.ts"
+import type { RqliteState } from "./RqliteState.ts"
+
+type View = ClusterView<RqliteState>
+
+const peersFile = "a raft/peers.json that lists the remaining nodes at their present addresses"
+
+/** How to go on if a majority of the voters is gone for good. */
+export const recovery = `stop all nodes, back up their data folders, and start them with ${peersFile}`
+
+/** The findings about the cluster as a whole. */
+export const clusterFindings = (view: View): ReadonlyArray<Finding> =>
+  [moved, isolated, alone].flatMap((rule) => rule(view) ?? [])
+
+/** The list of members keeps a node's old address until a leader changes it. Where one node has moved, the silent ones may have too. */
+const moved = ({ leader, members }: View): Finding | undefined => {
+  const known = members.filter(({ movedTo }) => movedTo !== undefined)
+  if (known.length === 0) return undefined
+  const others = members.filter(
+    ({ movedTo, state }) => leader === undefined && movedTo === undefined && state === "down"
+  )
+  const moves = known.map(
+    ({ movedTo, name, peerAddress }) =>
+      `${name} runs with the Raft address ${movedTo}, but the cluster knows it at ${peerAddress}`
+  )
+  const rest =
+    others.length === 0
+      ? ""
+      : `; nothing answers for ${listed(namesOf(others))} at the known addresses either`
+  // A join at another member's address removes the node, and then fails.
+  const isTaken = known.some(({ movedTo }) => members.some(({ peerAddress }) => peerAddress === movedTo))
+  return {
+    code: "rqlite.addressChanged",
+    level: "problem",
+    members: namesOf([...known, ...others]),
+    cause: "staleAddress",
+    summary: moves.join("; ") + rest,
+    remedy:
+      leader === undefined || isTaken
+        ? `keep the data folders; give the nodes their former addresses, or stop all and start them with ${peersFile}`
+        : "restart it with its data and -join, so that the leader learns the new address"
+  }
+}
+
+/** Only the nodes that answer have tried the others, which are enough for a quorum of their own. Ports that all refuse mean stopped nodes. */
+const isolated = ({ leader, members, running }: View): Finding | undefined => {
+  const unseen = members.filter(
+    ({ isReachedByPeers, silence }) => silence?.isOfPeerPort === true && isReachedByPeers === false
+  )
+  const votes = (some: typeof members) => some.filter(({ isVoter }) => isVoter).length
+  const link = unseen.find(({ silence }) => leader !== undefined || silence?.cause !== "refused")?.silence
+  if (link === undefined || running.length === 0 || votes(unseen) < quorumSize(Math.max(1, votes(members))))
+    return undefined
+  const others = listed(unseen.map(({ name, peerAddress }) => `${name} at ${peerAddress}`))
+  const { remedy, why } = linkFault(link)
+  const isAlike = unseen.every(({ silence }) => silence?.cause === link.cause)
+  const cut = `${listed(namesOf(running))} cannot connect to ${others}${isAlike ? why : ""}`
+  return {
+    code: "rqlite.isolated",
+    level: leader === undefined ? "outage" : "problem",
+    members: namesOf(unseen),
+    cause: link.cause,
+    impairs: "view",
+    summary: `${cut}, so writes fail there; the others may still work`,
+    remedy:
+      leader === undefined
+        ? `if they answer at their own URLs, ${remedy}; if not, bring them back with their data; only if they are gone for good, ${recovery}`
+        : `${leader.name} still leads, so ${remedy}`
+  }
+}
+
+/** The list in a node's data folder overrules its flags. Another cluster's leader may still count it as a member. */
+const alone = ({ members, running: [only] }: View): Finding | undefined => {
+  if (only === undefined || members.length > 1) return undefined
+  const { last, name } = only
+  const caller = foreignLeaderOf(last)
+  const expects = Number(/-bootstrap-expect.(\d+)/.exec(last.counters?.joinFlags ?? "")?.[1] ?? 0)
+  if (caller === undefined && expects < 2) return undefined
+  const sign =
+    caller === undefined
+      ? `it was started with -bootstrap-expect ${expects}`
+      : `the leader at ${caller} counts it as a member`
+  return {
+    code: "rqlite.alone",
+    level: "problem",
+    members: [name],
+    impairs: caller === undefined ? undefined : "view",
+    summary: `${name} has the data folder of a cluster with no other member, though ${sign}`,
+    remedy: `check the other nodes at their own URLs; keep the cluster that has the data you need, and let the rest join it with new data folders${caller === undefined ? `; if ${name} should run alone, drop that flag` : ""}`
+  }
+}
+
+/** The Raft address of a leader that the node follows, and does not list. */
+const foreignLeaderOf = ({ health, leader, members }: RqliteState): string | undefined =>
+  leader === undefined || members.some(({ id }) => id === leader) ? undefined : health?.leaderAddress
+
+/** What a node without members is waiting for. */
+export const whyNotJoined = ({ counters, health }: RqliteState): string =>
+  health?.discoveryError === undefined
+    ? `check that its flags lead to a cluster with a leader, or to enough new nodes (${counters?.joinFlags ?? "-join"}); then its Raft address, TLS and -join-as`
+    : `its discovery fails (${health.discoveryError.slice(0, 200)}); check DNS and -disco-config`
+
+/** rqlite lists a node's URL only while it reaches that node. But nodes on hosts of their own mostly share one HTTP port. */
+export const guessOrigins = ({ members, running }: View): ReadonlyMap<string, string> => {
+  const sample = URL.parse(
+    running.flatMap(({ last }) => last.members.flatMap(({ origin }) => origin ?? []))[0] ?? ""
+  )
+  const at = (peer: string) =>
+    URL.parse(`${sample?.protocol}//${peer.replace(/:\d+$/, "")}:${sample?.port}`)?.origin
+  const peers = [
+    ...members.map(({ peerAddress }) => peerAddress),
+    ...running.flatMap(({ last }) => foreignLeaderOf(last) ?? [])
+  ]
+  return new Map(
+    [...Map.groupBy(peers, at)].flatMap(([origin, [peer = "", ...neighbours]]) => {
+      const isKnown = members.some((member) => member.peerAddress === peer && member.origin !== undefined)
+      return origin === undefined || isKnown || neighbours.length > 0 ? [] : [[origin, peer] as const]
+    })
+  )
+}
