@@ -28,6 +28,7 @@ import { sendChange } from "./members/sendChange.ts"
 import { haveReached, lastSequences, leftoversIn, replicaSetsIn } from "./members/streamCopies.ts"
 import { type Link, metaLeaderIn, surveyAddresses, surveyJetStream } from "./members/surveyServers.ts"
 import { NatsOptions } from "./NatsOptions.ts"
+import { nameOfPeer } from "./peerNames.ts"
 import type { JetStreamReport, Peer, ServerReport } from "./reports.ts"
 
 /** The servers of a NATS cluster, with the options of `layerNats`, of which `system` is needed; a wrong option is a defect, `OptionInvalid`. */
@@ -103,7 +104,12 @@ const memberOf = (
   return {
     id: peer,
     // The leader puts a sentence in place of a name that it has forgotten.
-    name: name.includes(peer) ? peer : name,
+    name: name.includes(peer)
+      ? nameOfPeer(
+          peer,
+          reports.map(({ server }) => server.name)
+        )
+      : name,
     peerAddress: listens === undefined ? "" : joined(listens.cluster.addr, listens.cluster.cluster_port),
     clientAddress: listens === undefined ? "" : joined(listens.host, listens.port),
     isVoter: true,

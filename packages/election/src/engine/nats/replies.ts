@@ -4,6 +4,7 @@ import { Effect, Result, Schema } from "effect"
 import { ProtocolViolation } from "../../ConsensusGroups.ts"
 import { goDurationMillis } from "../../core/goDuration.ts"
 import type { JetStreamError, ReplicaHealth } from "../../core/natsAnswers.ts"
+import { nameOfPeer } from "./peerNames.ts"
 
 const Name = Schema.String.check(Schema.isMaxLength(256))
 const Nanos = Schema.Finite
@@ -207,12 +208,18 @@ export const decodeConsumerPage = (
     }))
   }))
 
+/** A server puts a sentence in place of a name that it has forgotten. */
+const knownName = (name: string, leader = ""): string => {
+  const id = /peerID: (\w+)/.exec(name)?.[1]
+  return id === undefined ? name : nameOfPeer(id, [leader])
+}
+
 const clusterOf = ({ leader, raft_group, replicas }: typeof ClusterReply.Type): ClusterReading => ({
   leader: leader === "" ? undefined : leader,
   raftGroup: raft_group,
   replicas: new Map(
     (replicas ?? []).map(({ active, current = false, name, offline = false }) => [
-      name,
+      knownName(name, leader),
       {
         isCurrent: current,
         isOffline: offline,
@@ -239,7 +246,7 @@ export const decodeRaftState = (
       peers: new Map(
         peers.map(([id, { last_seen = "", name }]) => [
           // A server does not know the name of a peer that it has no route to.
-          name === "" ? id : name,
+          name === "" ? nameOfPeer(id, [self]) : name,
           { isCurrent: true, isOffline: false, silentMillis: goDurationMillis(last_seen) }
         ])
       )

@@ -24,7 +24,10 @@ const Peer = Schema.Struct({
 export type Peer = typeof Peer.Type
 
 const Cluster = Schema.Struct({
+  name: optional(Text),
   leader: optional(Text),
+  /** From 2.12 on. */
+  leader_since: optional(Text),
   replicas: listOf(Peer),
   /** From 2.15 on, present while the stream moves. */
   desired: optional(Schema.Unknown)
@@ -37,8 +40,15 @@ const Source = Schema.Struct({
   name: Text,
   external: optional(Schema.Unknown),
   seq: optional(Schema.Finite),
+  lag: optional(Schema.Finite),
   active: optional(Schema.Finite),
   error: optional(ApiError)
+})
+
+const Progress = Schema.Struct({
+  consumer_seq: optional(Schema.Finite),
+  stream_seq: Schema.Finite,
+  last_active: optional(Text)
 })
 
 const Consumer = Schema.Struct({
@@ -50,8 +60,12 @@ const Consumer = Schema.Struct({
       max_ack_pending: optional(Schema.Finite)
     })
   ),
-  delivered: optional(Schema.Struct({ last_active: optional(Text) })),
-  ack_floor: optional(Schema.Struct({ stream_seq: Schema.Finite, last_active: optional(Text) })),
+  created: optional(Text),
+  /** The time of the answer. */
+  ts: optional(Text),
+  delivered: optional(Progress),
+  ack_floor: optional(Progress),
+  num_redelivered: optional(Schema.Finite),
   num_ack_pending: optional(Schema.Finite),
   num_pending: optional(Schema.Finite),
   paused: optional(Schema.Boolean),
@@ -68,6 +82,7 @@ export const Stream = Schema.Struct({
     subjects: listOf(Text),
     storage: optional(Text),
     discard: optional(Text),
+    max_consumers: optional(Schema.Finite),
     max_msgs: optional(Schema.Finite),
     max_bytes: optional(Schema.Finite),
     retention: optional(Text),
@@ -79,6 +94,7 @@ export const Stream = Schema.Struct({
   }),
   state: Schema.Struct({
     first_seq: optional(Schema.Finite),
+    first_ts: optional(Text),
     last_seq: Schema.Finite,
     last_ts: optional(Text),
     messages: optional(Schema.Finite),
@@ -87,6 +103,7 @@ export const Stream = Schema.Struct({
     lost: optional(Schema.NullOr(Schema.Struct({ msgs: listOf(Schema.Finite) })))
   }),
   cluster: optional(Schema.NullOr(Cluster)),
+  created: optional(Text),
   /** The time of the answer, in a list. */
   ts: optional(Text),
   mirror: optional(Schema.NullOr(Source)),
@@ -121,7 +138,13 @@ const byteLimits = { max_memory: optional(Schema.Finite), max_storage: optional(
 const tier = {
   ...usage,
   streams: optional(Schema.Finite),
-  limits: optional(Schema.Struct({ ...byteLimits, max_streams: optional(Schema.Finite) }))
+  limits: optional(
+    Schema.Struct({
+      ...byteLimits,
+      max_streams: optional(Schema.Finite),
+      max_consumers: optional(Schema.Finite)
+    })
+  )
 }
 
 /** The answer to `$JS.API.INFO`. Tiers are named by their number of replicas: R1, R3. */

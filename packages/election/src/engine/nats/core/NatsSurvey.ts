@@ -30,7 +30,7 @@ export interface Listing<A> {
 
 /** Why the account's streams, or a stream's consumers, were not listed. */
 export interface ListFailure {
-  readonly failure: "noMetaLeader" | "noAnswer" | "noJetStream" | "forbidden" | "deleted"
+  readonly failure: "noMetaLeader" | "noAnswer" | "noTime" | "noJetStream" | "forbidden" | "deleted"
   readonly detail: string
 }
 
@@ -57,11 +57,11 @@ export interface NatsSurvey extends JetStreamAnswers {
   /** The server by way of which JetStream was asked; undefined if none answers. */
   readonly entry: ServerInfo | undefined
   readonly contacts: ReadonlyArray<Contact>
-  /** The names of the contacts' servers, by peer id. */
-  readonly peerNames?: ReadonlyMap<string, string>
+  /** The name behind a peer id, found with the help of known names; otherwise the id. */
+  readonly nameOfPeer?: (id: string, names: Iterable<string>) => string
   /** The address that each server had in earlier inspections, by name; undefined if that was never known. */
   readonly remembered: ReadonlyMap<string, string | undefined>
-  /** The configured route addresses at which no server answers; asked only while a missing server has no known address. */
+  /** The configured route addresses at which no server answers; asked only while servers are missing. */
   readonly deadRoutes: ReadonlyArray<Contact>
 }
 
@@ -71,12 +71,15 @@ export const isSameServer = (
   { server: other }: Pick<ServerReport, "server">
 ): boolean => one.name === other.name && one.cluster === other.cluster && one.domain === other.domain
 
-/** The reports of the entry's own JetStream cluster. Leaf nodes and gateways that share the system account answer too. */
+/** The reports of the entry's own JetStream cluster. Leaf nodes and gateways that share the system account answer too. `routed` are the ids of servers that belong, whatever their domain. */
 export const ownReports = (
   reports: ReadonlyArray<JetStreamReport>,
-  { cluster, domain, server_name }: ServerInfo
+  { cluster, domain, server_name }: ServerInfo,
+  routed: ReadonlyArray<string> = []
 ): ReadonlyArray<JetStreamReport> => {
-  const inDomain = reports.filter(({ server }) => (server.domain ?? "") === (domain ?? ""))
+  const inDomain = reports.filter(
+    ({ server }) => (server.domain ?? "") === (domain ?? "") || routed.includes(server.id ?? "")
+  )
   const near = inDomain.filter(({ server }) =>
     cluster === undefined ? server.name === server_name : server.cluster === cluster
   )

@@ -35,23 +35,31 @@ export const assetsOf = (survey: NatsSurvey): ReadonlyArray<Asset> => {
   return withNames(survey, [
     ...(metas.length === 0 ? [] : [{ kind: "group" as const, name: "meta", ...leadersView(metas) }]),
     ...reported,
-    ...listedAssets(survey).filter(({ kind, name }) => !isReported.has(`${kind} ${name}`))
+    // The list has a stream without any server if the meta leader has not met its only one.
+    ...listedAssets(survey).filter(
+      (one) => holdersOf(one).length > 0 && !isReported.has(`${one.kind} ${one.name}`)
+    )
   ])
 }
 
 /** The servers that take clients, but whose reports do not arrive, as when the entry has no route to them. */
-const unreported = ({ contacts, system }: NatsSurvey): ReadonlyArray<string> =>
-  contacts
+export const unreported = ({ contacts, system }: NatsSurvey): ReadonlyArray<string> =>
+  (system === undefined ? [] : contacts)
     .flatMap(({ info, silence }) =>
       info?.jetstream === true && silence === undefined ? [info.server_name] : []
     )
     .filter((name) => !(system?.jetStream ?? []).some(({ server }) => server.name === name))
 
 /** A leader that has restarted knows a dead server only by its peer id, while other leaders still know its name. */
-const withNames = ({ peerNames }: NatsSurvey, assets: ReadonlyArray<Asset>): ReadonlyArray<Asset> => {
-  const names = new Map(peerNames)
-  for (const { peers } of assets)
-    for (const { name, peer } of peers) if (peer !== undefined && peer !== name) names.set(peer, name)
+const withNames = (
+  { contacts, nameOfPeer }: NatsSurvey,
+  assets: ReadonlyArray<Asset>
+): ReadonlyArray<Asset> => {
+  const greeted = contacts.flatMap(({ info }) => info?.server_name ?? [])
+  const names = new Map<string, string>()
+  for (const { name, peer } of assets.flatMap(({ peers }) => peers))
+    if (peer !== undefined && (peer !== name || !names.has(peer)))
+      names.set(peer, peer === name ? (nameOfPeer?.(peer, greeted) ?? peer) : name)
   const renamed = (one: Peer): Peer => ({ ...one, name: names.get(one.name) ?? one.name })
   return assets.map((asset) =>
     asset.peers.some(({ name }) => names.has(name))
@@ -69,15 +77,14 @@ export const isHeard = ({ active = 0, current = false, offline = false }: Peer):
 export const holdersOf = ({ leader, peers }: Asset): ReadonlyArray<string> =>
   [...(leader === undefined ? [] : [leader]), ...peers.map(({ name }) => name)].toSorted()
 
+/** How many voters the meta group has; 0 if that is not known. */
+export const metaSizeOf = ({ system }: NatsSurvey): number =>
+  Math.max(0, ...(system?.jetStream ?? []).map(({ data }) => data.meta_cluster?.cluster_size ?? 0))
+
 /** Whether this is a meta group without a leader that has more or fewer voters than the servers name. Then a count of those that run proves nothing. */
-export const hasUncertainVoters = (
-  { streams, system }: NatsSurvey,
-  { kind, leader, peers }: Asset
-): boolean => {
-  const size = Math.max(
-    0,
-    ...(system?.jetStream ?? []).map(({ data }) => data.meta_cluster?.cluster_size ?? 0)
-  )
+export const hasUncertainVoters = (survey: NatsSurvey, { kind, leader, peers }: Asset): boolean => {
+  const { streams } = survey
+  const size = metaSizeOf(survey)
   const isLeaderless = leader === undefined && "failure" in streams && streams.failure === "noMetaLeader"
   return kind === "group" && isLeaderless && size > 0 && size !== peers.length
 }

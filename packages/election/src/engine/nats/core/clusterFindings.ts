@@ -1,35 +1,37 @@
 /** What is wrong with JetStream as a whole, or on one server. */
 import type { EngineMember, Finding } from "../../../EngineReading.ts"
-import { type Asset, hasUncertainVoters } from "./assets.ts"
+import { type Asset, hasUncertainVoters, holdersOf, metaSizeOf, unreported } from "./assets.ts"
 import type { ListFailure, Listing, NatsSurvey } from "./NatsSurvey.ts"
-import { graceMillis, millisOf, subjectOf } from "./streamFindings.ts"
+import { graceMillis, millisOf, namesOf, subjectOf } from "./streamFindings.ts"
 
 /** JetStream drops all waiting API requests once 10,000 wait. */
 const pendingMax = 5000
 
-/** The findings about the servers and the API. */
+/** The findings about the servers and the API. A `later` survey tells whether a failed health check lasts. */
 export const clusterFindings = (
   survey: NatsSurvey,
   members: ReadonlyArray<EngineMember>,
-  assets: ReadonlyArray<Asset>
+  assets: ReadonlyArray<Asset>,
+  later: NatsSurvey | undefined
 ): ReadonlyArray<Finding> => [
-  ...("failure" in survey.streams ? apiFindings(survey, survey.streams, assets) : []),
+  ...("failure" in survey.streams ? apiFindings(survey, survey.streams, members, assets) : []),
   ...unlistedConsumers(survey),
-  ...silentAssets(survey, assets),
+  ...silentAssets(survey, members, assets),
   ...orphans(survey, assets),
   ...withoutJetStream(survey, members).map((name): Finding => ({
     code: "nats.jetStreamOff",
     level: "problem",
     members: [name],
-    summary: `${name} runs with JetStream turned off, so it holds no copies`,
+    summary: `${name} runs with JetStream turned off, so its copies do not serve`,
     remedy:
-      "its log says why: a server turns it off when its disk is full or cannot be written, when it was removed, or when its configuration has no jetstream block"
+      "mend what its log names, and restart it: a server turns JetStream off when its disk is full or cannot be written, when it was removed, or when it has no jetstream block"
   })),
   ...renamedServers(survey, members, assets),
   ...outsiders(survey, members),
   ...duplicateNames(survey),
+  ...otherDomains(survey),
   ...backlog(survey),
-  ...healthErrors(survey)
+  ...healthErrors(survey, later)
 ]
 
 /** The members that run, but not JetStream. */
@@ -48,21 +50,29 @@ export const withoutJetStream = ({ contacts, system }: NatsSurvey, members: Read
 const apiFindings = (
   survey: NatsSurvey,
   { detail, failure }: ListFailure,
+  members: ReadonlyArray<EngineMember>,
   assets: ReadonlyArray<Asset>
 ): ReadonlyArray<Finding> => {
   const meta = assets.find(({ kind }) => kind === "group")
   const about = { level: "outage", members: [] } as const
   // The diagnosis of the group `meta` says more.
   if (meta !== undefined && meta.leader === undefined && !hasUncertainVoters(survey, meta)) return []
-  if (failure === "noMetaLeader")
+  if (failure === "noMetaLeader") {
+    const running = members.flatMap(({ name, silence }) => (silence === undefined ? [name] : []))
+    const size = metaSizeOf(survey)
+    const dead = survey.deadRoutes.map(({ address }) => address)
     return [
       {
         ...about,
         code: "nats.noMetaLeader",
-        summary: "JetStream has no meta leader, so no stream or consumer can be listed or created",
-        remedy: "it elects one once a majority of the servers run and reach each other"
+        summary: `there is no meta leader at ${namesOf(running)}, so no stream or consumer can be listed or created${size > running.length ? `; the meta group expects ${size} servers` : ""}`,
+        remedy:
+          dead.length > 0
+            ? `start the servers at ${namesOf(dead)}, or correct these routes`
+            : "an election needs a majority of all servers that were never removed: start those that are missing; if they run, check at their address, and compare the cluster blocks"
       }
     ]
+  }
   if (failure === "noJetStream")
     return [
       { ...about, code: "nats.noJetStream", summary: `JetStream does not serve this account (${detail})` }
@@ -75,31 +85,49 @@ const apiFindings = (
         {
           ...about,
           code: "nats.noList",
-          summary:
-            "JetStream does not list the streams in time: the meta leader or a stream's leader does not answer"
+          summary: "JetStream does not list the streams in time",
+          remedy: "check that a majority of the servers run and reach each other, and that none hangs"
         }
       ]
 }
 
 const unlistedConsumers = ({ consumers }: NatsSurvey): ReadonlyArray<Finding> => {
-  const streams = [...consumers].flatMap(([stream, listing]) =>
-    "failure" in listing && listing.failure === "noAnswer" ? [stream] : []
-  )
-  if (streams.length === 0) return []
+  const failed = Map.groupBy(consumers, ([, listing]) => "failure" in listing && listing.failure)
+  const streams = (failed.get("noAnswer") ?? []).map(([stream]) => stream)
+  if (streams.length > 0)
+    return [
+      {
+        code: "nats.noList",
+        level: "outage",
+        members: [],
+        summary: `${subjectOf("stream", streams)} not listing consumers in time`
+      }
+    ]
+  if (!failed.has("noTime")) return []
   return [
     {
       code: "nats.noList",
-      level: "outage",
+      level: "note",
       members: [],
-      summary: `${subjectOf("stream", streams)} not listing consumers in time: a consumer's leader does not answer`
+      impairs: "view",
+      summary: "there was no time to list the consumers of all streams",
+      remedy: "give Coterie the system account, which shows them all at once"
     }
   ]
 }
 
 const silentAssets = (
-  { consumers, streams }: NatsSurvey,
+  survey: NatsSurvey,
+  members: ReadonlyArray<EngineMember>,
   assets: ReadonlyArray<Asset>
 ): ReadonlyArray<Finding> => {
+  const { consumers, streams } = survey
+  const apart = new Set([...withoutJetStream(survey, members), ...unreported(survey)])
+  const absent = members.flatMap(({ name, silence }) =>
+    silence !== undefined || apart.has(name) ? [name] : []
+  )
+  // A stream that is listed without a server is no asset.
+  const listed = "found" in streams ? streams.found.map(({ config }) => config.name) : []
   const known = new Set(assets.map(({ kind, name }) => `${kind} ${name}`))
   const findingsOf = (kind: string, listings: ReadonlyArray<readonly [string, Listing<unknown>]>) => {
     const unsupported = listings.flatMap(([prefix, listing]) =>
@@ -108,7 +136,7 @@ const silentAssets = (
     const silent = listings
       .flatMap(([prefix, listing]) => listing.silent.map((name) => prefix + name))
       .filter((name) => !known.has(`${kind} ${name}`))
-    const about = { level: "outage", members: [] } as const
+    const about = { level: "outage", members: absent } as const
     return [
       ...[...Map.groupBy(unsupported, ({ reason }) => reason)].map(([reason, same]): Finding => ({
         level: "outage",
@@ -126,14 +154,20 @@ const silentAssets = (
             {
               ...about,
               code: "nats.noAnswer",
-              summary: `${subjectOf(kind, silent)} not answering, for lack of a leader that runs`,
-              remedy: "start the servers that are down, and don't remove them: they may hold the only copies"
+              summary: `${subjectOf(kind, silent)} not answering`,
+              remedy:
+                absent.length > 0
+                  ? `bring back ${namesOf(absent)}, which may hold the only copies`
+                  : "start any server that is missing, and keep its data; if all run, their logs say why"
             }
           ])
     ]
   }
   return [
-    ...findingsOf("stream", "found" in streams ? [["", streams]] : []),
+    ...findingsOf(
+      "stream",
+      "found" in streams ? [["", { ...streams, silent: [...streams.silent, ...listed] }]] : []
+    ),
     ...findingsOf(
       "consumer",
       [...consumers].flatMap(([stream, listing]) =>
@@ -180,40 +214,50 @@ const orphans = (
   })
 }
 
-/** JetStream knows a server by its name. Under a new one it is no peer, and its old name stays behind as a voter that is down. */
+/** JetStream knows a server by its name. Under a new one it is no peer, or one without streams, and its old name stays behind as a voter that is down. */
 const renamedServers = (
-  { system }: NatsSurvey,
+  survey: NatsSurvey,
   members: ReadonlyArray<EngineMember>,
   assets: ReadonlyArray<Asset>
 ): ReadonlyArray<Finding> => {
-  const size = Math.max(
-    0,
-    ...(system?.jetStream ?? []).map(({ data }) => data.meta_cluster?.cluster_size ?? 0)
-  )
+  const [meta, ...held] = assets
+  const size = metaSizeOf(survey)
   const missing = members.filter(({ silence }) => silence?.cause === "unknown").map(({ name }) => name)
-  const isLeaderless = assets.some(({ kind, leader }) => kind === "group" && leader === undefined)
-  if (!isLeaderless || missing.length === 0 || size === 0 || members.length <= size) return []
+  if (meta?.kind !== "group" || missing.length === 0 || size === 0) return []
+  if (meta.leader === undefined)
+    return members.length <= size
+      ? []
+      : [
+          {
+            code: "nats.renamed",
+            level: "outage",
+            members: missing,
+            cause: "unknown",
+            summary: `the meta group waits for ${missing.join(", ")}, while servers run that are not among its ${size} peers, as after a change of server_name`,
+            remedy: "give the servers their former names, and keep their data"
+          }
+        ]
+  const holders = new Set(held.flatMap(holdersOf))
+  const empty = members.flatMap(({ name, silence }) =>
+    silence === undefined && !holders.has(name) ? [name] : []
+  )
+  if (empty.length !== missing.length || !missing.every((name) => holders.has(name))) return []
+  const summary = `streams wait for ${namesOf(missing)}, and have no copies on the running ${namesOf(empty)}`
   return [
     {
       code: "nats.renamed",
-      level: "outage",
+      level: "problem",
       members: missing,
-      cause: "unknown",
-      summary: `the meta group waits for ${missing.join(", ")}, while servers run that are not among its ${size} peers, as after a change of server_name`,
-      remedy: "give the servers their former names, and keep their data"
+      summary,
+      remedy: "if a server_name has changed, change it back"
     }
   ]
 }
 
-/** A server that was removed while it was down comes back with JetStream on, and gets no copies. A new one joins within seconds. */
-const outsiders = (
-  { contacts, entry }: NatsSurvey,
-  members: ReadonlyArray<EngineMember>
-): ReadonlyArray<Finding> => {
-  const running = contacts.flatMap(({ info }) =>
-    info?.jetstream === true && info.cluster !== undefined && info.cluster === entry?.cluster
-      ? [info.server_name]
-      : []
+/** A server that was removed turns JetStream off. If it was down then, it comes back with JetStream on, and gets no copies. A new one joins within seconds. */
+const outsiders = (survey: NatsSurvey, members: ReadonlyArray<EngineMember>): ReadonlyArray<Finding> => {
+  const running = routedServers(survey).flatMap(({ jetstream, server_name }) =>
+    jetstream === true || errorsOf(survey, server_name).some(isAboutOff) ? [server_name] : []
   )
   return [...new Set(running)]
     .filter((name) => !members.some((member) => member.name === name))
@@ -222,10 +266,30 @@ const outsiders = (
       level: "note",
       problemAfterMillis: graceMillis,
       members: [],
-      summary: `${name} runs JetStream, but is not in the meta group, so it gets no copies`,
+      summary: `${name} is set up for JetStream, but is not in the meta group, so it gets no copies`,
       remedy:
-        "if it was removed, stop it; to bring it back, restart it with an empty store_dir, at the earliest five minutes after its removal"
+        "if it was removed, stop it; to bring it back, restart it with a new store_dir, at the earliest five minutes after its removal"
     }))
+}
+
+const routedServers = ({ contacts, entry }: NatsSurvey) =>
+  contacts.flatMap(({ info }) =>
+    info?.cluster !== undefined && info.cluster === entry?.cluster ? [info] : []
+  )
+
+/** A request that names a domain reaches only the servers that have it. */
+const otherDomains = (survey: NatsSurvey): ReadonlyArray<Finding> => {
+  const running = routedServers(survey).filter(({ jetstream }) => jetstream === true)
+  const [, ...rare] = [...Map.groupBy(running, ({ domain }) => domain).values()].toSorted(
+    (a, b) => b.length - a.length
+  )
+  return rare.flat().map(({ domain, server_name: name }) => ({
+    code: "nats.otherDomain",
+    level: "problem",
+    members: [name],
+    summary: `${name} has ${domain === undefined ? "no JetStream domain" : `the JetStream domain ${domain}`}, unlike other servers of its cluster`,
+    remedy: "give them all the same jetstream.domain"
+  }))
 }
 
 const duplicateNames = ({ contacts }: NatsSurvey): ReadonlyArray<Finding> =>
@@ -237,8 +301,9 @@ const duplicateNames = ({ contacts }: NatsSurvey): ReadonlyArray<Finding> =>
             code: "nats.duplicateName",
             level: "problem",
             members: [name],
-            summary: `several servers are called ${name}: ${same.map(({ address }) => address).join(", ")}`,
-            remedy: "give each its own server_name"
+            impairs: "copy",
+            summary: `several servers are called ${name}: ${namesOf(same.map(({ address }) => address))}`,
+            remedy: "give each its own server_name, and the former one if it had one"
           } as const
         ]
   )
@@ -254,21 +319,33 @@ const backlog = ({ system }: NatsSurvey): ReadonlyArray<Finding> =>
       remedy: "find the clients that create or look up streams and consumers so often"
     }))
 
-/** The states of the copies show these already, and with less flicker. */
-const aboutProgress = /current|catch|leader|lag|recovering/i
-const aboutStorage = /write error|could not be recovered|corrupt|permission denied|no space|read-only/i
+/** The states of the copies show these already, and with less flicker. Any error of a stream begins with "is not current". */
+const aboutProgress = /is not current$|catching up$|node unhealthy$|meta leader|still recovering/
+const aboutStorage =
+  /(write|apply|assignment) error|could not be recovered|corrupt|permission denied|no space|read-only/i
+const isAboutOff = (error: string): boolean => error.includes("(10076)")
 
-const healthErrors = ({ system }: NatsSurvey): ReadonlyArray<Finding> =>
-  (system?.health ?? []).flatMap(({ data, server: { name } }): ReadonlyArray<Finding> => {
-    const errors = (data.errors ?? []).flatMap(({ error }) => error ?? []).toSorted()
-    const broken = errors.find((error) => aboutStorage.test(error))
-    const other = errors.find((error) => !aboutProgress.test(error))
+const errorsOf = ({ system }: NatsSurvey, name: string): ReadonlyArray<string> =>
+  (system?.health.find(({ server }) => server.name === name)?.data.errors ?? [])
+    .flatMap(({ error }) => error ?? [])
+    .toSorted()
+
+const healthErrors = (survey: NatsSurvey, later: NatsSurvey | undefined): ReadonlyArray<Finding> =>
+  (survey.system?.health ?? []).flatMap(({ server: { name } }): ReadonlyArray<Finding> => {
+    const errors = errorsOf(survey, name).filter((error) => !aboutProgress.test(error) && !isAboutOff(error))
+    const again = new Set(later === undefined ? [] : errorsOf(later, name))
+    const lasting =
+      errors.find((error) => aboutStorage.test(error)) ?? errors.find((error) => again.has(error))
+    if (errors.length === 0) return []
     const about = {
       code: "nats.unhealthy",
       members: [name],
-      summary: `${name} fails its own health check (${broken ?? other})`
+      summary: `${name} fails its own health check (${lasting ?? errors[0]})`,
+      remedy: "mend what its log names, and then restart it; keep its files"
     }
-    if (broken !== undefined)
-      return [{ ...about, level: "problem", remedy: "check its disk, and then restart it" }]
-    return other === undefined ? [] : [{ ...about, level: "note", problemAfterMillis: graceMillis }]
+    return [
+      lasting === undefined
+        ? { ...about, level: "note", problemAfterMillis: graceMillis }
+        : { ...about, level: "problem", impairs: "copy" }
+    ]
   })

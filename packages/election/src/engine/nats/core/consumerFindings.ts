@@ -2,7 +2,7 @@
 import type { Finding } from "../../../EngineReading.ts"
 import type { Consumer } from "../reports.ts"
 import type { Asset } from "./assets.ts"
-import { isIdle, type StreamFault, subjectOf } from "./streamFindings.ts"
+import { isIdle, isSettled, type StreamFault, subjectOf } from "./streamFindings.ts"
 
 const faults = {
   ahead: {
@@ -16,6 +16,13 @@ const faults = {
     level: "note",
     predicate: "at max_ack_pending, so further messages wait until clients acknowledge",
     remedy: "if this persists, check these clients"
+  },
+  stalled: {
+    code: "nats.consumerBlocked",
+    level: "problem",
+    predicate:
+      "at max_ack_pending with redelivered messages that no client acknowledges, so further messages wait",
+    remedy: "make the clients acknowledge these messages, within ack_wait"
   },
   paused: { code: "nats.consumerPaused", level: "note", predicate: "paused" }
 } as const satisfies Record<string, StreamFault>
@@ -39,9 +46,27 @@ const findingOf = ({ predicate, ...finding }: StreamFault, consumers: ReadonlyAr
 }
 
 const faultOf = (consumer: Consumer, of: Asset | undefined): StreamFault | undefined => {
-  const { ack_floor, config, num_ack_pending = 0, num_pending = 0, paused } = consumer
-  const end = of?.leader !== undefined && isIdle(of) ? of.stream?.state.last_seq : undefined
-  if (ack_floor !== undefined && end !== undefined && ack_floor.stream_seq > end) return faults.ahead
+  const {
+    ack_floor,
+    config,
+    created,
+    num_ack_pending = 0,
+    num_pending = 0,
+    num_redelivered = 0,
+    paused,
+    ts
+  } = consumer
+  if (of?.leader !== undefined && isAhead(consumer, of)) return faults.ahead
   if (paused === true) return faults.paused
-  return num_pending > 0 && num_ack_pending === config?.max_ack_pending ? faults.blocked : undefined
+  if (num_pending === 0 || num_ack_pending !== config?.max_ack_pending) return undefined
+  return num_redelivered > 0 && isSettled(ack_floor?.last_active ?? created, ts)
+    ? faults.stalled
+    : faults.blocked
 }
+
+/** The stream answered at another moment, so one of the two must have stood still. Until its first delivery, a consumer may wait for a later start. */
+const isAhead = ({ ack_floor, created, delivered, ts }: Consumer, of: Asset): boolean =>
+  delivered?.consumer_seq !== 0 &&
+  Math.max(delivered?.stream_seq ?? 0, ack_floor?.stream_seq ?? 0) >
+    (of.stream?.state.last_seq ?? Infinity) &&
+  (isIdle(of) || isSettled(delivered?.last_active ?? created, ts))

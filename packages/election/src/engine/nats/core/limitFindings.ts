@@ -4,7 +4,7 @@ import type { AccountReport, JetStreamReport, ServerReport, Stream } from "../re
 import type { Asset } from "./assets.ts"
 import type { NatsSurvey } from "./NatsSurvey.ts"
 import { isFull } from "./servers.ts"
-import { millisOf, perStream } from "./streamFindings.ts"
+import { millisOf, perStream, type StreamFault } from "./streamFindings.ts"
 
 /** The share of a limit from which it counts as nearly reached. */
 const nearly = 0.9
@@ -22,6 +22,7 @@ export const limitFindings = (survey: NatsSurvey, assets: ReadonlyArray<Asset>):
   ...(survey.system?.jetStream ?? []).flatMap(serverStorage),
   ...(survey.limits === undefined ? [] : accountLimits(survey.limits, assets)),
   ...perStream(assets, streamLimit),
+  ...perStream(assets, consumerLimit(survey)),
   ...connectionLimits(survey),
   ...(survey.system?.servers ?? []).flatMap(certificate)
 ]
@@ -33,7 +34,7 @@ const fill = (
   max: number,
   next: number
 ): "full" | "nearlyFull" | undefined => {
-  if (max <= 0 || used <= reserved) return undefined
+  if (max <= 0 || used <= Math.min(reserved, max)) return undefined
   if (used + next > max) return "full"
   return used >= nearly * max ? "nearlyFull" : undefined
 }
@@ -43,7 +44,7 @@ const serverStorage = ({ data, server: { name } }: JetStreamReport): ReadonlyArr
     const state = fill(data[used] ?? 0, data[reserved] ?? 0, data.config?.[max] ?? 0, 1)
     const about = {
       members: [name],
-      remedy: `raise its max_${type}_store, or lower the limits of its streams`
+      remedy: `raise its max_${type}_store, or purge messages that you can spare`
     }
     if (state === undefined) return reservation(name, noun, data[reserved], data.config?.[max])
     return state === "full"
@@ -72,10 +73,13 @@ const reservation = (subject: string, noun: string, reserved = 0, max = 0): Read
     : [
         {
           code: "nats.storageReserved",
-          level: "note",
+          level: reserved >= max ? "problem" : "note",
           members: [],
-          summary: `streams have reserved over 90 % of the ${noun} of ${subject}, so a new one with max_bytes may find no room`,
-          remedy: "lower their max_bytes, or raise the limit"
+          summary:
+            reserved >= max
+              ? `streams have reserved all the ${noun} of ${subject}, so no new stream finds room there`
+              : `streams have reserved over 90 % of the ${noun} of ${subject}, so a new one with max_bytes may find no room`,
+          remedy: "raise the limit, or lower their max_bytes, but not below what they hold"
         }
       ]
 
@@ -102,7 +106,7 @@ const tierLimits = (
       level,
       members: [],
       summary: `${subject} ${predicate}`,
-      remedy: "purge or delete streams, or raise the account's limit"
+      remedy: "raise the account's limit, or delete what you can spare"
     }
   ]
   // A tier's limit is for each replica, and its usage counts them all.
@@ -127,7 +131,14 @@ const tierLimits = (
   const maxStreams = usage.limits?.max_streams ?? 0
   return maxStreams <= 0 || (usage.streams ?? 0) < maxStreams
     ? found
-    : [...found, ...finding("nats.streamLimit", "note", `has reached its limit of ${maxStreams} streams`)]
+    : [
+        ...found,
+        ...finding(
+          "nats.streamLimit",
+          "problem",
+          `has reached its limit of ${maxStreams} streams, so new ones are refused`
+        )
+      ]
 }
 
 const streamLimit = (stream: Stream) => {
@@ -142,7 +153,7 @@ const streamLimit = (stream: Stream) => {
   if (discard !== "new") return undefined
   const states = new Set([fill(messages, 0, max_msgs, 1), fill(bytes, 0, max_bytes, meanSize(stream))])
   const remedy =
-    "purge messages, or raise max_msgs and max_bytes; consuming frees room only with workqueue or interest retention"
+    "raise max_msgs and max_bytes, or purge messages that you can spare; consuming frees room only with workqueue or interest retention"
   if (states.has("full"))
     return {
       code: "nats.streamFull",
@@ -159,6 +170,24 @@ const streamLimit = (stream: Stream) => {
       } as const)
     : undefined
 }
+
+/** The account's limit is for each of its streams. A limit of one is a way to keep a second reader out. */
+const consumerLimit =
+  ({ limits }: NatsSurvey) =>
+  ({ config, state }: Stream, { name }: Asset): StreamFault | undefined => {
+    const ofAccount =
+      name === config.name ? (limits?.tiers?.[`R${config.num_replicas}`] ?? limits) : undefined
+    const max = Math.min(
+      ...[config.max_consumers ?? 0, ofAccount?.limits?.max_consumers ?? 0].filter((one) => one > 0)
+    )
+    if ((state.consumer_count ?? 0) < max) return undefined
+    return {
+      code: "nats.consumerLimit",
+      level: max === 1 ? "note" : "problem",
+      predicate: `at the limit of ${max} for consumers, so new ones are refused`,
+      remedy: `raise max_consumers of the ${max === config.max_consumers ? "stream" : "account"}, or delete consumers that are not used`
+    }
+  }
 
 const connectionLimits = ({ contacts, system }: NatsSurvey): ReadonlyArray<Finding> => {
   const shares = new Map([

@@ -1,20 +1,17 @@
 /** Connections that are missing between servers. NATS forwards a message over one route only, so each server needs a route to every other. */
 import type { EngineMember, Finding } from "../../../EngineReading.ts"
+import type { ServerInfo } from "../greeting.ts"
+import { unreported } from "./assets.ts"
 import type { NatsSurvey } from "./NatsSurvey.ts"
+import { namesOf } from "./streamFindings.ts"
 
 /** The findings about routes, leaf nodes and dropped connections. */
-export const linkFindings = (
-  survey: NatsSurvey,
-  members: ReadonlyArray<EngineMember>
-): ReadonlyArray<Finding> => {
-  const named = missingRoutes(survey)
-  return [
-    ...(named.length > 0 ? named : tooFewRoutes(survey)),
-    ...isolation(survey, members),
-    ...leafNodes(survey),
-    ...slowConsumers(survey)
-  ]
-}
+export const linkFindings = (survey: NatsSurvey): ReadonlyArray<Finding> => [
+  ...([missingRoutes, strays, tooFewRoutes].map((rule) => rule(survey)).find(({ length }) => length > 0) ??
+    []),
+  ...leafNodes(survey),
+  ...slowConsumers(survey)
+]
 
 const noRoute = (members: ReadonlyArray<string>, summary: string): Finding => ({
   code: "nats.noRoute",
@@ -51,7 +48,24 @@ const missingRoutes = ({ contacts, entry }: NatsSurvey): ReadonlyArray<Finding> 
   })
 }
 
+/** The servers that run, while the entry has routes only to those that have reported. */
+const unrouted = (survey: NatsSurvey): ReadonlyArray<string> => {
+  const { entry, system } = survey
+  const near = (system?.servers ?? []).filter(({ server }) => server.cluster === entry?.cluster)
+  const own = near.find(({ server }) => server.name === entry?.server_name)
+  return (own?.data.remotes ?? Infinity) < near.length ? unreported(survey) : []
+}
+
 /** Where the servers advertise nothing. */
+const strays = (survey: NatsSurvey): ReadonlyArray<Finding> => {
+  const { contacts, entry } = survey
+  return unrouted(survey)
+    .filter((name) =>
+      contacts.some(({ info }) => info?.server_name === name && info.cluster === entry?.cluster)
+    )
+    .map((name) => noRoute([name], `${name} has no route to ${entry?.server_name}`))
+}
+
 const tooFewRoutes = ({ system }: NatsSurvey): ReadonlyArray<Finding> => {
   const all = system?.servers ?? []
   const names = all
@@ -61,33 +75,59 @@ const tooFewRoutes = ({ system }: NatsSurvey): ReadonlyArray<Finding> => {
     )
     .map(({ server }) => server.name)
     .toSorted()
-  return names.length === 0
+  return names.length === 0 || new Set(names).size < names.length
     ? []
     : [noRoute(names, `routes to other servers are missing at ${names.join(", ")}`)]
 }
 
-/** One server cannot tell whether the others are down or it is cut off itself, unless their addresses are known and can be tried. */
-const isolation = (
-  { entry, streams }: NatsSurvey,
-  members: ReadonlyArray<EngineMember>
-): ReadonlyArray<Finding> => {
-  const others = members.filter(({ name }) => name !== entry?.server_name)
-  const isAlone =
-    entry?.cluster !== undefined &&
-    (entry.connect_urls ?? []).length <= 1 &&
-    others.every(({ silence }) => silence?.cause === "unknown")
-  if (!isAlone || !("failure" in streams) || streams.failure !== "noMetaLeader") return []
-  return [
-    {
+/** Servers without a meta leader cannot tell whether the others are down, or have a leader without them. */
+export const isolation = (survey: NatsSurvey, members: ReadonlyArray<EngineMember>): Finding | undefined => {
+  const { entry, streams, system } = survey
+  const isLed =
+    system?.jetStream.some(({ data, server }) => data.meta_cluster?.leader === server.name) ?? false
+  if (entry?.cluster === undefined || !("failure" in streams) || isLed) return undefined
+  const words =
+    apart(survey, entry) ?? (streams.failure === "noMetaLeader" ? alone(survey, entry, members) : undefined)
+  const names = members.map(({ name }) => name)
+  return (
+    words && {
       code: "nats.isolated",
-      impairs: "view",
       level: "outage",
-      members: [entry.server_name, ...others.map(({ name }) => name)],
+      members: names,
       cause: "unknown",
-      summary: `${entry.server_name} shows no route to any other server, so this is only its own view`,
-      remedy: `check at another server's address; if the others run, compare cluster.name, cluster.routes and the routes' login and certificates with those of ${entry.server_name}, and check the network`
+      impairs: "view",
+      ...words
     }
-  ]
+  )
+}
+
+const compare = "compare the cluster blocks, and check the routes' certificates and the network"
+
+const apart = (survey: NatsSurvey, { cluster }: ServerInfo) => {
+  const [near, far] = [(survey.system?.jetStream ?? []).map(({ server }) => server.name), unrouted(survey)]
+  const other = survey.contacts.find(({ info }) => far.includes(info?.server_name ?? ""))
+  const theirs = other?.info?.cluster ?? "not set"
+  return (
+    other && {
+      summary: `there is no meta leader at ${namesOf(near)}, and no route from there to the running ${namesOf(far)}${theirs === cluster ? "" : `, whose cluster.name is ${theirs}, not ${cluster}`}`,
+      remedy: `${theirs === cluster ? compare : "give them all the same cluster.name"}; for the other side's view, check ${other.address}`
+    }
+  )
+}
+
+const alone = (
+  { system }: NatsSurvey,
+  { connect_urls, server_name: name }: ServerInfo,
+  members: ReadonlyArray<EngineMember>
+) => {
+  const remotes = system?.servers.find(({ server }) => server.name === name)?.data.remotes
+  return (remotes === 0 || connect_urls?.length === 1) &&
+    members.every((one) => one.name === name || one.silence?.cause === "unknown")
+    ? {
+        summary: `${name} has no meta leader and no route to any other server, so this is only its own view`,
+        remedy: `if the others are down, start them; if they run, check at their address, ${compare}`
+      }
+    : undefined
 }
 
 const leafNodes = ({ system }: NatsSurvey): ReadonlyArray<Finding> =>

@@ -9,8 +9,9 @@ import type {
 import { type Asset, assetsOf, hasUncertainVoters, holdersOf, isHeard } from "./assets.ts"
 import { clusterFindings, withoutJetStream } from "./clusterFindings.ts"
 import { consumerFindings } from "./consumerFindings.ts"
+import { differingCopies } from "./differingCopies.ts"
 import { limitFindings } from "./limitFindings.ts"
-import { linkFindings } from "./linkFindings.ts"
+import { isolation, linkFindings } from "./linkFindings.ts"
 import type { NatsSurvey } from "./NatsSurvey.ts"
 import { fits } from "./placement.ts"
 import { membersOf, unnamedContacts } from "./servers.ts"
@@ -19,27 +20,47 @@ import { streamFindings } from "./streamFindings.ts"
 /** Under writes, JetStream's `current` flickers: a replica is often a few entries behind. */
 const lagMax = 100
 
-/** The reading of a NATS cluster. A `later` survey tells whether a difference between copies lasts. */
+/** The reading of a NATS cluster. A `later` survey tells whether a fault that may pass has lasted. */
 export const readingOf = (survey: NatsSurvey, later?: NatsSurvey): EngineReading => {
   const assets = assetsOf(survey)
   const members = membersOf(survey, assets)
   const off = withoutJetStream(survey, members)
   const up = new Set(members.filter(isRunning).flatMap(({ name }) => (off.includes(name) ? [] : [name])))
-  const groups = assets.map((asset) => groupOf(survey, asset, up))
   const isClustered = survey.entry === undefined || survey.entry.cluster !== undefined
+  const groups = [
+    ...(isClustered && assets[0]?.kind !== "group" ? [assumedMeta(members, up)] : []),
+    ...assets.map((asset) => groupOf(survey, asset, up))
+  ]
+  const isolated = isolation(survey, members)
+  // Without a meta leader, servers that all run are only a part of the voters.
+  const isPartial = ({ copies, rule }: ReplicaGroup) =>
+    rule === "vote" && "failure" in survey.streams && copies.every(({ state }) => state !== "down")
+  const findings = [
+    ...clusterFindings(survey, members, assets, later),
+    ...limitFindings(survey, assets),
+    ...linkFindings(survey),
+    ...streamFindings(assets),
+    ...differingCopies(assets, later === undefined ? undefined : assetsOf(later)),
+    ...consumerFindings(assets)
+  ]
   return {
     members,
-    groups: isClustered && assets[0]?.kind !== "group" ? [assumedMeta(members, up), ...groups] : groups,
-    findings: [
-      ...clusterFindings(survey, members, assets),
-      ...limitFindings(survey, assets),
-      ...linkFindings(survey, members),
-      ...streamFindings(assets, later === undefined ? [] : assetsOf(later)),
-      ...consumerFindings(assets)
-    ],
+    groups: groups.filter((group) =>
+      isolated === undefined ? !isPartial(group) : group.leader !== undefined
+    ),
+    findings:
+      isolated === undefined
+        ? findings
+        : [isolated, ...findings.filter(({ code }) => !ofIsolation.has(code))],
     unchecked: uncheckedOf(survey, members)
   }
 }
+
+/** What follows from being cut off. */
+const ofIsolation = new Set(["nats.noMetaLeader", "nats.noList", "nats.noRoute"])
+
+const metaRecovery =
+  "bring them back under the same server_name; only a meta leader can remove servers that are gone for good, and from NATS 2.15 on, nats server cluster rescue lets the rest elect one"
 
 /** A server that refuses only us runs all the same. */
 const isRunning = ({ isReachedByPeers, silence }: EngineMember): boolean =>
@@ -65,6 +86,7 @@ const groupOf = (survey: NatsSurvey, asset: Asset, up: ReadonlySet<string>): Rep
     rule: hasUncertainVoters(survey, asset) ? "vote" : "quorum",
     leader,
     copies: holdersOf(asset).map((member) => ({ member, canLead: true, state: stateOf(member) })),
+    recovery: kind === "group" ? metaRecovery : undefined,
     candidates: candidatesOf(survey, asset, up)
   }
 }
@@ -87,6 +109,7 @@ const assumedMeta = (members: ReadonlyArray<EngineMember>, up: ReadonlySet<strin
   kind: "group",
   name: "meta",
   rule: "vote",
+  recovery: metaRecovery,
   copies: members.map(({ name }) => ({
     member: name,
     canLead: true,
@@ -101,7 +124,7 @@ const uncheckedOf = (survey: NatsSurvey, members: ReadonlyArray<EngineMember>): 
   const isListed = "found" in streams
   const candidates = [
     system === undefined && {
-      what: "the servers' storage, health and zones, other accounts, and dead servers that hold none of this account's streams",
+      what: `the servers' storage, health and zones, streams that they could not load, other accounts, and ${isListed ? "dead servers that hold none of this account's streams" : "which servers are missing"}`,
       needs: "the system account, with $SYS.REQ.SERVER.PING.{JSZ,VARZ,HEALTHZ}"
     },
     !isListed && {
@@ -113,6 +136,10 @@ const uncheckedOf = (survey: NatsSurvey, members: ReadonlyArray<EngineMember>): 
       needs: "$JS.API.CONSUMER.LIST.*"
     },
     isListed && limits === undefined && { what: "the account's limits", needs: "$JS.API.INFO" },
+    entry.cluster === undefined && {
+      what: `whether ${entry.server_name}, which has no cluster block, is missing from a cluster`,
+      needs: "a check at one of that cluster's servers"
+    },
     unreached.length > 0 && {
       what: `whether clients can connect at ${unreached.join(", ")}`,
       needs: "a network from which these advertised addresses answer"
@@ -122,7 +149,7 @@ const uncheckedOf = (survey: NatsSurvey, members: ReadonlyArray<EngineMember>): 
       needs: "a look at each server's disk or log"
     },
     {
-      what: "whether the stored messages are undamaged, and equal in all copies",
+      what: "whether the stored messages are undamaged and complete, and messages and consumers equal in all copies",
       needs: "reading every message from each copy"
     },
     {

@@ -15,7 +15,8 @@ export const membersOf = (survey: NatsSurvey, assets: ReadonlyArray<Asset>): Rea
 
 /**
  * The servers that have answered by way of the cluster. Without the system account, a leader's word counts, too. That is up to 3 s old,
- * so it does not count for a server that the cluster has stopped advertising, which it does as soon as the route closes.
+ * so it does not count for a server that the cluster has stopped advertising, which it does as soon as the route closes. The other
+ * clusters of a supercluster are never advertised.
  */
 const heardFrom = (
   { contacts, entry, system }: NatsSurvey,
@@ -27,17 +28,17 @@ const heardFrom = (
   const isAdvertised = (name: string) =>
     !areAllNamed || contacts.some(({ info }) => info?.server_name === name)
   return new Set(
-    assets.flatMap(({ leader, peers }) =>
-      leader === undefined
-        ? []
-        : [
-            leader,
-            ...peers
-              .filter(isHeard)
-              .map(({ name }) => name)
-              .filter(isAdvertised)
-          ]
-    )
+    assets.flatMap(({ consumer, leader, peers, stream }) => {
+      const isFar = (stream ?? consumer)?.cluster?.name !== entry?.cluster
+      // Without a leader, the replica that has answered calls only itself current.
+      const heard = peers.filter((peer) =>
+        leader === undefined ? isFar && peer.current === true : isHeard(peer)
+      )
+      return [
+        leader ?? [],
+        heard.map(({ name }) => name).filter((name) => isFar || isAdvertised(name))
+      ].flat()
+    })
   )
 }
 

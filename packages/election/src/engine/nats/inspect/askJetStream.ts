@@ -28,6 +28,8 @@ export interface Inquiry {
   readonly driver: Driver
   readonly address: string
   readonly server: ServerInfo
+  /** The ids of the servers that have greeted us so far. */
+  readonly routed: () => ReadonlyArray<string>
   /** The time that is left. */
   readonly left: Effect.Effect<Duration.Duration>
   /** Gives undefined for a request that has no answer. One that was forbidden is not sent again for a while, since the server logs each. */
@@ -39,7 +41,7 @@ const pageSize = 256
 /** A page with a silent stream takes 4 s, so several are asked for at once. */
 const pagesAtOnce = 4
 const concurrency = 64
-/** A server that runs answers a report sooner. */
+/** A server that runs answers a report or a list sooner. */
 const reportTimeout = Duration.seconds(2)
 
 const decodePage = decoderOf(ListPage)
@@ -162,31 +164,40 @@ const listConsumers = (inquiry: Inquiry, streams: ReadonlyArray<Stream>) =>
   Effect.forEach(
     streams.filter(
       ({ cluster, config, state }) =>
-        (state.consumer_count ?? 0) > 0 && cluster?.leader !== undefined && isAssetName(config.name)
+        (state.consumer_count ?? 0) > 0 &&
+        (cluster?.leader !== undefined || inquiry.server.cluster === undefined) &&
+        isAssetName(config.name)
     ),
-    ({ config: { name: stream } }) =>
-      readPages(inquiry, (offset) => ({ _tag: "ConsumerList", stream, offset }), 1).pipe(
-        Effect.match({
+    Effect.fnUntraced(function* ({ config: { name: stream } }, index) {
+      // One server has no leaders to lose, so its consumers are not worth a wait.
+      if (index >= concurrency && inquiry.server.cluster === undefined) return [stream, noTime] as const
+      const isLate = Duration.isLessThan(yield* inquiry.left, reportTimeout)
+      const listing = yield* Effect.match(
+        readPages(inquiry, (offset) => ({ _tag: "ConsumerList", stream, offset }), 1),
+        {
           onSuccess: (pages) =>
             listingOf(
               pages,
               pages.flatMap(({ consumers }) => consumers ?? []),
               ({ name }) => name
             ),
-          onFailure: (failure) => failure
-        }),
-        Effect.map((listing) => [stream, listing] as const)
-      ),
+          onFailure: (failure) => (isLate && failure.failure === "noAnswer" ? noTime : failure)
+        }
+      )
+      return [stream, listing] as const
+    }),
     { concurrency }
   ).pipe(Effect.map((listings) => new Map(listings)))
+
+const noTime: ListFailure = { failure: "noTime", detail: "no time was left" }
 
 const askServers = Effect.fnUntraced(function* (
   inquiry: Inquiry
 ): Effect.fn.Return<SystemReports | undefined> {
   const all = yield* survey(inquiry, "JSZ", decodeJetStream, (reports) =>
-    haveAllAnswered(ownReports(reports, inquiry.server), inquiry.server)
+    haveAllAnswered(ownReports(reports, inquiry.server, inquiry.routed()), inquiry.server)
   )
-  const jetStream = ownReports(all, inquiry.server)
+  const jetStream = ownReports(all, inquiry.server, inquiry.routed())
   if (jetStream.length === 0) return undefined
   const isOurs = (report: HealthReport | ServerReport) => jetStream.some((own) => isSameServer(own, report))
   const isComplete = (reports: ReadonlyArray<HealthReport | ServerReport>) =>

@@ -5,6 +5,7 @@ import { silenceOf } from "../../core/silenceOf.ts"
 import { within } from "../../EngineHttp.ts"
 import type { Contact, NatsSurvey } from "../core/NatsSurvey.ts"
 import { greet, hostAndPort } from "../greeting.ts"
+import { nameOfPeer } from "../peerNames.ts"
 
 /** Addresses that one inspection tries at most. */
 export const addressesMax = 1000
@@ -15,7 +16,7 @@ export const normalized = (address: string): ReadonlyArray<string> => {
   return url === null ? [] : [`${url.hostname}:${hostAndPort(address).port}`]
 }
 
-/** Adds the routes that are dead, and the servers that still greet clients beside such a route. It sends them nothing. */
+/** Adds the routes that are dead, and the servers that still greet clients beside a route. It sends them nothing. */
 export const findMissing = Effect.fnUntraced(function* (
   survey: NatsSurvey,
   missing: ReadonlyArray<string>,
@@ -30,17 +31,27 @@ export const findMissing = Effect.fnUntraced(function* (
     minimum: Duration.millis(150),
     maximum: Duration.seconds(1)
   })
-  const dead = (yield* greetAll(routes, timeout)).filter(({ silence }) => silence !== undefined)
-  const certain = dead.filter(({ silence }) => silence?.cause !== "timedOut")
   // Servers of one cluster are set up alike, so a client port is as far from its route's port as it is on the others.
   const [offset = 0] = servers.flatMap(({ data: { cluster, port } }) =>
     cluster.cluster_port === undefined ? [] : [port - cluster.cluster_port]
   )
-  const beside = certain.flatMap(({ address }) =>
-    normalized(address.replace(/\d+$/, (port) => String(Number(port) + offset)))
+  const beside = (route: string) => normalized(route.replace(/\d+$/, (port) => String(Number(port) + offset)))
+  const untried = routes
+    .flatMap(beside)
+    .filter((one) => !survey.contacts.some(({ address }) => address === one))
+  const [atRoutes, atClients] = yield* Effect.all([greetAll(routes, timeout), greetAll(untried, timeout)], {
+    concurrency: 2
+  })
+  const dead = atRoutes.filter(({ silence }) => silence !== undefined)
+  const certain = dead.filter(({ silence }) => silence?.cause !== "timedOut")
+  const found = atClients.filter(
+    ({ info }) =>
+      info !== undefined && missing.some((one) => nameOfPeer(one, [info.server_name]) === info.server_name)
   )
-  const greeted = (yield* greetAll(beside, timeout)).filter(({ info }) => info !== undefined)
-  const found = greeted.filter(({ info }) => missing.includes(info?.server_name ?? ""))
+  const greeted = atClients.filter(
+    ({ address, info }) =>
+      info !== undefined && certain.some((route) => beside(route.address).includes(address))
+  )
   // A stranger beside the only dead route has taken the place of the only missing server.
   const [name, stranger] = [missing[0], greeted.find(({ info }) => info?.cluster !== survey.entry?.cluster)]
   if (name !== undefined && stranger !== undefined && missing.length === 1 && certain.length === 1)

@@ -11,15 +11,15 @@ import type { Contact, JetStreamAnswers, NatsSurvey } from "../core/NatsSurvey.t
 import { readingOf } from "../core/readingOf.ts"
 import type { Driver } from "../driver.ts"
 import { greet } from "../greeting.ts"
+import { nameOfPeer } from "../peerNames.ts"
 import { askJetStream, type Inquiry } from "./askJetStream.ts"
 import { addressesMax, findMissing, normalized } from "./findMissing.ts"
-import { namesByPeerId } from "./namesByPeerId.ts"
 
 /** A forbidden request is tried again after this time. */
 const forbiddenMillis = 600_000
 /** An ordinary account cannot see that a server was removed. So a silent server that holds none of its streams is forgotten after this time. */
 const forgetMillis = 900_000
-/** A deletion reaches every current copy within this time. */
+/** A deletion, or a new stream, reaches every current copy within this time. */
 const gapMillis = 1000
 
 /** What one inspection leaves for the next. */
@@ -62,9 +62,10 @@ export const makeInspect = (driver: Driver): NonNullable<ConsensusGroups["Servic
       const missing = first.members.flatMap(({ address, name, silence }) =>
         address === undefined && silence?.cause === "unknown" ? [name] : []
       )
-      const found = missing.length === 0 ? survey : yield* findMissing(survey, missing, left)
+      const found =
+        missing.length === 0 && !isCutOff(survey) ? survey : yield* findMissing(survey, missing, left)
       const isInDoubt = first.findings.some(
-        ({ code, level }) => code === "nats.copiesDiffer" && level === "note"
+        ({ code, level }) => ["nats.copiesDiffer", "nats.unhealthy"].includes(code) && level === "note"
       )
       const later =
         isInDoubt && Duration.toMillis(yield* left) > 2 * gapMillis
@@ -107,9 +108,10 @@ const takeSurvey = Effect.fnUntraced(function* (
     ...[...remembered.values()].flatMap((address) => address ?? []),
     ...driver.options.servers
   ])
+  const routed = () => [...attempts.values()].flatMap(idIfGreeted)
   const ask = (found: Pick<Inquiry, "address" | "server">) =>
     Effect.map(
-      askJetStream({ ...found, driver, left, optional: unlessForbidden(memory) }, memory.streamCount),
+      askJetStream({ ...found, driver, left, routed, optional: unlessForbidden(memory) }, memory.streamCount),
       (answers) => ({
         ...answers,
         entry: found.server
@@ -142,8 +144,13 @@ const takeSurvey = Effect.fnUntraced(function* (
   // The entry advertises only the servers that it has a route to.
   yield* tryAll((yield* Fiber.joinAll(attempts.values())).flatMap(({ info }) => info?.connect_urls ?? []))
   const contacts = yield* Fiber.joinAll(attempts.values())
-  return { ...answers, contacts, peerNames: namesByPeerId(contacts), remembered, deadRoutes: [] }
+  return { ...answers, contacts, nameOfPeer, remembered, deadRoutes: [] }
 })
+
+const idIfGreeted = (attempt: Fiber.Fiber<Contact>) => {
+  const exit = attempt.pollUnsafe()
+  return (exit?._tag === "Success" ? exit.value.info?.server_id : undefined) ?? []
+}
 
 /** The local server comes first, unless it hangs or has left the cluster. If no server is left in it, the cluster may have a new name. */
 const chooseEntry = (attempts: ReadonlyArray<Fiber.Fiber<Contact>>, known: Memory["entry"]) => {

@@ -1,65 +1,37 @@
-/** The rules, on the answers of three healthy servers of NATS 2.15 with one stream `S`. Each case changes what its fault would change. */
-import { readFileSync } from "node:fs"
-
+/** The rules, each on recorded answers in which only its fault is changed. */
 import { assert, it } from "@effect/vitest"
-import type { Types } from "effect"
 
-import type { NatsSurvey } from "../../../../src/engine/nats/core/NatsSurvey.ts"
 import { readingOf } from "../../../../src/engine/nats/core/readingOf.ts"
-import type { ServerInfo } from "../../../../src/engine/nats/greeting.ts"
-import { namesByPeerId } from "../../../../src/engine/nats/inspect/namesByPeerId.ts"
-import type {
-  AccountReport,
-  HealthReport,
-  JetStreamReport,
-  ServerReport,
-  Stream
-} from "../../../../src/engine/nats/reports.ts"
+import { nameOfPeer } from "../../../../src/engine/nats/peerNames.ts"
+import type { JetStreamReport } from "../../../../src/engine/nats/reports.ts"
+import {
+  type Answers,
+  copyOn,
+  everyCopy,
+  idle,
+  levelsOf,
+  n2,
+  old,
+  surveyOf
+} from "../../../support/natsSurvey.ts"
 import { present } from "../../../support/present.ts"
 
-type Answers = Types.DeepMutable<{
-  infos: Array<ServerInfo & { host: string; port: number }>
-  list: { streams: Array<Stream> }
-  account: AccountReport
-  JSZ: Array<JetStreamReport>
-  VARZ: Array<ServerReport>
-  HEALTHZ: Array<HealthReport>
-}>
-
-const recorded = readFileSync(new URL("../../../testdata/nats/inspection.json", import.meta.url), "utf8")
-
-const surveyOf = (change: (answers: Answers) => unknown): NatsSurvey => {
-  const answers = JSON.parse(recorded) as Answers
-  change(answers)
-  const { account, HEALTHZ, infos, JSZ, list, VARZ } = answers
-  return {
-    entry: infos[0],
-    contacts: infos.map((info) => ({ address: `${info.host}:${info.port}`, info, silence: undefined })),
-    remembered: new Map(),
-    deadRoutes: [],
-    streams: { found: list.streams, silent: [], unsupported: {} },
-    consumers: new Map(),
-    account: "APP",
-    limits: account,
-    system: { jetStream: JSZ, servers: VARZ, health: HEALTHZ }
-  }
-}
-
-const n2 = <A>(all: ReadonlyArray<A>): A => present(all[1])
-const copyOn = ({ data }: Answers["JSZ"][number]) =>
-  present(data.account_details?.flatMap(({ stream_detail }) => stream_detail ?? [])[0])
-const everyCopy = (change: (copy: ReturnType<typeof copyOn>) => unknown) => (answers: Answers) =>
-  answers.JSZ.map(copyOn).forEach(change)
 const storage =
   (share: number) =>
   ({ JSZ }: Answers) =>
     (n2(JSZ).data.storage = share * present(n2(JSZ).data.config?.max_storage))
 
-const idle = (copy: ReturnType<typeof copyOn>) =>
-  Object.assign(copy, { state: { ...copy.state, last_ts: "2020-01-01T00:00:00Z" } })
 const withConsumer = (fields: object) =>
   everyCopy(
     (copy) => (idle(copy).consumer_detail = [{ name: "C", cluster: present(copy.cluster), ...fields }])
+  )
+const unhealthy =
+  (error: string) =>
+  ({ HEALTHZ }: Answers) =>
+    (n2(HEALTHZ).data.errors = [{ error: `JetStream stream 'APP > S' is not current: ${error}` }])
+const neverFed = (leader_since: string) =>
+  everyCopy((copy) =>
+    Object.assign(copy, { mirror: { name: "O", active: -1 }, cluster: { ...copy.cluster, leader_since } })
   )
 const cut = (...ends: Answers["infos"]) => {
   for (const end of ends)
@@ -110,9 +82,48 @@ const faults: ReadonlyArray<readonly [string, (answers: Answers) => unknown]> = 
   ["problem nats.consumerAhead", withConsumer({ ack_floor: { stream_seq: 20 } })],
   ["problem nats.sourceBroken", everyCopy((copy) => (idle(copy).sources = [{ name: "S", seq: 20 }]))],
   [
-    "note nats.storageReserved",
+    "problem nats.storageReserved",
     ({ JSZ }) => (n2(JSZ).data.reserved_storage = present(n2(JSZ).data.config?.max_storage))
   ],
+  [
+    "note nats.storageReserved",
+    ({ JSZ }) => (n2(JSZ).data.reserved_storage = 0.95 * present(n2(JSZ).data.config?.max_storage))
+  ],
+  ["problem nats.unhealthy", unhealthy("stream assignment error: error creating store for stream")],
+  ["note nats.unhealthy", unhealthy("group node missing")],
+  ["", unhealthy("stream catching up")],
+  ["problem nats.otherDomain", ({ infos }) => (n2(infos).domain = "x")],
+  [
+    "problem nats.consumerLimit",
+    everyCopy(({ config, state }) => (config.max_consumers = state.consumer_count = 2))
+  ],
+  [
+    "problem nats.consumerBlocked",
+    withConsumer({
+      ...old,
+      config: { max_ack_pending: 3 },
+      num_ack_pending: 3,
+      num_pending: 1,
+      num_redelivered: 3
+    })
+  ],
+  [
+    "problem nats.consumerAhead",
+    everyCopy(
+      (copy) =>
+        (copy.consumer_detail = [
+          {
+            ...old,
+            name: "C",
+            cluster: present(copy.cluster),
+            delivered: { consumer_seq: 20, stream_seq: 20 }
+          }
+        ])
+    )
+  ],
+  ["", withConsumer({ delivered: { consumer_seq: 0, stream_seq: 20 } })],
+  ["problem nats.sourceBroken", neverFed("2020-01-01T00:00:00Z")],
+  ["note nats.sourceBroken", neverFed("2100-01-01T00:00:00Z")],
   [
     "outage nats.renamed",
     ({ JSZ }) =>
@@ -121,11 +132,17 @@ const faults: ReadonlyArray<readonly [string, (answers: Answers) => unknown]> = 
           (data.meta_cluster = { cluster_size: 3, replicas: [{ name: "k3VxQ0aB", offline: true }] })
       )
   ],
-  ["note nats.notMember", ({ infos }) => infos.push({ ...n2(infos), server_name: "n4", port: 1 })],
+  [
+    "note nats.notMember",
+    ({ infos, VARZ }) => [
+      infos.push({ ...n2(infos), server_name: "n4", port: 1 }),
+      VARZ.map(({ data }) => (data.remotes = 3))
+    ]
+  ],
   ["outage nats.orphaned", unlisted(8000)],
   // Such a stream was created or deleted between the two answers.
   ["", unlisted(600_000)],
-  ["note nats.streamLimit", ({ account }) => (account.limits = { max_streams: 1 })],
+  ["problem nats.streamLimit", ({ account }) => (account.limits = { max_streams: 1 })],
   ["note nats.streamSealed", everyCopy(({ config }) => (config.sealed = true))],
   ["problem nats.tooFewReplicas", everyCopy(({ config }) => (config.num_replicas = 5))],
   ["problem nats.lostMessages", ({ JSZ }) => (copyOn(n2(JSZ)).state.lost = { msgs: [1] })],
@@ -144,59 +161,6 @@ const faults: ReadonlyArray<readonly [string, (answers: Answers) => unknown]> = 
 it.for(faults)("finds [%s], and nothing else", ([expected, change]) => {
   const { findings } = readingOf(surveyOf(change))
   assert.strictEqual(findings.map(({ code, level }) => `${level} ${code}`).join(), expected)
-})
-
-it.for([
-  [{}, true, "problem"],
-  [{ deny_delete: true }, false, "problem"],
-  [{}, false, "note"],
-  [{ retention: "workqueue" }, true, "problem"],
-  [{ max_age: 1e9 }, true, "problem"],
-  [{ allow_msg_ttl: true }, true, "note"],
-  [{ retention: "interest" }, false, undefined]
-] as const)("judges a copy that lacks an earlier message (%j, idle: %s)", ([config, isIdle, level]) => {
-  const { findings } = readingOf(
-    surveyOf(
-      everyCopy((copy) => {
-        if (isIdle) idle(copy)
-        Object.assign(copy.config, config)
-        const isLeader = copy.cluster?.replicas?.every(({ name }) => name !== copy.cluster?.leader)
-        Object.assign(copy.state, { last_seq: 9, messages: isLeader === true ? 9 : 8 })
-      })
-    )
-  )
-  assert.strictEqual(findings.find(({ code }) => code === "nats.copiesDiffer")?.level, level)
-})
-
-it.for([
-  ["the gap is still there", { last_seq: 12, leader: 12, other: 11 }, "problem"],
-  ["the leader has deleted the message too", { last_seq: 12, leader: 11, other: 11 }, "note"],
-  ["clients go on deleting", { last_seq: 12, leader: 10, other: 9 }, "note"]
-] as const)("looks again at a copy of a busy stream that lacks a message: %s", ([, then, level]) => {
-  const surveyAt = ({ last_seq, leader, other }: Record<keyof typeof then, number>) =>
-    surveyOf(
-      everyCopy(({ cluster, state }) => {
-        const isLeader = cluster?.replicas?.every(({ name }) => name !== cluster.leader)
-        Object.assign(state, { last_seq, messages: isLeader === true ? leader : other })
-      })
-    )
-  const { findings } = readingOf(surveyAt({ last_seq: 9, leader: 9, other: 8 }), surveyAt(then))
-  assert.strictEqual(findings.find(({ code }) => code === "nats.copiesDiffer")?.level, level)
-})
-
-it.for(["workqueue", "max_age"])("only notes a difference while messages are being removed (%s)", (way) => {
-  const { findings } = readingOf(
-    surveyOf(({ JSZ }) => {
-      for (const [index, report] of JSZ.entries()) {
-        const copy = idle(copyOn(report))
-        Object.assign(copy.state, { first_seq: 1 + index, last_seq: 9, messages: 9 - index })
-        Object.assign(copy.config, way === "max_age" ? { max_age: 1e9 } : { retention: way })
-        const ack_floor = { stream_seq: 1, last_active: present(report.server.time) }
-        copy.consumer_detail = [{ name: "C", cluster: present(copy.cluster), ack_floor }]
-      }
-    })
-  )
-  assert.strictEqual(findings.find(({ code }) => code === "nats.copiesDiffer")?.level, "note")
 })
 
 it("does not believe a server that started cut off, and calls itself the only holder of a replicated stream", () => {
@@ -272,7 +236,10 @@ it("says that a server without any route shows only its own view", () => {
     system: undefined,
     streams: { failure: "noMetaLeader", detail: "" }
   })
-  assert.deepInclude(findings.at(-1), { code: "nats.isolated", members: ["n1"] })
+  assert.deepStrictEqual(
+    findings.map(({ code, members }) => [code, members]),
+    [["nats.isolated", ["n1"]]]
+  )
 })
 
 it("does not take the servers that have met for all voters of the meta group", () => {
@@ -280,10 +247,15 @@ it("does not take the servers that have met for all voters of the meta group", (
     for (const { data } of answers.JSZ) data.meta_cluster = { cluster_size: 7 }
   })
   const { findings, groups } = readingOf({ ...survey, streams: { failure: "noMetaLeader", detail: "" } })
-  assert.deepInclude(groups[0], { name: "meta", rule: "vote" })
   assert.deepStrictEqual(
-    findings.map(({ code }) => code),
-    ["nats.noMetaLeader"]
+    groups.map(({ name }) => name),
+    ["S"]
+  )
+  assert.deepStrictEqual(
+    findings.map(({ summary }) => summary),
+    [
+      "there is no meta leader at n1, n2 and n3, so no stream or consumer can be listed or created; the meta group expects 7 servers"
+    ]
   )
 })
 
@@ -335,7 +307,7 @@ it("does not advise to consume from a full stream that keeps what was consumed",
       everyCopy(({ config, state }) => Object.assign(config, { discard: "new", max_msgs: state.messages }))
     )
   )
-  assert.match(findings[0]?.remedy ?? "", /^purge .*only with workqueue or interest retention$/)
+  assert.match(findings[0]?.remedy ?? "", /^raise .*only with workqueue or interest retention$/)
 })
 
 it("names a server that runs, though no leader has a route to it", () => {
@@ -343,7 +315,7 @@ it("names a server that runs, though no leader has a route to it", () => {
     for (const peer of present(list.streams[0]?.cluster?.replicas))
       Object.assign(peer, { name: `Server name unknown at this time (peerID: ${peer.peer})`, offline: true })
   })
-  const { members } = readingOf({ ...survey, system: undefined, peerNames: namesByPeerId(survey.contacts) })
+  const { members } = readingOf({ ...survey, system: undefined, nameOfPeer })
   assert.deepStrictEqual(
     members.map(({ name }) => name),
     ["n1", "n2", "n3"]
@@ -398,3 +370,62 @@ it("does not take the servers that run for a quorum of a meta group that has few
     ["nats.noMetaLeader", "nats.renamed"]
   )
 })
+
+it("takes a failed health check for a problem once a second survey shows it again", () => {
+  const survey = surveyOf(unhealthy("group node missing"))
+  assert.deepStrictEqual(levelsOf(survey, survey), ["problem nats.unhealthy copy n2"])
+})
+
+it("allows no stop, but sees no outage, when no time was left to list consumers", () => {
+  const consumers = new Map([["S", { failure: "noTime", detail: "" } as const]])
+  assert.deepStrictEqual(levelsOf({ ...surveyOf(() => undefined), system: undefined, consumers }), [
+    "note nats.noList view"
+  ])
+})
+
+it("does not miss the servers of another cluster of a supercluster, which are never advertised", () => {
+  const survey = surveyOf(({ list }) => {
+    list.streams.push({
+      ...present(list.streams[0]),
+      cluster: { name: "far", leader: "f1", replicas: [{ name: "f2", current: true, active: 1e6 }] }
+    })
+  })
+  assert.isTrue(
+    readingOf({ ...survey, system: undefined }).members.every(({ silence }) => silence === undefined)
+  )
+})
+
+it("takes a stream that is listed without a server for one that does not answer", () => {
+  const survey = surveyOf(({ list }) => (present(list.streams[0]).cluster = { name: "c" }))
+  const { findings, groups } = readingOf({ ...survey, system: undefined })
+  assert.deepStrictEqual(
+    [findings.map(({ summary }) => summary), groups.length],
+    [["stream S is not answering"], 1]
+  )
+})
+
+it("judges no group from the side that has no route to servers that run", () => {
+  const { findings, groups } = readingOf({
+    ...surveyOf((answers) => {
+      answers.JSZ = answers.JSZ.filter(({ server }) => server.name === "n1").map(({ server }) => ({
+        server,
+        data: { meta_cluster: { cluster_size: 3, replicas: [{ name: "n2" }, { name: "n3" }] } }
+      }))
+      answers.VARZ = answers.VARZ.filter(({ server }) => server.name === "n1")
+      present(answers.VARZ[0]).data.remotes = 0
+    }),
+    streams: { failure: "noMetaLeader", detail: "" }
+  })
+  assert.deepStrictEqual(
+    [findings.map(({ summary }) => summary), groups],
+    [["there is no meta leader at n1, and no route from there to the running n2 and n3"], []]
+  )
+})
+
+it.for([
+  ["44jzkV9D", "n1", "n2"],
+  ["yrzKKRBu", "nats-0", "nats-1"],
+  ["44jzkV9D", "east", "44jzkV9D"]
+] as const)("derives the name of peer %s from %s", ([id, known, name]) =>
+  assert.strictEqual(nameOfPeer(id, [known]), name)
+)

@@ -17,6 +17,6 @@ export const recognize = (greeting: string): Recognized | undefined => {
     : {
         ...server,
         unfit:
-          "is NATS without JetStream, so it has no leaders to place; give a server that has JetStream enabled"
+          "is NATS without JetStream; if it had JetStream, mend what its log names and restart it: a server turns JetStream off when its disk is full or cannot be written, or when it was removed; otherwise add a jetstream block, or give another server"
       }
 }

@@ -98,7 +98,8 @@ const silentMember = (
   const isGone =
     (member.isReachedByPeers !== true && ["refused", "staleAddress", "timedOut"].includes(cause)) ||
     (member.isReachedByPeers === false && ["nameNotFound", "unknown"].includes(cause))
-  const wayOut = removeCommand ?? (hasQuorum && cause !== "staleAddress" ? ifGone : undefined)
+  const wayOut =
+    removeCommand ?? (hasQuorum && cause !== "staleAddress" && !isAwaited(reading, name) ? ifGone : undefined)
   const or = remedy?.includes(";") === true ? ";" : ", or"
   const removal = isGone && wayOut !== undefined ? `${or} if it is gone for good: ${wayOut}` : ""
   // While it loads, its clients fail, so even a short wait is no "ok".
@@ -111,6 +112,14 @@ const silentMember = (
     remedy: member.remedy ?? (remedy === undefined ? undefined : remedy + removal)
   }
 }
+
+/** Whether it may hold the only copy of something, which its removal would give up. */
+const isAwaited = ({ findings, groups }: EngineReading, name: string): boolean =>
+  findings.some(({ level, members }) => level === "outage" && members.includes(name)) ||
+  groups.some(
+    ({ copies }) =>
+      copies.some(({ member }) => member === name) && copies.every(({ state }) => state === "down")
+  )
 
 /** Names the groups that work without the member, and have no voter to spare. */
 const riskOf = ({ groups }: EngineReading, name: string): string => {

@@ -97,6 +97,15 @@ describe("diagnose", () => {
     assert.strictEqual(findings[0]?.remedy, "start n3, or if it is gone for good: remove n3")
   })
 
+  it("does not offer to remove a member that holds an only copy", () => {
+    const reading = readingOf(
+      silent(three, "refused", "n3"),
+      groupOf("db", { n3: "down" }, { leader: undefined })
+    )
+    const { findings } = diagnose(reading, { ifGone: (name) => `remove ${name}` })
+    assert.strictEqual(findings.find(({ code }) => code === "member.silent")?.remedy, "start n3")
+  })
+
   it("allows that a member runs if only its port for peers has refused", () => {
     const members = silent(three, "refused", "n3").map(({ silence, ...member }) =>
       Object.assign(member, { silence: silence && { ...silence, isOfPeerPort: true } })
