@@ -51,7 +51,8 @@ const Progress = Schema.Struct({
   last_active: optional(Text)
 })
 
-const Consumer = Schema.Struct({
+/** A consumer, in a list, in a server's report, or as the answer to `CONSUMER.INFO`. */
+export const Consumer = Schema.Struct({
   name: Text,
   config: optional(
     Schema.Struct({

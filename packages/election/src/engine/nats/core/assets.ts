@@ -90,7 +90,7 @@ export const hasUncertainVoters = (survey: NatsSurvey, { kind, leader, peers }: 
 }
 
 /** A consumer that expires when it is not used is a client's own business: watchers make and replace them all the time. */
-const isDurable = ({ config }: Consumer): boolean =>
+export const isDurable = ({ config }: Consumer): boolean =>
   config?.durable_name !== undefined || (config?.inactive_threshold ?? 0) === 0
 
 /** The leader puts a sentence in place of a name that it has forgotten. */

@@ -1,6 +1,6 @@
 /** What is wrong with JetStream as a whole, or on one server. */
 import type { EngineMember, Finding } from "../../../EngineReading.ts"
-import { type Asset, hasUncertainVoters, holdersOf, metaSizeOf, unreported } from "./assets.ts"
+import { type Asset, hasUncertainVoters, holdersOf, isDurable, metaSizeOf, unreported } from "./assets.ts"
 import type { ListFailure, Listing, NatsSurvey } from "./NatsSurvey.ts"
 import { graceMillis, millisOf, namesOf, subjectOf } from "./streamFindings.ts"
 
@@ -15,10 +15,10 @@ export const clusterFindings = (
   later: NatsSurvey | undefined
 ): ReadonlyArray<Finding> => [
   ...("failure" in survey.streams ? apiFindings(survey, survey.streams, members, assets) : []),
-  ...unlistedConsumers(survey),
+  ...unlistedConsumers(survey, members),
   ...silentAssets(survey, members, assets),
   ...orphans(survey, assets),
-  ...withoutJetStream(survey, members).map((name): Finding => ({
+  ...[...new Set([...withoutJetStream(survey, members), ...maybeTurnedOff(survey)])].map((name): Finding => ({
     code: "nats.jetStreamOff",
     level: "problem",
     members: [name],
@@ -46,6 +46,12 @@ export const withoutJetStream = ({ contacts, system }: NatsSurvey, members: Read
       )
     })
     .map(({ name }) => name)
+
+/** Without a list or the system account, nothing shows which servers should run JetStream. */
+const maybeTurnedOff = (survey: NatsSurvey): ReadonlyArray<string> =>
+  survey.system === undefined && "failure" in survey.streams
+    ? routedServers(survey).flatMap(({ jetstream, server_name }) => (jetstream === true ? [] : [server_name]))
+    : []
 
 const apiFindings = (
   survey: NatsSurvey,
@@ -91,7 +97,10 @@ const apiFindings = (
       ]
 }
 
-const unlistedConsumers = ({ consumers }: NatsSurvey): ReadonlyArray<Finding> => {
+const unlistedConsumers = (
+  { consumers }: NatsSurvey,
+  members: ReadonlyArray<EngineMember>
+): ReadonlyArray<Finding> => {
   const failed = Map.groupBy(consumers, ([, listing]) => "failure" in listing && listing.failure)
   const streams = (failed.get("noAnswer") ?? []).map(([stream]) => stream)
   if (streams.length > 0)
@@ -108,7 +117,7 @@ const unlistedConsumers = ({ consumers }: NatsSurvey): ReadonlyArray<Finding> =>
     {
       code: "nats.noList",
       level: "note",
-      members: [],
+      members: members.map(({ name }) => name),
       impairs: "view",
       summary: "there was no time to list the consumers of all streams",
       remedy: "give Coterie the system account, which shows them all at once"
@@ -126,53 +135,49 @@ const silentAssets = (
   const absent = members.flatMap(({ name, silence }) =>
     silence !== undefined || apart.has(name) ? [name] : []
   )
-  // A stream that is listed without a server is no asset.
-  const listed = "found" in streams ? streams.found.map(({ config }) => config.name) : []
+  const remedy =
+    absent.length > 0
+      ? `bring back ${namesOf(absent)}, which may hold the only copies`
+      : "start any server that is missing, and keep its data; if all run, their logs say why"
   const known = new Set(assets.map(({ kind, name }) => `${kind} ${name}`))
-  const findingsOf = (kind: string, listings: ReadonlyArray<readonly [string, Listing<unknown>]>) => {
-    const unsupported = listings.flatMap(([prefix, listing]) =>
+  const findingsOf = <A>(
+    kind: string,
+    listings: ReadonlyArray<readonly [string, Listing<A> | ListFailure]>,
+    nameOf: (one: A) => string | ReadonlyArray<never>
+  ): ReadonlyArray<Finding> => {
+    const found = listings.flatMap(([prefix, listing]) =>
+      "found" in listing ? [{ prefix, ...listing }] : []
+    )
+    const unsupported = found.flatMap(({ prefix, ...listing }) =>
       Object.entries(listing.unsupported).map(([name, reason]) => ({ name: prefix + name, reason }))
     )
-    const silent = listings
-      .flatMap(([prefix, listing]) => listing.silent.map((name) => prefix + name))
+    // One that is listed without any server is no asset either.
+    const silent = found
+      .flatMap(({ prefix, ...listing }) =>
+        [...listing.silent, ...listing.found.flatMap(nameOf)].map((name) => prefix + name)
+      )
       .filter((name) => !known.has(`${kind} ${name}`))
-    const about = { level: "outage", members: absent } as const
-    return [
-      ...[...Map.groupBy(unsupported, ({ reason }) => reason)].map(([reason, same]): Finding => ({
+    const offline = [...Map.groupBy(unsupported, ({ reason }) => reason)].map(([reason, same]): Finding => {
+      const names = same.map(({ name }) => name)
+      const summary = `${subjectOf(kind, names)} offline (${reason})`
+      return {
+        code: "nats.unsupported",
         level: "outage",
         members: [],
-        code: "nats.unsupported",
-        summary: `${subjectOf(
-          kind,
-          same.map(({ name }) => name)
-        )} offline (${reason})`,
+        summary,
         remedy: "upgrade the servers again"
-      })),
-      ...(silent.length === 0
-        ? []
-        : [
-            {
-              ...about,
-              code: "nats.noAnswer",
-              summary: `${subjectOf(kind, silent)} not answering`,
-              remedy:
-                absent.length > 0
-                  ? `bring back ${namesOf(absent)}, which may hold the only copies`
-                  : "start any server that is missing, and keep its data; if all run, their logs say why"
-            }
-          ])
-    ]
+      }
+    })
+    if (silent.length === 0) return offline
+    const summary = `${subjectOf(kind, silent)} not answering`
+    return [...offline, { code: "nats.noAnswer", level: "outage", members: absent, summary, remedy }]
   }
   return [
-    ...findingsOf(
-      "stream",
-      "found" in streams ? [["", { ...streams, silent: [...streams.silent, ...listed] }]] : []
-    ),
+    ...findingsOf("stream", [["", streams]], ({ config }) => config.name),
     ...findingsOf(
       "consumer",
-      [...consumers].flatMap(([stream, listing]) =>
-        "found" in listing ? [[`${stream}/`, listing] as const] : []
-      )
+      [...consumers].map(([stream, listing]) => [`${stream}/`, listing] as const),
+      (consumer) => (isDurable(consumer) ? consumer.name : [])
     )
   ]
 }
@@ -341,7 +346,9 @@ const healthErrors = (survey: NatsSurvey, later: NatsSurvey | undefined): Readon
       code: "nats.unhealthy",
       members: [name],
       summary: `${name} fails its own health check (${lasting ?? errors[0]})`,
-      remedy: "mend what its log names, and then restart it; keep its files"
+      remedy: (lasting ?? "").includes("ready for connections")
+        ? "it is starting, or shutting down in lame duck mode; start it again once it has stopped"
+        : "mend what its log names, and then restart it; keep its files"
     }
     return [
       lasting === undefined

@@ -124,7 +124,7 @@ const uncheckedOf = (survey: NatsSurvey, members: ReadonlyArray<EngineMember>): 
   const isListed = "found" in streams
   const candidates = [
     system === undefined && {
-      what: `the servers' storage, health and zones, streams that they could not load, other accounts, and ${isListed ? "dead servers that hold none of this account's streams" : "which servers are missing"}`,
+      what: `the servers' storage, health, zones and leaf node connections, streams that they could not load, other accounts, and ${isListed ? "dead servers that hold none of this account's streams" : "which servers are missing"}`,
       needs: "the system account, with $SYS.REQ.SERVER.PING.{JSZ,VARZ,HEALTHZ}"
     },
     !isListed && {

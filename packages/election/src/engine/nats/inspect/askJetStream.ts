@@ -1,7 +1,7 @@
 /** Asks JetStream, by way of one server, for all that the login may see. No call fails: what is missing is part of the answer. */
 import { Duration, Effect, Result } from "effect"
 
-import { isAssetName, type NatsRequest } from "../../../core/natsGroups.ts"
+import { isAssetName, type NatsGroup, type NatsRequest } from "../../../core/natsGroups.ts"
 import type { NatsSilence } from "../connections.ts"
 import {
   isSameServer,
@@ -15,6 +15,7 @@ import type { Driver } from "../driver.ts"
 import type { ServerInfo } from "../greeting.ts"
 import {
   AccountReport,
+  Consumer,
   decoderOf,
   HealthReport,
   JetStreamReport,
@@ -41,10 +42,13 @@ const pageSize = 256
 /** A page with a silent stream takes 4 s, so several are asked for at once. */
 const pagesAtOnce = 4
 const concurrency = 64
-/** A server that runs answers a report or a list sooner. */
+/** JetStream waits this long for silent leaders, and then lists the rest. */
+const listTimeout = Duration.seconds(4)
+/** A server that runs answers a report sooner. */
 const reportTimeout = Duration.seconds(2)
 
 const decodePage = decoderOf(ListPage)
+const decodeConsumer = decoderOf(Consumer)
 const decodeStream = decoderOf(Stream)
 const decodeAccount = decoderOf(AccountReport)
 const decodeJetStream = decoderOf(JetStreamReport)
@@ -104,6 +108,7 @@ const silenceFailures: Readonly<Partial<Record<NatsSilence["_tag"], ListFailure[
 }
 const errorFailures: Readonly<Record<number, ListFailure["failure"]>> = {
   10_008: "noMetaLeader",
+  10_014: "deleted",
   10_039: "noJetStream",
   10_059: "deleted",
   10_076: "noJetStream"
@@ -123,19 +128,41 @@ const readPage = (inquiry: Inquiry, request: NatsRequest): Effect.Effect<ListPag
     })
   )
 
-const listingOf = <A>(
+interface Kind<A> {
+  readonly nameOf: (asset: A) => string
+  readonly groupOf: (name: string) => Exclude<NatsGroup, { readonly _tag: "Meta" }>
+  readonly decode: (text: string) => A | undefined
+}
+
+/** Asks again for those that the pages miss. Without a leader any replica answers, and one that was deleted meanwhile is no fault. */
+const listingOf = Effect.fnUntraced(function* <A>(
+  inquiry: Inquiry,
   pages: ReadonlyArray<ListPage>,
   found: ReadonlyArray<A>,
-  nameOf: (asset: A) => string
-): Listing<A> => {
+  { decode, groupOf, nameOf }: Kind<A>
+): Effect.fn.Return<Listing<A>> {
   const unsupported = Object.fromEntries(pages.flatMap(({ offline }) => Object.entries(offline ?? {})))
   const described = new Set([...found.map(nameOf), ...Object.keys(unsupported)])
+  const missing = pages.flatMap((page) => page.missing ?? []).filter((name) => !described.has(name))
+  const answers = yield* Effect.forEach(
+    missing,
+    (name) =>
+      isAssetName(name)
+        ? Effect.orElseSucceed(
+            ask(inquiry, { _tag: "Info", group: groupOf(name) }, Duration.millis(500)),
+            () => ""
+          )
+        : Effect.succeed(""),
+    { concurrency }
+  )
+  const isAccountedFor = (text = "") =>
+    decode(text) !== undefined || errorFailures[decodePage(text)?.error?.err_code ?? 0] === "deleted"
   return {
-    found,
+    found: [...found, ...answers.flatMap((text) => decode(text) ?? [])],
     unsupported,
-    silent: pages.flatMap(({ missing }) => missing ?? []).filter((name) => !described.has(name))
+    silent: missing.filter((_, index) => !isAccountedFor(answers[index]))
   }
-}
+})
 
 const listStreams = Effect.fnUntraced(function* (
   inquiry: Inquiry,
@@ -145,19 +172,16 @@ const listStreams = Effect.fnUntraced(function* (
     readPages(inquiry, (offset) => ({ _tag: "StreamList", offset }), firstCount)
   )
   if (Result.isFailure(listed)) return listed.failure
-  const listing = (found: ReadonlyArray<Stream>) =>
-    listingOf(listed.success, found, ({ config }) => config.name)
-  const found = listed.success.flatMap(({ streams }) => streams ?? [])
-  // While a stream has no leader, any of its replicas answers this.
-  const described = yield* Effect.forEach(
-    listing(found).silent.filter(isAssetName),
-    (stream) =>
-      ask(inquiry, { _tag: "Info", group: { _tag: "Stream", stream } }, Duration.millis(500)).pipe(
-        Effect.match({ onSuccess: (text) => decodeStream(text) ?? [], onFailure: () => [] })
-      ),
-    { concurrency }
+  return yield* listingOf(
+    inquiry,
+    listed.success,
+    listed.success.flatMap(({ streams }) => streams ?? []),
+    {
+      nameOf: ({ config }) => config.name,
+      groupOf: (stream) => ({ _tag: "Stream", stream }),
+      decode: decodeStream
+    }
   )
-  return listing([...found, ...described.flat()])
 })
 
 const listConsumers = (inquiry: Inquiry, streams: ReadonlyArray<Stream>) =>
@@ -168,20 +192,26 @@ const listConsumers = (inquiry: Inquiry, streams: ReadonlyArray<Stream>) =>
         (cluster?.leader !== undefined || inquiry.server.cluster === undefined) &&
         isAssetName(config.name)
     ),
-    Effect.fnUntraced(function* ({ config: { name: stream } }, index) {
+    Effect.fnUntraced(function* (
+      { config: { name: stream } },
+      index
+    ): Effect.fn.Return<readonly [string, Listing<Consumer> | ListFailure]> {
       // One server has no leaders to lose, so its consumers are not worth a wait.
       if (index >= concurrency && inquiry.server.cluster === undefined) return [stream, noTime] as const
-      const isLate = Duration.isLessThan(yield* inquiry.left, reportTimeout)
-      const listing = yield* Effect.match(
-        readPages(inquiry, (offset) => ({ _tag: "ConsumerList", stream, offset }), 1),
+      const isLate = Duration.isLessThan(yield* inquiry.left, listTimeout)
+      const pages = yield* Effect.result(
+        readPages(inquiry, (offset) => ({ _tag: "ConsumerList", stream, offset }), 1)
+      )
+      if (Result.isFailure(pages))
+        return [stream, isLate && pages.failure.failure === "noAnswer" ? noTime : pages.failure] as const
+      const listing = yield* listingOf(
+        inquiry,
+        pages.success,
+        pages.success.flatMap(({ consumers }) => consumers ?? []),
         {
-          onSuccess: (pages) =>
-            listingOf(
-              pages,
-              pages.flatMap(({ consumers }) => consumers ?? []),
-              ({ name }) => name
-            ),
-          onFailure: (failure) => (isLate && failure.failure === "noAnswer" ? noTime : failure)
+          nameOf: ({ name }) => name,
+          groupOf: (consumer) => ({ _tag: "Consumer", stream, consumer }),
+          decode: decodeConsumer
         }
       )
       return [stream, listing] as const

@@ -379,7 +379,7 @@ it("takes a failed health check for a problem once a second survey shows it agai
 it("allows no stop, but sees no outage, when no time was left to list consumers", () => {
   const consumers = new Map([["S", { failure: "noTime", detail: "" } as const]])
   assert.deepStrictEqual(levelsOf({ ...surveyOf(() => undefined), system: undefined, consumers }), [
-    "note nats.noList view"
+    "note nats.noList view n1 n2 n3"
   ])
 })
 

@@ -98,8 +98,8 @@ const silentMember = (
   const isGone =
     (member.isReachedByPeers !== true && ["refused", "staleAddress", "timedOut"].includes(cause)) ||
     (member.isReachedByPeers === false && ["nameNotFound", "unknown"].includes(cause))
-  const wayOut =
-    removeCommand ?? (hasQuorum && cause !== "staleAddress" && !isAwaited(reading, name) ? ifGone : undefined)
+  const mayRemove = [hasQuorum, cause !== "staleAddress", !isAwaited(reading, name)].every(Boolean)
+  const wayOut = removeCommand ?? (mayRemove ? ifGone : undefined)
   const or = remedy?.includes(";") === true ? ";" : ", or"
   const removal = isGone && wayOut !== undefined ? `${or} if it is gone for good: ${wayOut}` : ""
   // While it loads, its clients fail, so even a short wait is no "ok".
