@@ -11,7 +11,8 @@ const explanations: Readonly<Record<SilenceCause, (member: Silent) => Explanatio
     isReachedByPeers === true
       ? {
           summary: `${name} refuses connections${at}, though the other members still count it as up`,
-          remedy: "unless it has just stopped, check the address that it announces to clients"
+          remedy:
+            "unless it has just stopped, check that it listens at the address that it announces to clients"
         }
       : {
           summary: `${name} does not answer: it refuses connections${at}`,

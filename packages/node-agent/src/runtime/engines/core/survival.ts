@@ -24,6 +24,7 @@ export const isPartialView = ({ findings, members }: EngineReading): boolean =>
   findings.some(
     (finding) =>
       finding.impairs === "view" &&
+      finding.level !== "note" &&
       members.filter(({ name, silence }) => silence === undefined && finding.members.includes(name)).length <=
         1
   )

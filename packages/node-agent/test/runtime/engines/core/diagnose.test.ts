@@ -63,6 +63,12 @@ describe("diagnose", () => {
     )
   })
 
+  it("hides no lost quorum behind a note about an incomplete view", () => {
+    const group = groupOf("db", { n1: "current", n2: "down", n3: "down" }, { leader: undefined })
+    const findings = [{ code: "x.noTime", impairs: "view", level: "note", members: [], summary: "" }] as const
+    assert.include(levelsAndCodes({ ...readingOf(three, group), findings }), "outage group.noQuorum")
+  })
+
   it("concludes nothing from a minority that cannot find the others", () => {
     const members = silent(membersOn("a", "b", "c", "d", "e"), "unknown", "n3", "n4", "n5")
     const copies = { n1: "current", n2: "current", n3: "down", n4: "down", n5: "down" } as const
