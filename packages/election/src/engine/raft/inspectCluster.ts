@@ -28,7 +28,7 @@ export interface RaftReader<State extends NodeState> {
   readonly ask: (origin: string, timeout: Duration.Duration, follow: Follow) => Effect.Effect<State, Reason>
   /** Asks a node for what changes within seconds. */
   readonly askAgain: (answers: Answers<State>, timeout: Duration.Duration) => Effect.Effect<State, Reason>
-  /** Origins that no node has announced, each with the peer address of the node sought there. A reader with a login must not guess. */
+  /** Origins that no node has announced, each with a peer address that the node there must have or list. A reader with a login must not guess. */
   readonly guess?: ((view: ClusterView<State>) => ReadonlyMap<string, string>) | undefined
   /** What a node without members is waiting for, and what to check. */
   readonly whyNotJoined?: (state: State) => string
@@ -220,6 +220,16 @@ const keyOf = ({ id, peerAddress }: ListedMember) => `${id} ${peerAddress}`
 const hasPeer = (nodes: ReadonlyArray<Pick<NodeState, "peerAddress">>, address: string | undefined) =>
   address !== undefined && nodes.some(({ peerAddress }) => peerAddress === address)
 
+/** The local node's id may be another node's by now, and some members may have no known origin. */
+const stillToAsk = <State extends NodeState>(
+  reader: RaftReader<State>,
+  view: ClusterView<State>,
+  known: ReadonlySet<string>
+) => {
+  const displaced = view.members.find((member) => member.movedTo !== undefined && known.has(keyOf(member)))
+  return [[displaced?.origin, undefined] as const, ...(reader.guess?.(view) ?? [])]
+}
+
 const makeSurvey = <State extends NodeState>(
   reader: RaftReader<State>,
   memory: Memory,
@@ -282,11 +292,11 @@ const makeSurvey = <State extends NodeState>(
     }
   })
 
-  const seeds = [local, ...remembered.map(({ origin }) => origin), ...memory.twins]
-  const askAll = (due: number) =>
-    Effect.flatMap(askEach(seeds, due), () =>
-      Effect.forEach(reader.guess?.(view()) ?? [], ([at, peer]) => askOne(at, due, peer), { concurrency: 16 })
-    )
+  const askAll = Effect.fnUntraced(function* (due: number) {
+    yield* askEach([local, ...remembered.map(({ origin }) => origin), ...memory.twins], due)
+    const rest = stillToAsk(reader, view(), known)
+    yield* Effect.forEach(rest, ([origin, sought]) => askOne(origin, due, sought), { concurrency: 16 })
+  })
   return { askAll, settle, view, failures }
 }
 

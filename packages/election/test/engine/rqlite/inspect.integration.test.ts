@@ -144,7 +144,7 @@ const announcesAnotherPort = Effect.fnUntraced(function* ({ n2, rqlited, tls }: 
   })
 }, Effect.scoped)
 
-const oneIdTwice = Effect.fnUntraced(function* ({ groups, n1, n2, n3, rqlited }: World) {
+const oneIdTwice = Effect.fnUntraced(function* ({ groups, n1, n2, n3, rqlited, tls }: World) {
   yield* n1.restart
   yield* untilFaults(groups, [])
   const [http, raft] = yield* Effect.promise(() => freePorts(2))
@@ -152,6 +152,7 @@ const oneIdTwice = Effect.fnUntraced(function* ({ groups, n1, n2, n3, rqlited }:
   yield* rqlited("twin", ["-node-id=1", "-fk", ...addresses, `-join=${n2.raftAddress},${n3.raftAddress}`])
   const faults = ["rqlite.duplicateId problem 1", "rqlite.settingsDiffer problem 1"]
   yield* Effect.repeat(untilFaults(groups, faults), { times: 1 })
+  yield* untilFaults(yield* driverAt(n1.url, { tls }), faults)
 }, Effect.scoped)
 
 describe.skipIf(!available)("the inspection of rqlite", () => {

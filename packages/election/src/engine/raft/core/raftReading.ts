@@ -206,7 +206,7 @@ const cutLinks = ({ leader, running }: View): ReadonlyArray<Finding> => {
   return working.flatMap(({ last, name }) => {
     const cuts = working.flatMap((other) => {
       const link = last.links.get(other.id) ?? "up"
-      return link === "up" || other.id === last.leader ? [] : [{ name: other.name, ...linkFault(link) }]
+      return link === "up" || other.id === last.leader ? [] : [{ ...other, ...linkFault(link) }]
     })
     return [...Map.groupBy(cuts, ({ why }) => why)].map(([why, same]): Finding => ({
       code: "linkDown",
@@ -214,7 +214,7 @@ const cutLinks = ({ leader, running }: View): ReadonlyArray<Finding> => {
       level: leader === undefined && why !== "" ? "problem" : "note",
       problemAfterMillis: linkMillisMax,
       members: [name, ...namesOf(same)],
-      summary: `${name} has no connection to ${listed(namesOf(same))}${why}`,
+      summary: `${name} has no connection to ${listed(same.map((one) => (why === "" ? one.name : `${one.name} at ${one.peerAddress}`)))}${why}`,
       remedy: same[0]?.remedy
     }))
   })

@@ -105,12 +105,18 @@ export const whyNotJoined = ({ counters, health }: RqliteState): string =>
     : `its discovery fails (${health.discoveryError.slice(0, 200)}); check DNS and -disco-config`
 
 /** rqlite lists a node's URL only while it reaches that node. But nodes on hosts of their own mostly share one HTTP port. */
-export const guessOrigins = ({ members, running }: View): ReadonlyMap<string, string> => {
+export const guessOrigins = ({ local, members, running, strays }: View): ReadonlyMap<string, string> => {
   const sample = URL.parse(
-    running.flatMap(({ last }) => last.members.flatMap(({ origin }) => origin ?? []))[0] ?? ""
+    running.flatMap(({ last }) => last.members).find(({ origin }) => origin !== undefined)?.origin ?? local
   )
   const at = (peer: string) =>
     URL.parse(`${sample?.protocol}//${peer.replace(/:\d+$/, "")}:${sample?.port}`)?.origin
+  if (members.length === 0) {
+    // The cluster that a new node joins may list it already, and fail to reach it.
+    const { counters, peerAddress = "" } = strays[0]?.last ?? {}
+    const seeds = /-join.(\S+)/.exec(counters?.joinFlags ?? "")?.[1]?.split(",") ?? []
+    return new Map(seeds.flatMap((seed) => at(seed) ?? []).map((origin) => [origin, peerAddress]))
+  }
   const peers = [
     ...members.map(({ peerAddress }) => peerAddress),
     ...running.flatMap(({ last }) => foreignLeaderOf(last) ?? [])

@@ -238,7 +238,7 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
     }).findings
     assert.deepInclude(found, {
       level: "problem",
-      summary: "n1 has no connection to n2 and n3 (x509: certificate has expired or is not yet valid)"
+      summary: `n1 has no connection to n2 at ${leader.members[1]?.peerAddress} and n3 at ${leader.members[2]?.peerAddress} (x509: certificate has expired or is not yet valid)`
     })
   })
 
@@ -249,6 +249,14 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
     assert.deepStrictEqual(
       [...guessOrigins(viewAlone({ members })).keys()],
       version === "rqlite-8" ? ["http://127.0.0.2:4001", "http://127.0.0.3:4001"] : []
+    )
+  })
+
+  it("asks the nodes that a new node joins whether they list it", () => {
+    const node = startedWith("-join", "a:4002,b:4002")({ ...leader, leader: undefined, members: [] })
+    assert.deepStrictEqual(
+      [...guessOrigins(viewAlone(node))],
+      ["a", "b"].map((host) => [`http://${host}:4001`, leader.peerAddress])
     )
   })
 
