@@ -2,7 +2,7 @@
 import type { EngineMember, Finding } from "../../../EngineReading.ts"
 import { type Asset, hasUncertainVoters, holdersOf, isDurable, metaSizeOf, unreported } from "./assets.ts"
 import type { ListFailure, Listing, NatsSurvey } from "./NatsSurvey.ts"
-import { graceMillis, millisOf, namesOf, subjectOf } from "./streamFindings.ts"
+import { graceMillis, millisOf, namesOf, perStream, subjectOf } from "./streamFindings.ts"
 
 /** JetStream drops all waiting API requests once 10,000 wait. */
 const pendingMax = 5000
@@ -17,6 +17,7 @@ export const clusterFindings = (
   ...("failure" in survey.streams ? apiFindings(survey, survey.streams, members, assets) : []),
   ...unlistedConsumers(survey, members),
   ...silentAssets(survey, members, assets),
+  ...unreportedConsumers(survey, members, assets),
   ...orphans(survey, assets),
   ...[...new Set([...withoutJetStream(survey, members), ...maybeTurnedOff(survey)])].map((name): Finding => ({
     code: "nats.jetStreamOff",
@@ -123,6 +124,31 @@ const unlistedConsumers = (
       remedy: "give Coterie the system account, which shows them all at once"
     }
   ]
+}
+
+/** The list counts all consumers of a stream, and the reports have only those of servers that answer. */
+const unreportedConsumers = (
+  { streams }: NatsSurvey,
+  members: ReadonlyArray<EngineMember>,
+  assets: ReadonlyArray<Asset>
+): ReadonlyArray<Finding> => {
+  const gone = members.flatMap(({ isReachedByPeers, name }) => (isReachedByPeers === false ? [name] : []))
+  if (gone.length === 0 || !("found" in streams)) return []
+  const counts = new Map(streams.found.map(({ config, state }) => [config.name, state.consumer_count ?? 0]))
+  return perStream(assets, (_, asset) => {
+    const holders = holdersOf(asset).filter((name) => gone.includes(name))
+    const reported = asset.copies?.flatMap(({ held }) => held.consumer_detail ?? []).map(({ name }) => name)
+    return reported === undefined ||
+      holders.length === 0 ||
+      new Set(reported).size >= (counts.get(asset.name) ?? 0)
+      ? undefined
+      : {
+          code: "nats.noAnswer",
+          level: "problem",
+          predicate: "missing consumers that no answering server holds",
+          remedy: `bring back ${namesOf(holders)}, or create these consumers anew`
+        }
+  })
 }
 
 const silentAssets = (

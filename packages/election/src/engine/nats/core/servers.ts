@@ -55,6 +55,15 @@ const namesOf = (
   return [...new Set([...assets.flatMap(holdersOf), ...running, ...remembered.keys()])]
 }
 
+/** A server that has kept its name and data needs no removal to join again. */
+const remedyFor = ({ cause }: MemberSilence, greeting: Contact["info"]) =>
+  cause === "otherCluster" && greeting !== undefined
+    ? {
+        remedy:
+          "back up any stream that was created on it meanwhile, give it the others' cluster.name and routes, and restart it"
+      }
+    : {}
+
 const contactOf = (survey: NatsSurvey, name: string): Contact | undefined => {
   const { contacts, remembered } = survey
   const own = contacts.filter(({ info }) => info?.server_name === name)
@@ -78,7 +87,7 @@ const memberOf = (survey: NatsSurvey, name: string, isHeardFrom: boolean): Engin
     zone: zoneOf(server?.tags ?? []),
     version: server?.ver ?? greeting?.version,
     runId: server?.id ?? greeting?.server_id,
-    ...(silence && { silence, isReachedByPeers: isHeardFrom })
+    ...(silence && { silence, isReachedByPeers: isHeardFrom, ...remedyFor(silence, greeting) })
   }
 }
 

@@ -3,6 +3,7 @@ import { Duration, Effect, Result } from "effect"
 
 import { isAssetName, type NatsGroup, type NatsRequest } from "../../../core/natsGroups.ts"
 import type { NatsSilence } from "../connections.ts"
+import { isHeard } from "../core/assets.ts"
 import {
   isSameServer,
   type JetStreamAnswers,
@@ -193,12 +194,14 @@ const listConsumers = (inquiry: Inquiry, streams: ReadonlyArray<Stream>) =>
         isAssetName(config.name)
     ),
     Effect.fnUntraced(function* (
-      { config: { name: stream } },
+      { cluster, config: { name: stream } },
       index
     ): Effect.fn.Return<readonly [string, Listing<Consumer> | ListFailure]> {
       // One server has no leaders to lose, so its consumers are not worth a wait.
       if (index >= concurrency && inquiry.server.cluster === undefined) return [stream, noTime] as const
-      const isLate = Duration.isLessThan(yield* inquiry.left, listTimeout)
+      // With all its servers up, a consumer that has just expired is the likelier cause of a wait.
+      const patience = (cluster?.replicas ?? []).every(isHeard) ? listTimeout : reportTimeout
+      const isLate = Duration.isLessThan(yield* inquiry.left, patience)
       const pages = yield* Effect.result(
         readPages(inquiry, (offset) => ({ _tag: "ConsumerList", stream, offset }), 1)
       )

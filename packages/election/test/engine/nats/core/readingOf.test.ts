@@ -429,3 +429,17 @@ it.for([
 ] as const)("derives the name of peer %s from %s", ([id, known, name]) =>
   assert.strictEqual(nameOfPeer(id, [known]), name)
 )
+
+it.for([0, 1])("finds consumers whose only server is gone (listed: %i)", (count) => {
+  const { findings } = readingOf(
+    surveyOf((answers) => {
+      const holder = copyOn(n2(answers.JSZ)).cluster?.leader
+      const dead = present(answers.JSZ.find((report) => !leads(report) && report.server.name !== holder))
+        .server.name
+      answers.JSZ = answers.JSZ.filter(({ server }) => server.name !== dead)
+      answers.infos = answers.infos.filter(({ server_name }) => server_name !== dead)
+      present(answers.list.streams[0]).state.consumer_count = count
+    })
+  )
+  assert.strictEqual(findings.filter(({ code }) => code === "nats.noAnswer").length, count)
+})
