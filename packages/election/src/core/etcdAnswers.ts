@@ -69,6 +69,7 @@ const messages: ReadonlyArray<readonly [RegExp, EtcdFailure["_tag"]]> = [
   [/bad leader transferee/, "BadTransferee"],
   [/leader transfer took too long/, "TransferTimeout"],
   [/authentication is not enabled/, "AuthDisabled"],
+  [/not supported for learner/, "Unavailable"],
   [/invalid auth token|user name is empty|revision of auth store is old/, "TokenRefused"],
   [/authentication failed|permission denied/, "Unauthorized"]
 ]

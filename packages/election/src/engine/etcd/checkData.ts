@@ -2,10 +2,8 @@
 import { type Duration, Effect, Schema } from "effect"
 
 import type { GrpcCalls } from "../../core/etcdGrpc.ts"
-import type { Checked } from "../raft/core/certificateFindings.ts"
 import type { ClusterView } from "../raft/core/clusterView.ts"
-import { differingCopies, readBytesMax } from "../raft/core/copyComparison.ts"
-import { listed, namesOf } from "../raft/core/raftReading.ts"
+import { compareHashes, toHash } from "./core/compareHashes.ts"
 import type { EtcdState } from "./core/EtcdState.ts"
 import type { EtcdClient } from "./EtcdClient.ts"
 
@@ -34,51 +32,24 @@ const decodeHash = Schema.decodeUnknownEffect(
   )
 )
 
-const alone = {
-  what: "whether the keys are undamaged",
-  needs: "a second member that is caught up, to compare with"
-}
-
 /** Compares the members that are caught up. */
 export const checkData = Effect.fnUntraced(function* (
   client: EtcdClient<"/v3/maintenance/hashkv">,
   view: ClusterView<EtcdState>,
   timeout: Duration.Duration
-): Effect.fn.Return<Checked> {
-  const current = view.running.filter(({ state }) => state === "current")
-  const small = current.filter(
-    ({ last }) => last.revision !== undefined && (last.status?.sizeBytes ?? Infinity) <= readBytesMax
-  )
-  const revision = String(Math.min(...small.map(({ last }) => last.revision ?? 0)))
-  const answers = yield* Effect.forEach(
-    small.length > 1 ? small : [],
-    ({ last, name, origin }) =>
-      client.ask(origin, { path: "/v3/maintenance/hashkv", body: { revision }, timeout }).pipe(
+) {
+  const { members, revision } = toHash(view)
+  const hashes = yield* Effect.forEach(
+    members,
+    (member) =>
+      client.ask(member.origin, { path: "/v3/maintenance/hashkv", body: { revision }, timeout }).pipe(
         Effect.flatMap(decodeHash),
         Effect.match({
-          // A hash also depends on the last compaction, and releases have changed what it covers.
-          onSuccess: ({ compact_revision, hash }) => [
-            { name, value: String(hash), basis: `${compact_revision} ${last.version}` }
-          ],
+          onSuccess: ({ compact_revision: compacted, hash }) => [{ member, value: String(hash), compacted }],
           onFailure: () => []
         })
       ),
     { concurrency: "unbounded" }
   )
-  const [compared = []] = [...Map.groupBy(answers.flat(), ({ basis }) => basis).values()]
-    .filter(({ length }) => length > 1)
-    .toSorted((a, b) => b.length - a.length)
-  const left = namesOf(current).filter((name) => !namesOf(compared).includes(name))
-  const unchecked = {
-    what: `whether the keys of ${listed(left)} are undamaged and equal to the others'`,
-    needs:
-      "the role root, one version, at most 100 MB and an answer in time, or else etcdctl endpoint hashkv --cluster"
-  }
-  return {
-    findings: differingCopies(view, compared, {
-      code: "etcd.diverged",
-      evidence: () => "their keys have different hashes at the same revision"
-    }),
-    unchecked: left.length === 0 ? [] : [current.length > 1 ? unchecked : alone]
-  }
+  return compareHashes(view, hashes.flat())
 })

@@ -2,18 +2,20 @@
  * Asks etcd members for their status, their list of members, their metrics, and a linearizable read that returns no key.
  * A member that is silent or has no leader is also asked for its cluster id at its peer port.
  */
-import { Duration, Effect, Option, Result } from "effect"
+import { Duration, Effect, Fiber, Option, Result } from "effect"
 
 import { type InspectOptions, Unavailable } from "../../ConsensusGroups.ts"
 import { isDowngrade } from "../../core/isDowngrade.ts"
 import { etcdRangeCall } from "../../reads/core/etcdReads.ts"
 import { silenceOf } from "../core/silenceOf.ts"
 import { type EngineHooks, type EngineHttp, makeEngineHttp } from "../EngineHttp.ts"
+import type { ListedMember } from "../raft/core/RaftSurvey.ts"
 import { type Follow, makeInspectCluster, type RaftReader } from "../raft/inspectCluster.ts"
 import { inspectGroups } from "../raft/inspectGroups.ts"
 import type { Reason } from "../transferLeadership.ts"
 import { checkData, hashCall } from "./checkData.ts"
-import { type EtcdMetrics, readEtcdMetrics } from "./core/etcdMetrics.ts"
+import { checkFlags } from "./checkFlags.ts"
+import type { EtcdMetrics } from "./core/etcdMetrics.ts"
 import {
   type EtcdState,
   type EtcdStatus,
@@ -23,25 +25,27 @@ import {
   stateOf,
   withoutStatus
 } from "./core/EtcdState.ts"
-import { isUnsureOfEtcd, judgeEtcd } from "./core/judgeEtcd.ts"
+import { gatewayFindings, isUnsureOfEtcd, judgeEtcd } from "./core/judgeEtcd.ts"
 import { reasonOf } from "./driver.ts"
 import { type EtcdClient, type EtcdEndpoint, type EtcdRoute, makeEtcdClient } from "./EtcdClient.ts"
 import type { EtcdOptions } from "./EtcdOptions.ts"
-import { askPeerPort } from "./peerPort.ts"
-import { decodeMembers, decodeRangeHeader, decodeStatus } from "./replies.ts"
+import { askPeerPort, findPeerPort, get, readMetrics } from "./peerPort.ts"
+import { decodeMembers, decodePeerList, decodeRangeHeader, decodeStatus } from "./replies.ts"
 import { withGrpc } from "./withGrpc.ts"
 
 /** Makes `inspect`. Its reads may hang, so it has connections of its own. */
 export const makeInspect = Effect.fnUntraced(function* (options: EtcdOptions, hooks: EngineHooks) {
   const { responseBytesMax } = options
+  const brokenGateways = new Set<string>()
   const http = withGrpc(
     yield* makeEngineHttp({ ...hooks, engine: "etcd", responseBytesMax }),
-    new Map([...etcdRangeCall, ...hashCall])
+    new Map([...etcdRangeCall, ...hashCall]),
+    brokenGateways
   )
   const clusters = new Map(
     options.groups.map(({ auth = options.auth, name, tls = options.tls, url }) => [
       name,
-      makeInspectCluster(name, makeReader(http, { origin: new URL(url).origin, auth, tls }))
+      makeInspectCluster(name, makeReader(http, { origin: new URL(url).origin, auth, tls }, brokenGateways))
     ])
   )
   return (wanted: InspectOptions) => inspectGroups("etcd", clusters, wanted)
@@ -57,7 +61,11 @@ interface Cluster extends EtcdEndpoint {
   voters: ReadonlyArray<string>
 }
 
-const makeReader = (http: EngineHttp, endpoint: EtcdEndpoint): RaftReader<EtcdState> => {
+const makeReader = (
+  http: EngineHttp,
+  endpoint: EtcdEndpoint,
+  brokenGateways: ReadonlySet<string>
+): RaftReader<EtcdState> => {
   const { auth, origin: local, tls } = endpoint
   const client: Client = makeEtcdClient(http, endpoint, () => cluster.voters)
   const cluster: Cluster = { ...endpoint, http, client, voters: [] }
@@ -69,16 +77,23 @@ const makeReader = (http: EngineHttp, endpoint: EtcdEndpoint): RaftReader<EtcdSt
     askAgain: ({ last, origin }, timeout) => askAgain(client, origin, last, timeout),
     askPeerPort: ({ peerOrigin }, timeout) =>
       peerOrigin === undefined ? Effect.undefined : askPeerPort(cluster, peerOrigin, timeout),
-    checkData: (view, timeout) => checkData(client, view, timeout),
+    checkData: (view, timeout) =>
+      Effect.zipWith(
+        checkData(client, view, timeout),
+        checkFlags(cluster, view, timeout),
+        ({ findings, unchecked }, more) => ({
+          findings: [...findings, ...more, ...gatewayFindings(view, brokenGateways)],
+          unchecked
+        }),
+        { concurrent: true }
+      ),
     verifiesPeerHosts: true,
     isUnsure: isUnsureOfEtcd,
     judge: (view) => {
-      cluster.voters = view.members
-        .filter(
-          ({ isVoter, silence }) =>
-            isVoter && silence?.cause !== "otherCluster" && silence?.cause !== "staleAddress"
-        )
-        .flatMap(({ origin }) => (origin === undefined || isDowngrade(local, origin) ? [] : [origin]))
+      const own = view.members.filter(
+        ({ silence }) => silence?.cause !== "otherCluster" && silence?.cause !== "staleAddress"
+      )
+      cluster.voters = votersOf(own, local)
       return judgeEtcd(view, auth !== undefined || local.startsWith("https:"))
     }
   }
@@ -91,8 +106,19 @@ const ask = Effect.fnUntraced(function* (
   follow: Follow
 ) {
   const { client, origin: local } = cluster
+  const isOnlySource = origin === local && cluster.voters.length === 0
+  const askMetrics = yield* Effect.forkChild(Effect.result(readMetrics(cluster, origin, timeout)))
+  const atPeerPort = isOnlySource
+    ? listAtPeerPort(cluster, Fiber.join(askMetrics), Duration.times(timeout, 0.5))
+    : Effect.undefined
+  // Every other request needs a token.
+  const known = cluster.auth === undefined ? undefined : yield* atPeerPort
   const listing = Effect.gen(function* () {
-    const { members, self } = yield* readList(client, origin, timeout)
+    const { members, self } =
+      known ??
+      (yield* Effect.catchTag(readList(client, origin, timeout), "Unavailable", (error) =>
+        Effect.flatMap(atPeerPort, (list) => (list === undefined ? Effect.fail(error) : Effect.succeed(list)))
+      ))
     const listed = members.map((member) => listedOf(member, local))
     yield* follow(listed, self)
     return listed
@@ -101,19 +127,17 @@ const ask = Effect.fnUntraced(function* (
     [
       Effect.result(readStatus(client, origin, timeout)),
       Effect.result(listing),
-      readMetrics(cluster, origin, timeout),
+      Fiber.join(askMetrics),
       confirm(client, origin, timeout)
     ],
     { concurrency: 4 }
   )
   const parts = { members: Result.getOrUndefined(list) ?? [], metrics: Result.getOrUndefined(metrics) }
-  const isOnlySource = origin === local && cluster.voters.length === 0
   if (Result.isSuccess(status)) {
-    // A learner lists no members, so it cannot be the first node that we read.
     if (isOnlySource) yield* Effect.fromResult(list)
     if (!lacksVote(status.success, parts.metrics)) return stateOf(status.success, parts, read)
     // It may have been promoted between the two answers.
-    const later = yield* readMetrics(cluster, origin, Duration.times(timeout, 0.2))
+    const later = yield* Effect.result(readMetrics(cluster, origin, Duration.times(timeout, 0.2)))
     return stateOf(status.success, { ...parts, metrics: Result.getOrUndefined(later) }, read)
   }
   // A request may have timed out waiting for a token. Metrics need none, so they show whether this member is the silent one.
@@ -129,11 +153,39 @@ const ask = Effect.fnUntraced(function* (
 const explainsSilence = ({ hasLeader, isDefragmenting }: EtcdMetrics): boolean =>
   !hasLeader || isDefragmenting
 
-/** Without a token: etcd asks for none at this path. */
-const readMetrics = ({ http, tls }: Cluster, origin: string, timeout: Duration.Duration) =>
-  http.ask({ origin, tls }, { method: "GET", path: "/metrics", headers: {}, timeout }).pipe(
-    Effect.map(({ body }) => readEtcdMetrics(body)),
-    Effect.result
+/**
+ * A learner lists no members, and a member without a leader can check no login. If no other member is known, its peer port lists them,
+ * and they give the token.
+ */
+const listAtPeerPort = Effect.fnUntraced(
+  function* (
+    cluster: Cluster,
+    askMetrics: Effect.Effect<Result.Result<EtcdMetrics | undefined, unknown>>,
+    timeout: Duration.Duration
+  ) {
+    const metrics = Result.getOrUndefined(yield* askMetrics)
+    const { auth, origin: local } = cluster
+    if (metrics === undefined || !(metrics.isLearner || (auth !== undefined && !metrics.hasLeader)))
+      return undefined
+    const found = yield* findPeerPort(cluster, local, timeout)
+    // The login will go to these members, so the list must be as trustworthy as the client port.
+    if (found === undefined || (auth !== undefined && isDowngrade(local, found.origin))) return undefined
+    const { body } = yield* get(cluster, found.origin, "/members", timeout)
+    const { members } = yield* decodePeerList(body)
+    if (!members.some(({ id }) => id === metrics.id)) return undefined
+    cluster.voters = votersOf(
+      members.map((member) => listedOf(member, local)),
+      local
+    )
+    return { members, self: metrics.id }
+  },
+  (listing, _cluster, _metrics, timeout) => Effect.timeout(listing, timeout),
+  Effect.orElseSucceed(() => undefined)
+)
+
+const votersOf = (members: ReadonlyArray<ListedMember>, local: string): ReadonlyArray<string> =>
+  members.flatMap(({ isVoter, origin }) =>
+    !isVoter || origin === undefined || isDowngrade(local, origin) ? [] : [origin]
   )
 
 const askAgain = Effect.fnUntraced(function* (

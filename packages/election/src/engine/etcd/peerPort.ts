@@ -1,46 +1,96 @@
 /** The peer port of a member. It lists the members without a login, also while the member serves no client. */
+import { networkInterfaces } from "node:os"
+
 import { type Duration, Effect } from "effect"
 
 import { silenceOf } from "../core/silenceOf.ts"
 import type { EngineHttp, HttpAnswer } from "../EngineHttp.ts"
 import type { EngineTls } from "../optionFields.ts"
-import type { PeerPort } from "../raft/core/RaftSurvey.ts"
+import { readEtcdMetrics } from "./core/etcdMetrics.ts"
+import { type EtcdPeerPort, listedOf } from "./core/EtcdState.ts"
+import { decodePeerList } from "./replies.ts"
 
-interface Caller {
+/** What asking without a login needs. */
+export interface Caller {
   readonly http: EngineHttp
   readonly tls: EngineTls | undefined
 }
 
-/** `GET /members` */
-export const getMembers = ({ http, tls }: Caller, origin: string, timeout: Duration.Duration) =>
-  http.ask({ origin, tls }, { method: "GET", path: "/members", headers: {}, timeout })
+/** A path at which etcd asks for no token. */
+export const get = ({ http, tls }: Caller, origin: string, path: string, timeout: Duration.Duration) =>
+  http.ask({ origin, tls }, { method: "GET", path, headers: {}, timeout })
 
-/** Who is behind a peer port; undefined without a clear answer. */
+/** The metrics at a client URL. */
+export const readMetrics = (caller: Caller, origin: string, timeout: Duration.Duration) =>
+  Effect.map(get(caller, origin, "/metrics", timeout), ({ body }) => readEtcdMetrics(body))
+
+/** Who is behind a peer port; undefined without a clear answer. Its certificate is not verified, since it may be the fault. */
 export const askPeerPort = Effect.fnUntraced(
-  function* (cluster: Caller, origin: string, timeout: Duration.Duration) {
+  function* ({ http, tls }: Caller, origin: string, timeout: Duration.Duration) {
     const askAt = (url: string) =>
-      Effect.match(getMembers(cluster, url, timeout), {
-        onSuccess: peerPortOf,
-        onFailure: failedPeerPort
-      })
+      Effect.matchEffect(
+        get({ http, tls: { ...tls, rejectUnauthorized: false } }, url, "/members", timeout),
+        {
+          onSuccess: peerPortOf,
+          onFailure: (error) => Effect.succeed(failedPeerPort(error))
+        }
+      )
     const port = yield* askAt(origin)
     if (port !== "garbled") return port
     const other = yield* askAt(
       origin.startsWith("https:") ? origin.replace("https:", "http:") : origin.replace("http:", "https:")
     )
-    return other !== "garbled" && other?.state === "answers" ? ({ state: "otherScheme" } as const) : undefined
+    const otherScheme: EtcdPeerPort = { state: "otherScheme" }
+    return other !== "garbled" && other?.state === "answers" ? otherScheme : undefined
   },
-  (asking, _cluster, _origin, timeout) =>
+  (asking, _caller, _origin, timeout) =>
     Effect.timeoutOrElse(asking, { duration: timeout, orElse: () => Effect.undefined })
 )
 
-const peerPortOf = ({ clusterId = "" }: HttpAnswer): PeerPort | "garbled" =>
+/**
+ * The peer port of the member at this client URL, if it is one above the client port, as with 2379 and 2380. With kubeadm, clients use
+ * 127.0.0.1:2379, and the peer port listens only at the host's own address.
+ */
+export const findPeerPort = Effect.fnUntraced(function* (
+  caller: Caller,
+  url: string,
+  timeout: Duration.Duration
+) {
+  const { host, hostname, port } = new URL(url)
+  if (port === "" || port === "65535") return undefined
+  const interfaces = /^(localhost|127\.0\.0\.1):2379$/.test(host)
+    ? Object.values(networkInterfaces()).flat()
+    : []
+  const hosts = interfaces.flatMap((one) => (one?.family === "IPv4" && !one.internal ? [one.address] : []))
+  const origins = [hostname, ...hosts.slice(0, 8)].flatMap((name) =>
+    ["https", "http"].map((scheme) => `${scheme}://${name}:${Number(port) + 1}`)
+  )
+  const found = yield* Effect.forEach(
+    origins,
+    (origin) =>
+      Effect.map(askPeerPort(caller, origin, timeout), (answer) =>
+        answer?.state === "answers" ? [{ origin, port: answer }] : []
+      ),
+    { concurrency: "unbounded" }
+  )
+  return found.flat()[0]
+})
+
+const peerPortOf = ({ body, clusterId = "" }: HttpAnswer): Effect.Effect<EtcdPeerPort | "garbled"> =>
   /^[\da-f]{1,16}$/.test(clusterId)
-    ? { state: "answers", clusterId: BigInt(`0x${clusterId}`).toString() }
-    : "garbled"
+    ? decodePeerList(body).pipe(
+        Effect.map(({ members }) => members.slice(0, 100).map((member) => listedOf(member, "http:"))),
+        Effect.orElseSucceed(() => undefined),
+        Effect.map((members) => ({
+          state: "answers",
+          clusterId: BigInt(`0x${clusterId}`).toString(),
+          members
+        }))
+      )
+    : Effect.succeed("garbled")
 
 /** A process that fails over a certificate runs too. */
-const failedPeerPort = (error: unknown): PeerPort | "garbled" | undefined => {
+const failedPeerPort = (error: unknown): EtcdPeerPort | "garbled" | undefined => {
   const { cause, detail } = silenceOf(error)
   if (cause === "unknown" || /wrong version number|packet length too long/i.test(detail)) return "garbled"
   if (cause === "refused") return { state: "refused" }

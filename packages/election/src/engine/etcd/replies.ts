@@ -99,6 +99,10 @@ export const decodeMembers = (body: string) =>
     }
   })
 
+/** Reads `/members` of a peer port, whose ids are numbers that JavaScript would round. */
+export const decodePeerList = (body: string) =>
+  decodeMembers(`{"members":${body.replaceAll(/\{"id":(\d+)/g, '{"ID":"$1"')}}`)
+
 /** What the status of the local member and its list of members say together. */
 export interface EtcdReading {
   readonly status: GroupStatus

@@ -11,8 +11,8 @@ import { type EngineHttp, type HttpAnswer, type HttpQuestion, type Silence, with
 
 type Timed = readonly [Duration.Duration, HttpAnswer]
 
-/** Tries the gateway first, then gRPC, and begins with what a member answered last. */
-export const withGrpc = (http: EngineHttp, more?: GrpcCalls): EngineHttp => {
+/** Tries the gateway first, then gRPC, and begins with what a member answered last. `broken` collects the origins whose gateway failed where gRPC worked. */
+export const withGrpc = (http: EngineHttp, more?: GrpcCalls, broken?: Set<string>): EngineHttp => {
   const withoutGateway = new Set<string>()
 
   const exchange = Effect.fnUntraced(function* (
@@ -33,6 +33,8 @@ export const withGrpc = (http: EngineHttp, more?: GrpcCalls): EngineHttp => {
     if (!mayAskAgain(question, first)) return yield* Effect.fromResult(first)
     const second = yield* Effect.result(isKnown ? overGateway : overGrpc)
     if (Result.isFailure(second) || isRefusedUnread(second.success[1])) return yield* Effect.fromResult(first)
+    if (Result.isSuccess(first) && isCutFromGrpc(first.success[1]) && second.success[1].status === 200)
+      broken?.add(origin)
     if (isKnown) withoutGateway.delete(origin)
     else withoutGateway.add(origin)
     return second.success
@@ -64,7 +66,13 @@ const grpcQuestion = (
 })
 
 /** Whether there may be no gateway, and the question can be asked again: it only reads, or was refused before anything was done. */
-const mayAskAgain = ({ path }: HttpQuestion, answer: Result.Result<Timed, Silence>): boolean =>
-  Result.isSuccess(answer)
-    ? isRefusedUnread(answer.success[1])
-    : answer.failure._tag !== "TimedOut" && /\/(authenticate|hashkv|list|range|status)$/.test(path)
+const mayAskAgain = ({ path }: HttpQuestion, answer: Result.Result<Timed, Silence>): boolean => {
+  const isRead = /\/(authenticate|hashkv|list|range|status)$/.test(path)
+  return Result.isSuccess(answer)
+    ? isRefusedUnread(answer.success[1]) || (isRead && isCutFromGrpc(answer.success[1]))
+    : isRead && answer.failure._tag !== "TimedOut"
+}
+
+/** The gateway is a client of its member's gRPC port, with the server's certificate. etcd's own errors have a prefix. */
+const isCutFromGrpc = ({ body, status }: HttpAnswer): boolean =>
+  status === 503 && /"code":\s*14\b/.test(body) && !body.includes("etcdserver:")

@@ -3,9 +3,8 @@ import { X509Certificate } from "node:crypto"
 import { isIP } from "node:net"
 import { connect, type DetailedPeerCertificate } from "node:tls"
 
-import { Clock, type Duration, Effect, Redacted } from "effect"
+import { Clock, type Duration, Effect, Redacted, Result } from "effect"
 
-import type { MemberSilence } from "../../EngineReading.ts"
 import { silenceOf } from "../core/silenceOf.ts"
 import type { EngineTls } from "../optionFields.ts"
 import {
@@ -13,8 +12,8 @@ import {
   type Checked,
   failedHandshake,
   peerCertificateFindings,
-  type Validity,
-  wrongHostFindings
+  type PeerChain,
+  type Validity
 } from "./core/certificateFindings.ts"
 import { listed } from "./core/raftReading.ts"
 
@@ -46,36 +45,33 @@ export const checkCertificates = Effect.fnUntraced(function* (
   }
 })
 
-/** Checks the peer ports that have TLS. Their CA is often not the clients', so the chain is read without being verified. Nothing is sent. */
+/** The chain at a peer port, or none. Its CA is often not the clients', so it is read without being verified. Nothing is sent. */
+export const readPeerChain = (
+  origin: string,
+  tls: EngineTls | undefined,
+  timeout: Duration.Duration
+): Effect.Effect<ReadonlyArray<Validity>> =>
+  handshake(origin, { ...tls, rejectUnauthorized: false }).pipe(
+    Effect.timeout(timeout),
+    Effect.orElseSucceed(() => [])
+  )
+
+/** Checks the peer ports that have TLS. */
 export const checkPeerCertificates = Effect.fnUntraced(function* (
   { engine, tls }: { readonly engine: string; readonly tls: EngineTls | undefined },
-  members: ReadonlyArray<{
-    readonly name: string
-    readonly peerOrigin?: string | undefined
-    readonly silence?: MemberSilence | undefined
-    readonly mustFitHost?: boolean | undefined
-  }>,
+  members: ReadonlyArray<Omit<PeerChain, "chain"> & { readonly peerOrigin?: string | undefined }>,
   timeout: Duration.Duration
 ): Effect.fn.Return<Checked> {
   const now = yield* Clock.currentTimeMillis
-  const secure = members.filter(({ peerOrigin }) => peerOrigin?.startsWith("https:") === true)
-  const chains = yield* Effect.forEach(
-    secure,
-    ({ peerOrigin = "" }) =>
-      handshake(peerOrigin, { ...tls, rejectUnauthorized: false }).pipe(
-        Effect.timeout(timeout),
-        Effect.orElseSucceed(() => [])
-      ),
+  const secure = yield* Effect.forEach(
+    members.filter(({ peerOrigin }) => peerOrigin?.startsWith("https:") === true),
+    (member) =>
+      Effect.map(readPeerChain(member.peerOrigin ?? "", tls, timeout), (chain) => ({ ...member, chain })),
     { concurrency: "unbounded" }
   )
-  const unread = secure.filter((_, index) => chains[index]?.length === 0).map(({ name }) => name)
+  const unread = secure.filter(({ chain }) => chain.length === 0).map(({ name }) => name)
   return {
-    findings: secure.flatMap(({ mustFitHost, name, silence }, index) => {
-      const [chain, about] = [chains[index] ?? [], { engine, member: name, silence }]
-      return peerCertificateFindings(chain, about, now).concat(
-        mustFitHost === true ? wrongHostFindings(chain, about) : []
-      )
-    }),
+    findings: peerCertificateFindings(engine, secure, now),
     unchecked: [
       ...(unread.length === 0
         ? []
@@ -97,15 +93,24 @@ export const checkPeerCertificates = Effect.fnUntraced(function* (
   }
 })
 
-const validityOf = (text: Buffer | string, host?: string): Validity => {
+const [serverAuth, clientAuth, anyUsage] = ["1.3.6.1.5.5.7.3.1", "1.3.6.1.5.5.7.3.2", "2.5.29.37.0"]
+
+const validityOf = (text: Buffer | string, host?: string, isOfOurCa = false): Validity => {
   const certificate = new X509Certificate(text)
   const { issuer, subject, validFromDate: from, validToDate: to } = certificate
   const fits = (name: string) =>
     (isIP(name) === 0 ? certificate.checkHost(name, { subject: "never" }) : certificate.checkIP(name)) !==
     undefined
-  // Members that sign their own certificates verify none.
-  const isForOtherHost = host !== undefined && issuer !== subject && !fits(host)
-  return { fromMillis: from.getTime(), toMillis: to.getTime(), to: to.toISOString(), isForOtherHost }
+  const usages = (certificate.keyUsage as ReadonlyArray<string> | undefined) ?? [anyUsage]
+  return {
+    fromMillis: from.getTime(),
+    toMillis: to.getTime(),
+    to: to.toISOString(),
+    isForOtherHost: host !== undefined && !fits(host),
+    lacksUsage: !usages.includes(anyUsage) && !(usages.includes(serverAuth) && usages.includes(clientAuth)),
+    // Members that sign their own certificates verify none. A CA that was made anew often has the old one's name.
+    signer: issuer === subject ? undefined : `${isOfOurCa} ${issuer}`
+  }
 }
 
 const ownChain = (tls: EngineTls | undefined): ReadonlyArray<Validity> => {
@@ -138,7 +143,7 @@ const handshake = (origin: string, tls: EngineTls | undefined) =>
       Effect.callback<ReadonlyArray<Validity>, Error>((resume) => {
         socket.on("error", (error: Error) => resume(Effect.fail(error)))
         socket.once("secureConnect", () =>
-          resume(Effect.succeed(chainOf(socket.getPeerCertificate(true), hostOf(origin))))
+          resume(Effect.succeed(chainOf(socket.getPeerCertificate(true), hostOf(origin), tls?.ca)))
         )
       }),
     // An orderly end keeps a warning out of the node's log.
@@ -146,10 +151,18 @@ const handshake = (origin: string, tls: EngineTls | undefined) =>
   )
 
 /** A root is its own issuer. */
-const chainOf = (leaf: DetailedPeerCertificate, host: string): ReadonlyArray<Validity> => {
+const chainOf = (leaf: DetailedPeerCertificate, host: string, ca = ""): ReadonlyArray<Validity> => {
   const chain = new Set([leaf])
   for (const { issuerCertificate } of chain as Set<Partial<DetailedPeerCertificate>>)
     if (issuerCertificate !== undefined && chain.size < chainLengthMax) chain.add(issuerCertificate)
   // A server that sends no certificate gives an empty object.
-  return [...chain].filter((certificate) => "raw" in certificate).map(({ raw }) => validityOf(raw, host))
+  const raws = [...chain].filter((certificate) => "raw" in certificate).map(({ raw }) => raw)
+  const isOfOurCa = raws.some((raw) => isSignedBy(raw, ca))
+  return raws.map((raw) => validityOf(raw, host, isOfOurCa))
 }
+
+const isSignedBy = (raw: Buffer, ca: string): boolean =>
+  Result.getOrElse(
+    Result.try(() => new X509Certificate(raw).verify(new X509Certificate(ca).publicKey)),
+    () => false
+  )

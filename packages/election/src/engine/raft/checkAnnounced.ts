@@ -39,7 +39,7 @@ export const checkAnnounced = (
               members: [self.name],
               cause,
               summary: `${self.name} runs, but announces ${origin} to clients, ${why}`,
-              remedy: "correct the address that it announces"
+              remedy: `${cause === "refused" ? "have it listen there, or " : ""}correct the address that it announces`
             }
           ]
     }

@@ -17,10 +17,11 @@ const literals = (source: string): ReadonlyArray<string> =>
     ([, quoted, template]) => quoted ?? template ?? ""
   )
 
-it("the driver knows eight paths of etcd and two methods: none changes a cluster's members or its keys", () => {
+it("the driver knows nine paths of etcd and two methods: none changes a cluster's members or its keys", () => {
   const all = sources().flatMap(literals)
-  const paths = new Set(all.filter((text) => /^\/(v\d|[a-z]+$)/.test(text)))
+  const paths = new Set(all.filter((text) => /^\/(v\d|debug|[a-z]+$)/.test(text)))
   assert.deepStrictEqual([...paths].toSorted(), [
+    "/debug/vars",
     "/members",
     "/metrics",
     "/v3/auth/authenticate",

@@ -29,7 +29,8 @@ const answering = (
     })
   const time: EngineHttp["time"] = (node, wanted) =>
     Effect.map(ask(node, wanted), (answer) => [Duration.millis(1), answer] as const)
-  return { asked, http: withGrpc({ ask, time }) }
+  const broken = new Set<string>()
+  return { asked, broken, http: withGrpc({ ask, time }, undefined, broken) }
 }
 
 const closed = () => Effect.fail(new Unavailable({ detail: "other side closed" }))
@@ -51,6 +52,16 @@ it.effect("a member without a gateway is asked over gRPC, at once from the secon
         "/etcdserverpb.Maintenance/MoveLeader"
       ])
     }
+  })
+)
+
+it.effect("a gateway that cannot reach its own gRPC port is told from a member without a leader", () =>
+  Effect.gen(function* () {
+    const cut = answering(plain(503, '{"code":14, "message":"write: broken pipe"}'), grpc)
+    assert.strictEqual((yield* cut.http.ask(member, status)).status, 200)
+    const leaderless = answering(plain(503, '{"code":14, "message":"etcdserver: no leader"}'), grpc)
+    assert.strictEqual((yield* leaderless.http.ask(member, status)).status, 503)
+    assert.deepStrictEqual([[...cut.broken], [...leaderless.broken]], [[member.origin], []])
   })
 )
 

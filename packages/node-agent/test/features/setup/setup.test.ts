@@ -7,6 +7,7 @@ import { describe, expect, it } from "vitest"
 import { parse } from "yaml"
 
 import { builtInEngines } from "../../../src/engines/builtIn.ts"
+import { explainTls } from "../../../src/features/setup/contact/identify.ts"
 import { agentPlaces, type Member } from "../../../src/features/setup/core/agentPlaces.ts"
 import { boundsOf, findGain, writeTime } from "../../../src/features/setup/core/gain.ts"
 import { findableKinds, parseTarget } from "../../../src/features/setup/core/target.ts"
@@ -156,3 +157,13 @@ describe("the files of init", () => {
       expect(yield* Effect.promise(() => readFile(join(folder, "old"), "utf8"))).toBe("old")
     }).pipe(Effect.scoped, Effect.runPromise))
 })
+
+it.each([
+  ["ERR_SSL_SSLV3_ALERT_CERTIFICATE_EXPIRED", "refuses the client certificate as expired"],
+  ["ERR_SSL_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE", "requires a client certificate"],
+  ["CERT_HAS_EXPIRED", "the certificate of h:1 has expired"],
+  ["CERT_NOT_YET_VALID", "check the clocks"],
+  ["INVALID_PURPOSE", "serverAuth"]
+])("%s blames the certificate of the right side", (code, words) =>
+  expect(explainTls({ address: "h:1" }, code)).toContain(words)
+)

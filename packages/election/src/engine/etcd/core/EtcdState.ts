@@ -1,6 +1,6 @@
 /** What an etcd member says about itself. Ids are hexadecimal, as `etcdctl` prints them. */
 import { isDowngrade } from "../../../core/isDowngrade.ts"
-import type { ListedMember, NodeState } from "../../raft/core/RaftSurvey.ts"
+import type { ListedMember, NodeState, PeerPort } from "../../raft/core/RaftSurvey.ts"
 import type { EtcdMetrics } from "./etcdMetrics.ts"
 
 /** The answer to `/v3/maintenance/status`. */
@@ -49,6 +49,11 @@ export interface EtcdMember {
   readonly peerAddress: string
   /** Of the client URLs with http or https; none while it has not started. */
   readonly origins: ReadonlyArray<string>
+}
+
+/** A peer port, and the members that it lists, unless it demands a peer's certificate. */
+export interface EtcdPeerPort extends PeerPort {
+  readonly members?: ReadonlyArray<ListedMember> | undefined
 }
 
 /** The outcome of a linearizable read. The revision needs the right to read. */

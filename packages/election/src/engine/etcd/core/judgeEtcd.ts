@@ -8,6 +8,10 @@ import { type Advise, noteShare, problemShare, quotaOf, spaceFindings } from "./
 type View = ClusterView<EtcdState>
 type Member = RunningMember<EtcdState>
 
+/** How to go on without a majority. */
+export const recovery =
+  "back up every data folder, and restore a snapshot, or start the most recent member with --force-new-cluster"
+
 /** Judges a cluster. Where `etcdctl` would need a login or certificates, a remedy names the call, and there is no command. */
 export const judgeEtcd = (view: View, needsCredentials: boolean): EngineVerdict => {
   const advise: Advise = (remedy, ...calls) => {
@@ -24,9 +28,9 @@ export const judgeEtcd = (view: View, needsCredentials: boolean): EngineVerdict 
   return {
     engine: "etcd",
     series: /^\d+\.\d+/,
-    recovery:
-      "back up every data folder, and restore a snapshot, or start the most recent member with --force-new-cluster",
+    recovery,
     findings: [
+      ...isolated(view),
       ...foreign(view),
       ...peerPortClosed(view),
       ...peerSchemes(view),
@@ -50,6 +54,42 @@ export const isUnsureOfEtcd = ({ leader, running }: View): boolean =>
   (running.some(({ last }) => last.isConfirmed === false) ||
     (running.every(({ first, last }) => first === last) &&
       new Set(running.flatMap(({ last }) => last.revision ?? [])).size > 1))
+
+/** For one look only: once gRPC has worked, the gateway is not tried again. */
+export const gatewayFindings = ({ running }: View, broken: ReadonlySet<string>): ReadonlyArray<Finding> =>
+  running
+    .filter(({ origin }) => broken.has(origin))
+    .map(({ name }) => ({
+      code: "etcd.gatewayFails",
+      level: "problem",
+      members: [name],
+      summary: `${name} serves gRPC, but its JSON gateway cannot connect to it, so HTTP clients fail`,
+      remedy:
+        "the gateway uses --cert-file as its client certificate, so check that it has the usage clientAuth and a CA in --trusted-ca-file"
+    }))
+
+/** Members without a leader, beside a majority that may well run: we may be on their side of a partition. */
+const isolated = ({ leader, members, running }: View): ReadonlyArray<Finding> => {
+  const voters = members.filter(({ isVoter }) => isVoter)
+  const unseen = voters.filter(
+    ({ origin, peerPort, silence }) =>
+      origin !== undefined &&
+      peerPort === undefined &&
+      (silence?.cause === "timedOut" || silence?.cause === "unknown")
+  )
+  if (leader !== undefined || running.length === 0 || 2 * unseen.length <= voters.length) return []
+  return [
+    {
+      code: "etcd.isolated",
+      level: "outage",
+      members: namesOf(unseen),
+      cause: "timedOut",
+      impairs: "view",
+      summary: `${listed(namesOf(running))} ${running.length === 1 ? "finds" : "find"} no quorum, and ${listed(namesOf(unseen))} do not answer from here: they hang, are down, or are cut off from this side`,
+      remedy: `run check on their hosts; if they have a leader, mend the network; if not, bring them back with their data; only if they are gone for good, ${recovery}`
+    }
+  ]
+}
 
 /** A member whose disk or outgoing connections hang still shows a leader in its status. */
 const stalls = ({ leader, running }: View): ReadonlyArray<Finding> => {
@@ -96,7 +136,7 @@ const divergence = (view: View): ReadonlyArray<Finding> => {
   ]
 }
 
-/** Time for an operator to start a learner that she has added, and to promote it. */
+/** Time for an operator to promote a learner. */
 const learnerMillisMax = 3_600_000
 
 /** A member publishes its client URLs when it first joins. */
@@ -109,16 +149,21 @@ const unstarted = ({ leader, members }: View): ReadonlyArray<Finding> =>
     .map(({ id, isVoter, name, peerAddress, peerPort }) => {
       // A peer port does not say which member it is, and etcd accepts a second name for a member's address.
       const answers = peerPort !== undefined && peerPort.state !== "refused"
+      const start = `${peerPort === undefined ? "check that address and the firewall; " : ""}start it with --initial-cluster-state=existing, and move the data folder of an earlier membership aside first; if it exits, read its log`
       const mend = answers
         ? "check whether that address leads to another member; if not, check its log, its --initial-cluster, its peer certificates and the network"
-        : "start it with --initial-cluster-state=existing; if it exits, read its log"
+        : start
+      const seen = answers
+        ? "a node answers"
+        : peerPort === undefined
+          ? "nothing answers from here"
+          : "nothing listens"
       return {
         code: "etcd.notStarted",
-        level: isVoter ? "problem" : "note",
-        problemAfterMillis: learnerMillisMax,
+        level: "problem",
         members: [name],
         cause: "unknown",
-        summary: `${isVoter ? "voter" : "learner"} ${name} was added at ${peerAddress}${answers ? ", where a node answers, but has not joined" : " and has never started"}${isVoter ? `, ${answers ? "and" : "but"} the quorum counts it` : ""}`,
+        summary: `${isVoter ? "voter" : "learner"} ${name} was added at ${peerAddress}, where ${seen}, and has not joined${isVoter ? "; the quorum counts it" : ""}`,
         // Only a quorum can remove a member.
         remedy: leader === undefined ? mend : `${mend}; to undo the addition, run etcdctl member remove ${id}`
       }
@@ -155,12 +200,10 @@ const notServing = ({ leader, members }: View): ReadonlyArray<Finding> =>
       remedy: `${leader === undefined ? "restore the quorum; if enough members run, " : ""}check its log, its peer URLs and peer certificates, and the network to the other members`
     }))
 
-/** etcd takes a member's peer URL from the cluster's list, and ignores a change of its flags. */
+/** etcd takes a member's peer URL from the list, and ignores a change of its flags. Such a member may still work, over the connections that it opens. */
 const peerPortClosed = ({ leader, running }: View): ReadonlyArray<Finding> =>
   running
-    .filter(
-      ({ peerPort, state }) => peerPort?.state === "refused" && (leader === undefined || state === "cutOff")
-    )
+    .filter(({ peerPort }) => peerPort?.state === "refused")
     .map(({ id, name, peerAddress }) => ({
       code: "etcd.peerPortClosed",
       level: "problem",
@@ -265,11 +308,12 @@ const resources = ({ last: { metrics }, name }: Member): ReadonlyArray<Finding> 
     summary: `${name} is running out of file descriptors`,
     remedy: "raise its limit (LimitNOFILE), or find the client that leaks connections"
   }
+  const isOften = syncs.slow > syncs.count / 10
   const slowDisk: Finding = {
     code: "etcd.slowDisk",
-    level: "note",
+    level: isOften ? "problem" : "note",
     members: [name],
-    summary: `since ${name} started, over 1% of the syncs of its log took more than 256 ms`,
+    summary: `since ${name} started, over ${isOften ? 10 : 1}% of the syncs of its log took more than 256 ms`,
     remedy: "give it a faster disk, or one of its own"
   }
   return [

@@ -97,15 +97,24 @@ const noSpace = (raisers: ReadonlyArray<string>, view: ClusterView<EtcdState>, a
   }
 }
 
-/** etcd names no member if no majority has the same hash. */
-const corruption = (view: ClusterView<EtcdState>, members: ReadonlyArray<string>): Finding => ({
-  code: "etcd.corrupt",
-  impairs: "copy",
-  level: "outage",
-  members,
-  summary: `etcd refuses writes: the alarm CORRUPT says that ${members.length === 0 ? "the members' data differs" : `the data of ${listed(members)} differs from the others'`}`,
-  remedy: `${members.length === 0 ? "back up every member, and restore the cluster from a snapshot" : replacing(view, members)}; then run etcdctl alarm disarm`
-})
+/** etcd names no member if no majority has the same hash. The alarm outlasts the removal of the member that it names. */
+const corruption = (view: ClusterView<EtcdState>, named: ReadonlyArray<string>): Finding => {
+  const members = named.filter((name) => namesOf(view.members).includes(name))
+  const mend =
+    named.length === 0
+      ? "back up every member, and restore the cluster from a snapshot"
+      : members.length === 0
+        ? "that member has been removed, so compare the rest with etcdctl endpoint hashkv --cluster"
+        : replacing(view, members)
+  return {
+    code: "etcd.corrupt",
+    level: "outage",
+    members,
+    impairs: "copy",
+    summary: `etcd refuses writes: the alarm CORRUPT says that ${named.length === 0 ? "the members' data differs" : `the data of ${listed(named)} differs from the others'`}`,
+    remedy: `${mend}; then run etcdctl alarm disarm`
+  }
+}
 
 const nearQuota = (member: Member, advise: Advise): ReadonlyArray<Finding> => {
   const share = shareOf(member, "sizeBytes")

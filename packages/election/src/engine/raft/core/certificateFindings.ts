@@ -1,5 +1,6 @@
 /** Certificates that are about to expire, or that no longer verify. */
 import type { EngineReading, Finding, MemberSilence } from "../../../EngineReading.ts"
+import { listed, namesOf } from "./raftReading.ts"
 
 /** When a certificate is valid, in ms since 1970. */
 export interface Validity {
@@ -9,6 +10,10 @@ export interface Validity {
   readonly to: string
   /** Another signed it, and it does not name the host at which it was read. */
   readonly isForOtherHost?: boolean
+  /** Its extended key usage lacks `serverAuth` or `clientAuth`. */
+  readonly lacksUsage?: boolean
+  /** Differs between certificates of different CAs, as far as we can tell. Undefined if it signs itself. */
+  readonly signer?: string | undefined
 }
 
 const dayMillis = 86_400_000
@@ -43,52 +48,90 @@ export const certificateFindings = (
   ]
 }
 
-/** The finding about the chain at a member's peer port. Open connections outlive a certificate, so a cluster fails only at the next restart. */
+/** A member, and the chain at its peer port; empty if that was not read. */
+export interface PeerChain {
+  readonly name: string
+  readonly chain: ReadonlyArray<Validity>
+  readonly silence?: MemberSilence | undefined
+  /** It has trouble with its peers, and they verify its certificate as etcd does. */
+  readonly mustFitHost?: boolean | undefined
+}
+
+/** The findings about the chains at the members' peer ports. */
 export const peerCertificateFindings = (
-  chain: ReadonlyArray<Validity>,
-  {
-    engine,
-    member,
-    silence
-  }: { readonly engine: string; readonly member: string; readonly silence?: MemberSilence | undefined },
+  engine: string,
+  peers: ReadonlyArray<PeerChain>,
   nowMillis: number
 ): ReadonlyArray<Finding> =>
-  certificateFindings(chain, { engine, member }, nowMillis).map(({ level, members, summary }) => {
-    const hasExpired = chain.some(({ toMillis }) => toMillis < nowMillis)
-    const text = summary.replace("the certificate", "the peer certificate")
-    return {
-      code: `${engine}.peerCertificateExpires`,
-      level,
-      members,
-      cause: hasExpired && silence !== undefined ? "certificate" : undefined,
-      summary: hasExpired
-        ? `${text.replace("is valid only until", "expired on")}, so the members cannot connect to each other anew`
-        : text,
-      remedy: hasExpired ? "renew it before you restart any member" : "renew it"
-    }
-  })
+  peers.flatMap((peer) => [
+    ...peerExpiry(engine, peer, nowMillis),
+    ...(peer.mustFitHost === true ? misfits(engine, peer, peers, nowMillis) : [])
+  ])
 
-/** The finding about a peer certificate that does not name its host. */
-export const wrongHostFindings = (
-  [leaf]: ReadonlyArray<Validity>,
-  {
-    engine,
-    member,
-    silence
-  }: { readonly engine: string; readonly member: string; readonly silence?: MemberSilence | undefined }
-): ReadonlyArray<Finding> =>
-  leaf?.isForOtherHost === true
-    ? [
-        {
-          code: `${engine}.peerCertificateHost`,
-          level: "problem",
-          members: [member],
-          cause: silence && "certificate",
-          summary: `the peer certificate of ${member} does not name the host of its peer URL, so the other members refuse it`,
-          remedy: "issue one with that host among its subject alternative names"
-        }
-      ]
-    : []
+/** Open connections outlive a certificate, so a cluster fails only at the next restart. */
+const peerExpiry = (
+  engine: string,
+  { chain, name, silence }: PeerChain,
+  nowMillis: number
+): ReadonlyArray<Finding> => {
+  const [finding] = certificateFindings(chain, { engine, member: name }, nowMillis)
+  if (finding === undefined) return []
+  const code = `${engine}.peerCertificateExpires`
+  const summary = finding.summary.replace("the certificate", "the peer certificate")
+  if (chain.every(({ toMillis }) => toMillis >= nowMillis)) return [{ ...finding, code, summary }]
+  return [
+    {
+      ...finding,
+      code,
+      cause: silence && "certificate",
+      impairs: "copy",
+      summary: `${summary.replace("is valid only until", "expired on")}, so the other members refuse new connections with it`,
+      remedy: "renew it before you restart any member"
+    }
+  ]
+}
+
+const misfits = (
+  engine: string,
+  { chain: [leaf], name, silence }: PeerChain,
+  peers: ReadonlyArray<PeerChain>,
+  nowMillis: number
+): ReadonlyArray<Finding> => {
+  if (leaf?.signer === undefined) return []
+  const finding = (kind: string, fault: string, remedy: string): Finding => ({
+    code: `${engine}.peerCertificate${kind}`,
+    level: "problem",
+    members: [name],
+    // The members may trust both CAs.
+    ...(kind !== "Authority" && { cause: silence && "certificate", impairs: "copy" }),
+    summary: `the peer certificate of ${name} ${fault}`,
+    remedy
+  })
+  const signed = peers.filter(({ chain }) => chain[0]?.signer !== undefined)
+  const others = signed.filter(({ chain }) => chain[0]?.signer !== leaf.signer)
+  return [
+    leaf.isForOtherHost === true &&
+      finding(
+        "Host",
+        "does not name the host of its peer URL, so the other members refuse it",
+        "issue one with that host among its subject alternative names"
+      ),
+    leaf.lacksUsage === true &&
+      finding(
+        "Usage",
+        "is not for both serverAuth and clientAuth",
+        "issue one with both extended key usages"
+      ),
+    leaf.fromMillis > nowMillis &&
+      finding("Early", "is not valid yet, by the clock here", "correct the clocks, or issue it anew"),
+    2 * others.length >= signed.length &&
+      finding(
+        "Authority",
+        `is from another CA than that of ${listed(namesOf(others))}`,
+        "unless every member trusts both CAs, issue all peer certificates from the one that they trust"
+      )
+  ].filter((found) => found !== false)
+}
 
 /** What a check of certificates adds to a reading. */
 export type Checked = Pick<EngineReading, "findings" | "unchecked">

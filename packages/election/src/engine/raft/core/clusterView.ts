@@ -70,7 +70,7 @@ export const isChanging = ({ leader, members, running }: ClusterView<NodeState>)
   return !isLeaderProven || running.some(({ last, state }) => last.log !== undefined && state !== "current")
 }
 
-/** The members that are silent, have no leader, or are not reached by another that works. */
+/** The members that are silent, have no leader, or lack a connection to or from another that works. */
 export const unwellOf = <State extends NodeState>({
   leader,
   members,
@@ -81,7 +81,11 @@ export const unwellOf = <State extends NodeState>({
       leader === undefined ||
       answers === undefined ||
       state === "cutOff" ||
-      running.some((other) => other.state !== "cutOff" && (other.last.links.get(id) ?? "up") !== "up")
+      running.some(
+        (other) =>
+          other.state !== "cutOff" &&
+          [other.last.links.get(id), answers.last.links.get(other.id)].some((link = "up") => link !== "up")
+      )
   )
 
 /** Whether the reading proves a leader, and a quorum of current copies beside these members. Only then may their data go. */

@@ -1,13 +1,16 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
+import { compareHashes } from "../../../../src/engine/etcd/core/compareHashes.ts"
 import { readEtcdMetrics } from "../../../../src/engine/etcd/core/etcdMetrics.ts"
 import {
+  type EtcdPeerPort,
   type EtcdState,
   listedOf,
   stateOf,
   withoutStatus
 } from "../../../../src/engine/etcd/core/EtcdState.ts"
+import { flagFindings, portsToAsk } from "../../../../src/engine/etcd/core/flagFindings.ts"
 import { judgeEtcd } from "../../../../src/engine/etcd/core/judgeEtcd.ts"
 import { decodeMembers, decodeStatus } from "../../../../src/engine/etcd/replies.ts"
 import { raftReading } from "../../../../src/engine/raft/core/raftReading.ts"
@@ -47,8 +50,8 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     .toSorted((a, b) => a.name.localeCompare(b.name))
   const [n1 = "", n2 = "", n3 = ""] = members.map(({ id }) => id)
   const peers = new Map([[n1, true], ...metrics.peers])
-  const read = (changes: Changes<EtcdState>, needsCredentials = false, portOfN3?: PeerPort) => {
-    const view = viewOf(
+  const viewWith = (changes: Changes<EtcdState>, portOfN3?: PeerPort) =>
+    viewOf(
       members,
       ({ id }) =>
         stateOf(
@@ -59,6 +62,8 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
       changes,
       new Map(portOfN3 && [[n3, portOfN3]])
     )
+  const read = (changes: Changes<EtcdState>, needsCredentials = false, portOfN3?: PeerPort) => {
+    const view = viewWith(changes, portOfN3)
     return raftReading("default", view, judgeEtcd(view, needsCredentials))
   }
   const alone = (state: EtcdState) => ({
@@ -149,6 +154,27 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     ],
     ["few descriptors", { n3: withMetrics({ descriptorShare: 0.95 }) }, ["etcd.descriptors problem n3"]],
     ["slow syncs", { n3: withMetrics({ syncs: { count: 1000, slow: 20 } }) }, ["etcd.slowDisk note n3"]],
+    [
+      "mostly slow syncs",
+      { n3: withMetrics({ syncs: { count: 30, slow: 20 } }) },
+      ["etcd.slowDisk problem n3"]
+    ],
+    [
+      "a member that reaches no other, and neither do we",
+      {
+        n1: merged({ leader: undefined, isConfirmed: false, links: new Map() }),
+        n2: "timedOut",
+        n3: "timedOut"
+      },
+      [
+        "etcd.isolated outage n2,n3",
+        "n2 down",
+        "n2 silent: timedOut",
+        "n3 down",
+        "n3 silent: timedOut",
+        "no leader"
+      ]
+    ],
     ["a downgrade", everywhere(withStatus({ downgradeTo: "3.6.0" })), ["etcd.downgrading note"]],
     ["two versions", { n3: merged({ version: "3.5.0" }) }, ["etcd.mixedVersions note"]],
     ["a learner that has caught up", everywhere(withN3({ isVoter: false })), ["etcd.learner note n3"]],
@@ -242,10 +268,10 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
   }
 
   it("tells by its peer port whether a new member has started, and in which cluster", () => {
-    assert.match(added({}), /^etcd.notStarted .*never started/)
+    assert.match(added({}), /^etcd.notStarted .*where nothing answers from here/)
     assert.match(
       added({}, { state: "answers", clusterId: status.clusterId }),
-      /^etcd.notStarted .*where a node answers, but has not joined/
+      /^etcd.notStarted .*where a node answers, and has not joined/
     )
     assert.match(added({}, { state: "answers", clusterId: "1" }), /^etcd.clusterIdMismatch .*$/)
   })
@@ -270,6 +296,99 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
       faultsIn(read({ n3: merged({ leader: undefined }) }, false, { state: "refused" })),
       ["etcd.peerPortClosed problem n3", "n3 cutOff"]
     ))
+
+  it("names it too while that member works over the connections that it opens", () =>
+    assert.include(
+      faultsIn(read({ n2: cutFromN3 }, false, { state: "refused" })),
+      "etcd.peerPortClosed problem n3"
+    ))
+
+  it("does not advise replacing a corrupt member that has been removed", () => {
+    const [finding] = read(everywhere(withStatus({ alarms: [{ member: "abc", alarm: "CORRUPT" }] }))).findings
+    assert.match(finding?.remedy ?? "", /^that member has been removed.*alarm disarm$/)
+  })
+
+  it("compares only hashes since the same compaction", () => {
+    const view = viewWith({})
+    const compare = (compacted: string) =>
+      compareHashes(
+        view,
+        view.running.map((member) =>
+          member.id === n3 ? { member, value: "b", compacted } : { member, value: "a", compacted: "1" }
+        )
+      )
+    assert.deepStrictEqual(compare("1").findings[0]?.members, ["n3"])
+    assert.isEmpty(compare("2").findings)
+    assert.include(compare("2").unchecked[0]?.what, "the keys of n3")
+  })
+
+  const initial = `--initial-cluster=${members.map(({ name, peerOrigin }) => `${name}=${peerOrigin}`).join()}`
+  const [own = "", second = "", third = ""] = members.map(({ peerOrigin }) => peerOrigin)
+  const fresh = "http://10.0.0.9:2380"
+  const lone: Changes<EtcdState> = { n1: alone, n2: "refused", n3: "refused" }
+  const pair: Changes<EtcdState> = { ...everywhere(merged({ members: members.slice(0, 2) })), n3: "refused" }
+  const listing = (some: typeof members): EtcdPeerPort => ({ state: "answers", members: some })
+  const stranger = listing([{ ...present(members[2]), id: "abc", name: "other" }])
+
+  it.for<
+    [string, Changes<EtcdState>, ReadonlyArray<string>, Record<string, EtcdPeerPort>, ReadonlyArray<string>]
+  >([
+    ["flags that fit", {}, [initial, "--initial-advertise-peer-urls", own], {}, []],
+    ["a stray", lone, [initial], { [second]: listing(members) }, ["etcd.split problem"]],
+    [
+      "a stray beside ports that refuse our certificate",
+      lone,
+      [initial],
+      { [second]: { state: "answers" } },
+      ["etcd.split problem"]
+    ],
+    ["a cluster that was shrunk to one", lone, [initial], {}, ["etcd.removed note"]],
+    [
+      "a removed member that runs alone",
+      pair,
+      [initial],
+      { [third]: listing(members.slice(2)) },
+      ["etcd.split problem"]
+    ],
+    [
+      "a stranger at a removed member's address",
+      pair,
+      [initial],
+      { [third]: stranger },
+      ["etcd.removed problem"]
+    ],
+    ["a member that was replaced", {}, [initial.replace(`n3=${third}`, `old=${fresh}`)], {}, []],
+    [
+      "a new address",
+      lone,
+      ["--initial-advertise-peer-urls", fresh],
+      { [fresh]: listing([]) },
+      ["etcd.peerPortClosed problem"]
+    ],
+    [
+      "a second name for its address",
+      lone,
+      ["--initial-advertise-peer-urls", fresh],
+      { [fresh]: listing([]), [own]: listing([]) },
+      []
+    ],
+    [
+      "a forced start that has members again",
+      {},
+      ["--force-new-cluster"],
+      {},
+      ["etcd.forcedCluster problem"]
+    ],
+    ["a flag that is off", {}, ["--force-new-cluster=false"], {}, []]
+  ])("the command line shows %s", ([, changes, words, ports, expected]) => {
+    const view = viewWith(changes)
+    const started = [{ member: present(view.running[0]), words }]
+    const asked = new Map(portsToAsk(view, started).map((origin) => [origin, ports[origin]]))
+    assert.deepStrictEqual(
+      flagFindings(view, started, asked).map(({ code, level }) => `${code} ${level}`),
+      expected
+    )
+  })
 
   it("names a peer port whose scheme is not that of its URL", () =>
     assert.deepStrictEqual(faultsIn(read({ n3: "timedOut" }, false, { state: "otherScheme" })), [

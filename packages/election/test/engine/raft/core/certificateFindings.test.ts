@@ -1,8 +1,9 @@
 import { assert, it } from "@effect/vitest"
 
 import {
-  wrongHostFindings,
-  certificateFindings
+  certificateFindings,
+  peerCertificateFindings,
+  type Validity
 } from "../../../../src/engine/raft/core/certificateFindings.ts"
 
 const day = 86_400_000
@@ -29,17 +30,23 @@ it("a CA that expires first is named", () =>
     "a CA behind the certificate of n1 is valid only until 2027-01-02 03:04 UTC"
   ))
 
-it("judges the host of a peer's own certificate, and not of its CA", () => {
-  const [fitting, other] = [false, true].map((isForOtherHost) => ({
-    fromMillis: 0,
-    toMillis: 1,
-    to: "",
-    isForOtherHost
-  }))
-  const count = (...chain: ReadonlyArray<typeof other>) =>
-    wrongHostFindings(
-      chain.filter((one) => one !== undefined),
-      { engine: "etcd", member: "n1" }
-    ).length
-  assert.deepStrictEqual([count(other), count(fitting, other)], [1, 0])
+const sound = { ...valid(300, 365), signer: "ca" }
+
+it.for<[string, ReadonlyArray<Partial<Validity>>, ReadonlyArray<string>]>([
+  ["another host", [{ isForOtherHost: true }], ["Host n3 copy"]],
+  ["a CA that names no host", [{}, { isForOtherHost: true }], []],
+  ["no clientAuth", [{ lacksUsage: true }], ["Usage n3 copy"]],
+  ["a start in the future", [{ fromMillis: day }], ["Early n3 copy"]],
+  ["another CA", [{ signer: "other" }], ["Authority n3"]],
+  ["no CA, as with --peer-auto-tls", [{ signer: undefined, isForOtherHost: true }], []],
+  ["an end in the past", [{ toMillis: -day }], ["Expires n3 copy"]]
+])("blames only the member whose peer certificate has %s", ([, changes, expected]) => {
+  const chains = { n1: [sound], n2: [sound], n3: changes.map((change) => ({ ...sound, ...change })) }
+  const peers = Object.entries(chains).map(([name, chain]) => ({ name, chain, mustFitHost: true }))
+  assert.deepStrictEqual(
+    peerCertificateFindings("etcd", peers, 0).map(({ code, impairs = "", members }) =>
+      `${code.replace("etcd.peerCertificate", "")} ${members.join()} ${impairs}`.trim()
+    ),
+    expected
+  )
 })

@@ -116,12 +116,18 @@ const explainNoConnection = (
     : `${address} cannot be reached (${code}); check the address and the firewall`
 }
 
-const explainTls = ({ address }: Target, code = ""): string | undefined => {
-  if (/ALERT_(CERTIFICATE_REQUIRED|BAD_CERTIFICATE|UNKNOWN_CA|HANDSHAKE_FAILURE)/.test(code))
-    return `${address} requires a client certificate that it trusts; give one with --tls-cert and --tls-key`
+/** An alert is the server's word about our certificate; any other code is ours about the server's. */
+export const explainTls = ({ address }: Pick<Target, "address">, code = ""): string | undefined => {
+  if (code.includes("ALERT_CERTIFICATE_EXPIRED"))
+    return `${address} refuses the client certificate as expired or not yet valid; renew it, or correct the server's clock`
+  if (/ALERT_.*(CERTIFICATE|UNKNOWN_CA|HANDSHAKE_FAILURE)/.test(code))
+    return `${address} requires a client certificate that it trusts; give one with --tls-cert and --tls-key, or check the CA, expiry and clientAuth usage of yours`
+  if (code === "CERT_NOT_YET_VALID") return `the certificate of ${address} is not valid yet; check the clocks`
+  if (code === "INVALID_PURPOSE")
+    return `the certificate of ${address} is not for servers; issue one with serverAuth`
   if (code === "ERR_TLS_CERT_ALTNAME_INVALID")
     return `the certificate of ${address} is for another host; use a name or address that it lists`
-  if (code === "CERT_HAS_EXPIRED") return `the certificate of ${address} has expired; renew it`
+  if (code === "CERT_HAS_EXPIRED") return `the certificate of ${address} has expired, or its CA has; renew it`
   return /CERT|SIGNATURE/.test(code)
     ? `the certificate of ${address} is not trusted (${code}); give its authority with --tls-ca`
     : undefined

@@ -1,0 +1,141 @@
+/** Where a member's command line, which `/debug/vars` shows, contradicts its cluster. etcd ignores most such flags once it has a data folder. */
+import type { Finding } from "../../../EngineReading.ts"
+import type { ClusterView, RunningMember } from "../../raft/core/clusterView.ts"
+import { listed, namesOf } from "../../raft/core/raftReading.ts"
+import type { EtcdPeerPort, EtcdState } from "./EtcdState.ts"
+
+type View = ClusterView<EtcdState>
+
+/** A member, and the words of its command line. */
+export interface Started {
+  readonly member: RunningMember<EtcdState>
+  readonly words: ReadonlyArray<string>
+}
+
+/** By origin. */
+type Ports = ReadonlyMap<string, EtcdPeerPort | undefined>
+
+/** The last value counts, as in etcd. */
+const valuesOf = (words: ReadonlyArray<string>, flag: string): ReadonlyArray<string> =>
+  words
+    .flatMap((word, index) => {
+      const [, name, value = words[index + 1] ?? ""] = /^--?([\w-]+)(?:=(.*))?$/.exec(word) ?? []
+      return name === flag ? [value] : []
+    })
+    .at(-1)
+    ?.split(",") ?? []
+
+const originOf = (url: string): string | undefined =>
+  /^https?:/.test(url) ? URL.parse(url)?.origin : undefined
+
+/** Entries of `--initial-cluster` that are no members. Most were removed in good order, so only an answer from one counts. */
+const outsiders = ({ members }: View, all: ReadonlyArray<Started>) => {
+  const entries = all
+    .flatMap(({ words }) => valuesOf(words, "initial-cluster"))
+    .map((entry) => [originOf(entry.slice(entry.indexOf("=") + 1)) ?? "", entry.split("=")[0] ?? ""] as const)
+  return [...new Map(entries)]
+    .map(([origin, name]) => ({ name, origin }))
+    .filter(
+      ({ name, origin }) =>
+        origin !== "" && !members.some((member) => member.name === name || member.peerOrigin === origin)
+    )
+}
+
+/** Members that were started with another peer URL than the listed one. That is harmless while the listed one leads to them. */
+const moved = (all: ReadonlyArray<Started>) =>
+  all.flatMap(({ member, words }) => {
+    const own = valuesOf(words, "initial-advertise-peer-urls").flatMap((url) => originOf(url) ?? [])
+    const { peerOrigin: origin } = member
+    return origin === undefined || own.length === 0 || own.includes(origin) ? [] : [{ member, origin, own }]
+  })
+
+/** The peer ports whose answers `flagFindings` needs; none if the flags fit the cluster. */
+export const portsToAsk = (view: View, all: ReadonlyArray<Started>): ReadonlyArray<string> => [
+  ...outsiders(view, all).map(({ origin }) => origin),
+  ...moved(all).flatMap(({ origin, own }) => own.concat(origin))
+]
+
+/** What the command lines and those ports show. */
+export const flagFindings = (
+  view: View,
+  all: ReadonlyArray<Started>,
+  ports: Ports
+): ReadonlyArray<Finding> => {
+  const apart = split(view, all, ports)
+  return apart.length > 0
+    ? apart
+    : [...stalePeerUrls(view, all, ports), ...removed(view, all), ...forced(view, all)]
+}
+
+const split = (view: View, all: ReadonlyArray<Started>, ports: Ports): ReadonlyArray<Finding> => {
+  const { leader, members } = view
+  const isSmall = members.length === 1
+  const others = outsiders(view, all).filter(({ name, origin }) => {
+    const { members: theirs, state } = ports.get(origin) ?? {}
+    if (state !== "answers") return false
+    // A port that demands a peer's certificate shows no list. A member's former address may now be a stranger's.
+    if (theirs === undefined) return isSmall
+    const isOurs = theirs.every(({ id }) => members.some((member) => member.id === id))
+    return !isOurs && theirs.some((member) => member.name === name)
+  })
+  if (leader === undefined || others.length === 0) return []
+  const [here, there] = [listed(namesOf(members)), listed(namesOf(others))]
+  return [
+    {
+      code: "etcd.split",
+      level: "problem",
+      members: isSmall ? namesOf(members) : [],
+      impairs: "view",
+      summary: isSmall
+        ? `${here} runs as a cluster of its own: it shares no writes with ${there}, which its --initial-cluster names`
+        : `the cluster of ${here} shares no writes with ${there}, which --initial-cluster names and which ${others.length === 1 ? "runs" : "run"} outside it`,
+      remedy:
+        "back up both sides, and keep clients on the side with the right data; then add each other node to that side anew, with an empty data folder and --initial-cluster-state=existing"
+    }
+  ]
+}
+
+/** An even number of voters is what a replacement leaves that has stopped halfway. */
+const removed = (view: View, all: ReadonlyArray<Started>): ReadonlyArray<Finding> => {
+  const { length } = view.members
+  const names = namesOf(outsiders(view, all))
+  if (names.length === 0 || all.every(({ words }) => valuesOf(words, "initial-cluster").length <= length))
+    return []
+  return [
+    {
+      code: "etcd.removed",
+      level: length % 2 === 0 ? "problem" : "note",
+      members: [],
+      summary: `--initial-cluster names ${listed(names)}, which the cluster does not have as ${names.length === 1 ? "a member" : "members"}`,
+      remedy:
+        "to bring a removed member back, run etcdctl member add, move its old data folder aside, and start it with --initial-cluster-state=existing; otherwise update that flag"
+    }
+  ]
+}
+
+const stalePeerUrls = ({ leader }: View, all: ReadonlyArray<Started>, ports: Ports): ReadonlyArray<Finding> =>
+  moved(all)
+    .filter(
+      ({ origin, own }) =>
+        leader !== undefined &&
+        ports.get(origin)?.state !== "answers" &&
+        own.some((url) => ports.get(url)?.state === "answers")
+    )
+    .map(({ member: { id, name }, origin, own }) => ({
+      code: "etcd.peerPortClosed",
+      level: "problem",
+      members: [name],
+      summary: `${name} runs with the peer URL ${own.join(",")}, but the cluster still lists ${origin}, which does not answer from here`,
+      remedy: `run etcdctl member update ${id} --peer-urls=${own.join(",")}`
+    }))
+
+const forced = ({ members }: View, all: ReadonlyArray<Started>): ReadonlyArray<Finding> =>
+  all
+    .filter(({ words }) => words.some((word) => /^--?force-new-cluster(=(1|t|true))?$/i.test(word)))
+    .map(({ member: { name } }) => ({
+      code: "etcd.forcedCluster",
+      level: members.length > 1 ? "problem" : "note",
+      members: [name],
+      summary: `${name} runs with --force-new-cluster, so each of its starts drops all other members`,
+      remedy: "remove that flag before it restarts"
+    }))
