@@ -95,7 +95,7 @@ const split = (view: View, all: ReadonlyArray<Started>, ports: Ports): ReadonlyA
   ]
 }
 
-/** An even number of voters is what a replacement leaves that has stopped halfway. */
+/** The flag usually stays after a removal. But two members survive no loss, and are what a replacement leaves that has stopped halfway. */
 const removed = (view: View, all: ReadonlyArray<Started>): ReadonlyArray<Finding> => {
   const { length } = view.members
   const names = namesOf(outsiders(view, all))
@@ -104,7 +104,7 @@ const removed = (view: View, all: ReadonlyArray<Started>): ReadonlyArray<Finding
   return [
     {
       code: "etcd.removed",
-      level: length % 2 === 0 ? "problem" : "note",
+      level: length === 2 ? "problem" : "note",
       members: [],
       summary: `--initial-cluster names ${listed(names)}, which the cluster does not have as ${names.length === 1 ? "a member" : "members"}`,
       remedy:
