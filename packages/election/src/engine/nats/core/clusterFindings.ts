@@ -2,6 +2,7 @@
 import type { EngineMember, Finding } from "../../../EngineReading.ts"
 import { type Asset, hasUncertainVoters, holdersOf, isDurable, metaSizeOf, unreported } from "./assets.ts"
 import type { ListFailure, Listing, NatsSurvey } from "./NatsSurvey.ts"
+import { unnamedContacts } from "./servers.ts"
 import { graceMillis, millisOf, namesOf, perStream, subjectOf } from "./streamFindings.ts"
 
 /** JetStream drops all waiting API requests once 10,000 wait. */
@@ -67,7 +68,7 @@ const apiFindings = (
   if (failure === "noMetaLeader") {
     const running = members.flatMap(({ name, silence }) => (silence === undefined ? [name] : []))
     const size = metaSizeOf(survey)
-    const dead = survey.deadRoutes.map(({ address }) => address)
+    const dead = [...survey.deadRoutes, ...unnamedContacts(survey, members)].map(({ address }) => address)
     return [
       {
         ...about,
@@ -75,7 +76,7 @@ const apiFindings = (
         summary: `there is no meta leader at ${namesOf(running)}, so no stream or consumer can be listed or created${size > running.length ? `; the meta group expects ${size} servers` : ""}`,
         remedy:
           dead.length > 0
-            ? `start the servers at ${namesOf(dead)}, or correct these routes`
+            ? `nothing answers at ${namesOf(dead)}: start or check the servers there, or correct these addresses`
             : "an election needs a majority of all servers that were never removed: start those that are missing; if they run, check at their address, and compare the cluster blocks"
       }
     ]

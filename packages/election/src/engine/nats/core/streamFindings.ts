@@ -102,7 +102,7 @@ const brokenSource = (
 ): StreamFault | undefined => {
   const broken = [mirror, ...(sources ?? [])]
     .flatMap((source) => source ?? [])
-    .find(({ active = 0, error }) => error !== undefined || active < 0 || active > settledMillis * 1e6)
+    .find(({ active = 0, error }) => error !== undefined || active < 0 || active > graceMillis * 1e6)
   if (broken === undefined) return undefined
   const isNew =
     broken.error === undefined &&
