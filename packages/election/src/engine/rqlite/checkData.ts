@@ -94,10 +94,10 @@ const readData = (
       (error) => /malformed|not a database|I\/O error/.test(error),
       (error) => Effect.succeed([[error]])
     )
-    // Some versions of SQLite cannot check a full-text index over a read-only connection.
-    if (verdict.includes("unable to validate")) return
-    reading = { name, isDamaged: verdict !== "ok", position: last.log?.applied }
-    if (verdict !== "ok") return
+    // Full-text indexes are checked last, and a connection that only reads calls a sound one damaged after each write.
+    const isDamaged = !/^ok$|^fts5:|inverted index for FTS5|unable to validate/.test(verdict)
+    reading = { name, isDamaged, position: last.log?.applied }
+    if (isDamaged) return
     const columns = yield* select(columnsQuery)
     const tables = [...new Set(columns.map(([table = ""]) => table))]
     const counts = yield* compute(tables.map((table) => `(SELECT count(*) FROM ${quoted(table)})`))

@@ -172,10 +172,15 @@ describe.skipIf(!available)("the inspection of rqlite", () => {
         yield* execute(
           'create table "a ""b"" & c" (x); create table lost (x); insert into lost values (\'abc\')'
         )
+        yield* execute("create virtual table words using fts5(x); insert into words values ('first')")
         yield* Effect.repeat(reading(), {
           until: ({ unchecked }) => /beyond a checksum/.test(unchecked[0]?.what ?? ""),
           times: 25
         })
+
+        yield* execute("insert into words values ('second')")
+        const written = yield* present(groups.inspect)({ timeout: Duration.seconds(5), readsData: true })
+        assert.notMatch(faultsIn(written).join(), /corrupt/)
 
         behindItsBack("3", "update lost set x = 'abd'")
         const changed = yield* reading("rqlite.diverged problem 3")

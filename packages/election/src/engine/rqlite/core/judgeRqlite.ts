@@ -43,7 +43,7 @@ const unchecked = ({ running }: View): ReadonlyArray<Unchecked> => {
       ? []
       : [{ what: `failed writes and backups of ${listed(namesOf(blind))}`, needs: "GET /debug/vars" }]),
     {
-      what: "whether your own statements succeed: their logins and rights, also when forwarded, SQLite's limits and PRAGMAs, a full disk, and queued writes",
+      what: "whether your own statements succeed: their logins and rights, also when forwarded, SQLite's limits, PRAGMAs and full-text indexes, a full disk, and queued writes",
       needs: "their own errors"
     }
   ]
