@@ -4,7 +4,7 @@ import { Clock, Duration, Effect } from "effect"
 
 import { ownNode } from "./core/clusterNodes.ts"
 import { fieldsOf, listOf, readFields, textOf } from "./core/replies.ts"
-import { secondAddresses, withSecondAnswer } from "./core/secondAddress.ts"
+import { secondAddressesIn, withSecondAnswer } from "./core/secondAddress.ts"
 import { readServerInfo } from "./core/serverInfo.ts"
 import { readSlotStats } from "./core/slotLoads.ts"
 import type { Cluster } from "./makeCluster.ts"
@@ -16,7 +16,9 @@ import type { ServerAnswer, SurveyedServer, ValkeySurvey } from "./ValkeySurvey.
 const settingNames = [
   "client-output-buffer-limit",
   "cluster-allow-reads-when-down",
+  "cluster-announce-hostname",
   "cluster-node-timeout",
+  "cluster-preferred-endpoint-type",
   "min-replicas-to-write",
   "save",
   "stop-writes-on-bgsave-error",
@@ -69,14 +71,14 @@ export const makeSurvey = (
       surveyed(server, zones.get(server.id))
     )
     const hasTime = deadline - (yield* Clock.currentTimeMillis) > secondMillis
-    const answers = [...found, entry].flatMap((one) => one?.answer ?? [])
+    const secondAddresses = secondAddressesIn([...found, entry].flatMap((one) => one?.answer ?? []))
     const askAgain = Effect.fnUntraced(function* (listedServer: SurveyedServer) {
       let server = listedServer
-      for (const address of hasTime ? secondAddresses(server, answers) : []) {
+      for (const address of hasTime ? secondAddresses(server) : []) {
         const second = Effect.timeout(ask({ address, id: "" }), secondMillis)
         server = withSecondAnswer(server, address, yield* Effect.orElseSucceed(second, () => undefined))
       }
-      const isKnownThere = server.answer !== undefined || secondAddresses(server, answers).includes(first)
+      const isKnownThere = server.answer !== undefined || secondAddresses(server).includes(first)
       return entry?.answer.id === server.id && isKnownThere
         ? withSecondAnswer(server, first, entry.answer)
         : server

@@ -2,13 +2,16 @@
 import type { ServerAnswer, SurveyedServer } from "../ValkeySurvey.ts"
 import { ownNode } from "./clusterNodes.ts"
 
-/** The other addresses that `CLUSTER NODES` has for it. None if clients are sent to a host name, or to another port. */
-export const secondAddresses = (
-  { address = "", id }: SurveyedServer,
-  answers: ReadonlyArray<ServerAnswer>
-): ReadonlyArray<string> => {
-  const known = new Set(answers.flatMap(({ nodes }) => nodes.find((node) => node.id === id)?.address ?? []))
-  return known.delete(address) ? [...known] : []
+/** Gives a server's other addresses in `CLUSTER NODES`. It has none if clients are sent to a host name, or to another port. */
+export const secondAddressesIn = (answers: ReadonlyArray<ServerAnswer>) => {
+  const known = new Map<string, Set<string>>()
+  for (const { nodes } of answers)
+    for (const { address, id } of nodes)
+      if (address !== undefined) known.set(id, (known.get(id) ?? new Set<string>()).add(address))
+  return ({ address = "", id }: SurveyedServer): ReadonlyArray<string> => {
+    const all = new Set(known.get(id))
+    return all.delete(address) ? [...all] : []
+  }
 }
 
 /** The server, given what answered at its second address. */

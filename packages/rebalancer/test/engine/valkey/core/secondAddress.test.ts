@@ -1,7 +1,7 @@
 import { assert, describe, it } from "vitest"
 
 import { readClusterNodes } from "../../../../src/engine/valkey/core/clusterNodes.ts"
-import { secondAddresses, withSecondAnswer } from "../../../../src/engine/valkey/core/secondAddress.ts"
+import { secondAddressesIn, withSecondAnswer } from "../../../../src/engine/valkey/core/secondAddress.ts"
 import type { ServerAnswer } from "../../../../src/engine/valkey/ValkeySurvey.ts"
 
 const [old, now] = ["10.0.0.1:6379", "10.0.0.9:6379"]
@@ -14,7 +14,7 @@ const peer = answerOf("b", `a ${now}@16379 master - 0 0 1 connected`)
 describe("a server that has restarted at another address", () => {
   it("has a second address, unless clients are sent to a host name", () =>
     assert.deepStrictEqual(
-      [now, old, "a.example:6379"].map((address) => secondAddresses({ id: "a", address }, [moved, peer])),
+      [now, old, "a.example:6379"].map((address) => secondAddressesIn([moved, peer])({ id: "a", address })),
       [[old], [now], []]
     ))
 

@@ -18,6 +18,7 @@ export const addressFindings = (view: ClusterView): ReadonlyArray<ValkeyFinding>
     ? lostContact(view)
     : [
         ...splitOff(view),
+        ...nameless(view),
         ...view.servers.flatMap((server) => [
           ...(isHeardFrom(view, server) ? [unreachable(view, server)] : []),
           ...foundElsewhere(view, server),
@@ -78,7 +79,7 @@ const foundElsewhere = (view: ClusterView, server: Server): ReadonlyArray<Valkey
 }
 
 const outdatedAddress = (view: ClusterView, server: Server): ReadonlyArray<ValkeyFinding> =>
-  server.wrongAddress === undefined
+  server.wrongAddress === undefined || server.twinAddress !== undefined
     ? []
     : [
         {
@@ -93,6 +94,25 @@ const outdatedAddress = (view: ClusterView, server: Server): ReadonlyArray<Valke
           )
         }
       ]
+
+const nameless = (view: ClusterView): ReadonlyArray<ValkeyFinding> => {
+  const having = (name: string, value: string) =>
+    view.answering.filter(({ answer }) => answer.settings?.[name] === value)
+  const servers = having("cluster-announce-hostname", "")
+  if (
+    servers.length === 0 ||
+    view.servers.length === 1 ||
+    having("cluster-preferred-endpoint-type", "hostname").length === 0
+  )
+    return []
+  return [
+    {
+      ...wrongAddress(view, ...servers),
+      summary: `clients are given "?" as the host of ${fewOf(servers.map(({ name }) => name))}, because cluster-preferred-endpoint-type is hostname and cluster-announce-hostname is not set`,
+      remedy: "set that name, or prefer ip on every server"
+    }
+  ]
+}
 
 const twin = ({ name, twinAddress }: Server): ReadonlyArray<ValkeyFinding> =>
   twinAddress === undefined

@@ -109,6 +109,8 @@ const unknownTo = (
       ...(isForgotten || wasForgetRun || server.opinions.length === 0
         ? passing("problem")
         : { level: "note", problemAfterMillis: 60_000 }),
+      // Valkey's forgotten servers keep introducing themselves, so two surveys rarely agree.
+      ...(isForgotten && wasForgetRun && { level: "problem" }),
       code: "valkey.unknownMember",
       key: server.id,
       members: [server.name],

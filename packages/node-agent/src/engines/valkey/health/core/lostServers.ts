@@ -54,7 +54,7 @@ const primaryRemedy = (
   const find = isReplaced ? "bring it back with its nodes.conf" : start
   const successor = successorIn(shard)
   if (successor === undefined)
-    return `${find}; if ${shard.replicas.length === 0 ? "it is" : "it and its replicas are"} gone for good, run CLUSTER FORGET ${shard.primary.id} on every server, CLUSTER MEET a replacement, and assign the slots, which loses the keys that no server has: ${client} --cluster fix ${answering[0]?.address ?? "HOST:PORT"}`
+    return `${find}${shard.replicas.length === 0 ? "; if it is" : ", but if it has lost its data, back up its replicas first, because it would empty them; if they are all"} gone for good, run CLUSTER FORGET ${shard.primary.id} on every server, CLUSTER MEET the server that has its data or a new one, and assign the slots, which loses the keys that no server has: ${client} --cluster fix ${answering[0]?.address ?? "HOST:PORT"}`
   return successor.answer.summary.keys === 0
     ? find
     : `${find}, but if it would come back without its data, promote ${successor.name} first: an empty primary empties its replicas`

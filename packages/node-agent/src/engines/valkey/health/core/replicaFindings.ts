@@ -266,6 +266,7 @@ const cameBackEmpty = (
     ? [
         {
           code: "valkey.restartedEmpty",
+          impairs: heir && "copy",
           level: "problem",
           members: [primary.name],
           summary: `primary ${primary.name} has restarted without any keys, though the other primaries have many`,

@@ -253,6 +253,10 @@ const openSlots = ({ answering, client, shards }: ClusterView): ReadonlyArray<Va
       ...passing("problem"),
       code: "valkey.openSlots",
       members,
+      // The keys on a target that has no slots yet are in no group.
+      ...(open.some(({ answer, node }) => node.slots.length === 0 && answer.summary.keys > 0) && {
+        impairs: "view"
+      }),
       summary: `${fewOf(members)} ${open.length === 1 ? "has" : "have"} ${slotsName(ranges)} open for a move key by key, and no other slot can move meanwhile`,
       remedy: "if no tool is moving them, close them",
       command: `${client} --cluster fix ${first.address}`

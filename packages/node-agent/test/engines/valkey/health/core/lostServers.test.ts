@@ -75,6 +75,22 @@ describe("the findings about servers that are gone, have moved, or have lost the
       /^problem valkey.wrongAddress: a2:6379 .* old:6379.*-h a2 -p 6379 CONFIG SET cluster-announce-ip a2$/
     ],
     [
+      "host names that are preferred and not set",
+      (c) => {
+        c.server("b").answer.settings["cluster-preferred-endpoint-type"] = "hostname"
+        c.server("a").answer.settings["cluster-announce-hostname"] = ""
+      },
+      /^outage valkey.wrongAddress: clients are given "\?" as the host of a:6379, .*$/
+    ],
+    [
+      "a forgotten replica that all knew a moment ago",
+      (c, isLater) => {
+        if (isLater) forgetsA2(c, "a", "b")
+        c.says("b", { "cmdstat_cluster|forget": "calls=1" })
+      },
+      /^problem valkey.unknownMember: a2:6379 .*$/
+    ],
+    [
       "a copied nodes.conf",
       (c) => void (c.server("a2").twinAddress = "copy:6379"),
       /^problem valkey.duplicateId: the servers at a2:6379 and copy:6379 .*$/
@@ -152,5 +168,25 @@ describe("the findings about servers that are gone, have moved, or have lost the
     ["gives clients a wrong address", (c) => void (c.server("a2").wrongAddress = "old:6379")]
   ])("let no primary stop whose replica %s", (_, change) =>
     assert.isFalse(okToStop(readingAfter(change), ["a:6379"]).isOk)
+  )
+
+  it.each<[string, Change]>([
+    [
+      "whose primary has restarted empty",
+      (c) => {
+        restartsEmpty(c)
+        c.unlinks("a2")
+        c.says("a2", {}, { keys: 100 })
+      }
+    ],
+    [
+      "that imports its first slot",
+      (c) => {
+        c.line("a2", { primaryId: undefined, flags: ["master"], openSlots: [7] }, "a2")
+        c.says("a2", {}, { keys: 1 })
+      }
+    ]
+  ])("let no server stop that has the only copy of some keys: one %s", (_, change) =>
+    assert.isFalse(okToStop(readingAfter(change), ["a2:6379"]).isOk)
   )
 })
