@@ -224,6 +224,10 @@ const shardGroup = (
     // The finding about a silent primary explains why its replicas have lost it.
     return state === "cutOff" && (!answers(primary) || inDoubt.has(replica.name)) ? "unknown" : state
   }
+  // The finding about two owners says so.
+  const isServedByFormer =
+    isDown(primary) &&
+    replicas.some(({ answer, node }) => node.slots.length > 0 && answer?.fields["cluster_state"] === "ok")
   return {
     kind: "shard",
     name: rangesName(ranges),
@@ -231,7 +235,9 @@ const shardGroup = (
     leader: primary.name,
     candidates,
     copies: [
-      primaryCopy(view, primary),
+      isServedByFormer
+        ? { member: primary.name, canLead: true, state: "unknown" }
+        : primaryCopy(view, primary),
       ...replicas.map((replica) => ({
         member: replica.name,
         canLead:

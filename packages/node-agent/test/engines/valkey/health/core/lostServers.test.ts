@@ -91,6 +91,19 @@ describe("the findings about servers that are gone, have moved, or have lost the
       /^problem valkey.unknownMember: a2:6379 .*$/
     ],
     [
+      "a primary that still serves, because the replica that took over is cut off",
+      (c) => {
+        c.line("a2", { flags: ["slave", "fail?"] }, "a", "b", "c", "b2", "c2")
+        c.line(
+          "a2",
+          { flags: ["master"], primaryId: undefined, epoch: 9, slots: [{ first: 0, last: 5460 }] },
+          "a2"
+        )
+        c.says("a2", { cluster_state: "fail" })
+      },
+      /^outage valkey.twoOwners: a:6379 accepts writes/
+    ],
+    [
       "a copied nodes.conf",
       (c) => void (c.server("a2").twinAddress = "copy:6379"),
       /^problem valkey.duplicateId: the servers at a2:6379 and copy:6379 .*$/
