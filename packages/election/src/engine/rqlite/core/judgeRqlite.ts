@@ -70,6 +70,17 @@ const noCommit: Rule = ({ first, id, last, name }, { leader }) =>
       }
     : undefined
 
+/** The leader applies entries in order, so new writes wait behind old ones. */
+const replaying: Rule = ({ first, id, last, name }, { leader }) =>
+  id === leader?.id && (last.log?.applied ?? Infinity) < (first.log?.committed ?? 0)
+    ? {
+        code: "rqlite.busy",
+        level: "problem",
+        summary: `${name} leads, but is still applying older entries of its log, so writes wait and reads may be stale`,
+        remedy: "after a start, wait; if it gains no ground, look for slow statements, and check its disk"
+      }
+    : undefined
+
 /** After a failure, the leader waits for up to 10 s before it sends entries to a node again. Until then, a restarted node has no commit index. */
 const startMillisMax = 15_000
 
@@ -189,7 +200,15 @@ const leaderMoved: Rule = ({ id, last: { health }, name, peerAddress }, { leader
     : undefined
 
 /** Rules that a healthy cluster meets for a moment. */
-const passing = [noCommit, logStuck, notReady, openTransaction, databaseUnreadable, snapshotsUnfinished]
+const passing = [
+  noCommit,
+  replaying,
+  logStuck,
+  notReady,
+  openTransaction,
+  databaseUnreadable,
+  snapshotsUnfinished
+]
 
 /** rqlite applies one write at a time, and its status waits for that write. So does a snapshot for a long read, and the writes for the snapshot. */
 const busy: Rule = ({ id, last, name }, { leader }) =>

@@ -115,6 +115,11 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
       { n1: all(withHealth({ lastLogIndex: 99 }), askedOnce), n2: askedOnce, n3: askedOnce },
       []
     ],
+    [
+      "a leader that is replaying its log",
+      { n1: all(at(50), merged({ log: { term: 2, committed: 50, applied: 10 } })), n2: at(50), n3: at(50) },
+      ["n1 behind", "rqlite.busy problem n1"]
+    ],
     ["a cut towards the leader", { n2: cutFrom("n1") }, ["rqlite.cannotForward problem n2"]],
     ["a cut between followers", { n2: cutFrom("n3") }, ["rqlite.linkDown note n2,n3"]],
     ["a cut from the leader", { n2: merged({ leader: undefined }) }, ["n2 cutOff"]],

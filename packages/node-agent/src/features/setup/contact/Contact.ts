@@ -57,7 +57,9 @@ export const explainProblem = (contact: Contact, problem: EngineProblem): CliFai
   if (/certificate/i.test(problem.detail))
     return refused(`TLS to ${engine} failed (${problem.detail}); check --tls-ca, --tls-cert and --tls-key`)
   return problem.kind === "ProtocolViolation"
-    ? refused(`${engine} does not serve clients at that port; ${usualPorts([kind])}`)
+    ? refused(
+        `${engine} gives an answer that Coterie cannot read (${problem.detail}); check that this is its port for clients: ${usualPorts([kind])}`
+      )
     : new CliFailure({
         code: exitCode.unreachable,
         detail: `${engine} cannot be read (${problem.detail}); try another node`

@@ -46,7 +46,7 @@ export const answerStop = (
 ): StopAnswer | { readonly mistake: string } => {
   const unread = engines.filter(({ reading }) => reading.members.length === 0)
   if (unread.length > 0) {
-    const reasons = unread.map(({ name }) => `${name} cannot be read; coterie check or status says why`)
+    const reasons = unread.map(({ name }) => `${name} cannot be read`)
     return { isOk: false, members: selection.nodes, reasons, notes: [] }
   }
   const all = engines.flatMap(({ reading }) => reading.members)
