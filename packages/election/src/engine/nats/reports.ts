@@ -56,6 +56,7 @@ export const Consumer = Schema.Struct({
   name: Text,
   config: optional(
     Schema.Struct({
+      name: optional(Text),
       durable_name: optional(Text),
       inactive_threshold: optional(Schema.Finite),
       max_ack_pending: optional(Schema.Finite)

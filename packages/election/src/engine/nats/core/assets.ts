@@ -93,6 +93,10 @@ export const hasUncertainVoters = (survey: NatsSurvey, { kind, leader, peers }: 
 export const isDurable = ({ config }: Consumer): boolean =>
   config?.durable_name !== undefined || (config?.inactive_threshold ?? 0) === 0
 
+/** A consumer whose servers are all down is listed with its configuration alone. */
+export const nameOf = ({ config, name }: Consumer): string =>
+  name || (config?.name ?? config?.durable_name ?? "")
+
 /** The leader puts a sentence in place of a name that it has forgotten. */
 const named = (one: Peer): Peer =>
   one.peer !== undefined && (one.name === "" || one.name.includes(one.peer))
@@ -116,7 +120,7 @@ const listedAssets = ({ consumers, entry, streams }: NatsSurvey): ReadonlyArray<
     ...[...consumers].flatMap(([stream, listing]) =>
       ("found" in listing ? listing.found : [])
         .filter(isDurable)
-        .map((one) => assetOf(`${stream}/${one.name}`, one))
+        .map((one) => assetOf(`${stream}/${nameOf(one)}`, one))
     )
   ]
 }

@@ -1,6 +1,14 @@
 /** What is wrong with JetStream as a whole, or on one server. */
 import type { EngineMember, Finding } from "../../../EngineReading.ts"
-import { type Asset, hasUncertainVoters, holdersOf, isDurable, metaSizeOf, unreported } from "./assets.ts"
+import {
+  type Asset,
+  hasUncertainVoters,
+  holdersOf,
+  isDurable,
+  metaSizeOf,
+  nameOf,
+  unreported
+} from "./assets.ts"
 import type { ListFailure, Listing, NatsSurvey } from "./NatsSurvey.ts"
 import { unnamedContacts } from "./servers.ts"
 import { graceMillis, millisOf, namesOf, perStream, subjectOf } from "./streamFindings.ts"
@@ -204,7 +212,7 @@ const silentAssets = (
     ...findingsOf(
       "consumer",
       [...consumers].map(([stream, listing]) => [`${stream}/`, listing] as const),
-      (consumer) => (isDurable(consumer) ? consumer.name : [])
+      (consumer) => (isDurable(consumer) ? nameOf(consumer) : [])
     )
   ]
 }

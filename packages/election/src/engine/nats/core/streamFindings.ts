@@ -124,14 +124,21 @@ const rewoundOrigin = (assets: ReadonlyArray<Asset>) => {
   const streams = new Map(
     assets.flatMap((asset) => (asset.stream === undefined ? [] : [[asset.name, asset] as const]))
   )
-  return ({ config, mirror, sources, state }: Stream, { name }: Asset): StreamFault | undefined => {
+  return (
+    { config, created = "", mirror, sources, state }: Stream,
+    { name }: Asset
+  ): StreamFault | undefined => {
     const all = [mirror, ...(sources ?? [])].flatMap((source) => source ?? [])
     // With nothing else to feed it, it cannot have more messages than its origin ever had.
     const isOnlyFed = all.length === 1 && (config.subjects ?? []).length === 0
-    const rewound = all.find(({ external, name: from, seq = isOnlyFed ? state.last_seq : 0 }) => {
+    const rewound = all.find(({ external, name: from, seq }) => {
       const origin = streams.get(name.slice(0, -config.name.length) + from)
-      const isKnown = external === undefined && origin?.leader !== undefined && isIdle(origin)
-      return isKnown && seq > (origin.stream?.state.last_seq ?? Infinity)
+      if (external !== undefined || origin?.leader === undefined || !isIdle(origin)) return false
+      // A stream that has copied from the new origin too has more messages than that, and misses none.
+      const remade = millisOf(origin.stream?.created ?? "")
+      const hasResumed = millisOf(created) < remade && remade < millisOf(state.last_ts ?? "")
+      const copied = seq ?? (isOnlyFed && !hasResumed ? state.last_seq : 0)
+      return copied > (origin.stream?.state.last_seq ?? Infinity)
     })
     return (
       rewound && {

@@ -192,6 +192,51 @@ it("takes a server for down as soon as it is no longer advertised, though a lead
   )
 })
 
+it("names a consumer whose only server is down, once", () => {
+  const offline = {
+    name: "",
+    config: { durable_name: "C" },
+    cluster: { replicas: [{ name: "n2", offline: true }] }
+  }
+  const listing = { found: [offline], silent: ["C"], unsupported: {} }
+  const { findings, groups } = readingOf({
+    ...surveyOf(() => undefined),
+    system: undefined,
+    consumers: new Map([["S", listing]])
+  })
+  assert.deepStrictEqual([groups.at(-1)?.name, findings], ["S/C", []])
+})
+
+it.for([
+  ["2020-01-02T00:00:00Z", []],
+  ["2020-01-04T00:00:00Z", ["nats.sourceBroken"]]
+] as const)(
+  "asks whether a stream has copied anything since its source was created at %s",
+  ([created, codes]) => {
+    const survey = surveyOf(() => undefined)
+    const stream = present("found" in survey.streams ? survey.streams.found[0] : undefined)
+    const named = (name: string, last_seq: number) => ({
+      ...stream,
+      ts: "2021-01-01T00:00:00Z",
+      config: { ...stream.config, name, subjects: [] },
+      state: { ...stream.state, last_seq, last_ts: "2020-01-03T00:00:00Z" }
+    })
+    const found = [
+      { ...named("SRC", 4), created },
+      { ...named("DEST", 9), created: "2020-01-01T00:00:00Z", sources: [{ name: "SRC" }] }
+    ]
+    const { findings } = readingOf({
+      ...survey,
+      system: undefined,
+      streams: { found, silent: [], unsupported: {} }
+    })
+    assert.deepStrictEqual(
+      findings.map(({ code }) => code),
+      [...codes]
+    )
+  }
+)
+
 const timedOut = { failure: "noAnswer", detail: "no answer" } as const
 
 it("reports an outage when the streams are not listed while a server is down, since that server may hold an only copy", () => {
