@@ -88,13 +88,23 @@ const measurePlan = Effect.fnUntraced(function* (
   }
 })
 
-/** A kind of load of which no node has much is 0 %, and the plan ignores it. An obstacle is no fault of the engine, so it is a note. */
-const planLines = ({ balance, notes = [], obstacle, ...plan }: Plan, paint: Paint): ReadonlyArray<string> => {
+/** A kind of load of which no node has much is 0 %, and the plan ignores it. Neither an obstacle nor a hot node is a fault of the engine, so they are notes. */
+const planLines = (
+  { balance, hot, notes = [], obstacle, ...plan }: Plan,
+  paint: Paint
+): ReadonlyArray<string> => {
   const counted = balance.filter(({ before }) => before > 0)
   return [
     ...(counted.length === 0
       ? ["the cluster has too little load and data to need balancing"]
-      : describeBalance({ ...plan, balance: counted }, paint)),
-    ...noteLines([...(obstacle === undefined ? [] : [`slots cannot move yet: ${obstacle}`]), ...notes], paint)
+      : describeBalance({ ...plan, balance: counted, hot: [] }, paint)),
+    ...noteLines(
+      [
+        ...(counted.length === 0 ? [] : hot),
+        ...(obstacle === undefined ? [] : [`slots cannot move yet: ${obstacle}`]),
+        ...notes
+      ],
+      paint
+    )
   ]
 }

@@ -48,8 +48,30 @@ const linkRemedy = (server: Server, peers: ReadonlyArray<Server>): string => {
   return `check the firewall for the bus ports (it announces ${node.busPort})${usesTls(server) === "yes" ? ", the certificates," : ""} and the addresses in CLUSTER NODES`
 }
 
+/** Has `at` meet the server at the address that the server announces. */
+const meet = ({ client }: ClusterView, at: Server, { node }: Server): string | undefined => {
+  const [, ip, port] = /^\[?(.*?)\]?:(\d+)$/.exec(node.address ?? "") ?? []
+  return ip === undefined ? undefined : clusterCommand(client, at, `MEET ${ip} ${port} ${node.busPort}`)
+}
+
+/** A server that has dropped another's address does not try it again. */
+const droppedAddresses = (view: ClusterView, server: Server, peers: ReadonlyArray<Server>) => {
+  const pairs = peers
+    .flatMap((peer) => [[server, peer] as const, [peer, server] as const])
+    .filter(([at, other]) =>
+      other.opinions.some(({ node, of }) => of === at.id && node.flags.includes("noaddr"))
+    )
+  if (pairs.length === 0) return undefined
+  return {
+    summary: `${fewOf(pairs.map(([at, other]) => `${at.name} has no address for ${other.name}`))} (noaddr), so pings and redirects there fail`,
+    remedy: "introduce them again with CLUSTER MEET",
+    command: pairs.flatMap(([at, other]) => meet(view, at, other) ?? []).join(" && ") || undefined
+  }
+}
+
 /** Blames the server with the most broken links first, so that one blocked port is one finding. */
-const brokenLinks = ({ answering }: ClusterView): ReadonlyArray<ValkeyFinding> => {
+const brokenLinks = (view: ClusterView): ReadonlyArray<ValkeyFinding> => {
+  const { answering } = view
   const suspects = answering.filter(({ opinions }) => opinions.some(isBroken))
   const peersOf = (server: Server) =>
     answering.filter((other) => misses(server, other) || misses(other, server))
@@ -69,7 +91,8 @@ const brokenLinks = ({ answering }: ClusterView): ReadonlyArray<ValkeyFinding> =
           impairs: "link",
           members: isAlone ? [server.name] : [server.name, ...names],
           summary: `${server.name} runs, but the cluster bus between it and ${isAlone ? "the other servers" : fewOf(names)} does not work`,
-          remedy: linkRemedy(server, peers)
+          remedy: linkRemedy(server, peers),
+          ...droppedAddresses(view, server, peers)
         }
       ]
     })
@@ -90,10 +113,8 @@ export const lacksVoters = ({ shards }: ClusterView, { primary }: Shard, replica
   return strangers.length > 0 && 2 * (voters.length - strangers.length) <= shards.length
 }
 
-const unknownTo = (
-  { answering, client, shards }: ClusterView,
-  server: Answering
-): ReadonlyArray<ValkeyFinding> => {
+const unknownTo = (view: ClusterView, server: Answering): ReadonlyArray<ValkeyFinding> => {
+  const { answering, shards } = view
   const others = answering.filter((other) => isUnknownAt(server, other))
   if (others.length === 0) return []
   const primaries = others.filter((other) => shards.some(({ primary }) => primary === other))
@@ -101,8 +122,6 @@ const unknownTo = (
   const own = primaries.find(({ id }) => id === server.node.primaryId)
   const isForgotten = own !== undefined && 2 * primaries.length > shards.length
   const wasForgetRun = primaries.length > 0 && answering.some((other) => hasRun(other, "forget"))
-  const [, ip, port] = /^\[?(.*?)\]?:(\d+)$/.exec(server.node.address ?? "") ?? []
-  const meet = (at: Server) => clusterCommand(client, at, `MEET ${ip} ${port} ${server.node.busPort}`)
   return [
     {
       // News of a server that has joined takes some seconds to spread.
@@ -116,7 +135,7 @@ const unknownTo = (
       members: [server.name],
       summary: `${server.name} is not known to ${isForgotten ? `its primary ${own.name}` : fewOf(others.map(({ name }) => name))}`,
       remedy: `${server.node.slots.length > 0 ? "" : "if it is to leave the cluster, run CLUSTER RESET on it; otherwise "}introduce it`,
-      ...(ip !== undefined && { command: others.map(meet).join(" && ") })
+      command: others.flatMap((at) => meet(view, at, server) ?? []).join(" && ") || undefined
     }
   ]
 }

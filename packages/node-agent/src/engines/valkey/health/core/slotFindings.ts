@@ -258,7 +258,9 @@ const openSlots = ({ answering, client, shards }: ClusterView): ReadonlyArray<Va
         impairs: "view"
       }),
       summary: `${fewOf(members)} ${open.length === 1 ? "has" : "have"} ${slotsName(ranges)} open for a move key by key, and no other slot can move meanwhile`,
-      remedy: "if no tool is moving them, close them",
+      // A key on both servers makes the tool stop halfway, after it may have given the slot to the stale copy.
+      remedy:
+        "if a MIGRATE has timed out or met BUSYKEY, first repeat it with REPLACE; if no tool is moving them, close them",
       command: `${client} --cluster fix ${first.address}`
     },
     ...(unaware.length === 0 ? [] : [risk])

@@ -351,6 +351,11 @@ describe("the findings about a Valkey Cluster", () => {
       (c) => c.says("a", { aof_enabled: "0" }),
       /^note valkey.noPersistence: .*$/
     ],
+    [
+      "a server that has dropped another's address",
+      (c) => c.line("b", { flags: ["master", "noaddr"], address: undefined }, "a"),
+      /^problem valkey.busBlocked: a:6379 has no address for b:6379 .*-h a -p 6379 CLUSTER MEET b 6379 \d+$/
+    ],
     ["a blocked bus", blocksBus, /^problem valkey.busBlocked: b2:6379 runs, but .* the other servers.*$/],
     [
       "a server that all others have forgotten",
