@@ -11,7 +11,7 @@ import { Data, Deferred, Duration, Effect, RcMap, Redacted, type Scope, Semaphor
 import { ProtocolViolation, Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
 import { type Silence, within } from "../EngineHttp.ts"
 import type { EngineTls } from "../optionFields.ts"
-import { decodeServerInfo, greet, hostAndPort, type ServerInfo } from "./greeting.ts"
+import { decodeServerInfo, greet, hostAndPort, readRefusal, type ServerInfo } from "./greeting.ts"
 import type { NatsAuth, NatsOptions } from "./NatsOptions.ts"
 
 /** Nobody serves the subject. */
@@ -140,7 +140,14 @@ const dial = (key: LineKey, options: NatsOptions, greeting: ServerInfo) =>
       return connection
     },
     catch: (cause) => silenceOf(cause, key.address)
-  })
+  }).pipe(Effect.catchTag("Unavailable", (error) => Effect.flip(withRefusal(key.address, error))))
+
+const withRefusal = (address: string, error: Unavailable): Effect.Effect<Unavailable> =>
+  /EPIPE|ECONNRESET|closed/.test(error.detail)
+    ? Effect.map(readRefusal(address), (refusal) =>
+        refusal === undefined ? error : new Unavailable({ detail: `${address}: ${refusal}` })
+      )
+    : Effect.succeed(error)
 
 const connectOptions = ({ account, address }: LineKey, options: NatsOptions): NodeConnectionOptions => ({
   servers: address,

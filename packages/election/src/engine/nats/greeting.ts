@@ -76,6 +76,17 @@ export const greet = (address: string): Effect.Effect<ServerInfo, Unavailable | 
     return Effect.sync(() => void socket.destroy())
   })
 
+/** The error that a server sends right after its greeting before it hangs up, as at `max_connections`. A client may see only the broken pipe. */
+export const readRefusal = (address: string): Effect.Effect<string | undefined> =>
+  Effect.callback<string | undefined>((resume) => {
+    const socket = connect(hostAndPort(address)).setEncoding("utf8")
+    let text = ""
+    socket.on("data", (chunk: string) => (text = (text + chunk).slice(-300)))
+    socket.on("error", () => undefined)
+    socket.on("close", () => resume(Effect.succeed(/-ERR '(.+)'\s*$/.exec(text)?.[1])))
+    return Effect.sync(() => void socket.destroy())
+  }).pipe(Effect.timeoutOrElse({ duration: "300 millis", orElse: () => Effect.undefined }))
+
 const readGreeting = (address: string, line: string): Effect.Effect<ServerInfo, ProtocolViolation> => {
   const json = /^INFO\s+(\{.*\})\s*$/.exec(line)?.[1]
   const info = json === undefined ? undefined : decodeInfoLine(json)
