@@ -19,6 +19,7 @@ export const addressFindings = (view: ClusterView): ReadonlyArray<ValkeyFinding>
     : [
         ...splitOff(view),
         ...nameless(view),
+        ...onLoopback(view),
         ...view.servers.flatMap((server) => [
           ...(isHeardFrom(view, server) ? [unreachable(view, server)] : []),
           ...foundElsewhere(view, server),
@@ -94,6 +95,23 @@ const outdatedAddress = (view: ClusterView, server: Server): ReadonlyArray<Valke
           )
         }
       ]
+
+/** On the servers' own host a loopback address works, so only the address at which we came in shows that clients come from elsewhere. */
+const onLoopback = (view: ClusterView): ReadonlyArray<ValkeyFinding> => {
+  const entry = view.entryAddress ?? ""
+  const servers = view.answering.filter(({ name }) => name.startsWith("127."))
+  if (servers.length === 0 || view.servers.length === 1 || !/^(?!127\.|0\.)\d+\.[\d.]+:/.test(entry))
+    return []
+  return [
+    {
+      code: "valkey.wrongAddress",
+      level: "problem",
+      members: servers.map(({ name }) => name),
+      summary: `the cluster answers at ${entry}, but sends clients to ${fewOf(servers.map(({ name }) => name))}, which they cannot reach from another host`,
+      remedy: "set cluster-announce-ip on every server"
+    }
+  ]
+}
 
 const nameless = (view: ClusterView): ReadonlyArray<ValkeyFinding> => {
   const having = (name: string, value: string) =>

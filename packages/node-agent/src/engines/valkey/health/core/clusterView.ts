@@ -61,6 +61,8 @@ export interface ClusterView {
   readonly shards: ReadonlyArray<Shard>
   readonly ownerOf: OwnerOf
   readonly client: Client
+  /** The configured address, if the cluster does not announce it. */
+  readonly entryAddress: string | undefined
 }
 
 /** A finding of Valkey's own. */
@@ -157,7 +159,8 @@ export const clusterView = (survey: Survey): ClusterView => {
     answering,
     shards: shardsOf(survey, servers, ownerOf),
     ownerOf,
-    client
+    client,
+    entryAddress: survey.entry?.address
   }
 }
 

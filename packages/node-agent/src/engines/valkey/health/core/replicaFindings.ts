@@ -223,11 +223,17 @@ const unlinked = (shard: Served, replica: Answering): Fault => {
       remedy: "it has tls-cluster without tls-replication: set tls-replication yes"
     }
   const role = replica.answer.summary.version.startsWith("Valkey") ? "primary" : "master"
+  if (riseOf(primary, "errorstat_NOPERM") > 0)
+    return {
+      ...passing("problem"),
+      summary,
+      remedy: `its primary is refusing commands for lack of a right: see ACL LOG there, and give the replica's ${role}user +psync +sync +replconf +ping`
+    }
   return {
     ...passing("problem"),
     summary,
     remedy: isRefusingLogins(primary)
-      ? `its primary is refusing logins: check ${role}auth and ${role}user on the replica, and that user's rights`
+      ? `its primary is refusing logins: check ${role}auth and ${role}user on the replica`
       : `its log says why it cannot sync with ${replica.answer.fields["master_host"]}:${replica.answer.fields["master_port"]}`
   }
 }

@@ -70,6 +70,14 @@ describe("the findings about servers that are gone, have moved, or have lost the
       /^outage valkey.wrongAddress: the server at nat:1 announces a:6379 .*cannot be reached from here either; .*cluster-announce-ip.*$/
     ],
     [
+      "loopback addresses in a cluster that is asked from the network",
+      (c) => {
+        c.survey.entry = { address: "10.0.0.1:6379", answer: c.server("b").answer }
+        c.server("a").address = "127.0.0.1:6379"
+      },
+      /^problem valkey.wrongAddress: the cluster answers at 10.0.0.1:6379, but sends clients to 127.0.0.1:6379/
+    ],
+    [
       "a server that has kept its former address",
       (c) => void (c.server("a2").wrongAddress = "old:6379"),
       /^problem valkey.wrongAddress: a2:6379 .* old:6379.*-h a2 -p 6379 CONFIG SET cluster-announce-ip a2$/
