@@ -152,7 +152,7 @@ on("etcd", "a cancel takes the learner and the drain back, and a dead node is re
   await fleet.untilStatusSays("n2", /"dead":1/)
   await fleet.untilStatusSays(
     "n2",
-    new RegExp(`"problems":\\[\\],"notes":\\["learner \\w+ was added at ${place.peerAddress} `)
+    new RegExp(`"problems":\\[\\],"notes":\\["learner \\w+ was added at http://${place.peerAddress}, `)
   )
   await Effect.runPromise(cluster.start(place, command))
   const { code, stderr } = await second.ended

@@ -136,7 +136,7 @@ const divergence = (view: View): ReadonlyArray<Finding> => {
   ]
 }
 
-/** Time for an operator to promote a learner. */
+/** Time for an operator to start a learner that she has added, and to promote it. */
 const learnerMillisMax = 3_600_000
 
 /** A member publishes its client URLs when it first joins. */
@@ -146,24 +146,25 @@ const hasNotJoined = ({ id, name, origin }: View["members"][number]): boolean =>
 const unstarted = ({ leader, members }: View): ReadonlyArray<Finding> =>
   members
     .filter((member) => hasNotJoined(member) && member.silence?.cause !== "otherCluster")
-    .map(({ id, isVoter, name, peerAddress, peerPort }) => {
+    .map(({ id, isVoter, name, peerAddress, peerOrigin, peerPort }) => {
       // A peer port does not say which member it is, and etcd accepts a second name for a member's address.
       const answers = peerPort !== undefined && peerPort.state !== "refused"
-      const start = `${peerPort === undefined ? "check that address and the firewall; " : ""}start it with --initial-cluster-state=existing, and move the data folder of an earlier membership aside first; if it exits, read its log`
+      const start = `${peerPort === undefined ? "check that URL's scheme and port, and the firewall; " : ""}start it with --initial-cluster-state=existing, and move the data folder of an earlier membership aside first; if it exits, read its log`
       const mend = answers
         ? "check whether that address leads to another member; if not, check its log, its --initial-cluster, its peer certificates and the network"
         : start
       const seen = answers
         ? "a node answers"
         : peerPort === undefined
-          ? "nothing answers from here"
+          ? "no etcd peer answers from here"
           : "nothing listens"
       return {
         code: "etcd.notStarted",
-        level: "problem",
+        level: isVoter ? "problem" : "note",
+        problemAfterMillis: learnerMillisMax,
         members: [name],
         cause: "unknown",
-        summary: `${isVoter ? "voter" : "learner"} ${name} was added at ${peerAddress}, where ${seen}, and has not joined${isVoter ? "; the quorum counts it" : ""}`,
+        summary: `${isVoter ? "voter" : "learner"} ${name} was added at ${peerOrigin ?? peerAddress}, where ${seen}, and has not joined${isVoter ? "; the quorum counts it" : ""}`,
         // Only a quorum can remove a member.
         remedy: leader === undefined ? mend : `${mend}; to undo the addition, run etcdctl member remove ${id}`
       }

@@ -268,7 +268,7 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
   }
 
   it("tells by its peer port whether a new member has started, and in which cluster", () => {
-    assert.match(added({}), /^etcd.notStarted .*where nothing answers from here/)
+    assert.match(added({}), /^etcd.notStarted .*at https?:.*where no etcd peer answers from here/)
     assert.match(
       added({}, { state: "answers", clusterId: status.clusterId }),
       /^etcd.notStarted .*where a node answers, and has not joined/

@@ -32,24 +32,36 @@ const passingCodes = new Set(["group.noLeader", "group.twoLeaders", "group.unkno
 /** An answer may also be late only because this machine is busy. */
 const mayPass = ({ cause, code }: Finding): boolean => passingCodes.has(code) || cause === "timedOut"
 
+/** An agent gives a member time to start and to catch up. One `check` cannot wait that long, and must not say ok meanwhile. */
+const isPending = ({ cause, code, level }: Finding): boolean =>
+  level === "note" && (code === "copy.behind" || cause !== undefined)
+
 const ifGone = (member: string): string => `remove ${member} from the cluster`
 
 /** Longer than most elections. */
 const secondLookDelay = Duration.seconds(2)
 
-/** Looks twice if the first look finds only what passes by itself, and there is time. Fails with one sentence if nothing can be read. */
+/** Looks twice if the first look finds only what may pass by itself, and there is time. Fails with one sentence if nothing can be read. */
 export const takeLook = Effect.fnUntraced(function* (contact: Contact, session: EngineSession) {
-  const look = Effect.map(read(contact, session), (seen): Look => ({
-    ...seen,
-    diagnosis: diagnose(seen.reading, { rearrange: session.rearrange, ifGone })
-  }))
-  const [took, first] = yield* Effect.timed(look)
-  const problems = first.diagnosis.findings.filter(({ level }) => level !== "note")
-  const needed = Duration.sum(secondLookDelay, Duration.times(took, 2))
+  const look = (pending: ReadonlyArray<string>) =>
+    Effect.map(read(contact, session), (seen): Look => ({
+      ...seen,
+      diagnosis: diagnose(seen.reading, {
+        ageOf: ({ summary }) => (pending.includes(summary) ? Infinity : 0),
+        rearrange: session.rearrange,
+        ifGone
+      })
+    }))
+  const [took, first] = yield* Effect.timed(look([]))
+  const { findings } = first.diagnosis
+  const problems = findings.filter(({ level }) => level !== "note")
+  const pending = findings.filter(isPending).map(({ summary }) => summary)
+  const needed = Duration.sum(secondLookDelay, Duration.times(took, problems.length === 0 ? 1 : 2))
   const isPassing =
-    problems.some(mayPass) && problems.every((one) => mayPass(one) || one.code.endsWith(".badLayout"))
+    (pending.length > 0 || problems.some(mayPass)) &&
+    problems.every((one) => mayPass(one) || one.code.endsWith(".badLayout"))
   if (!isPassing || Duration.isLessThan(yield* timeLeft(contact), needed)) return first
-  return yield* Effect.orElseSucceed(Effect.delay(look, secondLookDelay), () => first)
+  return yield* Effect.orElseSucceed(Effect.delay(look(pending), secondLookDelay), () => first)
 })
 
 const read = Effect.fnUntraced(function* (
