@@ -187,7 +187,7 @@ export const decodeCounters = (body: string): Effect.Effect<RqliteCounters, Prot
     statementErrors: db.execution_errors,
     // By prefix: later versions count apart a start that keeps its database.
     ranWholeLog: total(/^num_(restores|recoveries)/) === 0,
-    snapshotsFailed: total(/^num_snapshot(s|_persists)_failed$/),
+    snapshotsFailed: total(/^num_(snapshots|snapshot_persists|wal_snapshots)_failed$/),
     // Other flags may hold secrets, and so may an address with a login.
     joinFlags: (
       cmdline.join(" ").match(/-(bootstrap-expect|disco-mode|join)[ =][^\s@]{1,500}(?= |$)/g) ?? []

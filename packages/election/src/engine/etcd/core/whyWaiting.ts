@@ -42,7 +42,7 @@ export const whyWaiting = (
     serving.length > 0
       ? `, though ${listed(namesOf(serving))} ${serving.length === 1 ? "has" : "have"} a leader`
       : ", as when it has found no quorum since its start"
-  return `${subject}${state}; ${faults.join("; ") || "all peer ports answer from here, so read its log, and check the firewall and the peer certificates between the members"}`
+  return `${subject}${state}; ${faults.join("; ") || `all peer ports answer from here, so read its log, and check ${serving.length > 0 ? "its limit of open files, " : ""}the firewall and the peer certificates between the members`}`
 }
 
 const certificateFaults = (peers: ReadonlyArray<AskedPeer>, nowMillis: number): ReadonlyArray<string> => {

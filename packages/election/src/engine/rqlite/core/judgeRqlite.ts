@@ -96,11 +96,15 @@ const logStuck: Rule = ({ first, id, last: { health, leader: followed }, name },
         impairs: "copy",
         level: "problem",
         summary: `${name} hears from the leader, but stores none of its new entries`,
-        remedy:
-          "unless it is receiving a snapshot or has just reconnected, check whether its disk is full or read-only"
+        remedy: stuckLogRemedy(health.lastLogIndex, leader)
       }
     : undefined
 }
+
+const stuckLogRemedy = (index: number, { answers, name }: View["members"][number]): string =>
+  index < (answers?.first.health?.lastSnapshotIndex ?? 0)
+    ? `it may need a snapshot; unless one is on its way, read its log and that of ${name}, check its disk, and try another leader`
+    : "unless it has just reconnected, check whether its disk is full or read-only"
 
 const isCutFromLeader = ({ id, last: { leader = id, links } }: Member) =>
   leader !== id && (links.get(leader) ?? "up") !== "up"
@@ -230,7 +234,7 @@ const busy: Rule = ({ id, last, name }, { leader }) =>
 const walBytesMax = 32 * 2 ** 20
 const thresholdsMax = 4
 /** So many failures show that it has lasted. */
-const snapshotFailuresMax = 12
+const snapshotFailuresMax = 3
 
 const snapshotOverdue: Rule = ({ last: { counters, health }, name }) => {
   if (health === undefined || health.snapshotsUnfinished > 1) return undefined
@@ -244,7 +248,8 @@ const snapshotOverdue: Rule = ({ last: { counters, health }, name }) => {
         level: (counters?.snapshotsFailed ?? 0) < snapshotFailuresMax ? "note" : "problem",
         problemAfterMillis: 120_000,
         summary: `snapshots fail on ${name}, so its log and its WAL keep growing`,
-        remedy: "check its log, its free disk space, and whether a long read holds the database"
+        remedy:
+          "check its log, its free disk space, and whether a long read or a stalled backup holds the database"
       }
     : undefined
 }

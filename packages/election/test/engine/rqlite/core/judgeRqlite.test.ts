@@ -40,6 +40,10 @@ const restored = withCounters({ ranWholeLog: false })
 
 const counters = Effect.runSync(decodeCounters(present(recorded("rqlite-8")[2])))
 
+const blockedSnapshots = Effect.runSync(
+  decodeCounters(JSON.stringify({ db: { execution_errors: 0 }, store: { num_wal_snapshots_failed: 4 } }))
+)
+
 const linksThat = (cause: SilenceCause, detail = "") =>
   new Map(["n2", "n3"].map((id) => [id, { cause, detail }]))
 
@@ -165,8 +169,13 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
     ],
     [
       "snapshots that fail",
-      { n2: all(withDatabase({ walBytes: 1e9 }), withCounters({ snapshotsFailed: 3 })) },
+      { n2: all(withDatabase({ walBytes: 1e9 }), withCounters({ snapshotsFailed: 2 })) },
       ["rqlite.snapshotsFail note n2"]
+    ],
+    [
+      "a stalled backup that blocks snapshots",
+      { n2: all(withDatabase({ walBytes: 1e9 }), merged({ counters: blockedSnapshots })) },
+      ["rqlite.snapshotsFail problem n2"]
     ],
     [
       "snapshots that fail in their last step",

@@ -1,5 +1,12 @@
 /** Members that give no usable answer: one finding for each, with the remedy that fits its cause. */
-import type { EngineMember, EngineReading, Finding, MemberSilence, SilenceCause } from "@coterie/election"
+import type {
+  EngineMember,
+  EngineReading,
+  Finding,
+  MemberSilence,
+  ReplicaGroup,
+  SilenceCause
+} from "@coterie/election"
 
 import { groupNames, survives, takesPart, votersOf } from "./survival.ts"
 
@@ -23,7 +30,7 @@ const explanations: Readonly<Record<SilenceCause, (member: Silent) => Explanatio
         },
   timedOut: ({ at, isReachedByPeers, name }) => ({
     summary: `${name} does not answer in time${at}${peersSay(isReachedByPeers)}`,
-    remedy: "check its host, its process and the network to it"
+    remedy: `check its host, its process${isReachedByPeers === true ? ", its limits of open files and connections," : ""} and the network to it`
   }),
   nameNotFound: ({ at, name }) => ({
     summary: `${name} does not answer${at}: that host name is not found`,
@@ -92,9 +99,7 @@ const silentMember = (
   const { address, name, removeCommand } = member
   const at = address === undefined || address === name ? "" : ` at ${address}`
   // Members can be added and removed only by a quorum.
-  const hasQuorum = reading.groups.every(
-    (group) => group.recovery === undefined || survives(group, new Set())
-  )
+  const hasQuorum = reading.groups.every((group) => group.recovery === undefined || isWorking(group))
   const { remedy, summary } = explanations[cause]({ ...member, at, detail, hasQuorum })
   const isGone =
     (member.isReachedByPeers !== true && ["refused", "staleAddress", "timedOut"].includes(cause)) ||
@@ -122,16 +127,15 @@ const isAwaited = ({ findings, groups }: EngineReading, name: string): boolean =
       copies.some(({ member }) => member === name) && copies.every(({ state }) => state === "down")
   )
 
+const isWorking = (group: ReplicaGroup): boolean =>
+  (group.leader !== undefined || group.rule === "vote") && survives(group, new Set())
+
 /** Names the groups that work without the member, and have no voter to spare. */
 const riskOf = ({ groups }: EngineReading, name: string): string => {
   const exposed = groups.filter((group) => {
     const voters = votersOf(group)
     const isMissing = voters.some((copy) => copy.member === name && !takesPart(group, copy))
-    return (
-      isMissing &&
-      survives(group, new Set()) &&
-      voters.some(({ member }) => !survives(group, new Set([member])))
-    )
+    return isMissing && isWorking(group) && voters.some(({ member }) => !survives(group, new Set([member])))
   })
   return exposed.length === 0 ? "" : `; one more loss stops ${groupNames(exposed)}`
 }

@@ -97,6 +97,14 @@ describe("diagnose", () => {
     assert.include(sentences(readingOf(silent(three, cause, "n2", "n3"), group)), `n2 and n3 are ${word}`)
   })
 
+  it("neither counts losses nor offers a removal while the group has no leader", () => {
+    const group = groupOf("db", { ...current, n3: "down" }, { leader: undefined, recovery: "recover" })
+    const { findings } = diagnose(readingOf(silent(three, "refused", "n3"), group), {
+      ifGone: () => "remove"
+    })
+    assert.notMatch(JSON.stringify(findings), /one more loss|remove/)
+  })
+
   it("names the way out for a member that is gone for good", () => {
     const reading = readingOf(silent(three, "refused", "n3"), groupOf("db", { ...current, n3: "down" }))
     const { findings } = diagnose(reading, { ifGone: (name) => `remove ${name}` })
