@@ -7,6 +7,7 @@ import {
   hasFailed,
   isMarkedFailed,
   isReachedByPeers,
+  isUnreadable,
   type Server,
   type ValkeyFinding
 } from "./clusterView.ts"
@@ -33,7 +34,9 @@ export const mayRunElsewhere = (view: ClusterView, server: Server): boolean =>
   isHeardFrom(view, server) || hasLostContact(view) || farSide(view).includes(server)
 
 const isUnreached = (server: Server): boolean =>
-  !answers(server) && ["refused", "timedOut", "nameNotFound", "unknown"].includes(server.failure?.cause ?? "")
+  !answers(server) &&
+  !isUnreadable(server) &&
+  ["refused", "timedOut", "nameNotFound", "unknown"].includes(server.failure?.cause ?? "")
 
 /** A server is marked as failing only when nothing at all arrives from it. And one that has stopped leaves no link open. */
 const isHeardFrom = ({ answering }: ClusterView, server: Server): boolean =>
@@ -156,7 +159,10 @@ export const hasLostContact = ({ answering: [only, second], servers }: ClusterVi
   second === undefined &&
   servers.length > 1 &&
   (only.failure !== undefined || only.answer.fields["cluster_stats_messages_received"] === "0") &&
-  servers.every((other) => other === only || other.opinions.some(({ node }) => isMarkedFailed(node)))
+  servers.every(
+    (other) =>
+      other === only || (!isUnreadable(other) && other.opinions.some(({ node }) => isMarkedFailed(node)))
+  )
 
 const lostContact = ({ answering, client, servers }: ClusterView): ReadonlyArray<ValkeyFinding> =>
   answering.map(({ address, failure, name }) => {

@@ -115,9 +115,14 @@ export const isReachedByPeers = ({ opinions }: Server): boolean | undefined => {
   return opinions.length === 0 ? undefined : 2 * reaching.length > opinions.length
 }
 
+/** Whether it runs, and answers our questions with an error that has no known cause, as a server older than Redis 7 does. */
+export const isUnreadable = ({ answer, failure }: Server): boolean =>
+  answer === undefined && failure?.cause === "unknown" && /^ERR (?!max number)/.test(failure.detail)
+
 /** Whether it is silent, and the others have given it up. */
 export const hasFailed = (server: Server): boolean =>
   !answers(server) &&
+  !isUnreadable(server) &&
   isReachedByPeers(server) === false &&
   server.opinions.some(({ node }) => isMarkedFailed(node))
 

@@ -7,6 +7,7 @@ import {
   answers,
   type ClusterView,
   countOf,
+  isUnreadable,
   passing,
   type Server,
   type Shard,
@@ -63,6 +64,13 @@ const refusal = ({ client, level, server }: Subject<Server>): Fault | undefined 
     return { ...busy, remedy, command: serverCommand(client, server, kill) }
   }
   if (detail.includes("max number of clients")) return atMaxclients(name, level)
+  if (isUnreadable(server))
+    return {
+      code: "valkey.unreadable",
+      level: "problem",
+      summary: `${name} runs, but refuses what Coterie asks (${detail})`,
+      remedy: "check that it runs Redis 7 or later, and has neither INFO nor CLUSTER renamed"
+    }
   if (!detail.startsWith("DENIED")) return undefined
   return {
     code: "valkey.protectedMode",

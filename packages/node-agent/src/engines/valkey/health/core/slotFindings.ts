@@ -104,7 +104,7 @@ const unowned = (
           ...(former === undefined ? { level: "outage" } : passing("outage")),
           code: "valkey.unownedSlots",
           members: former === undefined ? [] : [former.name],
-          summary: `no primary owns ${slotsName(ranges)}${former === undefined ? "" : `: ${former.name} has given them up`}`,
+          summary: `no primary owns ${slotsName(ranges)}${former === undefined ? "" : `: other servers send clients to ${former.name}, which does not claim them`}`,
           remedy:
             former === undefined
               ? `if their primary was forgotten or has never joined, open the bus ports to it and CLUSTER MEET it; otherwise ${assign}`

@@ -393,7 +393,7 @@ describe("the findings about a Valkey Cluster", () => {
     [
       "slots that their owner has given up",
       (c) => c.line("a", { slots: [{ first: 100, last: 5460 }] }, "a"),
-      /valkey.unownedSlots: .*given them up; assign each to the primary that has its keys.*--cluster fix a:6379$/m
+      /valkey.unownedSlots: .*does not claim them; assign each to the primary that has its keys.*--cluster fix a:6379$/m
     ],
     [
       "a new replica that only its primary knows yet",

@@ -78,6 +78,14 @@ describe("the findings about servers that are gone, have moved, or have lost the
       /^problem valkey.wrongAddress: the cluster answers at 10.0.0.1:6379, but sends clients to 127.0.0.1:6379/
     ],
     [
+      "a primary that is too old to be read, which needs no fail-over",
+      (c) => {
+        c.dies("a")
+        c.server("a").failure = { cause: "unknown", detail: "ERR syntax error", isRefusal: true }
+      },
+      /^problem valkey.unreadable: a:6379 runs, .*Redis 7 or later[^\n]*$/
+    ],
+    [
       "a server that has kept its former address",
       (c) => void (c.server("a2").wrongAddress = "old:6379"),
       /^problem valkey.wrongAddress: a2:6379 .* old:6379.*-h a2 -p 6379 CONFIG SET cluster-announce-ip a2$/
