@@ -15,7 +15,8 @@ export type EngineProblem = typeof EngineProblem.Type
 /** A driver's failure, without the name of its operation. */
 export const engineProblemOf = ({ reason }: ConsensusError): EngineProblem => ({
   kind: reason._tag,
-  detail: reason.message
+  // The cause may be one node's settings, which the message would blame on the engine.
+  detail: reason._tag === "Unsupported" ? reason.detail : reason.message
 })
 
 /** The nodes of an engine. */

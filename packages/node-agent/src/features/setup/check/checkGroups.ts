@@ -2,6 +2,7 @@
 import type { EngineReading, Finding } from "@coterie/election"
 
 import { fewOf } from "../../../core/listed.ts"
+import { diagnose } from "../../../runtime/engines/core/diagnose.ts"
 import { isPartialView } from "../../../runtime/engines/core/survival.ts"
 import { type GroupView, viewGroups } from "../../groups/core/groupView.ts"
 import { type Healths, type ReplicaHealth, replicaKey } from "../../groups/core/replicaHealth.ts"
@@ -47,7 +48,9 @@ export const checkGroups = (
   const unlocated = [...named].filter((id) => !reached.some(({ name }) => name === id))
   const isMute = groups.length === 0 && unread.length > 0
   const reading = inspected ?? readingOf(contact, views, isMute ? unread : [])
-  const notes = isMute ? [] : [...notesOn(views, nodes), ...peerPortNotes(contact, views, nodes)]
+  const notes = isMute
+    ? unlisted(contact, nodes, inspected)
+    : [...notesOn(views, nodes), ...peerPortNotes(contact, views, nodes)]
   return {
     reading: { ...reading, findings: [...reading.findings, ...notes] },
     groups,
@@ -69,6 +72,28 @@ const unlessForeign = (node: NodeSurvey, inspected: EngineReading | undefined): 
   true
     ? { ...node, groups: [], problem: { kind: "Unavailable", detail: "it belongs to another cluster" } }
     : node
+
+/** A reading without a fault does not earn an "ok" while no node lists its groups. */
+const unlisted = (
+  { kind }: Contact,
+  nodes: ReadonlyArray<NodeSurvey>,
+  inspected: EngineReading | undefined
+): ReadonlyArray<Finding> =>
+  inspected !== undefined &&
+  diagnose(inspected).verdict === "ok" &&
+  nodes.every(({ problem }) => problem?.kind === "TimedOut")
+    ? [
+        {
+          code: "engine.unreadable",
+          level: "problem",
+          members: [],
+          cause: "timedOut",
+          summary: `no node of ${kind.title} lists its groups in time`,
+          remedy:
+            "read the nodes' logs for a group that does not answer; if there are thousands, raise --timeout"
+        }
+      ]
+    : []
 
 /** `mute` nodes answer, but no node shows a group. */
 const readingOf = (
