@@ -8,7 +8,7 @@ import type { CheckReport } from "../../../src/features/setup/check/CheckReport.
 import { describeCheck } from "../../../src/features/setup/check/describeCheck.ts"
 import { unfindable } from "../../../src/features/setup/core/target.ts"
 import { diagnose } from "../../../src/runtime/engines/core/diagnose.ts"
-import { selectionOf } from "../../../src/runtime/engines/core/okToStop.ts"
+import { answerStop, selectionOf } from "../../../src/runtime/engines/core/okToStop.ts"
 
 const onHosts = (...hosts: ReadonlyArray<string>): EngineReading => {
   const members = hosts.map((host, index) => ({ name: `n${index + 1}`, host, zone: "east" }))
@@ -40,6 +40,16 @@ it("check says which losses are survived, who leads, and the state of the copies
   assert.include(text, "It survives the loss of any one host.")
   assert.match(text, /^n1 .* group all +1 current$/m)
   assert.notInclude(printed(onHosts("h1", "h1", "h1")), "survives")
+})
+
+it("--without takes a client address without its scheme", () => {
+  const { members, ...rest } = onHosts("h1", "h2", "h3")
+  const reading = {
+    ...rest,
+    members: members.map((one) => Object.assign(one, { address: `http://${one.host}:2379` }))
+  }
+  const answer = answerStop([{ name: "e", reading }], selectionOf(reading, ["h2:2379"]))
+  assert.deepInclude(answer, { isOk: true, members: ["n2"] })
 })
 
 it("--without takes a node, a host or a zone, and prefers the node", () => {

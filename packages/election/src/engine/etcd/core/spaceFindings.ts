@@ -25,7 +25,7 @@ const shareOf = (member: Member, size: "sizeBytes" | "usedBytes"): number =>
   (member.last.status?.[size] ?? 0) / (quotaOf(member) ?? Infinity)
 
 const makeRoom =
-  "make room with etcdctl compact or del and then etcdctl defrag --cluster, or raise --quota-backend-bytes"
+  "make room with etcdctl compact REVISION (endpoint status -w json shows it) or del, and then etcdctl defrag --cluster, or raise --quota-backend-bytes"
 
 /** The findings about alarms and quotas. */
 export const spaceFindings = (view: ClusterView<EtcdState>, advise: Advise): ReadonlyArray<Finding> => {

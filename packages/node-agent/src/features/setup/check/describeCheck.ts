@@ -43,7 +43,12 @@ export const describeCheck = (
       ...uncheckedLines(unchecked, paint),
       ...unmeasured.map((sentence) => `${paint.weak("not measured:")} ${printable(sentence)}`)
     ],
-    okToStop === undefined ? next : describeStop(okToStop, paint)
+    okToStop === undefined
+      ? next
+      : describeStop(
+          { ...okToStop, notes: okToStop.notes.filter((note) => !note.startsWith("not checked: ")) },
+          paint
+        )
   ]
   return paragraphs
     .filter((lines) => lines.length > 0)

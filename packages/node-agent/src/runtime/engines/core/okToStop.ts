@@ -125,7 +125,7 @@ const selectMembers = (members: ReadonlyArray<EngineMember>, { hosts, nodes, zon
 }
 
 const isCalled = ({ address, aliases = [], name }: EngineMember, given: string): boolean =>
-  [name, address, ...aliases].includes(given)
+  [name, address, address?.replace(/^\w+:\/\//, ""), ...aliases].includes(given)
 
 /** Judges the stop of these members, given by name. */
 export const okToStop = (reading: EngineReading, members: ReadonlyArray<string>): StopVerdict => {
@@ -163,7 +163,9 @@ export const okToStop = (reading: EngineReading, members: ReadonlyArray<string>)
     isOk,
     reasons,
     notes:
-      isOk && led.length > 0 ? [`writes to ${groupNames(led)} will pause until another member leads`] : []
+      isOk && led.length > 0
+        ? [`writes to ${groupNames(led)} will pause or fail until another member leads`]
+        : []
   }
 }
 

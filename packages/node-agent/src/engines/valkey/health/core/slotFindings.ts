@@ -221,7 +221,10 @@ const clusterDown = ({ answering, servers, shards }: ClusterView): ReadonlyArray
       ...(isServing || isEverywhere ? { level: "outage" } : passing("problem")),
       code: "valkey.clusterDown",
       members,
-      summary: `${subject} ${allowsReads ? "writes" : "commands on keys"} (CLUSTERDOWN)`
+      summary: `${subject} ${allowsReads ? "writes" : "commands on keys"} (CLUSTERDOWN)`,
+      ...(down.every(({ answer }) => countOf(answer, "uptime_in_seconds") < 5) && {
+        remedy: "that is normal for some seconds after a start, so check again"
+      })
     }
   ]
 }
