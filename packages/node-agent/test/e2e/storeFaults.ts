@@ -84,7 +84,8 @@ const faults: Readonly<Record<string, Fault>> = {
   "two of three engine nodes are gone": {
     isQuick: true,
     begin: ({ nodes }) => does(Effect.all([nodes[1].kill, nodes[2].kill])),
-    says: ({ nodes }) => new RegExp(` no quorum: ${nodes[1].id} and ${nodes[2].id} are (down|unreachable)(;|$)`),
+    says: ({ nodes }) =>
+      new RegExp(` no quorum: ${nodes[1].id} and ${nodes[2].id} are (down|unreachable)(;|$)`),
     alsoSays: / does not answer.*; start |^JetStream /,
     end: ({ nodes }) => does(Effect.all([nodes[1].restart, nodes[2].restart], { concurrency: 2 }))
   },
