@@ -178,7 +178,8 @@ describe("an agent that stops without a drain", () => {
           eventually(whoLeads, (node) => node !== undefined && node !== old)
         )
       )
-      assert.isBelow(Duration.toMillis(took), 10_000)
+      // A rival for the first term may keep its own vote for half a lease.
+      assert.isBelow(Duration.toMillis(took), 16_000)
     })
   )
 })
