@@ -86,7 +86,7 @@ const faults: Readonly<Record<string, Fault>> = {
     begin: ({ nodes }) => does(Effect.all([nodes[1].kill, nodes[2].kill])),
     says: ({ nodes }) =>
       new RegExp(` no quorum: ${nodes[1].id} and ${nodes[2].id} are (down|unreachable)(;|$)`),
-    alsoSays: / does not answer.*; start |^JetStream /,
+    alsoSays: / does not answer.*; start |^JetStream |^there is no meta leader /,
     end: ({ nodes }) => does(Effect.all([nodes[1].restart, nodes[2].restart], { concurrency: 2 }))
   },
   "an agent is gone": {

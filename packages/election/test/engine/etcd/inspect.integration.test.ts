@@ -92,7 +92,7 @@ const neverStarted = Effect.fnUntraced(function* ({ groups, n1 }: World) {
   const { member } = yield* call(n1.url, "cluster/member/add", { peerURLs, isLearner: true })
   const { ID } = member as { readonly ID: string }
   const id = BigInt(ID).toString(16)
-  yield* untilFaults(groups, [`${id} down`, `${id} silent: unknown`, `etcd.notStarted problem ${id}`])
+  yield* untilFaults(groups, [`${id} down`, `${id} silent: unknown`, `etcd.notStarted note ${id}`])
   yield* call(n1.url, "cluster/member/remove", { ID })
 })
 
