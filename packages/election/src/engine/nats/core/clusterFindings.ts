@@ -205,7 +205,9 @@ const silentAssets = (
     })
     if (silent.length === 0) return offline
     const summary = `${subjectOf(kind, silent)} not answering`
-    return [...offline, { code: "nats.noAnswer", level: "outage", members: absent, summary, remedy }]
+    // Naming a server that runs would hide the finding about its copies.
+    const named = absent.filter((name) => !apart.has(name))
+    return [...offline, { code: "nats.noAnswer", level: "outage", members: named, summary, remedy }]
   }
   return [
     ...findingsOf("stream", [["", streams]], ({ config }) => config.name),

@@ -1,7 +1,7 @@
 /** Connections that are missing between servers. NATS forwards a message over one route only, so each server needs a route to every other. */
 import type { EngineMember, Finding } from "../../../EngineReading.ts"
 import type { ServerInfo } from "../greeting.ts"
-import { unreported } from "./assets.ts"
+import { type Asset, isHeard, unreported } from "./assets.ts"
 import type { NatsSurvey } from "./NatsSurvey.ts"
 import { namesOf } from "./streamFindings.ts"
 
@@ -81,13 +81,12 @@ const tooFewRoutes = ({ system }: NatsSurvey): ReadonlyArray<Finding> => {
 }
 
 /** Servers without a meta leader cannot tell whether the others are down, or have a leader without them. */
-export const isolation = (survey: NatsSurvey, members: ReadonlyArray<EngineMember>): Finding | undefined => {
-  const { entry, streams, system } = survey
-  const isLed =
-    system?.jetStream.some(({ data, server }) => data.meta_cluster?.leader === server.name) ?? false
-  if (entry?.cluster === undefined || !("failure" in streams) || isLed) return undefined
-  const words =
-    apart(survey, entry) ?? (streams.failure === "noMetaLeader" ? alone(survey, entry, members) : undefined)
+export const isolation = (
+  survey: NatsSurvey,
+  members: ReadonlyArray<EngineMember>,
+  meta: Asset | undefined
+): Finding | undefined => {
+  const words = withoutLeader(survey, members) ?? outnumbered(survey, meta)
   const names = members.map(({ name }) => name)
   return (
     words && {
@@ -99,6 +98,31 @@ export const isolation = (survey: NatsSurvey, members: ReadonlyArray<EngineMembe
       ...words
     }
   )
+}
+
+const withoutLeader = (survey: NatsSurvey, members: ReadonlyArray<EngineMember>) => {
+  const { entry, streams, system } = survey
+  const isLed =
+    system?.jetStream.some(({ data, server }) => data.meta_cluster?.leader === server.name) ?? false
+  if (entry?.cluster === undefined || !("failure" in streams) || isLed) return undefined
+  return (
+    apart(survey, entry) ?? (streams.failure === "noMetaLeader" ? alone(survey, entry, members) : undefined)
+  )
+}
+
+/** Routes whose packets are dropped stay open for a while, and a former meta leader still lists the streams. */
+const outnumbered = (survey: NatsSurvey, meta: Asset | undefined) => {
+  const near = (survey.system?.jetStream ?? []).map(({ server }) => server.name)
+  const far = unreported(survey)
+  const isInTouch =
+    meta?.leader !== undefined &&
+    (far.includes(meta.leader) || meta.peers.some((peer) => far.includes(peer.name) && isHeard(peer)))
+  return meta?.kind !== "group" || far.length <= near.length || isInTouch
+    ? undefined
+    : {
+        summary: `${namesOf(far)} run, but their reports do not reach ${namesOf(near)}, so this is only that side's view`,
+        remedy: `check the network between the two sides, and run check at ${far[0]}`
+      }
 }
 
 const compare = "compare the cluster blocks, and check the routes' certificates and the network"

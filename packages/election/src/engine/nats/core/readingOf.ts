@@ -31,7 +31,7 @@ export const readingOf = (survey: NatsSurvey, later?: NatsSurvey): EngineReading
     ...(isClustered && assets[0]?.kind !== "group" ? [assumedMeta(members, up)] : []),
     ...assets.map((asset) => groupOf(survey, asset, up))
   ]
-  const isolated = isolation(survey, members)
+  const isolated = isolation(survey, members, assets[0])
   // Without a meta leader, servers that all run are only a part of the voters.
   const isPartial = ({ copies, rule }: ReplicaGroup) =>
     rule === "vote" && "failure" in survey.streams && copies.every(({ state }) => state !== "down")

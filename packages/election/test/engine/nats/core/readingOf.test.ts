@@ -237,6 +237,23 @@ it.for([
   }
 )
 
+it("takes a server whose routes hang for cut off, and not the majority that it cannot hear", () => {
+  const { findings, groups } = readingOf(
+    surveyOf((answers) => {
+      const alone = n2(answers.JSZ)
+      answers.JSZ = [alone]
+      alone.data.meta_cluster = { cluster_size: 3 }
+      copyOn(alone).cluster = {
+        replicas: [
+          { name: "n1", offline: true },
+          { name: "n3", offline: true }
+        ]
+      }
+    })
+  )
+  assert.deepStrictEqual([findings[0]?.code, groups], ["nats.isolated", []])
+})
+
 const timedOut = { failure: "noAnswer", detail: "no answer" } as const
 
 it("reports an outage when the streams are not listed while a server is down, since that server may hold an only copy", () => {
