@@ -11,6 +11,7 @@ import {
   type EngineNode,
   locateCompanion,
   requireEngine,
+  startRedis8Cluster,
   startRedisCluster,
   startValkeyCluster
 } from "@coterie/tools-engines"
@@ -28,9 +29,18 @@ const makes = [
   { engine: "redis" as const, client: "redis-cli", start: startRedisCluster }
 ].map((make) => Object.assign(make, requireEngine(make.engine, `the diagnosis of ${make.engine}`)))
 
+const redis8 = {
+  engine: "redis8" as const,
+  client: "redis-cli",
+  start: startRedis8Cluster,
+  ...requireEngine("redis8", "the diagnosis of Redis 8")
+}
+
 const rights = "-@all +info +config|get +cluster|shards +cluster|nodes +cluster|info"
 
 const nameOf = ({ ports }: EngineNode) => `127.0.0.1:${ports["client"]}`
+
+const isUnowned = ({ code }: Finding) => code === "valkey.unownedSlots"
 
 /** A client that has sent a command, and stays until the scope closes. */
 const clientThatSends = ({ ports }: EngineNode, command: string) =>
@@ -50,11 +60,12 @@ const refusalAt = Effect.fn(function* (server: EngineNode) {
   assert.include(detail, "max number of clients")
 })
 
-const open = Effect.fn(function* (make: (typeof makes)[number]) {
+const open = Effect.fn(function* (make: (typeof makes)[number] | typeof redis8, countsKeys = false) {
   const cluster = yield* make.start({
     replicasPerPrimary: 1,
     nodeTimeout: "3 seconds",
-    extraConfiguration: () => `user coterie on >secret ${rights}\nbusy-reply-threshold 50`
+    extraConfiguration: () =>
+      `user coterie on >secret ${rights}${countsKeys ? " +cluster|slot-stats" : ""}\nbusy-reply-threshold 50`
   })
   const options = {
     nodes: [nameOf(cluster.primaries[0])],
@@ -62,7 +73,7 @@ const open = Effect.fn(function* (make: (typeof makes)[number]) {
     password: Redacted.make("secret")
   }
   const surveys = Context.get(yield* Layer.build(layerValkey(options)), ValkeySurvey)
-  const read = Effect.map(surveyCluster(surveys, Duration.seconds(5)), clusterReading)
+  const read = Effect.map(surveyCluster(surveys, Duration.seconds(5), countsKeys), clusterReading)
   const faults = Effect.map(read, (reading) =>
     diagnose(reading, { rearrange }).findings.filter(({ level }) => level !== "note")
   )
@@ -88,7 +99,7 @@ const open = Effect.fn(function* (make: (typeof makes)[number]) {
     Effect.promise(() => promisify(execFile)("/bin/sh", ["-c", command], { env: { PATH } }))
   const mends = (code: string, server: EngineNode, level?: string) =>
     finds(code, server, level).pipe(Effect.flatMap(run), Effect.andThen(isWell))
-  return { cluster, read, finds, isWell, mends, run }
+  return { cluster, read, finds, isWell, mends, run, until }
 })
 
 for (const make of makes)
@@ -165,3 +176,30 @@ for (const make of makes)
       180_000
     )
   })
+
+describe.skipIf(!redis8.available)("the diagnosis of a real Redis 8", () => {
+  it.live(
+    "returns a slot without an owner to the primary that has its keys, which Redis hides from its own tool",
+    () =>
+      Effect.gen(function* () {
+        const { cluster, isWell, run, until } = yield* open(redis8, true)
+        const { command, primaries, replicas } = cluster
+        const [a, b] = primaries
+        yield* command(a, "SET", "b", "stays")
+        yield* command(b, "SET", "c", "returns")
+        yield* isWell
+
+        for (const server of [b, ...primaries.filter((other) => other !== b), ...replicas])
+          yield* Effect.ignore(command(server, "CLUSTER", "DELSLOTS", "7365"))
+        assert.strictEqual(yield* command(b, "CLUSTER", "COUNTKEYSINSLOT", "7365"), 0)
+        const found = yield* until("a slot without an owner", (all) => all.some(isUnowned))
+        const finding = found.find(isUnowned)
+        assert.include(finding.command, `-p ${b.ports["client"]} CLUSTER ADDSLOTSRANGE 7365 7365`)
+
+        yield* run(finding)
+        yield* isWell
+        assert.strictEqual(String(yield* command(b, "GET", "c")), "returns")
+      }).pipe(Effect.scoped),
+    90_000
+  )
+})

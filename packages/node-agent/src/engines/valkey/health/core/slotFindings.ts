@@ -85,11 +85,12 @@ interface SlotMap {
 }
 
 const unowned = (
-  { answering, client, ownerOf }: ClusterView,
+  view: ClusterView,
   first: Answering,
   maps: ReadonlyArray<SlotMap>,
   pieces: Ranges
 ): ReadonlyArray<ValkeyFinding> => {
+  const { answering, ownerOf } = view
   const formerOwner = (slot: number) => {
     const id = maps.find((map) => map.ownerOf(slot) !== undefined)?.ownerOf(slot)
     return answering.find((server) => server.id === id && server.node.primaryId === undefined)
@@ -97,7 +98,7 @@ const unowned = (
   return [...rangesBy(pieces, (slot) => (ownerOf(slot) === undefined ? formerOwner(slot) : "owned"))].flatMap(
     ([former, ranges]): ReadonlyArray<ValkeyFinding> => {
       if (former === "owned") return []
-      const assign = "assign each to the primary that has its keys, or to any if none has"
+      const { remedy, ...command } = howToAssign(view, ranges, former, first)
       return [
         {
           // A source that has just handed slots over may be asked after its target was.
@@ -107,15 +108,50 @@ const unowned = (
           summary: `no primary owns ${slotsName(ranges)}${former === undefined ? "" : `: other servers send clients to ${former.name}, which does not claim them`}`,
           remedy:
             former === undefined
-              ? `if their primary was forgotten or has never joined, open the bus ports to it and CLUSTER MEET it; otherwise ${assign}`
-              : assign,
-          // The tool asks before it assigns slots, also with --cluster-yes.
-          command: `yes yes | ${client} --cluster fix ${(former ?? first).address}`
+              ? `if their primary was forgotten or has never joined, open the bus ports to it and CLUSTER MEET it; otherwise ${remedy}`
+              : remedy,
+          ...command
         }
       ]
     }
   )
 }
+
+/** `--cluster fix` gives a slot to the primary in which it finds the slot's keys, and otherwise to a random one. */
+const howToAssign = (
+  { answering, client }: ClusterView,
+  ranges: Ranges,
+  former: Answering | undefined,
+  first: Answering
+): { readonly remedy: string; readonly command?: string } => {
+  const remedy = "assign each to the primary that has its keys"
+  const [holder, ...others] = answering.filter(
+    (server) =>
+      server.node.primaryId === undefined &&
+      hidesUnownedKeys(server) &&
+      (server.answer.hiddenKeys ?? server.answer.summary.keys) > 0
+  )
+  if (holder === undefined)
+    return {
+      remedy: `${remedy}, or to any if none has`,
+      // The tool asks before it assigns slots, also with --cluster-yes.
+      command: `yes yes | ${client} --cluster fix ${(former ?? first).address}`
+    }
+  if (others.length > 0 || (former !== undefined && former !== holder))
+    return {
+      remedy: `${remedy}; coterie check names the primaries with keys outside their slots; don't run --cluster fix, which cannot see such keys on Redis 8.4 and later`
+    }
+  const bounds = ranges.map((range) => `${range.first} ${range.last}`).join(" ")
+  return {
+    remedy: `assign them to ${holder.name}, the only primary that may have their keys`,
+    command: clusterCommand(client, holder, `ADDSLOTSRANGE ${bounds}`)
+  }
+}
+
+/** Since 8.4, Redis neither counts nor lists the keys of a slot that the server does not own. */
+const hidesUnownedKeys = ({ answer: { summary } }: Answering): boolean =>
+  summary.version.startsWith("Redis") &&
+  summary.version.localeCompare("Redis 8.4", "en", { numeric: true }) >= 0
 
 const disagreements = (
   view: ClusterView,
@@ -189,15 +225,14 @@ const hiddenKeys = ({ answering }: ClusterView): ReadonlyArray<ValkeyFinding> =>
     .filter(
       ({ answer, node }) => (node.slots.length === 0 ? answer.summary.keys : (answer.hiddenKeys ?? 0)) > 0
     )
-    .map(({ name }) => ({
+    .map((server) => ({
       level: "note",
       ifLasting: "problem",
       problemAfterMillis: 60_000,
       code: "valkey.hiddenKeys",
-      members: [name],
-      summary: `${name} has keys in slots that it does not own, so no client can read them`,
-      remedy:
-        "back it up; CLUSTER COUNTKEYSINSLOT on it shows the slots, whose owners may lack these keys or have newer ones"
+      members: [server.name],
+      summary: `${server.name} has keys in slots that it does not own, so no client can read them`,
+      remedy: `back it up; ${hidesUnownedKeys(server) ? "a server without cluster mode that loads the backup shows the keys" : "CLUSTER COUNTKEYSINSLOT on it shows the slots"}; the slots' owners may lack these keys or have newer ones`
     }))
 
 const clusterDown = ({ answering, servers, shards }: ClusterView): ReadonlyArray<ValkeyFinding> => {
