@@ -60,7 +60,7 @@ const refusalAt = Effect.fn(function* (server: EngineNode) {
   assert.include(detail, "max number of clients")
 })
 
-const open = Effect.fn(function* (make: (typeof makes)[number] | typeof redis8, countsKeys = false) {
+const open = Effect.fn(function* (make: (typeof makes)[number] | typeof redis8, countsKeys: boolean = false) {
   const cluster = yield* make.start({
     replicasPerPrimary: 1,
     nodeTimeout: "3 seconds",
