@@ -24,3 +24,47 @@ it.effect.each([
     assert.deepStrictEqual([diagnosis.verdict, left], [verdict, []])
   })
 )
+
+const refusing = (problemAfterMillis: number) => ({
+  ...readingOf(membersOn("a", "b", "c"), groupOf("db", { n1: "current", n2: "current", n3: "current" })),
+  findings: [
+    { code: "db.refuses", level: "note", members: ["n3"], summary: "n3 refuses", problemAfterMillis }
+  ]
+})
+const withCopy = (n3: string) =>
+  readingOf(membersOn("a", "b", "c"), groupOf("db", { n1: "current", n2: "current", n3 }))
+
+it.effect.each([
+  { when: "a brief state passes", looks: [refusing(10_000), withCopy("current")], verdict: "ok" },
+  { when: "a state may last for a minute", looks: [refusing(60_000)], verdict: "ok" },
+  { when: "a brief state lasts", looks: [refusing(10_000), refusing(10_000)], verdict: "degraded" },
+  { when: "a brief state's second look fails", looks: [refusing(10_000)], verdict: "degraded" },
+  {
+    when: "a brief state leaves no time",
+    looks: [refusing(10_000)],
+    deadlineMillis: 1000,
+    verdict: "degraded"
+  },
+  {
+    when: "a copy that is behind leaves no time",
+    looks: [withCopy("behind")],
+    deadlineMillis: 1000,
+    verdict: "degraded"
+  }
+])("says $verdict when $when", ({ deadlineMillis = Infinity, looks, verdict }) =>
+  Effect.gen(function* () {
+    const left = [...looks]
+    const inspect = () =>
+      Effect.suspend(() =>
+        left.length > 0
+          ? Effect.succeed(left.shift())
+          : Effect.fail({ reason: "unreachable", detail: "no answer" })
+      )
+    const looking = yield* Effect.forkChild(
+      takeLook({ ...contact, deadlineMillis, kind: { title: "db", address: {} }, url: "db://a" }, { inspect })
+    )
+    yield* TestClock.adjust("3 seconds")
+    const { diagnosis } = yield* Fiber.join(looking)
+    assert.deepStrictEqual([diagnosis.verdict, left], [verdict, []])
+  })
+)

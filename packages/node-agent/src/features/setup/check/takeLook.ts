@@ -33,8 +33,11 @@ const passingCodes = new Set(["group.noLeader", "group.twoLeaders", "group.unkno
 const mayPass = ({ cause, code }: Finding): boolean => passingCodes.has(code) || cause === "timedOut"
 
 /** An agent gives a member time to start and to catch up. One `check` cannot wait that long, and must not say ok meanwhile. */
-const isPending = ({ cause, code, level }: Finding): boolean =>
-  level === "note" && (code === "copy.behind" || cause !== undefined)
+const isPending = ({ cause, code, level, problemAfterMillis = Infinity }: Finding): boolean =>
+  level === "note" && (code === "copy.behind" || cause !== undefined || problemAfterMillis <= briefMillis)
+
+/** A state that an agent allows only this long usually passes before the second look. */
+const briefMillis = 10_000
 
 const ifGone = (member: string): string => `remove ${member} from the cluster`
 
@@ -43,16 +46,16 @@ const secondLookDelay = Duration.seconds(2)
 
 /** Looks twice if the first look finds only what may pass by itself, and there is time. Fails with one sentence if nothing can be read. */
 export const takeLook = Effect.fnUntraced(function* (contact: Contact, session: EngineSession) {
-  const look = (pending: ReadonlyArray<string>) =>
-    Effect.map(read(contact, session), (seen): Look => ({
-      ...seen,
-      diagnosis: diagnose(seen.reading, {
-        ageOf: ({ summary }) => (pending.includes(summary) ? Infinity : 0),
-        rearrange: session.rearrange,
-        ifGone
-      })
-    }))
-  const [took, first] = yield* Effect.timed(look([]))
+  const judge = (seen: Seen, pending: ReadonlyArray<string>): Look => ({
+    ...seen,
+    diagnosis: diagnose(seen.reading, {
+      ageOf: ({ summary }) => (pending.includes(summary) ? Infinity : 0),
+      rearrange: session.rearrange,
+      ifGone
+    })
+  })
+  const [took, seen] = yield* Effect.timed(read(contact, session))
+  const first = judge(seen, [])
   const { findings } = first.diagnosis
   const problems = findings.filter(({ level }) => level !== "note")
   const pending = findings.filter(isPending).map(({ summary }) => summary)
@@ -60,8 +63,11 @@ export const takeLook = Effect.fnUntraced(function* (contact: Contact, session: 
   const isPassing =
     (pending.length > 0 || problems.some(mayPass)) &&
     problems.every((one) => mayPass(one) || one.code.endsWith(".badLayout"))
-  if (!isPassing || Duration.isLessThan(yield* timeLeft(contact), needed)) return first
-  return yield* Effect.orElseSucceed(Effect.delay(look(pending), secondLookDelay), () => first)
+  if (!isPassing) return first
+  // Without a second look, nothing shows that a pending state has passed.
+  if (Duration.isLessThan(yield* timeLeft(contact), needed)) return judge(seen, pending)
+  const again = Effect.delay(read(contact, session), secondLookDelay)
+  return judge(yield* Effect.orElseSucceed(again, () => seen), pending)
 })
 
 const read = Effect.fnUntraced(function* (
