@@ -15,7 +15,7 @@ import { inspectGroups } from "../raft/inspectGroups.ts"
 import type { Reason } from "../transferLeadership.ts"
 import { checkData, hashCall } from "./checkData.ts"
 import { checkFlags } from "./checkFlags.ts"
-import type { EtcdMetrics } from "./core/etcdMetrics.ts"
+import { type EtcdMetrics, hasStallingDisk } from "./core/etcdMetrics.ts"
 import {
   type EtcdState,
   type EtcdStatus,
@@ -150,8 +150,8 @@ const ask = Effect.fnUntraced(function* (
     : withoutStatus(parts.metrics, parts.members)
 })
 
-const explainsSilence = ({ hasLeader, isDefragmenting }: EtcdMetrics): boolean =>
-  !hasLeader || isDefragmenting
+const explainsSilence = (metrics: EtcdMetrics): boolean =>
+  !metrics.hasLeader || metrics.isDefragmenting || hasStallingDisk(metrics)
 
 /**
  * A learner lists no members, and a member without a leader can check no login. If no other member is known, its peer port lists them,
@@ -205,7 +205,8 @@ const askAgain = Effect.fnUntraced(function* (
 
 const noLogin = Effect.fail(
   new Unavailable({
-    detail: "the member runs, but cannot check a login: it has no leader, or is defragmenting"
+    detail:
+      "the member runs, but cannot check a login: it has no leader, or is defragmenting, or its disk stalls"
   })
 )
 

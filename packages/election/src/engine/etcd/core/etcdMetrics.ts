@@ -14,8 +14,8 @@ export interface EtcdMetrics {
   readonly quotaBytes: number | undefined
   /** Open file descriptors, as a share of their limit. */
   readonly descriptorShare: number | undefined
-  /** Syncs of the write-ahead log since the start, and how many of them took over 256 ms. */
-  readonly syncs: { readonly count: number; readonly slow: number }
+  /** Syncs of the write-ahead log since the start, and how many of them took over 256 ms, and over the default election timeout of 1 s. */
+  readonly syncs: { readonly count: number; readonly slow: number; readonly stalled: number }
   /** Whether it is connected to a peer, by id. A peer that it has never reached is missing. */
   readonly peers: ReadonlyMap<string, boolean>
 }
@@ -31,6 +31,8 @@ export const readEtcdMetrics = (text: string): EtcdMetrics | undefined => {
   }
   const [open, limit] = [value("process_open_fds"), value("process_max_fds")]
   const count = value("etcd_disk_wal_fsync_duration_seconds_count") ?? 0
+  const syncsOver = (seconds: string) =>
+    count - (value(`etcd_disk_wal_fsync_duration_seconds_bucket{le="${seconds}"}`) ?? count)
   const peers = text.matchAll(/^etcd_network_active_peers\{Local="\w+",Remote="([\da-f]{1,16})"\} (\S+)$/gm)
   return {
     id,
@@ -41,10 +43,11 @@ export const readEtcdMetrics = (text: string): EtcdMetrics | undefined => {
     isDefragmenting: value("etcd_disk_defrag_inflight") === 1,
     quotaBytes: value("etcd_server_quota_backend_bytes"),
     descriptorShare: open === undefined || limit === undefined ? undefined : open / limit,
-    syncs: {
-      count,
-      slow: count - (value('etcd_disk_wal_fsync_duration_seconds_bucket{le="0.256"}') ?? count)
-    },
+    syncs: { count, slow: syncsOver("0.256"), stalled: syncsOver("1.024") },
     peers: new Map([...peers].map(([, peer = "", active]) => [peer, Number(active) > 0]))
   }
 }
+
+/** Whether its syncs often outlast an election timeout, so that a quorum which needs it loses its leader. One or two are chance. */
+export const hasStallingDisk = ({ syncs: { count, stalled } }: EtcdMetrics): boolean =>
+  stalled >= 3 && stalled > count / 10

@@ -2,6 +2,7 @@
 import type { Finding, Unchecked } from "../../../EngineReading.ts"
 import { canSpare, type ClusterView, type RunningMember } from "../../raft/core/clusterView.ts"
 import { type EngineVerdict, listed, namesOf, reconciling, replacing } from "../../raft/core/raftReading.ts"
+import { hasStallingDisk } from "./etcdMetrics.ts"
 import type { EtcdState } from "./EtcdState.ts"
 import { type Advise, noteShare, problemShare, quotaOf, spaceFindings } from "./spaceFindings.ts"
 
@@ -42,7 +43,12 @@ export const judgeEtcd = (view: View, needsCredentials: boolean): EngineVerdict 
       ...learners(view, advise),
       ...missingVotes(view),
       ...downgrade(view),
-      ...view.running.flatMap((member) => [...busy(member), ...backlog(member, view), ...resources(member)])
+      ...view.running.flatMap((member) => [
+        ...busy(member),
+        ...backlog(member, view),
+        ...descriptors(member),
+        ...slowDisk(member)
+      ])
     ],
     unchecked: unchecked(view)
   }
@@ -296,31 +302,37 @@ const backlog = ({ first, id, last, name }: Member, { leader }: View): ReadonlyA
   ]
 }
 
+const descriptors = ({ last, name }: Member): ReadonlyArray<Finding> => {
+  const share = last.metrics?.descriptorShare ?? 0
+  if (share < noteShare) return []
+  return [
+    {
+      code: "etcd.descriptors",
+      level: share >= problemShare ? "problem" : "note",
+      members: [name],
+      summary: `${name} is running out of file descriptors`,
+      remedy: "raise its limit (LimitNOFILE), or find the client that leaks connections"
+    }
+  ]
+}
+
 /** Fewer slow syncs are chance. */
 const slowSyncsMin = 10
 
-const resources = ({ last: { metrics }, name }: Member): ReadonlyArray<Finding> => {
+/** The metrics do not say when the slow syncs were, and only a write would show how the disk is now. */
+const slowDisk = ({ last: { metrics }, name }: Member): ReadonlyArray<Finding> => {
   if (metrics === undefined) return []
-  const { descriptorShare = 0, syncs } = metrics
-  const descriptors: Finding = {
-    code: "etcd.descriptors",
-    level: descriptorShare >= problemShare ? "problem" : "note",
-    members: [name],
-    summary: `${name} is running out of file descriptors`,
-    remedy: "raise its limit (LimitNOFILE), or find the client that leaks connections"
-  }
-  const isOften = syncs.slow > syncs.count / 10
-  const slowDisk: Finding = {
+  const { count, slow } = metrics.syncs
+  const finding = (level: Finding["level"], percent: number, time: string): Finding => ({
     code: "etcd.slowDisk",
-    level: isOften ? "problem" : "note",
+    level,
     members: [name],
-    summary: `since ${name} started, over ${isOften ? 10 : 1}% of the syncs of its log took more than 256 ms`,
-    remedy: "give it a faster disk, or one of its own"
-  }
-  return [
-    ...(descriptorShare >= noteShare ? [descriptors] : []),
-    ...(syncs.slow >= slowSyncsMin && syncs.slow > syncs.count / 100 ? [slowDisk] : [])
-  ]
+    summary: `since ${name} started, over ${percent}% of the syncs of its log took more than ${time}`,
+    remedy: "give it a faster disk, or one of its own; if that is done, a restart or more writes clear this"
+  })
+  if (hasStallingDisk(metrics)) return [{ ...finding("problem", 10, "1 s"), impairs: "copy" }]
+  if (slow < slowSyncsMin || slow <= count / 100) return []
+  return [slow > count / 10 ? finding("problem", 10, "256 ms") : finding("note", 1, "256 ms")]
 }
 
 const unchecked = ({ running }: View): ReadonlyArray<Unchecked> => {

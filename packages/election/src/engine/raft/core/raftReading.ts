@@ -49,7 +49,7 @@ export const raftReading = (group: string, view: View, verdict: EngineVerdict): 
         })
       }
     ],
-    findings: [...findings, ...shared.map(prefixed)],
+    findings: [...findings, ...[...shared, ...unlinked(view, [...findings, ...shared])].map(prefixed)],
     unchecked: [...unchecked, ...unseen(view)]
   }
 }
@@ -219,6 +219,22 @@ const cutLinks = ({ leader, running }: View): ReadonlyArray<Finding> => {
     }))
   })
 }
+
+/** Members that have lost the leader and every other connection, where no other finding says why. */
+const unlinked = ({ running }: View, known: ReadonlyArray<Finding>): ReadonlyArray<Finding> =>
+  running
+    .filter(({ last: { links }, id, state }) => {
+      const others = [...links].filter(([other]) => other !== id)
+      return state === "cutOff" && others.length > 0 && others.every(([, link]) => link !== "up")
+    })
+    .filter(({ name }) => !known.some(({ level, members }) => level !== "note" && members.includes(name)))
+    .map(({ name, peerAddress, peerOrigin }) => ({
+      code: "linkDown",
+      level: "problem",
+      members: [name],
+      summary: `${name} runs, but has no connection to any other member, so it does not follow the leader`,
+      remedy: `check the firewall and the network between its peer address ${peerAddress} and theirs${peerOrigin?.startsWith("https:") === true ? ", and the peer certificates" : ""}`
+    }))
 
 /** A rolling upgrade should not take longer. */
 const upgradeMillisMax = 24 * 3_600_000

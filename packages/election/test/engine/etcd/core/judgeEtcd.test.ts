@@ -99,6 +99,33 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     )
   })
 
+  it("counts on no member whose syncs often outlast an election timeout", () => {
+    const histogram = ['bucket{le="0.256"} 30', 'bucket{le="1.024"} 30', "count 39"]
+    const { findings } = read({
+      n3: (state) => {
+        const lines = histogram.map((line) => `etcd_disk_wal_fsync_duration_seconds_${line}`)
+        return withMetrics({ syncs: readEtcdMetrics(["", ...lines, ...metricLines].join("\n"))?.syncs })(
+          state
+        )
+      }
+    })
+    assert.deepStrictEqual(
+      findings.map(({ code, impairs, level, members: named }) => [code, level, impairs, named]),
+      [["etcd.slowDisk", "problem", "copy", ["n3"]]]
+    )
+  })
+
+  it("blames the network for a member that has lost the leader and every connection", () => {
+    const down = { cause: "unknown", detail: "" } as const
+    const links = new Map([n1, n2].map((id) => [id, down]))
+    const { findings } = read({ n3: merged({ leader: undefined, isConfirmed: false, links }) })
+    assert.deepStrictEqual(
+      findings.map(({ code, members: named }) => [code, named]),
+      [["etcd.linkDown", ["n3"]]]
+    )
+    assert.match(findings[0]?.remedy ?? "", /^check the firewall and the network between its peer address/)
+  })
+
   it.for<[string, Changes<EtcdState>, ReadonlyArray<string>]>([
     ["a healthy cluster", {}, []],
     [
@@ -153,10 +180,14 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
       ["etcd.applyBacklog outage n1", "n1 behind"]
     ],
     ["few descriptors", { n3: withMetrics({ descriptorShare: 0.95 }) }, ["etcd.descriptors problem n3"]],
-    ["slow syncs", { n3: withMetrics({ syncs: { count: 1000, slow: 20 } }) }, ["etcd.slowDisk note n3"]],
+    [
+      "slow syncs",
+      { n3: withMetrics({ syncs: { count: 1000, slow: 20, stalled: 5 } }) },
+      ["etcd.slowDisk note n3"]
+    ],
     [
       "mostly slow syncs",
-      { n3: withMetrics({ syncs: { count: 30, slow: 20 } }) },
+      { n3: withMetrics({ syncs: { count: 30, slow: 20, stalled: 2 } }) },
       ["etcd.slowDisk problem n3"]
     ],
     [
