@@ -188,6 +188,7 @@ export const decodeCounters = (body: string): Effect.Effect<RqliteCounters, Prot
     // By prefix: later versions count apart a start that keeps its database.
     ranWholeLog: total(/^num_(restores|recoveries)/) === 0,
     snapshotsFailed: total(/^num_(snapshots|snapshot_persists|wal_snapshots)_failed$/),
+    snapshotsTaken: total(/^num_snapshots$/),
     // Other flags may hold secrets, and so may an address with a login.
     joinFlags: (
       cmdline.join(" ").match(/-(bootstrap-expect|disco-mode|join)[ =][^\s@]{1,500}(?= |$)/g) ?? []

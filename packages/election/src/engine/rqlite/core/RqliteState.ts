@@ -43,6 +43,7 @@ export interface RqliteCounters {
   /** It has executed every entry of the log itself, and none came in a snapshot. */
   readonly ranWholeLog: boolean
   readonly snapshotsFailed: number
+  readonly snapshotsTaken: number
   /** The part of its command line that says how it finds its cluster. */
   readonly joinFlags: string
   readonly backups: { readonly succeeded: number; readonly failed: number }

@@ -230,22 +230,23 @@ const busy: Rule = ({ id, last, name }, { leader }) =>
       }
     : undefined
 
-/** By default rqlite takes a snapshot when the WAL reaches 4 MiB, and looks every 10 s. */
-const walBytesMax = 32 * 2 ** 20
-const thresholdsMax = 4
+/** By default rqlite takes a snapshot when the WAL reaches this size, and looks every 10 s. */
+const walBytesDue = 4 * 2 ** 20
 /** So many failures show that it has lasted. */
 const snapshotFailuresMax = 3
 
+/** The counters do not say which snapshot came last. Under heavy writes, a healthy node too passes its thresholds between two looks. */
 const snapshotOverdue: Rule = ({ last: { counters, health }, name }) => {
   if (health === undefined || health.snapshotsUnfinished > 1) return undefined
   const { committed, database, lastSnapshotIndex, snapshotThreshold = Infinity } = health
-  const isOverdue =
-    committed - lastSnapshotIndex > thresholdsMax * snapshotThreshold ||
-    (database?.walBytes ?? 0) > walBytesMax
-  return isOverdue && (counters?.snapshotsFailed ?? 1) > 0
+  const entries = (committed - lastSnapshotIndex) / snapshotThreshold
+  const wal = (database?.walBytes ?? 0) / walBytesDue
+  const { snapshotsFailed = 1, snapshotsTaken = Infinity } = counters ?? {}
+  const isOverdue = snapshotsFailed > snapshotsTaken ? entries >= 1 || wal >= 1 : entries > 4 || wal > 8
+  return isOverdue && snapshotsFailed > 0
     ? {
         code: "rqlite.snapshotsFail",
-        level: (counters?.snapshotsFailed ?? 0) < snapshotFailuresMax ? "note" : "problem",
+        level: snapshotsFailed < snapshotFailuresMax ? "note" : "problem",
         problemAfterMillis: 120_000,
         summary: `snapshots fail on ${name}, so its log and its WAL keep growing`,
         remedy:

@@ -188,6 +188,16 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
       { n1: withHealth({ raftAddress: "new:4002" }), n2: cutFrom("n1") },
       ["rqlite.addressChanged problem n1", "rqlite.cannotForward problem n2"]
     ],
+    [
+      "a snapshot that is due, where most have failed",
+      { n2: all(withDatabase({ walBytes: 5e6 }), withCounters({ snapshotsFailed: 3, snapshotsTaken: 1 })) },
+      ["rqlite.snapshotsFail problem n2"]
+    ],
+    [
+      "a snapshot that is due, where few have failed",
+      { n2: all(withDatabase({ walBytes: 5e6 }), withCounters({ snapshotsFailed: 3, snapshotsTaken: 90 })) },
+      []
+    ],
     ["a snapshot that failed once", { n2: withCounters({ snapshotsFailed: 1 }) }, []],
     [
       "backups that fail",
