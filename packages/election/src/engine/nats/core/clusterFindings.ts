@@ -372,6 +372,14 @@ const errorsOf = ({ system }: NatsSurvey, name: string): ReadonlyArray<string> =
     .flatMap(({ error }) => error ?? [])
     .toSorted()
 
+/** After a write to a full disk has failed, the error names only what followed from that. */
+const healthRemedy = (error: string): string => {
+  if (error.includes("ready for connections"))
+    return "it is starting, or shutting down in lame duck mode; start it again once it has stopped"
+  const disk = /write error|no space/i.test(error) ? "check the free space in its store_dir, " : ""
+  return `${disk}mend what its log names, and then restart it; keep its files`
+}
+
 const healthErrors = (survey: NatsSurvey, later: NatsSurvey | undefined): ReadonlyArray<Finding> =>
   (survey.system?.health ?? []).flatMap(({ server: { name } }): ReadonlyArray<Finding> => {
     const errors = errorsOf(survey, name).filter((error) => !aboutProgress.test(error) && !isAboutOff(error))
@@ -383,9 +391,7 @@ const healthErrors = (survey: NatsSurvey, later: NatsSurvey | undefined): Readon
       code: "nats.unhealthy",
       members: [name],
       summary: `${name} fails its own health check (${lasting ?? errors[0]})`,
-      remedy: (lasting ?? "").includes("ready for connections")
-        ? "it is starting, or shutting down in lame duck mode; start it again once it has stopped"
-        : "check the free space in its store_dir, mend what its log names, and then restart it; keep its files"
+      remedy: healthRemedy(lasting ?? "")
     }
     return [
       lasting === undefined

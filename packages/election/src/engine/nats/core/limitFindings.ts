@@ -53,7 +53,8 @@ const serverStorage = ({ data, server: { name } }: JetStreamReport): ReadonlyArr
             ...about,
             code: "nats.serverFull",
             level: "outage",
-            summary: `${name} has used all its ${noun}, and refuses messages`
+            summary: `${name} has used all its ${noun}, and refuses messages`,
+            remedy: `raise its max_${type}_store and restart it, or purge messages that you can spare from a stream that still has a leader`
           }
         ]
       : [

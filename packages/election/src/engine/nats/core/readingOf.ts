@@ -62,6 +62,9 @@ const ofIsolation = new Set(["nats.noMetaLeader", "nats.noList", "nats.noRoute"]
 const metaRecovery =
   "bring them back under the same server_name; only a meta leader can remove servers that are gone for good, and from NATS 2.15 on, nats server cluster rescue lets the rest elect one"
 
+const lostRecovery =
+  "bring those servers back with their store_dir and server_name; only if they are gone for good, run nats server cluster peer-remove for each, then create what they held anew, or restore it from a backup"
+
 /** A server that refuses only us runs all the same. */
 const isRunning = ({ isReachedByPeers, silence }: EngineMember): boolean =>
   silence === undefined ||
@@ -86,7 +89,12 @@ const groupOf = (survey: NatsSurvey, asset: Asset, up: ReadonlySet<string>): Rep
     rule: hasUncertainVoters(survey, asset) ? "vote" : "quorum",
     leader,
     copies: holdersOf(asset).map((member) => ({ member, canLead: true, state: stateOf(member) })),
-    recovery: kind === "group" ? metaRecovery : undefined,
+    recovery:
+      kind === "group"
+        ? metaRecovery
+        : holdersOf(asset).some((one) => up.has(one))
+          ? undefined
+          : lostRecovery,
     candidates: candidatesOf(survey, asset, up)
   }
 }
