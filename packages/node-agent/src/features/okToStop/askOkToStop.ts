@@ -14,7 +14,7 @@ import { OkToStopApi, OkToStopReport } from "./api.ts"
 /** The agent's reading is renewed no sooner. */
 const pollInterval = Duration.seconds(1)
 
-/** A yes takes two readings, and each may wait for a member that hangs. */
+/** An answer takes two readings, and each may wait for a member that hangs. */
 const answerTime = Duration.seconds(15)
 
 /** Prints the answer, and ends with exit code 4 if it is no. */

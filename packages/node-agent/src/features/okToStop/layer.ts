@@ -22,13 +22,12 @@ export const okToStopLayer = Layer.effectDiscard(
 /** A reading is kept for 1 s, and may rest on answers that were kept as long. */
 const keptTime = Duration.seconds(2)
 
-/** A script may ask just after it has stopped another node. So a yes counts only from a reading that began after the question. */
+/**
+ * A script may ask just after it has stopped another node, or brought one back. So only a reading that began after the question counts.
+ * The first one refuses a wrong name at once.
+ */
 const okToStopReport = (selection: Selection) =>
-  Effect.filterOrElse(
-    answer(selection),
-    ({ isOk }) => !isOk,
-    () => Effect.delay(answer(selection), keptTime)
-  )
+  Effect.andThen(answer(selection), Effect.delay(answer(selection), keptTime))
 
 const answer = Effect.fnUntraced(function* (selection: Selection) {
   const engines = yield* (yield* EngineHealth).fresh
