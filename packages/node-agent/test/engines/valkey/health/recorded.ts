@@ -31,6 +31,8 @@ export const recorded = (make: "valkey-9.1.0" | "redis-7.0.15" = "valkey-9.1.0")
       text
     )
   const survey = JSON.parse(renamed) as Recording
+  for (const { answer, id } of survey.servers)
+    if (id.endsWith("2")) Object.assign(answer.fields, { master_host: id[0], master_port: "6379" })
   const server = (id: string) => survey.servers.find((found) => found.id === id)
   /** Changes the line about a node at these servers, by default at all. */
   const line = (id: string, change: Partial<ClusterNode>, ...at: Array<string>) => {

@@ -155,7 +155,7 @@ for (const make of makes)
           const halfMoved = yield* finds("valkey.openSlots", b, "problem")
           assert.isUndefined(halfMoved.command)
           const [first, second] = halfMoved.remedy.split("; then run ")
-          assert.include(first, "first MIGRATE the rest")
+          assert.include(first, "first MIGRATE their remaining keys")
           yield* migrate("c", ...keys)
           yield* run({ command: second })
           yield* isWell

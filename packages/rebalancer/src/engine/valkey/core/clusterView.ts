@@ -93,6 +93,13 @@ export const areInShardOf = (
   return 2 * agreeing.length > primaries.length + silent.length
 }
 
+/**
+ * How to close slots that are half moved, as advice that ends in a command. The tool gives a slot to the server with more of its keys before
+ * it moves the rest, and a source that loses a slot deletes its keys.
+ */
+export const closeOpenSlots = (client: string, address: string): string =>
+  `first MIGRATE their remaining keys to the target with REPLACE, because --cluster fix may delete those; then run ${client} --cluster fix ${address}`
+
 /** Slots that another tool moves key by key, or has left half moved, with the remedy; undefined when there are none. */
 export const findOpenSlots = ({ primaries }: ClusterView): string | undefined => {
   const [open] = primaries
@@ -101,7 +108,7 @@ export const findOpenSlots = ({ primaries }: ClusterView): string | undefined =>
   if (open === undefined) return undefined
   return (
     `${open.address} has slots open for a move key by key (${formatSlots(open.openSlots)}), and no other slot can move meanwhile: ` +
-    `if no tool is moving them, and the target has some of their keys, first MIGRATE the rest there with REPLACE, or the next step may delete them; then run ${clientOf(open.version)} --cluster fix ${open.address}`
+    `if no tool is moving them, ${closeOpenSlots(clientOf(open.version), open.address)}`
   )
 }
 

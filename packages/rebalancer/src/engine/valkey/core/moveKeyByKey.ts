@@ -1,4 +1,5 @@
 /** The shell function that moves given slots between servers without atomic migration. `--cluster reshard` cannot: it chooses the slots itself. */
+import { closeOpenSlots } from "./clusterView.ts"
 
 /** Slots that are open at once. A client process for each slot would take minutes. */
 const batchSlots = 50
@@ -26,7 +27,7 @@ move_slots() (
       printf '%s\n' "MIGRATE $to_host $to_port '' 0 60000 ${"$"}{MIGRATE_AUTH-} KEYS $names"
     done | at_source --csv | awk '!/^"(OK|NOKEY)"$/ && !failed++ { print } END { exit failed || !NR }' >&2
   }
-  fail() { echo "slots did not move to $to_host:$to_port; to close any that are open, first MIGRATE their remaining keys there with REPLACE, or the next step may delete them; then run ${client} --cluster fix $from_host:$from_port" >&2; exit 1; }
+  fail() { echo "slots did not move to $to_host:$to_port; to close any that are open, ${closeOpenSlots(client, "$from_host:$from_port")}" >&2; exit 1; }
   while [ $# -gt 0 ]; do seq "$1" "$2"; shift 2; done | xargs -n ${batchSlots} | while read -r slots; do
     set -- $slots; count=$#
     set_slots at_target "IMPORTING $from_id" && set_slots at_source "MIGRATING $to_id" || fail

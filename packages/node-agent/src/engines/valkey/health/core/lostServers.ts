@@ -15,6 +15,7 @@ import {
 } from "./clusterView.ts"
 import { mayFailOver, offsetOf } from "./replicaFindings.ts"
 import { clusterCommand } from "./serverCommands.ts"
+import { beforeClusterFix } from "./slotFindings.ts"
 
 /** The command that removes a silent server, or a remedy in place of the usual one. */
 export const adviceFor = (
@@ -41,11 +42,8 @@ export const adviceFor = (
 const isSuperseded = ({ primary }: Shard, { node }: Server): boolean =>
   answers(primary) && isCutOff(primary) && node.slots.length > 0
 
-const primaryRemedy = (
-  { answering, client }: ClusterView,
-  shard: Shard,
-  isReplaced: boolean
-): string | undefined => {
+const primaryRemedy = (view: ClusterView, shard: Shard, isReplaced: boolean): string | undefined => {
+  const { answering, client } = view
   if (isReachedByPeers(shard.primary) === true && !isReplaced) return undefined
   const start =
     shard.primary.failure?.cause === "refused"
@@ -54,7 +52,7 @@ const primaryRemedy = (
   const find = isReplaced ? "bring it back with its nodes.conf" : start
   const successor = successorIn(shard)
   if (successor === undefined)
-    return `${find}${shard.replicas.length === 0 ? "; if it is" : ", but if it has lost its data, back up its replicas first, because it would empty them; if they are all"} gone for good, run CLUSTER FORGET ${shard.primary.id} on every server, CLUSTER MEET the server that has its data or a new one, and assign the slots, which loses the keys that no server has: ${client} --cluster fix ${answering[0]?.address ?? "HOST:PORT"}`
+    return `${find}${shard.replicas.length === 0 ? "; if it is" : ", but if it has lost its data, back up its replicas first, because it would empty them; if they are all"} gone for good, ${beforeClusterFix(view)}run CLUSTER FORGET ${shard.primary.id} on every server, CLUSTER MEET the server that has its data or a new one, and assign the slots, which loses the keys that no server has: ${client} --cluster fix ${answering[0]?.address ?? "HOST:PORT"}`
   return successor.answer.summary.keys === 0
     ? find
     : `${find}, but if it would come back without its data, promote ${successor.name} first: an empty primary empties its replicas`

@@ -215,6 +215,15 @@ const unlinked = (shard: Served, replica: Answering): Fault => {
     }
   }
   const summary = "is not replicating"
+  const dialed = replica.answer.fields["master_host"]
+  const listed = replica.answer.nodes.find(({ id }) => id === primary.id)?.address
+  if (dialed !== undefined && listed?.replaceAll(/[[\]]/g, "").startsWith(`${dialed}:`) === false)
+    return {
+      ...passing("problem"),
+      summary: `${summary}: it still connects to ${dialed}, the primary's former address`,
+      // Valkey ignores CLUSTER REPLICATE of the primary that it has.
+      remedy: "restart the replica with its nodes.conf"
+    }
   const { "tls-cluster": isTlsPort, "tls-replication": usesTls } = replica.answer.settings ?? {}
   if (isTlsPort === "yes" && usesTls === "no")
     return {

@@ -1,4 +1,6 @@
 /** Slots that no server serves, that servers disagree about, or that are half moved. */
+import { closeOpenSlots } from "@coterie/rebalancer/engine/valkey"
+
 import { fewOf } from "../../../../core/listed.ts"
 import { isCutOff, isUnknownAt } from "./busFindings.ts"
 import {
@@ -119,11 +121,12 @@ const unowned = (
 
 /** `--cluster fix` gives a slot to the primary in which it finds the slot's keys, and otherwise to a random one. */
 const howToAssign = (
-  { answering, client, servers }: ClusterView,
+  view: ClusterView,
   ranges: Ranges,
   former: Answering | undefined,
   first: Answering
 ): { readonly remedy: string; readonly command?: string } => {
+  const { answering, client, servers } = view
   const remedy = "assign each to the primary that has its keys"
   const silent = servers.filter((server) => !answers(server) && server.node.primaryId === undefined)
   if (silent.length > 0)
@@ -136,6 +139,9 @@ const howToAssign = (
       hidesUnownedKeys(server) &&
       (server.answer.hiddenKeys ?? server.answer.summary.keys) > 0
   )
+  const beforeFix = beforeClusterFix(view)
+  if (holder === undefined && beforeFix !== "")
+    return { remedy: `${beforeFix}${remedy}, or to any if none has` }
   if (holder === undefined)
     return {
       remedy: `${remedy}, or to any if none has`,
@@ -152,6 +158,12 @@ const howToAssign = (
     command: clusterCommand(client, holder, `ADDSLOTSRANGE ${bounds}`)
   }
 }
+
+/** `--cluster fix` also closes open slots, which may delete keys: see `closeOpenSlots`. */
+export const beforeClusterFix = ({ answering }: ClusterView): string =>
+  answering.some(({ node }) => node.openSlots.length > 0)
+    ? "first finish moving the open slots, and then "
+    : ""
 
 /** Since 8.4, Redis neither counts nor lists the keys of a slot that the server does not own. */
 const hidesUnownedKeys = ({ answer: { summary } }: Answering): boolean =>
@@ -301,8 +313,7 @@ const openSlots = ({ answering, client, shards }: ClusterView): ReadonlyArray<Va
         impairs: "view"
       }),
       summary: `${fewOf(members)} ${open.length === 1 ? "has" : "have"} ${slotsName(ranges)} open for a move key by key, and no other slot can move meanwhile`,
-      // No command: the tool gives the slot to the server with more keys before it moves the rest, and a source that loses a slot deletes its keys.
-      remedy: `if no tool is moving them, and the target has some of their keys, first MIGRATE the rest there with REPLACE, or the next step may delete them; then run ${client} --cluster fix ${first.address}`
+      remedy: `if no tool is moving them, ${closeOpenSlots(client, first.address)}`
     },
     ...(unaware.length === 0 ? [] : [risk])
   ]

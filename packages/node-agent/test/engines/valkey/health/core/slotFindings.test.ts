@@ -1,6 +1,6 @@
 import { assert, describe, it } from "vitest"
 
-import { findingsAfter } from "../afterChange.ts"
+import { type Change, findingsAfter } from "../afterChange.ts"
 
 /** Slots 0-99 have left `a`: in these servers' lists, or in all. Each primary has keys, of which `hidden` are in no slot of its own. */
 const unownedOn = (version: string, hidden: Record<string, number>, ...lists: ReadonlyArray<string>) =>
@@ -55,3 +55,27 @@ it.each(["Valkey 9.1.0", "Redis 8.8.0"])(
     assert.notInclude(line, "-cli")
   }
 )
+
+describe("while a slot is half moved, whose keys --cluster fix may delete", () => {
+  const lineAbout = (code: string, change: Change) =>
+    findingsAfter((cluster, isLater) => {
+      cluster.line("b", { openSlots: [7365] }, "b")
+      change(cluster, isLater)
+    })
+      .split("\n")
+      .find((line) => line.includes(code))
+
+  it("slots without an owner get no command", () => {
+    const line = lineAbout("valkey.unownedSlots", (c) => c.line("a", { slots: [{ first: 100, last: 5460 }] }))
+    assert.include(line, "first finish moving the open slots")
+    assert.notInclude(line, "--cluster fix")
+  })
+
+  it("the slots of a lost shard are assigned only after that move", () => {
+    const line = lineAbout("member.silent", (c) => {
+      c.forgets("a2")
+      c.dies("a")
+    })
+    assert.match(line, /first finish moving the open slots, .*--cluster fix/)
+  })
+})
