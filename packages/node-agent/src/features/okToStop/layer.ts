@@ -26,7 +26,7 @@ const keptTime = Duration.seconds(2)
  * A script may ask just after it has stopped another node, or brought one back. So only a reading that began after the question counts.
  * The first one refuses a wrong name at once.
  */
-const okToStopReport = (selection: Selection) =>
+export const okToStopReport = (selection: Selection) =>
   Effect.andThen(answer(selection), Effect.delay(answer(selection), keptTime))
 
 const answer = Effect.fnUntraced(function* (selection: Selection) {

@@ -2,10 +2,11 @@
 import { ConsensusGroups, type EngineReading, InMemoryGroups } from "@coterie/election"
 import { makeMemoryNetwork } from "@coterie/membership/testing"
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Layer, Metric, References } from "effect"
+import { Context, Effect, Fiber, Layer, Metric, References } from "effect"
 import { TestClock } from "effect/testing"
 
 import { layerWithBlocks } from "../../../src/compat/Agent.ts"
+import { okToStopReport } from "../../../src/features/okToStop/layer.ts"
 import { configFrom } from "../../../src/index.ts"
 import { diagnose } from "../../../src/runtime/engines/core/diagnose.ts"
 import { mergeReadings, withUncheckedMembers } from "../../../src/runtime/engines/core/mergeReadings.ts"
@@ -165,4 +166,21 @@ it.effect("agents at rest seldom read the members, and still record a state that
     const events = yield* Context.get(agents[0], EventLog).recent({ limit: 100 })
     assert.include(JSON.stringify(events), "m2 is slow")
   })
+)
+
+it.effect.each([true, false])(
+  "ok-to-stop answers %s just after a member's state has changed to that",
+  (isUp) =>
+    Effect.gen(function* () {
+      let reached = isUp ? ["m1", "m2"] : names
+      const { agents } = yield* startAgents(() => reading(reached))
+      yield* Context.get(agents[0], EngineHealth).fresh
+      reached = isUp ? names : ["m1", "m2"]
+      const asking = yield* okToStopReport({ nodes: ["m2"], hosts: [], zones: [] }).pipe(
+        Effect.provideContext(agents[0]),
+        Effect.forkChild({ startImmediately: true })
+      )
+      yield* pass(3)
+      assert.strictEqual((yield* Fiber.join(asking)).isOk, isUp)
+    })
 )

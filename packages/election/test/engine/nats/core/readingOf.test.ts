@@ -163,6 +163,14 @@ it.for(faults)("finds [%s], and nothing else", ([expected, change]) => {
   assert.strictEqual(findings.map(({ code, level }) => `${level} ${code}`).join(), expected)
 })
 
+it.for([
+  ["stream write error: expected sequence does not match store", true],
+  ["stream assignment error: error creating store for stream", false]
+] as const)("suspects a full disk after %s: %s", ([error, isSuspect]) => {
+  const [finding] = readingOf(surveyOf(unhealthy(error))).findings
+  assert.strictEqual(finding?.remedy?.includes("free space"), isSuspect)
+})
+
 it("does not believe a server that started cut off, and calls itself the only holder of a replicated stream", () => {
   const { findings, groups } = readingOf({
     ...surveyOf((answers) => {
@@ -189,6 +197,20 @@ it("takes a server for down as soon as it is no longer advertised, though a lead
   assert.deepStrictEqual(
     members.flatMap(({ name, silence }) => (silence === undefined ? [] : [name])),
     [gone]
+  )
+})
+
+it("offers to remove servers only for a group whose copies are all down", () => {
+  const cluster = { replicas: [{ name: "gone", offline: true }] }
+  const lost = { name: "", config: { durable_name: "C" }, cluster }
+  const { groups } = readingOf({
+    ...surveyOf(() => undefined),
+    system: undefined,
+    consumers: new Map([["S", { found: [lost], silent: ["C"], unsupported: {} }]])
+  })
+  assert.deepStrictEqual(
+    groups.filter(({ recovery }) => recovery?.includes("peer-remove") === true).map(({ name }) => name),
+    ["S/C"]
   )
 })
 
