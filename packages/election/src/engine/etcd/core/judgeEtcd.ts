@@ -37,6 +37,7 @@ export const judgeEtcd = (view: View, needsCredentials: boolean): EngineVerdict 
       ...peerSchemes(view),
       ...spaceFindings(view, advise),
       ...stalls(view),
+      ...stuckInOldTerm(view),
       ...divergence(view),
       ...unstarted(view),
       ...notServing(view),
@@ -119,6 +120,23 @@ const stalls = ({ leader, running }: View): ReadonlyArray<Finding> => {
       members: [name],
       summary: `${name} knows the leader, but completes no linearizable read, so its clients wait`,
       remedy: "unless it is catching up, check its disk, and the network in both directions"
+    }))
+}
+
+/** Any message of a later term ends a member's own, unless its Raft loop waits for the disk. A broken connection shows only after seconds. */
+const stuckInOldTerm = ({ leader, running }: View): ReadonlyArray<Finding> => {
+  const lead = leader?.answers?.first
+  if (leader === undefined || lead?.log === undefined) return []
+  const { term } = lead.log
+  return running
+    .filter(({ first, last }) => first !== last && (last.log?.term ?? term) < term)
+    .filter(({ id, last }) => last.links.get(leader.id) === "up" && lead.links.get(id) === "up")
+    .map(({ name }) => ({
+      code: "etcd.stalled",
+      level: "problem",
+      members: [name],
+      summary: `${name} is connected to the leader ${leader.name}, but is stuck in an earlier term, as when its disk hangs, so its clients wait`,
+      remedy: "check its disk; if that works, check the network in both directions"
     }))
 }
 

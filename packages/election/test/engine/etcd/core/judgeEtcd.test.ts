@@ -115,6 +115,15 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     )
   })
 
+  it("blames the disk for a former leader that is connected, and stays in its term", () => {
+    const stuck = merged({ leader: n3, isConfirmed: false, log: { term: 1, committed: 1, applied: 1 } })
+    const { findings } = read({ n3: stuck })
+    assert.deepStrictEqual(
+      findings.map(({ code, members: named, remedy }) => [code, named, remedy?.split(";")[0]]),
+      [["etcd.stalled", ["n3"], "check its disk"]]
+    )
+  })
+
   it("blames the network for a member that has lost the leader and every connection", () => {
     const down = { cause: "unknown", detail: "" } as const
     const links = new Map([n1, n2].map((id) => [id, down]))
