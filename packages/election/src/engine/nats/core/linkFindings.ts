@@ -48,13 +48,15 @@ const missingRoutes = ({ contacts, entry }: NatsSurvey): ReadonlyArray<Finding> 
   })
 }
 
-/** The servers that run, while the entry has routes only to those that have reported. */
-const unrouted = (survey: NatsSurvey): ReadonlyArray<string> => {
-  const { entry, system } = survey
+/** The servers that have routes only to those that have reported. */
+const closedCircle = ({ entry, system }: NatsSurvey): ReadonlyArray<string> => {
   const near = (system?.servers ?? []).filter(({ server }) => server.cluster === entry?.cluster)
-  const own = near.find(({ server }) => server.name === entry?.server_name)
-  return (own?.data.remotes ?? Infinity) < near.length ? unreported(survey) : []
+  return near.flatMap(({ data, server }) => ((data.remotes ?? Infinity) < near.length ? [server.name] : []))
 }
+
+/** The servers that run, and that the entry has no route to. */
+const unrouted = (survey: NatsSurvey): ReadonlyArray<string> =>
+  closedCircle(survey).includes(survey.entry?.server_name ?? "") ? unreported(survey) : []
 
 /** Where the servers advertise nothing. */
 const strays = (survey: NatsSurvey): ReadonlyArray<Finding> => {
@@ -63,7 +65,7 @@ const strays = (survey: NatsSurvey): ReadonlyArray<Finding> => {
     .filter((name) =>
       contacts.some(({ info }) => info?.server_name === name && info.cluster === entry?.cluster)
     )
-    .map((name) => noRoute([name], `${name} has no route to ${entry?.server_name}`))
+    .map((name) => noRoute([name], `${name} has no route to ${namesOf(closedCircle(survey).toSorted())}`))
 }
 
 const tooFewRoutes = ({ system }: NatsSurvey): ReadonlyArray<Finding> => {

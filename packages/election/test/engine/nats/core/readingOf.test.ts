@@ -488,6 +488,19 @@ it("takes a stream that is listed without a server for one that does not answer"
   )
 })
 
+it("names every server that a running one has no route to, where none advertises its routes", () => {
+  const { findings } = readingOf(
+    surveyOf((answers) => {
+      const stray = present(answers.JSZ.findLast((report) => !leads(report))).server.name
+      answers.JSZ = answers.JSZ.filter(({ server }) => server.name !== stray)
+      answers.VARZ = answers.VARZ.filter(({ server }) => server.name !== stray)
+      for (const { data } of answers.VARZ) data.remotes = 1
+      for (const info of answers.infos) delete info.connect_urls
+    })
+  )
+  assert.match(findings.map(({ summary }) => summary).join("\n"), /^n\d has no route to n\d and n\d,/m)
+})
+
 it("judges no group from the side that has no route to servers that run", () => {
   const { findings, groups } = readingOf({
     ...surveyOf((answers) => {

@@ -104,9 +104,10 @@ export const noFailover = (view: ClusterView, shard: Shard): ReadonlyArray<Valke
     [!isHeard, ", because it is not in contact with enough primaries"],
     [!mayFailOver(successor), ", because cluster-replica-no-failover is set"]
   ] as const
-  const lacks = successor.answer.summary.keys === 0 ? "has no keys" : "lacks any writes since its link broke"
+  const isEmpty = successor.answer.summary.keys === 0
+  const lacks = isEmpty ? "has no keys" : "lacks any writes since its link broke"
   const condition =
-    stale !== "" ? "only if that is impossible, " : hasVotes ? "" : "if it is not merely cut off, "
+    stale !== "" || isEmpty ? "only if that is impossible, " : hasVotes ? "" : "if it is not merely cut off, "
   return [
     {
       code: "valkey.noFailover",

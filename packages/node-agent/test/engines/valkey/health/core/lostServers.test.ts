@@ -20,6 +20,11 @@ describe("the findings about servers that are gone, have moved, or have lost the
       /start it, but if it would come back without its data, promote a2:6379 first/
     ],
     [
+      "a stopped primary whose replica has been emptied",
+      (c) => c.dies("a"),
+      /with its data, or only if that is impossible, promote the replica, which has no keys/
+    ],
+    [
       "a failed primary without a replica",
       (c) => {
         c.forgets("a2")
