@@ -31,7 +31,6 @@ import { ValkeySurvey } from "./valkey/ValkeySurvey.ts"
 
 export type { Precheck } from "./valkey/checkRights.ts"
 export type { ClusterNode } from "./valkey/core/clusterNodes.ts"
-export { closeOpenSlots } from "./valkey/core/clusterView.ts"
 export { howToMakeRoom } from "./valkey/core/drainFit.ts"
 export type { Readiness, SlotWait } from "./valkey/core/readiness.ts"
 export type { ServerInfo } from "./valkey/core/serverInfo.ts"

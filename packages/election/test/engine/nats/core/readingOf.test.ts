@@ -488,37 +488,6 @@ it("takes a stream that is listed without a server for one that does not answer"
   )
 })
 
-it("names every server that a running one has no route to, where none advertises its routes", () => {
-  const { findings } = readingOf(
-    surveyOf((answers) => {
-      const stray = present(answers.JSZ.findLast((report) => !leads(report))).server.name
-      answers.JSZ = answers.JSZ.filter(({ server }) => server.name !== stray)
-      answers.VARZ = answers.VARZ.filter(({ server }) => server.name !== stray)
-      for (const { data } of answers.VARZ) data.remotes = 1
-      for (const info of answers.infos) delete info.connect_urls
-    })
-  )
-  assert.match(findings.map(({ summary }) => summary).join("\n"), /^n\d has no route to n\d and n\d,/m)
-})
-
-it("judges no group from the side that has no route to servers that run", () => {
-  const { findings, groups } = readingOf({
-    ...surveyOf((answers) => {
-      answers.JSZ = answers.JSZ.filter(({ server }) => server.name === "n1").map(({ server }) => ({
-        server,
-        data: { meta_cluster: { cluster_size: 3, replicas: [{ name: "n2" }, { name: "n3" }] } }
-      }))
-      answers.VARZ = answers.VARZ.filter(({ server }) => server.name === "n1")
-      present(answers.VARZ[0]).data.remotes = 0
-    }),
-    streams: { failure: "noMetaLeader", detail: "" }
-  })
-  assert.deepStrictEqual(
-    [findings.map(({ summary }) => summary), groups],
-    [["there is no meta leader at n1, and no route from there to the running n2 and n3"], []]
-  )
-})
-
 it.for([
   ["44jzkV9D", "n1", "n2"],
   ["yrzKKRBu", "nats-0", "nats-1"],

@@ -1,6 +1,4 @@
 /** Slots that no server serves, that servers disagree about, or that are half moved. */
-import { closeOpenSlots } from "@coterie/rebalancer/engine/valkey"
-
 import { fewOf } from "../../../../core/listed.ts"
 import { isCutOff, isUnknownAt } from "./busFindings.ts"
 import {
@@ -159,7 +157,7 @@ const howToAssign = (
   }
 }
 
-/** `--cluster fix` also closes open slots, which may delete keys: see `closeOpenSlots`. */
+/** `--cluster fix` also closes open slots. It gives one to the server with more of its keys, and a source that loses a slot deletes the rest. */
 export const beforeClusterFix = ({ answering }: ClusterView): string =>
   answering.some(({ node }) => node.openSlots.length > 0)
     ? "first finish moving the open slots, and then "
@@ -313,7 +311,7 @@ const openSlots = ({ answering, client, shards }: ClusterView): ReadonlyArray<Va
         impairs: "view"
       }),
       summary: `${fewOf(members)} ${open.length === 1 ? "has" : "have"} ${slotsName(ranges)} open for a move key by key, and no other slot can move meanwhile`,
-      remedy: `if no tool is moving them, ${closeOpenSlots(client, first.address)}`
+      remedy: `if no tool is moving them, first MIGRATE their remaining keys to the target with REPLACE, because --cluster fix may delete those; then run ${client} --cluster fix ${first.address}`
     },
     ...(unaware.length === 0 ? [] : [risk])
   ]

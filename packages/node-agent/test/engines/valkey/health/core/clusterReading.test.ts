@@ -301,14 +301,6 @@ describe("the findings about a Valkey Cluster", () => {
       /^problem valkey.replicaNotInSync: .* cannot read the snapshots.*\nnote valkey.mixedVersions.*$/
     ],
     [
-      "a replica that has not followed its primary to a new address",
-      (c) => {
-        c.unlinks("a2")
-        c.says("a2", { master_host: "10.0.0.9" })
-      },
-      /^problem valkey.replicaNotInSync: .* still connects to 10.0.0.9, the primary's former address; restart.*$/
-    ],
-    [
       "a replica that cannot connect",
       (c) => c.unlinks("a2"),
       /^problem valkey.replicaNotInSync: .* is not replicating; its log.*$/

@@ -25,6 +25,14 @@ describe("the findings about servers that are gone, have moved, or have lost the
       /with its data, or only if that is impossible, promote the replica, which has no keys/
     ],
     [
+      "a replica that has not followed its primary to a new address",
+      (c) => {
+        c.unlinks("a2")
+        c.says("a2", { master_host: "10.0.0.9" })
+      },
+      /^problem valkey.replicaNotInSync: .* still connects to 10.0.0.9, the primary's former address; restart.*$/
+    ],
+    [
       "a failed primary without a replica",
       (c) => {
         c.forgets("a2")

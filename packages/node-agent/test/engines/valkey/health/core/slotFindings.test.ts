@@ -56,15 +56,16 @@ it.each(["Valkey 9.1.0", "Redis 8.8.0"])(
   }
 )
 
-describe("while a slot is half moved, whose keys --cluster fix may delete", () => {
-  const lineAbout = (code: string, change: Change) =>
-    findingsAfter((cluster, isLater) => {
-      cluster.line("b", { openSlots: [7365] }, "b")
-      change(cluster, isLater)
-    })
-      .split("\n")
-      .find((line) => line.includes(code))
+/** The finding with this code, while `b` has an open slot. */
+const lineAbout = (code: string, change: Change) =>
+  findingsAfter((cluster, isLater) => {
+    cluster.line("b", { openSlots: [7365] }, "b")
+    change(cluster, isLater)
+  })
+    .split("\n")
+    .find((line) => line.includes(code))
 
+describe("while a slot is half moved, whose keys --cluster fix may delete", () => {
   it("slots without an owner get no command", () => {
     const line = lineAbout("valkey.unownedSlots", (c) => c.line("a", { slots: [{ first: 100, last: 5460 }] }))
     assert.include(line, "first finish moving the open slots")
