@@ -155,7 +155,7 @@ const unreportedConsumers = (
           code: "nats.noAnswer",
           level: "problem",
           predicate: "missing consumers that no answering server holds",
-          remedy: `bring back ${namesOf(holders)}, or create these consumers anew`
+          remedy: `bring back ${namesOf(holders)}; only if that is impossible, create these consumers anew`
         }
   })
 }

@@ -78,9 +78,10 @@ const reservation = (subject: string, noun: string, reserved = 0, max = 0): Read
           members: [],
           summary:
             reserved >= max
-              ? `streams have reserved all the ${noun} of ${subject}, so no new stream finds room there`
+              ? `streams have reserved all the ${noun} of ${subject}, so no new stream with max_bytes finds room there`
               : `streams have reserved over 90 % of the ${noun} of ${subject}, so a new one with max_bytes may find no room`,
-          remedy: "raise the limit, or lower their max_bytes, but not below what they hold"
+          // Past the limit, a server also refuses to lower a reservation.
+          remedy: `raise the limit${reserved > max ? "" : ", or lower their max_bytes, but not below what they hold"}`
         }
       ]
 
