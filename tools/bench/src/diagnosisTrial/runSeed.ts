@@ -52,7 +52,7 @@ const lacks = ({ findings }: Look, { code, members }: Finding) =>
 /** A copy may still be catching up after the last kill, so a no for such a reason is asked again, as `--wait` would. */
 const settled = async (ask: () => Promise<Verdict>, tries = 6): Promise<Verdict["stop"]> => {
   const { stop } = await ask()
-  const mayPass = stop.answer?.isOk === false && !stop.said.includes("would stop")
+  const mayPass = stop.answer?.isOk === false && !/(would|may) stop/.test(stop.said)
   return mayPass && tries > 1 ? pause(2000).then(() => settled(ask, tries - 1)) : stop
 }
 

@@ -139,9 +139,7 @@ export const okToStop = (reading: EngineReading, members: ReadonlyArray<string>)
   const findings = [...groupFindings(reading), ...reading.findings]
   const outages = findings.filter(({ level }) => level === "outage")
   const reasons = [
-    ...(stopped.length === 0
-      ? []
-      : [`${groupNames(stopped)} would stop${whoIsMissing(reading, stopped, gone)}`]),
+    ...stoppages(reading, stopped, gone),
     ...findings
       .filter(({ impairs, level }) => impairs === "view" && level !== "outage")
       .map(({ summary }) => summary),
@@ -169,7 +167,23 @@ export const okToStop = (reading: EngineReading, members: ReadonlyArray<string>)
   }
 }
 
-/** Such a finding first names the member that lacks links. It does not count towards a majority while another end remains. */
+/** An engine may promote a replica that lacks writes, or whose state we could not read. */
+const stoppages = (
+  reading: EngineReading,
+  groups: ReadonlyArray<ReplicaGroup>,
+  gone: ReadonlySet<string>
+): ReadonlyArray<string> => {
+  const byOutcome = Map.groupBy(groups, (group) => {
+    const copies = group.copies.map((copy) => (copy.state === "down" ? copy : asCurrent(copy)))
+    const mayFailOver = group.rule === "promotion" && survives({ ...group, copies }, gone)
+    return mayFailOver ? "may stop, or lose writes" : "would stop"
+  })
+  return [...byOutcome].map(
+    ([outcome, same]) => `${groupNames(same)} ${outcome}${whoIsMissing(reading, same, gone)}`
+  )
+}
+
+/** Such a finding first names the member that lacks links. It does not count towards a majority while another end remains, though a link that is down in one direction may still do. */
 const brokenLinks = (
   { findings }: EngineReading,
   groups: ReadonlyArray<ReplicaGroup>,
@@ -184,7 +198,7 @@ const brokenLinks = (
             group.copies.some(({ member }) => others.includes(member) && !gone.has(member))) &&
           !survives(group, new Set([...gone, first]))
       )
-      return stopped.length === 0 ? [] : [`${groupNames(stopped)} would stop, because ${summary}`]
+      return stopped.length === 0 ? [] : [`${groupNames(stopped)} may stop, because ${summary}`]
     })
 
 /** An impaired copy is no substitute for a sound one, and may come to lead. It may stop itself, to be replaced, while a sound copy remains. */

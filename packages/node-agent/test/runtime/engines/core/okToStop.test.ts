@@ -126,7 +126,7 @@ describe("okToStop", () => {
     const three = groupOf("db", { n1: "current", n2: "current", n3: "current" })
     const reasons = (group: typeof three, name: string) =>
       okToStop({ ...readingOf(five, group), findings }, [name]).reasons
-    assert.deepStrictEqual(reasons(three, "n1"), ["group db would stop, because no link"])
+    assert.deepStrictEqual(reasons(three, "n1"), ["group db may stop, because no link"])
     assert.deepStrictEqual(reasons(three, "n2"), [])
     assert.deepStrictEqual(reasons(groupOf("db", current), "n1"), [])
     assert.deepStrictEqual(reasons(groupOf("db", { n1: "current", n3: "current", n4: "current" }), "n1"), [])

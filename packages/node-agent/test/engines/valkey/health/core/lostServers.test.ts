@@ -232,3 +232,10 @@ describe("the findings about servers that are gone, have moved, or have lost the
     assert.isFalse(okToStop(readingAfter(change), ["a2:6379"]).isOk)
   )
 })
+
+it.each<[string, Change, string]>([
+  ["is down", (c) => c.dies("a2"), "would stop, because a2:6379 is down"],
+  ["has lost its link, and may take over all the same", (c) => c.unlinks("a2"), "may stop, or lose writes"]
+])("says what the stop of a primary does if its replica %s", (_, change, outcome) => {
+  assert.strictEqual(okToStop(readingAfter(change), ["a:6379"]).reasons[0], `shard 0-5460 ${outcome}`)
+})
