@@ -9,6 +9,7 @@ import {
   nameOf,
   unreported
 } from "./assets.ts"
+import { errorsOf, healthFindings, isAboutOff } from "./healthFindings.ts"
 import type { ListFailure, Listing, NatsSurvey } from "./NatsSurvey.ts"
 import { unnamedContacts } from "./servers.ts"
 import { graceMillis, millisOf, namesOf, perStream, subjectOf } from "./streamFindings.ts"
@@ -41,7 +42,7 @@ export const clusterFindings = (
   ...duplicateNames(survey),
   ...otherDomains(survey),
   ...backlog(survey),
-  ...healthErrors(survey, later)
+  ...healthFindings(survey, later)
 ]
 
 /** The members that run, but not JetStream. */
@@ -360,42 +361,3 @@ const backlog = ({ system }: NatsSurvey): ReadonlyArray<Finding> =>
       summary: `over ${pendingMax} API requests wait at ${name}, which drops them all at its limit`,
       remedy: "find the clients that create or look up streams and consumers so often"
     }))
-
-/** The states of the copies show these already, and with less flicker. Any error of a stream begins with "is not current". */
-const aboutProgress = /is not current$|catching up$|node unhealthy$|meta leader|still recovering/
-const aboutStorage =
-  /(write|apply|assignment) error|could not be recovered|corrupt|permission denied|no space|read-only/i
-const isAboutOff = (error: string): boolean => error.includes("(10076)")
-
-const errorsOf = ({ system }: NatsSurvey, name: string): ReadonlyArray<string> =>
-  (system?.health.find(({ server }) => server.name === name)?.data.errors ?? [])
-    .flatMap(({ error }) => error ?? [])
-    .toSorted()
-
-/** After a write to a full disk has failed, the error names only what followed from that. */
-const healthRemedy = (error: string): string => {
-  if (error.includes("ready for connections"))
-    return "it is starting, or shutting down in lame duck mode; start it again once it has stopped"
-  const disk = /write error|no space/i.test(error) ? "check the free space in its store_dir, " : ""
-  return `${disk}mend what its log names, and then restart it; keep its files`
-}
-
-const healthErrors = (survey: NatsSurvey, later: NatsSurvey | undefined): ReadonlyArray<Finding> =>
-  (survey.system?.health ?? []).flatMap(({ server: { name } }): ReadonlyArray<Finding> => {
-    const errors = errorsOf(survey, name).filter((error) => !aboutProgress.test(error) && !isAboutOff(error))
-    const again = new Set(later === undefined ? [] : errorsOf(later, name))
-    const lasting =
-      errors.find((error) => aboutStorage.test(error)) ?? errors.find((error) => again.has(error))
-    if (errors.length === 0) return []
-    const about = {
-      code: "nats.unhealthy",
-      members: [name],
-      summary: `${name} fails its own health check (${lasting ?? errors[0]})`,
-      remedy: healthRemedy(lasting ?? "")
-    }
-    return [
-      lasting === undefined
-        ? { ...about, level: "note", problemAfterMillis: graceMillis }
-        : { ...about, level: "problem", impairs: "copy" }
-    ]
-  })

@@ -49,14 +49,14 @@ const missingRoutes = ({ contacts, entry }: NatsSurvey): ReadonlyArray<Finding> 
 }
 
 /** The servers that have routes only to those that have reported. */
-const closedCircle = ({ entry, system }: NatsSurvey): ReadonlyArray<string> => {
+const withoutOtherRoutes = ({ entry, system }: NatsSurvey): ReadonlyArray<string> => {
   const near = (system?.servers ?? []).filter(({ server }) => server.cluster === entry?.cluster)
   return near.flatMap(({ data, server }) => ((data.remotes ?? Infinity) < near.length ? [server.name] : []))
 }
 
 /** The servers that run, and that the entry has no route to. */
 const unrouted = (survey: NatsSurvey): ReadonlyArray<string> =>
-  closedCircle(survey).includes(survey.entry?.server_name ?? "") ? unreported(survey) : []
+  withoutOtherRoutes(survey).includes(survey.entry?.server_name ?? "") ? unreported(survey) : []
 
 /** Where the servers advertise nothing. */
 const strays = (survey: NatsSurvey): ReadonlyArray<Finding> => {
@@ -65,7 +65,9 @@ const strays = (survey: NatsSurvey): ReadonlyArray<Finding> => {
     .filter((name) =>
       contacts.some(({ info }) => info?.server_name === name && info.cluster === entry?.cluster)
     )
-    .map((name) => noRoute([name], `${name} has no route to ${namesOf(closedCircle(survey).toSorted())}`))
+    .map((name) =>
+      noRoute([name], `${name} has no route to ${namesOf(withoutOtherRoutes(survey).toSorted())}`)
+    )
 }
 
 const tooFewRoutes = ({ system }: NatsSurvey): ReadonlyArray<Finding> => {

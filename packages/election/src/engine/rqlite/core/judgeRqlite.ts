@@ -235,7 +235,10 @@ const walBytesDue = 4 * 2 ** 20
 /** So many failures show that it has lasted. */
 const snapshotFailuresMax = 3
 
-/** The counters do not say which snapshot came last. Under heavy writes, a healthy node too passes its thresholds between two looks. */
+/**
+ * The counters do not say which snapshot came last, and under heavy writes a healthy node passes its thresholds too. So a snapshot that is due
+ * counts only where most have failed; elsewhere it must be several times overdue.
+ */
 const snapshotOverdue: Rule = ({ last: { counters, health }, name }) => {
   if (health === undefined || health.snapshotsUnfinished > 1) return undefined
   const { committed, database, lastSnapshotIndex, snapshotThreshold = Infinity } = health

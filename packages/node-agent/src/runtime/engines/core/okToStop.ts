@@ -183,7 +183,7 @@ const stoppages = (
   )
 }
 
-/** Such a finding first names the member that lacks links. It does not count towards a majority while another end remains, though a link that is down in one direction may still do. */
+/** Such a finding first names the member that lacks links. While another end remains, it does not count towards a majority. The link may still work in one direction, hence "may". */
 const brokenLinks = (
   { findings }: EngineReading,
   groups: ReadonlyArray<ReplicaGroup>,

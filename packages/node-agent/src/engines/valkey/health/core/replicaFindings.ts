@@ -221,7 +221,6 @@ const unlinked = (shard: Served, replica: Answering): Fault => {
     return {
       ...passing("problem"),
       summary: `${summary}: it still connects to ${dialed}, the primary's former address`,
-      // Valkey ignores CLUSTER REPLICATE of the primary that it has.
       remedy: "restart the replica with its nodes.conf"
     }
   const { "tls-cluster": isTlsPort, "tls-replication": usesTls } = replica.answer.settings ?? {}

@@ -1,0 +1,47 @@
+/** Servers that fail their own health check. */
+import type { Finding } from "../../../EngineReading.ts"
+import type { NatsSurvey } from "./NatsSurvey.ts"
+import { graceMillis } from "./streamFindings.ts"
+
+/** The states of the copies show these already, and with less flicker. Any error of a stream begins with "is not current". */
+const aboutProgress = /is not current$|catching up$|node unhealthy$|meta leader|still recovering/
+const aboutStorage =
+  /(write|apply|assignment) error|could not be recovered|corrupt|permission denied|no space|read-only/i
+
+/** Whether the error says that JetStream is turned off. */
+export const isAboutOff = (error: string): boolean => error.includes("(10076)")
+
+/** The errors of this server's health check, sorted. */
+export const errorsOf = ({ system }: NatsSurvey, name: string): ReadonlyArray<string> =>
+  (system?.health.find(({ server }) => server.name === name)?.data.errors ?? [])
+    .flatMap(({ error }) => error ?? [])
+    .toSorted()
+
+/** After a write to a full disk has failed, the error names only what followed from that. */
+const healthRemedy = (error: string): string => {
+  if (error.includes("ready for connections"))
+    return "it is starting, or shutting down in lame duck mode; start it again once it has stopped"
+  const disk = /write error|no space/i.test(error) ? "check the free space in its store_dir, " : ""
+  return `${disk}mend what its log names, and then restart it; keep its files`
+}
+
+/** A `later` survey tells whether a failure lasts. */
+export const healthFindings = (survey: NatsSurvey, later: NatsSurvey | undefined): ReadonlyArray<Finding> =>
+  (survey.system?.health ?? []).flatMap(({ server: { name } }): ReadonlyArray<Finding> => {
+    const errors = errorsOf(survey, name).filter((error) => !aboutProgress.test(error) && !isAboutOff(error))
+    const again = new Set(later === undefined ? [] : errorsOf(later, name))
+    const lasting =
+      errors.find((error) => aboutStorage.test(error)) ?? errors.find((error) => again.has(error))
+    if (errors.length === 0) return []
+    const about = {
+      code: "nats.unhealthy",
+      members: [name],
+      summary: `${name} fails its own health check (${lasting ?? errors[0]})`,
+      remedy: healthRemedy(lasting ?? "")
+    }
+    return [
+      lasting === undefined
+        ? { ...about, level: "note", problemAfterMillis: graceMillis }
+        : { ...about, level: "problem", impairs: "copy" }
+    ]
+  })
