@@ -16,7 +16,7 @@ export class Overrides extends Context.Service<
     readonly drainingNodes: Effect.Effect<ReadonlySet<string>>
     /**
      * The draining nodes, for a request that may follow a drain or an undrain at once: asks the leader. If `blocks` holds only because of what a
-     * member says itself, waits a few heartbeats, because that member may not have heard of its undrain yet.
+     * member says itself, waits up to 8 s, because that member may not have heard of its undrain yet.
      */
     confirmDraining(blocks: (draining: ReadonlySet<string>) => boolean): Effect.Effect<ReadonlySet<string>>
     /** The replicated document, to pass to a library or to change; undefined where the agents keep no overrides. */

@@ -12,8 +12,8 @@ import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import type { Overrides } from "./Overrides.ts"
 
-/** An undrain needs one heartbeat to reach its node, and the node's new label another to come back; twice that is enough. */
-const undrainHeartbeats = 4
+/** An undrain has to reach its node, and the node's new label has to come back. With gossip, each way can take several heartbeats. */
+const undrainHeartbeats = 20
 const undrainWaitMax = Duration.seconds(8)
 
 /** Takes part in the replication of the overrides until the scope closes. */
