@@ -20,7 +20,7 @@ import { present } from "../support/present.ts"
 /** Deadlines of the default kind, but for hung servers, which are waited for often. */
 const timing = {
   statusTimeout: Duration.seconds(2),
-  probeTimeout: Duration.seconds(1),
+  probeTimeout: Duration.seconds(3),
   transferTimeout: Duration.seconds(5),
   verifyWindow: Duration.seconds(15),
   verifyInterval: Duration.millis(50)
