@@ -9,6 +9,7 @@ import { isDowngrade } from "../../core/isDowngrade.ts"
 import { etcdRangeCall } from "../../reads/core/etcdReads.ts"
 import { silenceOf } from "../core/silenceOf.ts"
 import { type EngineHooks, type EngineHttp, makeEngineHttp } from "../EngineHttp.ts"
+import { originsAtPeerHosts } from "../raft/core/addressFindings.ts"
 import type { ListedMember } from "../raft/core/RaftSurvey.ts"
 import { type Follow, makeInspectCluster, type RaftReader } from "../raft/inspectCluster.ts"
 import { inspectGroups } from "../raft/inspectGroups.ts"
@@ -87,6 +88,7 @@ const makeReader = (
         }),
         { concurrent: true }
       ),
+    guess: auth === undefined ? originsAtPeerHosts : undefined,
     verifiesPeerHosts: true,
     isUnsure: isUnsureOfEtcd,
     judge: (view) => {

@@ -5,14 +5,14 @@ import { isDowngrade } from "../../core/isDowngrade.ts"
 import type { Finding } from "../../EngineReading.ts"
 import { silenceOf } from "../core/silenceOf.ts"
 import type { Reason } from "../transferLeadership.ts"
-import { announcedBy, isHiddenFromClients } from "./core/addressFindings.ts"
+import { announcedBy, isHiddenFromClients, wrongOrigin } from "./core/addressFindings.ts"
 import type { ClusterView } from "./core/clusterView.ts"
 import type { NodeState } from "./core/RaftSurvey.ts"
 
 /** Behind NAT a host may not reach its own public address, so a timeout proves nothing, and is not waited for long. */
 const timeoutMax = Duration.millis(500)
 
-/** Only where other members answer at their announced addresses: from behind a tunnel, none would. */
+/** Only where other members answer: from behind a tunnel, no announced address would work. */
 export const checkAnnounced = (
   engine: string,
   view: ClusterView<NodeState>,
@@ -28,26 +28,11 @@ export const checkAnnounced = (
   return Effect.match(ask(origin, Duration.min(timeout, timeoutMax)), {
     onSuccess: () => [],
     onFailure: (reason): ReadonlyArray<Finding> => {
-      const { cause } = silenceOf("detail" in reason ? reason.detail : reason.message)
-      const why = causes[cause]
-      return why === undefined
-        ? []
-        : [
-            {
-              code: `${engine}.wrongAddress`,
-              level: "problem",
-              members: [self.name],
-              cause,
-              summary: `${self.name} runs, but announces ${origin} to clients, ${why}`,
-              remedy: `${cause === "refused" ? "have it listen there, or " : ""}correct the address that it announces`
-            }
-          ]
+      const silence = silenceOf("detail" in reason ? reason.detail : reason.message)
+      const finding = wrongOrigin(self.name, origin, silence)
+      return ["refused", "nameNotFound", "certificate"].includes(silence.cause)
+        ? [{ ...finding, code: `${engine}.${finding.code}` }]
+        : []
     }
   })
-}
-
-const causes: Readonly<Record<string, string>> = {
-  refused: "which refuses connections",
-  nameNotFound: "whose host name is not found",
-  certificate: "for which its certificate is not valid"
 }

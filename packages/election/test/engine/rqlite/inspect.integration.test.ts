@@ -124,14 +124,14 @@ const bootstrappedAlone = Effect.fnUntraced(function* ({ groups, n1, rqlited }: 
   yield* untilFaults(groups, ["1 down", "1 silent: otherCluster"])
 }, Effect.scoped)
 
-const announcesAnotherPort = Effect.fnUntraced(function* ({ n2, rqlited, tls }: World) {
-  const [http, raft, other] = yield* Effect.promise(() => freePorts(3))
+const announcesAnotherHost = Effect.fnUntraced(function* ({ n2, rqlited, tls }: World) {
+  const [http, raft] = yield* Effect.promise(() => freePorts(2))
   const addresses = [`-http-addr=127.0.0.1:${http}`, `-raft-addr=127.0.0.1:${raft}`]
   yield* rqlited("4", [
     "-node-id=4",
     "-raft-non-voter",
     ...addresses,
-    `-http-adv-addr=127.0.0.2:${other}`,
+    `-http-adv-addr=127.0.0.2:${http}`,
     `-join=${n2.raftAddress}`
   ])
   const beside = yield* driverAt(`https://127.0.0.1:${http}`, { tls })
@@ -142,6 +142,11 @@ const announcesAnotherPort = Effect.fnUntraced(function* ({ n2, rqlited, tls }: 
   yield* Effect.repeat(Effect.delay(inspect, "200 millis"), {
     until: (reading) => reading?.findings.some(({ code }) => code === "rqlite.wrongAddress") === true
   })
+  const { findings, members } = yield* present((yield* driverAt(n2.url, { tls })).inspect)({
+    timeout: Duration.seconds(8)
+  })
+  assert.include(findings.find(({ code }) => code === "rqlite.wrongAddress")?.members, "4")
+  assert.deepInclude(members.at(-1), { address: `https://127.0.0.1:${http}`, silence: undefined })
 }, Effect.scoped)
 
 const oneIdTwice = Effect.fnUntraced(function* ({ groups, n1, n2, n3, rqlited, tls }: World) {
@@ -212,7 +217,7 @@ describe.skipIf(!available)("the inspection of rqlite", () => {
           silences,
           bootstrappedAlone,
           oneIdTwice,
-          announcesAnotherPort
+          announcesAnotherHost
         ])
           yield* step(world)
       }),

@@ -30,6 +30,7 @@ export const judgeEtcd = (view: View, needsCredentials: boolean): EngineVerdict 
     engine: "etcd",
     series: /^\d+\.\d+/,
     recovery,
+    toleratesOneWayLinks: true,
     findings: [
       ...isolated(view),
       ...foreign(view),

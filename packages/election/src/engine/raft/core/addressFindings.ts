@@ -1,14 +1,15 @@
 /** Addresses that members announce, and that their clients or peers cannot use. */
 import { isDowngrade } from "../../../core/isDowngrade.ts"
-import type { Finding } from "../../../EngineReading.ts"
+import type { Finding, MemberSilence } from "../../../EngineReading.ts"
 import type { ClusterView } from "./clusterView.ts"
 import type { ListedMember, NodeState } from "./RaftSurvey.ts"
 
 type View = ClusterView<NodeState>
 
-/** What the list of members alone shows. */
+/** The findings about the addresses in the list of members. */
 export const addressFindings = (view: View): ReadonlyArray<Finding> => [
   ...plainAddresses(view),
+  ...foundElsewhere(view),
   ...localClientAddresses(view),
   ...localPeerAddresses(view)
 ]
@@ -28,6 +29,52 @@ export const announcedBy = ({ running }: View, id: string): string | undefined =
   running
     .flatMap(({ last }) => last.members)
     .find((member) => member.id === id && member.origin !== undefined)?.origin
+
+/**
+ * Where members may listen that their peers reach, and that we don't reach at the address they announce: on the host of their peer address, at
+ * the announced port or the local node's. Each origin comes with that peer address.
+ */
+export const originsAtPeerHosts = ({ local, members }: View): ReadonlyMap<string, string> =>
+  new Map(
+    members
+      .filter(({ isReachedByPeers, silence }) => isReachedByPeers === true && silence?.cause !== "login")
+      .flatMap(({ origin, peerAddress }) =>
+        (origin === undefined ? [] : [origin, local])
+          .flatMap((sample) => atPeerHost(sample, peerAddress) ?? [])
+          .map((guess) => [guess, peerAddress] as const)
+      )
+  )
+
+/** The origin with the scheme and port of the sample, on the host of a peer address. */
+export const atPeerHost = (sample: string, peerAddress: string): string | undefined => {
+  const url = URL.parse(sample)
+  return URL.parse(`${url?.protocol}//${peerAddress.replace(/:\d+$/, "")}:${url?.port}`)?.origin
+}
+
+const failures: Readonly<Record<string, string>> = {
+  refused: "which refuses connections",
+  timedOut: "which does not answer in time",
+  nameNotFound: "whose host name is not found",
+  certificate: "for which its certificate is not valid"
+}
+
+/** A member that runs, and cannot be reached at the origin that it announces. */
+export const wrongOrigin = (name: string, origin: string, { cause }: MemberSilence): Finding => ({
+  code: "wrongAddress",
+  level: "problem",
+  members: [name],
+  cause,
+  summary: `${name} runs, but announces ${origin} to clients, ${failures[cause] ?? "which does not lead to it"}`,
+  remedy: `${cause === "refused" ? "have it listen there, or " : ""}correct the address that it announces`
+})
+
+const foundElsewhere = (view: View): ReadonlyArray<Finding> =>
+  view.running.flatMap((member) => {
+    const origin = announcedBy(view, member.id)
+    return member.announcedSilence === undefined || origin === undefined || isHiddenFromClients(view, member)
+      ? []
+      : [wrongOrigin(member.name, origin, member.announcedSilence)]
+  })
 
 const plainAddresses = ({ local, members }: View): ReadonlyArray<Finding> =>
   members

@@ -16,6 +16,8 @@ interface AskedMember<State extends NodeState> extends ListedMember {
   readonly movedTo: string | undefined
   /** The id of the node that has its peer address now, if that is no member's id. */
   readonly newId?: string | undefined
+  /** Why the address that it announces to clients fails, if it answers at another one. */
+  readonly announcedSilence?: MemberSilence | undefined
 }
 
 /** A member, and the state of its copy. */
@@ -148,11 +150,8 @@ const askedMember = <State extends NodeState>(
   own: ReadonlyArray<Answers<State>>
 ): AskedMember<State> => {
   const origin = originOf(member, survey)
-  // Clients use the advertised address, so an answer at a remembered one does not make up for its silence.
-  const isUnreachable = origin !== undefined && survey.silences.has(origin)
-  const answers =
-    own.find((node) => isNode(member, node.last) && (!isUnreachable || node.origin === survey.local)) ??
-    own.find((node) => node.origin === origin && node.last.id === undefined)
+  const found = own.filter(({ last }) => isNode(member, last))
+  const answers = found[0] ?? own.find((node) => node.origin === origin && node.last.id === undefined)
   const peerPort = survey.peerPorts?.get(member.id)
   if (answers !== undefined)
     return {
@@ -161,6 +160,9 @@ const askedMember = <State extends NodeState>(
       origin: answers.origin,
       answers,
       peerPort,
+      announcedSilence: isElsewhere(found, [origin, survey.local])
+        ? silenceAt(origin, survey, own)
+        : undefined,
       silence: undefined,
       isReachedByPeers: undefined,
       movedTo: undefined
@@ -189,6 +191,10 @@ const askedMember = <State extends NodeState>(
     isReachedByPeers: links.length === 0 ? undefined : links.includes("up")
   }
 }
+
+/** Whether a member has answered, and at none of these origins. */
+const isElsewhere = (found: ReadonlyArray<Answers<NodeState>>, origins: ReadonlyArray<string | undefined>) =>
+  found.length > 0 && found.every(({ origin }) => !origins.includes(origin))
 
 const hasNewId = (member: ListedMember, { id, members, peerAddress }: NodeState): boolean =>
   peerAddress === member.peerAddress && [member, ...members].every((one) => one.id !== id)

@@ -21,6 +21,8 @@ export interface EngineVerdict extends Pick<EngineReading, "findings" | "uncheck
   readonly series: RegExp
   /** How to go on if a majority of the voters is gone for good. */
   readonly recovery: string
+  /** Two members work together as long as one of them can connect to the other. */
+  readonly toleratesOneWayLinks?: boolean
 }
 
 /** The reading of the cluster whose group has this name. */
@@ -30,7 +32,7 @@ export const raftReading = (group: string, view: View, verdict: EngineVerdict): 
     ...changedIds(view),
     ...strays(view),
     ...addressFindings(view),
-    ...cutLinks(view),
+    ...cutLinks(view, verdict),
     ...mixedVersions(view, series)
   ]
   const prefixed = (finding: Finding): Finding => ({ ...finding, code: `${engine}.${finding.code}` })
@@ -201,16 +203,22 @@ export const linkFault = ({ cause, detail }: MemberSilence) => {
 }
 
 /** Cuts between members that both work. While there is a leader, they stop nothing until one end leads. */
-const cutLinks = ({ leader, running }: View): ReadonlyArray<Finding> => {
+const cutLinks = (
+  { leader, running }: View,
+  { toleratesOneWayLinks }: EngineVerdict
+): ReadonlyArray<Finding> => {
   const working = running.filter(({ state }) => state !== "cutOff")
-  return working.flatMap(({ last, name }) => {
+  return working.flatMap(({ id, last, name }) => {
     const cuts = working.flatMap((other) => {
       const link = last.links.get(other.id) ?? "up"
       return link === "up" || other.id === last.leader ? [] : [{ ...other, ...linkFault(link) }]
     })
     return [...Map.groupBy(cuts, ({ why }) => why)].map(([why, same]): Finding => ({
       code: "linkDown",
-      impairs: "link",
+      impairs:
+        toleratesOneWayLinks === true && same.every((other) => other.last.links.get(id) === "up")
+          ? undefined
+          : "link",
       level: leader === undefined && why !== "" ? "problem" : "note",
       problemAfterMillis: linkMillisMax,
       members: [name, ...namesOf(same)],

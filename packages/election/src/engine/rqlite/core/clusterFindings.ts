@@ -1,6 +1,7 @@
 /** Nodes that do not find each other: they have moved, are cut off, or have formed no cluster together. */
 import { quorumSize } from "../../../core/quorumSize.ts"
 import type { Finding } from "../../../EngineReading.ts"
+import { atPeerHost, originsAtPeerHosts } from "../../raft/core/addressFindings.ts"
 import type { ClusterView } from "../../raft/core/clusterView.ts"
 import { linkFault, listed, namesOf } from "../../raft/core/raftReading.ts"
 import type { RqliteState } from "./RqliteState.ts"
@@ -105,12 +106,11 @@ export const whyNotJoined = ({ counters, health }: RqliteState): string =>
     : `its discovery fails (${health.discoveryError.slice(0, 200)}); check DNS and -disco-config`
 
 /** rqlite lists a node's URL only while it reaches that node. But nodes on hosts of their own mostly share one HTTP port. */
-export const guessOrigins = ({ local, members, running, strays }: View): ReadonlyMap<string, string> => {
-  const sample = URL.parse(
+export const guessOrigins = (view: View): ReadonlyMap<string, string> => {
+  const { local, members, running, strays } = view
+  const sample =
     running.flatMap(({ last }) => last.members).find(({ origin }) => origin !== undefined)?.origin ?? local
-  )
-  const at = (peer: string) =>
-    URL.parse(`${sample?.protocol}//${peer.replace(/:\d+$/, "")}:${sample?.port}`)?.origin
+  const at = (peer: string) => atPeerHost(sample, peer)
   if (members.length === 0) {
     // The cluster that a new node joins may list it already, and fail to reach it.
     const { counters, peerAddress = "" } = strays[0]?.last ?? {}
@@ -121,10 +121,9 @@ export const guessOrigins = ({ local, members, running, strays }: View): Readonl
     ...members.map(({ peerAddress }) => peerAddress),
     ...running.flatMap(({ last }) => foreignLeaderOf(last) ?? [])
   ]
-  return new Map(
-    [...Map.groupBy(peers, at)].flatMap(([origin, [peer = "", ...neighbours]]) => {
-      const isKnown = members.some((member) => member.peerAddress === peer && member.origin !== undefined)
-      return origin === undefined || isKnown || neighbours.length > 0 ? [] : [[origin, peer] as const]
-    })
-  )
+  const unlisted = [...Map.groupBy(peers, at)].flatMap(([origin, [peer = "", ...neighbours]]) => {
+    const isKnown = members.some((member) => member.peerAddress === peer && member.origin !== undefined)
+    return origin === undefined || isKnown || neighbours.length > 0 ? [] : [[origin, peer] as const]
+  })
+  return new Map([...unlisted, ...originsAtPeerHosts(view)])
 }

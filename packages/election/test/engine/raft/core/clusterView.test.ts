@@ -1,7 +1,10 @@
 import { expect, it } from "vitest"
 
+import { originsAtPeerHosts } from "../../../../src/engine/raft/core/addressFindings.ts"
 import { clusterView } from "../../../../src/engine/raft/core/clusterView.ts"
 import { raftReading } from "../../../../src/engine/raft/core/raftReading.ts"
+
+const verdict = { engine: "e", series: /./, recovery: "", findings: [], unchecked: [] }
 
 const member = (id: string, origin = `http://${id}`) => ({
   id,
@@ -11,7 +14,7 @@ const member = (id: string, origin = `http://${id}`) => ({
   origin
 })
 
-it("a member that announces an unknown name is silent, though it still answers at its remembered address", () => {
+it("a member that announces an unknown name and answers elsewhere is a problem, but its copy counts", () => {
   const members = [member("a"), member("b", "http://gone")]
   const answers = ["a", "b"].map((id) => {
     const state = { id, members, leader: "a", log: { term: 1, committed: 1, applied: 1 }, links: new Map() }
@@ -24,7 +27,49 @@ it("a member that announces an unknown name is silent, though it still answers a
     silences: new Map([["http://gone", silence]]),
     remembered: [member("a"), member("b")]
   })
-  expect(view.members.map((found) => found.silence)).toEqual([undefined, silence])
+  const { findings, groups } = raftReading("g", view, verdict)
+  expect(findings).toMatchObject([
+    {
+      level: "problem",
+      summary: "b runs, but announces http://gone to clients, whose host name is not found"
+    }
+  ])
+  expect(groups[0].copies.map(({ state }) => state)).toEqual(["current", "current"])
+})
+
+it("a silent member is sought on its peer host only while its peers reach it", () => {
+  const members = [member("a"), { ...member("b", "http://gone:7"), peerAddress: "b:9" }]
+  const sought = ["up", { cause: "refused", detail: "" }].map((link) => {
+    const state = { id: "a", members, leader: "a", links: new Map([["b", link]]) }
+    const view = clusterView({
+      local: "http://a:8",
+      answers: [{ origin: "http://a:8", first: state, last: state }],
+      silences: new Map([["http://gone:7", { cause: "refused", detail: "" }]]),
+      remembered: []
+    })
+    return Array.from(originsAtPeerHosts(view).keys())
+  })
+  expect(sought).toEqual([["http://b:7", "http://b:8"], []])
+})
+
+it.for([
+  { toleratesOneWayLinks: true, back: "up", impairs: undefined },
+  { toleratesOneWayLinks: true, back: { cause: "unknown", detail: "" }, impairs: "link" },
+  { toleratesOneWayLinks: false, back: "up", impairs: "link" }
+])("a link that works one way counts where the engine can use it: %o", ({ back, impairs, ...engine }) => {
+  const members = ["a", "b", "c"].map((id) => member(id))
+  const links = new Map([
+    ["b", new Map([["c", { cause: "unknown", detail: "" }]])],
+    ["c", new Map([["b", back]])]
+  ])
+  const answers = members.map(({ id, origin }) => {
+    const log = { term: 1, committed: 1, applied: 1 }
+    const state = { id, members, leader: "a", log, links: links.get(id) ?? new Map() }
+    return { origin, first: state, last: state }
+  })
+  const view = clusterView({ local: "http://a", answers, silences: new Map(), remembered: [] })
+  const [finding] = raftReading("g", view, { ...verdict, ...engine }).findings
+  expect([finding.code, finding.impairs]).toEqual(["e.linkDown", impairs])
 })
 
 const readingOf = (members: ReadonlyArray<ReturnType<typeof member>>, asked: object, links = new Map()) => {
@@ -33,7 +78,7 @@ const readingOf = (members: ReadonlyArray<ReturnType<typeof member>>, asked: obj
     return { origin, first: state, last: state }
   })
   const view = clusterView({ local: answers[0].origin, answers, silences: new Map(), remembered: [] })
-  return raftReading("g", view, { engine: "e", series: /./, recovery: "", findings: [], unchecked: [] })
+  return raftReading("g", view, verdict)
 }
 
 it("a member that announces localhost is a problem, also when it is the one that is asked", () => {

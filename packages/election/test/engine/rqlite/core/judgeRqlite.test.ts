@@ -357,7 +357,7 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
       silences: new Map([[present(leader.members[2]?.origin), { cause: "refused", detail: "" }]]),
       remembered: []
     })
-    assert.deepInclude(members[2], { movedTo: undefined, silence: { cause: "refused", detail: "" } })
+    assert.deepInclude(members[2], { movedTo: undefined, announcedSilence: { cause: "refused", detail: "" } })
   })
 
   it("says to replace a node only if a quorum remains without it", () => {
