@@ -124,6 +124,17 @@ const isDead = (cause: string) => (reading: EngineReading) => {
   )
 }
 
+/** JetStream chooses a consumer's server at random. */
+const putConsumerOnN3 = ({ nats }: World) =>
+  Effect.gen(function* () {
+    yield* ask(nats, "$JS.API.CONSUMER.DELETE.S.single")
+    yield* askUntilDone(nats, "$JS.API.CONSUMER.CREATE.S.single", {
+      stream_name: "S",
+      config: { durable_name: "single", num_replicas: 1 }
+    })
+    return yield* ask(nats, "$JS.API.CONSUMER.INFO.S.single")
+  }).pipe(Effect.repeat({ until: ({ cluster }) => cluster?.leader === "n3" }))
+
 const namesADeadServer = Effect.fnUntraced(function* ({ n3, ordinary, system }: World) {
   const watching = yield* ordinary()
   const beside = yield* driverAt(n3.url, { auth: login("old") })
@@ -176,6 +187,18 @@ for (const { available, name, program } of requireVersions("nats", "inspecting N
           yield* findsFullLimits(world)
           yield* namesAStranger(world, yield* namesADeadServer(world), present(program))
         })
+    )
+
+    it.live("names a consumer whose only server is down, also with the system account", () =>
+      Effect.gen(function* () {
+        const world = yield* start(program)
+        yield* ask(world.nats, "$JS.API.STREAM.DELETE.SOLO")
+        yield* putConsumerOnN3(world)
+        yield* world.n3.kill
+        yield* eventually(yield* world.system(), ({ findings, groups }) =>
+          assert.match(JSON.stringify([findings, groups]), /S\/single/)
+        )
+      })
     )
   })
 }

@@ -1,5 +1,6 @@
 /** All that the servers of a NATS cluster answered in one inspection. */
 import type { MemberSilence } from "../../../EngineReading.ts"
+import type { Validity } from "../../raft/core/certificateFindings.ts"
 import type { ServerInfo } from "../greeting.ts"
 import type {
   AccountReport,
@@ -17,6 +18,14 @@ export interface Contact {
   readonly info: ServerInfo | undefined
   /** Why no client can use it. */
   readonly silence: MemberSilence | undefined
+}
+
+/** A route port at which a server answers. */
+export interface RoutePort {
+  /** Of its server; the port's address if that is not known. */
+  readonly name: string
+  /** Empty without TLS. */
+  readonly chain: ReadonlyArray<Validity>
 }
 
 /** A stream's consumers, or the account's streams. */
@@ -44,7 +53,7 @@ export interface SystemReports {
 /** What JetStream answered by way of one server. */
 export interface JetStreamAnswers {
   readonly streams: Listing<Stream> | ListFailure
-  /** By stream. Empty with `system`, whose reports have them. */
+  /** By stream. With `system`, only of streams that have a consumer which no server reports. */
   readonly consumers: ReadonlyMap<string, Listing<Consumer> | ListFailure>
   /** The name of the own account, and its limits, where the user may ask. */
   readonly account: string | undefined
@@ -61,8 +70,10 @@ export interface NatsSurvey extends JetStreamAnswers {
   readonly nameOfPeer?: (id: string, names: Iterable<string>) => string
   /** The address that each server had in earlier inspections, by name; undefined if that was never known. */
   readonly remembered: ReadonlyMap<string, string | undefined>
-  /** The configured route addresses at which no server answers; asked only while servers are missing. */
+  /** The configured route addresses at which no server answers; asked only while servers or routes are missing. */
   readonly deadRoutes: ReadonlyArray<Contact>
+  /** Those at which a server does answer. */
+  readonly routePorts?: ReadonlyArray<RoutePort>
 }
 
 /** Whether two reports come from one server. A name is unique only within a cluster, and a cluster's only within a domain. */

@@ -120,7 +120,8 @@ const unlistedConsumers = (
         code: "nats.noList",
         level: "outage",
         members: [],
-        summary: `${subjectOf("stream", streams)} not listing consumers in time`
+        summary: `${subjectOf("stream", streams)} not listing consumers in time`,
+        remedy: "JetStream waits for every consumer's leader, so bring back the servers that are missing"
       }
     ]
   if (!failed.has("noTime")) return []
@@ -136,9 +137,9 @@ const unlistedConsumers = (
   ]
 }
 
-/** The list counts all consumers of a stream, and the reports have only those of servers that answer. */
+/** The list counts all consumers of a stream, and the reports have only those of servers that answer. A listing of the consumers would say more. */
 const unreportedConsumers = (
-  { streams }: NatsSurvey,
+  { consumers, streams }: NatsSurvey,
   members: ReadonlyArray<EngineMember>,
   assets: ReadonlyArray<Asset>
 ): ReadonlyArray<Finding> => {
@@ -150,6 +151,7 @@ const unreportedConsumers = (
     const reported = asset.copies?.flatMap(({ held }) => held.consumer_detail ?? []).map(({ name }) => name)
     return reported === undefined ||
       holders.length === 0 ||
+      consumers.has(asset.name) ||
       new Set(reported).size >= (counts.get(asset.name) ?? 0)
       ? undefined
       : {

@@ -75,15 +75,36 @@ export const askJetStream = Effect.fnUntraced(function* (
     ],
     { concurrency: "unbounded" }
   )
-  const consumed = system === undefined && driver.options.consumers && "found" in streams ? streams.found : []
+  const listed = driver.options.consumers && "found" in streams ? streams.found : []
+  const consumed = system === undefined ? listed : withUnreportedConsumers(listed, system, account, server)
+  const listings = yield* listConsumers(inquiry, consumed)
   return {
     streams,
-    consumers: yield* listConsumers(inquiry, consumed),
+    // The reports say enough where a listing has failed.
+    consumers: new Map(listings.filter(([, listing]) => system === undefined || "found" in listing)),
     system,
     account,
     limits: limits === undefined ? undefined : decodeAccount(limits)
   }
 })
+
+/** A consumer whose servers are all down is in no server's report, but its stream still counts it. */
+const withUnreportedConsumers = (
+  streams: ReadonlyArray<Stream>,
+  { jetStream }: SystemReports,
+  account: string | undefined,
+  server: ServerInfo
+): ReadonlyArray<Stream> => {
+  if (haveAllAnswered(jetStream, server)) return []
+  const copies = jetStream
+    .flatMap(({ data }) => data.account_details ?? [])
+    .flatMap(({ id, stream_detail }) => (id === (account ?? id) ? (stream_detail ?? []) : []))
+  const byStream = Map.groupBy(copies, ({ config }) => config.name)
+  return streams.filter(({ config, state }) => {
+    const reported = (byStream.get(config.name) ?? []).flatMap(({ consumer_detail }) => consumer_detail ?? [])
+    return (state.consumer_count ?? 0) > new Set(reported.map(({ name }) => name)).size
+  })
+}
 
 const ask = ({ address, driver, left }: Inquiry, request: NatsRequest, timeoutMax = Duration.infinity) =>
   Effect.flatMap(left, (timeout) => driver.client.ask(request, Duration.min(timeout, timeoutMax), address))
@@ -220,7 +241,7 @@ const listConsumers = (inquiry: Inquiry, streams: ReadonlyArray<Stream>) =>
       return [stream, listing] as const
     }),
     { concurrency }
-  ).pipe(Effect.map((listings) => new Map(listings)))
+  )
 
 const noTime: ListFailure = { failure: "noTime", detail: "no time was left" }
 

@@ -3,6 +3,7 @@ import { Duration, Effect } from "effect"
 
 import { silenceOf } from "../../core/silenceOf.ts"
 import { within } from "../../EngineHttp.ts"
+import { readPeerChain } from "../../raft/certificates.ts"
 import type { Contact, NatsSurvey } from "../core/NatsSurvey.ts"
 import { greet, hostAndPort } from "../greeting.ts"
 import { nameOfPeer } from "../peerNames.ts"
@@ -16,7 +17,7 @@ export const normalized = (address: string): ReadonlyArray<string> => {
   return url === null ? [] : [`${url.hostname}:${hostAndPort(address).port}`]
 }
 
-/** Adds the routes that are dead, and the servers that still greet clients beside a route. It sends them nothing. */
+/** Adds the routes that are dead, and the servers that still greet clients beside a route. It sends nothing but a TLS handshake. */
 export const findMissing = Effect.fnUntraced(function* (
   survey: NatsSurvey,
   missing: ReadonlyArray<string>,
@@ -39,9 +40,17 @@ export const findMissing = Effect.fnUntraced(function* (
   const untried = routes
     .flatMap(beside)
     .filter((one) => !survey.contacts.some(({ address }) => address === one))
-  const [atRoutes, atClients] = yield* Effect.all([greetAll(routes, timeout), greetAll(untried, timeout)], {
-    concurrency: 2
-  })
+  const atOnce = { concurrency: "unbounded" } as const
+  const [atRoutes, atClients] = yield* Effect.all(
+    [
+      Effect.forEach(routes, (route) => tryRoute(route, timeout), atOnce),
+      Effect.forEach(untried, (address) => tryGreeting(address, timeout), atOnce)
+    ],
+    atOnce
+  )
+  const nameAt = (route: string) =>
+    [...survey.contacts, ...atClients].find(({ address }) => beside(route).includes(address))?.info
+      ?.server_name ?? route
   const dead = atRoutes.filter(({ silence }) => silence !== undefined)
   const certain = dead.filter(({ silence }) => silence?.cause !== "timedOut")
   const found = atClients.filter(
@@ -63,21 +72,33 @@ export const findMissing = Effect.fnUntraced(function* (
   return {
     ...survey,
     contacts: [...survey.contacts, ...found],
+    routePorts: atRoutes.flatMap(({ address, chain, info }) =>
+      info === undefined && chain.length === 0 ? [] : [{ name: info?.server_name ?? nameAt(address), chain }]
+    ),
     deadRoutes: certain.length > 0 || Duration.toMillis(timeout) < 1000 ? certain : dead
   }
 })
 
-const greetAll = (addresses: ReadonlyArray<string>, timeout: Duration.Duration) =>
-  Effect.forEach(
-    addresses,
-    (address) =>
-      Effect.match(within(timeout)(greet(address)), {
-        onSuccess: (info): Contact => ({ address, info, silence: undefined }),
-        onFailure: (failure): Contact => ({
-          address,
-          info: undefined,
-          silence: failure._tag === "ProtocolViolation" ? undefined : silenceOf(failure)
-        })
-      }),
-    { concurrency: "unbounded" }
+const tryGreeting = (address: string, timeout: Duration.Duration) =>
+  Effect.match(within(timeout)(greet(address)), {
+    onSuccess: (info): Contact => ({ address, info, silence: undefined }),
+    onFailure: (failure): Contact => ({
+      address,
+      info: undefined,
+      silence: failure._tag === "ProtocolViolation" ? undefined : silenceOf(failure)
+    })
+  })
+
+/** A route port with TLS says nothing before the handshake. One without it would log ours as an error, so it gets time to speak first. */
+const tryRoute = (address: string, timeout: Duration.Duration) =>
+  Effect.raceFirst(
+    Effect.map(tryGreeting(address, timeout), (contact) => ({ ...contact, chain: [] })),
+    readPeerChain(`https://${address}`, undefined, timeout).pipe(
+      Effect.delay(Duration.times(timeout, 0.3)),
+      Effect.flatMap((chain) =>
+        chain.length === 0
+          ? Effect.never
+          : Effect.succeed({ address, info: undefined, silence: undefined, chain })
+      )
+    )
   )

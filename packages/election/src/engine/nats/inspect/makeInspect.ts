@@ -1,6 +1,6 @@
 /** Inspects a NATS cluster: connects to every server, and asks JetStream by way of one that has a meta leader. */
 import { monotonicMillis } from "@coterie/membership"
-import { Duration, Effect, Fiber, Result } from "effect"
+import { Clock, Duration, Effect, Fiber, Result } from "effect"
 
 import { type ConsensusGroups, Unauthorized, Unavailable } from "../../../ConsensusGroups.ts"
 import type { EngineReading } from "../../../EngineReading.ts"
@@ -9,6 +9,7 @@ import { within } from "../../EngineHttp.ts"
 import { during } from "../../transferLeadership.ts"
 import type { Contact, JetStreamAnswers, NatsSurvey } from "../core/NatsSurvey.ts"
 import { readingOf } from "../core/readingOf.ts"
+import { routeFindings } from "../core/routeFindings.ts"
 import type { Driver } from "../driver.ts"
 import { greet } from "../greeting.ts"
 import { nameOfPeer } from "../peerNames.ts"
@@ -62,8 +63,9 @@ export const makeInspect = (driver: Driver): NonNullable<ConsensusGroups["Servic
       const missing = first.members.flatMap(({ address, name, silence }) =>
         address === undefined && silence?.cause === "unknown" ? [name] : []
       )
-      const found =
-        missing.length === 0 && !isCutOff(survey) ? survey : yield* findMissing(survey, missing, left)
+      const isWhole =
+        missing.length === 0 && !isCutOff(survey) && first.findings.every(({ impairs }) => impairs !== "link")
+      const found = isWhole ? survey : yield* findMissing(survey, missing, left)
       const isInDoubt = first.findings.some(
         ({ code, level }) => ["nats.copiesDiffer", "nats.unhealthy"].includes(code) && level === "note"
       )
@@ -73,7 +75,8 @@ export const makeInspect = (driver: Driver): NonNullable<ConsensusGroups["Servic
           : undefined
       const reading = found === survey && later === undefined ? first : readingOf(found, later)
       remember(memory, survey, reading, startMillis)
-      return reading
+      const causes = routeFindings(found.routePorts ?? [], reading.findings, yield* Clock.currentTimeMillis)
+      return { ...reading, findings: [...causes, ...reading.findings] }
     },
     during("inspect", "*")
   )
