@@ -1,5 +1,5 @@
 /** Whether members may stop now: only if everything stays available, and each remaining copy is caught up. */
-import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
+import type { EngineMember, EngineReading, Finding, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 
 import { fewOf, listed } from "../../../core/listed.ts"
 import { absence } from "./absence.ts"
@@ -137,7 +137,7 @@ export const okToStop = (reading: EngineReading, members: ReadonlyArray<string>)
     ({ leader, rule }) => rule !== "vote" && leader !== undefined && gone.has(leader)
   )
   const findings = [...groupFindings(reading), ...reading.findings]
-  const outages = findings.filter(({ level }) => level === "outage")
+  const outages = findings.filter((finding) => finding.level === "outage" && !endsByFailOver(finding, led))
   const reasons = [
     ...stoppages(reading, stopped, gone),
     ...findings
@@ -166,6 +166,12 @@ export const okToStop = (reading: EngineReading, members: ReadonlyArray<string>)
         : []
   }
 }
+
+/** A primary that refuses writes for a reason of its own, such as a full disk, takes its outage with it. */
+const endsByFailOver = ({ impairs, members }: Finding, led: ReadonlyArray<ReplicaGroup>): boolean =>
+  impairs === "copy" &&
+  members.length === 1 &&
+  led.some(({ leader, rule }) => rule === "promotion" && leader === members[0])
 
 /** An engine may promote a replica that lacks writes, or whose state we could not read. */
 const stoppages = (

@@ -156,6 +156,18 @@ describe("okToStop", () => {
     )
   })
 
+  it("lets a primary that refuses writes stop, if a sound replica can take over", () => {
+    const outage = { ...finding("copy", ["n1"], "its disk is full"), level: "outage" }
+    const isOk = (replica: string, name: string, rule = "promotion") => {
+      const shard = groupOf("1", { n1: "current", n2: "current", n4: replica }, { rule })
+      return okToStop({ ...readingOf(five, shard), findings: [outage] }, [name]).isOk
+    }
+    assert.deepStrictEqual(
+      [isOk("current", "n1"), isOk("behind", "n1"), isOk("current", "n4"), isOk("current", "n1", "quorum")],
+      [true, false, false, false]
+    )
+  })
+
   it("says no during an outage", () => {
     const outage = { code: "x", level: "outage", members: [], summary: "the disk is full" } as const
     const { reasons } = okToStop({ ...readingOf(five, groupOf("db", current)), findings: [outage] }, ["n2"])

@@ -176,7 +176,7 @@ const lostContact = ({ answering, client, servers }: ClusterView): ReadonlyArray
       cause: "staleAddress",
       impairs: "view",
       summary: `${name} ${own}, and finds none of ${fewOf(others)} at the address that it has`,
-      remedy: `start those that have stopped, and tell it the new address of each that has moved: ${clusterCommand(client, { address }, "MEET NEW_IP PORT BUS_PORT")}`
+      remedy: `start those that have stopped, and tell every server the new address of each that has moved; for this one: ${clusterCommand(client, { address }, "MEET NEW_IP PORT BUS_PORT")}`
     }
   })
 
