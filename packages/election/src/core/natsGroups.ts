@@ -47,6 +47,8 @@ export type NatsRequest =
   | { readonly _tag: "User" }
   /** What the account uses, and its limits. */
   | { readonly _tag: "Account" }
+  /** A short reply from every server that the request reaches. */
+  | { readonly _tag: "RollCall" }
   /** What every server says about itself: its streams and consumers, its addresses and limits, or its health. */
   | { readonly _tag: "Report"; readonly report: "JSZ" | "VARZ" | "HEALTHZ" }
   /** The routes of one server, with their round trips. */
@@ -82,6 +84,8 @@ export const encodeRequest = (request: NatsRequest): NatsMessage => {
       return own("$SYS.REQ.USER.INFO")
     case "Account":
       return own("$JS.API.INFO")
+    case "RollCall":
+      return own("$SYS.REQ.ACCOUNT.PING.STATZ", { include_unused: true })
     case "Report":
       return {
         ...own(`$SYS.REQ.SERVER.PING.${request.report}`, reportOptions[request.report]),

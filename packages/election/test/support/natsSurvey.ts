@@ -35,6 +35,7 @@ export const surveyOf = (change: (answers: Answers) => unknown): NatsSurvey => {
     contacts: infos.map((info) => ({ address: `${info.host}:${info.port}`, info, silence: undefined })),
     remembered: new Map(),
     deadRoutes: [],
+    heardBy: new Map(),
     streams: { found: list.streams, silent: [], unsupported: {} },
     consumers: new Map(),
     account: "APP",

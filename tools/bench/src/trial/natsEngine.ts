@@ -47,6 +47,7 @@ const requestSubjects: Readonly<Record<string, string>> = {
   ConsumerList: "$JS.API.CONSUMER.LIST.*",
   Info: "$JS.API.STREAM.INFO.*",
   Account: "$JS.API.INFO",
+  RollCall: "$SYS.REQ.ACCOUNT.PING.STATZ",
   StepDown: stepDown,
   Ping: "PING"
 }

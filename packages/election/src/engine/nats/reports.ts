@@ -222,6 +222,9 @@ export const ServerReport = Schema.Struct({
 /** One server's answer to `VARZ`. */
 export type ServerReport = typeof ServerReport.Type
 
+/** One server's answer to `STATZ`, of which only the sender matters. */
+export const RollCallReply = Schema.Struct({ server: Server })
+
 /** One server's answer to `HEALTHZ`. */
 export const HealthReport = Schema.Struct({
   server: Server,

@@ -23,18 +23,24 @@ const noRoute = (members: ReadonlyArray<string>, summary: string): Finding => ({
     "check the network between them, and cluster.routes, cluster.advertise and the routes' login and certificates"
 })
 
-/** A server advertises the client addresses of exactly those servers that it has a route to. */
-const missingRoutes = ({ contacts, entry }: NatsSurvey): ReadonlyArray<Finding> => {
+/** A server advertises the client addresses of exactly those servers that it has a route to. A listed route may still carry nothing. */
+const missingRoutes = ({ contacts, entry, heardBy }: NatsSurvey): ReadonlyArray<Finding> => {
   const running = contacts.flatMap(({ address, info, silence }) =>
     info === undefined || silence !== undefined || info.cluster !== entry?.cluster
       ? []
-      : [{ address, name: info.server_name, advertised: info.connect_urls ?? [] }]
+      : [{ address, id: info.server_id, name: info.server_name, advertised: info.connect_urls ?? [] }]
   )
-  const known = running.filter(({ address, advertised }) => advertised.includes(address))
+  type Server = (typeof running)[number]
+  const isUnlisted = (one: Server, other: Server) =>
+    [one, other].every(({ address, advertised }) => advertised.includes(address)) &&
+    !one.advertised.includes(other.address)
+  const isUnheard = (one: Server, other: Server) => heardBy?.get(one.id)?.has(other.id) === false
   const lacking = new Map(
-    known.map(({ advertised, name }) => {
-      const others = known.filter((other) => !advertised.includes(other.address)).map((other) => other.name)
-      return [name, [...new Set(others)].toSorted()] as const
+    running.map((one) => {
+      const others = running.filter(
+        (other) => isUnlisted(one, other) || (isUnheard(one, other) && isUnheard(other, one))
+      )
+      return [one.name, [...new Set(others.map(({ name }) => name))].toSorted()] as const
     })
   )
   // Each missing route has two ends. The end that lacks more routes is the one to look at.

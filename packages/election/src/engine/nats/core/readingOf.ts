@@ -126,7 +126,7 @@ const assumedMeta = (members: ReadonlyArray<EngineMember>, up: ReadonlySet<strin
 })
 
 const uncheckedOf = (survey: NatsSurvey, members: ReadonlyArray<EngineMember>): ReadonlyArray<Unchecked> => {
-  const { consumers, entry, limits, streams, system } = survey
+  const { consumers, entry, heardBy, limits, streams, system } = survey
   if (entry === undefined) return []
   const unreached = unnamedContacts(survey, members).map(({ address }) => address)
   const isListed = "found" in streams
@@ -144,6 +144,10 @@ const uncheckedOf = (survey: NatsSurvey, members: ReadonlyArray<EngineMember>): 
       needs: "$JS.API.CONSUMER.LIST.*"
     },
     isListed && limits === undefined && { what: "the account's limits", needs: "$JS.API.INFO" },
+    heardBy === undefined && {
+      what: "whether every route still carries messages",
+      needs: "$SYS.REQ.ACCOUNT.PING.STATZ"
+    },
     entry.cluster === undefined && {
       what: `whether ${entry.server_name}, which has no cluster block, is missing from a cluster`,
       needs: "a check at one of that cluster's servers"

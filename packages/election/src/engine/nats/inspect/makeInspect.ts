@@ -15,6 +15,7 @@ import { greet } from "../greeting.ts"
 import { nameOfPeer } from "../peerNames.ts"
 import { askJetStream, type Inquiry } from "./askJetStream.ts"
 import { addressesMax, findMissing, normalized } from "./findMissing.ts"
+import { rollCall } from "./rollCall.ts"
 
 /** A forbidden request is tried again after this time. */
 const forbiddenMillis = 600_000
@@ -111,21 +112,24 @@ const takeSurvey = Effect.fnUntraced(function* (
     ...[...remembered.values()].flatMap((address) => address ?? []),
     ...driver.options.servers
   ])
+  const optional = unlessForbidden(memory)
   const routed = () => [...attempts.values()].flatMap(idIfGreeted)
   const ask = (found: Pick<Inquiry, "address" | "server">) =>
-    Effect.map(
-      askJetStream({ ...found, driver, left, routed, optional: unlessForbidden(memory) }, memory.streamCount),
-      (answers) => ({
-        ...answers,
-        entry: found.server
-      })
-    )
+    Effect.map(askJetStream({ ...found, driver, left, routed, optional }, memory.streamCount), (answers) => ({
+      ...answers,
+      entry: found.server
+    }))
   const firstUsable = Effect.suspend(() => Effect.result(chooseEntry([...attempts.values()], memory.entry)))
   let entry = yield* firstUsable
   const greeted = Result.isSuccess(entry) ? entry.success.server : entry.failure
   yield* tryAll(greeted?.connect_urls ?? [])
   // A server that refuses us has still said where the others are.
   if (Result.isFailure(entry)) entry = yield* firstUsable
+  const calling = yield* Effect.forkChild(
+    Result.isFailure(entry)
+      ? Effect.undefined
+      : rollCall({ driver, left, optional, server: entry.success.server }, [...attempts.values()])
+  )
   let answers = Result.isSuccess(entry) ? yield* ask(entry.success) : { ...noAnswers, entry: undefined }
   if (Result.isSuccess(entry) && isCutOff(answers)) {
     const { address: tried } = entry.success
@@ -147,7 +151,7 @@ const takeSurvey = Effect.fnUntraced(function* (
   // The entry advertises only the servers that it has a route to.
   yield* tryAll((yield* Fiber.joinAll(attempts.values())).flatMap(({ info }) => info?.connect_urls ?? []))
   const contacts = yield* Fiber.joinAll(attempts.values())
-  return { ...answers, contacts, nameOfPeer, remembered, deadRoutes: [] }
+  return { ...answers, contacts, heardBy: yield* Fiber.join(calling), nameOfPeer, remembered, deadRoutes: [] }
 })
 
 const idIfGreeted = (attempt: Fiber.Fiber<Contact>) => {

@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 
 import { readingOf } from "../../../../src/engine/nats/core/readingOf.ts"
 import type { JetStreamReport } from "../../../../src/engine/nats/reports.ts"
-import { surveyOf } from "../../../support/natsSurvey.ts"
+import { levelsOf, surveyOf } from "../../../support/natsSurvey.ts"
 import { present } from "../../../support/present.ts"
 
 const leads = ({ data, server }: JetStreamReport) => data.meta_cluster?.leader === server.name
@@ -37,4 +37,18 @@ it("judges no group from the side that has no route to servers that run", () => 
     [findings.map(({ summary }) => summary), groups],
     [["there is no meta leader at n1, and no route from there to the running n2 and n3"], []]
   )
+})
+
+it("a route is dead if neither end hears the other, though both still list it", () => {
+  const survey = surveyOf(() => undefined)
+  const [a, b, c] = survey.contacts.map(({ info }) => present(info).server_id)
+  const faults = (heardByThird: ReadonlyArray<string>) => {
+    const heardBy = new Map([
+      [a, new Set([a, b])],
+      [b, new Set([a, b, c])],
+      [c, new Set(heardByThird)]
+    ])
+    return levelsOf({ ...survey, heardBy })
+  }
+  assert.deepStrictEqual([faults([b, c]), faults([a, b, c])], [["problem nats.noRoute link n1 n3"], []])
 })

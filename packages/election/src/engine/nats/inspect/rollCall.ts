@@ -1,0 +1,41 @@
+/** Asks by way of each server which servers answer. A route that drops its packets stays listed for a minute or more, and only this shows it. */
+import { Duration, Effect, Fiber } from "effect"
+
+import type { Contact, NatsSurvey } from "../core/NatsSurvey.ts"
+import { decoderOf, RollCallReply } from "../reports.ts"
+import type { Inquiry } from "./askJetStream.ts"
+
+/** With two servers, a dead route ends the quorum, which shows by itself. The replies grow with the square of the servers. */
+const [serversMin, serversMax] = [3, 32]
+const replyTimeout = Duration.millis(1500)
+
+const decodeReply = decoderOf(RollCallReply)
+
+/** Undefined if the login may not ask. */
+export const rollCall = Effect.fnUntraced(function* (
+  { driver, left, optional, server }: Omit<Inquiry, "address" | "routed">,
+  attempts: ReadonlyArray<Fiber.Fiber<Contact>>
+): Effect.fn.Return<NatsSurvey["heardBy"]> {
+  const contacts = yield* Fiber.joinAll(attempts)
+  const addresses = new Map(
+    contacts.flatMap(({ address, info, silence }) =>
+      info === undefined || silence !== undefined || info.cluster !== server.cluster
+        ? []
+        : [[info.server_id, address] as const]
+    )
+  )
+  if (addresses.size < serversMin) return new Map()
+  if (addresses.size > serversMax || Duration.isLessThan(yield* left, replyTimeout)) return undefined
+  const callAt = Effect.fnUntraced(function* ([id, address]: readonly [string, string]) {
+    const heard = new Set<string | undefined>()
+    const add = (replies: ReadonlyArray<string>) => {
+      heard.add(decodeReply(replies.at(-1) ?? "")?.server.id)
+      return [...addresses.keys()].every((other) => heard.has(other))
+    }
+    const asking = driver.client.survey({ _tag: "RollCall" }, replyTimeout, add, address)
+    yield* Effect.timeoutOption(optional("STATZ", asking), yield* left)
+    return heard.has(id) ? [[id, heard] as const] : []
+  })
+  const answered = (yield* Effect.forEach(addresses, callAt, { concurrency: "unbounded" })).flat()
+  return answered.length === 0 ? undefined : new Map(answered)
+})
