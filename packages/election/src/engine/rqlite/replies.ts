@@ -189,6 +189,8 @@ export const decodeCounters = (body: string): Effect.Effect<RqliteCounters, Prot
     ranWholeLog: total(/^num_(restores|recoveries)/) === 0,
     snapshotsFailed: total(/^num_(snapshots|snapshot_persists|wal_snapshots)_failed$/),
     snapshotsTaken: total(/^num_snapshots$/),
+    hasReaped:
+      total(/^nodes_reaped_ok$/) > 0 && cmdline.some((flag) => flag.includes("-raft-reap-node-timeout")),
     // Other flags may hold secrets, and so may an address with a login.
     joinFlags: (
       cmdline.join(" ").match(/-(bootstrap-expect|disco-mode|join)[ =][^\s@]{1,500}(?= |$)/g) ?? []

@@ -1,11 +1,18 @@
 /** An engine's members as lines for people. */
-import type { EngineMember, ReplicaGroup } from "@coterie/election"
+import type { EngineMember, ReplicaGroup, SilenceCause } from "@coterie/election"
 
 import type { Paint } from "../../cli/print/output.ts"
 import { tableLines } from "../../cli/print/table.ts"
 import { groupNames } from "./core/survival.ts"
 
 const none = "-"
+
+/** Causes of silence under which something does answer at the member's address. */
+const wrongAnswers: Readonly<Partial<Record<SilenceCause, string>>> = {
+  otherCluster: "other cluster",
+  login: "login refused",
+  loading: "loading"
+}
 
 /** One line for each member, with its part in the `groups` if there are any; nothing without members. */
 export const describeMembers = (
@@ -27,7 +34,7 @@ export const describeMembers = (
         members.map(({ address, name, silence, version, zone }) => [
           name,
           address ?? none,
-          silence === undefined ? paint.good("yes") : paint.bad("no"),
+          silence === undefined ? paint.good("yes") : paint.bad(wrongAnswers[silence.cause] ?? "no"),
           zone ?? none,
           version ?? none,
           ...(groups.length === 0 ? [] : partOf(name, groups))

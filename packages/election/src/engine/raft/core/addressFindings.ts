@@ -107,8 +107,13 @@ const localClientAddresses = (view: View): ReadonlyArray<Finding> => {
 const localPeerAddresses = (view: View): ReadonlyArray<Finding> => {
   const local = view.members.filter(({ peerAddress }) => isLocalOnly(peerAddress))
   const isSingle = view.members.length === 1
-  if (!isSingle && view.members.every(({ peerAddress }) => isLoopback(peerAddress))) return []
+  const isOneMachine = !isSingle && view.members.every(({ peerAddress }) => isLoopback(peerAddress))
+  // On one machine, such an address is wrong only as a second name for another member's.
+  const isAlias = ({ peerAddress }: ListedMember) =>
+    !peerAddress.startsWith("127.") &&
+    local.some((other) => other.peerAddress === peerAddress.replace(/^.*:/, "127.0.0.1:"))
   return local
+    .filter((member) => !isOneMachine || isAlias(member))
     .filter(({ id }) => !isSingle || !isLocalOnly(announcedBy(view, id) ?? "localhost:0"))
     .map(({ name, peerAddress, silence }) => ({
       code: "wrongAddress",
@@ -116,7 +121,7 @@ const localPeerAddresses = (view: View): ReadonlyArray<Finding> => {
       members: [name],
       // An rqlite node asks that address for the member's URL, reaches itself, and lists its own. The member has not moved.
       cause: silence?.cause === "staleAddress" ? silence.cause : undefined,
-      summary: `the cluster knows ${name} at the peer address ${peerAddress}, where no member on another host reaches it`,
+      summary: `the cluster knows ${name} at the peer address ${peerAddress}, ${isOneMachine ? "which leads to another member" : "where no member on another host reaches it"}`,
       remedy: `correct that address in the list of members${isSingle ? " before you add one" : ", which needs a quorum or else a forced recovery"}`
     }))
 }

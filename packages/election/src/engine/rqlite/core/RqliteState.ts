@@ -44,6 +44,8 @@ export interface RqliteCounters {
   readonly ranWholeLog: boolean
   readonly snapshotsFailed: number
   readonly snapshotsTaken: number
+  /** As the leader, it has removed a node that was unreachable, and it may do so with voters. */
+  readonly hasReaped?: boolean
   /** The part of its command line that says how it finds its cluster. */
   readonly joinFlags: string
   readonly backups: { readonly succeeded: number; readonly failed: number }

@@ -15,7 +15,7 @@ export const recovery = `stop all nodes, back up their data folders, and start t
 
 /** The findings about the cluster as a whole. */
 export const clusterFindings = (view: View): ReadonlyArray<Finding> =>
-  [moved, isolated, alone].flatMap((rule) => rule(view) ?? [])
+  [moved, isolated, alone, reaped].flatMap((rule) => rule(view) ?? [])
 
 /** The list of members keeps a node's old address until a leader changes it. Where one node has moved, the silent ones may have too. */
 const moved = ({ leader, members }: View): Finding | undefined => {
@@ -93,6 +93,20 @@ const alone = ({ members, running: [only] }: View): Finding | undefined => {
     summary: `${name} has the data folder of a cluster with no other member, though ${sign}`,
     remedy: `check the other nodes at their own URLs; keep the cluster that has the data you need, and let the rest join it with new data folders${caller === undefined ? `; if ${name} should run alone, drop that flag` : ""}`
   }
+}
+
+/** No list shows a node that was removed. An even number of voters suggests that nothing has taken its place. */
+const reaped = ({ members, running }: View): Finding | undefined => {
+  const voters = namesOf(members.filter(({ isVoter }) => isVoter))
+  return voters.length % 2 === 0 && running.some(({ last }) => last.counters?.hasReaped === true)
+    ? {
+        code: "rqlite.reaped",
+        level: "problem",
+        members: [],
+        summary: `rqlite has removed a node that was unreachable for longer than -raft-reap-node-timeout; the voters left are ${listed(voters)}`,
+        remedy: "keep clients away from that node, and restart it with -join, or add another"
+      }
+    : undefined
 }
 
 /** The Raft address of a leader that the node follows, and does not list. */

@@ -19,6 +19,15 @@ export const membersOf = (nodes: Nodes | undefined): ReadonlyArray<ListedMember>
 const linksOf = (nodes: Nodes): RqliteState["links"] =>
   new Map([...nodes].map(([id, { detail, reachable }]) => [id, reachable ? "up" : silenceOf(detail)]))
 
+/** A later look has less time, so its timeout does not overrule what an earlier one has found. */
+const linksAfter = (before: RqliteState | undefined, nodes: Nodes | undefined): RqliteState["links"] =>
+  new Map([
+    ...(before?.links ?? []),
+    ...[...linksOf(nodes ?? new Map())].filter(
+      ([id, link]) => link === "up" || link.cause !== "timedOut" || before?.links.has(id) !== true
+    )
+  ])
+
 /**
  * Whether `/nodes` is worth asking again. rqlite keeps its connections to a node that has restarted, and each fails once. While a peer hangs,
  * there is no time for that.
@@ -72,7 +81,7 @@ export const stateOf = (
       committed: health.committed,
       applied: health.fsmPending === 0 ? applied : (health.fsmIndex ?? 0)
     },
-    links: nodes === undefined ? (before?.links ?? new Map()) : linksOf(nodes),
+    links: linksAfter(before, nodes),
     health,
     counters,
     looks: looksAfter(before, counters)

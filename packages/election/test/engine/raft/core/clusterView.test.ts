@@ -116,3 +116,14 @@ it("a peer address on localhost explains why another member answers in its place
   })
   expect(causes).toEqual([[["e.wrongAddress", "staleAddress"]], [["e.wrongAddress", undefined]]])
 })
+
+it("on one machine, a peer address on localhost is a problem only if it is another member's", () => {
+  const named = ["localhost:4002", "localhost:4004"].map((peerAddress) => {
+    const members = [
+      { ...member("a"), peerAddress: "127.0.0.1:4002" },
+      { ...member("b"), peerAddress }
+    ]
+    return readingOf(members, { a: "http://a" }).findings.flatMap((finding) => finding.members)
+  })
+  expect(named).toEqual([["b"], []])
+})

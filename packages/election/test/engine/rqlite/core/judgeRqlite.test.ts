@@ -199,6 +199,7 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
       []
     ],
     ["a snapshot that failed once", { n2: withCounters({ snapshotsFailed: 1 }) }, []],
+    ["a node that was reaped and has come back", { n1: withCounters({ hasReaped: true }) }, []],
     [
       "backups that fail",
       { n1: withCounters({ backups: { succeeded: 0, failed: 2 } }) },
@@ -347,6 +348,31 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
     )
     assert.match(findings[0]?.remedy ?? "", /^keep (the|every) data folder/)
     assert.include(groups[0]?.recovery, "peers.json")
+  })
+
+  it("names the reaping of a voter", () => {
+    const members = leader.members.slice(0, 2)
+    const view = viewOf(members, ({ id, peerAddress }) => ({ ...leader, id, peerAddress, members }), {
+      n1: withCounters({ hasReaped: true })
+    })
+    assert.deepStrictEqual(
+      judgeRqlite(view).findings.map(({ code }) => code),
+      ["rqlite.reaped"]
+    )
+  })
+
+  it("keeps a link's cause when a later, shorter look times out", () => {
+    const before = { ...leader, links: linksThat("certificate") }
+    const late = new Map(
+      [...nodes].map(([id, node]) => [
+        id,
+        Object.assign({}, node, { reachable: false, detail: "i/o timeout" })
+      ])
+    )
+    const linkAfter = (state?: RqliteState) =>
+      stateOf(Effect.runSync(decodeStatus("", status)), late, counters, state).links.get("n2")
+    assert.include(linkAfter(), { cause: "timedOut" })
+    assert.include(linkAfter(before), { cause: "certificate" })
   })
 
   it("does not call a node moved that has only changed its URL", () => {
