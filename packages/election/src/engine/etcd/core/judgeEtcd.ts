@@ -168,6 +168,12 @@ const learnerMillisMax = 3_600_000
 const hasNotJoined = ({ id, name, origin }: View["members"][number]): boolean =>
   origin === undefined && id === name
 
+const portOf = (address = ""): string | undefined => /:(\d+)$/.exec(address)?.[1]
+
+/** Whether a peer address has the port at which every member that has joined takes clients. */
+const hasClientPort = (members: View["members"], peerAddress: string): boolean =>
+  members.every((member) => hasNotJoined(member) || portOf(member.origin) === portOf(peerAddress))
+
 const unstarted = ({ leader, members }: View): ReadonlyArray<Finding> =>
   members
     .filter((member) => hasNotJoined(member) && member.silence?.cause !== "otherCluster")
@@ -175,9 +181,11 @@ const unstarted = ({ leader, members }: View): ReadonlyArray<Finding> =>
       // A peer port does not say which member it is, and etcd accepts a second name for a member's address.
       const answers = peerPort !== undefined && peerPort.state !== "refused"
       const start = `${peerPort === undefined ? "check that URL's scheme and port, and the firewall; " : ""}start it with --initial-cluster-state=existing, and move the data folder of an earlier membership aside first; if it exits, read its log`
-      const mend = answers
-        ? "check whether that address leads to another member; if not, check its log, its --initial-cluster, its peer certificates and the network"
-        : start
+      const mend = hasClientPort(members, peerAddress)
+        ? `the other members use that port for clients, so correct it with etcdctl member update ${id} --peer-urls, and start it again`
+        : answers
+          ? "check whether that address leads to another member; if not, check its log, its --initial-cluster, its peer certificates and the network"
+          : start
       const seen = answers
         ? "a node answers"
         : peerPort === undefined

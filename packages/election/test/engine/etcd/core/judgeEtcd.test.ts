@@ -323,6 +323,25 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     assert.notInclude(added({}, { state: "refused" }), "another member")
   })
 
+  const remedyAt = (peerAddress: string) => {
+    const started = [n1, n2].map((id) => ({
+      id,
+      name: `m${id}`,
+      isVoter: true,
+      peerAddress: `h${id}:2380`,
+      origin: `http://h${id}:2379`
+    }))
+    const state = { members: [...started, { id: n3, name: n3, isVoter: true, peerAddress }], metrics }
+    const read = { isConfirmed: true, revision: 2 }
+    const view = viewOf(started, ({ id }) => stateOf({ ...status, id, leader: n1 }, state, read), {})
+    return judgeEtcd(view, false).findings[0]?.remedy
+  }
+
+  it("notices a new member's peer URL at the clients' port", () => {
+    assert.include(remedyAt("new:2379"), "member update")
+    assert.notInclude(remedyAt("new:2380"), "member update")
+  })
+
   it("allows that a new member was started and has exited", () =>
     assert.include(added({}, { state: "refused" }), "if it exits, read its log"))
 
