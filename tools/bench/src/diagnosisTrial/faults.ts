@@ -63,7 +63,7 @@ const cutOff = (role: Role) =>
   struck(
     role,
     "cut from its peers",
-    { words: "cut ?off|not follow|not reach|twoLeaders|cluster bus" },
+    { words: "cut ?off|not follow|not reach|no route|twoLeaders|cluster bus" },
     (server) => server.cutFromPeers()
   )
 
