@@ -30,7 +30,6 @@ export const judgeEtcd = (view: View, needsCredentials: boolean): EngineVerdict 
     engine: "etcd",
     series: /^\d+\.\d+/,
     recovery,
-    toleratesOneWayLinks: true,
     findings: [
       ...isolated(view),
       ...foreign(view),
@@ -124,13 +123,15 @@ const stalls = ({ leader, running }: View): ReadonlyArray<Finding> => {
     }))
 }
 
-/** Any message of a later term ends a member's own, unless its Raft loop waits for the disk. A broken connection shows only after seconds. */
+/** Any message of a later term ends a member's own, unless its Raft loop waits for the disk. One that is cut off gives its leader up instead. */
 const stuckInOldTerm = ({ leader, running }: View): ReadonlyArray<Finding> => {
   const lead = leader?.answers?.first
   if (leader === undefined || lead?.log === undefined) return []
   const { term } = lead.log
   return running
-    .filter(({ first, last }) => first !== last && (last.log?.term ?? term) < term)
+    .filter(
+      ({ first, last }) => first !== last && last.leader !== undefined && (last.log?.term ?? term) < term
+    )
     .filter(({ id, last }) => last.links.get(leader.id) === "up" && lead.links.get(id) === "up")
     .map(({ name }) => ({
       code: "etcd.stalled",

@@ -49,7 +49,7 @@ const missingRoutes = ({ contacts, entry, heardBy }: NatsSurvey): ReadonlyArray<
     const equals = others.filter((other) => countOf(other) === others.length)
     const isWorst = others.length > 0 && others.every((other) => countOf(other) <= others.length)
     return isWorst && equals.every((other) => name < other)
-      ? [noRoute([name, ...equals], `${name} has no route to ${others.join(", ")}`)]
+      ? [noRoute([name, ...equals], `${name} has no route to ${namesOf(others)}`)]
       : []
   })
 }

@@ -21,8 +21,6 @@ export interface EngineVerdict extends Pick<EngineReading, "findings" | "uncheck
   readonly series: RegExp
   /** How to go on if a majority of the voters is gone for good. */
   readonly recovery: string
-  /** Two members work together as long as one of them can connect to the other. */
-  readonly toleratesOneWayLinks?: boolean
 }
 
 /** The reading of the cluster whose group has this name. */
@@ -32,7 +30,7 @@ export const raftReading = (group: string, view: View, verdict: EngineVerdict): 
     ...changedIds(view),
     ...strays(view),
     ...addressFindings(view),
-    ...cutLinks(view, verdict),
+    ...cutLinks(view),
     ...mixedVersions(view, series)
   ]
   const prefixed = (finding: Finding): Finding => ({ ...finding, code: `${engine}.${finding.code}` })
@@ -202,11 +200,15 @@ export const linkFault = ({ cause, detail }: MemberSilence) => {
   return { why: why === undefined ? "" : ` (${/x509: [^:]*/.exec(detail)?.[0] ?? why})`, remedy }
 }
 
+/**
+ * An etcd member whose peer port is closed still works, over the connections that it opens. Without that refusal, one end's word is not enough:
+ * etcd 3.7 goes on counting a connection whose packets are dropped.
+ */
+const dialsOut = ({ last, peerPort }: View["running"][number], to: string): boolean =>
+  peerPort?.state === "refused" && last.links.get(to) === "up"
+
 /** Cuts between members that both work. While there is a leader, they stop nothing until one end leads. */
-const cutLinks = (
-  { leader, running }: View,
-  { toleratesOneWayLinks }: EngineVerdict
-): ReadonlyArray<Finding> => {
+const cutLinks = ({ leader, running }: View): ReadonlyArray<Finding> => {
   const working = running.filter(({ state }) => state !== "cutOff")
   return working.flatMap(({ id, last, name }) => {
     const cuts = working.flatMap((other) => {
@@ -215,10 +217,7 @@ const cutLinks = (
     })
     return [...Map.groupBy(cuts, ({ why }) => why)].map(([why, same]): Finding => ({
       code: "linkDown",
-      impairs:
-        toleratesOneWayLinks === true && same.every((other) => other.last.links.get(id) === "up")
-          ? undefined
-          : "link",
+      impairs: same.every((other) => dialsOut(other, id)) ? undefined : "link",
       level: leader === undefined && why !== "" ? "problem" : "note",
       problemAfterMillis: linkMillisMax,
       members: [name, ...namesOf(same)],

@@ -124,6 +124,11 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     )
   })
 
+  it("does not blame the disk for a member that has given its leader up, though its connections still count", () => {
+    const cut = merged({ leader: undefined, isConfirmed: false, log: { term: 1, committed: 1, applied: 1 } })
+    assert.deepStrictEqual(faultsIn(read({ n3: cut })), ["n3 cutOff"])
+  })
+
   it("blames the network for a member that has lost the leader and every connection", () => {
     const down = { cause: "unknown", detail: "" } as const
     const links = new Map([n1, n2].map((id) => [id, down]))

@@ -53,24 +53,33 @@ it("a silent member is sought on its peer host only while its peers reach it", (
 })
 
 it.for([
-  { toleratesOneWayLinks: true, back: "up", impairs: undefined },
-  { toleratesOneWayLinks: true, back: { cause: "unknown", detail: "" }, impairs: "link" },
-  { toleratesOneWayLinks: false, back: "up", impairs: "link" }
-])("a link that works one way counts where the engine can use it: %o", ({ back, impairs, ...engine }) => {
-  const members = ["a", "b", "c"].map((id) => member(id))
-  const links = new Map([
-    ["b", new Map([["c", { cause: "unknown", detail: "" }]])],
-    ["c", new Map([["b", back]])]
-  ])
-  const answers = members.map(({ id, origin }) => {
-    const log = { term: 1, committed: 1, applied: 1 }
-    const state = { id, members, leader: "a", log, links: links.get(id) ?? new Map() }
-    return { origin, first: state, last: state }
-  })
-  const view = clusterView({ local: "http://a", answers, silences: new Map(), remembered: [] })
-  const [finding] = raftReading("g", view, { ...verdict, ...engine }).findings
-  expect([finding.code, finding.impairs]).toEqual(["e.linkDown", impairs])
-})
+  { port: "refused", back: "up", impairs: undefined },
+  { port: "refused", back: { cause: "unknown", detail: "" }, impairs: "link" },
+  { port: "answers", back: "up", impairs: "link" }
+])(
+  "a link that works one way counts only where a closed peer port explains it: %o",
+  ({ back, impairs, port }) => {
+    const members = ["a", "b", "c"].map((id) => member(id))
+    const links = new Map([
+      ["b", new Map([["c", { cause: "unknown", detail: "" }]])],
+      ["c", new Map([["b", back]])]
+    ])
+    const answers = members.map(({ id, origin }) => {
+      const log = { term: 1, committed: 1, applied: 1 }
+      const state = { id, members, leader: "a", log, links: links.get(id) ?? new Map() }
+      return { origin, first: state, last: state }
+    })
+    const view = clusterView({
+      local: "http://a",
+      answers,
+      silences: new Map(),
+      peerPorts: new Map([["c", { state: port }]]),
+      remembered: []
+    })
+    const [finding] = raftReading("g", view, verdict).findings
+    expect([finding.code, finding.impairs]).toEqual(["e.linkDown", impairs])
+  }
+)
 
 const readingOf = (members: ReadonlyArray<ReturnType<typeof member>>, asked: object, links = new Map()) => {
   const answers = Object.entries(asked).map(([id, origin]) => {
