@@ -35,7 +35,7 @@ export const surveyOf = (change: (answers: Answers) => unknown): NatsSurvey => {
     contacts: infos.map((info) => ({ address: `${info.host}:${info.port}`, info, silence: undefined })),
     remembered: new Map(),
     deadRoutes: [],
-    heardBy: new Map(),
+    heardBy: new Map(infos.map(({ server_id }) => [server_id, new Set(infos.map((info) => info.server_id))])),
     streams: { found: list.streams, silent: [], unsupported: {} },
     consumers: new Map(),
     account: "APP",

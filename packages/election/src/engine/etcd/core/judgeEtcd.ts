@@ -123,7 +123,7 @@ const stalls = ({ leader, running }: View): ReadonlyArray<Finding> => {
     }))
 }
 
-/** Any message of a later term ends a member's own, unless its Raft loop waits for the disk. One that is cut off gives its leader up instead. */
+/** Any message of a later term ends a member's own, unless its Raft loop waits for the disk. A member that is cut off names no leader. */
 const stuckInOldTerm = ({ leader, running }: View): ReadonlyArray<Finding> => {
   const lead = leader?.answers?.first
   if (leader === undefined || lead?.log === undefined) return []
@@ -182,11 +182,12 @@ const unstarted = ({ leader, members }: View): ReadonlyArray<Finding> =>
       // A peer port does not say which member it is, and etcd accepts a second name for a member's address.
       const answers = peerPort !== undefined && peerPort.state !== "refused"
       const start = `${peerPort === undefined ? "check that URL's scheme and port, and the firewall; " : ""}start it with --initial-cluster-state=existing, and move the data folder of an earlier membership aside first; if it exits, read its log`
-      const mend = hasClientPort(members, peerAddress)
-        ? `the other members use that port for clients, so correct it with etcdctl member update ${id} --peer-urls, and start it again`
-        : answers
-          ? "check whether that address leads to another member; if not, check its log, its --initial-cluster, its peer certificates and the network"
-          : start
+      const mend =
+        !answers && hasClientPort(members, peerAddress)
+          ? `the other members use that port for clients; if that is a mistake, correct it with etcdctl member update ${id} --peer-urls; then ${start}`
+          : answers
+            ? "check whether that address leads to another member; if not, check its log, its --initial-cluster, its peer certificates and the network"
+            : start
       const seen = answers
         ? "a node answers"
         : peerPort === undefined

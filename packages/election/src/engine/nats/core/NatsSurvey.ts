@@ -66,7 +66,7 @@ export interface NatsSurvey extends JetStreamAnswers {
   /** The server by way of which JetStream was asked; undefined if none answers. */
   readonly entry: ServerInfo | undefined
   readonly contacts: ReadonlyArray<Contact>
-  /** By server id: the ids of the servers whose replies reach it. Undefined if that could not be asked. */
+  /** By server id: the ids of the servers whose replies reach it. Servers that could not be asked are missing. */
   readonly heardBy?: ReadonlyMap<string, ReadonlySet<string | undefined>> | undefined
   /** The name behind a peer id, found with the help of known names; otherwise the id. */
   readonly nameOfPeer?: (id: string, names: Iterable<string>) => string

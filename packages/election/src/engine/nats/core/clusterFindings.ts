@@ -121,7 +121,7 @@ const unlistedConsumers = (
         level: "outage",
         members: [],
         summary: `${subjectOf("stream", streams)} not listing consumers in time`,
-        remedy: "JetStream waits for every consumer's leader, so bring back the servers that are missing"
+        remedy: "JetStream waits for every consumer's leader, so check that the consumers' servers run"
       }
     ]
   if (!failed.has("noTime")) return []

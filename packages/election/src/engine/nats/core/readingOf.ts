@@ -125,8 +125,14 @@ const assumedMeta = (members: ReadonlyArray<EngineMember>, up: ReadonlySet<strin
   }))
 })
 
+/** With two servers, a dead route ends the quorum, which shows by itself. */
+const hasUncheckedRoutes = ({ heardBy }: NatsSurvey, members: ReadonlyArray<EngineMember>): boolean => {
+  const running = members.filter(isRunning).length
+  return running > 2 && (heardBy?.size ?? 0) < running
+}
+
 const uncheckedOf = (survey: NatsSurvey, members: ReadonlyArray<EngineMember>): ReadonlyArray<Unchecked> => {
-  const { consumers, entry, heardBy, limits, streams, system } = survey
+  const { consumers, entry, limits, streams, system } = survey
   if (entry === undefined) return []
   const unreached = unnamedContacts(survey, members).map(({ address }) => address)
   const isListed = "found" in streams
@@ -144,8 +150,8 @@ const uncheckedOf = (survey: NatsSurvey, members: ReadonlyArray<EngineMember>): 
       needs: "$JS.API.CONSUMER.LIST.*"
     },
     isListed && limits === undefined && { what: "the account's limits", needs: "$JS.API.INFO" },
-    heardBy === undefined && {
-      what: "whether every route still carries messages",
+    hasUncheckedRoutes(survey, members) && {
+      what: "whether every route still carries messages, which each server must confirm at its client address",
       needs: "$SYS.REQ.ACCOUNT.PING.STATZ"
     },
     entry.cluster === undefined && {

@@ -5,13 +5,13 @@ import type { Contact, NatsSurvey } from "../core/NatsSurvey.ts"
 import { decoderOf, RollCallReply } from "../reports.ts"
 import type { Inquiry } from "./askJetStream.ts"
 
-/** With two servers, a dead route ends the quorum, which shows by itself. The replies grow with the square of the servers. */
+/** Fewer servers lose their quorum with any route. The number of replies grows with the square of the servers. */
 const [serversMin, serversMax] = [3, 32]
 const replyTimeout = Duration.millis(1500)
 
 const decodeReply = decoderOf(RollCallReply)
 
-/** Undefined if the login may not ask. */
+/** Leaves out each server that gives no reply itself, as when the login may not ask. Undefined if there are too few or too many servers, or no time. */
 export const rollCall = Effect.fnUntraced(function* (
   { driver, left, optional, server }: Omit<Inquiry, "address" | "routed">,
   attempts: ReadonlyArray<Fiber.Fiber<Contact>>
@@ -24,8 +24,8 @@ export const rollCall = Effect.fnUntraced(function* (
         : [[info.server_id, address] as const]
     )
   )
-  if (addresses.size < serversMin) return new Map()
-  if (addresses.size > serversMax || Duration.isLessThan(yield* left, replyTimeout)) return undefined
+  if (addresses.size < serversMin || addresses.size > serversMax) return undefined
+  if (Duration.isLessThan(yield* left, replyTimeout)) return undefined
   const callAt = Effect.fnUntraced(function* ([id, address]: readonly [string, string]) {
     const heard = new Set<string | undefined>()
     const add = (replies: ReadonlyArray<string>) => {
@@ -36,6 +36,5 @@ export const rollCall = Effect.fnUntraced(function* (
     yield* Effect.timeoutOption(optional("STATZ", asking), yield* left)
     return heard.has(id) ? [[id, heard] as const] : []
   })
-  const answered = (yield* Effect.forEach(addresses, callAt, { concurrency: "unbounded" })).flat()
-  return answered.length === 0 ? undefined : new Map(answered)
+  return new Map((yield* Effect.forEach(addresses, callAt, { concurrency: "unbounded" })).flat())
 })

@@ -31,8 +31,8 @@ export const announcedBy = ({ running }: View, id: string): string | undefined =
     .find((member) => member.id === id && member.origin !== undefined)?.origin
 
 /**
- * Where members may listen that their peers reach, and that we don't reach at the address they announce: on the host of their peer address, at
- * the announced port or the local node's. Each origin comes with that peer address.
+ * Origins to try for a silent member that its peers still reach: the host of its peer address, with the port that it announces or the local
+ * node's port. Maps each origin to that peer address.
  */
 export const originsAtPeerHosts = ({ local, members }: View): ReadonlyMap<string, string> =>
   new Map(

@@ -44,7 +44,7 @@ export interface RqliteCounters {
   readonly ranWholeLog: boolean
   readonly snapshotsFailed: number
   readonly snapshotsTaken: number
-  /** As the leader, it has removed a node that was unreachable, and it may do so with voters. */
+  /** It runs with `-raft-reap-node-timeout`, and has removed an unreachable node. The counter does not say whether that node was a voter. */
   readonly hasReaped?: boolean
   /** The part of its command line that says how it finds its cluster. */
   readonly joinFlags: string

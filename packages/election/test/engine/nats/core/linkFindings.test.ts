@@ -52,3 +52,12 @@ it("a route is dead if neither end hears the other, though both still list it", 
   }
   assert.deepStrictEqual([faults([b, c]), faults([a, b, c])], [["problem nats.noRoute link n1 n3"], []])
 })
+
+it("says that the routes were not checked unless every running server was asked", () => {
+  const survey = surveyOf(() => undefined)
+  const all = [...present(survey.heardBy)]
+  const isUnchecked = [all, all.slice(1), []].map((asked) =>
+    readingOf({ ...survey, heardBy: new Map(asked) }).unchecked.some(({ what }) => what.includes("route"))
+  )
+  assert.deepStrictEqual(isUnchecked, [false, true, true])
+})

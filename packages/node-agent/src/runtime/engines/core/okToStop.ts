@@ -167,7 +167,7 @@ export const okToStop = (reading: EngineReading, members: ReadonlyArray<string>)
   }
 }
 
-/** A primary that refuses writes for a reason of its own, such as a full disk, takes its outage with it. */
+/** Whether the outage is the fault of one primary that is to stop, such as its full disk. The fail-over then ends it. */
 const endsByFailOver = ({ impairs, members }: Finding, led: ReadonlyArray<ReplicaGroup>): boolean =>
   impairs === "copy" &&
   members.length === 1 &&
