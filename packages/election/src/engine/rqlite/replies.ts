@@ -30,6 +30,11 @@ const Database = Schema.Struct({
   wal_size: Count,
   extensions: Schema.optionalKey(Schema.NullOr(Schema.Array(Schema.String))),
   mem_stats: Schema.optionalKey(Schema.Struct({ page_count: Count, freelist_count: Count })),
+  pragmas: Schema.optionalKey(
+    Schema.Struct({
+      rw: Schema.optionalKey(Schema.Struct({ foreign_keys: Schema.optionalKey(Schema.String) }))
+    })
+  ),
   transaction: Schema.optionalKey(Schema.Struct({ rw: Flag }))
 })
 
@@ -158,10 +163,17 @@ const healthOf = (
 const snapshotsAfter = (index: number, names: unknown): number =>
   Array.isArray(names) ? names.filter((name) => Number(String(name).split("-")[1]) > index).length : 0
 
-const databaseOf = ({ extensions, mem_stats: pages, transaction, wal_size = 0 }: typeof Database.Type) => ({
+const databaseOf = ({
+  extensions,
+  mem_stats: pages,
+  pragmas,
+  transaction,
+  wal_size = 0
+}: typeof Database.Type) => ({
   usedPages: pages?.page_count === undefined ? undefined : pages.page_count - (pages.freelist_count ?? 0),
   walBytes: wal_size,
   extensions: extensions ?? [],
+  foreignKeys: pragmas?.rw?.foreign_keys,
   isInTransaction: transaction?.rw === true
 })
 

@@ -26,10 +26,12 @@ export const readingOf = (survey: NatsSurvey, later?: NatsSurvey): EngineReading
   const members = membersOf(survey, assets)
   const off = withoutJetStream(survey, members)
   const up = new Set(members.filter(isRunning).flatMap(({ name }) => (off.includes(name) ? [] : [name])))
+  // A server that is out of file descriptors keeps its routes, but takes no client and cannot store a vote.
+  const stuck = new Set(members.flatMap(({ name, silence }) => (silence?.cause === "timedOut" ? [name] : [])))
   const isClustered = survey.entry === undefined || survey.entry.cluster !== undefined
   const groups = [
     ...(isClustered && assets[0]?.kind !== "group" ? [assumedMeta(members, up)] : []),
-    ...assets.map((asset) => groupOf(survey, asset, up))
+    ...assets.map((asset) => groupOf(survey, asset, up, stuck))
   ]
   const isolated = isolation(survey, members, assets[0])
   // Without a meta leader, servers that all run are only a part of the voters.
@@ -72,15 +74,21 @@ const isRunning = ({ isReachedByPeers, silence }: EngineMember): boolean =>
   silence.cause === "login" ||
   silence.cause === "certificate"
 
-const groupOf = (survey: NatsSurvey, asset: Asset, up: ReadonlySet<string>): ReplicaGroup => {
+const groupOf = (
+  survey: NatsSurvey,
+  asset: Asset,
+  up: ReadonlySet<string>,
+  stuck: ReadonlySet<string>
+): ReplicaGroup => {
   const { kind, leader, name, peers } = asset
   const stateOf = (member: string): ReplicaCopy["state"] => {
     const peer = peers.find((one) => one.name === member)
-    if (peer === undefined) return "current"
+    if (peer === undefined) return stuck.has(member) ? "unknown" : "current"
     if (!up.has(member)) return "down"
     // Without a leader, nobody knows how far a copy has come.
     if (leader === undefined) return peer.offline === true ? "cutOff" : "behind"
     if (!isHeard(peer)) return "cutOff"
+    if (stuck.has(member)) return "unknown"
     return peer.current === true || (peer.lag ?? 0) <= lagMax ? "current" : "behind"
   }
   return {

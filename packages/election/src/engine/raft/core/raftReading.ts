@@ -227,21 +227,27 @@ const cutLinks = ({ leader, running }: View): ReadonlyArray<Finding> => {
   })
 }
 
-/** Members that have lost the leader and every other connection, where no other finding says why. */
-const unlinked = ({ running }: View, known: ReadonlyArray<Finding>): ReadonlyArray<Finding> =>
+/** Members that have no connection to the leader, by the word of either end, where no other finding says why. */
+const unlinked = ({ leader, running }: View, known: ReadonlyArray<Finding>): ReadonlyArray<Finding> =>
   running
-    .filter(({ last: { links }, id, state }) => {
-      const others = [...links].filter(([other]) => other !== id)
-      return state === "cutOff" && others.length > 0 && others.every(([, link]) => link !== "up")
-    })
+    .filter(({ state }) => state === "cutOff")
     .filter(({ name }) => !known.some(({ level, members }) => level !== "note" && members.includes(name)))
-    .map(({ name, peerAddress, peerOrigin }) => ({
-      code: "linkDown",
-      level: "problem",
-      members: [name],
-      summary: `${name} runs, but has no connection to any other member, so it does not follow the leader`,
-      remedy: `check the firewall and the network between its peer address ${peerAddress} and theirs${peerOrigin?.startsWith("https:") === true ? ", and the peer certificates" : ""}`
-    }))
+    .flatMap(({ id, last: { links }, name, peerAddress, peerOrigin }): ReadonlyArray<Finding> => {
+      const others = [...links].filter(([other]) => other !== id)
+      const isAlone = others.length > 0 && others.every(([, link]) => link !== "up")
+      const ends = [links.get(leader?.id ?? ""), leader?.answers?.last.links.get(id)]
+      if (!isAlone && ends.every((link = "up") => link === "up")) return []
+      const [whom, where] = isAlone ? ["any other member", "theirs"] : [leader?.name, leader?.peerAddress]
+      return [
+        {
+          code: "linkDown",
+          level: "problem",
+          members: [name],
+          summary: `${name} runs, but has no connection to ${whom}, so it does not follow the leader`,
+          remedy: `check the firewall and the network between its peer address ${peerAddress} and ${where}${peerOrigin?.startsWith("https:") === true ? ", and the peer certificates" : ""}`
+        }
+      ]
+    })
 
 /** A rolling upgrade should not take longer. */
 const upgradeMillisMax = 24 * 3_600_000

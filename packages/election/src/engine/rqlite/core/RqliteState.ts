@@ -31,6 +31,8 @@ export interface RqliteHealth {
         readonly usedPages: number | undefined
         readonly walBytes: number
         readonly extensions: ReadonlyArray<string>
+        /** `PRAGMA foreign_keys` of the connection that writes. A client can set it, and a restart resets it to the flag. */
+        readonly foreignKeys: string | undefined
         readonly isInTransaction: boolean
       }
     | undefined

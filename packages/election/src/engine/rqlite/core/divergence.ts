@@ -87,7 +87,11 @@ const sizeFindings = (view: View): ReadonlyArray<Finding> => {
 const settings = ({ running }: View): ReadonlyArray<Finding> => {
   const fails = "a write can succeed on one node and fail on another"
   const values: ReadonlyArray<readonly [string, string, (state: RqliteState) => unknown]> = [
-    ["flag -fk", fails, ({ health }) => health?.hasForeignKeys],
+    [
+      "setting for foreign keys (-fk, or a client's PRAGMA until a restart)",
+      fails,
+      ({ health }) => health?.database && `${health.hasForeignKeys} ${health.database.foreignKeys}`
+    ],
     ["flag -extensions-path", fails, ({ health }) => health?.database?.extensions.toSorted().join()],
     ["TLS setting (-node-cert)", "they cannot connect to each other", ({ health }) => health?.hasPeerTls]
   ]
@@ -103,7 +107,7 @@ const settings = ({ running }: View): ReadonlyArray<Finding> => {
       level: "problem",
       members,
       summary: `the ${flag} is not the same on ${listed(members)} as on ${listed(namesOf(usual))}, so ${effect}`,
-      remedy: `start every node with the same ${flag}`
+      remedy: "restart them with the same flags"
     }
   })
 }

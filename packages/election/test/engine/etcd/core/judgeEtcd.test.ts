@@ -140,6 +140,20 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     assert.match(findings[0]?.remedy ?? "", /^check the firewall and the network between its peer address/)
   })
 
+  it.for(["n1", "n3"])("names the link to the leader that %s counts as down", (end) => {
+    const links = new Map([[end === "n1" ? n3 : n1, { cause: "unknown", detail: "" }]])
+    const lost = { leader: undefined, isConfirmed: false }
+    const { findings } = read(
+      end === "n1"
+        ? { n1: merged({ links }), n3: merged(lost) }
+        : { n3: merged({ ...lost, links: new Map([...links, [n2, "up"]]) }) }
+    )
+    assert.deepStrictEqual(
+      findings.map(({ summary }) => summary),
+      ["n3 runs, but has no connection to n1, so it does not follow the leader"]
+    )
+  })
+
   it.for<[string, Changes<EtcdState>, ReadonlyArray<string>]>([
     ["a healthy cluster", {}, []],
     [

@@ -358,8 +358,18 @@ it.for([true, false])(
     const survey = surveyOf(() => undefined)
     const silence = { cause: "timedOut", detail: "no answer" } as const
     const contacts = survey.contacts.with(1, { ...n2(survey.contacts), info: undefined, silence })
-    const { members } = readingOf({ ...survey, contacts, system: hasSystem ? survey.system : undefined })
+    const { groups, members } = readingOf({
+      ...survey,
+      contacts,
+      system: hasSystem ? survey.system : undefined
+    })
     assert.deepInclude(n2(members), { name: "n2", silence, isReachedByPeers: true })
+    // It may be out of file descriptors, and then cannot vote.
+    const copies = groups.flatMap((group) => (group.rule === "quorum" ? group.copies : []))
+    assert.deepStrictEqual(
+      new Set(copies.map(({ member, state }) => `${member} ${state}`)),
+      new Set(["n1 current", "n2 unknown", "n3 current"])
+    )
   }
 )
 

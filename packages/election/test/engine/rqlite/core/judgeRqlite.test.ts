@@ -156,6 +156,11 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
       { n3: all(withDatabase({ usedPages: 90 }), withHealth({ vacuums: true })) },
       []
     ],
+    [
+      "a PRAGMA that the others have lost",
+      { n2: withDatabase({ foreignKeys: "1" }) },
+      ["rqlite.settingsDiffer problem n2"]
+    ],
     ["other extensions", { n2: withDatabase({ extensions: ["vec"] }) }, ["rqlite.settingsDiffer problem n2"]],
     [
       "an unreadable database",
