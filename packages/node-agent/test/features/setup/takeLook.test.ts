@@ -25,11 +25,9 @@ it.effect.each([
   })
 )
 
-const refusing = (problemAfterMillis: number) => ({
+const refusing = (problemAfterMillis: number, summary = "n3 refuses") => ({
   ...readingOf(membersOn("a", "b", "c"), groupOf("db", { n1: "current", n2: "current", n3: "current" })),
-  findings: [
-    { code: "db.refuses", level: "note", members: ["n3"], summary: "n3 refuses", problemAfterMillis }
-  ]
+  findings: [{ code: "db.refuses", level: "note", members: ["n3"], summary, problemAfterMillis }]
 })
 const withCopy = (n3: string) =>
   readingOf(membersOn("a", "b", "c"), groupOf("db", { n1: "current", n2: "current", n3 }))
@@ -38,6 +36,11 @@ it.effect.each([
   { when: "a brief state passes", looks: [refusing(10_000), withCopy("current")], verdict: "ok" },
   { when: "a state may last for a minute", looks: [refusing(60_000)], verdict: "ok" },
   { when: "a brief state lasts", looks: [refusing(10_000), refusing(10_000)], verdict: "degraded" },
+  {
+    when: "a brief state lasts in another form",
+    looks: [refusing(10_000), refusing(10_000, "n3 tries again")],
+    verdict: "degraded"
+  },
   { when: "a brief state's second look fails", looks: [refusing(10_000)], verdict: "degraded" },
   {
     when: "a brief state leaves no time",

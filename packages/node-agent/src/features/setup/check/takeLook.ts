@@ -3,7 +3,7 @@ import type { EngineReading, Finding } from "@coterie/election"
 import { Duration, Effect, Result, type Scope } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
-import { diagnose, type EngineDiagnosis } from "../../../runtime/engines/core/diagnose.ts"
+import { diagnose, type EngineDiagnosis, findingKey } from "../../../runtime/engines/core/diagnose.ts"
 import {
   type EngineProblem,
   type EngineSession,
@@ -39,6 +39,10 @@ const isPending = ({ cause, code, level, problemAfterMillis = Infinity }: Findin
 /** A state that an agent allows only this long usually passes before the second look. */
 const briefMillis = 10_000
 
+/** A sync that fails passes through several states, and has not passed. A member that is behind with other groups than before has moved on. */
+const keyOf = (finding: Finding): string =>
+  finding.code === "copy.behind" ? finding.summary : findingKey(finding)
+
 const ifGone = (member: string): string => `remove ${member} from the cluster`
 
 /** Longer than most elections. */
@@ -49,7 +53,7 @@ export const takeLook = Effect.fnUntraced(function* (contact: Contact, session: 
   const judge = (seen: Seen, pending: ReadonlyArray<string>): Look => ({
     ...seen,
     diagnosis: diagnose(seen.reading, {
-      ageOf: ({ summary }) => (pending.includes(summary) ? Infinity : 0),
+      ageOf: (finding) => (pending.includes(keyOf(finding)) ? Infinity : 0),
       rearrange: session.rearrange,
       ifGone
     })
@@ -58,7 +62,7 @@ export const takeLook = Effect.fnUntraced(function* (contact: Contact, session: 
   const first = judge(seen, [])
   const { findings } = first.diagnosis
   const problems = findings.filter(({ level }) => level !== "note")
-  const pending = findings.filter(isPending).map(({ summary }) => summary)
+  const pending = findings.filter(isPending).map(keyOf)
   const needed = Duration.sum(secondLookDelay, Duration.times(took, problems.length === 0 ? 1 : 2))
   const isPassing =
     (pending.length > 0 || problems.some(mayPass)) &&

@@ -139,7 +139,7 @@ export const okToStop = (reading: EngineReading, members: ReadonlyArray<string>)
   const findings = [...groupFindings(reading), ...reading.findings]
   const outages = findings.filter((finding) => finding.level === "outage" && !endsByFailOver(finding, led))
   const reasons = [
-    ...stoppages(reading, stopped, gone),
+    ...(stopped.length === 0 ? lastAddresses(reading, gone) : stoppages(reading, stopped, gone)),
     ...findings
       .filter(({ impairs, level }) => impairs === "view" && level !== "outage")
       .map(({ summary }) => summary),
@@ -187,6 +187,20 @@ const stoppages = (
   return [...byOutcome].map(
     ([outcome, same]) => `${groupNames(same)} ${outcome}${whoIsMissing(reading, same, gone)}`
   )
+}
+
+/** A member still votes while the address that it announces fails, but clients need one that works. */
+const lastAddresses = (
+  { findings, members }: EngineReading,
+  gone: ReadonlySet<string>
+): ReadonlyArray<string> => {
+  const isReached = ({ name, silence }: EngineMember) =>
+    (silence?.cause ?? "login") === "login" &&
+    !findings.some((finding) => finding.cause !== undefined && finding.members.includes(name))
+  const reached = members.filter(isReached).map(({ name }) => name)
+  return reached.length > 0 && reached.length < members.length && reached.every((name) => gone.has(name))
+    ? [`clients can connect only to ${fewOf(reached)}`]
+    : []
 }
 
 /** Such a finding first names the member that lacks links. While another end remains, it does not count towards a majority. The link may still work in one direction, hence "may". */

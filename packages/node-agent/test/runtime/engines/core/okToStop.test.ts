@@ -132,6 +132,19 @@ describe("okToStop", () => {
     assert.deepStrictEqual(reasons(groupOf("db", { n1: "current", n3: "current", n4: "current" }), "n1"), [])
   })
 
+  it("keeps the last member to which clients can connect", () => {
+    const [n1, n2, n3] = membersOn("a", "b", "c")
+    const members = [n1, n2, { ...n3, silence: { cause: "refused", detail: "" }, isReachedByPeers: true }]
+    const reading = {
+      ...readingOf(members, groupOf("db", { n1: "current", n2: "current", n3: "current" })),
+      findings: [{ ...finding(undefined, ["n2"], "wrong address"), cause: "nameNotFound" }]
+    }
+    assert.deepStrictEqual(
+      ["n1", "n2", "n3"].map((name) => okToStop(reading, [name]).reasons),
+      [["clients can connect only to n1"], [], []]
+    )
+  })
+
   it("says that stopping a leader pauses writes", () => {
     assert.match(
       okToStop(readingOf(five, groupOf("db", current)), ["n1"]).notes.join(),
