@@ -14,6 +14,7 @@ import type { ListedMember } from "../raft/core/RaftSurvey.ts"
 import { type Follow, makeInspectCluster, type RaftReader } from "../raft/inspectCluster.ts"
 import { inspectGroups } from "../raft/inspectGroups.ts"
 import type { Reason } from "../transferLeadership.ts"
+import { askLeader } from "./askLeader.ts"
 import { checkData, hashCall } from "./checkData.ts"
 import { checkFlags } from "./checkFlags.ts"
 import { type EtcdMetrics, hasStallingDisk } from "./core/etcdMetrics.ts"
@@ -76,6 +77,7 @@ const makeReader = (
     tls,
     ask: (origin, timeout, follow) => ask(cluster, origin, timeout, follow),
     askAgain: ({ last, origin }, timeout) => askAgain(client, origin, last, timeout),
+    askLeader: (leader, timeout) => askLeader(cluster, leader, timeout),
     askPeerPort: ({ peerOrigin }, timeout) =>
       peerOrigin === undefined ? Effect.undefined : askPeerPort(cluster, peerOrigin, timeout),
     checkData: (view, timeout) =>

@@ -13,7 +13,7 @@ import { checkAnnounced } from "./checkAnnounced.ts"
 import type { Checked } from "./core/certificateFindings.ts"
 import { type ClusterView, clusterView, isChanging, unwellOf } from "./core/clusterView.ts"
 import { type EngineVerdict, raftReading, twinOf } from "./core/raftReading.ts"
-import type { Answers, ListedMember, NodeState, PeerPort } from "./core/RaftSurvey.ts"
+import type { Answers, ListedMember, NodeState, PeerPort, RaftSurvey } from "./core/RaftSurvey.ts"
 
 /** Asks the members that a node has listed; `self` is that node's id. */
 export type Follow = (members: ReadonlyArray<ListedMember>, self: string | undefined) => Effect.Effect<void>
@@ -39,6 +39,11 @@ export interface RaftReader<State extends NodeState> {
     member: ListedMember,
     timeout: Duration.Duration
   ) => Effect.Effect<PeerPort | undefined>
+  /** Asks the leader for the ids of the members that keep up with it. */
+  readonly askLeader?: (
+    leader: Answers<State>,
+    timeout: Duration.Duration
+  ) => Effect.Effect<ReadonlyArray<string>>
   /** Whether one of the engine's rules needs another answer to be sure. */
   readonly isUnsure: (view: ClusterView<State>) => boolean
   readonly judge: (view: ClusterView<State>) => EngineVerdict
@@ -95,34 +100,27 @@ export const makeInspectCluster = <State extends NodeState>(
     yield* Fiber.join(asking)
     if (survey.view().members.length === 0)
       return yield* survey.failures.get(reader.local) ?? notJoined(reader, survey.view())
-    const [certificates, [peerCertificates, peerPorts], announced] = yield* Effect.all(
+    const [certificates, [peerCertificates, peerPorts], announced, keepingUp] = yield* Effect.all(
       [
         checkCertificates(reader, survey.view().running, yield* until(due)),
         Fiber.join(probing),
         checkAnnounced(reader.engine, survey.view(), askAlone, yield* until(due)),
+        askAboutSilent(reader, survey.view(), yield* until(due)),
         survey.settle(due)
       ],
       { concurrency: "unbounded" }
     )
-    const view = survey.view(peerPorts)
+    const view = survey.view({ keepingUp, peerPorts })
     memory = memoryOf(view)
     const verdict = reader.judge(view)
     const data = readsData ? yield* checkData(reader, view, verdict, due) : dataUnread
     return raftReading(group, view, {
       ...verdict,
       findings: [
-        ...peerCertificates.findings,
-        ...verdict.findings,
-        ...data.findings,
-        ...certificates.findings,
+        ...[peerCertificates, verdict, data, certificates].flatMap((one) => one.findings),
         ...announced
       ],
-      unchecked: [
-        ...data.unchecked,
-        ...verdict.unchecked,
-        ...certificates.unchecked,
-        ...peerCertificates.unchecked
-      ]
+      unchecked: [data, verdict, certificates, peerCertificates].flatMap((one) => one.unchecked)
     })
   })
 }
@@ -192,7 +190,14 @@ const askPeerPorts = <State extends NodeState>(
     { concurrency: "unbounded" }
   ).pipe(Effect.map((found) => new Map(found.flat())))
 
-type PeerPorts = ReadonlyMap<string, PeerPort>
+const askAboutSilent = <State extends NodeState>(
+  { askLeader }: RaftReader<State>,
+  { leader, members }: ClusterView<State>,
+  timeout: Duration.Duration
+) =>
+  askLeader && leader?.answers && members.some(({ isReachedByPeers }) => isReachedByPeers === true)
+    ? askLeader(leader.answers, timeout)
+    : Effect.succeed([])
 
 interface Memory {
   readonly members: ReadonlyArray<ListedMember>
@@ -243,8 +248,8 @@ const makeSurvey = <State extends NodeState>(
   // That member is asked at the configured URL, which may be the only one that we can reach.
   let localId = remembered.find(({ origin }) => origin === local)?.id
 
-  const view = (peerPorts?: PeerPorts) =>
-    clusterView({ local, answers: [...answers.values()], ...silencesOf(failures), peerPorts, remembered })
+  const view = (more?: Pick<RaftSurvey<State>, "keepingUp" | "peerPorts">) =>
+    clusterView({ local, answers: [...answers.values()], ...silencesOf(failures), ...more, remembered })
 
   const askEach = (origins: ReadonlyArray<string | undefined>, due: number): Effect.Effect<void> =>
     Effect.forEach(origins, (origin) => askOne(origin, due), { concurrency: "unbounded", discard: true })

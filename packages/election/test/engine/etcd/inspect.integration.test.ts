@@ -105,6 +105,32 @@ const withLogin = Effect.fnUntraced(function* ({ groups, n1 }: World) {
   assert.include(unchecked[0]?.needs, "the role root")
 })
 
+/** With a login, nothing looks for the member at another address. A member that hangs still has every entry. */
+const closedToClients = Effect.fnUntraced(function* ({ directory, groups, n3, program }: World) {
+  const [port] = yield* Effect.promise(() => freePorts(1))
+  const flags = [`--listen-client-urls=http://127.0.0.1:${port}`, `--advertise-client-urls=${n3.url}`]
+  const peer = [`--listen-peer-urls=${n3.peerUrl}`, "--heartbeat-interval=50", "--election-timeout=5000"]
+  const hidden = new EngineProcess({
+    id: "hidden",
+    logPath: join(directory, "hidden.log"),
+    command: [program, "--name=n3", `--data-dir=${join(directory, "data/n3")}`, ...flags, ...peer]
+  })
+  yield* n3.stop
+  yield* Effect.scoped(
+    Effect.gen(function* () {
+      yield* Effect.acquireRelease(
+        Effect.sync(() => hidden.start()),
+        () => Effect.promise(() => hidden.kill())
+      )
+      yield* untilFaults(groups, ["n3 silent: refused"])
+      yield* Effect.promise(async () => hidden.pause())
+      const reading = yield* present(groups.inspect)({ timeout: Duration.seconds(2) })
+      assert.match(faultsIn(reading).join(), /n3 (unknown|down)/)
+    })
+  )
+  yield* n3.restart
+})
+
 const silences = Effect.fnUntraced(function* ({ groups, n1, n2 }: World) {
   yield* n1.kill
   yield* untilFaults(groups, ["n1 down", "n1 silent: refused"])
@@ -153,6 +179,7 @@ for (const { available, name, program } of requireVersions("etcd", "the inspecti
             damagedValue,
             neverStarted,
             withLogin,
+            closedToClients,
             silences,
             restartedAlone
           ])

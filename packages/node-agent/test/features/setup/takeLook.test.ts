@@ -29,6 +29,7 @@ const refusing = (problemAfterMillis: number, summary = "n3 refuses") => ({
   ...readingOf(membersOn("a", "b", "c"), groupOf("db", { n1: "current", n2: "current", n3: "current" })),
   findings: [{ code: "db.refuses", level: "note", members: ["n3"], summary, problemAfterMillis }]
 })
+const cut = { ...refusing(30_000), findings: [{ ...refusing(30_000).findings[0], impairs: "link" }] }
 const withCopy = (n3: string) =>
   readingOf(membersOn("a", "b", "c"), groupOf("db", { n1: "current", n2: "current", n3 }))
 
@@ -41,6 +42,8 @@ it.effect.each([
     looks: [refusing(10_000), refusing(10_000, "n3 tries again")],
     verdict: "degraded"
   },
+  { when: "two members connect", looks: [cut, withCopy("current")], verdict: "ok" },
+  { when: "two members stay without a connection", looks: [cut, cut], verdict: "degraded" },
   { when: "a brief state's second look fails", looks: [refusing(10_000)], verdict: "degraded" },
   {
     when: "a brief state leaves no time",

@@ -42,7 +42,7 @@ export const compareHashes = (view: View, hashes: ReadonlyArray<Hash>): Checked 
       ? {
           what: `whether the keys of ${listed(left)} are undamaged and equal to the others'`,
           needs:
-            "the role root, one version, at most 100 MB and an answer in time, or else etcdctl endpoint hashkv --cluster"
+            "the role root, one version, no compaction under way, at most 100 MB and an answer in time; or else etcdctl endpoint hashkv --cluster"
         }
       : {
           what: "whether the keys are undamaged",

@@ -18,6 +18,8 @@ export interface EtcdMetrics {
   readonly syncs: { readonly count: number; readonly slow: number; readonly stalled: number }
   /** Whether it is connected to a peer, by id. A peer that it has never reached is missing. */
   readonly peers: ReadonlyMap<string, boolean>
+  /** Of Raft's messages, by the sender's id. */
+  readonly receivedBytes: ReadonlyMap<string, number>
 }
 
 /** Undefined if the text is not etcd's. */
@@ -34,6 +36,7 @@ export const readEtcdMetrics = (text: string): EtcdMetrics | undefined => {
   const syncsOver = (seconds: string) =>
     count - (value(`etcd_disk_wal_fsync_duration_seconds_bucket{le="${seconds}"}`) ?? count)
   const peers = text.matchAll(/^etcd_network_active_peers\{Local="\w+",Remote="([\da-f]{1,16})"\} (\S+)$/gm)
+  const senders = text.matchAll(/^etcd_network_peer_received_bytes_total\{From="([\da-f]{1,16})"\} (\S+)$/gm)
   return {
     id,
     startTime: /^process_start_time_seconds (\S+)$/m.exec(text)?.[1],
@@ -44,7 +47,8 @@ export const readEtcdMetrics = (text: string): EtcdMetrics | undefined => {
     quotaBytes: value("etcd_server_quota_backend_bytes"),
     descriptorShare: open === undefined || limit === undefined ? undefined : open / limit,
     syncs: { count, slow: syncsOver("0.256"), stalled: syncsOver("1.024") },
-    peers: new Map([...peers].map(([, peer = "", active]) => [peer, Number(active) > 0]))
+    peers: new Map([...peers].map(([, peer = "", active]) => [peer, Number(active) > 0])),
+    receivedBytes: new Map([...senders].map(([, peer = "", bytes]) => [peer, Number(bytes)]))
   }
 }
 

@@ -93,6 +93,11 @@ export const hasUncertainVoters = (survey: NatsSurvey, { kind, leader, peers }: 
 export const isDurable = ({ config }: Consumer): boolean =>
   config?.durable_name !== undefined || (config?.inactive_threshold ?? 0) === 0
 
+/** A consumer whose servers are all down is in no server's report, but the list of streams still counts it. */
+export const hasUnreportedConsumers = ({ state }: Stream, reports: ReadonlyArray<Stream>): boolean =>
+  (state.consumer_count ?? 0) >
+  new Set(reports.flatMap(({ consumer_detail }) => consumer_detail ?? []).map(({ name }) => name)).size
+
 /** A consumer whose servers are all down is listed with its configuration alone. */
 export const nameOf = ({ config, name }: Consumer): string =>
   name || (config?.name ?? config?.durable_name ?? "")

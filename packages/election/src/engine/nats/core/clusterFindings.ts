@@ -3,6 +3,7 @@ import type { EngineMember, Finding } from "../../../EngineReading.ts"
 import {
   type Asset,
   hasUncertainVoters,
+  hasUnreportedConsumers,
   holdersOf,
   isDurable,
   metaSizeOf,
@@ -137,7 +138,7 @@ const unlistedConsumers = (
   ]
 }
 
-/** The list counts all consumers of a stream, and the reports have only those of servers that answer. A listing of the consumers would say more. */
+/** For streams whose consumers could not be listed, which would name them. */
 const unreportedConsumers = (
   { consumers, streams }: NatsSurvey,
   members: ReadonlyArray<EngineMember>,
@@ -145,14 +146,15 @@ const unreportedConsumers = (
 ): ReadonlyArray<Finding> => {
   const gone = members.flatMap(({ isReachedByPeers, name }) => (isReachedByPeers === false ? [name] : []))
   if (gone.length === 0 || !("found" in streams)) return []
-  const counts = new Map(streams.found.map(({ config, state }) => [config.name, state.consumer_count ?? 0]))
+  const listed = new Map(streams.found.map((stream) => [stream.config.name, stream]))
   return perStream(assets, (_, asset) => {
     const holders = holdersOf(asset).filter((name) => gone.includes(name))
-    const reported = asset.copies?.flatMap(({ held }) => held.consumer_detail ?? []).map(({ name }) => name)
-    return reported === undefined ||
+    const [stream, reports] = [listed.get(asset.name), asset.copies?.map(({ held }) => held)]
+    return stream === undefined ||
+      reports === undefined ||
       holders.length === 0 ||
       consumers.has(asset.name) ||
-      new Set(reported).size >= (counts.get(asset.name) ?? 0)
+      !hasUnreportedConsumers(stream, reports)
       ? undefined
       : {
           code: "nats.noAnswer",

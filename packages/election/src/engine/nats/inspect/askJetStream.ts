@@ -3,7 +3,7 @@ import { Duration, Effect, Result } from "effect"
 
 import { isAssetName, type NatsGroup, type NatsRequest } from "../../../core/natsGroups.ts"
 import type { NatsSilence } from "../connections.ts"
-import { isHeard } from "../core/assets.ts"
+import { hasUnreportedConsumers, isHeard } from "../core/assets.ts"
 import {
   isSameServer,
   type JetStreamAnswers,
@@ -88,7 +88,6 @@ export const askJetStream = Effect.fnUntraced(function* (
   }
 })
 
-/** A consumer whose servers are all down is in no server's report, but its stream still counts it. */
 const withUnreportedConsumers = (
   streams: ReadonlyArray<Stream>,
   { jetStream }: SystemReports,
@@ -100,10 +99,7 @@ const withUnreportedConsumers = (
     .flatMap(({ data }) => data.account_details ?? [])
     .flatMap(({ id, stream_detail }) => (id === (account ?? id) ? (stream_detail ?? []) : []))
   const byStream = Map.groupBy(copies, ({ config }) => config.name)
-  return streams.filter(({ config, state }) => {
-    const reported = (byStream.get(config.name) ?? []).flatMap(({ consumer_detail }) => consumer_detail ?? [])
-    return (state.consumer_count ?? 0) > new Set(reported.map(({ name }) => name)).size
-  })
+  return streams.filter((stream) => hasUnreportedConsumers(stream, byStream.get(stream.config.name) ?? []))
 }
 
 const ask = ({ address, driver, left }: Inquiry, request: NatsRequest, timeoutMax = Duration.infinity) =>

@@ -194,10 +194,14 @@ const linkFaults: Readonly<Record<string, readonly [string, string]>> = {
 }
 
 /** Why a connection between members fails, to append to a sentence, and what to do. The error's own text holds ports and times that change. */
-export const linkFault = ({ cause, detail }: MemberSilence) => {
+export const linkFault = ({ cause, detail }: MemberSilence, peerAddress: string) => {
   const [why, remedy = "check the network, the peer addresses and the peer certificates"] =
     linkFaults[cause] ?? []
-  return { why: why === undefined ? "" : ` (${/x509: [^:]*/.exec(detail)?.[0] ?? why})`, remedy }
+  const mayBeStale = (cause === "refused" || cause === "timedOut") && !/^(\[|[\d.]+:)/.test(peerAddress)
+  return {
+    why: why === undefined ? "" : ` (${/x509: [^:]*/.exec(detail)?.[0] ?? why})`,
+    remedy: mayBeStale ? `${remedy}; on a member's host, DNS may still give an old address` : remedy
+  }
 }
 
 /**
@@ -213,7 +217,9 @@ const cutLinks = ({ leader, running }: View): ReadonlyArray<Finding> => {
   return working.flatMap(({ id, last, name }) => {
     const cuts = working.flatMap((other) => {
       const link = last.links.get(other.id) ?? "up"
-      return link === "up" || other.id === last.leader ? [] : [{ ...other, ...linkFault(link) }]
+      return link === "up" || other.id === last.leader
+        ? []
+        : [{ ...other, ...linkFault(link, other.peerAddress) }]
     })
     return [...Map.groupBy(cuts, ({ why }) => why)].map(([why, same]): Finding => ({
       code: "linkDown",

@@ -57,7 +57,7 @@ const isolated = ({ leader, members, running }: View): Finding | undefined => {
   if (link === undefined || running.length === 0 || votes(unseen) < quorumSize(Math.max(1, votes(members))))
     return undefined
   const others = listed(unseen.map(({ name, peerAddress }) => `${name} at ${peerAddress}`))
-  const { remedy, why } = linkFault(link)
+  const { remedy, why } = linkFault(link, unseen[0]?.peerAddress ?? "")
   const isAlike = unseen.every(({ silence }) => silence?.cause === link.cause)
   const cut = `${listed(namesOf(running))} cannot connect to ${others}${isAlike ? why : ""}`
   return {

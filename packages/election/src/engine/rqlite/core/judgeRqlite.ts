@@ -117,7 +117,7 @@ const cannotForward = ({ leader, running }: View): ReadonlyArray<Finding> => {
   )
   const link = leader && cut[0]?.last.links.get(leader.id)
   if (leader === undefined || link === undefined || link === "up") return []
-  const { remedy, why } = linkFault(link)
+  const { remedy, why } = linkFault(link, leader.peerAddress)
   // Its heartbeats show that it runs, though no node can name its URL.
   const isHeard = leader.isHeard === true && leader.silence?.isOfPeerPort === true
   return [
@@ -135,7 +135,7 @@ const cannotForward = ({ leader, running }: View): ReadonlyArray<Finding> => {
 const unreached: Rule = ({ id, name, peerAddress, state }, { leader }) => {
   const link = leader?.answers?.last.links.get(id) ?? "up"
   if (state !== "cutOff" || link === "up") return undefined
-  const { remedy, why } = linkFault(link)
+  const { remedy, why } = linkFault(link, peerAddress)
   return {
     code: "rqlite.linkDown",
     level: "problem",

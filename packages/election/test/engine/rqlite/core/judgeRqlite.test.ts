@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { clusterView } from "../../../../src/engine/raft/core/clusterView.ts"
-import { raftReading } from "../../../../src/engine/raft/core/raftReading.ts"
+import { linkFault, raftReading } from "../../../../src/engine/raft/core/raftReading.ts"
 import { guessOrigins, whyNotJoined } from "../../../../src/engine/rqlite/core/clusterFindings.ts"
 import { judgeRqlite } from "../../../../src/engine/rqlite/core/judgeRqlite.ts"
 import type { RqliteState } from "../../../../src/engine/rqlite/core/RqliteState.ts"
@@ -450,4 +450,14 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
       ["current", "cutOff", "down"]
     )
   })
+})
+
+it.each([
+  ["rq2:4002", "timedOut", true],
+  ["rq2:4002", "refused", true],
+  ["rq2:4002", "certificate", false],
+  ["10.0.0.2:4002", "timedOut", false],
+  ["[fd00::2]:4002", "timedOut", false]
+])("of a link to %s that fails as %s, suspects an old address in DNS: %s", (address, cause, suspects) => {
+  assert.strictEqual(linkFault({ cause, detail: "" }, address).remedy.includes("old address"), suspects)
 })

@@ -200,7 +200,7 @@ const notesOn = (
     ? [
         note(
           "check.oneVoter",
-          "there is only one voter, so leadership has nowhere to go; Coterie helps from three voters on"
+          "there is only one voter, so leadership has nowhere to go; if you expected more, this node runs as a cluster of its own: check another member"
         )
       ]
     : []

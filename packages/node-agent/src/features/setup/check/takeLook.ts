@@ -33,8 +33,9 @@ const passingCodes = new Set(["group.noLeader", "group.twoLeaders", "group.unkno
 const mayPass = ({ cause, code }: Finding): boolean => passingCodes.has(code) || cause === "timedOut"
 
 /** An agent gives a member time to start and to catch up. One `check` cannot wait that long, and must not say ok meanwhile. */
-const isPending = ({ cause, code, level, problemAfterMillis = Infinity }: Finding): boolean =>
-  level === "note" && (code === "copy.behind" || cause !== undefined || problemAfterMillis <= briefMillis)
+const isPending = ({ cause, code, impairs, level, problemAfterMillis = Infinity }: Finding): boolean =>
+  level === "note" &&
+  (code === "copy.behind" || cause !== undefined || impairs === "link" || problemAfterMillis <= briefMillis)
 
 /** A state that an agent allows only this long usually passes before the second look. */
 const briefMillis = 10_000
