@@ -20,6 +20,8 @@ export interface ServerAnswer {
   readonly linksFrom?: ReadonlyArray<string>
   /** How many of a primary's keys are in slots that it does not own. Only with `countsKeys`, on a server with `CLUSTER SLOT-STATS`. */
   readonly hiddenKeys?: number | undefined
+  /** The names of its ACL users. Only with `countsKeys` and `+acl|users`. */
+  readonly users?: ReadonlyArray<string> | undefined
   /** The settings that decide when it refuses writes or drops a peer; undefined when it refuses `CONFIG GET`. */
   readonly settings: Readonly<Record<string, string>> | undefined
 }
@@ -55,7 +57,7 @@ export interface ClusterSurvey {
 export class ValkeySurvey extends Context.Service<
   ValkeySurvey,
   {
-    /** Asks all servers at once, and returns within `timeout`. Fails only when no server says what the cluster is. `countsKeys` reads a line for each slot. */
+    /** Asks all servers at once, and returns within `timeout`. Fails only when no server says what the cluster is. `countsKeys` reads a line for each slot, and the users. */
     take(
       timeout: Duration.Duration,
       options?: { readonly countsKeys?: boolean | undefined }

@@ -107,7 +107,7 @@ const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: 
       ({ isRefusal }) => isRefusal,
       () => Effect.undefined
     )
-  const [{ info, ...view }, clusterInfo, settings] = yield* Effect.all(
+  const [{ info, ...view }, clusterInfo, settings, users] = yield* Effect.all(
     [
       askServer(send, address, "default", "commandstats").pipe(
         // While it loads its data, Redis answers INFO but not CLUSTER NODES.
@@ -117,7 +117,8 @@ const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: 
         )
       ),
       ifGranted("CLUSTER INFO"),
-      ifGranted("CONFIG GET", ...settingNames)
+      ifGranted("CONFIG GET", ...settingNames),
+      countsKeys ? ifGranted("ACL USERS") : Effect.undefined
     ],
     { concurrency: "unbounded" }
   )
@@ -136,6 +137,7 @@ const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: 
   return {
     ...view,
     ...(stats !== undefined && { hiddenKeys: Math.max(0, Math.min(before, after) - served) }),
+    ...(users !== undefined && { users: listOf(users).map(textOf) }),
     linksFrom: links
       .filter((link) => link.get("direction") === "from")
       .map((link) => textOf(link.get("node"))),

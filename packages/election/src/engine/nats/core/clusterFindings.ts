@@ -59,10 +59,13 @@ export const withoutJetStream = ({ contacts, system }: NatsSurvey, members: Read
     })
     .map(({ name }) => name)
 
-/** Without a list or the system account, nothing shows which servers should run JetStream. */
+/** Without a list, only the system account shows which servers should run JetStream. */
 const maybeTurnedOff = (survey: NatsSurvey): ReadonlyArray<string> =>
-  survey.system === undefined && "failure" in survey.streams
-    ? routedServers(survey).flatMap(({ jetstream, server_name }) => (jetstream === true ? [] : [server_name]))
+  "failure" in survey.streams
+    ? routedServers(survey)
+        .filter(({ jetstream }) => jetstream !== true)
+        .map(({ server_name }) => server_name)
+        .filter((name) => survey.system === undefined || errorsOf(survey, name).some(isAboutOff))
     : []
 
 const apiFindings = (
@@ -306,8 +309,9 @@ const outsiders = (survey: NatsSurvey, members: ReadonlyArray<EngineMember>): Re
   const running = routedServers(survey).flatMap(({ jetstream, server_name }) =>
     jetstream === true || errorsOf(survey, server_name).some(isAboutOff) ? [server_name] : []
   )
+  const known = new Set([...members.map(({ name }) => name), ...maybeTurnedOff(survey)])
   return [...new Set(running)]
-    .filter((name) => !members.some((member) => member.name === name))
+    .filter((name) => !known.has(name))
     .map((name) => ({
       code: "nats.notMember",
       level: "note",

@@ -188,6 +188,21 @@ it("does not believe a server that started cut off, and calls itself the only ho
   assert.isUndefined(groups.find(({ name }) => name === "S")?.leader)
 })
 
+it("names every server when all have turned JetStream off, and calls none a removed one", () => {
+  const { findings } = readingOf({
+    ...surveyOf(({ HEALTHZ, infos, JSZ }) => {
+      for (const info of infos) delete info.jetstream
+      for (const report of JSZ) report.data = { disabled: true }
+      for (const { data } of HEALTHZ) data.errors = [{ error: "JetStream not enabled (10076)" }]
+    }),
+    streams: { failure: "noAnswer", detail: "no answer" }
+  })
+  assert.sameMembers(
+    findings.map(({ code, members }) => [code, ...members].join(" ")),
+    ["nats.noList", "nats.jetStreamOff n1", "nats.jetStreamOff n2", "nats.jetStreamOff n3"]
+  )
+})
+
 it("takes a server for down as soon as it is no longer advertised, though a leader has just heard from it", () => {
   const survey = surveyOf(() => undefined)
   const leader = "found" in survey.streams ? survey.streams.found[0]?.cluster?.leader : undefined

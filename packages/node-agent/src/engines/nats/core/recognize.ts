@@ -12,7 +12,8 @@ export const recognize = (greeting: string): Recognized | undefined => {
       ...server,
       unfit: "is a port on which NATS servers talk to each other; give the port for clients, usually 4222"
     }
-  return says("jetstream")
+  // The other servers of a cluster may have JetStream, and the diagnosis names those that have turned it off.
+  return says("jetstream") || greeting.includes('"cluster":"')
     ? server
     : {
         ...server,

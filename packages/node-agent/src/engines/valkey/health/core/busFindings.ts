@@ -134,7 +134,7 @@ const unknownTo = (view: ClusterView, server: Answering): ReadonlyArray<ValkeyFi
       key: server.id,
       members: [server.name],
       summary: `${server.name} is not known to ${isForgotten ? `its primary ${own.name}` : fewOf(others.map(({ name }) => name))}`,
-      remedy: `${server.node.slots.length > 0 ? "" : "if it is to leave the cluster, run CLUSTER RESET on it; otherwise "}introduce it`,
+      remedy: `${server.node.slots.length > 0 ? "" : "if it is to leave the cluster, run CLUSTER RESET on it; otherwise "}${wasForgetRun ? "wait until CLUSTER FORGET's ban of 60 s is over, and " : ""}introduce it`,
       command: others.flatMap((at) => meet(view, at, server) ?? []).join(" && ") || undefined
     }
   ]

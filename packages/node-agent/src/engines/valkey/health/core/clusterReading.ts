@@ -25,6 +25,7 @@ import {
   type ValkeyFinding
 } from "./clusterView.ts"
 import { adviceFor, noFailover } from "./lostServers.ts"
+import { missingUsers } from "./missingUsers.ts"
 import { mayFailOver, replicaFindings, replicaState } from "./replicaFindings.ts"
 import { clusterCommand } from "./serverCommands.ts"
 import { cannotWrite, isRefusing, replicasNeededBy, serverFindings } from "./serverFindings.ts"
@@ -89,6 +90,7 @@ const ownFindings = (view: ClusterView, drained: ReadonlySet<string>): ReadonlyA
     ...replicaFindings(view, drained),
     ...busFindings(view),
     ...slotFindings(view),
+    ...missingUsers(view),
     ...setupNotes(view)
   ]
 }
@@ -286,6 +288,11 @@ const uncheckedIn = ({ answering }: ClusterView): ReadonlyArray<Unchecked> =>
       ),
       what: "keys in slots that their server does not own",
       needs: "coterie check with +cluster|slot-stats, on Valkey 8 or Redis 8.2"
+    },
+    {
+      isMissing: answering.some(({ answer }) => answer.users === undefined),
+      what: "whether all servers have the same users",
+      needs: "coterie check with +acl|users"
     },
     {
       isMissing: true,

@@ -150,11 +150,21 @@ const howToAssign = (
     return {
       remedy: `${remedy}; coterie check names the primaries with keys outside their slots; don't run --cluster fix, which cannot see such keys on Redis 8.4 and later`
     }
-  const bounds = ranges.map((range) => `${range.first} ${range.last}`).join(" ")
   return {
     remedy: `assign them to ${holder.name}, the only primary that may have their keys`,
-    command: clusterCommand(client, holder, `ADDSLOTSRANGE ${bounds}`)
+    command: claim(view, holder, ranges)
   }
+}
+
+/** `ADDSLOTS` refuses a slot that has an owner in the server's own map, as after a move whose end only the source was told. */
+const claim = ({ client }: ClusterView, server: Answering, ranges: Ranges): string => {
+  const bounds = ranges.map(({ first, last }) => `${first} ${last}`)
+  const hasOwner = server.answer.nodes
+    .flatMap(({ slots }) => slots)
+    .some((owned) => ranges.some(({ first, last }) => first <= owned.last && owned.first <= last))
+  return hasOwner
+    ? `for slot in ${bounds.map((range) => `$(seq ${range})`).join(" ")}; do ${clusterCommand(client, server, `SETSLOT $slot NODE ${server.id}`)}; done`
+    : clusterCommand(client, server, `ADDSLOTSRANGE ${bounds.join(" ")}`)
 }
 
 /** `--cluster fix` also closes open slots. It gives one to the server with more of its keys, and a source that loses a slot deletes the rest. */

@@ -505,6 +505,7 @@ describe("the findings about a Valkey Cluster", () => {
       [
         "the right +config|get",
         "coterie check with +cluster|slot-stats, on Valkey 8 or Redis 8.2",
+        "coterie check with +acl|users",
         "reading all of the data",
         "their own errors",
         "monitoring over time"

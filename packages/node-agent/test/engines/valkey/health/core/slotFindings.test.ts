@@ -29,6 +29,28 @@ describe("the remedy for slots without an owner", () => {
       assert.match(unownedOn(version, { a: 0, b: 3, c: 0 }), /-h b -p 6379 CLUSTER ADDSLOTSRANGE 0 99$/)
     })
 
+    it("overrules the owner that this primary still has in its own map", () => {
+      const findings = findingsAfter((cluster) => {
+        for (const { id } of cluster.survey.servers)
+          cluster.says(id, {}, { version, keys: id === "b" ? 100 : 0 })
+        cluster.line("a", { slots: [{ first: 100, last: 5460 }] }, "a")
+        cluster.line(
+          "b",
+          {
+            slots: [
+              { first: 0, last: 99 },
+              { first: 5461, last: 10_922 }
+            ]
+          },
+          "a"
+        )
+      })
+      assert.include(
+        findings,
+        "for slot in $(seq 0 99); do redis-cli -h b -p 6379 CLUSTER SETSLOT $slot NODE b; done"
+      )
+    })
+
     it.each([
       ["the keys were not counted", {}, []],
       ["two primaries have such keys", { a: 3, b: 3, c: 0 }, []],
