@@ -17,7 +17,7 @@ import type { Reason } from "../transferLeadership.ts"
 import { askLeader } from "./askLeader.ts"
 import { checkData, hashCall } from "./checkData.ts"
 import { checkFlags } from "./checkFlags.ts"
-import { type EtcdMetrics, hasStallingDisk } from "./core/etcdMetrics.ts"
+import { type EtcdMetrics, hasSlowDisk, hasStallingDisk, withLaterSyncs } from "./core/etcdMetrics.ts"
 import {
   type EtcdState,
   type EtcdStatus,
@@ -131,7 +131,7 @@ const ask = Effect.fnUntraced(function* (
     [
       Effect.result(readStatus(client, origin, timeout)),
       Effect.result(listing),
-      Fiber.join(askMetrics),
+      watchSyncs(cluster, origin, Fiber.join(askMetrics), timeout),
       confirm(client, origin, timeout)
     ],
     { concurrency: 4 }
@@ -152,6 +152,25 @@ const ask = Effect.fnUntraced(function* (
   return isOnlySource && parts.members.length === 0
     ? yield* noLogin
     : withoutStatus(parts.metrics, parts.members)
+})
+
+/** The metrics count since the member's start, so a slow disk is watched for a while: it may have been mended. */
+const watchSyncs = Effect.fnUntraced(function* <E>(
+  cluster: Cluster,
+  origin: string,
+  askMetrics: Effect.Effect<Result.Result<EtcdMetrics | undefined, E>>,
+  timeout: Duration.Duration
+) {
+  const [took, result] = yield* Effect.timed(askMetrics)
+  const metrics = Result.getOrUndefined(result)
+  if (metrics === undefined || !hasSlowDisk(metrics)) return result
+  const left = Duration.min(Duration.subtract(timeout, took), Duration.millis(1500))
+  yield* Effect.sleep(Duration.times(left, 0.7))
+  const later = yield* Effect.orElseSucceed(
+    readMetrics(cluster, origin, Duration.times(left, 0.3)),
+    () => undefined
+  )
+  return later === undefined ? result : Result.succeed(withLaterSyncs(metrics, later))
 })
 
 const explainsSilence = (metrics: EtcdMetrics): boolean =>

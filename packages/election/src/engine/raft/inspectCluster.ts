@@ -39,11 +39,11 @@ export interface RaftReader<State extends NodeState> {
     member: ListedMember,
     timeout: Duration.Duration
   ) => Effect.Effect<PeerPort | undefined>
-  /** Asks the leader for the ids of the members that keep up with it. */
+  /** Asks the leader how far the members are, by their ids. */
   readonly askLeader?: (
     leader: Answers<State>,
     timeout: Duration.Duration
-  ) => Effect.Effect<ReadonlyArray<string>>
+  ) => Effect.Effect<RaftSurvey<State>["progress"]>
   /** Whether one of the engine's rules needs another answer to be sure. */
   readonly isUnsure: (view: ClusterView<State>) => boolean
   readonly judge: (view: ClusterView<State>) => EngineVerdict
@@ -100,7 +100,7 @@ export const makeInspectCluster = <State extends NodeState>(
     yield* Fiber.join(asking)
     if (survey.view().members.length === 0)
       return yield* survey.failures.get(reader.local) ?? notJoined(reader, survey.view())
-    const [certificates, [peerCertificates, peerPorts], announced, keepingUp] = yield* Effect.all(
+    const [certificates, [peerCertificates, peerPorts], announced, progress] = yield* Effect.all(
       [
         checkCertificates(reader, survey.view().running, yield* until(due)),
         Fiber.join(probing),
@@ -110,7 +110,7 @@ export const makeInspectCluster = <State extends NodeState>(
       ],
       { concurrency: "unbounded" }
     )
-    const view = survey.view({ keepingUp, peerPorts })
+    const view = survey.view({ progress, peerPorts })
     memory = memoryOf(view)
     const verdict = reader.judge(view)
     const data = readsData ? yield* checkData(reader, view, verdict, due) : dataUnread
@@ -197,7 +197,7 @@ const askAboutSilent = <State extends NodeState>(
 ) =>
   askLeader && leader?.answers && members.some(({ isReachedByPeers }) => isReachedByPeers === true)
     ? askLeader(leader.answers, timeout)
-    : Effect.succeed([])
+    : Effect.undefined
 
 interface Memory {
   readonly members: ReadonlyArray<ListedMember>
@@ -248,7 +248,7 @@ const makeSurvey = <State extends NodeState>(
   // That member is asked at the configured URL, which may be the only one that we can reach.
   let localId = remembered.find(({ origin }) => origin === local)?.id
 
-  const view = (more?: Pick<RaftSurvey<State>, "keepingUp" | "peerPorts">) =>
+  const view = (more?: Pick<RaftSurvey<State>, "progress" | "peerPorts">) =>
     clusterView({ local, answers: [...answers.values()], ...silencesOf(failures), ...more, remembered })
 
   const askEach = (origins: ReadonlyArray<string | undefined>, due: number): Effect.Effect<void> =>

@@ -181,6 +181,7 @@ const decodeVars = Schema.decodeUnknownResult(
   Schema.fromJsonString(
     Schema.Struct({
       cmdline: Schema.optionalKey(Schema.Array(Schema.String)),
+      cluster: Schema.optionalKey(Schema.Struct({ num_remove_node_req: Count })),
       db: Schema.Struct({ execution_errors: Schema.Finite }),
       store: Schema.Record(Schema.String, Schema.Unknown),
       uploader: Schema.optionalKey(Schema.Struct({ num_uploads_ok: Count, num_uploads_fail: Count }))
@@ -192,7 +193,7 @@ const decodeVars = Schema.decodeUnknownResult(
 export const decodeCounters = (body: string): Effect.Effect<RqliteCounters, ProtocolViolation> => {
   const reply = decodeVars(body)
   if (Result.isFailure(reply)) return Effect.fail(violation("/debug/vars", reply.failure.message))
-  const { cmdline = [], db, store, uploader } = reply.success
+  const { cluster, cmdline = [], db, store, uploader } = reply.success
   const total = (names: RegExp) =>
     Object.entries(store).reduce((sum, [name, count]) => sum + (names.test(name) ? Number(count) : 0), 0)
   return Effect.succeed({
@@ -203,6 +204,9 @@ export const decodeCounters = (body: string): Effect.Effect<RqliteCounters, Prot
     snapshotsTaken: total(/^num_snapshots$/),
     hasReaped:
       total(/^nodes_reaped_ok$/) > 0 && cmdline.some((flag) => flag.includes("-raft-reap-node-timeout")),
+    hasLetLeave:
+      (cluster?.num_remove_node_req ?? 0) > 0 &&
+      cmdline.some((flag) => /-raft-cluster-remove-shutdown(=true)?$/.test(flag)),
     // Other flags may hold secrets, and so may an address with a login.
     joinFlags: (
       cmdline.join(" ").match(/-(bootstrap-expect|disco-mode|join)[ =][^\s@]{1,500}(?= |$)/g) ?? []

@@ -16,6 +16,8 @@ export interface EtcdMetrics {
   readonly descriptorShare: number | undefined
   /** Syncs of the write-ahead log since the start, and how many of them took over 256 ms, and over the default election timeout of 1 s. */
   readonly syncs: { readonly count: number; readonly slow: number; readonly stalled: number }
+  /** Its syncs were often slow, but a second read has shown new ones, all quick. */
+  readonly syncsQuicklyNow?: boolean
   /** Whether it is connected to a peer, by id. A peer that it has never reached is missing. */
   readonly peers: ReadonlyMap<string, boolean>
   /** Of Raft's messages, by the sender's id. */
@@ -55,3 +57,13 @@ export const readEtcdMetrics = (text: string): EtcdMetrics | undefined => {
 /** Whether its syncs often outlast an election timeout, so that a quorum which needs it loses its leader. One or two are chance. */
 export const hasStallingDisk = ({ syncs: { count, stalled } }: EtcdMetrics): boolean =>
   stalled >= 3 && stalled > count / 10
+
+/** Whether over a tenth of its syncs were slow. Fewer than three are chance. */
+export const hasSlowDisk = ({ syncs: { count, slow } }: EtcdMetrics): boolean =>
+  slow >= 3 && slow > count / 10
+
+/** The earlier metrics, with what later ones show about the syncs between the two. */
+export const withLaterSyncs = (metrics: EtcdMetrics, { syncs }: EtcdMetrics): EtcdMetrics => ({
+  ...metrics,
+  syncsQuicklyNow: syncs.count >= metrics.syncs.count + 3 && syncs.slow === metrics.syncs.slow
+})

@@ -108,7 +108,7 @@ const removed = (view: View, all: ReadonlyArray<Started>): ReadonlyArray<Finding
       members: [],
       summary: `--initial-cluster names ${listed(names)}, which the cluster does not have as ${names.length === 1 ? "a member" : "members"}`,
       remedy:
-        "to bring a removed member back, run etcdctl member add, move its old data folder aside, and start it with --initial-cluster-state=existing; otherwise update that flag"
+        "to bring a removed member back, run etcdctl member add, move its old data folder aside and keep that, and start it with --initial-cluster-state=existing; otherwise update that flag"
     }
   ]
 }
@@ -129,13 +129,15 @@ const stalePeerUrls = ({ leader }: View, all: ReadonlyArray<Started>, ports: Por
       remedy: `run etcdctl member update ${id} --peer-urls=${own.join(",")}`
     }))
 
-const forced = ({ members }: View, all: ReadonlyArray<Started>): ReadonlyArray<Finding> =>
-  all
+const forced = (view: View, all: ReadonlyArray<Started>): ReadonlyArray<Finding> => {
+  const dropped = listed(namesOf(outsiders(view, all)))
+  return all
     .filter(({ words }) => words.some((word) => /^--?force-new-cluster(=(1|t|true))?$/i.test(word)))
     .map(({ member: { name } }) => ({
       code: "etcd.forcedCluster",
-      level: members.length > 1 ? "problem" : "note",
+      level: view.members.length > 1 || dropped !== "" ? "problem" : "note",
       members: [name],
       summary: `${name} runs with --force-new-cluster, so each of its starts drops all other members`,
-      remedy: "remove that flag before it restarts"
+      remedy: `remove that flag before it restarts${dropped === "" ? "" : `, and keep the data of ${dropped}, which may have writes that it lacks`}`
     }))
+}

@@ -41,6 +41,7 @@ export const judgeEtcd = (view: View, needsCredentials: boolean): EngineVerdict 
       ...divergence(view),
       ...unstarted(view),
       ...notServing(view),
+      ...awaitingSnapshot(view),
       ...learners(view, advise),
       ...missingVotes(view),
       ...downgrade(view),
@@ -236,6 +237,19 @@ const notServing = ({ leader, members }: View): ReadonlyArray<Finding> =>
       remedy: `${leader === undefined ? "restore the quorum; if enough members run, " : ""}check its log, its peer URLs and peer certificates, and the network to the other members`
     }))
 
+/** A member that has fallen behind the leader's log cannot announce itself until the snapshot has arrived. */
+const awaitingSnapshot = ({ members }: View): ReadonlyArray<Finding> =>
+  members
+    .filter(({ progress }) => progress === "getsSnapshot")
+    .map(({ name }) => ({
+      code: "etcd.awaitsSnapshot",
+      level: "problem",
+      members: [name],
+      cause: "loading",
+      summary: `${name} is so far behind that the leader is sending it a snapshot, and serves no clients until that has arrived`,
+      remedy: "wait; if this persists, check the bandwidth from the leader, and the member's disk"
+    }))
+
 /** etcd takes a member's peer URL from the list, and ignores a change of its flags. Such a member may still work, over the connections that it opens. */
 const peerPortClosed = ({ leader, running }: View): ReadonlyArray<Finding> =>
   running
@@ -348,7 +362,7 @@ const descriptors = ({ last, name }: Member): ReadonlyArray<Finding> => {
 /** Fewer slow syncs are chance. */
 const slowSyncsMin = 10
 
-/** The metrics do not say when the slow syncs were, and only a write would show how the disk is now. */
+/** The metrics do not say when the slow syncs were, and only clients' writes show how the disk is now. */
 const slowDisk = ({ last: { metrics }, name }: Member): ReadonlyArray<Finding> => {
   if (metrics === undefined) return []
   const { count, slow } = metrics.syncs
@@ -357,8 +371,10 @@ const slowDisk = ({ last: { metrics }, name }: Member): ReadonlyArray<Finding> =
     level,
     members: [name],
     summary: `since ${name} started, over ${percent}% of the syncs of its log took more than ${time}`,
-    remedy: "give it a faster disk, or one of its own; if that is done, a restart or more writes clear this"
+    remedy:
+      "give it a faster disk, or one of its own; if that is done, further writes or a restart clear this"
   })
+  if (metrics.syncsQuicklyNow === true) return [finding("note", 10, "256 ms, but the latest were quick")]
   if (hasStallingDisk(metrics)) return [{ ...finding("problem", 10, "1 s"), impairs: "copy" }]
   if (slow < slowSyncsMin || slow <= count / 100) return []
   return [slow > count / 10 ? finding("problem", 10, "256 ms") : finding("note", 1, "256 ms")]

@@ -65,8 +65,11 @@ export interface RaftSurvey<State extends NodeState> {
   readonly silences: ReadonlyMap<string, MemberSilence>
   /** By member id. They are asked only while something is wrong, and those that gave no clear answer are missing. */
   readonly peerPorts?: ReadonlyMap<string, PeerPort> | undefined
-  /** The ids of the members that keep up, by the leader's word. It is asked only while a member is silent. */
-  readonly keepingUp?: ReadonlyArray<string> | undefined
+  /** By member id. The leader is asked only while a member is silent. */
+  readonly progress?: ReadonlyMap<string, Progress> | undefined
   /** The members that the previous inspection found, each with the origin at which it was asked. */
   readonly remembered: ReadonlyArray<ListedMember>
 }
+
+/** What the leader knows of a member. */
+export type Progress = "keepsUp" | "getsSnapshot"

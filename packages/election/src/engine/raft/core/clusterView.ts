@@ -2,7 +2,7 @@
 import { isDowngrade } from "../../../core/isDowngrade.ts"
 import { quorumSize } from "../../../core/quorumSize.ts"
 import type { MemberSilence, ReplicaCopy } from "../../../EngineReading.ts"
-import type { Answers, ListedMember, NodeState, PeerPort, RaftSurvey } from "./RaftSurvey.ts"
+import type { Answers, ListedMember, NodeState, PeerPort, Progress, RaftSurvey } from "./RaftSurvey.ts"
 
 /** A member, with its answers or the cause of its silence. `origin` is where it was asked. */
 interface AskedMember<State extends NodeState> extends ListedMember {
@@ -11,8 +11,8 @@ interface AskedMember<State extends NodeState> extends ListedMember {
   readonly isReachedByPeers: boolean | undefined
   /** A follower gets its heartbeats, though it is silent. */
   readonly isHeard?: boolean
-  /** It is silent, but keeps up with the leader, and every member that answers is connected to it. */
-  readonly isAtWork?: boolean
+  /** Of a silent member to which every member that answers is connected. */
+  readonly progress?: Progress | undefined
   readonly peerPort: PeerPort | undefined
   /** The peer address that a node with its id has now, if the member does not answer at its own. */
   readonly movedTo: string | undefined
@@ -190,16 +190,16 @@ const askedMember = <State extends NodeState>(
       (link && { ...link, isOfPeerPort: true }) ??
       notAsked,
     isHeard: own.some(({ last }) => last.leader === member.id && last.hearsLeader === true),
-    isAtWork: isAtWork(member, links, survey),
+    progress: progressOf(member, links, survey),
     isReachedByPeers: links.length === 0 ? undefined : links.includes("up")
   }
 }
 
-const isAtWork = (
+const progressOf = (
   { id }: ListedMember,
   links: ReadonlyArray<unknown>,
-  { keepingUp = [] }: RaftSurvey<NodeState>
-) => keepingUp.includes(id) && links.every((link) => link === "up")
+  { progress }: RaftSurvey<NodeState>
+) => (links.every((link) => link === "up") ? progress?.get(id) : undefined)
 
 /** Whether a member has answered, and at none of these origins. */
 const isElsewhere = (found: ReadonlyArray<Answers<NodeState>>, origins: ReadonlyArray<string | undefined>) =>
@@ -295,7 +295,7 @@ const withStates = <State extends NodeState>(
   )
   const hidesQuorum = leader !== undefined && isConfirmed && counted.length < quorumOf(members)
   const stateOf = (member: AskedMember<State>): ReplicaCopy["state"] => {
-    if (member.isAtWork === true) return "current"
+    if (member.progress !== undefined) return member.progress === "keepsUp" ? "current" : "behind"
     if (member.answers === undefined) return hidesQuorum ? "unknown" : silentState(member, leader)
     if (leader === undefined) return "current"
     const { first, last } = member.answers

@@ -48,6 +48,8 @@ export interface RqliteCounters {
   readonly snapshotsTaken: number
   /** It runs with `-raft-reap-node-timeout`, and has removed an unreachable node. The counter does not say whether that node was a voter. */
   readonly hasReaped?: boolean
+  /** It runs with `-raft-cluster-remove-shutdown`, and another node has asked it for a removal. */
+  readonly hasLetLeave?: boolean
   /** The part of its command line that says how it finds its cluster. */
   readonly joinFlags: string
   readonly backups: { readonly succeeded: number; readonly failed: number }

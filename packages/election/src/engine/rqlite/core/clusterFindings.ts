@@ -98,12 +98,17 @@ const alone = ({ members, running: [only] }: View): Finding | undefined => {
 /** No list shows a node that was removed. An even number of voters suggests that nothing has taken its place. */
 const reaped = ({ members, running }: View): Finding | undefined => {
   const voters = namesOf(members.filter(({ isVoter }) => isVoter))
-  return voters.length % 2 === 0 && running.some(({ last }) => last.counters?.hasReaped === true)
+  const why = running.some(({ last }) => last.counters?.hasReaped === true)
+    ? "was unreachable for longer than -raft-reap-node-timeout"
+    : running.some(({ last }) => last.counters?.hasLetLeave === true)
+      ? "stopped with -raft-cluster-remove-shutdown"
+      : undefined
+  return voters.length % 2 === 0 && why !== undefined
     ? {
         code: "rqlite.reaped",
         level: "problem",
         members: [],
-        summary: `rqlite has removed a node that was unreachable for longer than -raft-reap-node-timeout; the voters left are ${listed(voters)}`,
+        summary: `rqlite has removed a node that ${why}; the voters left are ${listed(voters)}`,
         remedy: "keep clients away from that node, and restart it with -join, or add another"
       }
     : undefined

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { compareHashes } from "../../../../src/engine/etcd/core/compareHashes.ts"
-import { readEtcdMetrics } from "../../../../src/engine/etcd/core/etcdMetrics.ts"
+import { readEtcdMetrics, withLaterSyncs } from "../../../../src/engine/etcd/core/etcdMetrics.ts"
 import {
   type EtcdPeerPort,
   type EtcdState,
@@ -13,6 +13,7 @@ import {
 import { flagFindings, portsToAsk } from "../../../../src/engine/etcd/core/flagFindings.ts"
 import { judgeEtcd } from "../../../../src/engine/etcd/core/judgeEtcd.ts"
 import { decodeMembers, decodeStatus } from "../../../../src/engine/etcd/replies.ts"
+import { clusterView } from "../../../../src/engine/raft/core/clusterView.ts"
 import { raftReading } from "../../../../src/engine/raft/core/raftReading.ts"
 import type { PeerPort } from "../../../../src/engine/raft/core/RaftSurvey.ts"
 import { type Changes, faultsIn, recorded, viewOf } from "../../../support/inspections.ts"
@@ -113,6 +114,38 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
       findings.map(({ code, impairs, level, members: named }) => [code, level, impairs, named]),
       [["etcd.slowDisk", "problem", "copy", ["n3"]]]
     )
+  })
+
+  it.each([
+    ["quick ones have followed", { count: 45, slow: 9 }, "note"],
+    ["nothing is written", { count: 39, slow: 9 }, "problem"],
+    ["another slow one has followed", { count: 45, slow: 10 }, "problem"]
+  ])("judges slow syncs after which %s", (_, later, level) => {
+    const { findings } = read({
+      n3: (state) => {
+        const metrics = { ...state.metrics, syncs: { count: 39, slow: 9, stalled: 9 } }
+        return { ...state, metrics: withLaterSyncs(metrics, { ...metrics, syncs: later }) }
+      }
+    })
+    assert.deepStrictEqual(
+      findings.map((finding) => [finding.code, finding.level, finding.impairs]),
+      [["etcd.slowDisk", level, level === "note" ? undefined : "copy"]]
+    )
+  })
+
+  it.each([
+    ["keepsUp", ["n3 silent: timedOut"]],
+    ["getsSnapshot", ["etcd.awaitsSnapshot problem n3", "n3 behind", "n3 silent: timedOut"]]
+  ])("takes the leader's word that a silent member %s", (word, expected) => {
+    const { local, running } = viewWith({ n3: "timedOut" })
+    const view = clusterView({
+      local,
+      answers: running,
+      silences: new Map([[members[2]?.origin, { cause: "timedOut", detail: "" }]]),
+      progress: new Map([[n3, word]]),
+      remembered: members
+    })
+    assert.deepStrictEqual(faultsIn(raftReading("default", view, judgeEtcd(view, false))), expected)
   })
 
   it("blames the disk for a former leader that is connected, and stays in its term", () => {
@@ -456,6 +489,13 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
       ["--force-new-cluster"],
       {},
       ["etcd.forcedCluster problem"]
+    ],
+    [
+      "a forced start that has dropped members",
+      lone,
+      [initial, "--force-new-cluster"],
+      {},
+      ["etcd.removed note", "etcd.forcedCluster problem"]
     ],
     ["a flag that is off", {}, ["--force-new-cluster=false"], {}, []]
   ])("the command line shows %s", ([, changes, words, ports, expected]) => {

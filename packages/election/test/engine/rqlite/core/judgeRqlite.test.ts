@@ -355,10 +355,10 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
     assert.include(groups[0]?.recovery, "peers.json")
   })
 
-  it("names the reaping of a voter", () => {
+  it.each(["hasReaped", "hasLetLeave"])("names the removal of a voter where the leader %s", (sign) => {
     const members = leader.members.slice(0, 2)
     const view = viewOf(members, ({ id, peerAddress }) => ({ ...leader, id, peerAddress, members }), {
-      n1: withCounters({ hasReaped: true })
+      n1: withCounters({ [sign]: true })
     })
     assert.deepStrictEqual(
       judgeRqlite(view).findings.map(({ code }) => code),
