@@ -21,6 +21,8 @@ export const errorsOf = ({ system }: NatsSurvey, name: string): ReadonlyArray<st
 const healthRemedy = (error: string): string => {
   if (error.includes("ready for connections"))
     return "it is starting, or shutting down in lame duck mode; start it again once it has stopped"
+  if (error.includes("too many open files"))
+    return "raise its limit of open files (LimitNOFILE), and restart it; keep its files"
   const disk = /write error|no space/i.test(error) ? "check the free space in its store_dir, " : ""
   return `${disk}mend what its log names, and then restart it; keep its files`
 }

@@ -23,6 +23,15 @@ const noRoute = (members: ReadonlyArray<string>, summary: string): Finding => ({
     "check the network between them, and cluster.routes, cluster.advertise and the routes' login and certificates"
 })
 
+/**
+ * The ids of the servers that hear another one, and are heard by it. Only their silence proves something: after a reload of its configuration,
+ * a server misses roll calls over routes that work.
+ */
+export const inTouch = ({ heardBy = new Map() }: Pick<NatsSurvey, "heardBy">): ReadonlyArray<string> =>
+  [...heardBy].flatMap(([id, heard]) =>
+    [...heardBy].some(([other, theirs]) => other !== id && heard.has(other) && theirs.has(id)) ? [id] : []
+  )
+
 /** A server advertises the client addresses of exactly those servers that it has a route to. A listed route may still carry nothing. */
 const missingRoutes = ({ contacts, entry, heardBy }: NatsSurvey): ReadonlyArray<Finding> => {
   const running = contacts.flatMap(({ address, info, silence }) =>
@@ -35,11 +44,12 @@ const missingRoutes = ({ contacts, entry, heardBy }: NatsSurvey): ReadonlyArray<
     [one, other].every(({ address, advertised }) => advertised.includes(address)) &&
     !one.advertised.includes(other.address)
   const isUnheard = (one: Server, other: Server) => heardBy?.get(one.id)?.has(other.id) === false
+  const witnesses = inTouch({ heardBy })
+  const isDead = (one: Server, other: Server) =>
+    isUnheard(one, other) && isUnheard(other, one) && [one, other].some(({ id }) => witnesses.includes(id))
   const lacking = new Map(
     running.map((one) => {
-      const others = running.filter(
-        (other) => isUnlisted(one, other) || (isUnheard(one, other) && isUnheard(other, one))
-      )
+      const others = running.filter((other) => isUnlisted(one, other) || isDead(one, other))
       return [one.name, [...new Set(others.map(({ name }) => name))].toSorted()] as const
     })
   )

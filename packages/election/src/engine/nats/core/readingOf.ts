@@ -10,12 +10,13 @@ import { type Asset, assetsOf, hasUncertainVoters, holdersOf, isHeard } from "./
 import { clusterFindings, withoutJetStream } from "./clusterFindings.ts"
 import { consumerFindings } from "./consumerFindings.ts"
 import { differingCopies } from "./differingCopies.ts"
+import { errorsOf } from "./healthFindings.ts"
 import { limitFindings } from "./limitFindings.ts"
-import { isolation, linkFindings } from "./linkFindings.ts"
+import { inTouch, isolation, linkFindings } from "./linkFindings.ts"
 import type { NatsSurvey } from "./NatsSurvey.ts"
 import { fits } from "./placement.ts"
 import { membersOf, unnamedContacts } from "./servers.ts"
-import { streamFindings } from "./streamFindings.ts"
+import { isIdle, streamFindings } from "./streamFindings.ts"
 
 /** Under writes, JetStream's `current` flickers: a replica is often a few entries behind. */
 const lagMax = 100
@@ -89,7 +90,8 @@ const groupOf = (
     if (leader === undefined) return peer.offline === true ? "cutOff" : "behind"
     if (!isHeard(peer)) return "cutOff"
     if (stuck.has(member)) return "unknown"
-    return peer.current === true || (peer.lag ?? 0) <= lagMax ? "current" : "behind"
+    if (peer.current === true) return "current"
+    return (peer.lag ?? 0) > (isStanding(survey, asset, member) ? 0 : lagMax) ? "behind" : "current"
   }
   return {
     kind,
@@ -106,6 +108,14 @@ const groupOf = (
     candidates: candidatesOf(survey, asset, up)
   }
 }
+
+/** Whether a small lag is more than writes in flight: there are none, or the server's own health check names the stream. */
+const isStanding = (survey: NatsSurvey, asset: Asset, member: string): boolean =>
+  asset.kind === "stream" &&
+  (isIdle(asset) ||
+    errorsOf(survey, member).some((error) =>
+      error.includes(` > ${asset.stream?.config.name}' is not current`)
+    ))
 
 const candidatesOf = (
   { system }: NatsSurvey,
@@ -136,7 +146,7 @@ const assumedMeta = (members: ReadonlyArray<EngineMember>, up: ReadonlySet<strin
 /** With two servers, a dead route ends the quorum, which shows by itself. */
 const hasUncheckedRoutes = ({ heardBy }: NatsSurvey, members: ReadonlyArray<EngineMember>): boolean => {
   const running = members.filter(isRunning).length
-  return running > 2 && (heardBy?.size ?? 0) < running
+  return running > 2 && ((heardBy?.size ?? 0) < running || inTouch({ heardBy }).length < running - 1)
 }
 
 const uncheckedOf = (survey: NatsSurvey, members: ReadonlyArray<EngineMember>): ReadonlyArray<Unchecked> => {

@@ -61,3 +61,10 @@ it("says that the routes were not checked unless every running server was asked"
   )
   assert.deepStrictEqual(isUnchecked, [false, true, true])
 })
+
+it("does not take servers that miss roll calls after a reload for cut off, and says that the routes were not checked", () => {
+  const survey = surveyOf(() => undefined)
+  const heardBy = new Map([...present(survey.heardBy).keys()].map((id) => [id, new Set([id])]))
+  const { findings, unchecked } = readingOf({ ...survey, heardBy })
+  assert.deepStrictEqual([findings, unchecked.some(({ what }) => what.includes("route"))], [[], true])
+})
