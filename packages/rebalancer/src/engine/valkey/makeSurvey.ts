@@ -74,9 +74,11 @@ export const makeSurvey = (
     const secondAddresses = secondAddressesIn([...found, entry].flatMap((one) => one?.answer ?? []))
     const askAgain = Effect.fnUntraced(function* (listedServer: SurveyedServer) {
       let server = listedServer
-      for (const address of hasTime ? secondAddresses(server) : []) {
-        const second = Effect.timeout(ask({ address, id: "" }), secondMillis)
-        server = withSecondAnswer(server, address, yield* Effect.orElseSucceed(second, () => undefined))
+      for (const address of secondAddresses(server)) {
+        const asking = Effect.timeout(ask({ address, id: "" }), secondMillis)
+        const second = yield* Effect.orElseSucceed(asking, () => undefined)
+        // With little time left, silence proves nothing.
+        if (hasTime || second !== undefined) server = withSecondAnswer(server, address, second)
       }
       const isKnownThere = server.answer !== undefined || secondAddresses(server).includes(first)
       return entry?.answer.id === server.id && isKnownThere

@@ -126,13 +126,20 @@ export const hasFailed = (server: Server): boolean =>
   isReachedByPeers(server) === false &&
   server.opinions.some(({ node }) => isMarkedFailed(node))
 
+/** The cluster goes back and forth between two servers with one id, so a survey may meet either of them, or both. */
+const twinOf = ({ address, id, twinAddress }: SurveyedServer, { earlier }: Survey): string | undefined => {
+  const before = earlier?.servers.find((server) => server.id === id)
+  if (before?.twinAddress === undefined) return twinAddress
+  return twinAddress ?? (before.twinAddress === address ? before.address : before.twinAddress)
+}
+
 /** Puts the answers together. */
 export const clusterView = (survey: Survey): ClusterView => {
   const [now, earlier] = [answersIn(survey), survey.earlier && answersIn(survey.earlier)]
   const lines = Map.groupBy([...now.values()].flatMap(opinionsOf), ({ node }) => node.id)
   const servers = survey.servers
     .flatMap((surveyed): ReadonlyArray<Server> => {
-      const { address, id, twinAddress, wrongAddress } = surveyed
+      const { address, id, wrongAddress } = surveyed
       const all = lines.get(id) ?? []
       const own = all.find(({ of }) => of === id)
       const node = (own ?? all.toSorted(newestFirst)[0])?.node ?? listedNode(survey, id)
@@ -145,7 +152,7 @@ export const clusterView = (survey: Survey): ClusterView => {
           id,
           name,
           address: (failure && survey.entry?.answer.id === id ? survey.entry.address : address) ?? name,
-          twinAddress,
+          twinAddress: twinOf(surveyed, survey),
           wrongAddress,
           node,
           answer: now.get(id),

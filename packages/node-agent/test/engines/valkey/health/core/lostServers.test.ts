@@ -138,6 +138,11 @@ describe("the findings about servers that are gone, have moved, or have lost the
       /^problem valkey.duplicateId: the servers at a2:6379 and copy:6379 .*$/
     ],
     [
+      "a copied nodes.conf that only the first survey meets",
+      (c, isLater) => void (c.server("a2").twinAddress = isLater ? undefined : "copy:6379"),
+      /^problem valkey.duplicateId: the servers at a2:6379 and copy:6379 .*$/
+    ],
+    [
       "a server that has lost its nodes.conf, and has claimed the slots of its keys",
       (c) => {
         ;["b", "c", "a2", "b2", "c2"].map(c.forgets)
