@@ -109,7 +109,7 @@ describe("leadership of three agents", () => {
       assert.strictEqual(moved.code, 7, moved.stderr)
       // n2, unless the machine is so busy that the votes for it come late.
       const [, leader] = /(n[12]) leads instead of n3/.exec(moved.stderr) ?? []
-      assert.include(moved.stdout, `leader  ${leader}\n`, moved.stderr)
+      assert.match(moved.stdout, new RegExp(`^leader {2}${leader}( \\(this node\\))?$`, "m"), moved.stderr)
     }))
 
   it("that nobody takes in time ends with exit code 6, and without a leader there is nobody to ask", () =>
