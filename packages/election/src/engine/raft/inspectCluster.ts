@@ -190,14 +190,22 @@ const askPeerPorts = <State extends NodeState>(
     { concurrency: "unbounded" }
   ).pipe(Effect.map((found) => new Map(found.flat())))
 
+/** The leader's word is kept only for the members that are silent now: another may die before the inspection ends. */
 const askAboutSilent = <State extends NodeState>(
   { askLeader }: RaftReader<State>,
   { leader, members }: ClusterView<State>,
   timeout: Duration.Duration
-) =>
-  askLeader && leader?.answers && members.some(({ isReachedByPeers }) => isReachedByPeers === true)
-    ? askLeader(leader.answers, timeout)
+) => {
+  const silent = new Set(
+    members.flatMap(({ id, isReachedByPeers }) => (isReachedByPeers === true ? [id] : []))
+  )
+  return askLeader && leader?.answers && silent.size > 0
+    ? Effect.map(
+        askLeader(leader.answers, timeout),
+        (all) => new Map([...(all ?? [])].filter(([id]) => silent.has(id)))
+      )
     : Effect.undefined
+}
 
 interface Memory {
   readonly members: ReadonlyArray<ListedMember>

@@ -108,7 +108,7 @@ const removed = (view: View, all: ReadonlyArray<Started>): ReadonlyArray<Finding
       members: [],
       summary: `--initial-cluster names ${listed(names)}, which the cluster does not have as ${names.length === 1 ? "a member" : "members"}`,
       remedy:
-        "to bring a removed member back, run etcdctl member add, move its old data folder aside and keep that, and start it with --initial-cluster-state=existing; otherwise update that flag"
+        "to bring a removed member back, run etcdctl member add, set its old data folder aside as a backup, and start it with --initial-cluster-state=existing; otherwise update that flag"
     }
   ]
 }

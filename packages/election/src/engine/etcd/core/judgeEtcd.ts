@@ -374,9 +374,10 @@ const slowDisk = ({ last: { metrics }, name }: Member): ReadonlyArray<Finding> =
     remedy:
       "give it a faster disk, or one of its own; if that is done, further writes or a restart clear this"
   })
+  const isStalling = hasStallingDisk(metrics)
+  if (!isStalling && (slow < slowSyncsMin || slow <= count / 100)) return []
   if (metrics.syncsQuicklyNow === true) return [finding("note", 10, "256 ms, but the latest were quick")]
-  if (hasStallingDisk(metrics)) return [{ ...finding("problem", 10, "1 s"), impairs: "copy" }]
-  if (slow < slowSyncsMin || slow <= count / 100) return []
+  if (isStalling) return [{ ...finding("problem", 10, "1 s"), impairs: "copy" }]
   return [slow > count / 10 ? finding("problem", 10, "256 ms") : finding("note", 1, "256 ms")]
 }
 

@@ -141,7 +141,7 @@ const unlistedConsumers = (
   ]
 }
 
-/** For streams whose consumers could not be listed, which would name them. */
+/** Where a stream's consumers could not be listed, only their count shows that some are missing. */
 const unreportedConsumers = (
   { consumers, streams }: NatsSurvey,
   members: ReadonlyArray<EngineMember>,

@@ -90,8 +90,8 @@ const groupOf = (
     if (leader === undefined) return peer.offline === true ? "cutOff" : "behind"
     if (!isHeard(peer)) return "cutOff"
     if (stuck.has(member)) return "unknown"
-    if (peer.current === true) return "current"
-    return (peer.lag ?? 0) > (isStanding(survey, asset, member) ? 0 : lagMax) ? "behind" : "current"
+    const lag = peer.current === true ? 0 : (peer.lag ?? 0)
+    return lag > lagMax || (lag > 0 && isStalled(survey, asset, member)) ? "behind" : "current"
   }
   return {
     kind,
@@ -110,7 +110,7 @@ const groupOf = (
 }
 
 /** Whether a small lag is more than writes in flight: there are none, or the server's own health check names the stream. */
-const isStanding = (survey: NatsSurvey, asset: Asset, member: string): boolean =>
+const isStalled = (survey: NatsSurvey, asset: Asset, member: string): boolean =>
   asset.kind === "stream" &&
   (isIdle(asset) ||
     errorsOf(survey, member).some((error) =>

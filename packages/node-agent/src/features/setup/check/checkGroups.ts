@@ -200,7 +200,7 @@ const notesOn = (
     ? [
         note(
           "check.oneVoter",
-          "there is only one voter, so leadership has nowhere to go; if you expected more, this node runs as a cluster of its own: check another member"
+          "there is only one voter, so leadership has nowhere to go; if you expected more, run check at another member too"
         )
       ]
     : []
