@@ -40,6 +40,10 @@ export const consumerFindings = (assets: ReadonlyArray<Asset>): ReadonlyArray<Fi
   return [...found].flatMap(([fault, same]) => (fault === undefined ? [] : [findingOf(fault, same)]))
 }
 
+/** Whether it has delivered no message, and got no acknowledgement, for a while. */
+export const isResting = ({ ack_floor, created, delivered, ts }: Consumer): boolean =>
+  [ack_floor, delivered].every((progress) => isSettled(progress?.last_active ?? created, ts))
+
 const findingOf = ({ predicate, ...finding }: StreamFault, consumers: ReadonlyArray<Asset>): Finding => {
   const names = consumers.map(({ name }) => name)
   return { members: [], ...finding, summary: `${subjectOf("consumer", names)} ${predicate}` }

@@ -1,5 +1,6 @@
 /** Servers that fail their own health check. */
 import type { Finding } from "../../../EngineReading.ts"
+import type { Asset } from "./assets.ts"
 import type { NatsSurvey } from "./NatsSurvey.ts"
 import { graceMillis } from "./streamFindings.ts"
 
@@ -16,6 +17,13 @@ export const errorsOf = ({ system }: NatsSurvey, name: string): ReadonlyArray<st
   (system?.health.find(({ server }) => server.name === name)?.data.errors ?? [])
     .flatMap(({ error }) => error ?? [])
     .toSorted()
+
+/** Whether the error says that the server's copy of this is not current. An error always names the account, and an asset's name may not. */
+export const isAbout = ({ kind, name }: Asset, error: string): boolean => {
+  if (kind === "group") return error.includes("is not current with the meta leader")
+  const [, path] = new RegExp(`^JetStream ${kind} '(.+)' is not current`).exec(error) ?? []
+  return path !== undefined && `/${path.replaceAll(" > ", "/")}`.endsWith(`/${name}`)
+}
 
 /** After a write to a full disk has failed, the error names only what followed from that. */
 const healthRemedy = (error: string): string => {

@@ -8,9 +8,9 @@ import type {
 } from "../../../EngineReading.ts"
 import { type Asset, assetsOf, hasUncertainVoters, holdersOf, isHeard } from "./assets.ts"
 import { clusterFindings, withoutJetStream } from "./clusterFindings.ts"
-import { consumerFindings } from "./consumerFindings.ts"
+import { consumerFindings, isResting } from "./consumerFindings.ts"
 import { differingCopies } from "./differingCopies.ts"
-import { errorsOf } from "./healthFindings.ts"
+import { errorsOf, isAbout } from "./healthFindings.ts"
 import { limitFindings } from "./limitFindings.ts"
 import { inTouch, isolation, linkFindings } from "./linkFindings.ts"
 import type { NatsSurvey } from "./NatsSurvey.ts"
@@ -109,13 +109,11 @@ const groupOf = (
   }
 }
 
-/** Whether a small lag is more than writes in flight: there are none, or the server's own health check names the stream. */
-const isStalled = (survey: NatsSurvey, asset: Asset, member: string): boolean =>
-  asset.kind === "stream" &&
-  (isIdle(asset) ||
-    errorsOf(survey, member).some((error) =>
-      error.includes(` > ${asset.stream?.config.name}' is not current`)
-    ))
+/** Whether a small lag is more than writes in flight: there are none, or the server's own health check says so. */
+const isStalled = (survey: NatsSurvey, asset: Asset, member: string): boolean => {
+  const isQuiet = asset.consumer === undefined ? isIdle(asset) : isResting(asset.consumer)
+  return isQuiet || errorsOf(survey, member).some((error) => isAbout(asset, error))
+}
 
 const candidatesOf = (
   { system }: NatsSurvey,

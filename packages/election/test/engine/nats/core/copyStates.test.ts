@@ -2,31 +2,67 @@
 import { assert, it } from "@effect/vitest"
 
 import { readingOf } from "../../../../src/engine/nats/core/readingOf.ts"
-import { everyCopy, surveyOf } from "../../../support/natsSurvey.ts"
+import { type Answers, everyCopy, old, surveyOf } from "../../../support/natsSurvey.ts"
 import { present } from "../../../support/present.ts"
 
-it.each([
-  ["under writes", "2100-01-01T00:00:00Z", [], "current"],
-  ["without writes", "2020-01-01T00:00:00Z", [], "behind"],
-  [
-    "that fails its health check",
-    "2100-01-01T00:00:00Z",
-    [{ error: "JetStream stream 'APP > S' is not current: group node unhealthy" }],
-    "behind"
-  ]
-])("judges a copy with a small lag %s", (_, last_ts, errors, expected) => {
+const [lately, longAgo] = ["2100-01-01T00:00:00Z", "2020-01-01T00:00:00Z"]
+
+const lag = (peer: object) => Object.assign(peer, { current: false, lag: 13 })
+
+/** The states of a group's followers, each of which lags by 13 entries. */
+const followersOf = (group: string, error: string | undefined, change?: (answers: Answers) => void) => {
   const { groups } = readingOf(
     surveyOf((answers) => {
-      for (const { data } of answers.HEALTHZ) data.errors = errors
-      everyCopy(({ cluster, state }) => {
-        state.last_ts = last_ts
-        for (const peer of cluster?.replicas ?? []) Object.assign(peer, { current: false, lag: 13 })
-      })(answers)
+      for (const { data } of answers.HEALTHZ) data.errors = error === undefined ? [] : [{ error }]
+      everyCopy(({ cluster }) => cluster?.replicas?.forEach(lag))(answers)
+      for (const { data } of answers.JSZ) data.meta_cluster?.replicas?.forEach(lag)
+      change?.(answers)
     })
   )
-  const { copies, leader } = present(groups.find(({ name }) => name === "S"))
-  assert.deepStrictEqual(
-    copies.flatMap(({ member, state }) => (member === leader ? [] : [state])),
-    [expected, expected]
-  )
+  const { copies, leader } = present(groups.find(({ name }) => name === group))
+  return copies.flatMap(({ member, state }) => (member === leader ? [] : [state]))
+}
+
+it.each([
+  ["under writes", lately, undefined, "current"],
+  ["without writes", longAgo, undefined, "behind"],
+  [
+    "that fails its health check",
+    lately,
+    "JetStream stream 'APP > S' is not current: group node unhealthy",
+    "behind"
+  ],
+  [
+    "beside a consumer that fails it",
+    lately,
+    "JetStream consumer 'APP > T > S' is not current: group node unhealthy",
+    "current"
+  ]
+])("judges a stream's copy with a small lag %s", (_, last_ts, error, expected) => {
+  const written = everyCopy(({ state }) => (state.last_ts = last_ts))
+  assert.deepStrictEqual(followersOf("S", error, written), [expected, expected])
+})
+
+it.each([
+  ["during deliveries", lately, undefined, "current"],
+  ["at rest", longAgo, undefined, "behind"],
+  [
+    "that fails its health check",
+    lately,
+    "JetStream consumer 'APP > S > C' is not current: group node unhealthy",
+    "behind"
+  ]
+])("judges a consumer's copy with a small lag %s", (_, last_active, error, expected) => {
+  const consumed = everyCopy((copy) => {
+    const delivered = { stream_seq: 0, last_active }
+    copy.consumer_detail = [{ ...old, name: "C", cluster: present(copy.cluster), delivered }]
+  })
+  assert.deepStrictEqual(followersOf("S/C", error, consumed), [expected, expected])
+})
+
+it.each([
+  ["that passes its health check", undefined, "current"],
+  ["that fails its health check", "JetStream is not current with the meta leader", "behind"]
+])("judges a member of the meta group with a small lag %s", (_, error, expected) => {
+  assert.deepStrictEqual(followersOf("meta", error), [expected, expected])
 })
