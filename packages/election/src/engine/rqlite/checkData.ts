@@ -5,7 +5,8 @@ import type { Checked } from "../raft/core/certificateFindings.ts"
 import type { ClusterView, RunningMember } from "../raft/core/clusterView.ts"
 import { readBytesMax } from "../raft/core/copyComparison.ts"
 import type { Reason } from "../transferLeadership.ts"
-import { type DataReading, judgeData } from "./core/judgeData.ts"
+import { atOnePosition } from "./atOnePosition.ts"
+import { judgeData } from "./core/judgeData.ts"
 import type { RqliteState } from "./core/RqliteState.ts"
 import type { StatusReading } from "./replies.ts"
 
@@ -36,6 +37,24 @@ const checksumOf = ([table = "", column = ""]: ReadonlyArray<string>, share: num
   return `(SELECT group_concat(length(replace(h, printf('%X', key), ''))) FROM (${digits}) CROSS JOIN json_each('[${Array.from({ length: 16 }, () => 0).join()}]')) c`
 }
 
+type Rows = ReadonlyArray<ReadonlyArray<string>>
+
+/** An expression for each table. */
+const countsOf = (columns: Rows): ReadonlyMap<string, string> =>
+  new Map(columns.map(([table = ""]) => [table, `(SELECT count(*) FROM ${quoted(table)})`]))
+
+/** An expression for each `table.column`. A larger table gets a larger share. */
+const checksumsOf = (columns: Rows, rows: Digests): ReadonlyMap<string, string> => {
+  const sizeOf = ([table = ""]: ReadonlyArray<string>) => Number(rows.get(table))
+  const total = columns.reduce((sum, column) => sum + sizeOf(column), 1)
+  return new Map(
+    columns.map((column) => [
+      column.join("."),
+      checksumOf(column, Math.max(sizeOf(column) / total, 1 / columns.length))
+    ])
+  )
+}
+
 const decodeRows = Schema.decodeUnknownEffect(
   Schema.fromJsonString(
     Schema.Struct({
@@ -49,72 +68,92 @@ const decodeRows = Schema.decodeUnknownEffect(
   )
 )
 
+type Node = RunningMember<RqliteState>
+type Digests = ReadonlyMap<string, string | undefined>
+
 /** Reads the nodes that are caught up. */
-export const checkData = (
+export const checkData = Effect.fnUntraced(function* (
   source: DataSource,
   view: ClusterView<RqliteState>,
   timeout: Duration.Duration
-): Effect.Effect<Checked> =>
-  Effect.forEach(
-    view.running.filter(({ state }) => state === "current"),
-    (member) => readData(source, member, timeout),
-    { concurrency: "unbounded" }
-  ).pipe(Effect.map((readings) => judgeData(view, readings)))
-
-const readData = (
-  { query, status }: DataSource,
-  { last, name, origin }: RunningMember<RqliteState>,
-  timeout: Duration.Duration
-): Effect.Effect<DataReading> => {
-  /** Fails with SQLite's own words, if it gave any. */
-  const select = (sql: string): Effect.Effect<ReadonlyArray<ReadonlyArray<string>>, string> =>
-    query(
-      origin,
-      `level=none&db_timeout=${Math.ceil(Duration.toMillis(timeout))}ms&q=${encodeURIComponent(sql)}`,
-      timeout
-    ).pipe(
-      Effect.flatMap(decodeRows),
-      Effect.mapError(() => ""),
-      Effect.flatMap(({ results: [{ error, values = [] }] }) =>
-        error === undefined ? Effect.succeed(values.map((row) => row.map(String))) : Effect.fail(error)
+): Effect.fn.Return<Checked> {
+  const nodes = view.running.filter(({ state }) => state === "current")
+  const status = ({ origin }: Node) => source.status(origin, timeout)
+  const select = (node: Node, sql: string) => selectOn(source, node, sql, timeout)
+  const compute = (node: Node, expressions: ReadonlyMap<string, string>): Effect.Effect<Digests, string> =>
+    Effect.map(
+      expressions.size === 0
+        ? Effect.succeed([])
+        : select(node, `SELECT ${[...expressions.values()].join(", ")}`),
+      ([row = []]) => new Map([...expressions.keys()].map((key, index) => [key, row[index]]))
+    )
+  // Each step adds to these, so one that fails or is late loses nothing.
+  const isDamaged = new Map<Node, boolean>()
+  let counted: ReadonlyMap<Node, { readonly columns: Rows; readonly rows: Digests }> | undefined
+  let summed: ReadonlyMap<Node, Digests> | undefined
+  const read = Effect.gen(function* () {
+    yield* Effect.forEach(
+      nodes.filter(isSmall),
+      (node) =>
+        Effect.ignore(
+          Effect.map(findDamage(select(node, "PRAGMA quick_check(1)")), (found) => isDamaged.set(node, found))
+        ),
+      { concurrency: "unbounded" }
+    )
+    const sound = nodes.filter((node) => isDamaged.get(node) === false)
+    counted = yield* atOnePosition(sound, status, (node) =>
+      Effect.flatMap(select(node, columnsQuery), (columns) =>
+        Effect.map(compute(node, countsOf(columns)), (rows) => ({ columns, rows }))
       )
     )
-  /** One value for each expression. Fails if a write came between. */
-  const compute = Effect.fnUntraced(function* (expressions: ReadonlyArray<string>) {
-    const [row = []] = expressions.length === 0 ? [] : yield* select(`SELECT ${expressions.join(", ")}`)
-    const { health } = yield* status(origin, timeout)
-    const hasRested = health.committed === last.log?.applied && health.fsmIndex === last.health?.fsmIndex
-    return hasRested ? row : yield* Effect.fail("")
+    const [first] = counted.values()
+    if (first !== undefined)
+      summed = yield* atOnePosition(sound, status, (node) =>
+        compute(node, checksumsOf(first.columns, first.rows))
+      )
   })
-  // Each step adds to the reading, so one that fails or is late loses nothing.
-  let reading: DataReading = { name, isDamaged: undefined }
-  const read = Effect.gen(function* () {
-    const [[verdict = ""] = []] = yield* Effect.catchIf(
-      select("PRAGMA quick_check(1)"),
+  yield* Effect.ignore(Effect.timeout(read, timeout))
+  return judgeData(
+    view,
+    nodes.map((node) => ({
+      name: node.name,
+      isDamaged: isDamaged.get(node),
+      rows: counted?.get(node)?.rows,
+      values: summed?.get(node)
+    }))
+  )
+})
+
+const isSmall = ({ last: { health } }: Node): boolean =>
+  health !== undefined && (health.database?.usedPages ?? 0) * pageBytes <= readBytesMax
+
+/** Fails with SQLite's own words, if it gave any. */
+const selectOn = (
+  { query }: DataSource,
+  { origin }: Node,
+  sql: string,
+  timeout: Duration.Duration
+): Effect.Effect<Rows, string> =>
+  query(
+    origin,
+    `level=none&db_timeout=${Math.ceil(Duration.toMillis(timeout))}ms&q=${encodeURIComponent(sql)}`,
+    timeout
+  ).pipe(
+    Effect.flatMap(decodeRows),
+    Effect.mapError(() => ""),
+    Effect.flatMap(({ results: [{ error, values = [] }] }) =>
+      error === undefined ? Effect.succeed(values.map((row) => row.map(String))) : Effect.fail(error)
+    )
+  )
+
+const findDamage = (quickCheck: Effect.Effect<Rows, string>): Effect.Effect<boolean, string> =>
+  quickCheck.pipe(
+    Effect.catchIf(
       (error) => /malformed|not a database|I\/O error/.test(error),
       (error) => Effect.succeed([[error]])
-    )
+    ),
     // Full-text indexes are checked last, and a connection that only reads calls a sound one damaged after each write.
-    const isDamaged = !/^ok$|^fts5:|inverted index for FTS5|unable to validate/.test(verdict)
-    reading = { name, isDamaged, position: last.log?.applied }
-    if (isDamaged) return
-    const columns = yield* select(columnsQuery)
-    const tables = [...new Set(columns.map(([table = ""]) => table))]
-    const counts = yield* compute(tables.map((table) => `(SELECT count(*) FROM ${quoted(table)})`))
-    const rows = new Map(tables.map((table, index) => [table, counts[index]]))
-    reading = { ...reading, rows }
-    // Equal counts give every node the same shares.
-    const sizes = columns.map(([table = ""]) => Number(rows.get(table)))
-    const total = sizes.reduce((sum, size) => sum + size, 1)
-    const sums = yield* compute(
-      columns.map((column, index) =>
-        checksumOf(column, Math.max((sizes[index] ?? 0) / total, 1 / columns.length))
-      )
+    Effect.map(
+      ([[verdict = ""] = []]) => !/^ok$|^fts5:|inverted index for FTS5|unable to validate/.test(verdict)
     )
-    const labels = columns.map(([table, column]) => `${table}.${column}`)
-    reading = { ...reading, values: new Map(labels.map((label, index) => [label, sums[index]])) }
-  })
-  const isSmall =
-    last.health !== undefined && (last.health.database?.usedPages ?? 0) * pageBytes <= readBytesMax
-  return Effect.map(isSmall ? Effect.ignore(Effect.timeout(read, timeout)) : Effect.void, () => reading)
-}
+  )

@@ -196,6 +196,12 @@ describe.skipIf(!available)("the inspection of rqlite", () => {
         assert.include(findings[0]?.summary, 'the table a "b" & c has a different number of rows')
         assert.include((yield* untilFaults(groups, [])).unchecked[0]?.needs, "coterie check")
 
+        const write = Effect.delay(execute("insert into lost values ('def')"), "200 millis")
+        yield* Effect.raceFirst(
+          Effect.forever(write),
+          Effect.repeat(reading("rqlite.diverged problem 3"), { times: 2 })
+        )
+
         behindItsBack(
           "3",
           "pragma writable_schema = on; delete from sqlite_master where name = 'lost'; pragma schema_version = 99"

@@ -11,12 +11,10 @@ export interface DataReading {
   readonly name: string
   /** Undefined if the file could not be checked. */
   readonly isDamaged: boolean | undefined
-  /** The index of the last entry that it had applied. */
-  readonly position?: number | undefined
-  /** The number of rows by table. Absent if a write came between, or they were not counted. */
-  readonly rows?: ReadonlyMap<string, string | undefined>
+  /** The number of rows by table, at the same position of the log on all nodes. */
+  readonly rows: ReadonlyMap<string, string | undefined> | undefined
   /** The same for a checksum of each column, by `table.column`. */
-  readonly values?: ReadonlyMap<string, string | undefined>
+  readonly values: ReadonlyMap<string, string | undefined> | undefined
 }
 
 /** Judges the readings of the nodes that are caught up. */
@@ -25,7 +23,7 @@ export const judgeData = (view: ClusterView<RqliteState>, readings: ReadonlyArra
   const unread = namesOf(readings.filter(({ isDamaged }) => isDamaged === undefined))
   const sound = readings.filter(({ isDamaged }) => isDamaged === false)
   const compare = (part: "rows" | "values", describe: (key: string | undefined) => string) => {
-    if (sound.some((one) => one[part] === undefined || one.position !== sound[0]?.position)) return undefined
+    if (sound.some((one) => one[part] === undefined)) return undefined
     const partOf = ({ name }: Digest) => new Map(sound.find((one) => one.name === name)?.[part])
     const digests = sound.map((one) => ({ name: one.name, value: JSON.stringify([...(one[part] ?? [])]) }))
     return differingCopies(view, digests, {
@@ -62,7 +60,7 @@ export const judgeData = (view: ClusterView<RqliteState>, readings: ReadonlyArra
         : `whether rows have the same values on all nodes${summed === undefined ? "" : ", beyond a checksum of each table's first rows"}`,
     needs:
       counted === undefined
-        ? "a moment without writes, and counts that end in time"
+        ? "a pause between two writes, and counts that end in time"
         : "your own queries with level=none"
   }
   const differences = counted?.length === 0 ? summed?.map(withCauses) : counted
