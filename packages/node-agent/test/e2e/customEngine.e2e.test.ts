@@ -90,7 +90,7 @@ it(
     expect(findings?.[0]).toMatchObject({
       code: "member.silent",
       members: ["b"],
-      remedy: "start b, or if it is gone for good: coterie decommission b --dead"
+      remedy: "start b (if it exits, read its log), or if it is gone for good: coterie decommission b --dead"
     })
     expect(problems[0]).toContain("b does not answer")
     expect(

@@ -72,7 +72,8 @@ const faults: Readonly<Record<string, Fault>> = {
     isQuick: true,
     begin: ({ nodes }) => does(nodes[2].kill),
     says: thirdIsSilent(
-      (id) => `start ${id}, or if it is gone for good: coterie replace ${id} --with NEW --dead`
+      (id) =>
+        `start ${id} \\(if it exits, read its log\\), or if it is gone for good: coterie replace ${id} --with NEW --dead`
     ),
     end: ({ nodes }) => does(nodes[2].restart)
   },

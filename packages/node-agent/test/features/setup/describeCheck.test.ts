@@ -42,6 +42,14 @@ it("check says which losses are survived, who leads, and the state of the copies
   assert.notInclude(printed(onHosts("h1", "h1", "h1")), "survives")
 })
 
+it.each([
+  ["problem", "e at u: degraded"],
+  ["outage", "e at u: degraded, with an outage"]
+] as const)("check's first line says whether requests fail now: %s", (level, expected) => {
+  const findings = [{ code: "e.x", level, members: [], summary: "" }]
+  assert.strictEqual(printed({ ...onHosts("h1", "h2", "h3"), findings }).split("\n")[0], expected)
+})
+
 it("--without takes a client address without its scheme", () => {
   const { members, ...rest } = onHosts("h1", "h2", "h3")
   const reading = {

@@ -28,10 +28,11 @@ export const describeCheck = (
   const { groups, members, notes, okToStop, problems, status, unchecked, unmeasured, url } = report
   const next =
     status === "ok" ? [`Next: coterie init ${url}, with the same login, writes the agents' files.`] : []
+  const outage = report.findings.some(({ level }) => level === "outage") ? ", with an outage" : ""
   const hasReplicas = groups.some(({ replicas }) => replicas.length > 0)
   const paragraphs = [
     [
-      `${title} at ${url}: ${status === "ok" ? paint.good(status) : paint.bad(status)}`,
+      `${title} at ${url}: ${status === "ok" ? paint.good(status) : paint.bad(status + outage)}`,
       ...problemLines(problems, paint),
       ...survivalLines(report, reading)
     ],

@@ -26,7 +26,7 @@ const explanations: Readonly<Record<SilenceCause, (member: Silent) => Explanatio
           remedy:
             silence?.isOfPeerPort === true
               ? `if it has stopped, start ${name}; if it runs, check that the address that it announces to the other members leads to it`
-              : `start ${name}`
+              : `start ${name} (if it exits, read its log)`
         },
   timedOut: ({ at, isReachedByPeers, name }) => ({
     summary: `${name} does not answer in time${at}${peersSay(isReachedByPeers)}`,
@@ -131,7 +131,9 @@ const isWorking = (group: ReplicaGroup): boolean =>
   (group.leader !== undefined || group.rule === "vote") && survives(group, new Set())
 
 /** Names the groups that work without the member, and have no voter to spare. */
-const riskOf = ({ groups }: EngineReading, name: string): string => {
+const riskOf = ({ findings, groups }: EngineReading, name: string): string => {
+  // The copies do not show an outage that only the engine reports, such as a leader that cannot commit.
+  if (findings.some(({ level }) => level === "outage")) return ""
   const exposed = groups.filter((group) => {
     const voters = votersOf(group)
     const isMissing = voters.some((copy) => copy.member === name && !takesPart(group, copy))

@@ -261,13 +261,20 @@ const whoIsMissing = (
 
 const asCurrent = (copy: ReplicaCopy): ReplicaCopy => ({ ...copy, state: "current" })
 
+type Complaints = Readonly<Partial<Record<ReplicaCopy["state"], (member: string, groups: string) => string>>>
+
 /** A copy that is down does not remain; `lossOf` has counted without it. */
-const complaints: Readonly<
-  Partial<Record<ReplicaCopy["state"], (member: string, groups: string) => string>>
-> = {
+const complaints: Complaints = {
   behind: (member, groups) => `${member} has not caught up with ${groups}`,
   cutOff: (member, groups) => `${member} does not follow the leader of ${groups}`,
   unknown: (member, groups) => `it could not be checked whether ${member} has caught up with ${groups}`
+}
+
+/** A vote has no leader and no data. */
+const voteComplaints: Complaints = {
+  ...complaints,
+  cutOff: (member, groups) => `${member} is cut off from ${groups}`,
+  unknown: (member, groups) => `it could not be checked whether ${member} takes part in ${groups}`
 }
 
 const laggards = (groups: ReadonlyArray<ReplicaGroup>, gone: ReadonlySet<string>): ReadonlyArray<string> => {
@@ -278,7 +285,9 @@ const laggards = (groups: ReadonlyArray<ReplicaGroup>, gone: ReadonlySet<string>
   )
   return [...Map.groupBy(found, ({ member, state }) => `${state} ${member}`).values()].flatMap((same) => {
     const [first] = same
-    const complain = first && complaints[first.state]
-    return first && complain ? [complain(first.member, groupNames(same.map(({ group }) => group)))] : []
+    const withData = same.filter(({ group }) => group.rule !== "vote")
+    const complain = first && (withData.length > 0 ? complaints : voteComplaints)[first.state]
+    const named = (withData.length > 0 ? withData : same).map(({ group }) => group)
+    return first && complain ? [complain(first.member, groupNames(named))] : []
   })
 }

@@ -22,7 +22,7 @@ const twoGroups = (agent: string) => ({
 const unseen = { voters: [], self: undefined, leader: undefined } as object
 
 const refuses = (id: string, exposed?: string) =>
-  `${id} does not answer: it refuses connections${exposed === undefined ? "" : `; one more loss stops ${exposed}`}; start ${id}`
+  `${id} does not answer: it refuses connections${exposed === undefined ? "" : `; one more loss stops ${exposed}`}; start ${id} (if it exits, read its log)`
 
 const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]> = [
   ["all is well", situation(all), []],

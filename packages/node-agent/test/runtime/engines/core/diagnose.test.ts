@@ -105,10 +105,20 @@ describe("diagnose", () => {
     assert.notMatch(JSON.stringify(findings), /one more loss|remove/)
   })
 
+  it("does not count losses during an outage that only the engine reports", () => {
+    const reading = readingOf(silent(three, "refused", "n3"), groupOf("db", { ...current, n3: "down" }))
+    const outage = { code: "etcd.noSpace", level: "outage", members: [], summary: "it is full" } as const
+    assert.include(sentences(reading), "one more loss")
+    assert.notInclude(sentences({ ...reading, findings: [outage] }), "one more loss")
+  })
+
   it("names the way out for a member that is gone for good", () => {
     const reading = readingOf(silent(three, "refused", "n3"), groupOf("db", { ...current, n3: "down" }))
     const { findings } = diagnose(reading, { ifGone: (name) => `remove ${name}` })
-    assert.strictEqual(findings[0]?.remedy, "start n3, or if it is gone for good: remove n3")
+    assert.strictEqual(
+      findings[0]?.remedy,
+      "start n3 (if it exits, read its log), or if it is gone for good: remove n3"
+    )
   })
 
   it("does not offer to remove a member that holds an only copy", () => {
@@ -117,7 +127,10 @@ describe("diagnose", () => {
       groupOf("db", { n3: "down" }, { leader: undefined })
     )
     const { findings } = diagnose(reading, { ifGone: (name) => `remove ${name}` })
-    assert.strictEqual(findings.find(({ code }) => code === "member.silent")?.remedy, "start n3")
+    assert.strictEqual(
+      findings.find(({ code }) => code === "member.silent")?.remedy,
+      "start n3 (if it exits, read its log)"
+    )
   })
 
   it("allows that a member runs if only its port for peers has refused", () => {

@@ -35,6 +35,13 @@ describe("okToStop", () => {
     assert.deepStrictEqual(okToStop(reading, ["n2", "n3", "n4"]).reasons, ["group db would stop"])
   })
 
+  it("does not ask a member of a vote to catch up", () => {
+    const group = groupOf("primaries", { ...current, n5: "unknown" }, { rule: "vote" })
+    assert.deepStrictEqual(whyNot(group, "n2"), [
+      "it could not be checked whether n5 takes part in group primaries"
+    ])
+  })
+
   it("counts a member that is down already, once", () => {
     const reading = readingOf(five, groupOf("db", { ...current, n5: "down" }))
     assert.deepStrictEqual(

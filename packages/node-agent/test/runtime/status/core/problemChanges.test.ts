@@ -32,13 +32,16 @@ const oneDown = situation([observation("n1"), observation("n2"), blind("n3")])
 /** Agent n3 is gone; `answers` is about its engine node. */
 const without = (answers: boolean) =>
   situation([observation("n1"), observation("n2")], { asked: { n3: answers }, away: [gone("n3")] })
-const silent = "n3 does not answer: it refuses connections; one more loss stops group default; start n3"
+const silent =
+  "n3 does not answer: it refuses connections; one more loss stops group default; start n3 (if it exits, read its log)"
 
 describe("a problem is resolved", () => {
   it("when its replica answers, not when a second loss replaces its sentence", () => {
     const twoDown = situation([observation("n1"), blind("n2"), blind("n3")])
     const stopped = "group default has no quorum: n2 and n3 are down"
-    const [n2, n3] = ["n2", "n3"].map((id) => `${id} does not answer: it refuses connections; start ${id}`)
+    const [n2, n3] = ["n2", "n3"].map(
+      (id) => `${id} does not answer: it refuses connections; start ${id} (if it exits, read its log)`
+    )
     assert.deepStrictEqual(watch(oneDown, twoDown, oneDown, well), {
       told: [silent, stopped, n2, n3, `over: ${stopped}`, `over: ${n2}`, `over: ${n3}`, `over: ${silent}`],
       counts: [0, 1, 1, 3, 1, 1, 0, 0]

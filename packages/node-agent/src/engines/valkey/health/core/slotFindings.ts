@@ -320,7 +320,7 @@ const openSlots = ({ answering, client, shards }: ClusterView): ReadonlyArray<Va
       ...(open.some(({ answer, node }) => node.slots.length === 0 && answer.summary.keys > 0) && {
         impairs: "view"
       }),
-      summary: `${fewOf(members)} ${open.length === 1 ? "has" : "have"} ${slotsName(ranges)} open for a move key by key, and no other slot can move meanwhile`,
+      summary: `${fewOf(members)} ${open.length === 1 ? "has" : "have"} ${slotsName(ranges)} open for a move key by key; meanwhile commands on several keys may fail there, and no other slot can move`,
       remedy: `if no tool is moving them, first MIGRATE their remaining keys to the target with REPLACE, because --cluster fix may delete those; then run ${client} --cluster fix ${first.address}`
     },
     ...(unaware.length === 0 ? [] : [risk])
