@@ -212,6 +212,7 @@ export const ServerReport = Schema.Struct({
     leafnodes: optional(Schema.Finite),
     leaf: optional(Schema.Struct({ remotes: listOf(Schema.Unknown) })),
     slow_consumers: optional(Schema.Finite),
+    slow_consumer_stats: optional(Schema.NullOr(Schema.Struct({ routes: optional(Schema.Finite) }))),
     /** Present where accounts come from a resolver. */
     trusted_operators_jwt: listOf(Text),
     /** From 2.12 on. */

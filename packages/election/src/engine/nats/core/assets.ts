@@ -33,13 +33,19 @@ export const assetsOf = (survey: NatsSurvey): ReadonlyArray<Asset> => {
   const reported = reportedAssets(reports, survey.account, unreported(survey))
   const isReported = new Set(reported.map(({ kind, name }) => `${kind} ${name}`))
   return withNames(survey, [
-    ...(metas.length === 0 ? [] : [{ kind: "group" as const, name: "meta", ...leadersView(metas) }]),
+    ...(metas.length === 0 ? [] : [{ kind: "group" as const, name: "meta", ...metaView(survey, metas) }]),
     ...reported,
     // The list has a stream without any server if the meta leader has not met its only one.
     ...listedAssets(survey).filter(
       (one) => holdersOf(one).length > 0 && !isReported.has(`${one.kind} ${one.name}`)
     )
   ])
+}
+
+/** The followers' word for a leader that has not reported counts only if they name every voter, which older servers don't. */
+const metaView = (survey: NatsSurvey, metas: ReadonlyArray<Held<{ readonly cluster: Cluster }>>) => {
+  const view = leadersView(metas, unreported(survey))
+  return view.peers.length + 1 === metaSizeOf(survey) ? view : leadersView(metas)
 }
 
 /** The servers that take clients, but whose reports do not arrive, as when the entry has no route to them. */

@@ -264,6 +264,9 @@ const orphans = (
   })
 }
 
+const renameDeletes =
+  "a server that joins under a new name deletes its copies, and a stream that has lost them all needs a backup"
+
 /** JetStream knows a server by its name. Under a new one it is no peer, or one without streams, and its old name stays behind as a voter that is down. */
 const renamedServers = (
   survey: NatsSurvey,
@@ -284,7 +287,7 @@ const renamedServers = (
             members: missing,
             cause: "unknown",
             summary: `the meta group waits for ${missing.join(", ")}, while servers run that are not among its ${size} peers, as after a change of server_name`,
-            remedy: "give the servers their former names, and keep their data"
+            remedy: `give the servers their former names, and keep their data folders; ${renameDeletes}`
           }
         ]
   const holders = new Set(held.flatMap(holdersOf))
@@ -299,7 +302,7 @@ const renamedServers = (
       level: "problem",
       members: missing,
       summary,
-      remedy: "if a server_name has changed, change it back"
+      remedy: `if a server_name has changed, change it back, and rename no further server; ${renameDeletes}`
     }
   ]
 }

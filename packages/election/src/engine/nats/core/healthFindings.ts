@@ -35,6 +35,20 @@ const healthRemedy = (error: string): string => {
   return `${disk}mend what its log names, and then restart it; keep its files`
 }
 
+/** The error names only the streams that the server misses, and its log says nothing. */
+const missingAccount = ({ system }: NatsSurvey, name: string, error: string) => {
+  const account = /^JetStream (?:account|stream|consumer) '(.+?)(?: > |')/.exec(error)?.[1]
+  const report = system?.jetStream.find(({ server }) => server.name === name)?.data
+  if (account === undefined || report === undefined || report.disabled === true) return undefined
+  return (report.account_details ?? []).some(({ id }) => id === account)
+    ? undefined
+    : {
+        summary: `${name} has no JetStream for the account ${account}, so its copies of that account's streams do not serve`,
+        remedy:
+          "give it that account as the other servers have it, with JetStream enabled, in its configuration or its resolver; then restart it"
+      }
+}
+
 /** A `later` survey tells whether a failure lasts. */
 export const healthFindings = (survey: NatsSurvey, later: NatsSurvey | undefined): ReadonlyArray<Finding> =>
   (survey.system?.health ?? []).flatMap(({ server: { name } }): ReadonlyArray<Finding> => {
@@ -47,7 +61,8 @@ export const healthFindings = (survey: NatsSurvey, later: NatsSurvey | undefined
       code: "nats.unhealthy",
       members: [name],
       summary: `${name} fails its own health check (${lasting ?? errors[0]})`,
-      remedy: healthRemedy(lasting ?? "")
+      remedy: healthRemedy(lasting ?? ""),
+      ...missingAccount(survey, name, lasting ?? "")
     }
     return [
       lasting === undefined

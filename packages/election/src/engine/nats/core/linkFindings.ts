@@ -23,6 +23,13 @@ const noRoute = (members: ReadonlyArray<string>, summary: string): Finding => ({
     "check the network between them, and cluster.routes, cluster.advertise and the routes' login and certificates"
 })
 
+/** A route that is open has passed its login and its handshake. */
+const deadRoute = (members: ReadonlyArray<string>, ends: string): Finding => ({
+  ...noRoute(members, ""),
+  summary: `messages between ${ends} are lost or take seconds, though their routes are open`,
+  remedy: "check the network between them for congestion, packet loss, a firewall and a wrong MTU"
+})
+
 /**
  * The ids of the servers that hear another one, and are heard by it. Only their silence proves something: after a reload of its configuration,
  * a server misses roll calls over routes that work.
@@ -58,9 +65,14 @@ const missingRoutes = ({ contacts, entry, heardBy }: NatsSurvey): ReadonlyArray<
   return [...lacking].flatMap(([name, others]) => {
     const equals = others.filter((other) => countOf(other) === others.length)
     const isWorst = others.length > 0 && others.every((other) => countOf(other) <= others.length)
-    return isWorst && equals.every((other) => name < other)
-      ? [noRoute([name, ...equals], `${name} has no route to ${namesOf(others)}`)]
-      : []
+    if (!isWorst || equals.some((other) => name >= other)) return []
+    const one = running.find((server) => server.name === name)
+    const areOpen = running.every(
+      (other) => one?.advertised.includes(other.address) === true || !others.includes(other.name)
+    )
+    return areOpen
+      ? deadRoute([name, ...equals], `${name} and ${others.length > 1 ? "each of " : ""}${namesOf(others)}`)
+      : noRoute([name, ...equals], `${name} has no route to ${namesOf(others)}`)
   })
 }
 
@@ -188,10 +200,13 @@ const leafNodes = ({ system }: NatsSurvey): ReadonlyArray<Finding> =>
 const slowConsumers = ({ system }: NatsSurvey): ReadonlyArray<Finding> =>
   (system?.servers ?? [])
     .filter(({ data }) => (data.slow_consumers ?? 0) > 0)
-    .map(({ server: { name } }) => ({
+    .map(({ data, server: { name } }) => ({
       code: "nats.slowConsumers",
       level: "note",
       members: [name],
-      summary: `since it started, ${name} has had slow consumers, which lose messages`,
+      summary:
+        (data.slow_consumer_stats?.routes ?? 0) > 0
+          ? `since it started, ${name} has had more to send over a route than the network or the other server could take`
+          : `since it started, ${name} has had slow consumers, which lose messages`,
       remedy: "its log names the connections"
     }))

@@ -53,6 +53,34 @@ it("a route is dead if neither end hears the other, though both still list it", 
   assert.deepStrictEqual([faults([b, c]), faults([a, b, c])], [["problem nats.noRoute link n1 n3"], []])
 })
 
+it("blames the network, not the routes' settings, while routes are open and carry nothing", () => {
+  const survey = surveyOf(() => undefined)
+  const [a, b, c] = survey.contacts.map(({ info }) => present(info).server_id)
+  const heardBy = new Map([
+    [a, new Set([a, b])],
+    [b, new Set([a, b])],
+    [c, new Set([c])]
+  ])
+  const [finding] = readingOf({ ...survey, heardBy }).findings
+  assert.match(
+    `${finding?.summary}; ${finding?.remedy}`,
+    /^messages between n3 and each of n1 and n2 are lost .* congestion/
+  )
+})
+
+it.each([
+  ["they name every voter", 3, "n2"],
+  ["they do not, as older servers", 5, undefined]
+])("takes the followers' word for a meta leader whose report is late if %s", (_, size, leader) => {
+  const { groups } = readingOf(
+    surveyOf((answers) => {
+      answers.JSZ = answers.JSZ.filter((report) => !leads(report))
+      for (const { data } of answers.JSZ) present(data.meta_cluster).cluster_size = size
+    })
+  )
+  assert.strictEqual(present(groups.find(({ name }) => name === "meta")).leader, leader)
+})
+
 it("says that the routes were not checked unless every running server was asked", () => {
   const survey = surveyOf(() => undefined)
   const all = [...present(survey.heardBy)]

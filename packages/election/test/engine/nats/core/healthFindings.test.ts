@@ -1,0 +1,17 @@
+import { assert, it } from "@effect/vitest"
+
+import { healthFindings } from "../../../../src/engine/nats/core/healthFindings.ts"
+import { n2, surveyOf } from "../../../support/natsSurvey.ts"
+
+it.each([
+  ["the account that the server lacks", false, /^n2 has no JetStream for the account APP,/],
+  ["its own error where it has the account", true, /^n2 fails its own health check .*stream not found/]
+])("explains a stream that is not found by %s", (_, hasAccount, summary) => {
+  const survey = surveyOf(({ HEALTHZ, JSZ }) => {
+    n2(HEALTHZ).data.errors = [{ error: "JetStream stream 'APP > S' is not current: stream not found" }]
+    if (!hasAccount) delete n2(JSZ).data.account_details
+  })
+  const [finding] = healthFindings(survey, survey)
+  assert.strictEqual(finding?.level, "problem")
+  assert.match(finding?.summary ?? "", summary)
+})
