@@ -12,6 +12,7 @@ import {
 import { isDowngrade } from "../../core/isDowngrade.ts"
 import { timesNodes } from "../../core/rqliteAnswers.ts"
 import type { Reason } from "../transferLeadership.ts"
+import { hasStaleConnection } from "./core/stateOf.ts"
 import type { GroupDirectory } from "./groupDirectory.ts"
 import { bodyOf, decodeNodes, decodeStatus, type NodeReading, type StatusReading } from "./replies.ts"
 import type { RqliteClient, RqliteEndpoint, RqliteRequest } from "./RqliteClient.ts"
@@ -104,7 +105,7 @@ const askNodes = (
     }
     const body = yield* Effect.flatMap(client.ask(endpoint, request), bodyOf(request.path))
     return yield* decodeNodes(body)
-  })
+  }).pipe(Effect.repeat({ while: hasStaleConnection, times: 2 }))
 
 /**
  * Times one request to the replica's own HTTP API. `noleader` asks only whether the process is up, so the time is the network's.

@@ -8,7 +8,7 @@ import type { RqliteState } from "./RqliteState.ts"
 
 type View = ClusterView<RqliteState>
 
-const peersFile = "a raft/peers.json that lists the remaining nodes at their present addresses"
+const peersFile = "a raft/peers.json that lists every node that still exists, at its present address"
 
 /** How to go on if a majority of the voters is gone for good. */
 export const recovery = `stop all nodes, back up their data folders, and start them with ${peersFile}`

@@ -92,7 +92,11 @@ const settings = ({ running }: View): ReadonlyArray<Finding> => {
       fails,
       ({ health }) => health?.database && `${health.hasForeignKeys} ${health.database.foreignKeys}`
     ],
-    ["flag -extensions-path", fails, ({ health }) => health?.database?.extensions.toSorted().join()],
+    [
+      "set of loaded extensions (-extensions-path)",
+      fails,
+      ({ health }) => health?.database?.extensions.toSorted().join()
+    ],
     ["TLS setting (-node-cert)", "they cannot connect to each other", ({ health }) => health?.hasPeerTls]
   ]
   return values.flatMap(([flag, effect, valueOf]) => {
@@ -107,7 +111,7 @@ const settings = ({ running }: View): ReadonlyArray<Finding> => {
       level: "problem",
       members,
       summary: `the ${flag} is not the same on ${listed(members)} as on ${listed(namesOf(usual))}, so ${effect}`,
-      remedy: "restart them with the same flags"
+      remedy: "restart them with the same flags and files"
     }
   })
 }

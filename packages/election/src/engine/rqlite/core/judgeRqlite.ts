@@ -126,7 +126,7 @@ const cannotForward = ({ leader, running }: View): ReadonlyArray<Finding> => {
       level: "problem",
       members: namesOf(isHeard ? [...cut, leader] : cut),
       cause: isHeard ? link.cause : undefined,
-      summary: `${listed(namesOf(cut))} cannot connect to the leader ${leader.name} at ${leader.peerAddress}${why}, so writes that need forwarding fail`,
+      summary: `${listed(namesOf(cut))} cannot connect to the leader ${leader.name} at ${leader.peerAddress}${why}, so writes and default reads, which need forwarding, fail there`,
       remedy
     }
   ]
