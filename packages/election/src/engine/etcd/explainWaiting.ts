@@ -4,6 +4,7 @@ import { Clock, Duration, Effect } from "effect"
 import { makeEngineHttp } from "../EngineHttp.ts"
 import type { EngineTls } from "../optionFields.ts"
 import { readPeerChain } from "../raft/certificates.ts"
+import { hasNotJoined } from "./core/judgeEtcd.ts"
 import { type AskedPeer, whyWaiting } from "./core/whyWaiting.ts"
 import { askPeerPort, type Caller, findPeerPort, readMetrics } from "./peerPort.ts"
 
@@ -18,7 +19,11 @@ export const explainWaitingEtcd = Effect.fnUntraced(function* (
   if (found === undefined) return undefined
   const peers = yield* Effect.forEach(
     found.port.members ?? [],
-    ({ name, peerOrigin = "" }) => askPeer(caller, { name, origin: peerOrigin }, found, step),
+    ({ id, name, origin, peerOrigin = "" }) =>
+      Effect.map(askPeer(caller, { name, origin: peerOrigin }, found, step), (peer) => ({
+        ...peer,
+        isNew: hasNotJoined({ id, name, origin })
+      })),
     { concurrency: "unbounded" }
   )
   const chain = peers.length === 0 ? yield* readPeerChain(found.origin, tls, step) : []

@@ -65,5 +65,5 @@ export const hasSlowDisk = ({ syncs: { count, slow } }: EtcdMetrics): boolean =>
 /** The earlier metrics, with what later ones show about the syncs between the two. */
 export const withLaterSyncs = (metrics: EtcdMetrics, { syncs }: EtcdMetrics): EtcdMetrics => ({
   ...metrics,
-  syncsQuicklyNow: syncs.count >= metrics.syncs.count + 3 && syncs.slow === metrics.syncs.slow
+  syncsQuicklyNow: syncs.count > metrics.syncs.count && syncs.slow === metrics.syncs.slow
 })

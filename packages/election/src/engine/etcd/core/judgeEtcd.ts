@@ -2,6 +2,7 @@
 import type { Finding, Unchecked } from "../../../EngineReading.ts"
 import { canSpare, type ClusterView, type RunningMember } from "../../raft/core/clusterView.ts"
 import { type EngineVerdict, listed, namesOf, reconciling, replacing } from "../../raft/core/raftReading.ts"
+import type { ListedMember } from "../../raft/core/RaftSurvey.ts"
 import { hasStallingDisk } from "./etcdMetrics.ts"
 import type { EtcdState } from "./EtcdState.ts"
 import { type Advise, noteShare, problemShare, quotaOf, spaceFindings } from "./spaceFindings.ts"
@@ -167,7 +168,7 @@ const divergence = (view: View): ReadonlyArray<Finding> => {
 const learnerMillisMax = 3_600_000
 
 /** A member publishes its client URLs when it first joins. */
-const hasNotJoined = ({ id, name, origin }: View["members"][number]): boolean =>
+export const hasNotJoined = ({ id, name, origin }: Pick<ListedMember, "id" | "name" | "origin">): boolean =>
   origin === undefined && id === name
 
 const portOf = (address = ""): string | undefined => /:(\d+)$/.exec(address)?.[1]
@@ -363,7 +364,7 @@ const descriptors = ({ last, name }: Member): ReadonlyArray<Finding> => {
 const slowSyncsMin = 10
 
 /** The metrics do not say when the slow syncs were, and only clients' writes show how the disk is now. */
-const slowDisk = ({ last: { metrics }, name }: Member): ReadonlyArray<Finding> => {
+const slowDisk = ({ last: { metrics, status }, name }: Member): ReadonlyArray<Finding> => {
   if (metrics === undefined) return []
   const { count, slow } = metrics.syncs
   const finding = (level: Finding["level"], percent: number, time: string): Finding => ({
@@ -376,6 +377,8 @@ const slowDisk = ({ last: { metrics }, name }: Member): ReadonlyArray<Finding> =
   })
   const isStalling = hasStallingDisk(metrics)
   if (!isStalling && (slow < slowSyncsMin || slow <= count / 100)) return []
+  if (isStalling && status === undefined)
+    return [{ ...finding("problem", 10, "1 s, and it answers no client now"), impairs: "copy" }]
   if (metrics.syncsQuicklyNow === true) return [finding("note", 10, "256 ms, but the latest were quick")]
   if (isStalling) return [{ ...finding("problem", 10, "1 s"), impairs: "copy" }]
   return [slow > count / 10 ? finding("problem", 10, "256 ms") : finding("note", 1, "256 ms")]

@@ -80,10 +80,14 @@ const noSpace = (raisers: ReadonlyArray<string>, view: ClusterView<EtcdState>, a
     running.filter(({ isVoter, state }) => isVoter && state === "current"),
     "alarm disarm"
   ] as const
+  const isHalfFull = running.some((member) => shareOf(member, "usedBytes") >= 0.5)
+  const soon = isHalfFull
+    ? "the alarm will soon return unless you also compact old revisions or delete keys; for now, "
+    : ""
   const advice =
     large.length === 0
       ? advise("there is room now, so disarm the alarm", disarm)
-      : advise(`defragment ${listed(namesOf(large))}, and disarm the alarm`, [large, "defrag"], disarm)
+      : advise(`${soon}defragment ${listed(namesOf(large))}, and disarm the alarm`, [large, "defrag"], disarm)
   return {
     code: "etcd.noSpace",
     level: "outage",

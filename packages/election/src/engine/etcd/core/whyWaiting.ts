@@ -12,6 +12,8 @@ export interface AskedPeer {
   readonly chain: ReadonlyArray<Validity>
   /** Its member serves clients, and has a leader. */
   readonly isServing?: boolean
+  /** Its member was added, and has never joined. */
+  readonly isNew?: boolean
 }
 
 /** `own` is the port beside the client port `host`, and `peers` are the members that it lists. Undefined if nothing points to etcd. */
@@ -75,7 +77,11 @@ const silentPorts = (
   unlisted: AskedPeer | undefined
 ): ReadonlyArray<string> => {
   const labelled = (some: ReadonlyArray<AskedPeer>) =>
-    listed(some.map(({ name, origin }) => `${name} (${origin})`))
+    listed(
+      some.map(
+        ({ isNew, name, origin }) => `${name} (${origin}${isNew === true ? ", added but never started" : ""})`
+      )
+    )
   const silent = peers.filter(({ port }) => port === undefined || port.state === "refused")
   // The member that gave this list runs, so the list lacks an address that leads to it.
   if (silent.length === peers.length)
@@ -90,7 +96,7 @@ const silentPorts = (
     ...about(
       "refused",
       "nothing listens for",
-      "start what has stopped, with its data, and read its log if it exits; if it runs, have it listen at that address"
+      `${silent.every(({ isNew }) => isNew === true) ? "start it with --initial-cluster-state=existing" : "start what has stopped, with its data"}, and read its log if it exits; if it runs, have it listen at that address`
     ),
     ...about(undefined, "no answer comes from", "check the host, the address and the firewall"),
     ...about("otherScheme", "the scheme is wrong for", "make --listen-peer-urls fit it"),

@@ -118,6 +118,7 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
 
   it.each([
     ["quick ones have followed", { count: 45, slow: 9 }, "note"],
+    ["a quick one has followed, as under few writes", { count: 40, slow: 9 }, "note"],
     ["nothing is written", { count: 39, slow: 9 }, "problem"],
     ["another slow one has followed", { count: 45, slow: 10 }, "problem"]
   ])("judges slow syncs after which %s", (_, later, level) => {
@@ -322,6 +323,16 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     assert.isUndefined(
       commandOf({ ...fragmented, n1: withStatus({ alarms, sizeBytes, usedBytes: sizeBytes }) })
     )
+  })
+
+  it.each([
+    [0.1, false],
+    [0.6, true]
+  ])("warns that NOSPACE will return after defragmenting %d of the quota: %s", (share, isWarned) => {
+    const full = withStatus({ alarms, sizeBytes: 2 ** 20, usedBytes: share * 2 ** 20 })
+    const [finding] = read(everywhere((state) => withMetrics({ quotaBytes: 2 ** 20 })(full(state)))).findings
+    assert.strictEqual(finding?.remedy?.includes("compact"), isWarned)
+    assert.include(finding?.command, "defrag")
   })
 
   const withQuota = (mebibytes: number) => (state: EtcdState) =>

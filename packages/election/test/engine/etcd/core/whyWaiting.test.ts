@@ -24,6 +24,11 @@ it.for<[string, ReadonlyArray<AskedPeer>, RegExp]>([
     [peer(1), peer(2, refused), peer(3, refused)],
     /\(n1\).*nothing listens for n2 \S+ and n3 .*only if .*--force-new-cluster$/
   ],
+  [
+    "a member that was added and never started",
+    [peer(1), peer(2, { ...refused, isNew: true })],
+    /n2 \(\S+, added but never started\): start it with --initial-cluster-state=existing/
+  ],
   ["addresses that have all changed", [peer(4, refused), peer(5, { port: undefined })], /not even its own/],
   ["an address that may be its own", [peer(4, refused), peer(2)], /itself listens at https:..10.0.0.1:2380/],
   [
