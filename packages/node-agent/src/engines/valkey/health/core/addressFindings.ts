@@ -12,6 +12,7 @@ import {
   type ValkeyFinding
 } from "./clusterView.ts"
 import { clusterCommand, serverCommand } from "./serverCommands.ts"
+import { rangesName } from "./slotRanges.ts"
 
 /** The findings about addresses. One that has a `cause` explains the silence of its members. */
 export const addressFindings = (view: ClusterView): ReadonlyArray<ValkeyFinding> =>
@@ -190,6 +191,13 @@ const farSide = ({ servers, shards }: ClusterView): ReadonlyArray<Server> => {
 
 const splitOff = (view: ClusterView): ReadonlyArray<ValkeyFinding> => {
   const [near, far] = [view.answering.map(({ name }) => name), farSide(view).map(({ name }) => name)]
+  const unserved = view.shards
+    .filter(({ primary, replicas }) => ![primary, ...replicas].some(answers))
+    .map(({ ranges }) => rangesName(ranges))
+  const noCopy =
+    unserved.length === 0
+      ? ""
+      : `; no fail-over helps slots ${fewOf(unserved)}, which have no copy on this side`
   return far.length === 0
     ? []
     : [
@@ -199,7 +207,7 @@ const splitOff = (view: ClusterView): ReadonlyArray<ValkeyFinding> => {
           members: far,
           cause: "unknown",
           impairs: "view",
-          summary: `${fewOf(far)} cannot be reached from here or from ${fewOf(near)}, so most primaries are either down or across a network split`,
+          summary: `${fewOf(far)} cannot be reached from here or from ${fewOf(near)}, so most primaries are either down or across a network split${noCopy}`,
           remedy: "check their hosts and the network to them, and run coterie check from there"
         }
       ]

@@ -51,12 +51,16 @@ const primaryRemedy = (view: ClusterView, shard: Shard, isReplaced: boolean): st
       : "check its host, its process and the network to it"
   const find = isReplaced ? "bring it back with its nodes.conf" : start
   const successor = successorIn(shard)
+  const bounds = fewBounds(shard)
   if (successor === undefined)
-    return `${find}${shard.replicas.length === 0 ? "; if it is" : ", but if it has lost its data, back up its replicas first, because it would empty them; if they are all"} gone for good, ${beforeClusterFix(view)}run CLUSTER FORGET ${shard.primary.id} on every server, CLUSTER MEET the server that has its data or a new one, and assign the slots, which loses the keys that no server has: ${client} --cluster fix ${answering[0]?.address ?? "HOST:PORT"}`
+    return `${find}${shard.replicas.length === 0 ? "; if it is" : ", but if it has lost its data, back up its replicas first, because it would empty them; if they are all"} gone for good, ${beforeClusterFix(view)}run CLUSTER FORGET ${shard.primary.id} on every server, CLUSTER MEET the server that has its data or a new one, and assign the slots, which loses the keys that no server has: on a new one CLUSTER ADDSLOTSRANGE ${bounds}, or else ${client} --cluster fix ${answering[0]?.address ?? "HOST:PORT"}`
   return successor.answer.summary.keys === 0
     ? find
     : `${find}, but if it would come back without its data, promote ${successor.name} first: an empty primary empties its replicas`
 }
+
+const fewBounds = ({ ranges }: Shard): string =>
+  ranges.length > 4 ? "FIRST LAST..." : ranges.map(({ first, last }) => `${first} ${last}`).join(" ")
 
 /** Since Redis 7.2 one server tells the others. */
 const forget = ({ answering, client }: ClusterView, server: Server): string | undefined => {

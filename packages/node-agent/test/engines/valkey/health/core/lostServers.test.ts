@@ -38,7 +38,7 @@ describe("the findings about servers that are gone, have moved, or have lost the
         c.forgets("a2")
         c.dies("a")
       },
-      /start it; if it is gone for good, run CLUSTER FORGET a on every server, .*--cluster fix b:6379$/m
+      /start it; if it is gone for good, run CLUSTER FORGET a on every server, .*ADDSLOTSRANGE 0 \d+, or else .*--cluster fix b:6379$/m
     ],
     [
       "a primary whose address was dropped before it was marked as failed",
@@ -64,7 +64,7 @@ describe("the findings about servers that are gone, have moved, or have lost the
           c.fails(id, "timedOut")
         }
       },
-      /^outage valkey.isolated: .* either down or across a network split; .*$/
+      /^outage valkey.isolated: .* either down or across a network split; no fail-over helps slots \S+ and \S+, which have no copy on this side; .*$/
     ],
     [
       "a restarted server that has heard from no other",
