@@ -69,7 +69,15 @@ const faultsOf = (
         ? { ...outage, remedy: group.recovery }
         : outage
     ]
-  return group.rule === "vote" ? [] : group.copies.filter(isNews).flatMap((copy) => copyFaults(group, copy))
+  // A leader that lacks its links is at fault, not the followers that lose it.
+  const isLeaderCut = reading.findings.some(
+    ({ impairs, level, members }) => impairs === "link" && level !== "note" && members.join() === group.leader
+  )
+  return group.rule === "vote"
+    ? []
+    : group.copies
+        .filter((copy) => isNews(copy) && !(isLeaderCut && copy.state === "cutOff"))
+        .flatMap((copy) => copyFaults(group, copy))
 }
 
 const outageOf = (

@@ -25,7 +25,7 @@ const explanations: Readonly<Record<SilenceCause, (member: Silent) => Explanatio
           summary: `${name} does not answer: it refuses connections${at}`,
           remedy:
             silence?.isOfPeerPort === true
-              ? `if it has stopped, start ${name}; if it runs, check that the address that it announces to the other members leads to it`
+              ? `if it has stopped, start ${name} (if it exits, read its log); if it runs, check that the address that it announces to the other members leads to it`
               : `start ${name} (if it exits, read its log)`
         },
   timedOut: ({ at, isReachedByPeers, name }) => ({

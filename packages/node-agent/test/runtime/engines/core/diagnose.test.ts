@@ -112,6 +112,17 @@ describe("diagnose", () => {
     assert.notInclude(sentences({ ...reading, findings: [outage] }), "one more loss")
   })
 
+  it("does not blame a follower while its leader lacks its links", () => {
+    const reading = readingOf(three, groupOf("db", { ...current, n3: "cutOff" }))
+    const codesWith = (member: string) =>
+      levelsAndCodes({
+        ...reading,
+        findings: [{ code: "x.link", level: "problem", impairs: "link", members: [member], summary: "" }]
+      })
+    assert.deepStrictEqual(codesWith("n1"), ["problem x.link"])
+    assert.include(codesWith("n2"), "problem copy.cutOff")
+  })
+
   it("names the way out for a member that is gone for good", () => {
     const reading = readingOf(silent(three, "refused", "n3"), groupOf("db", { ...current, n3: "down" }))
     const { findings } = diagnose(reading, { ifGone: (name) => `remove ${name}` })
