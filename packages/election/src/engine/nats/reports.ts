@@ -189,6 +189,8 @@ export const JetStreamReport = Schema.Struct({
         ...Cluster.fields,
         peer: optional(Text),
         cluster_size: optional(Schema.Int),
+        /** From 2.15 on. Below a majority during a rescue. */
+        quorum_needed: optional(Schema.Int),
         pending: optional(Schema.Finite)
       })
     ),

@@ -217,7 +217,7 @@ const connectionLimits = ({ contacts, system }: NatsSurvey): ReadonlyArray<Findi
 const certificate = ({ data, server: { name, time = "" } }: ServerReport): ReadonlyArray<Finding> => {
   const expiry = data.tls_cert_not_after ?? ""
   if (!(millisOf(expiry) - millisOf(time) < expiryMillis)) return []
-  const summary = `the certificate of ${name} is valid only until ${expiry}`
+  const summary = `the certificate of ${name} ${millisOf(expiry) < millisOf(time) ? "expired at" : "is valid only until"} ${expiry}`
   return [
     {
       code: "nats.certificateExpires",

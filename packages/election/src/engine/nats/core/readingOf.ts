@@ -63,7 +63,7 @@ export const readingOf = (survey: NatsSurvey, later?: NatsSurvey): EngineReading
 const ofIsolation = new Set(["nats.noMetaLeader", "nats.noList", "nats.noRoute"])
 
 const metaRecovery =
-  "bring them back under the same server_name; only a meta leader can remove servers that are gone for good, and from NATS 2.15 on, nats server cluster rescue lets the rest elect one"
+  "bring them back under the same server_name; only a meta leader can remove servers that are gone for good, and from NATS 2.15 on, nats server cluster rescue lets the rest elect one; then remove the missing ones at once"
 
 const lostRecovery =
   "bring those servers back with their store_dir and server_name; only if they are gone for good, run nats server cluster peer-remove for each, then create what they held anew, or restore it from a backup"
@@ -82,6 +82,7 @@ const groupOf = (
   stuck: ReadonlySet<string>
 ): ReplicaGroup => {
   const { kind, leader, name, peers } = asset
+  const excused = kind === "group" ? excusedByRescue(survey, asset, up) : []
   const stateOf = (member: string): ReplicaCopy["state"] => {
     const peer = peers.find((one) => one.name === member)
     if (peer === undefined) return stuck.has(member) ? "unknown" : "current"
@@ -98,7 +99,11 @@ const groupOf = (
     name,
     rule: hasUncertainVoters(survey, asset) ? "vote" : "quorum",
     leader,
-    copies: holdersOf(asset).map((member) => ({ member, canLead: true, state: stateOf(member) })),
+    copies: holdersOf(asset).map((member) => ({
+      member,
+      canLead: !excused.includes(member),
+      state: stateOf(member)
+    })),
     recovery:
       kind === "group"
         ? metaRecovery
@@ -107,6 +112,18 @@ const groupOf = (
           : lostRecovery,
     candidates: candidatesOf(survey, asset, up)
   }
+}
+
+/** A rescue lowers the meta group's quorum. Without these servers, which are down, a majority is that quorum. */
+const excusedByRescue = (
+  { system }: NatsSurvey,
+  meta: Asset,
+  up: ReadonlySet<string>
+): ReadonlyArray<string> => {
+  const leading = system?.jetStream.find(({ server }) => server.name === meta.leader)
+  const quorum = leading?.data.meta_cluster?.quorum_needed ?? Infinity
+  const voters = holdersOf(meta)
+  return voters.filter((name) => !up.has(name)).slice(0, Math.max(0, voters.length - (2 * quorum - 1)))
 }
 
 /** Whether a small lag is more than writes in flight: there are none, or the server's own health check says so. */

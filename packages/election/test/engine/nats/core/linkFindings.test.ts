@@ -81,6 +81,23 @@ it.each([
   assert.strictEqual(present(groups.find(({ name }) => name === "meta")).leader, leader)
 })
 
+it.each([
+  [3, 5],
+  [2, 3]
+])("counts a meta group of five whose quorum is %d, as after a rescue, as %d voters", (quorum, voters) => {
+  const { groups } = readingOf(
+    surveyOf(({ JSZ }) => {
+      const meta = present(present(JSZ.find(leads)).data.meta_cluster)
+      meta.replicas?.push({ name: "n4", offline: true }, { name: "n5", offline: true })
+      Object.assign(meta, { cluster_size: 5, quorum_needed: quorum })
+    })
+  )
+  assert.lengthOf(
+    present(groups[0]).copies.filter(({ canLead }) => canLead),
+    voters
+  )
+})
+
 it("says that the routes were not checked unless every running server was asked", () => {
   const survey = surveyOf(() => undefined)
   const all = [...present(survey.heardBy)]
