@@ -109,6 +109,12 @@ const stuckLogRemedy = (index: number, { answers, name }: View["members"][number
 const isCutFromLeader = ({ id, last: { leader = id, links } }: Member) =>
   leader !== id && (links.get(leader) ?? "up") !== "up"
 
+/** A write has failed, so the connection had been open. */
+const deadConnections = {
+  why: " (broken pipe: its pooled connections are dead, as after the leader's restart)",
+  remedy: "each of them fails one request, so check again, or restart the node that has them"
+}
+
 /** The leader's own connections carry the log, so a cut in the other direction leaves a node up to date. */
 const cannotForward = ({ leader, running }: View): ReadonlyArray<Finding> => {
   const cut = running.filter(
@@ -117,7 +123,9 @@ const cannotForward = ({ leader, running }: View): ReadonlyArray<Finding> => {
   )
   const link = leader && cut[0]?.last.links.get(leader.id)
   if (leader === undefined || link === undefined || link === "up") return []
-  const { remedy, why } = linkFault(link, leader.peerAddress)
+  const { remedy, why } = link.detail.includes("broken pipe")
+    ? deadConnections
+    : linkFault(link, leader.peerAddress)
   // Its heartbeats show that it runs, though no node can name its URL.
   const isHeard = leader.isHeard === true && leader.silence?.isOfPeerPort === true
   return [

@@ -397,6 +397,12 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
     assert.notInclude(read({ n2: "refused", n3 }).findings[0]?.remedy, "replace n3")
   })
 
+  it("does not blame the network for dead connections to a leader that has restarted", () => {
+    const link = { cause: "unknown", detail: "write protobuf bytes: write tcp: write: broken pipe" } as const
+    const { findings } = read({ n2: merged({ links: new Map([["n1", link]]) }) })
+    assert.match(findings[0]?.remedy ?? "", /check again, or restart/)
+  })
+
   it("says how to repair a database that cannot be queried", () => {
     const { findings } = read({ n2: withHealth({ database: undefined }) })
     assert.match(findings[0]?.remedy ?? "", /restart it.*replace n2/)
