@@ -116,12 +116,14 @@ const stalls = ({ leader, running }: View): ReadonlyArray<Finding> => {
     ]
   return failing
     .filter(({ first, last }) => first !== last)
-    .map(({ name }) => ({
+    .map(({ id, name }) => ({
       code: "etcd.stalled",
       level: "problem",
       members: [name],
       summary: `${name} knows the leader, but completes no linearizable read, so its clients wait`,
-      remedy: "unless it is catching up, check its disk, and the network in both directions"
+      remedy: running.some(({ last }) => (last.links.get(id) ?? "up") !== "up")
+        ? "other members have no connection to it, so check the firewall at its peer port, and the network in both directions"
+        : "unless it is catching up, check its disk, and the network in both directions"
     }))
 }
 
@@ -283,7 +285,9 @@ const learners = ({ leader, running }: View, advise: Advise): ReadonlyArray<Find
     level: "note",
     problemAfterMillis: learnerMillisMax,
     members: [name],
-    summary: `${name} has caught up, but is still a learner without a vote`,
+    // Like a silent member, it is of no use to clients.
+    cause: "unknown",
+    summary: `${name} has caught up, but is still a learner: it has no vote, and refuses clients' writes and linearizable reads`,
     ...advise("promote it", [voters, `member promote ${id}`])
   })
   return running

@@ -88,11 +88,12 @@ const noSpace = (raisers: ReadonlyArray<string>, view: ClusterView<EtcdState>, a
     large.length === 0
       ? advise("there is room now, so disarm the alarm", disarm)
       : advise(`${soon}defragment ${listed(namesOf(large))}, and disarm the alarm`, [large, "defrag"], disarm)
+  const names = raisers.map((name) => (namesOf(members).includes(name) ? name : `the former member ${name}`))
   return {
     code: "etcd.noSpace",
     level: "outage",
     members: raisers,
-    summary: `etcd refuses writes: ${listed(raisers)} ran out of space and raised the alarm NOSPACE`,
+    summary: `etcd refuses writes: ${listed(names)} ran out of space and raised the alarm NOSPACE`,
     ...(mayBeFull
       ? {
           remedy: `${leader === undefined ? "restore the quorum; " : ""}${raiseQuota(running) ?? makeRoom}; then run etcdctl alarm disarm`

@@ -294,9 +294,17 @@ const withStates = <State extends NodeState>(
     (member) => member.isVoter && (member.answers !== undefined || mayTakePart(member))
   )
   const hidesQuorum = leader !== undefined && isConfirmed && counted.length < quorumOf(members)
+  const unanswered = (member: AskedMember<State>): ReplicaCopy["state"] => {
+    // A leader has every committed entry, and a follower's linearizable read has passed through it.
+    const isProven = members.some(
+      ({ answers }) => answers?.last.leader === member.id && answers.last.isConfirmed === true
+    )
+    if (isProven && member.id === leader?.id && member.isReachedByPeers === true) return "current"
+    return hidesQuorum ? "unknown" : silentState(member, leader)
+  }
   const stateOf = (member: AskedMember<State>): ReplicaCopy["state"] => {
     if (member.progress !== undefined) return member.progress === "keepsUp" ? "current" : "behind"
-    if (member.answers === undefined) return hidesQuorum ? "unknown" : silentState(member, leader)
+    if (member.answers === undefined) return unanswered(member)
     if (leader === undefined) return "current"
     const { first, last } = member.answers
     if (last.leader !== leader.id) return "cutOff"

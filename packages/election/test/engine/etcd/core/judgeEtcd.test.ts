@@ -1,38 +1,27 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
 
 import { compareHashes } from "../../../../src/engine/etcd/core/compareHashes.ts"
 import { readEtcdMetrics, withLaterSyncs } from "../../../../src/engine/etcd/core/etcdMetrics.ts"
 import {
   type EtcdPeerPort,
   type EtcdState,
-  listedOf,
   stateOf,
   withoutStatus
 } from "../../../../src/engine/etcd/core/EtcdState.ts"
 import { flagFindings, portsToAsk } from "../../../../src/engine/etcd/core/flagFindings.ts"
 import { judgeEtcd } from "../../../../src/engine/etcd/core/judgeEtcd.ts"
-import { decodeMembers, decodeStatus } from "../../../../src/engine/etcd/replies.ts"
 import { clusterView } from "../../../../src/engine/raft/core/clusterView.ts"
 import { raftReading } from "../../../../src/engine/raft/core/raftReading.ts"
 import type { PeerPort } from "../../../../src/engine/raft/core/RaftSurvey.ts"
-import { type Changes, faultsIn, recorded, viewOf } from "../../../support/inspections.ts"
+import { type Changes, faultsIn, viewOf } from "../../../support/inspections.ts"
 import { present } from "../../../support/present.ts"
+import { everywhere, recordedEtcd, withMetrics, withStatus } from "../../../support/recordedEtcd.ts"
 
-const withStatus = (more: object) => (state: EtcdState) => ({
-  ...state,
-  status: { ...present(state.status), ...more }
-})
-const withMetrics = (more: object) => (state: EtcdState) => ({
-  ...state,
-  metrics: { ...present(state.metrics), ...more }
-})
 const withLog = (committed: number, applied: number) => (state: EtcdState) => ({
   ...state,
   log: { term: 2, committed, applied }
 })
 const merged = (more: Partial<EtcdState>) => (state: EtcdState) => ({ ...state, ...more })
-const everywhere = (change: Changes<EtcdState>[string]) => ({ n1: change, n2: change, n3: change })
 const unconfirmed = merged({ isConfirmed: false, revision: undefined })
 /** The same answer at both looks stands for a member that was asked once. */
 const once = (change: (state: EtcdState) => EtcdState) => {
@@ -40,33 +29,8 @@ const once = (change: (state: EtcdState) => EtcdState) => {
   return (state: EtcdState) => (answer ??= change(state))
 }
 
-// A status, the list, the status after a write over the quota of 1 MiB, and metrics.
 describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) => {
-  const [statusBody = "", list = "", alarmBody = "", ...metricLines] = recorded(version)
-  const status = Effect.runSync(decodeStatus(statusBody))
-  const { alarms, sizeBytes, usedBytes } = Effect.runSync(decodeStatus(alarmBody))
-  const metrics = present(readEtcdMetrics(["", ...metricLines].join("\n")))
-  const members = Effect.runSync(decodeMembers(list))
-    .members.map((member) => listedOf(member, "http:"))
-    .toSorted((a, b) => a.name.localeCompare(b.name))
-  const [n1 = "", n2 = "", n3 = ""] = members.map(({ id }) => id)
-  const peers = new Map([[n1, true], ...metrics.peers])
-  const viewWith = (changes: Changes<EtcdState>, portOfN3?: PeerPort) =>
-    viewOf(
-      members,
-      ({ id }) =>
-        stateOf(
-          { ...status, id, leader: n1 },
-          { members, metrics: { ...metrics, id, peers } },
-          { isConfirmed: true, revision: 2 }
-        ),
-      changes,
-      new Map(portOfN3 && [[n3, portOfN3]])
-    )
-  const read = (changes: Changes<EtcdState>, needsCredentials = false, portOfN3?: PeerPort) => {
-    const view = viewWith(changes, portOfN3)
-    return raftReading("default", view, judgeEtcd(view, needsCredentials))
-  }
+  const { alarms, members, metricLines, metrics, n1, n2, n3, read, status, viewWith } = recordedEtcd(version)
   const alone = (state: EtcdState) => ({
     ...state,
     leader: state.id,
@@ -147,6 +111,14 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
       remembered: members
     })
     assert.deepStrictEqual(faultsIn(raftReading("default", view, judgeEtcd(view, false))), expected)
+  })
+
+  it.each([
+    ["serves the others' reads", merged({}), "current"],
+    ["serves none", unconfirmed, "unknown"]
+  ])("judges a silent leader that %s", (_, change, state) => {
+    const { groups } = read({ n1: "login", n2: change, n3: change })
+    assert.strictEqual(groups[0]?.copies[0]?.state, state)
   })
 
   it("blames the disk for a former leader that is connected, and stays in its term", () => {
@@ -306,49 +278,6 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
       ["n2 down", "n2 silent: refused", "n3 down", "n3 silent: timedOut", "no leader"]
     ]
   ])("%s", ([, changes, faults]) => assert.deepStrictEqual(faultsIn(read(changes)), faults))
-
-  const commandOf = (...given: Parameters<typeof read>) => read(...given).findings[0]?.command
-
-  it("gives a command for NOSPACE only where it is enough, and runs as it stands", () => {
-    const fragmented = {
-      ...everywhere(withStatus({ alarms })),
-      n1: withStatus({ alarms, sizeBytes, usedBytes })
-    }
-    assert.match(
-      commandOf(fragmented) ?? "",
-      /^etcdctl --endpoints=http:\/\/127.0.0.1:2379 defrag && etcdctl \S+ alarm disarm$/
-    )
-    assert.isUndefined(commandOf(fragmented, true))
-    assert.isUndefined(commandOf({ ...fragmented, n3: "refused" }))
-    assert.isUndefined(
-      commandOf({ ...fragmented, n1: withStatus({ alarms, sizeBytes, usedBytes: sizeBytes }) })
-    )
-  })
-
-  it.each([
-    [0.1, false],
-    [0.6, true]
-  ])("warns that NOSPACE will return after defragmenting %d of the quota: %s", (share, isWarned) => {
-    const full = withStatus({ alarms, sizeBytes: 2 ** 20, usedBytes: share * 2 ** 20 })
-    const [finding] = read(everywhere((state) => withMetrics({ quotaBytes: 2 ** 20 })(full(state)))).findings
-    assert.strictEqual(finding?.remedy?.includes("compact"), isWarned)
-    assert.include(finding?.command, "defrag")
-  })
-
-  const withQuota = (mebibytes: number) => (state: EtcdState) =>
-    withMetrics({ quotaBytes: mebibytes * 2 ** 20 })(
-      withStatus({ alarms, sizeBytes: 2 ** 22, usedBytes: 2 ** 22 })(state)
-    )
-  const remedyBeside = (others: number) =>
-    read({ ...everywhere(withQuota(others)), n1: withQuota(2) }).findings[0]?.remedy ?? ""
-
-  it("tells a member whose quota is smaller than the others' from a cluster that is full", () => {
-    assert.strictEqual(
-      remedyBeside(8),
-      "restart n1 with the larger --quota-backend-bytes of n2 and n3; then run etcdctl alarm disarm"
-    )
-    assert.match(remedyBeside(4), /^make room/)
-  })
 
   const added = (more: Partial<EtcdState>, port?: PeerPort) => {
     const { members: listed } = withN3({ name: n3, origin: undefined })({ members } as EtcdState)

@@ -1,0 +1,51 @@
+/** Three healthy etcd members made from recorded answers, for tests that change what a fault would change. */
+import { Effect } from "effect"
+
+import { readEtcdMetrics } from "../../src/engine/etcd/core/etcdMetrics.ts"
+import { type EtcdState, listedOf, stateOf } from "../../src/engine/etcd/core/EtcdState.ts"
+import { judgeEtcd } from "../../src/engine/etcd/core/judgeEtcd.ts"
+import { decodeMembers, decodeStatus } from "../../src/engine/etcd/replies.ts"
+import { raftReading } from "../../src/engine/raft/core/raftReading.ts"
+import type { PeerPort } from "../../src/engine/raft/core/RaftSurvey.ts"
+import { type Changes, recorded, viewOf } from "./inspections.ts"
+import { present } from "./present.ts"
+
+export const withStatus = (more: object) => (state: EtcdState) => ({
+  ...state,
+  status: { ...present(state.status), ...more }
+})
+export const withMetrics = (more: object) => (state: EtcdState) => ({
+  ...state,
+  metrics: { ...present(state.metrics), ...more }
+})
+export const everywhere = (change: Changes<EtcdState>[string]) => ({ n1: change, n2: change, n3: change })
+
+/** The file has a status, the list, the status after a write over the quota of 1 MiB, and metrics. */
+export const recordedEtcd = (version: string) => {
+  const [statusBody = "", list = "", alarmBody = "", ...metricLines] = recorded(version)
+  const status = Effect.runSync(decodeStatus(statusBody))
+  const { alarms, sizeBytes, usedBytes } = Effect.runSync(decodeStatus(alarmBody))
+  const metrics = present(readEtcdMetrics(["", ...metricLines].join("\n")))
+  const members = Effect.runSync(decodeMembers(list))
+    .members.map((member) => listedOf(member, "http:"))
+    .toSorted((a, b) => a.name.localeCompare(b.name))
+  const [n1 = "", n2 = "", n3 = ""] = members.map(({ id }) => id)
+  const peers = new Map([[n1, true], ...metrics.peers])
+  const viewWith = (changes: Changes<EtcdState>, portOfN3?: PeerPort) =>
+    viewOf(
+      members,
+      ({ id }) =>
+        stateOf(
+          { ...status, id, leader: n1 },
+          { members, metrics: { ...metrics, id, peers } },
+          { isConfirmed: true, revision: 2 }
+        ),
+      changes,
+      new Map(portOfN3 && [[n3, portOfN3]])
+    )
+  const read = (changes: Changes<EtcdState>, needsCredentials = false, portOfN3?: PeerPort) => {
+    const view = viewWith(changes, portOfN3)
+    return raftReading("default", view, judgeEtcd(view, needsCredentials))
+  }
+  return { alarms, members, metricLines, metrics, n1, n2, n3, read, sizeBytes, status, usedBytes, viewWith }
+}
