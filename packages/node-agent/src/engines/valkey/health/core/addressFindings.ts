@@ -11,6 +11,7 @@ import {
   type Server,
   type ValkeyFinding
 } from "./clusterView.ts"
+import { replicatesFrom } from "./followers.ts"
 import { clusterCommand, serverCommand } from "./serverCommands.ts"
 import { rangesName } from "./slotRanges.ts"
 
@@ -22,8 +23,8 @@ export const addressFindings = (view: ClusterView): ReadonlyArray<ValkeyFinding>
         ...splitOff(view),
         ...nameless(view),
         ...onLoopback(view),
+        ...view.servers.flatMap((server) => misplaced(view, server)),
         ...view.servers.flatMap((server) => [
-          ...(isHeardFrom(view, server) ? [unreachable(view, server)] : []),
           ...foundElsewhere(view, server),
           ...outdatedAddress(view, server),
           ...twin(server)
@@ -32,7 +33,10 @@ export const addressFindings = (view: ClusterView): ReadonlyArray<ValkeyFinding>
 
 /** Whether a silent server may well run, at another address or out of reach. */
 export const mayRunElsewhere = (view: ClusterView, server: Server): boolean =>
-  isHeardFrom(view, server) || hasLostContact(view) || farSide(view).includes(server)
+  isHeardFrom(view, server) ||
+  replicatesFrom(view, server) !== undefined ||
+  hasLostContact(view) ||
+  farSide(view).includes(server)
 
 const isUnreached = (server: Server): boolean =>
   !answers(server) &&
@@ -57,6 +61,20 @@ const wrongAddress = ({ shards }: ClusterView, ...servers: ReadonlyArray<Server>
     members: servers.map(({ name }) => name),
     impairs: "copy"
   }) as const
+
+const misplaced = (view: ClusterView, server: Server): ReadonlyArray<ValkeyFinding> => {
+  const address = replicatesFrom(view, server)
+  if (address === undefined) return isHeardFrom(view, server) ? [unreachable(view, server)] : []
+  return [
+    {
+      ...wrongAddress(view, server),
+      cause: "staleAddress",
+      summary: `the replica that the cluster knows as ${server.name} cannot be reached there, but a server at ${address} replicates its primary`,
+      remedy: `if CLUSTER MYID there says ${server.id}, keep it, and correct its announced ports and address`,
+      command: serverCommand(view.client, { address }, `CONFIG SET cluster-announce-ip ${hostOf(address)}`)
+    }
+  ]
+}
 
 const unreachable = (view: ClusterView, server: Server): ValkeyFinding => ({
   ...wrongAddress(view, server),
@@ -112,7 +130,7 @@ const onLoopback = (view: ClusterView): ReadonlyArray<ValkeyFinding> => {
       level: "problem",
       members: servers.map(({ name }) => name),
       summary: `the cluster answers at ${entry}, but sends clients to ${fewOf(servers.map(({ name }) => name))}, which they cannot reach from another host`,
-      remedy: "set cluster-announce-ip on every server"
+      remedy: `set cluster-announce-ip ${servers.length === view.answering.length ? "on every server" : "there"}`
     }
   ]
 }

@@ -61,7 +61,9 @@ const droppedAddresses = (view: ClusterView, server: Server, peers: ReadonlyArra
     .filter(([at, other]) =>
       other.opinions.some(({ node, of }) => of === at.id && node.flags.includes("noaddr"))
     )
-  if (pairs.length === 0) return undefined
+  // It would be met at an address that does not lead to it.
+  if (pairs.length === 0 || pairs.some(([, other]) => other.failure?.cause === "staleAddress"))
+    return undefined
   return {
     summary: `${fewOf(pairs.map(([at, other]) => `${at.name} has no address for ${other.name}`))} (noaddr), so pings and redirects there fail`,
     remedy: "introduce them again with CLUSTER MEET",

@@ -24,6 +24,7 @@ import {
   type Survey,
   type ValkeyFinding
 } from "./clusterView.ts"
+import { replicatesFrom } from "./followers.ts"
 import { adviceFor, noFailover } from "./lostServers.ts"
 import { missingUsers } from "./missingUsers.ts"
 import { mayFailOver, replicaFindings, replicaState } from "./replicaFindings.ts"
@@ -54,7 +55,8 @@ export const clusterReading = (survey: Survey, table: ReadonlyArray<ShardRow> = 
         agents = [],
         zone = server.answer?.summary.zone ?? survey.servers.find(({ id }) => id === server.id)?.zone
       } = rows.find(({ id }) => id === server.id) ?? {}
-      const moved = server.address === server.name || !answers(server) ? [] : [server.address]
+      const found = answers(server) ? server.address : replicatesFrom(view, server)
+      const moved = found === undefined || found === server.name ? [] : [found]
       return { ...memberOf(view, server), aliases: [server.id, ...agents, ...moved], zone }
     }),
     groups: [

@@ -15,6 +15,7 @@ import {
   type Shard,
   type ValkeyFinding
 } from "./clusterView.ts"
+import { followersOf, replicatesFrom } from "./followers.ts"
 import { addReplica, type Client, clusterCommand, serverCommand } from "./serverCommands.ts"
 
 /** A replica that is receiving counts as current up to this many bytes behind: its primary was not asked at the same instant. */
@@ -329,21 +330,18 @@ const failoverDisabled = (client: Client, { primary, replicas }: Shard): Readonl
   ]
 }
 
-/** The address of a server that replicates the primary. A forgotten replica goes on doing so. */
-const followerOf = ({ answer }: Server): string | undefined => {
-  const [, ip, port] = /^ip=(.+?),port=([1-9]\d*),state=online/.exec(answer?.fields["slave0"] ?? "") ?? []
-  return ip === undefined ? undefined : `${ip.includes(":") ? `[${ip}]` : ip}:${port}`
-}
-
 /** A drained primary that has become a replica does not show that the cluster is meant to have replicas. */
-const missingReplicas = (
-  { answering, client, shards }: ClusterView,
-  drained: ReadonlySet<string>
-): ReadonlyArray<ValkeyFinding> => {
+const missingReplicas = (view: ClusterView, drained: ReadonlySet<string>): ReadonlyArray<ValkeyFinding> => {
+  const { answering, client, shards } = view
   const staying = shards.filter(({ primary }) => !drained.has(primary.id))
   // A server that restarts without its nodes.conf leaves such an entry behind, and never fills it again.
   const bare = staying.filter(({ replicas }) =>
-    replicas.every((replica) => !answers(replica) && replica.node.flags.includes("noaddr"))
+    replicas.every(
+      (replica) =>
+        !answers(replica) &&
+        replica.node.flags.includes("noaddr") &&
+        replicatesFrom(view, replica) === undefined
+    )
   )
   const served = bare.filter(({ primary }) => answers(primary))
   const [first] = served
@@ -375,7 +373,8 @@ const missingReplicas = (
   ]
   return served.map(({ primary, replicas }, index) => {
     const spare = spares[index]
-    const outsider = replicas.length === 0 ? followerOf(primary) : undefined
+    // A forgotten replica goes on replicating.
+    const [outsider] = replicas.length === 0 ? followersOf(primary) : []
     const add = spare === undefined ? `add one: ${addReplica(client, primary)}` : "give it a spare server"
     return {
       code: "valkey.missingReplica",

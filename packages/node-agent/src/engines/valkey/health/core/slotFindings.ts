@@ -289,7 +289,7 @@ const clusterDown = ({ answering, servers, shards }: ClusterView): ReadonlyArray
   ]
 }
 
-const openSlots = ({ answering, client, shards }: ClusterView): ReadonlyArray<ValkeyFinding> => {
+const openSlots = ({ answering, client, servers, shards }: ClusterView): ReadonlyArray<ValkeyFinding> => {
   // Valkey's replicas show the open slots of their primaries.
   const open = answering.filter(({ node }) => node.openSlots.length > 0 && node.primaryId === undefined)
   const [first] = open
@@ -298,6 +298,7 @@ const openSlots = ({ answering, client, shards }: ClusterView): ReadonlyArray<Va
   const pieces = cutAt([...slots].map((slot) => ({ first: slot, last: slot })))
   const ranges = rangesBy(pieces, (slot) => slots.has(slot)).get(true) ?? []
   const members = open.map(({ name }) => name)
+  const isOneSided = open.length === 1 && answering.length === servers.length
   const unaware = shards
     .filter(({ primary }) => members.includes(primary.name))
     .flatMap(({ replicas }) =>
@@ -320,7 +321,7 @@ const openSlots = ({ answering, client, shards }: ClusterView): ReadonlyArray<Va
       ...(open.some(({ answer, node }) => node.slots.length === 0 && answer.summary.keys > 0) && {
         impairs: "view"
       }),
-      summary: `${fewOf(members)} ${open.length === 1 ? "has" : "have"} ${slotsName(ranges)} open for a move key by key; meanwhile commands on several keys may fail there, and no other slot can move`,
+      summary: `${fewOf(members)} ${open.length === 1 ? "has" : "have"} ${slotsName(ranges)} open for a move key by key; ${isOneSided ? "only one end knows of the move, so clients do not find the keys that have moved" : "meanwhile commands on several keys may fail there"}, and no other slot can move`,
       remedy: `if no tool is moving them, first MIGRATE their remaining keys to the target with REPLACE, because --cluster fix may delete those; then run ${client} --cluster fix ${first.address}`
     },
     ...(unaware.length === 0 ? [] : [risk])

@@ -33,6 +33,14 @@ describe("the findings about servers that are gone, have moved, or have lost the
       /^problem valkey.replicaNotInSync: .* still connects to 10.0.0.9, the primary's former address; restart.*$/
     ],
     [
+      "a replica that announces a wrong address, and still replicates",
+      (c) => {
+        c.dies("a2", "noaddr")
+        c.says("a", { slave0: "ip=10.0.0.5,port=6380,state=online,offset=14,lag=0" })
+      },
+      /^problem valkey.wrongAddress: .* a server at 10.0.0.5:6380 replicates .*cluster-announce-ip 10.0.0.5$/
+    ],
+    [
       "a failed primary without a replica",
       (c) => {
         c.forgets("a2")
