@@ -215,7 +215,10 @@ const brokenLinks = (
       const stopped = groups.filter(
         (group) =>
           (others.length === 0 ||
-            group.copies.some(({ member }) => others.includes(member) && !gone.has(member))) &&
+            group.copies.some(
+              ({ canLead, member }) =>
+                others.includes(member) && !gone.has(member) && (canLead || group.rule !== "quorum")
+            )) &&
           !survives(group, new Set([...gone, first]))
       )
       return stopped.length === 0 ? [] : [`${groupNames(stopped)} may stop, because ${summary}`]
@@ -256,7 +259,9 @@ const whoIsMissing = (
         ({ canLead, member, state }) => state === "down" && !gone.has(member) && (canLead || copiesMin > 1)
       )
     )
-  return down.length === 0 ? "" : `, because ${absence(reading, down)}`
+  if (down.length > 0) return `, because ${absence(reading, down)}`
+  const needed = Math.min(...groups.map(({ copiesMin = 1 }) => copiesMin))
+  return needed > 1 ? `, because the engine is set to refuse writes with fewer than ${needed} copies` : ""
 }
 
 const asCurrent = (copy: ReplicaCopy): ReplicaCopy => ({ ...copy, state: "current" })

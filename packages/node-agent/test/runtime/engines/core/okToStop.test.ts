@@ -139,6 +139,12 @@ describe("okToStop", () => {
     assert.deepStrictEqual(reasons(groupOf("db", { n1: "current", n3: "current", n4: "current" }), "n1"), [])
   })
 
+  it("does not count on a link to a member without a vote", () => {
+    const group = withLearner(groupOf("db", { n1: "current", n2: "current", n3: "current" }))
+    const findings = [finding("link", ["n1", "n5"], "no link")]
+    assert.deepStrictEqual(okToStop({ ...readingOf(five, group), findings }, ["n2"]).reasons, [])
+  })
+
   it("keeps the last member to which clients can connect", () => {
     const [n1, n2, n3] = membersOn("a", "b", "c")
     const members = [n1, n2, { ...n3, silence: { cause: "refused", detail: "" }, isReachedByPeers: true }]
