@@ -1,6 +1,6 @@
 /** Servers that fail their own health check. */
 import type { Finding } from "../../../EngineReading.ts"
-import type { Asset } from "./assets.ts"
+import { type Asset, unreported } from "./assets.ts"
 import type { NatsSurvey } from "./NatsSurvey.ts"
 import { graceMillis } from "./streamFindings.ts"
 
@@ -49,6 +49,19 @@ const missingAccount = ({ system }: NatsSurvey, name: string, error: string) => 
       }
 }
 
+/** A stream that its only server could not load is in no report, and so is no group. */
+const lostStream = (survey: NatsSurvey, summary: string, error: string) => {
+  const [, account, stream] = /^JetStream stream '(.+?) > (.+?)'/.exec(error) ?? []
+  const held = (survey.system?.jetStream ?? [])
+    .flatMap(({ data }) => data.account_details ?? [])
+    .flatMap(({ id, stream_detail }) => (id === account ? (stream_detail ?? []) : []))
+  return stream === undefined ||
+    unreported(survey).length > 0 ||
+    held.some(({ config }) => config.name === stream)
+    ? undefined
+    : ({ level: "outage", summary: `${summary}; stream ${stream} has no other copy that serves` } as const)
+}
+
 /** A `later` survey tells whether a failure lasts. */
 export const healthFindings = (survey: NatsSurvey, later: NatsSurvey | undefined): ReadonlyArray<Finding> =>
   (survey.system?.health ?? []).flatMap(({ server: { name } }): ReadonlyArray<Finding> => {
@@ -67,6 +80,6 @@ export const healthFindings = (survey: NatsSurvey, later: NatsSurvey | undefined
     return [
       lasting === undefined
         ? { ...about, level: "note", problemAfterMillis: graceMillis }
-        : { ...about, level: "problem", impairs: "copy" }
+        : { ...about, level: "problem", impairs: "copy", ...lostStream(survey, about.summary, lasting) }
     ]
   })

@@ -15,3 +15,14 @@ it.each([
   assert.strictEqual(finding?.level, "problem")
   assert.match(finding?.summary ?? "", summary)
 })
+
+it("calls it an outage when the only server of a stream cannot load it", () => {
+  const survey = surveyOf(({ HEALTHZ }) => {
+    n2(HEALTHZ).data.errors = [
+      { error: "JetStream stream 'APP > AUDIT' is not current: error creating store" }
+    ]
+  })
+  const [finding] = healthFindings(survey, survey)
+  assert.strictEqual(finding?.level, "outage")
+  assert.include(finding?.summary, "stream AUDIT has no other copy")
+})
