@@ -4,6 +4,7 @@ import { Clock, Duration, Effect } from "effect"
 import { makeEngineHttp } from "../EngineHttp.ts"
 import type { EngineTls } from "../optionFields.ts"
 import { readPeerChain } from "../raft/certificates.ts"
+import type { ListedMember } from "../raft/core/RaftSurvey.ts"
 import { hasNotJoined } from "./core/judgeEtcd.ts"
 import { type AskedPeer, whyWaiting } from "./core/whyWaiting.ts"
 import { askPeerPort, type Caller, findPeerPort, readMetrics } from "./peerPort.ts"
@@ -17,14 +18,17 @@ export const explainWaitingEtcd = Effect.fnUntraced(function* (
   const step = Duration.times(timeout, 0.6)
   const found = yield* findPeerPort(caller, url, step)
   if (found === undefined) return undefined
-  const peers = yield* Effect.forEach(
+  const asked = yield* Effect.forEach(
     found.port.members ?? [],
-    ({ id, name, origin, peerOrigin = "" }) =>
-      Effect.map(askPeer(caller, { name, origin: peerOrigin }, found, step), (peer) => ({
-        ...peer,
-        isNew: hasNotJoined({ id, name, origin })
-      })),
-    { concurrency: "unbounded" }
+    (member) => askPeer(caller, member, found, step),
+    {
+      concurrency: "unbounded"
+    }
+  )
+  const peers = asked.map(({ id, peer }) =>
+    Object.assign(peer, {
+      getsSnapshot: asked.some(({ metrics }) => metrics?.sendsSnapshotTo.includes(id) === true)
+    })
   )
   const chain = peers.length === 0 ? yield* readPeerChain(found.origin, tls, step) : []
   const own = { ...found, name: new URL(found.origin).host, chain }
@@ -33,10 +37,11 @@ export const explainWaitingEtcd = Effect.fnUntraced(function* (
 
 const askPeer = Effect.fnUntraced(function* (
   caller: Caller,
-  { name, origin }: Pick<AskedPeer, "name" | "origin">,
+  member: ListedMember,
   own: Pick<AskedPeer, "origin" | "port">,
   timeout: Duration.Duration
-): Effect.fn.Return<AskedPeer> {
+) {
+  const { id, name, peerOrigin: origin = "" } = member
   const [port, chain] = yield* Effect.all(
     [
       origin === own.origin ? Effect.succeed(own.port) : askPeerPort(caller, origin, timeout),
@@ -50,5 +55,15 @@ const askPeer = Effect.fnUntraced(function* (
     client === undefined || origin === own.origin
       ? undefined
       : yield* Effect.orElseSucceed(readMetrics(caller, client, timeout), () => undefined)
-  return { name, origin, port, chain, isServing: metrics?.hasLeader === true }
+  const isServing = metrics?.hasLeader === true
+  const peer: AskedPeer = {
+    name,
+    origin,
+    port,
+    chain,
+    isServing,
+    clientUrl: client,
+    isNew: hasNotJoined(member)
+  }
+  return { id, metrics, peer }
 })

@@ -22,6 +22,8 @@ export interface EtcdMetrics {
   readonly peers: ReadonlyMap<string, boolean>
   /** Of Raft's messages, by the sender's id. */
   readonly receivedBytes: ReadonlyMap<string, number>
+  /** The ids of the members to which it is sending a snapshot. */
+  readonly sendsSnapshotTo: ReadonlyArray<string>
 }
 
 /** Undefined if the text is not etcd's. */
@@ -39,6 +41,9 @@ export const readEtcdMetrics = (text: string): EtcdMetrics | undefined => {
     count - (value(`etcd_disk_wal_fsync_duration_seconds_bucket{le="${seconds}"}`) ?? count)
   const peers = text.matchAll(/^etcd_network_active_peers\{Local="\w+",Remote="([\da-f]{1,16})"\} (\S+)$/gm)
   const senders = text.matchAll(/^etcd_network_peer_received_bytes_total\{From="([\da-f]{1,16})"\} (\S+)$/gm)
+  const snapshots = text.matchAll(
+    /^etcd_network_snapshot_send_inflights_total\{To="([\da-f]{1,16})"\} [1-9]/gm
+  )
   return {
     id,
     startTime: /^process_start_time_seconds (\S+)$/m.exec(text)?.[1],
@@ -50,7 +55,8 @@ export const readEtcdMetrics = (text: string): EtcdMetrics | undefined => {
     descriptorShare: open === undefined || limit === undefined ? undefined : open / limit,
     syncs: { count, slow: syncsOver("0.256"), stalled: syncsOver("1.024") },
     peers: new Map([...peers].map(([, peer = "", active]) => [peer, Number(active) > 0])),
-    receivedBytes: new Map([...senders].map(([, peer = "", bytes]) => [peer, Number(bytes)]))
+    receivedBytes: new Map([...senders].map(([, peer = "", bytes]) => [peer, Number(bytes)])),
+    sendsSnapshotTo: [...snapshots].map(([, peer = ""]) => peer)
   }
 }
 

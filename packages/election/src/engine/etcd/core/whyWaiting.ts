@@ -12,6 +12,10 @@ export interface AskedPeer {
   readonly chain: ReadonlyArray<Validity>
   /** Its member serves clients, and has a leader. */
   readonly isServing?: boolean
+  /** Where it serves them. */
+  readonly clientUrl?: string | undefined
+  /** The leader is sending its member a snapshot. */
+  readonly getsSnapshot?: boolean
   /** Its member was added, and has never joined. */
   readonly isNew?: boolean
 }
@@ -34,6 +38,11 @@ export const whyWaiting = (
   const self = peers.find(({ origin }) => origin === own.origin)
   const serving = peers.filter(({ isServing }) => isServing === true)
   const faults = [
+    ...(self?.getsSnapshot === true
+      ? [
+          "the leader is sending it a snapshot: wait, and if this persists, check the bandwidth between them, and its disk"
+        ]
+      : []),
     ...otherClusters(own, peers),
     ...certificateFaults(peers, nowMillis),
     ...silentPorts(peers, self === undefined ? own : undefined)
@@ -44,7 +53,12 @@ export const whyWaiting = (
     serving.length > 0
       ? `, though ${listed(namesOf(serving))} ${serving.length === 1 ? "has" : "have"} a leader`
       : ", as when it has found no quorum since its start"
-  return `${subject}${state}; ${faults.join("; ") || `all peer ports answer from here, so read its log, and check ${serving.length > 0 ? "its limit of open files, " : ""}the firewall and the peer certificates between the members`}`
+  const guess = `all peer ports answer from here, so read its log, and check ${serving.length > 0 ? "its limit of open files, " : ""}the firewall and the peer certificates between the members`
+  const elsewhere = serving
+    .flatMap(({ clientUrl }) => clientUrl ?? [])
+    .slice(0, 1)
+    .map((url) => `for the whole diagnosis, check ${url}`)
+  return [subject + state, ...(faults.length === 0 ? [guess] : faults), ...elsewhere].join("; ")
 }
 
 const certificateFaults = (peers: ReadonlyArray<AskedPeer>, nowMillis: number): ReadonlyArray<string> => {

@@ -29,6 +29,11 @@ it.for<[string, ReadonlyArray<AskedPeer>, RegExp]>([
     [peer(1), peer(2, { ...refused, isNew: true })],
     /n2 \(\S+, added but never started\): start it with --initial-cluster-state=existing/
   ],
+  [
+    "a snapshot on its way, and a member to ask",
+    [peer(1, { getsSnapshot: true }), peer(2, { isServing: true, clientUrl: "http://10.0.0.2:2379" })],
+    /sending it a snapshot: .*; for the whole diagnosis, check http:..10.0.0.2:2379$/
+  ],
   ["addresses that have all changed", [peer(4, refused), peer(5, { port: undefined })], /not even its own/],
   ["an address that may be its own", [peer(4, refused), peer(2)], /itself listens at https:..10.0.0.1:2380/],
   [
