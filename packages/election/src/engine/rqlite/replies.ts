@@ -27,6 +27,8 @@ const Count = Schema.optionalKey(Schema.Finite)
 const Flag = Schema.optionalKey(Schema.Boolean)
 
 const Database = Schema.Struct({
+  size: Count,
+  db_size: Count,
   wal_size: Count,
   extensions: Schema.optionalKey(Schema.NullOr(Schema.Array(Schema.String))),
   mem_stats: Schema.optionalKey(Schema.Struct({ page_count: Count, freelist_count: Count })),
@@ -164,14 +166,17 @@ const snapshotsAfter = (index: number, names: unknown): number =>
   Array.isArray(names) ? names.filter((name) => Number(String(name).split("-")[1]) > index).length : 0
 
 const databaseOf = ({
+  db_size = 0,
   extensions,
   mem_stats: pages,
   pragmas,
+  size = Infinity,
   transaction,
   wal_size = 0
 }: typeof Database.Type) => ({
   usedPages: pages?.page_count === undefined ? undefined : pages.page_count - (pages.freelist_count ?? 0),
   walBytes: wal_size,
+  lacksWal: wal_size === 0 && size < db_size,
   extensions: extensions ?? [],
   foreignKeys: pragmas?.rw?.foreign_keys,
   isInTransaction: transaction?.rw === true
@@ -207,6 +212,7 @@ export const decodeCounters = (body: string): Effect.Effect<RqliteCounters, Prot
     hasLetLeave:
       (cluster?.num_remove_node_req ?? 0) > 0 &&
       cmdline.some((flag) => /-raft-cluster-remove-shutdown(=true)?$/.test(flag)),
+    hasAuth: cmdline.length === 0 ? undefined : cmdline.some((flag) => /^--?auth($|=.)/.test(flag)),
     // Other flags may hold secrets, and so may an address with a login.
     joinFlags: (
       cmdline.join(" ").match(/-(bootstrap-expect|disco-mode|join)[ =][^\s@]{1,500}(?= |$)/g) ?? []

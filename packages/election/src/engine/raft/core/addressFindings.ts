@@ -15,7 +15,7 @@ export const addressFindings = (view: View): ReadonlyArray<Finding> => [
 ]
 
 /** Whether the address leads every caller to its own host. */
-const isLocalOnly = (address: string): boolean =>
+export const isLocalOnly = (address: string): boolean =>
   /^(\w+:\/\/)?(localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1?\]):\d+$/.test(address)
 
 /** Whether the list shows that clients on other hosts cannot use this member. On one machine, any loopback address will do. */

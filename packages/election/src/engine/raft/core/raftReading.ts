@@ -29,7 +29,9 @@ export const raftReading = (group: string, view: View, verdict: EngineVerdict): 
   const shared = [
     ...changedIds(view),
     ...strays(view),
-    ...addressFindings(view),
+    ...addressFindings(view).filter(({ code, members }) =>
+      findings.every((own) => own.code !== `${engine}.${code}` || own.members.join() !== members.join())
+    ),
     ...cutLinks(view),
     ...mixedVersions(view, series)
   ]

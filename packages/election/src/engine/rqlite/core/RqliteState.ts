@@ -30,6 +30,8 @@ export interface RqliteHealth {
     | {
         readonly usedPages: number | undefined
         readonly walBytes: number
+        /** The database has pages that are neither in its file nor in a WAL on disk. */
+        readonly lacksWal: boolean
         readonly extensions: ReadonlyArray<string>
         /** `PRAGMA foreign_keys` of the connection that writes. A client can set it, and a restart resets it to the flag. */
         readonly foreignKeys: string | undefined
@@ -50,6 +52,8 @@ export interface RqliteCounters {
   readonly hasReaped?: boolean
   /** It runs with `-raft-cluster-remove-shutdown`, and another node has asked it for a removal. */
   readonly hasLetLeave?: boolean
+  /** It runs with `-auth`; undefined if it shows no command line. */
+  readonly hasAuth?: boolean | undefined
   /** The part of its command line that says how it finds its cluster. */
   readonly joinFlags: string
   readonly backups: { readonly succeeded: number; readonly failed: number }

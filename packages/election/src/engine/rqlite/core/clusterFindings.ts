@@ -1,7 +1,7 @@
 /** Nodes that do not find each other: they have moved, are cut off, or have formed no cluster together. */
 import { quorumSize } from "../../../core/quorumSize.ts"
 import type { Finding } from "../../../EngineReading.ts"
-import { atPeerHost, originsAtPeerHosts } from "../../raft/core/addressFindings.ts"
+import { atPeerHost, isLocalOnly, originsAtPeerHosts } from "../../raft/core/addressFindings.ts"
 import type { ClusterView } from "../../raft/core/clusterView.ts"
 import { linkFault, listed, namesOf } from "../../raft/core/raftReading.ts"
 import type { RqliteState } from "./RqliteState.ts"
@@ -15,7 +15,7 @@ export const recovery = `stop all nodes, back up their data folders, and start t
 
 /** The findings about the cluster as a whole. */
 export const clusterFindings = (view: View): ReadonlyArray<Finding> =>
-  [moved, isolated, alone, reaped].flatMap((rule) => rule(view) ?? [])
+  [moved, dialsItself, isolated, alone, reaped].flatMap((rule) => rule(view) ?? [])
 
 /** The list of members keeps a node's old address until a leader changes it. Where one node has moved, the silent ones may have too. */
 const moved = ({ leader, members }: View): Finding | undefined => {
@@ -45,6 +45,34 @@ const moved = ({ leader, members }: View): Finding | undefined => {
         ? `keep the data folders; give the nodes their former addresses, or stop all and start them with ${peersFile}`
         : "restart it with its data and -join, so that the leader learns the new address"
   }
+}
+
+/** A node lists its own URL for a member whose Raft address leads it to itself. As a leader, it then takes its own messages for a rival's. */
+const dialsItself = ({ members, running }: View): Finding | undefined => {
+  const [found] = members.flatMap((member) => {
+    const misled = running.filter(({ id, last }) => {
+      const [own, other] = [id, member.id].map(
+        (one) => last.members.find((entry) => entry.id === one)?.origin
+      )
+      return id !== member.id && own !== undefined && own === other
+    })
+    return member.isVoter &&
+      isLocalOnly(member.peerAddress) &&
+      !members.every(({ peerAddress }) => isLocalOnly(peerAddress)) &&
+      misled.length > 0
+      ? [{ ...member, misled }]
+      : []
+  })
+  return (
+    found && {
+      code: "rqlite.wrongAddress",
+      level: "outage",
+      members: [found.name],
+      cause: found.silence?.cause,
+      summary: `the cluster knows ${found.name} at the Raft address ${found.peerAddress}, which leads ${listed(namesOf(found.misled))} to their own port, so what they forward fails, and they cannot lead`,
+      remedy: `give ${found.name} a -raft-adv-addr that the others reach; then ${recovery}`
+    }
+  )
 }
 
 /** Only the nodes that answer have tried the others, which are enough for a quorum of their own. Ports that all refuse mean stopped nodes. */

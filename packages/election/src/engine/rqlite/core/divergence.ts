@@ -97,6 +97,7 @@ const settings = ({ running }: View): ReadonlyArray<Finding> => {
       fails,
       ({ health }) => health?.database?.extensions.toSorted().join()
     ],
+    ["use of -auth", "some nodes serve clients without a login", ({ counters }) => counters?.hasAuth],
     ["TLS setting (-node-cert)", "they cannot connect to each other", ({ health }) => health?.hasPeerTls]
   ]
   return values.flatMap(([flag, effect, valueOf]) => {

@@ -184,6 +184,18 @@ const databaseUnreadable: Rule = ({ last, name }, view) =>
       }
     : undefined
 
+/** Another program that closes the database deletes the WAL. The node goes on with the deleted file, so nothing fails until it restarts. */
+const walLost: Rule = ({ first, last, name }, view) =>
+  [first, last].every(({ health }) => health?.database?.lacksWal === true)
+    ? {
+        code: "rqlite.walLost",
+        impairs: "copy",
+        level: "problem",
+        summary: `the WAL file of ${name} is gone, as after another program has opened its SQLite file, so a restart may lose rows there`,
+        remedy: `keep other programs away from that file; ${replacing(view, [name])}`
+      }
+    : undefined
+
 /** No counter shows a snapshot that fails in its last step. Each attempt stays in the store, and one may be under way. */
 const snapshotsUnfinished: Rule = ({ first, last, name }, view) =>
   [first, last].every(({ health }) => (health?.snapshotsUnfinished ?? 0) > 1)
@@ -219,6 +231,7 @@ const passing = [
   notReady,
   openTransaction,
   databaseUnreadable,
+  walLost,
   snapshotsUnfinished
 ]
 
@@ -234,7 +247,7 @@ const busy: Rule = ({ id, last, name }, { leader }) =>
           : { level: "problem" }),
         summary: `${name} runs, but its database is busy, and ${id === leader?.id ? "all writes wait" : "applies no new writes"}`,
         remedy:
-          "if this persists, look for a long write, read or VACUUM, or another process that locks its SQLite file, and check its disk"
+          "if this persists, look for a long write, read or VACUUM, a replay of its log, or another process that locks its SQLite file, and check its disk and processor"
       }
     : undefined
 

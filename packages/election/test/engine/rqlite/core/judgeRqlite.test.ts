@@ -124,6 +124,20 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
       { n1: all(at(50), merged({ log: { term: 2, committed: 50, applied: 10 } })), n2: at(50), n3: at(50) },
       ["n1 behind", "rqlite.busy problem n1"]
     ],
+    [
+      "a WAL that another program has deleted",
+      { n2: withDatabase({ lacksWal: true }) },
+      ["rqlite.walLost problem n2"]
+    ],
+    [
+      "a node without the others' -auth",
+      {
+        n1: startedWith("-auth", "a.json"),
+        n2: startedWith("-auth=a.json"),
+        n3: startedWith("-join-as", "auth")
+      },
+      ["rqlite.settingsDiffer problem n3"]
+    ],
     ["a cut towards the leader", { n2: cutFrom("n1") }, ["rqlite.cannotForward problem n2"]],
     ["a cut between followers", { n2: cutFrom("n3") }, ["rqlite.linkDown note n2,n3"]],
     ["a cut from the leader", { n2: merged({ leader: undefined }) }, ["n2 cutOff"]],
@@ -401,6 +415,25 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
     const link = { cause: "unknown", detail: "write protobuf bytes: write tcp: write: broken pipe" } as const
     const { findings } = read({ n2: merged({ links: new Map([["n1", link]]) }) })
     assert.match(findings[0]?.remedy ?? "", /check again, or restart/)
+  })
+
+  it("calls it an outage when a voter's Raft address leads the others to themselves", () => {
+    const members = leader.members.map((member, index) =>
+      Object.assign({}, member, {
+        origin: `http://10.0.0.${index + 1}:4001`,
+        peerAddress: index === 0 ? "localhost:4002" : `10.0.0.${index + 1}:4002`
+      })
+    )
+    const stateFor = ({ id, origin, peerAddress }: (typeof members)[number]) => ({
+      ...leader,
+      id,
+      peerAddress,
+      members: members.with(0, { ...present(members[0]), origin })
+    })
+    const view = viewOf(members, stateFor, {})
+    assert.deepStrictEqual(faultsIn(raftReading("default", view, judgeRqlite(view))), [
+      "rqlite.wrongAddress outage n1"
+    ])
   })
 
   it("says how to repair a database that cannot be queried", () => {
