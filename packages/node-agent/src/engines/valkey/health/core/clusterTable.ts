@@ -62,8 +62,12 @@ export const clusterTable = (
       failure: answer === undefined ? failure : undefined
     }
   }
+  const ownsSlots = ({ id }: Server): boolean =>
+    servers.some(({ answer }) => answer?.nodes.some((node) => node.id === id && node.slots.length > 0))
   const shardRowOf = (shard: Shard): ShardRow => {
-    const primary = primaryIn(shard)
+    // `CLUSTER SHARDS` calls both a failed primary and its failed successor primaries.
+    const owner = shard.primary === undefined ? shard.servers?.find(ownsSlots) : undefined
+    const primary = owner ?? primaryIn(shard)
     const replicas = (shard.servers ?? []).filter((server) => server !== primary)
     return {
       id: shard.id,
