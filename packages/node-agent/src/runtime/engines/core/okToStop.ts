@@ -181,8 +181,10 @@ const stoppages = (
 ): ReadonlyArray<string> => {
   const byOutcome = Map.groupBy(groups, (group) => {
     const copies = group.copies.map((copy) => (copy.state === "down" ? copy : asCurrent(copy)))
-    const mayFailOver = group.rule === "promotion" && survives({ ...group, copies }, gone)
-    return mayFailOver ? "may stop, or lose writes" : "would stop"
+    if (!survives({ ...group, copies }, gone)) return "would stop"
+    if (group.rule === "promotion") return "may stop, or lose writes"
+    // A copy that is cut off from this leader may follow the next one.
+    return gone.has(group.leader ?? "") ? "may stop" : "would stop"
   })
   return [...byOutcome].map(
     ([outcome, same]) => `${groupNames(same)} ${outcome}${whoIsMissing(reading, same, gone)}`
