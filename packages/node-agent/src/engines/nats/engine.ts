@@ -24,7 +24,7 @@ export const nats = defineEngine({
     configFor: (url, access) => ({ url, ...access }),
     explain: ({ detail }, address) =>
       /not enabled/i.test(detail)
-        ? `this account has no JetStream on NATS at ${address}; log in as a user of the account that has the streams`
+        ? `this account has no JetStream on NATS at ${address}; log in as a user of the account that has the streams, or enable JetStream for this one`
         : undefined
   },
   open: (engine, key) => Effect.flatMap(sessionLayer, ({ open }) => open(engine, key)),

@@ -17,7 +17,7 @@ export const settledMillis = 10_000
 
 /** The findings about streams. */
 export const streamFindings = (assets: ReadonlyArray<Asset>): ReadonlyArray<Finding> =>
-  [tooFewReplicas, lostMessages, brokenSource, rewoundOrigin(assets)].flatMap((rule) =>
+  [withoutGroup, tooFewReplicas, lostMessages, brokenSource, rewoundOrigin(assets)].flatMap((rule) =>
     perStream(assets, rule)
   )
 
@@ -66,8 +66,29 @@ export const millisOf = (time: string): number =>
   // oxlint-disable-next-line no-restricted-globals -- It parses a text, and reads no clock.
   Date.parse(time)
 
+/** The servers that each take themselves for the stream's only one. */
+const loners = ({ copies = [] }: Asset): ReadonlyArray<string> =>
+  copies.flatMap(({ held: { cluster, config }, server }) =>
+    config.num_replicas > 1 && cluster?.leader === server.name && (cluster.replicas ?? []).length === 0
+      ? [server.name]
+      : []
+  )
+
+const withoutGroup = (_: Stream, asset: Asset): StreamFault | undefined => {
+  const members = loners(asset).toSorted()
+  return members.length < 2
+    ? undefined
+    : {
+        code: "nats.noRaftGroup",
+        level: "outage",
+        members,
+        predicate: `loaded without a Raft group on ${namesOf(members)}, as after JetStream was turned off and on for the account, so messages are refused`,
+        remedy: "restart these servers, and keep their data"
+      }
+}
+
 const tooFewReplicas = ({ cluster, config }: Stream, asset: Asset): StreamFault | undefined =>
-  holdersOf(asset).length >= config.num_replicas || cluster?.desired !== undefined
+  holdersOf(asset).length >= config.num_replicas || loners(asset).length > 1 || cluster?.desired !== undefined
     ? undefined
     : {
         code: "nats.tooFewReplicas",
