@@ -10,6 +10,8 @@ export interface EtcdMetrics {
   readonly isLeader: boolean
   readonly isLearner: boolean
   readonly isDefragmenting: boolean
+  /** Since its start. */
+  readonly leaderChanges: number
   /** Negative when there is no quota. */
   readonly quotaBytes: number | undefined
   /** Open file descriptors, as a share of their limit. */
@@ -51,6 +53,7 @@ export const readEtcdMetrics = (text: string): EtcdMetrics | undefined => {
     isLeader: value("etcd_server_is_leader") === 1,
     isLearner: value("etcd_server_is_learner") === 1,
     isDefragmenting: value("etcd_disk_defrag_inflight") === 1,
+    leaderChanges: value("etcd_server_leader_changes_seen_total") ?? 0,
     quotaBytes: value("etcd_server_quota_backend_bytes"),
     descriptorShare: open === undefined || limit === undefined ? undefined : open / limit,
     syncs: { count, slow: syncsOver("0.256"), stalled: syncsOver("1.024") },

@@ -3,6 +3,7 @@ import type { Finding, Unchecked } from "../../../EngineReading.ts"
 import { canSpare, type ClusterView, type RunningMember } from "../../raft/core/clusterView.ts"
 import { type EngineVerdict, listed, namesOf, reconciling, replacing } from "../../raft/core/raftReading.ts"
 import type { ListedMember } from "../../raft/core/RaftSurvey.ts"
+import { electionHint } from "./electionHint.ts"
 import { hasStallingDisk } from "./etcdMetrics.ts"
 import type { EtcdState } from "./EtcdState.ts"
 import { type Advise, noteShare, problemShare, quotaOf, spaceFindings } from "./spaceFindings.ts"
@@ -46,8 +47,9 @@ export const judgeEtcd = (view: View, needsCredentials: boolean): EngineVerdict 
       ...learners(view, advise),
       ...missingVotes(view),
       ...downgrade(view),
+      ...electionHint(view),
       ...view.running.flatMap((member) => [
-        ...busy(member),
+        ...busy(member, view),
         ...backlog(member, view),
         ...descriptors(member),
         ...slowDisk(member)
@@ -320,14 +322,16 @@ const downgrade = ({ leader, running }: View): ReadonlyArray<Finding> =>
       remedy: leader === undefined ? undefined : "finish it, or run etcdctl downgrade cancel"
     }))
 
-const busy = ({ last, name }: Member): ReadonlyArray<Finding> =>
+/** Only the leader renews leases. */
+const busy = ({ id, last, name }: Member, { leader }: View): ReadonlyArray<Finding> =>
   last.status === undefined && last.metrics?.isDefragmenting === true
     ? [
         {
           code: "etcd.defragmenting",
-          level: "problem",
+          level: id === leader?.id ? "outage" : "problem",
           members: [name],
-          summary: `${name} is defragmenting its database, and serves no client until that ends`
+          summary: `${name} is defragmenting its database, and serves no client until that ends${id === leader?.id ? "; it leads, so leases may expire for all clients" : ""}`,
+          remedy: id === leader?.id ? "wait, and next time move the leadership away first" : undefined
         }
       ]
     : []

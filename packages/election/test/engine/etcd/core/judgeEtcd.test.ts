@@ -121,6 +121,25 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     assert.strictEqual(groups[0]?.copies[0]?.state, state)
   })
 
+  it.each([
+    ["while reads fail", unconfirmed, true],
+    ["not once the cluster has settled", merged({}), false]
+  ])("points to repeated elections %s", (_, change, isShown) => {
+    const { findings } = read(everywhere((state) => withMetrics({ leaderChanges: 24 })(change(state))))
+    assert.strictEqual(
+      findings.some(({ code }) => code === "etcd.elections"),
+      isShown
+    )
+  })
+
+  it("calls it an outage when the leader is defragmenting, which stops the renewal of leases", () => {
+    const defragmenting = withoutStatus(
+      { ...metrics, id: n1, isLeader: true, isDefragmenting: true },
+      members
+    )
+    assert.include(faultsIn(read({ n1: () => defragmenting })), "etcd.defragmenting outage n1")
+  })
+
   it("blames the disk for a former leader that is connected, and stays in its term", () => {
     const stuck = merged({ leader: n3, isConfirmed: false, log: { term: 1, committed: 1, applied: 1 } })
     const { findings } = read({ n3: stuck })
