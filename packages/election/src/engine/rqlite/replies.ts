@@ -209,6 +209,7 @@ export const decodeCounters = (body: string): Effect.Effect<RqliteCounters, Prot
     snapshotsTaken: total(/^num_snapshots$/),
     hasReaped:
       total(/^nodes_reaped_ok$/) > 0 && cmdline.some((flag) => flag.includes("-raft-reap-node-timeout")),
+    reapedCount: total(/^nodes_reaped_ok$/),
     hasLetLeave:
       (cluster?.num_remove_node_req ?? 0) > 0 &&
       cmdline.some((flag) => /-raft-cluster-remove-shutdown(=true)?$/.test(flag)),

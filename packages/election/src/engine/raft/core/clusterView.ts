@@ -16,8 +16,8 @@ interface AskedMember<State extends NodeState> extends ListedMember {
   readonly peerPort: PeerPort | undefined
   /** The peer address that a node with its id has now, if the member does not answer at its own. */
   readonly movedTo: string | undefined
-  /** The id of the node that has its peer address now, if that is no member's id. */
-  readonly newId?: string | undefined
+  /** The node that has its peer address now, if its id is no member's. */
+  readonly renamed?: State | undefined
   /** Why the address that it announces to clients fails, if it answers at another one. */
   readonly announcedSilence?: MemberSilence | undefined
 }
@@ -182,7 +182,7 @@ const askedMember = <State extends NodeState>(
     answers,
     peerPort,
     movedTo,
-    newId: own.find(({ last }) => hasNewId(member, last))?.last.id,
+    renamed: own.find(({ last }) => hasNewId(member, last))?.last,
     silence:
       moved ??
       foreignAt(peerPort, own) ??
@@ -300,6 +300,9 @@ const withStates = <State extends NodeState>(
       ({ answers }) => answers?.last.leader === member.id && answers.last.isConfirmed === true
     )
     if (isProven && member.id === leader?.id && member.isReachedByPeers === true) return "current"
+    // Raft sends entries and asks for votes by address.
+    const { leader: followed, log } = member.renamed ?? {}
+    if (leader !== undefined && followed === leader.id && (log?.applied ?? -1) >= target) return "current"
     return hidesQuorum ? "unknown" : silentState(member, leader)
   }
   const stateOf = (member: AskedMember<State>): ReplicaCopy["state"] => {

@@ -175,13 +175,13 @@ const strays = (view: View): ReadonlyArray<Finding> =>
 
 const changedIds = ({ members }: View): ReadonlyArray<Finding> =>
   members
-    .filter(({ movedTo, newId }) => newId !== undefined && movedTo === undefined)
-    .map(({ id, name, newId, peerAddress }) => ({
+    .filter(({ movedTo, renamed }) => renamed?.id !== undefined && movedTo === undefined)
+    .map(({ id, name, peerAddress, renamed }) => ({
       code: "idChanged",
       level: "problem",
       members: [name],
       cause: "staleAddress",
-      summary: `the node at ${peerAddress} runs with the id ${newId}, but the cluster knows it as ${id}`,
+      summary: `the node at ${peerAddress} runs with the id ${renamed?.id}, but the cluster knows it as ${id}`,
       remedy: `keep its data, and restart it with the id ${id}`
     }))
 

@@ -42,6 +42,14 @@ const unchecked = ({ running }: View): ReadonlyArray<Unchecked> => {
     ...(blind.length === 0
       ? []
       : [{ what: `failed writes and backups of ${listed(namesOf(blind))}`, needs: "GET /debug/vars" }]),
+    ...(running.some(({ last }) => (last.counters?.reapedCount ?? 0) > 0)
+      ? [
+          {
+            what: "nodes that rqlite has reaped, which serve stale reads if they still run",
+            needs: "a check at each node's URL"
+          }
+        ]
+      : []),
     {
       what: "whether your own statements succeed: their logins and rights, also when forwarded, SQLite's limits, PRAGMAs and full-text indexes, a full disk, and queued writes",
       needs: "their own errors"

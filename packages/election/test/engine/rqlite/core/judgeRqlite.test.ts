@@ -436,6 +436,14 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
     ])
   })
 
+  it.each([
+    [50, "current"],
+    [40, "unknown"]
+  ])("judges a node with a new id, at entry %d of 50, by its log", (index, state) => {
+    const { groups } = read({ n1: at(50), n2: at(50), n3: all(at(index), merged({ id: "other" })) })
+    assert.strictEqual(groups[0]?.copies[2]?.state, state)
+  })
+
   it("says how to repair a database that cannot be queried", () => {
     const { findings } = read({ n2: withHealth({ database: undefined }) })
     assert.match(findings[0]?.remedy ?? "", /restart it.*replace n2/)
