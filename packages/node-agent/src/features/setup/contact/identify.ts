@@ -133,6 +133,10 @@ export const explainTls = ({ address }: Pick<Target, "address">, code = ""): str
     : undefined
 }
 
+/** A server without TLS may refuse a handshake although its requests hang. */
+const isMute = ({ answer, error = "" }: Heard): boolean =>
+  answer === "" && /^(ETIMEDOUT|ECONNRESET|ERR_SSL_)/.test(error)
+
 const explainUnknownServer = (
   { address }: Target,
   kinds: ReadonlyArray<FindableKind>,
@@ -140,7 +144,7 @@ const explainUnknownServer = (
 ): CliFailure => {
   if (attempts.some(({ answer }) => answer.includes("/openapi.json lists them")))
     return refused(`${address} is a Coterie agent, not an engine; use coterie status --endpoint ${address}`)
-  return attempts.every(({ answer, error }) => answer === "" && error === "ETIMEDOUT")
+  return attempts.every(isMute) && attempts.some(({ error }) => error === "ETIMEDOUT")
     ? unreachable(
         `${address} accepts connections but does not answer; its process hangs, is out of file descriptors, is slower than --timeout, or waits for a quorum, as etcd does after a start; read its log, and check that the other members run, that it reaches their peer ports, and that the peer certificates are valid`
       )
