@@ -45,7 +45,7 @@ const linkRemedy = (server: Server, peers: ReadonlyArray<Server>): string => {
     return `other servers look for it at ${wrong}: set its cluster-announce-ip to an address that they reach`
   if (new Set([server, ...peers].flatMap((one) => usesTls(one) ?? [])).size > 1)
     return "give all servers the same tls-cluster"
-  return `check the firewall for the bus ports (it announces ${node.busPort})${usesTls(server) === "yes" ? ", the certificates," : ""} and the addresses in CLUSTER NODES`
+  return `check the firewall for the bus ports (it announces ${node.busPort}), its cluster-announce-bus-port${usesTls(server) === "yes" ? ", the certificates," : ""} and the addresses in CLUSTER NODES`
 }
 
 /** Has `at` meet the server at the address that the server announces. */

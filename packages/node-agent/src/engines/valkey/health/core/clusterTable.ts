@@ -63,7 +63,9 @@ export const clusterTable = (
     }
   }
   const ownsSlots = ({ id }: Server): boolean =>
-    servers.some(({ answer }) => answer?.nodes.some((node) => node.id === id && node.slots.length > 0))
+    servers.some(
+      ({ answer }) => answer?.nodes.some((node) => node.id === id && node.slots.length > 0) === true
+    )
   const shardRowOf = (shard: Shard): ShardRow => {
     // `CLUSTER SHARDS` calls both a failed primary and its failed successor primaries.
     const owner = shard.primary === undefined ? shard.servers?.find(ownsSlots) : undefined
