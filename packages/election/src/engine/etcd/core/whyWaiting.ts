@@ -93,7 +93,7 @@ const silentPorts = (
   const labelled = (some: ReadonlyArray<AskedPeer>) =>
     listed(
       some.map(
-        ({ isNew, name, origin }) => `${name} (${origin}${isNew === true ? ", added but never started" : ""})`
+        ({ isNew, name, origin }) => `${name} (${origin}${isNew === true ? ", added but never joined" : ""})`
       )
     )
   const silent = peers.filter(({ port }) => port === undefined || port.state === "refused")

@@ -24,9 +24,9 @@ const noRoute = (members: ReadonlyArray<string>, summary: string): Finding => ({
 })
 
 /** A route that is open has passed its login and its handshake. */
-const deadRoute = (members: ReadonlyArray<string>, ends: string): Finding => ({
+const deadRoute = (members: ReadonlyArray<string>, others: string): Finding => ({
   ...noRoute(members, ""),
-  summary: `messages between ${ends} are lost or take seconds, though their routes are open`,
+  summary: `${members[0]} does not reach ${others}, or only after seconds, though their routes are open`,
   remedy: "check the network between them for congestion, packet loss, a firewall and a wrong MTU"
 })
 
@@ -71,7 +71,7 @@ const missingRoutes = ({ contacts, entry, heardBy }: NatsSurvey): ReadonlyArray<
       (other) => one?.advertised.includes(other.address) === true || !others.includes(other.name)
     )
     return areOpen
-      ? deadRoute([name, ...equals], `${name} and ${others.length > 1 ? "each of " : ""}${namesOf(others)}`)
+      ? deadRoute([name, ...equals], namesOf(others))
       : noRoute([name, ...equals], `${name} has no route to ${namesOf(others)}`)
   })
 }

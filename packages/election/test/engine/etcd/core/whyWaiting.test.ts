@@ -27,7 +27,7 @@ it.for<[string, ReadonlyArray<AskedPeer>, RegExp]>([
   [
     "a member that was added and never started",
     [peer(1), peer(2, { ...refused, isNew: true })],
-    /n2 \(\S+, added but never started\): start it with --initial-cluster-state=existing/
+    /n2 \(\S+, added but never joined\): start it with --initial-cluster-state=existing/
   ],
   [
     "a snapshot on its way, and a member to ask",

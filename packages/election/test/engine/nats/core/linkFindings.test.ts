@@ -62,10 +62,7 @@ it("blames the network, not the routes' settings, while routes are open and carr
     [c, new Set([c])]
   ])
   const [finding] = readingOf({ ...survey, heardBy }).findings
-  assert.match(
-    `${finding?.summary}; ${finding?.remedy}`,
-    /^messages between n3 and each of n1 and n2 are lost .* congestion/
-  )
+  assert.match(`${finding?.summary}; ${finding?.remedy}`, /^n3 does not reach n1 and n2, .* congestion/)
 })
 
 it.each([
