@@ -14,6 +14,8 @@ export const followersOf = ({ answer }: Server): ReadonlyArray<string> =>
 export const replicatesFrom = ({ servers, shards }: ClusterView, server: Server): string | undefined => {
   // Until the others give it up, it may have stopped just after its primary answered.
   if (!hasFailed(server)) return undefined
+  // With any other cause, such as a certificate, the address may well lead to it.
+  if (!["nameNotFound", "refused", "staleAddress"].includes(server.failure?.cause ?? "")) return undefined
   const shard = shards.find(({ replicas }) => replicas.includes(server))
   if (shard === undefined || shard.replicas.some((other) => other !== server && !answers(other)))
     return undefined

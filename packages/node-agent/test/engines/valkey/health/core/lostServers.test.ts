@@ -41,6 +41,15 @@ describe("the findings about servers that are gone, have moved, or have lost the
       /^problem valkey.wrongAddress: .* a server at 10.0.0.5:6380 replicates .*cluster-announce-ip 10.0.0.5$/
     ],
     [
+      "a replica with an untrusted certificate, which replicates from another address",
+      (c) => {
+        c.dies("a2")
+        c.fails("a2", "certificate")
+        c.says("a", { slave0: "ip=10.0.0.5,port=6380,state=online,offset=14,lag=0" })
+      },
+      /^problem member.silent: a2:6379 runs, but TLS to it fails/
+    ],
+    [
       "a failed primary without a replica",
       (c) => {
         c.forgets("a2")
