@@ -3,7 +3,7 @@ import { Effect, Schedule } from "effect"
 
 import type { StatusReading } from "./replies.ts"
 
-/** A cluster whose writes leave no gap is not loaded for longer than this. */
+/** Limits the load on a cluster whose writes leave no gap. */
 const attempts = { schedule: Schedule.spaced("15 millis"), times: 15 }
 
 /** What `read` gives for each node. The nodes may reach that position at different times. Fails if they share none. */

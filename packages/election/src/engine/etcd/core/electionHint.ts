@@ -1,4 +1,4 @@
-/** One look meets a cluster that keeps electing in a different state each time. The count of its leaders points to the common cause. */
+/** Repeated elections. Each look at such a cluster finds a different fault, and the count of leader changes points to their cause. */
 import type { Finding } from "../../../EngineReading.ts"
 import type { ClusterView } from "../../raft/core/clusterView.ts"
 import type { EtcdState } from "./EtcdState.ts"

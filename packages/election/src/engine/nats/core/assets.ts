@@ -42,7 +42,7 @@ export const assetsOf = (survey: NatsSurvey): ReadonlyArray<Asset> => {
   ])
 }
 
-/** The followers' word for a leader that has not reported counts only if they name every voter, which older servers don't. */
+/** If the leader has not reported, its followers' view counts, but only if it lists every voter. Older servers list none. */
 const metaView = (survey: NatsSurvey, metas: ReadonlyArray<Held<{ readonly cluster: Cluster }>>) => {
   const view = leadersView(metas, unreported(survey))
   return view.peers.length + 1 === metaSizeOf(survey) ? view : leadersView(metas)

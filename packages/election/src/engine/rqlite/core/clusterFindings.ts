@@ -47,7 +47,7 @@ const moved = ({ leader, members }: View): Finding | undefined => {
   }
 }
 
-/** A node lists its own URL for a member whose Raft address leads it to itself. As a leader, it then takes its own messages for a rival's. */
+/** A node lists its own URL for a member whose Raft address leads it to itself. */
 const dialsItself = ({ members, running }: View): Finding | undefined => {
   const [found] = members.flatMap((member) => {
     const misled = running.filter(({ id, last }) => {
