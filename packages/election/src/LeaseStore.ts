@@ -32,6 +32,11 @@ export interface TakeOver {
   readonly ttlMillis: number
   /** The new epoch is at least this, in stores that choose epochs freely; must be above `from.epoch`. */
   readonly epochMin: number
+  /**
+   * For stores that wait out a holder whom they may have forgotten. If the store noticed the loss before `untilMillis` of `monotonicMillis`,
+   * that holder leads for this `ttlMillis` at most, whatever its lease says.
+   */
+  readonly cover?: { readonly untilMillis: number; readonly ttlMillis: number } | undefined
 }
 
 /** Who holds a lease, by what the holder called itself when it took it. */
@@ -75,6 +80,8 @@ export class LeaseStore extends Context.Service<
     read(name: string): Effect.Effect<Lease | undefined, LeaseStoreError>
     /** Takes the lease with an epoch above all before; returns the epoch, or undefined when the lease is not as supposed. */
     takeOver(name: string, claim: TakeOver): Effect.Effect<number | undefined, LeaseStoreError>
+    /** How much longer `takeOver` refuses such a claim because a forgotten holder may lead, in ms. Makes no call. Default 0. */
+    waitMillis?(name: string, claim: Pick<TakeOver, "cover" | "ttlMillis">): Effect.Effect<number>
     /** Changes `seq`; false when somebody else, nobody, or another epoch holds the lease. */
     renew(name: string, by: Holder): Effect.Effect<boolean, LeaseStoreError>
     /** Frees the lease for whoever reads it next; false as for `renew`. */
