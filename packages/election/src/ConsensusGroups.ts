@@ -247,6 +247,8 @@ export interface InspectOptions {
   readonly timeout: Duration.Duration
   /** Also reads the members' data, to find damage and differences. That loads them, so don't repeat it often. Default false. */
   readonly readsData?: boolean | undefined
+  /** Gets what the members answered, as plain JSON without passwords or users' data. The engine's `judge` makes the same reading of it. */
+  readonly onAnswers?: ((answers: unknown) => void) | undefined
 }
 
 /** The leadership of the groups that one engine runs. */

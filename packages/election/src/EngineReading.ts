@@ -47,6 +47,12 @@ export const EngineMember = Schema.Struct({
   silence: Schema.optional(MemberSilence),
   /** Of a silent member: whether the other members still reach it. Absent if the engine does not tell. */
   isReachedByPeers: Schema.optional(Schema.Boolean),
+  /** Of a silent member: the fault is on the way from here. Only the address that was given answers, and the others report this member as up. */
+  isOutOfReach: Schema.optional(Schema.Boolean),
+  /** The size of its data, and the size at which it refuses writes or evicts, if it has such a limit. */
+  storage: Schema.optional(
+    Schema.Struct({ usedBytes: Schema.Finite, limitBytes: Schema.optional(Schema.Finite) })
+  ),
   /** The shell command that removes it if it is gone for good, where Coterie's own `decommission` is not the way. */
   removeCommand: Schema.optional(Schema.String),
   /** Of a silent member: what to do, where the usual advice to start or remove it would do harm. */
@@ -69,7 +75,9 @@ export const ReplicaCopy = Schema.Struct({
    */
   state: Schema.Literals(["current", "behind", "cutOff", "down", "unknown"]),
   /** Whom this copy takes for the leader, if that is not the group's `leader`. */
-  follows: Schema.optional(Schema.String)
+  follows: Schema.optional(Schema.String),
+  /** It lives only in memory, so its member comes back without it. */
+  isVolatile: Schema.optional(Schema.Boolean)
 })
 /** One member's copy of a replica group. */
 export type ReplicaCopy = typeof ReplicaCopy.Type
@@ -91,6 +99,10 @@ export const ReplicaGroup = Schema.Struct({
   copies: Schema.Array(ReplicaCopy),
   /** With `promotion`: it takes writes only while this many copies take part, the leader's included. Default 1. */
   copiesMin: Schema.optional(Schema.Finite),
+  /** It has no leader that serves, and the engine is about to choose one by itself. */
+  isFailingOver: Schema.optional(Schema.Boolean),
+  /** All its copies live only in memory, like a stream with memory storage. */
+  isVolatile: Schema.optional(Schema.Boolean),
   /** The remedy while it has no quorum. */
   recovery: Schema.optional(Schema.String),
   /** The members that could hold a copy that can lead. Default: those that hold a copy now. */
@@ -107,6 +119,8 @@ export const Finding = Schema.Struct({
   level: Schema.Literals(["outage", "problem", "note"]),
   /** The members that it is about. */
   members: Schema.Array(Schema.String),
+  /** The group or the setting that it is about, where several findings can have the same code and members. */
+  subject: Schema.optional(Schema.String),
   /** What is wrong. It stays the same while the finding lasts, so it holds no figure that changes. */
   summary: Schema.String,
   /** What to do, only when the cause is known. With `command`, it leads up to the command. */
@@ -122,6 +136,15 @@ export const Finding = Schema.Struct({
    * - `view`: the reading shows only part of the cluster. The silent ones of `members` may well run, and have a quorum.
    */
   impairs: Schema.optional(Schema.Literals(["copy", "link", "view"])),
+  /** Its `members` work now, but would not follow a leader after a restart or a fail-over. */
+  blocksRejoin: Schema.optional(Schema.Boolean),
+  /**
+   * The codes of its consequences at the same members and subject, which the diagnosis leaves out. Default: a problem explains why its members'
+   * copies don't keep up. With a `cause`, it always explains their silence.
+   */
+  explains: Schema.optional(Schema.Array(Schema.String)),
+  /** The codes of its consequences at any member. */
+  explainsAll: Schema.optional(Schema.Array(Schema.String)),
   /** Of a note about a state that should pass: it becomes a problem once it has lasted this long. */
   problemAfterMillis: Schema.optional(Schema.Finite)
 })
@@ -133,7 +156,9 @@ export const Unchecked = Schema.Struct({
   /** Such as "the servers' disk space". */
   what: Schema.String,
   /** The right or the setting that it needs, such as "the system account". */
-  needs: Schema.String
+  needs: Schema.String,
+  /** No reading checks it, or the user cannot change that. Only `--verbose` and JSON show it. */
+  isLimit: Schema.optional(Schema.Boolean)
 })
 /** Something that a reading could not check. */
 export type Unchecked = typeof Unchecked.Type

@@ -1,10 +1,12 @@
 /** The port of an engine: all that the agent and its commands know about one value of `backend.kind`. */
-import type { ConsensusGroups, GroupMembers } from "@coterie/election"
+import type { ConsensusGroups, EngineReading, GroupMembers } from "@coterie/election"
+import type { RuleInfo } from "@coterie/election/rules"
 import type { Duration, Effect, Layer, Schema, Scope } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
 import type { Paint } from "../../cli/print/output.ts"
 import type { ClusterServices } from "../cluster/startCluster.ts"
+import type { Rearrange } from "./core/domainFindings.ts"
 import type { EngineAddress } from "./EngineAddress.ts"
 import type { EngineSession } from "./EngineSession.ts"
 
@@ -21,6 +23,16 @@ export interface StoreField<S extends Schema.Codec<unknown, unknown> = Schema.Co
   lines(value: S["Type"], paint: Paint): ReadonlyArray<string>
 }
 
+/** What an engine knows without a network. */
+export interface EngineRules {
+  /** For `coterie explain`, and to check the codes that are muted. */
+  readonly rules: ReadonlyArray<RuleInfo>
+  /** Makes the reading from what `inspect` gave to `onAnswers`. Without it, `check --save` keeps the finished reading. */
+  readonly judge?: ((answers: unknown) => Effect.Effect<EngineReading, Schema.SchemaError>) | undefined
+  /** The session's `rearrange`, for a recording. */
+  readonly rearrange?: Rearrange | undefined
+}
+
 /** A kind of engine: its keys in `backend`, and how to open it. */
 export interface EngineKind<Keys extends Schema.Struct.Fields = Schema.Struct.Fields, Values = object> {
   readonly keys: Keys
@@ -32,6 +44,8 @@ export interface EngineKind<Keys extends Schema.Struct.Fields = Schema.Struct.Fi
   check?(engine: Values): ReadonlyArray<Schema.FilterIssue>
   /** How `coterie check` and `init` find it at an address. Without it, they refuse the engine. */
   readonly address?: EngineAddress<Values>
+  /** Loads its rules. */
+  readonly diagnosis?: Effect.Effect<EngineRules>
   /** Opens the engine until the scope closes. It must succeed while the engine is down. `key` is the path of its section, for `AgentFailed`. */
   open?(
     engine: Values,

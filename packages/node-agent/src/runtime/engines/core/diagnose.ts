@@ -1,5 +1,6 @@
 /** The one diagnosis of an engine: `check`, `status`, `store`, the page and SQL all show it. It names no engine. */
 import type { EngineReading, Finding, ReplicaGroup } from "@coterie/election"
+import { resolve, type ResolveOptions } from "@coterie/election/rules"
 
 import { domainFindings, type Rearrange } from "./domainFindings.ts"
 import { groupFindings } from "./groupFindings.ts"
@@ -18,40 +19,33 @@ export interface EngineDiagnosis {
   readonly verdict: "ok" | "degraded"
   /** The worst first. */
   readonly findings: ReadonlyArray<Finding>
+  /** The findings that the operator accepts. They don't make the verdict degraded. */
+  readonly muted: ReadonlyArray<Finding>
   readonly losses: ReadonlyArray<DomainLoss>
 }
 
 /** What a diagnosis may know beside the reading. */
-export interface DiagnoseOptions {
-  /** For how many ms the finding has lasted. Default 0: one look cannot tell. */
-  readonly ageOf?: ((finding: Finding) => number) | undefined
+export interface DiagnoseOptions extends ResolveOptions {
   readonly rearrange?: Rearrange | undefined
   /** What to do about a member that is gone for good, where the engine names no command. */
   readonly ifGone?: ((member: string) => string) | undefined
 }
 
-const levels: ReadonlyArray<Finding["level"]> = ["outage", "problem", "note"]
-
 /** Judges a reading. */
-export const diagnose = (
-  reading: EngineReading,
-  { ageOf = () => 0, ifGone, rearrange }: DiagnoseOptions = {}
-): EngineDiagnosis => {
-  const overdue = (finding: Finding): Finding =>
-    finding.level === "note" && ageOf(finding) >= (finding.problemAfterMillis ?? Infinity)
-      ? { ...finding, level: "problem" }
-      : finding
-  const findings = [
-    ...groupFindings(reading),
-    ...reading.findings,
-    ...memberFindings(reading, ifGone),
-    ...domainFindings(reading, rearrange)
-  ]
-    .map(overdue)
-    .toSorted((a, b) => levels.indexOf(a.level) - levels.indexOf(b.level))
+export const diagnose = (reading: EngineReading, options: DiagnoseOptions = {}): EngineDiagnosis => {
+  const { findings, muted } = resolve(
+    [
+      ...groupFindings(reading),
+      ...reading.findings,
+      ...memberFindings(reading, options.ifGone),
+      ...domainFindings(reading, options.rearrange)
+    ],
+    options
+  )
   return {
     verdict: findings.every(({ level }) => level === "note") ? "ok" : "degraded",
     findings,
+    muted,
     losses: failureDomains(reading).map((domain) => domainLoss(reading, domain))
   }
 }

@@ -1,0 +1,117 @@
+/** A rule of the diagnosis: all that is known about one code, from how it is detected to its page in the manual. */
+import type { Finding } from "../../EngineReading.ts"
+import { afterLasting, findingKey } from "./resolve.ts"
+
+/** One case that a rule has detected. Its fields take the place of the rule's own. */
+export interface Detection extends Partial<
+  Pick<
+    Finding,
+    "blocksRejoin" | "cause" | "command" | "explains" | "explainsAll" | "impairs" | "level" | "subject"
+  >
+> {
+  readonly members: ReadonlyArray<string>
+  /** In ms. */
+  readonly lasts?: number | undefined
+}
+
+/** What `coterie explain` and the reference say about a code, in whole sentences of Markdown. */
+export interface RulePage {
+  /** What is wrong, and what follows from it. */
+  readonly meaning: string
+  /** From which answers it is seen, and which rights that needs. */
+  readonly seen: string
+  /** What to do. */
+  readonly remedy: string
+}
+
+/** What is known about a code without any facts. */
+export interface RuleInfo {
+  /** Such as "etcd.noSpace". */
+  readonly code: string
+  /** The usual level of its findings. */
+  readonly level: Finding["level"]
+  /** A finding is a note until it has held for this many ms. Default 0. */
+  readonly lasts?: number | undefined
+  readonly impairs?: Finding["impairs"]
+  readonly blocksRejoin?: boolean | undefined
+  /** The codes of its consequences at the same members, which the diagnosis leaves out. */
+  readonly explains?: ReadonlyArray<string> | undefined
+  /** The codes of its consequences at any member. */
+  readonly explainsAll?: ReadonlyArray<string> | undefined
+  readonly page: RulePage
+}
+
+/** What `rule` takes. The sentences hold no figure that changes while the finding lasts. */
+export interface RuleDeclaration<Facts, Case extends Detection> extends RuleInfo {
+  /** Pure. Cases with the same members need a `subject` each, or they count as one. */
+  readonly detect: (facts: Facts) => ReadonlyArray<Case>
+  /** One short line. */
+  readonly summary: (found: Case, facts: Facts) => string
+  /** What to do, only when the cause is known. With `command`, it leads up to the command. */
+  readonly remedy?: string | ((found: Case, facts: Facts) => string | undefined) | undefined
+  /** A shell command that mends it, to run as it stands. */
+  readonly command?: ((found: Case, facts: Facts) => string | undefined) | undefined
+}
+
+/** A rule over facts of this type. */
+export interface Rule<Facts> extends RuleInfo {
+  /** Its findings, each with the level that it has once it has lasted. */
+  readonly find: (facts: Facts) => ReadonlyArray<Finding>
+}
+
+/** Declares a rule. Annotate the parameter of `detect`, and the other functions get their types from it. */
+export const rule = <Facts, Case extends Detection>({
+  command,
+  detect,
+  remedy,
+  summary,
+  ...info
+}: RuleDeclaration<Facts, Case>): Rule<Facts> => ({
+  ...info,
+  find: (facts) =>
+    detect(facts).map((found) => {
+      const lasts = found.lasts ?? info.lasts ?? 0
+      const level = found.level ?? info.level
+      return {
+        code: info.code,
+        level,
+        members: found.members,
+        summary: summary(found, facts),
+        explains: found.explains ?? info.explains ?? [],
+        ...withoutUndefined({
+          subject: found.subject,
+          remedy: typeof remedy === "function" ? remedy(found, facts) : remedy,
+          command: found.command ?? command?.(found, facts),
+          cause: found.cause,
+          impairs: "impairs" in found ? found.impairs : info.impairs,
+          blocksRejoin: found.blocksRejoin ?? info.blocksRejoin,
+          explainsAll: found.explainsAll ?? info.explainsAll,
+          problemAfterMillis: lasts > 0 && level !== "note" ? lasts : undefined
+        })
+      }
+    })
+})
+
+/** An earlier look at the same engine. */
+export interface EarlierLook<Facts> {
+  readonly facts: Facts
+  readonly millisAgo: number
+}
+
+/** The findings of all rules, consequences included. Those that the `earlier` look shows too have held since then. */
+export const applyRules = <Facts>(
+  rules: ReadonlyArray<Rule<Facts>>,
+  facts: Facts,
+  earlier?: EarlierLook<Facts>
+): ReadonlyArray<Finding> =>
+  rules.flatMap(({ find }) => {
+    const findings = find(facts)
+    const isTimed = earlier !== undefined && findings.some((one) => one.problemAfterMillis !== undefined)
+    const held = new Map(
+      isTimed ? find(earlier.facts).map((one) => [findingKey(one), earlier.millisAgo]) : []
+    )
+    return findings.map((finding) => afterLasting(finding, held.get(findingKey(finding)) ?? 0))
+  })
+
+const withoutUndefined = (fields: Partial<Finding>): Partial<Finding> =>
+  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined))

@@ -1,0 +1,13 @@
+/** The rules of a diagnosis, for an engine's driver. All of it is pure. */
+export { type Difference, differences, type MemberSettings, type Side } from "./diagnosis/core/differences.ts"
+export { findingKey, resolve, type Resolved, type ResolveOptions } from "./diagnosis/core/resolve.ts"
+export {
+  applyRules,
+  type Detection,
+  type EarlierLook,
+  type Rule,
+  rule,
+  type RuleDeclaration,
+  type RuleInfo,
+  type RulePage
+} from "./diagnosis/core/rule.ts"
