@@ -2,16 +2,17 @@
  * What makes a lease safe in Redis, which may forget it: by a fail-over, a restart, `FLUSHALL` or eviction.
  *
  * A holder that the server has forgotten does not know, and leads until its time to live ends. So a process waits that time out wherever a
- * write may be missing. A primary that was replaced does not know either, so its word alone confirms no write.
+ * write may be missing. A primary that was replaced does not know either, and neither do the replicas that are cut off with it. So a write
+ * counts only if a majority of the witnesses still names the server. The witnesses are the Sentinels, or the primaries of a Cluster.
  */
 import type { Lease } from "./leaseContenderState.ts"
 
 /** What a server said of one lease. */
 export interface RedisReading {
   readonly lease: Lease | undefined
-  /** The server's replication id, which changes with every restart and promotion. */
+  /** Identifies the server's time as a primary. It changes with every restart and every fail-over. */
   readonly server: string
-  /** The replication id under which the lease was last changed. */
+  /** The `server` under which the lease was last changed. */
   readonly writtenAt: string | undefined
 }
 
@@ -49,14 +50,32 @@ const driftMax = 0.1
 
 /**
  * How much longer a forgotten holder may lead, in ms; 0 if the server has forgotten none. A holder that this process never saw is taken to
- * have `ttlMillis`, the process's own time to live.
+ * have `ttlMillis`, the process's own time to live. A `cover` replaces that length for a loss that was noticed before its end.
  */
 export const forgottenLeadsMillis = (
   { doubtedSinceMillis = -Infinity, latest }: RedisMemory,
   ttlMillis: number,
-  nowMillis: number
-): number =>
-  Math.max(0, doubtedSinceMillis + Math.max(ttlMillis, latest?.ttlMillis ?? 0) * (1 + driftMax) - nowMillis)
+  nowMillis: number,
+  cover?: { readonly untilMillis: number; readonly ttlMillis: number }
+): number => {
+  const isCovered = cover !== undefined && doubtedSinceMillis < cover.untilMillis
+  const leadsMillis = isCovered ? cover.ttlMillis : Math.max(ttlMillis, latest?.ttlMillis ?? 0)
+  return Math.max(0, doubtedSinceMillis + leadsMillis * (1 + driftMax) - nowMillis)
+}
+
+/** The vote that more than half of `witnessCount` witnesses have given, if there is one. */
+export const majorityOf = (votes: ReadonlyArray<string>, witnessCount: number): string | undefined =>
+  votes.find((vote) => votes.filter((other) => other === vote).length > witnessCount / 2)
+
+/**
+ * The witnesses of which a majority must name a server before the lease is first used there. Later, a primary of a Cluster also votes for
+ * itself. But the old primary does so too, and among three primaries, each of the two would have a majority with one other vote.
+ */
+export const witnessesOfNewServer = (
+  witnesses: ReadonlyArray<string>,
+  address: string
+): ReadonlyArray<string> =>
+  witnesses.length === 1 ? witnesses : witnesses.filter((witness) => witness !== address)
 
 /** Who could take a primary's place, and who has its last write. */
 export interface Replication {
@@ -70,6 +89,10 @@ export interface Replication {
   readonly hasWitnesses: boolean
 }
 
-/** Whether `WAIT` has confirmed a write. If not, the write counts only once a majority of the witnesses still names the server. */
+/**
+ * Whether `WAIT` has confirmed a write for all replicas that are known.
+ *
+ * @deprecated This does not show that the server is still the primary. Ask the witnesses, and count with `majorityOf`.
+ */
 export const isReplicated = ({ acknowledged, connected, hasWitnesses, known }: Replication): boolean =>
   acknowledged >= (hasWitnesses ? Math.max(1, known) : Math.min(1, connected))

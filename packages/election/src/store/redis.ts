@@ -34,14 +34,18 @@ export const layerRedis = (options: (typeof RedisLeaseOptions)["~type.make.in"])
 const make = Effect.fnUntraced(function* (options: typeof RedisLeaseOptions.Type) {
   const { call, memoryOf } = yield* makeCalls(options)
 
-  const takeOver = Effect.fnUntraced(function* (
-    name: string,
-    { epochMin, from, holder, ttlMillis }: TakeOver
-  ) {
+  const waitMillisOf = (name: string, { cover, ttlMillis }: Pick<TakeOver, "cover" | "ttlMillis">) =>
+    Effect.map(monotonicMillis, (nowMillis) => {
+      const memory = memoryOf(name)
+      return memory === undefined ? 0 : Math.ceil(forgottenLeadsMillis(memory, ttlMillis, nowMillis, cover))
+    })
+
+  const takeOver = Effect.fnUntraced(function* (name: string, claim: TakeOver) {
+    const { epochMin, from, holder, ttlMillis } = claim
     if (memoryOf(name) === undefined) yield* call(name, "read")
     const memory = memoryOf(name)
     if (memory === undefined) return undefined
-    const waitMillis = Math.ceil(forgottenLeadsMillis(memory, ttlMillis, yield* monotonicMillis))
+    const waitMillis = yield* waitMillisOf(name, claim)
     if (waitMillis > 0) {
       // `runShards` keeps records in the form of leases of 1 ms, and nobody leads by those.
       if (ttlMillis > 1)
@@ -60,6 +64,7 @@ const make = Effect.fnUntraced(function* (options: typeof RedisLeaseOptions.Type
     system: "redis",
     read: (name) => Effect.map(call(name, "read"), ({ lease }) => lease),
     takeOver,
+    waitMillis: waitMillisOf,
     renew: (name, by) => change(name, "renew", [by.holder, by.epoch]),
     release: (name, by) => change(name, "release", [by.holder, by.epoch]),
     notes: {
