@@ -7,11 +7,12 @@ import type { Feature } from "../../Feature.ts"
 const text = (name: string, metavar: string, description: string) =>
   Flag.String(name).pipe(Flag.withMetavar(metavar), Flag.withDescription(description), Flag.optional)
 
+const url = Argument.String("url").pipe(
+  Argument.withDescription("Any node of rqlite, etcd, NATS, Valkey or Redis: HOST:PORT, or a URL")
+)
+
 /** They are named after the keys of `backend`. */
 const engineFlags = {
-  url: Argument.String("url").pipe(
-    Argument.withDescription("Any node of rqlite, etcd, NATS, Valkey or Redis: HOST:PORT, or a URL")
-  ),
   username: text("username", "NAME", "User name for the engine"),
   passwordFile: text(
     "password-file",
@@ -31,6 +32,7 @@ const engineFlags = {
 export type EngineFlags = Command.Command.Config.Infer<typeof engineFlags>
 
 const checkFlags = {
+  url: Argument.optional(url),
   ...engineFlags,
   without: Flag.String("without").pipe(
     Flag.withMetavar("NODE"),
@@ -38,7 +40,9 @@ const checkFlags = {
       "Say whether this member, host or zone may stop now: exit code 0 for yes, 4 for no; may be repeated"
     ),
     Flag.atLeast(0)
-  )
+  ),
+  save: text("save", "FILE", "Also write what the members answered to this file, without passwords or data"),
+  from: text("from", "FILE", "Judge a file that --save wrote, with no network")
 }
 
 /** What `coterie check` is given. */
@@ -64,6 +68,7 @@ const folder = Flag.String("folder").pipe(
 )
 
 const initFlags = {
+  url,
   ...engineFlags,
   folder,
   allowsReplace: Flag.Boolean("allow-replace").pipe(

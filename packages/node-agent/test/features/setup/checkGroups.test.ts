@@ -18,9 +18,9 @@ it.for([
     groups: [],
     problem: { kind, detail: "" },
     probes: [],
-    rows: []
+    links: []
   }))
-  const { reading } = checkGroups({ kind: { title: "NATS" } }, nodes, healthy, new Map())
+  const { reading } = checkGroups({ kind: { title: "NATS" }, url: "nats://n1" }, nodes, healthy, new Map())
   assert.deepStrictEqual(
     reading.findings.map(({ code }) => code),
     [...codes]

@@ -4,19 +4,25 @@ import type { EngineReading, Finding } from "@coterie/election"
 import { fewOf } from "../../../core/listed.ts"
 import { diagnose } from "../../../runtime/engines/core/diagnose.ts"
 import { isPartialView } from "../../../runtime/engines/core/survival.ts"
+import type { EngineKind } from "../../../runtime/engines/EngineKind.ts"
 import { type GroupView, viewGroups } from "../../groups/core/groupView.ts"
 import { type Healths, type ReplicaHealth, replicaKey } from "../../groups/core/replicaHealth.ts"
 import { groupsReading } from "../../groups/groupsReading.ts"
-import { observeGroup } from "../../groups/observe/ownObservation.ts"
-import type { Contact } from "../contact/Contact.ts"
-import type { NodeSurvey } from "../contact/surveyGroups.ts"
+import type { NodeSurvey } from "../contact/NodeSurvey.ts"
 import { boundsOf, type Distances, findGain, writeTime } from "../core/gain.ts"
 import { usualPort } from "../core/target.ts"
 import type { CheckedGroup } from "./CheckReport.ts"
 
+/** The engine, and the member that was asked first. */
+export interface Source {
+  readonly kind: EngineKind & { readonly title: string }
+  readonly url: string
+  readonly hasSystemLogin?: boolean | undefined
+}
+
 /** The groups, and what could not be measured. Without an `inspected` reading of the engine, the groups make the reading, in which the `unreachable` replicas are down. */
 export const checkGroups = (
-  contact: Contact,
+  source: Source,
   surveyed: ReadonlyArray<NodeSurvey>,
   inspected: EngineReading | undefined,
   unreachable: ReadonlyMap<string, string>
@@ -26,7 +32,7 @@ export const checkGroups = (
     agent: name,
     seenAtMillis: 0,
     placesLeaders: false,
-    groups: groups.map((status) => observeGroup(status, undefined))
+    groups
   }))
   const views = viewGroups(
     observations,
@@ -39,7 +45,7 @@ export const checkGroups = (
         return bounds === undefined ? [] : [[name, bounds] as const]
       })
     ),
-    between: mergedRows(nodes)
+    between: linksOf(nodes)
   }
   const groups = views.map((view) => groupReport(view, distances))
   const unread = nodes.filter(({ problem }) => problem !== undefined)
@@ -47,10 +53,10 @@ export const checkGroups = (
   const reached = [...nodes, ...(inspected?.members.filter(({ silence }) => silence === undefined) ?? [])]
   const unlocated = [...named].filter((id) => !reached.some(({ name }) => name === id))
   const isMute = groups.length === 0 && unread.length > 0
-  const reading = inspected ?? readingOf(contact, views, isMute ? unread : [])
+  const reading = inspected ?? readingOf(source, views, isMute ? unread : [])
   const notes = isMute
-    ? unlisted(contact, nodes, inspected)
-    : [...notesOn(views, nodes), ...peerPortNotes(contact, views, nodes)]
+    ? unlisted(source, nodes, inspected)
+    : [...notesOn(views, nodes), ...peerPortNotes(source, views, nodes)]
   return {
     reading: { ...reading, findings: [...reading.findings, ...notes] },
     groups,
@@ -60,7 +66,7 @@ export const checkGroups = (
       ),
       ...(unlocated.length === 0 ? [] : [`${fewOf(unlocated)}: no advertised address answers from here`]),
       ...(groups.some(({ gain, leader }) => leader !== undefined && gain.verdict === "unknown")
-        ? [whyUnknown(contact)]
+        ? [whyUnknown(source)]
         : [])
     ]
   }
@@ -75,7 +81,7 @@ const unlessForeign = (node: NodeSurvey, inspected: EngineReading | undefined): 
 
 /** A reading without a fault does not earn an "ok" while no node lists its groups. */
 const unlisted = (
-  { kind }: Contact,
+  { kind }: Source,
   nodes: ReadonlyArray<NodeSurvey>,
   inspected: EngineReading | undefined
 ): ReadonlyArray<Finding> =>
@@ -97,7 +103,7 @@ const unlisted = (
 
 /** `mute` nodes answer, but no node shows a group. */
 const readingOf = (
-  { kind }: Contact,
+  { kind }: Source,
   views: ReadonlyArray<GroupView>,
   mute: ReadonlyArray<NodeSurvey>
 ): EngineReading => {
@@ -148,10 +154,10 @@ const healthsOf = (
   )
 }
 
-const mergedRows = (nodes: ReadonlyArray<NodeSurvey>): Distances["between"] => {
-  const between = new Map<string, ReadonlyMap<string, number>>()
-  for (const [from, row] of nodes.flatMap(({ rows }) => rows))
-    between.set(from, new Map([...(between.get(from) ?? []), ...row]))
+const linksOf = (nodes: ReadonlyArray<NodeSurvey>): Distances["between"] => {
+  const between = new Map<string, Map<string, number>>()
+  for (const { from, millis, to } of nodes.flatMap(({ links }) => links))
+    between.set(from, (between.get(from) ?? new Map<string, number>()).set(to, millis))
   return between
 }
 
@@ -208,12 +214,13 @@ const notesOn = (
 
 /** An engine may answer some requests at the port for its replication too, as etcd does. */
 const peerPortNotes = (
-  { address, kind, url }: Contact,
+  { kind, url }: Source,
   views: ReadonlyArray<GroupView>,
   nodes: ReadonlyArray<NodeSurvey>
-): ReadonlyArray<Finding> =>
-  nodes.every((node) => node.url !== url) &&
-  views.some(({ replicas }) => replicas.some((replica) => replica.address === address))
+): ReadonlyArray<Finding> => {
+  const address = url.replace(/^.*:\/\//, "")
+  return nodes.every((node) => node.url !== url) &&
+    views.some(({ replicas }) => replicas.some((replica) => replica.address === address))
     ? [
         note(
           "check.peerPort",
@@ -221,9 +228,10 @@ const peerPortNotes = (
         )
       ]
     : []
+}
 
-const whyUnknown = ({ access, kind }: Contact): string => {
+const whyUnknown = ({ hasSystemLogin, kind }: Source): string => {
   const sooner =
-    "system" in kind.keys && access.system === undefined ? ", and so does check with --system-username" : ""
+    "system" in kind.keys && hasSystemLogin !== true ? ", and so does check with --system-username" : ""
   return `the round trips between the nodes; the agents measure them${sooner}`
 }

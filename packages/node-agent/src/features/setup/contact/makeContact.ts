@@ -10,6 +10,7 @@ import { builtInEngines } from "../../../engines/builtIn.ts"
 import type { Feature } from "../../../Feature.ts"
 import { readTls } from "../../../runtime/engines/credentials.ts"
 import type { Access } from "../../../runtime/engines/EngineAddress.ts"
+import type { EngineKind } from "../../../runtime/engines/EngineKind.ts"
 import { engineKindsOf } from "../../../runtime/engines/Engines.ts"
 import type { EngineFlags } from "../commands.ts"
 import type { Server } from "../core/greeting.ts"
@@ -29,14 +30,20 @@ import { accessFor, readAccess } from "./readLogin.ts"
 /** The part of `--timeout` that requests may use. The rest is for the start of the process, and for the report. */
 const requestShare = 0.85
 
+/** The built-in engines and those of the features, by their `backend.kind`. */
+export const allKinds = (features: ReadonlyArray<Feature>): Readonly<Record<string, EngineKind>> => ({
+  ...builtInEngines,
+  ...engineKindsOf(features)
+})
+
 /** Fails with one sentence for a wrong address, flag or kind of server. */
 export const makeContact = Effect.fnUntraced(function* (
   features: ReadonlyArray<Feature>,
-  flags: EngineFlags
+  flags: EngineFlags & { readonly url: string }
 ) {
   const whole = yield* Timeout
   const deadlineMillis = (yield* monotonicMillis) + requestShare * Duration.toMillis(whole)
-  const all = { ...builtInEngines, ...engineKindsOf(features) }
+  const all = allKinds(features)
   const kinds = findableKinds(all)
   const orUnfindable = ({ code, detail }: Pick<CliFailure, "code" | "detail">) =>
     new CliFailure({ code, detail: detail + unfindable(all) })

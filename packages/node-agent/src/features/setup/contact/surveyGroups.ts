@@ -10,25 +10,12 @@ import {
   engineProblemOf,
   type EngineSession
 } from "../../../runtime/engines/EngineSession.ts"
+import { observeGroup } from "../../groups/observe/ownObservation.ts"
 import { type Contact, explainProblem, inTime } from "./Contact.ts"
+import type { NodeSurvey } from "./NodeSurvey.ts"
 import { openNode } from "./openNode.ts"
 
 type Driver = ConsensusGroups["Service"]
-
-/** One node of the engine. */
-export interface NodeSurvey {
-  readonly name: string
-  /** The address that it advertises to clients. */
-  readonly url: string
-  /** Its groups; empty if it could not be read. */
-  readonly groups: ReadonlyArray<GroupStatus>
-  /** Why some or all of its groups could not be read. */
-  readonly problem: EngineProblem | undefined
-  /** Round trips from this machine, in ms. */
-  readonly probes: ReadonlyArray<number>
-  /** Round trips that the engine measured itself. */
-  readonly rows: ReadonlyArray<readonly [string, ReadonlyMap<string, number>]>
-}
 
 const asked = <A>(contact: Contact, request: Effect.Effect<A, ConsensusError>) =>
   inTime(contact, Effect.mapError(request, engineProblemOf))
@@ -89,7 +76,7 @@ const unread = (node: Named, problem: EngineProblem): NodeSurvey => ({
   groups: [],
   problem,
   probes: [],
-  rows: []
+  links: []
 })
 
 /** Each group costs a request at each node. Further groups are read once, so their other replicas show no position. */
@@ -109,10 +96,11 @@ const surveyNode = Effect.fnUntraced(function* (
     (group) => Effect.result(asked(contact, driver.status(group))),
     { concurrency: 32 }
   )
-  const groups = readings.filter(Result.isSuccess).map(({ success }) => success)
+  const statuses = readings.filter(Result.isSuccess).map(({ success }) => success)
+  const groups = statuses.map((status) => observeGroup(status, undefined))
   const problem = readings.find(Result.isFailure)?.failure
-  const [widest] = groups.toSorted((a, b) => b.voters.length - a.voters.length)
-  if (widest === undefined) return { ...node, groups, problem, probes: [], rows: [] } satisfies NodeSurvey
+  const [widest] = statuses.toSorted((a, b) => b.voters.length - a.voters.length)
+  if (widest === undefined) return { ...node, groups, problem, probes: [], links: [] } satisfies NodeSurvey
   if (widest.self !== node.name)
     return unread(node, { kind: "Unavailable", detail: `from here, that is the address of ${widest.self}` })
   return { ...node, groups, problem, ...(yield* measure(contact, driver, widest)) } satisfies NodeSurvey
@@ -130,8 +118,8 @@ const measure = Effect.fnUntraced(function* (contact: Contact, driver: Driver, {
   )
   return {
     probes,
-    rows: [...(rows ?? [])].map(
-      ([from, row]) => [from, new Map([...row].map(([to, time]) => [to, Duration.toMillis(time)]))] as const
+    links: [...(rows ?? [])].flatMap(([from, row]) =>
+      Array.from(row, ([to, time]) => ({ from, to, millis: Duration.toMillis(time) }))
     )
   }
 })

@@ -47,8 +47,8 @@ export const anyOf = (kinds: ReadonlyArray<FindableKind>): string =>
   )
 
 /** The port at which most servers of this kind take clients. */
-export const usualPort = ({ address }: FindableKind): number | undefined =>
-  address.usualPort ?? Object.values(address.schemes)[0]?.port
+export const usualPort = ({ address }: EngineKind): number | undefined =>
+  address?.usualPort ?? Object.values(address?.schemes ?? {})[0]?.port
 
 /** For sentences about a wrong port. */
 export const usualPorts = (kinds: ReadonlyArray<FindableKind>): string =>

@@ -2,10 +2,14 @@ import { assert, it } from "@effect/vitest"
 import { Duration, Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
 
-import { takeLook } from "../../../src/features/setup/check/takeLook.ts"
+import { judgeLooks } from "../../../src/features/setup/check/judgeLooks.ts"
+import { takeLooks } from "../../../src/features/setup/check/takeLooks.ts"
 import { groupOf, membersOn, readingOf } from "../../support/engineReadings.ts"
 
 const contact = { timeout: Duration.seconds(2), deadlineMillis: Infinity }
+const options = { kind: { title: "db" }, url: "db://a" }
+const takeLook = (at, session) =>
+  Effect.map(takeLooks(at, session, options), (looks) => judgeLooks(looks, options))
 
 it.effect.each([
   { states: ["current"], verdict: "ok" },

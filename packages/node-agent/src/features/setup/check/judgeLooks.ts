@@ -1,0 +1,92 @@
+/** From looks to a diagnosis, and whether to look again. It is pure, so a recording is judged as the live cluster was. */
+import type { EngineReading, Finding } from "@coterie/election"
+import { findingKey } from "@coterie/election/rules"
+
+import {
+  diagnose,
+  type DiagnoseOptions,
+  type EngineDiagnosis
+} from "../../../runtime/engines/core/diagnose.ts"
+import type { EngineProblem } from "../../../runtime/engines/EngineSession.ts"
+import { checkGroups, type Source } from "./checkGroups.ts"
+import type { CheckedGroup } from "./CheckReport.ts"
+import type { Look } from "./Recording.ts"
+
+interface Seen {
+  readonly reading: EngineReading
+  readonly groups: ReadonlyArray<CheckedGroup>
+  readonly unmeasured: ReadonlyArray<string>
+}
+
+/** What the looks have shown. */
+export interface Judgement extends Seen {
+  readonly diagnosis: EngineDiagnosis
+}
+
+/** Where the looks come from, and how to judge them. */
+export type JudgeOptions = Source & Omit<DiagnoseOptions, "ageOf" | "ifGone">
+
+/** Judges the last look. A note that was pending at the first look and is still there has lasted. */
+export const judgeLooks = (looks: readonly [Look, ...Array<Look>], options: JudgeOptions): Judgement => {
+  const [firstLook, ...later] = looks
+  const first = judge(firstLook, options, [])
+  if (later.length === 0 && !needsSecondLook(first.diagnosis)) return first
+  // Where a second look was needed and none could be taken, nothing shows that a pending state has passed.
+  return judge(later.at(-1) ?? firstLook, options, first.diagnosis.findings.filter(isPending).map(findingKey))
+}
+
+/** Judges one look as it stands, with nothing taken to have lasted. */
+export const judgeLook = (look: Look, options: JudgeOptions): Judgement => judge(look, options, [])
+
+/** Whether the verdict rests on states that may pass by themselves. */
+export const needsSecondLook = ({ findings }: EngineDiagnosis): boolean => {
+  const problems = findings.filter(({ level }) => level !== "note")
+  return (
+    (findings.some(isPending) || problems.some(mayPass)) &&
+    problems.every((one) => mayPass(one) || one.code.endsWith(".badLayout"))
+  )
+}
+
+/** What an election or a transfer looks like while it lasts. */
+const passingCodes = new Set(["group.noLeader", "group.twoLeaders", "group.unknown", "copy.cutOff"])
+
+/** An answer may also be late only because this machine is busy. */
+const mayPass = ({ cause, code }: Finding): boolean => passingCodes.has(code) || cause === "timedOut"
+
+/** A state that an agent allows only this long usually passes before the second look. */
+const briefMillis = 30_000
+
+/** An agent gives a member time to start and to catch up. One `check` cannot wait that long, and must not say ok meanwhile. */
+const isPending = ({ cause, code, level, problemAfterMillis = Infinity }: Finding): boolean =>
+  level === "note" && (code === "copy.behind" || cause !== undefined || problemAfterMillis <= briefMillis)
+
+const judge = (look: Look, options: JudgeOptions, lasting: ReadonlyArray<string>): Judgement => {
+  const seen = see(look, options)
+  const diagnosis = diagnose(seen.reading, {
+    ...options,
+    ageOf: (finding) => (lasting.includes(findingKey(finding)) ? Infinity : 0),
+    ifGone: (member) => `remove ${member} from the cluster`
+  })
+  return { ...seen, diagnosis }
+}
+
+const see = ({ nodes, nodesProblem, problem, reading, unreachable }: Look, source: Source): Seen => {
+  const seen =
+    nodes === undefined && reading !== undefined
+      ? {
+          reading,
+          groups: [],
+          unmeasured: nodesProblem === undefined ? [] : [`the groups' leaders: ${nodesProblem}`]
+        }
+      : checkGroups(source, nodes ?? [], reading, new Map(unreachable))
+  return problem === undefined ? seen : { ...seen, reading: uninspected(seen.reading, problem) }
+}
+
+/** The groups alone must give neither an "ok" nor a yes to `--without` where the engine has a reader. */
+const uninspected = (reading: EngineReading, { detail }: EngineProblem): EngineReading => {
+  const summary = `the health of the members cannot be read: ${detail}`
+  return {
+    ...reading,
+    findings: [...reading.findings, { code: "engine.unreadable", level: "outage", members: [], summary }]
+  }
+}
