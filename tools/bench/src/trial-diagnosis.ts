@@ -1,6 +1,7 @@
 /**
  * `npm run trial:diagnosis -- --engine E --seed N`: a real cluster goes through the faults of a seed, and a checker compares what Coterie
- * says with what a client meets. Needs root. Ends with 1 if a demand is broken.
+ * says with what a client meets. Needs root. Ends with 1 if a demand is broken. With `--record PATTERN`, it records the scenes whose names
+ * match for the tests of the diagnosis instead.
  */
 import { resolve } from "node:path"
 import { parseArgs } from "node:util"
@@ -14,7 +15,9 @@ import { runSeeds, serversOf, type TrialOptions } from "./diagnosisTrial/runSeed
 import { wholeNumber } from "./wholeNumber.ts"
 
 const all = Object.keys(engines) as ReadonlyArray<EngineName>
-const usage = `usage: npm run trial:diagnosis -- [--engine ${all.join("|")}]... [--seed N | --seed FIRST-LAST]... [--parallel N] [--program FILE]`
+const usage = `usage: npm run trial:diagnosis -- [--engine ${all.join("|")}]... [--seed N | --seed FIRST-LAST]... [--parallel N] [--program FILE] [--record PATTERN]`
+
+const recordings = resolve(import.meta.dirname, "../../../packages/node-agent/test/diagnosis/testdata")
 
 const seedsOf = (range: string): ReadonlyArray<number> => {
   const [first = 1, last = first, ...more] = range.split("-").map((text) => wholeNumber("seed", text))
@@ -38,7 +41,8 @@ const readCommand = (): TrialOptions => {
         engine: { type: "string", multiple: true, default: [...all] },
         seed: { type: "string", multiple: true, default: ["1"] },
         parallel: { type: "string", default: "6" },
-        program: { type: "string" }
+        program: { type: "string" },
+        record: { type: "string" }
       }
     })
     const missing = missingFor("network-namespaces")
@@ -47,7 +51,9 @@ const readCommand = (): TrialOptions => {
       engines: values.engine.map(engineOf),
       seeds: values.seed.flatMap(seedsOf),
       parallel: wholeNumber("parallel", values.parallel),
-      program: values.program === undefined ? undefined : resolve(values.program)
+      program: values.program === undefined ? undefined : resolve(values.program),
+      record:
+        values.record === undefined ? undefined : { scenes: new RegExp(values.record), folder: recordings }
     }
   } catch (cause) {
     console.error(`${cause instanceof Error ? cause.message : String(cause)}\n${usage}`)
@@ -64,6 +70,7 @@ const fiber = Effect.runFork(
 for (const signal of ["SIGINT", "SIGTERM"] as const)
   process.once(signal, () => Effect.runFork(Fiber.interrupt(fiber)))
 const exit = await Effect.runPromise(Fiber.await(fiber))
-if (Exit.isSuccess(exit)) console.log(`\n${tableOf(exit.value)}`)
-else console.error(Cause.hasInterruptsOnly(exit.cause) ? "interrupted" : Cause.pretty(exit.cause))
+if (Exit.isFailure(exit))
+  console.error(Cause.hasInterruptsOnly(exit.cause) ? "interrupted" : Cause.pretty(exit.cause))
+else if (options.record === undefined) console.log(`\n${tableOf(exit.value)}`)
 process.exitCode = Exit.isSuccess(exit) && exit.value.every(({ broken }) => broken.length === 0) ? 0 : 1

@@ -7,7 +7,7 @@ import type { Finding } from "@coterie/election"
 import { EngineProcess, httpAnswer } from "@coterie/tools-engines"
 
 import type { Look, Stop } from "./core/History.ts"
-import type { Engine, Servers } from "./Engine.ts"
+import type { Engine, Servers, Way } from "./Engine.ts"
 import { runCommand } from "./runCommand.ts"
 import { password, type Server } from "./Server.ts"
 
@@ -90,17 +90,14 @@ export class Coterie {
   }
 
   check(entry: Server, without: ReadonlyArray<Server>): Promise<Verdict> {
-    const { login } = this.#engine
     return this.#run([
-      "check",
-      this.#urlOf(entry),
-      ...(login === "none" ? [] : ["--username", "coterie", "--password-file", this.#passwordFile]),
-      ...(login === "system"
-        ? ["--system-username", "sys", "--system-password-file", this.#passwordFile]
-        : []),
-      ...(entry.tls === undefined ? [] : ["--tls-ca", entry.tls.certificate]),
+      ...this.#checkAt(entry, {}),
       ...without.flatMap((server) => ["--without", this.nameOf(server)])
     ])
+  }
+
+  save(entry: Server, file: string, way: Way): Promise<Verdict> {
+    return this.#run([...this.#checkAt(entry, way), "--save", file], way.within)
   }
 
   okToStop(selection: ReadonlyArray<string>): Promise<Verdict> {
@@ -112,13 +109,35 @@ export class Coterie {
     return this.#engine.isNamedByAddress === true ? address : name
   }
 
-  #urlOf({ address, tls }: Server): string {
+  #checkAt({ address, tls }: Server, way: Way): ReadonlyArray<string> {
+    const { login } = this.#engine
+    const usual = [
+      ...(login === "none" ? [] : ["--username", "coterie", "--password-file", this.#passwordFile]),
+      ...(login === "system"
+        ? ["--system-username", "sys", "--system-password-file", this.#passwordFile]
+        : [])
+    ]
+    return [
+      "check",
+      this.#urlOf({ address: way.address ?? address, tls }),
+      ...(way.login ?? usual),
+      ...(tls === undefined ? [] : ["--tls-ca", tls.certificate])
+    ]
+  }
+
+  #urlOf({ address, tls }: Pick<Server, "address" | "tls">): string {
     return `${this.#engine.schemes[tls === undefined ? 0 : 1]}://${address}`
   }
 
-  async #run(words: ReadonlyArray<string>): Promise<Verdict> {
-    const { code, stderr, stdout } = await runCommand([process.execPath, this.#program, ...words, "--json"])
-    return this.#read(code === 0 || code === 4 ? stdout : `exit code ${code}: ${stderr.trim()}`)
+  async #run(words: ReadonlyArray<string>, within: ReadonlyArray<string> = []): Promise<Verdict> {
+    const { code, stderr, stdout } = await runCommand([
+      ...within,
+      process.execPath,
+      this.#program,
+      ...words,
+      "--json"
+    ])
+    return this.#read(stdout.startsWith("{") ? stdout : `exit code ${code}: ${stderr.trim()}`)
   }
 
   #read(text: string): Verdict {

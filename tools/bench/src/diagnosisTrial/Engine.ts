@@ -26,6 +26,21 @@ export interface Fault extends FaultKind {
   readonly inject: (target: Target) => Promise<Harm & { readonly repair: () => unknown }>
 }
 
+/** How `check` reaches the cluster, where that is not the usual way. */
+export interface Way {
+  /** HOST:PORT, in place of a member's. */
+  readonly address?: string
+  /** The flags for the login, in place of the usual ones. */
+  readonly login?: ReadonlyArray<string>
+  /** A command that runs its arguments. */
+  readonly within?: ReadonlyArray<string>
+}
+
+/** A state of a cluster that is only recorded. With a `harm`, the recording waits until `check` names it. */
+export interface Scene extends Pick<Fault, "layout" | "name" | "needsTls"> {
+  readonly arrange: (target: Target, folder: string) => Promise<Way & { readonly harm?: Harm }>
+}
+
 /** Writes the value to one part of the data through this server, and reads it back. Rejects if either fails. */
 export type Access = (via: Server, value: string) => Promise<unknown>
 
@@ -52,6 +67,8 @@ export interface Engine extends Catalogue<Fault> {
   readonly settle: (servers: Servers) => Promise<unknown>
   /** The leader, and the others. The first fault takes the first follower, and the second fault the last. */
   readonly roles: (servers: Servers) => Promise<{ leader: Server; followers: ReadonlyArray<Server> }>
+  /** What `--record` saves besides the faults and the usual healthy set-ups. */
+  readonly scenes?: ReadonlyArray<Scene>
   readonly data: ReadonlyArray<Access>
   /** What the engine's own tools complain of. They get every member's address; `entry` is a healthy member. */
   readonly complaints: (servers: Servers, entry: Server) => Promise<ReadonlyArray<string>>

@@ -4,12 +4,20 @@ import { scoresOf } from "./core/score.ts"
 import type { SeedResult } from "./runSeeds.ts"
 
 /** A line for the seed, and one for each demand that it broke. */
-export const describeSeed = ({ broken, engine, folder, history, seconds, seed }: SeedResult): string => {
+export const describeSeed = ({
+  broken,
+  engine,
+  folder,
+  history,
+  scene,
+  seconds,
+  seed
+}: SeedResult): string => {
   const faults = (history === undefined ? [] : scoresOf(history)).map(
     ({ byCoterie, byOwnTools, fault }) =>
       `${fault} (check ${byCoterie ? "names" : "misses"} it, own tools ${byOwnTools ? "name" : "miss"} it)`
   )
-  const head = `${engine} seed ${seed} ${broken.length === 0 ? "passed" : "FAILED"} in ${seconds.toFixed(0)} s: ${faults.join(" + ")}`
+  const head = `${engine} ${scene ?? `seed ${seed}`} ${broken.length === 0 ? "passed" : "FAILED"} in ${seconds.toFixed(0)} s: ${faults.join(" + ")}`
   return [head, ...broken, ...(broken.length === 0 ? [] : [`logs: ${folder}`])].join("\n  ")
 }
 

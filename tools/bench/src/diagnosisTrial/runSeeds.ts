@@ -1,5 +1,5 @@
 /** Runs seeds, several at once. Each has its own namespaces for network, mounts and processes, so it reaches nothing else and leaves nothing behind. */
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { dirname, join } from "node:path"
 
@@ -17,7 +17,8 @@ import { bundleProgram } from "../bundleProgram.ts"
 import { bundleAgent } from "../valkey/chaos/bundleAgent.ts"
 import { brokenDemands } from "./core/brokenDemands.ts"
 import type { History } from "./core/History.ts"
-import type { EngineName } from "./engines/engines.ts"
+import { type EngineName, engines } from "./engines/engines.ts"
+import { scenesOf } from "./record/scenes.ts"
 
 /** What the process of one seed is told. `server` and `coterie` are paths of programs. */
 export interface SeedJob {
@@ -28,14 +29,17 @@ export interface SeedJob {
   readonly folder: string
   readonly trusted: TlsFiles
   readonly untrusted: TlsFiles
+  /** Records this scene into the folder `to`, in place of the seed's faults. */
+  readonly scene?: { readonly name: string; readonly to: string } | undefined
 }
 
 /** How a seed ended. */
 export interface SeedResult {
   readonly engine: EngineName
   readonly seed: number
+  readonly scene?: string | undefined
   readonly seconds: number
-  /** Absent if the seed could not be run to its end; `broken` then says why. */
+  /** Absent for a scene, and if the seed could not be run to its end; `broken` then says why. */
   readonly history: History | undefined
   readonly broken: ReadonlyArray<string>
   /** Holds the logs. It is kept only if something is broken. */
@@ -49,6 +53,8 @@ export interface TrialOptions {
   readonly parallel: number
   /** The `coterie` program to judge. Default: a bundle of these sources. */
   readonly program?: string | undefined
+  /** Records the scenes whose names match into a folder for each engine, and runs no seeds. */
+  readonly record?: { readonly scenes: RegExp; readonly folder: string } | undefined
   readonly onResult?: (result: SeedResult) => void
 }
 
@@ -72,6 +78,22 @@ export const serversOf = (engine: EngineName): ReadonlyArray<string> =>
     .flatMap(({ program }) => program ?? [])
     .slice(engine === "nats" ? -1 : 0)
 
+const jobsOf = (engine: EngineName, { record, seeds }: TrialOptions) => {
+  const versions = serversOf(engine)
+  const job = (seed: number, scene?: SeedJob["scene"]) => ({
+    engine,
+    seed,
+    scene,
+    server: versions[seed % versions.length] ?? engine
+  })
+  if (record === undefined) return seeds.map((seed) => job(seed))
+  const to = join(record.folder, engine)
+  mkdirSync(to, { recursive: true })
+  return scenesOf(engines[engine]).flatMap(({ name }, index) =>
+    record.scenes.test(name) ? [job(index + 1, { name, to })] : []
+  )
+}
+
 /** Gives the results by seed and engine. Seeds take turns between an engine's versions. */
 export const runSeeds = Effect.fnUntraced(function* (options: TrialOptions) {
   const coterie = options.program ?? (yield* bundleAgent)
@@ -92,14 +114,11 @@ export const runSeeds = Effect.fnUntraced(function* (options: TrialOptions) {
     process.env["PATH"],
     ...clients.flatMap((client) => (client === undefined ? [] : dirname(client)))
   ].join(":")
-  const jobs = options.engines.flatMap((engine) => {
-    const versions = serversOf(engine)
-    return options.seeds.map((seed) => ({ engine, seed, server: versions[seed % versions.length] ?? engine }))
-  })
-  const runJob = Effect.fnUntraced(function* ({ engine, seed, server }: (typeof jobs)[number]) {
+  const jobs = options.engines.flatMap((engine) => jobsOf(engine, options))
+  const runJob = Effect.fnUntraced(function* ({ engine, scene, seed, server }: (typeof jobs)[number]) {
     const start = performance.now()
     const folder = mkdtempSync(join(tmpdir(), `coterie-diagnosis-${engine}-${seed}-`))
-    const job: SeedJob = { engine, seed, server, coterie, folder, trusted, untrusted }
+    const job: SeedJob = { engine, seed, server, coterie, folder, trusted, untrusted, scene }
     const command = [...isolated, `PATH=${path}`, process.execPath, seedProcess, JSON.stringify(job)] as const
     const child = new EngineProcess({ id: "seed", command, logPath: join(folder, "seed.log") })
     child.start()
@@ -109,12 +128,15 @@ export const runSeeds = Effect.fnUntraced(function* (options: TrialOptions) {
       Effect.ensuring(Effect.promise(() => child.kill()))
     )
     const file = join(folder, "history.json")
-    const history = existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as History) : undefined
-    const broken = history === undefined ? [`unfinished: ${child.logTail(10)}`] : brokenDemands(history)
+    const isFinished = existsSync(file)
+    const history =
+      isFinished && scene === undefined ? (JSON.parse(readFileSync(file, "utf8")) as History) : undefined
+    const broken = history ? brokenDemands(history) : isFinished ? [] : [`unfinished: ${child.logTail(10)}`]
     if (broken.length === 0) rmSync(folder, { recursive: true })
     const result: SeedResult = {
       engine,
       seed,
+      scene: scene?.name,
       seconds: (performance.now() - start) / 1000,
       history,
       broken,

@@ -7,6 +7,8 @@ import { planSeed } from "./core/planSeed.ts"
 import { Coterie } from "./Coterie.ts"
 import type { Servers } from "./Engine.ts"
 import { engines } from "./engines/engines.ts"
+import { recordScene } from "./record/recordScene.ts"
+import { scenesOf } from "./record/scenes.ts"
 import { runSeed } from "./runSeed.ts"
 import type { SeedJob } from "./runSeeds.ts"
 import { Server } from "./Server.ts"
@@ -15,7 +17,8 @@ const job = JSON.parse(process.argv[2] ?? "") as SeedJob
 const { folder, seed, trusted, untrusted } = job
 const engine = engines[job.engine]
 const plan = planSeed(seed, engine)
-const { hosts, zones } = plan.layout
+const scene = scenesOf(engine).find(({ name }) => name === job.scene?.name)
+const { hosts, zones } = scene === undefined ? plan.layout : (scene.layout ?? engine.layouts[0])
 
 const servers = Array.from(
   hosts,
@@ -25,7 +28,9 @@ const servers = Array.from(
       host: `127.0.1.${host}`,
       zone: zones.charAt(index),
       folder,
-      tls: plan.faults.some(({ needsTls }) => needsTls === true) ? trusted : undefined,
+      tls: (scene === undefined ? plan.faults : [scene]).some(({ needsTls }) => needsTls === true)
+        ? trusted
+        : undefined,
       command: (server, setup) => [job.server, ...engine.serverArguments(server, setup, servers)]
     })
 ) as unknown as Servers
@@ -40,8 +45,12 @@ const timeline = new Timeline(join(folder, "timeline.log"))
 timeline.note(`${job.server}, hosts ${hosts}, zones ${zones}, agents: ${withAgent.length}`)
 const coterie = new Coterie(job.coterie, engine, servers, folder)
 try {
-  const history = await runSeed({ engine, plan, servers, coterie, withAgent, untrusted, timeline })
-  writeFileSync(join(folder, "history.json"), JSON.stringify(history))
+  const parts = { engine, plan, servers, coterie, withAgent, untrusted, timeline }
+  const result =
+    scene === undefined || job.scene === undefined
+      ? await runSeed(parts)
+      : await recordScene(parts, scene, { folder, to: job.scene.to }).then(() => "recorded")
+  writeFileSync(join(folder, "history.json"), JSON.stringify(result))
 } catch (error) {
   console.error(String(error))
 }

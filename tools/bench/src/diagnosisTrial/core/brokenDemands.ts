@@ -35,7 +35,10 @@ export const failedFor = (rounds: ReadonlyArray<Round>, at: number): number => {
 }
 
 /** Whether the look names the members and the cause. One `check` cannot know that a state lasts, so its note about such a state counts. */
-export const names = ({ findings, source }: Look, { causes, members, words }: Harm): boolean => {
+export const names = (
+  { findings, source }: Pick<Look, "findings" | "source">,
+  { causes, members, words }: Harm
+): boolean => {
   const fitting = findings.filter(
     ({ cause, code, level, problemAfterMillis, summary }) =>
       (level !== "note" || (source === "check" && problemAfterMillis !== undefined)) &&
