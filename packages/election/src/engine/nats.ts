@@ -24,6 +24,7 @@ import { makeServerDirectory } from "./nats/serverDirectory.ts"
 import { transfer } from "./nats/transfer.ts"
 import { during, type Reason } from "./transferLeadership.ts"
 
+export { natsDiagnosis } from "./nats/diagnosis.ts"
 export { type NatsHooks } from "./nats/NatsClient.ts"
 export { NatsOptions } from "./nats/NatsOptions.ts"
 

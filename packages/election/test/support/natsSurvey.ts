@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs"
 
 import type { Types } from "effect"
 
-import type { NatsSurvey } from "../../src/engine/nats/core/NatsSurvey.ts"
+import type { Look } from "../../src/engine/nats/core/Look.ts"
 import { readingOf } from "../../src/engine/nats/core/readingOf.ts"
 import type { ServerInfo } from "../../src/engine/nats/greeting.ts"
 import type {
@@ -26,7 +26,7 @@ export type Answers = Types.DeepMutable<{
 
 export const recorded = readFileSync(new URL("../testdata/nats/inspection.json", import.meta.url), "utf8")
 
-export const surveyOf = (change: (answers: Answers) => unknown): NatsSurvey => {
+export const surveyOf = (change: (answers: Answers) => unknown): Look => {
   const answers = JSON.parse(recorded) as Answers
   change(answers)
   const { account, HEALTHZ, infos, JSZ, list, VARZ } = answers
@@ -35,6 +35,7 @@ export const surveyOf = (change: (answers: Answers) => unknown): NatsSurvey => {
     contacts: infos.map((info) => ({ address: `${info.host}:${info.port}`, info, silence: undefined })),
     remembered: new Map(),
     deadRoutes: [],
+    nameOfPeer: (id) => id,
     heardBy: new Map(infos.map(({ server_id }) => [server_id, new Set(infos.map((info) => info.server_id))])),
     streams: { found: list.streams, silent: [], unsupported: {} },
     consumers: new Map(),
@@ -52,7 +53,7 @@ export const everyCopy = (change: (copy: ReturnType<typeof copyOn>) => unknown) 
 export const idle = (copy: ReturnType<typeof copyOn>) =>
   Object.assign(copy, { state: { ...copy.state, last_ts: "2020-01-01T00:00:00Z" } })
 export const old = { created: "2020-01-01T00:00:00Z", ts: "2020-01-02T00:00:00Z" }
-export const levelsOf = (survey: NatsSurvey, later?: NatsSurvey) =>
+export const levelsOf = (survey: Look, later?: Look) =>
   readingOf(survey, later).findings.map(({ code, impairs, level, members }) =>
     [level, code, impairs, ...members].join(" ").trim()
   )

@@ -24,6 +24,9 @@ export const ServerInfo = Schema.Struct({
   domain: Schema.optionalKey(Schema.String.check(Schema.isMaxLength(256))),
   tls_required: Schema.optionalKey(Schema.Boolean),
   tls_available: Schema.optionalKey(Schema.Boolean),
+  tls_verify: Schema.optionalKey(Schema.Boolean),
+  auth_required: Schema.optionalKey(Schema.Boolean),
+  max_payload: Schema.optionalKey(Schema.Finite),
   /** Client addresses of the cluster's servers, host:port. */
   connect_urls: Schema.optionalKey(
     Schema.Array(Schema.String.check(Schema.isMaxLength(512))).check(Schema.isMaxLength(10_000))

@@ -39,7 +39,7 @@ export const Cluster = Schema.Struct({
   leader_since: optional(Text),
   replicas: optional(Schema.NullOr(Schema.Array(Peer).check(Schema.isMaxLength(1000)))),
   /** From 2.15 on, present while the stream moves. */
-  desired: optional(Schema.Unknown)
+  desired: optional(Schema.Struct({ name: optional(Text) }))
 })
 /** The replicas of a stream or consumer. */
 export type Cluster = typeof Cluster.Type
@@ -47,7 +47,7 @@ export type Cluster = typeof Cluster.Type
 /** `active` is in nanoseconds, and -1 before the first contact. `seq` is the origin's last sequence that was copied; older servers lack it. */
 const Source = Schema.Struct({
   name: Text,
-  external: optional(Schema.Unknown),
+  external: optional(Schema.NullOr(Schema.Struct({ api: optional(Text) }))),
   seq: optional(Schema.Finite),
   lag: optional(Schema.Finite),
   active: optional(Schema.Finite),
@@ -68,7 +68,8 @@ export const Consumer = Schema.Struct({
       name: optional(Text),
       durable_name: optional(Text),
       inactive_threshold: optional(Schema.Finite),
-      max_ack_pending: optional(Schema.Finite)
+      max_ack_pending: optional(Schema.Finite),
+      mem_storage: optional(Schema.Boolean)
     })
   ),
   created: optional(Text),
@@ -183,7 +184,18 @@ export const JetStreamReport = Schema.Struct({
   data: Schema.Struct({
     ...usage,
     disabled: optional(Schema.Boolean),
-    config: optional(Schema.Struct(byteLimits)),
+    config: optional(
+      Schema.Struct({
+        ...byteLimits,
+        /** In nanoseconds. */
+        sync_interval: optional(Schema.Finite),
+        sync_always: optional(Schema.Boolean),
+        unique_tag: optional(Text)
+      })
+    ),
+    limits: optional(
+      Schema.Struct({ max_ha_assets: optional(Schema.Finite), max_ack_pending: optional(Schema.Finite) })
+    ),
     meta_cluster: optional(
       Schema.Struct({
         ...Cluster.fields,
@@ -194,11 +206,14 @@ export const JetStreamReport = Schema.Struct({
         pending: optional(Schema.Finite)
       })
     ),
-    account_details: listOf(Schema.Struct({ id: Text, stream_detail: listOf(Stream) }))
+    /** An account's `reserved_` fields are its limits as this server has them: 2^64 for none, and 0 with tiers. */
+    account_details: listOf(Schema.Struct({ id: Text, ...usage, stream_detail: listOf(Stream) }))
   })
 })
 /** One server's answer to `JSZ`. */
 export type JetStreamReport = typeof JetStreamReport.Type
+
+const Listener = Schema.Struct({ port: optional(Schema.Int) })
 
 /** One server's answer to `VARZ`. */
 export const ServerReport = Schema.Struct({
@@ -212,14 +227,21 @@ export const ServerReport = Schema.Struct({
     /** How many other servers it has routes to. */
     remotes: optional(Schema.Finite),
     leafnodes: optional(Schema.Finite),
-    leaf: optional(Schema.Struct({ remotes: listOf(Schema.Unknown) })),
+    leaf: optional(Schema.Struct({ remotes: listOf(Schema.Struct({ local_account: optional(Text) })) })),
+    websocket: optional(Listener),
+    mqtt: optional(Listener),
     slow_consumers: optional(Schema.Finite),
     slow_consumer_stats: optional(Schema.NullOr(Schema.Struct({ routes: optional(Schema.Finite) }))),
     /** Present where accounts come from a resolver. */
-    trusted_operators_jwt: listOf(Text),
+    trusted_operators_claim: listOf(Schema.Struct({ name: optional(Text) })),
     /** From 2.12 on. */
     tls_cert_not_after: optional(Text),
-    cluster: Schema.Struct({ addr: optional(Text), cluster_port: optional(Schema.Int), urls: listOf(Text) })
+    cluster: Schema.Struct({
+      addr: optional(Text),
+      cluster_port: optional(Schema.Int),
+      urls: listOf(Text),
+      tls_required: optional(Schema.Boolean)
+    })
   })
 })
 /** One server's answer to `VARZ`. */

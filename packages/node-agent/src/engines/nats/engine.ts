@@ -27,6 +27,7 @@ export const nats = defineEngine({
         ? `this account has no JetStream on NATS at ${address}; log in as a user of the account that has the streams, or enable JetStream for this one`
         : undefined
   },
+  diagnosis: Effect.promise(async () => (await import("@coterie/election/engine/nats")).natsDiagnosis),
   open: (engine, key) => Effect.flatMap(sessionLayer, ({ open }) => open(engine, key)),
   members: (engine, key) => Layer.unwrap(Effect.flatMap(sessionLayer, ({ members }) => members(engine, key)))
 })

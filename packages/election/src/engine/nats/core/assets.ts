@@ -1,7 +1,7 @@
 /** The meta group, streams and consumers of an inspection, each as its leader sees it, or else as any replica does. */
 import { lostContact } from "../../../core/natsAnswers.ts"
 import type { Cluster, Consumer, JetStreamReport, Peer, Stream } from "../reports.ts"
-import type { NatsSurvey } from "./NatsSurvey.ts"
+import type { Look } from "./Look.ts"
 
 /** Something that JetStream keeps on one or several servers. */
 export interface Asset {
@@ -25,7 +25,7 @@ export interface Held<A> {
 }
 
 /** The meta group first, if the system account shows it. */
-export const assetsOf = (survey: NatsSurvey): ReadonlyArray<Asset> => {
+export const assetsOf = (survey: Look): ReadonlyArray<Asset> => {
   const reports = survey.system?.jetStream ?? []
   const metas = reports.flatMap(({ data, server }) =>
     data.meta_cluster === undefined ? [] : [{ server, held: { cluster: data.meta_cluster } }]
@@ -43,13 +43,13 @@ export const assetsOf = (survey: NatsSurvey): ReadonlyArray<Asset> => {
 }
 
 /** If the leader has not reported, its followers' view counts, but only if it lists every voter. Older servers list none. */
-const metaView = (survey: NatsSurvey, metas: ReadonlyArray<Held<{ readonly cluster: Cluster }>>) => {
+const metaView = (survey: Look, metas: ReadonlyArray<Held<{ readonly cluster: Cluster }>>) => {
   const view = leadersView(metas, unreported(survey))
   return view.peers.length + 1 === metaSizeOf(survey) ? view : leadersView(metas)
 }
 
 /** The servers that take clients, but whose reports do not arrive, as when the entry has no route to them. */
-export const unreported = ({ contacts, system }: NatsSurvey): ReadonlyArray<string> =>
+export const unreported = ({ contacts, system }: Look): ReadonlyArray<string> =>
   (system === undefined ? [] : contacts)
     .flatMap(({ info, silence }) =>
       info?.jetstream === true && silence === undefined ? [info.server_name] : []
@@ -57,15 +57,12 @@ export const unreported = ({ contacts, system }: NatsSurvey): ReadonlyArray<stri
     .filter((name) => !(system?.jetStream ?? []).some(({ server }) => server.name === name))
 
 /** A leader that has restarted knows a dead server only by its peer id, while other leaders still know its name. */
-const withNames = (
-  { contacts, nameOfPeer }: NatsSurvey,
-  assets: ReadonlyArray<Asset>
-): ReadonlyArray<Asset> => {
+const withNames = ({ contacts, nameOfPeer }: Look, assets: ReadonlyArray<Asset>): ReadonlyArray<Asset> => {
   const greeted = contacts.flatMap(({ info }) => info?.server_name ?? [])
   const names = new Map<string, string>()
   for (const { name, peer } of assets.flatMap(({ peers }) => peers))
     if (peer !== undefined && (peer !== name || !names.has(peer)))
-      names.set(peer, peer === name ? (nameOfPeer?.(peer, greeted) ?? peer) : name)
+      names.set(peer, peer === name ? nameOfPeer(peer, greeted) : name)
   const renamed = (one: Peer): Peer => ({ ...one, name: names.get(one.name) ?? one.name })
   return assets.map((asset) =>
     asset.peers.some(({ name }) => names.has(name))
@@ -84,11 +81,11 @@ export const holdersOf = ({ leader, peers }: Asset): ReadonlyArray<string> =>
   [...(leader === undefined ? [] : [leader]), ...peers.map(({ name }) => name)].toSorted()
 
 /** How many voters the meta group has; 0 if that is not known. */
-export const metaSizeOf = ({ system }: NatsSurvey): number =>
+export const metaSizeOf = ({ system }: Look): number =>
   Math.max(0, ...(system?.jetStream ?? []).map(({ data }) => data.meta_cluster?.cluster_size ?? 0))
 
 /** Whether this is a meta group without a leader that has more or fewer voters than the servers name. Then a count of those that run proves nothing. */
-export const hasUncertainVoters = (survey: NatsSurvey, { kind, leader, peers }: Asset): boolean => {
+export const hasUncertainVoters = (survey: Look, { kind, leader, peers }: Asset): boolean => {
   const { streams } = survey
   const size = metaSizeOf(survey)
   const isLeaderless = leader === undefined && "failure" in streams && streams.failure === "noMetaLeader"
@@ -117,7 +114,7 @@ const named = (one: Peer): Peer =>
 const peersOf = (cluster: Cluster | null | undefined): ReadonlyArray<Peer> =>
   (cluster?.replicas ?? []).map(named)
 
-const listedAssets = ({ consumers, entry, streams }: NatsSurvey): ReadonlyArray<Asset> => {
+const listedAssets = ({ consumers, entry, streams }: Look): ReadonlyArray<Asset> => {
   const assetOf = (name: string, listed: Consumer | Stream): Asset => ({
     name,
     ...("state" in listed ? { kind: "stream", stream: listed } : { kind: "consumer", consumer: listed }),

@@ -1,5 +1,6 @@
 /** What is wrong with JetStream as a whole, or on one server. */
 import type { EngineMember, Finding } from "../../../EngineReading.ts"
+import type { ListFailure, Listing } from "../NatsSurvey.ts"
 import {
   type Asset,
   hasUncertainVoters,
@@ -11,7 +12,7 @@ import {
   unreported
 } from "./assets.ts"
 import { errorsOf, healthFindings, isAboutOff } from "./healthFindings.ts"
-import type { ListFailure, Listing, NatsSurvey } from "./NatsSurvey.ts"
+import type { Look } from "./Look.ts"
 import { unnamedContacts } from "./servers.ts"
 import { graceMillis, millisOf, namesOf, perStream, subjectOf } from "./streamFindings.ts"
 
@@ -20,10 +21,10 @@ const pendingMax = 5000
 
 /** The findings about the servers and the API. A `later` survey tells whether a failed health check lasts. */
 export const clusterFindings = (
-  survey: NatsSurvey,
+  survey: Look,
   members: ReadonlyArray<EngineMember>,
   assets: ReadonlyArray<Asset>,
-  later: NatsSurvey | undefined
+  later: Look | undefined
 ): ReadonlyArray<Finding> => [
   ...("failure" in survey.streams ? apiFindings(survey, survey.streams, members, assets) : []),
   ...unlistedConsumers(survey, members),
@@ -48,7 +49,7 @@ export const clusterFindings = (
 ]
 
 /** The members that run, but not JetStream. */
-export const withoutJetStream = ({ contacts, system }: NatsSurvey, members: ReadonlyArray<EngineMember>) =>
+export const withoutJetStream = ({ contacts, system }: Look, members: ReadonlyArray<EngineMember>) =>
   members
     .filter(({ name, silence }) => {
       const report = system?.jetStream.find(({ server }) => server.name === name)
@@ -61,7 +62,7 @@ export const withoutJetStream = ({ contacts, system }: NatsSurvey, members: Read
     .map(({ name }) => name)
 
 /** Without a list, only the system account shows which servers should run JetStream. */
-const maybeTurnedOff = (survey: NatsSurvey): ReadonlyArray<string> =>
+const maybeTurnedOff = (survey: Look): ReadonlyArray<string> =>
   "failure" in survey.streams
     ? routedServers(survey)
         .filter(({ jetstream }) => jetstream !== true)
@@ -70,7 +71,7 @@ const maybeTurnedOff = (survey: NatsSurvey): ReadonlyArray<string> =>
     : []
 
 const apiFindings = (
-  survey: NatsSurvey,
+  survey: Look,
   { detail, failure }: ListFailure,
   members: ReadonlyArray<EngineMember>,
   assets: ReadonlyArray<Asset>
@@ -117,7 +118,7 @@ const apiFindings = (
 }
 
 const unlistedConsumers = (
-  { consumers }: NatsSurvey,
+  { consumers }: Look,
   members: ReadonlyArray<EngineMember>
 ): ReadonlyArray<Finding> => {
   const failed = Map.groupBy(consumers, ([, listing]) => "failure" in listing && listing.failure)
@@ -147,7 +148,7 @@ const unlistedConsumers = (
 
 /** Where a stream's consumers could not be listed, only their count shows that some are missing. */
 const unreportedConsumers = (
-  { consumers, streams }: NatsSurvey,
+  { consumers, streams }: Look,
   members: ReadonlyArray<EngineMember>,
   assets: ReadonlyArray<Asset>
 ): ReadonlyArray<Finding> => {
@@ -173,7 +174,7 @@ const unreportedConsumers = (
 }
 
 const silentAssets = (
-  survey: NatsSurvey,
+  survey: Look,
   members: ReadonlyArray<EngineMember>,
   assets: ReadonlyArray<Asset>
 ): ReadonlyArray<Finding> => {
@@ -236,7 +237,7 @@ const silentAssets = (
  * not listed was created or deleted between the two answers.
  */
 const orphans = (
-  { account, streams, system }: NatsSurvey,
+  { account, streams, system }: Look,
   assets: ReadonlyArray<Asset>
 ): ReadonlyArray<Finding> => {
   if (account === undefined || !("found" in streams)) return []
@@ -269,7 +270,7 @@ const orphans = (
 }
 
 /** A new cluster looks the same as one that no longer finds its data. */
-const noStreams = ({ streams, system }: NatsSurvey, assets: ReadonlyArray<Asset>): ReadonlyArray<Finding> =>
+const noStreams = ({ streams, system }: Look, assets: ReadonlyArray<Asset>): ReadonlyArray<Finding> =>
   system === undefined ||
   !("found" in streams) ||
   streams.silent.length > 0 ||
@@ -291,7 +292,7 @@ const renameDeletes =
 
 /** JetStream knows a server by its name. Under a new one it is no peer, or one without streams, and its old name stays behind as a voter that is down. */
 const renamedServers = (
-  survey: NatsSurvey,
+  survey: Look,
   members: ReadonlyArray<EngineMember>,
   assets: ReadonlyArray<Asset>
 ): ReadonlyArray<Finding> => {
@@ -330,7 +331,7 @@ const renamedServers = (
 }
 
 /** A server that was removed turns JetStream off. If it was down then, it comes back with JetStream on, and gets no copies. A new one joins within seconds. */
-const outsiders = (survey: NatsSurvey, members: ReadonlyArray<EngineMember>): ReadonlyArray<Finding> => {
+const outsiders = (survey: Look, members: ReadonlyArray<EngineMember>): ReadonlyArray<Finding> => {
   const running = routedServers(survey).flatMap(({ jetstream, server_name }) =>
     jetstream === true || errorsOf(survey, server_name).some(isAboutOff) ? [server_name] : []
   )
@@ -348,13 +349,13 @@ const outsiders = (survey: NatsSurvey, members: ReadonlyArray<EngineMember>): Re
     }))
 }
 
-const routedServers = ({ contacts, entry }: NatsSurvey) =>
+const routedServers = ({ contacts, entry }: Look) =>
   contacts.flatMap(({ info }) =>
     info?.cluster !== undefined && info.cluster === entry?.cluster ? [info] : []
   )
 
 /** A request that names a domain reaches only the servers that have it. */
-const otherDomains = (survey: NatsSurvey): ReadonlyArray<Finding> => {
+const otherDomains = (survey: Look): ReadonlyArray<Finding> => {
   const running = routedServers(survey).filter(({ jetstream }) => jetstream === true)
   const [, ...rare] = [...Map.groupBy(running, ({ domain }) => domain).values()].toSorted(
     (a, b) => b.length - a.length
@@ -368,7 +369,7 @@ const otherDomains = (survey: NatsSurvey): ReadonlyArray<Finding> => {
   }))
 }
 
-const duplicateNames = ({ contacts }: NatsSurvey): ReadonlyArray<Finding> =>
+const duplicateNames = ({ contacts }: Look): ReadonlyArray<Finding> =>
   [...Map.groupBy(contacts, ({ info }) => info?.server_name)].flatMap(([name, same]) =>
     name === undefined || new Set(same.map(({ info }) => info?.server_id)).size < 2
       ? []
@@ -384,7 +385,7 @@ const duplicateNames = ({ contacts }: NatsSurvey): ReadonlyArray<Finding> =>
         ]
   )
 
-const backlog = ({ system }: NatsSurvey): ReadonlyArray<Finding> =>
+const backlog = ({ system }: Look): ReadonlyArray<Finding> =>
   (system?.jetStream ?? [])
     .filter(({ data }) => (data.meta_cluster?.pending ?? 0) > pendingMax)
     .map(({ server: { name } }) => ({

@@ -1,7 +1,7 @@
 /** Servers that fail their own health check. */
 import type { Finding } from "../../../EngineReading.ts"
 import { type Asset, unreported } from "./assets.ts"
-import type { NatsSurvey } from "./NatsSurvey.ts"
+import type { Look } from "./Look.ts"
 import { graceMillis } from "./streamFindings.ts"
 
 /** The states of the copies show these already, and with less flicker. Any error of a stream begins with "is not current". */
@@ -15,7 +15,7 @@ const lacksRoom = /assignment error: insufficient storage resources/
 export const isAboutOff = (error: string): boolean => error.includes("(10076)")
 
 /** The errors of this server's health check, sorted. */
-export const errorsOf = ({ system }: NatsSurvey, name: string): ReadonlyArray<string> =>
+export const errorsOf = ({ system }: Look, name: string): ReadonlyArray<string> =>
   (system?.health.find(({ server }) => server.name === name)?.data.errors ?? [])
     .flatMap(({ error }) => error ?? [])
     .toSorted()
@@ -42,7 +42,7 @@ const healthRemedy = (error: string): string => {
 }
 
 /** The error names only the streams that the server misses, and its log says nothing. */
-const missingAccount = ({ system }: NatsSurvey, name: string, error: string) => {
+const missingAccount = ({ system }: Look, name: string, error: string) => {
   const account = /^JetStream (?:account|stream|consumer) '(.+?)(?: > |')/.exec(error)?.[1]
   const report = system?.jetStream.find(({ server }) => server.name === name)?.data
   if (account === undefined || report === undefined || report.disabled === true) return undefined
@@ -56,7 +56,7 @@ const missingAccount = ({ system }: NatsSurvey, name: string, error: string) => 
 }
 
 /** The stream that an error is about, and the servers that report a copy of it. */
-const streamIn = ({ system }: NatsSurvey, error: string) => {
+const streamIn = ({ system }: Look, error: string) => {
   const [, account, stream] = /^JetStream stream '(.+?) > (.+?)'/.exec(error) ?? []
   const holders = (system?.jetStream ?? []).filter(({ data }) =>
     (data.account_details ?? [])
@@ -67,11 +67,11 @@ const streamIn = ({ system }: NatsSurvey, error: string) => {
 }
 
 /** A server that restarts with less room than a stream's `max_bytes` complains, but goes on with the copy that it has. */
-const stillServes = (survey: NatsSurvey, name: string, error: string): boolean =>
+const stillServes = (survey: Look, name: string, error: string): boolean =>
   lacksRoom.test(error) && streamIn(survey, error).holders.includes(name)
 
 /** A stream that its only server could not load is in no report, and so is no group. One that it cannot write looks healthy there. */
-const lostStream = (survey: NatsSurvey, name: string, errors: ReadonlyArray<string>): string | undefined =>
+const lostStream = (survey: Look, name: string, errors: ReadonlyArray<string>): string | undefined =>
   errors
     .map((error) => ({ ...streamIn(survey, error), isUnwritable: error.includes("write error") }))
     .find(
@@ -85,7 +85,7 @@ const lostStream = (survey: NatsSurvey, name: string, errors: ReadonlyArray<stri
 const errorsMax = 20
 
 /** A `later` survey tells whether a failure lasts. */
-export const healthFindings = (survey: NatsSurvey, later: NatsSurvey | undefined): ReadonlyArray<Finding> =>
+export const healthFindings = (survey: Look, later: Look | undefined): ReadonlyArray<Finding> =>
   (survey.system?.health ?? []).flatMap(({ server: { name } }): ReadonlyArray<Finding> => {
     const errors = errorsOf(survey, name).filter((error) => !aboutProgress.test(error) && !isAboutOff(error))
     const again = new Set(later === undefined ? [] : errorsOf(later, name))

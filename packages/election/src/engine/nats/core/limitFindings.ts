@@ -2,7 +2,7 @@
 import type { Finding } from "../../../EngineReading.ts"
 import type { AccountReport, JetStreamReport, ServerReport, Stream } from "../reports.ts"
 import { type Asset, holdersOf } from "./assets.ts"
-import type { NatsSurvey } from "./NatsSurvey.ts"
+import type { Look } from "./Look.ts"
 import { isFull } from "./servers.ts"
 import { millisOf, perStream, type StreamFault } from "./streamFindings.ts"
 
@@ -18,7 +18,7 @@ const stores = [
 ] as const
 
 /** The findings about limits. */
-export const limitFindings = (survey: NatsSurvey, assets: ReadonlyArray<Asset>): ReadonlyArray<Finding> => [
+export const limitFindings = (survey: Look, assets: ReadonlyArray<Asset>): ReadonlyArray<Finding> => [
   ...sparingFollowers((survey.system?.jetStream ?? []).flatMap(serverStorage), assets),
   ...(survey.limits === undefined ? [] : accountLimits(survey.limits, assets)),
   ...perStream(assets, streamLimit),
@@ -206,7 +206,7 @@ const streamLimit = (stream: Stream) => {
 
 /** The account's limit is for each of its streams. A limit of one is a way to keep a second reader out. */
 const consumerLimit =
-  ({ limits }: NatsSurvey) =>
+  ({ limits }: Look) =>
   ({ config, state }: Stream, { name }: Asset): StreamFault | undefined => {
     const ofAccount =
       name === config.name ? (limits?.tiers?.[`R${config.num_replicas}`] ?? limits) : undefined
@@ -222,7 +222,7 @@ const consumerLimit =
     }
   }
 
-const connectionLimits = ({ contacts, system }: NatsSurvey): ReadonlyArray<Finding> => {
+const connectionLimits = ({ contacts, system }: Look): ReadonlyArray<Finding> => {
   const shares = new Map([
     ...(system?.servers ?? []).map(
       ({ data: { connections = 0, max_connections = 0 }, server }) =>

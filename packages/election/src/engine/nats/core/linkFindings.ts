@@ -2,11 +2,11 @@
 import type { EngineMember, Finding } from "../../../EngineReading.ts"
 import type { ServerInfo } from "../greeting.ts"
 import { type Asset, isHeard, unreported } from "./assets.ts"
-import type { NatsSurvey } from "./NatsSurvey.ts"
+import type { Look } from "./Look.ts"
 import { namesOf } from "./streamFindings.ts"
 
 /** The findings about routes, leaf nodes and dropped connections. */
-export const linkFindings = (survey: NatsSurvey): ReadonlyArray<Finding> => [
+export const linkFindings = (survey: Look): ReadonlyArray<Finding> => [
   ...([missingRoutes, strays, tooFewRoutes].map((rule) => rule(survey)).find(({ length }) => length > 0) ??
     []),
   ...leafNodes(survey),
@@ -34,13 +34,13 @@ const deadRoute = (members: ReadonlyArray<string>, others: string): Finding => (
  * The ids of the servers that hear another one, and are heard by it. Only their silence proves something: after a reload of its configuration,
  * a server misses roll calls over routes that work.
  */
-export const inTouch = ({ heardBy = new Map() }: Pick<NatsSurvey, "heardBy">): ReadonlyArray<string> =>
+export const inTouch = ({ heardBy = new Map() }: Pick<Look, "heardBy">): ReadonlyArray<string> =>
   [...heardBy].flatMap(([id, heard]) =>
     [...heardBy].some(([other, theirs]) => other !== id && heard.has(other) && theirs.has(id)) ? [id] : []
   )
 
 /** A server advertises the client addresses of exactly those servers that it has a route to. A listed route may still carry nothing. */
-const missingRoutes = ({ contacts, entry, heardBy }: NatsSurvey): ReadonlyArray<Finding> => {
+const missingRoutes = ({ contacts, entry, heardBy }: Look): ReadonlyArray<Finding> => {
   const running = contacts.flatMap(({ address, info, silence }) =>
     info === undefined || silence !== undefined || info.cluster !== entry?.cluster
       ? []
@@ -77,17 +77,17 @@ const missingRoutes = ({ contacts, entry, heardBy }: NatsSurvey): ReadonlyArray<
 }
 
 /** The servers that have routes only to those that have reported. */
-const withoutOtherRoutes = ({ entry, system }: NatsSurvey): ReadonlyArray<string> => {
+const withoutOtherRoutes = ({ entry, system }: Look): ReadonlyArray<string> => {
   const near = (system?.servers ?? []).filter(({ server }) => server.cluster === entry?.cluster)
   return near.flatMap(({ data, server }) => ((data.remotes ?? Infinity) < near.length ? [server.name] : []))
 }
 
 /** The servers that run, and that the entry has no route to. */
-const unrouted = (survey: NatsSurvey): ReadonlyArray<string> =>
+const unrouted = (survey: Look): ReadonlyArray<string> =>
   withoutOtherRoutes(survey).includes(survey.entry?.server_name ?? "") ? unreported(survey) : []
 
 /** Where the servers advertise nothing. */
-const strays = (survey: NatsSurvey): ReadonlyArray<Finding> => {
+const strays = (survey: Look): ReadonlyArray<Finding> => {
   const { contacts, entry } = survey
   return unrouted(survey)
     .filter((name) =>
@@ -98,7 +98,7 @@ const strays = (survey: NatsSurvey): ReadonlyArray<Finding> => {
     )
 }
 
-const tooFewRoutes = ({ system }: NatsSurvey): ReadonlyArray<Finding> => {
+const tooFewRoutes = ({ system }: Look): ReadonlyArray<Finding> => {
   const all = system?.servers ?? []
   const names = all
     .filter(
@@ -114,7 +114,7 @@ const tooFewRoutes = ({ system }: NatsSurvey): ReadonlyArray<Finding> => {
 
 /** Servers without a meta leader cannot tell whether the others are down, or have a leader without them. */
 export const isolation = (
-  survey: NatsSurvey,
+  survey: Look,
   members: ReadonlyArray<EngineMember>,
   meta: Asset | undefined
 ): Finding | undefined => {
@@ -132,7 +132,7 @@ export const isolation = (
   )
 }
 
-const withoutLeader = (survey: NatsSurvey, members: ReadonlyArray<EngineMember>) => {
+const withoutLeader = (survey: Look, members: ReadonlyArray<EngineMember>) => {
   const { entry, streams, system } = survey
   const isLed =
     system?.jetStream.some(({ data, server }) => data.meta_cluster?.leader === server.name) ?? false
@@ -143,7 +143,7 @@ const withoutLeader = (survey: NatsSurvey, members: ReadonlyArray<EngineMember>)
 }
 
 /** Routes whose packets are dropped stay open for a while, and a former meta leader still lists the streams. */
-const outnumbered = (survey: NatsSurvey, meta: Asset | undefined) => {
+const outnumbered = (survey: Look, meta: Asset | undefined) => {
   const near = (survey.system?.jetStream ?? []).map(({ server }) => server.name)
   const far = unreported(survey)
   const isInTouch =
@@ -159,7 +159,7 @@ const outnumbered = (survey: NatsSurvey, meta: Asset | undefined) => {
 
 const compare = "compare the cluster blocks, and check the routes' certificates and the network"
 
-const apart = (survey: NatsSurvey, { cluster }: ServerInfo) => {
+const apart = (survey: Look, { cluster }: ServerInfo) => {
   const [near, far] = [(survey.system?.jetStream ?? []).map(({ server }) => server.name), unrouted(survey)]
   const other = survey.contacts.find(({ info }) => far.includes(info?.server_name ?? ""))
   const theirs = other?.info?.cluster ?? "not set"
@@ -172,7 +172,7 @@ const apart = (survey: NatsSurvey, { cluster }: ServerInfo) => {
 }
 
 const alone = (
-  { system }: NatsSurvey,
+  { system }: Look,
   { connect_urls, server_name: name }: ServerInfo,
   members: ReadonlyArray<EngineMember>
 ) => {
@@ -186,7 +186,7 @@ const alone = (
     : undefined
 }
 
-const leafNodes = ({ system }: NatsSurvey): ReadonlyArray<Finding> =>
+const leafNodes = ({ system }: Look): ReadonlyArray<Finding> =>
   (system?.servers ?? [])
     .filter(({ data }) => (data.leafnodes ?? Infinity) < (data.leaf?.remotes ?? []).length)
     .map(({ server: { name } }) => ({
@@ -199,7 +199,7 @@ const leafNodes = ({ system }: NatsSurvey): ReadonlyArray<Finding> =>
       remedy: "its log says why; meanwhile have it step down from the streams and consumers that it leads"
     }))
 
-const slowConsumers = ({ system }: NatsSurvey): ReadonlyArray<Finding> =>
+const slowConsumers = ({ system }: Look): ReadonlyArray<Finding> =>
   (system?.servers ?? [])
     .filter(({ data }) => (data.slow_consumers ?? 0) > 0)
     .map(({ data, server: { name } }) => ({

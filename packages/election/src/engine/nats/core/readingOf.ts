@@ -13,7 +13,7 @@ import { differingCopies } from "./differingCopies.ts"
 import { errorsOf, isAbout } from "./healthFindings.ts"
 import { limitFindings } from "./limitFindings.ts"
 import { inTouch, isolation, linkFindings } from "./linkFindings.ts"
-import type { NatsSurvey } from "./NatsSurvey.ts"
+import type { Look } from "./Look.ts"
 import { fits } from "./placement.ts"
 import { membersOf, unnamedContacts } from "./servers.ts"
 import { isIdle, streamFindings } from "./streamFindings.ts"
@@ -22,7 +22,7 @@ import { isIdle, streamFindings } from "./streamFindings.ts"
 const lagMax = 100
 
 /** The reading of a NATS cluster. A `later` survey tells whether a fault that may pass has lasted. */
-export const readingOf = (survey: NatsSurvey, later?: NatsSurvey): EngineReading => {
+export const readingOf = (survey: Look, later?: Look): EngineReading => {
   const assets = assetsOf(survey)
   const members = membersOf(survey, assets)
   const off = withoutJetStream(survey, members)
@@ -76,7 +76,7 @@ const isRunning = ({ isReachedByPeers, silence }: EngineMember): boolean =>
   silence.cause === "certificate"
 
 const groupOf = (
-  survey: NatsSurvey,
+  survey: Look,
   asset: Asset,
   up: ReadonlySet<string>,
   stuck: ReadonlySet<string>
@@ -115,11 +115,7 @@ const groupOf = (
 }
 
 /** A rescue lowers the meta group's quorum. Without these servers, which are down, a majority is that quorum. */
-const excusedByRescue = (
-  { system }: NatsSurvey,
-  meta: Asset,
-  up: ReadonlySet<string>
-): ReadonlyArray<string> => {
+const excusedByRescue = ({ system }: Look, meta: Asset, up: ReadonlySet<string>): ReadonlyArray<string> => {
   const leading = system?.jetStream.find(({ server }) => server.name === meta.leader)
   const quorum = leading?.data.meta_cluster?.quorum_needed ?? Infinity
   const voters = holdersOf(meta)
@@ -127,13 +123,13 @@ const excusedByRescue = (
 }
 
 /** Whether a small lag is more than writes in flight: there are none, or the server's own health check says so. */
-const isStalled = (survey: NatsSurvey, asset: Asset, member: string): boolean => {
+const isStalled = (survey: Look, asset: Asset, member: string): boolean => {
   const isQuiet = asset.consumer === undefined ? isIdle(asset) : isResting(asset.consumer)
   return isQuiet || errorsOf(survey, member).some((error) => isAbout(asset, error))
 }
 
 const candidatesOf = (
-  { system }: NatsSurvey,
+  { system }: Look,
   asset: Asset,
   up: ReadonlySet<string>
 ): ReadonlyArray<string> | undefined => {
@@ -159,12 +155,12 @@ const assumedMeta = (members: ReadonlyArray<EngineMember>, up: ReadonlySet<strin
 })
 
 /** With two servers, a dead route ends the quorum, which shows by itself. */
-const hasUncheckedRoutes = ({ heardBy }: NatsSurvey, members: ReadonlyArray<EngineMember>): boolean => {
+const hasUncheckedRoutes = ({ heardBy }: Look, members: ReadonlyArray<EngineMember>): boolean => {
   const running = members.filter(isRunning).length
   return running > 2 && ((heardBy?.size ?? 0) < running || inTouch({ heardBy }).length < running - 1)
 }
 
-const uncheckedOf = (survey: NatsSurvey, members: ReadonlyArray<EngineMember>): ReadonlyArray<Unchecked> => {
+const uncheckedOf = (survey: Look, members: ReadonlyArray<EngineMember>): ReadonlyArray<Unchecked> => {
   const { consumers, entry, limits, streams, system } = survey
   if (entry === undefined) return []
   const unreached = unnamedContacts(survey, members).map(({ address }) => address)

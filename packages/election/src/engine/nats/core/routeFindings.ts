@@ -1,7 +1,7 @@
 /** Why servers that run have no route, as far as their route ports show it. */
 import type { Finding } from "../../../EngineReading.ts"
 import { peerCertificateFindings } from "../../raft/core/certificateFindings.ts"
-import type { RoutePort } from "./NatsSurvey.ts"
+import type { RoutePort } from "./Look.ts"
 import { namesOf } from "./streamFindings.ts"
 
 /** `known` are the other findings. A server may skip the checks of a certificate, so a misfit counts only where a route is missing. */

@@ -1,13 +1,14 @@
 /** The servers of an inspection, and why some of them are silent. */
 import type { EngineMember, MemberSilence } from "../../../EngineReading.ts"
+import type { Contact } from "../NatsSurvey.ts"
 import { type Asset, holdersOf, isHeard } from "./assets.ts"
-import type { Contact, NatsSurvey } from "./NatsSurvey.ts"
+import type { Look } from "./Look.ts"
 
 /** A server at its limit of connections runs, and has a finding of its own. */
 export const isFull = ({ silence }: Contact): boolean => /maximum connections/i.test(silence?.detail ?? "")
 
 /** The servers that run JetStream, or should, sorted by name. */
-export const membersOf = (survey: NatsSurvey, assets: ReadonlyArray<Asset>): ReadonlyArray<EngineMember> => {
+export const membersOf = (survey: Look, assets: ReadonlyArray<Asset>): ReadonlyArray<EngineMember> => {
   const heard = heardFrom(survey, assets)
   const members = namesOf(survey, assets).map((name) => memberOf(survey, name, heard.has(name)))
   return withUnnamed(survey, members).toSorted((a, b) => (a.name < b.name ? -1 : 1))
@@ -18,10 +19,7 @@ export const membersOf = (survey: NatsSurvey, assets: ReadonlyArray<Asset>): Rea
  * so it does not count for a server that the cluster has stopped advertising, which it does as soon as the route closes. The other
  * clusters of a supercluster are never advertised.
  */
-const heardFrom = (
-  { contacts, entry, system }: NatsSurvey,
-  assets: ReadonlyArray<Asset>
-): ReadonlySet<string> => {
+const heardFrom = ({ contacts, entry, system }: Look, assets: ReadonlyArray<Asset>): ReadonlySet<string> => {
   if (system !== undefined) return new Set(system.jetStream.map(({ server }) => server.name))
   const areAllNamed =
     (entry?.connect_urls ?? []).length > 0 && contacts.every(({ info }) => info !== undefined)
@@ -43,7 +41,7 @@ const heardFrom = (
 }
 
 const namesOf = (
-  { contacts, entry, remembered }: NatsSurvey,
+  { contacts, entry, remembered }: Look,
   assets: ReadonlyArray<Asset>
 ): ReadonlyArray<string> => {
   const meta = assets.find(({ kind }) => kind === "group")
@@ -64,7 +62,7 @@ const remedyFor = ({ cause }: MemberSilence, greeting: Contact["info"]) =>
       }
     : {}
 
-const contactOf = (survey: NatsSurvey, name: string): Contact | undefined => {
+const contactOf = (survey: Look, name: string): Contact | undefined => {
   const { contacts, remembered } = survey
   const own = contacts.filter(({ info }) => info?.server_name === name)
   return (
@@ -74,7 +72,7 @@ const contactOf = (survey: NatsSurvey, name: string): Contact | undefined => {
   )
 }
 
-const memberOf = (survey: NatsSurvey, name: string, isHeardFrom: boolean): EngineMember => {
+const memberOf = (survey: Look, name: string, isHeardFrom: boolean): EngineMember => {
   const { contacts, system } = survey
   const contact = contactOf(survey, name)
   const greeting = contacts.find(({ info }) => info?.server_name === name)?.info
@@ -92,7 +90,7 @@ const memberOf = (survey: NatsSurvey, name: string, isHeardFrom: boolean): Engin
 }
 
 const silenceAt = (
-  { entry }: NatsSurvey,
+  { entry }: Look,
   name: string,
   contact: Contact | undefined,
   isHeardFrom: boolean
@@ -114,10 +112,7 @@ const silenceAt = (
  * A server that hangs does not say its name, and one that is dead is no longer advertised. An address at which nothing answers belongs to the
  * server that is missing, if there is only one of each. With several, they share the cause if they agree on it.
  */
-const withUnnamed = (
-  survey: NatsSurvey,
-  members: ReadonlyArray<EngineMember>
-): ReadonlyArray<EngineMember> => {
+const withUnnamed = (survey: Look, members: ReadonlyArray<EngineMember>): ReadonlyArray<EngineMember> => {
   const addressless = members.filter(({ address }) => address === undefined)
   const down = addressless.filter(({ silence }) => silence !== undefined)
   // The address may as well be that of a server that only its clients cannot reach.
@@ -140,19 +135,19 @@ const withUnnamed = (
 
 /** The advertised addresses at which nothing answers, and that belong to no known server. */
 export const unnamedContacts = (
-  { contacts }: NatsSurvey,
+  { contacts }: Look,
   members: ReadonlyArray<EngineMember>
 ): ReadonlyArray<Contact> =>
   contacts.filter(
     ({ address, info }) => info === undefined && !members.some((member) => member.address === address)
   )
 
-const listeningAddress = ({ system }: NatsSurvey, name: string): string | undefined => {
+const listeningAddress = ({ system }: Look, name: string): string | undefined => {
   const data = system?.servers.find(({ server }) => server.name === name)?.data
   return data && `${data.host}:${data.port}`
 }
 
-const listeningHost = ({ system }: NatsSurvey, name: string): string | undefined => {
+const listeningHost = ({ system }: Look, name: string): string | undefined => {
   const host = system?.servers.find(({ server }) => server.name === name)?.data.host
   return host === "0.0.0.0" || host === "::" ? undefined : host
 }
@@ -160,3 +155,9 @@ const listeningHost = ({ system }: NatsSurvey, name: string): string | undefined
 /** NATS has no zones of its own; its manual uses the tag `az:NAME`. */
 const zoneOf = (tags: ReadonlyArray<string>): string | undefined =>
   tags.map((tag) => /^(?:az|zone):(.+)$/i.exec(tag)?.[1]).find((zone) => zone !== undefined)
+
+/** The servers that are silent, and whose address is not known. */
+export const missingServers = (members: ReadonlyArray<EngineMember>): ReadonlyArray<string> =>
+  members.flatMap(({ address, name, silence }) =>
+    address === undefined && silence?.cause === "unknown" ? [name] : []
+  )

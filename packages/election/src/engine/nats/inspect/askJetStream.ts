@@ -4,16 +4,10 @@ import { Duration, Effect, Result } from "effect"
 import { isAssetName, type NatsGroup, type NatsRequest } from "../../../core/natsGroups.ts"
 import type { NatsSilence } from "../connections.ts"
 import { hasUnreportedConsumers, isHeard } from "../core/assets.ts"
-import {
-  isSameServer,
-  type JetStreamAnswers,
-  type ListFailure,
-  type Listing,
-  ownReports,
-  type SystemReports
-} from "../core/NatsSurvey.ts"
+import { isSameServer, ownReports } from "../core/ownReports.ts"
 import type { Driver } from "../driver.ts"
 import type { ServerInfo } from "../greeting.ts"
+import type { JetStreamAnswers, ListFailure, Listing, SystemReports } from "../NatsSurvey.ts"
 import {
   AccountReport,
   Consumer,
@@ -217,8 +211,8 @@ const listConsumers = (inquiry: Inquiry, streams: ReadonlyArray<Stream>) =>
       // One server has no leaders to lose, so its consumers are not worth a wait.
       if (index >= concurrency && inquiry.server.cluster === undefined) return [stream, noTime] as const
       // With all its servers up, a consumer that has just expired is the likelier cause of a wait.
-      const patience = (cluster?.replicas ?? []).every(isHeard) ? listTimeout : reportTimeout
-      const isLate = Duration.isLessThan(yield* inquiry.left, patience)
+      const wait = (cluster?.replicas ?? []).every(isHeard) ? listTimeout : reportTimeout
+      const isLate = Duration.isLessThan(yield* inquiry.left, wait)
       const pages = yield* Effect.result(
         readPages(inquiry, (offset) => ({ _tag: "ConsumerList", stream, offset }), 1)
       )
@@ -259,10 +253,16 @@ const askServers = Effect.fnUntraced(function* (
   return { jetStream, servers: servers.filter(isOurs), health: health.filter(isOurs) }
 })
 
-const haveAllAnswered = (reports: ReadonlyArray<JetStreamReport>, { cluster }: ServerInfo): boolean => {
+const haveAllAnswered = (
+  reports: ReadonlyArray<JetStreamReport>,
+  { cluster, connect_urls = [] }: ServerInfo
+): boolean => {
   const meta = reports.find(({ data, server }) => data.meta_cluster?.leader === server.name)?.data
     .meta_cluster
-  if (meta === undefined) return cluster === undefined && reports.length > 0
+  if (cluster === undefined && meta === undefined) return reports.length > 0
+  // Without JetStream, only the advertised addresses tell how many servers there are.
+  if (meta === undefined)
+    return reports.length === connect_urls.length && reports.every(({ data }) => data.disabled === true)
   return (meta.replicas ?? []).every(({ name }) => reports.some(({ server }) => server.name === name))
 }
 

@@ -1,7 +1,7 @@
 /** Asks by way of each server which servers answer. A route that drops its packets stays listed for a minute or more, and only this shows it. */
 import { Duration, Effect, Fiber } from "effect"
 
-import type { Contact, NatsSurvey } from "../core/NatsSurvey.ts"
+import type { Contact, NatsLook } from "../NatsSurvey.ts"
 import { decoderOf, RollCallReply } from "../reports.ts"
 import type { Inquiry } from "./askJetStream.ts"
 
@@ -15,7 +15,7 @@ const decodeReply = decoderOf(RollCallReply)
 export const rollCall = Effect.fnUntraced(function* (
   { driver, left, optional, server }: Omit<Inquiry, "address" | "routed">,
   attempts: ReadonlyArray<Fiber.Fiber<Contact>>
-): Effect.fn.Return<NatsSurvey["heardBy"]> {
+): Effect.fn.Return<NatsLook["heardBy"]> {
   const contacts = yield* Fiber.joinAll(attempts)
   const addresses = new Map(
     contacts.flatMap(({ address, info, silence }) =>
@@ -27,9 +27,10 @@ export const rollCall = Effect.fnUntraced(function* (
   if (addresses.size < serversMin || addresses.size > serversMax) return undefined
   if (Duration.isLessThan(yield* left, replyTimeout)) return undefined
   const callAt = Effect.fnUntraced(function* ([id, address]: readonly [string, string]) {
-    const heard = new Set<string | undefined>()
+    const heard = new Set<string>()
     const add = (replies: ReadonlyArray<string>) => {
-      heard.add(decodeReply(replies.at(-1) ?? "")?.server.id)
+      const sender = decodeReply(replies.at(-1) ?? "")?.server.id
+      if (sender !== undefined) heard.add(sender)
       return [...addresses.keys()].every((other) => heard.has(other))
     }
     const asking = driver.client.survey({ _tag: "RollCall" }, replyTimeout, add, address)

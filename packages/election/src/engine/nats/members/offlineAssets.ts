@@ -29,7 +29,7 @@ export const offlineAssets = Effect.fnUntraced(
     const online = new Set(accounts.flatMap(assetsOf))
     const others = new Set(accounts.map(({ id }) => id).filter((id) => id !== account))
     // With a resolver, a server loads an account only when it needs it.
-    const hasResolver = settings.some(({ data }) => (data.trusted_operators_jwt ?? []).length > 0)
+    const hasResolver = settings.some(({ data }) => (data.trusted_operators_claim ?? []).length > 0)
     return {
       offlineSets: [...streams, ...(consumers._tag === "Some" ? consumers.value.flat() : [])]
         .map((name) => `${account}/${name}`)

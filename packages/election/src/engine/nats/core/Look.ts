@@ -1,0 +1,63 @@
+/** A look, completed with what the search of the configured ports has found. */
+import type { Contact, NatsLook, PortSearch } from "../NatsSurvey.ts"
+import { clientAddressBeside } from "./addresses.ts"
+
+/** The name behind a peer id, found with the help of known names; otherwise the id. */
+export type NameOfPeer = (id: string, names: Iterable<string>) => string
+
+/** A route port at which a server answers. */
+export interface RoutePort {
+  /** Of its server; the port's address if that is not known. */
+  readonly name: string
+  /** Empty without TLS. */
+  readonly chain: PortSearch["routes"][number]["chain"]
+}
+
+/** Without a search, it has neither dead routes nor route ports. */
+export interface Look extends NatsLook {
+  readonly nameOfPeer: NameOfPeer
+  /** The configured route addresses at which no server answers. */
+  readonly deadRoutes: ReadonlyArray<Contact>
+  /** Those at which a server does answer. */
+  readonly routePorts: ReadonlyArray<RoutePort>
+}
+
+/** A port that is silent for less than this may only be slow. */
+export const searchMillis = 1000
+
+/** Adds the routes that are dead, and those of the `missing` servers that still greet clients beside a route. */
+export const withSearch = (
+  look: Look,
+  { clients, routes, timeoutMillis }: PortSearch,
+  missing: ReadonlyArray<string>
+): Look => {
+  const dead = routes.filter(({ silence }) => silence !== undefined)
+  const certain = dead.filter(({ silence }) => silence?.cause !== "timedOut")
+  const beside = (route: Contact) => {
+    const address = clientAddressBeside(look, route.address)
+    return (contact: Contact) => contact.address === address
+  }
+  // A stranger beside the only dead route has taken the place of the only missing server.
+  const stranger = certain
+    .flatMap((route) => clients.filter(beside(route)))
+    .find(({ info }) => info !== undefined && info.cluster !== look.entry?.cluster)
+  const [name] = missing
+  if (name !== undefined && stranger !== undefined && missing.length === 1 && certain.length === 1)
+    return {
+      ...look,
+      contacts: [...look.contacts, stranger],
+      remembered: new Map([...look.remembered, [name, stranger.address]])
+    }
+  const isMissing = ({ info }: Contact) =>
+    info !== undefined && missing.some((one) => look.nameOfPeer(one, [info.server_name]) === info.server_name)
+  const nameAt = (route: Contact) =>
+    (route.info ?? [...look.contacts, ...clients].find(beside(route))?.info)?.server_name ?? route.address
+  return {
+    ...look,
+    contacts: [...look.contacts, ...clients.filter(isMissing)],
+    routePorts: routes
+      .filter(({ chain, info }) => info !== undefined || chain.length > 0)
+      .map((route) => ({ name: nameAt(route), chain: route.chain })),
+    deadRoutes: certain.length > 0 || timeoutMillis < searchMillis ? certain : dead
+  }
+}
