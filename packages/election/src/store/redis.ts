@@ -10,10 +10,10 @@ import { checkOptions, duration, timeProblem } from "@coterie/membership/options
 import { Duration, Effect, Layer, Redacted, Schema } from "effect"
 
 import { forgottenLeadsMillis, type RedisMemory, remember } from "../core/redisLease.ts"
-import { LeaseStore, type LeaseStoreError, type TakeOver } from "../LeaseStore.ts"
+import { type Holder, LeaseStore, type LeaseStoreError, type TakeOver } from "../LeaseStore.ts"
 import { makeConnect } from "./redisConnections.ts"
 import { makeRedisPrimary } from "./redisPrimary.ts"
-import { leaseScript, type Notes, readReply } from "./redisScript.ts"
+import type { Notes } from "./redisScript.ts"
 import { readRedisUrl } from "./redisUrl.ts"
 import { makeStoreCall } from "./storeCall.ts"
 
@@ -60,13 +60,19 @@ const make = Effect.fnUntraced(function* (options: typeof RedisLeaseOptions.Type
   const change: (...given: Parameters<typeof call>) => Effect.Effect<boolean, LeaseStoreError> = (...given) =>
     Effect.map(call(...given), ({ isDone }) => isDone)
 
+  /** A lease that the server has inherited may have had a later holder. Others would take its release as proof that nobody leads. */
+  const release = (name: string, by: Holder) =>
+    Effect.flatMap(waitMillisOf(name, { ttlMillis: 0 }), (waitMillis) =>
+      waitMillis > 0 ? Effect.succeed(false) : change(name, "release", [by.holder, by.epoch])
+    )
+
   return LeaseStore.of({
     system: "redis",
     read: (name) => Effect.map(call(name, "read"), ({ lease }) => lease),
     takeOver,
     waitMillis: waitMillisOf,
     renew: (name, by) => change(name, "renew", [by.holder, by.epoch]),
-    release: (name, by) => change(name, "release", [by.holder, by.epoch]),
+    release,
     notes: {
       read: (name, note) =>
         Effect.map(call(name, "readNote"), ({ notes: { byName } }) =>
@@ -96,8 +102,8 @@ const noNotes: Notes = { atMillis: 0, byName: {} }
 const makeCalls = Effect.fnUntraced(function* ({ timeout, url }: typeof RedisLeaseOptions.Type) {
   const place = readRedisUrl(Redacted.value(url))
   const timeoutMillis = Math.ceil(Duration.toMillis(timeout))
-  const connect = yield* makeConnect(place.tls, timeoutMillis)
-  const run = makeRedisPrimary(place, connect, Math.ceil(timeoutMillis / 4))
+  const connect = yield* makeConnect(place, timeoutMillis)
+  const run = makeRedisPrimary(place, connect, timeoutMillis)
   const during = makeStoreCall("redis", timeout)
   const memories = new Map<string, Remembered>()
 
@@ -111,8 +117,7 @@ const makeCalls = Effect.fnUntraced(function* ({ timeout, url }: typeof RedisLea
       const isRead = operation === "read" || operation === "readNote"
       const lost = areNotesLost && !isRead ? JSON.stringify(known.byName) : ""
       const words = [isRead ? "read" : operation, known.atMillis, lost, ...own]
-      const answered = yield* run({ source: leaseScript, key: `${place.prefix}${name}`, words })
-      const reply = yield* readReply(answered.reply, known)
+      const { confirm, reply } = yield* run({ key: `${place.prefix}${name}`, words, known })
       const nowMillis = yield* monotonicMillis
       const before = memories.get(name)
       const notes =
@@ -122,7 +127,7 @@ const makeCalls = Effect.fnUntraced(function* ({ timeout, url }: typeof RedisLea
         notes,
         areNotesLost: notes !== reply.notes
       })
-      if (reply.isDone) yield* answered.confirm(reply.replicas)
+      if (reply.isDone) yield* confirm
       return reply
     }).pipe(during(operation))
   return { call, memoryOf: (name: string): RedisMemory | undefined => memories.get(name) }

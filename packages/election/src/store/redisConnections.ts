@@ -30,7 +30,7 @@ const loadClient = Effect.promise(async () => {
 })
 
 /** Makes the connections; they close with the scope. Dies with `OptionInvalid` where `ioredis` is not installed. */
-export const makeConnect = Effect.fnUntraced(function* (tls: RedisPlace["tls"], timeoutMillis: number) {
+export const makeConnect = Effect.fnUntraced(function* ({ family, tls }: RedisPlace, timeoutMillis: number) {
   const Redis = yield* loadClient
   const open = new Map<string, { readonly send: Send; readonly close: () => void }>()
   yield* Effect.addFinalizer(() => Effect.sync(() => open.forEach(({ close }) => close())))
@@ -42,6 +42,7 @@ export const makeConnect = Effect.fnUntraced(function* (tls: RedisPlace["tls"], 
     const client = new Redis({
       host,
       port: Number(address.slice(host.length + 1)),
+      family,
       ...login,
       ...(tls === undefined ? {} : { tls: { ...(isIP(host) === 0 ? { servername: host } : {}), ...tls } }),
       ...connectionOptions,
@@ -76,13 +77,16 @@ export const makeConnect = Effect.fnUntraced(function* (tls: RedisPlace["tls"], 
   return connect
 })
 
+/** Whether the server does not offer a command to this user. Managed services each have their own words for that. */
+export const isRefusal = ({ detail }: Unauthorized | Unavailable): boolean =>
+  /^\S+ (NOPERM |ERR (?!WAIT cannot be used with replica|max number of clients))/.test(detail)
+
 /** Answers of a primary that was replaced. It keeps its connections, and only a new one follows a name or a proxy to its successor. */
 const mayBeReplaced = /^(READONLY|NOREPLICAS|MASTERDOWN|LOADING) /
 
 const connectionOptions = {
   protocol: 2,
   connectionName: "coterie",
-  family: 0,
   enableReadyCheck: false,
   maxRetriesPerRequest: 0,
   retryStrategy: null,

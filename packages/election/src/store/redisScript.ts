@@ -6,13 +6,20 @@ import type { RedisReading } from "../core/redisLease.ts"
 import type { LeaseNote } from "../LeaseStore.ts"
 
 /**
- * Arguments: the operation; the time of the notes that the caller remembers; those notes if the server has lost them; the operation's own.
+ * Arguments: the Sentinels' configuration epoch; the server that the witnesses have named to the caller; the operation; the time of the notes
+ * that the caller remembers; those notes if the server has lost them; the operation's own.
+ *
+ * A server that has never changed the lease does nothing until the witnesses have named it. The field `server` has the replication id of the
+ * last change, and `named` has that id with the configuration epoch. Earlier releases write only `server`.
+ *
  * Numbers stay text where they can, because Lua prints only 14 digits. Epochs and the notes' time rise with the server's clock, in ms.
  */
 export const leaseScript = `
 local info = redis.call('INFO', 'replication')
 if not info:find('role:master', 1, true) then return redis.error_reply('READONLY this server is a replica') end
-local server = info:match('master_replid:(%x+)')
+local replid = info:match('master_replid:(%x+)')
+local configEpoch, named = table.remove(ARGV, 1), table.remove(ARGV, 1)
+local server = replid .. '/' .. configEpoch
 local operation, knownAt, known = ARGV[1], ARGV[2], ARGV[3]
 local function get(field) return redis.call('HGET', KEYS[1], field) or '' end
 local function set(...) redis.call('HSET', KEYS[1], ...) end
@@ -21,11 +28,16 @@ local function rising(least)
   local time = redis.call('TIME')
   return string.format('%.0f', math.max(least, time[1] * 1000 + math.floor(time[2] / 1000)))
 end
+local function writtenAt()
+  return get('named'):sub(1, 40) == get('server') and get('named') or get('server') .. '/' .. configEpoch
+end
 
+local isNamed = server == named or server == writtenAt()
 local done = false
+if not isNamed then operation = 'read' end
 if operation == 'takeOver' then
   done = get('epoch') == ARGV[4] and get('seq') == ARGV[5] and server == ARGV[6]
-  if done then set('holder', ARGV[7], 'ttl', ARGV[8], 'epoch', rising(tonumber(ARGV[9])), 'seq', 1, 'server', server) end
+  if done then set('holder', ARGV[7], 'ttl', ARGV[8], 'epoch', rising(tonumber(ARGV[9])), 'seq', 1, 'server', replid, 'named', server) end
 elseif operation ~= 'read' then
   done = get('holder') == ARGV[4] and get('epoch') == ARGV[5]
 end
@@ -37,11 +49,11 @@ if done and operation == 'writeNote' then
   notes[ARGV[6]] = { version = version + 1, text = ARGV[8] }
   if done then set('notes', cjson.encode(notes), 'notesAt', rising(math.max(number('notesAt'), tonumber(knownAt)) + 1)) end
 elseif done and operation ~= 'takeOver' then
-  set('holder', operation == 'renew' and ARGV[4] or '', 'seq', number('seq') + 1, 'server', server)
+  set('holder', operation == 'renew' and ARGV[4] or '', 'seq', number('seq') + 1, 'server', replid, 'named', server)
 end
 
 local _, synced = info:gsub('state=online,offset=[1-9]', '')
-return { done and 1 or 0, tonumber(info:match('connected_slaves:(%d+)')), synced, server, get('server'), get('holder'),
+return { done and 1 or 0, isNamed and 1 or 0, synced, server, writtenAt(), get('holder'),
   number('epoch'), number('seq'), number('ttl'), number('notesAt'), get('notesAt') == knownAt and '' or get('notes') }
 `
 
@@ -52,17 +64,13 @@ export interface Notes {
   readonly byName: Readonly<Record<string, LeaseNote>>
 }
 
-/** The replicas of a server. */
-export interface Replicas {
-  readonly connected: number
-  /** Those that have loaded the data. The others acknowledge nothing until they have, which can take minutes. */
-  readonly synced: number
-}
-
 /** What the script returned. */
 export interface ScriptReply extends RedisReading {
   readonly isDone: boolean
-  readonly replicas: Replicas
+  /** False if the script did nothing, because the witnesses must first name the server. */
+  readonly isNamed: boolean
+  /** The replicas that have loaded the data. The others acknowledge nothing until they have, which can take minutes. */
+  readonly replicaCount: number
   readonly notes: Notes
 }
 
@@ -91,8 +99,8 @@ export const readReply = (reply: unknown, known: Notes): Effect.Effect<ScriptRep
       new ProtocolViolation({ detail: "the key of the lease has a value that no lease store wrote" }),
     onSuccess: ([
       done,
-      connected,
-      synced,
+      named,
+      replicaCount,
       server,
       writtenAt,
       holder,
@@ -103,7 +111,8 @@ export const readReply = (reply: unknown, known: Notes): Effect.Effect<ScriptRep
       byName
     ]) => ({
       isDone: done === 1,
-      replicas: { connected, synced },
+      isNamed: named === 1,
+      replicaCount,
       server,
       writtenAt,
       lease: epoch === 0 ? undefined : { holder: holder === "" ? undefined : holder, epoch, seq, ttlMillis },

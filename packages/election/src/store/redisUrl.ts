@@ -20,11 +20,13 @@ export interface RedisPlace {
   /** The primary's name at the Sentinels, and the login there. */
   readonly sentinel: { readonly name: string; readonly login: RedisLogin } | undefined
   readonly prefix: string
+  /** The IP version to which host names are resolved: 4, 6, or 0 for both. */
+  readonly family: number
 }
 
 const tlsParameters = ["caFile", "certFile", "keyFile", "servername"]
 const sentinelParameters = ["sentinelUsername", "sentinelPassword"]
-const parameters = ["sentinel", ...sentinelParameters, ...tlsParameters, "prefix"]
+const parameters = ["sentinel", ...sentinelParameters, ...tlsParameters, "prefix", "family"]
 
 const shape = /^(?:redis|valkey)(s?):\/\/(?:([^:/?#]*)(?::([^/?#]*))?@)?([^@/?#]+)(?:\/(\d*))?(?:\?([^#]*))?$/
 
@@ -50,7 +52,8 @@ export const readRedisUrl = (url: string): RedisPlace => {
     login: { ...loginOf(decode(username), decode(password)), db: Number(db) },
     tls: secure === "s" ? readTls(query) : undefined,
     sentinel: name === undefined ? undefined : { name, login },
-    prefix: query.get("prefix") ?? "{coterie}:"
+    prefix: query.get("prefix") ?? "{coterie}:",
+    family: readFamily(query.get("family"))
   }
 }
 
@@ -64,6 +67,11 @@ const readQuery = (search: string, isSecure: boolean): ReadonlyMap<string, strin
       throw wrong(`has ${key}, so it needs sentinel=NAME too`)
   }
   return query
+}
+
+const readFamily = (family = "0"): number => {
+  if (!["0", "4", "6"].includes(family)) throw wrong("must have a family of 4, 6, or 0 for both")
+  return Number(family)
 }
 
 const decode = (text = ""): string => {

@@ -1,4 +1,5 @@
 /** The store in real servers. `trial:election -- --over redis` has the fail-overs and cuts. */
+import dns from "node:dns"
 import { connect, createServer } from "node:net"
 import { pipeline } from "node:stream"
 
@@ -10,7 +11,7 @@ import {
   selfSigned,
   startRedisSetup
 } from "@coterie/tools-engines"
-import { assert, describe, it, layer } from "@effect/vitest"
+import { assert, describe, it, layer, vi } from "@effect/vitest"
 import { Context, Effect, Layer, Logger, Redacted, Schedule } from "effect"
 
 import { LeaseStore } from "../../src/index.ts"
@@ -44,6 +45,22 @@ const take = (...given: Parameters<typeof tryTaking>) =>
 const problemOf = (url: string) =>
   Effect.flatMap(open(url), (store) =>
     Effect.map(Effect.flip(tryTaking(store, "problem", "a")), ({ message }) => message)
+  )
+
+/** The lines that an effect logs. */
+const logOf = Effect.fnUntraced(function* (effect) {
+  const logged: Array<string> = []
+  yield* Effect.provide(
+    effect,
+    Logger.layer([Logger.make(({ message }) => void logged.push(String(message)))])
+  )
+  return logged
+})
+
+/** Takes a command away from a server's users until the scope ends. */
+const forbid = (server, command: string) =>
+  Effect.acquireRelease(server.command("ACL", "SETUSER", "default", `-${command}`), () =>
+    server.command("ACL", "SETUSER", "default", `+${command}`)
   )
 
 const start = (extraConfiguration = "") =>
@@ -104,26 +121,74 @@ for (const [engine, topology] of setups) {
             }).pipe(Effect.scoped)
           )
 
-          if (topology === "sentinel")
+          if (topology !== "single")
+            it.effect("waits for the replicas, but leads with a warning where WAIT is refused", () =>
+              Effect.gen(function* () {
+                const { primary } = yield* (yield* Setup).settled("{coterie}")
+                const store = yield* LeaseStore
+                const by = yield* take(store, "no wait", "a")
+                assert.include(yield* primary.command("INFO", "commandstats"), "cmdstat_wait:")
+                yield* forbid(primary, "wait")
+                const renew = Effect.map(store.renew("no wait", by), (isDone) => assert.isTrue(isDone))
+                const logged = yield* logOf(Effect.andThen(renew, renew))
+                assert.lengthOf(logged, 1)
+                assert.include(logged[0], "the server refuses WAIT")
+              }).pipe(Effect.scoped)
+            )
+
+          if (topology === "sentinel") {
+            it.effect("warns if the URL leaves out a Sentinel, or one refuses to tell", () =>
+              Effect.gen(function* () {
+                const { sentinels, url } = yield* Setup
+                const logAt = (at: string, name: string) =>
+                  logOf(Effect.flatMap(open(at), (store) => take(store, name, "a")))
+                assert.deepStrictEqual(yield* logAt(url, "all"), [])
+                const [only, ...others] = yield* logAt(url.replace(/,[^,]*/, ""), "two")
+                assert.include(only, "the URL leaves out Sentinels")
+                assert.deepStrictEqual(others, [])
+                yield* Effect.forEach(sentinels, (sentinel) => forbid(sentinel, "sentinel|master"))
+                assert.match((yield* logAt(url, "refused")).join(), /refuses SENTINEL master/)
+              }).pipe(Effect.scoped)
+            )
+
             it.effect(
-              "a write counts if all replicas have it or most Sentinels name the server, and not otherwise",
+              "a write counts only if most Sentinels name the server, however many replicas have it",
               () =>
                 Effect.gen(function* () {
                   const { sentinels, settled } = yield* Setup
                   const store = yield* LeaseStore
                   const by = yield* take(store, "confirmed", "a")
                   const [replica] = (yield* settled("{coterie}")).replicas
-                  const most = sentinels.slice(1).map(({ node }) => node)
-                  yield* Effect.forEach(most, (node) => node.kill)
+                  yield* sentinels[1].node.kill
                   assert.isTrue(yield* store.renew("confirmed", by))
-                  yield* replica.node.kill
-                  assert.include(
+                  yield* sentinels[2].node.pause
+                  assert.match(
                     (yield* Effect.flip(store.renew("confirmed", by))).message,
-                    "no majority of the Sentinels"
+                    /no majority of the Sentinels .* names .*ECONNREFUSED.* does not answer/
                   )
-                  yield* most[0].restart
+                  yield* replica.node.kill
+                  yield* sentinels[1].node.restart
                   assert.isTrue(yield* Effect.retry(store.renew("confirmed", by), often))
                 })
+            )
+          }
+
+          if (topology === "cluster")
+            it.effect(
+              "a renewal needs most primaries, and the first use of a server most of the others",
+              () =>
+                Effect.gen(function* () {
+                  const { servers, settled, url } = yield* Setup
+                  const { primary } = yield* settled("{coterie}")
+                  const [one, other] = servers.slice(0, 3).filter((server) => server !== primary)
+                  const by = yield* take(yield* LeaseStore, "most", "a")
+                  yield* forbid(one, "exists")
+                  assert.match(yield* problemOf(url), /no majority of the Cluster's primaries/)
+                  const store = yield* open(url)
+                  assert.isTrue(yield* store.renew("most", by))
+                  yield* forbid(other, "exists")
+                  assert.match((yield* Effect.flip(store.renew("most", by))).message, /no majority/)
+                }).pipe(Effect.scoped)
             )
 
           if (topology === "cluster")
@@ -162,6 +227,31 @@ for (const [engine, topology] of setups) {
   )
 }
 
+it.live.skipIf(!requireEngine("valkey", "fail-overs by Sentinel").available)(
+  "a replaced primary that Sentinel promotes again is a new server, also for a process that has just started",
+  () =>
+    Effect.gen(function* () {
+      const { sentinels, settled, url } = yield* startRedisSetup({ engine: "valkey", topology: "sentinel" })
+      const { primary, replicas } = yield* settled("{coterie}")
+      const a = yield* open(url)
+      yield* a.release("back", yield* take(a, "back", "a"))
+      yield* primary.node.pause
+      yield* take(yield* open(url), "back", "later")
+      yield* Effect.forEach(replicas, ({ node }) => node.kill)
+      yield* primary.node.resume
+      yield* Effect.forEach(sentinels, ({ command }) =>
+        command("SENTINEL", "get-master-addr-by-name", "main").pipe(
+          Effect.filterOrFail(([, port]) => Number(port) === primary.node.ports.client),
+          Effect.retry({ ...often, times: 1200 })
+        )
+      )
+      const b = yield* open(url)
+      assert.isUndefined((yield* Effect.retry(b.read("back"), often)).holder)
+      assert.isUndefined(yield* tryTaking(b, "back", "b", 60_000))
+      yield* take(b, "back", "b")
+    }).pipe(Effect.scoped)
+)
+
 describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a store in one Redis", () => {
   it.live(
     "waits out a free lease that was restored from a snapshot, also in a process that has just started",
@@ -177,6 +267,52 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
         assert.isUndefined(yield* tryTaking(b, "old", "b", 60_000))
         yield* take(b, "old", "b")
       }).pipe(Effect.scoped)
+  )
+
+  it.live("does not release a lease that was restored in its name while a later holder may lead", () =>
+    Effect.gen(function* () {
+      const { servers, url } = yield* start()
+      const a = yield* open(url)
+      const by = yield* take(a, "old", "a", 60_000)
+      yield* servers[0].command("SAVE")
+      yield* a.release("old", by)
+      yield* take(yield* open(url), "old", "b")
+      yield* servers[0].node.restart
+      assert.strictEqual((yield* Effect.retry(a.read("old"), often)).holder, "a")
+      assert.isFalse(yield* a.release("old", by))
+      assert.isAbove(yield* a.waitMillis("old", { ttlMillis: 1 }), 30_000)
+      const cover = { untilMillis: Infinity, ttlMillis: 1000 }
+      assert.isAtMost(yield* a.waitMillis("old", { ttlMillis: 60_000, cover }), 1101)
+    }).pipe(Effect.scoped)
+  )
+
+  it.live.each([[[]], [["named", `${"0".repeat(40)}/0`]]])(
+    "takes at once what an earlier release has released at this server, beside the fields %j",
+    (fields) =>
+      Effect.gen(function* () {
+        const { servers, url } = yield* start()
+        const [, id] = /master_replid:(\w+)/.exec(yield* servers[0].command("INFO"))
+        const lease = ["holder", "", "epoch", "7", "seq", "2", "ttl", "60000", "server", id]
+        yield* servers[0].command("HSET", "{coterie}:mixed", ...lease, ...fields)
+        assert.isDefined(yield* tryTaking(yield* open(url), "mixed", "a"))
+        assert.strictEqual(yield* servers[0].command("HGET", "{coterie}:mixed", "server"), id)
+      }).pipe(Effect.scoped)
+  )
+
+  it.live("resolves a name to the IP version that the URL chooses", () =>
+    Effect.gen(function* () {
+      const url = (yield* start()).url.replace("127.0.0.1", "redis.test")
+      const lookup = yield* Effect.acquireRelease(
+        Effect.sync(() =>
+          vi
+            .spyOn(dns, "lookup")
+            .mockImplementation((_, __, found) => setImmediate(found, null, "127.0.0.1", 4))
+        ),
+        (spy) => Effect.sync(() => spy.mockRestore())
+      )
+      yield* take(yield* open(`${url}?family=6`), "family", "a")
+      assert.strictEqual(lookup.mock.calls[0][1].family, 6)
+    }).pipe(Effect.scoped)
   )
 
   it.live(
@@ -217,7 +353,7 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
     }).pipe(Effect.scoped)
   )
 
-  it.live("waits for a replica only once it has loaded the data", () =>
+  it.live("waits for a replica only once it has loaded the data, and then needs WAIT", () =>
     Effect.gen(function* () {
       const [{ servers, url }, other] = [yield* start("repl-diskless-sync-delay 600"), yield* start()]
       const replicaIs = (state: RegExp) =>
@@ -233,6 +369,8 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
 
       yield* servers[0].command("CONFIG", "SET", "repl-diskless-sync-delay", "0")
       yield* replicaIs(/state=online,offset=[1-9]/)
+      const refused = Effect.andThen(forbid(servers[0], "wait"), Effect.flip(store.renew("syncing", by)))
+      assert.include((yield* Effect.scoped(refused)).message, "a primary with replicas needs WAIT")
       yield* other.servers[0].node.pause
       assert.include((yield* Effect.flip(store.renew("syncing", by))).message, "no replica has acknowledged")
     }).pipe(Effect.scoped)
@@ -254,9 +392,7 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
   ])("warns if the policy may evict the lease: %s", ([policy, count]) =>
     Effect.gen(function* () {
       const { url } = yield* start(`maxmemory 100mb\nmaxmemory-policy ${policy}`)
-      const logged: Array<string> = []
-      const logger = Logger.layer([Logger.make(({ message }) => void logged.push(String(message)))])
-      yield* Effect.provide(take(yield* open(url), "evicted", "a"), logger)
+      const logged = yield* logOf(take(yield* open(url), "evicted", "a"))
       assert.lengthOf(
         logged.filter((line) => line.includes("may evict the lease")),
         count

@@ -16,12 +16,20 @@ describe("the URL of a store in Redis", () => {
     assert.deepStrictEqual([login.password, sentinel], ["one", { name: "main", login: { password: "t+o" } }])
   })
 
+  it("may choose the IP version", () => {
+    const families = ["", "?family=0", "?family=6"].map(
+      (query) => readRedisUrl(`redis://host${query}`).family
+    )
+    assert.deepStrictEqual(families, [0, 0, 6])
+  })
+
   it.each([
     ["redis://:s3cr3t/x@host", /must look like/],
     ["redis://:s3cr3t%@host", /must look like/],
     ["redis:host", /must look like/],
     ["redis://:s3cr3t@host:0", /port from 1/],
     ["redis://host?s3cr3t", /unknown parameter; it may have sentinel/],
+    ["redis://:s3cr3t@host?family=IPv6", /family of 4, 6, or 0/],
     ["redis://host?caFile=ca.pem", /must begin with rediss/],
     ["rediss://host?caFile=/nowhere", /caFile that cannot be read/],
     ["redis://host?sentinelPassword=s3cr3t", /needs sentinel=NAME/]

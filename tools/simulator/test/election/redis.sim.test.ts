@@ -23,6 +23,10 @@ describe.each(["sentinel", "cluster"])("a lease in servers that forget as Redis 
   )
 })
 
+it("a renewal at the new primary may repeat the seq of one that was lost", () => {
+  assert.isUndefined(failureOf(runRedis({ seed: 439, topology: "sentinel", scenario: "forgetting" })))
+})
+
 describe.each([
   ["split", "sentinel", "alwaysAskWitnesses"],
   ["split", "cluster", "alwaysAskWitnesses"],
