@@ -11,7 +11,7 @@ export type RedisSetupName = (typeof redisSetups)[number]
 /** Whether a value of `--over` is one of them. */
 export const isRedis = (name: string): name is RedisSetupName => redisSetups.some((one) => one === name)
 
-/** Starts the servers on three machines. Redis is 7.0 with Sentinel, and 8 as a Cluster. */
+/** Starts the servers on three or six machines. Redis is 7.0 with Sentinel, and 8 as a Cluster. */
 export const startRedis = (name: RedisSetupName, placements: ReadonlyArray<RedisPlacement>) =>
   startRedisSetup({
     engine: name.startsWith("valkey") ? "valkey" : name === "redis-cluster" ? "redis8" : "redis",

@@ -1,34 +1,13 @@
 /** Three processes elect a leader in Coterie, in `redlock` and by `SET NX PX`, all on the same servers, while these fail and forget. */
-import { spawn } from "node:child_process"
-import { join } from "node:path"
-
-import type { RedisSetup } from "@coterie/tools-engines"
-import { startWan, type Wan, type WanNode } from "@coterie/tools-wan"
+import { startWan } from "@coterie/tools-wan"
 import { Effect } from "effect"
 
-import { boundToUs } from "../boundToUs.ts"
-import {
-  flush,
-  type RedisSetupName,
-  restartPrimary,
-  startRedis,
-  stopReplication,
-  tag
-} from "../redisSetups.ts"
+import { type RedisSetupName, startRedis } from "../redisSetups.ts"
 import { now } from "../shardsTrial/protocol.ts"
-import { waitFor } from "../shardsTrial/startCluster.ts"
 import { markdownTable } from "../trial/table.ts"
+import { leaseMillis, startContender, untilLed } from "./contenders.ts"
 import { judge, type Reign, systems, type Verdict } from "./core/judge.ts"
-
-const faults = [
-  "fail-over that loses writes",
-  "FLUSHALL",
-  "primary cut off with the leader",
-  "restart"
-] as const
-type Fault = (typeof faults)[number]
-
-const leaseMillis = 3000
+import { type Fault, faultsOf, prepare } from "./faults.ts"
 
 /** One system in one round. */
 export interface RedisRound extends Verdict {
@@ -37,106 +16,26 @@ export interface RedisRound extends Verdict {
   readonly system: (typeof systems)[number]
 }
 
-const startContender = Effect.fnUntraced(function* (
-  { execPrefix }: WanNode,
-  url: string,
-  reigns: ReadonlyArray<Array<Reign>>
-) {
-  const [program, ...prefix] = execPrefix
-  const words = [
-    ...prefix,
-    ...boundToUs,
-    process.execPath,
-    "--conditions=@coterie/source",
-    join(import.meta.dirname, "contender.ts"),
-    url,
-    `${leaseMillis}`
-  ]
-  const child = yield* Effect.acquireRelease(
-    Effect.sync(() => spawn(program, words, { stdio: ["ignore", "ignore", "inherit", "ipc"] })),
-    (started) => Effect.sync(() => started.kill("SIGKILL"))
-  )
-  let current: ReadonlyArray<Reign | undefined> | undefined
-  child.on("message", ({ atMillis, tokens }: { atMillis: number; tokens: ReadonlyArray<number> }) => {
-    current = tokens.map((token, system) => {
-      if (token === 0) return undefined
-      const known = current?.[system]
-      const reign = known?.token === token ? known : { token, fromMillis: atMillis, untilMillis: atMillis }
-      if (reign !== known) reigns[system]?.push(reign)
-      reign.untilMillis = atMillis
-      return reign
-    })
-  })
-  yield* waitFor(() => (current === undefined ? "a contender has not started" : undefined))
-  return {
-    tell: (order: "join" | "leave") => Effect.sync(() => child.send(order)),
-    leads: (system: number) => current?.[system] !== undefined
-  }
-})
-
-type Contender = Effect.Success<ReturnType<typeof startContender>>
-
-/** Waits until each system has exactly one leader, and it is one of these. */
-const untilLed = (all: ReadonlyArray<Contender>, wanted = all) =>
-  waitFor(() => {
-    const unled = systems.filter((_, system) => {
-      const [leader, second] = all.filter(({ leads }) => leads(system))
-      return leader === undefined || second !== undefined || !wanted.includes(leader)
-    })
-    return unled.length === 0 ? undefined : `no single leader in ${unled.join(", ")}`
-  })
-
-/** Makes one process the leader in all systems. The others join again as new processes, which have seen only this leader. */
-const moveLeaders = Effect.fnUntraced(function* (all: ReadonlyArray<Contender>, to: number) {
-  const others = all.filter((_, index) => index !== to % all.length)
-  yield* Effect.forEach(others, ({ tell }) => tell("leave"))
-  yield* untilLed(
-    all,
-    all.filter((one) => !others.includes(one))
-  )
-  yield* Effect.forEach(others, ({ tell }) => tell("join"))
-  yield* Effect.sleep(1000 + (Math.random() * leaseMillis) / 3)
-})
-
-/** Prepares a fault, and returns it. */
-const prepare = Effect.fnUntraced(function* (
-  fault: Fault,
-  setup: RedisSetup,
-  wan: Wan,
-  all: ReadonlyArray<Contender>
-) {
-  const { machine } = (yield* setup.settled(tag)).primary
-  yield* moveLeaders(all, machine)
-  if (fault === "FLUSHALL") return { inject: flush(setup) }
-  if (fault === "restart") return { inject: restartPrimary(setup, 0) }
-  if (fault === "primary cut off with the leader") {
-    const cut = (partitioned: boolean) => wan.setNode(machine, { partitioned })
-    return { inject: Effect.all([cut(true), Effect.sleep(3 * leaseMillis), cut(false)]) }
-  }
-  const { failOver } = yield* stopReplication(setup)
-  yield* moveLeaders(all, machine + 1)
-  return { inject: failOver }
-})
-
-/** Runs the faults in turn. Needs root, for the three machines' network namespaces. */
+/** Runs the faults in turn. Needs root, for the network namespaces: each server, Sentinel and contender has its own. */
 export const redisTrial = Effect.fnUntraced(function* (
   name: RedisSetupName,
   rounds: number,
   say: (line: string) => void
 ) {
-  const wan = yield* startWan({ nodes: 3, rttMillis: 0 })
-  const setup = yield* startRedis(name, wan.nodes)
+  const wan = yield* startWan({ nodes: 9, rttMillis: 0 })
+  const setup = yield* startRedis(name, wan.nodes.slice(0, 6))
   const reigns = systems.map((): Array<Reign> => [])
-  const all = yield* Effect.forEach(wan.nodes, (node) => startContender(node, setup.url, reigns), {
+  const all = yield* Effect.forEach(wan.nodes.slice(6), (node) => startContender(node, setup.url, reigns), {
     concurrency: 3
   })
   yield* Effect.forEach(all, ({ tell }) => tell("join"))
   const results: Array<RedisRound> = []
+  const faults = faultsOf(name)
   let judgedUntil = now()
   for (let round = 0; round < rounds; round++) {
     const fault = faults[round % faults.length] ?? "restart"
     say(`${name}: round ${round + 1} of ${rounds}: ${fault}`)
-    const { inject } = yield* prepare(fault, setup, wan, all)
+    const { inject } = yield* prepare(fault, { setup, wan, all }, round)
     const struckAt = now()
     yield* inject
     yield* Effect.sleep(leaseMillis)

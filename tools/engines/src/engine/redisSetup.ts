@@ -24,7 +24,7 @@ export interface RedisPlacement {
 export interface RedisSetupOptions extends LaunchOptions {
   readonly engine: "redis" | "redis8" | "valkey"
   readonly topology: RedisTopology
-  /** Three machines; a primary and its replicas are on different ones. Default: all on loopback. */
+  /** Three machines, or six for one process each; a primary and its replicas are on different ones. Default: all on loopback. */
   readonly placements?: ReadonlyArray<RedisPlacement>
   /** Further lines for the configuration of each server. */
   readonly extraConfiguration?: string
@@ -106,7 +106,7 @@ const planNodes = async (
   const ports = await freePorts(12)
   const hostOf = (machine: number) => placements?.[machine]?.address ?? "127.0.0.1"
   return Array.from({ length: topology === "single" ? 1 : 6 }, (_, index): Plan => {
-    const [id, machine] = [`n${index + 1}`, index % 3]
+    const [id, machine] = [`n${index + 1}`, index % (placements?.length ?? 3)]
     const [client = 0, bus = 0] = ports.slice(2 * index)
     const isSentinel = topology === "sentinel" && index >= 3
     const first = `${hostOf(0)} ${ports[0]}`
