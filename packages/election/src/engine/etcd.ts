@@ -22,6 +22,7 @@ import { withGrpc } from "./etcd/withGrpc.ts"
 import { during } from "./transferLeadership.ts"
 
 export { type EngineHooks } from "./EngineHttp.ts"
+export { etcdDiagnosis } from "./etcd/diagnosis.ts"
 export { explainWaitingEtcd } from "./etcd/explainWaiting.ts"
 export { EtcdOptions } from "./etcd/EtcdOptions.ts"
 

@@ -20,6 +20,7 @@ import { transfer } from "./rqlite/transfer.ts"
 import { during } from "./transferLeadership.ts"
 
 export { type EngineHooks } from "./EngineHttp.ts"
+export { rqliteDiagnosis } from "./rqlite/diagnosis.ts"
 export { RqliteOptions } from "./rqlite/RqliteOptions.ts"
 
 /** The leadership of rqlite groups; a wrong option is a defect, `OptionInvalid`. */

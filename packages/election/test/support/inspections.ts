@@ -5,7 +5,7 @@ import { Duration, Effect, Schedule } from "effect"
 
 import type { ConsensusGroups } from "../../src/ConsensusGroups.ts"
 import { clusterView } from "../../src/engine/raft/core/clusterView.ts"
-import type { ListedMember, NodeState, PeerPort } from "../../src/engine/raft/core/RaftSurvey.ts"
+import type { ListedMember, NodeState, PeerPort } from "../../src/engine/raft/RaftSurvey.ts"
 import type { EngineReading, SilenceCause } from "../../src/EngineReading.ts"
 import { present } from "./present.ts"
 
@@ -67,7 +67,14 @@ export const viewOf = <State extends NodeState>(
     answers: nodes.flatMap(({ change = (state: State) => state, member, origin }) =>
       typeof change === "string"
         ? []
-        : [{ origin, first: change(healthy(member), "first"), last: change(healthy(member), "last") }]
+        : [
+            {
+              origin,
+              first: change(healthy(member), "first"),
+              last: change(healthy(member), "last"),
+              millisBetween: 600
+            }
+          ]
     ),
     silences: new Map(
       nodes.flatMap(({ change, origin }) =>

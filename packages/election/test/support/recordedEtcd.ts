@@ -2,11 +2,12 @@
 import { Effect } from "effect"
 
 import { readEtcdMetrics } from "../../src/engine/etcd/core/etcdMetrics.ts"
-import { type EtcdState, listedOf, stateOf } from "../../src/engine/etcd/core/EtcdState.ts"
+import { listedOf, stateOf } from "../../src/engine/etcd/core/EtcdState.ts"
 import { judgeEtcd } from "../../src/engine/etcd/core/judgeEtcd.ts"
+import type { EtcdState } from "../../src/engine/etcd/EtcdSurvey.ts"
 import { decodeMembers, decodeStatus } from "../../src/engine/etcd/replies.ts"
 import { raftReading } from "../../src/engine/raft/core/raftReading.ts"
-import type { PeerPort } from "../../src/engine/raft/core/RaftSurvey.ts"
+import type { PeerPort } from "../../src/engine/raft/RaftSurvey.ts"
 import { type Changes, recorded, viewOf } from "./inspections.ts"
 import { present } from "./present.ts"
 

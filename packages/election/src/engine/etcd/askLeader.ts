@@ -1,9 +1,9 @@
 /** Asks the leader how far the members are, for those that do not say so themselves. It sends no login. */
-import { Duration, Effect, Schema } from "effect"
+import { Duration, Effect, Record, Schema } from "effect"
 
-import type { Answers } from "../raft/core/RaftSurvey.ts"
-import type { EtcdState } from "./core/EtcdState.ts"
-import { progressOf } from "./core/progressOf.ts"
+import type { Answers } from "../raft/core/clusterView.ts"
+import type { LeaderReport } from "../raft/RaftSurvey.ts"
+import type { EtcdState } from "./EtcdSurvey.ts"
 import { type Caller, get, readMetrics } from "./peerPort.ts"
 
 const decodeVars = Schema.decodeUnknownEffect(
@@ -21,18 +21,30 @@ const pause = Duration.millis(300)
 
 /** Undefined if the leader does not tell in time. */
 export const askLeader = Effect.fnUntraced(
-  function* (caller: Caller, { first, origin }: Answers<EtcdState>, timeout: Duration.Duration) {
+  function* (
+    caller: Caller,
+    { first, origin }: Answers<EtcdState>,
+    ids: ReadonlyArray<string>,
+    timeout: Duration.Duration
+  ) {
     const before = yield* readMetrics(caller, origin, timeout)
     yield* Effect.sleep(pause)
     const after = yield* readMetrics(caller, origin, timeout)
     const vars = yield* decodeVars((yield* get(caller, origin, "/debug/vars", timeout)).body)
-    return progressOf({
+    // A load balancer may pass each request to another member.
+    if (before === undefined || after === undefined || before.id !== first.id || after.id !== first.id)
+      return undefined
+    return {
       committed: first.log?.committed,
-      before,
+      // A snapshot may take longer to fail than the pause, so failures count from the start of the inspection.
+      before: {
+        receivedBytes: before.receivedBytes,
+        failedSnapshots: (first.metrics ?? before).failedSnapshots
+      },
       after,
-      members: vars["raft.status"].progress
-    })
+      members: Record.filter(vars["raft.status"].progress, (_, id) => ids.includes(id))
+    } satisfies LeaderReport
   },
-  (asking, _caller, _leader, timeout) => Effect.timeout(asking, timeout),
+  (asking, ...[, , , timeout]) => Effect.timeout(asking, timeout),
   Effect.orElseSucceed(() => undefined)
 )

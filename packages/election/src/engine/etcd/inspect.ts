@@ -10,27 +10,21 @@ import { etcdRangeCall } from "../../reads/core/etcdReads.ts"
 import { silenceOf } from "../core/silenceOf.ts"
 import { type EngineHooks, type EngineHttp, makeEngineHttp } from "../EngineHttp.ts"
 import { originsAtPeerHosts } from "../raft/core/addressFindings.ts"
-import type { ListedMember } from "../raft/core/RaftSurvey.ts"
-import { type Follow, makeInspectCluster, type RaftReader } from "../raft/inspectCluster.ts"
-import { inspectGroups } from "../raft/inspectGroups.ts"
+import { clusterView } from "../raft/core/clusterView.ts"
+import { inspectGroups, type SurveyCluster } from "../raft/inspectGroups.ts"
+import type { ListedMember } from "../raft/RaftSurvey.ts"
+import { type Follow, makeSurveyCluster } from "../raft/surveyCluster.ts"
 import type { Reason } from "../transferLeadership.ts"
+import { askFlags, askHashes, hashCall } from "./askData.ts"
 import { askLeader } from "./askLeader.ts"
-import { checkData, hashCall } from "./checkData.ts"
-import { checkFlags } from "./checkFlags.ts"
-import { type EtcdMetrics, hasSlowDisk, hasStalled, withLaterSyncs } from "./core/etcdMetrics.ts"
-import {
-  type EtcdState,
-  type EtcdStatus,
-  lacksVote,
-  type LinearizableRead,
-  listedOf,
-  stateOf,
-  withoutStatus
-} from "./core/EtcdState.ts"
-import { gatewayFindings, isUnsureOfEtcd, judgeEtcd } from "./core/judgeEtcd.ts"
+import { hasSlowDisk, hasStalled } from "./core/etcdMetrics.ts"
+import { lacksVote, type LinearizableRead, listedOf, stateOf, withoutStatus } from "./core/EtcdState.ts"
+import { isUnsureOfEtcd } from "./core/judgeEtcd.ts"
+import { etcdEngine } from "./diagnosis.ts"
 import { reasonOf } from "./driver.ts"
 import { type EtcdClient, type EtcdEndpoint, type EtcdRoute, makeEtcdClient } from "./EtcdClient.ts"
 import type { EtcdOptions } from "./EtcdOptions.ts"
+import type { EtcdMetrics, EtcdState, EtcdStatus, EtcdSurvey } from "./EtcdSurvey.ts"
 import { askPeerPortOf, findPeerPort, get, readMetrics } from "./peerPort.ts"
 import { decodeMembers, decodePeerList, decodeRangeHeader, decodeStatus } from "./replies.ts"
 import { withGrpc } from "./withGrpc.ts"
@@ -47,10 +41,10 @@ export const makeInspect = Effect.fnUntraced(function* (options: EtcdOptions, ho
   const clusters = new Map(
     options.groups.map(({ auth = options.auth, name, tls = options.tls, url }) => [
       name,
-      makeInspectCluster(name, makeReader(http, { origin: new URL(url).origin, auth, tls }, brokenGateways))
+      makeSurvey(http, { origin: new URL(url).origin, auth, tls }, brokenGateways)
     ])
   )
-  return (wanted: InspectOptions) => inspectGroups("etcd", clusters, wanted)
+  return (wanted: InspectOptions) => inspectGroups(etcdEngine, clusters, wanted)
 })
 
 type Client = EtcdClient<EtcdRoute | "/v3/kv/range" | "/v3/maintenance/hashkv">
@@ -63,43 +57,40 @@ interface Cluster extends EtcdEndpoint {
   voters: ReadonlyArray<string>
 }
 
-const makeReader = (
+const makeSurvey = (
   http: EngineHttp,
   endpoint: EtcdEndpoint,
   brokenGateways: ReadonlySet<string>
-): RaftReader<EtcdState> => {
+): SurveyCluster<EtcdSurvey> => {
   const { auth, origin: local, tls } = endpoint
   const client: Client = makeEtcdClient(http, endpoint, () => cluster.voters)
   const cluster: Cluster = { ...endpoint, http, client, voters: [] }
-  return {
-    engine: "etcd",
+  const surveyCluster = makeSurveyCluster({
     local,
     tls,
     ask: (origin, timeout, follow) => ask(cluster, origin, timeout, follow),
-    askAgain: ({ last, origin }, timeout) => askAgain(client, origin, last, timeout),
-    askLeader: (leader, timeout) => askLeader(cluster, leader, timeout),
+    askAgain: (origin, before: EtcdState, timeout) => askAgain(client, origin, before, timeout),
+    askLeader: (leader, ids, timeout) => askLeader(cluster, leader, ids, timeout),
     askPeerPort: (member, timeout) => askPeerPortOf(cluster, member, timeout),
-    checkData: (view, timeout) =>
+    askData: (view, timeout) =>
       Effect.zipWith(
-        checkData(client, view, timeout),
-        checkFlags(cluster, view, timeout),
-        ({ findings, unchecked }, more) => ({
-          findings: [...findings, ...more, ...gatewayFindings(view, brokenGateways)],
-          unchecked
-        }),
+        askHashes(client, view, timeout),
+        askFlags(cluster, view, timeout),
+        (hashes, started) => ({ hashes, ...started, brokenGateways: [...brokenGateways] }),
         { concurrent: true }
       ),
     guess: auth === undefined ? originsAtPeerHosts : undefined,
-    verifiesPeerHosts: true,
     isUnsure: isUnsureOfEtcd,
-    judge: (view) => {
-      const own = view.members.filter(
+    looksAgainAtOnce: true
+  })
+  return (options) =>
+    Effect.map(surveyCluster(options), (survey) => {
+      const own = clusterView(survey).members.filter(
         ({ silence }) => silence?.cause !== "otherCluster" && silence?.cause !== "staleAddress"
       )
       cluster.voters = votersOf(own, local)
-      return judgeEtcd(view, auth !== undefined || local.startsWith("https:"))
-    }
-  }
+      return { ...survey, hasLogin: auth !== undefined }
+    })
 }
 
 const ask = Effect.fnUntraced(function* (
@@ -136,21 +127,27 @@ const ask = Effect.fnUntraced(function* (
     { concurrency: 4 }
   )
   const parts = { members: Result.getOrUndefined(list) ?? [], metrics: Result.getOrUndefined(metrics) }
+  const readAgain = Effect.orElseSucceed(
+    readMetrics(cluster, origin, Duration.times(timeout, 0.2)),
+    () => undefined
+  )
   if (Result.isSuccess(status)) {
     if (isOnlySource) yield* Effect.fromResult(list)
     if (!lacksVote(status.success, parts.metrics)) return stateOf(status.success, parts, read)
     // It may have been promoted between the two answers.
-    const later = yield* Effect.result(readMetrics(cluster, origin, Duration.times(timeout, 0.2)))
-    return stateOf(status.success, { ...parts, metrics: Result.getOrUndefined(later) }, read)
+    return stateOf(status.success, { ...parts, metrics: yield* readAgain }, read)
   }
   // A request may have timed out waiting for a token. Metrics need none, so they show whether this member is the silent one.
   if (status.failure._tag !== "TimedOut") return yield* status.failure
   if (Result.isFailure(metrics) && silenceOf(metrics.failure).cause !== "unknown")
     return yield* metrics.failure
   if (parts.metrics === undefined || !explainsSilence(parts.metrics)) return yield* status.failure
-  return isOnlySource && parts.members.length === 0
-    ? yield* noLogin
-    : withoutStatus(parts.metrics, parts.members)
+  if (isOnlySource && parts.members.length === 0) return yield* noLogin
+  const later = hasStalled(parts.metrics) ? yield* readAgain : undefined
+  return withoutStatus(
+    { ...parts.metrics, laterSyncs: later?.syncs ?? parts.metrics.laterSyncs },
+    parts.members
+  )
 })
 
 /** The metrics count since the member's start, so a slow disk is watched for a while: it may have been mended. */
@@ -169,7 +166,7 @@ const watchSyncs = Effect.fnUntraced(function* <E>(
     readMetrics(cluster, origin, Duration.times(left, 0.3)),
     () => undefined
   )
-  return later === undefined ? result : Result.succeed(withLaterSyncs(metrics, later))
+  return later === undefined ? result : Result.succeed({ ...metrics, laterSyncs: later.syncs })
 })
 
 const explainsSilence = (metrics: EtcdMetrics): boolean =>
@@ -222,7 +219,7 @@ const askAgain = Effect.fnUntraced(function* (
   const status = yield* readStatus(client, origin, Duration.times(timeout, 0.3))
   const isConfirmed = read.isConfirmed || (last.isConfirmed === true && last.leader === status.leader)
   // The metrics are older than this status, so they miss a promotion.
-  return { ...stateOf(status, last, { ...read, isConfirmed }), lacksVote: last.lacksVote }
+  return { ...stateOf(status, last, { ...read, isConfirmed }), lacksVote: last.lacksVote, links: last.links }
 })
 
 const noLogin = Effect.fail(

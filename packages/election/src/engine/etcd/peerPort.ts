@@ -9,7 +9,8 @@ import type { EngineHttp, HttpAnswer } from "../EngineHttp.ts"
 import type { EngineTls } from "../optionFields.ts"
 import type { MemberView } from "../raft/core/clusterView.ts"
 import { readEtcdMetrics } from "./core/etcdMetrics.ts"
-import { type EtcdPeerPort, type EtcdState, listedOf } from "./core/EtcdState.ts"
+import { listedOf } from "./core/EtcdState.ts"
+import type { EtcdPeerPort, EtcdState } from "./EtcdSurvey.ts"
 import { decodePeerList } from "./replies.ts"
 
 /** What asking without a login needs. */

@@ -79,7 +79,7 @@ const explained = (error: EtcdRefused | Silence): Reason => {
     : reasonOf(error)
 }
 
-const warnOfVersion = ({ version = "" }: { readonly version: string | undefined }): Effect.Effect<void> => {
+const warnOfVersion = ({ version = "" }: { readonly version?: string | undefined }): Effect.Effect<void> => {
   const upgradeTo = neededEtcdUpgrade(version)
   return upgradeTo === undefined
     ? Effect.void

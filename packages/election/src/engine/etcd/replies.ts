@@ -2,7 +2,8 @@
 import { Effect, Result, Schema } from "effect"
 
 import { type GroupStatus, ProtocolViolation } from "../../ConsensusGroups.ts"
-import type { EtcdMember, EtcdStatus } from "./core/EtcdState.ts"
+import type { EtcdMember } from "./core/EtcdState.ts"
+import type { EtcdStatus } from "./EtcdSurvey.ts"
 
 /** 64 bits as decimal text, which a JavaScript number would round. */
 const Id = Schema.String.check(Schema.isPattern(/^\d{1,20}$/))

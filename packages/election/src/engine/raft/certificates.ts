@@ -3,47 +3,30 @@ import { X509Certificate } from "node:crypto"
 import { isIP } from "node:net"
 import { connect, type DetailedPeerCertificate } from "node:tls"
 
-import { Clock, type Duration, Effect, Redacted, Result } from "effect"
+import { type Duration, Effect, Redacted, Result } from "effect"
 
+import type { MemberSilence } from "../../EngineReading.ts"
 import { silenceOf } from "../core/silenceOf.ts"
 import type { EngineTls } from "../optionFields.ts"
-import {
-  certificateFindings,
-  type Checked,
-  failedHandshake,
-  peerCertificateFindings,
-  type PeerChain,
-  type Validity
-} from "./core/certificateFindings.ts"
-import { listed } from "./core/raftReading.ts"
+import type { Validity } from "./Validity.ts"
 
 const chainLengthMax = 10
 
-/** Checks the members that have answered. Their connections may be old and show no certificate, so this takes a handshake of its own. */
-export const checkCertificates = Effect.fnUntraced(function* (
-  { engine, tls }: { readonly engine: string; readonly tls: EngineTls | undefined },
-  members: ReadonlyArray<{ readonly name: string; readonly origin: string }>,
+/** The chain at each origin with TLS, or why the handshake fails. Open connections may be old and show no certificate, so each gets a new one. */
+export const readChains = (
+  origins: ReadonlyArray<string>,
+  tls: EngineTls | undefined,
   timeout: Duration.Duration
-): Effect.fn.Return<Checked> {
-  const now = yield* Clock.currentTimeMillis
-  const check = ({ name, origin }: (typeof members)[number]) =>
-    Effect.match(Effect.timeout(handshake(origin, tls), timeout), {
-      onSuccess: (chain): Checked => ({
-        findings: certificateFindings(chain, { engine, member: name }, now),
-        unchecked: []
-      }),
-      onFailure: (error) => failedHandshake(engine, name, silenceOf(error))
-    })
-  const secure = members.filter(({ origin }) => origin.startsWith("https:"))
-  const checked = yield* Effect.forEach(secure, check, { concurrency: "unbounded" })
-  return {
-    findings: [
-      ...certificateFindings(ownChain(tls), { engine }, now),
-      ...checked.flatMap(({ findings }) => findings)
-    ],
-    unchecked: checked.flatMap(({ unchecked }) => unchecked)
-  }
-})
+): Effect.Effect<ReadonlyMap<string, ReadonlyArray<Validity> | MemberSilence>> =>
+  Effect.forEach(
+    origins.filter((origin) => origin.startsWith("https:")),
+    (origin) =>
+      Effect.timeout(handshake(origin, tls), timeout).pipe(
+        Effect.match({ onSuccess: (chain) => chain, onFailure: silenceOf }),
+        Effect.map((outcome) => [origin, outcome] as const)
+      ),
+    { concurrency: "unbounded" }
+  ).pipe(Effect.map((outcomes) => new Map(outcomes)))
 
 /** The chain at a peer port, or none. Its CA is often not the clients', so it is read without being verified. Nothing is sent. */
 export const readPeerChain = (
@@ -55,43 +38,6 @@ export const readPeerChain = (
     Effect.timeout(timeout),
     Effect.orElseSucceed(() => [])
   )
-
-/** Checks the peer ports that have TLS. */
-export const checkPeerCertificates = Effect.fnUntraced(function* (
-  { engine, tls }: { readonly engine: string; readonly tls: EngineTls | undefined },
-  members: ReadonlyArray<Omit<PeerChain, "chain"> & { readonly peerOrigin?: string | undefined }>,
-  timeout: Duration.Duration
-): Effect.fn.Return<Checked> {
-  const now = yield* Clock.currentTimeMillis
-  const secure = yield* Effect.forEach(
-    members.filter(({ peerOrigin }) => peerOrigin?.startsWith("https:") === true),
-    (member) =>
-      Effect.map(readPeerChain(member.peerOrigin ?? "", tls, timeout), (chain) => ({ ...member, chain })),
-    { concurrency: "unbounded" }
-  )
-  const unread = secure.filter(({ chain }) => chain.length === 0).map(({ name }) => name)
-  return {
-    findings: peerCertificateFindings(engine, secure, now),
-    unchecked: [
-      ...(unread.length === 0
-        ? []
-        : [
-            {
-              what: `the expiry of the peer certificate of ${listed(unread)}`,
-              needs: "a TLS connection to the peer port"
-            }
-          ]),
-      ...(secure.length === 0
-        ? []
-        : [
-            {
-              what: "whether the members accept the CA and the names in each other's peer certificates",
-              needs: "their logs"
-            }
-          ])
-    ]
-  }
-})
 
 const [serverAuth, clientAuth, anyUsage] = ["1.3.6.1.5.5.7.3.1", "1.3.6.1.5.5.7.3.2", "2.5.29.37.0"]
 
@@ -113,7 +59,8 @@ const validityOf = (text: Buffer | string, host?: string, isOfOurCa = false): Va
   }
 }
 
-const ownChain = (tls: EngineTls | undefined): ReadonlyArray<Validity> => {
+/** Our own client certificate, if we have one. */
+export const ownChain = (tls: EngineTls | undefined): ReadonlyArray<Validity> => {
   if (tls?.cert === undefined) return []
   try {
     return [validityOf(tls.cert)]

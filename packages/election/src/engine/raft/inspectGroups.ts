@@ -1,56 +1,69 @@
 /** `inspect` of a driver whose groups are clusters of their own. */
 import { monotonicMillis } from "@coterie/membership"
-import { Duration, Effect, Result } from "effect"
+import { Duration, Effect, Result, Schema } from "effect"
 
 import type { InspectOptions } from "../../ConsensusGroups.ts"
 import type { EngineReading } from "../../EngineReading.ts"
-import { during } from "../transferLeadership.ts"
-import { mergeReadings } from "./core/mergeReadings.ts"
-import type { InspectCluster } from "./inspectCluster.ts"
+import { during, type Reason } from "../transferLeadership.ts"
+import { type GroupSurvey, judgeGroups, type RaftJudge } from "./core/judgeGroups.ts"
+
+/** Asks one cluster within the timeout. */
+export type SurveyCluster<Survey> = (options: InspectOptions) => Effect.Effect<Survey, Reason>
+
+/** How an engine's surveys are saved and judged. */
+export interface RaftEngine<Survey> extends RaftJudge<Survey> {
+  readonly Survey: Schema.Codec<Survey, unknown>
+}
 
 /** Clusters that are inspected at a time. */
 const concurrency = 64
 
 /** One reading of all clusters, by group name. Fails if none can be read. */
-export const inspectGroups = Effect.fnUntraced(function* (
-  engine: string,
-  clusters: ReadonlyMap<string, InspectCluster>,
-  { readsData, timeout }: InspectOptions
+export const inspectGroups = Effect.fnUntraced(function* <Survey>(
+  engine: RaftEngine<Survey>,
+  clusters: ReadonlyMap<string, SurveyCluster<Survey>>,
+  { onAnswers, readsData, timeout }: InspectOptions
 ) {
   const end = (yield* monotonicMillis) + Duration.toMillis(timeout)
-  const inspect = Effect.fnUntraced(function* (group: string, cluster: InspectCluster) {
+  const ask = Effect.fnUntraced(function* (group: string, cluster: SurveyCluster<Survey>) {
     const left = Duration.millis(end - (yield* monotonicMillis))
     // With less time, healthy nodes would seem to hang.
-    const isLate = Duration.isLessThan(Duration.times(left, 3), timeout)
-    return {
-      group,
-      result: isLate
-        ? Result.succeed(unread(engine, "no time was left"))
-        : yield* Effect.result(cluster({ readsData, timeout: left }))
-    }
+    if (Duration.isLessThan(Duration.times(left, 3), timeout)) return { group, result: undefined }
+    return { group, result: yield* Effect.result(cluster({ readsData, timeout: left })) }
   })
-  const results = yield* Effect.forEach(clusters, (entry) => inspect(...entry), { concurrency })
-  const [first] = results
-  if (
-    first !== undefined &&
-    (results.length === 1 || results.every(({ result }) => Result.isFailure(result)))
-  )
-    return yield* Effect.fromResult(first.result).pipe(during("inspect", first.group))
-  return mergeReadings(
-    new Map(
-      results.map(({ group, result }) => [
-        group,
-        Result.getOrElse(result, (reason) => unread(engine, reason.message))
-      ])
-    )
-  )
+  const asked = yield* Effect.forEach(clusters, (entry) => ask(...entry), { concurrency })
+  const [first] = asked
+  if (first?.result !== undefined && asked.every(({ result }) => result?._tag === "Failure"))
+    yield* Effect.fromResult(first.result).pipe(during("inspect", first.group))
+  const groups = asked.map(({ group, result }): GroupSurvey<Survey> => {
+    if (result === undefined) return { group, failure: "no time was left" }
+    return Result.isSuccess(result)
+      ? { group, survey: result.success }
+      : { group, failure: result.failure.message }
+  })
+  if (onAnswers !== undefined)
+    onAnswers(yield* Effect.orDie(Schema.encodeEffect(answersOf(engine))({ groups })))
+  return judgeGroups(engine, groups)
 })
 
-const unread = (engine: string, why: string): EngineReading => ({
-  members: [],
-  groups: [],
-  unchecked: [],
-  findings: [
-    { code: `${engine}.unreadable`, level: "problem", members: [], summary: `it cannot be read (${why})` }
-  ]
-})
+/** The reading that `inspect` made of what it gave to `onAnswers`. */
+export const judgeAnswers = <Survey>(
+  engine: RaftEngine<Survey>,
+  answers: unknown
+): Effect.Effect<EngineReading, Schema.SchemaError> =>
+  Effect.map(Schema.decodeUnknownEffect(answersOf(engine))(answers), ({ groups }) =>
+    judgeGroups(engine, groups)
+  )
+
+const answersOf = <Survey>({ Survey }: RaftEngine<Survey>) =>
+  Schema.toCodecJson(
+    Schema.Struct({
+      groups: Schema.Array(
+        Schema.Struct({
+          group: Schema.String,
+          survey: Schema.optionalKey(Survey),
+          failure: Schema.optionalKey(Schema.String)
+        })
+      )
+    })
+  )

@@ -3,35 +3,36 @@ import { Duration, Effect, Fiber, Option, Result } from "effect"
 
 import type { InspectOptions } from "../../ConsensusGroups.ts"
 import type { EngineHooks } from "../EngineHttp.ts"
-import { type InspectCluster, makeInspectCluster, type RaftReader } from "../raft/inspectCluster.ts"
-import { inspectGroups } from "../raft/inspectGroups.ts"
+import { inspectGroups, type SurveyCluster } from "../raft/inspectGroups.ts"
+import { makeSurveyCluster, type RaftReader } from "../raft/surveyCluster.ts"
 import { during } from "../transferLeadership.ts"
-import { checkData } from "./checkData.ts"
+import { askData } from "./askData.ts"
 import { guessOrigins, whyNotJoined } from "./core/clusterFindings.ts"
-import { isUnsureOfRqlite, judgeRqlite } from "./core/judgeRqlite.ts"
-import type { RqliteState } from "./core/RqliteState.ts"
+import { isUnsureOfRqlite } from "./core/judgeRqlite.ts"
 import { busyState, hasStaleConnection, membersOf, stateOf } from "./core/stateOf.ts"
+import { rqliteEngine } from "./diagnosis.ts"
 import type { Driver } from "./driver.ts"
 import { bodyOf, decodeCounters, decodeNodes, decodeStatus } from "./replies.ts"
 import { makeRqliteClient, type RqliteClient, type RqliteEndpoint } from "./RqliteClient.ts"
+import type { DataReading, RqliteState, RqliteSurvey } from "./RqliteSurvey.ts"
 
 /** Makes `inspect`. A status may hang, so it has connections of its own. */
 export const makeInspect = Effect.fnUntraced(function* ({ directory, options }: Driver, hooks: EngineHooks) {
   const client = yield* makeRqliteClient(options, hooks)
-  let known = new Map<string, { readonly origin: string; readonly inspect: InspectCluster }>()
+  let known = new Map<string, { readonly origin: string; readonly inspect: SurveyCluster<RqliteSurvey> }>()
   const clusterOf = Effect.fnUntraced(function* (group: string) {
     const endpoint = yield* directory.find(group)
     const { origin } = endpoint
     const before = known.get(group)
     if (before?.origin === origin) return [group, before] as const
-    return [group, { origin, inspect: makeInspectCluster(group, makeReader(client, endpoint)) }] as const
+    return [group, { origin, inspect: makeSurveyCluster(makeReader(client, endpoint)) }] as const
   })
   return Effect.fnUntraced(function* (wanted: InspectOptions) {
     known = new Map(
       yield* directory.list.pipe(Effect.flatMap(Effect.forEach(clusterOf)), during("inspect", "*"))
     )
     return yield* inspectGroups(
-      "rqlite",
+      rqliteEngine,
       new Map([...known].map(([group, { inspect }]) => [group, inspect])),
       wanted
     )
@@ -45,7 +46,10 @@ const peerTimeoutOf = (timeout: Duration.Duration) =>
 const nodesQuery = (timeout: Duration.Duration) =>
   `nonvoters&ver=2&timeout=${Math.ceil(Duration.toMillis(peerTimeoutOf(timeout)))}ms`
 
-const makeReader = (client: RqliteClient, endpoint: RqliteEndpoint): RaftReader<RqliteState> => {
+const makeReader = (
+  client: RqliteClient,
+  endpoint: RqliteEndpoint
+): RaftReader<RqliteState, ReadonlyArray<DataReading>> => {
   const get = (
     origin: string,
     request: { path: "/db/query" | "/debug/vars" | "/nodes" | "/status"; query?: string },
@@ -68,7 +72,6 @@ const makeReader = (client: RqliteClient, endpoint: RqliteEndpoint): RaftReader<
   const query = (origin: string, parameters: string, timeout: Duration.Duration) =>
     get(origin, { path: "/db/query", query: parameters }, timeout)
   return {
-    engine: "rqlite",
     local: endpoint.origin,
     tls: endpoint.tls,
     ask: Effect.fnUntraced(function* (origin, timeout, follow) {
@@ -89,7 +92,7 @@ const makeReader = (client: RqliteClient, endpoint: RqliteEndpoint): RaftReader<
       if (status.failure._tag === "TimedOut" && nodes !== undefined) return busyState(origin, nodes, counters)
       return yield* status.failure
     }),
-    askAgain: Effect.fnUntraced(function* ({ last, origin }, timeout) {
+    askAgain: Effect.fnUntraced(function* (origin, last, timeout) {
       // A request that we abandon stays queued inside rqlite.
       if (last.health === undefined) return last
       const reachesLeader = last.leader === undefined || last.links.get(last.leader) === "up"
@@ -99,11 +102,10 @@ const makeReader = (client: RqliteClient, endpoint: RqliteEndpoint): RaftReader<
       const counters = yield* readCounters(origin, Duration.times(timeout, 0.2))
       return stateOf(status, nodes, counters ?? last.counters, last)
     }),
-    checkData: (view, timeout) => checkData({ query, status: readStatus }, view, timeout),
+    askData: (view, timeout) => askData({ query, status: readStatus }, view, timeout),
     guess: endpoint.auth === undefined ? guessOrigins : undefined,
     whyNotJoined,
-    isUnsure: isUnsureOfRqlite,
-    judge: judgeRqlite
+    isUnsure: isUnsureOfRqlite
   }
 }
 

@@ -10,7 +10,8 @@ import {
 import { goDurationMillis } from "../../core/goDuration.ts"
 import { readFailure, type RqliteAnswer } from "../../core/rqliteAnswers.ts"
 import { failureReason } from "../failureReason.ts"
-import type { RqliteCounters, RqliteHealth } from "./core/RqliteState.ts"
+import { flagsIn } from "../raft/core/flagsIn.ts"
+import type { RqliteCounters, RqliteHealth } from "./RqliteSurvey.ts"
 
 /** The body of a good answer to a request for this path. */
 export const bodyOf =
@@ -174,6 +175,7 @@ const databaseOf = ({
   transaction,
   wal_size = 0
 }: typeof Database.Type) => ({
+  sizeBytes: db_size,
   usedPages: pages?.page_count === undefined ? undefined : pages.page_count - (pages.freelist_count ?? 0),
   walBytes: wal_size,
   lacksWal: wal_size === 0 && size < db_size,
@@ -194,6 +196,19 @@ const decodeVars = Schema.decodeUnknownResult(
   )
 )
 
+const knownFlags = {
+  auth: "secret",
+  "auto-backup": "secret",
+  "cdc-config": "secret",
+  "http-verify-client": "switch",
+  "node-no-verify": "switch",
+  "node-verify-server-name": "value",
+  "raft-cluster-remove-shutdown": "switch",
+  "raft-election-timeout": "value",
+  "raft-heartbeat-timeout": "value",
+  "raft-reap-node-timeout": "value"
+} as const
+
 /** Reads `GET /debug/vars`. */
 export const decodeCounters = (body: string): Effect.Effect<RqliteCounters, ProtocolViolation> => {
   const reply = decodeVars(body)
@@ -201,7 +216,8 @@ export const decodeCounters = (body: string): Effect.Effect<RqliteCounters, Prot
   const { cluster, cmdline = [], db, store, uploader } = reply.success
   const total = (names: RegExp) =>
     Object.entries(store).reduce((sum, [name, count]) => sum + (names.test(name) ? Number(count) : 0), 0)
-  const reapsVoters = cmdline.some((flag) => flag.includes("-raft-reap-node-timeout"))
+  const flags = flagsIn(cmdline, knownFlags)
+  const reapsVoters = "raft-reap-node-timeout" in flags
   return Effect.succeed({
     statementErrors: db.execution_errors,
     // By prefix: later versions count apart a start that keeps its database.
@@ -209,10 +225,8 @@ export const decodeCounters = (body: string): Effect.Effect<RqliteCounters, Prot
     snapshotsFailed: total(/^num_(snapshots|snapshot_persists|wal_snapshots)_failed$/),
     snapshotsTaken: total(/^num_snapshots$/),
     reaped: total(/^nodes_reaped_ok$/) === 0 ? undefined : reapsVoters ? "anyNode" : "readOnly",
-    hasLetLeave:
-      (cluster?.num_remove_node_req ?? 0) > 0 &&
-      cmdline.some((flag) => /-raft-cluster-remove-shutdown(=true)?$/.test(flag)),
-    hasAuth: cmdline.length === 0 ? undefined : cmdline.some((flag) => /^--?auth($|=.)/.test(flag)),
+    hasLetLeave: (cluster?.num_remove_node_req ?? 0) > 0 && flags["raft-cluster-remove-shutdown"] === "on",
+    flags: cmdline.length === 0 ? undefined : flags,
     // Other flags may hold secrets, and so may an address with a login.
     joinFlags: (
       cmdline.join(" ").match(/-(bootstrap-expect|disco-mode|join)[ =][^\s@]{1,500}(?= |$)/g) ?? []

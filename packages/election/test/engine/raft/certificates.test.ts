@@ -6,7 +6,12 @@ import { assert, it } from "@effect/vitest"
 import { Clock, Duration, Effect } from "effect"
 import { TestClock } from "effect/testing"
 
-import { checkCertificates, checkPeerCertificates } from "../../../src/engine/raft/certificates.ts"
+import { readChains, readPeerChain } from "../../../src/engine/raft/certificates.ts"
+import {
+  certificateFindings,
+  failedHandshake,
+  peerCertificateFindings
+} from "../../../src/engine/raft/core/certificateFindings.ts"
 
 it.effect(
   "a member's certificate is fine when new, a problem in its last hour, refused under another CA, and read at a peer port under any",
@@ -20,30 +25,30 @@ it.effect(
         (open) => Effect.sync(() => open.close())
       )
       yield* Effect.promise(() => new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve)))
-      const members = [{ name: "n1", origin: `https://127.0.0.1:${(server.address() as AddressInfo).port}` }]
-      const found = (ca: string) =>
-        Effect.map(
-          checkCertificates(
-            { engine: "etcd", tls: { ca, rejectUnauthorized: true } },
-            members,
-            Duration.minutes(1)
-          ),
-          ({ findings, unchecked }) => [
-            ...findings.map(({ code, level }) => `${code} ${level}`),
-            ...unchecked
-          ]
-        )
+      const origin = `https://127.0.0.1:${(server.address() as AddressInfo).port}`
+      const found = Effect.fnUntraced(function* (ca: string) {
+        const [outcome] = (yield* readChains(
+          [origin],
+          { ca, rejectUnauthorized: true },
+          Duration.minutes(1)
+        )).values()
+        const findings =
+          "cause" in outcome
+            ? failedHandshake("etcd", "n1", outcome).findings
+            : certificateFindings(outcome, { engine: "etcd", member: "n1" }, yield* Clock.currentTimeMillis)
+        return findings.map(({ code, level }) => `${code} ${level}`)
+      })
       yield* TestClock.setTime(yield* TestClock.withLive(Clock.currentTimeMillis))
       assert.deepStrictEqual(yield* found(cert), [])
       assert.deepStrictEqual(yield* found(other.certificate), ["etcd.certificateRefused problem"])
       yield* TestClock.adjust("23 hours")
       assert.deepStrictEqual(yield* found(cert), ["etcd.certificateExpires problem"])
       yield* TestClock.adjust("2 hours")
-      const peers = members.map(({ name, origin }) => ({ name, peerOrigin: origin }))
-      const { findings } = yield* checkPeerCertificates(
-        { engine: "etcd", tls: undefined },
-        peers,
-        Duration.minutes(1)
+      const chain = yield* readPeerChain(origin, undefined, Duration.minutes(1))
+      const findings = peerCertificateFindings(
+        "etcd",
+        [{ name: "n1", chain }],
+        yield* Clock.currentTimeMillis
       )
       assert.match(findings[0]?.summary ?? "", /^the peer certificate of n1 expired on/)
     })

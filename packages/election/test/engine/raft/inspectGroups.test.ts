@@ -2,11 +2,11 @@ import { assert, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 
 import { Unavailable } from "../../../src/ConsensusGroups.ts"
-import type { InspectCluster } from "../../../src/engine/raft/inspectCluster.ts"
-import { inspectGroups } from "../../../src/engine/raft/inspectGroups.ts"
+import { inspectGroups, type SurveyCluster } from "../../../src/engine/raft/inspectGroups.ts"
+import { EngineReading } from "../../../src/EngineReading.ts"
 
 const single =
-  (group: string, host: string, isSilent = false): InspectCluster =>
+  (group: string, host: string, isSilent = false): SurveyCluster<EngineReading> =>
   () =>
     Effect.succeed({
       members: [{ name: "n1", host, silence: isSilent ? { cause: "refused", detail: "" } : undefined }],
@@ -21,9 +21,13 @@ const single =
       findings: [],
       unchecked: []
     })
-const down: InspectCluster = () => Effect.fail(new Unavailable({ detail: "down" }))
-const inspect = (clusters: Record<string, InspectCluster>) =>
-  inspectGroups("rqlite", new Map(Object.entries(clusters)), { timeout: Duration.seconds(2) })
+const down: SurveyCluster<EngineReading> = () => Effect.fail(new Unavailable({ detail: "down" }))
+const inspect = (clusters: Record<string, SurveyCluster<EngineReading>>) =>
+  inspectGroups(
+    { name: "rqlite", Survey: EngineReading, judge: (_, reading) => reading },
+    new Map(Object.entries(clusters)),
+    { timeout: Duration.seconds(2) }
+  )
 
 it.effect("nodes of one name on one host are one member, which is silent if any of them is", () =>
   Effect.map(inspect({ a: single("a", "h"), b: single("b", "h", true) }), ({ members }) =>

@@ -25,6 +25,7 @@ export const etcd = defineEngine({
       Effect.flatMap(sessionLayer, ({ explainSilence }) => explainSilence(engine, timeout)),
     configFor: (url, access) => ({ url, ...access })
   },
+  diagnosis: Effect.map(sessionLayer, ({ diagnosis }) => diagnosis),
   open: (engine, key, options) => Effect.flatMap(sessionLayer, ({ open }) => open(engine, key, options)),
   members: (engine, key) => Layer.unwrap(Effect.flatMap(sessionLayer, ({ members }) => members(engine, key)))
 })

@@ -8,6 +8,8 @@ import type { EngineSession } from "../../runtime/engines/EngineSession.ts"
 import { groupedOptions, onlyGroup } from "../groupedOptions.ts"
 import type { EtcdConfig } from "./config.ts"
 
+export { etcdDiagnosis as diagnosis } from "@coterie/election/engine/etcd"
+
 /** Opens the driver of its groups. One look cannot wait for etcd's next round trips, so it takes all since etcd's start. */
 export const open = Effect.fnUntraced(function* (
   engine: EtcdConfig,

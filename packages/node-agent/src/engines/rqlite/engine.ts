@@ -22,6 +22,7 @@ export const rqlite = defineEngine({
     configFor: (url, access) => ({ url, ...access }),
     rights: "the permissions status and ready"
   },
+  diagnosis: Effect.map(sessionLayer, ({ diagnosis }) => diagnosis),
   open: (engine, key) => Effect.flatMap(sessionLayer, ({ open }) => open(engine, key)),
   members: (engine, key) => Layer.unwrap(Effect.flatMap(sessionLayer, ({ members }) => members(engine, key)))
 })

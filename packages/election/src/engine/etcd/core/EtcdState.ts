@@ -1,38 +1,7 @@
 /** What an etcd member says about itself. Ids are hexadecimal, as `etcdctl` prints them. */
 import { isDowngrade } from "../../../core/isDowngrade.ts"
-import type { ListedMember, NodeState, PeerPort } from "../../raft/core/RaftSurvey.ts"
-import type { EtcdMetrics } from "./etcdMetrics.ts"
-
-/** The answer to `/v3/maintenance/status`. */
-export interface EtcdStatus {
-  readonly id: string
-  readonly clusterId: string | undefined
-  readonly version: string | undefined
-  readonly leader: string | undefined
-  readonly term: number
-  readonly committed: number
-  readonly applied: number
-  readonly isLearner: boolean
-  /** Size of the database file, which the quota limits. */
-  readonly sizeBytes: number
-  /** What defragmenting would leave. */
-  readonly usedBytes: number
-  /** From etcd 3.6 on; negative when there is no quota. */
-  readonly quotaBytes: number | undefined
-  /** Those of the whole cluster, each with the member that raised it. */
-  readonly alarms: ReadonlyArray<{ readonly member: string; readonly alarm: string }>
-  /** The target of a downgrade that is enabled. */
-  readonly downgradeTo: string | undefined
-}
-
-/** All that an inspection learns from one member. */
-export interface EtcdState extends NodeState {
-  /** Undefined if only its metrics answered. */
-  readonly status: EtcdStatus | undefined
-  readonly metrics: EtcdMetrics | undefined
-  /** The revision that a linearizable read returned. */
-  readonly revision: number | undefined
-}
+import type { ListedMember } from "../../raft/RaftSurvey.ts"
+import type { EtcdMetrics, EtcdState, EtcdStatus } from "../EtcdSurvey.ts"
 
 /** An entry of the list of members. */
 export interface EtcdMember {
@@ -49,11 +18,6 @@ export interface EtcdMember {
   readonly peerAddress: string
   /** Of the client URLs with http or https; none while it has not started. */
   readonly origins: ReadonlyArray<string>
-}
-
-/** A peer port, and the members that it lists, unless it demands a peer's certificate. */
-export interface EtcdPeerPort extends PeerPort {
-  readonly members?: ReadonlyArray<ListedMember> | undefined
 }
 
 /** The outcome of a linearizable read. The revision needs the right to read. */
@@ -82,10 +46,12 @@ export const lacksVote = ({ isLearner }: EtcdStatus, metrics: EtcdMetrics | unde
 /** The state of a member that gave its status. */
 export const stateOf = (
   status: EtcdStatus,
-  { members, metrics }: Pick<EtcdState, "members" | "metrics">,
+  { members, metrics: given }: Pick<EtcdState, "members" | "metrics">,
   { isConfirmed, revision }: LinearizableRead
 ): EtcdState => {
   const { applied, clusterId, committed, id, isLearner, leader, term, version } = status
+  // A load balancer may pass each request to another member.
+  const metrics = given?.id === id ? given : undefined
   return {
     id,
     clusterId,
@@ -97,7 +63,7 @@ export const stateOf = (
     // A learner serves no linearizable read.
     isConfirmed: isLearner ? undefined : isConfirmed,
     lacksVote: lacksVote(status, metrics),
-    links: linksOf(metrics, members),
+    links: linksOf(given, members),
     status,
     metrics,
     revision
@@ -110,6 +76,7 @@ export const withoutStatus = (metrics: EtcdMetrics, members: ReadonlyArray<Liste
   version: undefined,
   members,
   leader: metrics.isLeader ? metrics.id : undefined,
+  hidesLeader: metrics.hasLeader && !metrics.isLeader,
   log: undefined,
   links: linksOf(metrics, members),
   status: undefined,

@@ -3,7 +3,7 @@ import type { Checked } from "../../raft/core/certificateFindings.ts"
 import type { ClusterView, RunningMember } from "../../raft/core/clusterView.ts"
 import { differingCopies, readBytesMax } from "../../raft/core/copyComparison.ts"
 import { listed, namesOf } from "../../raft/core/raftReading.ts"
-import type { EtcdState } from "./EtcdState.ts"
+import type { EtcdState } from "../EtcdSurvey.ts"
 
 type View = ClusterView<EtcdState>
 

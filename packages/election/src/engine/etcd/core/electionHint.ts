@@ -1,7 +1,7 @@
 /** Repeated elections. Each look at such a cluster finds a different fault, and the count of leader changes points to their cause. */
 import type { Finding } from "../../../EngineReading.ts"
 import type { ClusterView } from "../../raft/core/clusterView.ts"
-import type { EtcdState } from "./EtcdState.ts"
+import type { EtcdState } from "../EtcdSurvey.ts"
 
 /** A rolling restart, or a few transfers, stay below this. */
 const changesMin = 10

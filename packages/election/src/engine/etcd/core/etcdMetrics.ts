@@ -1,34 +1,5 @@
 /** The facts in a member's `GET /metrics` that its status lacks. */
-
-/** Figures that a version or a platform does not report are undefined. */
-export interface EtcdMetrics {
-  /** Hexadecimal. */
-  readonly id: string
-  /** When its process started, as it words that. */
-  readonly startTime: string | undefined
-  readonly hasLeader: boolean
-  readonly isLeader: boolean
-  readonly isLearner: boolean
-  readonly isDefragmenting: boolean
-  /** Since its start. */
-  readonly leaderChanges: number
-  /** Negative when there is no quota. */
-  readonly quotaBytes: number | undefined
-  /** Open file descriptors, as a share of their limit. */
-  readonly descriptorShare: number | undefined
-  /** Syncs of the write-ahead log since the start, and how many of them took over 256 ms, and over the default election timeout of 1 s. */
-  readonly syncs: { readonly count: number; readonly slow: number; readonly stalled: number }
-  /** Its syncs were often slow, but a second read has shown new ones, all quick. */
-  readonly syncsQuicklyNow?: boolean
-  /** Whether it is connected to a peer, by id. A peer that it has never reached is missing. */
-  readonly peers: ReadonlyMap<string, boolean>
-  /** Of Raft's messages, by the sender's id. */
-  readonly receivedBytes: ReadonlyMap<string, number>
-  /** How many snapshots it has failed to send, by the receiver's id. */
-  readonly failedSnapshots: ReadonlyMap<string, number>
-  /** The ids of the members to which it is sending a snapshot. */
-  readonly sendsSnapshotTo: ReadonlyArray<string>
-}
+import type { EtcdMetrics } from "../EtcdSurvey.ts"
 
 /** Undefined if the text is not etcd's. */
 export const readEtcdMetrics = (text: string): EtcdMetrics | undefined => {
@@ -77,9 +48,3 @@ export const hasStallingDisk = (metrics: EtcdMetrics): boolean =>
 /** Whether over a tenth of its syncs were slow. Fewer than three are chance. */
 export const hasSlowDisk = ({ syncs: { count, slow } }: EtcdMetrics): boolean =>
   slow >= 3 && slow > count / 10
-
-/** The earlier metrics, with what later ones show about the syncs between the two. */
-export const withLaterSyncs = (metrics: EtcdMetrics, { syncs }: EtcdMetrics): EtcdMetrics => ({
-  ...metrics,
-  syncsQuicklyNow: syncs.count > metrics.syncs.count && syncs.slow === metrics.syncs.slow
-})

@@ -1,29 +1,45 @@
 /** Where a member's command line, which `/debug/vars` shows, contradicts its cluster. etcd ignores most such flags once it has a data folder. */
 import type { Finding } from "../../../EngineReading.ts"
 import type { ClusterView, RunningMember } from "../../raft/core/clusterView.ts"
+import { flagsIn } from "../../raft/core/flagsIn.ts"
 import { listed, namesOf } from "../../raft/core/raftReading.ts"
-import type { EtcdPeerPort, EtcdState } from "./EtcdState.ts"
+import type { EtcdData, EtcdState } from "../EtcdSurvey.ts"
 
 type View = ClusterView<EtcdState>
 
-/** A member, and the words of its command line. */
-export interface Started {
+type Flags = EtcdData["flags"]
+type Ports = EtcdData["ports"]
+
+interface Started {
   readonly member: RunningMember<EtcdState>
-  readonly words: ReadonlyArray<string>
+  readonly words: Readonly<Record<string, string>>
 }
 
-/** By origin. */
-type Ports = ReadonlyMap<string, EtcdPeerPort | undefined>
+/** The flags that the rules know. */
+export const flagsOf = (words: ReadonlyArray<string>): Readonly<Record<string, string>> => {
+  const { "auth-token": token, ...flags } = flagsIn(words, {
+    name: "value",
+    "initial-cluster": "value",
+    "initial-advertise-peer-urls": "value",
+    "force-new-cluster": "switch",
+    "auth-token": "value",
+    "auto-compaction-mode": "value",
+    "auto-compaction-retention": "value",
+    "client-cert-auth": "switch",
+    "election-timeout": "value",
+    "heartbeat-interval": "value",
+    "max-request-bytes": "value",
+    "max-txn-ops": "value"
+  })
+  // The type of the tokens is followed by the files of their keys.
+  return token === undefined ? flags : { ...flags, "auth-token": token.replace(/,.*/s, "") }
+}
 
-/** The last value counts, as in etcd. */
-const valuesOf = (words: ReadonlyArray<string>, flag: string): ReadonlyArray<string> =>
-  words
-    .flatMap((word, index) => {
-      const [, name, value = words[index + 1] ?? ""] = /^--?([\w-]+)(?:=(.*))?$/.exec(word) ?? []
-      return name === flag ? [value] : []
-    })
-    .at(-1)
-    ?.split(",") ?? []
+const startedOf = ({ running }: View, flags: Flags): ReadonlyArray<Started> =>
+  running.map((member) => ({ member, words: flags.get(member.id) ?? {} }))
+
+const valuesOf = (words: Started["words"], flag: string): ReadonlyArray<string> =>
+  words[flag]?.split(",") ?? []
 
 const originOf = (url: string): string | undefined =>
   /^https?:/.test(url) ? URL.parse(url)?.origin : undefined
@@ -50,17 +66,14 @@ const moved = (all: ReadonlyArray<Started>) =>
   })
 
 /** The peer ports whose answers `flagFindings` needs; none if the flags fit the cluster. */
-export const portsToAsk = (view: View, all: ReadonlyArray<Started>): ReadonlyArray<string> => [
-  ...outsiders(view, all).map(({ origin }) => origin),
-  ...moved(all).flatMap(({ origin, own }) => own.concat(origin))
+export const portsToAsk = (view: View, flags: Flags): ReadonlyArray<string> => [
+  ...outsiders(view, startedOf(view, flags)).map(({ origin }) => origin),
+  ...moved(startedOf(view, flags)).flatMap(({ origin, own }) => own.concat(origin))
 ]
 
 /** What the command lines and those ports show. */
-export const flagFindings = (
-  view: View,
-  all: ReadonlyArray<Started>,
-  ports: Ports
-): ReadonlyArray<Finding> => {
+export const flagFindings = (view: View, flags: Flags, ports: Ports): ReadonlyArray<Finding> => {
+  const all = startedOf(view, flags)
   const apart = split(view, all, ports)
   return apart.length > 0
     ? apart
@@ -135,7 +148,7 @@ const stalePeerUrls = ({ leader }: View, all: ReadonlyArray<Started>, ports: Por
 const forced = (view: View, all: ReadonlyArray<Started>): ReadonlyArray<Finding> => {
   const dropped = listed(namesOf(outsiders(view, all)))
   return all
-    .filter(({ words }) => words.some((word) => /^--?force-new-cluster(=(1|t|true))?$/i.test(word)))
+    .filter(({ words }) => words["force-new-cluster"] === "on")
     .map(({ member: { name } }) => ({
       code: "etcd.forcedCluster",
       level: view.members.length > 1 || dropped !== "" ? "problem" : "note",

@@ -1,10 +1,13 @@
 /** What only etcd can know to be wrong. Read in etcd 3.7, measured on 3.4.23 and 3.7.4. */
-import type { Finding, Unchecked } from "../../../EngineReading.ts"
-import { canSpare, type ClusterView, type RunningMember } from "../../raft/core/clusterView.ts"
+import type { EngineReading, Finding, Unchecked } from "../../../EngineReading.ts"
+import { canSpare, type ClusterView, clusterView, type RunningMember } from "../../raft/core/clusterView.ts"
+import { judgeSurvey } from "../../raft/core/judgeSurvey.ts"
 import { type EngineVerdict, listed, namesOf, reconciling, replacing } from "../../raft/core/raftReading.ts"
-import type { ListedMember } from "../../raft/core/RaftSurvey.ts"
+import type { ListedMember } from "../../raft/RaftSurvey.ts"
+import type { EtcdState, EtcdSurvey } from "../EtcdSurvey.ts"
+import { compareHashes } from "./compareHashes.ts"
 import { electionHint } from "./electionHint.ts"
-import type { EtcdState } from "./EtcdState.ts"
+import { flagFindings } from "./flagFindings.ts"
 import { progressFindings } from "./progressOf.ts"
 import { resourceFindings } from "./resourceFindings.ts"
 import { type Advise, quotaOf, spaceFindings } from "./spaceFindings.ts"
@@ -15,6 +18,23 @@ type Member = RunningMember<EtcdState>
 /** How to go on without a majority. */
 export const recovery =
   "back up every data folder, and restore a snapshot, or start the most recent member with --force-new-cluster"
+
+/** The reading of one cluster. */
+export const judgeEtcdSurvey = (group: string, survey: EtcdSurvey): EngineReading => {
+  const [view, { data }] = [clusterView(survey), survey]
+  const verdict = judgeEtcd(view, survey.hasLogin === true || survey.local.startsWith("https:"))
+  if (data === undefined) return judgeSurvey(group, { survey, view }, verdict)
+  const hashes = view.running.flatMap((member) => {
+    const hash = data.hashes.get(member.id)
+    return hash === undefined ? [] : [{ member, value: hash.value, compacted: hash.compacted }]
+  })
+  const { findings, unchecked } = compareHashes(view, hashes)
+  const more = [
+    ...flagFindings(view, data.flags, data.ports),
+    ...gatewayFindings(view, new Set(data.brokenGateways))
+  ]
+  return judgeSurvey(group, { survey, view }, verdict, { findings: [...findings, ...more], unchecked })
+}
 
 /** Judges a cluster. Where `etcdctl` would need a login or certificates, a remedy names the call, and there is no command. */
 export const judgeEtcd = (view: View, needsCredentials: boolean): EngineVerdict => {
@@ -64,7 +84,7 @@ export const isUnsureOfEtcd = ({ leader, running }: View): boolean =>
       new Set(running.flatMap(({ last }) => last.revision ?? [])).size > 1))
 
 /** For one look only: once gRPC has worked, the gateway is not tried again. */
-export const gatewayFindings = ({ running }: View, broken: ReadonlySet<string>): ReadonlyArray<Finding> =>
+const gatewayFindings = ({ running }: View, broken: ReadonlySet<string>): ReadonlyArray<Finding> =>
   running
     .filter(({ origin }) => broken.has(origin))
     .map(({ name }) => ({

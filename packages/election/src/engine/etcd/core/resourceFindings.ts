@@ -1,8 +1,8 @@
 /** Members that lack time, file descriptors or a quick disk. */
 import type { Finding } from "../../../EngineReading.ts"
 import type { ClusterView, RunningMember } from "../../raft/core/clusterView.ts"
+import type { EtcdState } from "../EtcdSurvey.ts"
 import { hasStalled, hasStallingDisk } from "./etcdMetrics.ts"
-import type { EtcdState } from "./EtcdState.ts"
 import { noteShare, problemShare } from "./spaceFindings.ts"
 
 type View = ClusterView<EtcdState>
@@ -95,7 +95,12 @@ const slowDisk = ({ last: { metrics }, name }: Member): ReadonlyArray<Finding> =
   })
   const isStalling = hasStallingDisk(metrics)
   if (!isStalling && (slow < slowSyncsMin || slow <= count / 100)) return []
-  if (metrics.syncsQuicklyNow === true) return [finding("note", 10, "256 ms, but the latest were quick")]
+  if (
+    metrics.laterSyncs !== undefined &&
+    metrics.laterSyncs.count > count &&
+    metrics.laterSyncs.slow === slow
+  )
+    return [finding("note", 10, "256 ms, but the latest were quick")]
   if (isStalling) return [{ ...finding("problem", 10, "1 s"), impairs: "copy" }]
   return [slow > count / 10 ? finding("problem", 10, "256 ms") : finding("note", 1, "256 ms")]
 }

@@ -2,7 +2,7 @@
 import type { Finding } from "../../../EngineReading.ts"
 import type { ClusterView, RunningMember } from "../../raft/core/clusterView.ts"
 import { listed, namesOf, replacing } from "../../raft/core/raftReading.ts"
-import type { EtcdState } from "./EtcdState.ts"
+import type { EtcdState } from "../EtcdSurvey.ts"
 
 type Member = RunningMember<EtcdState>
 

@@ -1,7 +1,8 @@
-/** Why a member answers no client, by what its peer port and those of the other members show. */
-import { peerCertificateFindings, type Validity } from "../../raft/core/certificateFindings.ts"
+import { peerCertificateFindings } from "../../raft/core/certificateFindings.ts"
 import { listed, namesOf } from "../../raft/core/raftReading.ts"
-import type { EtcdPeerPort } from "./EtcdState.ts"
+/** Why a member answers no client, by what its peer port and those of the other members show. */
+import type { Validity } from "../../raft/Validity.ts"
+import type { EtcdPeerPort } from "../EtcdSurvey.ts"
 import { recovery } from "./judgeEtcd.ts"
 
 /** A peer port that was asked. */

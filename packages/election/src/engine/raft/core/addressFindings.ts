@@ -1,8 +1,8 @@
 /** Addresses that members announce, and that their clients or peers cannot use. */
 import { isDowngrade } from "../../../core/isDowngrade.ts"
 import type { Finding, MemberSilence } from "../../../EngineReading.ts"
+import type { ListedMember, NodeState } from "../RaftSurvey.ts"
 import type { ClusterView } from "./clusterView.ts"
-import type { ListedMember, NodeState } from "./RaftSurvey.ts"
 
 type View = ClusterView<NodeState>
 

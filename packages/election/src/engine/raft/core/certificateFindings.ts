@@ -1,20 +1,7 @@
 /** Certificates that are about to expire, or that no longer verify. */
 import type { EngineReading, Finding, MemberSilence } from "../../../EngineReading.ts"
+import type { Validity } from "../Validity.ts"
 import { listed, namesOf } from "./raftReading.ts"
-
-/** When a certificate is valid, in ms since 1970. */
-export interface Validity {
-  readonly fromMillis: number
-  readonly toMillis: number
-  /** The end, as ISO 8601 text in UTC. */
-  readonly to: string
-  /** Another signed it, and it does not name the host at which it was read. */
-  readonly isForOtherHost?: boolean
-  /** Its extended key usage lacks `serverAuth` or `clientAuth`. */
-  readonly lacksUsage?: boolean
-  /** Differs between certificates of different CAs, as far as we can tell. Undefined if it signs itself. */
-  readonly signer?: string | undefined
-}
 
 const dayMillis = 86_400_000
 
@@ -24,6 +11,10 @@ const expiryLevel = ({ fromMillis, toMillis }: Validity, nowMillis: number) => {
   if (left < Math.min(7 * dayMillis, lifetime / 10)) return "problem"
   return left < Math.min(30 * dayMillis, lifetime / 5) ? "note" : undefined
 }
+
+/** Whether a chain gives no reason to read it again before that time. */
+export const isSound = (chain: ReadonlyArray<Validity>, atMillis: number): boolean =>
+  chain.every((validity) => expiryLevel(validity, atMillis) !== "problem")
 
 /** The finding about a member's chain of certificates, or without a member about Coterie's own. */
 export const certificateFindings = (

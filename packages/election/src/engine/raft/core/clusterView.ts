@@ -2,7 +2,21 @@
 import { isDowngrade } from "../../../core/isDowngrade.ts"
 import { quorumSize } from "../../../core/quorumSize.ts"
 import type { MemberSilence, ReplicaCopy } from "../../../EngineReading.ts"
-import type { Answers, ListedMember, NodeState, PeerPort, Progress, RaftSurvey } from "./RaftSurvey.ts"
+import type { ListedMember, NodeState, PeerPort, RaftSurvey } from "../RaftSurvey.ts"
+import { type Progress, progressOf } from "./progressOf.ts"
+
+/** The first and the latest answer of a node. They are the same if it was asked once. */
+export interface Answers<State extends NodeState> {
+  readonly origin: string
+  readonly first: State
+  readonly last: State
+  /** Undefined if it was asked once. */
+  readonly millisBetween: number | undefined
+}
+
+type Survey<State extends NodeState> = Omit<RaftSurvey<State>, "answers"> & {
+  readonly answers: ReadonlyArray<Answers<State>>
+}
 
 /** A member, with its answers or the cause of its silence. `origin` is where it was asked. */
 interface AskedMember<State extends NodeState> extends ListedMember {
@@ -45,7 +59,14 @@ export interface ClusterView<State extends NodeState> {
 }
 
 /** Judges a survey. */
-export const clusterView = <State extends NodeState>(survey: RaftSurvey<State>): ClusterView<State> => {
+export const clusterView = <State extends NodeState>(given: RaftSurvey<State>): ClusterView<State> => {
+  const answers = given.answers.map(({ first, last = first, millisBetween, origin }) => ({
+    origin,
+    first,
+    last,
+    millisBetween
+  }))
+  const survey = { ...given, answers }
   const reference = referenceOf(survey)
   const listed = (reference?.members ?? survey.remembered).toSorted((a, b) => (a.name < b.name ? -1 : 1))
   const own = survey.answers.filter(({ last }) => !isForeign(last, listed, reference?.clusterId))
@@ -119,7 +140,7 @@ const areOneCluster = (a: NodeState, b: NodeState): boolean =>
  * The node whose list of members counts: the most advanced one of the largest set of nodes that list each other. The local node only breaks a
  * tie, because it may be the one that was removed, or bootstrapped anew.
  */
-const referenceOf = ({ answers, local }: RaftSurvey<NodeState>): NodeState | undefined => {
+const referenceOf = ({ answers, local }: Survey<NodeState>): NodeState | undefined => {
   const nodes = answers
     .toSorted((a, b) => Number(b.origin === local) - Number(a.origin === local))
     .map(({ last }) => last)
@@ -148,7 +169,7 @@ const isForeign = (node: NodeState, listed: ReadonlyArray<ListedMember>, cluster
 
 const askedMember = <State extends NodeState>(
   member: ListedMember,
-  survey: RaftSurvey<State>,
+  survey: Survey<State>,
   own: ReadonlyArray<Answers<State>>
 ): AskedMember<State> => {
   const origin = originOf(member, survey)
@@ -189,7 +210,7 @@ const askedMember = <State extends NodeState>(
       silenceAt(origin, survey, own) ??
       silenceByPeers(member, link, survey),
     isHeard: own.some(({ last }) => last.leader === member.id && last.hearsLeader === true),
-    progress: progressOf(member, links, survey),
+    progress: reportedProgress(member, links, survey),
     isReachedByPeers: links.length === 0 ? undefined : links.includes("up")
   }
 }
@@ -197,18 +218,18 @@ const askedMember = <State extends NodeState>(
 const silenceByPeers = (
   { peerAddress }: ListedMember,
   link: MemberSilence | undefined,
-  { silences }: RaftSurvey<NodeState>
+  { silences }: Survey<NodeState>
 ): MemberSilence => silences.get(peerAddress) ?? (link && { ...link, isOfPeerPort: true }) ?? notAsked
 
-const progressOf = (
+const reportedProgress = (
   { id }: ListedMember,
   links: ReadonlyArray<unknown>,
-  { progress }: RaftSurvey<NodeState>
-) =>
+  { leaderReport }: Survey<NodeState>
+) => {
+  const progress = leaderReport && progressOf(leaderReport).get(id)
   // Each failed snapshot makes the leader drop its connection for a moment.
-  links.every((link) => link === "up") || progress?.get(id) === "snapshotsFail"
-    ? progress?.get(id)
-    : undefined
+  return links.every((link) => link === "up") || progress === "snapshotsFail" ? progress : undefined
+}
 
 /** Whether a member has answered, and at none of these origins. */
 const isElsewhere = (found: ReadonlyArray<Answers<NodeState>>, origins: ReadonlyArray<string | undefined>) =>
@@ -230,7 +251,7 @@ const foreignAt = (
 const notAsked: MemberSilence = { cause: "unknown", detail: "it has no address that can be asked" }
 
 /** rqlite lists an address only while it reaches the member, so any node's list will do, and so will the previous one. */
-const originOf = (member: ListedMember, { answers, local, remembered }: RaftSurvey<NodeState>) => {
+const originOf = (member: ListedMember, { answers, local, remembered }: Survey<NodeState>) => {
   const before = remembered.find((known) => isNode(member, known))?.origin
   const here = answers.find(({ origin }) => origin === local)?.last
   // Another node may have taken the local node's id, so its peer address must fit too.
@@ -243,7 +264,7 @@ const originOf = (member: ListedMember, { answers, local, remembered }: RaftSurv
 
 const silenceAt = (
   origin: string | undefined,
-  { answers, local, silences }: RaftSurvey<NodeState>,
+  { answers, local, silences }: Survey<NodeState>,
   own: ReadonlyArray<Answers<NodeState>>
 ): MemberSilence | undefined => {
   if (origin === undefined) return undefined

@@ -1,8 +1,8 @@
 /** Compares the members' copies by what each was found to hold. No engine does that by default. */
 import type { Finding } from "../../../EngineReading.ts"
+import type { NodeState } from "../RaftSurvey.ts"
 import type { ClusterView } from "./clusterView.ts"
 import { listed, namesOf, reconciling } from "./raftReading.ts"
-import type { NodeState } from "./RaftSurvey.ts"
 
 /** Reading a larger database would slow its clients down, and would not end in time. */
 export const readBytesMax = 100e6

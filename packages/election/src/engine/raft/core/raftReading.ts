@@ -7,9 +7,9 @@ import type {
   ReplicaCopy,
   Unchecked
 } from "../../../EngineReading.ts"
+import type { NodeState } from "../RaftSurvey.ts"
 import { addressFindings } from "./addressFindings.ts"
 import { canSpare, type ClusterView, type MemberView } from "./clusterView.ts"
-import type { NodeState } from "./RaftSurvey.ts"
 
 type View = ClusterView<NodeState>
 

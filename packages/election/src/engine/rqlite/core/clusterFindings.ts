@@ -4,7 +4,7 @@ import type { Finding } from "../../../EngineReading.ts"
 import { atPeerHost, isLocalOnly, originsAtPeerHosts } from "../../raft/core/addressFindings.ts"
 import type { ClusterView } from "../../raft/core/clusterView.ts"
 import { linkFault, listed, namesOf } from "../../raft/core/raftReading.ts"
-import type { RqliteState } from "./RqliteState.ts"
+import type { RqliteState } from "../RqliteSurvey.ts"
 
 type View = ClusterView<RqliteState>
 

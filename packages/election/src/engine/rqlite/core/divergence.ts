@@ -2,7 +2,7 @@
 import type { Finding } from "../../../EngineReading.ts"
 import type { ClusterView, RunningMember } from "../../raft/core/clusterView.ts"
 import { listed, namesOf, reconciling, replacing } from "../../raft/core/raftReading.ts"
-import type { RqliteState } from "./RqliteState.ts"
+import type { RqliteState } from "../RqliteSurvey.ts"
 
 type View = ClusterView<RqliteState>
 type Member = RunningMember<RqliteState>
@@ -103,7 +103,11 @@ const settings = ({ running }: View): ReadonlyArray<Finding> => {
       fails,
       ({ health }) => health?.database?.extensions.toSorted().join()
     ],
-    ["use of -auth", "some nodes serve clients without a login", ({ counters }) => counters?.hasAuth],
+    [
+      "use of -auth",
+      "some nodes serve clients without a login",
+      ({ counters }) => counters?.flags && "auth" in counters.flags
+    ],
     ["TLS setting (-node-cert)", "they cannot connect to each other", ({ health }) => health?.hasPeerTls]
   ]
   return values.flatMap(([flag, effect, valueOf]) => {

@@ -4,18 +4,7 @@ import type { Checked } from "../../raft/core/certificateFindings.ts"
 import type { ClusterView } from "../../raft/core/clusterView.ts"
 import { differingCopies, type Digest } from "../../raft/core/copyComparison.ts"
 import { listed, namesOf, replacing } from "../../raft/core/raftReading.ts"
-import type { RqliteState } from "./RqliteState.ts"
-
-/** What a node's database was found to hold. */
-export interface DataReading {
-  readonly name: string
-  /** Undefined if the file could not be checked. */
-  readonly isDamaged: boolean | undefined
-  /** The number of rows by table, at the same position of the log on all nodes. */
-  readonly rows: ReadonlyMap<string, string | undefined> | undefined
-  /** The same for a checksum of each column, by `table.column`. */
-  readonly values: ReadonlyMap<string, string | undefined> | undefined
-}
+import type { DataReading, RqliteState } from "../RqliteSurvey.ts"
 
 /** Judges the readings of the nodes that are caught up. */
 export const judgeData = (view: ClusterView<RqliteState>, readings: ReadonlyArray<DataReading>): Checked => {

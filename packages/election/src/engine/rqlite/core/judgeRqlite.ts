@@ -1,16 +1,24 @@
 /** What only rqlite can know to be wrong. Read in rqlite 8.43.4, and checked against recorded answers of 10.2.7. */
-import type { Finding, Unchecked } from "../../../EngineReading.ts"
-import type { ClusterView, RunningMember } from "../../raft/core/clusterView.ts"
+import type { EngineReading, Finding, Unchecked } from "../../../EngineReading.ts"
+import { type ClusterView, clusterView, type RunningMember } from "../../raft/core/clusterView.ts"
+import { judgeSurvey } from "../../raft/core/judgeSurvey.ts"
 import { type EngineVerdict, linkFault, listed, namesOf, replacing } from "../../raft/core/raftReading.ts"
+import type { RqliteState, RqliteSurvey } from "../RqliteSurvey.ts"
 import { clusterFindings, recovery } from "./clusterFindings.ts"
 import { divergenceFindings, mayDiverge } from "./divergence.ts"
-import type { RqliteState } from "./RqliteState.ts"
+import { judgeData } from "./judgeData.ts"
 
 type View = ClusterView<RqliteState>
 type Member = RunningMember<RqliteState>
 
 /** A rule that a healthy cluster meets for a moment counts only if it still holds at this look. */
 const looksMin = 3
+
+/** The reading of one cluster. */
+export const judgeRqliteSurvey = (group: string, survey: RqliteSurvey): EngineReading => {
+  const view = clusterView(survey)
+  return judgeSurvey(group, { survey, view }, judgeRqlite(view), survey.data && judgeData(view, survey.data))
+}
 
 /** Judges a cluster. */
 export const judgeRqlite = (view: View): EngineVerdict => {

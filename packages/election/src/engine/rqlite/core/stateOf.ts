@@ -1,8 +1,8 @@
 /** Joins the answers of one rqlite node. */
 import { silenceOf } from "../../core/silenceOf.ts"
-import type { ListedMember } from "../../raft/core/RaftSurvey.ts"
+import type { ListedMember } from "../../raft/RaftSurvey.ts"
 import type { NodeReading, StatusReading } from "../replies.ts"
-import type { RqliteCounters, RqliteHealth, RqliteState } from "./RqliteState.ts"
+import type { RqliteCounters, RqliteHealth, RqliteState } from "../RqliteSurvey.ts"
 
 type Nodes = ReadonlyMap<string, NodeReading>
 

@@ -1,18 +1,14 @@
 import { assert, describe, it } from "@effect/vitest"
 
 import { compareHashes } from "../../../../src/engine/etcd/core/compareHashes.ts"
-import { readEtcdMetrics, withLaterSyncs } from "../../../../src/engine/etcd/core/etcdMetrics.ts"
-import {
-  type EtcdPeerPort,
-  type EtcdState,
-  stateOf,
-  withoutStatus
-} from "../../../../src/engine/etcd/core/EtcdState.ts"
-import { flagFindings, portsToAsk } from "../../../../src/engine/etcd/core/flagFindings.ts"
+import { readEtcdMetrics } from "../../../../src/engine/etcd/core/etcdMetrics.ts"
+import { stateOf, withoutStatus } from "../../../../src/engine/etcd/core/EtcdState.ts"
+import { flagFindings, flagsOf, portsToAsk } from "../../../../src/engine/etcd/core/flagFindings.ts"
 import { judgeEtcd } from "../../../../src/engine/etcd/core/judgeEtcd.ts"
+import type { EtcdPeerPort, EtcdState } from "../../../../src/engine/etcd/EtcdSurvey.ts"
 import { clusterView } from "../../../../src/engine/raft/core/clusterView.ts"
 import { raftReading } from "../../../../src/engine/raft/core/raftReading.ts"
-import type { PeerPort } from "../../../../src/engine/raft/core/RaftSurvey.ts"
+import type { PeerPort } from "../../../../src/engine/raft/RaftSurvey.ts"
 import { type Changes, faultsIn, viewOf } from "../../../support/inspections.ts"
 import { present } from "../../../support/present.ts"
 import { everywhere, recordedEtcd, withMetrics, withStatus } from "../../../support/recordedEtcd.ts"
@@ -45,7 +41,7 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
   const learning = (flags: string) => (state: EtcdState) =>
     stateOf(
       present(state.status),
-      { members, metrics: readEtcdMetrics(["", flags, ...metricLines].join("\n")) },
+      { members, metrics: { ...readEtcdMetrics(["", flags, ...metricLines].join("\n")), id: state.id } },
       { isConfirmed: true, revision: 2 }
     )
 
@@ -89,7 +85,7 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     const { findings } = read({
       n3: (state) => {
         const metrics = { ...state.metrics, syncs: { count: 39, slow: 9, stalled: 9 } }
-        return { ...state, metrics: withLaterSyncs(metrics, { ...metrics, syncs: later }) }
+        return { ...state, metrics: { ...metrics, laterSyncs: later } }
       }
     })
     assert.deepStrictEqual(
@@ -105,11 +101,22 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     ["getsSnapshot", ["etcd.awaitsSnapshot problem n3", "n3 behind", "n3 silent: timedOut"]]
   ])("takes the leader's word that a silent member %s", (word, expected) => {
     const { local, running } = viewWith({ n3: "timedOut" })
+    const counted = (bytes: number, failures: number) => ({
+      receivedBytes: new Map([[n3, bytes]]),
+      failedSnapshots: new Map([[n3, failures]])
+    })
     const view = clusterView({
       local,
       answers: running,
       silences: new Map([[members[2]?.origin, { cause: "timedOut", detail: "" }]]),
-      progress: new Map([[n3, word]]),
+      leaderReport: {
+        committed: 10,
+        before: counted(1, 0),
+        after: counted(2, word === "snapshotsFail" ? 1 : 0),
+        members: {
+          [n3]: { match: word === "keepsUp" ? 10 : 9, state: word === "getsSnapshot" ? "StateSnapshot" : "" }
+        }
+      },
       remembered: members
     })
     assert.deepStrictEqual(faultsIn(raftReading("default", view, judgeEtcd(view, false))), expected)
@@ -469,7 +476,7 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     ["a flag that is off", {}, ["--force-new-cluster=false"], {}, []]
   ])("the command line shows %s", ([, changes, words, ports, expected]) => {
     const view = viewWith(changes)
-    const started = [{ member: present(view.running[0]), words }]
+    const started = new Map([[present(view.running[0]).id, flagsOf(words)]])
     const asked = new Map(portsToAsk(view, started).map((origin) => [origin, ports[origin]]))
     assert.deepStrictEqual(
       flagFindings(view, started, asked).map(({ code, level }) => `${code} ${level}`),

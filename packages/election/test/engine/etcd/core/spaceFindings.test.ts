@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import type { EtcdState } from "../../../../src/engine/etcd/core/EtcdState.ts"
+import type { EtcdState } from "../../../../src/engine/etcd/EtcdSurvey.ts"
 import { everywhere, recordedEtcd, withMetrics, withStatus } from "../../../support/recordedEtcd.ts"
 
 describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) => {

@@ -1,8 +1,9 @@
 /** Remedies and causes where a member is missing from the quorum. */
 import { assert, it } from "@effect/vitest"
 
-import { type EtcdState, stateOf, withoutStatus } from "../../../../src/engine/etcd/core/EtcdState.ts"
+import { stateOf, withoutStatus } from "../../../../src/engine/etcd/core/EtcdState.ts"
 import { judgeEtcd } from "../../../../src/engine/etcd/core/judgeEtcd.ts"
+import type { EtcdState } from "../../../../src/engine/etcd/EtcdSurvey.ts"
 import { faultsIn, viewOf } from "../../../support/inspections.ts"
 import { recordedEtcd } from "../../../support/recordedEtcd.ts"
 

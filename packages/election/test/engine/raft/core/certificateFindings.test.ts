@@ -2,9 +2,9 @@ import { assert, it } from "@effect/vitest"
 
 import {
   certificateFindings,
-  peerCertificateFindings,
-  type Validity
+  peerCertificateFindings
 } from "../../../../src/engine/raft/core/certificateFindings.ts"
+import type { Validity } from "../../../../src/engine/raft/Validity.ts"
 
 const day = 86_400_000
 const valid = (daysLeft: number, days: number) => ({

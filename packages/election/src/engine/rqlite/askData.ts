@@ -1,14 +1,14 @@
 /** Has each node check its SQLite file, count its rows and sum up their values. The queries stay on that node, and add nothing to the log. */
+import { createHmac, randomBytes } from "node:crypto"
+
 import { Duration, Effect, Schema } from "effect"
 
-import type { Checked } from "../raft/core/certificateFindings.ts"
 import type { ClusterView, RunningMember } from "../raft/core/clusterView.ts"
 import { readBytesMax } from "../raft/core/copyComparison.ts"
 import type { Reason } from "../transferLeadership.ts"
 import { atOnePosition } from "./atOnePosition.ts"
-import { judgeData } from "./core/judgeData.ts"
-import type { RqliteState } from "./core/RqliteState.ts"
 import type { StatusReading } from "./replies.ts"
+import type { DataReading, RqliteState } from "./RqliteSurvey.ts"
 
 /** What is asked of the node at an origin. */
 export interface DataSource {
@@ -69,14 +69,14 @@ const decodeRows = Schema.decodeUnknownEffect(
 )
 
 type Node = RunningMember<RqliteState>
-type Digests = ReadonlyMap<string, string | undefined>
+type Digests = ReadonlyMap<string, string>
 
 /** Reads the nodes that are caught up. */
-export const checkData = Effect.fnUntraced(function* (
+export const askData = Effect.fnUntraced(function* (
   source: DataSource,
   view: ClusterView<RqliteState>,
   timeout: Duration.Duration
-): Effect.fn.Return<Checked> {
+): Effect.fn.Return<ReadonlyArray<DataReading>> {
   const nodes = view.running.filter(({ state }) => state === "current")
   const status = ({ origin }: Node) => source.status(origin, timeout)
   const select = (node: Node, sql: string) => selectOn(source, node, sql, timeout)
@@ -85,7 +85,7 @@ export const checkData = Effect.fnUntraced(function* (
       expressions.size === 0
         ? Effect.succeed([])
         : select(node, `SELECT ${[...expressions.values()].join(", ")}`),
-      ([row = []]) => new Map([...expressions.keys()].map((key, index) => [key, row[index]]))
+      ([row = []]) => new Map([...expressions.keys()].map((key, index) => [key, row[index] ?? ""]))
     )
   // Each step adds to these, so one that fails or is late loses nothing.
   const isDamaged = new Map<Node, boolean>()
@@ -116,16 +116,26 @@ export const checkData = Effect.fnUntraced(function* (
       )
   })
   yield* Effect.ignore(Effect.timeout(read, timeout))
-  return judgeData(
-    view,
-    nodes.map((node) => ({
+  const key = randomBytes(16)
+  return nodes.map((node) => {
+    const checksums = summed?.get(node)
+    return {
       name: node.name,
       isDamaged: isDamaged.get(node),
       rows: counted?.get(node)?.rows,
-      values: summed?.get(node)
-    }))
-  )
+      values: checksums && concealed(checksums, key)
+    }
+  })
 })
+
+/** The checksum of a few short values would give them away in a recording. The key is thrown away. */
+const concealed = (checksums: Digests, key: Buffer): Digests =>
+  new Map(
+    [...checksums].map(([column, checksum]) => [
+      column,
+      createHmac("sha256", key).update(checksum).digest("hex").slice(0, 12)
+    ])
+  )
 
 const isSmall = ({ last: { health } }: Node): boolean =>
   health !== undefined && (health.database?.usedPages ?? 0) * pageBytes <= readBytesMax

@@ -1,6 +1,6 @@
 import { assert, it } from "@effect/vitest"
 
-import { progressOf } from "../../../../src/engine/etcd/core/progressOf.ts"
+import { progressOf } from "../../../../src/engine/raft/core/progressOf.ts"
 
 const received = (bytes: number, failures = 0) => ({
   receivedBytes: new Map([["a", bytes]]),
