@@ -25,6 +25,8 @@ export interface Setup {
   readonly password: string
   /** Of NATS. */
   readonly hasJetStream: boolean
+  /** Of etcd and rqlite. They overrule the usual ones. */
+  readonly flags?: ReadonlyArray<string>
 }
 
 /** What a server is made of. */

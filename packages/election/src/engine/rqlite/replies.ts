@@ -205,7 +205,6 @@ const knownFlags = {
   "node-verify-server-name": "value",
   "raft-cluster-remove-shutdown": "switch",
   "raft-election-timeout": "value",
-  "raft-heartbeat-timeout": "value",
   "raft-reap-node-timeout": "value"
 } as const
 

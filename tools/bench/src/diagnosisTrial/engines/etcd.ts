@@ -4,18 +4,8 @@ import { commonFaults, diskFull, largeValue, raftLayouts, retry, unknownName } f
 import { linesOf, runCommand } from "../runCommand.ts"
 import type { Server } from "../Server.ts"
 import { askServer, schemeOf } from "./askServer.ts"
-
-interface Status {
-  readonly header: { readonly member_id: string; readonly revision: string }
-  readonly leader: string
-}
-
-const call = async <Reply>(server: Server, path: string, json: object = {}) =>
-  JSON.parse(await askServer(server, `/v3/${path}`, json)) as Reply
-const statusOf = (server: Server) => call<Status>(server, "maintenance/status")
-const put = (via: Server, key: string, value: string) =>
-  call(via, "kv/put", { key: btoa(key), value: btoa(value) })
-const peerUrl = ({ host, peerPort }: Server) => `http://${host}:${peerPort}`
+import { call, peerUrl, put, statusOf } from "./etcdCalls.ts"
+import { etcdScenes } from "./etcdScenes.ts"
 
 const disarm = async (via: Server) => {
   const { alarms = [] } = await call<{ alarms?: ReadonlyArray<object> }>(via, "maintenance/alarm")
@@ -90,7 +80,8 @@ export const etcd: Engine = {
     diskFull("follower", (via) => put(via, "large", largeValue)),
     ...ownFaults
   ],
-  serverArguments: (server, { announcedHost, data, isStranger, name, port, tls }, all) => [
+  scenes: etcdScenes,
+  serverArguments: (server, { announcedHost, data, flags = [], isStranger, name, port, tls }, all) => [
     `--name=${name}`,
     `--data-dir=${data}`,
     `--listen-client-urls=${schemeOf(server)}://${server.host}:${port}`,
@@ -100,7 +91,8 @@ export const etcd: Engine = {
     `--initial-cluster=${isStranger ? `${name}=${peerUrl(server)}` : all.map((peer) => `${peer.name}=${peerUrl(peer)}`).join()}`,
     `--initial-cluster-token=${isStranger ? "other" : "trial"}`,
     "--quota-backend-bytes=8388608",
-    ...(tls === undefined ? [] : [`--cert-file=${tls.certificate}`, `--key-file=${tls.key}`])
+    ...(tls === undefined ? [] : [`--cert-file=${tls.certificate}`, `--key-file=${tls.key}`]),
+    ...flags
   ],
   prepare: async (servers) => {
     for (const server of servers) {

@@ -5,6 +5,7 @@ import { demand, type Engine } from "../Engine.ts"
 import { commonFaults, diskFull, largeValue, raftLayouts, unknownName, wrongPassword } from "../faults.ts"
 import type { Server } from "../Server.ts"
 import { askServer } from "./askServer.ts"
+import { rqliteScenes } from "./rqliteScenes.ts"
 
 const execute = async (via: Server, statement: ReadonlyArray<string>) => {
   const answer = await askServer(via, "/db/execute", [statement])
@@ -35,7 +36,12 @@ export const rqlite: Engine = {
     diskFull("follower", insertLarge),
     diskFull("every member", insertLarge)
   ],
-  serverArguments: (server, { announcedHost, data, isStranger, name, password, port, tls }, all) => {
+  scenes: rqliteScenes,
+  serverArguments: (
+    server,
+    { announcedHost, data, flags = [], isStranger, name, password, port, tls },
+    all
+  ) => {
     const users = [
       { username: "*", perms: ["execute", "query", "join", "remove"] },
       { username: "coterie", password, perms: ["status", "ready", "leader-ops"] }
@@ -54,6 +60,7 @@ export const rqlite: Engine = {
       `-auth=${data}.json`,
       ...(isStranger ? [] : join),
       ...(tls === undefined ? [] : [`-http-cert=${tls.certificate}`, `-http-key=${tls.key}`]),
+      ...flags,
       data
     ]
   },
