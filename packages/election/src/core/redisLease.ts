@@ -12,7 +12,7 @@ export interface RedisReading {
   readonly lease: Lease | undefined
   /** Identifies the server's time as a primary. It changes with every restart and every fail-over. */
   readonly server: string
-  /** The `server` under which the lease was last changed. */
+  /** The `server` under which the lease was last taken or renewed. */
   readonly writtenAt: string | undefined
 }
 

@@ -10,7 +10,7 @@ import { checkOptions, duration, timeProblem } from "@coterie/membership/options
 import { Duration, Effect, Layer, Redacted, Schema } from "effect"
 
 import { forgottenLeadsMillis, type RedisMemory, remember } from "../core/redisLease.ts"
-import { type Holder, LeaseStore, type LeaseStoreError, type TakeOver } from "../LeaseStore.ts"
+import { LeaseStore, type LeaseStoreError, type TakeOver } from "../LeaseStore.ts"
 import { makeConnect } from "./redisConnections.ts"
 import { makeRedisPrimary } from "./redisPrimary.ts"
 import type { Notes } from "./redisScript.ts"
@@ -60,19 +60,13 @@ const make = Effect.fnUntraced(function* (options: typeof RedisLeaseOptions.Type
   const change: (...given: Parameters<typeof call>) => Effect.Effect<boolean, LeaseStoreError> = (...given) =>
     Effect.map(call(...given), ({ isDone }) => isDone)
 
-  /** A lease that the server has inherited may have had a later holder. Others would take its release as proof that nobody leads. */
-  const release = (name: string, by: Holder) =>
-    Effect.flatMap(waitMillisOf(name, { ttlMillis: 0 }), (waitMillis) =>
-      waitMillis > 0 ? Effect.succeed(false) : change(name, "release", [by.holder, by.epoch])
-    )
-
   return LeaseStore.of({
     system: "redis",
     read: (name) => Effect.map(call(name, "read"), ({ lease }) => lease),
     takeOver,
     waitMillis: waitMillisOf,
     renew: (name, by) => change(name, "renew", [by.holder, by.epoch]),
-    release,
+    release: (name, by) => change(name, "release", [by.holder, by.epoch]),
     notes: {
       read: (name, note) =>
         Effect.map(call(name, "readNote"), ({ notes: { byName } }) =>

@@ -9,8 +9,9 @@ import type { LeaseNote } from "../LeaseStore.ts"
  * Arguments: the Sentinels' configuration epoch; the server that the witnesses have named to the caller; the operation; the time of the notes
  * that the caller remembers; those notes if the server has lost them; the operation's own.
  *
- * A server that has never changed the lease does nothing until the witnesses have named it. The field `server` has the replication id of the
- * last change, and `named` has that id with the configuration epoch. Earlier releases write only `server`.
+ * The field `server` has the replication id of the last take-over or renewal, and `named` has that id with the configuration epoch; earlier
+ * releases write only `server`. A release sets neither: it may come from a holder whose successor the server has forgotten. A server that
+ * these fields do not name does nothing until the witnesses have named it.
  *
  * Numbers stay text where they can, because Lua prints only 14 digits. Epochs and the notes' time rise with the server's clock, in ms.
  */
@@ -48,8 +49,10 @@ if done and operation == 'writeNote' then
   done = version == tonumber(ARGV[7])
   notes[ARGV[6]] = { version = version + 1, text = ARGV[8] }
   if done then set('notes', cjson.encode(notes), 'notesAt', rising(math.max(number('notesAt'), tonumber(knownAt)) + 1)) end
-elseif done and operation ~= 'takeOver' then
-  set('holder', operation == 'renew' and ARGV[4] or '', 'seq', number('seq') + 1, 'server', replid, 'named', server)
+elseif done and operation == 'renew' then
+  set('seq', number('seq') + 1, 'server', replid, 'named', server)
+elseif done and operation == 'release' then
+  set('holder', '', 'seq', number('seq') + 1)
 end
 
 local _, synced = info:gsub('state=online,offset=[1-9]', '')

@@ -48,7 +48,7 @@ const problemOf = (url: string) =>
   )
 
 /** The lines that an effect logs. */
-const logOf = Effect.fnUntraced(function* (effect) {
+const logOf = Effect.fnUntraced(function* <E, R>(effect: Effect.Effect<unknown, E, R>) {
   const logged: Array<string> = []
   yield* Effect.provide(
     effect,
@@ -57,8 +57,12 @@ const logOf = Effect.fnUntraced(function* (effect) {
   return logged
 })
 
+/** What a new process logs while it takes a lease. */
+const logAt = (url: string, name: string) =>
+  logOf(Effect.flatMap(open(url), (store) => take(store, name, "a")))
+
 /** Takes a command away from a server's users until the scope ends. */
-const forbid = (server, command: string) =>
+const forbid = (server: RedisSetup["servers"][number], command: string) =>
   Effect.acquireRelease(server.command("ACL", "SETUSER", "default", `-${command}`), () =>
     server.command("ACL", "SETUSER", "default", `+${command}`)
   )
@@ -140,8 +144,6 @@ for (const [engine, topology] of setups) {
             it.effect("warns if the URL leaves out a Sentinel, or one refuses to tell", () =>
               Effect.gen(function* () {
                 const { sentinels, url } = yield* Setup
-                const logAt = (at: string, name: string) =>
-                  logOf(Effect.flatMap(open(at), (store) => take(store, name, "a")))
                 assert.deepStrictEqual(yield* logAt(url, "all"), [])
                 const [only, ...others] = yield* logAt(url.replace(/,[^,]*/, ""), "two")
                 assert.include(only, "the URL leaves out Sentinels")
@@ -269,7 +271,7 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
       }).pipe(Effect.scoped)
   )
 
-  it.live("does not release a lease that was restored in its name while a later holder may lead", () =>
+  it.live("waits out a restored lease also if its earlier holder releases it again", () =>
     Effect.gen(function* () {
       const { servers, url } = yield* start()
       const a = yield* open(url)
@@ -279,10 +281,12 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
       yield* take(yield* open(url), "old", "b")
       yield* servers[0].node.restart
       assert.strictEqual((yield* Effect.retry(a.read("old"), often)).holder, "a")
-      assert.isFalse(yield* a.release("old", by))
-      assert.isAbove(yield* a.waitMillis("old", { ttlMillis: 1 }), 30_000)
+      assert.isTrue(yield* a.release("old", by))
+      const c = yield* open(url)
+      assert.isUndefined(yield* tryTaking(c, "old", "c"))
+      assert.isAbove(yield* c.waitMillis("old", { ttlMillis: 1 }), 30_000)
       const cover = { untilMillis: Infinity, ttlMillis: 1000 }
-      assert.isAtMost(yield* a.waitMillis("old", { ttlMillis: 60_000, cover }), 1101)
+      assert.isAtMost(yield* c.waitMillis("old", { ttlMillis: 60_000, cover }), 1101)
     }).pipe(Effect.scoped)
   )
 
@@ -292,7 +296,7 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
       Effect.gen(function* () {
         const { servers, url } = yield* start()
         const [, id] = /master_replid:(\w+)/.exec(yield* servers[0].command("INFO"))
-        const lease = ["holder", "", "epoch", "7", "seq", "2", "ttl", "60000", "server", id]
+        const lease = ["holder", "", "epoch", "7", "seq", "2", "ttl", "60000", "server", String(id)]
         yield* servers[0].command("HSET", "{coterie}:mixed", ...lease, ...fields)
         assert.isDefined(yield* tryTaking(yield* open(url), "mixed", "a"))
         assert.strictEqual(yield* servers[0].command("HGET", "{coterie}:mixed", "server"), id)
@@ -306,7 +310,9 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
         Effect.sync(() =>
           vi
             .spyOn(dns, "lookup")
-            .mockImplementation((_, __, found) => setImmediate(found, null, "127.0.0.1", 4))
+            .mockImplementation((_, __, found: (...answer: ReadonlyArray<unknown>) => void) =>
+              setImmediate(found, null, "127.0.0.1", 4)
+            )
         ),
         (spy) => Effect.sync(() => spy.mockRestore())
       )
@@ -392,7 +398,7 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
   ])("warns if the policy may evict the lease: %s", ([policy, count]) =>
     Effect.gen(function* () {
       const { url } = yield* start(`maxmemory 100mb\nmaxmemory-policy ${policy}`)
-      const logged = yield* logOf(take(yield* open(url), "evicted", "a"))
+      const logged = yield* logAt(url, "evicted")
       assert.lengthOf(
         logged.filter((line) => line.includes("may evict the lease")),
         count

@@ -1,12 +1,13 @@
 import { assert, describe, it } from "vitest"
 
-import { runRedis } from "../../src/election/redis/run.ts"
+import { type RedisRun, runRedis } from "../../src/election/redis/run.ts"
 import { failureOf } from "../../src/election/report.ts"
 import { seedCount } from "../seedCount.ts"
 
 const seeds = (count: number) => Array.from({ length: count }, (_, index) => index + 1)
 
-const fails = (run) => seeds(40).some((seed) => failureOf(runRedis({ ...run, seed })) !== undefined)
+const fails = (run: Omit<RedisRun, "seed">) =>
+  seeds(40).some((seed) => failureOf(runRedis({ ...run, seed })) !== undefined)
 
 describe.each(["sentinel", "cluster"])("a lease in servers that forget as Redis does: %s", (topology) => {
   it("never has two leaders, its tokens never fall, and mostly it has a leader", () => {
@@ -35,8 +36,8 @@ describe.each([
   ["silent cut", "sentinel", "alwaysAskWitnesses"],
   ["witness misses the result", "cluster", "nameNewServer"],
   ["fail-over and back", "sentinel", "countFailOvers"],
-  ["lost release", "sentinel", "waitBeforeRelease"],
-  ["lost release", "cluster", "waitBeforeRelease"]
+  ["lost release", "sentinel", "distrustRelease"],
+  ["lost release", "cluster", "distrustRelease"]
 ])("%s: %s", (scenario, topology, rule) => {
   it("never has two leaders, its tokens never fall, and mostly it has a leader", () => {
     for (const seed of seeds(seedCount(20))) {
@@ -49,7 +50,7 @@ describe.each([
   it(`fails without the rule ${rule}`, () => assert.isTrue(fails({ topology, scenario, without: [rule] })))
 
   it("fails if a write counts once the known replicas have it, with none of the later rules", () => {
-    const without = ["alwaysAskWitnesses", "nameNewServer", "countFailOvers", "waitBeforeRelease"]
+    const without = ["alwaysAskWitnesses", "nameNewServer", "countFailOvers", "distrustRelease"]
     assert.isTrue(fails({ topology, scenario, without }))
   })
 })

@@ -1,5 +1,4 @@
 /** `LeaseElection`'s core with the memory of the Redis store. */
-import type { LeaseCall } from "@coterie/election/core/leaseContenderState"
 import {
   forgottenLeadsMillis,
   type RedisMemory,
@@ -41,7 +40,7 @@ export class Client implements Contender<Message> {
     const send = (_: string, message: StoreMessage) => {
       if (message.kind !== "call") return
       const { call, holder, id } = message
-      if (this.#mustWait(call))
+      if (call._tag === "TakeOver" && this.#waits())
         return context.send(context.id, { kind: "answer", id, holder, answer: { _tag: "Refused" } })
       if (!this.#hasAnswered) this.#primary = session.find(context.random)
       this.#hasAnswered = false
@@ -82,11 +81,9 @@ export class Client implements Contender<Message> {
     this.#contender.stepDown(nowMillis)
   }
 
-  #mustWait({ _tag }: LeaseCall): boolean {
-    const waits = _tag === "TakeOver" || (_tag === "Release" && !this.#without.includes("waitBeforeRelease"))
-    const memory = this.#memory
+  #waits(): boolean {
     return (
-      waits && memory !== undefined && forgottenLeadsMillis(memory, timing.ttlMillis, this.#nowMillis) > 0
+      this.#memory !== undefined && forgottenLeadsMillis(this.#memory, timing.ttlMillis, this.#nowMillis) > 0
     )
   }
 

@@ -21,7 +21,7 @@ export type RedisRule =
   | "alwaysAskWitnesses"
   | "nameNewServer"
   | "countFailOvers"
-  | "waitBeforeRelease"
+  | "distrustRelease"
 
 /** A call as the script gets it. */
 export interface ScriptCall extends LeaseRequest {
@@ -76,7 +76,8 @@ export class Session {
         ? { _tag: "Refused" }
         : record.answer(this.#withTime(request, nowMillis), nowMillis)
     if (record.lease === before.lease) return { answer, reading: { ...before, server } }
-    const after = { lease: record.lease, writtenAt: server }
+    const keepsServer = request.call._tag === "Release" && !this.#without.includes("distrustRelease")
+    const after = { lease: record.lease, writtenAt: keepsServer ? before.writtenAt : server }
     return this.#confirms(primary, this.#store.write(at, after))
       ? { answer, reading: { ...after, server } }
       : undefined
