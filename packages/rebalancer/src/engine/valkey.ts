@@ -30,10 +30,17 @@ import { ValkeyServers } from "./valkey/ValkeyServers.ts"
 import { ValkeySurvey } from "./valkey/ValkeySurvey.ts"
 
 export type { Precheck } from "./valkey/checkRights.ts"
-export type { ClusterNode } from "./valkey/core/clusterNodes.ts"
+export {
+  type ClusterNode,
+  type ClusterSurvey,
+  Inspection,
+  type ServerAnswer,
+  type ServerInfo,
+  type SurveyedServer
+} from "./valkey/ClusterSurvey.ts"
+export { withoutUnreadFields } from "./valkey/core/infoFields.ts"
 export { howToMakeRoom } from "./valkey/core/drainFit.ts"
 export type { Readiness, SlotWait } from "./valkey/core/readiness.ts"
-export type { ServerInfo } from "./valkey/core/serverInfo.ts"
 export { formatSlots } from "./valkey/core/slots.ts"
 export { ClusterUnreachable } from "./valkey/readCluster.ts"
 export { AllowsNoReplica, type MoveProblem, SlotMover } from "./valkey/SlotMover.ts"
@@ -43,12 +50,7 @@ export { ValkeyEvent } from "./valkey/ValkeyEvent.ts"
 export { FailoverFailed, ValkeyFailover } from "./valkey/ValkeyFailover.ts"
 export { ValkeyOptions } from "./valkey/ValkeyOptions.ts"
 export { ValkeyServers } from "./valkey/ValkeyServers.ts"
-export {
-  type ClusterSurvey,
-  type ServerAnswer,
-  type SurveyedServer,
-  ValkeySurvey
-} from "./valkey/ValkeySurvey.ts"
+export { ValkeySurvey } from "./valkey/ValkeySurvey.ts"
 
 /** The ports that a Valkey Cluster serves. */
 export type ValkeyPorts = ElectionGate | MigrationDispatcher | Placement | ValkeyCluster

@@ -31,6 +31,7 @@ export const valkey = defineEngine({
       command: "rebalance"
     }
   },
+  diagnosis: Effect.promise(async () => (await import("./diagnosis.ts")).diagnosis),
   open: (engine, key, options) =>
     Effect.flatMap(
       Effect.promise(() => import("./sessionLayer.ts")),

@@ -1,6 +1,6 @@
 /** The session with a Valkey Cluster. It changes nothing, and connects at its first use: an agent reads the cluster through the feature `slots`. */
-import { layerValkey, ValkeyCluster, ValkeySurvey } from "@coterie/rebalancer/engine/valkey"
-import { Context, Duration, Effect, Layer, Scope } from "effect"
+import { Inspection, layerValkey, ValkeyCluster, ValkeySurvey } from "@coterie/rebalancer/engine/valkey"
+import { Context, Duration, Effect, Layer, Schema, Scope } from "effect"
 
 import type { OpenOptions } from "../../runtime/engines/EngineKind.ts"
 import type { EngineProblem, EngineSession } from "../../runtime/engines/EngineSession.ts"
@@ -32,11 +32,12 @@ export const open = Effect.fnUntraced(function* (
   let last: Survey | undefined
   const session: EngineSession = {
     rearrange,
-    inspect: Effect.fnUntraced(function* ({ readsData, timeout }) {
+    inspect: Effect.fnUntraced(function* ({ onAnswers, readsData, timeout }) {
       last = yield* Effect.mapError(
         surveyCluster(Context.get(yield* connect, ValkeySurvey), timeout, readsData),
         problemOf
       )
+      onAnswers?.(Schema.encodeSync(Schema.toCodecJson(Inspection))(last))
       return clusterReading(last)
     }),
     nodes: Effect.flatMap(connect, (parts) => nodesOf(Context.get(parts, ValkeyCluster), engine)),

@@ -1,7 +1,7 @@
 /** The single servers of a Valkey or Redis Cluster: which one an address leads to, and what each says about itself. */
 import { Context, type Effect } from "effect"
 
-import type { ServerInfo } from "./core/serverInfo.ts"
+import type { ServerInfo } from "./ClusterSurvey.ts"
 import type { ValkeyCommandFailed } from "./ValkeyClient.ts"
 
 /** Asks single servers. Each question fails with `ValkeyCommandFailed` when the server refuses or does not answer. */

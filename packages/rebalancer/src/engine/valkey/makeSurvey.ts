@@ -2,7 +2,10 @@
 import { type SilenceCause, silenceOf } from "@coterie/election"
 import { Clock, Duration, Effect } from "effect"
 
+import type { ClusterSurvey, Follower, ServerAnswer, SurveyedServer } from "./ClusterSurvey.ts"
 import { ownNode } from "./core/clusterNodes.ts"
+import { readEquipment } from "./core/equipment.ts"
+import { failoverSettings, healthSettings, readHealthSettings } from "./core/healthSettings.ts"
 import { fieldsOf, listOf, readFields, textOf } from "./core/replies.ts"
 import { secondAddressesIn, withSecondAnswer } from "./core/secondAddress.ts"
 import { readServerInfo } from "./core/serverInfo.ts"
@@ -12,20 +15,7 @@ import type { Cluster } from "./makeCluster.ts"
 import { type Asked, askServer, askServers, ClusterUnreachable, type Listed } from "./readCluster.ts"
 import { withGreeting } from "./readGreeting.ts"
 import { type Send, ValkeyCommandFailed } from "./ValkeyClient.ts"
-import type { ClusterSurvey, Follower, ServerAnswer, SurveyedServer, ValkeySurvey } from "./ValkeySurvey.ts"
-
-const settingNames = [
-  "client-output-buffer-limit",
-  "cluster-allow-reads-when-down",
-  "cluster-announce-hostname",
-  "cluster-node-timeout",
-  "cluster-preferred-endpoint-type",
-  "min-replicas-to-write",
-  "save",
-  "stop-writes-on-bgsave-error",
-  "tls-cluster",
-  "tls-replication"
-]
+import type { ValkeySurvey } from "./ValkeySurvey.ts"
 
 /** How long a server's second address may take to answer. */
 const secondMillis = 1500
@@ -123,11 +113,12 @@ const causeOf = ({ detail, isRefusal }: ValkeyCommandFailed): SilenceCause => {
 
 /** `id` stands in while the server cannot tell its own. */
 const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: string, countsKeys: boolean) {
+  const denied: Array<string> = []
   const ifGranted = (command: string, ...words: ReadonlyArray<string>) =>
     Effect.catchIf(
       send(address, command, ...words),
       ({ isRefusal }) => isRefusal,
-      () => Effect.undefined
+      ({ detail }) => Effect.sync(() => void (detail.startsWith("NOPERM") && denied.push(command)))
     )
   const [{ info, ...view }, clusterInfo, settings, users] = yield* Effect.all(
     [
@@ -139,7 +130,7 @@ const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: 
         )
       ),
       ifGranted("CLUSTER INFO"),
-      ifGranted("CONFIG GET", ...settingNames),
+      ifGranted("CONFIG GET", ...healthSettings, ...(countsKeys ? failoverSettings : [])),
       countsKeys ? ifGranted("ACL USERS") : Effect.undefined
     ],
     { concurrency: "unbounded" }
@@ -165,9 +156,8 @@ const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: 
       .map((link) => textOf(link.get("node"))),
     summary,
     fields: readFields(`${info}\n${textOf(clusterInfo)}`),
-    settings:
-      settings === undefined
-        ? undefined
-        : Object.fromEntries([...fieldsOf(settings)].map(([name, value]) => [name, textOf(value)]))
+    settings: settings === undefined ? undefined : readHealthSettings(settings),
+    modules: [...readEquipment(info).modules.keys()],
+    denied
   } satisfies ServerAnswer
 })

@@ -4,7 +4,8 @@
  */
 import { Effect, Result, Schema } from "effect"
 
-import { type ClusterNode, ownNode, readClusterNodes } from "./core/clusterNodes.ts"
+import type { ClusterNode } from "./ClusterSurvey.ts"
+import { ownNode, readClusterNodes } from "./core/clusterNodes.ts"
 import { explainCommandFailure } from "./core/refusals.ts"
 import { readShards, type Shard, textOf } from "./core/replies.ts"
 import { hasTwoPrimaries, withOwnerFirst } from "./core/twoPrimaries.ts"

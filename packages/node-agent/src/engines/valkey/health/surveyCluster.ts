@@ -1,5 +1,9 @@
 /** Surveys a Valkey or Redis Cluster, twice if once leaves a doubt. */
-import type { ClusterUnreachable, ValkeySurvey } from "@coterie/rebalancer/engine/valkey"
+import {
+  type ClusterUnreachable,
+  type ValkeySurvey,
+  withoutUnreadFields
+} from "@coterie/rebalancer/engine/valkey"
 import { Duration, Effect } from "effect"
 
 import { isInDoubt } from "./core/clusterReading.ts"
@@ -14,10 +18,12 @@ export const surveyCluster = Effect.fnUntraced(function* (
   timeout: Duration.Duration,
   countsKeys?: boolean
 ): Effect.fn.Return<Survey, ClusterUnreachable> {
-  const [took, earlier] = yield* Effect.timed(surveys.take(timeout, { countsKeys }))
+  const take = (time: Duration.Duration) =>
+    Effect.map(surveys.take(time, { countsKeys }), withoutUnreadFields)
+  const [took, earlier] = yield* Effect.timed(take(timeout))
   const left = Duration.subtract(timeout, Duration.sum(took, gap))
   if (!Duration.isGreaterThan(left, took) || !isInDoubt(earlier)) return earlier
-  const later = yield* surveys.take(left, { countsKeys }).pipe(
+  const later = yield* take(left).pipe(
     Effect.delay(gap),
     Effect.orElseSucceed(() => undefined)
   )

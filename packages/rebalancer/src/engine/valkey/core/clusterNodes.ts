@@ -1,27 +1,6 @@
 /** Reads `CLUSTER NODES`: how one server sees every node of its cluster. */
+import type { ClusterNode } from "../ClusterSurvey.ts"
 import { formatAddress, type SlotRange } from "./replies.ts"
-
-/** One line of `CLUSTER NODES`. */
-export interface ClusterNode {
-  readonly id: string
-  /** `ip:port`; undefined while the node has no known address. */
-  readonly address: string | undefined
-  readonly busPort: number
-  /** Such as `myself`, `master`, `slave`, `fail?`, `fail`, `handshake`, `noaddr` and `nofailover`. */
-  readonly flags: ReadonlyArray<string>
-  /** Whom it replicates; undefined for a primary. */
-  readonly primaryId: string | undefined
-  /** When the unanswered ping to it was sent, in ms on the clock of the server that lists it; 0 if there is none. */
-  readonly pingSentAt: number
-  /** Of two claims to a slot, the one with the higher epoch wins. */
-  readonly epoch: number
-  readonly isConnected: boolean
-  readonly slots: ReadonlyArray<SlotRange>
-  /** Slots that it is moving key by key. A server tells only its own. */
-  readonly openSlots: ReadonlyArray<number>
-  /** The same, each with the id of its target. */
-  readonly moves?: ReadonlyArray<{ readonly slot: number; readonly to: string }>
-}
 
 /** The nodes, in the order of the reply. */
 export const readClusterNodes = (reply: string): ReadonlyArray<ClusterNode> =>

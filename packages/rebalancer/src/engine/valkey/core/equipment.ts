@@ -1,5 +1,6 @@
 /** What a primary needs besides the keys to serve a slot. None of it moves with the slot. */
-import { readInfo } from "./replies.ts"
+import { readReplicaLinks } from "./replicaLinks.ts"
+import { readFields, readInfo } from "./replies.ts"
 
 /** What `INFO` shows of it. */
 export interface Equipment {
@@ -21,5 +22,5 @@ export const readEquipment = (info: string): Equipment => ({
       // Valkey 9.1 lists Lua as a module; earlier versions have it built in.
       .filter(([name]) => name !== "lua")
   ),
-  replicas: info.match(/^slave\d+:.*state=online/gm)?.length ?? 0
+  replicas: readReplicaLinks(readFields(info)).filter(({ isOnline }) => isOnline).length
 })

@@ -1,24 +1,7 @@
 /** Reads what a server says about itself. */
+import type { ServerInfo } from "../ClusterSurvey.ts"
 import { readInfo } from "./replies.ts"
 import { readVersion } from "./settings.ts"
-
-/** What a server says about itself. */
-export interface ServerInfo {
-  /** Such as `Valkey 9.1.0`. */
-  readonly version: string
-  readonly usedBytes: number
-  /** `maxmemory`; undefined without a limit. */
-  readonly maxBytes: number | undefined
-  readonly keys: number
-  /** `availability-zone`; undefined where it is not set, and on Redis. */
-  readonly zone: string | undefined
-  /** Whether a replica follows its primary now; undefined on a primary. */
-  readonly isReplicating: boolean | undefined
-  /** Whether a replica is receiving or loading a full copy. */
-  readonly isSyncing: boolean
-  /** Replicas that are connected to it, also those that still wait for their copy. */
-  readonly connectedReplicas: number
-}
 
 /** Reads the default sections of `INFO`. */
 export const readServerInfo = (info: string): ServerInfo => {

@@ -1,5 +1,5 @@
 /** After `CLUSTER RESET SOFT`, Redis lists a former replica as a second primary of its old shard, and may show that server's slots: none. */
-import type { ClusterNode } from "./clusterNodes.ts"
+import type { ClusterNode } from "../ClusterSurvey.ts"
 import type { Shard } from "./replies.ts"
 
 /** Whether `CLUSTER SHARDS` leaves open which server leads the shard. */

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "vitest"
 
+import type { ServerAnswer } from "../../../../src/engine/valkey/ClusterSurvey.ts"
 import { readClusterNodes } from "../../../../src/engine/valkey/core/clusterNodes.ts"
 import { secondAddressesIn, withSecondAnswer } from "../../../../src/engine/valkey/core/secondAddress.ts"
-import type { ServerAnswer } from "../../../../src/engine/valkey/ValkeySurvey.ts"
 
 const [old, now] = ["10.0.0.1:6379", "10.0.0.9:6379"]
 const answerOf = (id: string, lines: string, run = id) =>

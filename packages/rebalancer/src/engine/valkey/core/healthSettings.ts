@@ -1,0 +1,38 @@
+/** The settings that the diagnosis asks a server for. */
+import { fieldsOf, textOf } from "./replies.ts"
+
+/** They decide when a server refuses writes or drops a peer. */
+export const healthSettings = [
+  "client-output-buffer-limit",
+  "cluster-allow-reads-when-down",
+  "cluster-announce-hostname",
+  "cluster-node-timeout",
+  "cluster-preferred-endpoint-type",
+  "min-replicas-to-write",
+  "save",
+  "stop-writes-on-bgsave-error",
+  "tls-cluster",
+  "tls-replication"
+]
+
+const secrets = ["masterauth", "masteruser", "requirepass"]
+
+/** They matter only after a fail-over or a restart, so agents at rest don't ask for them. */
+export const failoverSettings = [
+  "cluster-databases",
+  "cluster-require-full-coverage",
+  "notify-keyspace-events",
+  "proto-max-bulk-len",
+  ...secrets
+]
+
+/** Reads the answer of `CONFIG GET`. A login becomes "set" or "unset". */
+export const readHealthSettings = (reply: unknown): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    [...fieldsOf(reply)].map(([name, value]) => [
+      name,
+      secrets.includes(name) ? presenceOf(textOf(value)) : textOf(value)
+    ])
+  )
+
+const presenceOf = (secret: string): string => (secret === "" ? "unset" : "set")

@@ -1,0 +1,86 @@
+/** The fields of `INFO` and `CLUSTER INFO` that the diagnosis reads. A recording keeps no others: they are many, and some name files. */
+import type { ClusterSurvey, ServerAnswer } from "../ClusterSurvey.ts"
+
+const names = [
+  "aof_enabled",
+  "aof_last_bgrewrite_status",
+  "aof_last_write_status",
+  "blocked_clients",
+  "client_output_buffer_limit_disconnections",
+  "clients_in_timeout_table",
+  "cluster_connections",
+  "cluster_current_epoch",
+  "cluster_slot_migration_active_tasks",
+  "cluster_slot_migration_active_trim_running",
+  "cluster_state",
+  "cluster_stats_messages_pong_received",
+  "cluster_stats_messages_received",
+  "cmdstat_auth",
+  "connected_clients",
+  "errorstat_MISCONF",
+  "errorstat_NOAUTH",
+  "errorstat_NOPERM",
+  "errorstat_OOM",
+  "errorstat_WRONGPASS",
+  "evicted_keys",
+  "loading",
+  "loading_start_time",
+  "master_host",
+  "master_last_io_seconds_ago",
+  "master_link_down_since_seconds",
+  "master_port",
+  "master_repl_offset",
+  "master_replid",
+  "master_sync_in_progress",
+  "maxclients",
+  "maxmemory_policy",
+  "mem_clients_normal",
+  "mem_cluster_links",
+  "mem_cluster_slot_import",
+  "mem_not_counted_for_evict",
+  "mem_replication_backlog",
+  "min_slaves_good_slaves",
+  "paused_actions",
+  "paused_reason",
+  "paused_timeout_milliseconds",
+  "rdb_current_bgsave_time_sec",
+  "rdb_last_bgsave_status",
+  "rdb_last_load_keys_loaded",
+  "run_id",
+  "second_repl_offset",
+  "server_time_usec",
+  "sync_full",
+  "sync_partial_err",
+  "tcp_port",
+  "total_blocking_keys",
+  "total_system_memory",
+  "uptime_in_seconds",
+  "used_memory",
+  "used_memory_scripts"
+] as const
+
+/** The name of such a field. */
+export type InfoField = (typeof names)[number]
+
+const kept = new Set<string>(names)
+
+/** Databases, replicas, commands that block, and those of `CLUSTER` that change something. */
+const families = /^(db\d|slave\d|cmdstat_(b[lrz]|xread|wait|cluster\|(add|forget|meet|migration|set|sync)))/
+
+const leanAnswer = (answer: ServerAnswer): ServerAnswer => ({
+  ...answer,
+  fields: Object.fromEntries(
+    Object.entries(answer.fields).filter(([name]) => kept.has(name) || families.test(name))
+  )
+})
+
+/** The survey without the fields that the diagnosis does not read. */
+export const withoutUnreadFields = ({ entry, servers, ...survey }: ClusterSurvey): ClusterSurvey => ({
+  ...survey,
+  servers: servers.map(({ answer, otherServer, ...server }) => ({
+    ...server,
+    ...(answer && { answer: leanAnswer(answer) }),
+    ...(otherServer && { otherServer: leanAnswer(otherServer) })
+  })),
+  ...(entry && { entry: { ...entry, answer: leanAnswer(entry.answer) } })
+})
