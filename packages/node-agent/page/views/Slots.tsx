@@ -1,8 +1,8 @@
 /** The primaries of a Valkey Cluster with their slots and memory, before and after the plan. */
 import { useEffect, useState } from "preact/hooks"
 
+import type { ValkeyShardReport } from "../../src/engines/valkey/report/responses.ts"
 import type { BalanceReport, BalanceRunReport } from "../../src/features/rebalancer/responses.ts"
-import type { ValkeyShardReport } from "../../src/features/slots/responses.ts"
 import { useStore } from "../cluster/readings.ts"
 import {
   Badge,

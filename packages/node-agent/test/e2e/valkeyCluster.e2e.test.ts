@@ -3,9 +3,9 @@ import type { EngineNode, ValkeyCluster } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"
 
+import type { ValkeyShardReport } from "../../src/engines/valkey/report/responses.ts"
 import { NodeDrainReport } from "../../src/features/drain/responses.ts"
 import { HistoryReport } from "../../src/features/groups/responses.ts"
-import type { ValkeyShardReport } from "../../src/features/slots/responses.ts"
 import { agreedLeader, makeLead } from "./AgentCluster.ts"
 import { addressOf, makes, startFleet, until } from "./ValkeyFleet.ts"
 

@@ -6,36 +6,38 @@ import { loginKeyNames } from "../../config/sections/engineKeys.ts"
 import { defineEngine } from "../../runtime/engines/EngineKind.ts"
 import { valkeyKeys } from "./config.ts"
 import { explain, recognize } from "./core/recognize.ts"
+import type { MeasureSlots } from "./MeasureSlots.ts"
 
 const plain = { isSecure: false, port: 6379 }
 const secure = { isSecure: true, port: 6379 }
 
-/** `backend.kind: valkey` */
-export const valkey = defineEngine({
-  keys: valkeyKeys,
-  title: "Valkey or Redis",
-  reloadable: loginKeyNames,
-  // `requirepass` is a password without a user.
-  check: (engine) => loginProblems(engine, { isUserOptional: true }),
-  address: {
-    schemes: { valkey: plain, valkeys: secure, redis: plain, rediss: secure },
-    recognize,
-    configFor: (url, access) => ({ url, ...access }),
-    explain,
-    advice: {
-      settings: [
-        "rebalancer:",
-        "  mode: advise # `advise` only plans; `act` moves slots",
-        "  enableSlotStats: true # turns on the servers' cluster-slot-stats-enabled, which a plan needs"
-      ],
-      command: "rebalance"
-    }
-  },
-  diagnosis: Effect.promise(async () => (await import("./diagnosis.ts")).diagnosis),
-  open: (engine, key, options) =>
-    Effect.flatMap(
-      Effect.promise(() => import("./sessionLayer.ts")),
-      ({ open }) => open(engine, key, options)
-    ),
-  storeField: async () => (await import("../../features/slots/cli/store.ts")).valkeyStoreField
-})
+/** `backend.kind: valkey`. Without `measureSlots`, `check` shows the servers and no plan. */
+export const valkeyKind = (measureSlots?: MeasureSlots) =>
+  defineEngine({
+    keys: valkeyKeys,
+    title: "Valkey or Redis",
+    reloadable: loginKeyNames,
+    // `requirepass` is a password without a user.
+    check: (engine) => loginProblems(engine, { isUserOptional: true }),
+    address: {
+      schemes: { valkey: plain, valkeys: secure, redis: plain, rediss: secure },
+      recognize,
+      configFor: (url, access) => ({ url, ...access }),
+      explain,
+      advice: {
+        settings: [
+          "rebalancer:",
+          "  mode: advise # `advise` only plans; `act` moves slots",
+          "  enableSlotStats: true # turns on the servers' cluster-slot-stats-enabled, which a plan needs"
+        ],
+        command: "rebalance"
+      }
+    },
+    diagnosis: Effect.promise(async () => (await import("./diagnosis.ts")).diagnosis),
+    open: (engine, key, options) =>
+      Effect.flatMap(
+        Effect.promise(() => import("./sessionLayer.ts")),
+        ({ open }) => open(engine, key, options, measureSlots)
+      ),
+    storeField: async () => (await import("./report/storeField.ts")).valkeyStoreField
+  })

@@ -7,23 +7,37 @@ import type { EngineProblem, EngineSession } from "../../runtime/engines/EngineS
 import type { ValkeyConfig } from "./config.ts"
 import { valkeyConnection } from "./connection.ts"
 import { clusterReading } from "./health/core/clusterReading.ts"
+import { clusterTable } from "./health/core/clusterTable.ts"
 import type { Survey } from "./health/core/clusterView.ts"
 import { rearrange } from "./health/core/rearrange.ts"
 import { surveyCluster } from "./health/surveyCluster.ts"
+import type { MeasureSlots } from "./MeasureSlots.ts"
+import { describeShards } from "./report/describeShards.ts"
+import { shardReport } from "./report/shardReport.ts"
 
 /** Time between the two readings from which `check` computes loads. */
 const window = Duration.seconds(1)
 
 const problemOf = ({ message }: { readonly message: string }): EngineProblem => ({
-  kind: /NOAUTH|WRONGPASS/.test(message) ? "Unauthorized" : "Unavailable",
+  kind: /NOAUTH|NOPERM|WRONGPASS/.test(message) ? "Unauthorized" : "Unavailable",
   detail: message
 })
+
+const listServers: MeasureSlots = ({ survey }) => {
+  const shards = survey === undefined ? [] : clusterTable(survey).map(shardReport)
+  return Effect.succeed({
+    fields: { shards },
+    lines: (paint) => describeShards(shards, paint),
+    unmeasured: []
+  })
+}
 
 /** Fails with `AgentFailed` when a file cannot be read. */
 export const open = Effect.fnUntraced(function* (
   engine: ValkeyConfig,
   key: string,
-  { lookTimeout }: OpenOptions
+  { lookTimeout }: OpenOptions,
+  measureSlots: MeasureSlots = listServers
 ) {
   const options = { ...(yield* valkeyConnection(engine, key)), acceptKeysOnly: true, window }
   const connect = yield* Layer.build(
@@ -41,10 +55,7 @@ export const open = Effect.fnUntraced(function* (
       return clusterReading(last)
     }),
     nodes: Effect.flatMap(connect, (parts) => nodesOf(Context.get(parts, ValkeyCluster), engine)),
-    measure: Effect.fnUntraced(function* (limits) {
-      const { measureSlots } = yield* Effect.promise(() => import("./measureSlots.ts"))
-      return yield* measureSlots(connect, last, { ...limits, window })
-    }),
+    measure: (limits) => Effect.suspend(() => measureSlots({ ...limits, connect, survey: last, window })),
     removal: Effect.flatMap(
       Effect.promise(() => import("./removal.ts")),
       ({ openRemoval }) => openRemoval(engine, key)

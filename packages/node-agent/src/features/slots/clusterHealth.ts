@@ -6,12 +6,12 @@ import { clusterReading } from "../../engines/valkey/health/core/clusterReading.
 import { clusterTable } from "../../engines/valkey/health/core/clusterTable.ts"
 import { rearrange } from "../../engines/valkey/health/core/rearrange.ts"
 import { reportSlotMetrics } from "../../engines/valkey/health/slotMetrics.ts"
-import { shardReport } from "../../engines/valkey/health/valkeyReport.ts"
+import { shardReport } from "../../engines/valkey/report/shardReport.ts"
 import { sentencesOf } from "../../runtime/engines/core/sentencesOf.ts"
 import { EngineHealth, type EngineReader, type EngineReport } from "../../runtime/engines/EngineHealth.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { agentMarks } from "./core/agentMarks.ts"
-import { repeatsFinding } from "./core/slotDiagnosis.ts"
+import { explainsBlockedMoves, slotDiagnosis } from "./core/slotDiagnosis.ts"
 import { lostPins } from "./core/slotPins.ts"
 import { noWaits } from "./core/waitSentences.ts"
 import { Slots } from "./Slots.ts"
@@ -86,9 +86,14 @@ export const slotFindings = Effect.fnUntraced(function* (survey: "survey" | "rec
     { concurrency: 3 }
   )
   yield* reportSlotMetrics(table, moves !== undefined)
-  const isNews = moves !== undefined && !repeatsFinding(table, moves)
+  const isNews = moves !== undefined && !explainsBlockedMoves(table, findingsIn(reports))
+  const diagnosis = slotDiagnosis({
+    blockedMoves: isNews ? aboutValkey(moves) : undefined,
+    waits: [...new Set(waits.problems)].map(aboutValkey)
+  })
   return {
-    problems: [...new Set([...(isNews ? [moves] : []), ...waits.problems])].map(aboutValkey),
+    diagnosis,
+    problems: diagnosis.problems.map(({ sentence }) => sentence),
     notes: [...pins, ...largeKeys, ...waits.notes.filter((note) => note !== moves)].map(aboutValkey)
   }
 })

@@ -1,8 +1,8 @@
 /** Balances the slots of a Valkey or Redis Cluster. */
-import type { Layer } from "effect"
+import { Effect, type Layer } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
-import { valkey } from "../../engines/valkey/engine.ts"
+import { valkeyKind } from "../../engines/valkey/engine.ts"
 import { defineFeature, type Runtime } from "../../Feature.ts"
 import type { Overrides } from "../drain/Overrides.ts"
 import type { Workloads } from "../drain/Workloads.ts"
@@ -12,6 +12,13 @@ import { rebalancerStatus } from "../rebalancer/status.ts"
 import { pinSlotCommand, unpinSlotCommand, whyNodeCommand, whySlotCommand } from "./commands.ts"
 import { oneValkey, slotsReloadable, slotsSections, valkeyEngine } from "./config.ts"
 import { valkeyStatus } from "./status.ts"
+
+const valkey = valkeyKind((cluster) =>
+  Effect.flatMap(
+    Effect.promise(() => import("./measureSlots.ts")),
+    ({ measureSlots }) => measureSlots(cluster)
+  )
+)
 
 /** The engine `valkey`, and `coterie rebalance`, `why shard`, `why node` and `pin slot`. Needs `drain` and `groups`. Shares the key `rebalancer.interval` and its line of the status with `rebalancer`. */
 export const slots = defineFeature({

@@ -1,7 +1,6 @@
 import { Membership } from "@coterie/membership"
 import { Duration, Effect, Layer, SubscriptionRef } from "effect"
 
-import { valkeySummary } from "../../engines/valkey/health/valkeyReport.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
@@ -14,7 +13,6 @@ import { makeSlotBalance } from "./balance/makeSlotBalance.ts"
 import { clusterReader, clusterState, slotFindings } from "./clusterHealth.ts"
 import type { SlotsConfig, ValkeyEngine } from "./config.ts"
 import { planBasis } from "./core/planBasis.ts"
-import { slotDiagnosis } from "./core/slotDiagnosis.ts"
 import { pinMovesNote } from "./core/slotPins.ts"
 import { serveSlots } from "./handlers.ts"
 import { recordDrains } from "./overrides/recordDrains.ts"
@@ -30,7 +28,7 @@ import { slotWorkloads } from "./overrides/slotWorkloads.ts"
 import { startPrimaries } from "./primaries/startPrimaries.ts"
 import type { BalanceSurroundings } from "./SlotBalance.ts"
 import { Slots } from "./Slots.ts"
-import { valkeyStatus } from "./status.ts"
+import { valkeyStatus, valkeySummary } from "./status.ts"
 
 /** Provides `Slots`, reports on them, and serves their routes. */
 export const slotsLayer = (engine: ValkeyEngine, config: SlotsConfig) =>
@@ -103,8 +101,8 @@ const reportSlots = Effect.fnUntraced(function* ({ config: { membership }, setti
       let isUnconfirmed = false
       return Effect.gen(function* () {
         // A survey asks every server, so an older one is used, except to confirm a new problem.
-        const { problems } = yield* provide(slotFindings(isUnconfirmed ? "survey" : "recentSurvey"))
-        isUnconfirmed = yield* report(slotDiagnosis(problems))
+        const { diagnosis } = yield* provide(slotFindings(isUnconfirmed ? "survey" : "recentSurvey"))
+        isUnconfirmed = yield* report(diagnosis)
         yield* Effect.sleep(Duration.times(membership.interval, 2))
       }).pipe(Effect.forever)
     }

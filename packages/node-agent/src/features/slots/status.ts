@@ -2,8 +2,9 @@
 import { Schema } from "effect"
 
 import { fewOf } from "../../core/listed.ts"
+import { shortBytes } from "../../engines/valkey/core/shortBytes.ts"
+import { rowsOf, type ShardRow } from "../../engines/valkey/health/core/clusterTable.ts"
 import { statusField } from "../../runtime/status/StatusField.ts"
-import { shortBytes } from "./core/shortBytes.ts"
 
 const ValkeySummary = Schema.Struct({
   primaries: Schema.Natural,
@@ -32,3 +33,18 @@ const describeSummary = (summary: typeof ValkeySummary.Type): string => {
 
 /** The cluster at a glance; absent while no server answers. */
 export const valkeyStatus = statusField({ name: "valkey", schema: ValkeySummary, line: describeSummary })
+
+/** The value of that field; undefined when no server answers. */
+export const valkeySummary = (table: ReadonlyArray<ShardRow>): typeof ValkeySummary.Type | undefined => {
+  if (table.length === 0) return undefined
+  const servers = table.flatMap(rowsOf)
+  const primaries = table.flatMap(({ primary }) => primary ?? [])
+  return {
+    primaries: primaries.length,
+    replicas: servers.length - primaries.length,
+    down: servers.filter(({ failure }) => failure?.isRefusal === false).length,
+    slots: table.reduce((sum, { slots }) => sum + slots, 0),
+    usedBytes: primaries.reduce((sum, { info }) => sum + (info?.usedBytes ?? 0), 0),
+    zones: [...new Set(servers.flatMap(({ zone }) => zone ?? []))].toSorted()
+  }
+}

@@ -1,11 +1,12 @@
 /** The slots and servers of a Valkey Cluster as tables for `coterie sql`. */
 import { Schema } from "effect"
 
+import type { ValkeyShardReport } from "../../engines/valkey/report/responses.ts"
 import { askForRows } from "../../tables/askForRows.ts"
 import { defineTable, type FeatureTables } from "../../tables/Table.ts"
 import { ValkeyStoreApi } from "./api.ts"
 import { keySlot, slotCount } from "./core/keySlot.ts"
-import { type ValkeyShardReport, ValkeyStoreReport } from "./responses.ts"
+import { ValkeyStoreReport } from "./responses.ts"
 
 const fromShards = <Row>(rowsOf: (shards: ReadonlyArray<ValkeyShardReport>) => ReadonlyArray<Row>) => ({
   cachedMillis: 1000,

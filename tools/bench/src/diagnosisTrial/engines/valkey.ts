@@ -1,36 +1,14 @@
 /** Valkey and Redis Cluster, beside `--cluster check`. n1, n2 and n3 are primaries; n4, n5 and n6 are their replicas. */
-import { readFileSync, writeFileSync } from "node:fs"
+import { writeFileSync } from "node:fs"
 
 import { pollUntil } from "@coterie/tools-engines"
-import { Redis } from "ioredis"
 
-import { demand, type Engine, type Fault, requestMillis, type Servers } from "../Engine.ts"
+import { demand, type Engine, type Fault, type Servers } from "../Engine.ts"
 import { commonFaults, diskFull, killed, largeValue, retry, wrongPassword } from "../faults.ts"
 import { linesOf, runCommand } from "../runCommand.ts"
 import { password, type Server } from "../Server.ts"
-import { keptConnections } from "./keptConnections.ts"
-
-const withConnection = keptConnections(
-  async ({ host, port, tls }) => {
-    const client = new Redis(port, host, {
-      lazyConnect: true,
-      retryStrategy: null,
-      enableReadyCheck: false,
-      connectTimeout: requestMillis,
-      commandTimeout: requestMillis,
-      ...(tls !== undefined && { tls: { ca: readFileSync(tls.certificate) } })
-    })
-    await client.on("error", () => undefined).connect()
-    return client
-  },
-  (client) => client.disconnect()
-)
-
-/** The words of the command are separated by spaces. */
-const send = async (server: Server, command: string, ...more: ReadonlyArray<string>): Promise<string> => {
-  const [name = "", ...words] = command.split(" ")
-  return String(await withConnection(server, (client) => client.call(name, ...words, ...more)))
-}
+import { send, setConfig } from "./valkeyCommands.ts"
+import { valkeyScenes } from "./valkeyScenes.ts"
 
 /** Keys of every shard. "c" is in slot 7365, which a remedy may give to another shard; "g" stays behind. */
 const keys = ["b", "c", "g", "a"]
@@ -63,13 +41,6 @@ const promote = async (server: Server) => {
   await pollUntil(async () => ((await leads()) ? undefined : `${server.name} is a replica`), {
     timeoutMillis: 5000
   })
-}
-
-/** Returns the repair. */
-const setConfig = async (server: Server, name: string, value: string) => {
-  const before = (await send(server, `CONFIG GET ${name}`)).slice(name.length + 1)
-  await send(server, `CONFIG SET ${name}`, value)
-  return () => retry(() => send(server, `CONFIG SET ${name}`, before))
 }
 
 /** The leader is n2, and the follower is its replica. */
@@ -200,6 +171,7 @@ export const valkeyCluster = (server: "valkey" | "redis"): Engine => ({
     diskFull("leader", (via) => send(via, "SET {c}large", largeValue), { words: "disk|AOF|append|persist" }),
     ...ownFaults
   ],
+  scenes: valkeyScenes,
   serverArguments: argumentsOf(server),
   prepare: async (servers) => {
     for (const [index, member] of servers.entries()) {

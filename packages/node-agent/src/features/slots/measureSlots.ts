@@ -1,37 +1,26 @@
 /** What `coterie store` and `coterie rebalance` would say about a Valkey Cluster, for `coterie check`. It only reads. */
 import { makeSteadyPlanner, Placement, planShards } from "@coterie/rebalancer"
-import { SlotMover, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
+import { type ClusterSurvey, SlotMover, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { Context, Duration, Effect } from "effect"
 
 import { noteLines } from "../../cli/print/describeProblems.ts"
 import type { Paint } from "../../cli/print/output.ts"
 import { fewOf } from "../../core/listed.ts"
-import { describeBalance } from "../../features/rebalancer/cli/describeBalance.ts"
-import type { BalanceReport } from "../../features/rebalancer/responses.ts"
-import { planReport } from "../../features/slots/balance/planReport.ts"
-import { primaryNames, renameNodes, renamePlan } from "../../features/slots/balance/primaryNames.ts"
-import { slotPlanning } from "../../features/slots/balance/slotPlans.ts"
-import { describeShards } from "../../features/slots/cli/describeValkey.ts"
-import type { CheckSection, EngineProblem } from "../../runtime/engines/EngineSession.ts"
-import { clusterTable } from "./health/core/clusterTable.ts"
-import type { Survey } from "./health/core/clusterView.ts"
-import { shardReport } from "./health/valkeyReport.ts"
+import { clusterTable } from "../../engines/valkey/health/core/clusterTable.ts"
+import type { ClusterServices, Inspected } from "../../engines/valkey/MeasureSlots.ts"
+import { describeShards } from "../../engines/valkey/report/describeShards.ts"
+import { shardReport } from "../../engines/valkey/report/shardReport.ts"
+import type { CheckSection } from "../../runtime/engines/EngineSession.ts"
+import { describeBalance } from "../rebalancer/cli/describeBalance.ts"
+import type { BalanceReport } from "../rebalancer/responses.ts"
+import { planReport } from "./balance/planReport.ts"
+import { primaryNames, renameNodes, renamePlan } from "./balance/primaryNames.ts"
+import { slotPlanning } from "./balance/slotPlans.ts"
 
-type Parts = Context.Context<Placement | SlotMover | ValkeyCluster>
 type Plan = Pick<BalanceReport, "balance" | "hot" | "moves" | "notes" | "obstacle">
 
-interface Limits {
-  readonly hasOutage: boolean
-  readonly timeout: Duration.Duration
-  readonly window: Duration.Duration
-}
-
 /** The servers of the survey, and a plan for the slots. */
-export const measureSlots = Effect.fnUntraced(function* (
-  connect: Effect.Effect<Parts, EngineProblem>,
-  survey: Survey | undefined,
-  limits: Limits
-) {
+export const measureSlots = Effect.fnUntraced(function* ({ connect, survey, ...limits }: Inspected) {
   const shards = survey === undefined ? [] : clusterTable(survey).map(shardReport)
   const { plan, unmeasured } =
     survey === undefined || limits.hasOutage
@@ -58,8 +47,8 @@ export const measureSlots = Effect.fnUntraced(function* (
 const unplanned = (reason: string) => ({ plan: undefined, unmeasured: [`the load of the slots: ${reason}`] })
 
 const measurePlan = Effect.fnUntraced(function* (
-  parts: Parts,
-  { shards }: Survey,
+  parts: ClusterServices,
+  { shards }: ClusterSurvey,
   window: Duration.Duration
 ) {
   const cluster = Context.get(parts, ValkeyCluster)

@@ -2,7 +2,7 @@
 import type { Paint } from "../../../cli/print/output.ts"
 import { tableLines } from "../../../cli/print/table.ts"
 import { shortBytes } from "../core/shortBytes.ts"
-import type { ValkeyServerReport, ValkeyShardReport } from "../responses.ts"
+import type { ValkeyServerReport, ValkeyShardReport } from "./responses.ts"
 
 const none = "-"
 

@@ -1,8 +1,8 @@
 /** The field `valkey` of `/v1/store`, and its lines in `coterie store`. */
 import { noteLines, problemLines } from "../../../cli/print/describeProblems.ts"
 import type { StoreField } from "../../../runtime/engines/EngineKind.ts"
-import { ValkeyReport } from "../responses.ts"
-import { describeShards } from "./describeValkey.ts"
+import { describeShards } from "./describeShards.ts"
+import { ValkeyReport } from "./responses.ts"
 
 /** Every server of the Valkey Cluster, and what is wrong. */
 export const valkeyStoreField: StoreField<typeof ValkeyReport> = {
