@@ -5,7 +5,14 @@ import type { Feature, TypesOf } from "../Feature.ts"
 import { tableOf } from "../featureTable.ts"
 import { crossFieldProblems } from "./checks/crossFieldProblems.ts"
 import { section, withDefault } from "./configValues.ts"
-import { clusterKeys, electionKeys, processKeys, type RuntimeConfig, strategyKey } from "./runtimeConfig.ts"
+import {
+  clusterKeys,
+  diagnosisKeys,
+  electionKeys,
+  processKeys,
+  type RuntimeConfig,
+  strategyKey
+} from "./runtimeConfig.ts"
 import { backendKeys } from "./sections/backendSchema.ts"
 
 type Defaulted<S extends Schema.Top> = ReturnType<typeof withDefault<S>>
@@ -13,6 +20,7 @@ type Defaulted<S extends Schema.Top> = ReturnType<typeof withDefault<S>>
 type Merged<Union> = Types.UnionToIntersection<Union>
 
 type SectionsOf<F> = Merged<TypesOf<F>["keys"]> & {
+  readonly diagnosis: typeof diagnosisKeys
   readonly election: typeof electionKeys & {
     readonly strategy: Defaulted<
       Schema.Literals<ReadonlyArray<"leased" | "quorum" | "none" | TypesOf<F>["strategy"]>>
@@ -57,7 +65,10 @@ export function configSchema(features: ReadonlyArray<Feature>): Schema.Top {
   )
   const reserved = { ...clusterKeys, ...backends, ...processKeys }
   const election = { strategy: strategyKey(strategies), ...electionKeys }
-  const owners: ReadonlyArray<Feature> = [{ name: "the runtime", config: { election } }, ...features]
+  const owners: ReadonlyArray<Feature> = [
+    { name: "the runtime", config: { election, diagnosis: diagnosisKeys } },
+    ...features
+  ]
   const names = new Set(owners.flatMap(({ config = {} }) => Object.keys(config)))
   const sections = [...names].map((name) => {
     if (name in reserved) throw new Error(`the section ${name} belongs to the runtime; choose another name`)

@@ -138,6 +138,15 @@ const Telemetry = section({
   )
 })
 
+/** The keys of `diagnosis`. A feature may add its own. */
+export const diagnosisKeys = {
+  ignore: withDefault(
+    listOf(name(128), 1000),
+    [],
+    "Codes of findings that you accept, such as `host.badLayout`. They are counted, but leave the verdict ok and raise no alert. `ok-to-stop` and `restart` still heed them."
+  )
+}
+
 /** The sections that describe the cluster and this node's place in it. */
 export const clusterKeys = {
   cluster: required(
@@ -169,6 +178,7 @@ export const processKeys = {
 /** The runtime's part of a configuration, defaults filled in. */
 export interface RuntimeConfig extends Schema.Struct.Type<typeof clusterKeys & typeof processKeys> {
   readonly election: Schema.Struct.Type<typeof electionKeys> & { readonly strategy: string }
+  readonly diagnosis: Schema.Struct.Type<typeof diagnosisKeys>
   readonly backend: Engine
   readonly backends: ReadonlyArray<Engine>
 }

@@ -4,7 +4,7 @@ import { Context, type Effect } from "effect"
 
 import type { GroupsSeen } from "./core/chooseReadings.ts"
 import type { EngineDiagnosis } from "./core/diagnose.ts"
-import type { Rearrange } from "./core/domainFindings.ts"
+import type { Rearrange } from "./core/sharedFacts.ts"
 import type { EngineProblem } from "./EngineSession.ts"
 
 /** One engine. */

@@ -6,7 +6,7 @@ import type { Duration, Effect, Layer, Schema, Scope } from "effect"
 import type { AgentFailed } from "../../AgentFailed.ts"
 import type { Paint } from "../../cli/print/output.ts"
 import type { ClusterServices } from "../cluster/startCluster.ts"
-import type { Rearrange } from "./core/domainFindings.ts"
+import type { Rearrange } from "./core/sharedFacts.ts"
 import type { EngineAddress } from "./EngineAddress.ts"
 import type { EngineSession } from "./EngineSession.ts"
 

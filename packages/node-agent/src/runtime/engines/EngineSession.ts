@@ -4,7 +4,7 @@ import { Duration, type Effect, Schema, type Scope } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
 import type { Paint } from "../../cli/print/output.ts"
-import type { Rearrange } from "./core/domainFindings.ts"
+import type { Rearrange } from "./core/sharedFacts.ts"
 import type { MemberRemover } from "./MemberRemover.ts"
 
 /** Why the engine could not be read. `kind` is named like a reason of `ConsensusError`: "Unavailable", "TimedOut", "Unauthorized". */

@@ -1,5 +1,6 @@
 /** Takes the readings, completes them with what other agents know, and has them diagnosed. */
 import type { Finding } from "@coterie/election"
+import { findingKey } from "@coterie/election/rules"
 import { type CallFailed, type Member, Membership, monotonicMillis } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Effect, Hash, Latch } from "effect"
@@ -8,11 +9,12 @@ import { shellLine } from "../../core/shellLine.ts"
 import { noServer, serverLabel } from "../cluster/core/labels.ts"
 import { gather, livingAgents } from "../peers/gather.ts"
 import { Status } from "../status/Status.ts"
-import { agentsBeside, withAgents, withoutRestarts } from "./core/agentsBeside.ts"
+import { agentsBeside, withAgents } from "./core/agentsBeside.ts"
 import { chooseReadings, type ChosenReading, lendersFor, type NamedReading } from "./core/chooseReadings.ts"
-import { diagnose, findingKey } from "./core/diagnose.ts"
+import { diagnose } from "./core/diagnose.ts"
 import { mergeReadings, unreachedMembers, withUncheckedMembers } from "./core/mergeReadings.ts"
 import type { EngineHealth, EngineReader, EngineReport, GroupsSource } from "./EngineHealth.ts"
+import { followMuted } from "./followMuted.ts"
 import { type OpenEngine, OpenEngines } from "./OpenEngines.ts"
 import { readerOf, shareReadings } from "./shareReadings.ts"
 import { reportEngineProblems } from "./watchEngines.ts"
@@ -40,7 +42,7 @@ export const makeEngineHealth = Effect.gen(function* () {
     ])
   )
   const shared = yield* shareReadings(readers)
-  const judge = makeJudge(readers, (yield* Status).retiredMembers, engines)
+  const judge = makeJudge(readers, (yield* Status).retiredMembers, engines, yield* followMuted)
   const news = Latch.makeUnsafe()
   let groups: GroupsSource = { fresh: Effect.succeed([]), known: Effect.succeed([]) }
   let last: { readonly atMillis: number; readonly reports: ReadonlyArray<EngineReport> } | undefined
@@ -123,7 +125,8 @@ const ifGone = (engine: OpenEngine | undefined) => (member: string) =>
 const makeJudge = (
   readers: ReadonlyMap<string, EngineReader>,
   retired: Effect.Effect<ReadonlyArray<string>>,
-  engines: ReadonlyArray<OpenEngine>
+  engines: ReadonlyArray<OpenEngine>,
+  muted: () => ReadonlyArray<string>
 ) => {
   let sinceMillis: ReadonlyMap<string, number> = new Map()
   return Effect.fnUntraced(function* (readings: ReadonlyArray<NamedReading>) {
@@ -131,20 +134,18 @@ const makeJudge = (
     const nowMillis = yield* monotonicMillis
     const since = (key: string) => sinceMillis.get(key) ?? nowMillis
     const reports = readings.map(({ label, name, reading }): EngineReport => {
-      const { findings, ...rest } = diagnose(reading, {
+      const diagnosis = diagnose(reading, {
         ageOf: (finding) => nowMillis - since(keyOf(name, finding)),
+        muted: muted(),
+        retired: leaving,
         rearrange: readers.get(name)?.rearrange,
         ifGone: ifGone(engines.find((engine) => engine.name === name))
       })
-      return {
-        name,
-        label,
-        reading,
-        diagnosis: { ...rest, findings: withoutRestarts(findings, reading, leaving) }
-      }
+      return { name, label, reading, diagnosis }
     })
-    const keys = reports.flatMap(({ diagnosis, name }) =>
-      diagnosis.findings.map((finding) => keyOf(name, finding))
+    // A finding that is muted, or explained by another, grows older too.
+    const keys = reports.flatMap(({ diagnosis: { findings, muted }, name, reading }) =>
+      [...findings, ...muted, ...reading.findings].map((finding) => keyOf(name, finding))
     )
     sinceMillis = new Map(keys.map((key) => [key, since(key)]))
     return reports

@@ -1,5 +1,6 @@
 /** Puts the engines' findings into the status, and watches them for events, logs and a metric. */
 import type { Finding } from "@coterie/election"
+import { findingKey } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
 import { Duration, Effect, type Latch, Metric, Option } from "effect"
 
@@ -7,7 +8,7 @@ import { CurrentConfig } from "../CurrentConfig.ts"
 import type { Diagnosis } from "../status/core/problemChanges.ts"
 import { Status } from "../status/Status.ts"
 import { type CheckState, confirmMillis, restMillis } from "./core/checkPace.ts"
-import { findingKey, sentenceOf } from "./core/diagnose.ts"
+import { sentenceOf } from "./core/diagnose.ts"
 import { sentencesOf } from "./core/sentencesOf.ts"
 import { type EngineHealth, type EngineReport, findingsOf } from "./EngineHealth.ts"
 import { OpenEngines } from "./OpenEngines.ts"
@@ -43,7 +44,10 @@ export const reportEngineProblems = Effect.fnUntraced(function* (
     read: Effect.map(health.fresh, (reports) => {
       const findings = findingsOf(reports)
       const unchecked = reports.flatMap(({ reading }) => reading.unchecked)
-      return reports.length === 0 ? { problems: [] } : { ...sentencesOf(findings), findings, unchecked }
+      const muted = reports.flatMap(({ diagnosis }) => diagnosis.muted)
+      return reports.length === 0
+        ? { problems: [] }
+        : { ...sentencesOf(findings, muted), findings, unchecked }
     }),
     watch: (report) => Effect.forever(round(report))
   })

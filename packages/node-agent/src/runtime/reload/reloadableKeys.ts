@@ -11,6 +11,7 @@ export const reloadableKeys = (
 ): ReadonlyArray<string> => {
   const kinds = tableOf(features, "backend.kind", ({ engines }) => engines)
   return [
+    "diagnosis.ignore",
     "telemetry.log.level",
     ...features.flatMap(({ reloadable = [] }) => reloadable),
     ...enginesOf(config).flatMap(({ engine, path }) =>

@@ -1,5 +1,5 @@
-/** What the agents beside an engine's members add to its reading and its findings. */
-import type { EngineMember, EngineReading, Finding } from "@coterie/election"
+/** What the agents beside an engine's members add to its reading. */
+import type { EngineMember, EngineReading } from "@coterie/election"
 
 import { colocatedMember } from "../../../core/colocatedMember.ts"
 import { serverLabel } from "../../cluster/core/labels.ts"
@@ -12,7 +12,8 @@ export interface KnownAgent {
   readonly metadata: Readonly<Record<string, string>>
 }
 
-const namesOf = ({ address, aliases = [], name }: EngineMember): ReadonlyArray<string> =>
+/** All that operators and agents may call the member. */
+export const namesOf = ({ address, aliases = [], name }: EngineMember): ReadonlyArray<string> =>
   address === undefined ? [name, ...aliases] : [name, address, ...aliases]
 
 /** The agents whose `backend.url` leads to the member, or else the agent of its name. */
@@ -52,20 +53,3 @@ export const withAgents = (
   }
   return { ...reading, members: reading.members.map(complete) }
 }
-
-/** Nobody should start a member that is being decommissioned, or has been. `retired` are the names that operators gave. */
-export const withoutRestarts = (
-  findings: ReadonlyArray<Finding>,
-  { members }: EngineReading,
-  retired: ReadonlyArray<string>
-): ReadonlyArray<Finding> =>
-  findings.map((finding) => {
-    const member =
-      finding.code === "member.silent" ? members.find(({ name }) => name === finding.members[0]) : undefined
-    const node = member && retired.find((name) => namesOf(member).includes(name))
-    return node === undefined
-      ? finding
-      : Object.assign({}, finding, {
-          remedy: `it is to leave for good, so leave it down; coterie decommission ${node} takes it out`
-        })
-  })

@@ -1,6 +1,8 @@
 /** Which reading stands for each engine: this agent's own, else another agent's, else the one that is made of the groups. */
 import type { EngineReading } from "@coterie/election"
 
+import { unreadable } from "./rules/reading.ts"
+
 /** An engine's reading, as agents exchange it. */
 export interface NamedReading {
   readonly name: string
@@ -76,7 +78,7 @@ export const chooseReadings = ({ borrowed, own, seen, self }: Readings): Readonl
   const unreported = own.flatMap(({ failure, label, name }) =>
     failure === undefined || seen.some((groups) => groups.name === name && groups.hasFailedHere)
       ? []
-      : [{ name, label, reading: unreadable(self, failure), seen: undefined, isOfGroups: false }]
+      : [{ name, label, reading: unreadBy(self, failure), seen: undefined, isOfGroups: false }]
   )
   return [
     ...unreported,
@@ -93,16 +95,9 @@ export const chooseReadings = ({ borrowed, own, seen, self }: Readings): Readonl
   ]
 }
 
-const unreadable = (agent: string, detail: string): EngineReading => ({
+const unreadBy = (agent: string, detail: string): EngineReading => ({
   members: [],
   groups: [],
-  findings: [
-    {
-      code: "engine.unreadable",
-      level: "problem",
-      members: [],
-      summary: `agent ${agent} cannot read its engine: ${detail}`
-    }
-  ],
+  findings: unreadable({ summary: `agent ${agent} cannot read its engine: ${detail}` }),
   unchecked: []
 })

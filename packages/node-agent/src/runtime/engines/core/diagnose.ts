@@ -1,10 +1,9 @@
 /** The one diagnosis of an engine: `check`, `status`, `store`, the page and SQL all show it. It names no engine. */
 import type { EngineReading, Finding, ReplicaGroup } from "@coterie/election"
-import { resolve, type ResolveOptions } from "@coterie/election/rules"
+import { applyRules, resolve, type ResolveOptions } from "@coterie/election/rules"
 
-import { domainFindings, type Rearrange } from "./domainFindings.ts"
-import { groupFindings } from "./groupFindings.ts"
-import { memberFindings } from "./memberFindings.ts"
+import { type RemedyOptions, sharedFacts } from "./sharedFacts.ts"
+import { firstRules, lastRules } from "./sharedRules.ts"
 import { type FailureDomain, failureDomains, lossOf } from "./survival.ts"
 
 /** What would happen now if one host or zone failed. Groups are named like "stream ORDERS". */
@@ -25,21 +24,13 @@ export interface EngineDiagnosis {
 }
 
 /** What a diagnosis may know beside the reading. */
-export interface DiagnoseOptions extends ResolveOptions {
-  readonly rearrange?: Rearrange | undefined
-  /** What to do about a member that is gone for good, where the engine names no command. */
-  readonly ifGone?: ((member: string) => string) | undefined
-}
+export interface DiagnoseOptions extends ResolveOptions, RemedyOptions {}
 
 /** Judges a reading. */
 export const diagnose = (reading: EngineReading, options: DiagnoseOptions = {}): EngineDiagnosis => {
+  const facts = sharedFacts(reading, options)
   const { findings, muted } = resolve(
-    [
-      ...groupFindings(reading),
-      ...reading.findings,
-      ...memberFindings(reading, options.ifGone),
-      ...domainFindings(reading, options.rearrange)
-    ],
+    [...applyRules(firstRules, facts), ...reading.findings, ...applyRules(lastRules, facts)],
     options
   )
   return {
@@ -53,9 +44,6 @@ export const diagnose = (reading: EngineReading, options: DiagnoseOptions = {}):
 /** A finding as one line of `status` or `check`. */
 export const sentenceOf = ({ command, remedy, summary }: Finding): string =>
   `${summary}${remedy === undefined ? "" : `; ${remedy}`}${command === undefined ? "" : `: ${command}`}`
-
-/** Identifies a finding from one reading to the next. */
-export const findingKey = ({ code, members }: Finding): string => JSON.stringify([code, members])
 
 const domainLoss = ({ groups }: EngineReading, domain: FailureDomain): DomainLoss => {
   const { lost, stopped } = lossOf(groups, domain.members)

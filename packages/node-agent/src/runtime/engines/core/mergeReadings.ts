@@ -1,5 +1,6 @@
 /** Completes a reading with what other agents read: a firewall may let each agent reach only the engine node beside it. */
 import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
+import { findingKey } from "@coterie/election/rules"
 
 import { fewOf } from "../../../core/listed.ts"
 
@@ -30,15 +31,19 @@ export const mergeReadings = (
   const elsewhere = [...sources].flatMap(([name, { groups }]) =>
     [...groups.values()].filter(({ copies }) => copies.some(({ member }) => member === name))
   )
-  const findings = [...sources].flatMap(([name, source]) =>
-    source.findings.filter(({ members }) => members.includes(name))
-  )
+  // One reading may have several findings with one key, so each key is taken whole from the first reading that has it.
+  const findings = [...sources].reduce((known, [name, source]) => {
+    const keys = new Set(known.map(findingKey))
+    return known.concat(
+      source.findings.filter((one) => one.members.includes(name) && !keys.has(findingKey(one)))
+    )
+  }, own.findings)
   return {
     members: own.members.map((member) => sources.get(member.name)?.member ?? member),
     groups: firstOfEach([...own.groups, ...elsewhere], keyOf).map((group) =>
       mergeGroup(group, (member) => sources.get(member)?.groups.get(keyOf(group)))
     ),
-    findings: firstOfEach([...own.findings, ...findings], ({ summary }) => summary),
+    findings,
     unchecked: own.unchecked
   }
 }
@@ -69,7 +74,7 @@ export const withUncheckedMembers = (reading: EngineReading, names: ReadonlyArra
   return {
     ...reading,
     members: reading.members.map((member) =>
-      names.includes(member.name) ? { ...member, silence: undefined } : member
+      names.includes(member.name) ? { ...member, silence: undefined, isOutOfReach: undefined } : member
     ),
     groups: reading.groups.map((group) => ({ ...group, copies: group.copies.map(unknown) })),
     unchecked: [

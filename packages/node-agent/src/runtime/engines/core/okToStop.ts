@@ -1,9 +1,19 @@
 /** Whether members may stop now: only if everything stays available, and each remaining copy is caught up. */
-import type { EngineMember, EngineReading, Finding, ReplicaCopy, ReplicaGroup } from "@coterie/election"
+import type {
+  EngineMember,
+  EngineReading,
+  Finding,
+  ReplicaCopy,
+  ReplicaGroup,
+  Unchecked
+} from "@coterie/election"
+import { applyRules, resolve } from "@coterie/election/rules"
 
 import { fewOf, listed } from "../../../core/listed.ts"
 import { absence } from "./absence.ts"
-import { groupFindings } from "./groupFindings.ts"
+import { groupRules } from "./rules/groups.ts"
+import { outOfReach } from "./rules/reading.ts"
+import { sharedFacts } from "./sharedFacts.ts"
 import { failureDomains, groupNames, lossOf, placeOf, survives } from "./survival.ts"
 
 /** The members that an operator wants to stop. */
@@ -26,6 +36,8 @@ export interface StopVerdict {
 /** The answer for the members that a selection names. */
 export interface StopAnswer extends StopVerdict {
   readonly members: ReadonlyArray<string>
+  /** What a yes could not take into account. `notes` end with a sentence for each. */
+  readonly unchecked?: ReadonlyArray<Unchecked> | undefined
 }
 
 /** Takes each name for a node if there is one of that name, else for a host or a zone. */
@@ -53,7 +65,7 @@ export const answerStop = (
   const { selected, unknown } = selectMembers(all, selection)
   // A partial view may lack the very members that were named.
   const partial = engines.flatMap(({ reading }) =>
-    reading.findings.filter(({ impairs }) => impairs === "view")
+    findingsOf(reading).filter(({ impairs }) => impairs === "view")
   )
   if (unknown.length > 0 && partial.length > 0)
     return {
@@ -69,21 +81,24 @@ export const answerStop = (
     const own = selectMembers(reading.members, selection).selected
     const prefix = engines.length > 1 ? `${name}: ` : ""
     const { notes, reasons } = own.length === 0 ? { notes: [], reasons: [] } : okToStop(reading, own)
-    const unchecked =
-      own.length === 0
-        ? []
-        : reading.unchecked.map(({ needs, what }) => `not checked: ${what}; that needs ${needs}`)
     return {
       reasons: [...reasons, ...unplaced(reading, selection)].map((reason) => prefix + reason),
-      notes: [...notes, ...unchecked].map((note) => prefix + note)
+      notes: notes.map((note) => prefix + note),
+      unchecked: own.length === 0 ? [] : reading.unchecked,
+      prefix
     }
   })
   const reasons = verdicts.flatMap((verdict) => verdict.reasons)
+  if (reasons.length > 0) return { isOk: false, members: selected, reasons, notes: [] }
+  const caveats = verdicts.flatMap(({ prefix, unchecked }) =>
+    unchecked.map(({ needs, what }) => `${prefix}not checked: ${what}; that needs ${needs}`)
+  )
   return {
-    isOk: reasons.length === 0,
+    isOk: true,
     members: selected,
     reasons,
-    notes: reasons.length === 0 ? verdicts.flatMap(({ notes }) => notes) : []
+    notes: [...verdicts.flatMap(({ notes }) => notes), ...caveats],
+    unchecked: verdicts.flatMap(({ unchecked }) => unchecked)
   }
 }
 
@@ -136,8 +151,10 @@ export const okToStop = (reading: EngineReading, members: ReadonlyArray<string>)
   const led = affected.filter(
     ({ leader, rule }) => rule !== "vote" && leader !== undefined && gone.has(leader)
   )
-  const findings = [...groupFindings(reading), ...reading.findings]
-  const outages = findings.filter((finding) => finding.level === "outage" && !endsByFailOver(finding, led))
+  const findings = findingsOf(reading)
+  const outages = resolve(findings).findings.filter(
+    (finding) => finding.level === "outage" && !endsByFailOver(finding, led)
+  )
   const reasons = [
     ...(stopped.length === 0 ? lastAddresses(reading, gone) : stoppages(reading, stopped, gone)),
     ...findings
@@ -166,6 +183,12 @@ export const okToStop = (reading: EngineReading, members: ReadonlyArray<string>)
         : []
   }
 }
+
+/** With those that the diagnosis leaves out or mutes: what they impair counts all the same. */
+const findingsOf = (reading: EngineReading): ReadonlyArray<Finding> => [
+  ...applyRules([...groupRules, outOfReach], sharedFacts(reading)),
+  ...reading.findings
+]
 
 /** Whether the outage is the fault of one primary that is to stop, such as its full disk. The fail-over then ends it. */
 const endsByFailOver = ({ impairs, members }: Finding, led: ReadonlyArray<ReplicaGroup>): boolean =>
@@ -196,8 +219,8 @@ const lastAddresses = (
   { findings, members }: EngineReading,
   gone: ReadonlySet<string>
 ): ReadonlyArray<string> => {
-  const isReached = ({ name, silence }: EngineMember) =>
-    (silence?.cause ?? "login") === "login" &&
+  const isReached = ({ isOutOfReach, name, silence }: EngineMember) =>
+    (isOutOfReach === true || (silence?.cause ?? "login") === "login") &&
     !findings.some((finding) => finding.cause !== undefined && finding.members.includes(name))
   const reached = members.filter(isReached).map(({ name }) => name)
   return reached.length > 0 && reached.length < members.length && reached.every((name) => gone.has(name))

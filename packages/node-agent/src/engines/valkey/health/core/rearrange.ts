@@ -5,7 +5,7 @@
  */
 import type { EngineMember, EngineReading } from "@coterie/election"
 
-import type { Rearrange } from "../../../../runtime/engines/core/domainFindings.ts"
+import type { Rearrange } from "../../../../runtime/engines/core/sharedFacts.ts"
 import { type FailureDomain, majorityOf, placeOf } from "../../../../runtime/engines/core/survival.ts"
 import { type Client, clientFor, clusterCommand, serverCommand } from "./serverCommands.ts"
 

@@ -91,7 +91,7 @@ describe("the cure of a bad layout", () => {
     assert.include(first, "CLUSTER REPLICATE")
     assert.lengthOf(others, 2)
     for (const other of others)
-      assert.match(other, /^the loss of host [^;]*; the commands above mend this too$/)
+      assert.match(other, /^the loss of host [^;]*; the commands for host x mend this too$/)
   })
 
   it("has no command while a copy is not current", () => {
@@ -112,7 +112,8 @@ describe("the cure of a bad layout", () => {
     })
     fc.assert(
       fc.property(layouts, (layout) => {
-        for (const { command } of problemsOf(readingOf(layout))) {
+        const problems = problemsOf(readingOf(layout))
+        for (const { command = problems[0].command } of problems) {
           const cured = after(layout, command ?? assert.fail("no command"))
           assert.isEmpty(problemsOf(readingOf(cured)))
           assert.isTrue(cured.every(({ length }) => length === layout[0].length))

@@ -1,14 +1,10 @@
 /** Members that give no usable answer: one finding for each, with the remedy that fits its cause. */
-import type {
-  EngineMember,
-  EngineReading,
-  Finding,
-  MemberSilence,
-  ReplicaGroup,
-  SilenceCause
-} from "@coterie/election"
+import type { EngineMember, Finding, MemberSilence, ReplicaGroup, SilenceCause } from "@coterie/election"
+import { rule } from "@coterie/election/rules"
 
-import { groupNames, survives, takesPart, votersOf } from "./survival.ts"
+import { namesOf } from "../agentsBeside.ts"
+import type { SharedFacts } from "../sharedFacts.ts"
+import { groupNames, survives, takesPart, votersOf } from "../survival.ts"
 
 type Explanation = Pick<Finding, "remedy" | "summary">
 type Silent = EngineMember & { readonly at: string; readonly detail: string; readonly hasQuorum: boolean }
@@ -76,53 +72,75 @@ const peersSay = (isReached: boolean | undefined): string => {
     : ", and the other members cannot reach it"
 }
 
-/** The findings about silent members, but for those whose silence one of the engine's own findings explains. */
-export const memberFindings = (
-  reading: EngineReading,
-  ifGone?: (member: string) => string
-): ReadonlyArray<Finding> =>
-  reading.members.flatMap((member) =>
-    member.silence === undefined || isExplained(reading, member)
-      ? []
-      : [silentMember(reading, member, member.silence, ifGone?.(member.name))]
-  )
+/** An engine's own finding with a `cause` takes its place. */
+export const silent = rule({
+  code: "member.silent",
+  // While a member loads, its clients fail, so even a short wait is no "ok".
+  level: "problem",
+  detect: (facts: SharedFacts) =>
+    facts.reading.members.flatMap((member) =>
+      member.silence !== undefined && facts.silent.has(member.name)
+        ? [
+            {
+              members: [member.name],
+              cause: member.silence.cause,
+              member: silentMember(facts, member, member.silence)
+            }
+          ]
+        : []
+    ),
+  summary: ({ cause, member }, facts) => explanations[cause](member).summary + riskOf(facts, member.name),
+  remedy: ({ cause, member }, facts) => {
+    const node = facts.retired?.find((name) => namesOf(member).includes(name))
+    if (node !== undefined)
+      return `it is to leave for good, so leave it down; coterie decommission ${node} takes it out`
+    const { remedy } = explanations[cause](member)
+    const wayOut = wayOutOf(facts, member, cause)
+    const or = remedy?.includes(";") === true ? ";" : ", or"
+    return member.remedy ?? (remedy && wayOut ? `${remedy}${or} if it is gone for good: ${wayOut}` : remedy)
+  },
+  page: {
+    meaning:
+      "A member gives no usable answer. The finding says if one more loss would stop a group, and its `cause` in JSON says why the member is silent.",
+    seen: `By its cause:
 
-const isExplained = ({ findings }: EngineReading, { name }: EngineMember): boolean =>
-  findings.some(({ cause, members }) => cause !== undefined && members.includes(name))
-
-const silentMember = (
-  reading: EngineReading,
-  member: EngineMember,
-  { cause, detail }: MemberSilence,
-  ifGone: string | undefined
-): Finding => {
-  const { address, name, removeCommand } = member
-  const at = address === undefined || address === name ? "" : ` at ${address}`
-  // Members can be added and removed only by a quorum.
-  const hasQuorum = reading.groups.every((group) => group.recovery === undefined || isWorking(group))
-  const { remedy, summary } = explanations[cause]({ ...member, at, detail, hasQuorum })
-  const isGone =
-    (member.isReachedByPeers !== true && ["refused", "staleAddress", "timedOut"].includes(cause)) ||
-    (member.isReachedByPeers === false && ["nameNotFound", "unknown"].includes(cause))
-  const mayRemove = [hasQuorum, cause !== "staleAddress", !isAwaited(reading, name)].every(Boolean)
-  const wayOut = removeCommand ?? (mayRemove ? ifGone : undefined)
-  const or = remedy?.includes(";") === true ? ";" : ", or"
-  const removal = isGone && wayOut !== undefined ? `${or} if it is gone for good: ${wayOut}` : ""
-  // While it loads, its clients fail, so even a short wait is no "ok".
-  return {
-    code: "member.silent",
-    level: "problem",
-    members: [name],
-    cause,
-    summary: summary + riskOf(reading, name),
-    remedy: member.remedy ?? (remedy === undefined ? undefined : remedy + removal)
+- \`refused\`: nothing listens at its address.
+- \`timedOut\`: it does not answer in time, or there is no route to it.
+- \`nameNotFound\`: DNS does not have its name.
+- \`certificate\`: the TLS handshake fails.
+- \`login\`: it refuses the password or a right.
+- \`loading\`: it says that it is still loading its data.
+- \`staleAddress\`: another node answers at its address.
+- \`otherCluster\`: the node at its address belongs to another cluster.
+- \`unknown\`: only the other members say that it is gone.`,
+    remedy:
+      "Start the member, or wait while it loads. If it runs, check the network, the address that it announces, its certificate, and that Coterie's user has the same password and rights on every member. Keep clients away from a node of another cluster. Remove a member only if it is gone for good, and the rest have a quorum."
   }
+})
+
+const silentMember = ({ reading }: SharedFacts, member: EngineMember, { detail }: MemberSilence): Silent => ({
+  ...member,
+  at: member.address === undefined || member.address === member.name ? "" : ` at ${member.address}`,
+  detail,
+  // Members can be added and removed only by a quorum.
+  hasQuorum: reading.groups.every((group) => group.recovery === undefined || isWorking(group))
+})
+
+/** The command that removes a member which may be gone for good. */
+const wayOutOf = (facts: SharedFacts, member: Silent, cause: SilenceCause): string | undefined => {
+  const { hasQuorum, isReachedByPeers, name, removeCommand } = member
+  const isGone =
+    (isReachedByPeers !== true && ["refused", "staleAddress", "timedOut"].includes(cause)) ||
+    (isReachedByPeers === false && ["nameNotFound", "unknown"].includes(cause))
+  if (!isGone) return undefined
+  const mayRemove = hasQuorum && cause !== "staleAddress" && !isAwaited(facts, name)
+  return removeCommand ?? (mayRemove ? facts.ifGone?.(name) : undefined)
 }
 
 /** Whether it may hold the only copy of something, which its removal would give up. */
-const isAwaited = ({ findings, groups }: EngineReading, name: string): boolean =>
-  findings.some(({ level, members }) => level === "outage" && members.includes(name)) ||
-  groups.some(
+const isAwaited = ({ failing, reading }: SharedFacts, name: string): boolean =>
+  failing?.has(name) === true ||
+  reading.groups.some(
     ({ copies }) =>
       copies.some(({ member }) => member === name) && copies.every(({ state }) => state === "down")
   )
@@ -131,9 +149,9 @@ const isWorking = (group: ReplicaGroup): boolean =>
   (group.leader !== undefined || group.rule === "vote") && survives(group, new Set())
 
 /** Names the groups that work without the member, and have no voter to spare. */
-const riskOf = ({ findings, groups }: EngineReading, name: string): string => {
-  // The copies do not show an outage that only the engine reports, such as a leader that cannot commit.
-  if (findings.some(({ level }) => level === "outage")) return ""
+const riskOf = ({ failing, reading: { groups } }: SharedFacts, name: string): string => {
+  // The copies do not show an outage that only the engine reports, so they may have stopped already.
+  if (failing !== undefined) return ""
   const exposed = groups.filter((group) => {
     const voters = votersOf(group)
     const isMissing = voters.some((copy) => copy.member === name && !takesPart(group, copy))

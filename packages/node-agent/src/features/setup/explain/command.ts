@@ -1,0 +1,23 @@
+/** The command that explains a finding. */
+import { Effect, Option } from "effect"
+import { Argument, Command } from "effect/cli"
+
+import type { Feature } from "../../../Feature.ts"
+
+const code = Argument.String("code").pipe(
+  Argument.withDescription("A finding's code, such as etcd.noSpace; or its prefix, such as etcd"),
+  Argument.optional
+)
+
+/** `coterie explain` */
+export const explainCommand = (features: ReadonlyArray<Feature>) =>
+  Command.make("explain", { code }, ({ code }) =>
+    Effect.flatMap(
+      Effect.promise(() => import("./runExplain.ts")),
+      ({ runExplain }) => runExplain(features, Option.getOrUndefined(code))
+    )
+  ).pipe(
+    Command.withDescription(
+      "Say what a finding means, how it is seen and what to do; without a code, list all codes"
+    )
+  )

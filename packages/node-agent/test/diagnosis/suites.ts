@@ -1,0 +1,6 @@
+import { etcdSuite } from "./engines/etcd.ts"
+import { natsSuite } from "./engines/nats.ts"
+import { rqliteSuite } from "./engines/rqlite.ts"
+import { valkeySuite } from "./engines/valkey.ts"
+
+export const suites = [etcdSuite, rqliteSuite, natsSuite, valkeySuite]
