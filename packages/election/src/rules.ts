@@ -1,5 +1,6 @@
 /** The rules of a diagnosis, for an engine's driver. All of it is pure. */
 export { type Difference, differences, type MemberSettings, type Side } from "./diagnosis/core/differences.ts"
+export { fewOf, listed, plural } from "./diagnosis/core/names.ts"
 export { findingKey, resolve, type Resolved, type ResolveOptions } from "./diagnosis/core/resolve.ts"
 export {
   applyRules,
