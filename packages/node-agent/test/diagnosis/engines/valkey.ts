@@ -1,4 +1,4 @@
-import { valkey } from "../../../src/engines/valkey/engine.ts"
+import { valkeyKind } from "../../../src/engines/valkey/engine.ts"
 import type { Suite } from "../Suite.ts"
 
-export const valkeySuite: Suite = { kind: valkey, folders: ["valkey", "redis"], edits: {} }
+export const valkeySuite: Suite = { kind: valkeyKind(), folders: ["valkey", "redis"], edits: {} }
