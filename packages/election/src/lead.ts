@@ -3,17 +3,21 @@
  *
  * Options name the place where the processes meet, and nothing else is to be assembled; the election is the same as that of the layers.
  */
-import { Cause, Data, Duration, Effect, Exit, Fiber, References, Schema } from "effect"
+import { Cause, Data, Duration, Effect, Exit, Fiber, Layer, Schema } from "effect"
 
 import { Election } from "./Election.ts"
+import { makeScheduledJobs } from "./jobs/scheduledJobs.ts"
 import { checkLeadOptions, electionAt, type LeadOptions } from "./lead/electionAt.ts"
 import { refuseShards } from "./lead/holderAddress.ts"
+import { checkLogger, layerLogger } from "./lead/programLogger.ts"
 import { type Leading, promiseWork } from "./lead/promiseWork.ts"
 import { untilProcessStops } from "./lead/untilProcessStops.ts"
 import { LeaderLease, LeadershipLost } from "./LeaderLease.ts"
 import { type LeaderHandle, makeHandle } from "./leadership/leaderHandle.ts"
 
+export { type JobOptions } from "./jobs/scheduledJobs.ts"
 export { type LeadOptions } from "./lead/electionAt.ts"
+export { type ProgramLogger } from "./lead/programLogger.ts"
 export { type Leading } from "./lead/promiseWork.ts"
 export { type LeaderHandle, type LeaderState } from "./leadership/leaderHandle.ts"
 
@@ -40,22 +44,23 @@ export const lead = <A>(
 export const joinElection = (options: LeadOptions): Promise<LeaderHandle> =>
   new Promise((resolve, reject) => {
     const stopped = new AbortController()
-    const { follow, handle, work } = makeHandle(() => {
+    const stop = () => {
       stopped.abort()
       return ended
-    })
+    }
+    const logError = (message: string, cause: unknown) =>
+      Effect.runSync(Effect.provide(Effect.logError(message, cause), layerLogger(options.logger)))
+    const { runOnce, serve } = makeScheduledJobs(options.peers === undefined)
+    const { follow, handle, work } = makeHandle({ runOnce, stop }, logError)
     let hasJoined = false
     const watch = (election: Election["Service"]) => {
       hasJoined = true
       resolve(handle)
       return follow(election)
     }
-    const ended: Promise<void> = run(options, { work, watch, stopped: stopped.signal }).then(
+    const ended: Promise<void> = run(options, { work, watch, serve, stopped: stopped.signal }).then(
       () => resolve(handle),
-      (cause: unknown) =>
-        hasJoined
-          ? Effect.runSync(Effect.logError("this process has left the election", cause))
-          : reject(cause)
+      (cause: unknown) => (hasJoined ? logError("this process has left the election", cause) : reject(cause))
     )
   })
 
@@ -64,12 +69,15 @@ interface Program<A> {
   readonly work: (leading: Leading) => Promise<A> | A
   /** Runs beside the work, also while another process leads. */
   readonly watch?: (election: Election["Service"]) => Effect.Effect<void>
+  /** The same, but a hand-over waits until its interruption has ended. */
+  readonly serve?: (name: string, handOver: Duration.Duration) => Effect.Effect<never, never, Election>
   /** Stops, as `options.signal` does. */
   readonly stopped?: AbortSignal
 }
 
 const run = async <A>(options: LeadOptions, program: Program<A>): Promise<A | undefined> => {
-  const { handOver } = await Effect.runPromise(checkLeadOptions(options))
+  const { handOver, name } = await Effect.runPromise(checkLeadOptions(options))
+  checkLogger("lead", options.logger)
   const grace = Duration.times(handOver, 2)
   const stop =
     options.signal === undefined
@@ -80,7 +88,13 @@ const run = async <A>(options: LeadOptions, program: Program<A>): Promise<A | un
   const afterStop = (time: Duration.Duration) => Effect.andThen(untilAborted(signal), Effect.sleep(time))
   try {
     if (isStopped()) return undefined
-    const leading = Effect.runFork(whenLeading(options, program, afterStop(handOver)), { signal })
+    const leading = Effect.raceFirst(
+      // First, so that jobs are served by the time the handle says that it leads.
+      program.serve?.(name, handOver) ?? Effect.never,
+      whenLeading(name, program, afterStop(handOver))
+    ).pipe(Effect.provide(Layer.provideMerge(electionAt(options), layerLogger(options.logger))), (effect) =>
+      Effect.runFork(effect, { signal })
+    )
     const exit = await Effect.runPromise(
       Effect.raceFirst(Fiber.await(leading), Effect.as(afterStop(grace), Exit.succeed(undefined)))
     )
@@ -102,7 +116,7 @@ const untilAborted = (signal: AbortSignal): Effect.Effect<void> =>
 /** What the work threw. */
 class WorkFailed extends Data.TaggedError("WorkFailed")<{ readonly cause: unknown }> {}
 
-const whenLeading = <A>(options: LeadOptions, { watch, work }: Program<A>, giveUp: Effect.Effect<void>) =>
+const whenLeading = <A>(name: string, { watch, work }: Program<A>, giveUp: Effect.Effect<void>) =>
   Effect.gen(function* () {
     const election = yield* Election
     if (watch !== undefined) yield* Effect.forkChild(watch(election), { startImmediately: true })
@@ -118,12 +132,8 @@ const whenLeading = <A>(options: LeadOptions, { watch, work }: Program<A>, giveU
     })
     return yield* Effect.raceFirst(
       Effect.retry(election.whileLeader(leading), { while: isLost }),
-      refuseShards(election, options.name ?? "leader")
+      refuseShards(election, name)
     )
-  }).pipe(
-    Effect.provide(electionAt(options)),
-    // Who does not know Effect has no logger of its own: only trouble is told.
-    Effect.provideService(References.MinimumLogLevel, "Warn")
-  )
+  })
 
 const isLost = Schema.is(LeadershipLost)

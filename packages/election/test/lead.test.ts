@@ -160,7 +160,7 @@ describe("lead", () => {
           const said = log.mock.calls.flat().join(" ")
           assert.include(
             said,
-            'lead: ignores "nmae"; the options are store, peers, self, stateFile, lease, name, handOver, signal'
+            'lead: ignores "nmae"; the options are store, peers, self, stateFile, lease, name, handOver, signal, logger'
           )
           assert.include(said, "lead: ignores stateFile")
           assert.notInclude(said, "secret")
@@ -170,7 +170,26 @@ describe("lead", () => {
       })
   )
 
+  it.live("takes undefined as unset, and sends its lines to a logger", () =>
+    inFile(async (options) => {
+      const lines: Array<string> = []
+      const keep = (level: string) => (_: object, message: string) => lines.push(`${level} ${message}`)
+      const logger = { info: keep("info"), warn: keep("warn"), error: keep("error") }
+      const unset = Object.fromEntries(
+        ["peers", "self", "stateFile", "lease", "name", "handOver"].map((name) => [name, undefined])
+      )
+      assert.strictEqual(await lead({ ...options, ...unset, logger }, () => "leads"), "leads")
+      assert.isNotEmpty(lines)
+      for (const line of lines) assert.match(line, /^info /)
+    })
+  )
+
   it.each([
+    [
+      { store: "sqlite:app.db", logger: console.log },
+      "lead: logger must be an object with the methods info, warn and error"
+    ],
+    [{ peers: { a: undefined } }, /^lead: peers.a must be/],
     [
       {},
       "lead: set store to a database that all processes reach, such as sqlite:app.db, or peers to the processes themselves"

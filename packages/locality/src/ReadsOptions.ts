@@ -1,5 +1,12 @@
 /** The options of `openReads` and `Reads.layer`. */
-import { checkOptions, duration, OptionInvalid, timeProblem, wrongOption } from "@coterie/membership/options"
+import {
+  checkOptions,
+  duration,
+  OptionInvalid,
+  type OptionsInput,
+  timeProblem,
+  wrongOption
+} from "@coterie/membership/options"
 import { Duration, Effect, Schema } from "effect"
 
 import { unknownOption } from "./reads/checkRead.ts"
@@ -62,7 +69,7 @@ export const ReadsOptions = Schema.Struct({
 )
 
 /** The options as a program writes them. */
-export type ReadsOptionsInput = (typeof ReadsOptions)["~type.make.in"]
+export type ReadsOptionsInput = OptionsInput<typeof ReadsOptions>
 
 /** The options with every default filled in. A wrong or unknown option is a defect, `OptionInvalid`. */
 export const checkReadsOptions = (input: ReadsOptionsInput): Effect.Effect<typeof ReadsOptions.Type> => {

@@ -1,6 +1,7 @@
 /** Reads at a nearby replica for programs that do not use Effect. They need no agent. */
 import type { ReadLevel } from "@coterie/election"
-import { Cause, Data, Effect, Exit, References, Scope } from "effect"
+import { checkLogger, layerLogger, type LoggerOption } from "@coterie/election/lead/programLogger"
+import { Cause, Data, Effect, Exit, Scope } from "effect"
 
 import { makeReads, type ReadResult } from "./Reads.ts"
 import { type CacheLimits, checkCache, type ReadOptions } from "./reads/checkRead.ts"
@@ -45,12 +46,15 @@ export interface OpenReads extends AsyncDisposable {
  * Starts to track the replica that `store` names. Rejects with `OptionInvalid` for a wrong option. It does not wait for the store: until the first
  * round has ended, bounded reads are strong.
  */
-export const openReads = async (options: ReadsOptionsInput): Promise<OpenReads> => {
+export const openReads = async ({
+  logger,
+  ...options
+}: ReadsOptionsInput & LoggerOption): Promise<OpenReads> => {
+  checkLogger("reads", logger)
   const scope = Scope.makeUnsafe()
   const { runUntimed, service, watch } = await makeReads(options).pipe(
     Scope.provide(scope),
-    // A program without Effect has no logger of its own, so only problems are printed.
-    Effect.provideService(References.MinimumLogLevel, "Warn"),
+    Effect.provide(layerLogger(logger)),
     Effect.runPromise
   )
   let isClosed = false

@@ -31,9 +31,16 @@ describe("openReads", () => {
     [{ store: "nats:nats://a.invalid" }, /cannot choose the replica/],
     [{ interval: 1 }, /interval must be at least 50 ms/],
     [{ timeout: 0 }, /timeout must be more than zero/],
+    [{ logger: {} }, /logger must be an object with the methods/],
     [{ timeOut: 5 }, /"timeOut" is not an option/]
   ])("refuses %j", async (options, message) => {
     await expect(openReads({ store, ...options } as never)).rejects.toThrow(message)
+  })
+
+  it("takes undefined as unset, also within tls", async () => {
+    const unset = { voter: undefined, auth: undefined, interval: undefined, logger: undefined }
+    const reads = await openReads({ store: store.replace("http", "https"), ...unset, tls: { ca: undefined } })
+    await expect(reads.close()).resolves.toBeUndefined()
   })
 
   it.each([

@@ -3,13 +3,14 @@
  *
  * Options name the place where the processes meet, and nothing else is to be assembled; it is `Shards.layer` all the same.
  */
+import { layerLogger } from "@coterie/election/lead/programLogger"
 import { untilProcessStops } from "@coterie/election/lead/untilProcessStops"
+import type { OptionsInput } from "@coterie/membership/options"
 import { Cause, Deferred, Duration, Effect, Exit, Fiber, Layer, Predicate, type Schema } from "effect"
 
 import { checkProgramOptions, type ProgramOptions } from "./calls/programOptions.ts"
 import { promiseCalls, type PromiseCalls } from "./calls/promiseApi.ts"
 import type { ShardTypes } from "./calls/QuestionTypes.ts"
-import { layerLogger } from "./calls/userLogger.ts"
 import { RunOptions } from "./runShards/bootstrap.ts"
 import { metricsText } from "./runShards/metricsText.ts"
 import { shardsAt } from "./runShards/shardsAt.ts"
@@ -20,7 +21,7 @@ import { asyncAdapter, type RunFunction } from "./standbys/asyncAdapter.ts"
 import { promiseReads, type PromiseReads, type StateOptions, untilAborted } from "./standbys/promiseState.ts"
 
 export type { CallOptions, OwnedShard, ShardCallResult } from "./calls/promiseApi.ts"
-export type { ShardsLogger } from "./calls/userLogger.ts"
+export type { ProgramLogger as ShardsLogger } from "@coterie/election/lead/programLogger"
 export { shardOfKey } from "./core/shardOfKey.ts"
 export { ShardCallFailed } from "./ShardCallFailed.ts"
 export type { ShardCall } from "./ShardLease.ts"
@@ -42,19 +43,19 @@ export type RunShardsOptions<
   ReadAnswer = Schema.Json,
   Failure = Error,
   Answers = never
-> = (typeof RunOptions)["~type.make.in"] &
+> = OptionsInput<typeof RunOptions> &
   ProgramOptions<Question, Asked> & {
     /** The types of questions, answers and failures, in place of type arguments. Its value is not read. */
-    readonly types?: ShardTypes<Question, Answer, Failure, Answers>
+    readonly types?: ShardTypes<Question, Answer, Failure, Answers> | undefined
     /** State that each shard keeps in memory. With it, shards move warm, and copies answer `read`. At most 4,096 shards. */
-    readonly state?: StateOptions<State, ReadQuestion, ReadAnswer>
+    readonly state?: StateOptions<State, ReadQuestion, ReadAnswer> | undefined
     /**
      * The work of one shard. It may return early: the shard stays here, and `answer` goes on. When it throws, the error is logged and the work
      * starts again after a moment. Without `run` this process owns nothing, knows the owners and calls them.
      */
-    readonly run?: RunFunction<Question, Answer, State, Answers>
+    readonly run?: RunFunction<Question, Answer, State, Answers> | undefined
     /** Hands all shards over when aborted. Without it SIGTERM and SIGINT do this, and then end the process as ever. */
-    readonly signal?: AbortSignal
+    readonly signal?: AbortSignal | undefined
   }
 
 /** The shards as this process sees them. */

@@ -3,13 +3,13 @@
  *
  * Work, calls, values, limits and outcomes are those of `runShards`. Only the placement is simpler: shards are spread evenly, at once.
  */
+import { layerLogger } from "@coterie/election/lead/programLogger"
 import { NodeId } from "@coterie/membership"
-import { OptionInvalid, timeProblem, withDefault } from "@coterie/membership/options"
+import { OptionInvalid, type OptionsInput, timeProblem, withDefault } from "@coterie/membership/options"
 import { type Array as Arr, Effect, Predicate, Schema } from "effect"
 
 import { checkProgramOptions, type ProgramOptions } from "./calls/programOptions.ts"
 import type { ShardTypes } from "./calls/QuestionTypes.ts"
-import { layerLogger } from "./calls/userLogger.ts"
 import { ShardsOptions, shardSetOptions } from "./ShardsOptions.ts"
 import { type Owned, asyncAdapter } from "./standbys/asyncAdapter.ts"
 import type { StateOptions } from "./standbys/promiseState.ts"
@@ -43,7 +43,7 @@ export type TestShardsOptions<
   ReadAnswer = Schema.Json,
   Failure = Error,
   Answers = never
-> = (typeof Options)["~type.make.in"] &
+> = OptionsInput<typeof Options> &
   ProgramOptions<Question, Asked> & {
     /** As in `runShards`. */
     readonly types?: ShardTypes<Question, Answer, Failure, Answers>

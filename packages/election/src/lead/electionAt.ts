@@ -2,7 +2,13 @@
 import { hostname } from "node:os"
 import process from "node:process"
 
-import { checkOptions, duration, timeProblem, withDefault } from "@coterie/membership/options"
+import {
+  checkOptions,
+  duration,
+  type OptionsInput,
+  timeProblem,
+  withDefault
+} from "@coterie/membership/options"
 import { Effect, Layer, Schema } from "effect"
 
 import type { Election } from "../Election.ts"
@@ -11,6 +17,7 @@ import { LeaseStore } from "../LeaseStore.ts"
 import { layerSuspendClock } from "../SuspendClock.ts"
 import { placeOptions, placeProblem, warnOfStateFile } from "./meetingPlace.ts"
 import { isKubernetes, kubernetesLease, openStore } from "./openStore.ts"
+import type { LoggerOption } from "./programLogger.ts"
 
 const Options = Schema.Struct({
   ...placeOptions,
@@ -21,10 +28,11 @@ const Options = Schema.Struct({
 }).check(Schema.makeFilter((options) => placeProblem(options) ?? timeProblem(options)))
 
 /** Where the processes meet, and when to stop. */
-export type LeadOptions = (typeof Options)["~type.make.in"] & {
-  /** Stops when aborted. Without it, SIGTERM and SIGINT stop. */
-  readonly signal?: AbortSignal
-}
+export type LeadOptions = OptionsInput<typeof Options> &
+  LoggerOption & {
+    /** Stops when aborted. Without it, SIGTERM and SIGINT stop. */
+    readonly signal?: AbortSignal | undefined
+  }
 
 /** The options with every default filled in. A wrong option is a defect, `OptionInvalid`. */
 export const checkLeadOptions = (input: LeadOptions): Effect.Effect<typeof Options.Type> =>
@@ -32,9 +40,9 @@ export const checkLeadOptions = (input: LeadOptions): Effect.Effect<typeof Optio
 
 type Store = LeaseStore["Service"]
 
-/** The election at the place that the options name. With a store, the election uses what `wrap` makes of it. */
+/** The election at the place that the options name. With a store, the layer also offers the `LeaseStore` that `wrap` makes of it. */
 export const electionAt = (
-  input: (typeof Options)["~type.make.in"],
+  input: OptionsInput<typeof Options>,
   wrap = (store: Store): Store => store
 ): Layer.Layer<Election, unknown> =>
   warnOfUnknown(input).pipe(
@@ -47,7 +55,7 @@ export const electionAt = (
 
 /** Plain JavaScript has no compiler to catch a misspelt option. A refusal would break programs that pass their whole settings. */
 const warnOfUnknown = (input: object): Effect.Effect<void> => {
-  const known = [...Object.keys(Options.fields), "signal"]
+  const known = [...Object.keys(Options.fields), "signal", "logger"]
   const unknown = Object.keys(input).filter((key) => !known.includes(key))
   if (unknown.length === 0) return Effect.void
   const names = unknown.map((key) => JSON.stringify(key)).join(", ")
@@ -73,6 +81,6 @@ const choose = (
   })
   const wrapped = Layer.effect(LeaseStore, Effect.map(LeaseStore, wrap))
   return Effect.map(openStore(store, lease), (opened) =>
-    Layer.provide(election, Layer.provide(wrapped, opened))
+    Layer.provideMerge(election, Layer.provide(wrapped, opened))
   )
 }

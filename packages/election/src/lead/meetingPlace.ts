@@ -69,7 +69,7 @@ export const placeProblem = (options: Place) => {
 /** Warns of a `stateFile` beside a store. A refusal would break programs that have always passed it. */
 export const warnOfStateFile = (
   of: string,
-  { stateFile, store }: Pick<Place, "stateFile" | "store">
+  { stateFile, store }: { readonly stateFile?: string | undefined; readonly store?: string | undefined }
 ): Effect.Effect<void> =>
   store === undefined || stateFile === undefined
     ? Effect.void

@@ -6,6 +6,7 @@ import { setTimeout } from "node:timers/promises"
 import { Effect, Stream } from "effect"
 
 import type { Election } from "../Election.ts"
+import type { JobOptions } from "../jobs/scheduledJobs.ts"
 import type { Leading } from "../lead/promiseWork.ts"
 
 /** Who leads, as one process knows it. */
@@ -30,15 +31,25 @@ export interface LeaderHandle {
    * listener returns, for `handOver` at most. What the listener throws is logged.
    */
   readonly onChange: (listener: (state: LeaderState) => unknown) => () => void
-  /** Leaves the election, and resolves once leadership is handed over. */
+  /**
+   * Runs a scheduled job in one process. Every process calls this at each tick of its own scheduler; ticks less than half a period apart are
+   * one tick. The leader records the tick in the store and runs the job, and the promise settles as the job does. Elsewhere the promise resolves
+   * at once, and the process runs the job if it comes to lead within a period and the tick is not recorded; a failure is then logged.
+   *
+   * The job's `signal` is aborted when leadership ends. Rejects with `OptionInvalid` for a wrong option, and with `peers`.
+   */
+  readonly runOnce: (options: JobOptions, job: (leading: Leading) => unknown) => Promise<void>
+  /** Leaves the election, and resolves once leadership is handed over. Running jobs get `handOver` to end. */
   readonly stop: () => Promise<void>
 }
 
 /** The lease is kept this long after the last yes. A successor whose timer or clock is a little late would otherwise run the same job again. */
 const quietMillis = 1000
 
+type LogError = (message: string, cause: unknown) => void
+
 /** A handle, the work that keeps it true, and what tells it of other leaders. */
-export const makeHandle = (stop: () => Promise<void>) => {
+export const makeHandle = (given: Pick<LeaderHandle, "runOnce" | "stop">, logError: LogError) => {
   let own: Leading | undefined
   let self: string | undefined
   let other: string | undefined
@@ -53,14 +64,14 @@ export const makeHandle = (stop: () => Promise<void>) => {
     if (state.isLeader) answeredAtMillis = performance.now()
     return state
   }
-  const { onChange, publish, running } = makeListeners(read)
+  const { onChange, publish, running } = makeListeners(read, logError)
 
   const handle: LeaderHandle = {
     isLeader: () => ask().isLeader,
     token: () => ask().token,
     leader: () => read().leader,
     onChange,
-    stop
+    ...given
   }
   const work = async (leading: Leading): Promise<void> => {
     const ended = once(leading.signal, "abort")
@@ -88,13 +99,13 @@ export const makeHandle = (stop: () => Promise<void>) => {
   return { follow, handle, work }
 }
 
-const makeListeners = (read: () => LeaderState) => {
+const makeListeners = (read: () => LeaderState, logError: LogError) => {
   const listeners = new Set<(state: LeaderState) => unknown>()
   const running = new Set<Promise<unknown>>()
   let told = read()
   const tell = (listener: (state: LeaderState) => unknown): void => {
     const call: Promise<unknown> = (async () => listener(told))()
-      .catch((cause: unknown) => Effect.runSync(Effect.logError("a listener of onChange failed", cause)))
+      .catch((cause: unknown) => logError("a listener of onChange failed", cause))
       .finally(() => running.delete(call))
     running.add(call)
   }

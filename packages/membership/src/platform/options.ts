@@ -2,7 +2,7 @@
  * How every package takes options: a schema holds defaults, ranges and relations, a time may be any `Duration.Input`, and a wrong option is
  * refused in one sentence that names it, its value and what would be right.
  */
-import { Duration, Effect, Option, Schema, type SchemaAST, SchemaIssue } from "effect"
+import { Duration, Effect, Option, Predicate, Schema, SchemaAST, SchemaIssue } from "effect"
 
 import { problemOf, wrongOption } from "./optionProblem.ts"
 
@@ -88,14 +88,37 @@ export class OptionInvalid extends Schema.TaggedError<OptionInvalid>()("OptionIn
   }
 }
 
-/** The options with defaults filled in; dies with `OptionInvalid` when one breaks a rule of the schema. */
+/** Options as a program passes them: each one that may be left out may also be `undefined`, as in `self: process.env.POD_NAME`. */
+export type OptionsInput<S extends Schema.Top> = OrUndefined<S["~type.make.in"]>
+
+type OrUndefined<Options> = {
+  readonly [Name in keyof Options]: undefined extends Options[Name]
+    ? Nested<Options[Name]> | undefined
+    : Options[Name]
+}
+
+/** Only a group such as `tls`, in which every option may be left out. */
+type Nested<Value> = Value extends object ? (object extends Value ? OrUndefined<Value> : Value) : Value
+
+/** Leaves out the options that are `undefined`, also in nested ones. Entries of a record stay: a peer without a URL is a mistake. */
+const withoutUnset = (ast: SchemaAST.AST, input: unknown): unknown => {
+  if (!SchemaAST.isObjects(ast) || !Predicate.isObject(input)) return input
+  const options = { ...input }
+  for (const { name, type } of ast.propertySignatures) {
+    if (input[name] === undefined) delete options[name]
+    else options[name] = withoutUnset(type, input[name])
+  }
+  return options
+}
+
+/** The options with defaults filled in; dies with `OptionInvalid` when one breaks a rule of the schema. `undefined` means unset. */
 export const checkOptions = <S extends Schema.Top>(
   of: string,
   schema: S,
-  input: S["~type.make.in"]
+  input: S["~type.make.in"] | OptionsInput<S>
 ): Effect.Effect<S["Type"]> =>
   schema
-    .makeEffect(input)
+    .makeEffect(withoutUnset(schema.ast, input))
     .pipe(Effect.catch((issue) => Effect.die(new OptionInvalid({ of, ...problemOf(issue, input) }))))
 
 /** The same for layers with an error of their own: fails with a `Refusal` that says in `detail` what is wrong. */

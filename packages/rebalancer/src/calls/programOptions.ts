@@ -1,17 +1,15 @@
 /** The options of `runShards` and `testShards` that hold the program's own objects, and checks for callers that have no compiler. */
-import { checkOptions, OptionInvalid } from "@coterie/membership/options"
+import { checkLogger, type LoggerOption } from "@coterie/election/lead/programLogger"
+import { checkOptions, OptionInvalid, type OptionsInput } from "@coterie/membership/options"
 import { Effect, Predicate, type Schema } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
 import { isStateOptions } from "../standbys/promiseState.ts"
-import { isLogger, type ShardsLogger } from "./userLogger.ts"
 
 /** How questions are checked, and where log lines go. */
-export interface ProgramOptions<Question, Asked> {
+export interface ProgramOptions<Question, Asked> extends LoggerOption {
   /** A Standard Schema, of Zod or Valibot for example, that checks each question at its owner. The handler gets its output. */
   readonly schema?: StandardSchemaV1<Asked, Question> | undefined
-  /** Gets all log lines from `info` upward; a logger of pino fits. By default warnings and errors are printed. */
-  readonly logger?: ShardsLogger | undefined
 }
 
 /** An option that no schema describes: whether a value fits, and what would. */
@@ -27,19 +25,18 @@ const programOptions: Readonly<Record<string, ObjectOption>> = {
   schema: [
     (value) => Predicate.hasProperty(value, "~standard"),
     "a Standard Schema; convert a schema of Effect with Schema.toStandardSchemaV1"
-  ],
-  logger: [isLogger, "an object with the methods info, warn and error"]
+  ]
 }
 
 /** Checks all options, and returns those of the schema with their defaults. Throws `OptionInvalid`. */
 export const checkProgramOptions = <S extends Schema.Top & { readonly fields: object }>(
   of: string,
   schema: S,
-  input: S["~type.make.in"] & object,
+  input: OptionsInput<S> & LoggerOption,
   others: Readonly<Record<string, ObjectOption>> = {}
 ): S["Type"] => {
   const objects = { ...programOptions, ...others }
-  const known = [...Object.keys(schema.fields), ...Object.keys(objects)].toSorted()
+  const known = [...Object.keys(schema.fields), ...Object.keys(objects), "logger"].toSorted()
   for (const [option, value] of Object.entries(input)) {
     const refused = (detail: string) => new OptionInvalid({ of, option, detail })
     if (!known.includes(option))
@@ -47,5 +44,6 @@ export const checkProgramOptions = <S extends Schema.Top & { readonly fields: ob
     const [fits, expected] = objects[option] ?? []
     if (value !== undefined && fits?.(value) === false) throw refused(`${option} must be ${expected}`)
   }
+  checkLogger(of, input.logger)
   return Effect.runSync(checkOptions(of, schema, input))
 }

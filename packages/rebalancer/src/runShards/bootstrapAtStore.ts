@@ -42,13 +42,15 @@ export const bootstrapAtStore = (options: StoreBootstrap) =>
       const transport = yield* openPort(options)
       const { standAside, store } = withStandAside(yield* LeaseStore, lease)
       const checkCount = checkShardCount(store, options)
+      const secret =
+        options.secret === undefined ? yield* makeStoreSecret(name, sealed) : givenSecret(options.secret)
       // A store that is down does not hold up the start. The number is checked again before this process coordinates.
       yield* checkCount.pipe(
+        // Before membership answers: the others may still be calling an earlier process at this address.
+        Effect.andThen(secret.refresh),
         Effect.catchTag("LeaseStoreError", () => Effect.void),
         Effect.timeoutOption(firstAnswerTimeout)
       )
-      const secret =
-        options.secret === undefined ? yield* makeStoreSecret(name, sealed) : givenSecret(options.secret)
       // A coordinator overwrites the sign that an earlier release began the cluster, so it must know the secret first.
       const takeOver: typeof store.takeOver = (name, claim) =>
         secret.known.pipe(

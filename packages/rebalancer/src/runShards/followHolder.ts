@@ -63,13 +63,15 @@ export const followHolder = Effect.fnUntraced(function* (follower: Follower) {
 })
 
 /** Joins the holder whenever it is not a living member. Warns once when that fails for longer than a lease. */
-const stayWith = Effect.fnUntraced(function* (holder: string, { lease, name, self }: Follower) {
+const stayWith = Effect.fnUntraced(function* (holder: string, { lease, name, secret, self }: Follower) {
   const membership = yield* Membership
   const leader = holderAddress(holder)
   if (leader === undefined) return yield* Effect.logError(nameTaken("runShards", name, holder).message)
   const { address, node } = leader
   // Membership would not notice, because this process would never try to join.
   if (node === self) return yield* Effect.logError(sameName, { name, self, other: address })
+  // Without the secret, the holder would refuse this process as a stranger, and both would warn.
+  yield* secret.known
   const nextWarning = Effect.map(monotonicMillis, (now) => now + Duration.toMillis(lease))
   let warnAtMillis = yield* nextWarning
   const join = Effect.gen(function* () {

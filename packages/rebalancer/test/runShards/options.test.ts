@@ -20,6 +20,26 @@ it("a misspelt option is refused by name, beside the right ones", async () => {
   )
 })
 
+it("an option that is undefined is unset", async () => {
+  const names =
+    "peers self stateFile lease storeOutage previousShards host port advertise sealed secret ops probes"
+      .concat(
+        " capacity load backpressureCpu expect standbys zone warmUp loadsAtOnce state run schema logger"
+      )
+      .split(" ")
+  const unset = Object.fromEntries(names.map((name) => [name, undefined]))
+  const signal = new AbortController().signal
+  const shards = await runShards({
+    ...unset,
+    store: "sqlite::memory:",
+    name: "rooms",
+    shards: 4,
+    handOver: 100,
+    signal
+  })
+  assert.isUndefined(await shards.stop())
+})
+
 it("an option that only the other kind of place uses gets a warning", async () => {
   const log = vi.spyOn(console, "log").mockReturnValue()
   const folder = await mkdtemp(join(tmpdir(), "coterie-options-"))

@@ -1,35 +1,44 @@
 /** Sends the log lines of a program without Effect to that program's logger. */
 import process from "node:process"
+import { inspect } from "node:util"
 
+import { OptionInvalid } from "@coterie/membership/options"
 import { Cause, Layer, Logger, type LogLevel, Predicate, References } from "effect"
 
-import { describeThrown } from "./values.ts"
-
 /** A logger with pino's order of arguments: fields, then the message. An error is in the field `err`. */
-export interface ShardsLogger {
+export interface ProgramLogger {
   info(fields: Record<string, unknown>, message: string): void
   warn(fields: Record<string, unknown>, message: string): void
   error(fields: Record<string, unknown>, message: string): void
 }
 
-/** Whether a value has the methods of a logger. */
-export const isLogger = (value: unknown): value is ShardsLogger =>
-  ["info", "warn", "error"].every(
-    (level) => Predicate.hasProperty(value, level) && typeof value[level] === "function"
-  )
+/** The option of every function for programs without Effect. */
+export interface LoggerOption {
+  /** Gets all log lines from `info` upward; a logger of pino fits. By default warnings and errors are printed. */
+  readonly logger?: ProgramLogger | undefined
+}
+
+/** Throws `OptionInvalid` unless the option is unset or has the methods of a logger. */
+export const checkLogger = (of: string, logger: unknown): void => {
+  const has = (method: string) =>
+    Predicate.hasProperty(logger, method) && Predicate.isFunction(logger[method])
+  if (logger === undefined || ["info", "warn", "error"].every(has)) return
+  const detail = "logger must be an object with the methods info, warn and error"
+  throw new OptionInvalid({ of, option: "logger", detail })
+}
 
 /** Logs from `info` upward to this logger. Without one, only warnings and errors are printed. */
-export const layerLogger = (logger: ShardsLogger | undefined): Layer.Layer<never> =>
+export const layerLogger = (logger: ProgramLogger | undefined): Layer.Layer<never> =>
   logger === undefined
     ? Layer.succeed(References.MinimumLogLevel, "Warn")
     : Layer.merge(Logger.layer([forwardTo(logger)]), Layer.succeed(References.MinimumLogLevel, "Info"))
 
-const methodOf = (level: LogLevel.LogLevel): keyof ShardsLogger => {
+const methodOf = (level: LogLevel.LogLevel): keyof ProgramLogger => {
   if (level === "Error" || level === "Fatal") return "error"
   return level === "Warn" ? "warn" : "info"
 }
 
-const forwardTo = (logger: ShardsLogger) =>
+const forwardTo = (logger: ProgramLogger) =>
   Logger.make<unknown, void>(({ cause, fiber, logLevel, message }) => {
     const fields: Record<string, unknown> = { ...fiber.getRef(References.CurrentLogAnnotations) }
     const words: Array<string> = []
@@ -43,6 +52,6 @@ const forwardTo = (logger: ShardsLogger) =>
       logger[methodOf(logLevel)](fields, words.join(" "))
     } catch (thrown) {
       // Thrown on, it would end the loop that logged, perhaps the one that renews leases.
-      process.emitWarning(`the logger of runShards threw ${describeThrown(thrown)} for: ${words.join(" ")}`)
+      process.emitWarning(`the option logger threw for: ${words.join(" ")}`, { detail: inspect(thrown) })
     }
   })

@@ -1,0 +1,61 @@
+/**
+ * Decides whether a tick of a scheduled job is still to run, from the last tick that a leader recorded.
+ *
+ * This is the one place where wall clocks of different machines are compared. They must differ by less than half a period.
+ */
+
+/** One time at which a job is due, as one process saw it. */
+export interface Tick {
+  readonly job: string
+  /** By the wall clock of that process. */
+  readonly atMillis: number
+  readonly periodMillis: number
+  /** Random, so that a process recognizes its own write after the store's answer was lost. */
+  readonly id: string
+}
+
+/** What the process that holds a tick knows. */
+export interface TickContext {
+  /** Its wall clock. */
+  readonly nowMillis: number
+  /** Whether another process may have led when the tick came. */
+  readonly isCatchUp: boolean
+}
+
+/**
+ * - `due`: record the tick, then run the job.
+ * - `dueDespiteFuture`: the same, but the last tick lies in the future, so a clock is or was wrong.
+ * - `done`: this tick or a later one is recorded.
+ * - `expired`: the tick has not run, and is a period old.
+ * - `unknown`: nothing is recorded, so an earlier release may have run the tick, or the store has lost it.
+ */
+export type Verdict = "due" | "dueDespiteFuture" | "done" | "expired" | "unknown"
+
+/** Judges a tick by the last tick of each job. */
+export const judgeTick = (
+  record: ReadonlyArray<Tick>,
+  tick: Tick,
+  { isCatchUp, nowMillis }: TickContext
+): Verdict => {
+  const last = record.find(({ job }) => job === tick.job)
+  const halfMillis = tick.periodMillis / 2
+  const isCovered = last !== undefined && last.id !== tick.id && last.atMillis > tick.atMillis - halfMillis
+  const isFuture = isCovered && last.atMillis >= Math.max(tick.atMillis, nowMillis) + halfMillis
+  if (isCovered && !isFuture) return "done"
+  if (last === undefined && isCatchUp) return "unknown"
+  if (nowMillis - tick.atMillis >= tick.periodMillis) return "expired"
+  return isFuture ? "dueDespiteFuture" : "due"
+}
+
+/** Maximum number of jobs in a record. With the longest names they fit into one note. */
+export const jobsMax = 200
+
+/** The record with this tick as its job's last. A full record forgets the jobs that have not run for two periods; undefined if there are none. */
+export const withTick = (record: ReadonlyArray<Tick>, tick: Tick): ReadonlyArray<Tick> | undefined => {
+  const others = record.filter(({ job }) => job !== tick.job)
+  const kept =
+    others.length < jobsMax
+      ? others
+      : others.filter(({ atMillis, periodMillis }) => tick.atMillis - atMillis < 2 * periodMillis)
+  return kept.length < jobsMax ? [...kept, tick] : undefined
+}

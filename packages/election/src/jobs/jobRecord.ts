@@ -1,0 +1,124 @@
+/** The last tick of each scheduled job, in one note beside the lease. Only the leader writes it, and it does so before it runs the job. */
+import { logSeldom } from "@coterie/membership/logSeldom"
+import { OptionInvalid } from "@coterie/membership/options"
+import { Clock, DateTime, Duration, Effect, Option, Random, Schema, Stream } from "effect"
+
+import { Election } from "../Election.ts"
+import { LeaderLease } from "../LeaderLease.ts"
+import { LeaseStore } from "../LeaseStore.ts"
+import { jobsMax, judgeTick, type Tick, type Verdict, withTick } from "./core/ticks.ts"
+
+const noteName = "jobs"
+
+const Note = Schema.fromJsonString(
+  Schema.Struct({
+    version: Schema.Literal(1),
+    ticks: Schema.Array(
+      Schema.Struct({ job: Schema.String, atMillis: Schema.Int, periodMillis: Schema.Int, id: Schema.String })
+    )
+  })
+)
+
+/** A tick of this job at this moment. */
+export const makeTick = Effect.fnUntraced(function* (job: string, period: Duration.Duration) {
+  return {
+    job,
+    atMillis: Math.round(yield* Clock.currentTimeMillis),
+    periodMillis: Math.round(Duration.toMillis(period)),
+    id: Math.abs(yield* Random.nextInt).toString(36)
+  } satisfies Tick
+})
+
+/** `run`: the tick is recorded, and only the caller may run it. `done`: another process has run it. `skipped`: it must not run, and a warning says why. */
+export type Claim = "run" | "done" | "skipped"
+
+/** The record of one election. */
+export interface JobRecord {
+  /** Whether another process has recorded this tick. False while the store does not answer. */
+  readonly isDone: (tick: Tick) => Effect.Effect<boolean>
+  /** One try to record a tick; undefined means try again. `wasLeading` says that this process led when the tick came. Fails if the record is full. */
+  readonly claim: (
+    tick: Tick,
+    wasLeading: boolean
+  ) => Effect.Effect<Claim | undefined, OptionInvalid, LeaderLease>
+}
+
+/** Opens the record beside the lease of this name. Undefined if the election has no store with notes. */
+export const openJobRecord = Effect.fnUntraced(function* (name: string) {
+  const { changes, self } = yield* Election
+  const store = Option.getOrUndefined(yield* Effect.serviceOption(LeaseStore))
+  const notes = store?.notes
+  if (store === undefined || notes === undefined) return undefined
+
+  let hasFollowed = false
+  yield* Stream.runForEach(changes, ({ leader }) =>
+    Effect.sync(() => void (hasFollowed ||= leader !== undefined && leader !== self))
+  ).pipe(Effect.forkScoped({ startImmediately: true }))
+
+  const judge = Effect.fnUntraced(function* (tick: Tick, wasLeading: boolean) {
+    const note = yield* notes.read(name, noteName)
+    const ticks = note === undefined ? [] : yield* ticksIn(note.text)
+    const context = { nowMillis: yield* Clock.currentTimeMillis, isCatchUp: hasFollowed && !wasLeading }
+    return { from: note?.version ?? 0, ticks, verdict: judgeTick(ticks, tick, context) }
+  })
+
+  const claim = Effect.fnUntraced(function* (tick: Tick, wasLeading: boolean) {
+    const { term } = yield* LeaderLease
+    const [lease, { from, ticks, verdict }] = yield* Effect.all([store.read(name), judge(tick, wasLeading)])
+    if (lease?.holder === undefined || lease.epoch !== term) return undefined
+    if (verdict === "done") return "done"
+    if (verdict === "expired" || verdict === "unknown")
+      return yield* Effect.as(warn(verdict, tick), "skipped" as const)
+    const next = withTick(ticks, tick)
+    if (next === undefined) return yield* recordFull(name)
+    const text = yield* Effect.orDie(Schema.encodeEffect(Note)({ version: 1, ticks: next }))
+    if (!(yield* notes.write(name, noteName, { by: { holder: lease.holder, epoch: term }, from, text })))
+      return undefined
+    if (verdict === "dueDespiteFuture") yield* warn(verdict, tick)
+    return "run"
+  })
+
+  const record: JobRecord = {
+    isDone: (tick) =>
+      Effect.match(judge(tick, false), {
+        onFailure: () => false,
+        onSuccess: ({ verdict }) => verdict === "done"
+      }),
+    claim: (tick, wasLeading) =>
+      Effect.catchTag(claim(tick, wasLeading), "LeaseStoreError", ({ message }) =>
+        Effect.logWarning("the job waits, because its tick cannot be recorded", {
+          job: tick.job,
+          reason: message
+        }).pipe(logSeldom(`tick not recorded: ${name}`), Effect.as(undefined))
+      )
+  }
+  return record
+})
+
+const ticksIn = (text: string): Effect.Effect<ReadonlyArray<Tick>> =>
+  Effect.matchEffect(Schema.decodeEffect(Note)(text), {
+    onSuccess: ({ ticks }) => Effect.succeed(ticks),
+    onFailure: () =>
+      Effect.logWarning("the record of scheduled jobs cannot be read, and will be replaced").pipe(
+        logSeldom("record of jobs unreadable"),
+        Effect.as([])
+      )
+  })
+
+const warnings = {
+  dueDespiteFuture:
+    "the job's last tick is recorded in the future, so it may run twice; check the clocks of all machines",
+  expired: "the job was skipped, because no leader could record its tick within a period",
+  unknown:
+    "the job is not caught up, because the store has no record of it; an earlier leader may have run it"
+} satisfies Partial<Record<Verdict, string>>
+
+const warn = (verdict: keyof typeof warnings, { atMillis, job }: Tick) =>
+  Effect.logWarning(warnings[verdict], { job, due: DateTime.formatIso(DateTime.makeUnsafe(atMillis)) })
+
+const recordFull = (name: string) =>
+  new OptionInvalid({
+    of: "runOnce",
+    option: "name",
+    detail: `the election ${name} already has ${jobsMax} jobs; put further jobs into an election with another name`
+  })

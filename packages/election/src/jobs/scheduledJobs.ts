@@ -1,0 +1,158 @@
+/** `runOnce` of the handle: keeps the latest tick of each job, and runs it when this process leads and the record allows it. */
+import { checkOptions, OptionInvalid, Time, wrongOption } from "@coterie/membership/options"
+import { Duration, Effect, Fiber, Latch, Predicate, Schema } from "effect"
+
+import { Election } from "../Election.ts"
+import type { Leading } from "../lead/promiseWork.ts"
+import { LeaderLease } from "../LeaderLease.ts"
+import { retryDelay } from "../leadership/untilKnown.ts"
+import type { Tick } from "./core/ticks.ts"
+import { type JobRecord, makeTick, openJobRecord } from "./jobRecord.ts"
+
+const periodRange = { minimum: Duration.millis(100), maximum: Duration.days(366) }
+
+const Options = Schema.Struct({
+  /** Which job, the same in every process; 1 to 64 letters, digits, spaces and `._:/-`. */
+  name: Schema.String.check(
+    Schema.makeFilter(
+      (name) => /^[\w .:/-]{1,64}$/.test(name) || "expected 1 to 64 letters, digits, spaces and ._:/-"
+    )
+  ),
+  /** The shortest time between two ticks of the schedule, 100 ms to 366 days. */
+  period: Time
+}).check(
+  Schema.makeFilter((options) =>
+    Duration.between(options.period, periodRange)
+      ? undefined
+      : wrongOption(options, "period", "must be 100 ms to 366 days")
+  )
+)
+
+/** Which scheduled job is due. */
+export type JobOptions = (typeof Options)["~type.make.in"]
+
+/** A tick that has not been claimed yet. */
+interface Pending {
+  readonly tick: Tick
+  readonly wasLeading: boolean
+  readonly job: (leading: Leading) => unknown
+  /** The caller of `runOnce`, while it waits. */
+  caller: PromiseWithResolvers<void> | undefined
+}
+
+/** What the callers of `runOnce` and the leader share. */
+interface Jobs {
+  readonly pending: Map<string, Pending>
+  /** Opened by each tick. */
+  readonly ticked: Latch.Latch
+  isLeading: boolean
+  /** Number of claims and jobs under way. */
+  running: number
+}
+
+/** `runOnce`, and the effect that runs its jobs in the election of this name. When that is interrupted, running jobs get `handOver` to end. */
+export const makeScheduledJobs = (hasStore: boolean) => {
+  const jobs: Jobs = { pending: new Map(), ticked: Latch.makeUnsafe(), isLeading: false, running: 0 }
+
+  const runOnce = async (options: JobOptions, job: Pending["job"]): Promise<void> => {
+    if (!hasStore)
+      throw refusal("peers", "needs a store, which keeps the job's last tick; peers keep no such record")
+    if (!Predicate.isFunction(job)) throw refusal("job", "the second argument must be the job, a function")
+    const { name, period } = Effect.runSync(checkOptions("runOnce", Options, options))
+    const tick = Effect.runSync(makeTick(name, period))
+    const caller = jobs.isLeading ? Promise.withResolvers<void>() : undefined
+    release(jobs.pending.get(name))
+    jobs.pending.set(name, { tick, job, caller, wasLeading: jobs.isLeading })
+    jobs.ticked.openUnsafe()
+    return caller?.promise
+  }
+
+  const serve = Effect.fnUntraced(function* (name: string, handOver: Duration.Duration) {
+    const election = yield* Election
+    const record = yield* openJobRecord(name)
+    if (record === undefined) return yield* Effect.never
+    return yield* election.whileLeader(runPending(jobs, record, handOver)).pipe(Effect.ignore, Effect.forever)
+  }, Effect.scoped)
+
+  return { runOnce, serve }
+}
+
+const refusal = (option: string, detail: string) => new OptionInvalid({ of: "runOnce", option, detail })
+
+/** Lets the caller go on. If the job still runs later, its failure is logged. */
+const release = (pending: Pending | undefined): void => {
+  pending?.caller?.resolve()
+  if (pending !== undefined) pending.caller = undefined
+}
+
+/** Claims one tick after the other, for one leadership. */
+const runPending = Effect.fnUntraced(function* (jobs: Jobs, record: JobRecord, handOver: Duration.Duration) {
+  const { check, term } = yield* LeaderLease
+  const runSync = Effect.runSyncWith(yield* Effect.context())
+  const leading: Leading = { signal: yield* Effect.abortSignal, token: term, check: () => runSync(check) }
+  jobs.isLeading = true
+  yield* Effect.addFinalizer(() => endLeading(jobs, handOver))
+  for (;;) {
+    const [next] = jobs.pending.values()
+    if (next === undefined) {
+      jobs.ticked.closeUnsafe()
+      yield* jobs.ticked.await
+    } else {
+      // Detached: a tick that is being recorded must run, because no other process will run it.
+      const claiming = yield* Effect.forkDetach(claimAndStart(jobs, record, next, leading), {
+        startImmediately: true
+      })
+      if (!(yield* Fiber.join(claiming))) yield* Effect.sleep(retryDelay)
+    }
+  }
+})
+
+/** Waits for running jobs as long as the lease lasts. After a loss that is no time at all, so a long job never delays the next leadership. */
+const endLeading = Effect.fnUntraced(function* (jobs: Jobs, handOver: Duration.Duration) {
+  const { check } = yield* LeaderLease
+  jobs.isLeading = false
+  for (const pending of jobs.pending.values()) release(pending)
+  const untilIdle = Effect.gen(function* () {
+    while (jobs.running > 0) yield* Effect.andThen(check, Effect.sleep(20))
+  })
+  yield* Effect.timeoutOrElse(Effect.ignore(untilIdle), {
+    duration: handOver,
+    orElse: () => Effect.logWarning("a job has not ended within handOver, and is no longer waited for")
+  })
+})
+
+/** False if the tick must be claimed again. */
+const claimAndStart = (jobs: Jobs, record: JobRecord, next: Pending, leading: Leading) =>
+  Effect.gen(function* () {
+    const { tick, wasLeading } = next
+    jobs.pending.delete(tick.job)
+    const claim = yield* record.claim(tick, wasLeading)
+    if (claim === "run") {
+      const run = Effect.tryPromise({ try: async () => next.job(leading), catch: (cause) => ({ cause }) })
+      const settled = Effect.matchEffect(run, {
+        onSuccess: () => Effect.sync(() => release(next)),
+        onFailure: ({ cause }) => fail(next, cause)
+      })
+      yield* Effect.forkDetach(counted(jobs, settled), { startImmediately: true })
+    } else if (claim === undefined && !jobs.pending.has(tick.job)) {
+      jobs.pending.set(tick.job, next)
+      jobs.ticked.openUnsafe()
+      if (!jobs.isLeading) release(next)
+    } else release(next)
+    return claim !== undefined
+  }).pipe(
+    Effect.catch((full) => Effect.as(fail(next, full), true)),
+    (claiming) => counted(jobs, claiming)
+  )
+
+const counted = <A, R>(jobs: Jobs, effect: Effect.Effect<A, never, R>) =>
+  Effect.acquireUseRelease(
+    Effect.sync(() => jobs.running++),
+    () => effect,
+    () => Effect.sync(() => jobs.running--)
+  )
+
+const fail = ({ caller, tick }: Pending, cause: unknown): Effect.Effect<void> =>
+  caller === undefined
+    ? Effect.logError("a scheduled job failed", { job: tick.job }, cause)
+    : Effect.sync(() => caller.reject(cause))
