@@ -1,10 +1,7 @@
 /** NATS JetStream, beside each server's `/healthz`, and `nats server check` where that program is installed. */
-import { writeFileSync } from "node:fs"
-
 import { httpAnswer, locateCommand } from "@coterie/tools-engines"
-import { connect, type NatsConnection, type TlsOptions } from "@nats-io/transport-node"
 
-import { type Access, demand, type Engine, type Fault, requestMillis, type Servers } from "../Engine.ts"
+import { type Access, demand, type Engine, type Fault, type Servers } from "../Engine.ts"
 import {
   commonFaults,
   diskFull,
@@ -17,45 +14,12 @@ import {
 } from "../faults.ts"
 import { linesOf, runCommand } from "../runCommand.ts"
 import { password, type Server } from "../Server.ts"
-import { keptConnections } from "./keptConnections.ts"
-
-const withConnection = keptConnections<NatsConnection>(
-  ({ address, host, tls }) =>
-    connect({
-      servers: address,
-      reconnect: false,
-      timeout: requestMillis,
-      // Without `host`, which its types lack, the client checks the certificate against "localhost".
-      ...(tls !== undefined && { tls: { caFile: tls.certificate, host } as TlsOptions })
-    }),
-  (connection) => void connection.close()
-)
-
-const request = async <Reply>(via: Server, subject: string, body: object | string = ""): Promise<Reply> => {
-  const text = typeof body === "string" ? body : JSON.stringify(body)
-  const reply = await withConnection(via, (open) => open.request(subject, text, { timeout: requestMillis }))
-  const { error } = reply.json<{ readonly error?: { readonly description: string } }>()
-  demand(error === undefined, `${subject}: ${error?.description}`)
-  return reply.json<Reply>()
-}
-
-const stream = (name: string, replicas: number, tag?: string) => ({
-  name,
-  subjects: [name],
-  num_replicas: replicas,
-  ...(tag !== undefined && { placement: { tags: [tag] } })
-})
-const configure = (via: Server, verb: "CREATE" | "UPDATE", config: { readonly name: string }) =>
-  request(via, `$JS.API.STREAM.${verb}.${config.name}`, config)
+import { monitorOf, serverArguments } from "./nats/configuration.ts"
+import { configure, request, stream } from "./nats/requests.ts"
+import { scenes } from "./nats/scenes.ts"
 
 /** ORDERS is on n1, n2 and n3. The only copy of LOGS is on n3. */
 const [orders, logs] = [stream("ORDERS", 3, "first-three"), stream("LOGS", 1, "n3")]
-const tagsOf = ({ name, zone }: Server) => [
-  name,
-  `az:${zone}`,
-  ...(name <= "n3" ? ["first-three"] : []),
-  ...(["n1", "n2", "n4"].includes(name) ? ["crowded"] : [])
-]
 
 const publishAndGet =
   (name: string): Access =>
@@ -67,7 +31,6 @@ const publishAndGet =
     demand(atob(message.data) === value, `${name} has another message at ${seq}`)
   }
 
-const monitorOf = ({ host, port }: Server) => `${host}:${port + 2}`
 const healthz = async (server: Server) => {
   const { body, status } = await httpAnswer(`http://${monitorOf(server)}/healthz`)
   demand(status === 200, `/healthz answered ${status} ${body}`)
@@ -187,34 +150,8 @@ export const nats: Engine = {
     diskFull("follower", (via) => request(via, "ORDERS", largeValue)),
     ...ownFaults
   ],
-  serverArguments: (server, setup, all) => {
-    const { announcedHost, data, hasJetStream, isStranger, name, port, tls } = setup
-    const routes = all.map(({ host, peerPort }) => `nats://${host}:${peerPort}`)
-    const configuration = {
-      server_name: name,
-      server_tags: tagsOf(server),
-      listen: `${server.host}:${port}`,
-      client_advertise: `${announcedHost}:${server.port}`,
-      http: monitorOf(server),
-      ...(hasJetStream && { jetstream: { store_dir: data, max_memory_store: 64e6, max_file_store: 512e6 } }),
-      ...(!isStranger && { cluster: { name: "trial", listen: `${server.host}:${server.peerPort}`, routes } }),
-      ...(tls !== undefined && { tls: { cert_file: tls.certificate, key_file: tls.key } }),
-      accounts: {
-        SYS: { users: [{ user: "sys", password: setup.password }] },
-        APP: {
-          jetstream: { max_file: 16e6 },
-          users: [
-            { user: "app", password },
-            { user: "coterie", password: setup.password }
-          ]
-        }
-      },
-      system_account: "SYS",
-      no_auth_user: "app"
-    }
-    writeFileSync(`${data}.conf`, JSON.stringify(configuration, undefined, 2))
-    return ["-c", `${data}.conf`]
-  },
+  scenes,
+  serverArguments,
   prepare: async (servers) => {
     await Promise.all(servers.map(healthz))
     const [first] = servers
