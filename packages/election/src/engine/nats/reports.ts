@@ -222,6 +222,7 @@ export const ServerReport = Schema.Struct({
     host: Text,
     port: Schema.Int,
     start: optional(Text),
+    config_load_time: optional(Text),
     connections: optional(Schema.Finite),
     max_connections: optional(Schema.Finite),
     /** How many other servers it has routes to. */

@@ -13,8 +13,6 @@ export const optionalRights = {
   },
   APP: {
     info: "$JS.API.INFO",
-    streams: "$JS.API.STREAM.LIST",
-    consumers: "$JS.API.CONSUMER.LIST.*",
     statz: "$SYS.REQ.ACCOUNT.PING.STATZ"
   }
 }

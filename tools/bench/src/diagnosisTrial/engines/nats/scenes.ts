@@ -1,5 +1,6 @@
 /** The states of a NATS cluster that are recorded besides the trial's faults. */
 import { execFileSync } from "node:child_process"
+import { copyFileSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout as pause } from "node:timers/promises"
 
@@ -92,7 +93,8 @@ const withRouteTls =
           ...extensions.flatMap((one) => ["-addext", one])
         ]
         const tls = { ...issue(server.name, ...signed), ca_file: ca.cert_file }
-        return restart(server, ({ cluster }) => ({ cluster: { ...cluster, tls } }))
+        const pid_file = join(folder, `${server.name}.pid`)
+        return restart(server, ({ cluster }) => ({ cluster: { ...cluster, tls }, pid_file }))
       })
     )
   }
@@ -113,8 +115,7 @@ const healthy: ReadonlyArray<Scene> = [
     asUser(`healthy without the right to ${key}`, "coterie", `no-${key}`)
   ),
   ...Object.keys(optionalRights.APP).map((key) =>
-    // With the system account, `check` lists no consumers.
-    asUser(`healthy without the right to ${key}`, `no-${key}`, key === "consumers" ? undefined : "sys")
+    asUser(`healthy without the right to ${key}`, `no-${key}`, "sys")
   ),
   scene("healthy single server", async ({ servers: [first, ...others] }) => {
     await Promise.all([first.start({ isStranger: true }), ...others.map((server) => server.kill())])
@@ -173,6 +174,16 @@ const unlike: ReadonlyArray<Scene> = [
     "route certificate copied to all servers",
     withRouteTls(() => ({ host: "127.0.1.1" }))
   ),
+  scene("route certificate copied to all servers, and reloaded", async (target, folder) => {
+    await withRouteTls(() => undefined)(target, folder)
+    await retry(() => request(target.leader, "ORDERS", "order"))
+    await pause(settleMillis)
+    for (const { name } of target.servers.slice(1)) {
+      for (const type of ["crt", "key"])
+        copyFileSync(join(folder, `n1.${type}`), join(folder, `${name}.${type}`))
+      process.kill(Number(readFileSync(join(folder, `${name}.pid`), "utf8")), "SIGHUP")
+    }
+  }),
   scene(
     "route certificate only for servers",
     withRouteTls(({ name }) => (name === "n2" ? { usage: "serverAuth" } : undefined))
