@@ -148,6 +148,19 @@ const sqlEngine: Plugin = {
   }
 }
 
+/** Puts the watchdog of `coterie lead` beside the chunks, where `features/lead/spawnWatchdog.ts` looks for it. */
+const watchdog: Plugin = {
+  name: "add the watchdog",
+  async writeBundle({ dir = "dist" }) {
+    await build({
+      ...sources,
+      input: join(import.meta.dirname, "src/features/lead/watchdog.ts"),
+      plugins: [builtins()],
+      output: { file: join(dir, "program/watchdog.js"), format: "esm" }
+    })
+  }
+}
+
 /** Has the program that was just built write the JSON Schema of its configuration. */
 const configSchema: Plugin = {
   name: "write the JSON Schema of the configuration",
@@ -169,6 +182,7 @@ export default defineConfig({
     builtPages,
     commandsScript,
     sqlEngine,
+    watchdog,
     configSchema,
     {
       name: "remove the chunks of earlier builds",

@@ -5,6 +5,9 @@
  * This file is read by every Node before it can refuse: it links nothing, and loads the rest when the version is right.
  */
 
+// First of all, because without a listener this signal opens Node's debugger.
+process.on("SIGUSR1", () => {})
+
 const needed = "22.19"
 const { node: running } = process.versions
 // Not `localeCompare`: loading its tables takes 10 ms.

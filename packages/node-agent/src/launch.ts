@@ -18,7 +18,9 @@ const script = join(import.meta.dirname, "commands.cjs")
 export const launch = (): void => {
   const words = process.argv.slice(2).filter((word) => /^[a-z]+$/.test(word))
   const mayBeDaemon = ["agent", "dev", "lead"].some((daemon) => words.includes(daemon))
-  if (words[0] === "agent") surviveHangUps()
+  if (words[0] === "agent" || words[0] === "lead") surviveHangUps()
+  // Like SIGHUP, it is meant for a command that has not started yet.
+  if (words[0] === "lead") process.on("SIGUSR2", () => {})
   const folder = mayBeDaemon ? undefined : cacheFolder()
   // The script leaves out the SQL console and the engines' drivers, so that other commands need not read them.
   const asksEngine = words[0] !== "config" && (words.includes("check") || words.includes("init"))

@@ -61,7 +61,7 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     const { broken, ...data } = await callsBenchmark({ rounds, scenarios, seconds })
     return { tables: callsTables({ ...data, broken }), data, broken }
   },
-  cron: ({ seconds = 300 }) => cronTrial(seconds),
+  cron: ({ seconds = 30 }) => cronTrial(seconds),
   deploy: async ({ scenarios, seconds = 10, systems }) => {
     const data = await deployBenchmark({ scenarios, seconds, systems }, say)
     return { tables: deployTables(data), data, broken: missedGoals(data.rows, data.localReadsPerSecond) }

@@ -5,6 +5,7 @@ import { Command, Flag } from "effect/cli"
 import type { ConfigSources } from "../config/loadConfig.ts"
 import type { Feature } from "../Feature.ts"
 import { environment } from "./process/environment.ts"
+import { keepDebuggerClosed } from "./process/keepDebuggerClosed.ts"
 import { keepMemorySmall } from "./process/keepMemorySmall.ts"
 import { surviveHangUps } from "./process/surviveHangUps.ts"
 
@@ -21,6 +22,7 @@ const sources = ({ config }: { readonly config: Option.Option<string> }): Config
 })
 
 const loadAgent = () => {
+  keepDebuggerClosed()
   keepMemorySmall()
   surviveHangUps()
   return import("../runtime/runAgent.ts")

@@ -88,6 +88,7 @@ describe("coterie lead", () => {
       [["--store", store, "--", "no-such-program"], 127, "no-such-program: command not found"],
       [["--store", store, "--", import.meta.filename], 126, "not executable"],
       [["--store", store, "--skip-if-held", "--"], 2, "no command follows --"],
+      [["--store", store, "--period=1h", "--", "true"], 2, "--period needs --name"],
       [["--", "true"], 2, "name a store"],
       [["--store", "redis://:s3cr3t@host:0", "--", "true"], 2, "must have a port"]
     ] as const) {
@@ -138,6 +139,102 @@ describe("coterie lead", () => {
     run.child.kill("SIGTERM")
     assert.strictEqual(await run.code, 7)
     await until(() => !isRunning(child))
+  })
+
+  it("passes other signals to the command alone, each time; a process that waits ignores all but SIGQUIT", async () => {
+    const names = ["HUP", "USR1", "USR2", "WINCH", "ALRM", "CONT", "URG", "IO", "PWR", "HUP", "QUIT"]
+    const traps = (who: string) => names.map((name) => `trap "echo ${who} ${name}" ${name}`).join("; ")
+    const store = newStore()
+    const leader = lead(
+      store,
+      `${traps("command")}; (${traps("child")}; echo runs; while :; do sleep 0.1; done) & while :; do wait; done`,
+      "--self=a"
+    )
+    await leader.prints(/runs/)
+    const waiting = lead(store, "echo ran")
+    await waiting.prints(/a leads/)
+    // Until the watchdog has reported the start, signals are dropped.
+    await until(() => leader.child.kill("SIGWINCH") && leader.output().includes("WINCH"))
+    for (const { child } of [leader, waiting])
+      for (const stop of ["SIGTSTP", "SIGTTIN", "SIGTTOU"] as const) child.kill(stop)
+    for (const name of names) {
+      const count = () => leader.output().split(`command ${name}\n`).length
+      const before = count()
+      for (const { child } of [leader, waiting]) child.kill(`SIG${name}` as NodeJS.Signals)
+      await until(() => count() > before, leader.output)
+    }
+    assert.deepStrictEqual([await waiting.code, waiting.output()], [131, "coterie: a leads\n"])
+    assert.notMatch(leader.output(), /child|Debugger/)
+    assert.lengthOf(leader.output().match(/HUP/g) ?? [], 2)
+    leader.child.kill("SIGTERM")
+    assert.strictEqual(await leader.code, 143)
+  })
+
+  it.each(["a stop", "the watchdog's death"])(
+    "%s ends descendants in groups and sessions of their own",
+    async (fault) => {
+      writeFileSync(join(folder, "stray"), '#!/bin/sh\ntrap "" TERM; echo "stray $$"; exec sleep 100\n', {
+        mode: 0o755
+      })
+      const stray = join(folder, "stray")
+      const script = `echo "runs $PPID"; (timeout 100 env -i ${stray} &); env -i setsid ${stray} & setsid --fork ${stray}; wait`
+      const run = lead(newStore(), script, "--hand-over=300ms")
+      const [watchdog, ...strays] = await run.prints(/runs (\d+)\nstray (\d+)\nstray (\d+)\nstray (\d+)/)
+      if (fault === "a stop") run.child.kill("SIGTERM")
+      else process.kill(watchdog, "SIGKILL")
+      await once(run.child, "exit")
+      assert.deepStrictEqual(strays.filter(isRunning), [])
+    }
+  )
+
+  it("lets a stopped command act on SIGTERM", async () => {
+    const run = lead(newStore(), 'trap "exit 7" TERM; echo "runs $$"; kill -STOP $$; sleep 100')
+    const [pid] = await run.prints(/runs (\d+)/)
+    await until(() => readFileSync(`/proc/${pid}/stat`, "utf8").includes(") T "))
+    run.child.kill("SIGTERM")
+    assert.strictEqual(await run.code, 7)
+  })
+
+  it("names a command that it may not signal, and keeps the lease from a second copy", async ({ skip }) => {
+    skip(process.getuid?.() !== 0, "needs root, to change the user")
+    const store = newStore()
+    const run = start([
+      ..."setpriv --bounding-set -kill --inh-caps -kill".split(" "),
+      ...[process.execPath, program, "lead", "--store", store, "--hand-over=100ms", "--"],
+      ..."setpriv --reuid 65534 --regid 65534 --clear-groups sh -c".split(" "),
+      'echo "runs $$"; exec sleep 100 >&- 2>&-'
+    ])
+    const [pid] = await run.prints(/runs (\d+)/)
+    run.child.kill("SIGTERM")
+    const code = await run.code
+    process.kill(pid, "SIGKILL")
+    assert.strictEqual(code, 1)
+    assert.include(
+      run.output(),
+      `the command still runs, because this process may not signal process ${pid} (sleep)`
+    )
+    using database = new DatabaseSync(store.slice("sqlite:".length))
+    assert.isString(database.prepare("SELECT holder FROM coterie_lease").get()?.holder)
+  })
+
+  it("--period runs a job once, beside its run and after it, and again in the next period", async () => {
+    const store = newStore()
+    const job = (script: string) => lead(store, script, "--name=backup", "--period=1h")
+    const first = job("echo runs; read line; exit 5")
+    await first.prints(/runs/)
+    const beside = job("echo ran")
+    assert.deepStrictEqual([await beside.code, beside.output()], [0, ""])
+    first.child.stdin.end("\n")
+    assert.strictEqual(await first.code, 5)
+    const late = job("echo ran")
+    assert.deepStrictEqual([await late.code, late.output()], [0, ""])
+    using database = new DatabaseSync(store.slice("sqlite:".length))
+    database.exec(
+      "UPDATE coterie_lease SET holder = json_set(holder, '$.ticks[0].atMillis', (holder ->> '$.ticks[0].atMillis') - 3600000) WHERE name = 'backup#jobs'"
+    )
+    const next = job("echo ran")
+    assert.deepStrictEqual([await next.code, next.output()], [0, "ran\n"])
+    assert.strictEqual(await lead(await unreachable(), "echo ran", "--name=backup", "--period=1s").code, 3)
   })
 
   it.concurrent.each(["SIGKILL", "SIGSTOP"] as const)(

@@ -76,7 +76,7 @@ describe("a reload", () => {
     expect([await metric(), (await agent.read(StatusReport, "/v1/status")).problems]).toEqual(["1", []])
   })
 
-  it("on SIGHUP follows a ConfigMap's swapped link, changes the log level, and does not disturb a stop", async () => {
+  it("on SIGHUP follows a ConfigMap's swapped link, changes the log level, and does not disturb a stop; SIGUSR1 does nothing", async () => {
     const folder = dirname(await configFile(""))
     const publish = async (version: string, text: string) => {
       await mkdir(join(folder, version))
@@ -94,6 +94,7 @@ describe("a reload", () => {
 
     await publish("v2", config("telemetry: { log: { level: debug } }", "500ms"))
     await rm(join(folder, "v1"), { recursive: true })
+    agent.child.kill("SIGUSR1")
     agent.child.kill("SIGHUP")
     expect((await awaitLogged(agent, "config.reloaded"))[0].changes).toEqual([
       "telemetry.log.level: info -> debug"
@@ -109,6 +110,7 @@ describe("a reload", () => {
     await awaitLogged(agent, "agent.stopping")
     agent.child.kill("SIGHUP")
     expect((await agent.ended).code).toBe(0)
+    expect(agent.stderr()).not.toMatch(/debugger|inspector/i)
   })
 
   it("notices a secret's file alone, refuses an empty one, and is not blocked by rotated cluster keys", async () => {

@@ -1,135 +1,147 @@
-/** The manual's recipes for NestJS and node-cron, each as three replicas on Redis, through a deploy and a crash: no second may run twice. */
+/** Three replicas and one scheduled job, through a deploy, a crash and a late clock: counts the ticks that were skipped or ran twice. */
 import { type ChildProcess, spawn } from "node:child_process"
-import { once } from "node:events"
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
-import { join } from "node:path"
 import { createInterface } from "node:readline"
 
-import { startRedisSetup } from "@coterie/tools-engines"
+import { startEtcdCluster, startPostgres, startRedisSetup } from "@coterie/tools-engines"
 import { Effect } from "effect"
-import { build } from "rolldown"
 
 import { boundToUs } from "../boundToUs.ts"
 import { waitFor } from "../shardsTrial/startCluster.ts"
 import { markdownTable } from "../trial/table.ts"
+import { compileCronProgram, type CronProgram, lateClock } from "./cronPrograms.ts"
 
-const page = join(import.meta.dirname, "../../../../docs/elections.md")
-/** Inside the workspace, where the programs find their packages. */
-const folder = join(import.meta.dirname, "../../.cache/cron")
-
-/** The package by which a recipe is found on the page, and what makes it a whole program. */
-const recipes = {
-  NestJS: {
-    imports: "@nestjs/schedule",
-    rest: `import { Module } from "@nestjs/common"
-      import { NestFactory } from "@nestjs/core"
-      import { ScheduleModule } from "@nestjs/schedule"
-      @Module({ imports: [ScheduleModule.forRoot()], providers: [Reports] }) class App {}
-      ;(await NestFactory.createApplicationContext(App, { logger: ["error"] })).enableShutdownHooks()`
-  },
-  "node-cron": { imports: "node-cron", rest: "" }
-} as const
-
-type Recipe = keyof typeof recipes
-
-const compile = async (recipe: Recipe, options: string): Promise<string> => {
-  const { imports, rest } = recipes[recipe]
-  const blocks = [...readFileSync(page, "utf8").matchAll(/^```typescript\n([^]*?)^```/gm)]
-  const source = blocks.find(([block]) => block.includes(`"${imports}"`))?.[1]
-  if (source === undefined) throw new Error(`${page} has no recipe for ${recipe}`)
-  const [input, dir] = [join(folder, `${recipe}.ts`), join(folder, recipe)]
-  mkdirSync(folder, { recursive: true })
-  writeFileSync(input, `${source.replace('store: "redis://localhost"', options)}\n${rest}\nconsole.log("up")`)
-  await build({
-    input,
-    platform: "node",
-    external: [/^@nestjs\//, "node-cron"],
-    tsconfig: false,
-    transform: { decorator: { legacy: true } },
-    resolve: { conditionNames: ["@coterie/source", "node", "default"] },
-    output: { dir, cleanDir: true }
-  })
-  return join(dir, `${recipe}.js`)
+const stores = {
+  Redis: Effect.map(startRedisSetup({ engine: "redis", topology: "single" }), ({ url }) => url),
+  PostgreSQL: Effect.map(startPostgres(), ({ url }) => url),
+  etcd: Effect.map(startEtcdCluster({ nodes: 1 }), ({ nodes: [node] }) => `etcd:${node?.url}`)
 }
 
-/** How many seconds are missing between the first and the last. */
-const skipped = (part: ReadonlyArray<number>) =>
-  Math.max(...part) - Math.min(...part) + 1 - new Set(part).size
+/** A program on a store of its own. */
+export type CronSetup = readonly [program: CronProgram, store: keyof typeof stores]
 
-/** Deploys after a quarter of the time, and kills the leader after half of it. */
-const runReplicas = Effect.fnUntraced(function* (program: string, seconds: number) {
-  const runs: Array<{ readonly second: string; readonly by: ChildProcess }> = []
-  const start = Effect.gen(function* () {
-    const [command, ...words] = [...boundToUs, process.execPath, program]
+const allSetups: ReadonlyArray<CronSetup> = [
+  ["NestJS", "Redis"],
+  ["node-cron", "Redis"],
+  ["NestJS", "PostgreSQL"],
+  ["node-cron", "etcd"],
+  ["redlock, released after the job", "Redis"],
+  ["redlock, kept for half a period", "Redis"]
+]
+
+/** The replicas of one setup, and their runs. Ticks are numbered by the periods since 1970. */
+const makeReplicas = (file: string, store: string, periodMillis: number) => {
+  const runs: Array<{ readonly tick: number; readonly by: ChildProcess }> = []
+  const start = Effect.fnUntraced(function* (...options: ReadonlyArray<string>) {
+    const [command = "", ...words] = [...boundToUs, process.execPath, ...options, file]
     const by = yield* Effect.acquireRelease(
-      Effect.sync(() => spawn(command, words, { stdio: ["ignore", "pipe", "inherit"] })),
+      Effect.sync(() =>
+        spawn(command, words, { stdio: ["ignore", "pipe", "inherit"], env: { ...process.env, STORE: store } })
+      ),
       (child) => Effect.sync(() => child.kill("SIGKILL"))
     )
     let isUp = false
     createInterface({ input: by.stdout }).on("line", (line) => {
-      const [, second] = /^report (.*)\.\d+Z$/.exec(line) ?? []
-      if (second !== undefined) runs.push({ second, by })
-      isUp ||= line === "up"
+      const [, time] = /^report (.*)$/.exec(line) ?? []
+      // A timer may fire a moment early.
+      if (time !== undefined) runs.push({ tick: Math.floor((Date.parse(time) + 50) / periodMillis), by })
+      else if (line === "up") isUp = true
+      else console.error(line)
     })
     yield* waitFor(() => (isUp ? undefined : "a replica has not started"))
     return by
   })
-  const nextRun = Effect.suspend(() => {
-    const count = runs.length
-    return waitFor(() => (runs.length > count ? undefined : "the job does not run"))
-  })
-  const old = yield* Effect.all([start, start, start])
-  yield* nextRun
-  const startedAt = performance.now()
-  const until = (share: number) =>
-    Effect.suspend(() => Effect.sleep(Math.max(0, startedAt + share * seconds * 1000 - performance.now())))
-  yield* until(1 / 4)
-  for (const replica of old) {
-    yield* start
-    replica.kill("SIGTERM")
-    yield* Effect.timeout(
-      Effect.promise(() => once(replica, "close")),
-      "1 minute"
+  const stop = (replica: ChildProcess, signal: NodeJS.Signals = "SIGTERM") =>
+    Effect.andThen(
+      Effect.sync(() => replica.kill(signal)),
+      waitFor(() =>
+        (replica.exitCode ?? replica.signalCode) === null ? "a replica has not ended" : undefined
+      )
     )
-  }
-  yield* Effect.all([until(1 / 2), nextRun])
-  runs.at(-1)?.by.kill("SIGKILL")
-  const crashedAfter = runs.length
-  yield* Effect.all([start, until(1), nextRun])
+  const now = () => Date.now() / periodMillis
+  /** Waits until this moment, in periods. */
+  const until = (moment: number) =>
+    Effect.suspend(() => Effect.sleep(Math.max(0, moment - now()) * periodMillis))
+  /** Waits until the tick has run, or is lost. */
+  const untilRun = (tick: number) =>
+    waitFor(() =>
+      now() > tick + 1 || runs.some((run) => run.tick === tick) ? undefined : "the job has not run"
+    )
+  return { now, runs, start, stop, until, untilRun }
+}
 
-  const times = runs.map(({ second }) => Date.parse(`${second}Z`) / 1000)
+/** The late clock is behind by this part of a period: 5 s of 30 s. */
+const lateness = 1 / 6
+
+const runFaults = Effect.fnUntraced(function* (file: string, store: string, periodMillis: number) {
+  const { now, runs, start, stop, until, untilRun } = makeReplicas(file, store, periodMillis)
+  const nextTick = () => Math.ceil(now() + 0.1)
+  const old = yield* Effect.all([start(), start(), start()])
+  const first = nextTick()
+  yield* untilRun(first)
+
+  // A rolling deploy. If the machine is too slow for one period, it pauses for the tick.
+  const replicas = yield* Effect.forEach(old, (replica) =>
+    Effect.tap(start(), () =>
+      Effect.andThen(now() % 1 > 0.7 ? untilRun(Math.ceil(now())) : Effect.void, stop(replica))
+    )
+  )
+  yield* untilRun(Math.ceil(now()))
+
+  // The replica that ran the job last is killed just before a tick, and comes back with a late clock.
+  const crashTick = nextTick()
+  yield* until(crashTick - 1 / 30)
+  const leader = runs.at(-1)?.by
+  if (leader !== undefined) yield* stop(leader, "SIGKILL")
+  yield* untilRun(crashTick)
+  const late = yield* start(lateClock(lateness * periodMillis))
+
+  // The late replica comes to lead after a tick has run, and before its own clock shows that tick.
+  const repeatedTick = nextTick()
+  yield* Effect.all([untilRun(repeatedTick), until(repeatedTick + 1 / 20)])
+  yield* Effect.forEach(replicas, (replica) => stop(replica), { concurrency: 3 })
+  yield* until(repeatedTick + 2 * lateness)
+  yield* Effect.all([start(), start()])
+  yield* untilRun(Math.ceil(now()))
+
+  // It is stopped after a tick, and before its own clock shows that tick.
+  const last = nextTick()
+  yield* until(last + lateness / 3)
+  yield* stop(late)
+  yield* Effect.all([untilRun(last), until(last + 1 / 2)])
+
+  const counts = Array.from(
+    { length: last - first + 1 },
+    (_, index) => runs.filter(({ tick }) => tick === first + index).length
+  )
   return {
-    runs: runs.length,
-    leaders: new Set(runs.map(({ by }) => by)).size,
-    twice: runs.length - new Set(times).size,
-    skippedInDeploy: skipped(times.slice(0, crashedAfter)),
-    skippedInCrash: skipped(times.slice(crashedAfter - 1))
+    ticks: counts.length,
+    replicas: new Set(runs.map(({ by }) => by)).size,
+    skipped: counts.filter((count) => count === 0).length,
+    twice: counts.filter((count) => count > 1).length
   }
 }, Effect.scoped)
 
-/** Runs the recipes at once. The lease is the default of 10 s, and shorter in a run of less than 50 s. */
-export const cronTrial = (seconds: number) =>
+/** Runs the setups side by side, with a job every `seconds`. The lease is the default of 10 s, and shorter for a period below 25 s. */
+export const cronTrial = (seconds: number, setups: ReadonlyArray<CronSetup> = allSetups) =>
   Effect.gen(function* () {
-    const { url } = yield* startRedisSetup({ engine: "redis", topology: "single" })
-    const lease = Math.min(10_000, Math.max(2000, seconds * 200))
+    if (60 % seconds !== 0 || seconds < 5)
+      return yield* Effect.die(new Error("--seconds must be 5 or more, and divide 60"))
+    const leaseMillis = Math.min(10_000, seconds * 400)
+    const files = new Map<CronProgram, string>()
+    for (const program of new Set(setups.map(([program]) => program)))
+      files.set(program, yield* Effect.promise(() => compileCronProgram(program, { leaseMillis, seconds })))
     const rows = yield* Effect.forEach(
-      ["NestJS", "node-cron"] as const,
-      Effect.fnUntraced(function* (recipe, index) {
-        const program = yield* Effect.promise(() =>
-          compile(recipe, `store: "${url}/${index}", lease: ${lease}`)
-        )
-        return { recipe, ...(yield* runReplicas(program, seconds)) }
+      setups,
+      Effect.fnUntraced(function* ([program, store]) {
+        return {
+          program,
+          store,
+          ...(yield* runFaults(files.get(program) ?? "", yield* stores[store], seconds * 1000))
+        }
       }),
-      { concurrency: 2 }
+      { concurrency: "unbounded" }
     )
-    const header = [
-      "scheduler",
-      "runs",
-      "leaders",
-      "seconds run twice",
-      "skipped in the deploy",
-      "skipped after the crash"
-    ]
+    const header = ["program", "store", "ticks", "replicas that ran the job", "skipped", "ran twice"]
     return {
       tables: [
         markdownTable(
@@ -138,6 +150,11 @@ export const cronTrial = (seconds: number) =>
         )
       ],
       data: { rows },
-      broken: rows.filter(({ twice }) => twice > 0).map(({ recipe }) => `${recipe} ran a second twice`)
+      broken: rows
+        .filter(({ program, skipped, twice }) => !program.startsWith("redlock") && skipped + twice > 0)
+        .map(
+          ({ program, skipped, store, twice }) =>
+            `${program} on ${store} skipped ${skipped} ticks, and ran ${twice} twice`
+        )
     }
   }).pipe(Effect.scoped, Effect.runPromise)

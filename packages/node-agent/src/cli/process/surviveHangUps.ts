@@ -1,2 +1,2 @@
-/** Keeps SIGHUP from ending the process. An agent that is still loading has nothing to reload: it has yet to read its configuration. */
+/** Keeps SIGHUP from ending the process. A daemon that is still loading has nothing to reload yet. */
 export const surviveHangUps = (): void => void process.on("SIGHUP", () => {})

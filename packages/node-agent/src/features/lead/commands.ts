@@ -1,6 +1,7 @@
 import { Effect } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 
+import { keepDebuggerClosed } from "../../cli/process/keepDebuggerClosed.ts"
 import { keepMemorySmall } from "../../cli/process/keepMemorySmall.ts"
 import { durationBetween, HostPort } from "../../config/configValues.ts"
 
@@ -16,10 +17,7 @@ const flags = {
     )
   ),
   storeFile: Flag.optional(text("store-file", "FILE", "File with that URL, for one that holds a password")),
-  name: Flag.withDefault(
-    text("name", "NAME", "Which election; give each program its own (default leader)"),
-    "leader"
-  ),
+  name: Flag.optional(text("name", "NAME", "Which election; give each program its own (default leader)")),
   self: Flag.optional(text("self", "NAME", "Name of this process (default: host name and process id)")),
   lease: text(
     "lease",
@@ -31,8 +29,13 @@ const flags = {
     "DURATION",
     "How long the command may take to end after SIGTERM or SIGINT (default 10s)"
   ).pipe(Flag.withDefault("10s"), Flag.withSchema(durationBetween("1ms", "24h"))),
+  period: text(
+    "period",
+    "DURATION",
+    "For cron: the shortest time between two runs. The command runs on one machine each time; needs --name"
+  ).pipe(Flag.withSchema(durationBetween("1s", "366d")), Flag.optional),
   skipIfHeld: Flag.Boolean("skip-if-held").pipe(
-    Flag.withDescription("For cron: end with 0 as soon as another process is seen to hold the lease"),
+    Flag.withDescription("End with 0 as soon as another process is seen to hold the lease"),
     Flag.withDefault(false),
     Flag.withoutNegation
   ),
@@ -53,6 +56,7 @@ export type LeadFlags = Command.Command.Config.Infer<typeof flags>
 const load = () => {
   // Replaces the arguments in the list of processes; they may hold a password.
   process.title = "coterie lead"
+  keepDebuggerClosed()
   keepMemorySmall()
   return import("./runLead.ts")
 }

@@ -8,6 +8,7 @@ import { Duration, Effect, Option } from "effect"
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { environment } from "../../cli/process/environment.ts"
 import type { LeadFlags } from "./commands.ts"
+import { watchdogProblem } from "./spawnWatchdog.ts"
 
 const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
 
@@ -19,14 +20,22 @@ export const leadSettings = Effect.fnUntraced(function* (flags: LeadFlags) {
     return yield* usage("no command follows --; name one, or omit -- to serve only /leader")
   if (program === undefined && flags.skipIfHeld)
     return yield* usage("--skip-if-held needs a command after --")
-  if (program !== undefined && process.platform === "win32")
-    return yield* usage("a command needs process groups, which Windows lacks; ask /leader instead")
+  if (program === undefined && Option.isSome(flags.period))
+    return yield* usage("--period needs a command after --")
+  // Two jobs with the default name would take each other's runs for their own.
+  if (Option.isSome(flags.period) && Option.isNone(flags.name))
+    return yield* usage("--period needs --name, a name that no other job uses in this store")
   const store = yield* storeOf(flags)
-  if (program !== undefined) yield* findProgram(program)
+  if (program !== undefined) yield* checkCommand(program)
   const lease = Option.getOrElse(flags.lease, () =>
     isKubernetes(store) ? kubernetesLease : Duration.seconds(10)
   )
-  return { store, lease, name: flags.name, ...(Option.isSome(flags.self) ? { self: flags.self.value } : {}) }
+  return {
+    store,
+    lease,
+    name: Option.getOrElse(flags.name, () => "leader"),
+    self: Option.getOrUndefined(flags.self)
+  }
 })
 
 const storeOf = ({ store, storeFile }: LeadFlags): Effect.Effect<string, CliFailure> => {
@@ -41,6 +50,13 @@ const storeOf = ({ store, storeFile }: LeadFlags): Effect.Effect<string, CliFail
     try: () => readFileSync(storeFile.value, "utf8").trim(),
     catch: (cause) => usage(`cannot read --store-file: ${String(cause)}`)
   })
+}
+
+const checkCommand = (program: string): Effect.Effect<void, CliFailure> => {
+  if (process.platform === "win32")
+    return usage("a command needs process groups, which Windows lacks; ask /leader instead")
+  const detail = watchdogProblem()
+  return detail === undefined ? findProgram(program) : new CliFailure({ code: exitCode.internal, detail })
 }
 
 /** Fails with the codes of a shell. */

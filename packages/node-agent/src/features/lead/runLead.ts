@@ -3,14 +3,16 @@ import { Election } from "@coterie/election"
 import { electionAt } from "@coterie/election/lead/electionAt"
 import { refuseShards } from "@coterie/election/lead/holderAddress"
 import { OptionInvalid } from "@coterie/membership/options"
-import { Console, Effect, Option, References, Schema, Stream } from "effect"
+import { Console, Deferred, Effect, Option, References, Schema, Stream } from "effect"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { Timeout } from "../../cli/options.ts"
 import { type StopReason, StopSignal } from "../../cli/StopSignal.ts"
 import type { LeadFlags } from "./commands.ts"
 import { leadSettings } from "./leadSettings.ts"
+import { type ScheduledRun, scheduledRun } from "./scheduledRun.ts"
 import { serveLeader } from "./serveLeader.ts"
+import { routeSignals } from "./signals.ts"
 import { failWithoutStore, watchForHolder } from "./skipIfHeld.ts"
 import { supervise, type Supervision } from "./supervise.ts"
 
@@ -23,8 +25,11 @@ export const runLead = Effect.fnUntraced(function* (flags: LeadFlags) {
   const isTerminal = process.stderr.isTTY
   // A closed pipe must not end this process while it holds the lease.
   process.stderr.on("error", () => {})
-  // Ctrl-Z would stop this process, and leave the command reading the terminal beside the shell.
-  if (command.length > 0 && process.platform !== "win32") process.on("SIGTSTP", () => {})
+  const quitCode = yield* Deferred.make<number>()
+  const quit = Deferred.await(quitCode)
+  const signals = routeSignals(command.length > 0, (code) =>
+    Deferred.doneUnsafe(quitCode, Effect.succeed(code))
+  )
   const settings = yield* leadSettings(flags)
   const { claim, ignoreRepeats = Effect.void } = yield* StopSignal
   const stopped = yield* claim
@@ -39,12 +44,13 @@ export const runLead = Effect.fnUntraced(function* (flags: LeadFlags) {
         election,
         Option.getOrElse(listen, () => sidecarAddress)
       )
+    const once = yield* onceOf(flags, settings.name, holder?.held)
     // cron mails whatever a job prints.
-    if (isTerminal || !skipIfHeld) yield* Effect.forkScoped(sayWhoLeads(election))
+    if (isTerminal || once === undefined) yield* Effect.forkScoped(sayWhoLeads(election))
     const work =
       command.length === 0
-        ? Effect.as(stopped, exitCode.ok)
-        : runCommand(election, { command, handOver, stopped, lease: settings.lease }, holder?.held)
+        ? Effect.raceFirst(Effect.as(stopped, exitCode.ok), quit)
+        : runCommand({ command, handOver, signals, stopped, lease: settings.lease }, quit, once)
     return yield* Effect.raceFirst(work, refuseShards(election, settings.name))
   }).pipe(
     Effect.scoped,
@@ -63,35 +69,60 @@ const isWrongOption = Schema.is(OptionInvalid)
 /** The exit code after a signal that came while no command ran. */
 const signalCodes = { SIGINT: 130, SIGTERM: 143 } satisfies Record<StopReason, number>
 
-/** Runs the command whenever this process leads, until it ends by itself or by a signal. With `held`, it runs at most once. */
-const runCommand = Effect.fnUntraced(function* (
-  election: Election["Service"],
-  supervision: Supervision,
+/** How a run that is started by cron ends without its command. */
+interface Once {
+  /** Each ends the wait with an exit code. */
+  readonly giveUp: ReadonlyArray<Effect.Effect<number, CliFailure>>
+  readonly claim: ScheduledRun["claim"] | undefined
+}
+
+/** Undefined unless a flag says that the command runs at most once. */
+const onceOf = Effect.fnUntraced(function* (
+  { period }: LeadFlags,
+  name: string,
   held: Effect.Effect<void> | undefined
 ) {
+  const scheduled = Option.isSome(period) ? yield* scheduledRun(name, period.value) : undefined
+  const giveUp = [
+    ...(scheduled === undefined ? [] : [scheduled.giveUp]),
+    ...(held === undefined
+      ? []
+      : [Effect.as(held, exitCode.ok), failWithoutStore(yield* Election, yield* Timeout)])
+  ]
+  return giveUp.length === 0 ? undefined : ({ giveUp, claim: scheduled?.claim } satisfies Once)
+})
+
+/** Runs the command whenever this process leads, until it ends by itself or by a signal. `quit` ends only the wait. */
+const runCommand = Effect.fnUntraced(function* (
+  supervision: Supervision,
+  quit: Effect.Effect<number>,
+  once: Once | undefined
+) {
+  const election = yield* Election
   const reasonsToGiveUp = [
     Effect.map(supervision.stopped, (signal) => signalCodes[signal]),
-    ...(held === undefined ? [] : [Effect.as(held, exitCode.ok), failWithoutStore(election, yield* Timeout)])
+    quit,
+    ...(once?.giveUp ?? [])
   ]
   for (;;) {
     let hasStarted = false as boolean
     const giveUp = Effect.flatMap(Effect.exit(Effect.raceAllFirst(reasonsToGiveUp)), (exit) =>
       hasStarted ? Effect.never : exit
     )
-    const run = election.whileLeader(supervise(supervision, () => (hasStarted = true))).pipe(
-      Effect.tap(({ problem }) =>
-        problem === undefined
-          ? Effect.void
-          : Console.error(`coterie: cannot run ${supervision.command[0]}: ${inWords(problem)}`)
-      ),
-      Effect.map(({ code, wasCut }) => (wasCut ? undefined : code)),
-      Effect.catchTag("LeadershipLost", () => Effect.undefined)
-    )
+    const lead = Effect.gen(function* () {
+      const skipCode = yield* once?.claim ?? Effect.undefined
+      if (skipCode !== undefined) return skipCode
+      const { code, problem, wasCut } = yield* supervise(supervision, () => (hasStarted = true))
+      if (problem !== undefined)
+        yield* Console.error(`coterie: cannot run ${supervision.command[0]}: ${inWords(problem)}`)
+      return wasCut ? undefined : code
+    })
+    const run = Effect.catchTag(election.whileLeader(lead), "LeadershipLost", () => Effect.undefined)
     const code = yield* Effect.raceFirst(giveUp, run)
     if (code !== undefined) return code
     if (!hasStarted) continue
     const detail = "the lease was lost or not renewed in time, so the command was stopped"
-    if (held !== undefined) return yield* new CliFailure({ code: exitCode.underWay, detail })
+    if (once !== undefined) return yield* new CliFailure({ code: exitCode.underWay, detail })
     yield* Console.error(`coterie: ${detail}; it starts again when this process leads`)
   }
 })

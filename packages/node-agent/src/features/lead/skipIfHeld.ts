@@ -5,12 +5,15 @@ import { Deferred, Duration, Effect } from "effect"
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 
 /**
- * Watches the reads of a store. `held` completes when another process has taken, renewed or released the lease. A release counts too: a short
+ * Watches the calls to a store. `held` completes when another process has taken, renewed or released the lease. A release counts too: a short
  * job ends before its first renewal, and must not run again here. A store that has lost writes shows no other process, so the job is not skipped.
  */
 export const watchForHolder = Effect.map(Deferred.make<void>(), (held) => {
   let known: { readonly epoch: number; readonly seq: number } | undefined
   let own: string | undefined
+  let hasClaimFailed = false
+  /** Never returns, so the election cannot go on to take a lease that is free again. */
+  const skip = Effect.andThen(Deferred.succeed(held, undefined), Effect.never)
   const wrap = (store: LeaseStore["Service"]): LeaseStore["Service"] => ({
     ...store,
     read: (name) =>
@@ -21,14 +24,18 @@ export const watchForHolder = Effect.map(Deferred.make<void>(), (held) => {
         const hasAdvanced = (state.epoch - before.epoch || state.seq - before.seq) > 0
         const isReleased = lease === undefined && before.epoch > 0 && store.keepsReleased !== true
         const isOwn = own !== undefined && lease?.holder === own
-        // The read never returns, so the election cannot take a lease that it shows as free.
-        return (hasAdvanced || isReleased) && !isOwn
-          ? Effect.andThen(Deferred.succeed(held, undefined), Effect.never)
-          : Effect.void
+        return (hasAdvanced || isReleased) && !isOwn ? skip : Effect.void
       }),
     takeOver: (name, claim) => {
       own = claim.holder
-      return store.takeOver(name, claim)
+      return store.takeOver(name, claim).pipe(
+        // A claim that failed may still arrive, and then the next one loses against this very process.
+        Effect.onError(() => Effect.sync(() => void (hasClaimFailed = true))),
+        // Where a release leaves no trace, the winner of the race may be gone before the next read.
+        Effect.tap((epoch) =>
+          epoch === undefined && store.keepsReleased !== true && !hasClaimFailed ? skip : Effect.void
+        )
+      )
     }
   })
   return { wrap, held: Deferred.await(held) }

@@ -1,13 +1,16 @@
 /** Runs the command under a watchdog for as long as this process leads. */
-import { spawn } from "node:child_process"
+import { randomUUID } from "node:crypto"
 
 import { LeaderLease } from "@coterie/election"
-import { Deferred, Duration, Effect, Option } from "effect"
+import { Deferred, Duration, Effect } from "effect"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { environment } from "../../cli/process/environment.ts"
 import type { StopReason } from "../../cli/StopSignal.ts"
-import { type Order, type Report, watchdogSource } from "./watchdog.ts"
+import { descendantsOf, markVariable } from "./descendants.ts"
+import type { SignalRoute } from "./signals.ts"
+import { spawnWatchdog } from "./spawnWatchdog.ts"
+import type { Order, Report } from "./watchdog.ts"
 
 /** What to run, and how to end it. */
 export interface Supervision {
@@ -16,21 +19,19 @@ export interface Supervision {
   readonly handOver: Duration.Duration
   /** Completes when this process is to stop. */
   readonly stopped: Effect.Effect<StopReason>
+  readonly signals: SignalRoute
 }
 
 type Ended = Extract<Report, { readonly kind: "ended" }>
 
-/** Signals that the command would get if it were in this process's place. SIGUSR1 would otherwise start Node's debugger. */
-const passedOn = ["SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2", "SIGWINCH"] as const
-
 const nowMillis = () => Number(process.hrtime.bigint()) / 1e6
 
 /**
- * Runs the command once, and returns when its process group is gone; so does an interruption. Without a renewal, the group gets SIGTERM after
+ * Runs the command once, and returns when it and its descendants are gone; so does an interruption. Without a renewal, they get SIGTERM after
  * three quarters of the lease and SIGKILL after nine tenths.
  */
 export const supervise = Effect.fnUntraced(function* (
-  { command, handOver, lease, stopped }: Supervision,
+  { command, handOver, lease, signals, stopped }: Supervision,
   onStart: () => void
 ) {
   const { remaining, term, token = term } = yield* LeaderLease
@@ -46,7 +47,10 @@ export const supervise = Effect.fnUntraced(function* (
 
   onStart()
   let toldMillis = 0
-  const watchdog = yield* startWatchdog(() => Math.min(warningMillis, toldMillis - nowMillis()))
+  const mark = randomUUID()
+  const watchdog = yield* startWatchdog(mark, signals, () =>
+    Math.min(warningMillis, toldMillis - nowMillis())
+  )
   const renew = Effect.map(killAtMillis, (millis) => {
     if (millis > toldMillis + 1) watchdog.send({ kind: "renewed", killAtMillis: (toldMillis = millis) })
   })
@@ -54,7 +58,12 @@ export const supervise = Effect.fnUntraced(function* (
   watchdog.send({
     kind: "run",
     command,
-    environment: { ...environment, COTERIE_STORE: undefined, COTERIE_FENCING_TOKEN: String(token) },
+    environment: {
+      ...environment,
+      COTERIE_STORE: undefined,
+      COTERIE_FENCING_TOKEN: String(token),
+      [markVariable]: mark
+    },
     warningMillis,
     handOverMillis: Duration.toMillis(handOver)
   })
@@ -63,49 +72,62 @@ export const supervise = Effect.fnUntraced(function* (
   return yield* watchdog.ended
 }, Effect.scoped)
 
-/** When the scope closes, the command's group is gone. This process kills the group itself if the watchdog has died, or takes longer than `patienceMillis`. */
-const startWatchdog = Effect.fnUntraced(function* (patienceMillis: () => number) {
+/**
+ * When the scope closes, the command and its descendants are gone. This process kills them itself if the watchdog has died, or takes longer
+ * than `timeoutMillis`.
+ */
+const startWatchdog = Effect.fnUntraced(function* (
+  mark: string,
+  signals: SignalRoute,
+  timeoutMillis: () => number
+) {
   const result = yield* Deferred.make<Ended, CliFailure>()
-  let group: number | undefined
-  const signalGroup = (signal: NodeJS.Signals) => {
-    try {
-      if (group !== undefined) process.kill(-group, signal)
-    } catch {
-      // The group is empty.
-    }
-  }
-  const fail = (detail: string) => {
-    signalGroup("SIGKILL")
+  const fail = (detail: string) =>
     Deferred.doneUnsafe(result, Effect.fail(new CliFailure({ code: exitCode.internal, detail })))
-  }
   const start = Effect.sync(() => {
-    // In a session of its own, so that a signal to this process's group spares it.
-    const child = spawn(process.execPath, ["-e", watchdogSource], {
-      detached: true,
-      stdio: ["inherit", "inherit", "inherit", "ipc"],
-      env: { ...environment, COTERIE_STORE: undefined, NODE_OPTIONS: undefined }
-    })
+    const child = spawnWatchdog()
+    const send = (order: Order) => void child.send(order, () => {})
+    let command: number | undefined
     child.on("message", (report: Report) => {
-      group = report.kind === "started" ? report.group : undefined
-      if (report.kind === "ended") Deferred.doneUnsafe(result, Effect.succeed(report))
+      if (report.kind === "started") command = report.pid
+      else if (report.kind === "ended") Deferred.doneUnsafe(result, Effect.succeed(report))
+      else if (report.kind === "survived") abandon(report.detail)
+      else process.stderr.write(`coterie: this process may not send ${report.signal} to the command\n`)
     })
     child.on("error", ({ message }) => fail(`cannot start the watchdog: ${message}`))
-    child.on("close", () => fail("the watchdog has died, so the command was killed"))
-    for (const signal of passedOn) process.on(signal, signalGroup)
-    return child
+    // After the last message, so a watchdog that has done its job is not mistaken for a dead one.
+    child.on("close", () => {
+      if (Deferred.isDoneUnsafe(result)) return
+      void descendantsOf(command, mark)
+        .kill()
+        .then((detail) =>
+          detail === undefined ? fail("the watchdog has died, so the command was killed") : abandon(detail)
+        )
+    })
+    signals.recipient = (signal, toGroup) => {
+      // Until then this process still waits, and the command has nothing to reload.
+      if (command !== undefined) send({ kind: "pass", signal, toGroup })
+    }
+    return { child, send }
   })
-  const child = yield* Effect.acquireRelease(start, (started) =>
+  const { send } = yield* Effect.acquireRelease(start, (started) =>
     Effect.gen(function* () {
-      started.send({ kind: "lost" } satisfies Order, () => {})
-      // Long enough to read a report that arrived while this process was stopped: the id of the group may be in use again.
-      const ended = yield* Effect.timeoutOption(
-        Effect.exit(Deferred.await(result)),
-        Math.max(20, patienceMillis())
-      )
-      if (Option.isNone(ended)) signalGroup("SIGKILL")
-      started.kill("SIGKILL")
-      for (const signal of passedOn) process.off(signal, signalGroup)
+      const ended = Effect.exit(Deferred.await(result))
+      started.send({ kind: "lost" })
+      yield* Effect.timeoutOption(ended, Math.max(0, timeoutMillis()))
+      started.child.kill("SIGKILL")
+      yield* ended
+      signals.recipient = undefined
     })
   )
-  return { ended: Deferred.await(result), send: (order: Order) => void child.send(order, () => {}) }
+  return { ended: Deferred.await(result), send }
 })
+
+/**
+ * Ends this process without releasing the lease, because a successor would start a second copy at once. Until the lease expires, systemd or a
+ * container's runtime can end what is left.
+ */
+const abandon = (detail: string): never => {
+  process.stderr.write(`coterie: ${detail}\n`)
+  return process.exit(exitCode.internal)
+}

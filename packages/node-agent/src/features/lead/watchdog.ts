@@ -1,9 +1,16 @@
 /**
- * The parent of the command: a process that ends the command's process group in time, whatever becomes of `coterie lead`.
+ * The program that is the parent of the command. It ends the command and its descendants in time, whatever becomes of `coterie lead`.
  *
  * Deadlines are moments on the machine's monotonic clock. A duration would be stale if its sender were stopped before sending it.
  */
-// oxlint-disable max-lines-per-function, unicorn/consistent-function-scoping -- `watch` is a whole program
+import { spawn } from "node:child_process"
+import { writeSync } from "node:fs"
+import { constants } from "node:os"
+import { clearTimeout, setTimeout } from "node:timers"
+
+import { keepDebuggerClosed } from "../../cli/process/keepDebuggerClosed.ts"
+import { type Descendants, descendantsOf, markVariable, send } from "./descendants.ts"
+import { ignored, passedOn } from "./signals.ts"
 
 /** What `coterie lead` tells the watchdog. A closed channel means `lost`. */
 export type Order =
@@ -19,89 +26,107 @@ export type Order =
   | { readonly kind: "renewed"; readonly killAtMillis: number }
   | { readonly kind: "lost" }
   | { readonly kind: "stop"; readonly signal: NodeJS.Signals }
+  | { readonly kind: "pass"; readonly signal: NodeJS.Signals; readonly toGroup: boolean }
 
 /** What the watchdog answers. */
 export type Report =
-  | { readonly kind: "started"; readonly group: number }
-  /** The group is gone. `code` is as in a shell, and `wasCut` says that the watchdog ended the command for the lease's sake. */
+  | { readonly kind: "started"; readonly pid: number }
+  /** The watchdog may not send this signal to the command. */
+  | { readonly kind: "refused"; readonly signal: NodeJS.Signals }
+  /** All descendants are gone. `code` is as in a shell, and `wasCut` says that the watchdog ended the command for the lease's sake. */
   | { readonly kind: "ended"; readonly code: number; readonly wasCut: boolean; readonly problem?: string }
+  /** Some descendants have outlived SIGKILL. */
+  | { readonly kind: "survived"; readonly detail: string }
 
-/** Runs as `node -e` from its own source text, so it may use nothing outside its body. That way no bundle needs a second file. */
-const watch = (): void => {
-  const { spawn } = process.getBuiltinModule("node:child_process")
-  const { constants } = process.getBuiltinModule("node:os")
-  const timers = process.getBuiltinModule("node:timers")
-  // Neither `killall node` nor a signal to a whole service may end it before the command.
-  process.title = "lead-watchdog"
-  for (const signal of ["SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT", "SIGUSR1"]) process.on(signal, () => {})
+/** How often the watchdog looks for descendants that are ending. */
+const pollMillis = 25
 
-  let [leaseEndMillis, stopEndMillis, warningMillis, handOverMillis] = [0, Infinity, 0, 0]
-  let wasCut = false
-  const sent = new Set<NodeJS.Signals>()
-  let group: number | undefined
-  let code: number | undefined
-  let timer: NodeJS.Timeout | undefined
+let [leaseEndMillis, stopEndMillis, warningMillis, handOverMillis] = [0, Infinity, 0, 0]
+let wasCut = false
+let hasKilled = false
+const sent = new Set<NodeJS.Signals>()
+let command: { readonly pid: number; readonly descendants: Descendants } | undefined
+let code: number | undefined
+let timer: NodeJS.Timeout | undefined
 
-  const now = () => Number(process.hrtime.bigint()) / 1e6
-  /** False if the group is empty. */
-  const signalGroup = (signal: NodeJS.Signals | 0): boolean => {
-    try {
-      return group !== undefined && process.kill(-group, signal)
-    } catch {
-      return false
-    }
-  }
-  const end = (report: Omit<Extract<Report, { kind: "ended" }>, "kind">) =>
-    process.send?.({ kind: "ended", ...report } satisfies Report, () => process.exit())
-  /** Many programs take a second signal as the order to end at once. */
-  const signalOnce = (signal: NodeJS.Signals) => {
-    if (!sent.has(signal)) signalGroup(signal)
-    sent.add(signal)
-  }
-  const stop = (signal: NodeJS.Signals, withinMillis: number) => {
-    signalOnce(signal)
-    stopEndMillis = Math.min(stopEndMillis, now() + withinMillis)
-  }
-  const look = () => {
-    timers.clearTimeout(timer)
-    if (group === undefined) return
-    if (!process.connected || now() >= leaseEndMillis - warningMillis) {
-      wasCut ||= stopEndMillis === Infinity
-      stop("SIGTERM", warningMillis)
-    }
-    if (now() >= Math.min(leaseEndMillis, stopEndMillis)) signalOnce("SIGKILL")
-    // A killed child that nobody reaps stays in the group.
-    if (code !== undefined && (sent.has("SIGKILL") || !signalGroup(0))) return void end({ code, wasCut })
-    timer = timers.setTimeout(look, stopEndMillis === Infinity ? leaseEndMillis - warningMillis - now() : 10)
-  }
-  const run = (order: Extract<Order, { kind: "run" }>) => {
-    ;({ handOverMillis, warningMillis } = order)
-    if (!process.connected || now() >= leaseEndMillis - warningMillis)
-      return void end({ code: 0, wasCut: true })
-    const [program = "", ...words] = order.command
-    const child = spawn(program, words, { detached: true, stdio: "inherit", env: order.environment })
-    group = child.pid
-    if (group !== undefined) process.send?.({ kind: "started", group } satisfies Report, () => {})
-    child.on("error", ({ code: problem = "" }: NodeJS.ErrnoException) =>
-      end({ code: problem === "ENOENT" ? 127 : 126, wasCut, problem })
-    )
-    child.on("exit", (status, signal) => {
-      code = status ?? 128 + constants.signals[signal ?? "SIGKILL"]
-      // Its children must not outlive the lease either.
-      stop("SIGTERM", handOverMillis)
-      look()
-    })
-  }
+const now = () => Number(process.hrtime.bigint()) / 1e6
 
-  process.on("disconnect", look)
-  process.on("message", (order: Order) => {
-    if (order.kind === "run") run(order)
-    else if (order.kind === "renewed") leaseEndMillis = order.killAtMillis
-    else if (order.kind === "lost") leaseEndMillis = Math.min(leaseEndMillis, now() + warningMillis)
-    else stop(order.signal, handOverMillis)
+const report = (news: Report) => process.send?.(news, () => {})
+
+const end = (last: Report) => {
+  command = undefined
+  process.send?.(last, (error: Error | null) => {
+    // Only now: a full pipe would block this process.
+    if (error !== null && last.kind === "survived") writeSync(2, `coterie: ${last.detail}\n`)
+    process.exit()
+  })
+}
+
+const pass = (signal: NodeJS.Signals, toGroup: boolean) => {
+  if (command === undefined || code !== undefined) return
+  if (send(toGroup ? -command.pid : command.pid, signal) === "EPERM") report({ kind: "refused", signal })
+}
+
+/** Each signal goes out once: many programs take a second one as the order to end at once. As in systemd, SIGCONT lets a stopped process act on it. */
+const stop = (signal: NodeJS.Signals, withinMillis: number) => {
+  stopEndMillis = Math.min(stopEndMillis, now() + withinMillis)
+  if (command === undefined || sent.has(signal)) return
+  sent.add(signal)
+  if (code === undefined && send(command.pid, 0) === "EPERM") report({ kind: "refused", signal })
+  command.descendants.signal(signal, "SIGCONT")
+}
+
+const look = () => {
+  clearTimeout(timer)
+  if (command === undefined) return
+  const { descendants } = command
+  if (!process.connected || now() >= leaseEndMillis - warningMillis) {
+    wasCut ||= stopEndMillis === Infinity
+    stop("SIGTERM", warningMillis)
+  }
+  if (!hasKilled && now() >= Math.min(leaseEndMillis, stopEndMillis)) {
+    hasKilled = true
+    void descendants
+      .kill()
+      .then((detail) => (detail === undefined ? look() : end({ kind: "survived", detail })))
+  }
+  if (code !== undefined && descendants.areGone()) return end({ kind: "ended", code, wasCut })
+  timer = setTimeout(look, stopEndMillis === Infinity ? leaseEndMillis - warningMillis - now() : pollMillis)
+}
+
+const run = (order: Extract<Order, { kind: "run" }>) => {
+  ;({ handOverMillis, warningMillis } = order)
+  if (!process.connected || now() >= leaseEndMillis - warningMillis)
+    return end({ kind: "ended", code: 0, wasCut: true })
+  const [program = "", ...words] = order.command
+  const child = spawn(program, words, { detached: true, stdio: "inherit", env: order.environment })
+  const { pid } = child
+  if (pid !== undefined) {
+    command = { pid, descendants: descendantsOf(pid, order.environment[markVariable] ?? "") }
+    report({ kind: "started", pid })
+  }
+  child.on("error", ({ code: problem = "" }: NodeJS.ErrnoException) =>
+    end({ kind: "ended", code: problem === "ENOENT" ? 127 : 126, wasCut, problem })
+  )
+  child.on("exit", (status, signal) => {
+    code = status ?? 128 + constants.signals[signal ?? "SIGKILL"]
+    // Its descendants must not outlive the lease either.
+    stop("SIGTERM", handOverMillis)
     look()
   })
 }
 
-/** The program's text. */
-export const watchdogSource = `(${watch.toString()})()`
+// Neither `killall node` nor a signal to a whole service may end the watchdog before the command.
+process.title = "lead-watchdog"
+for (const signal of ["SIGTERM", "SIGINT", ...passedOn, ...ignored]) process.on(signal, () => {})
+keepDebuggerClosed()
+
+process.on("disconnect", look)
+process.on("message", (order: Order) => {
+  if (order.kind === "run") run(order)
+  else if (order.kind === "renewed") leaseEndMillis = order.killAtMillis
+  else if (order.kind === "lost") leaseEndMillis = Math.min(leaseEndMillis, now() + warningMillis)
+  else if (order.kind === "pass") pass(order.signal, order.toGroup)
+  else stop(order.signal, handOverMillis)
+  look()
+})

@@ -29,7 +29,19 @@ backend: { kind: etcd, url: "http://localhost:2379" }
 drain: { readinessDelay: 0s }
 `
 
+const leadPage = readFileSync(join(import.meta.dirname, "../../../../../docs/elections.md"), "utf8")
+
 const files = {
+  "units/mailer.service": (/^```ini\n([^]*?)^```/m.exec(leadPage)?.[1] ?? "").replace(
+    "User=mailer",
+    "User=coterie\nStateDirectory=mailer\nEnvironment=PATH=/opt/coterie/node_modules/.bin:/usr/bin:/bin"
+  ),
+  "etc/mailer.env": "COTERIE_STORE=sqlite:/var/lib/mailer/lease.db\n",
+  "opt/mailer/send-mail": `#!/bin/sh
+exec >>/var/lib/mailer/log
+trap "echo reloads" HUP; trap 'echo stops; left=3' TERM; echo runs
+while [ "$left" != 0 ]; do sleep 0.1; [ -n "$left" ] && left=$((left - 1)); done
+exit 0`,
   "etc/coterie/original.yaml": configuration,
   "units/coterie.service": unit,
   "units/etcd.service": "[Service]\nType=notify\nExecStart=/opt/etcd --data-dir /var/lib/etcd\n",
@@ -52,6 +64,7 @@ const install = (root: string) => {
   cpSync(program, join(home, "coterie.js"))
   chmodSync(join(home, "coterie.js"), 0o755)
   cpSync(join(import.meta.dirname, "../../../package.json"), join(home, "package.json"))
+  chmodSync(join(root, "opt/mailer/send-mail"), 0o755)
   symlinkSync("../../coterie.js", join(bin, "coterie"))
   cpSync(process.execPath, join(bin, "node"), { dereference: true })
   cpSync(locate("etcd") ?? "", join(root, "opt/etcd"), { dereference: true })
@@ -122,6 +135,15 @@ describe.skipIf(!canBoot)("the unit under a real systemd", () => {
     const pid = await property("MainPID")
     await reloadToAct()
     assert.strictEqual(await property("MainPID"), pid)
+  })
+
+  it("the manual's unit for coterie lead gives the command each reload and one SIGTERM", async () => {
+    await must("systemctl start mailer")
+    await shows("cat /var/lib/mailer/log", /runs/)
+    await shows("systemctl reload mailer; cat /var/lib/mailer/log", /reloads/)
+    await must("systemctl stop mailer")
+    assert.match(await must("cat /var/lib/mailer/log"), /^runs\n(reloads\n)+stops$/)
+    assert.strictEqual(await must("systemctl show mailer --value -p Result"), "success")
   })
 
   it("starts a killed agent again", async () => {
