@@ -52,44 +52,58 @@ interface Request {
   readonly options: SubscribeOptions
 }
 
+/** What the reader keeps from one owner to the next. */
+interface Progress {
+  /** The item that it took last. */
+  last?: Encoded
+  /** Where the stream began, if its generator resumes. */
+  position?: Encoded
+  /** How often `onReopen` must run before the next item. */
+  untoldReopenings: number
+}
+
+/** `items` have arrived, and the reader has not taken them. Opening leads to Open, and Open to Reopening and back; any of them can end. */
+type State = { readonly progress: Progress } & (
+  | { readonly _tag: "Opening" | "Reopening"; abort?: () => void }
+  | {
+      readonly _tag: "Open"
+      readonly abort?: (() => void) | undefined
+      readonly end: ChannelEnd
+      readonly items: Array<Encoded>
+    }
+  | { readonly _tag: "Ended"; readonly result: CallResult; readonly items: Array<Encoded> }
+)
+
 const done = { done: true, value: undefined } as const
 
 /** Not an async generator, whose `return` would wait for the next item. */
 class Subscription<Item> implements AsyncIterator<Item> {
   readonly #caller: Caller
   readonly #request: Request
-  /** Set while an owner serves the stream. */
-  #end: ChannelEnd | undefined
-  #abortCall: (() => void) | undefined
-  /** Items that have arrived, and that the reader has not taken. */
-  #items: Array<Encoded> = []
-  #last: Encoded | undefined
-  #position: Encoded | undefined
-  #hasOpened = false
-  #untoldReopenings = 0
-  /** How the stream has ended. */
-  #result: CallResult | undefined
-  #changed: PromiseWithResolvers<void> | undefined
+  #state: State = { _tag: "Opening", progress: { untoldReopenings: 0 } }
+  /** Calls of `next` that wait for a change. */
+  readonly #waiting: Array<() => void> = []
 
   constructor(caller: Caller, request: Request) {
     this.#caller = caller
     this.#request = request
     request.options.signal?.addEventListener("abort", this.#abort)
-    this.#call()
+    this.#call("Opening")
   }
 
   async next(): Promise<IteratorResult<Item, undefined>> {
     try {
       for (;;) {
-        if (this.#untoldReopenings > 0) {
-          this.#untoldReopenings--
+        const state = this.#state
+        if (state.progress.untoldReopenings > 0) {
+          state.progress.untoldReopenings--
           await this.#request.options.onReopen?.()
           continue
         }
-        const item = this.#items.shift()
+        const item = "items" in state ? state.items.shift() : undefined
         if (item !== undefined) return { done: false, value: this.#take(item) }
-        if (this.#result !== undefined) return Result.getOrThrow(Result.map(this.#result, () => done))
-        await (this.#changed ??= Promise.withResolvers()).promise
+        if (state._tag === "Ended") return Result.getOrThrow(Result.map(state.result, () => done))
+        await new Promise<void>((resolve) => this.#waiting.push(resolve))
       }
     } catch (thrown) {
       await this.return()
@@ -99,70 +113,75 @@ class Subscription<Item> implements AsyncIterator<Item> {
 
   async return(): Promise<IteratorResult<Item, undefined>> {
     this.#abort()
-    this.#result = Result.void
+    this.#end(Result.void)
     return done
   }
 
   readonly #abort = (): void => {
-    this.#items = []
-    this.#untoldReopenings = 0
-    this.#abortCall?.()
+    const state = this.#state
+    state.progress.untoldReopenings = 0
+    if ("items" in state) state.items.length = 0
+    if (state._tag !== "Ended") state.abort?.()
   }
 
   #take(item: Encoded): Item {
-    this.#last = item
-    this.#end?.markRead(item)
+    const state = this.#state
+    state.progress.last = item
+    if (state._tag === "Open") state.end.markRead(item)
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The type of items is the user's promise.
     return decodeValue(item) as Item
   }
 
-  #call(): void {
+  #call(_tag: "Opening" | "Reopening"): void {
     const { key, options, question } = this.#request
-    const timeout = options.timeout ?? (this.#hasOpened ? reopenTimeout : undefined)
-    const channel = { kind: "stream", open: (owner: Peer) => this.#open(owner) } as const
-    this.#abortCall = this.#caller.call(
+    const timeout = options.timeout ?? (_tag === "Reopening" ? reopenTimeout : undefined)
+    const calling: State = { _tag, progress: this.#state.progress }
+    const channel = { kind: "stream", open: (owner: Peer) => this.#open(owner, calling.abort) } as const
+    this.#state = calling
+    // An owner takes the call in a later turn, so `open` finds `abort` set.
+    calling.abort = this.#caller.call(
       key,
       question,
-      { timeout, signal: options.signal, channel, onOwnerLost: () => this.#reopen() },
-      (result) => this.#close(result)
+      { timeout, signal: options.signal, channel, onOwnerLost: () => this.#call("Reopening") },
+      (result) => this.#end(result)
     )
   }
 
-  #open(owner: Peer): Peer {
-    const end = new ChannelEnd((payload) => this.#end === end && this.#receive(payload))
+  #open(owner: Peer, abort: (() => void) | undefined): Peer {
+    const { _tag, progress } = this.#state
+    const end = new ChannelEnd((payload) => this.#receive(end, payload))
     end.peer = owner
-    this.#end = end
-    if (this.#hasOpened && this.#position === undefined) this.#untoldReopenings++
-    this.#hasOpened = true
-    if (this.#position !== undefined) end.send({ _tag: "Position", value: this.#position })
-    if (this.#last !== undefined) end.send({ _tag: "Data", value: this.#last })
+    this.#state = { _tag: "Open", progress, abort, end, items: [] }
+    if (progress.position !== undefined) end.send({ _tag: "Position", value: progress.position })
+    else if (_tag === "Reopening") progress.untoldReopenings++
+    if (progress.last !== undefined) end.send({ _tag: "Data", value: progress.last })
     end.send({ _tag: "End" })
     this.#wake()
     return end
   }
 
-  #receive(payload: Payload): void {
-    if (payload._tag === "Position") this.#position = payload.value
+  #receive(end: ChannelEnd, payload: Payload): void {
+    const state = this.#state
+    if (state._tag !== "Open" || state.end !== end) return
+    if (payload._tag === "Position") state.progress.position = payload.value
     if (payload._tag !== "Data") return
-    this.#items.push(payload.value)
+    state.items.push(payload.value)
     this.#wake()
   }
 
-  #reopen(): void {
-    this.#end = undefined
-    this.#items = []
-    this.#call()
-  }
-
-  #close(result: CallResult): void {
-    this.#end = undefined
-    this.#result = result
+  #end(result: CallResult): void {
+    const state = this.#state
+    this.#state = {
+      _tag: "Ended",
+      progress: state.progress,
+      result,
+      items: "items" in state ? state.items : []
+    }
     this.#request.options.signal?.removeEventListener("abort", this.#abort)
     this.#wake()
   }
 
   #wake(): void {
-    this.#changed?.resolve()
-    this.#changed = undefined
+    while (this.#waiting.length > 0) this.#waiting.shift()?.()
   }
 }
