@@ -14,6 +14,8 @@ export interface HandlerRun {
   readonly clock: Clock.Clock
   /** Whether this process owns the shard at this moment. */
   readonly isMine: () => boolean
+  /** How long it may go on when the shard leaves, in ms. */
+  readonly handOverMillis: number
   /** Set when calls run one at a time. */
   readonly held?: HeldKey
   /** Where its compute time goes; undefined when that is not measured. */

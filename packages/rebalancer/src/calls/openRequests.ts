@@ -66,6 +66,13 @@ export const makeOpenRequests = (kind: string) => {
   const stop = (): void => {
     isStopped = true
   }
+  const begin = (): void => {
+    begun++
+    if (open++ === 0) isIdle.closeUnsafe()
+  }
+  const end = (): void => {
+    if (--open === 0) isIdle.openUnsafe()
+  }
   const finishing: Finishing = {
     quietFor: Effect.fnUntraced(function* (duration) {
       for (let seen = -1; seen !== begun;) {
@@ -79,12 +86,16 @@ export const makeOpenRequests = (kind: string) => {
   return {
     /** Why no request may begin now, if so. */
     refusal: (): Refusal | undefined => (isStopped ? hasStopped : open >= openMax ? overloaded : undefined),
-    begin: (): void => {
-      begun++
-      if (open++ === 0) isIdle.closeUnsafe()
-    },
-    end: (): void => {
-      if (--open === 0) isIdle.openUnsafe()
+    begin,
+    end,
+    /** Counts as a request until the returned function is first called. */
+    hold: (): (() => void) => {
+      let isHeld = true
+      begin()
+      return () => {
+        if (isHeld) end()
+        isHeld = false
+      }
     },
     stop,
     finishing

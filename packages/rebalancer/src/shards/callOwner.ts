@@ -58,6 +58,8 @@ export interface Caller extends Finishing {
     options: CallerOptions | undefined,
     onResult: (result: CallResult<Answer>) => void
   ) => () => void
+  /** Makes a stop wait, as it does for a call, until the returned function is called. */
+  readonly holdStop: () => () => void
 }
 
 /** No further attempt starts in this last part of a call's time, so that the owner's "not run" arrives before the timeout. */
@@ -118,6 +120,7 @@ export const makeCaller = Effect.fnUntraced(function* (route: Route) {
     call: (key, question, options, onResult) =>
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The type of answers is the user's promise.
       start(calls, { key, question, options, onResult: onResult as Asker["onResult"] }),
+    holdStop: calls.requests.hold,
     ...calls.requests.finishing
   } satisfies Caller
 })

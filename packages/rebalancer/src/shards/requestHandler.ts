@@ -61,8 +61,8 @@ export interface RequestHandlerOptions {
   readonly clock: Clock.Clock
   /** Asked at the moment when a handler is to start. */
   readonly isMine: () => boolean
-  /** How long a handler still counts as running after its caller gave up, in ms. */
-  readonly abandonedMillis: number
+  /** How long a handler may go on when the shard leaves, and how long it still counts as running after its caller gave up, in ms. */
+  readonly handOverMillis: number
   /** Who wants to know the compute time of a call that starts now, if anybody. */
   readonly meter: () => ((key: string, computeMillis: number) => void) | undefined
 }
@@ -243,7 +243,7 @@ const begin = (state: State, call: Call, { handler, schema }: Offer): void => {
 }
 
 const run = (
-  { clock, isMine }: State,
+  { clock, handOverMillis, isMine }: State,
   call: Call,
   handler: Handler,
   {
@@ -262,6 +262,7 @@ const run = (
       attempt,
       clock,
       isMine,
+      handOverMillis,
       account,
       end: finish,
       onLeaving: (listener) => (call.onLeaving = listener),
@@ -291,7 +292,7 @@ const withdraw = (state: State, call: Call): boolean => {
   if (state.running.get(call.slot) === call) {
     // A handler that ignores its signal for ever must not use up `openMax`, or hold up every later hand-over.
     call.alarm = makeAlarm(state.clock, () => end(state, call, ownerLost))
-    call.alarm.setIn(state.abandonedMillis)
+    call.alarm.setIn(state.handOverMillis)
     abort()
   }
   return false

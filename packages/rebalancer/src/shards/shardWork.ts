@@ -195,7 +195,7 @@ const startWork = Effect.fnUntraced(function* (context: WorkContext, grant: Gran
   const requests = makeRequestHandler({
     clock,
     isMine: () => leftMillis() > 0,
-    abandonedMillis: Duration.toMillis(handOver),
+    handOverMillis: Duration.toMillis(handOver),
     meter: () => context.onCall && onCall
   })
   const untilFailure = Effect.suspend(() => run(shard)).pipe(

@@ -1,23 +1,24 @@
-/** The owner's end of a forwarded connection: the user's HTTP server gets it as a socket. */
-import { createServer, type RequestListener, Server } from "node:http"
+/** The owner's end of a forwarded connection: the user's HTTP server gets it as a socket, which carries one request. */
+import { subscribe } from "node:diagnostics_channel"
+import { createServer, type IncomingMessage, type RequestListener, Server } from "node:http"
+import { performance } from "node:perf_hooks"
 import { nextTick } from "node:process"
 import { setTimeout } from "node:timers"
 
 import { OptionInvalid } from "@coterie/membership"
 
+import { ownerLost } from "../calls/Attempt.ts"
 import type { Handler } from "../calls/handlers.ts"
-import { ChannelSocket } from "./ChannelSocket.ts"
+import type { ConnectionAnswer, ConnectionQuestion } from "./connectionMessages.ts"
+import { connectionReset, ForwardedSocket } from "./ForwardedSocket.ts"
 
 /** Time for a response to end, or for a WebSocket to say why it closes, when the shard is leaving. */
 const closingMillis = 100
 
-/** A forwarded connection at the owner. It has the addresses of the client's own socket. */
-export class ForwardedSocket extends ChannelSocket {
-  /** The key that it was forwarded for. */
-  shardKey = ""
-}
+/** Time for the response to a repeatable request to begin, when the shard is leaving. */
+const repeatAfterMillis = 1000
 
-/** A handler of connections. When the shard is leaving, a request without a response is waited for like a call, and all others are closed. */
+/** A handler of connections. */
 export const connectionHandler = (given: Server | RequestListener): Handler => {
   const server = typeof given === "function" ? createServer(given) : given
   if (!(server instanceof Server)) {
@@ -25,18 +26,47 @@ export const connectionHandler = (given: Server | RequestListener): Handler => {
       "serve takes a request listener or a Server of node:http, such as the one that a WebSocket server is attached to"
     throw new OptionInvalid({ of: "runShards", option: "serve", detail })
   }
-  return ({ key, question: addresses }, run) => {
-    const socket = Object.assign(new ForwardedSocket(run.isMine), addresses, { shardKey: key })
-    socket.once("close", () => run.answer(null))
+  watchResponses()
+  return ({ key, question }, run) => {
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- Only `forward` opens connections.
+    const client = question as ConnectionQuestion
+    const socket = new ForwardedSocket(key, client, run.isMine)
+    const answer: (value: ConnectionAnswer) => void = run.answer
+    socket.once("close", () => (run.isMine() ? answer(socket.isCut ? "cut" : null) : run.end(ownerLost)))
     run.onLeaving(() => {
-      const closeOnceAnswered = (): void => {
-        if (socket.destroyed) return
-        setTimeout(socket.hasWritten ? () => socket.destroy() : closeOnceAnswered, closingMillis).unref()
-      }
-      closeOnceAnswered()
+      const waitMillis =
+        client.isRepeatable === true ? Math.min(repeatAfterMillis, run.handOverMillis / 2) : Infinity
+      closeForMove(socket, performance.now() + waitMillis, () => answer("unanswered"))
     })
     socket.channel.peer = run.attempt.channel?.open(socket.channel)
     nextTick(() => socket.destroyed || server.emit("connection", socket))
-    return () => socket.destroy()
+    return () => socket.destroy(socket.writableEnded ? undefined : connectionReset("read ECONNRESET"))
   }
+}
+
+/** A request is waited for like a call, until it has its response and its body. One that is still unanswered at `repeatMillis` is given back. */
+const closeForMove = (socket: ForwardedSocket, repeatMillis: number, giveBack: () => void): void => {
+  const check = (): void => {
+    if (socket.destroyed) return
+    if (socket.hasResponded && !socket.isAwaitingBody)
+      return void setTimeout(() => socket.destroy(), closingMillis).unref()
+    const leftMillis = repeatMillis - performance.now()
+    if (leftMillis > 0) return void setTimeout(check, Math.min(closingMillis, leftMillis)).unref()
+    socket.destroy()
+    giveBack()
+  }
+  check()
+}
+
+let isWatching = false
+
+/** Unlike a listener on the user's server, Node's diagnostics also report the responses to `checkContinue`, and those of Node itself. */
+const watchResponses = (): void => {
+  if (isWatching) return
+  isWatching = true
+  subscribe("http.server.response.finish", (message) => {
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- Node documents this message.
+    const { request, socket } = message as { request: IncomingMessage; socket: unknown }
+    if (socket instanceof ForwardedSocket) socket.closeAfter(request)
+  })
 }

@@ -1,23 +1,38 @@
 /** Real HTTP and WebSocket clients at a process that forwards to the owner. */
 import { createHash, randomBytes } from "node:crypto"
 import { once } from "node:events"
-import { type ClientRequest, createServer, type IncomingMessage, request } from "node:http"
+import {
+  type ClientRequest,
+  createServer,
+  type IncomingMessage,
+  request,
+  type ServerResponse
+} from "node:http"
 import { connect } from "node:net"
-import { buffer, text } from "node:stream/consumers"
+import { buffer, json, text } from "node:stream/consumers"
+import { setTimeout as sleep } from "node:timers/promises"
 
 import { describe, expect, it, onTestFinished } from "vitest"
 import { WebSocket, WebSocketServer } from "ws"
 
 import type { RunningShards } from "../../src/runShards.ts"
+import { testShards } from "../../src/testShards.ts"
 import { until } from "../support/hostsHere.ts"
 import { places } from "./places.ts"
 
 /** A public server of this host; gives its address. */
-const listen = async ({ forward }: RunningShards, before = async (_request: IncomingMessage) => {}) => {
+const listen = async (
+  { forward }: RunningShards,
+  before = (_request: IncomingMessage, _response?: ServerResponse): unknown => undefined
+) => {
   const server = createServer(
-    (request, response) => void before(request).then(() => forward("key", request, response))
+    (request, response) =>
+      void Promise.resolve(before(request, response)).then(() => forward("key", request, response))
   )
-  server.on("upgrade", (request, socket, head) => forward("key", request, socket, head))
+  server.on("upgrade", (request, socket, head) => {
+    before(request)
+    forward("key", request, socket, head)
+  })
   await once(server.listen(0, "127.0.0.1"), "listening")
   onTestFinished(() => server.close().closeAllConnections())
   return `127.0.0.1:${server.address().port}`
@@ -117,6 +132,66 @@ describe.each(Object.entries(places))("forwarding %s", (_, start) => {
     await reader.stop()
     expect(await next.closed).toBe(1006)
   })
+
+  it("sends an unanswered GET, HEAD or upgrade to the next owner, and waits for every other request", async () => {
+    const asked: Array<string> = []
+    const held: Array<() => unknown> = []
+    const { move, reader } = await start({
+      run: (_, { host, serve }) => {
+        const server = createServer((request, response) => {
+          asked.push(`${host} ${request.url}`)
+          response.writeEarlyHints({ link: "</a>; rel=preload" })
+          response.setHeader("host", host).on("close", () => asked.push(`${host} closed ${request.url}`))
+          if (host === "b") response.end()
+          else held.push(() => response.end())
+        })
+        const verifyClient = (_, accept) => (host === "b" ? accept(true) : asked.push("a upgrade"))
+        new WebSocketServer({ server, verifyClient }).on("connection", (socket) => socket.close(1000, host))
+        serve(server)
+      }
+    })
+    const address = await listen(reader)
+    const hostOf = async (method: string, path: string, body = "") => {
+      const headers = { "content-length": body.length }
+      const response = await responseTo(request(`http://${address}${path}`, { method, headers }).end(body))
+      return response.resume().headers.host
+    }
+    const repeated = [hostOf("GET", "/get"), hostOf("HEAD", "/head")]
+    const upgraded = once(new WebSocket(`ws://${address}/`), "close")
+    const waitedFor = [hostOf("POST", "/post"), hostOf("GET", "/search", "a body")]
+    await until(() => asked.length === 5)
+    const moved = move()
+    await until(() => asked.includes("a closed /get") && asked.includes("a closed /head"))
+    for (const respond of held) respond()
+    await moved
+    expect(await Promise.all([...repeated, ...waitedFor])).toEqual(["b", "b", "a", "a"])
+    expect(String((await upgraded)[1])).toBe("b")
+    expect(asked.filter((line) => line.startsWith("b /")).toSorted()).toEqual(["b /get", "b /head"])
+  })
+
+  it("lets the body of an answered request arrive while the shard leaves", async () => {
+    let body: Promise<string>
+    let isLeaving = false
+    const { move, reader } = await start({
+      run: (_, { leaving, serve }) => {
+        leaving.addEventListener("abort", () => (isLeaving = true))
+        serve((request, response) => {
+          body = text(request)
+          response.writeHead(202).end()
+        })
+      }
+    })
+    const client = connect(Number((await listen(reader)).split(":")[1]), "127.0.0.1")
+    client.write("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 10\r\n\r\nfirst")
+    await once(client, "data")
+    const moved = move()
+    await until(() => isLeaving)
+    // Longer than a response that has begun would get.
+    await sleep(400)
+    client.end(" last")
+    expect(await body).toBe("first last")
+    await moved
+  })
 })
 
 describe("forwarding", () => {
@@ -138,11 +213,133 @@ describe("forwarding", () => {
     expect(asked).toBe(1)
   })
 
-  it("passes on trailers, and leaves them out for a client of HTTP/1.0", async () => {
+  it("gives the owner the headers and the URL that the front has left, also for upgrades", async () => {
+    const { reader } = await start({
+      run: (_, { serve }) =>
+        serve(async (request, response) => {
+          const { headersDistinct, url } = request
+          response.end(JSON.stringify({ url, ...headersDistinct, body: await text(request) }))
+        })
+    })
+    const address = await listen(reader, (request) => {
+      request.url = "/inner"
+      Object.assign(request.headers, { "x-user": "ann", "X-Team": "red", "x-groups": ["a", "b"], "x-id": 7 })
+      delete request.headers["x-role"]
+      delete request.headers["content-length"]
+    })
+    const own = { "x-user": ["ann", "root"], "x-team": "blue", "x-role": "admin", "x-kept": ["1", "2"] }
+    for (const hop of [{ connection: "x-user" }, { connection: "upgrade", upgrade: "h2c" }]) {
+      const sent = request(`http://${address}/outer`, { method: "POST", headers: { ...own, ...hop } })
+      const seen = await json(await responseTo(sent.end("body")))
+      expect(seen).toMatchObject({ url: "/inner", body: "body", "x-user": ["ann"], "x-team": ["red"] })
+      expect(seen).toMatchObject({ "x-groups": ["a", "b"], "x-id": ["7"], "x-kept": ["1", "2"] })
+      expect(seen).not.toHaveProperty("x-role")
+    }
+  })
+
+  it("refuses a header or a URL of the front's that HTTP cannot carry", async () => {
+    const { reader } = await start({ run: (_, { serve }) => serve((_, response) => void response.end()) })
+    const address = await listen(reader, (request) => {
+      if (request.url === "/header") request.headers["x-user"] = "ann\r\nx-role: admin"
+      else request.url = decodeURI(request.url)
+    })
+    expect(await exchange(address, ["GET /header HTTP/1.1", "Host: h"])).toMatch(/^HTTP\/1.1 400.*x-user/s)
+    expect(await exchange(address, ["GET /a%20b HTTP/1.1", "Host: h"])).toMatch(/^HTTP\/1.1 400.*URL/s)
+  })
+
+  it("gives the owner nothing that follows an upgrade which it has declined", async () => {
+    const asked: Array<string> = []
+    const { reader } = await start({
+      run: (_, { serve }) =>
+        serve((request, response) => {
+          asked.push(request.url)
+          setTimeout(() => response.end(), 50)
+        })
+    })
+    const lines = [
+      "POST /first HTTP/1.1",
+      "Host: h",
+      "Connection: upgrade",
+      "Upgrade: h2c",
+      "Content-Length: 2"
+    ]
+    const reply = await exchange(await listen(reader), lines, "hiGET /second HTTP/1.1\r\nHost: h\r\n\r\n")
+    expect([reply.match(/HTTP\/1.1 \d+/g), asked]).toEqual([["HTTP/1.1 200"], ["/first"]])
+  })
+
+  it("keeps the front's headers of the response, and the cookies of both sides", async () => {
     const { reader } = await start({
       run: (_, { serve }) =>
         serve((_, response) => {
-          response.writeHead(200, { trailer: "sum" }).addTrailers({ sum: "7" })
+          response
+            .writeHead(200, { "set-cookie": ["b=2", "c=3"], vary: "Accept", "cache-control": "max-age=1" })
+            .end()
+        })
+    })
+    const address = await listen(reader, (_, response) =>
+      response.setHeaders(
+        new Headers({ "set-cookie": "a=1", vary: "Origin", "cache-control": "no-store", "x-front": "1" })
+      )
+    )
+    expect((await responseTo(request(`http://${address}/`).end())).resume().headers).toMatchObject({
+      "set-cookie": ["a=1", "b=2", "c=3"],
+      vary: "Origin, Accept",
+      "cache-control": "max-age=1",
+      "x-front": "1"
+    })
+  })
+
+  it("answers Expect once, and fails a body that stops after its response", async () => {
+    let body: Promise<string>
+    const { a, reader } = await start({
+      run: (_, { serve }) =>
+        serve((request, response) => {
+          body = text(request).catch(({ code }) => code)
+          response.writeHead(202).end()
+        })
+    })
+    const client = connect(Number((await listen(reader)).split(":")[1]), "127.0.0.1")
+    client.write("POST / HTTP/1.1\r\nHost: h\r\nExpect: 100-continue\r\nContent-Length: 10\r\n\r\nfirst")
+    let reply = ""
+    client.on("data", (bytes) => (reply += String(bytes)))
+    await until(() => reply.includes("202"))
+    await a.kill()
+    await once(client, "close")
+    expect([reply.match(/HTTP\/1.1 \d+/g), await body]).toEqual([
+      ["HTTP/1.1 100", "HTTP/1.1 202"],
+      "ECONNRESET"
+    ])
+  })
+
+  it("repeats a slow GET at each move, within a short handOver, and a front that stops waits for its answer", async () => {
+    const asked: Array<string> = []
+    const cluster = await testShards({
+      shards: 1,
+      hosts: ["a"],
+      handOver: "1 second",
+      run: (_, { host, serve }) =>
+        serve((_, response) => {
+          asked.push(host)
+          if (host === "c") setTimeout(() => response.end(host), 100)
+        })
+    })
+    onTestFinished(cluster.stop)
+    const [a] = cluster.hosts
+    const slow = fetch(`http://${await listen(a)}/`)
+    await until(() => asked.length === 1)
+    const b = await cluster.add("b")
+    await a.drain()
+    await until(() => asked.length === 2)
+    await cluster.add("c")
+    await Promise.all([b.stop(), a.stop()])
+    expect([await (await slow).text(), asked]).toEqual(["c", ["a", "b", "c"]])
+  })
+
+  it("passes on trailers, and leaves them out for a client of HTTP/1.0", async () => {
+    const { reader } = await start({
+      run: (_, { serve }) =>
+        serve(({ httpVersion }, response) => {
+          response.writeHead(200, httpVersion === "1.0" ? {} : { trailer: "sum" }).addTrailers({ sum: "7" })
           response.end("body")
         })
     })

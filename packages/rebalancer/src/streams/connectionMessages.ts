@@ -1,0 +1,24 @@
+/** The question and the answer of the call that carries a forwarded connection. The front is the process that the client is connected to. */
+
+/** What the front tells the owner. An earlier release copies every field onto the owner's socket. */
+export interface ConnectionQuestion {
+  /** The addresses are those of the client's own socket. */
+  readonly localAddress?: string | undefined
+  readonly localFamily?: string | undefined
+  readonly localPort?: number | undefined
+  readonly remoteAddress?: string | undefined
+  readonly remoteFamily?: string | undefined
+  readonly remotePort?: number | undefined
+  readonly encrypted?: unknown
+  /** Whether the front would send the request again after `unanswered`. Earlier releases leave it out. */
+  readonly isRepeatable?: boolean
+}
+
+/**
+ * How the owner's socket closed. Earlier releases always answer null, and ignore the answer.
+ *
+ * - null: all that was written has been sent.
+ * - `cut`: it was destroyed with bytes unsent.
+ * - `unanswered`: the shard is leaving, and gave up a repeatable request before its response began.
+ */
+export type ConnectionAnswer = null | "cut" | "unanswered"
