@@ -38,10 +38,14 @@ export {
   type ServerInfo,
   type SurveyedServer
 } from "./valkey/ClusterSurvey.ts"
-export { withoutUnreadFields } from "./valkey/core/infoFields.ts"
+export { clusterReading } from "./valkey/core/clusterReading.ts"
 export { howToMakeRoom } from "./valkey/core/drainFit.ts"
+export type { ClusterFacts } from "./valkey/core/facts/ClusterFacts.ts"
+export { readFacts } from "./valkey/core/facts/readFacts.ts"
 export type { Readiness, SlotWait } from "./valkey/core/readiness.ts"
+export { clusterRules } from "./valkey/core/rules/allRules.ts"
 export { formatSlots } from "./valkey/core/slots.ts"
+export { inspectCluster } from "./valkey/inspectCluster.ts"
 export { ClusterUnreachable } from "./valkey/readCluster.ts"
 export { AllowsNoReplica, type MoveProblem, SlotMover } from "./valkey/SlotMover.ts"
 export { ValkeyClientMissing, ValkeyCommandFailed } from "./valkey/ValkeyClient.ts"

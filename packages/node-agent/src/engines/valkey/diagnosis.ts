@@ -1,17 +1,14 @@
 /** What is known about a Valkey Cluster without a network. */
-import { Inspection } from "@coterie/rebalancer/engine/valkey"
+import { clusterReading, clusterRules, Inspection } from "@coterie/rebalancer/engine/valkey"
 import { Effect, Schema } from "effect"
 
 import type { EngineRules } from "../../runtime/engines/EngineKind.ts"
-import { clusterReading } from "./health/core/clusterReading.ts"
 import { rearrange } from "./health/core/rearrange.ts"
 
 /** The rules, and the reading of a recording. */
 export const diagnosis: EngineRules = {
-  rules: [],
+  rules: clusterRules,
   judge: (answers) =>
-    Effect.map(Schema.decodeUnknownEffect(Schema.toCodecJson(Inspection))(answers), (found) =>
-      clusterReading(found)
-    ),
+    Effect.map(Schema.decodeUnknownEffect(Schema.toCodecJson(Inspection))(answers), clusterReading),
   rearrange
 }

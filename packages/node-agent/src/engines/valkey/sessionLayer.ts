@@ -1,16 +1,20 @@
 /** The session with a Valkey Cluster. It changes nothing, and connects at its first use: an agent reads the cluster through the feature `slots`. */
-import { Inspection, layerValkey, ValkeyCluster, ValkeySurvey } from "@coterie/rebalancer/engine/valkey"
+import {
+  clusterReading,
+  inspectCluster,
+  Inspection,
+  layerValkey,
+  ValkeyCluster,
+  ValkeySurvey
+} from "@coterie/rebalancer/engine/valkey"
 import { Context, Duration, Effect, Layer, Schema, Scope } from "effect"
 
 import type { OpenOptions } from "../../runtime/engines/EngineKind.ts"
 import type { EngineProblem, EngineSession } from "../../runtime/engines/EngineSession.ts"
 import type { ValkeyConfig } from "./config.ts"
 import { valkeyConnection } from "./connection.ts"
-import { clusterReading } from "./health/core/clusterReading.ts"
 import { clusterTable } from "./health/core/clusterTable.ts"
-import type { Survey } from "./health/core/clusterView.ts"
 import { rearrange } from "./health/core/rearrange.ts"
-import { surveyCluster } from "./health/surveyCluster.ts"
 import type { MeasureSlots } from "./MeasureSlots.ts"
 import { describeShards } from "./report/describeShards.ts"
 import { shardReport } from "./report/shardReport.ts"
@@ -43,12 +47,12 @@ export const open = Effect.fnUntraced(function* (
   const connect = yield* Layer.build(
     layerValkey({ ...options, ...(lookTimeout && { timeout: lookTimeout }) })
   ).pipe(Scope.provide(yield* Effect.scope), Effect.mapError(problemOf), Effect.cached)
-  let last: Survey | undefined
+  let last: Inspection | undefined
   const session: EngineSession = {
     rearrange,
     inspect: Effect.fnUntraced(function* ({ onAnswers, readsData, timeout }) {
       last = yield* Effect.mapError(
-        surveyCluster(Context.get(yield* connect, ValkeySurvey), timeout, readsData),
+        inspectCluster(Context.get(yield* connect, ValkeySurvey), timeout, readsData),
         problemOf
       )
       onAnswers?.(Schema.encodeSync(Schema.toCodecJson(Inspection))(last))

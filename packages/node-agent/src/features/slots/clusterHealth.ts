@@ -1,9 +1,9 @@
 /** The Valkey Cluster as `store` shows it and `status` judges it, with what only an agent knows: its drains and pins. */
 import { Membership } from "@coterie/membership"
+import { clusterReading } from "@coterie/rebalancer/engine/valkey"
 import { Effect } from "effect"
 
-import { clusterReading } from "../../engines/valkey/health/core/clusterReading.ts"
-import { clusterTable } from "../../engines/valkey/health/core/clusterTable.ts"
+import { clusterTable, withMarks } from "../../engines/valkey/health/core/clusterTable.ts"
 import { rearrange } from "../../engines/valkey/health/core/rearrange.ts"
 import { reportSlotMetrics } from "../../engines/valkey/health/slotMetrics.ts"
 import { shardReport } from "../../engines/valkey/report/shardReport.ts"
@@ -48,7 +48,7 @@ export const clusterReader = Effect.map(
     label,
     rearrange,
     read: readCluster("survey").pipe(
-      Effect.map(({ found, table }) => clusterReading(found, table)),
+      Effect.map(({ found, table }) => clusterReading(withMarks(found, table))),
       Effect.provideContext(services)
     )
   })

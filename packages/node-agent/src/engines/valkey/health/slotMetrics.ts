@@ -2,7 +2,8 @@
 import { Effect, Metric } from "effect"
 
 import { isDown, rowsOf, type ShardRow } from "./core/clusterTable.ts"
-import { slotCount } from "./core/slotRanges.ts"
+
+const slotCount = 16_384
 
 const clusterUp = Metric.gauge("slots_cluster_up", {
   description: "1 while this agent can read the Valkey Cluster"

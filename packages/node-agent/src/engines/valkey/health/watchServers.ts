@@ -1,23 +1,27 @@
 /** Publishes which server this agent belongs to, and queries all servers on demand. */
 import type { Membership } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
-import { type ClusterUnreachable, ValkeyServers, ValkeySurvey } from "@coterie/rebalancer/engine/valkey"
+import { type Client, clientFor } from "@coterie/rebalancer/core/valkeyCommands"
+import {
+  type ClusterUnreachable,
+  inspectCluster,
+  type Inspection,
+  ValkeyServers,
+  ValkeySurvey
+} from "@coterie/rebalancer/engine/valkey"
 import { Context, Duration, Effect, Schedule, type Scope } from "effect"
 
 import { serverLabel } from "../../../runtime/cluster/core/labels.ts"
 import { setLabel } from "../../../runtime/cluster/memberLabels.ts"
-import type { Survey } from "./core/clusterView.ts"
-import { type Client, clientFor } from "./core/serverCommands.ts"
-import { surveyCluster } from "./surveyCluster.ts"
 
 /** What the servers say about themselves. */
 export interface ServerWatch {
   /** Begins now, and renews `recentSurvey`. */
-  readonly freshSurvey: Effect.Effect<Survey, ClusterUnreachable>
+  readonly freshSurvey: Effect.Effect<Inspection, ClusterUnreachable>
   /** At most 1 s old, plus the time that it took. */
-  readonly survey: Effect.Effect<Survey, ClusterUnreachable>
+  readonly survey: Effect.Effect<Inspection, ClusterUnreachable>
   /** At most 10 s old: every agent watches in the background, and a survey asks every server. */
-  readonly recentSurvey: Effect.Effect<Survey, ClusterUnreachable>
+  readonly recentSurvey: Effect.Effect<Inspection, ClusterUnreachable>
   /** What to do when a survey fails. */
   readonly remedy: string
   /** The command-line client that fits the servers. */
@@ -48,7 +52,7 @@ export const watchServers = Effect.fnUntraced(function* (
   const { forget, get: recentSurvey } = yield* makeSteadyCache(
     Effect.suspend(() => {
       begun += 1
-      return surveyCluster(Context.get(engine, ValkeySurvey), timeout)
+      return inspectCluster(Context.get(engine, ValkeySurvey), timeout)
     }),
     "10 seconds"
   )

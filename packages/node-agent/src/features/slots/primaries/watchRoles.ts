@@ -1,12 +1,11 @@
 /** Reads who leads each shard, and records every fail-over in the history and the events. */
 import { Membership, monotonicMillis } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
+import { clusterReading, type Inspection, readFacts } from "@coterie/rebalancer/engine/valkey"
 import { Duration, Effect, Schedule, Semaphore } from "effect"
 
 import { EngineUnavailable } from "../../../api/problems.ts"
-import { clusterReading } from "../../../engines/valkey/health/core/clusterReading.ts"
-import { clusterTable } from "../../../engines/valkey/health/core/clusterTable.ts"
-import { clusterView, type Survey } from "../../../engines/valkey/health/core/clusterView.ts"
+import { clusterTable, withMarks } from "../../../engines/valkey/health/core/clusterTable.ts"
 import { serversIn } from "../../../engines/valkey/health/core/topology.ts"
 import type { ServerWatch } from "../../../engines/valkey/health/watchServers.ts"
 import { findFailovers, type SeenFailover } from "../../../engines/valkey/primaries/core/findFailovers.ts"
@@ -56,9 +55,9 @@ export const watchRoles = Effect.fnUntraced(function* (
   const promotedAt = new Map<string, number>()
   const passedOverAt = new Map<string, number>()
   const inOrder = yield* Semaphore.make(1)
-  let last: { readonly survey?: Survey; readonly shards: ReadonlyArray<ShardRoles> } = { shards: [] }
+  let last: { readonly survey?: Inspection; readonly shards: ReadonlyArray<ShardRoles> } = { shards: [] }
 
-  const learn = Effect.fnUntraced(function* (survey: Survey) {
+  const learn = Effect.fnUntraced(function* (survey: Inspection) {
     const [agents, now] = [yield* members, yield* monotonicMillis]
     for (const [name, at] of passedOverAt) if (now - at > passOverMillis) passedOverAt.delete(name)
     const table = clusterTable(
@@ -66,8 +65,8 @@ export const watchRoles = Effect.fnUntraced(function* (
       agentMarks({ shards: survey.shards, members: agents }, yield* overrides.current)
     )
     const shards = shardRoles(
-      clusterView(survey),
-      withAgents(clusterReading(survey, table), agents, undefined),
+      readFacts(survey),
+      withAgents(clusterReading(withMarks(survey, table)), agents, undefined),
       {
         uptimeMinMillis: Duration.toMillis(settings().cooldown),
         leaving: [...passedOverAt.keys(), ...(yield* status.retiredMembers)],
@@ -105,7 +104,7 @@ export const watchRoles = Effect.fnUntraced(function* (
   } satisfies RoleWatch
 })
 
-const rolesIn = (shards: Survey["shards"]): string =>
+const rolesIn = (shards: Inspection["shards"]): string =>
   serversIn(shards)
     .map(({ server: { id, role }, shard }) => `${id} ${role} ${shard.primary} ${shard.slots > 0}`)
     .toSorted()

@@ -1,5 +1,6 @@
 /** What the diagnosis says about a recorded cluster that a test has changed. */
-import { clusterReading } from "../../../../src/engines/valkey/health/core/clusterReading.ts"
+import { clusterReading } from "@coterie/rebalancer/engine/valkey"
+
 import { diagnose, sentenceOf } from "../../../../src/runtime/engines/core/diagnose.ts"
 import { type Recorded, recorded } from "./recorded.ts"
 
@@ -14,10 +15,11 @@ export const readingAfter = (change: Change, make?: "redis-7.0.15") => {
   return clusterReading({ ...later.survey, earlier: earlier.survey })
 }
 
-/** One line for each finding. */
+/** One line for each finding. Most changes give one server a setting of its own, so the notes about that are left out. */
 export const findingsAfter = (change: Change, make?: "redis-7.0.15") =>
   diagnose(readingAfter(change, make))
     .findings.filter(({ code }) => !code.endsWith(".singlePointOfFailure"))
+    .filter(({ code, level }) => code !== "valkey.settingsDiffer" || level !== "note")
     .map((finding) => `${finding.level} ${finding.code}: ${sentenceOf(finding)}`)
     .join("\n")
 

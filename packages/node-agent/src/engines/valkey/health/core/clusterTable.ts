@@ -1,5 +1,5 @@
 /** A Valkey Cluster with all that is known about each server, as `store` shows it. */
-import type { ClusterSurvey, ServerInfo } from "@coterie/rebalancer/engine/valkey"
+import type { ClusterSurvey, Inspection, ServerInfo } from "@coterie/rebalancer/engine/valkey"
 
 import { primaryIn, type Server, type Shard } from "./topology.ts"
 
@@ -81,6 +81,21 @@ export const clusterTable = (
     }
   }
   return shards.toSorted(bySlots).map(shardRowOf)
+}
+
+/** Adds what the table knows of agents and drains, for the diagnosis. */
+export const withMarks = (inspection: Inspection, table: ReadonlyArray<ShardRow>): Inspection => {
+  const marks = table.flatMap((shard) =>
+    rowsOf(shard).map((row) => {
+      const { agents, drainedAs, id, zone } = row
+      const own =
+        row === shard.primary
+          ? { isDrained: shard.isDraining, promotedAfterDrainAs: shard.isTakenOver ? drainedAs : undefined }
+          : { isDrained: drainedAs !== undefined }
+      return [id, { agents, zone, ...own }] as const
+    })
+  )
+  return { ...inspection, marks: Object.fromEntries(marks) }
 }
 
 /** Every server of a shard, its primary first. */

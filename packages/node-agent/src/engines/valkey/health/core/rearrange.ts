@@ -4,10 +4,15 @@
  * One plan cures all hosts and zones together, so that the command for one of them does not expose another.
  */
 import type { EngineMember, EngineReading } from "@coterie/election"
+import {
+  type Client,
+  clientFor,
+  clusterCommand,
+  serverCommand
+} from "@coterie/rebalancer/core/valkeyCommands"
 
 import type { Rearrange } from "../../../../runtime/engines/core/sharedFacts.ts"
 import { type FailureDomain, majorityOf, placeOf } from "../../../../runtime/engines/core/survival.ts"
-import { type Client, clientFor, clusterCommand, serverCommand } from "./serverCommands.ts"
 
 /** For each shard, the servers that may lead it, with its primary first. */
 export type Layout = ReadonlyArray<ReadonlyArray<EngineMember>>

@@ -1,18 +1,14 @@
 /** Who leads each shard, and which replicas could take over now without making clients wait. */
 import type { EngineMember, EngineReading, ReplicaGroup } from "@coterie/election"
+import type { ClusterFacts } from "@coterie/rebalancer/engine/valkey"
 
 import { majorityOf } from "../../../../runtime/engines/core/survival.ts"
-import {
-  type Answering,
-  answers,
-  type ClusterView,
-  countOf,
-  isMarkedFailed,
-  type Server,
-  type Shard
-} from "../../health/core/clusterView.ts"
-import { mayFailOver } from "../../health/core/replicaFindings.ts"
-import { type Ranges, rangesName } from "../../health/core/slotRanges.ts"
+
+type Shard = ClusterFacts["shards"][number]
+type Server = ClusterFacts["servers"][number]
+type Answering = ClusterFacts["answering"][number]
+
+const answers = (server: Server): server is Answering => server.answer !== undefined
 
 /** A server, with its host, its zone and its other names. */
 export interface Role extends EngineMember {
@@ -34,7 +30,7 @@ export interface Replica extends Role {
 export interface ShardRoles {
   /** Its name as a group, such as `0-5460`. */
   readonly name: string
-  readonly ranges: Ranges
+  readonly ranges: Shard["ranges"]
   /** Rises with each fail-over. */
   readonly epoch: number
   readonly primary: Role
@@ -51,32 +47,32 @@ export interface AgentFacts {
   readonly promotedAgoMillis: ReadonlyMap<string, number>
 }
 
-/** The shards in the order of their slots. `reading` is made of the same survey as `view`. */
+/** The shards in the order of their slots. `reading` is made of the same survey as `cluster`. */
 export const shardRoles = (
-  view: ClusterView,
+  cluster: ClusterFacts,
   { groups, members }: EngineReading,
   facts: AgentFacts
 ): ReadonlyArray<ShardRoles> => {
   const byName = new Map(members.map((member) => [member.name, member]))
   const roleOf = ({ address, id, name }: Server): Role => ({ ...byName.get(name), id, name, address })
-  return view.shards.map((shard) => {
+  return cluster.shards.map((shard) => {
     const group = groups.find(({ leader }) => leader === shard.primary.name)
     const replicaOf = (server: Server): Replica => {
       const role = roleOf(server)
       if (!answers(server)) return { ...role, unfit: "does not answer" }
-      const reason = facts.leaving.some((name) => isNamed(role, name))
+      const reason = facts.leaving.some((leaving) => isNamed(role, leaving))
         ? "is about to stop"
         : passedOver(shard, server, facts)
       return {
         ...role,
-        unfit: unfitToLead(shard, server, group) ?? wouldLoseVote(view, shard, server, facts),
+        unfit: unfitToLead(shard, server, group) ?? wouldLoseVote(cluster, shard, server, facts),
         passedOver: reason,
         isNew: reason === justStarted
       }
     }
-    const { primary, ranges, replicas } = shard
+    const { name, primary, ranges, replicas } = shard
     return {
-      name: rangesName(ranges),
+      name,
       ranges,
       epoch: primary.node.epoch,
       primary: roleOf(primary),
@@ -102,7 +98,7 @@ const unfitToLead = ({ primary }: Shard, replica: Answering, group: ReplicaGroup
   const copy = group?.copies.find(({ member }) => member === replica.name)
   if (!answers(primary)) return "has no primary that answers"
   if (copy?.state !== "current") return "is not in sync"
-  if (!mayFailOver(replica)) return "has cluster-replica-no-failover set"
+  if (!replica.mayFailOver) return "has cluster-replica-no-failover set"
   if (!copy.canLead) return "would refuse writes"
   if (group?.candidates?.includes(replica.name) === false) return "is drained"
   // A replica ignores its own limit until it is promoted.
@@ -112,23 +108,23 @@ const unfitToLead = ({ primary }: Shard, replica: Answering, group: ReplicaGroup
     : undefined
 }
 
-const epochOf = ({ answer }: Server) => countOf(answer, "cluster_current_epoch")
+const epochOf = ({ answer }: Server) => Number(answer?.fields["cluster_current_epoch"] ?? 0)
 
 /** The primary holds writes back for 10 s if its replica asks for votes in vain. */
-const wouldLoseVote = (view: ClusterView, shard: Shard, replica: Answering, facts: AgentFacts) => {
+const wouldLoseVote = (cluster: ClusterFacts, shard: Shard, replica: Answering, facts: AgentFacts) => {
   const { primary } = shard
   const wouldVote = (voter: Server) => {
-    const seen = replica.opinions.find(({ of }) => of === voter.id)?.node
+    const seen = replica.opinions.find(({ of }) => of === voter.id)
     return (
-      seen?.primaryId === primary.id &&
-      seen.isConnected &&
-      !isMarkedFailed(seen) &&
+      seen?.node.primaryId === primary.id &&
+      seen.node.isConnected &&
+      !seen.isMarkedFailed &&
       epochOf(voter) <= epochOf(replica)
     )
   }
-  const votes = view.shards.filter((other) => wouldVote(other.primary)).length
+  const votes = cluster.shards.filter((other) => wouldVote(other.primary)).length
   const knownEpoch = primary.opinions.find(({ of }) => of === replica.id)?.node.epoch ?? 0
-  if (!wouldVote(primary) || votes < majorityOf(view.shards.length) || knownEpoch < primary.node.epoch)
+  if (!wouldVote(primary) || votes < majorityOf(cluster.shards.length) || knownEpoch < primary.node.epoch)
     return "would not get the primaries' votes yet"
   return tooSoon(shard, replica, facts)
 }
@@ -152,5 +148,5 @@ const passedOver = ({ primary }: Shard, { answer }: Answering, { uptimeMinMillis
   // An upgrade is under way, and its order is the operator's.
   if (answer.summary.version !== primary.answer?.summary.version)
     return "runs another version than its primary"
-  return 1000 * countOf(answer, "uptime_in_seconds") < uptimeMinMillis ? justStarted : undefined
+  return 1000 * Number(answer.fields["uptime_in_seconds"] ?? 0) < uptimeMinMillis ? justStarted : undefined
 }

@@ -1,10 +1,21 @@
+import { clusterReading, inspectCluster } from "@coterie/rebalancer/engine/valkey"
+import { Duration, Effect, Fiber } from "effect"
+import { TestClock } from "effect/testing"
 import { assert, describe, it } from "vitest"
 
-import { clusterReading, isInDoubt } from "../../../../../src/engines/valkey/health/core/clusterReading.ts"
 import { diagnose } from "../../../../../src/runtime/engines/core/diagnose.ts"
 import { okToStop } from "../../../../../src/runtime/engines/core/okToStop.ts"
 import { type Change, findingsAfter, forgetsA2, readingAfter } from "../afterChange.ts"
 import { type Recorded, recorded } from "../recorded.ts"
+
+const takesSecondSurvey = (survey: Recorded["survey"]) =>
+  Effect.gen(function* () {
+    const fiber = yield* Effect.forkChild(
+      inspectCluster({ take: () => Effect.succeed(survey) }, Duration.seconds(5))
+    )
+    yield* TestClock.adjust("5 seconds")
+    return (yield* Fiber.join(fiber)).earlier !== undefined
+  }).pipe(Effect.provide(TestClock.layer()), Effect.runPromise)
 
 const onRedisWith = (fields: Record<string, string>) =>
   findingsAfter((c) => c.says("a", fields), "redis-7.0.15")
@@ -30,9 +41,9 @@ describe.each(["valkey-9.1.0", "redis-7.0.15"] as const)("a healthy cluster of %
   const { survey } = recorded(make)
   const reading = clusterReading(survey)
 
-  it("has no finding, and needs no second survey", () => {
+  it("has no finding, and needs no second survey", async () => {
     assert.deepStrictEqual(diagnose(reading).findings, [])
-    assert.isFalse(isInDoubt(survey))
+    assert.isFalse(await takesSecondSurvey(survey))
     assert.deepStrictEqual(
       reading.groups.map(({ name }) => name),
       ["0-5460", "5461-10922", "10923-16383", "of the primaries"]
@@ -469,10 +480,10 @@ describe("the findings about a Valkey Cluster", () => {
     assert.strictEqual(onRedisWith({ blocked_clients: "1", cmdstat_blpop: "calls=1" }), "")
   })
 
-  it("leave a state that passes a note, and ask for a second survey", () => {
+  it("leave a state that passes a note, and ask for a second survey", async () => {
     const cluster = recorded()
     cluster.unlinks("a2")
-    assert.isTrue(isInDoubt(cluster.survey))
+    assert.isTrue(await takesSecondSurvey(cluster.survey))
     const findings = clusterReading({ ...cluster.survey, earlier: recorded().survey }).findings
     assert.deepStrictEqual(
       findings.map(({ level }) => level),
@@ -512,3 +523,74 @@ describe("the findings about a Valkey Cluster", () => {
       ]
     ))
 })
+
+/** The primary `a` has been gone for this long, with a node timeout of 10 s. */
+const goneFor = (millis: number, change: Change = () => {}) =>
+  readingAfter((c, isLater) => {
+    c.server("a2").answer.settings["cluster-node-timeout"] = "10000"
+    c.dies("a", millis > 10_000 ? "fail" : "master")
+    for (const { answer, id } of c.survey.servers)
+      if (answer !== undefined)
+        c.line("a", { pingSentAt: Number(answer.fields["server_time_usec"]) / 1000 - millis }, id)
+    change(c, isLater)
+  })
+
+describe("a shard whose primary is gone", () => {
+  it.each<[string, number, Change | undefined, boolean, boolean]>([
+    ["is failing over before the node timeout", 2000, undefined, true, false],
+    ["is failing over during the election", 11_000, undefined, true, false],
+    ["is stuck long after the node timeout", 30_000, undefined, false, true],
+    [
+      "is stuck if its replica may not take over",
+      11_000,
+      (c) => c.line("a2", { flags: ["slave", "nofailover"] }),
+      false,
+      true
+    ],
+    [
+      "is not failing over if a second voter has just stopped",
+      2000,
+      (c) => c.dies("b", "master"),
+      false,
+      false
+    ]
+  ])("%s", (_, millis, change, isFailingOver, advisesPromotion) => {
+    const { findings, groups } = goneFor(millis, change)
+    assert.strictEqual(groups[0].isFailingOver === true, isFailingOver)
+    assert.strictEqual(
+      findings.some(({ code }) => code === "valkey.noFailover"),
+      advisesPromotion
+    )
+  })
+})
+
+it("tells the size and the limit of each server, and which would come back empty", () => {
+  const { groups, members } = readingAfter((c) =>
+    c.says("a2", { aof_enabled: "0" }, { usedBytes: 5, maxBytes: 1e9 })
+  )
+  assert.deepStrictEqual(members.find(({ name }) => name === "a2:6379")?.storage, {
+    usedBytes: 5,
+    limitBytes: 1e9
+  })
+  assert.deepStrictEqual(
+    groups
+      .flatMap(({ copies }) => copies.filter(({ isVolatile }) => isVolatile === true))
+      .map(({ member }) => member),
+    ["a2:6379"]
+  )
+})
+
+it.each([
+  [1, /its log says why/],
+  [2, /for lack of a right/]
+])(
+  "does not take its own denied command for one of the replica's, with %i refusals between two looks",
+  (rise, remedy) => {
+    const findings = findingsAfter((c, isLater) => {
+      c.unlinks("a2")
+      c.server("a").answer.denied = ["ACL USERS"]
+      c.says("a", { errorstat_NOPERM: `count=${isLater ? 7 + rise : 7}` })
+    })
+    assert.match(findings, remedy)
+  }
+)

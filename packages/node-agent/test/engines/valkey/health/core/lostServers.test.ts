@@ -111,7 +111,7 @@ describe("the findings about servers that are gone, have moved, or have lost the
           c.fails(id, "timedOut")
         }
       },
-      /^outage valkey.isolated: .* either down or across a network split; no fail-over helps slots \S+ and \S+, which have no copy on this side; .*$/
+      /^outage valkey.isolated: .* either down or across a network split: .*; no fail-over helps slots \S+ and \S+, which have no copy on this side$/
     ],
     [
       "a restarted server that has heard from no other",
@@ -127,7 +127,24 @@ describe("the findings about servers that are gone, have moved, or have lost the
         c.survey.entry = { address: "nat:1", answer: c.server("a").answer }
         for (const { id } of c.survey.servers) c.fails(id, "timedOut")
       },
-      /^outage valkey.wrongAddress: the server at nat:1 announces a:6379 .*cannot be reached from here either; .*cluster-announce-ip.*$/
+      /^note member.outOfReach: .*$/
+    ],
+    [
+      "one announced address that does not lead to its server, while the others do",
+      (c) => {
+        c.survey.entry = { address: "nat:1", answer: c.server("a").answer }
+        c.fails("a", "timedOut")
+      },
+      /^outage valkey.wrongAddress: the server at nat:1 announces a:6379 .*cluster-announce-ip.*$/
+    ],
+    [
+      "a dead replica, seen through a forwarded port",
+      (c) => {
+        c.survey.entry = { address: "nat:1", answer: c.server("a").answer }
+        c.dies("b2")
+        for (const { id } of c.survey.servers) c.fails(id, "timedOut")
+      },
+      /^problem member.silent: b2:6379 .*\nnote member.outOfReach: .*$/
     ],
     [
       "loopback addresses in a cluster that is asked from the network",

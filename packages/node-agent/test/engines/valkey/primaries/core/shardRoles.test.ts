@@ -1,13 +1,12 @@
+import { clusterReading, readFacts } from "@coterie/rebalancer/engine/valkey"
 import { assert, describe, it } from "vitest"
 
-import { clusterReading } from "../../../../../src/engines/valkey/health/core/clusterReading.ts"
-import { clusterView } from "../../../../../src/engines/valkey/health/core/clusterView.ts"
 import { findFailovers } from "../../../../../src/engines/valkey/primaries/core/findFailovers.ts"
 import { findShard, shardRoles } from "../../../../../src/engines/valkey/primaries/core/shardRoles.ts"
 import { type Recorded, recorded } from "../../health/recorded.ts"
 
 const rolesOf = ({ survey }: Recorded, facts = {}) =>
-  shardRoles(clusterView(survey), clusterReading(survey), {
+  shardRoles(readFacts(survey), clusterReading(survey), {
     uptimeMinMillis: 0,
     leaving: [],
     promotedAgoMillis: new Map(),

@@ -1,0 +1,173 @@
+/** A Valkey or Redis Cluster in the form that the one diagnosis reads. */
+import type { EngineMember, EngineReading, MemberSilence, ReplicaCopy, ReplicaGroup } from "@coterie/election"
+import { applyRules } from "@coterie/election/rules"
+
+import type { ClusterSurvey, Inspection } from "../ClusterSurvey.ts"
+import { mayRunElsewhere } from "./facts/addresses.ts"
+import { isCutOff, isReachedByPeers, isSuspected, lacksVoters } from "./facts/bus.ts"
+import type { ClusterFacts, ClusterServer, ClusterShard } from "./facts/ClusterFacts.ts"
+import { failoverOf } from "./facts/failover.ts"
+import { cannotWrite, replicasNeededBy, savesNothing } from "./facts/limits.ts"
+import { readFacts } from "./facts/readFacts.ts"
+import { linkOf, replicaState } from "./facts/replication.ts"
+import { answers, fieldOf, moment, namesOf, refusalOf } from "./facts/serverFacts.ts"
+import { saysClusterDown } from "./facts/slotOwners.ts"
+import { clusterRules } from "./rules/allRules.ts"
+import { adviceFor } from "./silentAdvice.ts"
+import { uncheckedIn } from "./unchecked.ts"
+
+/** Time between two looks, in ms. A replica tries to reach its primary once a second, so the second look sees the errors of at least one try. */
+export const gapMillis = 1200
+
+/** Each shard is a group, and so is the vote of the primaries. */
+export const clusterReading = (inspection: Inspection): EngineReading => {
+  const facts = readFacts(inspection)
+  const earlier = inspection.earlier && readFacts({ ...inspection.earlier, marks: inspection.marks })
+  const candidates = namesOf(facts.servers.filter(({ marks }) => marks?.isDrained !== true))
+  const voters = facts.shards.map(({ primary }) => primaryCopy(facts, primary))
+  const vote = {
+    kind: "the vote",
+    name: "of the primaries",
+    rule: "vote",
+    copies: voters,
+    candidates
+  } as const
+  return {
+    members: facts.servers.map((server) => memberOf(facts, server)),
+    groups: [
+      ...facts.shards.map((shard) => ({ ...shardGroup(facts, shard, earlier), candidates })),
+      ...(voters.length === 0 ? [] : [vote])
+    ],
+    findings: applyRules(clusterRules, facts, earlier && { facts: earlier, millisAgo: gapMillis }),
+    unchecked: uncheckedIn(facts)
+  }
+}
+
+/** Whether the survey shows a state that is normal for a moment, so that a second one must tell whether it lasts. */
+export const isInDoubt = (survey: ClusterSurvey): boolean => {
+  const facts = readFacts(survey)
+  return (
+    facts.shards.some(
+      (shard) =>
+        answers(shard.primary) &&
+        shard.replicas.some((replica) => answers(replica) && replicaState(shard, replica) !== "current")
+    ) || applyRules(clusterRules, facts).some(({ problemAfterMillis }) => problemAfterMillis === moment)
+  )
+}
+
+/** A replica that loads a full copy is not silent, and neither is a server that says why it refuses us: rules judge those. */
+const silenceOf = (server: ClusterServer): MemberSilence | undefined => {
+  const { answer, failure } = server
+  if (fieldOf(answer, "loading") === "1" && fieldOf(answer, "master_sync_in_progress") !== "1")
+    return { cause: "loading", detail: "it is reading its data from disk" }
+  return refusalOf(server) === undefined ? failure : undefined
+}
+
+const memberOf = (facts: ClusterFacts, server: ClusterServer): EngineMember => {
+  const { address, answer, id, isOutOfReach, marks, name, replicatesFrom, zone } = server
+  const silence = silenceOf(server)
+  const foundAt = answer === undefined ? replicatesFrom : address
+  return {
+    name,
+    aliases: [id, ...(marks?.agents ?? []), ...(foundAt === undefined || foundAt === name ? [] : [foundAt])],
+    ...(!id.startsWith(address) && { address: answer === undefined ? address : name }),
+    zone: zone ?? marks?.zone,
+    ...(answer && {
+      version: answer.summary.version,
+      runId: fieldOf(answer, "run_id"),
+      storage: { usedBytes: answer.summary.usedBytes, limitBytes: answer.summary.maxBytes }
+    }),
+    ...(silence && {
+      silence,
+      isReachedByPeers: isReachedByPeers(server),
+      ...(isOutOfReach && answer === undefined && { isOutOfReach }),
+      ...adviceFor(facts, server)
+    })
+  }
+}
+
+/** The state of a server that gives no usable answer; undefined if it gives one. */
+const silentState = (facts: ClusterFacts, server: ClusterServer): "down" | "unknown" | undefined => {
+  if (refusalOf(server) !== undefined) return "unknown"
+  const { cause } = silenceOf(server) ?? {}
+  if (cause === undefined) return undefined
+  if (cause !== "loading" && mayRunElsewhere(facts, server)) return "unknown"
+  if (cause === "loading" || cause === "otherCluster") return "down"
+  const isReached = isReachedByPeers(server)
+  if (answers(server) || (isReached === undefined && (cause === "login" || cause === "certificate")))
+    return "unknown"
+  // A timeout may be ours alone, so it counts once the others have marked the server too.
+  return isReached === true || (cause === "timedOut" && isReached === false && !isSuspected(server))
+    ? "unknown"
+    : "down"
+}
+
+const primaryCopy = (facts: ClusterFacts, primary: ClusterServer): ReplicaCopy => {
+  const own = isCutOff(primary) && saysClusterDown(primary) ? "cutOff" : "current"
+  const isReported = primary.isOutOfReach && !answers(primary)
+  return {
+    member: primary.name,
+    canLead: true,
+    state: isReported ? "current" : (silentState(facts, primary) ?? own)
+  }
+}
+
+const isAstray = (shard: ClusterShard, replica: ClusterServer): boolean =>
+  answers(replica) && (isCutOff(replica) || replicaState(shard, replica) === "cutOff")
+
+const wasAstray = ({ shards }: ClusterFacts, { id }: ClusterServer): boolean =>
+  shards.some((shard) => shard.replicas.some((replica) => replica.id === id && isAstray(shard, replica)))
+
+const replicaCopyState = (
+  facts: ClusterFacts,
+  shard: ClusterShard,
+  replica: ClusterServer,
+  earlier: ClusterFacts | undefined
+): ReplicaCopy["state"] => {
+  const link = replica.isOutOfReach ? linkOf(shard, replica) : undefined
+  if (link !== undefined) return link.isOnline && link.lagSeconds <= 1 ? "current" : "behind"
+  const silent = silentState(facts, replica)
+  if (silent !== undefined || !answers(replica)) return silent ?? "unknown"
+  if (!isAstray(shard, replica)) return replicaState(shard, replica)
+  // Replicas reconnect after every fail-over, and none can follow a silent primary.
+  return answers(shard.primary) && earlier !== undefined && wasAstray(earlier, replica) ? "cutOff" : "unknown"
+}
+
+const shardGroup = (
+  facts: ClusterFacts,
+  shard: ClusterShard,
+  earlier: ClusterFacts | undefined
+): ReplicaGroup => {
+  const { name, primary, replicas } = shard
+  const needed = Math.max(
+    0,
+    ...[primary, ...replicas].filter(answers).map(({ answer }) => replicasNeededBy(answer))
+  )
+  const isServedByFormer =
+    saysClusterDown(primary) &&
+    replicas.some(({ answer, node }) => node.slots.length > 0 && fieldOf(answer, "cluster_state") === "ok")
+  const leading = { ...primaryCopy(facts, primary), ...(isServedByFormer && ({ state: "unknown" } as const)) }
+  const following = replicas.map((replica) => ({
+    member: replica.name,
+    canLead:
+      replica.mayFailOver &&
+      !lacksVoters(facts, shard, replica) &&
+      !(answers(replica) && cannotWrite(replica.answer)),
+    state: replicaCopyState(facts, shard, replica, earlier),
+    ...volatility(replica)
+  }))
+  const isFailingOver =
+    leading.state === "down" && !answers(primary) && failoverOf(facts, shard)?.isUnderWay === true
+  return {
+    kind: "shard",
+    name,
+    rule: "promotion",
+    leader: primary.name,
+    copies: [{ ...leading, ...volatility(primary) }, ...following],
+    ...(needed > 0 && { copiesMin: needed + 1 }),
+    ...(isFailingOver && { isFailingOver })
+  }
+}
+
+const volatility = ({ answer }: ClusterServer): Pick<ReplicaCopy, "isVolatile"> =>
+  savesNothing(answer) ? { isVolatile: true } : {}

@@ -1,0 +1,31 @@
+/** Surveys a Valkey or Redis Cluster, twice if once leaves a doubt. */
+import { Duration, Effect } from "effect"
+
+import type { Inspection } from "./ClusterSurvey.ts"
+import { gapMillis, isInDoubt } from "./core/clusterReading.ts"
+import { withoutUnreadFields } from "./core/infoFields.ts"
+import type { ClusterUnreachable } from "./readCluster.ts"
+import type { ValkeySurvey } from "./ValkeySurvey.ts"
+
+const gap = Duration.millis(gapMillis)
+
+/** Takes what `clusterReading` judges. Returns within `timeout`, and as soon as all servers have answered if the cluster is well. */
+export const inspectCluster = Effect.fnUntraced(function* (
+  surveys: ValkeySurvey["Service"],
+  timeout: Duration.Duration,
+  countsKeys?: boolean
+): Effect.fn.Return<Inspection, ClusterUnreachable> {
+  const take = (time: Duration.Duration) =>
+    Effect.map(surveys.take(time, { countsKeys }), withoutUnreadFields)
+  const [took, earlier] = yield* Effect.timed(take(timeout))
+  const left = Duration.subtract(timeout, Duration.sum(took, gap))
+  if (!Duration.isGreaterThan(left, took) || !isInDoubt(earlier)) return earlier
+  const later = yield* take(left).pipe(
+    Effect.delay(gap),
+    Effect.orElseSucceed(() => undefined)
+  )
+  // It had less time, so its timeouts prove nothing.
+  return later === undefined || later.servers.some(({ failure }) => failure?.cause === "timedOut")
+    ? earlier
+    : { ...later, earlier }
+})
