@@ -11,6 +11,9 @@ import { makeAlarm } from "../platform/alarm.ts"
 import { monotonicMillisOf } from "../platform/monotonicMillis.ts"
 import { type StallWatcher, watchStalls } from "./stallWatch.ts"
 
+/** Probes can be 45 s apart. The loop ticks meanwhile, so that an agent can tell rest from a hang. */
+const restMillisMax = 1000
+
 /** Runs an effect beside the others. */
 export type RunFork = <A>(effect: Effect.Effect<A>) => Fiber.Fiber<A>
 
@@ -49,6 +52,7 @@ export const makeSwimDriver = (parts: DriverParts): SwimDriver => {
   const nowMillis = () => monotonicMillisOf(clock)
   let isDraining = false
   let isStopped = false
+  let tickedMillis = monotonicMillisOf(clock)
   let watcher: StallWatcher | undefined
 
   const apply = (event: SwimEvent): void => {
@@ -74,6 +78,7 @@ export const makeSwimDriver = (parts: DriverParts): SwimDriver => {
   /** A process that stalls all the time gets only late turns, and they are progress too. */
   const tick = (stalledMillis: number): void => {
     const startMillis = nowMillis()
+    tickedMillis = startMillis
     turn(stalledMillis > 0 ? { _tag: "Stalled", millis: stalledMillis } : { _tag: "Tick" })
     attempt(parts, () => parts.ticked(nowMillis() - startMillis))
   }
@@ -88,14 +93,16 @@ export const makeSwimDriver = (parts: DriverParts): SwimDriver => {
     run(Effect.ensuring(parts.drain, drained))
   }
 
+  const dueMillis = (): number => Math.min(nextDeadlineMillis(state), tickedMillis + restMillisMax)
+
   const setAlarm = (): void => {
-    if (!isDraining && !isStopped) alarm.set(nextDeadlineMillis(state))
+    if (!isDraining && !isStopped) alarm.set(dueMillis())
   }
 
   const ring = (): void => {
     const startMillis = nowMillis()
     const stalledMillis = watcher?.late(startMillis) ?? 0
-    if (stalledMillis === 0 && nextDeadlineMillis(state) > startMillis) return setAlarm()
+    if (stalledMillis === 0 && dueMillis() > startMillis) return setAlarm()
     tick(stalledMillis)
   }
   const alarm = makeAlarm(clock, ring)

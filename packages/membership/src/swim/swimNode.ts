@@ -51,7 +51,7 @@ export interface SwimNode {
   readonly report: () => void
 }
 
-/** How old the metrics may be, in ms; an agent takes a loop that they show at rest for 5 s for a dead one. */
+/** How old the metrics may be, in ms. An agent watches the loop by them. */
 const reportMillis = 3000
 
 /** Makes a node of its parts. */

@@ -27,3 +27,15 @@ it.effect("a process that stalls again and again still counts the turns of its l
     }
   }).pipe(isolated)
 )
+
+it.effect("a node that probes seldom still counts a turn of its loop every 4 s", () =>
+  Effect.gen(function* () {
+    const network = yield* makeSwimMemoryNetwork
+    yield* startSwimMember(network.layer("memory://a"), { self: "a", profile: "wan" })
+    for (let look = 0; look < 10; look++) {
+      const before = yield* turns
+      yield* TestClock.adjust("4 seconds")
+      assert.isAbove(yield* turns, before)
+    }
+  }).pipe(isolated)
+)

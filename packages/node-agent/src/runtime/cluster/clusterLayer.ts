@@ -51,5 +51,5 @@ export const clusterLayer = (config: RuntimeConfig, given: GivenTransports) =>
     })
   )
 
-/** SWIM takes a step at least every second, if only to notice that the process was stalled. */
-const swimLoop = { name: "swim", interval: Duration.seconds(1), counters: ["swim_loop_iterations_total"] }
+/** SWIM takes a step at least every second, but counts them only every 3 s. */
+const swimLoop = { name: "swim", interval: Duration.seconds(3), counters: ["swim_loop_iterations_total"] }
