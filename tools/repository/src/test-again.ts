@@ -1,13 +1,13 @@
 /**
  * Runs the failed files with real processes a second time, alone and with the same seed. A test that then passes depends on something it shouldn't,
  * most often on how busy the machine is. `test-summary.ts` names it as a bug to mend, but it does not hold up everybody's work.
- * Fails without a second run when another kind of test failed, an error was unhandled, or more than a few files failed.
+ * Fails without a second run when another kind of test failed, an error was unhandled, or more than three files failed.
  */
 import { spawnSync } from "node:child_process"
 
 import { readFirstReports, secondRun } from "./TestReport.ts"
 
-const maxFiles = 10
+const maxFiles = 3
 
 const hasRealProcesses = (file: string): boolean => /\.(e2e|integration)\.test\.ts$/.test(file)
 

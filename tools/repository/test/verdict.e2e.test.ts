@@ -90,3 +90,12 @@ it("a skip without a reason, a hook that fails and a worker that dies are red", 
   assert.include(summary, "FAILED: packages/a/test/hook.test.ts > suite\nError: no cluster")
   assert.include(summary, "UNHANDLED ERROR")
 })
+
+it("four files that would pass the second time are red", () => {
+  const files = [1, 2, 3, 4].map((index) => [
+    `e${index}.integration`,
+    failsOnce.replaceAll("failed", `f${index}`)
+  ])
+  const { lastLine, passes, summary } = ci(8, Object.fromEntries(files))
+  assert.deepStrictEqual([passes, lastLine], [[false, false], "0 passed, 4 failed, 0 skipped"], summary)
+})

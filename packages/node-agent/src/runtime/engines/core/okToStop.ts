@@ -216,14 +216,16 @@ const stoppages = (
 
 /** A member still votes while the address that it announces fails, but clients need one that works. */
 const lastAddresses = (
-  { findings, members }: EngineReading,
+  { findings, groups, members }: EngineReading,
   gone: ReadonlySet<string>
 ): ReadonlyArray<string> => {
   const isReached = ({ isOutOfReach, name, silence }: EngineMember) =>
     (isOutOfReach === true || (silence?.cause ?? "login") === "login") &&
     !findings.some((finding) => finding.cause !== undefined && finding.members.includes(name))
   const reached = members.filter(isReached).map(({ name }) => name)
-  return reached.length > 0 && reached.length < members.length && reached.every((name) => gone.has(name))
+  // Where all are reached and all stop, the groups say why not.
+  const isNews = reached.length < members.length || groups.length === 0
+  return reached.length > 0 && isNews && reached.every((name) => gone.has(name))
     ? [`clients can connect only to ${fewOf(reached)}`]
     : []
 }
