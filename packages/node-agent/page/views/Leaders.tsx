@@ -1,6 +1,7 @@
 /** Where each group's leader sits, what a write costs there and at every other place, and why it stays. */
 import { useRef, useState } from "preact/hooks"
 
+import { sizeOf } from "../../src/core/shortBytes.ts"
 import type { ExplainGroupReport } from "../../src/features/locality/responses.ts"
 import { mayLead, nameOf, placementOf } from "../cluster/placement.ts"
 import { type Group, type Replica, type Status, useMembers, type useStore } from "../cluster/readings.ts"
@@ -125,6 +126,7 @@ const Places = ({ group, status, store }: LeadersProps & { readonly group: Group
   const path = `v1/explain/group?group=${encodeURIComponent(group.group)}`
   const why = useReading<ExplainGroupReport>(status.locality === undefined ? undefined : path, 5000)
   const zones = new Map(useMembers().data?.members.map(({ id, zone }) => [id, zone]))
+  const sizes = new Map(store.data?.members?.map(({ name, storage }) => [name, sizeOf(storage)]))
   return (
     <Card
       title={
@@ -139,7 +141,7 @@ const Places = ({ group, status, store }: LeadersProps & { readonly group: Group
         of={`replicas of ${group.group}`}
         rows={group.replicas.toSorted((a, b) => byName(nameOf(a), nameOf(b)))}
         keyOf={({ id }) => id}
-        columns={placeColumns(group, zones, status.locality?.mode === "act")}
+        columns={placeColumns(group, { zones, sizes }, status.locality?.mode === "act")}
       />
       {why.data !== undefined &&
         why.failure === undefined &&
@@ -177,7 +179,7 @@ const Cost = ({
 
 const placeColumns = (
   group: Group,
-  zones: ReadonlyMap<string, string | undefined>,
+  { sizes, zones }: Readonly<Record<"sizes" | "zones", ReadonlyMap<string, string | undefined>>>,
   agentsAct: boolean
 ): ReadonlyArray<Column<Replica>> => {
   const { best, isFar, leader } = placementOf(group)
@@ -203,6 +205,12 @@ const placeColumns = (
       kind: "minor",
       when: group.replicas.some((replica) => zones.get(nameOf(replica)) !== undefined),
       cell: (replica) => <Name>{zones.get(nameOf(replica)) ?? ""}</Name>
+    },
+    {
+      title: "Size",
+      kind: "minor",
+      when: group.replicas.some(({ id }) => sizes.get(id) !== undefined),
+      cell: ({ id }) => sizes.get(id)
     },
     {
       title: "Expected write if it leads",

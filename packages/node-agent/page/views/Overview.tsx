@@ -1,4 +1,7 @@
 /** The verdict, the leaders' places, and the nodes. */
+import type { Finding, Unchecked } from "@coterie/election"
+
+import { bySentence } from "../../src/runtime/engines/core/sentencesOf.ts"
 import { nameOf, placementOf } from "../cluster/placement.ts"
 import { type Group, type Status, useShards, useStore } from "../cluster/readings.ts"
 import {
@@ -31,21 +34,30 @@ export const Overview = ({ status }: { readonly status: Status }) => {
   const leaders = (groups.length > 0 || status.backend !== undefined) && (
     <Leaders status={status} store={store} />
   )
+  const findings = bySentence(listWith(status.findings, "code"))
+  const draw = (text: string) => {
+    const finding = findings.get(text)
+    return finding === undefined ? sentence(text) : <Found finding={finding} />
+  }
+  const unchecked = listWith(status.unchecked, "needs")
+  const limits = unchecked.filter(({ isLimit }) => isLimit === true)
   const pausedUntil = status.decided?.pausedUntil
   return (
     <>
-      <Verdict tone={tone} headline={headline} facts={factsOf(status)} problems={problems}>
+      <Verdict tone={tone} headline={headline} facts={factsOf(status)} problems={problems} draw={draw}>
         {pausedUntil !== undefined && <Paused until={pausedUntil} />}
         {status.notes?.map((note) => (
           <Note key={note} tone="info">
-            {sentence(note)}
+            {draw(note)}
           </Note>
         ))}
-        {listWith(status.unchecked, "needs").map(({ needs, what }) => (
-          <Note key={what} tone="idle">
-            Not checked: {what}. That needs {needs}.
-          </Note>
-        ))}
+        {unchecked.filter(({ isLimit }) => isLimit !== true).map(uncheckedNote)}
+        {limits.length > 0 && (
+          <details>
+            <summary>What is never checked</summary>
+            {limits.map(uncheckedNote)}
+          </details>
+        )}
       </Verdict>
       {isShowroom ? (
         <div class="pair wider-first">
@@ -68,6 +80,24 @@ export const Overview = ({ status }: { readonly status: Status }) => {
     </>
   )
 }
+
+/** One line for what is wrong, and the remedy below it. */
+const Found = ({ finding: { code, command, remedy, summary } }: { readonly finding: Finding }) => (
+  <>
+    {sentence(summary)} <span class="why">[{code}]</span>
+    {(remedy ?? command) !== undefined && <br />}
+    {remedy !== undefined && (
+      <span class="why">{command === undefined ? sentence(remedy) : `${remedy}: `}</span>
+    )}
+    {command !== undefined && <code>{command}</code>}
+  </>
+)
+
+const uncheckedNote = ({ needs, what }: Unchecked) => (
+  <Note key={what} tone="idle">
+    Not checked: {what}. That needs {needs}.
+  </Note>
+)
 
 /** A user's feature may have taken the field's name for something else. */
 const listWith = <Item extends object>(

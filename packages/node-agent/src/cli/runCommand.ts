@@ -27,6 +27,13 @@ export const watch = Flag.String("watch").pipe(
   Flag.optional
 )
 
+/** Has a command print the limits of the diagnosis too. */
+export const verbose = Flag.Boolean("verbose").pipe(
+  Flag.withDescription("Also print the details, and what is never checked"),
+  Flag.withDefault(false),
+  Flag.withoutNegation
+)
+
 /** Shows something once, or again and again. */
 export const showing = <Module, A, E, R>(
   every: Option.Option<Duration.Duration>,

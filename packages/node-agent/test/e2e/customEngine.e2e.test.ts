@@ -35,7 +35,7 @@ it(
       losses: [{ name: "127.0.0.1", loses: ["shard all"] }],
       okToStop: { isOk: true, members: ["b"] }
     })
-    expect((await coterie("check", a)).stdout).toMatch(/^a .* shard all +1 current$/m)
+    expect((await coterie("check", a)).stdout).toMatch(/^a .* (leader|primary) +current/m)
     expect(await coterie("check", a, "--without=127.0.0.1")).toMatchObject({
       code: 4,
       stdout: expect.stringMatching(/stop a, b and c\n.*shard all would stop/)

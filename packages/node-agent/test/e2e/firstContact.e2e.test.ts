@@ -379,7 +379,7 @@ it("a closed port, a server that hangs and a server of another kind get one sent
     expectSentence(
       [await listen(() => {}), "--timeout", "4s"],
       3,
-      "does not answer; its process hangs, is out of file descriptors, is slower than --timeout, or waits for a quorum, as etcd does after a start; read its log, and run check at another member; if none answers, check their peer ports and peer certificates"
+      "does not answer; its process hangs, is out of file descriptors, is busy for longer than --timeout, or waits for a quorum, as etcd does after a start; read its log, and run check at another member; if none answers, check their peer ports and peer certificates"
     ),
     expectSentence(
       [await listen((socket) => socket.end("SSH-2.0-OpenSSH_9.2\r\n"))],

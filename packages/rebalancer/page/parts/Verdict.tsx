@@ -9,16 +9,18 @@ interface VerdictProps {
   readonly headline: string
   readonly facts: string
   readonly problems: ReadonlyArray<string>
+  /** Draws a problem. Default: as one sentence. */
+  readonly draw?: (problem: string) => ComponentChildren
   readonly children?: ComponentChildren
 }
 
 const problemsShown = 6
 
 /** The first thing on the page. */
-export const Verdict = ({ children, facts, headline, problems, tone }: VerdictProps) => {
+export const Verdict = ({ children, draw = sentence, facts, headline, problems, tone }: VerdictProps) => {
   const lines = [...new Set(problems)].map((problem) => (
     <Note key={problem} tone="warn">
-      {sentence(problem)}
+      {draw(problem)}
     </Note>
   ))
   return (

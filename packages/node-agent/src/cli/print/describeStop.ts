@@ -1,16 +1,19 @@
 /** Whether members may stop, as lines for people. */
 import { listed } from "../../core/listed.ts"
 import type { StopAnswer } from "../../runtime/engines/core/okToStop.ts"
-import { noteLines, problemLines } from "./describeProblems.ts"
+import { noteLines, problemLines, uncheckedLines } from "./describeProblems.ts"
 import type { Paint } from "./output.ts"
 import { printable } from "./table.ts"
 
 /** The answer, and below it the reasons. */
 export const describeStop = (
-  { isOk, members, notes, reasons }: StopAnswer,
-  paint: Paint
+  { isOk, members, notes, reasons, unchecked = [] }: StopAnswer,
+  paint: Paint,
+  isVerbose: boolean
 ): ReadonlyArray<string> => [
   `${isOk ? paint.good("ok") : paint.bad("not ok")} to stop ${printable(listed(members))}`,
-  ...problemLines(reasons.map(printable), paint),
-  ...noteLines(notes, paint)
+  ...problemLines(reasons, paint),
+  // The notes end with a sentence for each thing that was not checked.
+  ...noteLines(notes.slice(0, notes.length - unchecked.length), paint),
+  ...uncheckedLines(unchecked, paint, isVerbose)
 ]

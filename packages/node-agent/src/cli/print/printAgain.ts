@@ -20,7 +20,8 @@ export const printAgain = Effect.fnUntraced(function* <A, E, R>(
     const exit = yield* Effect.exit(Effect.provideService(show, Console.Console, keeping))
     if (Exit.isFailure(exit)) {
       const error = Cause.squash(exit.cause)
-      keep(`coterie: ${error instanceof Error ? error.message : String(error)}`)
+      const message = error instanceof Error ? error.message : String(error)
+      if (message !== "") keep(message.replace(/^/gm, "coterie: "))
     }
     // All at once, so that nothing flickers.
     yield* Console.log(`${canAnimate ? clearScreen : ""}${lines.join("\n")}`)

@@ -5,7 +5,7 @@ import { CliConfig, CliError, CliOutput, Command, GlobalFlag } from "effect/cli"
 
 import { version } from "../../version.ts"
 import type { commandLine } from "../commandLine.ts"
-import { exitCode, exitCodesHelp } from "../exit.ts"
+import { CliFailure, exitCode, exitCodesHelp } from "../exit.ts"
 import { StopSignal } from "../StopSignal.ts"
 import { listenForSignals } from "./listenForSignals.ts"
 
@@ -32,6 +32,8 @@ const exitCodeOf = <E>(exit: Exit.Exit<void, E>): Effect.Effect<number> => {
   const error = Cause.squash(cause)
   if (error instanceof CliError.ShowHelp)
     return Effect.succeed(error.errors.length === 0 ? exitCode.ok : exitCode.usage)
+  // Such a command has said it all on the standard output.
+  if (error instanceof CliFailure && error.detail === "") return Effect.succeed(error.code)
   if (Cause.hasDies(cause) || !(error instanceof Error))
     return Effect.as(Console.error(`coterie: ${Cause.pretty(cause)}`), Runtime.getErrorExitCode(error))
   // A configuration has a line for each problem: each begins like the others.
@@ -45,16 +47,31 @@ const surroundings = Layer.mergeAll(
   CliConfig.layer({ builtIns: [GlobalFlag.Help, GlobalFlag.Version, GlobalFlag.Completions] })
 )
 
+/** A pipe takes only so much at once, and `process.exit` would drop the rest. */
+const flushed = (stream: NodeJS.WriteStream): Effect.Effect<void> =>
+  Effect.callback((resume) => {
+    if (stream.writableLength === 0) resume(Effect.void)
+    else stream.write("", () => resume(Effect.void))
+  })
+
+/** A daemon that has failed must end although nobody reads its log. */
+const flushOutput = Effect.suspend(() =>
+  Effect.andThen(flushed(process.stdout), Effect.timeoutOption(flushed(process.stderr), "10 seconds"))
+)
+
 /** Runs the command line and ends the process. */
 export const runMain = (root: ReturnType<typeof commandLine>): void => {
-  // A reader that has seen enough, such as head, closes the pipe: that is no failure.
+  let code: number = exitCode.ok
+  // A reader that has seen enough, such as head, closes the pipe: that is no failure, and does not undo one.
   process.stdout.on("error", (error: NodeJS.ErrnoException) =>
-    process.exit(error.code === "EPIPE" ? exitCode.ok : exitCode.internal)
+    process.exit(error.code === "EPIPE" ? code : exitCode.internal)
   )
   const stopSignal = listenForSignals(() => fiber.interruptUnsafe())
   const fiber = Command.run(root, { version }).pipe(
     Effect.exit,
     Effect.flatMap(exitCodeOf),
+    Effect.tap((result) => Effect.sync(() => (code = result))),
+    Effect.tap(flushOutput),
     Effect.provide(Layer.merge(surroundings, Layer.succeed(StopSignal, stopSignal))),
     Effect.runFork
   )

@@ -18,6 +18,14 @@ export const etcd = defineEngine({
   address: {
     schemes: httpSchemes,
     usualPort: 2379,
+    variables: {
+      url: ["ETCDCTL_ENDPOINTS"],
+      username: ["ETCDCTL_USER"],
+      password: ["ETCDCTL_PASSWORD"],
+      ca: ["ETCDCTL_CACERT"],
+      cert: ["ETCDCTL_CERT"],
+      key: ["ETCDCTL_KEY"]
+    },
     recognize: (answer, isSecure) => (/"etcdserver"\s*:/.test(answer) ? { isSecure } : undefined),
     probe: (engine, timeout) =>
       Effect.flatMap(sessionLayer, ({ answersOverGrpc }) => answersOverGrpc(engine, timeout)),

@@ -20,6 +20,16 @@ export const nats = defineEngine({
   address: {
     schemes: { nats: { isSecure: false, port: 4222 }, tls: { isSecure: true, port: 4222 } },
     upgradesToTls: true,
+    variables: {
+      url: ["NATS_URL"],
+      username: ["NATS_USER"],
+      password: ["NATS_PASSWORD"],
+      token: ["NATS_TOKEN"],
+      credentials_file: ["NATS_CREDS"],
+      ca: ["NATS_CA"],
+      cert: ["NATS_CERT"],
+      key: ["NATS_KEY"]
+    },
     recognize,
     configFor: (url, access) => ({ url, ...access }),
     explain: ({ detail }, address) =>

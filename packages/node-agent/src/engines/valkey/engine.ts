@@ -21,6 +21,7 @@ export const valkeyKind = (measureSlots?: MeasureSlots) =>
     check: (engine) => loginProblems(engine, { isUserOptional: true }),
     address: {
       schemes: { valkey: plain, valkeys: secure, redis: plain, rediss: secure },
+      variables: { password: ["VALKEYCLI_AUTH", "REDISCLI_AUTH"] },
       recognize,
       configFor: (url, access) => ({ url, ...access }),
       explain,

@@ -1,4 +1,5 @@
 /** The route that says whether nodes may stop. */
+import { Unchecked } from "@coterie/election"
 import { Schema } from "effect"
 import { HttpApiEndpoint, HttpApiError, HttpApiGroup } from "effect/http-api"
 
@@ -21,7 +22,9 @@ export const OkToStopReport = Schema.Struct({
   /** Why not, one sentence each. */
   reasons: Schema.Array(Schema.String),
   /** What clients will notice, and what was not checked. */
-  notes: Schema.Array(Schema.String)
+  notes: Schema.Array(Schema.String),
+  /** What a yes could not take into account, as data. The last `notes` are its sentences. */
+  unchecked: Schema.optional(Schema.Array(Unchecked))
 })
 /** Whether the members may stop together. */
 export type OkToStopReport = typeof OkToStopReport.Type

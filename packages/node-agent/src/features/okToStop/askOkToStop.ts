@@ -20,7 +20,8 @@ const answerTime = Duration.seconds(15)
 /** Prints the answer, and ends with exit code 4 if it is no. */
 export const askOkToStop = Effect.fnUntraced(function* (
   selection: Selection,
-  wait: Option.Option<Duration.Duration>
+  wait: Option.Option<Duration.Duration>,
+  isVerbose: boolean
 ) {
   const time = Option.isSome(wait) ? selection.nodes.find((node) => /^\d+(ms|s|m|h)$/.test(node)) : undefined
   if (time !== undefined)
@@ -28,7 +29,7 @@ export const askOkToStop = Effect.fnUntraced(function* (
   const query = { node: selection.nodes, host: selection.hosts, zone: selection.zones }
   const read = ask(OkToStopApi, (agent) => agent.state.okToStop({ query }), answerTime)
   const report = yield* Option.isSome(wait) ? untilOk(read, wait.value) : read
-  yield* printReport(OkToStopReport, report, (paint) => describeStop(report, paint))
+  yield* printReport(OkToStopReport, report, (paint) => describeStop(report, paint, isVerbose))
   if (!report.isOk) return yield* new CliFailure({ code: exitCode.degraded, detail: "not ok to stop" })
 })
 

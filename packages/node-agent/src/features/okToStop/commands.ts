@@ -1,7 +1,7 @@
 /** The command that asks whether nodes may stop. */
 import { Argument, Command, Flag } from "effect/cli"
 
-import { asking } from "../../cli/runCommand.ts"
+import { asking, verbose } from "../../cli/runCommand.ts"
 import { durationBetween } from "../../config/configValues.ts"
 
 const place = (kind: "host" | "zone") =>
@@ -21,6 +21,7 @@ export const okToStopCommand = Command.make(
     ),
     hosts: place("host"),
     zones: place("zone"),
+    verbose,
     wait: Flag.String("wait").pipe(
       Flag.withMetavar("DURATION"),
       Flag.withOptionalValue("10m"),
@@ -31,10 +32,10 @@ export const okToStopCommand = Command.make(
       Flag.optional
     )
   },
-  ({ wait, ...selection }) =>
+  ({ verbose, wait, ...selection }) =>
     asking(
       () => import("./askOkToStop.ts"),
-      ({ askOkToStop }) => askOkToStop(selection, wait)
+      ({ askOkToStop }) => askOkToStop(selection, wait, verbose)
     )
 ).pipe(
   Command.withDescription(

@@ -1,18 +1,26 @@
 import { Effect } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 
+import { verbose, watch } from "../../cli/runCommand.ts"
 import { identifier } from "../../config/configValues.ts"
 import type { Feature } from "../../Feature.ts"
 
 const text = (name: string, metavar: string, description: string) =>
   Flag.String(name).pipe(Flag.withMetavar(metavar), Flag.withDescription(description), Flag.optional)
 
-const url = Argument.String("url").pipe(
-  Argument.withDescription("Any node of rqlite, etcd, NATS, Valkey or Redis: HOST:PORT, or a URL")
+/** Its alias is the name that etcdctl, valkey-cli and curl have for it. */
+const tlsFile = (name: string, alias: string, description: string) =>
+  text(name, "FILE", description).pipe(Flag.withAlias(alias))
+
+const urls = Argument.String("address").pipe(
+  Argument.withDescription(
+    "Any member of rqlite, etcd, NATS, Valkey or Redis: HOST:PORT, or a URL; of several, the first that works is asked"
+  ),
+  Argument.atLeast(0)
 )
 
-/** They are named after the keys of `backend`. */
-const engineFlags = {
+/** How to log in at an engine. They are named after the keys of `backend`. */
+const loginFlags = {
   username: text("username", "NAME", "User name for the engine"),
   passwordFile: text(
     "password-file",
@@ -23,23 +31,39 @@ const engineFlags = {
   systemUsername: text("system-username", "NAME", "NATS: user of the system account"),
   systemPasswordFile: text("system-password-file", "FILE", "NATS: file with that user's password"),
   systemCredentialsFile: text("system-credentials-file", "FILE", "NATS: credentials of the system account"),
-  tlsCa: text("tls-ca", "FILE", "PEM file of the authority that signed the engine's certificate"),
-  tlsCert: text("tls-cert", "FILE", "PEM file of the client certificate"),
-  tlsKey: text("tls-key", "FILE", "PEM file of its key")
+  tlsCa: tlsFile("tls-ca", "cacert", "PEM file of the authority that signed the engine's certificate"),
+  tlsCert: tlsFile("tls-cert", "cert", "PEM file of the client certificate"),
+  tlsKey: tlsFile("tls-key", "key", "PEM file of its key")
 }
 
-/** Where the engine is, and how to log in. */
-export type EngineFlags = Command.Command.Config.Infer<typeof engineFlags>
+/** How to log in at an engine. */
+export type LoginFlags = Command.Command.Config.Infer<typeof loginFlags>
 
 const checkFlags = {
-  url: Argument.optional(url),
-  ...engineFlags,
+  urls,
+  config: text(
+    "config",
+    "FILE",
+    "An agent's configuration, for the address, login and TLS that no flag gives"
+  ).pipe(Flag.withAlias("c")),
+  ...loginFlags,
   without: Flag.String("without").pipe(
     Flag.withMetavar("NODE"),
     Flag.withDescription(
       "Say whether this member, host or zone may stop now: exit code 0 for yes, 4 for no; may be repeated"
     ),
     Flag.atLeast(0)
+  ),
+  ignore: Flag.String("ignore").pipe(
+    Flag.withMetavar("CODE"),
+    Flag.withDescription("Mute the findings with this code; may be repeated"),
+    Flag.atLeast(0)
+  ),
+  verbose,
+  watch,
+  format: Flag.Literals("format", ["nagios", "prometheus"]).pipe(
+    Flag.withDescription("Print for a monitoring system; nagios also has that convention's exit codes"),
+    Flag.optional
   ),
   save: text("save", "FILE", "Also write what the members answered to this file, without passwords or data"),
   from: text("from", "FILE", "Judge a file that --save wrote, with no network")
@@ -68,8 +92,8 @@ const folder = Flag.String("folder").pipe(
 )
 
 const initFlags = {
-  url,
-  ...engineFlags,
+  urls,
+  ...loginFlags,
   folder,
   allowsReplace: Flag.Boolean("allow-replace").pipe(
     Flag.withDescription("Let the agents change members, for replace and decommission"),

@@ -5,7 +5,7 @@ import { Context, Duration, Effect } from "effect"
 
 import { noteLines } from "../../cli/print/describeProblems.ts"
 import type { Paint } from "../../cli/print/output.ts"
-import { fewOf } from "../../core/listed.ts"
+import { fewOf, plural } from "../../core/listed.ts"
 import { clusterTable } from "../../engines/valkey/health/core/clusterTable.ts"
 import type { ClusterServices, Inspected } from "../../engines/valkey/MeasureSlots.ts"
 import { describeShards } from "../../engines/valkey/report/describeShards.ts"
@@ -36,10 +36,9 @@ export const measureSlots = Effect.fnUntraced(function* ({ connect, survey, ...l
         )
   return {
     fields: { shards, ...(plan && { plan }) },
-    lines: (paint) => [
-      ...describeShards(shards, paint),
-      ...(plan === undefined ? [] : ["", ...planLines(plan, paint)])
-    ],
+    lines: (paint) => describeShards(shards, paint),
+    gain: plan && gainOf(plan),
+    details: (paint) => (plan === undefined ? [] : ["", ...planLines(plan, paint)]),
     unmeasured
   } satisfies CheckSection
 })
@@ -76,6 +75,14 @@ const measurePlan = Effect.fnUntraced(function* (
     ]
   }
 })
+
+const gainOf = ({ balance, moves }: Plan): string | undefined => {
+  const [worst] = balance.toSorted((a, b) => b.before - b.after - (a.before - a.after))
+  const slots = moves.reduce((sum, { count }) => sum + count, 0)
+  return worst === undefined || slots === 0
+    ? undefined
+    : `moving ${plural(slots, "slot")} would take the busiest server from ${Math.round(100 * worst.before)} % of its fair share (${worst.load}) to ${Math.round(100 * worst.after)} %; --verbose shows the plan`
+}
 
 /** A kind of load of which no node has much is 0 %, and the plan ignores it. Neither an obstacle nor a hot node is a fault of the engine, so they are notes. */
 const planLines = (

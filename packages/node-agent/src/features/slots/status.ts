@@ -2,7 +2,7 @@
 import { Schema } from "effect"
 
 import { fewOf } from "../../core/listed.ts"
-import { shortBytes } from "../../engines/valkey/core/shortBytes.ts"
+import { shortBytes } from "../../core/shortBytes.ts"
 import { rowsOf, type ShardRow } from "../../engines/valkey/health/core/clusterTable.ts"
 import { statusField } from "../../runtime/status/StatusField.ts"
 

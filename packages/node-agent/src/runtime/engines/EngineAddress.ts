@@ -25,12 +25,27 @@ export interface InitAdvice {
   readonly command: string
 }
 
+/**
+ * The environment variables of the engine's own tool, by the key that they stand for; the first that is set counts. `url` may list several
+ * addresses with commas, and `username` may be "user:password".
+ */
+export type EngineVariables = Partial<
+  Readonly<
+    Record<
+      "ca" | "cert" | "credentials_file" | "key" | "password" | "token" | "url" | "username",
+      ReadonlyArray<string>
+    >
+  >
+>
+
 /** The addresses of one kind of engine. */
 export interface EngineAddress<Values = object> {
   /** Its URL schemes, each with its default port. The first plain and the first secure one are written into URLs. */
   readonly schemes: Readonly<Record<string, { readonly isSecure: boolean; readonly port: number }>>
   /** The port of most installations, for sentences. Default: that of the first scheme. */
   readonly usualPort?: number
+  /** They apply where the flags give nothing. */
+  readonly variables?: EngineVariables
   /** Its servers greet in plain text, and then switch to TLS by themselves. */
   readonly upgradesToTls?: boolean
   /**

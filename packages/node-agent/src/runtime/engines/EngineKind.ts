@@ -1,5 +1,5 @@
 /** The port of an engine: all that the agent and its commands know about one value of `backend.kind`. */
-import type { ConsensusGroups, EngineReading, GroupMembers } from "@coterie/election"
+import type { ConsensusGroups, EngineReading, Finding, GroupMembers } from "@coterie/election"
 import type { RuleInfo } from "@coterie/election/rules"
 import type { Duration, Effect, Layer, Schema, Scope } from "effect"
 
@@ -20,7 +20,8 @@ export interface OpenOptions {
 export interface StoreField<S extends Schema.Codec<unknown, unknown> = Schema.Codec<unknown, unknown>> {
   readonly name: string
   readonly schema: S
-  lines(value: S["Type"], paint: Paint): ReadonlyArray<string>
+  /** `findings` are those of the same report. */
+  lines(value: S["Type"], paint: Paint, findings?: ReadonlyArray<Finding>): ReadonlyArray<string>
 }
 
 /** What an engine knows without a network. */

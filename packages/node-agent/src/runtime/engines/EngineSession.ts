@@ -35,6 +35,10 @@ export interface CheckSection {
   readonly fields: Readonly<Record<string, unknown>>
   /** Printed in place of the list of members. */
   lines(paint: Paint): ReadonlyArray<string>
+  /** One line about what the agents could gain; absent if there is nothing. */
+  readonly gain?: string | undefined
+  /** Printed below `lines` with `--verbose`. */
+  details?(paint: Paint): ReadonlyArray<string>
   /** What could not be measured from here, and why. */
   readonly unmeasured: ReadonlyArray<string>
 }

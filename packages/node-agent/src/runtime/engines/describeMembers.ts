@@ -1,11 +1,12 @@
 /** An engine's members as lines for people. */
-import type { EngineMember, ReplicaGroup, SilenceCause } from "@coterie/election"
+import type { EngineMember, ReplicaCopy, ReplicaGroup, SilenceCause } from "@coterie/election"
 
 import type { Paint } from "../../cli/print/output.ts"
 import { tableLines } from "../../cli/print/table.ts"
-import { groupNames } from "./core/survival.ts"
+import { sizeOf } from "../../core/shortBytes.ts"
 
-const none = "-"
+/** A column of the table, by its heading. One without any cell is left out. */
+export type MemberColumns = Readonly<Record<string, (member: EngineMember) => string | undefined>>
 
 /** Causes of silence under which something does answer at the member's address. */
 const wrongAnswers: Readonly<Partial<Record<SilenceCause, string>>> = {
@@ -14,38 +15,54 @@ const wrongAnswers: Readonly<Partial<Record<SilenceCause, string>>> = {
   loading: "loading"
 }
 
-/** One line for each member, with its part in the `groups` if there are any; nothing without members. */
+const answerOf = ({ isOutOfReach, silence }: EngineMember, paint: Paint): string => {
+  if (silence === undefined) return paint.good("yes")
+  return isOutOfReach === true ? "not from here" : paint.bad(wrongAnswers[silence.cause] ?? "no")
+}
+
+/** One line for each member; nothing without members. `more` adds columns. */
 export const describeMembers = (
   members: ReadonlyArray<EngineMember>,
   paint: Paint,
-  groups: ReadonlyArray<ReplicaGroup> = []
-): ReadonlyArray<string> =>
-  members.length === 0
+  more: MemberColumns = {}
+): ReadonlyArray<string> => {
+  const all: MemberColumns = {
+    MEMBER: ({ name }) => name,
+    ADDRESS: ({ address, name }) => (address === name ? undefined : address),
+    ANSWERS: (member) => answerOf(member, paint),
+    ...more,
+    SIZE: ({ storage }) => sizeOf(storage),
+    ZONE: ({ zone }) => zone,
+    VERSION: ({ version }) => version
+  }
+  const columns = Object.entries(all).filter(([, cell]) =>
+    members.some((member) => cell(member) !== undefined)
+  )
+  return members.length === 0
     ? []
     : tableLines(
-        [
-          "MEMBER",
-          "ADDRESS",
-          "ANSWERS",
-          "ZONE",
-          "VERSION",
-          ...(groups.length === 0 ? [] : ["LEADS", "COPIES"])
-        ].map(paint.strong),
-        members.map(({ address, name, silence, version, zone }) => [
-          name,
-          address ?? none,
-          silence === undefined ? paint.good("yes") : paint.bad(wrongAnswers[silence.cause] ?? "no"),
-          zone ?? none,
-          version ?? none,
-          ...(groups.length === 0 ? [] : partOf(name, groups))
-        ])
+        columns.map(([heading]) => paint.strong(heading)),
+        members.map((member) => columns.map(([, cell]) => cell(member) ?? "-"))
       )
+}
 
-/** What the member leads, and its copies by state, such as "2 current, 1 behind". */
-const partOf = (name: string, groups: ReadonlyArray<ReplicaGroup>): ReadonlyArray<string> => {
-  const own = groups.flatMap(({ copies }) => copies.filter(({ member }) => member === name))
-  const counts = [...Map.groupBy(own, ({ state }) => state)].map(
-    ([state, same]) => `${same.length} ${state === "cutOff" ? "cut off" : state}`
+/** The state of a copy in a table. */
+export const stateOf = ({ state }: Pick<ReplicaCopy, "state">): string =>
+  state === "cutOff" ? "cut off" : state
+
+/** How many of the groups each member leads, and its copies by state, such as "2 current, 1 behind". */
+export const groupCounts = (groups: ReadonlyArray<ReplicaGroup>): MemberColumns => {
+  const led = Map.groupBy(groups, ({ leader }) => leader)
+  const held = Map.groupBy(
+    groups.flatMap(({ copies }) => copies),
+    ({ member }) => member
   )
-  return [groupNames(groups.filter(({ leader }) => leader === name)) || none, counts.join(", ") || none]
+  return {
+    LEADS: ({ name }) =>
+      groups.length === 0 ? undefined : `${led.get(name)?.length ?? 0} of ${groups.length}`,
+    COPIES: ({ name }) =>
+      [...Map.groupBy(held.get(name) ?? [], stateOf)]
+        .map(([state, same]) => `${same.length} ${state}`)
+        .join(", ") || undefined
+  }
 }

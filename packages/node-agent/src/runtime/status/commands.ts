@@ -1,7 +1,7 @@
 /** The command that shows the status. */
 import { Command, Flag } from "effect/cli"
 
-import { showing, watch } from "../../cli/runCommand.ts"
+import { showing, verbose, watch } from "../../cli/runCommand.ts"
 import type { Feature } from "../../Feature.ts"
 import { statusFieldsOf } from "./StatusField.ts"
 
@@ -14,12 +14,13 @@ export const statusCommand = (features: ReadonlyArray<Feature>) =>
         Flag.withDescription("Exit code 4 unless the status is ok"),
         Flag.optional
       ),
+      verbose,
       watch
     },
-    ({ failOn, watch }) =>
+    ({ failOn, verbose, watch }) =>
       showing(
         watch,
         () => import("./showStatus.ts"),
-        ({ showStatus }) => showStatus(statusFieldsOf(features), failOn)
+        ({ showStatus }) => showStatus(statusFieldsOf(features), failOn, verbose)
       )
   ).pipe(Command.withDescription("The agent at a glance, and every problem with its remedy"))

@@ -14,11 +14,12 @@ import { featureLines, type StatusField } from "./StatusField.ts"
 /** `coterie status`: fails with exit code 4 when `failOn` is given and the agent is not well. */
 export const showStatus = Effect.fnUntraced(function* (
   fields: ReadonlyArray<StatusField>,
-  failOn: Option.Option<"degraded">
+  failOn: Option.Option<"degraded">,
+  isVerbose: boolean
 ) {
   const schema = statusSchema(fields)
   const status = yield* ask(statusApi(schema), (agent) => agent.state.status())
-  yield* printReport(schema, status, (paint) => describeStatus(fields, status, paint))
+  yield* printReport(schema, status, (paint) => describeStatus(fields, status, paint, isVerbose))
   if (Option.isSome(failOn) && status.status !== "ok")
     return yield* new CliFailure({ code: exitCode.degraded, detail: `the agent is ${status.status}` })
 })
@@ -27,12 +28,14 @@ export const showStatus = Effect.fnUntraced(function* (
 export const describeStatus = (
   fields: ReadonlyArray<StatusField>,
   report: StatusReport,
-  paint: Paint
+  paint: Paint,
+  isVerbose = false
 ): ReadonlyArray<string> => {
   const { election, membership } = report
   const counts = (["alive", "suspect", "dead", "left"] as const)
     .filter((state) => state === "alive" || membership[state] > 0)
     .map((state) => `${membership[state]} ${state}`)
+  const findings = isTaken(fields, "findings") ? [] : report.findings
   return [
     ...fieldLines({
       status: report.status === "ok" ? paint.good("ok") : paint.bad(report.status),
@@ -44,8 +47,8 @@ export const describeStatus = (
         `${leaderName(election.leader, election.isLeader)}, term ${election.term}, quorum ${describeQuorum(election.quorum)}`,
       ...Object.fromEntries(featureLines(fields, report).map(({ label, text }) => [label, text]))
     }),
-    ...problemLines(report.problems, paint),
-    ...noteLines(report.notes, paint),
-    ...uncheckedLines(isTaken(fields, "unchecked") ? [] : report.unchecked, paint)
+    ...problemLines(report.problems, paint, findings),
+    ...noteLines(report.notes, paint, findings),
+    ...uncheckedLines(isTaken(fields, "unchecked") ? [] : report.unchecked, paint, isVerbose)
   ]
 }

@@ -1,14 +1,13 @@
 import type { EngineReading } from "@coterie/election"
 import { assert, it } from "@effect/vitest"
 
-import type { Paint } from "../../../src/cli/print/output.ts"
+import { plain } from "../../../src/cli/print/output.ts"
 import { defineEngine } from "../../../src/compose.ts"
 import { builtInEngines } from "../../../src/engines/builtIn.ts"
-import type { CheckReport } from "../../../src/features/setup/check/CheckReport.ts"
 import { describeCheck } from "../../../src/features/setup/check/describeCheck.ts"
 import { unfindable } from "../../../src/features/setup/core/target.ts"
-import { diagnose } from "../../../src/runtime/engines/core/diagnose.ts"
 import { answerStop, selectionOf } from "../../../src/runtime/engines/core/okToStop.ts"
+import { checked } from "../../support/checkReports.ts"
 
 const onHosts = (...hosts: ReadonlyArray<string>): EngineReading => {
   const members = hosts.map((host, index) => ({ name: `n${index + 1}`, host, zone: "east" }))
@@ -17,29 +16,21 @@ const onHosts = (...hosts: ReadonlyArray<string>): EngineReading => {
   return { members, groups: [group], findings: [], unchecked: [] }
 }
 
-const printed = (reading: EngineReading, more: Partial<CheckReport> = {}): string => {
-  const { findings, losses, verdict: status } = diagnose(reading)
-  const empty = { problems: [], notes: [], unchecked: [], unmeasured: [], groups: [] }
-  const { members } = reading
-  const report: CheckReport = {
-    schema: "check/v1",
-    engine: "e",
-    url: "u",
-    status,
-    findings,
-    losses,
-    members,
-    ...empty,
-    ...more
-  }
-  const paint = { good: String, bad: String, strong: String, weak: String } as unknown as Paint
-  return describeCheck(report, { reading, section: undefined, title: "e" }, paint).join("\n")
+const printed = (reading: EngineReading, options = {}): string => {
+  const { report, view } = checked(reading, options)
+  return describeCheck(report, view, plain).join("\n")
 }
 
+const healthy = {
+  ...onHosts("h1", "h2", "h3"),
+  members: ["1", "2", "3"].map((n) => ({ name: `n${n}`, host: `h${n}`, zone: `z${n}` }))
+}
+const limit = { what: "your own requests", needs: "their errors", isLimit: true }
+
 it("check says which losses are survived, who leads, and the state of the copies", () => {
-  const text = printed(onHosts("h1", "h2", "h3"))
-  assert.include(text, "It survives the loss of any one host.")
-  assert.match(text, /^n1 .* group all +1 current$/m)
+  const text = printed(healthy)
+  assert.include(text, "It survives the loss of any one host or zone.")
+  assert.match(text, /^n1 +yes +leader +current /m)
   assert.notInclude(printed(onHosts("h1", "h1", "h1")), "survives")
 })
 
@@ -55,17 +46,96 @@ it("check's table agrees with its diagnosis about the leader, and about copies w
   const reading = onHosts("h1", "h2", "h3")
   Object.assign(reading.groups[0].copies[1], { state: "behind" })
   Object.assign(reading.groups[0].copies[2], { state: "cutOff" })
+  assert.match(printed(reading, { groups }), /n1 .* leader .*\nn2 .* voter +behind .*\nn3 .* voter +cut off /)
+})
+
+it("with --without, the answer comes first, and takes the place of the table", () => {
+  const text = printed({ ...healthy, unchecked: [limit] }, { groups, without: ["n2"] })
+  assert.strictEqual(text, "ok to stop n2\n\ne at u: ok")
+})
+
+const streams = (count: number) =>
+  Array.from({ length: count }, (_, index) => ({
+    ...structuredClone(healthy.groups[0]),
+    kind: "stream",
+    name: `S${index}`
+  }))
+
+it("a healthy cluster takes its table and three more lines, however many groups would gain", () => {
+  const gaining = streams(500).map(({ name }, index) => ({
+    group: name,
+    replicas,
+    gain: { verdict: "betterLeader", leader: `n${2 + (index % 2)}`, savesMs: index }
+  }))
+  const lines = printed({ ...healthy, groups: streams(500), unchecked: [limit] }, { groups: gaining }).split(
+    "\n"
+  )
+  assert.lengthOf(lines, 4 + 3)
+  assert.match(lines[3], /^n1 +yes +500 of 500 +500 current/)
+  assert.match(lines[6], /^group S499: with n3 as the leader.*499 more groups would gain too$/)
+})
+
+it("of many groups, the table shows those in trouble, the leaderless first", () => {
+  const many = streams(100)
+  for (const group of many.slice(10, 30)) group.copies[2].state = "cutOff"
+  Object.assign(many[99], { leader: undefined, isFailingOver: true })
+  const text = printed({ ...healthy, groups: many })
+  assert.match(text, /^e at u: degraded, with an outage; it is about to fail over by itself\n/)
   assert.match(
-    printed(reading, { groups }),
-    /n1 +leader .* 0 .*\n +n2 +voter .* behind .*\n +n3 +voter .* cut off /
+    text,
+    /COPIES\nstream S99 +failing over .*\nstream S10 +n1 +n1 current, n2 current, n3 cut off\n/
+  )
+  assert.include(text, "and 16 more groups in trouble")
+  assert.notInclude(text, "stream S0 ")
+  assert.include(printed({ ...healthy, groups: many }, { isVerbose: true }), "stream S0 ")
+})
+
+it("shows the size of the data against its limit", () => {
+  const storage = [{ usedBytes: 3 << 20, limitBytes: 2 ** 31 }, { usedBytes: 1024 }]
+  const members = healthy.members.map((member, index) => ({ ...member, storage: storage[index] }))
+  assert.match(printed({ ...healthy, members }), /n1 .* 3MiB of 2GiB .*\nn2 .* 1KiB .*\nn3 .* - /)
+})
+
+it("lists what is never checked only with --verbose", () => {
+  const reading = { ...healthy, unchecked: [limit, { what: "the disks", needs: "the system account" }] }
+  const unchecked = (options) => printed(reading, options).match(/(?<=^not checked: )[^;]*/gm)
+  assert.deepStrictEqual(unchecked({}), ["the disks"])
+  assert.deepStrictEqual(unchecked({ isVerbose: true }), ["your own requests", "the disks"])
+  assert.deepStrictEqual(unchecked({ without: ["n2"] }), ["the disks"])
+  assert.lengthOf(checked(reading).report.unchecked, 2)
+})
+
+const full = { code: "e.full", level: "problem", members: ["n2"], summary: "n2 is full" }
+
+it("a finding has one line with its code, and its remedy and command below", () => {
+  const findings = [{ ...full, remedy: "make room", command: "e compact\u001b[2J" }]
+  assert.deepStrictEqual(
+    printed({ ...healthy, findings })
+      .split("\n")
+      .slice(0, 5),
+    ["e at u: degraded", "! n2 is full [e.full]", "  make room:", "    e compact·[2J", ""]
   )
 })
 
-it("with --without, the answer takes the place of the table", () => {
-  const okToStop = { isOk: true, members: ["n2"], reasons: [], notes: [] }
-  const text = printed(onHosts("h1", "h2", "h3"), { groups, okToStop })
-  assert.include(text, "ok to stop n2")
-  assert.notInclude(text, "REPLICA")
+it("the verdict counts what is muted, and muting makes no stop safe", () => {
+  const reading = { ...healthy, findings: [{ ...full, impairs: "copy" }] }
+  const text = printed(reading, { muted: ["e.full"] })
+  assert.match(text, /^e at u: ok; 1 finding muted\nMEMBER/)
+  assert.match(printed(reading, { muted: ["e.full"], without: ["n3"] }), /^not ok to stop n3/)
+})
+
+it("members that cannot be reached from here leave the verdict open, unless a problem is known", () => {
+  const unseen = { silence: { cause: "refused", detail: "" }, isOutOfReach: true }
+  const reading = {
+    ...healthy,
+    members: healthy.members.map((one, index) => ({ ...one, ...(index > 0 && unseen) }))
+  }
+  const text = printed(reading)
+  assert.match(text, /^e at u: unknown\nnote: n2 and n3 cannot be reached from here/)
+  assert.match(text, /^n2 +not from here +voter +current/m)
+  assert.notMatch(text, /^!|survives|Next/m)
+  assert.isFalse(checked(reading, { without: ["n2"] }).report.okToStop.isOk)
+  assert.strictEqual(checked({ ...reading, findings: [full] }).report.status, "degraded")
 })
 
 it.each([

@@ -10,7 +10,8 @@ import { builtInEngines } from "../../../src/engines/builtIn.ts"
 import { explainTls } from "../../../src/features/setup/contact/identify.ts"
 import { agentPlaces, type Member } from "../../../src/features/setup/core/agentPlaces.ts"
 import { boundsOf, findGain, writeTime } from "../../../src/features/setup/core/gain.ts"
-import { findableKinds, parseTarget } from "../../../src/features/setup/core/target.ts"
+import { findableKinds, parseTarget, splitAddresses } from "../../../src/features/setup/core/target.ts"
+import { setVariables } from "../../../src/features/setup/core/variables.ts"
 import { configText } from "../../../src/features/setup/init/configText.ts"
 import { isLocal } from "../../../src/features/setup/init/findMembers.ts"
 import { writeAll } from "../../../src/features/setup/init/writeAll.ts"
@@ -167,3 +168,24 @@ it.each([
 ])("%s blames the certificate of the right side", (code, words) =>
   expect(explainTls({ address: "h:1" }, code)).toContain(words)
 )
+
+it.for([
+  ["a:1, b:2,", ["a:1", "b:2"]],
+  ["https://a:1,https://[::1]:2", ["https://a:1", "https://[::1]:2"]],
+  ["nats://u:1,b@a:1,nats://u:1,b@b:2", ["nats://u:1,b@a:1", "nats://u:1,b@b:2"]],
+  ["tls://u:p@a:1,b:2", ["tls://u:p@a:1", "tls://u:p@b:2"]]
+] as const)("the list %s has the addresses %j", ([text, addresses]) =>
+  expect(splitAddresses(text)).toEqual(addresses)
+)
+
+it.for([
+  [{ USER: "root:a:b" }, { username: "root", password: "a:b" }],
+  [
+    { USER: "root", OLD: "b", NEW: "a" },
+    { username: "root", password: "a" }
+  ],
+  [{ USER: "", OLD: "b", NEW: "" }, { password: "b" }]
+] as const)("the variables %j give %j", ([environment, values]) => {
+  const set = setVariables({ username: ["USER"], password: ["NEW", "OLD"] }, environment)
+  expect(Object.fromEntries(Object.entries(set).map(([key, { value }]) => [key, value]))).toEqual(values)
+})

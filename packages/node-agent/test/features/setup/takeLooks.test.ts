@@ -36,6 +36,13 @@ const refusing = (problemAfterMillis: number, summary = "n3 refuses") => ({
 const cut = { ...refusing(30_000), findings: [{ ...refusing(30_000).findings[0], impairs: "link" }] }
 const withCopy = (n3: string) =>
   readingOf(membersOn("a", "b", "c"), groupOf("db", { n1: "current", n2: "current", n3 }))
+const behindWith = (name: string) =>
+  readingOf(
+    membersOn("a", "b", "c"),
+    ...["a", "b"].map((one) =>
+      groupOf(one, { n1: "current", n2: "current", n3: one === name ? "behind" : "current" })
+    )
+  )
 
 it.effect.each([
   { when: "a brief state passes", looks: [refusing(10_000), withCopy("current")], verdict: "ok" },
@@ -45,6 +52,11 @@ it.effect.each([
     when: "a brief state lasts in another form",
     looks: [refusing(10_000), refusing(10_000, "n3 tries again")],
     verdict: "degraded"
+  },
+  {
+    when: "a member is behind with another group at each look",
+    looks: [behindWith("a"), behindWith("b")],
+    verdict: "ok"
   },
   { when: "two members connect", looks: [cut, withCopy("current")], verdict: "ok" },
   { when: "two members stay without a connection", looks: [cut, cut], verdict: "degraded" },

@@ -1,7 +1,7 @@
 /** A Valkey Cluster as lines for people. */
 import type { Paint } from "../../../cli/print/output.ts"
 import { tableLines } from "../../../cli/print/table.ts"
-import { shortBytes } from "../core/shortBytes.ts"
+import { shortBytes } from "../../../core/shortBytes.ts"
 import type { ValkeyServerReport, ValkeyShardReport } from "./responses.ts"
 
 const none = "-"

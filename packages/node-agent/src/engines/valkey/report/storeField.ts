@@ -8,9 +8,9 @@ import { ValkeyReport } from "./responses.ts"
 export const valkeyStoreField: StoreField<typeof ValkeyReport> = {
   name: "valkey",
   schema: ValkeyReport,
-  lines: ({ notes, problems, shards }, paint) => [
+  lines: ({ notes, problems, shards }, paint, findings) => [
     ...(shards.length === 0 ? [] : describeShards(shards, paint)),
-    ...problemLines(problems, paint),
-    ...noteLines(notes, paint)
+    ...problemLines(problems, paint, findings),
+    ...noteLines(notes, paint, findings)
   ]
 }

@@ -6,6 +6,7 @@ import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { problemLines } from "../../../cli/print/describeProblems.ts"
 import { note, type Paint, printReport } from "../../../cli/print/output.ts"
 import { shortDuration, shortMillis, tableLines } from "../../../cli/print/table.ts"
+import { sizeOf } from "../../../core/shortBytes.ts"
 import { sentencesOf } from "../../../runtime/engines/core/sentencesOf.ts"
 import { describeMembers } from "../../../runtime/engines/describeMembers.ts"
 import type { StoreField } from "../../../runtime/engines/EngineKind.ts"
@@ -31,13 +32,13 @@ const describeStore = (
   const { findings = [], groups, members = [] } = report
   const own = fields.flatMap((field) => {
     const value: unknown = Reflect.get(report, field.name)
-    return value === undefined ? [] : field.lines(value, paint)
+    return value === undefined ? [] : field.lines(value, paint, findings)
   })
-  const replicas = groups.length === 0 ? [] : describeReplicas(groups, paint)
+  const replicas = groups.length === 0 ? [] : describeReplicas(groups, members, paint)
   if (own.length > 0) return replicas.length === 0 ? own : [...replicas, "", ...own]
   return [
     ...(groups.length === 0 ? describeMembers(members, paint) : replicas),
-    ...problemLines(sentencesOf(findings).problems, paint)
+    ...problemLines(sentencesOf(findings).problems, paint, findings)
   ]
 }
 
@@ -73,16 +74,36 @@ export const describeHistory = ({ changes }: HistoryReport, paint: Paint): Reado
     ])
   )
 
-/** One line for each replica. The column BEHIND is there if an agent tracks the age of its replica. */
-const describeReplicas = (groups: StoreReport["groups"], paint: Paint): ReadonlyArray<string> => {
+/** One line for each replica. The column BEHIND is there if an agent tracks the age of its replica, and SIZE if each member holds one group. */
+const describeReplicas = (
+  groups: StoreReport["groups"],
+  members: NonNullable<StoreReport["members"]>,
+  paint: Paint
+): ReadonlyArray<string> => {
   const hasAges = groups.some(({ replicas }) => replicas.some(({ stalenessMs }) => stalenessMs !== undefined))
   const behind = hasAges ? ["BEHIND"] : []
+  const sizes = new Map(members.map((member) => [member.name, sizeOf(member.storage)]))
+  const size = groups.length === 1 && members.some(({ storage }) => storage !== undefined) ? ["SIZE"] : []
   return tableLines(
-    ["GROUP", "REPLICA", "ROLE", "ANSWERS", "POSITION", "LAG", ...behind, "WRITE", "VERSION", "AGENT"].map(
-      paint.strong
-    ),
+    [
+      "GROUP",
+      "REPLICA",
+      "ROLE",
+      "ANSWERS",
+      "POSITION",
+      "LAG",
+      ...behind,
+      "WRITE",
+      "VERSION",
+      "AGENT",
+      ...size
+    ].map(paint.strong),
     groups.flatMap(({ group, replicas }) =>
-      replicas.map((replica, index) => [index === 0 ? group : "", ...replicaRow(replica, hasAges, paint)])
+      replicas.map((replica, index) => [
+        index === 0 ? group : "",
+        ...replicaRow(replica, hasAges, paint),
+        ...size.map(() => sizes.get(replica.id) ?? none)
+      ])
     )
   )
 }

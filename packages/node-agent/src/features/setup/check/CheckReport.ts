@@ -38,11 +38,14 @@ export const CheckReport = Schema.StructWithRest(
     /** Its `backend.kind`. */
     engine: Schema.String,
     url: Schema.String,
-    status: Schema.Literals(["ok", "degraded"]),
+    /** `unknown` when no problem is known, but members cannot be reached from here. */
+    status: Schema.Literals(["ok", "degraded", "unknown"]),
     problems: Sentences,
     notes: Sentences,
     /** The same as data, the worst first. */
     findings: Schema.Array(Finding),
+    /** The findings that `--ignore` or the configuration mutes. */
+    muted: Schema.optional(Schema.Array(Finding)),
     /** What the verdict could not take into account, and what that needs. */
     unchecked: Schema.Array(Unchecked),
     /** What could not be measured from here, and why. */
@@ -53,7 +56,13 @@ export const CheckReport = Schema.StructWithRest(
     groups: Schema.Array(Group),
     /** With `--without`: whether those members may stop now. */
     okToStop: Schema.optional(
-      Schema.Struct({ isOk: Schema.Boolean, members: Sentences, reasons: Sentences, notes: Sentences })
+      Schema.Struct({
+        isOk: Schema.Boolean,
+        members: Sentences,
+        reasons: Sentences,
+        notes: Sentences,
+        unchecked: Schema.optional(Schema.Array(Unchecked))
+      })
     )
   }),
   [Schema.Record(Schema.String, Schema.Unknown)]

@@ -46,6 +46,8 @@ export const Recording = Schema.Struct({
     Schema.Struct({
       fields: Schema.Record(Schema.String, Schema.Unknown),
       lines: Schema.Array(Schema.String),
+      gain: Schema.optional(Schema.String),
+      details: Schema.optional(Schema.Array(Schema.String)),
       unmeasured: Schema.Array(Schema.String)
     })
   )

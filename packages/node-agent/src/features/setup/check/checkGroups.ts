@@ -1,8 +1,10 @@
 /** The groups of an engine as its nodes show them, and what another leader would gain. */
 import type { EngineReading, Finding } from "@coterie/election"
+import { applyRules } from "@coterie/election/rules"
 
 import { fewOf } from "../../../core/listed.ts"
 import { diagnose } from "../../../runtime/engines/core/diagnose.ts"
+import { unreadable } from "../../../runtime/engines/core/rules/reading.ts"
 import { isPartialView } from "../../../runtime/engines/core/survival.ts"
 import type { EngineKind } from "../../../runtime/engines/EngineKind.ts"
 import { type GroupView, viewGroups } from "../../groups/core/groupView.ts"
@@ -12,6 +14,7 @@ import type { NodeSurvey } from "../contact/NodeSurvey.ts"
 import { boundsOf, type Distances, findGain, writeTime } from "../core/gain.ts"
 import { usualPort } from "../core/target.ts"
 import type { CheckedGroup } from "./CheckReport.ts"
+import { checkRules } from "./core/rules.ts"
 
 /** The engine, and the member that was asked first. */
 export interface Source {
@@ -56,7 +59,13 @@ export const checkGroups = (
   const reading = inspected ?? readingOf(source, views, isMute ? unread : [])
   const notes = isMute
     ? unlisted(source, nodes, inspected)
-    : [...notesOn(views, nodes), ...peerPortNotes(source, views, nodes)]
+    : applyRules(checkRules, {
+        title: source.kind.title,
+        usualPort: usualPort(source.kind),
+        url: source.url,
+        nodes,
+        views
+      })
   return {
     reading: { ...reading, findings: [...reading.findings, ...notes] },
     groups,
@@ -88,17 +97,12 @@ const unlisted = (
   inspected !== undefined &&
   diagnose(inspected).verdict === "ok" &&
   nodes.every(({ problem }) => problem?.kind === "TimedOut")
-    ? [
-        {
-          code: "engine.unreadable",
-          level: "problem",
-          members: [],
-          cause: "timedOut",
-          summary: `no node of ${kind.title} lists its groups in time`,
-          remedy:
-            "read the nodes' logs for a group that does not answer; if there are thousands, raise --timeout"
-        }
-      ]
+    ? unreadable({
+        cause: "timedOut",
+        summary: `no node of ${kind.title} lists its groups in time`,
+        remedy:
+          "read the nodes' logs for a group that does not answer; if there are thousands, raise --timeout"
+      })
     : []
 
 /** `mute` nodes answer, but no node shows a group. */
@@ -112,7 +116,7 @@ const readingOf = (
   const summary = `${kind.title} shows none of its groups on ${fewOf(members)}, as happens without a quorum`
   return {
     ...reading,
-    findings: members.length === 0 ? [] : [{ code: "engine.unreadable", level: "outage", members, summary }]
+    findings: members.length === 0 ? [] : unreadable({ level: "outage", members, summary })
   }
 }
 
@@ -139,7 +143,9 @@ const healthsOf = (
       ? (health ?? { answers: false })
       : { answers: false, detail }
   }
-  const isPartial = inspected !== undefined && isPartialView(inspected)
+  const isPartial =
+    inspected !== undefined &&
+    (isPartialView(inspected) || inspected.members.some(({ isOutOfReach }) => isOutOfReach === true))
   return new Map(
     views.flatMap(({ leader, replicas }) => {
       const voters = replicas.filter(({ role }) => role !== "nonVoter")
@@ -186,48 +192,6 @@ const groupReport = ({ group, leader, replicas, term }: GroupView, distances: Di
     }),
     gain: leader === undefined ? { verdict: "unknown" } : findGain(leader, voters, distances)
   }
-}
-
-const note = (code: string, summary: string): Finding => ({ code, level: "note", members: [], summary })
-
-const notesOn = (
-  views: ReadonlyArray<GroupView>,
-  nodes: ReadonlyArray<NodeSurvey>
-): ReadonlyArray<Finding> => {
-  const found = fewOf(nodes.map(({ name }) => name))
-  if (views.length === 0)
-    return [
-      note(
-        "check.noGroups",
-        `found ${found}; this login sees no group with several replicas, so there is no leader to place yet`
-      )
-    ]
-  return views.every(({ replicas }) => replicas.filter(({ role }) => role !== "nonVoter").length === 1)
-    ? [
-        note(
-          "check.oneVoter",
-          "there is only one voter, so leadership has nowhere to go; if you expected more, run check at another member too"
-        )
-      ]
-    : []
-}
-
-/** An engine may answer some requests at the port for its replication too, as etcd does. */
-const peerPortNotes = (
-  { kind, url }: Source,
-  views: ReadonlyArray<GroupView>,
-  nodes: ReadonlyArray<NodeSurvey>
-): ReadonlyArray<Finding> => {
-  const address = url.replace(/^.*:\/\//, "")
-  return nodes.every((node) => node.url !== url) &&
-    views.some(({ replicas }) => replicas.some((replica) => replica.address === address))
-    ? [
-        note(
-          "check.peerPort",
-          `${address} is the port for ${kind.title}'s peers; clients and agents use another one, usually ${usualPort(kind)}`
-        )
-      ]
-    : []
 }
 
 const whyUnknown = ({ hasSystemLogin, kind }: Source): string => {

@@ -7,6 +7,7 @@ import {
   type DiagnoseOptions,
   type EngineDiagnosis
 } from "../../../runtime/engines/core/diagnose.ts"
+import { unreadable } from "../../../runtime/engines/core/rules/reading.ts"
 import type { EngineProblem } from "../../../runtime/engines/EngineSession.ts"
 import { checkGroups, type Source } from "./checkGroups.ts"
 import type { CheckedGroup } from "./CheckReport.ts"
@@ -29,14 +30,23 @@ export type JudgeOptions = Source & Omit<DiagnoseOptions, "ageOf" | "ifGone">
 /** Judges the last look. A note that was pending at the first look and is still there has lasted. */
 export const judgeLooks = (looks: readonly [Look, ...Array<Look>], options: JudgeOptions): Judgement => {
   const [firstLook, ...later] = looks
-  const first = judge(firstLook, options, [])
+  const first = judgeLook(firstLook, options)
   if (later.length === 0 && !needsSecondLook(first.diagnosis)) return first
   // Where a second look was needed and none could be taken, nothing shows that a pending state has passed.
-  return judge(later.at(-1) ?? firstLook, options, first.diagnosis.findings.filter(isPending).map(findingKey))
+  const last = see(later.at(-1) ?? firstLook, options)
+  const pending = new Set(first.diagnosis.findings.filter(isPending).map(findingKey))
+  return judge(
+    last,
+    options,
+    (finding) =>
+      pending.has(findingKey(finding)) &&
+      (finding.code !== "copy.behind" || staysBehind(first.reading, last.reading, finding))
+  )
 }
 
 /** Judges one look as it stands, with nothing taken to have lasted. */
-export const judgeLook = (look: Look, options: JudgeOptions): Judgement => judge(look, options, [])
+export const judgeLook = (look: Look, options: JudgeOptions): Judgement =>
+  judge(see(look, options), options, () => false)
 
 /** Whether the verdict rests on states that may pass by themselves. */
 export const needsSecondLook = ({ findings }: EngineDiagnosis): boolean => {
@@ -60,11 +70,22 @@ const briefMillis = 30_000
 const isPending = ({ cause, code, level, problemAfterMillis = Infinity }: Finding): boolean =>
   level === "note" && (code === "copy.behind" || cause !== undefined || problemAfterMillis <= briefMillis)
 
-const judge = (look: Look, options: JudgeOptions, lasting: ReadonlyArray<string>): Judgement => {
-  const seen = see(look, options)
+/** A member that is behind with other groups than before has moved on. */
+const staysBehind = (before: EngineReading, now: EngineReading, { members }: Finding): boolean => {
+  const behindIn = ({ groups }: EngineReading) =>
+    groups
+      .filter(({ copies }) =>
+        copies.some(({ member, state }) => state === "behind" && members.includes(member))
+      )
+      .map(({ kind, name }) => `${kind} ${name}`)
+  const earlier = new Set(behindIn(before))
+  return behindIn(now).some((group) => earlier.has(group))
+}
+
+const judge = (seen: Seen, options: JudgeOptions, hasLasted: (finding: Finding) => boolean): Judgement => {
   const diagnosis = diagnose(seen.reading, {
     ...options,
-    ageOf: (finding) => (lasting.includes(findingKey(finding)) ? Infinity : 0),
+    ageOf: (finding) => (hasLasted(finding) ? Infinity : 0),
     ifGone: (member) => `remove ${member} from the cluster`
   })
   return { ...seen, diagnosis }
@@ -87,6 +108,6 @@ const uninspected = (reading: EngineReading, { detail }: EngineProblem): EngineR
   const summary = `the health of the members cannot be read: ${detail}`
   return {
     ...reading,
-    findings: [...reading.findings, { code: "engine.unreadable", level: "outage", members: [], summary }]
+    findings: [...reading.findings, ...unreadable({ level: "outage", summary })]
   }
 }

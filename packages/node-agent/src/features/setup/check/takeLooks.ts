@@ -16,22 +16,24 @@ const secondLookDelay = Duration.seconds(2)
 export const takeLooks = Effect.fnUntraced(function* (
   contact: Contact,
   session: EngineSession,
-  options: JudgeOptions
+  options: JudgeOptions & { readonly keepsAnswers?: boolean | undefined }
 ): Effect.fn.Return<readonly [Look, ...Array<Look>], CliFailure, Scope.Scope> {
-  const [took, first] = yield* Effect.timed(takeLook(contact, session))
+  const look = takeLook(contact, session, options.keepsAnswers === true)
+  const [took, first] = yield* Effect.timed(look)
   const { diagnosis } = judgeLook(first, options)
   const needed = Duration.sum(secondLookDelay, Duration.times(took, diagnosis.verdict === "ok" ? 1 : 2))
   if (!needsSecondLook(diagnosis) || Duration.isLessThan(yield* timeLeft(contact), needed)) return [first]
-  const second = yield* Effect.result(Effect.delay(takeLook(contact, session), secondLookDelay))
+  const second = yield* Effect.result(Effect.delay(look, secondLookDelay))
   return Result.isSuccess(second) ? [first, second.success] : [first]
 })
 
 const takeLook = Effect.fnUntraced(function* (
   contact: Contact,
-  session: EngineSession
+  session: EngineSession,
+  keepsAnswers: boolean
 ): Effect.fn.Return<Look, CliFailure, Scope.Scope> {
   const { groups } = session
-  const inspect = inspectInTime(contact, session)
+  const inspect = inspectInTime(contact, session, keepsAnswers)
   if (groups === undefined) {
     const look = yield* Effect.mapError(inspect, (problem) => explainProblem(contact, problem))
     if (look !== undefined) return look
@@ -67,13 +69,14 @@ const takeLook = Effect.fnUntraced(function* (
 /** With a short `--timeout`, the members still get most of it. */
 const inspectInTime = Effect.fnUntraced(function* (
   contact: Contact,
-  { inspect, inspectTimeout = usualInspectTimeout }: EngineSession
+  { inspect, inspectTimeout = usualInspectTimeout }: EngineSession,
+  keepsAnswers: boolean
 ) {
   if (inspect === undefined) return undefined
   const most = Duration.times(yield* timeLeft(contact), 0.8)
   const timeout = Duration.min(most, Duration.max(contact.timeout, inspectTimeout))
   let answers: unknown
-  const onAnswers = (given: unknown) => void (answers = given)
+  const onAnswers = keepsAnswers ? (given: unknown) => void (answers = given) : undefined
   const reading = yield* inTime(contact, inspect({ timeout, readsData: true, onAnswers }), Duration.infinity)
   return { answers, reading }
 })

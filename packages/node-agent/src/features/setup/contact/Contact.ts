@@ -22,6 +22,8 @@ export interface Contact {
   readonly timeout: Duration.Duration
   /** When the last request must have ended, by `monotonicMillis`. */
   readonly deadlineMillis: number
+  /** For the standard error output: what was taken from a file or a variable, and which addresses were skipped. */
+  readonly remarks: ReadonlyArray<string>
 }
 
 /** The time until the deadline. */

@@ -14,6 +14,8 @@ interface Heard {
   /** The system's code if the connection failed; `ETIMEDOUT` when the time was over. */
   readonly error: string | undefined
   readonly isConnected: boolean
+  /** The handshake of TLS succeeded. */
+  readonly isEncrypted: boolean
 }
 
 interface Call {
@@ -24,7 +26,9 @@ interface Call {
 
 const answerLengthMax = 262_144
 
-const listen = Effect.fnUntraced(function* ({ host, port }: Target, { timeout, request, tls }: Call) {
+const speaksHttp = ({ address }: FindableKind): boolean => "http" in address.schemes
+
+const listen = Effect.fnUntraced(function* ({ host, port, scheme }: Target, { timeout, request, tls }: Call) {
   const socket = yield* Effect.acquireRelease(
     Effect.sync((): Socket =>
       tls
@@ -38,11 +42,13 @@ const listen = Effect.fnUntraced(function* ({ host, port }: Target, { timeout, r
   const end = (error?: string) => void Deferred.doneUnsafe(ended, Effect.succeed(error))
   let answer = ""
   let isConnected = false
+  let isEncrypted = false
   socket.setEncoding("utf8")
   socket.on("connect", () => {
     isConnected = true
     connected.openUnsafe()
   })
+  socket.on("secureConnect", () => (isEncrypted = true))
   socket.on("data", (chunk: string) => {
     answer += chunk
     if (isEnough(answer) || answer.length > answerLengthMax) end()
@@ -52,14 +58,15 @@ const listen = Effect.fnUntraced(function* ({ host, port }: Target, { timeout, r
   yield* Effect.gen(function* () {
     const [roundTrip] = yield* Effect.timed(connected.await)
     // A server such as NATS speaks first, and would log our request as an error.
-    if (!tls) yield* Effect.sleep(100 + 2 * Duration.toMillis(roundTrip))
+    if (!tls && scheme?.kinds.every(speaksHttp) !== true)
+      yield* Effect.sleep(20 + 2 * Duration.toMillis(roundTrip))
     socket.write(request)
   }).pipe(Effect.forkScoped)
   const error = yield* Effect.timeoutOrElse(Deferred.await(ended), {
     duration: timeout,
     orElse: () => Effect.succeed("ETIMEDOUT")
   })
-  const heard: Heard = { answer, error, isConnected }
+  const heard: Heard = { answer, error, isConnected, isEncrypted }
   return heard
 }, Effect.scoped)
 
@@ -94,9 +101,11 @@ export const identify = Effect.fnUntraced(function* (
     const server = recognize(kinds, heard.answer, isSecure)
     if (server !== undefined) return server
     attempts.push({ ...heard, isSecure })
+    if (isStalled(heard)) break
   }
   const isSecure = attempts.some(
-    (attempt) => attempt.isSecure && !/^(ERR_SSL|ETIMEDOUT|ECONNRESET)/.test(attempt.error ?? "")
+    (attempt) =>
+      isStalled(attempt) || (attempt.isSecure && !/^(ERR_SSL|ETIMEDOUT|ECONNRESET)/.test(attempt.error ?? ""))
   )
   return { kind: undefined, isSecure, failure: explainUnknownServer(target, kinds, attempts) }
 })
@@ -133,6 +142,10 @@ export const explainTls = ({ address }: Pick<Target, "address">, code = ""): str
     : undefined
 }
 
+/** The server runs and speaks TLS, so what it makes of plain text says nothing about its kind. */
+const isStalled = ({ answer, error, isEncrypted }: Heard): boolean =>
+  isEncrypted && answer === "" && error === "ETIMEDOUT"
+
 /** A server without TLS may refuse a handshake although its requests hang. */
 const isMute = ({ answer, error = "" }: Heard): boolean =>
   answer === "" && /^(ETIMEDOUT|ECONNRESET|ERR_SSL_)/.test(error)
@@ -144,9 +157,13 @@ const explainUnknownServer = (
 ): CliFailure => {
   if (attempts.some(({ answer }) => answer.includes("/openapi.json lists them")))
     return refused(`${address} is a Coterie agent, not an engine; use coterie status --endpoint ${address}`)
+  if (attempts.some(isStalled))
+    return unreachable(
+      `${address} accepts TLS but does not answer in time; it may be busy, as etcd is during a defragmentation; run check at another member, or raise --timeout`
+    )
   return attempts.every(isMute) && attempts.some(({ error }) => error === "ETIMEDOUT")
     ? unreachable(
-        `${address} accepts connections but does not answer; its process hangs, is out of file descriptors, is slower than --timeout, or waits for a quorum, as etcd does after a start; read its log, and run check at another member; if none answers, check their peer ports and peer certificates`
+        `${address} accepts connections but does not answer; its process hangs, is out of file descriptors, is busy for longer than --timeout, or waits for a quorum, as etcd does after a start; read its log, and run check at another member; if none answers, check their peer ports and peer certificates`
       )
     : refused(`${address} is not a client port of ${anyOf(kinds)}; ${usualPorts(kinds)}`)
 }

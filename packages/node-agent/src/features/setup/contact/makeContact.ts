@@ -1,73 +1,115 @@
-/** From the command line to an engine of a known kind. */
+/** From an address to an engine of a known kind, with the login and the TLS that it gets. */
 import { createSecureContext } from "node:tls"
 
-import { monotonicMillis } from "@coterie/membership"
-import { Duration, Effect, Redacted, Struct } from "effect"
+import { Effect, Redacted, Struct } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
-import { Timeout } from "../../../cli/options.ts"
-import { builtInEngines } from "../../../engines/builtIn.ts"
-import type { Feature } from "../../../Feature.ts"
+import { listed } from "../../../core/listed.ts"
 import { readTls } from "../../../runtime/engines/credentials.ts"
 import type { Access } from "../../../runtime/engines/EngineAddress.ts"
-import type { EngineKind } from "../../../runtime/engines/EngineKind.ts"
-import { engineKindsOf } from "../../../runtime/engines/Engines.ts"
-import type { EngineFlags } from "../commands.ts"
 import type { Server } from "../core/greeting.ts"
-import {
-  anyOf,
-  type FindableKind,
-  findableKinds,
-  parseTarget,
-  type Target,
-  unfindable,
-  urlOf
-} from "../core/target.ts"
+import { anyOf, type FindableKind, type Target, urlOf } from "../core/target.ts"
 import type { Contact } from "./Contact.ts"
+import { completeLogin, demandsLogin, hasLogin } from "./defaultLogin.ts"
 import { identify } from "./identify.ts"
+import type { Defaults } from "./readDefaults.ts"
+import type { Endpoints } from "./readEndpoints.ts"
 import { accessFor, readAccess } from "./readLogin.ts"
 
-/** The part of `--timeout` that requests may use. The rest is for the start of the process, and for the report. */
-const requestShare = 0.85
-
-/** The built-in engines and those of the features, by their `backend.kind`. */
-export const allKinds = (features: ReadonlyArray<Feature>): Readonly<Record<string, EngineKind>> => ({
-  ...builtInEngines,
-  ...engineKindsOf(features)
-})
-
-/** Fails with one sentence for a wrong address, flag or kind of server. */
+/** Fails with one sentence for a wrong flag or kind of server. */
 export const makeContact = Effect.fnUntraced(function* (
-  features: ReadonlyArray<Feature>,
-  flags: EngineFlags & { readonly url: string }
+  endpoints: Endpoints,
+  target: Target,
+  limits: Pick<Contact, "deadlineMillis" | "timeout">
 ) {
-  const whole = yield* Timeout
-  const deadlineMillis = (yield* monotonicMillis) + requestShare * Duration.toMillis(whole)
-  const all = allKinds(features)
-  const kinds = findableKinds(all)
-  const orUnfindable = ({ code, detail }: Pick<CliFailure, "code" | "detail">) =>
-    new CliFailure({ code, detail: detail + unfindable(all) })
-  const target = parseTarget(flags.url, kinds)
-  if (typeof target === "string") return yield* orUnfindable({ code: exitCode.usage, detail: target })
-  const given = yield* readAccess(target, flags)
-  // A server that hangs costs three requests.
-  const timeout = Duration.divideUnsafe(whole, 4)
-  const server = yield* Effect.mapError(findServer(target, kinds, { access: given, timeout }), orUnfindable)
+  const given = yield* readAccess(target, endpoints.flags)
+  const server = yield* Effect.mapError(
+    findWithAnyTls(endpoints, target, { access: given, timeout: limits.timeout }),
+    ({ code, detail }) => new CliFailure({ code, detail: detail + endpoints.unfindable })
+  )
   const wrong = whyUnfit(target, server, given)
   if (wrong !== undefined)
     return yield* new CliFailure({ code: exitCode.refused, detail: `${target.address} ${wrong}` })
   const { isSecure, kind, name } = server
-  return {
-    kind,
-    isSecure,
-    name,
-    address: target.address,
-    url: urlOf(kind, isSecure, target.address),
-    access: yield* accessFor(kind, given, target),
-    timeout,
-    deadlineMillis
-  } satisfies Contact
+  const defaults = endpoints.defaults.find((one) => one.kind.name === kind.name)
+  const tls = isSecure ? defaults?.tls : undefined
+  const { address } = target
+  const url = urlOf(kind, isSecure, address)
+  const contact = { kind, isSecure, name, address, url, access: withTls(given, tls), ...limits, remarks: [] }
+  const login = yield* chooseLogin(contact, target, defaults)
+  const taken = [
+    ...(endpoints.source === undefined ? [] : [{ what: "the address", source: endpoints.source }]),
+    ...(login.source === undefined ? [] : [{ what: "the login", source: login.source }]),
+    ...(tls === undefined ? [] : [{ what: "TLS", source: tls.source }])
+  ]
+  const using = [...Map.groupBy(taken, ({ source }) => source)].map(
+    ([source, same]) => `${listed(same.map(({ what }) => what))} from ${source}`
+  )
+  const remarks = [...(using.length === 0 ? [] : [`using ${using.join("; ")}`]), ...(login.withheld ?? [])]
+  return { ...contact, access: login.access, remarks } satisfies Contact
 })
+
+interface ChosenLogin {
+  readonly access: Access
+  /** Of a default that is sent. */
+  readonly source?: string | undefined
+  /** Why a default is not sent. */
+  readonly withheld?: ReadonlyArray<string> | undefined
+}
+
+const chooseLogin = Effect.fnUntraced(function* (
+  contact: Contact,
+  target: Target,
+  defaults: Defaults | undefined
+): Effect.fn.Return<ChosenLogin, CliFailure> {
+  const { access, isSecure, kind } = contact
+  const given = Effect.map(accessFor(kind, access, target), (fit) => ({ access: fit }))
+  const isToken = target.username !== undefined && "token" in kind.keys
+  if (defaults?.login === undefined) return yield* given
+  const { source, value } = defaults.login
+  const withheld = (why: string) => [`not using the login from ${source}, because ${target.address} ${why}`]
+  if (!isSecure && defaults.tls !== undefined)
+    return { ...(yield* given), withheld: hasLogin(access) ? [] : withheld("does not offer TLS") }
+  // A system account always demands its login.
+  const system =
+    access.system === undefined && value.system !== undefined ? { system: value.system } : undefined
+  const fromSystem = system && source
+  if (hasLogin(access) || isToken)
+    return { access: { ...(yield* given).access, ...system }, source: fromSystem }
+  if (yield* demandsLogin(contact)) return { access: yield* completeLogin(contact, defaults.login), source }
+  const isIdle = system === undefined || hasLogin(value)
+  return {
+    access: { ...Struct.omit(access, ["username"]), ...system },
+    source: fromSystem,
+    withheld: isIdle ? withheld("demands none") : []
+  }
+})
+
+/** A flag wins over the default for the same file. */
+const withTls = (given: Access, tls: Defaults["tls"]): Access =>
+  tls === undefined ? given : { ...given, tls: { ...tls.value, ...given.tls } }
+
+/** The kind is not known yet, so the TLS of each kind that the scheme allows is tried, and then that of the flags alone. */
+const findWithAnyTls = (
+  { defaults, kinds }: Endpoints,
+  target: Target,
+  { access, timeout }: Pick<Contact, "access" | "timeout">
+) =>
+  defaults
+    .filter(({ kind, tls }) => tls !== undefined && target.scheme?.kinds.includes(kind) !== false)
+    .reduceRight(
+      (otherwise, { tls }) =>
+        Effect.catch(
+          findServer(target, kinds, { access: withTls(access, tls), timeout }),
+          ({ code, detail }) => {
+            const failure = new CliFailure({ code, detail: `${detail} (with TLS from ${tls?.source})` })
+            return code === exitCode.unreachable
+              ? Effect.fail(new CliFailure({ code, detail }))
+              : Effect.mapError(otherwise, (next) => (next.code === exitCode.unreachable ? next : failure))
+          }
+        ),
+      findServer(target, kinds, { access, timeout })
+    )
 
 const findServer = Effect.fnUntraced(function* (
   target: Target,
@@ -102,21 +144,18 @@ const findServer = Effect.fnUntraced(function* (
   return assumed[0] ?? (yield* found.failure)
 })
 
-const tlsOptions = Effect.fnUntraced(
-  function* ({ tls }: Access) {
-    if (tls === undefined) return {}
-    const { key, ...rest } = yield* readTls(tls, "backend")
-    const options = { ...rest, ...(key && { key: Redacted.value(key) }) }
-    return { secureContext: yield* Effect.try(() => createSecureContext(options)) }
-  },
-  Effect.mapError(
-    () =>
-      new CliFailure({
-        code: exitCode.usage,
-        detail: "--tls-cert and --tls-key must be a certificate and its own key, without a passphrase"
-      })
-  )
-)
+const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
+
+const tlsOptions = Effect.fnUntraced(function* ({ tls }: Access) {
+  if (tls === undefined) return {}
+  const { key, ...rest } = yield* Effect.mapError(readTls(tls, "backend"), ({ detail }) => usage(detail))
+  const options = { ...rest, ...(key && { key: Redacted.value(key) }) }
+  const secureContext = yield* Effect.try({
+    try: () => createSecureContext(options),
+    catch: () => usage("--tls-cert and --tls-key must be a certificate and its own key, without a passphrase")
+  })
+  return { secureContext, rejectUnauthorized: tls.verify }
+})
 
 /** A login that was meant for TLS must never travel in plain text. */
 const whyUnfit = (

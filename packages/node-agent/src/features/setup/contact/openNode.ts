@@ -3,8 +3,6 @@ import { ConsensusGroups } from "@coterie/election"
 import { Context, Effect, Layer } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
-import { configSchema } from "../../../config/configSchema.ts"
-import { configFromCode } from "../../../config/loadConfig.ts"
 import { withDefaults } from "../../../runtime/engines/openSession.ts"
 import type { Contact } from "./Contact.ts"
 
@@ -24,7 +22,13 @@ export const openNode = Effect.fnUntraced(
 
 /** A driver may ask for the agents' cluster, and a command has none. */
 const loneCluster = Effect.gen(function* () {
-  const { startCluster } = yield* Effect.promise(() => import("../../../runtime/cluster/startCluster.ts"))
+  const [{ startCluster }, { configSchema }, { configFromCode }] = yield* Effect.promise(() =>
+    Promise.all([
+      import("../../../runtime/cluster/startCluster.ts"),
+      import("../../../config/configSchema.ts"),
+      import("../../../config/loadConfig.ts")
+    ])
+  )
   const input = {
     cluster: "check",
     node: { id: "check" },

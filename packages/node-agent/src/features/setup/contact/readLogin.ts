@@ -8,7 +8,7 @@ import { readArmoured } from "../../../config/files/readArmoured.ts"
 import { readSecret } from "../../../config/files/readSecret.ts"
 import type { Login } from "../../../config/sections/engineKeys.ts"
 import type { Access } from "../../../runtime/engines/EngineAddress.ts"
-import type { EngineFlags } from "../commands.ts"
+import type { LoginFlags } from "../commands.ts"
 import { type FindableKind, type Target, urlOf } from "../core/target.ts"
 
 const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
@@ -22,7 +22,7 @@ const pemFile = Effect.fnUntraced(function* (flag: string, file: Option.Option<s
 
 const readOne = Effect.fnUntraced(function* (
   prefix: string,
-  flags: Pick<EngineFlags, "credentialsFile" | "passwordFile" | "username">,
+  flags: Pick<LoginFlags, "credentialsFile" | "passwordFile" | "username">,
   inUrl?: Target
 ) {
   const username = Option.getOrElse(flags.username, () => inUrl?.username)
@@ -46,7 +46,7 @@ const readOne = Effect.fnUntraced(function* (
 })
 
 /** Reads the files that the flags name. A flag wins over the URL. */
-export const readAccess = Effect.fnUntraced(function* (target: Target, flags: EngineFlags) {
+export const readAccess = Effect.fnUntraced(function* (target: Target, flags: LoginFlags) {
   const system = yield* readOne("system-", {
     username: flags.systemUsername,
     passwordFile: flags.systemPasswordFile,

@@ -66,6 +66,16 @@ export interface Target {
   readonly password: string | undefined
 }
 
+/** The addresses of a list with commas. A password may hold commas too, so a login ends at the last @ before the next scheme. */
+export const splitAddresses = (text: string): ReadonlyArray<string> =>
+  text.split(/,\s*(?=[a-z]+:\/\/)/i).flatMap((part) => {
+    const [, prefix = "", hosts = ""] = /^(.*@|[a-z]+:\/\/)?(.*)$/is.exec(part.trim()) ?? []
+    return hosts
+      .split(",")
+      .filter((host, index) => index === 0 || host.trim() !== "")
+      .map((host) => prefix + host.trim())
+  })
+
 /** The target, or a sentence that repeats nothing of the text: it may hold a password. */
 export const parseTarget = (text: string, kinds: ReadonlyArray<FindableKind>): Target | string => {
   const schemes = schemesOf(kinds)

@@ -4,7 +4,7 @@ import { join } from "node:path"
 import { Effect, Option, Redacted, References, Schema } from "effect"
 
 import { noteLines } from "../../../cli/print/describeProblems.ts"
-import { type Paint, printReport } from "../../../cli/print/output.ts"
+import { note, type Paint, printReport } from "../../../cli/print/output.ts"
 import { tableLines } from "../../../cli/print/table.ts"
 import { configSchema } from "../../../config/configSchema.ts"
 import { jsonSchemaText } from "../../../config/jsonSchema.ts"
@@ -15,8 +15,9 @@ import type { Feature } from "../../../Feature.ts"
 import type { Access, InitAdvice } from "../../../runtime/engines/EngineAddress.ts"
 import { earlierState } from "../../../runtime/stateFolder.ts"
 import type { InitFlags } from "../commands.ts"
-import { makeContact } from "../contact/makeContact.ts"
+import { atAnyMember } from "../contact/atAnyMember.ts"
 import { openNode } from "../contact/openNode.ts"
+import { readEndpoints } from "../contact/readEndpoints.ts"
 import { agentPlaces } from "../core/agentPlaces.ts"
 import { configText, keysFile, schemaFile } from "./configText.ts"
 import { findMembers, isLocal } from "./findMembers.ts"
@@ -45,7 +46,9 @@ const agentsMax = 64
 /** Writes the files, and prints the next step. */
 export const runInit = Effect.fnUntraced(
   function* (features: ReadonlyArray<Feature>, flags: InitFlags) {
-    const contact = yield* makeContact(features, flags)
+    const { endpoints } = yield* readEndpoints(features, flags.urls, flags)
+    const contact = yield* atAnyMember(endpoints, Effect.succeed)
+    for (const remark of contact.remarks) yield* note(`coterie: ${remark}`)
     const { kind } = contact
     const session = yield* openNode(contact, contact.url)
     const { members, notes } = yield* findMembers(contact, session)

@@ -41,10 +41,6 @@ export const diagnose = (reading: EngineReading, options: DiagnoseOptions = {}):
   }
 }
 
-/** A finding as one line of `status` or `check`. */
-export const sentenceOf = ({ command, remedy, summary }: Finding): string =>
-  `${summary}${remedy === undefined ? "" : `; ${remedy}`}${command === undefined ? "" : `: ${command}`}`
-
 const domainLoss = ({ groups }: EngineReading, domain: FailureDomain): DomainLoss => {
   const { lost, stopped } = lossOf(groups, domain.members)
   return { ...domain, stops: stopped.map(titleOf), loses: lost.map(titleOf) }

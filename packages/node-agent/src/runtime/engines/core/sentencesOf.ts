@@ -2,7 +2,14 @@
 import type { Finding } from "@coterie/election"
 
 import { fewOf } from "../../../core/listed.ts"
-import { sentenceOf } from "./diagnose.ts"
+
+/** A finding as one sentence of a report. */
+export const sentenceOf = ({ command, remedy, summary }: Finding): string =>
+  `${summary}${remedy === undefined ? "" : `; ${remedy}`}${command === undefined ? "" : `: ${command}`}`
+
+/** The findings by the sentence that stands for each. */
+export const bySentence = (findings: ReadonlyArray<Finding>): ReadonlyMap<string, Finding> =>
+  new Map(findings.map((finding) => [sentenceOf(finding), finding]))
 
 /** Outages and problems are `problems`. A last note counts the `muted` findings. */
 export const sentencesOf = (findings: ReadonlyArray<Finding>, muted: ReadonlyArray<Finding> = []) => ({

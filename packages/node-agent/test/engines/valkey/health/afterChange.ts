@@ -1,7 +1,8 @@
 /** What the diagnosis says about a recorded cluster that a test has changed. */
 import { clusterReading } from "@coterie/rebalancer/engine/valkey"
 
-import { diagnose, sentenceOf } from "../../../../src/runtime/engines/core/diagnose.ts"
+import { diagnose } from "../../../../src/runtime/engines/core/diagnose.ts"
+import { sentenceOf } from "../../../../src/runtime/engines/core/sentencesOf.ts"
 import { type Recorded, recorded } from "./recorded.ts"
 
 /** Changes a recorded cluster. */

@@ -1,7 +1,8 @@
 import { type EngineMember, type EngineReading, SilenceCause } from "@coterie/election"
 import { assert, describe, it } from "@effect/vitest"
 
-import { diagnose, sentenceOf } from "../../../../src/runtime/engines/core/diagnose.ts"
+import { diagnose } from "../../../../src/runtime/engines/core/diagnose.ts"
+import { sentenceOf } from "../../../../src/runtime/engines/core/sentencesOf.ts"
 import { groupOf, membersOn, readingOf } from "../../../support/engineReadings.ts"
 
 const three = membersOn("a", "b", "c")

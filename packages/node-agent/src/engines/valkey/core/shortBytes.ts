@@ -1,9 +1,0 @@
-/** Sizes for people. */
-
-const units = ["B", "KiB", "MiB", "GiB", "TiB"]
-
-/** Such as "1.2GiB". */
-export const shortBytes = (bytes: number): string => {
-  const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10))
-  return `${Number((bytes / 1024 ** power).toFixed(1))}${units[power]}`
-}

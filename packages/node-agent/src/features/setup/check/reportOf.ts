@@ -1,0 +1,49 @@
+/** From a judgement to the report of `coterie check`. */
+import type { EngineReading } from "@coterie/election"
+import { Effect } from "effect"
+
+import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { answerStop, selectionOf } from "../../../runtime/engines/core/okToStop.ts"
+import { sentencesOf } from "../../../runtime/engines/core/sentencesOf.ts"
+import { placeOf } from "../../../runtime/engines/core/survival.ts"
+import type { CheckReport } from "./CheckReport.ts"
+import type { Checked } from "./gatherCheck.ts"
+
+/** Fails with exit code 2 if `without` names what the engine does not have. */
+export const reportOf = Effect.fnUntraced(function* (
+  { judgement, recording, section, title }: Omit<Checked, "kind" | "remarks">,
+  without: ReadonlyArray<string>
+): Effect.fn.Return<CheckReport, CliFailure> {
+  const { diagnosis, groups, reading, unmeasured } = judgement
+  const { findings, losses, muted, verdict } = diagnosis
+  const okToStop =
+    without.length === 0 ? undefined : answerStop([{ name: title, reading }], selectionOf(reading, without))
+  if (okToStop !== undefined && "mistake" in okToStop)
+    return yield* new CliFailure({ code: exitCode.usage, detail: `--without: ${okToStop.mistake}` })
+  const isOpen = verdict === "ok" && reading.members.some(({ isOutOfReach }) => isOutOfReach === true)
+  return {
+    // Every report has had this field; an engine with shards fills it.
+    shards: [],
+    ...section?.fields,
+    schema: "check/v1",
+    engine: recording.engine,
+    url: recording.url,
+    status: isOpen ? "unknown" : verdict,
+    ...sentencesOf(findings, muted),
+    findings,
+    muted,
+    unchecked: [...reading.unchecked, ...unknownZones(reading)],
+    unmeasured: [...unmeasured, ...(section?.unmeasured ?? [])],
+    members: reading.members,
+    losses,
+    groups,
+    okToStop
+  }
+})
+
+/** Most engines know no zones, and `check` asks no agent. */
+const unknownZones = ({ members }: EngineReading): EngineReading["unchecked"] =>
+  new Set(members.map((member) => placeOf("host", member))).size > 1 &&
+  members.some(({ silence, zone }) => silence === undefined && zone === undefined)
+    ? [{ what: "what the loss of a zone would do", needs: "agents with node.zone", isLimit: true }]
+    : []

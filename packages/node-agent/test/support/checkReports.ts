@@ -1,0 +1,16 @@
+import type { EngineReading } from "@coterie/election"
+import { Effect } from "effect"
+
+import { judgeLooks } from "../../src/features/setup/check/judgeLooks.ts"
+import { reportOf } from "../../src/features/setup/check/reportOf.ts"
+
+/** The report and the view that `check` makes of one reading. `groups` stand for what it measured. */
+export const checked = (
+  reading: EngineReading,
+  { groups = [], isVerbose = false, muted = [], section = undefined, without = [] } = {}
+) => {
+  const judgement = { ...judgeLooks([{ reading }], { kind: { title: "e" }, url: "u", muted }), groups }
+  const recording = { engine: "e", url: "u" }
+  const report = Effect.runSync(reportOf({ judgement, recording, section, title: "e" }, without))
+  return { report, view: { reading, section, title: "e", isVerbose } }
+}
