@@ -1,4 +1,4 @@
-/** Messages from a writer at one process to readers at two others, beside Socket.IO, Effect's cluster and a direct WebSocket; then 10,000 open streams. */
+/** Messages from a writer at one process to readers at two others, beside Socket.IO, Effect's cluster and a direct WebSocket; then forwarded HTTP requests, and 10,000 open streams. */
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
@@ -8,6 +8,7 @@ import { Effect } from "effect"
 
 import { CommandError } from "./CommandError.ts"
 import type { ManyOrder, ManySettings, Strain } from "./streams/manyStreamsProcess.ts"
+import { httpClients, type HttpRow, measureHttp } from "./streams/measureHttp.ts"
 import type { EndSettings, Order, Received } from "./streams/streamProcess.ts"
 import { now } from "./streams/StreamSystem.ts"
 import { streamSystems, type SystemName } from "./streams/streamSystems.ts"
@@ -33,7 +34,8 @@ export interface ManyReport {
 /** What the benchmark measures. */
 export interface StreamsReport {
   readonly rows: ReadonlyArray<StreamsRow>
-  readonly many: ManyReport
+  readonly http: ReadonlyArray<HttpRow>
+  readonly many: ManyReport | undefined
   readonly broken: ReadonlyArray<string>
 }
 
@@ -135,7 +137,7 @@ const measureMany = Effect.gen(function* () {
   return { openMillis, flowingAgainMillis, ends }
 }).pipe(Effect.scoped)
 
-/** Measures the systems whose names contain one of `systems`, or all. The scenario `many` leaves them out. */
+/** Measures the systems whose names contain one of `systems`, or all. The scenarios `http` and `many` run only those parts. */
 export const streamsBenchmark = async (options: {
   readonly rounds: number
   readonly scenarios: ReadonlyArray<string>
@@ -147,11 +149,22 @@ export const streamsBenchmark = async (options: {
   )
   if (systems.length === 0)
     throw new CommandError(`a system is a part of one of these names: ${all.join("; ")}`)
-  if (options.scenarios.some((name) => name !== "many")) throw new CommandError("the only scenario is many")
-  const rows =
-    options.scenarios.length > 0 ? [] : await Effect.runPromise(measureSystems(systems, options.rounds))
-  const many = await Effect.runPromise(measureMany)
-  return { rows, many, broken: [...behindPeers(rows), ...brokenByMany(many)] }
+  const { rounds, scenarios } = options
+  if (scenarios.some((name) => name !== "http" && name !== "many"))
+    throw new CommandError("the scenarios are http and many")
+  const runs = (scenario: string) => scenarios.length === 0 || scenarios.includes(scenario)
+  const rows = scenarios.length > 0 ? [] : await Effect.runPromise(measureSystems(systems, rounds))
+  const measuringHttp = Effect.scoped(
+    Effect.flatMap(temporaryFolder, (folder) => measureHttp(folder, rounds))
+  )
+  const http = runs("http") ? await Effect.runPromise(measuringHttp) : []
+  const many = runs("many") ? await Effect.runPromise(measureMany) : undefined
+  return {
+    rows,
+    http,
+    many,
+    broken: [...behindPeers(rows), ...(many === undefined ? [] : brokenByMany(many))]
+  }
 }
 
 const behindPeers = (rows: ReadonlyArray<StreamsRow>): ReadonlyArray<string> => {
@@ -179,19 +192,30 @@ const brokenByMany = ({ ends, flowingAgainMillis }: ManyReport): ReadonlyArray<s
 const whole = (value: number): string => Math.round(value).toLocaleString("en")
 
 /** The report for people. */
-export const streamsTables = ({ many, rows }: StreamsReport): ReadonlyArray<string> => [
-  ...(rows.length === 0
+export const streamsTables = ({ http, many, rows }: StreamsReport): ReadonlyArray<string> => [
+  ...speedTable(["messages/s, each to two readers", `p99 at ${whole(paced.perSecond)}/s`], rows),
+  ...speedTable(["forwarded requests/s", `p99 with ${httpClients} clients`], http),
+  ...(many === undefined ? [] : manyTables(many))
+]
+
+const speedTable = (
+  headings: ReadonlyArray<string>,
+  rows: ReadonlyArray<StreamsRow | HttpRow>
+): ReadonlyArray<string> =>
+  rows.length === 0
     ? []
     : [
         markdownTable(
-          ["system", "messages/s, each to two readers", `p99 at ${whole(paced.perSecond)}/s`],
+          ["system", ...headings],
           rows.map(({ p99Millis, perSecond, system }) => [
             system,
             whole(perSecond),
             `${p99Millis.toFixed(2)} ms`
           ])
         )
-      ]),
+      ]
+
+const manyTables = (many: ManyReport): ReadonlyArray<string> => [
   `${whole(manyStreams)} streams opened in ${whole(many.openMillis)} ms. All were flowing again ${whole(many.flowingAgainMillis)} ms after a SIGTERM to one of their two owners.`,
   markdownTable(
     ["process", "shards lost", "longest stall", "heap for each stream", "memory before", "with all streams"],
