@@ -114,6 +114,7 @@ describe.skipIf(!hasBrowser)("the page", { timeout: 240_000 }, () => {
     const page = await open(`http://127.0.0.1:${ops}`)
     await sees(page, "12 shards on 2 processes · 1 standby each")
     await sees(page, /shard 7 of rooms failed .*<i>broken<\/i>/)
+    await sees(page, /100% of \d+/)
     await page.getByRole("searchbox").fill("room-17")
     await page.keyboard.press("Enter")
     await sees(page, /p\d: standby, warm/)

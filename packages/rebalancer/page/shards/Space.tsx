@@ -88,6 +88,11 @@ const columnsOf = (
         )
     },
     {
+      title: "Failed calls",
+      when: processes.some(({ recentCalls }) => (recentCalls?.failed ?? 0) > 0),
+      cell: describeFailedCalls
+    },
+    {
       title: "Count",
       kind: "number minor",
       when: shards !== undefined,
@@ -115,6 +120,14 @@ const columnsOf = (
     ...measured.map(([index]) => loadColumn(dimensions, index, processes)),
     { title: "Copies", kind: "minor", when: copies !== undefined, cell: describeCopies }
   ]
+}
+
+/** Of the last minute. Rounded up, so that a single failure shows. */
+const describeFailedCalls = ({ recentCalls }: Process) => {
+  if (recentCalls === undefined) return ""
+  const { failed, handled } = recentCalls
+  const text = `${Math.ceil((100 * failed) / handled)}% of ${whole(handled)}`
+  return failed === 0 ? text : <State tone="bad">{text}</State>
 }
 
 /** Calls and CPU are the loads that processes measure by default. The units of other loads are the user's own. */

@@ -66,10 +66,12 @@ const processOf = (
   nowMillis: number
 ): ShardSpace["processes"][number] => {
   const host = space.hosts.get(run)
+  const recentCalls = host?.report?.recentCalls
   const copies = host && isStateful(space) ? describeHostCopies(state, space, host, nowMillis) : undefined
   return {
     ...standing,
     ...(host && isFailing(space, host) && { isFailing: true }),
+    ...(recentCalls && { recentCalls }),
     ...(host?.zone === undefined ? {} : { zone: host.zone }),
     ...(copies && { copies })
   }

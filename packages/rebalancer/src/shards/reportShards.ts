@@ -9,6 +9,7 @@ import { Planner } from "../Planner.ts"
 import type { ShardsOptions } from "../ShardsOptions.ts"
 import type { HostedWork } from "../standbys/hostWork.ts"
 import { makeCopiesReport } from "../standbys/reportCopies.ts"
+import { type CallSample, recentCalls } from "./core/recentCalls.ts"
 import { countCall, emptyMeter, levelAt, readMeter, summarize, withChannels } from "./core/usageMeter.ts"
 import type { ShardHost } from "./hostShards.ts"
 import { makeMeasureLoads } from "./measureLoads.ts"
@@ -17,6 +18,9 @@ import type { ShardWork } from "./shardWork.ts"
 const ownedGauge = Metric.gauge("shards_owned", { description: "Shards that this process owns" })
 const failingGauge = Metric.gauge("shards_failing", {
   description: "Shards of this process whose work keeps failing"
+})
+const failedCallsGauge = Metric.gauge("shards_failed_calls_ratio", {
+  description: "The share of the last minute's calls in which a handler of this process failed"
 })
 
 const streamsGauge = Metric.gauge("shards_streams", { description: "Streams that this process serves" })
@@ -36,20 +40,25 @@ export const reportShards = Effect.fnUntraced(function* (
   const context = yield* Effect.context()
   const owned = Metric.withAttributes(ownedGauge, { space: options.name })
   const failingNow = Metric.withAttributes(failingGauge, { space: options.name })
+  const failedCalls = Metric.withAttributes(failedCallsGauge, { space: options.name })
   const streams = Metric.withAttributes(streamsGauge, { space: options.name })
   const connections = Metric.withAttributes(connectionsGauge, { space: options.name })
   yield* Effect.addFinalizer(() =>
     Effect.sync(() => {
-      for (const gauge of [owned, failingNow, streams, connections]) Metric.removeUnsafe(gauge, context)
+      for (const gauge of [owned, failingNow, failedCalls, streams, connections])
+        Metric.removeUnsafe(gauge, context)
     })
   )
   const measure = yield* chooseMeasure(options, host, work)
   const reportCopies = copies && (yield* makeCopiesReport(options.name, copies.state))
+  const samples: Array<CallSample> = [{ handled: 0, failed: 0, atMillis: yield* monotonicMillis }]
   const report = Effect.gen(function* () {
     const shards = yield* SubscriptionRef.get(host.owned)
     const failing = work.failing()
     yield* Metric.update(owned, shards.length)
     yield* Metric.update(failingNow, failing.length)
+    const calls = recentCalls(samples, { ...work.calls, atMillis: yield* monotonicMillis })
+    yield* Metric.update(failedCalls, calls.failed / Math.max(1, calls.handled))
     const channels = work.channels()
     yield* Metric.update(
       streams,
@@ -64,6 +73,7 @@ export const reportShards = Effect.fnUntraced(function* (
       _tag: "Reported",
       report: {
         ...(usage && { usage }),
+        ...(calls.handled > 0 && { recentCalls: calls }),
         failingCount: failing.length,
         failing: failing.slice(0, failingMax),
         ...(reportCopies && { copies: yield* reportCopies() })

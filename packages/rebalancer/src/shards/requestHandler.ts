@@ -63,6 +63,8 @@ export interface RequestHandlerOptions {
   readonly isMine: () => boolean
   /** How long a handler may go on when the shard leaves, and how long it still counts as running after its caller gave up, in ms. */
   readonly handOverMillis: number
+  /** Counts the calls that end. Changed in place. */
+  readonly calls: { handled: number; failed: number }
   /** Who wants to know the compute time of a call that starts now, if anybody. */
   readonly meter: () => ((key: string, computeMillis: number) => void) | undefined
 }
@@ -227,6 +229,7 @@ const begin = (state: State, call: Call, { handler, schema }: Offer): void => {
   const account = meter && { millis: 0 }
   const finish = (reply: Reply): void => {
     if (account !== undefined) meter?.(call.attempt.key, computeMillis(account))
+    count(state, call, reply)
     end(state, call, reply)
   }
   const handle = (checked: Checked): void => {
@@ -240,6 +243,14 @@ const begin = (state: State, call: Call, { handler, schema }: Offer): void => {
   if (checked instanceof Promise) void checked.then(handle)
   else handle(checked)
   switchAccount(previous)
+}
+
+/** A handler whose caller has given up usually throws because of its signal, so it does not count. */
+const count = ({ calls }: State, { kind, onReply }: Call, reply: Reply): void => {
+  if (kind !== "call" || onReply === undefined) return
+  const hasFailed = reply._tag === "Threw" || ("code" in reply && reply.code === "invalidAnswer")
+  if (hasFailed || reply._tag === "Answered") calls.handled++
+  if (hasFailed) calls.failed++
 }
 
 const run = (

@@ -27,6 +27,7 @@ const Report = Schema.Struct({
       )
     })
   ),
+  recentCalls: Schema.optionalKey(Schema.Struct({ handled: count, failed: count })),
   failingCount: count,
   failing: Schema.Array(Schema.Struct({ shard: count, failures: count, lastError: Schema.String })),
   copies: Schema.optionalKey(

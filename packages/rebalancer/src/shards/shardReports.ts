@@ -47,6 +47,8 @@ export const ShardProcess = Schema.Struct({
   condition: Schema.Literals(["active", "draining", "suspect"]),
   /** Present while the process is unready because shards fail there or cannot be loaded, as with a broken release. */
   isFailing: Schema.optionalKey(Schema.Boolean),
+  /** How many calls its handlers ended in the last minute, and in how many of them they failed. Absent when there were none. */
+  recentCalls: Schema.optionalKey(Schema.Struct({ handled: Schema.Natural, failed: Schema.Natural })),
   /** 0 for a process that runs no shards. */
   capacity: Schema.Finite,
   /** How many shards it owns. */

@@ -17,11 +17,12 @@ import { notMine, refuse, type Send } from "../calls/Attempt.ts"
 import { followPromises } from "../calls/computeTime.ts"
 import { effectHandler } from "../calls/handlers.ts"
 import { describeThrown } from "../calls/values.ts"
+import type { CallCounts } from "../core/shards/messages.ts"
 import { type AnswerOptions, ShardLease, ShardLost, type ShardQuestion } from "../ShardLease.ts"
 import type { ShardSubscription } from "../ShardQuestion.ts"
 import { streamHandler } from "../streams/streamHandler.ts"
 import type { OpenChannels } from "./core/usageMeter.ts"
-import { RequestHandler, makeRequestHandler } from "./requestHandler.ts"
+import { RequestHandler, makeRequestHandler, type RequestHandlerOptions } from "./requestHandler.ts"
 import { WorkStarted } from "./workStart.ts"
 
 const failuresTotal = Metric.counter("shards_work_failures_total", {
@@ -82,6 +83,8 @@ export interface ShardWork {
   readonly deliver: Send
   /** Measures calls from now on. Call it at most once. */
   readonly measure: (onCall: OnCall) => void
+  /** The totals since this work was made. */
+  readonly calls: CallCounts
   readonly failing: () => ReadonlyArray<FailingShard>
   /** The shards that have streams or connections open. */
   readonly channels: () => ReadonlyArray<OpenChannels>
@@ -98,6 +101,7 @@ export const makeShardWork = Effect.fnUntraced(function* <R>(
     run: provideWork(run, yield* Effect.context<WorkNeeds<R>>()),
     handOver,
     clock: yield* Clock.Clock,
+    calls: { handled: 0, failed: 0 },
     onCall: undefined
   }
   const running = new Map<number, Running>()
@@ -147,6 +151,7 @@ export const makeShardWork = Effect.fnUntraced(function* <R>(
             ? { shard, streams: open.stream, connections: open.connection }
             : []
       ),
+    calls: context.calls,
     failing: () => [...running.values()].flatMap(({ state }) => state.failing ?? [])
   } satisfies ShardWork
 })
@@ -157,6 +162,7 @@ interface WorkContext {
   readonly run: RunShard<ShardOwn>
   readonly handOver: Duration.Duration
   readonly clock: Clock.Clock
+  readonly calls: RequestHandlerOptions["calls"]
   onCall: OnCall | undefined
 }
 
@@ -196,6 +202,7 @@ const startWork = Effect.fnUntraced(function* (context: WorkContext, grant: Gran
     clock,
     isMine: () => leftMillis() > 0,
     handOverMillis: Duration.toMillis(handOver),
+    calls: context.calls,
     meter: () => context.onCall && onCall
   })
   const untilFailure = Effect.suspend(() => run(shard)).pipe(

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { TestClock } from "effect/testing"
 
-import { ShardStreams } from "../../src/index.ts"
+import { ShardLease, ShardStreams } from "../../src/index.ts"
 import { metricsText } from "../../src/runShards/metricsText.ts"
 import { finish, makeShardsCluster, until } from "../support/shardProcesses.ts"
 
@@ -54,6 +54,28 @@ describe("what hosts report", () => {
       const [space] = yield* directory.spaces
       assert.nestedInclude(space, { "dimensions[2]": "streams", "processes[0].loads[2]": 2 })
     })
+  )
+
+  it.effect(
+    "shows the share of calls in which each process's handlers failed, for a minute, and leaves it active",
+    () =>
+      Effect.gen(function* () {
+        const cluster = yield* makeShardsCluster(["a"])
+        const handlers = { good: Effect.succeed(null), bad: Effect.die("broken"), slow: Effect.never }
+        const run = () => ShardLease.use(({ answer }) => answer(({ key }) => handlers[key]))
+        const { directory, shards } = yield* cluster.start("a", { run })
+        yield* finish(shards.ready)
+        for (const key of ["good", "bad", "bad", "bad", "slow"])
+          yield* finish(Effect.exit(shards.call(key, null, { timeout: "1 second" })))
+        yield* pass(3)
+        const [{ processes }] = yield* directory.spaces
+        assert.deepInclude(processes[0], { condition: "active", recentCalls: { handled: 4, failed: 3 } })
+        assert.notProperty(processes[0], "isFailing")
+        assert.include(metricsText(), 'coterie_shards_failed_calls_ratio{space="rooms"} 0.75')
+        yield* pass(62)
+        assert.notProperty((yield* directory.spaces)[0].processes[0], "recentCalls")
+        assert.include(metricsText(), 'coterie_shards_failed_calls_ratio{space="rooms"} 0\n')
+      })
   )
 
   it.effect("shows a shard as failing, with the count and the last error, until it has run for a while", () =>

@@ -1,6 +1,6 @@
 import { Election } from "@coterie/election"
 import { Membership, PeerCalls } from "@coterie/membership"
-import { Shards } from "@coterie/rebalancer"
+import { ShardLease, Shards } from "@coterie/rebalancer"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit, Layer, Runtime, Schedule } from "effect"
 
@@ -98,6 +98,26 @@ describe("coterie shards and coterie shard", () => {
           yield* joinRooms({ expect: 1, run: () => Effect.fail("broken") })
           yield* Effect.repeat(runAt(url)("shards"), {
             until: ({ out }) => /\nn1 +failing +4/.test(out),
+            schedule: Schedule.spaced("100 millis")
+          })
+        }).pipe(Effect.scoped),
+      { membership: { interval: "500ms", deadAfter: "3s" } }
+    )
+  )
+
+  it.live("show the share of calls that a process's handlers fail", () =>
+    withAgent(
+      (_, url) =>
+        Effect.gen(function* () {
+          const run = () =>
+            ShardLease.use(({ answer }) =>
+              answer(({ key }) => (key === "bad" ? Effect.die("broken") : Effect.succeed(null)))
+            )
+          const { call, ready } = yield* joinRooms({ expect: 1, run })
+          yield* ready
+          for (const key of ["bad", "good", "good"]) yield* Effect.exit(call(key, null))
+          yield* Effect.repeat(runAt(url)("shards"), {
+            until: ({ out }) => /FAILED CALLS\nn1 +active +4 .* 34% of 3/.test(out),
             schedule: Schedule.spaced("100 millis")
           })
         }).pipe(Effect.scoped),

@@ -73,10 +73,18 @@ export interface FailingShard {
   readonly lastError: string
 }
 
+/** Calls whose handler has ended while the caller was waiting, and those of them where it threw or gave an answer that cannot be sent. */
+export interface CallCounts {
+  readonly handled: number
+  readonly failed: number
+}
+
 /** How the shards of a host are doing. Each report replaces the one before. */
 export interface HostReport {
   /** Undefined where shards are placed by count. */
   readonly usage?: HostUsage
+  /** Those of the last minute. Undefined when there were none, and in earlier releases. */
+  readonly recentCalls?: CallCounts
   readonly failingCount: number
   /** The first few of the failing shards. */
   readonly failing: ReadonlyArray<FailingShard>

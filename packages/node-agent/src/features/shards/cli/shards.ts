@@ -139,17 +139,27 @@ const describeState = (
   return condition === "active" && isFailing === true ? paint.bad("failing") : condition
 }
 
+/** Rounded up, so that a single failure shows. */
+const describeFailedCalls = ({ recentCalls }: ShardSpace["processes"][number], paint: Paint): string => {
+  if (recentCalls === undefined) return ""
+  const { failed, handled } = recentCalls
+  const text = `${Math.ceil((100 * failed) / handled)}% of ${handled}`
+  return failed === 0 ? text : paint.bad(text)
+}
+
 /** One line about all shards of a name, then a table of the processes. */
 const describeSpace = (space: ShardSpace, paint: Paint): ReadonlyArray<string> => {
   const { dimensions, failing, moving, name, processes, shards, unowned } = space
   const measured = dimensions.filter((dimension) => dimension !== "shards")
   const missing = describeMissing(unowned, processes)
+  const hasFailedCalls = processes.some(({ recentCalls }) => (recentCalls?.failed ?? 0) > 0)
   const rowOf = (process: ShardSpace["processes"][number]) => [
     process.node,
     describeState(process, paint),
     String(process.shards),
     ...measured.map((dimension) => shortNumber(process.loads[dimensions.indexOf(dimension)] ?? 0)),
-    ...copyCells(space, process, paint)
+    ...copyCells(space, process, paint),
+    ...(hasFailedCalls ? [describeFailedCalls(process, paint)] : [])
   ]
   return [
     `${paint.strong(name)}: ${shards} shards, ${missing === undefined ? "all have an owner" : paint.bad(missing)}${moving === 0 ? "" : `, ${moving} moving`}${failing === undefined ? "" : `, ${paint.bad(`${failing.count} failing`)}`}${summarizeCopies(space, paint)}`,
@@ -160,7 +170,8 @@ const describeSpace = (space: ShardSpace, paint: Paint): ReadonlyArray<string> =
         "STATE",
         "SHARDS",
         ...measured.map((dimension) => dimension.toUpperCase()),
-        ...copyHeadings(space)
+        ...copyHeadings(space),
+        ...(hasFailedCalls ? ["FAILED CALLS"] : [])
       ].map(paint.strong),
       processes.map(rowOf)
     )
