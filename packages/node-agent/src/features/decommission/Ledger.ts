@@ -29,7 +29,7 @@ const ListJson = Schema.toCodecJson(AgentList)
 const listIn = (intent: Schema.Json): StoredList =>
   intent === null ? undefined : Schema.decodeSync(ListJson)(intent)
 
-/** The overrides share 32 KiB. A node that is forgotten here stays drained. */
+/** The overrides share 32 KiB. A node that is forgotten here keeps its drain, if it has one. */
 const finishedMax = 16
 
 /** The ledger in the operators' overrides. */

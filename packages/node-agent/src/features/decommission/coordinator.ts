@@ -17,7 +17,7 @@ import type { Ledger } from "./Ledger.ts"
 import { joinOf } from "./newAgent.ts"
 import { changesMembers, commandOf, hasLeft, isUnderWay, type Operation } from "./Operation.ts"
 import type { Progress } from "./responses.ts"
-import { watchDecommissioned } from "./returnedNodes.ts"
+import { renewDrains, watchDecommissioned } from "./returnedNodes.ts"
 
 /** Time between two checks for decommissioned nodes that are back. */
 const watchMillis = 10_000
@@ -64,6 +64,7 @@ export const makeCoordinator = Effect.fnUntraced(function* (
     const operation = all.find(isUnderWay)
     returned = operation === undefined ? yield* watchDecommissioned(all) : []
     if (operation !== undefined) {
+      yield* renewDrains(all)
       // A turn may be slow, and `status` should show the operation from its start.
       yield* announce
       latest = yield* takeTurn(ledger, operation, all, latest?.node === operation.node ? latest : undefined)

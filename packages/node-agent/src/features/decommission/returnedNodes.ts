@@ -1,22 +1,50 @@
 /** Removed nodes of rqlite and NATS rejoin when they are started again, and so may a Valkey server that was dead. */
+import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
+import { livingAgents } from "../../runtime/peers/gather.ts"
 import { Overrides } from "../drain/Overrides.ts"
+import { undrain } from "./advance.ts"
 import { agentsWith } from "./groupDelegates.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
 import { hasLeft, intentsOf, type Operation } from "./Operation.ts"
 import { orderDrain } from "./parts/drainPart.ts"
 import { stepInEngine } from "./parts/enginePart.ts"
 
-/** Reads each group once, and returns a problem for each decommissioned node that is a member again. Also renews a drain that was taken back. */
+/** Reads each group once, and returns a problem for each decommissioned node that is a member again. Also keeps their drains up to date. */
 export const watchDecommissioned = Effect.fnUntraced(function* (all: ReadonlyArray<Operation>) {
   const left = all.filter(hasLeft)
   if (left.length === 0) return []
-  const { drained } = yield* (yield* Overrides).latest()
-  for (const operation of left)
-    if (operation.drain !== undefined && !drained.includes(operation.node)) yield* orderDrain(operation)
+  yield* renewDrains(all)
   const listed = yield* listedIds(left)
-  return (yield* Effect.forEach(left, (operation) => returnOf(operation, listed))).flat()
+  const problems: Array<string> = []
+  for (const operation of left) {
+    const returns = yield* returnOf(operation, listed)
+    problems.push(...returns)
+    if (returns.length > 0) yield* keepDrained(operation)
+    else if (!(yield* needsDrain(operation)) && (yield* isDrained(operation)))
+      yield* undrain(operation.node, operation.by)
+  }
+  return problems
+})
+
+/** Drains the nodes that have left and must get no work, also after an undrain. It asks no engine. */
+export const renewDrains = (all: ReadonlyArray<Operation>) =>
+  Effect.forEach(all.filter(hasLeft), (one) => Effect.when(keepDrained(one), needsDrain(one)), {
+    discard: true
+  })
+
+/** A replaced node has a successor, so it is drained only while its agent runs. */
+const needsDrain = Effect.fnUntraced(function* ({ node, replacement }: Operation) {
+  return replacement === undefined || livingAgents(yield* (yield* Membership).members).includes(node)
+})
+
+const isDrained = Effect.fnUntraced(function* ({ node }: Operation) {
+  return (yield* (yield* Overrides).latest()).drained.includes(node)
+})
+
+const keepDrained = Effect.fnUntraced(function* (operation: Operation) {
+  if (operation.drain !== undefined && !(yield* isDrained(operation))) yield* orderDrain(operation)
 })
 
 const returnOf = Effect.fnUntraced(function* (

@@ -120,6 +120,23 @@ describe.concurrent("a replacement", () => {
       }).pipe(quietly)
   )
 
+  it.live("leaves the old node drained only while its agent runs", () =>
+    Effect.gen(function* () {
+      const { agent, cutOff, engine, reconnect } = yield* startAll(["n1"], ["n2", "n3", "n4"])
+      const n1 = agent("n1")
+      yield* n1.until(`${replace} --detach`, /^0: /)
+      yield* n1.until("decommission", /start n9 now/)
+      engine.setRunning("n9", true)
+      yield* n1.until("decommission", /n9 has replaced n2/)
+      assert.include(yield* n1.run("drain"), "drained: n2")
+      cutOff("n2")
+      yield* n1.until("drain", /no node is drained/)
+      assert.notMatch(yield* n1.run("status"), /drained/)
+      reconnect()
+      yield* n1.until("drain", /drained: n2/)
+    }).pipe(quietly)
+  )
+
   it.live("of a member by its own name asks first to point the agent beside it elsewhere", () =>
     Effect.gen(function* () {
       const { engine, start } = yield* makeFleet(["n1"], ["n2", "n3", "n4"])

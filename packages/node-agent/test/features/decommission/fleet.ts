@@ -96,6 +96,7 @@ export const makeFleet = Effect.fnUntraced(function* (voters = ["n1"], members: 
         keys: [Redacted.make(keys[0])],
         seeds: [addressOf("n1")]
       }).pipe(Layer.provide(network.layer(addressOf(id))), Layer.build, together),
+    reconnect: () => network.heal(),
     /** To the others, that is a machine that has lost its power. */
     cutOff: (id: string) =>
       network.part([addressOf(id)], everybody.filter((one) => one !== id).map(addressOf))
