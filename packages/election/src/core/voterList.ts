@@ -7,13 +7,16 @@
  *    have ended, and the note has been written again.
  * 4. Voters give votes only to nodes with the same version of the list, and answer only such a leader about the note.
  * 5. A vote belongs to a state folder. A voter that has lost its folder is taken out, and added again as a new one.
+ * 6. The first list names no folder for a voter that was silent. That vote stays with the founder: the folder that has lent its vote to a leader
+ *    of the configured list, and so holds all that the voter has promised. An empty folder cannot become a founder later, because the
+ *    configured list elects nobody once a majority has left it. The next change names the founder's folder.
  */
 import { quorumSize } from "./quorumSize.ts"
 
 /** An entry of the list. */
 export interface Voter {
   readonly id: string
-  /** The name of the state folder that holds its promises. A voter that was silent when the first list was stored has none, and cannot vote. */
+  /** The name of the state folder that holds its promises. A voter that was silent when the first list was stored has none; see rule 6. */
   readonly folder?: string | undefined
 }
 
@@ -29,6 +32,8 @@ export interface VoterReport {
   readonly folder?: string | undefined
   /** Whether it votes under the list that it has. */
   readonly votes: boolean
+  /** Whether its folder is a founder. Earlier releases don't say; the leader takes them out and adds them again. */
+  readonly isFounder?: boolean | undefined
 }
 
 /** What the next list follows from. */
@@ -42,13 +47,24 @@ export interface VoterChanges {
 }
 
 /** Whether the node with this id and state folder votes under a stored list. */
-export const holdsVote = ({ voters }: VoterList, id: string, folder: string | undefined): boolean =>
-  folder !== undefined && voters.some((voter) => voter.id === id && voter.folder === folder)
+export const holdsVote = (
+  { voters }: VoterList,
+  id: string,
+  folder: string | undefined,
+  isFounder = false
+): boolean =>
+  folder !== undefined &&
+  voters.some(
+    (voter) => voter.id === id && (voter.folder === undefined ? isFounder : voter.folder === folder)
+  )
 
 /** The voters of the next version; undefined if nothing is to change, or if no majority of them would answer. The first version only names folders. */
 export const nextVoters = (list: VoterList, changes: VoterChanges): ReadonlyArray<Voter> | undefined => {
   const { reports } = changes
-  const wanted = list.version === 0 ? [withFolders(list, reports)] : oneVoterApart(list, changes)
+  const wanted =
+    list.version === 0
+      ? [withFolders(list, reports)]
+      : (withFounders(list, reports) ?? oneVoterApart(list, changes))
   return wanted.find((voters) => {
     const answering = voters.filter(
       ({ folder, id }) => folder !== undefined && reports.get(id)?.folder === folder
@@ -62,6 +78,15 @@ const withFolders = ({ voters }: VoterList, reports: VoterChanges["reports"]): R
     const { folder, votes = false } = reports.get(id) ?? {}
     return votes && folder !== undefined ? { id, folder } : { id }
   })
+
+/** The same voters with the folders of founders that are back; undefined if there are none. */
+const withFounders = ({ voters }: VoterList, reports: VoterChanges["reports"]) => {
+  const named = voters.map((voter) => {
+    const { folder, isFounder = false } = reports.get(voter.id) ?? {}
+    return voter.folder === undefined && isFounder && folder !== undefined ? { id: voter.id, folder } : voter
+  })
+  return named.some((voter, index) => voter !== voters[index]) ? [named] : undefined
+}
 
 /** Removals come first: a voter that cannot vote only raises the majority. */
 const oneVoterApart = ({ voters }: VoterList, { leader, leaving, reports, votersMax }: VoterChanges) => {

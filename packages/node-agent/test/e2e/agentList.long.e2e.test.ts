@@ -1,5 +1,5 @@
 /** Real agents on heartbeats whose list changes while they run. They have no engine. */
-import { appendFile, readdir, readFile, rm, writeFile } from "node:fs/promises"
+import { appendFile, readdir, readFile, rename, rm, writeFile } from "node:fs/promises"
 import { dirname, join } from "node:path"
 
 import { assert, it } from "@effect/vitest"
@@ -28,7 +28,8 @@ const keptIn = (folder: string) =>
     (): Partial<KeptList> => ({})
   )
 
-it("agents join, leave and lose their folders without an edit, and an edit still applies", async () => {
+/** Places and files for the agents `n1` to `n4`. */
+const makeAgents = async () => {
   const keys = await configFile(`${newSwimKey()}\n`)
   const folder = dirname(keys)
   const ports = await freePorts(4)
@@ -79,8 +80,66 @@ drain: { readinessDelay: 0s }
             files.every(({ folder }) => list.voters.some((voter) => voter.folder === folder))
         )
     )
+  return {
+    address,
+    agent,
+    agents,
+    allow,
+    at,
+    begin,
+    fileOf,
+    folder,
+    kill,
+    settings,
+    stateOf,
+    untilListed,
+    write
+  }
+}
 
-  const founders = ["n1", "n2", "n3"]
+const founders = ["n1", "n2", "n3"]
+
+it("a voter that missed the first list votes with its folder, and not with an empty one", async () => {
+  const { agents, allow, at, begin, fileOf, kill, stateOf, untilListed, write } = await makeAgents()
+  for (const id of founders) await write(id, founders).then(() => allow(id))
+  await Promise.all(founders.map(begin))
+  await eventually(
+    () => readdir(stateOf("n3")),
+    (files) => files.includes("founder")
+  )
+  await kill("n3")
+  await write("n4", [...founders, "n4"])
+  await writeFile(
+    fileOf("n4"),
+    (await readFile(fileOf("n4"), "utf8")).replace("interval:", "join: true, interval:")
+  )
+  await allow("n4").then(() => begin("n4"))
+  await eventually(
+    () => Promise.all(["n1", "n4"].map((id) => keptIn(stateOf(id)))),
+    (files) => files.every(({ list }) => list?.voters.length === 4)
+  )
+  await kill("n2")
+
+  await rename(stateOf("n3"), `${stateOf("n3")}.intact`)
+  await begin("n3")
+  await eventually(
+    async () => agents.get("n3")?.stderr() ?? "",
+    (log) => /agents\.list.*votes"?[:=] ?false/.test(log)
+  )
+  await kill("n3")
+  assert.notInclude(await readdir(stateOf("n3")), "founder")
+
+  await rm(stateOf("n3"), { recursive: true })
+  await rename(`${stateOf("n3")}.intact`, stateOf("n3"))
+  await begin("n3")
+  await agreedLeader(agents)
+  await at("n1", "decommission n2 --dead")
+  await untilListed(["n1", "n3", "n4"])
+}, 180_000)
+
+it("agents join, leave and lose their folders without an edit, and an edit still applies", async () => {
+  const { address, agent, agents, allow, at, begin, folder, kill, settings, stateOf, untilListed, write } =
+    await makeAgents()
   for (const id of founders) await write(id, founders)
   await Promise.all(founders.map(begin))
   await agreedLeader(agents)

@@ -2,7 +2,7 @@
 import { parseArgs } from "node:util"
 
 import { oneOf, whole } from "../flags.ts"
-import { changingVoters } from "../voters/run.ts"
+import { changingVoters, missedFirstList } from "../voters/run.ts"
 import type { ElectionReportOptions, ElectionRow } from "./report.ts"
 import { nodesMax, strategies } from "./run.ts"
 import { scenarios } from "./scenarios.ts"
@@ -13,7 +13,7 @@ const ofStore = scenarios.flatMap(({ name, needsStore }) => (needsStore ? [name]
 export const usage = `usage: npm run sim -- election [--runs N] [--seed S] [--scenario NAME] [--nodes N] [--strategy ${strategies.join("|")}] [--json]
 scenarios: ${scenarios.map(({ name }) => `"${name}"`).join(", ")}
 of these only for --strategy lease: ${ofStore.map((name) => `"${name}"`).join(", ")}
-only for --strategy leased: "${changingVoters}"`
+only for --strategy leased: "${changingVoters}", "${missedFirstList}"`
 
 /** What the command is to do. */
 export interface ElectionCommand extends ElectionReportOptions {
@@ -31,7 +31,11 @@ export const readCommand = (args: ReadonlyArray<string>): ElectionCommand | stri
       values.strategy === undefined ? undefined : oneOf("strategy", strategies, values.strategy)
     if (strategy !== undefined && strategy !== "lease" && ofStore.some((name) => name === scenario))
       return `--scenario "${scenario}" is for --strategy lease, not "${strategy}"`
-    if (strategy !== undefined && strategy !== "leased" && scenario === changingVoters)
+    if (
+      strategy !== undefined &&
+      strategy !== "leased" &&
+      (scenario === changingVoters || scenario === missedFirstList)
+    )
       return `--scenario "${scenario}" is for --strategy leased, not "${strategy}"`
     return {
       json: values.json,
@@ -58,7 +62,7 @@ const flags = {
   json: { type: "boolean", default: false }
 } as const
 
-const scenarioNames = [changingVoters, ...scenarios.map(({ name }) => name)]
+const scenarioNames = [changingVoters, missedFirstList, ...scenarios.map(({ name }) => name)]
 
 const header = [
   "| scenario | nodes | strategy | two leaders, mean | no leader | gap mean | gap p99 | fenced violations | failed by a copy behind a cut |",

@@ -75,6 +75,11 @@ export class LeasedContender implements Contender<LeaseMessage> {
     return role._tag === "Holder" ? role.validUntilMillis : undefined
   }
 
+  /** Whether this node leads, or has lent its vote to a leader. */
+  get backsLeader(): boolean {
+    return this.#state.role._tag === "Holder" || this.#state.acceptor.grant?.established === true
+  }
+
   /** Who leads, as far as this node knows. */
   leader(nowMillis: number): string | undefined {
     return knownLeader(this.#state, nowMillis)?.holder

@@ -1,5 +1,5 @@
 /** Runs every scenario many times and sums up what each strategy showed. */
-import { changingVoters, runVoters } from "../voters/run.ts"
+import { changingVoters, missedFirstList, runVoters } from "../voters/run.ts"
 import type { ElectionMeasure } from "./measure.ts"
 import { runElection, strategies, type Strategy, timing } from "./run.ts"
 import { type Scenario, scenarios } from "./scenarios.ts"
@@ -102,15 +102,21 @@ export const electionReport = function* (options: ElectionReportOptions): Genera
       }
     }
   }
-  yield* changingVotersRows(options)
+  for (const scenario of [changingVoters, missedFirstList]) yield* changingVotersRows(scenario, options)
 }
 
 /** Only the leased quorum has voters that change. */
-const changingVotersRows = function* (options: ElectionReportOptions): Generator<ElectionRow> {
-  const { firstSeed, runs, scenario = changingVoters, strategy = "leased" } = options
-  if (scenario !== changingVoters || strategy !== "leased") return
+const changingVotersRows = function* (
+  scenario: string,
+  options: ElectionReportOptions
+): Generator<ElectionRow> {
+  const { firstSeed, runs, strategy = "leased" } = options
+  if ((options.scenario ?? scenario) !== scenario || strategy !== "leased") return
+  const missesFirstList = scenario === missedFirstList
   for (const nodes of options.nodes === undefined ? [3, 5] : [options.nodes]) {
-    const measures = Array.from({ length: runs }, (_, index) => runVoters({ nodes, seed: firstSeed + index }))
+    const measures = Array.from({ length: runs }, (_, index) =>
+      runVoters({ nodes, seed: firstSeed + index, missesFirstList })
+    )
     yield summarize(measures, { scenario, nodes, strategy }, firstSeed)
   }
 }

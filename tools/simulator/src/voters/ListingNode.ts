@@ -92,9 +92,12 @@ export class ListingNode implements Contender<ListingMessage> {
   get #report(): VoterReport {
     const { id } = this.#context
     const folder = `${id}${this.#stage.without === "voteOfFolder" ? "" : this.#folder}`
-    // A node that has lost its folder starts from the file that `coterie join` writes.
-    const isFounder = this.#folder === 0 && idsOf(this.#list).includes(id)
-    return { folder, votes: this.#list.version === 0 ? isFounder : holdsVote(this.#list, id, folder) }
+    const { founders, keepsOldFile, without } = this.#stage
+    const isFounder =
+      without === "onlyFounder" || (without !== "founderVotes" && founders.has(`${id}${this.#folder}`))
+    const isConfigured = (this.#folder === 0 || keepsOldFile) && idsOf(this.#list).includes(id)
+    const votes = this.#list.version === 0 ? isConfigured : holdsVote(this.#list, id, folder, isFounder)
+    return { folder, votes, isFounder }
   }
 
   #read = (key: string) => this.#context.disk.get(`${this.#folder} ${key}`)
@@ -143,6 +146,8 @@ export class ListingNode implements Contender<ListingMessage> {
     const context = this.#context
     const { members, random } = context
     context.after(turnMillis, "turn")
+    if (this.#list.version === 0 && this.#contender?.backsLeader === true)
+      this.#stage.founders.add(`${context.id}${this.#folder}`)
     if (this.#list.version > 0 && random.chance(this.#stage.gossip))
       context.send(random.pick(members), { _tag: "Listed", list: this.#list })
     if (random.chance(0.25))
@@ -159,7 +164,7 @@ export class ListingNode implements Contender<ListingMessage> {
     const { list: stored = wonUnder, name } = noteIn(leader.text)
     history.answered(name, leader.term)
     const mayChange = without === "newTerm" || stored.version === wonUnder.version
-    const next = mayChange ? this.#next(stored, nowMillis) : undefined
+    const next = mayChange && !this.#stage.isFrozen ? this.#next(stored, nowMillis) : undefined
     if (next === undefined && stored.version > this.#list.version) this.#announce(stored)
     else if (next !== undefined || this.#context.random.chance(0.3)) {
       if (next !== undefined) onChange(this.#context.id)

@@ -12,7 +12,9 @@ export const rules = [
   "newTerm",
   "sameListForVotes",
   "sameListForNote",
-  "voteOfFolder"
+  "voteOfFolder",
+  "founderVotes",
+  "onlyFounder"
 ] as const
 
 /** A rule that can be left out. */
@@ -26,6 +28,12 @@ export class Stage {
   readonly lists: Array<VoterList> = []
   readonly configured: VoterList
   readonly without: Rule | undefined
+  /** The folders that have lent their vote to a leader of the configured list. */
+  readonly founders = new Set<string>()
+  /** Whether leaders leave the list as it is. */
+  isFrozen = false
+  /** Whether a node that has lost its folder starts from its old file, and not from the one that `coterie join` writes. */
+  keepsOldFile = false
   leaving: VoterChanges["leaving"] = []
   /** The chance that a node tells another one of its list in a turn. */
   gossip = 1

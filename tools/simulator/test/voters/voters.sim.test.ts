@@ -12,6 +12,11 @@ describe("while voters are replaced", () => {
       assert.isUndefined(failureOf(runVoters({ nodes, seed })), `seed ${seed}`)
   })
 
+  it.each([3, 5])("a majority of %i elects although one of it missed the first list", (nodes) => {
+    for (let seed = 1; seed <= seedCount(2); seed++)
+      assert.isUndefined(failureOf(runVoters({ nodes, seed, missesFirstList: true })), `seed ${seed}`)
+  })
+
   it("the list changes all the time, also under faults", () => {
     assert.isAbove(runVoters({ nodes: 3, seed: 1 }).lists, 20)
   })
@@ -24,18 +29,20 @@ describe("while voters are replaced", () => {
 })
 
 /** A seed that fails without the rule, and how. After a change to the simulation, search for new ones. */
-const failures: Record<Rule, readonly [seed: number, broken: RegExp]> = {
+const failures: Record<Rule, readonly [seed: number, broken: RegExp, missesFirstList?: boolean]> = {
   confirmedFirst: [246, /two lists have version/],
-  listOnDisk: [1, /leads with token \d+ after/],
-  oneVoterApart: [1, /comes up in term/],
+  listOnDisk: [2, /leads with token \d+ after/],
+  oneVoterApart: [5, /comes up in term/],
   newTerm: [1, /comes up in term/],
-  sameListForVotes: [346, /\w and \w lead/],
-  sameListForNote: [37, /comes up in term/],
-  voteOfFolder: [26, /comes up in term/]
+  sameListForVotes: [418, /\w and \w lead/],
+  sameListForNote: [27, /comes up in term/],
+  voteOfFolder: [26, /comes up in term/],
+  founderVotes: [1, /elect no leader/, true],
+  onlyFounder: [6, /leads with token \d+ after/, true]
 }
 
 it.each(rules)("the simulation fails without the rule %s, and passes with it", (without) => {
-  const [seed, broken] = failures[without]
-  assert.match(failureOf(runVoters({ nodes: 3, seed, without })) ?? "", broken)
-  assert.isUndefined(failureOf(runVoters({ nodes: 3, seed })))
+  const [seed, broken, missesFirstList = false] = failures[without]
+  assert.match(failureOf(runVoters({ nodes: 3, seed, without, missesFirstList })) ?? "", broken)
+  assert.isUndefined(failureOf(runVoters({ nodes: 3, seed, missesFirstList })))
 })

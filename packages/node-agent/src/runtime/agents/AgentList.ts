@@ -13,7 +13,8 @@ export const AgentList = Schema.Struct({
 export const AgentReport = Schema.Struct({
   address: Schema.optional(Schema.String),
   folder: Schema.optional(Schema.String),
-  votes: Schema.Boolean
+  votes: Schema.Boolean,
+  isFounder: Schema.optional(Schema.Boolean)
 })
 /** What an agent tells the leader about itself. */
 export type AgentReport = typeof AgentReport.Type

@@ -1,5 +1,6 @@
 /** This agent's list of agents, in `agents.json` of its state folder. The file does not exist until the list first changes. */
 import { randomUUID } from "node:crypto"
+import { existsSync } from "node:fs"
 import { readFile } from "node:fs/promises"
 import { join } from "node:path"
 
@@ -26,6 +27,10 @@ export interface KeptAgents {
   config(): RuntimeConfig
   /** The name of the state folder, which it gets when it is first asked for. */
   readonly folder: Effect.Effect<string, AgentFailed>
+  /** Whether this folder has lent its vote to a leader of the configured list. It then keeps its vote if it misses the first stored list. */
+  isFounder(): boolean
+  /** Records that in the empty file `founder`. */
+  readonly becomeFounder: Effect.Effect<void, AgentFailed>
   /** Uses a list that the leader's note has confirmed, unless it is an old one. */
   adopt(list: Core.AgentList): Effect.Effect<void, AgentFailed>
 }
@@ -54,6 +59,8 @@ export const configuredList = (config: RuntimeConfig): KeptAgents => {
     changes: Stream.succeed(own),
     config: () => config,
     folder: refusal,
+    isFounder: () => false,
+    becomeFounder: refusal,
     adopt: () => refusal
   }
 }
@@ -64,9 +71,12 @@ export const keepList = Effect.fnUntraced(function* (config: RuntimeConfig) {
   if (!arePeersProven(config) || !["leased", "lease"].includes(config.election.strategy)) return fixed
   const { part } = fixed
   const { configured } = part
-  const path = join(yield* openStateFolder(config), "agents.json")
+  const stateFolder = yield* openStateFolder(config)
+  const [path, founderPath] = [join(stateFolder, "agents.json"), join(stateFolder, "founder")]
+  // An agent that joins may have lost part of its folder.
+  let isFounder = !part.joins && existsSync(founderPath)
   let kept = yield* start(path, configured)
-  const own = yield* SubscriptionRef.make(Core.ownList(part, kept))
+  const own = yield* SubscriptionRef.make(Core.ownList(part, kept, isFounder))
   const current = () => SubscriptionRef.getUnsafe(own)
   const turn = yield* Semaphore.make(1)
   const change = Effect.fnUntraced(
@@ -74,7 +84,8 @@ export const keepList = Effect.fnUntraced(function* (config: RuntimeConfig) {
       const after = next(kept ?? { folder: randomUUID(), configured, version: 0 })
       if (after !== kept) yield* write(path, after)
       kept = after
-      if (after.version > current().version) yield* SubscriptionRef.set(own, Core.ownList(part, after))
+      if (after.version > current().version)
+        yield* SubscriptionRef.set(own, Core.ownList(part, after, isFounder))
       return after
     },
     turn.withPermits(1),
@@ -90,6 +101,8 @@ export const keepList = Effect.fnUntraced(function* (config: RuntimeConfig) {
       change((same) => same),
       ({ folder }) => folder
     ),
+    isFounder: () => isFounder,
+    becomeFounder: Effect.map(writeText(founderPath, ""), () => void (isFounder = true)),
     adopt: (list) =>
       Effect.asVoid(
         change((before) =>
@@ -136,9 +149,11 @@ const read = (path: string) =>
     )
   )
 
-const write = (path: string, kept: Core.KeptList) =>
+const write = (path: string, kept: Core.KeptList) => writeText(path, `${JSON.stringify(kept)}\n`)
+
+const writeText = (path: string, text: string) =>
   Effect.tryPromise({
-    try: () => replaceFile(path, `${JSON.stringify(kept)}\n`),
+    try: () => replaceFile(path, text),
     catch: (cause) => failed(`${path} cannot be written: ${String(cause)}`)
   })
 

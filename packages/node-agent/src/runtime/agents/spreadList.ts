@@ -61,7 +61,7 @@ export const spreadList = Effect.fnUntraced(function* (agents: KeptAgents) {
     const wantsVote = Core.voterIds(agents.part.configured).includes(self)
     const folder = wantsVote ? yield* Effect.mapError(agents.folder, ({ message }) => message) : undefined
     const address = (yield* members).find(({ id }) => id === self)?.address
-    return { address, folder, votes: agents.current().votes }
+    return { address, folder, votes: agents.current().votes, isFounder: agents.isFounder() }
   })
   yield* reportCall.serve(calls, () => report)
   yield* listCall.serve(

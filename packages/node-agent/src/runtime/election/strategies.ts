@@ -27,6 +27,7 @@ import type { KeptAgents } from "../agents/keepList.ts"
 import { openStateFolder } from "../stateFolder.ts"
 import type { ElectionStrategy } from "./AgentElection.ts"
 import { changingElection } from "./changingElection.ts"
+import { markFounder } from "./markFounder.ts"
 
 /** The strategies that every agent has. With both, a node without a vote follows the election. */
 export const builtInStrategies = (agents: KeptAgents): Readonly<Record<string, ElectionStrategy>> => ({
@@ -36,7 +37,9 @@ export const builtInStrategies = (agents: KeptAgents): Readonly<Record<string, E
         votes
           ? Layer.provide(leased(config), changingVoters(agents))
           : followed(agents.config(), agents.part.joins && version === 0 ? undefined : list.version)
-      return agents.canChange ? changingElection(agents, layerFor) : layerFor(agents.current())
+      return agents.canChange
+        ? Layer.provideMerge(markFounder(agents), changingElection(agents, layerFor))
+        : layerFor(agents.current())
     },
     note: (config) =>
       Layer.unwrap(

@@ -74,11 +74,15 @@ export const afterEdits = (kept: KeptList, configured: AgentList): KeptList => {
 }
 
 /** An agent that joins has no vote under its configured list: it may have the name of a voter whose promises are lost. */
-export const ownList = ({ configured, joins, self }: OwnPart, kept: KeptList | undefined): OwnList => {
+export const ownList = (
+  { configured, joins, self }: OwnPart,
+  kept: KeptList | undefined,
+  isFounder = false
+): OwnList => {
   const { folder, list, version = 0 } = kept ?? {}
   return list === undefined
     ? { list: configured, version, votes: voterIds(configured).includes(self) && !(joins && version === 0) }
-    : { list, version, votes: holdsVote(list, self, folder) }
+    : { list, version, votes: holdsVote(list, self, folder, isFounder) }
 }
 
 /** Whether the agent must ask the leader for a change: to be listed, to get the vote that its configuration gives it, or to give one up. */

@@ -49,6 +49,13 @@ const standing = (own: OwnPart, file: KeptList | undefined) => [
   needsChange(own, ownList(own, file), true)
 ]
 
+it("the vote of a voter that missed the first list stays with its founder", () => {
+  const missed = { ...kept, list: { ...kept.list, voters: kept.list.voters.with(0, { id: "n1" }) } }
+  assert.isTrue(ownList(part, missed, true).votes)
+  assert.isFalse(ownList(part, missed, false).votes)
+  assert.isFalse(ownList(part, { ...kept, folder: "an older one" }, true).votes)
+})
+
 it("an agent votes only from the folder that the list names, and asks for its vote otherwise", () => {
   assert.deepStrictEqual(standing(part, undefined), [true, false])
   assert.deepStrictEqual(standing(part, kept), [true, false])
