@@ -117,5 +117,7 @@ export class Election extends Context.Service<
     standAside?(aside: boolean): Effect.Effect<void>
     /** Who leads and why, and why every other member does not, as this node sees it now. */
     readonly explain: Effect.Effect<LeadershipExplanation>
+    /** While this node is waiting for a lease to expire: a sentence that says whose, and until when. Undefined where the strategy has no store. */
+    readonly explainWait?: Effect.Effect<string | undefined> | undefined
   }
 >()("@coterie/election/Election") {}

@@ -25,6 +25,7 @@ import { makeLeaderWork } from "./leadership/whileLeader.ts"
 import { countLeader } from "./lease/countLeader.ts"
 import { leaseElectionLoop } from "./lease/leaseElectionMetrics.ts"
 import { makeLeaseElectionNode } from "./lease/leaseElectionNode.ts"
+import { describeWait } from "./lease/reportWait.ts"
 import { withEpochsAbove } from "./lease/withEpochsAbove.ts"
 import {
   failOverOf,
@@ -103,6 +104,7 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
     whileLeader: work.whileLeader,
     resign: stepDown.pipe(uninterrupted(scope), Effect.withSpan("LeaseElection.resign")),
     transfer: refuseTransfer(view, "a lease is taken by whoever asks for it first"),
+    explainWait: Effect.flatMap(node.wait, (wait) => (wait ? describeWait(wait) : Effect.undefined)),
     explain: Effect.flatMap(node.leadership, ({ term }) =>
       node.query((state, nowMillis) => explainLease(state, nowMillis, term))
     )

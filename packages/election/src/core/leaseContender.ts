@@ -6,10 +6,19 @@
  * if it is still the same in the store. An epoch that has ended is never held again. Rules A-* of the specification.
  */
 import {
+  coverOf,
+  coverOwnTerm,
+  coverUntil,
+  givesCovers,
+  isCovered,
+  noteFollower,
+  settleMillis
+} from "../lease/core/cover.ts"
+import {
   dropSilent,
-  earlyExpiryMillis,
   failsafeUntilMillis,
   followIntervalMillis,
+  type FollowReply,
   type FollowRequest,
   isSameTerm,
   listFollower,
@@ -88,15 +97,17 @@ const react = (state: ContenderState, event: ContenderEvent): Step => {
     case "WorkStopped":
       return workStopped(state, event)
     case "Followed":
-      return followed(state, event.request, event.nowMillis)
+      return followed(noteFollower(state, event.request, event.nowMillis), event.request, event.nowMillis)
     case "Replied":
-      return isSameTerm(event.reply, state.sighting?.lease)
-        ? [
-            { ...state, following: takeReply(state.following, event.reply, event.nowMillis, state.timing) },
-            nothing
-          ]
-        : [state, nothing]
+      return [replied(state, event.reply, event.nowMillis), nothing]
   }
+}
+
+const replied = (state: ContenderState, reply: FollowReply, nowMillis: number): ContenderState => {
+  if (!isSameTerm(reply, state.sighting?.lease)) return state
+  const following = takeReply(state.following, reply, nowMillis, state.timing)
+  const next = { ...state, following }
+  return following.reply.covers === true ? coverUntil(next, following.listedUntilMillis) : next
 }
 
 /** In failsafe mode, asks a holder that writes to this store to list this node. */
@@ -112,6 +123,7 @@ const follow = (state: ContenderState, nowMillis: number): Step => {
     epoch,
     follower,
     sentAtMillis: nowMillis,
+    ttlMillis: timing.ttlMillis,
     ...(reply && { confirms: reply.repliedAtMillis })
   }
   return [
@@ -133,18 +145,26 @@ const followed = (state: ContenderState, request: FollowRequest, nowMillis: numb
     [
       {
         _tag: "Reply",
-        reply: { holder, epoch, sentAtMillis, repliedAtMillis: nowMillis, ttlMillis: timing.ttlMillis }
+        reply: {
+          holder,
+          epoch,
+          sentAtMillis,
+          repliedAtMillis: nowMillis,
+          ttlMillis: timing.ttlMillis,
+          covers: givesCovers(state, nowMillis)
+        }
       }
     ]
   ]
 }
 
-/** In failsafe mode a leader leads beyond its last renewal. The end may also come closer: when the first follower is listed. */
+/** In failsafe mode a leader that has settled leads beyond its last renewal. The end may also come closer: when the first follower is listed. */
 const extend = (state: ContenderState): ContenderState => {
   const { role, timing } = state
   const { outageMillis } = timing
   if (outageMillis === undefined || role._tag !== "Holding" || role.failsafe === undefined) return state
   const { followers, renewedAtMillis } = role.failsafe
+  if (renewedAtMillis < (role.settlesAtMillis ?? -Infinity)) return state
   const failsafeUntil = failsafeUntilMillis(followers, renewedAtMillis, { ...timing, outageMillis })
   const validUntilMillis = Math.max(
     renewedAtMillis + timing.ttlMillis - timing.guardMillis,
@@ -171,14 +191,14 @@ const tick = (state: ContenderState, { nowMillis }: Moment): Step => {
 /** What to do about the lease as it was last seen, if anything. */
 const claimOn = (state: ContenderState, nowMillis: number): LeaseCall | undefined => {
   const { highestEpoch, holder, sighting, standBackUntilMillis } = state
-  if (sighting === undefined) return undefined
+  if (sighting === undefined || nowMillis < (sighting.lostUntilMillis ?? -Infinity)) return undefined
   const { lease } = sighting
   const isOurs = lease?.holder === holder
   const standsBack = nowMillis < standBackUntilMillis
   // Ours, and not held: a take-over or a release whose answer was lost. Its epoch is over, the lease is not.
   if (isOurs && standsBack) return { _tag: "Release", epoch: lease.epoch }
   return !standsBack && (isOurs || nowMillis >= expiresAtMillis(state))
-    ? { _tag: "TakeOver", from: lease, epochMin: highestEpoch + 1 }
+    ? { _tag: "TakeOver", from: lease, epochMin: highestEpoch + 1, ...coverOf(state) }
     : undefined
 }
 
@@ -233,14 +253,39 @@ const seen = (state: ContenderState, lease: Lease | undefined, nowMillis: number
   const isAnothers = lease?.holder !== undefined && lease.holder !== state.holder
   return {
     ...state,
-    // A change happened no later than it was read; when it was asked for, the holder may not have renewed yet.
-    sighting: isSame ? sighting : { lease, sinceMillis: nowMillis, isConfirmed: isConfirmed(state, lease) },
-    ...(!isSame && wasForgotten(state, lease) ? { overlapUntilMillis: overlapEnd(state, nowMillis) } : {}),
+    ...(!isSame && changed(state, lease, nowMillis)),
     highestEpoch: Math.max(state.highestEpoch, lease?.epoch ?? 0),
     mustRead: false,
     // Another has led, so whoever resigned is as good a candidate as any.
     standBackUntilMillis: isAnothers ? nowMillis : state.standBackUntilMillis
   }
+}
+
+const changed = (
+  state: ContenderState,
+  lease: Lease | undefined,
+  nowMillis: number
+): Pick<ContenderState, "overlapUntilMillis" | "sighting"> => {
+  // A change happened no later than it was read; when it was asked for, the holder may not have renewed yet.
+  const sighting = { lease, sinceMillis: nowMillis, isConfirmed: isConfirmed(state, lease) }
+  const { drift, outageMillis, ttlMillis } = state.timing
+  const after = (millis: number) => nowMillis + millis * (1 + drift)
+  if (!wasForgotten(state, lease)) {
+    // In failsafe mode, a node that writes after a loss had a cover or has waited. So a long wait is over for the others too.
+    return outageMillis === undefined || state.overlapUntilMillis === undefined
+      ? { sighting }
+      : { sighting, overlapUntilMillis: Math.min(state.overlapUntilMillis, after(ttlMillis)) }
+  }
+  // The forgotten holder renewed no later than now.
+  const storedMillis = state.sighting?.lease?.ttlMillis ?? ttlMillis
+  if (outageMillis === undefined || state.highestEpoch === 0)
+    return { sighting, overlapUntilMillis: after(storedMillis) }
+  // Without a cover this node would not use the lease for long, so it leaves the lease to a node that has one.
+  const covered = isCovered(state, nowMillis)
+  const overlapUntilMillis = after(covered ? ttlMillis : Math.max(outageMillis, storedMillis))
+  const isFree = covered && lease?.holder === undefined
+  const lostUntilMillis = isFree ? (state.following?.boundUntilMillis ?? nowMillis) : overlapUntilMillis
+  return { sighting: { ...sighting, lostUntilMillis }, overlapUntilMillis }
 }
 
 /** Whether a change shows that the holder writes to this store: it has renewed the lease, or has just taken it. */
@@ -260,11 +305,6 @@ const wasForgotten = (
 ): boolean =>
   lease === undefined ? keepsReleased === true : lease.epoch < (sighting?.lease?.epoch ?? highestEpoch)
 
-/** The forgotten holder renewed no later than now. */
-const overlapEnd = ({ following, sighting, timing }: ContenderState, nowMillis: number): number =>
-  earlyExpiryMillis(following, sighting?.lease, nowMillis, timing) ??
-  nowMillis + (sighting?.lease?.ttlMillis ?? timing.ttlMillis) * (1 + timing.drift)
-
 /**
  * Leads, unless the answer took the whole lease, which proves nothing any more, or the epoch is none that rises, since the store was put back
  * in time. Then the lease is found to be ours and taken anew.
@@ -283,14 +323,20 @@ const taken = (
     validUntilMillis: -Infinity,
     renewAtMillis: 0,
     stopUntilMillis: undefined,
-    vacancyMillis: Math.max(0, sentAtMillis - Math.max(vacantSinceMillis, overlapUntilMillis))
+    vacancyMillis: Math.max(0, sentAtMillis - Math.max(vacantSinceMillis, overlapUntilMillis)),
+    // A new process at an empty store knows of no term before its own.
+    ...(state.highestEpoch > 0 && {
+      settlesAtMillis: Math.max(event.nowMillis, overlapUntilMillis) + settleMillis(state.timing)
+    })
   }
   const leading = { ...next, role: confirmed(next, vacant, sentAtMillis) }
   const { highestEpoch } = state
   if (isLeader(leading, event.nowMillis) && epoch > highestEpoch) return [leading, [{ _tag: "Lead", epoch }]]
   // From then on it takes over from itself, until the epochs have risen far enough.
   const isNews = epoch <= highestEpoch && call._tag === "TakeOver" && call.from?.holder !== state.holder
-  return [scheduleRetry(next, event), isNews ? [{ _tag: "WentBack", epoch, highestEpoch }] : nothing]
+  // The sighting stays, so that the low epoch does not count as another loss.
+  const retrying = epoch > highestEpoch ? next : state
+  return [scheduleRetry(retrying, event), isNews ? [{ _tag: "WentBack", epoch, highestEpoch }] : nothing]
 }
 
 /** The lease counts from before the call was sent, whenever its answer came. */
@@ -335,7 +381,7 @@ const lose = (
   nowMillis: number
 ): Step => [
   {
-    ...state,
+    ...coverOwnTerm(state, Math.min(nowMillis, validUntilMillis)),
     standBackUntilMillis:
       stopUntilMillis === undefined ? state.standBackUntilMillis : nowMillis + state.timing.cooldownMillis,
     role: waiting,

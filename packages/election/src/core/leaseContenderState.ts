@@ -44,12 +44,20 @@ export interface Sighting {
   readonly sinceMillis: number
   /** Whether this node has seen the holder take or renew the lease. A copy of a store names a holder that never writes to it. */
   readonly isConfirmed?: boolean
+  /** In failsafe mode, if the store has lost a later lease than this: it is not taken before this moment. */
+  readonly lostUntilMillis?: number
 }
 
 /** What a contender asks of the store. */
 export type LeaseCall =
   | { readonly _tag: "Read" }
-  | { readonly _tag: "TakeOver"; readonly from: Lease | undefined; readonly epochMin: number }
+  | {
+      readonly _tag: "TakeOver"
+      readonly from: Lease | undefined
+      readonly epochMin: number
+      /** `TakeOver.cover` of the store, on this node's clock. */
+      readonly cover?: { readonly untilMillis: number; readonly ttlMillis: number }
+    }
   | { readonly _tag: "Renew"; readonly epoch: number }
   | { readonly _tag: "Release"; readonly epoch: number }
 
@@ -85,6 +93,8 @@ export type ContenderRole =
       readonly stopUntilMillis: number | undefined
       /** How long no node had led when this one took the lease. */
       readonly vacancyMillis?: number
+      /** In failsafe mode it goes on without the store only after a renewal that was sent at this moment or later. */
+      readonly settlesAtMillis?: number
       /** In failsafe mode: when the last call that the store confirmed was sent, and the listed followers. */
       readonly failsafe?: { readonly renewedAtMillis: number; readonly followers: Followers }
     }
@@ -112,6 +122,9 @@ export interface ContenderState {
   /** In failsafe mode: what the leader last replied, and the epoch that this node asked last, with the time to ask again. */
   readonly following?: Following
   readonly asked?: { readonly epoch: number; readonly againAtMillis: number }
+  /** In failsafe mode: when this node's cover ends, and until when it gives none. See `lease/core/cover.ts`. */
+  readonly coveredUntilMillis?: number
+  readonly coverlessUntilMillis?: number
   /** Something else than a read has been asked since the lease was read: it must be read before it is claimed. */
   readonly mustRead: boolean
   readonly pending: PendingCall | undefined
@@ -227,6 +240,7 @@ export const overlapLeftMillis = (
 
 /** When we may treat the lease as expired: `ttl` after we last saw it change, by our own clock. A listed follower may do so sooner. */
 export const expiresAtMillis = ({ following, sighting, timing }: ContenderState): number => {
+  if (sighting?.lostUntilMillis !== undefined) return sighting.lostUntilMillis
   if (sighting?.lease?.holder === undefined) return -Infinity
   const { lease, sinceMillis } = sighting
   return Math.min(

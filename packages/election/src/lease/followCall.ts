@@ -10,8 +10,18 @@ import type { FollowReply, FollowRequest } from "./core/failsafe.ts"
 
 const Holder = Schema.String.check(Schema.isMaxLength(512))
 const shared = { holder: Holder, epoch: Schema.Natural, sentAtMillis: Schema.Finite }
-const Request = Schema.Struct({ ...shared, follower: Holder, confirms: Schema.optionalKey(Schema.Finite) })
-const Reply = Schema.Struct({ ...shared, repliedAtMillis: Schema.Finite, ttlMillis: Schema.Finite })
+const Request = Schema.Struct({
+  ...shared,
+  follower: Holder,
+  confirms: Schema.optionalKey(Schema.Finite),
+  ttlMillis: Schema.optionalKey(Schema.Finite)
+})
+const Reply = Schema.Struct({
+  ...shared,
+  repliedAtMillis: Schema.Finite,
+  ttlMillis: Schema.Finite,
+  covers: Schema.optionalKey(Schema.Boolean)
+})
 
 /** Both sides of the call. */
 export interface FollowCall {

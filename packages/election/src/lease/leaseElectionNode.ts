@@ -1,5 +1,5 @@
 /** One node of a lease election: drives the core, and makes the calls to the store that the core requests. */
-import type { NodeId } from "@coterie/membership"
+import { monotonicMillis, type NodeId } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Duration, Effect, Random, type Scope } from "effect"
 
@@ -20,10 +20,13 @@ import type { Leadership } from "../Election.ts"
 import { driveCore, leaseClock } from "../leadership/driveCore.ts"
 import { makeElectionReporter } from "../leadership/electionMetrics.ts"
 import { makeLeadershipReader } from "../leadership/leadershipNews.ts"
-import { LeaseStore, LeaseStoreError } from "../LeaseStore.ts"
+import { LeaseStore, LeaseStoreError, type TakeOver } from "../LeaseStore.ts"
 import { describeReason } from "../store/describeReason.ts"
+import { coverOf } from "./core/cover.ts"
+import { leaseWait } from "./core/leaseWait.ts"
 import { type FollowCall, makeFollowCall } from "./followCall.ts"
 import { leaseElectionLoop, makeStoreReporter, warnOfOldStore } from "./leaseElectionMetrics.ts"
+import { makeWaitLog, warnOfLostWrites } from "./reportWait.ts"
 
 /** An event without its time and random number, which the node adds. */
 type BareEvent = ContenderEvent extends infer Event
@@ -60,12 +63,20 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
   const scope = yield* Effect.scope
   const call = yield* makeCaller({ name, holder, timing })
   const followCall = yield* makeFollowCall(name, timing)
-  const { keepsReleased, system } = yield* LeaseStore
+  const store = yield* LeaseStore
+  const { keepsReleased, mayLoseWrites, system } = store
   let state = startContender({ node: self, holder, timing, keepsReleased, nowMillis: yield* nowMillis })
   const reporter = makeElectionReporter(name)
   yield* reporter.start
   const leadershipOf = makeLeadershipReader()
   const leadership = Effect.map(nowMillis, (millis) => leadershipOf(knownLeader(state, millis)))
+  const wait = Effect.gen(function* () {
+    const terms = yield* claimTerms(timing, coverOf(state).cover, nowMillis)
+    const storeMillis = yield* store.waitMillis?.(name, terms) ?? Effect.succeed(0)
+    return leaseWait(state, yield* nowMillis, storeMillis)
+  })
+  const logWait = makeWaitLog(name, timing)
+  if (timing.outageMillis !== undefined && mayLoseWrites === true) yield* warnOfLostWrites(system)
 
   const driver = yield* driveCore<BareEvent, ContenderEffect>({
     nowMillis,
@@ -87,6 +98,7 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
       yield* owner.announce(yield* leadership)
       yield* owner.announceConfirmed(leadershipOf(confirmedLeader(state, yield* nowMillis)))
       yield* reporter.set("quorum", state.reachable ? 1 : 0)
+      yield* logWait(yield* wait)
     })
   })
   const apply = (event: BareEvent): Effect.Effect<void> => Effect.asVoid(driver.apply(event))
@@ -96,6 +108,7 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
   return {
     apply,
     leadership,
+    wait,
     /** Answers a question about the state of this moment. */
     query: <A>(request: (state: ContenderState, nowMillis: number) => A): Effect.Effect<A> =>
       Effect.map(nowMillis, (millis) => request(state, millis))
@@ -142,11 +155,23 @@ const perform = (
   }
 }
 
+/** The length of a claim, and its cover on the store's clock. That clock is read first, so a delay only shortens the cover. */
+const claimTerms = Effect.fnUntraced(function* (
+  timing: ContenderTiming,
+  cover: TakeOver["cover"],
+  nowMillis: Effect.Effect<number>
+) {
+  const ttlMillis = timing.outageMillis ?? timing.ttlMillis
+  if (cover === undefined) return { ttlMillis }
+  const untilMillis = (yield* monotonicMillis) + cover.untilMillis - (yield* nowMillis)
+  return { ttlMillis, cover: { ...cover, untilMillis } }
+})
+
 /** Calls the store for the core. A call times out after a third of the time to live, so that a failed renewal can be retried. */
 const makeCaller = Effect.fnUntraced(function* ({ holder, name, timing }: Omit<LeaseContender, "self">) {
   const store = yield* LeaseStore
   const timeoutMillis = timing.ttlMillis / 3
-  const ttlMillis = timing.outageMillis ?? timing.ttlMillis
+  const nowMillis = yield* leaseClock
   const reportStore = makeStoreReporter(name, timing.ttlMillis)
 
   const request = (call: LeaseCall): Effect.Effect<LeaseAnswer, LeaseStoreError> => {
@@ -154,9 +179,11 @@ const makeCaller = Effect.fnUntraced(function* ({ holder, name, timing }: Omit<L
       case "Read":
         return Effect.map(store.read(name), (lease) => ({ _tag: "Found", lease }))
       case "TakeOver":
-        return Effect.map(
-          store.takeOver(name, { from: call.from, epochMin: call.epochMin, holder, ttlMillis }),
-          (epoch) => (epoch === undefined ? { _tag: "Refused" } : { _tag: "Taken", epoch })
+        return claimTerms(timing, call.cover, nowMillis).pipe(
+          Effect.flatMap((terms) =>
+            store.takeOver(name, { from: call.from, epochMin: call.epochMin, holder, ...terms })
+          ),
+          Effect.map((epoch) => (epoch === undefined ? { _tag: "Refused" } : { _tag: "Taken", epoch }))
         )
       case "Renew":
         return Effect.map(store.renew(name, { holder, epoch: call.epoch }), doneOrRefused)

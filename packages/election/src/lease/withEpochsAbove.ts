@@ -6,11 +6,11 @@ import type { LeaseStore, TakeOver } from "../LeaseStore.ts"
 export const withEpochsAbove = (store: LeaseStore["Service"], floor: number): LeaseStore["Service"] => {
   if (floor === 0) return store
   const takeOver = Effect.fnUntraced(function* (name: string, first: TakeOver) {
-    const { holder, ttlMillis } = first
+    const { holder } = first
     const epochMin = Math.max(first.epochMin, floor + 1)
     let { from } = first
     for (;;) {
-      const epoch = yield* store.takeOver(name, { from, holder, ttlMillis, epochMin })
+      const epoch = yield* store.takeOver(name, { ...first, from, epochMin })
       if (epoch === undefined || epoch > floor) return epoch
       // The store chooses epochs itself, and each take-over raises them.
       from = yield* store.read(name)

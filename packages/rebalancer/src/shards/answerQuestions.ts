@@ -35,6 +35,15 @@ export const answerQuestions = Effect.fnUntraced(function* (coordinator: ShardCo
     question: DirectoryQuestion
   ): Effect.Effect<DirectoryAnswer, DirectoryUnavailable | ShardsUnknown> =>
     Effect.catchTag(ask(question), "NoLeader", ({ detail }) =>
-      Effect.fail(new DirectoryUnavailable({ detail: `${detail}, so the shards cannot be listed` }))
+      Effect.flatMap(election.explainWait ?? Effect.undefined, (wait) =>
+        Effect.fail(
+          new DirectoryUnavailable({
+            detail:
+              wait === undefined
+                ? `${detail}, so the shards cannot be listed`
+                : `no process coordinates the shards: ${wait}`
+          })
+        )
+      )
     )
 })

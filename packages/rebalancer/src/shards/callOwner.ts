@@ -32,6 +32,8 @@ export interface Route {
   readonly refresh: Effect.Effect<unknown>
   /** Whether this process is stopping as the last one, so that a call need not wait for a next owner. */
   readonly isLastToStop?: () => boolean
+  /** What this process is waiting for while no coordinator gives out shards, if it knows. */
+  readonly waitsFor?: () => string | undefined
 }
 
 /** The answer, or why there is none. */
@@ -333,7 +335,8 @@ const wake = (calls: Calls, call: Call, nowMillis: number): void => {
       detail: `its owner did not answer within ${time}`
     })
   const { code, detail } = call.refusal ?? notSent
-  end(calls, call, notRun(code, `${detail} (waited ${time})`))
+  const cause = call.refusal && calls.route.waitsFor?.()
+  end(calls, call, notRun(code, `${detail} (waited ${time})${cause === undefined ? "" : `: ${cause}`}`))
 }
 
 const notSent = notRun("timeout", "the call was still waiting for a connection or for its turn")

@@ -1,4 +1,5 @@
 /** `Shards` of a cluster. */
+import { Election } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { checkOptions } from "@coterie/membership/options"
 import { Context, Deferred, Duration, Effect, Layer, Scope, Struct, SubscriptionRef } from "effect"
@@ -106,7 +107,13 @@ const connect = Effect.fnUntraced(function* (
 ) {
   const { self } = yield* Membership
   const { leaseMillis } = timing
-  const refresh = host.apply({ _tag: "Refresh" })
+  const { explainWait = Effect.undefined } = yield* Election
+  let wait: string | undefined
+  // Calls that wait for an owner keep running this, so the sentence is fresh when they fail.
+  const refresh = Effect.andThen(
+    Effect.map(explainWait, (sentence) => (wait = sentence)),
+    host.apply({ _tag: "Refresh" })
+  )
   const callAt = yield* routeCalls({ name, deliver: work.deliver, addressOf, leaseMillis })
   const send: Send = (attempt, onReply) => {
     const found = ownerOfShard(attempt.shard)
@@ -125,7 +132,7 @@ const connect = Effect.fnUntraced(function* (
     return owner === undefined || readers.includes(owner) ? readers : [...readers, owner]
   }
   return {
-    caller: yield* makeCaller({ name, count, self, send, isLastToStop, refresh }),
+    caller: yield* makeCaller({ name, count, self, send, isLastToStop, refresh, waitsFor: () => wait }),
     reader: yield* makeReader({ name, count, self, local: reads, copiesOf, sendTo, refresh })
   }
 })

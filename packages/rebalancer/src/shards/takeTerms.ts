@@ -33,7 +33,9 @@ export const takeTerms = Effect.fnUntraced(function* (
     // Under a leadership that began before this call, an earlier layer of this process may have coordinated.
     let vacancyMillis = lease.term > termAtStart ? Duration.toMillis(lease.vacancy ?? Duration.zero) : 0
     // A new store has no lease either.
-    if (highest > 0 && Duration.isPositive(overlap)) yield* Effect.logWarning(forgotten, { highest })
+    const isLong = Duration.isGreaterThan(overlap, election.failOver ?? Duration.zero)
+    if ((highest > 0 || isLong) && Duration.isPositive(overlap))
+      yield* Effect.logWarning(forgotten, { highest, waitMillis: Math.ceil(Duration.toMillis(overlap)) })
     for (;;) {
       const term = yield* drawTerm(lease, highest)
       highest = term

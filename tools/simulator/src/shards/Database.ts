@@ -1,7 +1,8 @@
 /** The database at which simulated processes meet. It can be copied, restored and emptied. */
-import type { Lease } from "@coterie/election/core/leaseContenderState"
+import type { Lease, LeaseAnswer } from "@coterie/election/core/leaseContenderState"
+import type { RedisReading } from "@coterie/election/core/redisLease"
 
-import { LeaseRecord } from "../election/leaseRecord.ts"
+import { LeaseRecord, type LeaseRequest } from "../election/leaseRecord.ts"
 
 /** A process of another cluster, with a database of its own. It can reach every member. */
 export const staging = "staging"
@@ -9,6 +10,8 @@ export const staging = "staging"
 /** All that a database holds. */
 export interface Backup {
   readonly lease: Lease | undefined
+  /** The run of the server at which the lease was last taken or renewed. */
+  readonly writtenAt?: string | undefined
   /** The highest term that a coordinator has drawn. */
   readonly term: number
 }
@@ -26,14 +29,31 @@ export class Database {
   readonly refused = new Set<string>()
   readonly readOnly = new Set<string>()
   #term = 0
+  #restores = 0
+  #writtenAt: string | undefined
 
-  backUp(): Backup {
-    return { lease: this.record.lease, term: this.#term }
+  /** What Redis would add to an answer. Each restore begins a new run of the server. */
+  get reading(): RedisReading {
+    return { lease: this.record.lease, server: `run ${this.#restores}`, writtenAt: this.#writtenAt }
   }
 
-  restore({ lease, term }: Backup): void {
+  /** Does a call. */
+  answer(request: LeaseRequest): LeaseAnswer {
+    const { lease, server } = this.reading
+    const answer = this.record.answer(request, 0)
+    if (this.record.lease !== lease && request.call._tag !== "Release") this.#writtenAt = server
+    return answer
+  }
+
+  backUp(): Backup {
+    return { lease: this.record.lease, writtenAt: this.#writtenAt, term: this.#term }
+  }
+
+  restore({ lease, term, writtenAt }: Backup): void {
     this.record.lease = lease
+    this.#writtenAt = writtenAt
     this.#term = term
+    this.#restores++
   }
 
   /** The next term above `floor`; undefined unless the caller holds the lease. */

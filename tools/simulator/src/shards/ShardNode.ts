@@ -49,6 +49,9 @@ export interface ShardNodeOptions {
   readonly election: SimulatedTiming
   /** Where the lease is kept; undefined where the processes vote. */
   readonly database: Database | undefined
+  readonly isRedis: boolean
+  /** Whether the process is of a release that knows no covers. */
+  readonly isCoverless: boolean
   readonly failOverMillis: number
   readonly timing: ShardTiming
   readonly shards: number
@@ -95,7 +98,7 @@ export class ShardNode implements Contender<ShardMessage> {
     this.#context = context
     this.#options = options
     this.run = `${context.id}${Math.floor(context.random.next() * 1e6)}`
-    const { broken, database } = options
+    const { broken, database, isCoverless, isRedis } = options
     const owner: ElectionOwner = {
       context: { ...context, send: (to, message) => context.send(to, { _tag: "Election", message }) },
       timing: options.election,
@@ -109,7 +112,7 @@ export class ShardNode implements Contender<ShardMessage> {
     this.#election =
       database === undefined
         ? electByVotes(owner, nowMillis)
-        : electAt(owner, nowMillis, { database, broken })
+        : electAt(owner, nowMillis, { database, broken, isCoverless, isRedis })
     this.host = startHost(
       {
         space: { name: "rooms", shards: options.shards },

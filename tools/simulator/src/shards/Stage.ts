@@ -31,10 +31,14 @@ export interface ShardScenario {
   readonly isWild: boolean
   /** Whether the processes meet at a database. By default they vote. */
   readonly atStore?: boolean
+  /** Whether the processes wait out what the database may have forgotten, as with Redis. */
+  readonly isRedis?: boolean
   /** The option `storeOutage`. */
   readonly outageMillis?: number
   /** Whether some processes are of the last release, which knows no `storeOutage`, and some of a release whose work fails. */
   readonly hasOtherReleases?: boolean
+  /** Whether some processes are of a release that has `storeOutage`, but knows no covers. */
+  readonly hasCoverless?: boolean
   /** Whether the world has a place for `staging`. */
   readonly hasStaging?: boolean
   /** What state the shards have; by default none. */

@@ -1,5 +1,5 @@
 /** Rules of shards and of their election that a simulation can leave out, to show what each is for. */
-import { type ContenderState, nodeOf } from "@coterie/election/core/leaseContenderState"
+import { type ContenderEffect, type ContenderState, nodeOf } from "@coterie/election/core/leaseContenderState"
 import type { HostState } from "@coterie/rebalancer/core/shards/hostState"
 import type { Answer } from "@coterie/rebalancer/core/shards/messages"
 
@@ -27,6 +27,11 @@ export const rules = {
   covered: "a listing covers only the states of the lease that were read soon after it",
   drop: "a leader drops a follower only once the store has confirmed a later renewal",
   followerRun: "followers are listed by their run, not by their name",
+  cover:
+    "a process that has just heard the leader waits only one lease for a leader that the store has forgotten",
+  coverEnds: "any other process waits for storeOutage, also one that has led before",
+  settle: "a new leader leads without the store only after the covers of the term before have ended",
+  coverless: "nobody has a cover while a process of an earlier release follows",
   K1: "a read or an owner that needs a catch-up gets one that begins after it asked",
   K2: "a copy is as fresh as the beginning of its latest catch-up, not as its end",
   K5: "a new owner fences first and catches up after that"
@@ -52,8 +57,12 @@ export const forget = (
 ): ContenderState => {
   const { role, timing } = state
   if (rule === undefined) return state
+  if (rule === "cover") return { ...state, coveredUntilMillis: -Infinity }
+  if (rule === "coverEnds") return { ...state, coveredUntilMillis: Infinity }
+  if (rule === "coverless") return { ...state, coverlessUntilMillis: -Infinity }
   if (role._tag !== "Holding") return forgetAsFollower(state, rule)
   if (role.failsafe === undefined) return state
+  if (rule === "settle") return { ...state, role: { ...role, settlesAtMillis: -Infinity } }
   const followers = [...role.failsafe.followers]
     .filter(
       ([, { repliedAtMillis }]) => rule !== "drop" || nowMillis - repliedAtMillis < timing.ttlMillis / 2
@@ -81,3 +90,12 @@ export const misname = (
   rule === "followerRun"
     ? { ...follow, request: { ...follow.request, follower: nodeOf(follow.request.follower) } }
     : follow
+
+/** The messages of a release that knows no covers. */
+export const withoutCovers = (effect: ContenderEffect): ContenderEffect => {
+  if (effect._tag === "Follow") {
+    const { ttlMillis: _, ...request } = effect.request
+    return { ...effect, request }
+  }
+  return effect._tag === "Reply" ? { ...effect, reply: { ...effect.reply, covers: false } } : effect
+}

@@ -2,17 +2,20 @@
 import {
   confirmedLeader,
   knownLeader,
+  type LeaseAnswer,
   nodeOf,
   overlapLeftMillis
 } from "@coterie/election/core/leaseContenderState"
 import type { LeaseMessage } from "@coterie/election/core/leaseMessages"
+import { forgottenLeadsMillis, type RedisMemory, remember } from "@coterie/election/core/redisLease"
 
 import type { Contender } from "../election/Contender.ts"
 import { LeasedContender } from "../election/leasedContender.ts"
+import type { LeaseRequest } from "../election/leaseRecord.ts"
 import type { SimulatedTiming } from "../election/run.ts"
 import { type FailsafeMessage, StoreContender, type StoreMessage } from "../election/storeContender.ts"
 import type { NodeContext } from "../World.ts"
-import { type BrokenRule, forget, misname } from "./brokenRules.ts"
+import { type BrokenRule, forget, misname, withoutCovers } from "./brokenRules.ts"
 import type { Database } from "./Database.ts"
 
 /** What the processes of an election send each other. In failsafe mode it is a call, which `run` made. */
@@ -66,32 +69,60 @@ export const electByVotes = (
   }
 }
 
-/** `LeaseElection`. */
-export const electAt = (
-  { after, changed, context, timing }: ElectionOwner,
-  nowMillis: number,
-  { broken, database }: { readonly database: Database; readonly broken: BrokenRule | undefined }
-): ShardElection => {
-  const { id, random } = context
-  const isRefused = (isWrite: boolean) => database.refused.has(id) || (isWrite && database.readOnly.has(id))
+/** How a process meets the others at a database. */
+interface Meeting {
+  readonly database: Database
+  readonly isRedis: boolean
+  readonly isCoverless: boolean
+  readonly broken: BrokenRule | undefined
+}
+
+const isRefused = ({ readOnly, refused }: Database, id: string, isWrite: boolean): boolean =>
+  refused.has(id) || (isWrite && readOnly.has(id))
+
+/** How a process calls its database. With Redis, a take-over waits out a forgotten holder, and counts only at the server that was read. */
+const connect = (
+  { after, context: { id, random } }: ElectionOwner,
+  { database, isRedis }: Meeting,
+  receive: (nowMillis: number, answer: StoreMessage) => void
+) => {
   const delayMillis = () => random.between(0.5, database.slow.has(id) ? 8000 : 5)
-  const send = (_: string, call: StoreMessage): void =>
-    after(delayMillis(), () => {
+  let memory: RedisMemory | undefined
+  const answerTo = (request: LeaseRequest, nowMillis: number): LeaseAnswer => {
+    const { call, ttlMillis } = request
+    if (isRefused(database, id, call._tag !== "Read")) return { _tag: "Unknown" }
+    if (!isRedis || call._tag !== "TakeOver") return database.answer(request)
+    const isFree =
+      memory?.reading.server === database.reading.server &&
+      forgottenLeadsMillis(memory, ttlMillis, nowMillis, call.cover) === 0
+    return isFree ? database.answer(request) : { _tag: "Refused" }
+  }
+  return (_: string, call: StoreMessage): void =>
+    after(delayMillis(), (arrivedMillis) => {
       if (call.kind !== "call" || database.cutOff.has(id)) return
-      const answer = isRefused(call.call._tag !== "Read")
-        ? ({ _tag: "Unknown" } as const)
-        : database.record.answer(call, 0)
-      after(delayMillis(), (now) =>
-        contender.receive(now, "", { kind: "answer", id: call.id, holder: call.holder, answer })
-      )
+      const answer = answerTo(call, arrivedMillis)
+      const { reading } = database
+      after(delayMillis(), (now) => {
+        if (isRedis && answer._tag !== "Unknown") memory = remember(memory, reading, now)
+        receive(now, { kind: "answer", id: call.id, holder: call.holder, answer })
+      })
     })
+}
+
+/** `LeaseElection`. */
+export const electAt = (owner: ElectionOwner, nowMillis: number, meeting: Meeting): ShardElection => {
+  const { changed, context, timing } = owner
+  const { broken, database, isCoverless } = meeting
+  const send = connect(owner, meeting, (now, answer) => contender.receive(now, "", answer))
   /** The run whose request is being answered. */
   let asker = ""
   const contender: StoreContender = new StoreContender({ ...context, send }, nowMillis, {
     timing,
     stopMillisMax: 50,
-    amend: (state, now) => forget(state, broken, now),
-    told: (effect) => {
+    amend: (state, now) =>
+      isCoverless ? forget(forget(state, "cover", now), "settle", now) : forget(state, broken, now),
+    told: (told) => {
+      const effect = isCoverless ? withoutCovers(told) : told
       const { _tag } = effect
       if (_tag === "Lost" || _tag === "StopLeading" || _tag === "Lead") changed(_tag === "Lead")
       else if (_tag === "Reply") context.send(nodeOf(asker), { run: asker, failsafe: effect })
@@ -112,7 +143,7 @@ export const electAt = (
     },
     leader: (now) => (broken === "confirmed" ? knownLeader : confirmedLeader)(contender.state, now)?.holder,
     drawTerm: (floor) =>
-      database.cutOff.has(id) || isRefused(true)
+      database.cutOff.has(context.id) || isRefused(database, context.id, true)
         ? undefined
         : database.drawTerm(contender.state.holder, floor),
     overlapMillis: (now) => overlapLeftMillis(contender.state, now),

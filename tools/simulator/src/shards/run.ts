@@ -51,6 +51,8 @@ export const runShards = ({ broken, nodes, scenario, seed, trace }: ShardRun): S
       new ShardNode(context, now, {
         ...releaseOf(world, scenario),
         failOverMillis,
+        isRedis: scenario.isRedis === true,
+        isCoverless: scenario.hasCoverless === true && world.random.chance(0.4),
         database: context.id === staging ? stagingDatabase : scenario.atStore === true ? database : undefined,
         timing: broken === "wait" ? { ...timing, waitMillis: timing.leaseMillis / 2 } : timing,
         shards,

@@ -2,6 +2,7 @@
 import { startAll } from "../faults.ts"
 import { chaos } from "./chaos.ts"
 import { copyScenarios } from "./copies/scenarios.ts"
+import { forgetfulOutages } from "./forgetfulOutages.ts"
 import { afflict, outageChaos } from "./outages.ts"
 import { restartInTurn, stop } from "./restarts.ts"
 import { coordinatorOf, type ShardScenario, type ShardWorld, type Stage } from "./Stage.ts"
@@ -154,6 +155,7 @@ export const scenarios: ReadonlyArray<ShardScenario> = [
   },
   ...storeFaults,
   ...outages,
+  ...forgetfulOutages,
   { name: "chaos", isWild: true, plan: chaos },
   { name: "chaos at a store", isWild: true, atStore: true, plan: chaos },
   outageChaos,

@@ -6,6 +6,7 @@ import { assert, describe, it } from "vitest"
 
 import { type BrokenRule, ruleNames, rules } from "../../src/shards/brokenRules.ts"
 import { replay } from "../../src/shards/cli.ts"
+import { forgetfulOutages } from "../../src/shards/forgetfulOutages.ts"
 import { shardReport } from "../../src/shards/report.ts"
 import { runShards } from "../../src/shards/run.ts"
 import { scenarios } from "../../src/shards/scenarios.ts"
@@ -21,7 +22,8 @@ const named = (name: string): ShardScenario => {
 describe("every shard runs in exactly one process", () => {
   for (const scenario of scenarios) {
     const isCostly = scenario.state !== undefined || scenario.outageMillis !== undefined
-    const runs = seedCount((scenario.isWild ? 300 : 50) / (isCostly ? 5 : 1))
+    const cost = forgetfulOutages.includes(scenario) ? 50 : isCostly ? 5 : 1
+    const runs = seedCount((scenario.isWild ? 300 : 50) / cost)
     it(`${scenario.name}, ${runs} seeds`, () => {
       const options = { runs, firstSeed: 1, nodes: undefined, broken: undefined }
       for (const row of shardReport({ ...options, scenarios: [scenario] }))
@@ -56,6 +58,10 @@ const shownBy: Partial<Record<BrokenRule, string>> = {
   covered: "chaos with storeOutage",
   drop: "chaos with storeOutage",
   followerRun: "chaos with storeOutage",
+  cover: "Redis restarts, with storeOutage",
+  coverEnds: "replaced coordinator wakes at an empty Redis",
+  settle: "Redis forgets a new coordinator",
+  coverless: "Redis forgets a new coordinator, in an upgrade",
   K1: "chaos with copies",
   K2: "chaos with copies",
   K5: "chaos with copies"
@@ -64,11 +70,11 @@ const shownBy: Partial<Record<BrokenRule, string>> = {
 /** Where to begin, for rules that few seeds need. */
 const firstSeeds: Partial<Record<BrokenRule, number>> = {
   vacancy: 9,
-  outage: 18,
-  bound: 3,
-  covered: 442,
-  drop: 16,
-  followerRun: 113
+  listed: 13,
+  bound: 27,
+  covered: 7,
+  drop: 10,
+  followerRun: 10
 }
 
 /** The first of many runs that fails without the rule. */

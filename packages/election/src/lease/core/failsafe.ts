@@ -8,7 +8,7 @@
  * - It binds the follower, which takes nothing over for one `ttl`. The next request confirms that, and the leader counts on it.
  *
  * So the list is never stored. The leader drops a silent follower only once the store has confirmed a renewal that is newer than any state
- * which the listing covers: a take-over compares that state, and fails.
+ * which the listing covers: a take-over compares that state, and fails. `cover.ts` has the rules for a store that forgets.
  */
 
 /** What the rules need of a contender's timing. */
@@ -32,6 +32,8 @@ export interface FollowRequest extends Term {
   readonly sentAtMillis: number
   /** `repliedAtMillis` of the last reply in this term. */
   readonly confirms?: number
+  /** The follower's `ttl`. Releases that know no covers send none. */
+  readonly ttlMillis?: number
 }
 
 /** The leader has listed the follower. */
@@ -42,6 +44,8 @@ export interface FollowReply extends Term {
   readonly repliedAtMillis: number
   /** The leader's `ttl`, which both sides count with. */
   readonly ttlMillis: number
+  /** Whether the listing is also a cover. */
+  readonly covers?: boolean
 }
 
 /** The leader's list, by run. Times are on its own clock. */
