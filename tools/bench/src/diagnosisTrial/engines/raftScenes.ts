@@ -23,7 +23,7 @@ export const startAnew = async (
 
 const newKey = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"]
 
-/** Makes a CA, and a peer certificate for each server that names only its own host. */
+/** Makes a CA, and a peer certificate for each server. It names its own host, and the address from which it connects. */
 export const issuePeerCertificates = (servers: Servers, folder: string) => {
   const filesOf = ({ name }: { readonly name: string }) => ({
     certificate: join(folder, `${name}.crt`),
@@ -37,7 +37,7 @@ export const issuePeerCertificates = (servers: Servers, folder: string) => {
   const ca = filesOf({ name: "ca" })
   issue("ca")
   for (const { host, name } of servers)
-    issue(name, "-CA", ca.certificate, "-CAkey", ca.key, "-addext", `subjectAltName=IP:${host}`)
+    issue(name, "-CA", ca.certificate, "-CAkey", ca.key, "-addext", `subjectAltName=IP:${host},IP:127.0.0.1`)
   const copy = (from: Server, to: Server) => {
     for (const part of ["certificate", "key"] as const) copyFileSync(filesOf(from)[part], filesOf(to)[part])
   }
