@@ -4,10 +4,16 @@ import { assert } from "@effect/vitest"
 import { Duration, Effect, Schedule } from "effect"
 
 import type { ConsensusGroups } from "../../src/ConsensusGroups.ts"
-import { clusterView } from "../../src/engine/raft/core/clusterView.ts"
+import { resolve } from "../../src/diagnosis/core/resolve.ts"
 import type { ListedMember, NodeState, PeerPort } from "../../src/engine/raft/RaftSurvey.ts"
 import type { EngineReading, SilenceCause } from "../../src/EngineReading.ts"
 import { present } from "./present.ts"
+
+/** The reading without the findings that others explain. */
+export const resolved = (reading: EngineReading): EngineReading => ({
+  ...reading,
+  findings: resolve(reading.findings).findings
+})
 
 /** A reading in short: each copy that is not current, each silence and each finding, sorted. */
 export const faultsIn = ({ findings, groups, members }: EngineReading): ReadonlyArray<string> =>
@@ -17,7 +23,9 @@ export const faultsIn = ({ findings, groups, members }: EngineReading): Readonly
       copies.flatMap(({ member, state }) => (state === "current" ? [] : [`${member} ${state}`]))
     ),
     ...members.flatMap(({ name, silence }) => (silence ? [`${name} silent: ${silence.cause}`] : [])),
-    ...findings.map(({ code, level, members: about }) => `${code} ${level} ${about.join(",")}`.trim())
+    ...resolve(findings).findings.map(({ code, level, members: about }) =>
+      `${code} ${level} ${about.join(",")}`.trim()
+    )
   ].toSorted()
 
 /** Inspects until the reading has just these faults, and returns it. A slow disk is the test machine's business. */
@@ -50,8 +58,8 @@ export type Changes<State> = Readonly<
   Record<string, SilenceCause | ((state: State, look: "first" | "last") => State)>
 >
 
-/** The view of a cluster whose members were asked twice. The first member is the local one. */
-export const viewOf = <State extends NodeState>(
+/** The survey of a cluster whose members were asked twice, unless a change gives the same answer for both looks. The first member is the local one. */
+export const surveyOf = <State extends NodeState>(
   members: ReadonlyArray<ListedMember>,
   healthy: (member: ListedMember) => State,
   changes: Changes<State>,
@@ -62,20 +70,13 @@ export const viewOf = <State extends NodeState>(
     origin: present(member.origin),
     change: changes[member.name]
   }))
-  return clusterView({
+  return {
     local: present(nodes[0]).origin,
-    answers: nodes.flatMap(({ change = (state: State) => state, member, origin }) =>
-      typeof change === "string"
-        ? []
-        : [
-            {
-              origin,
-              first: change(healthy(member), "first"),
-              last: change(healthy(member), "last"),
-              millisBetween: 600
-            }
-          ]
-    ),
+    answers: nodes.flatMap(({ change = (state: State) => state, member, origin }) => {
+      if (typeof change === "string") return []
+      const [first, last] = [change(healthy(member), "first"), change(healthy(member), "last")]
+      return [first === last ? { origin, first } : { origin, first, last, millisBetween: 600 }]
+    }),
     silences: new Map(
       nodes.flatMap(({ change, origin }) =>
         typeof change === "string" ? [[origin, { cause: change, detail: "" }]] : []
@@ -83,5 +84,11 @@ export const viewOf = <State extends NodeState>(
     ),
     peerPorts,
     remembered: members
-  })
+  }
+}
+
+/** The same answer at both looks stands for a member that was asked once. */
+export const once = <State>(change: (state: State) => State) => {
+  let answer: State | undefined
+  return (state: State) => (answer ??= change(state))
 }

@@ -6,9 +6,8 @@ import { listedOf, stateOf } from "../../src/engine/etcd/core/EtcdState.ts"
 import { judgeEtcd } from "../../src/engine/etcd/core/judgeEtcd.ts"
 import type { EtcdState } from "../../src/engine/etcd/EtcdSurvey.ts"
 import { decodeMembers, decodeStatus } from "../../src/engine/etcd/replies.ts"
-import { raftReading } from "../../src/engine/raft/core/raftReading.ts"
 import type { PeerPort } from "../../src/engine/raft/RaftSurvey.ts"
-import { type Changes, recorded, viewOf } from "./inspections.ts"
+import { type Changes, recorded, resolved, surveyOf } from "./inspections.ts"
 import { present } from "./present.ts"
 
 export const withStatus = (more: object) => (state: EtcdState) => ({
@@ -21,6 +20,8 @@ export const withMetrics = (more: object) => (state: EtcdState) => ({
 })
 export const everywhere = (change: Changes<EtcdState>[string]) => ({ n1: change, n2: change, n3: change })
 
+export const readEtcd = (survey) => resolved(judgeEtcd("default", survey))
+
 /** The file has a status, the list, the status after a write over the quota of 1 MiB, and metrics. */
 export const recordedEtcd = (version: string) => {
   const [statusBody = "", list = "", alarmBody = "", ...metricLines] = recorded(version)
@@ -32,8 +33,8 @@ export const recordedEtcd = (version: string) => {
     .toSorted((a, b) => a.name.localeCompare(b.name))
   const [n1 = "", n2 = "", n3 = ""] = members.map(({ id }) => id)
   const peers = new Map([[n1, true], ...metrics.peers])
-  const viewWith = (changes: Changes<EtcdState>, portOfN3?: PeerPort) =>
-    viewOf(
+  const surveyWith = (changes: Changes<EtcdState>, portOfN3?: PeerPort) =>
+    surveyOf(
       members,
       ({ id }) =>
         stateOf(
@@ -44,9 +45,7 @@ export const recordedEtcd = (version: string) => {
       changes,
       new Map(portOfN3 && [[n3, portOfN3]])
     )
-  const read = (changes: Changes<EtcdState>, needsCredentials = false, portOfN3?: PeerPort) => {
-    const view = viewWith(changes, portOfN3)
-    return raftReading("default", view, judgeEtcd(view, needsCredentials))
-  }
-  return { alarms, members, metricLines, metrics, n1, n2, n3, read, sizeBytes, status, usedBytes, viewWith }
+  const read = (changes: Changes<EtcdState>, hasLogin = false, portOfN3?: PeerPort) =>
+    readEtcd({ ...surveyWith(changes, portOfN3), hasLogin })
+  return { alarms, members, metricLines, metrics, n1, n2, n3, read, sizeBytes, status, usedBytes, surveyWith }
 }

@@ -9,15 +9,15 @@ import { isDowngrade } from "../../core/isDowngrade.ts"
 import { etcdRangeCall } from "../../reads/core/etcdReads.ts"
 import { silenceOf } from "../core/silenceOf.ts"
 import { type EngineHooks, type EngineHttp, makeEngineHttp } from "../EngineHttp.ts"
-import { originsAtPeerHosts } from "../raft/core/addressFindings.ts"
 import { clusterView } from "../raft/core/clusterView.ts"
+import { originsAtPeerHosts } from "../raft/core/whomToAsk.ts"
 import { inspectGroups, type SurveyCluster } from "../raft/inspectGroups.ts"
 import type { ListedMember } from "../raft/RaftSurvey.ts"
 import { type Follow, makeSurveyCluster } from "../raft/surveyCluster.ts"
 import type { Reason } from "../transferLeadership.ts"
 import { askFlags, askHashes, hashCall } from "./askData.ts"
 import { askLeader } from "./askLeader.ts"
-import { hasSlowDisk, hasStalled } from "./core/etcdMetrics.ts"
+import { explainsSilence, hasSlowDisk, hasStalled } from "./core/etcdMetrics.ts"
 import { lacksVote, type LinearizableRead, listedOf, stateOf, withoutStatus } from "./core/EtcdState.ts"
 import { isUnsureOfEtcd } from "./core/judgeEtcd.ts"
 import { etcdEngine } from "./diagnosis.ts"
@@ -168,9 +168,6 @@ const watchSyncs = Effect.fnUntraced(function* <E>(
   )
   return later === undefined ? result : Result.succeed({ ...metrics, laterSyncs: later.syncs })
 })
-
-const explainsSilence = (metrics: EtcdMetrics): boolean =>
-  !metrics.hasLeader || metrics.isDefragmenting || hasStalled(metrics)
 
 /**
  * A learner lists no members, and a member without a leader can check no login. If no other member is known, its peer port lists them,

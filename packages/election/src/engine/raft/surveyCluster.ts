@@ -9,7 +9,6 @@ import { silenceOf } from "../core/silenceOf.ts"
 import type { EngineTls } from "../optionFields.ts"
 import type { Reason } from "../transferLeadership.ts"
 import { ownChain, readChains, readPeerChain } from "./certificates.ts"
-import { isSound } from "./core/certificateFindings.ts"
 import {
   type Answers,
   type ClusterView,
@@ -18,8 +17,10 @@ import {
   type MemberView,
   unwellOf
 } from "./core/clusterView.ts"
+import { isValidAt } from "./core/expiry.ts"
 import {
   announcedToTry,
+  atOwnAddresses,
   type Memory,
   memoryOf,
   securePeerOrigins,
@@ -135,7 +136,10 @@ export const makeSurveyCluster = <State extends NodeState, Data>(
     const view = clusterView(survey)
     memory = memoryOf(view)
     const data = readsData
-      ? yield* reader.askData(view, Duration.min(yield* until(due), dataTimeoutMax))
+      ? yield* reader.askData(
+          atOwnAddresses(view, announcedSilence ? undefined : announcedToTry(first)),
+          Duration.min(yield* until(due), dataTimeoutMax)
+        )
       : undefined
     return { ...survey, data, ownChain: ownChain(reader.tls), atMillis: yield* Clock.currentTimeMillis }
   })
@@ -169,11 +173,18 @@ const makeReadPeerChains = (tls: EngineTls | undefined) => {
       )
     )
     const atMillis = yield* Clock.currentTimeMillis
-    const isCalm = isWell && [...chains.values()].every((chain) => isSound(chain, atMillis + peerRestMillis))
+    const isCalm =
+      isWell &&
+      [...chains.values()].every(
+        (chain) => isValidAt(chain, atMillis + peerRestMillis) && !namesOtherHost(chain)
+      )
     kept = isCalm ? { chains, untilMillis: now + peerRestMillis } : undefined
     return chains
   })
 }
+
+const namesOtherHost = ([leaf]: ReadonlyArray<Validity>): boolean =>
+  leaf?.isForOtherHost === true && leaf.signer !== undefined
 
 const askAnnounced = <State extends NodeState>(
   { ask }: RaftReader<State>,

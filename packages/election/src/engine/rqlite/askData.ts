@@ -4,9 +4,9 @@ import { createHmac, randomBytes } from "node:crypto"
 import { Duration, Effect, Schema } from "effect"
 
 import type { ClusterView, RunningMember } from "../raft/core/clusterView.ts"
-import { readBytesMax } from "../raft/core/copyComparison.ts"
 import type { Reason } from "../transferLeadership.ts"
 import { atOnePosition } from "./atOnePosition.ts"
+import { isSmall } from "./core/divergence.ts"
 import type { StatusReading } from "./replies.ts"
 import type { DataReading, RqliteState } from "./RqliteSurvey.ts"
 
@@ -21,7 +21,6 @@ export interface DataSource {
   readonly status: (origin: string, timeout: Duration.Duration) => Effect.Effect<StatusReading, Reason>
 }
 
-const pageBytes = 4096
 const columnsQuery = `SELECT t.name, c.name FROM sqlite_master t, pragma_table_info(t.name) c
   WHERE t.type = 'table' AND t.rootpage > 0 AND t.name NOT GLOB 'sqlite_*' ORDER BY 1, 2`
 
@@ -136,9 +135,6 @@ const concealed = (checksums: Digests, key: Buffer): Digests =>
       createHmac("sha256", key).update(checksum).digest("hex").slice(0, 12)
     ])
   )
-
-const isSmall = ({ last: { health } }: Node): boolean =>
-  health !== undefined && (health.database?.usedPages ?? 0) * pageBytes <= readBytesMax
 
 /** Fails with SQLite's own words, if it gave any. */
 const selectOn = (

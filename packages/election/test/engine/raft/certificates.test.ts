@@ -6,12 +6,10 @@ import { assert, it } from "@effect/vitest"
 import { Clock, Duration, Effect } from "effect"
 import { TestClock } from "effect/testing"
 
+import { applyRules } from "../../../src/diagnosis/core/rule.ts"
 import { readChains, readPeerChain } from "../../../src/engine/raft/certificates.ts"
-import {
-  certificateFindings,
-  failedHandshake,
-  peerCertificateFindings
-} from "../../../src/engine/raft/core/certificateFindings.ts"
+import { certificateRules } from "../../../src/engine/raft/core/rules/certificates.ts"
+import { peerCertificateRules } from "../../../src/engine/raft/core/rules/peerCertificates.ts"
 
 it.effect(
   "a member's certificate is fine when new, a problem in its last hour, refused under another CA, and read at a peer port under any",
@@ -32,10 +30,13 @@ it.effect(
           { ca, rejectUnauthorized: true },
           Duration.minutes(1)
         )).values()
-        const findings =
-          "cause" in outcome
-            ? failedHandshake("etcd", "n1", outcome).findings
-            : certificateFindings(outcome, { engine: "etcd", member: "n1" }, yield* Clock.currentTimeMillis)
+        const handshake = "cause" in outcome ? { chain: [], failure: outcome } : { chain: outcome }
+        const facts = {
+          handshakes: [{ name: "n1", ...handshake }],
+          ownChain: [],
+          nowMillis: yield* Clock.currentTimeMillis
+        }
+        const findings = applyRules(certificateRules("etcd"), facts)
         return findings.map(({ code, level }) => `${code} ${level}`)
       })
       yield* TestClock.setTime(yield* TestClock.withLive(Clock.currentTimeMillis))
@@ -45,11 +46,10 @@ it.effect(
       assert.deepStrictEqual(yield* found(cert), ["etcd.certificateExpires problem"])
       yield* TestClock.adjust("2 hours")
       const chain = yield* readPeerChain(origin, undefined, Duration.minutes(1))
-      const findings = peerCertificateFindings(
-        "etcd",
-        [{ name: "n1", chain }],
-        yield* Clock.currentTimeMillis
-      )
+      const findings = applyRules(peerCertificateRules("etcd"), {
+        peers: [{ name: "n1", chain }],
+        nowMillis: yield* Clock.currentTimeMillis
+      })
       assert.match(findings[0]?.summary ?? "", /^the peer certificate of n1 expired on/)
     })
 )

@@ -1,6 +1,15 @@
 import { etcd } from "../../../src/engines/etcd/engine.ts"
 import type { Suite } from "../Suite.ts"
-import { inCluster, inEachSurvey, reorder, setPair, sharedEdits, withPeerCertificate } from "./raftEdits.ts"
+import {
+  inCluster,
+  inEachState,
+  inEachSurvey,
+  reorder,
+  setPair,
+  sharedEdits,
+  withExpiringCertificate,
+  withPeerCertificate
+} from "./raftEdits.ts"
 
 const healthy = (edit: Parameters<typeof inCluster>[0]) => ["etcd/healthy", inCluster(edit)] as const
 const withMetrics = (fields: object) =>
@@ -29,6 +38,14 @@ export const etcdSuite: Suite = {
   kind: etcd,
   folders: ["etcd"],
   reorder,
+  withExpiringCertificate,
+  withoutRight: {
+    "the role root": inEachSurvey(({ data }) => Object.assign(data ?? {}, { hashes: [] })),
+    "the right to read keys": (answers) => {
+      inEachSurvey(({ data }) => Object.assign(data ?? {}, { hashes: [] }))(answers)
+      inEachState((state) => (state.revision = null))(answers)
+    }
+  },
   edits: {
     ...sharedEdits("etcd"),
     "peer-certificate-lacks-usage": [

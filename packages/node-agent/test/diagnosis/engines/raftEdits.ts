@@ -13,8 +13,7 @@ const clusterOf = (survey) => {
   const { leader: leaderId, members: listed } = survey.answers[0].first
   const members = structuredClone(listed)
   const leader = members.find(({ id }) => id === leaderId)
-  const followers = members.filter((member) => member !== leader)
-  const other = followers.findLast(({ origin }) => origin !== survey.local)
+  const other = members.findLast(({ id, origin }) => id !== leaderId && origin !== survey.local)
   /** Changes both answers of these members. */
   const change = (some, edit: (state, look: "first" | "last") => unknown) => {
     for (const node of survey.answers.filter(({ origin }) =>
@@ -32,7 +31,6 @@ const clusterOf = (survey) => {
     survey,
     members,
     leader,
-    followers,
     other,
     change,
     cut,
@@ -81,10 +79,6 @@ export const withPeerCertificate = (fields: (survey) => object) =>
 /** The edits of the rules that both engines have. */
 export const sharedEdits = (engine: string): Suite["edits"] => ({
   partitioned: [`${engine}/healthy-with-tls`, inCluster(({ partition }) => partition())],
-  "followers-cut-from-each-other": [
-    `${engine}/healthy`,
-    inCluster(({ cut, followers: [one, two] }) => [cut(one, two), cut(two, one)])
-  ],
   "certificate-expires": [
     `${engine}/healthy-with-tls`,
     inCluster(

@@ -1,6 +1,13 @@
 import { rqlite } from "../../../src/engines/rqlite/engine.ts"
 import type { Suite } from "../Suite.ts"
-import { inCluster, inEachSurvey, reorder, setPair, sharedEdits } from "./raftEdits.ts"
+import {
+  inCluster,
+  inEachSurvey,
+  reorder,
+  setPair,
+  sharedEdits,
+  withExpiringCertificate
+} from "./raftEdits.ts"
 
 /** The nodes were asked often enough for a state that passes to have passed. */
 const healthy = (edit: Parameters<typeof inCluster>[0]) =>
@@ -19,6 +26,12 @@ export const rqliteSuite: Suite = {
   kind: rqlite,
   folders: ["rqlite"],
   reorder,
+  withExpiringCertificate,
+  withoutRight: {
+    "the permission query": inEachSurvey(
+      (survey) => (survey.data = survey.data?.map(({ name }) => ({ name })))
+    )
+  },
   edits: {
     ...sharedEdits("rqlite"),
     "long-write": healthy(({ change, leader }) =>

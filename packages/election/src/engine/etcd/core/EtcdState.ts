@@ -63,7 +63,7 @@ export const stateOf = (
     // A learner serves no linearizable read.
     isConfirmed: isLearner ? undefined : isConfirmed,
     lacksVote: lacksVote(status, metrics),
-    links: linksOf(given, members),
+    links: linksOf(id, given, members),
     status,
     metrics,
     revision
@@ -78,22 +78,24 @@ export const withoutStatus = (metrics: EtcdMetrics, members: ReadonlyArray<Liste
   leader: metrics.isLeader ? metrics.id : undefined,
   hidesLeader: metrics.hasLeader && !metrics.isLeader,
   log: undefined,
-  links: linksOf(metrics, members),
+  links: linksOf(metrics.id, metrics, members),
   status: undefined,
   metrics,
   revision: undefined
 })
 
+/** Metrics of another member, as through a load balancer, still show who is up: that member, and those that it reaches. */
 const linksOf = (
+  self: string,
   metrics: EtcdMetrics | undefined,
   members: ReadonlyArray<ListedMember>
 ): EtcdState["links"] =>
   new Map(
     (metrics === undefined ? [] : members)
-      .filter(({ id }) => id !== metrics?.id)
+      .filter(({ id }) => id !== self)
       .map(({ id }) => [
         id,
-        metrics?.peers.get(id) === true
+        id === metrics?.id || metrics?.peers.get(id) === true
           ? "up"
           : { cause: "unknown", detail: "its peers have no connection to it" }
       ])

@@ -1,5 +1,5 @@
 /** The facts in a member's `GET /metrics` that its status lacks. */
-import type { EtcdMetrics } from "../EtcdSurvey.ts"
+import type { EtcdMetrics, Syncs } from "../EtcdSurvey.ts"
 
 /** Undefined if the text is not etcd's. */
 export const readEtcdMetrics = (text: string): EtcdMetrics | undefined => {
@@ -48,3 +48,13 @@ export const hasStallingDisk = (metrics: EtcdMetrics): boolean =>
 /** Whether over a tenth of its syncs were slow. Fewer than three are chance. */
 export const hasSlowDisk = ({ syncs: { count, slow } }: EtcdMetrics): boolean =>
   slow >= 3 && slow > count / 10
+
+/** The syncs between its two readings; none if it was read once. */
+export const recentSyncs = ({ laterSyncs, syncs }: EtcdMetrics): Syncs => {
+  const rise = (kind: keyof Syncs) => Math.max(0, (laterSyncs ?? syncs)[kind] - syncs[kind])
+  return { count: rise("count"), slow: rise("slow"), stalled: rise("stalled") }
+}
+
+/** Whether the metrics give a reason why a member that runs answers no client. */
+export const explainsSilence = (metrics: EtcdMetrics): boolean =>
+  !metrics.hasLeader || metrics.isDefragmenting || hasStalled(metrics)

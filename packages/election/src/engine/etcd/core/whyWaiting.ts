@@ -1,9 +1,39 @@
-import { peerCertificateFindings } from "../../raft/core/certificateFindings.ts"
-import { listed, namesOf } from "../../raft/core/raftReading.ts"
-/** Why a member answers no client, by what its peer port and those of the other members show. */
+import { listed } from "../../../diagnosis/core/names.ts"
+import { applyRules } from "../../../diagnosis/core/rule.ts"
+import { peerCertificateRules } from "../../raft/core/rules/peerCertificates.ts"
+import { namesOf } from "../../raft/core/wording.ts"
+import type { ListedMember } from "../../raft/RaftSurvey.ts"
 import type { Validity } from "../../raft/Validity.ts"
-import type { EtcdPeerPort } from "../EtcdSurvey.ts"
-import { recovery } from "./judgeEtcd.ts"
+import type { EtcdMetrics, EtcdPeerPort } from "../EtcdSurvey.ts"
+import { recovery } from "./advice.ts"
+import { hasNotJoined } from "./EtcdFacts.ts"
+
+/** What the peer port of a listed member has answered, and the metrics at its client URL. */
+export interface PeerAnswers {
+  readonly member: ListedMember
+  readonly port: EtcdPeerPort | undefined
+  readonly chain: ReadonlyArray<Validity>
+  readonly metrics: EtcdMetrics | undefined
+}
+
+/** A member that has never had a quorum knows no client URLs, so each member's own port must tell its own. */
+export const clientUrlOf = (
+  { peerOrigin }: ListedMember,
+  port: EtcdPeerPort | undefined
+): string | undefined => port?.members?.find((entry) => entry.peerOrigin === peerOrigin)?.origin
+
+/** The facts in these answers. */
+export const peersOf = (all: ReadonlyArray<PeerAnswers>): ReadonlyArray<AskedPeer> =>
+  all.map(({ chain, member, metrics, port }) => ({
+    name: member.name,
+    origin: member.peerOrigin ?? "",
+    port,
+    chain,
+    isServing: metrics?.hasLeader === true,
+    clientUrl: clientUrlOf(member, port),
+    getsSnapshot: all.some((other) => other.metrics?.sendsSnapshotTo.includes(member.id) === true),
+    isNew: hasNotJoined(member)
+  }))
 
 /** A peer port that was asked. */
 export interface AskedPeer {
@@ -64,14 +94,12 @@ export const whyWaiting = (
 
 const certificateFaults = (peers: ReadonlyArray<AskedPeer>, nowMillis: number): ReadonlyArray<string> => {
   const chains = peers.map(({ chain, isServing, name }) => ({ name, chain, mustFitHost: isServing !== true }))
-  const isExpired = ({ chain }: AskedPeer) => chain.some(({ toMillis }) => toMillis < nowMillis)
-  const faults = peerCertificateFindings("etcd", chains, nowMillis).filter(
-    ({ code, members }) =>
-      code !== "etcd.peerCertificateExpires" ||
-      peers.some((peer) => members.includes(peer.name) && isExpired(peer))
+  // A certificate that is still valid explains nothing.
+  const faults = applyRules(peerCertificateRules("etcd"), { peers: chains, nowMillis }).filter(
+    ({ code, impairs }) => code !== "etcd.peerCertificateExpires" || impairs === "copy"
   )
-  return [...Map.groupBy(faults, ({ remedy }) => remedy)].map(
-    ([remedy, same]) => `${same.map(({ summary }) => summary).join("; ")}: ${remedy}`
+  return [...Map.groupBy(faults, ({ code }) => code).values()].map(
+    (same) => `${same.map(({ summary }) => summary).join("; ")}: ${same[0]?.remedy}`
   )
 }
 

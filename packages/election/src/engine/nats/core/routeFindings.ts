@@ -1,6 +1,7 @@
+import { applyRules } from "../../../diagnosis/core/rule.ts"
 /** Why servers that run have no route, as far as their route ports show it. */
 import type { Finding } from "../../../EngineReading.ts"
-import { peerCertificateFindings } from "../../raft/core/certificateFindings.ts"
+import { peerCertificateRules } from "../../raft/core/rules/peerCertificates.ts"
 import type { RoutePort } from "./Look.ts"
 import { namesOf } from "./streamFindings.ts"
 
@@ -17,7 +18,7 @@ export const routeFindings = (
   )
   const byName = [...new Map(ports.map((port) => [port.name, port])).values()]
   const peers = byName.map(({ chain, name }) => ({ name, chain, mustFitHost: unrouted.has(name) }))
-  return [...mixedTls(byName), ...peerCertificateFindings("nats", peers, nowMillis)]
+  return [...mixedTls(byName), ...applyRules(peerCertificateRules("nats"), { peers, nowMillis })]
 }
 
 /** A route needs TLS at both ends or at neither, so servers cannot be switched over one at a time. */

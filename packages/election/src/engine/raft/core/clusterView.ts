@@ -3,6 +3,7 @@ import { isDowngrade } from "../../../core/isDowngrade.ts"
 import { quorumSize } from "../../../core/quorumSize.ts"
 import type { MemberSilence, ReplicaCopy } from "../../../EngineReading.ts"
 import type { ListedMember, NodeState, PeerPort, RaftSurvey } from "../RaftSurvey.ts"
+import { isLocalOnly, isLoopback } from "./addresses.ts"
 import { type Progress, progressOf } from "./progressOf.ts"
 
 /** The first and the latest answer of a node. They are the same if it was asked once. */
@@ -39,6 +40,8 @@ interface AskedMember<State extends NodeState> extends ListedMember {
 /** A member, and the state of its copy. */
 export interface MemberView<State extends NodeState> extends AskedMember<State> {
   readonly state: ReplicaCopy["state"]
+  /** It is silent only from here: nothing but the configured URL answers, and the cluster works and reports this member as up. */
+  readonly isOutOfReach: boolean
 }
 
 /** A member that answered. */
@@ -72,19 +75,21 @@ export const clusterView = <State extends NodeState>(given: RaftSurvey<State>): 
   const own = survey.answers.filter(({ last }) => !isForeign(last, listed, reference?.clusterId))
   const asked = listed.map((member) => askedMember(member, survey, own))
   const leader = leaderOf(asked)
-  const members = withStates(asked, leader)
+  const members = withStates(asked, leader, outOfReach(asked, leader, survey.local))
   return {
     local: survey.local,
     members,
     running: members.flatMap((member) => (member.answers ? [{ ...member, ...member.answers }] : [])),
     leader: members.find(({ id }) => id === leader?.id),
-    strays: survey.answers.filter(
-      ({ last, origin }) =>
-        last.id !== undefined &&
-        !members.some(
-          (member) => member.origin === origin || (member.answers !== undefined && isNode(member, last))
-        )
-    )
+    strays: survey.answers
+      .toSorted((a, b) => (a.origin < b.origin ? -1 : 1))
+      .filter(
+        ({ last, origin }) =>
+          last.id !== undefined &&
+          !members.some(
+            (member) => member.origin === origin || (member.answers !== undefined && isNode(member, last))
+          )
+      )
   }
 }
 
@@ -93,6 +98,19 @@ export const isChanging = ({ leader, members, running }: ClusterView<NodeState>)
   if (leader === undefined) return running.filter(({ isVoter }) => isVoter).length >= quorumOf(members)
   const isLeaderProven = leader.answers !== undefined || running.some(({ last }) => last.isConfirmed === true)
   return !isLeaderProven || running.some(({ last, state }) => last.log !== undefined && state !== "current")
+}
+
+/** Whether the leader is gone, and a quorum of voters that reach each other is left to elect another. */
+export const isElecting = ({ leader, members, running }: ClusterView<NodeState>): boolean => {
+  const voters = running.filter(({ isVoter, last }) => isVoter && last.log !== undefined)
+  const isGone = (id: string | undefined) =>
+    members.some((member) => member.id === id && member.state === "down")
+  return (
+    leader === undefined &&
+    voters.length >= quorumOf(members) &&
+    voters.some(({ first, last }) => isGone(first.leader) || isGone(last.leader)) &&
+    voters.every(({ last }) => voters.every(({ id }) => (last.links.get(id) ?? "up") === "up"))
+  )
 }
 
 /** The members that are silent, have no leader, or lack a connection to or from another that works. */
@@ -121,6 +139,22 @@ export const canSpare = (
   leader !== undefined &&
   running.filter(({ isVoter, name, state }) => isVoter && state === "current" && !names.includes(name))
     .length >= quorumOf(members)
+
+/** The member whose id this node has, at another peer address. */
+export const twinOf = ({ members }: ClusterView<NodeState>, { id, peerAddress }: NodeState) =>
+  members.find((member) => member.id === id && (peerAddress ?? member.peerAddress) !== member.peerAddress)
+
+/** The address that a member announces to clients. The configured node may have been asked at another. */
+export const announcedBy = ({ running }: ClusterView<NodeState>, id: string): string | undefined =>
+  running
+    .flatMap(({ last }) => last.members)
+    .find((member) => member.id === id && member.origin !== undefined)?.origin
+
+/** Whether the list shows that clients on other hosts cannot use this member. On one machine, any loopback address will do. */
+export const isHiddenFromClients = (
+  view: ClusterView<NodeState>,
+  { id, peerAddress }: ListedMember
+): boolean => isLocalOnly(announcedBy(view, id) ?? "") && !isLoopback(peerAddress)
 
 const quorumOf = (members: ReadonlyArray<ListedMember>): number =>
   quorumSize(Math.max(1, members.filter(({ isVoter }) => isVoter).length))
@@ -167,13 +201,21 @@ const isForeign = (node: NodeState, listed: ReadonlyArray<ListedMember>, cluster
   )
 }
 
+const appliedBy = ({ last }: Answers<NodeState>): number => last.log?.applied ?? 0
+
 const askedMember = <State extends NodeState>(
   member: ListedMember,
   survey: Survey<State>,
   own: ReadonlyArray<Answers<State>>
 ): AskedMember<State> => {
   const origin = originOf(member, survey)
-  const found = own.filter(({ last }) => isNode(member, last))
+  // A member may answer both at its own address and through a load balancer.
+  const found = own
+    .filter(({ last }) => isNode(member, last))
+    .toSorted(
+      (a, b) =>
+        appliedBy(b) - appliedBy(a) || Number(b.origin === survey.local) - Number(a.origin === survey.local)
+    )
   const answers = found[0] ?? own.find((node) => node.origin === origin && node.last.id === undefined)
   const peerPort = survey.peerPorts?.get(member.id)
   if (answers !== undefined)
@@ -185,7 +227,7 @@ const askedMember = <State extends NodeState>(
       peerPort,
       announcedSilence: isElsewhere(found, [origin, survey.local])
         ? silenceAt(origin, survey, own)
-        : undefined,
+        : failureOfAnnounced(answers, survey),
       silence: undefined,
       isReachedByPeers: undefined,
       movedTo: undefined
@@ -230,6 +272,12 @@ const reportedProgress = (
   // Each failed snapshot makes the leader drop its connection for a moment.
   return links.every((link) => link === "up") || progress === "snapshotsFail" ? progress : undefined
 }
+
+/** Behind NAT a host may not reach its own public address, so a timeout there proves nothing. */
+const failureOfAnnounced = ({ origin }: Answers<NodeState>, { announcedSilence, local }: Survey<NodeState>) =>
+  origin === local && ["refused", "nameNotFound", "certificate"].includes(announcedSilence?.cause ?? "")
+    ? announcedSilence
+    : undefined
 
 /** Whether a member has answered, and at none of these origins. */
 const isElsewhere = (found: ReadonlyArray<Answers<NodeState>>, origins: ReadonlyArray<string | undefined>) =>
@@ -302,6 +350,33 @@ const leaderOf = <State extends NodeState>(members: ReadonlyArray<AskedMember<St
       })
     )[0]
 
+/** The ids of the members that a forwarded port, a proxy or a firewall hides. */
+const outOfReach = (
+  members: ReadonlyArray<AskedMember<NodeState>>,
+  leader: ListedMember | undefined,
+  local: string
+): ReadonlyArray<string> => {
+  const [only, second] = members.flatMap(({ answers }) => answers ?? [])
+  if (
+    only?.origin !== local ||
+    second !== undefined ||
+    leader === undefined ||
+    only.last.isConfirmed === false
+  )
+    return []
+  const own = only.last.members.find(({ id }) => id === only.last.id)?.origin ?? local
+  // Such an address fails from here by design, if the member that answers announces the same kind.
+  const isByDesign = (origin: string) =>
+    [origin, own].every(isLocalOnly) || [origin, own].every((one) => isDowngrade(local, one))
+  return members
+    .filter(({ isReachedByPeers, movedTo }) => isReachedByPeers === true && movedTo === undefined)
+    .filter(
+      ({ origin = "", silence }) =>
+        ["refused", "timedOut", "nameNotFound"].includes(silence?.cause ?? "") || isByDesign(origin)
+    )
+    .map(({ id }) => id)
+}
+
 const silentState = (
   member: AskedMember<NodeState>,
   leader: ListedMember | undefined
@@ -315,7 +390,8 @@ const silentState = (
 
 const withStates = <State extends NodeState>(
   members: ReadonlyArray<AskedMember<State>>,
-  leader: ListedMember | undefined
+  leader: ListedMember | undefined,
+  hidden: ReadonlyArray<string>
 ): ReadonlyArray<MemberView<State>> => {
   // Later answers are compared with the first ones, so steady writes leave no member behind.
   const target = Math.max(0, ...members.map(({ answers }) => answers?.first.log?.committed ?? 0))
@@ -329,7 +405,12 @@ const withStates = <State extends NodeState>(
     const isProven = members.some(
       ({ answers }) => answers?.last.leader === member.id && answers.last.isConfirmed === true
     )
-    if (isProven && member.id === leader?.id && member.isReachedByPeers === true) return "current"
+    if (
+      (isProven || hidden.includes(member.id)) &&
+      member.id === leader?.id &&
+      member.isReachedByPeers === true
+    )
+      return "current"
     // Raft sends entries and asks for votes by address.
     const { leader: followed, log } = member.renamed ?? {}
     if (leader !== undefined && followed === leader.id && (log?.applied ?? -1) >= target) return "current"
@@ -339,13 +420,18 @@ const withStates = <State extends NodeState>(
     if (member.progress !== undefined) return member.progress === "keepsUp" ? "current" : "behind"
     if (member.answers === undefined) return unanswered(member)
     if (leader === undefined) return "current"
-    const { first, last } = member.answers
+    const { last, millisBetween } = member.answers
+    if (last.hidesLeader === true) return "unknown"
     if (last.leader !== leader.id) return "cutOff"
     if (last.log === undefined) return member.id === leader.id ? "current" : "behind"
     if (last.log.applied < target) return "behind"
     if (!isConfirmed || last.isConfirmed !== false) return "current"
     // One read may fail because our own process was slow.
-    return first === last ? "behind" : "cutOff"
+    return millisBetween === undefined ? "behind" : "cutOff"
   }
-  return members.map((member) => ({ ...member, state: stateOf(member) }))
+  return members.map((member) => ({
+    ...member,
+    state: stateOf(member),
+    isOutOfReach: hidden.includes(member.id)
+  }))
 }

@@ -1,6 +1,8 @@
 /** From the surveys of a driver's clusters to its reading. */
+import { applyRules } from "../../../diagnosis/core/rule.ts"
 import type { EngineReading } from "../../../EngineReading.ts"
 import { mergeReadings } from "./mergeReadings.ts"
+import { unreadable } from "./rules/unreadable.ts"
 
 /** The survey of one cluster, or why there is none. */
 export interface GroupSurvey<Survey> {
@@ -35,7 +37,5 @@ const unread = (engine: string, why: string): EngineReading => ({
   members: [],
   groups: [],
   unchecked: [],
-  findings: [
-    { code: `${engine}.unreadable`, level: "problem", members: [], summary: `it cannot be read (${why})` }
-  ]
+  findings: applyRules([unreadable(engine)], why)
 })

@@ -54,6 +54,8 @@ const qualified = (
   findings: reading.findings.map(({ members, summary, ...finding }) => ({
     ...finding,
     members: members.map(rename),
+    // One member can have the same finding in several groups.
+    subject: finding.subject === undefined ? `group ${group}` : `group ${group}: ${finding.subject}`,
     summary: `group ${group}: ${summary}`
   })),
   unchecked: reading.unchecked

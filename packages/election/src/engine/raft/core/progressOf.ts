@@ -15,9 +15,7 @@ export const progressOf = ({
     (after?.receivedBytes.get(id) ?? 0) > (before?.receivedBytes.get(id) ?? Infinity)
   const progress = new Map<string, Progress>()
   for (const [id, { match, state }] of Object.entries(members)) {
-    const failures = after?.failedSnapshots.get(id) ?? 0
-    const isFailing =
-      failures > (before?.failedSnapshots.get(id) ?? 0) || (failures >= 3 && state === "StateProbe")
+    const isFailing = (after?.failedSnapshots.get(id) ?? 0) > (before?.failedSnapshots.get(id) ?? 0)
     if (committed !== undefined && match < committed)
       progress.set(id, isFailing ? "snapshotsFail" : state === "StateSnapshot" ? "getsSnapshot" : "lags")
     else if (committed !== undefined && isHeard(id)) progress.set(id, "keepsUp")

@@ -1,9 +1,8 @@
 /** What an inspection asks next, by the answers that it has so far. */
 import { isDowngrade } from "../../../core/isDowngrade.ts"
 import type { ListedMember, NodeState } from "../RaftSurvey.ts"
-import { announcedBy, isHiddenFromClients } from "./addressFindings.ts"
-import type { ClusterView } from "./clusterView.ts"
-import { twinOf } from "./raftReading.ts"
+import { atPeerHost } from "./addresses.ts"
+import { announcedBy, type ClusterView, isHiddenFromClients, twinOf } from "./clusterView.ts"
 
 type View = ClusterView<NodeState>
 
@@ -46,3 +45,29 @@ export const silentButReached = ({ members }: View): ReadonlyArray<string> =>
 /** The peer ports that have TLS. */
 export const securePeerOrigins = ({ members }: View): ReadonlyArray<string> =>
   members.flatMap(({ peerOrigin }) => (peerOrigin?.startsWith("https:") === true ? [peerOrigin] : []))
+
+/**
+ * Origins to try for a silent member that its peers still reach: the host of its peer address, with the port that it announces or the local
+ * node's port. Maps each origin to that peer address.
+ */
+export const originsAtPeerHosts = ({ local, members }: View): ReadonlyMap<string, string> =>
+  new Map(
+    members
+      .filter(({ isReachedByPeers, silence }) => isReachedByPeers === true && silence?.cause !== "login")
+      .flatMap(({ origin, peerAddress }) =>
+        (origin === undefined ? [] : [origin, local])
+          .flatMap((sample) => atPeerHost(sample, peerAddress) ?? [])
+          .map((guess) => [guess, peerAddress] as const)
+      )
+  )
+
+/** The view in which the configured node has the address that it announces. The configured URL may lead to another member at each request. */
+export const atOwnAddresses = <State extends NodeState>(
+  view: ClusterView<State>,
+  announced: string | undefined
+): ClusterView<State> => ({
+  ...view,
+  running: view.running.map((member) =>
+    member.origin === view.local ? { ...member, origin: announced ?? member.origin } : member
+  )
+})

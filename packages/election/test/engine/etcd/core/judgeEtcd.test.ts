@@ -1,17 +1,14 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { compareHashes } from "../../../../src/engine/etcd/core/compareHashes.ts"
+import { etcdFacts } from "../../../../src/engine/etcd/core/EtcdFacts.ts"
 import { readEtcdMetrics } from "../../../../src/engine/etcd/core/etcdMetrics.ts"
 import { stateOf, withoutStatus } from "../../../../src/engine/etcd/core/EtcdState.ts"
-import { flagFindings, flagsOf, portsToAsk } from "../../../../src/engine/etcd/core/flagFindings.ts"
-import { judgeEtcd } from "../../../../src/engine/etcd/core/judgeEtcd.ts"
+import { flagsOf, portsToAsk } from "../../../../src/engine/etcd/core/flags.ts"
 import type { EtcdPeerPort, EtcdState } from "../../../../src/engine/etcd/EtcdSurvey.ts"
-import { clusterView } from "../../../../src/engine/raft/core/clusterView.ts"
-import { raftReading } from "../../../../src/engine/raft/core/raftReading.ts"
 import type { PeerPort } from "../../../../src/engine/raft/RaftSurvey.ts"
-import { type Changes, faultsIn, viewOf } from "../../../support/inspections.ts"
+import { type Changes, faultsIn, once, surveyOf } from "../../../support/inspections.ts"
 import { present } from "../../../support/present.ts"
-import { everywhere, recordedEtcd, withMetrics, withStatus } from "../../../support/recordedEtcd.ts"
+import { everywhere, readEtcd, recordedEtcd, withMetrics, withStatus } from "../../../support/recordedEtcd.ts"
 
 const withLog = (committed: number, applied: number) => (state: EtcdState) => ({
   ...state,
@@ -19,14 +16,11 @@ const withLog = (committed: number, applied: number) => (state: EtcdState) => ({
 })
 const merged = (more: Partial<EtcdState>) => (state: EtcdState) => ({ ...state, ...more })
 const unconfirmed = merged({ isConfirmed: false, revision: undefined })
-/** The same answer at both looks stands for a member that was asked once. */
-const once = (change: (state: EtcdState) => EtcdState) => {
-  let answer: EtcdState | undefined
-  return (state: EtcdState) => (answer ??= change(state))
-}
+const noData = { hashes: new Map(), flags: new Map(), ports: new Map(), brokenGateways: [] }
 
 describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) => {
-  const { alarms, members, metricLines, metrics, n1, n2, n3, read, status, viewWith } = recordedEtcd(version)
+  const { alarms, members, metricLines, metrics, n1, n2, n3, read, status, surveyWith } =
+    recordedEtcd(version)
   const alone = (state: EtcdState) => ({
     ...state,
     leader: state.id,
@@ -61,15 +55,12 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
   })
 
   it("counts on no member whose syncs often outlast an election timeout", () => {
-    const histogram = ['bucket{le="0.256"} 30', 'bucket{le="1.024"} 30', "count 39"]
-    const { findings } = read({
-      n3: (state) => {
-        const lines = histogram.map((line) => `etcd_disk_wal_fsync_duration_seconds_${line}`)
-        return withMetrics({ syncs: readEtcdMetrics(["", ...lines, ...metricLines].join("\n"))?.syncs })(
-          state
-        )
-      }
-    })
+    const syncsOf = (count: number) => {
+      const histogram = ['bucket{le="0.256"} 30', 'bucket{le="1.024"} 30', `count ${count}`]
+      const lines = histogram.map((line) => `etcd_disk_wal_fsync_duration_seconds_${line}`)
+      return readEtcdMetrics(["", ...lines, ...metricLines].join("\n"))?.syncs
+    }
+    const { findings } = read({ n3: withMetrics({ syncs: syncsOf(39), laterSyncs: syncsOf(40) }) })
     assert.deepStrictEqual(
       findings.map(({ code, impairs, level, members: named }) => [code, level, impairs, named]),
       [["etcd.slowDisk", "problem", "copy", ["n3"]]]
@@ -79,13 +70,13 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
   it.each([
     ["quick ones have followed", { count: 45, slow: 9 }, "note"],
     ["a quick one has followed, as under few writes", { count: 40, slow: 9 }, "note"],
-    ["nothing is written", { count: 39, slow: 9 }, "problem"],
+    ["nothing is written", { count: 39, slow: 9 }, "note"],
     ["another slow one has followed", { count: 45, slow: 10 }, "problem"]
   ])("judges slow syncs after which %s", (_, later, level) => {
     const { findings } = read({
       n3: (state) => {
         const metrics = { ...state.metrics, syncs: { count: 39, slow: 9, stalled: 9 } }
-        return { ...state, metrics: { ...metrics, laterSyncs: later } }
+        return { ...state, metrics: { ...metrics, laterSyncs: { ...later, stalled: later.slow } } }
       }
     })
     assert.deepStrictEqual(
@@ -100,15 +91,12 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     ["lags", ["etcd.stalled problem n3", "n3 behind", "n3 silent: timedOut"]],
     ["getsSnapshot", ["etcd.awaitsSnapshot problem n3", "n3 behind", "n3 silent: timedOut"]]
   ])("takes the leader's word that a silent member %s", (word, expected) => {
-    const { local, running } = viewWith({ n3: "timedOut" })
     const counted = (bytes: number, failures: number) => ({
       receivedBytes: new Map([[n3, bytes]]),
       failedSnapshots: new Map([[n3, failures]])
     })
-    const view = clusterView({
-      local,
-      answers: running,
-      silences: new Map([[members[2]?.origin, { cause: "timedOut", detail: "" }]]),
+    const reading = readEtcd({
+      ...surveyWith({ n3: "timedOut" }),
       leaderReport: {
         committed: 10,
         before: counted(1, 0),
@@ -116,10 +104,9 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
         members: {
           [n3]: { match: word === "keepsUp" ? 10 : 9, state: word === "getsSnapshot" ? "StateSnapshot" : "" }
         }
-      },
-      remembered: members
+      }
     })
-    assert.deepStrictEqual(faultsIn(raftReading("default", view, judgeEtcd(view, false))), expected)
+    assert.deepStrictEqual(faultsIn(reading), expected)
   })
 
   it.each([
@@ -131,22 +118,28 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
   })
 
   it.each([
-    ["while reads fail", unconfirmed, true],
-    ["not once the cluster has settled", merged({}), false]
-  ])("points to repeated elections %s", (_, change, isShown) => {
-    const { findings } = read(everywhere((state) => withMetrics({ leaderChanges: 24 })(change(state))))
+    ["while reads fail and the term rises", unconfirmed, 3, true],
+    ["not while the term stays", unconfirmed, 2, false],
+    ["not once the cluster has settled", merged({}), 3, false]
+  ])("points to repeated elections %s", (_, change, term, isShown) => {
+    const { findings } = read(
+      everywhere((state, look) => ({
+        ...withMetrics({ leaderChanges: 24 })(change(state)),
+        log: { ...state.log, term: look === "first" ? 2 : term }
+      }))
+    )
     assert.strictEqual(
       findings.some(({ code }) => code === "etcd.elections"),
       isShown
     )
   })
 
-  it("calls it an outage when the leader is defragmenting, which stops the renewal of leases", () => {
+  it("calls it a problem when the leader is defragmenting, which stops the renewal of leases", () => {
     const defragmenting = withoutStatus(
       { ...metrics, id: n1, isLeader: true, isDefragmenting: true },
       members
     )
-    assert.include(faultsIn(read({ n1: () => defragmenting })), "etcd.defragmenting outage n1")
+    assert.include(faultsIn(read({ n1: () => defragmenting })), "etcd.defragmenting problem n1")
   })
 
   it("blames the disk for a former leader that is connected, and stays in its term", () => {
@@ -218,7 +211,7 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     ],
     [
       "no quota",
-      { n2: (state) => withMetrics({ quotaBytes: -1 })(withStatus({ sizeBytes: 1e12 })(state)) },
+      everywhere((state) => withMetrics({ quotaBytes: -1 })(withStatus({ sizeBytes: 1e12 })(state))),
       []
     ],
     ["a leader that cannot commit", everywhere(unconfirmed), ["etcd.noCommit outage n1"]],
@@ -249,7 +242,12 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     ],
     [
       "mostly slow syncs",
-      { n3: withMetrics({ syncs: { count: 30, slow: 20, stalled: 2 } }) },
+      {
+        n3: withMetrics({
+          syncs: { count: 30, slow: 20, stalled: 2 },
+          laterSyncs: { count: 32, slow: 22, stalled: 2 }
+        })
+      },
       ["etcd.slowDisk problem n3"]
     ],
     [
@@ -273,8 +271,8 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     ["a learner that has caught up", everywhere(withN3({ isVoter: false })), ["etcd.learner note n3"]],
     [
       "a member that is defragmenting",
-      { n3: () => withoutStatus({ ...metrics, id: n3, isLeader: false, isDefragmenting: true }, members) },
-      ["etcd.defragmenting problem n3", "n3 cutOff"]
+      { n3: (state) => withoutStatus({ ...state.metrics, isLeader: false, isDefragmenting: true }, members) },
+      ["etcd.defragmenting note n3", "n3 unknown"]
     ],
     [
       "a member with another cluster id",
@@ -309,7 +307,7 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
 
   const added = (more: Partial<EtcdState>, port?: PeerPort) => {
     const { members: listed } = withN3({ name: n3, origin: undefined })({ members } as EtcdState)
-    const view = viewOf(
+    const survey = surveyOf(
       members.slice(0, 2),
       ({ id }) => ({
         ...stateOf(
@@ -322,7 +320,7 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
       {},
       new Map(port && [[n3, port]])
     )
-    return judgeEtcd(view, false)
+    return readEtcd(survey)
       .findings.map(({ code, remedy, summary }) => `${code} ${summary}; ${remedy}`)
       .join("\n")
   }
@@ -353,8 +351,8 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     }))
     const state = { members: [...started, { id: n3, name: n3, isVoter: true, peerAddress }], metrics }
     const read = { isConfirmed: true, revision: 2 }
-    const view = viewOf(started, ({ id }) => stateOf({ ...status, id, leader: n1 }, state, read), {})
-    return judgeEtcd(view, false).findings[0]?.remedy
+    const survey = surveyOf(started, ({ id }) => stateOf({ ...status, id, leader: n1 }, state, read), {})
+    return readEtcd(survey).findings[0]?.remedy
   }
 
   it("notices a new member's peer URL at the clients' port", () => {
@@ -388,14 +386,12 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
   })
 
   it("compares only hashes since the same compaction", () => {
-    const view = viewWith({})
-    const compare = (compacted: string) =>
-      compareHashes(
-        view,
-        view.running.map((member) =>
-          member.id === n3 ? { member, value: "b", compacted } : { member, value: "a", compacted: "1" }
-        )
+    const compare = (compacted: string) => {
+      const hashes = new Map(
+        [n1, n2, n3].map((id) => [id, id === n3 ? { value: "b", compacted } : { value: "a", compacted: "1" }])
       )
+      return readEtcd({ ...surveyWith({}), data: { ...noData, hashes } })
+    }
     assert.deepStrictEqual(compare("1").findings[0]?.members, ["n3"])
     assert.isEmpty(compare("2").findings)
     assert.include(compare("2").unchecked[0]?.what, "the keys of n3")
@@ -475,14 +471,68 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     ],
     ["a flag that is off", {}, ["--force-new-cluster=false"], {}, []]
   ])("the command line shows %s", ([, changes, words, ports, expected]) => {
-    const view = viewWith(changes)
-    const started = new Map([[present(view.running[0]).id, flagsOf(words)]])
-    const asked = new Map(portsToAsk(view, started).map((origin) => [origin, ports[origin]]))
-    assert.deepStrictEqual(
-      flagFindings(view, started, asked).map(({ code, level }) => `${code} ${level}`),
+    const survey = surveyWith(changes)
+    const flags = new Map([[n1, flagsOf(words)]])
+    const asked = portsToAsk(etcdFacts(survey), flags).flatMap((origin) =>
+      origin in ports ? [[origin, ports[origin]] as const] : []
+    )
+    const { findings } = readEtcd({ ...survey, data: { ...noData, flags, ports: new Map(asked) } })
+    assert.sameMembers(
+      findings.map(({ code, level }) => `${code} ${level}`),
       expected
     )
   })
+
+  it.each([
+    ["a flag that one member lacks", ["--name=n3"], ["--max-txn-ops is unset at n3, but 512 at n1 and n2"]],
+    ["nothing for a member that may have its settings in a file", ["--config-file=etcd.yaml"], []],
+    ["nothing for the command line of another member, as through a load balancer", ["--name=n2"], []]
+  ])("comparing the command lines shows %s", (_, words, summaries) => {
+    const flags = new Map([n1, n2].map((id) => [id, flagsOf(["--max-txn-ops", "512"])])).set(
+      n3,
+      flagsOf(words)
+    )
+    const { findings } = readEtcd({ ...surveyWith({}), data: { ...noData, flags } })
+    assert.deepStrictEqual(
+      findings.map(({ summary }) => summary),
+      summaries
+    )
+  })
+
+  it("keeps no secret of a command line", () =>
+    assert.deepStrictEqual(flagsOf(["--auth-token=jwt,priv-key=/k", "--discovery-password", "p"]), {
+      "auth-token": "jwt"
+    }))
+
+  const hidden = { n2: "refused", n3: "timedOut" } as const
+  it.for<[string, Changes<EtcdState>, ReadonlyArray<string>]>([
+    ["the others, if the one that answers works and reaches them", hidden, ["n2", "n3"]],
+    ["no member that it does not reach", { ...hidden, n1: merged({ links: new Map([[n2, "up"]]) }) }, ["n2"]],
+    ["nobody while no read is confirmed", { ...hidden, n1: unconfirmed }, []],
+    ["nobody while a second member answers", { n3: "timedOut" }, []],
+    ["no member that has refused the login", { ...hidden, n2: "login" }, ["n3"]]
+  ])("takes for out of reach %s", ([, changes, names]) =>
+    assert.deepStrictEqual(
+      read(changes).members.flatMap(({ isOutOfReach, name }) => (isOutOfReach === true ? [name] : [])),
+      names
+    )
+  )
+
+  it.for<[string, Changes<EtcdState>, boolean]>([
+    ["the others can elect a leader", {}, true],
+    ["they do not reach each other", { n2: cutFromN3 }, false],
+    ["no quorum is left", { n2: "refused" }, false]
+  ])("says whether a fail-over is coming when the leader is dead and %s", ([, changes, isComing]) => {
+    const bereft = merged({ isConfirmed: false, links: new Map([[n1, { cause: "unknown", detail: "" }]]) })
+    const { groups } = read({ n1: "refused", n2: bereft, n3: bereft, ...changes })
+    assert.strictEqual(groups[0]?.isFailingOver === true, isComing)
+  })
+
+  it("gives the size of each database and its quota", () =>
+    assert.deepStrictEqual(read({}).members[0]?.storage, {
+      usedBytes: status.sizeBytes,
+      limitBytes: 2 ** 20
+    }))
 
   it("names a peer port whose scheme is not that of its URL", () =>
     assert.deepStrictEqual(faultsIn(read({ n3: "timedOut" }, false, { state: "otherScheme" })), [

@@ -2,10 +2,9 @@
 import { assert, it } from "@effect/vitest"
 
 import { stateOf, withoutStatus } from "../../../../src/engine/etcd/core/EtcdState.ts"
-import { judgeEtcd } from "../../../../src/engine/etcd/core/judgeEtcd.ts"
 import type { EtcdState } from "../../../../src/engine/etcd/EtcdSurvey.ts"
-import { faultsIn, viewOf } from "../../../support/inspections.ts"
-import { recordedEtcd } from "../../../support/recordedEtcd.ts"
+import { faultsIn, surveyOf } from "../../../support/inspections.ts"
+import { readEtcd, recordedEtcd } from "../../../support/recordedEtcd.ts"
 
 const { members, n2, n3, read, status } = recordedEtcd("etcd-3.7")
 
@@ -16,10 +15,7 @@ it("names the forced restart when the addition of a second member has cost the q
     { members: listed, metrics: undefined },
     { isConfirmed: false, revision: undefined }
   )
-  const [finding] = judgeEtcd(
-    viewOf(members.slice(0, 1), () => state, {}),
-    false
-  ).findings
+  const [finding] = readEtcd(surveyOf(members.slice(0, 1), () => state, {})).findings
   assert.include(finding?.remedy, "data folder of n1, and restart it once with --force-new-cluster")
 })
 
@@ -33,10 +29,17 @@ it.each([
   assert.strictEqual(faults.includes("etcd.peerPortClosed problem n3"), isBlamed)
 })
 
-it("blames the disk of a member without a status, also if its stalls are few among months of syncs", () => {
-  const syncs = { count: 9_000_000, slow: 6, stalled: 6 }
-  const reading = read({
-    n3: ({ metrics }) => withoutStatus({ ...metrics, hasLeader: true, syncs }, members)
-  })
-  assert.include(faultsIn(reading), "etcd.slowDisk problem n3")
-})
+it.each([
+  [7, "etcd.slowDisk problem n3"],
+  [6, "etcd.stalled problem n3"]
+])(
+  "blames the disk of a member without a status only if its 6 stalls among months of syncs rise: %d",
+  (stalled, fault) => {
+    const [syncs, laterSyncs] = [6, stalled].map((slow) => ({ count: 9_000_000 + slow, slow, stalled: slow }))
+    const reading = read({
+      n3: ({ metrics }) =>
+        withoutStatus({ ...metrics, hasLeader: true, isLeader: false, syncs, laterSyncs }, members)
+    })
+    assert.deepStrictEqual(faultsIn(reading), [fault, "n3 unknown"])
+  }
+)

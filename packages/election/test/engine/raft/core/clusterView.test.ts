@@ -1,10 +1,24 @@
 import { expect, it } from "vitest"
 
-import { originsAtPeerHosts } from "../../../../src/engine/raft/core/addressFindings.ts"
 import { clusterView } from "../../../../src/engine/raft/core/clusterView.ts"
+import { raftFacts } from "../../../../src/engine/raft/core/RaftFacts.ts"
 import { raftReading } from "../../../../src/engine/raft/core/raftReading.ts"
+import { addressRules } from "../../../../src/engine/raft/core/rules/addresses.ts"
+import { linkDown } from "../../../../src/engine/raft/core/rules/links.ts"
+import { originsAtPeerHosts } from "../../../../src/engine/raft/core/whomToAsk.ts"
 
-const verdict = { engine: "e", series: /./, recovery: "", findings: [], unchecked: [] }
+const engine = {
+  rules: [...addressRules("e"), linkDown("e", "")],
+  recovery: "",
+  unchecked: [],
+  storageOf: () => undefined
+}
+const judge = (survey) =>
+  raftReading(
+    "g",
+    raftFacts(survey, () => false),
+    engine
+  )
 
 const member = (id: string, origin = `http://${id}`) => ({
   id,
@@ -21,13 +35,13 @@ it("a member that announces an unknown name and answers elsewhere is a problem, 
     return { origin: `http://${id}`, first: state, last: state }
   })
   const silence = { cause: "nameNotFound", detail: "ENOTFOUND" }
-  const view = clusterView({
+  const survey = {
     local: "http://a",
     answers,
     silences: new Map([["http://gone", silence]]),
     remembered: [member("a"), member("b")]
-  })
-  const { findings, groups } = raftReading("g", view, verdict)
+  }
+  const { findings, groups } = judge(survey)
   expect(findings).toMatchObject([
     {
       level: "problem",
@@ -69,14 +83,14 @@ it.for([
       const state = { id, members, leader: "a", log, links: links.get(id) ?? new Map() }
       return { origin, first: state, last: state }
     })
-    const view = clusterView({
+    const survey = {
       local: "http://a",
       answers,
       silences: new Map(),
       peerPorts: new Map([["c", { state: port }]]),
       remembered: []
-    })
-    const [finding] = raftReading("g", view, verdict).findings
+    }
+    const [finding] = judge(survey).findings
     expect([finding.code, finding.impairs]).toEqual(["e.linkDown", impairs])
   }
 )
@@ -86,8 +100,8 @@ const readingOf = (members: ReadonlyArray<ReturnType<typeof member>>, asked: obj
     const state = { id, members, leader: "a", log: { term: 1, committed: 1, applied: 1 }, links }
     return { origin, first: state, last: state }
   })
-  const view = clusterView({ local: answers[0].origin, answers, silences: new Map(), remembered: [] })
-  return raftReading("g", view, verdict)
+  const survey = { local: answers[0].origin, answers, silences: new Map(), remembered: [] }
+  return judge(survey)
 }
 
 it("a member that announces localhost is a problem, also when it is the one that is asked", () => {
@@ -157,3 +171,24 @@ it("on one machine, a peer address on localhost is a problem only if it is anoth
   })
   expect(named).toEqual([["b"], []])
 })
+
+it.for([
+  ["a proxy that adds TLS", "https://proxy", (id: string) => `http://${id}`, true],
+  ["localhost, which all members announce", "http://localhost:1", () => "http://localhost:1", true],
+  [
+    "a member that alone has TLS",
+    "https://a",
+    (id: string) => (id === "a" ? "https://a" : `http://${id}`),
+    false
+  ]
+] as const)(
+  "through %s, the others are out of reach, or else at fault",
+  ([, local, originOf, isOutOfReach]) => {
+    const members = ["a", "b"].map((id) => member(id, originOf(id)))
+    const reading = readingOf(members, { a: local }, new Map([["b", "up"]]))
+    expect([reading.members[1].isOutOfReach === true, reading.findings.length === 0]).toEqual([
+      isOutOfReach,
+      isOutOfReach
+    ])
+  }
+)

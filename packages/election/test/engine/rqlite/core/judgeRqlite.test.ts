@@ -2,14 +2,14 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { clusterView } from "../../../../src/engine/raft/core/clusterView.ts"
-import { linkFault, raftReading } from "../../../../src/engine/raft/core/raftReading.ts"
-import { guessOrigins, whyNotJoined } from "../../../../src/engine/rqlite/core/clusterFindings.ts"
+import { linkFault } from "../../../../src/engine/raft/core/wording.ts"
+import { guessOrigins, whyNotJoined } from "../../../../src/engine/rqlite/core/guessOrigins.ts"
 import { judgeRqlite } from "../../../../src/engine/rqlite/core/judgeRqlite.ts"
 import { busyState, stateOf } from "../../../../src/engine/rqlite/core/stateOf.ts"
 import { decodeCounters, decodeNodes, decodeStatus } from "../../../../src/engine/rqlite/replies.ts"
 import type { RqliteState } from "../../../../src/engine/rqlite/RqliteSurvey.ts"
 import type { SilenceCause } from "../../../../src/EngineReading.ts"
-import { type Changes, faultsIn, recorded, viewOf } from "../../../support/inspections.ts"
+import { type Changes, faultsIn, once, recorded, resolved, surveyOf } from "../../../support/inspections.ts"
 import { present } from "../../../support/present.ts"
 
 type Change = (state: RqliteState) => RqliteState
@@ -35,7 +35,6 @@ const at = (index: number) =>
     withHealth({ lastLogIndex: index, committed: index, uptimeMillis: 60_000 }),
     merged({ log: { term: 2, committed: index, applied: index } })
   )
-const askedOnce = merged({ looks: { count: 1, withNewErrors: 0 } })
 const failedOnce = withCounters({ statementErrors: 1 })
 const restored = withCounters({ ranWholeLog: false })
 
@@ -61,12 +60,12 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
   const leader = stateOf(Effect.runSync(decodeStatus("", status)), nodes, counters)
   const read = (changes: Changes<RqliteState>) => {
     const looks = { count: 4, withNewErrors: 0 }
-    const view = viewOf(
+    const survey = surveyOf(
       leader.members,
       ({ id, peerAddress }) => ({ ...leader, id, peerAddress, looks }),
       changes
     )
-    return raftReading("default", view, judgeRqlite(view))
+    return resolved(judgeRqlite("default", survey))
   }
   const busy = (id: string) => () => busyState(present(nodes.get(id)?.apiOrigin), nodes, counters)
   const cutFrom = (id: string) => merged({ links: new Map([[id, { cause: "timedOut", detail: "" }]]) })
@@ -117,7 +116,7 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
     ],
     [
       "a write in flight, when there was no time for another look",
-      { n1: all(withHealth({ lastLogIndex: 99 }), askedOnce), n2: askedOnce, n3: askedOnce },
+      { n1: once(withHealth({ lastLogIndex: 99 })), n2: once(all()), n3: once(all()) },
       []
     ],
     [
@@ -149,7 +148,11 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
     ],
     [
       "a statement that only a node with another -fk accepted",
-      { n1: failedOnce, n2: failedOnce, n3: withHealth({ hasForeignKeys: true }) },
+      {
+        n1: failedOnce,
+        n2: failedOnce,
+        n3: all(withHealth({ hasForeignKeys: true }), withDatabase({ foreignKeys: "1" }))
+      },
       ["rqlite.settingsDiffer problem n3"]
     ],
     [
@@ -207,6 +210,16 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
       { n2: withHealth({ snapshotsUnfinished: 2 }) },
       ["rqlite.snapshotsFail problem n2"]
     ],
+    [
+      "a WAL that is missing at one look",
+      { n2: once(withDatabase({ lacksWal: true })) },
+      ["rqlite.walLost note n2"]
+    ],
+    [
+      "automatic backups on one node",
+      { n1: startedWith("-auto-backup", "b.json"), n2: startedWith(), n3: startedWith() },
+      ["rqlite.settingsDiffer note n1"]
+    ],
     ["a snapshot under way", { n2: withHealth({ snapshotsUnfinished: 1 }) }, []],
     [
       "a leader at a new Raft address",
@@ -245,20 +258,19 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
   ])("%s", ([, changes, faults]) => assert.deepStrictEqual(faultsIn(read(changes)), faults))
 
   /** A first look at n1, which reaches no address of its list. */
-  const viewAlone = (more: Partial<RqliteState>) => {
+  const surveyAlone = (more: Partial<RqliteState>) => {
     const members = leader.members.map((member) => Object.assign({}, member, { origin: undefined }))
     const links = new Map(members.map(({ id }) => [id, { cause: "refused", detail: "" } as const]))
     const last = { ...leader, leader: undefined, members, links, ...more }
     const origin = "http://new:4001"
-    return clusterView({
+    return {
       local: origin,
-      answers: [{ origin, first: last, last }],
+      answers: [{ origin, first: last, last, millisBetween: 600 }],
       silences: new Map(),
       remembered: []
-    })
+    }
   }
-  const alone = (more: Partial<RqliteState>) =>
-    raftReading("default", viewAlone(more), judgeRqlite(viewAlone(more)))
+  const alone = (more: Partial<RqliteState>) => resolved(judgeRqlite("default", surveyAlone(more)))
 
   it("does not take the view of a node that reaches no other for the cluster's", () => {
     const [cut, ...rest] = alone({ links: linksThat("timedOut") }).findings
@@ -297,7 +309,7 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
       Object.assign({}, member, member.id === "n1" ? {} : { origin: undefined })
     )
     assert.deepStrictEqual(
-      [...guessOrigins(viewAlone({ members })).keys()],
+      [...guessOrigins(clusterView(surveyAlone({ members }))).keys()],
       version === "rqlite-8" ? ["http://127.0.0.2:4001", "http://127.0.0.3:4001"] : []
     )
   })
@@ -305,7 +317,7 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
   it("asks the nodes that a new node joins whether they list it", () => {
     const node = startedWith("-join", "a:4002,b:4002")({ ...leader, leader: undefined, members: [] })
     assert.deepStrictEqual(
-      [...guessOrigins(viewAlone(node))],
+      [...guessOrigins(clusterView(surveyAlone(node)))],
       ["a", "b"].map((host) => [`http://${host}:4001`, leader.peerAddress])
     )
   })
@@ -377,11 +389,11 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
 
   it.each([{ reaped: "anyNode" }, { hasLetLeave: true }])("names a voter's removal by %o", (sign) => {
     const members = leader.members.slice(0, 2)
-    const view = viewOf(members, ({ id, peerAddress }) => ({ ...leader, id, peerAddress, members }), {
+    const survey = surveyOf(members, ({ id, peerAddress }) => ({ ...leader, id, peerAddress, members }), {
       n1: withCounters(sign)
     })
     assert.deepStrictEqual(
-      judgeRqlite(view).findings.map(({ code }) => code),
+      judgeRqlite("default", survey).findings.map(({ code }) => code),
       ["rqlite.reaped"]
     )
   })
@@ -436,8 +448,8 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
       peerAddress,
       members: members.with(0, { ...present(members[0]), origin })
     })
-    const view = viewOf(members, stateFor, {})
-    assert.deepStrictEqual(faultsIn(raftReading("default", view, judgeRqlite(view))), [
+    const survey = surveyOf(members, stateFor, {})
+    assert.deepStrictEqual(faultsIn(resolved(judgeRqlite("default", survey))), [
       "rqlite.wrongAddress outage n1"
     ])
   })
@@ -448,6 +460,26 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
   ])("judges a node with a new id, at entry %d of 50, by its log", (index, state) => {
     const { groups } = read({ n1: at(50), n2: at(50), n3: all(at(index), merged({ id: "other" })) })
     assert.strictEqual(groups[0]?.copies[2]?.state, state)
+  })
+
+  it.each([
+    [[], ["rqlite.peerCertificateHost problem n3"]],
+    [["-node-no-verify"], []],
+    [["-node-verify-server-name", "rqlite"], []]
+  ])("judges a peer certificate for another host by the flags %o", (flags, faults) => {
+    const members = leader.members.map((member) =>
+      Object.assign({}, member, { peerOrigin: `https://${member.id}` })
+    )
+    const survey = surveyOf(
+      members,
+      ({ id, peerAddress }) => startedWith(...flags)({ ...leader, id, peerAddress, members }),
+      {}
+    )
+    const leaf = { fromMillis: 0, toMillis: 1e12, to: "", signer: "ca", isForOtherHost: true }
+    assert.deepStrictEqual(
+      faultsIn(judgeRqlite("default", { ...survey, peerChains: new Map([["https://n3", [leaf]]]) })),
+      faults
+    )
   })
 
   it("says how to repair a database that cannot be queried", () => {

@@ -2,12 +2,12 @@
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { raftReading } from "../../../../src/engine/raft/core/raftReading.ts"
-import { guessOrigins } from "../../../../src/engine/rqlite/core/clusterFindings.ts"
+import { clusterView } from "../../../../src/engine/raft/core/clusterView.ts"
+import { guessOrigins } from "../../../../src/engine/rqlite/core/guessOrigins.ts"
 import { judgeRqlite } from "../../../../src/engine/rqlite/core/judgeRqlite.ts"
 import { stateOf } from "../../../../src/engine/rqlite/core/stateOf.ts"
 import { decodeCounters, decodeStatus } from "../../../../src/engine/rqlite/replies.ts"
-import { recorded, viewOf } from "../../../support/inspections.ts"
+import { recorded, resolved, surveyOf } from "../../../support/inspections.ts"
 
 const [status, , vars] = recorded("rqlite-8")
 const members = [1, 2, 3].map((n) => ({
@@ -23,7 +23,7 @@ const recordedState = stateOf(Effect.runSync(decodeStatus("", status)), undefine
 
 /** n1 and n2 list only each other, and n3 still lists all. */
 const split = (asked: typeof members, leader: string | undefined) =>
-  viewOf(
+  surveyOf(
     asked,
     ({ id, peerAddress }) => ({
       ...recordedState,
@@ -34,12 +34,12 @@ const split = (asked: typeof members, leader: string | undefined) =>
     {}
   )
 
-const summaries = (view: ReturnType<typeof split>) =>
-  raftReading("default", view, judgeRqlite(view)).findings.map(({ summary }) => summary)
+const summaries = (survey: ReturnType<typeof split>) =>
+  resolved(judgeRqlite("default", survey)).findings.map(({ summary }) => summary)
 
 it("asks the host that only -join names, and accepts a node there that lists a member", () =>
   assert.deepStrictEqual(
-    [...guessOrigins(split(members.slice(0, 2), "n1"))],
+    [...guessOrigins(clusterView(split(members.slice(0, 2), "n1")))],
     [["http://10.0.0.3:4001", "10.0.0.2:4002"]]
   ))
 

@@ -1,9 +1,8 @@
 import { assert, it } from "@effect/vitest"
 
-import {
-  certificateFindings,
-  peerCertificateFindings
-} from "../../../../src/engine/raft/core/certificateFindings.ts"
+import { applyRules } from "../../../../src/diagnosis/core/rule.ts"
+import { certificateRules } from "../../../../src/engine/raft/core/rules/certificates.ts"
+import { peerCertificateRules } from "../../../../src/engine/raft/core/rules/peerCertificates.ts"
 import type { Validity } from "../../../../src/engine/raft/Validity.ts"
 
 const day = 86_400_000
@@ -12,7 +11,8 @@ const valid = (daysLeft: number, days: number) => ({
   toMillis: daysLeft * day,
   to: "2027-01-02T03:04:05.000Z"
 })
-const about = { engine: "etcd", member: "n1" }
+const findingsOf = (chain) =>
+  applyRules(certificateRules("etcd"), { handshakes: [{ name: "n1", chain }], ownChain: [], nowMillis: 0 })
 
 it.for([
   [31, 365, undefined],
@@ -21,12 +21,12 @@ it.for([
   [0.3, 1, undefined],
   [0.05, 1, "problem"]
 ] as const)("%s days left of %s: %s", ([left, days, level]) =>
-  assert.strictEqual(certificateFindings([valid(left, days)], about, 0)[0]?.level, level)
+  assert.strictEqual(findingsOf([valid(left, days)])[0]?.level, level)
 )
 
 it("a CA that expires first is named", () =>
   assert.strictEqual(
-    certificateFindings([valid(300, 365), valid(3, 3650)], about, 0)[0]?.summary,
+    findingsOf([valid(300, 365), valid(3, 3650)])[0]?.summary,
     "a CA behind the certificate of n1 is valid only until 2027-01-02 03:04 UTC"
   ))
 
@@ -44,9 +44,15 @@ it.for<[string, ReadonlyArray<Partial<Validity>>, ReadonlyArray<string>]>([
   const chains = { n1: [sound], n2: [sound], n3: changes.map((change) => ({ ...sound, ...change })) }
   const peers = Object.entries(chains).map(([name, chain]) => ({ name, chain, mustFitHost: true }))
   assert.deepStrictEqual(
-    peerCertificateFindings("etcd", peers, 0).map(({ code, impairs = "", members }) =>
+    applyRules(peerCertificateRules("etcd"), { peers, nowMillis: 0 }).map(({ code, impairs = "", members }) =>
       `${code.replace("etcd.peerCertificate", "")} ${members.join()} ${impairs}`.trim()
     ),
     expected
   )
+})
+
+it("a certificate for another host keeps a member that still works from rejoining", () => {
+  const peers = [{ name: "n1", chain: [{ ...sound, isForOtherHost: true }], isHostVerified: true }]
+  const [finding, ...rest] = applyRules(peerCertificateRules("etcd"), { peers, nowMillis: 0 })
+  assert.deepStrictEqual([finding?.blocksRejoin, finding?.impairs, rest], [true, undefined, []])
 })
