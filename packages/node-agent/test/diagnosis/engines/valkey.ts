@@ -4,12 +4,13 @@ import { type Answers, valkeyEdits } from "./valkeyEdits.ts"
 
 type Answer = NonNullable<Answers["servers"][number]["answer"]>
 
-const surveysIn = (inspection: Answers) => [inspection, inspection.earlier].filter(Boolean)
+const surveysIn = (inspection: Answers): ReadonlyArray<Answers> =>
+  inspection.earlier ? [inspection, inspection.earlier] : [inspection]
 
-const answersIn = (inspection: Answers) =>
-  surveysIn(inspection)
-    .flatMap(({ entry, servers }) => [entry, ...servers])
-    .flatMap((server) => server?.answer ?? [])
+const answersIn = (inspection: Answers): ReadonlyArray<Answer> =>
+  surveysIn(inspection).flatMap(({ entry, servers }) =>
+    servers.flatMap(({ answer }) => answer ?? []).concat(entry?.answer ?? [])
+  )
 
 /** The command is denied wherever it was answered. `remove` takes that answer away, and says whether there was one. */
 const denying =

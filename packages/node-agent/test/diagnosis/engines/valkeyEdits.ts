@@ -14,7 +14,8 @@ const clusterIn = (survey: Answers) => {
         servers.map(({ id, role }) => ["abc"[index] + (role === "primary" ? "" : "2"), id])
       )
   )
-  const server = (name: string) => survey.servers.find(({ id }) => id === ids[name])
+  const server = (name: string): Answers["servers"][number] =>
+    survey.servers.find(({ id }) => id === ids[name])
   /** Changes the line about a server at these servers, by default at all. */
   const line = (name: string, change: object, ...at: ReadonlyArray<string>) => {
     for (const { answer } of at.length === 0 ? survey.servers : at.map(server))
@@ -92,8 +93,9 @@ const changes: Record<string, (cluster: Cluster) => unknown> = {
   "server-that-is-joining": (c) => {
     for (const { answer } of ["b", "c"].map(c.server))
       answer.nodes = answer.nodes.filter(({ id }) => id !== c.ids["a2"])
-    const { nodes } = c.server("a").answer
-    nodes.push({ ...nodes[0], id: "new", address: "127.0.1.9:7090", flags: ["handshake"], slots: [] })
+    const { answer } = c.server("a")
+    const stranger = { id: "new", address: "127.0.1.9:7090", flags: ["handshake"], slots: [] }
+    answer.nodes = [...answer.nodes, { ...answer.nodes[0], ...stranger }]
   },
   "two-owners": (c) =>
     c.line("a", { slots: [{ first: 0, last: 5461 }], epoch: 99 }, "a", "c", "a2", "b2", "c2"),

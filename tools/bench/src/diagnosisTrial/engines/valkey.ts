@@ -156,6 +156,20 @@ const argumentsOf =
     return [`${data}.conf`]
   }
 
+const prepare: Engine["prepare"] = async (servers) => {
+  for (const [index, member] of servers.entries()) {
+    const id = await send(member, "CLUSTER MYID")
+    member.aliases.push(id, id.slice(0, 8))
+    const range = slotRanges[index]
+    if (range === undefined || !(await send(member, "CLUSTER INFO")).includes("slots_assigned:0")) continue
+    await send(member, `CLUSTER SET-CONFIG-EPOCH ${index + 1}`)
+    await send(member, `CLUSTER ADDSLOTSRANGE ${range}`)
+  }
+  for (const [index, member] of servers.entries())
+    for (const { host, peerPort, port } of servers.slice(index + 1))
+      await send(member, `CLUSTER MEET ${host} ${port} ${peerPort}`)
+}
+
 /** Valkey or Redis, where Coterie's user has the rights that the manual lists. */
 export const valkeyCluster = (server: "valkey" | "redis"): Engine => ({
   kind: "valkey",
@@ -173,19 +187,7 @@ export const valkeyCluster = (server: "valkey" | "redis"): Engine => ({
   ],
   scenes: valkeyScenes,
   serverArguments: argumentsOf(server),
-  prepare: async (servers) => {
-    for (const [index, member] of servers.entries()) {
-      const id = await send(member, "CLUSTER MYID")
-      member.aliases.push(id, id.slice(0, 8))
-      const range = slotRanges[index]
-      if (range === undefined || !(await send(member, "CLUSTER INFO")).includes("slots_assigned:0")) continue
-      await send(member, `CLUSTER SET-CONFIG-EPOCH ${index + 1}`)
-      await send(member, `CLUSTER ADDSLOTSRANGE ${range}`)
-    }
-    for (const [index, member] of servers.entries())
-      for (const { host, peerPort, port } of servers.slice(index + 1))
-        await send(member, `CLUSTER MEET ${host} ${port} ${peerPort}`)
-  },
+  prepare,
   // A fail-over leaves two primaries in one zone, so a repair includes the way back.
   settle: async (servers) => {
     for (const { primary } of shardsOf(servers)) await promote(primary)

@@ -93,13 +93,14 @@ const silentState = (facts: ClusterFacts, server: ClusterServer): "down" | "unkn
   if (cause === undefined) return undefined
   if (cause !== "loading" && mayRunElsewhere(facts, server)) return "unknown"
   if (cause === "loading" || cause === "otherCluster") return "down"
+  return answers(server) || mayBeOurFault(server, cause) ? "unknown" : "down"
+}
+
+/** A timeout counts only once the others have marked the server too. */
+const mayBeOurFault = (server: ClusterServer, cause: MemberSilence["cause"]): boolean => {
   const isReached = isReachedByPeers(server)
-  if (answers(server) || (isReached === undefined && (cause === "login" || cause === "certificate")))
-    return "unknown"
-  // A timeout may be ours alone, so it counts once the others have marked the server too.
-  return isReached === true || (cause === "timedOut" && isReached === false && !isSuspected(server))
-    ? "unknown"
-    : "down"
+  if (isReached === undefined) return cause === "login" || cause === "certificate"
+  return isReached || (cause === "timedOut" && !isSuspected(server))
 }
 
 const primaryCopy = (facts: ClusterFacts, primary: ClusterServer): ReplicaCopy => {
@@ -147,7 +148,7 @@ const shardGroup = (
     saysClusterDown(primary) &&
     replicas.some(({ answer, node }) => node.slots.length > 0 && fieldOf(answer, "cluster_state") === "ok")
   const leading = { ...primaryCopy(facts, primary), ...(isServedByFormer && ({ state: "unknown" } as const)) }
-  const following = replicas.map((replica) => ({
+  const copyOf = (replica: ClusterServer): ReplicaCopy => ({
     member: replica.name,
     canLead:
       replica.mayFailOver &&
@@ -155,7 +156,7 @@ const shardGroup = (
       !(answers(replica) && cannotWrite(replica.answer)),
     state: replicaCopyState(facts, shard, replica, earlier),
     ...volatility(replica)
-  }))
+  })
   const isFailingOver =
     leading.state === "down" && !answers(primary) && failoverOf(facts, shard)?.isUnderWay === true
   return {
@@ -163,7 +164,7 @@ const shardGroup = (
     name,
     rule: "promotion",
     leader: primary.name,
-    copies: [{ ...leading, ...volatility(primary) }, ...following],
+    copies: [{ ...leading, ...volatility(primary) }, ...replicas.map(copyOf)],
     ...(needed > 0 && { copiesMin: needed + 1 }),
     ...(isFailingOver && { isFailingOver })
   }

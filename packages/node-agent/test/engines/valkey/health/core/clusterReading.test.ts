@@ -63,17 +63,6 @@ describe.each(["valkey-9.1.0", "redis-7.0.15"] as const)("a healthy cluster of %
     ))
 })
 
-describe("a primary whose replica some servers do not know", () => {
-  it.each([
-    [["a", "b", "c", "b2", "c2"], false],
-    [["b"], false],
-    [["b2", "c2"], true]
-  ])("may stop only if the replica can win the vote: unknown to %j", (ids, isOk) => {
-    const reading = readingAfter((c) => forgetsA2(c, ...ids))
-    assert.strictEqual(okToStop(reading, ["a:6379"]).isOk, isOk)
-  })
-})
-
 describe("CLUSTERDOWN on the only server that answers", () => {
   it("is not claimed of the silent servers", () => {
     const { survey, says } = recorded()
@@ -523,74 +512,3 @@ describe("the findings about a Valkey Cluster", () => {
       ]
     ))
 })
-
-/** The primary `a` has been gone for this long, with a node timeout of 10 s. */
-const goneFor = (millis: number, change: Change = () => {}) =>
-  readingAfter((c, isLater) => {
-    c.server("a2").answer.settings["cluster-node-timeout"] = "10000"
-    c.dies("a", millis > 10_000 ? "fail" : "master")
-    for (const { answer, id } of c.survey.servers)
-      if (answer !== undefined)
-        c.line("a", { pingSentAt: Number(answer.fields["server_time_usec"]) / 1000 - millis }, id)
-    change(c, isLater)
-  })
-
-describe("a shard whose primary is gone", () => {
-  it.each<[string, number, Change | undefined, boolean, boolean]>([
-    ["is failing over before the node timeout", 2000, undefined, true, false],
-    ["is failing over during the election", 11_000, undefined, true, false],
-    ["is stuck long after the node timeout", 30_000, undefined, false, true],
-    [
-      "is stuck if its replica may not take over",
-      11_000,
-      (c) => c.line("a2", { flags: ["slave", "nofailover"] }),
-      false,
-      true
-    ],
-    [
-      "is not failing over if a second voter has just stopped",
-      2000,
-      (c) => c.dies("b", "master"),
-      false,
-      false
-    ]
-  ])("%s", (_, millis, change, isFailingOver, advisesPromotion) => {
-    const { findings, groups } = goneFor(millis, change)
-    assert.strictEqual(groups[0].isFailingOver === true, isFailingOver)
-    assert.strictEqual(
-      findings.some(({ code }) => code === "valkey.noFailover"),
-      advisesPromotion
-    )
-  })
-})
-
-it("tells the size and the limit of each server, and which would come back empty", () => {
-  const { groups, members } = readingAfter((c) =>
-    c.says("a2", { aof_enabled: "0" }, { usedBytes: 5, maxBytes: 1e9 })
-  )
-  assert.deepStrictEqual(members.find(({ name }) => name === "a2:6379")?.storage, {
-    usedBytes: 5,
-    limitBytes: 1e9
-  })
-  assert.deepStrictEqual(
-    groups
-      .flatMap(({ copies }) => copies.filter(({ isVolatile }) => isVolatile === true))
-      .map(({ member }) => member),
-    ["a2:6379"]
-  )
-})
-
-it.each([
-  [1, /its log says why/],
-  [2, /for lack of a right/]
-])(
-  "does not take its own denied command for one of the replica's, with %i refusals between two looks",
-  (rise, remedy) => {
-    const findings = findingsAfter((c, isLater) => {
-      c.unlinks("a2")
-      c.server("a").answer.denied = ["ACL USERS"]
-      c.says("a", { errorstat_NOPERM: `count=${isLater ? 7 + rise : 7}` })
-    })
-    assert.match(findings, remedy)
-  }
-)

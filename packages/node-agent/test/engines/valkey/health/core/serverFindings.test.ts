@@ -36,3 +36,34 @@ it("does not blame the disk of a replica whose primary is still preparing its co
   assert.include(findings, "valkey.replicaNotInSync")
   assert.notInclude(findings, "permissions of its dir")
 })
+
+it("tells the size and the limit of each server, and which would come back empty", () => {
+  const { groups, members } = readingAfter((c) =>
+    c.says("a2", { aof_enabled: "0" }, { usedBytes: 5, maxBytes: 1e9 })
+  )
+  assert.deepStrictEqual(members.find(({ name }) => name === "a2:6379")?.storage, {
+    usedBytes: 5,
+    limitBytes: 1e9
+  })
+  assert.deepStrictEqual(
+    groups
+      .flatMap(({ copies }) => copies.filter(({ isVolatile }) => isVolatile === true))
+      .map(({ member }) => member),
+    ["a2:6379"]
+  )
+})
+
+it.each([
+  [1, /its log says why/],
+  [2, /for lack of a right/]
+])(
+  "does not take its own denied command for one of the replica's, with %i refusals between two looks",
+  (rise, remedy) => {
+    const findings = findingsAfter((c, isLater) => {
+      c.unlinks("a2")
+      c.server("a").answer.denied = ["ACL USERS"]
+      c.says("a", { errorstat_NOPERM: `count=${isLater ? 7 + rise : 7}` })
+    })
+    assert.match(findings, remedy)
+  }
+)

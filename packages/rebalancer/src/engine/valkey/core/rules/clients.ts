@@ -108,10 +108,12 @@ const busy = rule({
   summary: ({ server }) =>
     `${server.name} is running a script or command for so long that it refuses all others (BUSY)`,
   remedy: ({ server }) =>
-    killCommandFor(server) && "end the script, which works unless it has written already",
+    killCommandFor(server) === undefined
+      ? undefined
+      : "end the script, which works unless it has written already",
   command: ({ server }, { client }) => {
     const kill = killCommandFor(server)
-    return kill && serverCommand(client, server, kill)
+    return kill === undefined ? undefined : serverCommand(client, server, kill)
   },
   page: {
     meaning:
@@ -131,6 +133,15 @@ const holdsClientsBack = (answer: Answer): boolean => {
   return countOf(answer, "blocked_clients") > countOf(answer, "clients_in_timeout_table") && !mayWaitForKeys
 }
 
+const pauseAt = (facts: ServerFacts, server: Server) => {
+  const reason = fieldOf(server.answer, "paused_reason") ?? "client_pause"
+  const found = { ...caseAt(facts, server), reason, isByClient: reason === "client_pause" }
+  // The server ends its own pauses, but the looks of one `check` may meet several of them.
+  if (!found.isByClient) return { ...found, level: "problem" as const, lasts: 60_000 }
+  const isLong = countOf(server.answer, "paused_timeout_milliseconds") > 2000
+  return { ...found, impairs: "copy" as const, lasts: isLong ? 0 : moment }
+}
+
 const paused = rule({
   code: "valkey.paused",
   level: "outage",
@@ -140,14 +151,7 @@ const paused = rule({
         const actions = fieldOf(answer, "paused_actions")
         return actions === undefined ? !isMovingKeys && holdsClientsBack(answer) : actions !== "none"
       })
-      .map((server) => {
-        const reason = fieldOf(server.answer, "paused_reason") ?? "client_pause"
-        const found = { ...caseAt(facts, server), reason, isByClient: reason === "client_pause" }
-        // The server ends its own pauses, but two looks may meet two of them.
-        if (!found.isByClient) return { ...found, level: "problem" as const, lasts: 15_000 }
-        const isLong = countOf(server.answer, "paused_timeout_milliseconds") > 2000
-        return { ...found, impairs: "copy" as const, lasts: isLong ? 0 : moment }
-      }),
+      .map((server) => pauseAt(facts, server)),
   summary: ({ isByClient, reason, server }) =>
     `${server.name} holds all writes back (${isByClient ? "CLIENT PAUSE" : reason.replaceAll("_", " ")})`,
   remedy: ({ isByClient }) => (isByClient ? "unless a tool needs the pause, end it" : undefined),
@@ -155,7 +159,7 @@ const paused = rule({
     isByClient ? serverCommand(client, server, "CLIENT UNPAUSE") : undefined,
   page: {
     meaning:
-      "A server holds all writes back. A `CLIENT PAUSE` that lasts a second is an outage on a primary, and a problem on a replica. A pause that the server began by itself, as for a fail-over, is a note for 15 s.",
+      "A server holds all writes back. A `CLIENT PAUSE` that lasts a second is an outage on a primary, and a problem on a replica. A pause that the server began by itself, as for a fail-over, is a note for 60 s.",
     seen: "Valkey 8.1 and later show `paused_actions` in `INFO`. On other servers, a pause shows only while a client waits for its end and none waits for a key. `CLIENT PAUSE ALL` looks like a frozen server.",
     remedy: "Unless a tool needs the pause, end it with `CLIENT UNPAUSE`."
   }

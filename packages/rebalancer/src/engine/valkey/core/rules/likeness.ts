@@ -50,7 +50,8 @@ const settingsDiffer = rule({
         members: same.map(({ name }) => name),
         subject,
         harm,
-        ...(harm !== undefined && ({ level: "problem", impairs: "copy" } as const))
+        level: harm === undefined ? ("note" as const) : ("problem" as const),
+        impairs: harm === undefined ? undefined : ("copy" as const)
       }))
     ),
   summary: ({ harm, members, subject }) =>

@@ -71,11 +71,12 @@ const outOfMemory = rule({
     fullShards(facts)
       .filter(({ primary }) => isOutOfMemory(primary.answer))
       // If its replicas have room, a fail-over ends the outage.
-      .map((shard) =>
-        shard.replicas.some(({ answer }) => isNearlyFull(answer))
-          ? shard
-          : { ...shard, impairs: "copy" as const }
-      ),
+      .map(({ members, primary, replicas }) => ({
+        members,
+        primary,
+        replicas,
+        impairs: replicas.some(({ answer }) => isNearlyFull(answer)) ? undefined : ("copy" as const)
+      })),
   summary: ({ primary }) =>
     `${primary.name} refuses writes (OOM): it has reached maxmemory under ${policyOf(primary)}`,
   ...makeRoom,

@@ -116,7 +116,7 @@ const unownedSlots = rule({
       former === "owned"
         ? []
         : {
-            ...howToAssign(facts, ranges, former),
+            cure: howToAssign(facts, ranges, former),
             members: former === undefined ? [] : [former.name],
             // A source that has just handed slots over may be asked after its target was.
             lasts: former === undefined ? 0 : moment,
@@ -127,10 +127,11 @@ const unownedSlots = rule({
   },
   summary: ({ former, ranges }) =>
     `no primary owns ${slotsName(ranges)}${former === undefined ? "" : `: other servers send clients to ${former.name}, which does not claim them`}`,
-  remedy: ({ advice, former }) =>
+  remedy: ({ cure: { advice }, former }) =>
     former === undefined
       ? `if their primary was forgotten or has never joined, open the bus ports to it and CLUSTER MEET it; otherwise ${advice}`
       : advice,
+  command: ({ cure }) => cure.command,
   page: {
     meaning:
       "No primary owns some slots, so their keys can be neither read nor written. With `cluster-require-full-coverage`, the cluster refuses all other keys too.",
