@@ -4,6 +4,7 @@ import type { Unchecked } from "@coterie/election"
 import { isSuspected } from "./facts/bus.ts"
 import type { ClusterFacts, ClusterServer } from "./facts/ClusterFacts.ts"
 import { fieldOf } from "./facts/serverFacts.ts"
+import { rightFor } from "./refusals.ts"
 
 const neverChecked: ReadonlyArray<Unchecked> = [
   {
@@ -32,6 +33,8 @@ export const uncheckedIn = ({ answering, servers }: ClusterFacts): ReadonlyArray
   const loaded = answering.filter(({ answer }) => fieldOf(answer, "loading") !== "1")
   const isGranted = (command: string) =>
     !answering.some(({ answer }) => answer.denied?.includes(command) === true)
+  const lacking = (command: string, otherwise: string) =>
+    isGranted(command) ? { needs: otherwise, isLimit: true } : { needs: `the right ${rightFor(command)}` }
   const gaps = [
     {
       isMissing: answering.length > 0 && servers.some(({ isOutOfReach }) => isOutOfReach),
@@ -65,14 +68,12 @@ export const uncheckedIn = ({ answering, servers }: ClusterFacts): ReadonlyArray
           node.slots.length > 0 && answer.summary.keys > 0 && answer.hiddenKeys === undefined
       ),
       what: "keys in slots that their server does not own",
-      needs: "coterie check with +cluster|slot-stats, on Valkey 8 or Redis 8.2",
-      ...(isGranted("CLUSTER SLOT-STATS") && { isLimit: true })
+      ...lacking("CLUSTER SLOT-STATS", "coterie check with +cluster|slot-stats, on Valkey 8 or Redis 8.2")
     },
     {
       isMissing: answering.some(({ answer }) => answer.users === undefined),
       what: "whether all servers have the same users",
-      needs: "coterie check with +acl|users",
-      ...(isGranted("ACL USERS") && { isLimit: true })
+      ...lacking("ACL USERS", "coterie check with +acl|users")
     }
   ]
   return [...gaps.flatMap(({ isMissing, ...gap }) => (isMissing ? [gap] : [])), ...neverChecked]
