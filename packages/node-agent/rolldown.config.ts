@@ -102,31 +102,37 @@ const sources = {
   resolve: { conditionNames: ["@coterie/source", "node", "default"] }
 } satisfies InputOptions
 
-/** What only daemons import: the agent, the layers of its features, the demo, the SQL console with its tables, `check`, `init` and `lead`. */
-const ofDaemons =
-  /\/(runAgent|startAgent|dev|node|layer|\w+Layer|runConsole|runCheck|runInit|runLead|tables)\.ts$/
+/** What only daemons import: the agent, the layers of its features, the demo, the SQL console with its tables, and `lead`. */
+const ofDaemons = /\/(runAgent|startAgent|dev|node|layer|(?!session)\w+Layer|runConsole|runLead|tables)\.ts$/
 
-/** Writes the script of short commands. It leaves out the daemons, which `launch` never starts from it. */
+/** What only `check` and `init` import besides: the engines' drivers. */
+const ofDrivers = /\/(sessionLayer|runCheck|runInit)\.ts$/
+
+/** The scripts of short commands, by what each leaves out. `launch` never starts from a script what it lacks. */
+const scripts = { commands: [ofDaemons, ofDrivers], check: [ofDaemons] }
+
 const commandsScript: Plugin = {
-  name: "bundle short commands as one script",
+  name: "bundle short commands as scripts",
   async writeBundle({ dir = "dist" }) {
-    await build({
-      ...sources,
-      input: join(import.meta.dirname, "src/main.ts"),
-      external: (id, importer = "") => importer.includes("node-agent") && ofDaemons.test(id),
-      plugins: [builtins(seldomUsed), lateHttps],
-      // Effect reads `import.meta.env`, which Node has in no format.
-      checks: { emptyImportMeta: false },
-      output: {
-        file: join(dir, "program/commands.cjs"),
-        format: "cjs",
-        strict: true,
-        codeSplitting: false,
-        charset: output.charset,
-        minify: output.minify,
-        footer: "exports.main()"
-      }
-    })
+    for (const [name, leftOut] of Object.entries(scripts))
+      await build({
+        ...sources,
+        input: join(import.meta.dirname, "src/main.ts"),
+        external: (id, importer = "") =>
+          importer.includes("node-agent") && leftOut.some((part) => part.test(id)),
+        plugins: [builtins(seldomUsed), lateHttps],
+        // Effect reads `import.meta.env`, which Node has in no format.
+        checks: { emptyImportMeta: false },
+        output: {
+          file: join(dir, `program/${name}.cjs`),
+          format: "cjs",
+          strict: true,
+          codeSplitting: false,
+          charset: output.charset,
+          minify: output.minify,
+          footer: "exports.main()"
+        }
+      })
   }
 }
 

@@ -11,9 +11,6 @@ import { join } from "node:path"
 import { runCachedScript } from "./cli/process/cachedScript.ts"
 import { surviveHangUps } from "./cli/process/surviveHangUps.ts"
 
-/** The build writes it beside this file. The sources have none. */
-const script = join(import.meta.dirname, "commands.cjs")
-
 /** Runs the command line. */
 export const launch = (): void => {
   const words = process.argv.slice(2).filter((word) => /^[a-z]+$/.test(word))
@@ -22,11 +19,14 @@ export const launch = (): void => {
   // Like SIGHUP, it is meant for a command that has not started yet.
   if (words[0] === "lead") process.on("SIGUSR2", () => {})
   const folder = mayBeDaemon ? undefined : cacheFolder()
-  // The script leaves out the SQL console and the engines' drivers, so that other commands need not read them.
+  // The engines' drivers have a script of their own, so that other commands need not read them. Neither has the SQL console.
   const asksEngine = words[0] !== "config" && (words.includes("check") || words.includes("init"))
-  if (folder === undefined || words.includes("sql") || asksEngine || !existsSync(script))
+  const name = asksEngine ? "check" : "commands"
+  // The build writes it beside this file. The sources have none.
+  const script = join(import.meta.dirname, `${name}.cjs`)
+  if (folder === undefined || words.includes("sql") || !existsSync(script))
     void import("./main.ts").then(({ main }) => main())
-  else runCachedScript({ file: script, cacheFile: join(folder, "coterie-commands"), use: words[0] ?? "" })
+  else runCachedScript({ file: script, cacheFile: join(folder, `coterie-${name}`), use: words[0] ?? "" })
 }
 
 /** Node's folder for this user and this version; undefined if it cannot be made, or the cache is turned off. */
