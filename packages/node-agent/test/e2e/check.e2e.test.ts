@@ -172,7 +172,7 @@ it.skipIf(lacks("nats"))(
               }),
             ({ stdout }) => stdout.startsWith("NATS at")
           )
-          expect(stderr).toContain(`not using the login from NATS_URL, because ${proxy} demands none`)
+          expect(stderr).toContain(`not using the login from NATS_URL, because ${proxy} did not demand one`)
           expect(sent).toContain("CONNECT")
           expect(sent + stderr).not.toContain("s3cr3t")
         })

@@ -5,7 +5,6 @@ import { Schema } from "effect"
 import { EngineProblem } from "../../../runtime/engines/EngineSession.ts"
 import { NodeSurvey } from "../contact/NodeSurvey.ts"
 
-/** One round of questions to all members. */
 const Look = Schema.Struct({
   /** What the members answered to `inspect`, in the engine's own format. */
   answers: Schema.optional(Schema.Unknown),

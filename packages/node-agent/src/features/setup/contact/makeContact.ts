@@ -1,7 +1,7 @@
 /** From an address to an engine of a known kind, with the login and the TLS that it gets. */
 import { createSecureContext } from "node:tls"
 
-import { Effect, Redacted, Struct } from "effect"
+import { Effect, Redacted, Result, Struct } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { listed } from "../../../core/listed.ts"
@@ -9,12 +9,12 @@ import { readTls } from "../../../runtime/engines/credentials.ts"
 import type { Access } from "../../../runtime/engines/EngineAddress.ts"
 import type { Server } from "../core/greeting.ts"
 import { anyOf, type FindableKind, type Target, urlOf } from "../core/target.ts"
+import { chooseLogin } from "./chooseLogin.ts"
 import type { Contact } from "./Contact.ts"
-import { completeLogin, demandsLogin, hasLogin } from "./defaultLogin.ts"
 import { identify } from "./identify.ts"
 import type { Defaults } from "./readDefaults.ts"
 import type { Endpoints } from "./readEndpoints.ts"
-import { accessFor, readAccess } from "./readLogin.ts"
+import { readAccess } from "./readLogin.ts"
 
 /** Fails with one sentence for a wrong flag or kind of server. */
 export const makeContact = Effect.fnUntraced(function* (
@@ -49,67 +49,31 @@ export const makeContact = Effect.fnUntraced(function* (
   return { ...contact, access: login.access, remarks } satisfies Contact
 })
 
-interface ChosenLogin {
-  readonly access: Access
-  /** Of a default that is sent. */
-  readonly source?: string | undefined
-  /** Why a default is not sent. */
-  readonly withheld?: ReadonlyArray<string> | undefined
-}
-
-const chooseLogin = Effect.fnUntraced(function* (
-  contact: Contact,
-  target: Target,
-  defaults: Defaults | undefined
-): Effect.fn.Return<ChosenLogin, CliFailure> {
-  const { access, isSecure, kind } = contact
-  const given = Effect.map(accessFor(kind, access, target), (fit) => ({ access: fit }))
-  const isToken = target.username !== undefined && "token" in kind.keys
-  if (defaults?.login === undefined) return yield* given
-  const { source, value } = defaults.login
-  const withheld = (why: string) => [`not using the login from ${source}, because ${target.address} ${why}`]
-  if (!isSecure && defaults.tls !== undefined)
-    return { ...(yield* given), withheld: hasLogin(access) ? [] : withheld("does not offer TLS") }
-  // A system account always demands its login.
-  const system =
-    access.system === undefined && value.system !== undefined ? { system: value.system } : undefined
-  const fromSystem = system && source
-  if (hasLogin(access) || isToken)
-    return { access: { ...(yield* given).access, ...system }, source: fromSystem }
-  if (yield* demandsLogin(contact)) return { access: yield* completeLogin(contact, defaults.login), source }
-  const isIdle = system === undefined || hasLogin(value)
-  return {
-    access: { ...Struct.omit(access, ["username"]), ...system },
-    source: fromSystem,
-    withheld: isIdle ? withheld("demands none") : []
-  }
-})
-
 /** A flag wins over the default for the same file. */
 const withTls = (given: Access, tls: Defaults["tls"]): Access =>
   tls === undefined ? given : { ...given, tls: { ...tls.value, ...given.tls } }
 
 /** The kind is not known yet, so the TLS of each kind that the scheme allows is tried, and then that of the flags alone. */
-const findWithAnyTls = (
+const findWithAnyTls = Effect.fnUntraced(function* (
   { defaults, kinds }: Endpoints,
   target: Target,
   { access, timeout }: Pick<Contact, "access" | "timeout">
-) =>
-  defaults
-    .filter(({ kind, tls }) => tls !== undefined && target.scheme?.kinds.includes(kind) !== false)
-    .reduceRight(
-      (otherwise, { tls }) =>
-        Effect.catch(
-          findServer(target, kinds, { access: withTls(access, tls), timeout }),
-          ({ code, detail }) => {
-            const failure = new CliFailure({ code, detail: `${detail} (with TLS from ${tls?.source})` })
-            return code === exitCode.unreachable
-              ? Effect.fail(new CliFailure({ code, detail }))
-              : Effect.mapError(otherwise, (next) => (next.code === exitCode.unreachable ? next : failure))
-          }
-        ),
-      findServer(target, kinds, { access, timeout })
-    )
+) {
+  const candidates = defaults.flatMap(({ kind, tls }) =>
+    target.scheme?.kinds.includes(kind) === false ? [] : (tls ?? [])
+  )
+  let refusal: CliFailure | undefined
+  for (const tls of candidates) {
+    const found = yield* Effect.result(findServer(target, kinds, { access: withTls(access, tls), timeout }))
+    if (Result.isSuccess(found)) return found.success
+    const { code, detail } = found.failure
+    if (code === exitCode.unreachable) return yield* found.failure
+    refusal ??= new CliFailure({ code, detail: `${detail} (with TLS from ${tls.source})` })
+  }
+  return yield* Effect.mapError(findServer(target, kinds, { access, timeout }), (failure) =>
+    failure.code === exitCode.unreachable ? failure : (refusal ?? failure)
+  )
+})
 
 const findServer = Effect.fnUntraced(function* (
   target: Target,
