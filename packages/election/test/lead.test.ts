@@ -186,7 +186,7 @@ describe("lead", () => {
 
   it.each([
     [
-      { store: "sqlite:app.db", logger: console.log },
+      { store: "sqlite:app.db", logger: () => {} },
       "lead: logger must be an object with the methods info, warn and error"
     ],
     [{ peers: { a: undefined } }, /^lead: peers.a must be/],

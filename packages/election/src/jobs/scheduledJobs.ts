@@ -93,13 +93,13 @@ const runPending = Effect.fnUntraced(function* (jobs: Jobs, record: JobRecord, h
   jobs.isLeading = true
   yield* Effect.addFinalizer(() => endLeading(jobs, handOver))
   for (;;) {
-    const [next] = jobs.pending.values()
-    if (next === undefined) {
+    const [due] = jobs.pending.values()
+    if (due === undefined) {
       jobs.ticked.closeUnsafe()
       yield* jobs.ticked.await
     } else {
       // Detached: a tick that is being recorded must run, because no other process will run it.
-      const claiming = yield* Effect.forkDetach(claimAndStart(jobs, record, next, leading), {
+      const claiming = yield* Effect.forkDetach(counted(jobs, claimAndStart(jobs, record, due, leading)), {
         startImmediately: true
       })
       if (!(yield* Fiber.join(claiming))) yield* Effect.sleep(retryDelay)
@@ -121,28 +121,37 @@ const endLeading = Effect.fnUntraced(function* (jobs: Jobs, handOver: Duration.D
   })
 })
 
-/** False if the tick must be claimed again. */
-const claimAndStart = (jobs: Jobs, record: JobRecord, next: Pending, leading: Leading) =>
-  Effect.gen(function* () {
-    const { tick, wasLeading } = next
-    jobs.pending.delete(tick.job)
-    const claim = yield* record.claim(tick, wasLeading)
-    if (claim === "run") {
-      const run = Effect.tryPromise({ try: async () => next.job(leading), catch: (cause) => ({ cause }) })
-      const settled = Effect.matchEffect(run, {
-        onSuccess: () => Effect.sync(() => release(next)),
-        onFailure: ({ cause }) => fail(next, cause)
-      })
-      yield* Effect.forkDetach(counted(jobs, settled), { startImmediately: true })
-    } else if (claim === undefined && !jobs.pending.has(tick.job)) {
-      jobs.pending.set(tick.job, next)
-      jobs.ticked.openUnsafe()
-      if (!jobs.isLeading) release(next)
-    } else release(next)
-    return claim !== undefined
-  }).pipe(
-    Effect.catch((full) => Effect.as(fail(next, full), true)),
-    (claiming) => counted(jobs, claiming)
+/** Starts the job if this process records its tick. False if the tick must be claimed again. */
+const claimAndStart = Effect.fnUntraced(function* (
+  jobs: Jobs,
+  record: JobRecord,
+  due: Pending,
+  leading: Leading
+) {
+  const { tick, wasLeading } = due
+  // While the claim is under way, so that a later leadership of this process cannot run the tick too.
+  jobs.pending.delete(tick.job)
+  const claim = yield* Effect.catchTag(record.claim(tick, wasLeading), "OptionInvalid", (full) =>
+    Effect.as(fail(due, full), "skipped")
+  )
+  if (claim === "run")
+    yield* Effect.forkDetach(counted(jobs, runJob(due, leading)), { startImmediately: true })
+  else if (claim !== undefined || jobs.pending.has(tick.job)) release(due)
+  else {
+    jobs.pending.set(tick.job, due)
+    jobs.ticked.openUnsafe()
+    if (!jobs.isLeading) release(due)
+  }
+  return claim !== undefined
+})
+
+const runJob = (due: Pending, leading: Leading): Effect.Effect<void> =>
+  Effect.matchEffect(
+    Effect.tryPromise(async () => due.job(leading)),
+    {
+      onSuccess: () => Effect.sync(() => release(due)),
+      onFailure: ({ cause }) => fail(due, cause)
+    }
   )
 
 const counted = <A, R>(jobs: Jobs, effect: Effect.Effect<A, never, R>) =>

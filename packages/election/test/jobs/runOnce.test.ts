@@ -159,6 +159,14 @@ it("aborts a job's signal when the lease is lost, and runs other jobs beside it 
   assert.throws(job.check)
 })
 
+it("runs 200 jobs that are due at once, and refuses one more", async () => {
+  const { runs, start } = replicas()
+  const a = await start("a", { store: "sqlite::memory:" })
+  await Promise.all(Array.from({ length: 200 }, (_, index) => a.tick({ ...report, name: `job ${index}` })))
+  await expect(a.tick()).rejects.toThrow(/already has 200 jobs/)
+  assert.lengthOf(runs, 200)
+})
+
 it("refuses wrong options, also on a follower, and peers", async () => {
   const { folder, start } = replicas()
   const [, b] = [await start("a"), await start("b")]

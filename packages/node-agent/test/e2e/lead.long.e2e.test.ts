@@ -6,7 +6,7 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { DatabaseSync } from "node:sqlite"
 
-import { freePorts, httpAnswer, pollUntil } from "@coterie/tools-engines"
+import { freePorts, httpAnswer, listens, pollUntil } from "@coterie/tools-engines"
 import { afterAll, assert, describe, it } from "vitest"
 
 import { program } from "./program.ts"
@@ -187,6 +187,32 @@ describe("coterie lead", () => {
     }
   )
 
+  it("closes the debugger that SIGUSR1 has opened while Node was starting", async () => {
+    const [port] = await freePorts(1)
+    const early =
+      'process.kill(process.pid, "SIGUSR1"); while (!process.getBuiltinModule("inspector").url());'
+    const node = [
+      process.execPath,
+      `--inspect-port=127.0.0.1:${port}`,
+      `--import=data:text/javascript,${early}`
+    ]
+    const run = start([
+      ...node,
+      program,
+      "lead",
+      "--store",
+      newStore(),
+      "--",
+      "sh",
+      "-c",
+      "echo runs; read line"
+    ])
+    await run.prints(/Debugger listening[^]*runs/)
+    assert.include(await listens(port), "ECONNREFUSED")
+    run.child.stdin.end("\n")
+    assert.strictEqual(await run.code, 0)
+  })
+
   it("lets a stopped command act on SIGTERM", async () => {
     const run = lead(newStore(), 'trap "exit 7" TERM; echo "runs $$"; kill -STOP $$; sleep 100')
     const [pid] = await run.prints(/runs (\d+)/)
@@ -200,7 +226,12 @@ describe("coterie lead", () => {
     const store = newStore()
     const run = start([
       ..."setpriv --bounding-set -kill --inh-caps -kill".split(" "),
-      ...[process.execPath, program, "lead", "--store", store, "--hand-over=100ms", "--"],
+      process.execPath,
+      program,
+      "lead",
+      `--store=${store}`,
+      "--hand-over=100ms",
+      "--",
       ..."setpriv --reuid 65534 --regid 65534 --clear-groups sh -c".split(" "),
       'echo "runs $$"; exec sleep 100 >&- 2>&-'
     ])

@@ -32,7 +32,7 @@ const allSetups: ReadonlyArray<CronSetup> = [
 const makeReplicas = (file: string, store: string, periodMillis: number) => {
   const runs: Array<{ readonly tick: number; readonly by: ChildProcess }> = []
   const start = Effect.fnUntraced(function* (...options: ReadonlyArray<string>) {
-    const [command = "", ...words] = [...boundToUs, process.execPath, ...options, file]
+    const [command, ...words] = [...boundToUs, process.execPath, ...options, file]
     const by = yield* Effect.acquireRelease(
       Effect.sync(() =>
         spawn(command, words, { stdio: ["ignore", "pipe", "inherit"], env: { ...process.env, STORE: store } })
@@ -50,13 +50,6 @@ const makeReplicas = (file: string, store: string, periodMillis: number) => {
     yield* waitFor(() => (isUp ? undefined : "a replica has not started"))
     return by
   })
-  const stop = (replica: ChildProcess, signal: NodeJS.Signals = "SIGTERM") =>
-    Effect.andThen(
-      Effect.sync(() => replica.kill(signal)),
-      waitFor(() =>
-        (replica.exitCode ?? replica.signalCode) === null ? "a replica has not ended" : undefined
-      )
-    )
   const now = () => Date.now() / periodMillis
   /** Waits until this moment, in periods. */
   const until = (moment: number) =>
@@ -66,14 +59,20 @@ const makeReplicas = (file: string, store: string, periodMillis: number) => {
     waitFor(() =>
       now() > tick + 1 || runs.some((run) => run.tick === tick) ? undefined : "the job has not run"
     )
-  return { now, runs, start, stop, until, untilRun }
+  return { now, runs, start, until, untilRun }
 }
+
+const stop = (replica: ChildProcess, signal: NodeJS.Signals = "SIGTERM") =>
+  Effect.andThen(
+    Effect.sync(() => replica.kill(signal)),
+    waitFor(() => ((replica.exitCode ?? replica.signalCode) === null ? "a replica has not ended" : undefined))
+  )
 
 /** The late clock is behind by this part of a period: 5 s of 30 s. */
 const lateness = 1 / 6
 
 const runFaults = Effect.fnUntraced(function* (file: string, store: string, periodMillis: number) {
-  const { now, runs, start, stop, until, untilRun } = makeReplicas(file, store, periodMillis)
+  const { now, runs, start, until, untilRun } = makeReplicas(file, store, periodMillis)
   const nextTick = () => Math.ceil(now() + 0.1)
   const old = yield* Effect.all([start(), start(), start()])
   const first = nextTick()

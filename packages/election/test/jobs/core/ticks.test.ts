@@ -1,4 +1,4 @@
-import fc from "fast-check"
+import * as fc from "fast-check"
 import { assert, it } from "vitest"
 
 import { jobsMax, judgeTick, type Tick, withTick } from "../../../src/jobs/core/ticks.ts"
@@ -23,13 +23,14 @@ it.each([
   ["a record from the future", [at(5500)], 0, false, "dueDespiteFuture"],
   ["a clock that was set back since the tick", [at(5000)], -3000, true, "done"],
   ["its own write, whose answer was lost", [at(5000, "own")], 10, false, "due"]
-] as const)("judges %s", (_, record, ageMillis, isCatchUp, verdict) => {
+] as const)("judges %s", (...[, record, ageMillis, isCatchUp, verdict]) => {
   assert.strictEqual(judgeTick(record, at(5000, "own"), { nowMillis: 5000 + ageMillis, isCatchUp }), verdict)
 })
 
+const small = (max: number) => fc.integer({ min: 0, max })
+
 it("runs no tick twice, and skips none that a leader holds within a period, whoever leads when", () => {
   // A timer fires up to 200 ms late, and the clocks differ by up to 290 ms: together less than half a period.
-  const small = (max: number) => fc.integer({ min: 0, max })
   const replica = fc.record({
     skew: small(290),
     delays: fc.array(small(200), { minLength: 10, maxLength: 10 })
@@ -45,7 +46,7 @@ it("runs no tick twice, and skips none that a leader holds within a period, whoe
       for (const { leader, realMillis } of turns.toSorted(
         (one, other) => one.realMillis - other.realMillis
       )) {
-        const { delays, skew } = replicas[leader]
+        const { delays, skew }: { delays: Array<number>; skew: number } = replicas[leader]
         const nowMillis = realMillis - skew
         const round = delays.findLastIndex((delay, index) => 1000 * index + delay <= nowMillis)
         const tick = at(1000 * round + delays[round], `${leader} ${round}`)
