@@ -9,8 +9,13 @@ import { followHolder } from "../../src/runShards/followHolder.ts"
 it.effect("joins the coordinator only with the secret, without which both would warn of an unknown key", () =>
   Effect.gen(function* () {
     const known = yield* Latch.make()
+    const reading = yield* Latch.make()
     const joined: Array<string> = []
-    const secret = { currentKey: () => undefined, refresh: known.await, known: known.await }
+    const secret = {
+      currentKey: () => undefined,
+      refresh: Effect.andThen(reading.open, known.await),
+      known: known.await
+    }
     const changes = Stream.concat(Stream.make({ leader: "a@127.0.0.1:1", term: 1 }), Stream.never)
     yield* followHolder({ self: "b", name: "rooms", lease: Duration.seconds(4), secret }).pipe(
       Effect.provideService(Election, { self: "b@127.0.0.1:2", changes } as never),
@@ -20,6 +25,7 @@ it.effect("joins the coordinator only with the secret, without which both would 
         leave: Effect.void
       } as never)
     )
+    yield* reading.await
     yield* TestClock.adjust("1 second")
     assert.isEmpty(joined)
     yield* known.open
