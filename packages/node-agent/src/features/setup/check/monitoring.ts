@@ -12,7 +12,7 @@ import { type CheckView, verdictOf } from "./describeCheck.ts"
 const states = ["OK", "WARNING", "CRITICAL", "UNKNOWN"] as const
 
 /** A plugin's output and exit code. */
-export interface PluginResult {
+interface PluginResult {
   readonly code: number
   readonly lines: ReadonlyArray<string>
 }
