@@ -5,6 +5,7 @@ import { Duration, type Effect, Schema, type Scope } from "effect"
 import type { AgentFailed } from "../../AgentFailed.ts"
 import type { Paint } from "../../cli/print/output.ts"
 import type { Rearrange } from "./core/sharedFacts.ts"
+import type { HandOver } from "./HandOver.ts"
 import type { MemberRemover } from "./MemberRemover.ts"
 
 /** Why the engine could not be read. `kind` is named like a reason of `ConsensusError`: "Unavailable", "TimedOut", "Unauthorized". */
@@ -68,6 +69,10 @@ export interface EngineSession {
         readonly timeout: Duration.Duration
       }) => Effect.Effect<CheckSection>)
     | undefined
+  /** Moves a group's leadership. Default: the driver of `groups`, at the group's leader. Without either, leaders stop as they are. */
+  readonly handOver?: HandOver | undefined
+  /** Why no member may restart now although the reading allows it, such as "slots are moving". Undefined when one may. */
+  readonly restartObstacle?: Effect.Effect<string | undefined> | undefined
   /** Opens what takes members out; only with `decommission.enabled`. Members of groups leave through the kind's `members` instead. */
   readonly removal?: Effect.Effect<MemberRemover, AgentFailed, Scope.Scope> | undefined
 }

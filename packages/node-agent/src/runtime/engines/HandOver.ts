@@ -1,0 +1,31 @@
+/** The port by which an engine moves a group's leadership, for `restart` and `leader --transfer`. */
+import type { EngineReading, ReplicaGroup } from "@coterie/election"
+import { Data, type Effect } from "effect"
+
+/** A change of leader. */
+export interface Move {
+  /** The fresh reading on which it was decided. */
+  readonly reading: EngineReading
+  /** A group of that reading, which has a leader. */
+  readonly group: ReplicaGroup
+  /** A member whose copy is current and can lead. An engine that chooses for itself ignores it. */
+  readonly to: string
+}
+
+/** Leadership has not moved, or its outcome is not known. */
+export class HandOverFailed extends Data.TaggedError("HandOverFailed")<{
+  /** `refused`: waiting won't help, as with a missing right. `notNow`: it may work later. `unknown`: leadership may have moved. */
+  readonly kind: "refused" | "notNow" | "unknown"
+  /** One sentence, with the remedy if that is known. */
+  readonly detail: string
+}> {}
+
+/** Moves leadership without losing an acknowledged write. */
+export interface HandOver {
+  /** The engine chooses the successor among the copies that can lead. Leaders are then not moved back after a restart. */
+  readonly choosesSuccessor?: boolean | undefined
+  /** Fails if the move would be refused, and changes nothing. Returns a sentence for each thing that it could not check. */
+  readonly check?: ((move: Move) => Effect.Effect<ReadonlyArray<string>, HandOverFailed>) | undefined
+  /** Returns the member that leads afterwards, as read back from the engine. It ends by itself, within about 30 s. */
+  readonly run: (move: Move) => Effect.Effect<string, HandOverFailed>
+}
