@@ -21,7 +21,7 @@ const explanations: Readonly<Record<SilenceCause, (member: Silent) => Explanatio
           summary: `${name} does not answer: it refuses connections${at}`,
           remedy:
             silence?.isOfPeerPort === true
-              ? `if it has stopped, start ${name} (if it exits, read its log); if it runs, check that the address that it announces to the other members leads to it`
+              ? `if it runs, check that the address that it announces to the other members leads to it; otherwise start ${name} (if it exits, read its log)`
               : `start ${name} (if it exits, read its log)`
         },
   timedOut: ({ at, isReachedByPeers, name }) => ({
@@ -96,8 +96,7 @@ export const silent = rule({
       return `it is to leave for good, so leave it down; coterie decommission ${node} takes it out`
     const { remedy } = explanations[cause](member)
     const wayOut = wayOutOf(facts, member, cause)
-    const or = remedy?.includes(";") === true ? ";" : ", or"
-    return member.remedy ?? (remedy && wayOut ? `${remedy}${or} if it is gone for good: ${wayOut}` : remedy)
+    return member.remedy ?? (remedy && wayOut ? `${remedy}, or if it is gone for good: ${wayOut}` : remedy)
   },
   page: {
     meaning:
