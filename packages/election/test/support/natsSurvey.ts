@@ -3,9 +3,10 @@ import { readFileSync } from "node:fs"
 
 import type { Types } from "effect"
 
-import type { Look } from "../../src/engine/nats/core/Look.ts"
-import { readingOf } from "../../src/engine/nats/core/readingOf.ts"
+import { resolve } from "../../src/diagnosis/core/resolve.ts"
+import { judge } from "../../src/engine/nats/diagnosis.ts"
 import type { ServerInfo } from "../../src/engine/nats/greeting.ts"
+import type { NatsLook, NatsSurvey } from "../../src/engine/nats/NatsSurvey.ts"
 import type {
   AccountReport,
   HealthReport,
@@ -26,7 +27,7 @@ export type Answers = Types.DeepMutable<{
 
 export const recorded = readFileSync(new URL("../testdata/nats/inspection.json", import.meta.url), "utf8")
 
-export const surveyOf = (change: (answers: Answers) => unknown): Look => {
+export const surveyOf = (change: (answers: Answers) => unknown): NatsLook => {
   const answers = JSON.parse(recorded) as Answers
   change(answers)
   const { account, HEALTHZ, infos, JSZ, list, VARZ } = answers
@@ -34,8 +35,6 @@ export const surveyOf = (change: (answers: Answers) => unknown): Look => {
     entry: infos[0],
     contacts: infos.map((info) => ({ address: `${info.host}:${info.port}`, info, silence: undefined })),
     remembered: new Map(),
-    deadRoutes: [],
-    nameOfPeer: (id) => id,
     heardBy: new Map(infos.map(({ server_id }) => [server_id, new Set(infos.map((info) => info.server_id))])),
     streams: { found: list.streams, silent: [], unsupported: {} },
     consumers: new Map(),
@@ -43,6 +42,12 @@ export const surveyOf = (change: (answers: Answers) => unknown): Look => {
     limits: account,
     system: { jetStream: JSZ, servers: VARZ, health: HEALTHZ }
   }
+}
+
+/** The reading, with the findings that an operator sees. */
+export const readingOf = (look: NatsLook, later?: NatsLook, rest: Partial<NatsSurvey> = {}) => {
+  const reading = judge({ atMillis: 0, look, later, ...rest })
+  return { ...reading, findings: resolve(reading.findings).findings }
 }
 
 export const n2 = <A>(all: ReadonlyArray<A>): A => present(all[1])
@@ -53,7 +58,7 @@ export const everyCopy = (change: (copy: ReturnType<typeof copyOn>) => unknown) 
 export const idle = (copy: ReturnType<typeof copyOn>) =>
   Object.assign(copy, { state: { ...copy.state, last_ts: "2020-01-01T00:00:00Z" } })
 export const old = { created: "2020-01-01T00:00:00Z", ts: "2020-01-02T00:00:00Z" }
-export const levelsOf = (survey: Look, later?: Look) =>
+export const levelsOf = (survey: NatsLook, later?: NatsLook) =>
   readingOf(survey, later).findings.map(({ code, impairs, level, members }) =>
     [level, code, impairs, ...members].join(" ").trim()
   )

@@ -74,13 +74,11 @@ export const makeNatsClient = (
         const use = <A>(call: (connection: NatsConnection) => Promise<A>) =>
           connections.use({ address, account: "own" }, timeout, call)
         // Connecting is no part of the round trip.
-        const server = yield* Effect.flatMap(
-          use(async (connection) => connection.info),
-          decodeServerInfo
-        )
+        const connection = yield* use(async (open) => open)
         yield* note(hooks, "Ping", "PING", address)
-        const [roundTrip] = yield* Effect.timed(use((connection) => connection.flush()))
-        return { roundTrip, server }
+        const [roundTrip] = yield* Effect.timed(use((open) => open.flush()))
+        // By now, the server has also said what follows from the login.
+        return { roundTrip, server: yield* decodeServerInfo(connection.info) }
       })
 
     return {

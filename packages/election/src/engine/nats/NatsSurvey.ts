@@ -2,19 +2,11 @@
 import { Schema } from "effect"
 
 import { MemberSilence } from "../../EngineReading.ts"
+import { Validity } from "../raft/Validity.ts"
 import { ServerInfo } from "./greeting.ts"
 import { AccountReport, Consumer, HealthReport, JetStreamReport, ServerReport, Stream } from "./reports.ts"
 
 const Text = Schema.String
-
-const Certificate = Schema.Struct({
-  fromMillis: Schema.Finite,
-  toMillis: Schema.Finite,
-  to: Text,
-  isForOtherHost: Schema.optionalKey(Schema.Boolean),
-  lacksUsage: Schema.optionalKey(Schema.Boolean),
-  signer: Schema.optional(Text)
-})
 
 const Contact = Schema.Struct({
   address: Text,
@@ -80,7 +72,7 @@ export type NatsLook = typeof NatsLook.Type
 
 const PortSearch = Schema.Struct({
   /** The configured routes. A port with TLS shows its chain, and any other its greeting. */
-  routes: Schema.Array(Schema.Struct({ ...Contact.fields, chain: Schema.Array(Certificate) })),
+  routes: Schema.Array(Schema.Struct({ ...Contact.fields, chain: Schema.Array(Validity) })),
   /** The client ports that were guessed beside them. */
   clients: Schema.Array(Contact),
   timeoutMillis: Schema.Finite

@@ -25,7 +25,6 @@ export const ServerInfo = Schema.Struct({
   tls_required: Schema.optionalKey(Schema.Boolean),
   tls_available: Schema.optionalKey(Schema.Boolean),
   tls_verify: Schema.optionalKey(Schema.Boolean),
-  auth_required: Schema.optionalKey(Schema.Boolean),
   max_payload: Schema.optionalKey(Schema.Finite),
   /** Client addresses of the cluster's servers, host:port. */
   connect_urls: Schema.optionalKey(

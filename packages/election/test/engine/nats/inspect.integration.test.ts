@@ -5,6 +5,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Redacted, Schedule } from "effect"
 
 import type { ConsensusGroups } from "../../../src/ConsensusGroups.ts"
+import { natsDiagnosis } from "../../../src/engine/nats.ts"
 import type { EngineReading } from "../../../src/EngineReading.ts"
 import { freeze } from "../../support/freeze.ts"
 import { driverAt } from "../../support/natsDrivers.ts"
@@ -56,7 +57,11 @@ const start = Effect.fnUntraced(function* (program: string | undefined) {
   const { url } = present(cluster.nodes[0])
   const nats = yield* connection(url)
   yield* askUntilDone(nats, "$JS.API.STREAM.CREATE.S", { name: "S", num_replicas: 3 })
-  yield* askUntilDone(nats, "$JS.API.STREAM.CREATE.SOLO", { name: "SOLO", placement: { tags: ["n3"] } })
+  yield* askUntilDone(nats, "$JS.API.STREAM.CREATE.SOLO", {
+    name: "SOLO",
+    storage: "memory",
+    placement: { tags: ["n3"] }
+  })
   yield* askUntilDone(nats, "$JS.API.CONSUMER.CREATE.S.worker", {
     stream_name: "S",
     config: { durable_name: "worker" }
@@ -92,7 +97,20 @@ const readsAHealthyCluster = Effect.fnUntraced(function* ({ ordinary, system }: 
       reading.members.map(({ zone }) => zone),
       ["z1", "z2", "z3"]
     )
+    assert.deepStrictEqual(
+      reading.groups.filter(({ isVolatile }) => isVolatile).map(({ name }) => name),
+      ["SOLO"]
+    )
   })
+})
+
+/** What `check --save` keeps must give the same reading, and no password. */
+const savesItsAnswers = Effect.fnUntraced(function* ({ system }: World) {
+  let saved = ""
+  const onAnswers = (answers: unknown) => void (saved = JSON.stringify(answers))
+  const reading = yield* present((yield* system()).inspect)({ timeout: Duration.seconds(8), onAnswers })
+  assert.deepStrictEqual(yield* natsDiagnosis.judge(JSON.parse(saved)), reading)
+  assert.notMatch(saved, /password|"sys"|"app"/)
 })
 
 const findsFullLimits = Effect.fnUntraced(function* ({ nats, ordinary, url }: World) {
@@ -180,6 +198,7 @@ for (const { available, name, program } of requireVersions("nats", "inspecting N
         Effect.gen(function* () {
           const world = yield* start(program)
           yield* readsAHealthyCluster(world)
+          yield* savesItsAnswers(world)
           const refused = yield* Effect.flip(
             inspect(yield* driverAt(world.url, { auth: login("app", "wrong") }))
           )

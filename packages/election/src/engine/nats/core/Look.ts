@@ -13,13 +13,15 @@ export interface RoutePort {
   readonly chain: PortSearch["routes"][number]["chain"]
 }
 
-/** Without a search, it has neither dead routes nor route ports. */
+/** Without a search, its lists of routes are empty. */
 export interface Look extends NatsLook {
   readonly nameOfPeer: NameOfPeer
   /** The configured route addresses at which no server answers. */
   readonly deadRoutes: ReadonlyArray<Contact>
   /** Those at which a server does answer. */
   readonly routePorts: ReadonlyArray<RoutePort>
+  /** Those that showed neither a greeting nor a certificate, though nothing says that they are dead. */
+  readonly unreadRoutes: ReadonlyArray<string>
 }
 
 /** A port that is silent for less than this may only be slow. */
@@ -50,14 +52,19 @@ export const withSearch = (
     }
   const isMissing = ({ info }: Contact) =>
     info !== undefined && missing.some((one) => look.nameOfPeer(one, [info.server_name]) === info.server_name)
+  const answering = routes.filter(({ chain, info }) => info !== undefined || chain.length > 0)
   const nameAt = (route: Contact) =>
     (route.info ?? [...look.contacts, ...clients].find(beside(route))?.info)?.server_name ?? route.address
   return {
     ...look,
     contacts: [...look.contacts, ...clients.filter(isMissing)],
-    routePorts: routes
-      .filter(({ chain, info }) => info !== undefined || chain.length > 0)
-      .map((route) => ({ name: nameAt(route), chain: route.chain })),
+    routePorts: [...new Map(answering.map((route) => [nameAt(route), route.chain]))].map(([name, chain]) => ({
+      name,
+      chain
+    })),
+    unreadRoutes: routes
+      .filter((route) => !answering.includes(route) && !dead.includes(route))
+      .map(({ address }) => address),
     deadRoutes: certain.length > 0 || timeoutMillis < searchMillis ? certain : dead
   }
 }

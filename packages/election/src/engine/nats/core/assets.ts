@@ -1,5 +1,6 @@
 /** The meta group, streams and consumers of an inspection, each as its leader sees it, or else as any replica does. */
 import { lostContact } from "../../../core/natsAnswers.ts"
+import type { NatsLook } from "../NatsSurvey.ts"
 import type { Cluster, Consumer, JetStreamReport, Peer, Stream } from "../reports.ts"
 import type { Look } from "./Look.ts"
 
@@ -25,31 +26,31 @@ export interface Held<A> {
 }
 
 /** The meta group first, if the system account shows it. */
-export const assetsOf = (survey: Look): ReadonlyArray<Asset> => {
-  const reports = survey.system?.jetStream ?? []
+export const assetsOf = (look: Look): ReadonlyArray<Asset> => {
+  const reports = look.system?.jetStream ?? []
   const metas = reports.flatMap(({ data, server }) =>
     data.meta_cluster === undefined ? [] : [{ server, held: { cluster: data.meta_cluster } }]
   )
-  const reported = reportedAssets(reports, survey.account, unreported(survey))
+  const reported = reportedAssets(reports, look.account, unreported(look))
   const isReported = new Set(reported.map(({ kind, name }) => `${kind} ${name}`))
-  return withNames(survey, [
-    ...(metas.length === 0 ? [] : [{ kind: "group" as const, name: "meta", ...metaView(survey, metas) }]),
+  return withNames(look, [
+    ...(metas.length === 0 ? [] : [{ kind: "group" as const, name: "meta", ...metaView(look, metas) }]),
     ...reported,
     // The list has a stream without any server if the meta leader has not met its only one.
-    ...listedAssets(survey).filter(
+    ...listedAssets(look).filter(
       (one) => holdersOf(one).length > 0 && !isReported.has(`${one.kind} ${one.name}`)
     )
   ])
 }
 
 /** If the leader has not reported, its followers' view counts, but only if it lists every voter. Older servers list none. */
-const metaView = (survey: Look, metas: ReadonlyArray<Held<{ readonly cluster: Cluster }>>) => {
-  const view = leadersView(metas, unreported(survey))
-  return view.peers.length + 1 === metaSizeOf(survey) ? view : leadersView(metas)
+const metaView = (look: Look, metas: ReadonlyArray<Held<{ readonly cluster: Cluster }>>) => {
+  const view = leadersView(metas, unreported(look))
+  return view.peers.length + 1 === metaSizeOf(look) ? view : leadersView(metas)
 }
 
 /** The servers that take clients, but whose reports do not arrive, as when the entry has no route to them. */
-export const unreported = ({ contacts, system }: Look): ReadonlyArray<string> =>
+export const unreported = ({ contacts, system }: NatsLook): ReadonlyArray<string> =>
   (system === undefined ? [] : contacts)
     .flatMap(({ info, silence }) =>
       info?.jetstream === true && silence === undefined ? [info.server_name] : []
@@ -85,9 +86,9 @@ export const metaSizeOf = ({ system }: Look): number =>
   Math.max(0, ...(system?.jetStream ?? []).map(({ data }) => data.meta_cluster?.cluster_size ?? 0))
 
 /** Whether this is a meta group without a leader that has more or fewer voters than the servers name. Then a count of those that run proves nothing. */
-export const hasUncertainVoters = (survey: Look, { kind, leader, peers }: Asset): boolean => {
-  const { streams } = survey
-  const size = metaSizeOf(survey)
+export const hasUncertainVoters = (look: Look, { kind, leader, peers }: Asset): boolean => {
+  const { streams } = look
+  const size = metaSizeOf(look)
   const isLeaderless = leader === undefined && "failure" in streams && streams.failure === "noMetaLeader"
   return kind === "group" && isLeaderless && size > 0 && size !== peers.length
 }
@@ -169,7 +170,7 @@ const streamWithConsumers = (
   )
   const consumerOf = ([own, held]: readonly [string, typeof consumers]): Asset => {
     const seen = leadersView(held, unheard)
-    const consumer = held.find(({ server }) => server.name === seen.leader)?.held
+    const consumer = (held.find(({ server }) => server.name === seen.leader) ?? held[0])?.held
     return { kind: "consumer", name: `${name}/${own}`, ...seen, ...(consumer && { consumer }) }
   }
   return [
@@ -210,3 +211,11 @@ const leadersView = (
     peer === undefined ? { name } : { name, peer }
   return { leader: undefined, peers: [...new Set(names)].map((name) => peerOf(name)) }
 }
+
+/** The name of a stream, or of a consumer's stream. */
+export const streamNameOf = ({ kind, name }: Asset): string =>
+  kind === "consumer" ? name.slice(0, name.lastIndexOf("/")) : name
+
+/** The mean size of a stream's messages as they are stored, in bytes. */
+export const meanSizeOf = ({ state: { bytes = 0, messages = 0 } }: Stream): number =>
+  messages === 0 ? 0 : bytes / messages

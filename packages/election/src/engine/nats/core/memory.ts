@@ -24,6 +24,8 @@ export const remember = (
   { groups, members }: EngineReading,
   nowMillis: number
 ): Memory => {
+  // Without JetStream, nothing says which servers should be there.
+  if (groups.length === 0 && memory.servers.size === 0 && entry?.jetstream !== true) return memory
   const holders = new Set(
     groups.flatMap(({ copies, rule }) => (rule === "vote" ? [] : copies.map(({ member }) => member)))
   )

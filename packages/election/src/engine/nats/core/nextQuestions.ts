@@ -2,7 +2,7 @@
 import type { EngineReading } from "../../../EngineReading.ts"
 import type { JetStreamAnswers, NatsLook } from "../NatsSurvey.ts"
 import { clientAddressBeside, configuredRoutes } from "./addresses.ts"
-import { missingServers } from "./servers.ts"
+import { isCoreNats, missingServers } from "./servers.ts"
 
 /** The ports to try. */
 export interface SearchPlan {
@@ -33,7 +33,11 @@ export const planSearch = (
   const routes = configuredRoutes(look)
   if (routes.length === 0 || members.some(({ isOutOfReach }) => isOutOfReach === true)) return undefined
   const lacksRoutes = findings.some(({ impairs }) => impairs === "link")
-  if (missingServers(members).length > 0 || mayBeCutOff(look) || lacksRoutes) {
+  // Without JetStream, only the configured routes tell how many servers there should be.
+  const lacksServers = isCoreNats(look)
+    ? routes.length > members.length
+    : missingServers(members).length > 0 || mayBeCutOff(look)
+  if (lacksServers || lacksRoutes) {
     const clients = routes
       .flatMap((route) => clientAddressBeside(look, route) ?? [])
       .filter((one) => !look.contacts.some(({ address }) => address === one))

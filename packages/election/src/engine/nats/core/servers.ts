@@ -1,17 +1,78 @@
 /** The servers of an inspection, and why some of them are silent. */
 import type { EngineMember, MemberSilence } from "../../../EngineReading.ts"
-import type { Contact } from "../NatsSurvey.ts"
+import type { ServerInfo } from "../greeting.ts"
+import type { Contact, NatsLook } from "../NatsSurvey.ts"
+import type { JetStreamReport } from "../reports.ts"
 import { type Asset, holdersOf, isHeard } from "./assets.ts"
+import { errorsOf, isAboutOff } from "./healthErrors.ts"
 import type { Look } from "./Look.ts"
 
 /** A server at its limit of connections runs, and has a finding of its own. */
 export const isFull = ({ silence }: Contact): boolean => /maximum connections/i.test(silence?.detail ?? "")
 
-/** The servers that run JetStream, or should, sorted by name. */
-export const membersOf = (survey: Look, assets: ReadonlyArray<Asset>): ReadonlyArray<EngineMember> => {
-  const heard = heardFrom(survey, assets)
-  const members = namesOf(survey, assets).map((name) => memberOf(survey, name, heard.has(name)))
-  return withUnnamed(survey, members).toSorted((a, b) => (a.name < b.name ? -1 : 1))
+/** A server that refuses only us runs all the same. */
+export const isRunning = ({ isReachedByPeers, silence }: EngineMember): boolean =>
+  silence === undefined ||
+  isReachedByPeers === true ||
+  silence.cause === "login" ||
+  silence.cause === "certificate"
+
+/** What the servers of the entry's cluster have greeted with. */
+export const routedServers = ({ contacts, entry }: Look): ReadonlyArray<ServerInfo> =>
+  contacts.flatMap(({ info }) =>
+    info?.cluster !== undefined && info.cluster === entry?.cluster ? [info] : []
+  )
+
+/** Whether no server is set up for JetStream. Servers that have turned it off still take its requests, and fail their health check. */
+export const isCoreNats = (look: NatsLook): boolean =>
+  "failure" in look.streams &&
+  look.streams.failure === "noJetStream" &&
+  look.remembered.size === 0 &&
+  look.contacts.every(({ info }) => info?.jetstream !== true) &&
+  (look.system?.jetStream ?? []).every(
+    ({ data, server }) => data.disabled === true && !errorsOf(look, server.name).some(isAboutOff)
+  )
+
+/** The members that run, but not JetStream. */
+export const withoutJetStream = (
+  { contacts, system }: Look,
+  members: ReadonlyArray<EngineMember>
+): ReadonlyArray<string> =>
+  members
+    .filter(({ isOutOfReach, name, silence }) => {
+      const report = system?.jetStream.find(({ server }) => server.name === name)
+      const info = contacts.find((contact) => contact.info?.server_name === name)?.info
+      return (
+        (silence === undefined || isOutOfReach === true) &&
+        (report ? report.data.disabled === true : info !== undefined && info.jetstream !== true)
+      )
+    })
+    .map(({ name }) => name)
+
+/** The servers that run JetStream, or should, sorted by name. Where none should, all servers. */
+export const membersOf = (look: Look, assets: ReadonlyArray<Asset>): ReadonlyArray<EngineMember> => {
+  const heard = heardFrom(look, assets)
+  const members = namesOf(look, assets).map((name) => memberOf(look, name, heard.has(name)))
+  return (outOfReach(look, members, heard) ?? withUnnamed(look, members)).toSorted((a, b) =>
+    a.name < b.name ? -1 : 1
+  )
+}
+
+/** The members if only the address that was given answers, as through a forwarded port, and the cluster hears from another server. */
+const outOfReach = (
+  { contacts: [given, ...others] }: Look,
+  members: ReadonlyArray<EngineMember>,
+  heard: ReadonlySet<string>
+): ReadonlyArray<EngineMember> | undefined => {
+  const silence = others[0]?.silence
+  const isHidden = ({ name }: EngineMember) => heard.has(name) && name !== given?.info?.server_name
+  if (silence === undefined || others.some(({ info }) => info !== undefined) || !members.some(isHidden))
+    return undefined
+  return members.map((member) =>
+    isHidden(member)
+      ? { ...member, silence: member.silence ?? silence, isReachedByPeers: true, isOutOfReach: true }
+      : member
+  )
 }
 
 /**
@@ -40,10 +101,12 @@ const heardFrom = ({ contacts, entry, system }: Look, assets: ReadonlyArray<Asse
   )
 }
 
-const namesOf = (
-  { contacts, entry, remembered }: Look,
-  assets: ReadonlyArray<Asset>
-): ReadonlyArray<string> => {
+const namesOf = (look: Look, assets: ReadonlyArray<Asset>): ReadonlyArray<string> => {
+  const { contacts, entry, remembered, system } = look
+  if (isCoreNats(look)) {
+    const greeted = [entry ?? [], routedServers(look)].flat().map(({ server_name }) => server_name)
+    return [...new Set([...greeted, ...(system?.jetStream ?? []).map(({ server }) => server.name)])]
+  }
   const meta = assets.find(({ kind }) => kind === "group")
   // The meta leader knows who belongs, and who was removed.
   if (meta?.leader !== undefined) return holdersOf(meta)
@@ -62,31 +125,54 @@ const remedyFor = ({ cause }: MemberSilence, greeting: Contact["info"]) =>
       }
     : {}
 
-const contactOf = (survey: Look, name: string): Contact | undefined => {
-  const { contacts, remembered } = survey
+const contactOf = (look: Look, name: string): Contact | undefined => {
+  const { contacts, remembered } = look
   const own = contacts.filter(({ info }) => info?.server_name === name)
   return (
     own.find(({ silence }) => silence === undefined) ??
     own[0] ??
-    contacts.find(({ address }) => address === (remembered.get(name) ?? listeningAddress(survey, name)))
+    contacts.find(({ address }) => address === (remembered.get(name) ?? listeningAddress(look, name)))
   )
 }
 
-const memberOf = (survey: Look, name: string, isHeardFrom: boolean): EngineMember => {
-  const { contacts, system } = survey
-  const contact = contactOf(survey, name)
+const memberOf = (look: Look, name: string, isHeardFrom: boolean): EngineMember => {
+  const { contacts, system } = look
+  const contact = contactOf(look, name)
   const greeting = contacts.find(({ info }) => info?.server_name === name)?.info
-  const server = system?.jetStream.find((report) => report.server.name === name)?.server
-  const silence = silenceAt(survey, name, contact, isHeardFrom)
+  const { data, server } = system?.jetStream.find((report) => report.server.name === name) ?? {}
+  const silence = silenceAt(look, name, contact, isHeardFrom)
   return {
     name,
     address: contact?.address,
-    host: contact === undefined ? listeningHost(survey, name) : undefined,
+    host: hostOf(look, name, contact),
     zone: zoneOf(server?.tags ?? []),
     version: server?.ver ?? greeting?.version,
     runId: server?.id ?? greeting?.server_id,
+    ...storageOf(data),
     ...(silence && { silence, isReachedByPeers: isHeardFrom, ...remedyFor(silence, greeting) })
   }
+}
+
+/** Of its file and memory storage, the one that is nearer to its limit. */
+const storageOf = (data: JetStreamReport["data"] | undefined): Pick<EngineMember, "storage"> => {
+  const [fullest] = [
+    { usedBytes: data?.storage ?? 0, limitBytes: data?.config?.max_storage ?? 0 },
+    { usedBytes: data?.memory ?? 0, limitBytes: data?.config?.max_memory ?? 0 }
+  ]
+    .filter(({ limitBytes }) => limitBytes > 0)
+    .toSorted((a, b) => b.usedBytes / b.limitBytes - a.usedBytes / a.limitBytes)
+  return fullest === undefined ? {} : { storage: fullest }
+}
+
+/** The address that was given may be that of a proxy, which is not the server's host. */
+const hostOf = (look: Look, name: string, contact: Contact | undefined): string | undefined => {
+  const advertised = contact?.info?.connect_urls
+  if (contact !== undefined && (advertised === undefined || advertised.includes(contact.address)))
+    return undefined
+  const direct = look.contacts.find(
+    ({ address, info }) => info?.server_name === name && advertised?.includes(address) === true
+  )
+  return direct === undefined ? listeningHost(look, name) : URL.parse(`tcp://${direct.address}`)?.hostname
 }
 
 const silenceAt = (
@@ -112,14 +198,14 @@ const silenceAt = (
  * A server that hangs does not say its name, and one that is dead is no longer advertised. An address at which nothing answers belongs to the
  * server that is missing, if there is only one of each. With several, they share the cause if they agree on it.
  */
-const withUnnamed = (survey: Look, members: ReadonlyArray<EngineMember>): ReadonlyArray<EngineMember> => {
+const withUnnamed = (look: Look, members: ReadonlyArray<EngineMember>): ReadonlyArray<EngineMember> => {
   const addressless = members.filter(({ address }) => address === undefined)
   const down = addressless.filter(({ silence }) => silence !== undefined)
   // The address may as well be that of a server that only its clients cannot reach.
   const isAmbiguous = down.length < addressless.length && addressless.length > 1
-  const unnamed = isAmbiguous ? [] : unnamedContacts(survey, members)
+  const unnamed = isAmbiguous ? [] : unnamedContacts(look, members)
   const missing = unnamed.length > 0 ? addressless : down
-  const dead = unnamed.length > 0 ? unnamed : survey.deadRoutes
+  const dead = unnamed.length > 0 ? unnamed : look.deadRoutes
   const [first] = dead
   if (first?.silence === undefined || dead.length !== missing.length) return members
   if (dead.some(({ silence }) => silence?.cause !== first.silence?.cause)) return members

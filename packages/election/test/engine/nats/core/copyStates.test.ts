@@ -1,8 +1,7 @@
 /** When a replica counts as caught up. */
 import { assert, it } from "@effect/vitest"
 
-import { readingOf } from "../../../../src/engine/nats/core/readingOf.ts"
-import { type Answers, everyCopy, old, surveyOf } from "../../../support/natsSurvey.ts"
+import { type Answers, everyCopy, old, readingOf, surveyOf } from "../../../support/natsSurvey.ts"
 import { present } from "../../../support/present.ts"
 
 const [lately, longAgo] = ["2100-01-01T00:00:00Z", "2020-01-01T00:00:00Z"]

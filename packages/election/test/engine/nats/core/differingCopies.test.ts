@@ -1,6 +1,5 @@
 import { assert, it } from "@effect/vitest"
 
-import { readingOf } from "../../../../src/engine/nats/core/readingOf.ts"
 import {
   type Answers,
   copyOn,
@@ -10,6 +9,7 @@ import {
   n2,
   old,
   recorded,
+  readingOf,
   surveyOf
 } from "../../../support/natsSurvey.ts"
 import { present } from "../../../support/present.ts"

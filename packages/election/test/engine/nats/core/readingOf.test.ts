@@ -1,7 +1,6 @@
 /** The rules, each on recorded answers in which only its fault is changed. */
 import { assert, it } from "@effect/vitest"
 
-import { readingOf } from "../../../../src/engine/nats/core/readingOf.ts"
 import { nameOfPeer } from "../../../../src/engine/nats/peerNames.ts"
 import type { JetStreamReport } from "../../../../src/engine/nats/reports.ts"
 import {
@@ -12,6 +11,7 @@ import {
   levelsOf,
   n2,
   old,
+  readingOf,
   surveyOf
 } from "../../../support/natsSurvey.ts"
 import { present } from "../../../support/present.ts"
@@ -46,7 +46,8 @@ const unlisted = (uptimeMillis: number) => (answers: Answers) => {
   const copy = copyOn(n2(answers.JSZ))
   Object.assign(copy, { cluster: { leader: "n2" }, config: { ...copy.config, num_replicas: 1 } })
   copy.state.messages = 1
-  for (const { data, server } of answers.JSZ) if (server.name !== "n2") delete data.account_details
+  for (const { data, server } of answers.JSZ)
+    if (server.name !== "n2") delete data.account_details[0].stream_detail
   n2(answers.VARZ).data.start = "2026-01-01T00:00:00Z"
   n2(answers.VARZ).server.time = new Date(Date.UTC(2026, 0) + uptimeMillis).toISOString()
 }
@@ -59,7 +60,7 @@ const faults: ReadonlyArray<readonly [string, (answers: Answers) => unknown]> = 
   ["problem nats.apiBacklog", ({ JSZ }) => (present(n2(JSZ).data.meta_cluster).pending = 9000)],
   [
     "problem nats.connectionLimit",
-    ({ VARZ }) => Object.assign(n2(VARZ).data, { connections: 95, max_connections: 100 })
+    ({ VARZ }) => (n2(VARZ).data.connections = 0.95 * present(n2(VARZ).data.max_connections))
   ],
   [
     "problem nats.certificateExpires",
@@ -352,9 +353,7 @@ it("does not take the servers that have met for all voters of the meta group", (
   )
   assert.deepStrictEqual(
     findings.map(({ summary }) => summary),
-    [
-      "there is no meta leader at n1, n2 and n3, so no stream or consumer can be listed or created; the meta group expects 7 servers"
-    ]
+    ["there is no meta leader at n1, n2 and n3; the meta group expects 7 servers"]
   )
 })
 
@@ -424,7 +423,7 @@ it("names a server that runs, though no leader has a route to it", () => {
     for (const peer of present(list.streams[0]?.cluster?.replicas))
       Object.assign(peer, { name: `Server name unknown at this time (peerID: ${peer.peer})`, offline: true })
   })
-  const { members } = readingOf({ ...survey, system: undefined, nameOfPeer })
+  const { members } = readingOf({ ...survey, system: undefined })
   assert.deepStrictEqual(
     members.map(({ name }) => name),
     ["n1", "n2", "n3"]

@@ -1,7 +1,6 @@
 import { assert, it } from "@effect/vitest"
 
-import { readingOf } from "../../../../src/engine/nats/core/readingOf.ts"
-import { copyOn, surveyOf } from "../../../support/natsSurvey.ts"
+import { copyOn, readingOf, surveyOf } from "../../../support/natsSurvey.ts"
 
 it.each([
   ["the leader", 0, 1, ["outage"]],

@@ -1,9 +1,8 @@
 /** Servers that run, and have no routes to each other. */
 import { assert, it } from "@effect/vitest"
 
-import { readingOf } from "../../../../src/engine/nats/core/readingOf.ts"
 import type { JetStreamReport } from "../../../../src/engine/nats/reports.ts"
-import { levelsOf, n2, surveyOf } from "../../../support/natsSurvey.ts"
+import { levelsOf, n2, readingOf, surveyOf } from "../../../support/natsSurvey.ts"
 import { present } from "../../../support/present.ts"
 
 const leads = ({ data, server }: JetStreamReport) => data.meta_cluster?.leader === server.name
@@ -99,7 +98,9 @@ it("says that the routes were not checked unless every running server was asked"
   const survey = surveyOf(() => undefined)
   const all = [...present(survey.heardBy)]
   const isUnchecked = [all, all.slice(1), []].map((asked) =>
-    readingOf({ ...survey, heardBy: new Map(asked) }).unchecked.some(({ what }) => what.includes("route"))
+    readingOf({ ...survey, heardBy: new Map(asked) }).unchecked.some(({ what }) =>
+      what.includes("every route")
+    )
   )
   assert.deepStrictEqual(isUnchecked, [false, true, true])
 })
@@ -108,7 +109,7 @@ it("does not take servers that miss roll calls after a reload for cut off, and s
   const survey = surveyOf(() => undefined)
   const heardBy = new Map([...present(survey.heardBy).keys()].map((id) => [id, new Set([id])]))
   const { findings, unchecked } = readingOf({ ...survey, heardBy })
-  assert.deepStrictEqual([findings, unchecked.some(({ what }) => what.includes("route"))], [[], true])
+  assert.deepStrictEqual([findings, unchecked.some(({ what }) => what.includes("every route"))], [[], true])
 })
 
 it("does not count on a server that has lost a leaf node remote", () => {

@@ -1,7 +1,6 @@
 import { assert, it } from "@effect/vitest"
 
-import { healthFindings } from "../../../../src/engine/nats/core/healthFindings.ts"
-import { n2, surveyOf } from "../../../support/natsSurvey.ts"
+import { n2, readingOf, surveyOf } from "../../../support/natsSurvey.ts"
 
 it.each([
   ["the account that the server lacks", false, /^n2 has no JetStream for the account APP,/],
@@ -11,7 +10,7 @@ it.each([
     n2(HEALTHZ).data.errors = [{ error: "JetStream stream 'APP > S' is not current: stream not found" }]
     if (!hasAccount) delete n2(JSZ).data.account_details
   })
-  const [finding] = healthFindings(survey, survey)
+  const [finding] = readingOf(survey, survey).findings
   assert.strictEqual(finding?.level, "problem")
   assert.match(finding?.summary ?? "", summary)
 })
@@ -22,7 +21,7 @@ it("calls it an outage when the only server of a stream cannot load it", () => {
       { error: "JetStream stream 'APP > AUDIT' is not current: error creating store" }
     ]
   })
-  const [finding] = healthFindings(survey, survey)
+  const [finding] = readingOf(survey, survey).findings
   assert.strictEqual(finding?.level, "outage")
   assert.include(finding?.summary, "stream AUDIT has no other copy")
 })
@@ -33,7 +32,7 @@ it.each([
 ])("of a server with less room than a stream reserves, %s", (_, stream, impairs) => {
   const error = `JetStream stream 'APP > ${stream}' is not current: stream assignment error: insufficient storage resources available (10047)`
   const survey = surveyOf(({ HEALTHZ }) => (n2(HEALTHZ).data.errors = [{ error }]))
-  const [finding] = healthFindings(survey, survey)
+  const [finding] = readingOf(survey, survey).findings
   assert.strictEqual(finding?.impairs, impairs)
   assert.include(finding?.remedy, "raise its max_file_store")
 })
@@ -47,5 +46,5 @@ it.each([
     n2(HEALTHZ).data.errors = [{ error }]
     for (const report of JSZ) if (isAlone && report !== n2(JSZ)) delete report.data.account_details
   })
-  assert.strictEqual(healthFindings(survey, survey)[0]?.level, level)
+  assert.strictEqual(readingOf(survey, survey).findings[0]?.level, level)
 })

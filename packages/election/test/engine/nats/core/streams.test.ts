@@ -1,7 +1,6 @@
 import { assert, it } from "@effect/vitest"
 
-import { readingOf } from "../../../../src/engine/nats/core/readingOf.ts"
-import { copyOn, levelsOf, surveyOf } from "../../../support/natsSurvey.ts"
+import { copyOn, levelsOf, readingOf, surveyOf } from "../../../support/natsSurvey.ts"
 
 it("calls it an outage, not a lack of servers, when each copy of a stream takes itself for the only one", () => {
   const survey = surveyOf(({ JSZ }) => {
