@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import { readEtcdMetrics } from "../../src/engine/etcd/core/etcdMetrics.ts"
 import { listedOf, stateOf } from "../../src/engine/etcd/core/EtcdState.ts"
 import { judgeEtcd } from "../../src/engine/etcd/core/judgeEtcd.ts"
-import type { EtcdState } from "../../src/engine/etcd/EtcdSurvey.ts"
+import type { EtcdState, EtcdSurvey } from "../../src/engine/etcd/EtcdSurvey.ts"
 import { decodeMembers, decodeStatus } from "../../src/engine/etcd/replies.ts"
 import type { PeerPort } from "../../src/engine/raft/RaftSurvey.ts"
 import { type Changes, recorded, resolved, surveyOf } from "./inspections.ts"
@@ -20,7 +20,7 @@ export const withMetrics = (more: object) => (state: EtcdState) => ({
 })
 export const everywhere = (change: Changes<EtcdState>[string]) => ({ n1: change, n2: change, n3: change })
 
-export const readEtcd = (survey) => resolved(judgeEtcd("default", survey))
+export const readEtcd = (survey: EtcdSurvey) => resolved(judgeEtcd("default", survey))
 
 /** The file has a status, the list, the status after a write over the quota of 1 MiB, and metrics. */
 export const recordedEtcd = (version: string) => {

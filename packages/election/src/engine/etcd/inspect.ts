@@ -127,15 +127,11 @@ const ask = Effect.fnUntraced(function* (
     { concurrency: 4 }
   )
   const parts = { members: Result.getOrUndefined(list) ?? [], metrics: Result.getOrUndefined(metrics) }
-  const readAgain = Effect.orElseSucceed(
-    readMetrics(cluster, origin, Duration.times(timeout, 0.2)),
-    () => undefined
-  )
   if (Result.isSuccess(status)) {
     if (isOnlySource) yield* Effect.fromResult(list)
     if (!lacksVote(status.success, parts.metrics)) return stateOf(status.success, parts, read)
     // It may have been promoted between the two answers.
-    return stateOf(status.success, { ...parts, metrics: yield* readAgain }, read)
+    return stateOf(status.success, { ...parts, metrics: yield* metricsAgain(cluster, origin, timeout) }, read)
   }
   // A request may have timed out waiting for a token. Metrics need none, so they show whether this member is the silent one.
   if (status.failure._tag !== "TimedOut") return yield* status.failure
@@ -143,12 +139,25 @@ const ask = Effect.fnUntraced(function* (
     return yield* metrics.failure
   if (parts.metrics === undefined || !explainsSilence(parts.metrics)) return yield* status.failure
   if (isOnlySource && parts.members.length === 0) return yield* noLogin
-  const later = hasStalled(parts.metrics) ? yield* readAgain : undefined
   return withoutStatus(
-    { ...parts.metrics, laterSyncs: later?.syncs ?? parts.metrics.laterSyncs },
+    yield* withLaterStalls(parts.metrics, metricsAgain(cluster, origin, timeout)),
     parts.members
   )
 })
+
+const metricsAgain = (cluster: Cluster, origin: string, timeout: Duration.Duration) =>
+  Effect.orElseSucceed(readMetrics(cluster, origin, Duration.times(timeout, 0.2)), () => undefined)
+
+/** Stalls of the past explain a missing status only if they go on. */
+const withLaterStalls = (
+  metrics: EtcdMetrics,
+  readAgain: Effect.Effect<EtcdMetrics | undefined>
+): Effect.Effect<EtcdMetrics> =>
+  hasStalled(metrics)
+    ? Effect.map(readAgain, (later) =>
+        later === undefined ? metrics : { ...metrics, laterSyncs: later.syncs }
+      )
+    : Effect.succeed(metrics)
 
 /** The metrics count since the member's start, so a slow disk is watched for a while: it may have been mended. */
 const watchSyncs = Effect.fnUntraced(function* <E>(

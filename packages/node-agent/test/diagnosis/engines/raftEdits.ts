@@ -1,3 +1,4 @@
+/* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-call, typescript/no-unsafe-member-access, typescript/no-unsafe-return -- The edits change plain JSON. */
 /** Edits that etcd and rqlite share. In JSON, a map is a list of pairs. */
 import type { Edit, Suite } from "../Suite.ts"
 
@@ -134,7 +135,7 @@ export const inEachSurvey =
   (answers) =>
     surveysOf(answers).forEach(edit)
 
-const statesOf = ({ answers }) => answers.flatMap(({ first, last }) => (last ? [first, last] : [first]))
+const statesOf = ({ answers }) => answers.flatMap(({ first, last }) => [first, last ?? []].flat())
 
 export const inEachState = (edit: (state) => unknown): Edit =>
   inEachSurvey((survey) => statesOf(survey).forEach(edit))

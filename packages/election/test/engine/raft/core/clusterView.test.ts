@@ -6,6 +6,7 @@ import { raftReading } from "../../../../src/engine/raft/core/raftReading.ts"
 import { addressRules } from "../../../../src/engine/raft/core/rules/addresses.ts"
 import { linkDown } from "../../../../src/engine/raft/core/rules/links.ts"
 import { originsAtPeerHosts } from "../../../../src/engine/raft/core/whomToAsk.ts"
+import type { NodeState, RaftSurvey } from "../../../../src/engine/raft/RaftSurvey.ts"
 
 const engine = {
   rules: [...addressRules("e"), linkDown("e", "")],
@@ -13,7 +14,7 @@ const engine = {
   unchecked: [],
   storageOf: () => undefined
 }
-const judge = (survey) =>
+const judge = (survey: RaftSurvey<NodeState>) =>
   raftReading(
     "g",
     raftFacts(survey, () => false),

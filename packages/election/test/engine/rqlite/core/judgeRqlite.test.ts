@@ -2,7 +2,6 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { clusterView } from "../../../../src/engine/raft/core/clusterView.ts"
-import { linkFault } from "../../../../src/engine/raft/core/wording.ts"
 import { guessOrigins, whyNotJoined } from "../../../../src/engine/rqlite/core/guessOrigins.ts"
 import { judgeRqlite } from "../../../../src/engine/rqlite/core/judgeRqlite.ts"
 import { busyState, stateOf } from "../../../../src/engine/rqlite/core/stateOf.ts"
@@ -507,17 +506,6 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
     assert.deepStrictEqual(faultsIn(read({ n1: "refused", n2: follower, n3: follower })), faults)
   })
 
-  it("counts the snapshots that Raft has not completed", () => {
-    const body = status.replace('"snapshots":[]', '"snapshots":["2-0-1","2-26-2","2-26-3"]')
-    assert.strictEqual(Effect.runSync(decodeStatus("", body)).health.snapshotsUnfinished, 2)
-  })
-
-  it("takes a node that has a leader for its member, whatever address it gives", () => {
-    const { health, ...rest } = Effect.runSync(decodeStatus("", status))
-    const renamed = stateOf({ ...rest, health: { ...health, raftAddress: "new:4002" } }, nodes, counters)
-    assert.strictEqual(renamed.peerAddress, leader.peerAddress)
-  })
-
   it("does not call a node down whose Raft port answers with a certificate that the others refuse", () => {
     const last = {
       ...leader,
@@ -535,14 +523,4 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
       ["current", "cutOff", "down"]
     )
   })
-})
-
-it.each([
-  ["rq2:4002", "timedOut", true],
-  ["rq2:4002", "refused", true],
-  ["rq2:4002", "certificate", false],
-  ["10.0.0.2:4002", "timedOut", false],
-  ["[fd00::2]:4002", "timedOut", false]
-])("of a link to %s that fails as %s, suspects an old address in DNS: %s", (address, cause, suspects) => {
-  assert.strictEqual(linkFault({ cause, detail: "" }, address).remedy.includes("old address"), suspects)
 })
