@@ -1,5 +1,5 @@
-import { listed } from "../../../diagnosis/core/names.ts"
 /** Which members hash their keys, and which of the hashes can be compared. */
+import { listed } from "../../../diagnosis/core/names.ts"
 import type { Unchecked } from "../../../EngineReading.ts"
 import { type Digest, readBytesMax } from "../../raft/core/copyComparison.ts"
 import { namesOf } from "../../raft/core/wording.ts"

@@ -1,5 +1,5 @@
-import { listed } from "../../../diagnosis/core/names.ts"
 /** The reading of one Raft cluster. */
+import { listed } from "../../../diagnosis/core/names.ts"
 import { applyRules, type Rule } from "../../../diagnosis/core/rule.ts"
 import type { EngineMember, EngineReading, ReplicaCopy, Unchecked } from "../../../EngineReading.ts"
 import type { NodeState } from "../RaftSurvey.ts"

@@ -1,5 +1,5 @@
-import { listed } from "../../../diagnosis/core/names.ts"
 /** From the survey of an rqlite cluster to its reading. */
+import { listed } from "../../../diagnosis/core/names.ts"
 import type { EngineMember, EngineReading, Unchecked } from "../../../EngineReading.ts"
 import { dataUnread, raftReading } from "../../raft/core/raftReading.ts"
 import { namesOf } from "../../raft/core/wording.ts"

@@ -1,5 +1,5 @@
-import { listed } from "../../../../diagnosis/core/names.ts"
 /** Members whose keys differ. etcd compares them only if it is told to. */
+import { listed } from "../../../../diagnosis/core/names.ts"
 import { rule } from "../../../../diagnosis/core/rule.ts"
 import { differingCopies } from "../../../raft/core/copyComparison.ts"
 import { namesOf, reconciling } from "../../../raft/core/wording.ts"

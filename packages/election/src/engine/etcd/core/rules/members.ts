@@ -1,5 +1,5 @@
-import { listed } from "../../../../diagnosis/core/names.ts"
 /** Changes of the cluster that were begun and not finished. */
+import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Detection, rule } from "../../../../diagnosis/core/rule.ts"
 import { canSpare } from "../../../raft/core/clusterView.ts"
 import { replacing } from "../../../raft/core/wording.ts"

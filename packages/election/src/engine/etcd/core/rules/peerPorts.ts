@@ -1,5 +1,5 @@
-import { listed } from "../../../../diagnosis/core/names.ts"
 /** Peer ports that are not where, or not what, the list of members says. */
+import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Detection, rule } from "../../../../diagnosis/core/rule.ts"
 import { bySigns, notFollowing } from "../../../raft/core/rules/cases.ts"
 import type { EtcdFacts } from "../EtcdFacts.ts"

@@ -1,5 +1,5 @@
-import { listed } from "../../../../diagnosis/core/names.ts"
 /** Members that run, and take no part in the quorum's work. */
+import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Detection, rule } from "../../../../diagnosis/core/rule.ts"
 import { bySigns, notFollowing } from "../../../raft/core/rules/cases.ts"
 import { namesOf } from "../../../raft/core/wording.ts"

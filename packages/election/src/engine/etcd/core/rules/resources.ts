@@ -1,5 +1,5 @@
-import { listed } from "../../../../diagnosis/core/names.ts"
 /** Members that lack time, file descriptors or a quick disk. */
+import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Detection, rule } from "../../../../diagnosis/core/rule.ts"
 import { notFollowing } from "../../../raft/core/rules/cases.ts"
 import { type EtcdFacts, type EtcdRunning, noteShare, problemShare } from "../EtcdFacts.ts"

@@ -1,5 +1,5 @@
-import { listed } from "../../../../diagnosis/core/names.ts"
 /** etcd's alarms, and databases that are close to their quota. */
+import { listed } from "../../../../diagnosis/core/names.ts"
 import { rule } from "../../../../diagnosis/core/rule.ts"
 import { notFollowing } from "../../../raft/core/rules/cases.ts"
 import { namesOf, replacing } from "../../../raft/core/wording.ts"

@@ -1,5 +1,5 @@
-import { listed } from "../../../../diagnosis/core/names.ts"
 /** Certificates between clients and members. */
+import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Rule, rule } from "../../../../diagnosis/core/rule.ts"
 import { describeExpiry, expiryLevels, expiryOf } from "../expiry.ts"
 import type { RaftFacts } from "../RaftFacts.ts"

@@ -1,5 +1,5 @@
-import { listed } from "../../../../diagnosis/core/names.ts"
 /** Nodes that are not the members that the cluster takes them for. */
+import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Detection, type Rule, rule } from "../../../../diagnosis/core/rule.ts"
 import type { NodeState } from "../../RaftSurvey.ts"
 import { canSpare, type ClusterView, twinOf } from "../clusterView.ts"

@@ -1,5 +1,5 @@
-import { listed } from "../../../../diagnosis/core/names.ts"
 /** Members that run, and have no connection to each other. */
+import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Detection, type Rule, rule } from "../../../../diagnosis/core/rule.ts"
 import type { NodeState } from "../../RaftSurvey.ts"
 import type { ClusterView } from "../clusterView.ts"

@@ -1,5 +1,5 @@
-import { listed } from "../../../../diagnosis/core/names.ts"
 /** Certificates between members. NATS has these rules too. */
+import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Detection, type Rule, rule } from "../../../../diagnosis/core/rule.ts"
 import type { Validity } from "../../Validity.ts"
 import { describeExpiry, expiryLevels, expiryOf } from "../expiry.ts"

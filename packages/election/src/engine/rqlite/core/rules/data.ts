@@ -1,5 +1,5 @@
-import { listed } from "../../../../diagnosis/core/names.ts"
 /** Damaged files, and databases that differ between nodes. */
+import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Detection, rule } from "../../../../diagnosis/core/rule.ts"
 import { namesOf, reconciling, replacing } from "../../../raft/core/wording.ts"
 import type { RqliteState } from "../../RqliteSurvey.ts"

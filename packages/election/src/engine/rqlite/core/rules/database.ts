@@ -1,5 +1,5 @@
-import { listed } from "../../../../diagnosis/core/names.ts"
 /** SQLite databases that do not serve. */
+import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Detection, rule } from "../../../../diagnosis/core/rule.ts"
 import { notFollowing } from "../../../raft/core/rules/cases.ts"
 import { replacing } from "../../../raft/core/wording.ts"

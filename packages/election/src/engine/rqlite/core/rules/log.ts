@@ -1,5 +1,5 @@
-import { listed } from "../../../../diagnosis/core/names.ts"
 /** Writes that are not stored, applied, compacted or backed up. */
+import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Detection, rule } from "../../../../diagnosis/core/rule.ts"
 import { notFollowing } from "../../../raft/core/rules/cases.ts"
 import { replacing } from "../../../raft/core/wording.ts"
