@@ -14,7 +14,7 @@ keysSecret: ""
 # Further Secrets, such as the engine's password. Each is a folder below /etc/coterie/secrets.
 secrets: []
 
-# Keys of coterie.yaml: see docs/configuration.md. The chart sets the cluster's name, the addresses, the
+# Keys of coterie.yaml: see docs/reference/configuration.md. The chart sets the cluster's name, the addresses, the
 # membership, the store and drain.deadline. Here election.lease is 15s by default.
 config: {}
 

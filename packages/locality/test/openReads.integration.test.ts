@@ -36,9 +36,9 @@ const engines = [
   ...etcdVersions.map((gate) => ({ gate, engine: "etcd" as const, client: etcdClient }))
 ]
 
-/** Runs the program of docs/reads.md with this number against a node. */
+/** Runs the program of docs/developers/reads.md with this number against a node. */
 const runPage = async (index: number, url: string) => {
-  const page = readFileSync(join(import.meta.dirname, "../../../docs/reads.md"), "utf8")
+  const page = readFileSync(join(import.meta.dirname, "../../../docs/developers/reads.md"), "utf8")
   const source = [...page.matchAll(/^```ts\n([\s\S]*?)^```/gm)][index]?.[1] ?? ""
   const words = [
     "--conditions=@coterie/source",

@@ -1,4 +1,4 @@
-/** The tables of docs/configuration.md are written from the schema: `npx vitest run packages/node-agent/test/configurationPage.test.ts -u`. */
+/** The tables of docs/reference/configuration.md are written from the schema: `npx vitest run packages/node-agent/test/configurationPage.test.ts -u`. */
 import { readFile } from "node:fs/promises"
 import { fileURLToPath } from "node:url"
 
@@ -7,7 +7,7 @@ import { Effect, Schema, SchemaAST } from "effect"
 
 import { AgentConfig, configFrom } from "../src/AgentConfig.ts"
 
-const page = fileURLToPath(new URL("../../../docs/configuration.md", import.meta.url))
+const page = fileURLToPath(new URL("../../../docs/reference/configuration.md", import.meta.url))
 const begin = "<!-- The tables below are written from the schema. -->\n"
 
 interface Option {

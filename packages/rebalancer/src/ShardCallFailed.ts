@@ -12,7 +12,7 @@ export class ShardCallFailed extends Schema.TaggedError<ShardCallFailed>()("Shar
   shard: Schema.Int,
   /** `noOwner`: nobody took the question, so it may be asked again. `noAnswer`: its work may have been done, in part or in full. */
   reason: Schema.Literals(["noOwner", "noAnswer"]),
-  /** The cause, for programs; docs/shard-calls.md lists the codes. Every failure of a call has one. */
+  /** The cause, for programs; docs/reference/shard-calls.md lists the codes. Every failure of a call has one. */
   code: Schema.optionalKey(
     Schema.Literals([
       "handlerFailed",

@@ -3,7 +3,7 @@ import { read, repositoryFiles } from "./Sources.ts"
 
 /** A program as a page shows it. */
 export interface PageExample {
-  /** The page and the number of the block on it, such as `docs/elections.md 1`. */
+  /** The page and the number of the block on it, such as `docs/developers/leader.md 1`. */
   readonly name: string
   readonly source: string
 }

@@ -38,9 +38,11 @@ describe("the pages' links", () => {
     assert.deepStrictEqual(found, [])
   })
 
-  it("reach every page of docs from the root README", () => {
-    const readme = read("README.md")
-    const missing = files.filter((path) => path.startsWith("docs/") && !readme.includes(`(${path})`))
+  it("reach every page of the manual from its index", () => {
+    const index = read("docs/README.md")
+    const missing = files
+      .flatMap((path) => /^docs\/(.+\.md)$/.exec(path)?.[1] ?? [])
+      .filter((path) => path !== "README.md" && !index.includes(`(${path})`))
     assert.deepStrictEqual(missing, [])
   })
 })
@@ -55,7 +57,7 @@ describe("the pages", () => {
     const features = repositoryFiles().flatMap(
       (path) => /features\/(\w+)\/feature\.ts$/.exec(path)?.[1] ?? []
     )
-    const page = read("docs/custom-agents.md")
+    const page = read("docs/developers/custom-agent.md")
     assert.deepStrictEqual(
       features.filter((name) => !page.includes(`| \`${name}\` `)),
       []

@@ -17,7 +17,7 @@ const errorsIn = (text: string) => {
 
 it("accepts every configuration that the manual shows", () => {
   const docs = join(import.meta.dirname, "../../../../docs")
-  const blocks = globSync("*.md", { cwd: docs })
+  const blocks = globSync("**/*.md", { cwd: docs })
     .flatMap((page) => Array.from(readFileSync(join(docs, page), "utf8").matchAll(/^```yaml\n(.*?)^```/gms)))
     .map(([, text]) => text)
     // Others are manifests, or values of the chart.

@@ -1,4 +1,4 @@
-/** What holds for all rules together. docs/findings.md is written from them: `npx vitest run packages/node-agent/test/diagnosis -u`. */
+/** What holds for all rules together. docs/reference/findings.md is written from them: `npx vitest run packages/node-agent/test/diagnosis -u`. */
 import { fileURLToPath } from "node:url"
 
 import { Effect } from "effect"
@@ -80,7 +80,7 @@ const reference = (): string =>
   [
     "# Findings",
     "<!-- This page is written from the rules. -->",
-    "`coterie explain CODE` prints the same text. Each heading is a code, and its first line has the usual level; the page says where a finding may have another. [Diagnosis](diagnosis.md) explains the levels.",
+    "`coterie explain CODE` prints the same text. Each heading is a code, and its first line has the usual level; the page says where a finding may have another. [Diagnosis](../how-it-works/diagnosis.md) explains the levels.",
     ...[...Map.groupBy(rules, ({ code }) => titles[code.split(".")[0]] ?? "Every engine")].flatMap(
       ([title, same]) =>
         [`## ${title}`].concat(
@@ -95,5 +95,5 @@ const reference = (): string =>
 
 it("is what the reference says", () =>
   expect(`${reference()}\n`).toMatchFileSnapshot(
-    fileURLToPath(new URL("../../../../docs/findings.md", import.meta.url))
+    fileURLToPath(new URL("../../../../docs/reference/findings.md", import.meta.url))
   ))

@@ -31,7 +31,7 @@ const isThere = [requireEngine("rqlite", suite), requireEngine("postgres", suite
   ({ available }) => available
 )
 
-const manual = readFileSync(join(import.meta.dirname, "../../../../docs/sql.md"), "utf8")
+const manual = readFileSync(join(import.meta.dirname, "../../../../docs/reference/tables.md"), "utf8")
 const endless = "DO $$ BEGIN LOOP END LOOP; END $$"
 const viewerToken = newToken()
 const scope = Scope.makeUnsafe()

@@ -1,4 +1,4 @@
-/** The recipes of docs/connections.md, read from that page and run with the real libraries. */
+/** The recipes of docs/developers/connections.md, read from that page and run with the real libraries. */
 import { fork } from "node:child_process"
 import { EventEmitter, on, once } from "node:events"
 import { readFileSync } from "node:fs"
@@ -17,7 +17,7 @@ import { keyOfShard } from "../support/keyOfShard.ts"
 import { recipe } from "../support/recipes.ts"
 import { places } from "./places.ts"
 
-const page = readFileSync(new URL("../../../../docs/connections.md", import.meta.url), "utf8")
+const page = readFileSync(new URL("../../../../docs/developers/connections.md", import.meta.url), "utf8")
 
 const listen = async (server) => {
   await once(server.listen(0, "127.0.0.1"), "listening")

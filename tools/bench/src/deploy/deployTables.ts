@@ -1,4 +1,4 @@
-/** The report of the benchmark for people, in the form that docs/performance.md has. */
+/** The report of the benchmark for people, in the form that docs/benchmarks.md has. */
 import { markdownTable } from "../trial/table.ts"
 import type { DeployRow, ScenarioName, SystemName } from "./core/missedGoals.ts"
 import type { RestRow } from "./costAtRest.ts"

@@ -4,7 +4,7 @@ import { join } from "node:path"
 
 import { build } from "rolldown"
 
-const page = join(import.meta.dirname, "../../../../docs/scheduled-jobs.md")
+const page = join(import.meta.dirname, "../../../../docs/developers/scheduled-jobs.md")
 /** Inside the workspace, where the programs find their packages. */
 const folder = join(import.meta.dirname, "../../.cache/cron")
 

@@ -86,7 +86,7 @@ const nodesOf = Effect.fnUntraced(function* (
       ...(password === undefined
         ? []
         : [
-            "before you set mode: act, give every server primaryauth and this user the right to move slots; docs/valkey.md lists both"
+            "before you set mode: act, give every server primaryauth and this user the right to move slots; docs/operators/valkey.md lists both"
           ]),
       "the agents will turn on cluster-slot-stats-enabled on the servers (rebalancer.enableSlotStats)"
     ]

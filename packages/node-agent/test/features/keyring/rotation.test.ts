@@ -1,4 +1,4 @@
-/** The rotation of docs/kubernetes.md, with agents that are replaced as pods are: one by one, each with only the keys in the Secret. */
+/** The rotation of docs/reference/kubernetes.md, with agents that are replaced as pods are: one by one, each with only the keys in the Secret. */
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
 
@@ -14,7 +14,7 @@ import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import { eventually } from "../../swimFleet.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 
-const manual = readFileSync(join(import.meta.dirname, "../../../../../docs/kubernetes.md"), "utf8")
+const manual = readFileSync(join(import.meta.dirname, "../../../../../docs/reference/kubernetes.md"), "utf8")
 const keys: Record<string, string> = { "old.key": newSwimKey(), "new.key": newSwimKey() }
 const rounds = [...manual.matchAll(/round((?: \w+\.key)+)/g)].map(([, files]) =>
   files
