@@ -61,6 +61,23 @@ describe("repository", () => {
     assert.deepStrictEqual(wrong, [])
   })
 
+  it("reads no finding's sentences, but its code and fields", () => {
+    const sentence = String.raw`\b(?:summary|remedy)`
+    const reads = new RegExp(
+      [
+        String.raw`${sentence}\??\.(?:includes|startsWith|endsWith|replace|replaceAll|match|split|slice|indexOf)\(`,
+        String.raw`\.(?:test|exec)\([\w.]*${sentence}\)`,
+        String.raw`${sentence} [!=]== (?!undefined|")`,
+        String.raw`groupBy\([^\n]*=> [\w.]*${sentence}\)`
+      ].join("|")
+    )
+    const ofFindings = sources.filter((path) => /\b(Finding|findings)\b|\/rules\//.test(path + read(path)))
+    assert.deepStrictEqual(
+      ofFindings.filter((path) => reads.test(read(path))),
+      []
+    )
+  })
+
   it("exports by name only, from one index.ts per package and testing folder", () => {
     const stars = sources.filter((path) => /^export \*/m.test(read(path)))
     const barrels = sources.filter(
