@@ -56,7 +56,11 @@ export class Exchange {
     this.#forwarded = forwarded
     this.#client = forwarded.request.socket
     this.#unwatch = watchClient(this.#client, {
-      onEnd: () => this.#endWhenDone(),
+      onEnd: () => {
+        // A TLS socket would end itself, and the response would be lost.
+        if (!forwarded.isUpgrade) this.#client.allowHalfOpen = true
+        this.#endWhenDone()
+      },
       onClose: () => this.#onClientClosed()
     })
     // The public server may respond by itself, as after a timeout of its own.
@@ -142,6 +146,7 @@ export class Exchange {
   #onNoResponse({ code }: NodeJS.ErrnoException): void {
     const { response } = this.#forwarded
     if (this.#reply !== "awaited") return hangUp(response)
+    if (response.headersSent) return
     if (code?.startsWith("HPE_") === true) refuse(response, 502, "the owner's response is not valid HTTP")
     else if (this.#outcome === "lost") refuse(response, 502, "the owner was lost before it responded")
     else hangUp(response)

@@ -8,9 +8,11 @@ import {
   request,
   type ServerResponse
 } from "node:http"
+import { createServer as createSecureServer } from "node:https"
 import { connect } from "node:net"
 import { buffer, json, text } from "node:stream/consumers"
 import { setTimeout as sleep } from "node:timers/promises"
+import { connect as connectSecurely } from "node:tls"
 
 import { describe, expect, it, onTestFinished } from "vitest"
 import { WebSocket, WebSocketServer } from "ws"
@@ -333,6 +335,26 @@ describe("forwarding", () => {
     await cluster.add("c")
     await Promise.all([b.stop(), a.stop()])
     expect([await (await slow).text(), asked]).toEqual(["c", ["a", "b", "c"]])
+  })
+
+  it("answers a client that half-closes its TLS connection, and says that it is encrypted", async () => {
+    const { reader } = await start({
+      run: (_, { serve }) =>
+        serve(({ socket }, response) => void response.end(`encrypted: ${socket.encrypted}`))
+    })
+    // A shared key needs no certificate.
+    const [psk, tls] = [randomBytes(32), { ciphers: "PSK+HIGH", maxVersion: "TLSv1.2" }]
+    const server = createSecureServer({ ...tls, pskCallback: () => psk }, (request, response) =>
+      reader.forward("key", request, response)
+    )
+    await once(server.listen(0, "127.0.0.1"), "listening")
+    onTestFinished(() => server.close().closeAllConnections())
+    const client = connectSecurely(server.address().port, "127.0.0.1", {
+      ...tls,
+      pskCallback: () => ({ psk, identity: "client" }),
+      checkServerIdentity: () => undefined
+    })
+    expect(await text(client.end("GET / HTTP/1.1\r\nHost: h\r\n\r\n"))).toMatch(/encrypted: true$/)
   })
 
   it("passes on trailers, and leaves them out for a client of HTTP/1.0", async () => {
