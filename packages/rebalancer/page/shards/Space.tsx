@@ -78,20 +78,8 @@ const columnsOf = (
       when: processes.some(({ zone }) => zone !== undefined),
       cell: ({ zone = "" }) => <Name>{zone}</Name>
     },
-    {
-      title: "State",
-      cell: ({ condition, isFailing }) =>
-        condition === "active" && isFailing === true ? (
-          <State tone="bad">failing</State>
-        ) : (
-          <State tone={tones[condition]}>{condition}</State>
-        )
-    },
-    {
-      title: "Failed calls",
-      when: processes.some(({ recentCalls }) => (recentCalls?.failed ?? 0) > 0),
-      cell: describeFailedCalls
-    },
+    { title: "State", cell: describeState },
+    failedCallsColumn(processes),
     {
       title: "Count",
       kind: "number minor",
@@ -121,6 +109,19 @@ const columnsOf = (
     { title: "Copies", kind: "minor", when: copies !== undefined, cell: describeCopies }
   ]
 }
+
+const describeState = ({ condition, isFailing }: Process) =>
+  condition === "active" && isFailing === true ? (
+    <State tone="bad">failing</State>
+  ) : (
+    <State tone={tones[condition]}>{condition}</State>
+  )
+
+const failedCallsColumn = (processes: ReadonlyArray<Process>): Column<Process> => ({
+  title: "Failed calls",
+  when: processes.some(({ recentCalls }) => (recentCalls?.failed ?? 0) > 0),
+  cell: describeFailedCalls
+})
 
 /** Of the last minute. Rounded up, so that a single failure shows. */
 const describeFailedCalls = ({ recentCalls }: Process) => {

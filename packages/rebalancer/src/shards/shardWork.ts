@@ -139,22 +139,14 @@ export const makeShardWork = Effect.fnUntraced(function* <R>(
       context.onCall = onCall
       stopMeasuring ??= followPromises()
     },
-    channels: () =>
-      [...running].flatMap(
-        ([
-          shard,
-          {
-            requests: { open }
-          }
-        ]) =>
-          open.stream + open.connection > 0
-            ? { shard, streams: open.stream, connections: open.connection }
-            : []
-      ),
+    channels: () => [...running.values()].flatMap(openChannels),
     calls: context.calls,
     failing: () => [...running.values()].flatMap(({ state }) => state.failing ?? [])
   } satisfies ShardWork
 })
+
+const openChannels = ({ grant: { shard }, requests: { open } }: Running): ReadonlyArray<OpenChannels> =>
+  open.stream + open.connection > 0 ? [{ shard, streams: open.stream, connections: open.connection }] : []
 
 /** What the work of all shards shares. */
 interface WorkContext {

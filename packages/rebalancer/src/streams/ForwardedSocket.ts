@@ -74,12 +74,14 @@ export class ForwardedSocket extends ChannelSocket {
 
   override _writev(chunks: Array<{ chunk: Buffer }>, callback: () => void): void {
     this.hasResponded ||= chunks.some(({ chunk }) => !isInterim(chunk))
+    // oxlint-disable-next-line eslint/no-underscore-dangle -- Node's name.
     super._writev(chunks, callback)
   }
 
   override _destroy(error: Error | null, callback: (error: Error | null) => void): void {
     this.isCut = this.writableLength > 0
     clearTimeout(this.#idleTimer)
+    // oxlint-disable-next-line eslint/no-underscore-dangle -- Node's name.
     super._destroy(error, callback)
   }
 

@@ -55,7 +55,7 @@ export const writeBody = (
   onSent: () => void
 ): void => {
   if (body === 0) return onSent()
-  const write = (bytes: Buffer): void => {
+  const write = (bytes: Uint8Array | string): void => {
     if (!owner.writable) return
     owner.cork()
     if (body === "chunked") owner.write(`${Buffer.byteLength(bytes).toString(16)}\r\n`)
@@ -71,11 +71,11 @@ export const writeBody = (
   }
   if (request.readableEnded) return end()
   // All that has arrived is taken at once: when the response ends, Node discards a body that it has never been asked for.
-  const arrived: Buffer | null = request.read()
+  const arrived: unknown = request.read()
   const resume = () => request.resume()
   owner.on("drain", resume).once("close", resume)
   request.on("data", write).once("end", end).resume()
-  if (arrived !== null) write(arrived)
+  if (arrived instanceof Uint8Array || typeof arrived === "string") write(arrived)
 }
 
 /**

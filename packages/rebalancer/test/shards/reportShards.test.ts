@@ -61,19 +61,26 @@ describe("what hosts report", () => {
     () =>
       Effect.gen(function* () {
         const cluster = yield* makeShardsCluster(["a"])
-        const handlers = { good: Effect.succeed(null), bad: Effect.die("broken"), slow: Effect.never }
-        const run = () => ShardLease.use(({ answer }) => answer(({ key }) => handlers[key]))
+        const handlers: Record<string, Effect.Effect<null>> = {
+          good: Effect.succeed(null),
+          bad: Effect.die("broken"),
+          slow: Effect.never
+        }
+        const run = () => ShardLease.use((lease) => lease.answer(({ key }) => handlers[key]))
         const { directory, shards } = yield* cluster.start("a", { run })
         yield* finish(shards.ready)
         for (const key of ["good", "bad", "bad", "bad", "slow"])
           yield* finish(Effect.exit(shards.call(key, null, { timeout: "1 second" })))
         yield* pass(3)
-        const [{ processes }] = yield* directory.spaces
-        assert.deepInclude(processes[0], { condition: "active", recentCalls: { handled: 4, failed: 3 } })
-        assert.notProperty(processes[0], "isFailing")
+        const [space] = yield* directory.spaces
+        assert.deepNestedInclude(space, {
+          "processes[0].condition": "active",
+          "processes[0].recentCalls": { handled: 4, failed: 3 }
+        })
+        assert.notNestedProperty(space, "processes[0].isFailing")
         assert.include(metricsText(), 'coterie_shards_failed_calls_ratio{space="rooms"} 0.75')
         yield* pass(62)
-        assert.notProperty((yield* directory.spaces)[0].processes[0], "recentCalls")
+        assert.notNestedProperty(yield* directory.spaces, "[0].processes[0].recentCalls")
         assert.include(metricsText(), 'coterie_shards_failed_calls_ratio{space="rooms"} 0\n')
       })
   )

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises"
 import { digest } from "../support/observedServer.ts"
 
 /** Polls often, since a comparison waits thousands of times. */
-export const soon = async (condition: () => unknown) => {
+export const soon = async (condition: () => boolean | Promise<boolean>) => {
   for (const deadline = Date.now() + 30_000; !(await condition()); await sleep(2))
     if (Date.now() > deadline) throw new Error(`never: ${String(condition)}`)
 }
@@ -54,7 +54,7 @@ export class RawClient {
   /** The responses so far. The order of different headers, the time and the sizes of chunks mean nothing, and are left out. */
   responses(method = "GET") {
     const found = []
-    for (let text = this.text; text?.includes("\r\n\r\n");) {
+    for (let text = this.text; text.includes("\r\n\r\n");) {
       const head = text.slice(0, text.indexOf("\r\n\r\n"))
       const { body, rest, trailers } = readBody(head, text.slice(head.length + 4), method)
       const [status, ...headers] = head.replace(/^Date: .*/m, "Date: now").split("\r\n")
@@ -66,7 +66,7 @@ export class RawClient {
         trailers,
         isWhole: rest !== undefined
       })
-      text = rest
+      text = rest ?? ""
     }
     return found
   }

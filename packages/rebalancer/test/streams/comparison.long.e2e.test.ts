@@ -1,4 +1,5 @@
 /** The same handlers on a plain server and behind `forward`. Seeded clients talk to both; client and handler must see the same, and no socket stays open. */
+/* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-call, typescript/no-unsafe-member-access, typescript/no-unsafe-return, typescript/strict-boolean-expressions -- Plans are JSON, with another shape for each kind of client. */
 import { fork } from "node:child_process"
 import { once } from "node:events"
 import { mkdtempSync, rmSync } from "node:fs"
@@ -7,7 +8,7 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { promisify } from "node:util"
 
-import fc from "fast-check"
+import * as fc from "fast-check"
 import { afterAll, beforeAll, describe, expect, it } from "vitest"
 import { WebSocket } from "ws"
 
@@ -53,6 +54,21 @@ const answer = fc.record({
 /** Is written whole before the server reads on. */
 const prompt = answer.map((given) => ({ ...given, size: 1000, endsLate: false }))
 
+/** Leaves out what HTTP/1.0 lacks, and what a plain server does by chance: when the connection closes, a late body or a late end races with that. */
+const withoutRaces = ({ answerConnection, ...plan }) => {
+  const isOld = plan.version === "1.0"
+  const staysOpen = !isOld && plan.connection !== "close" && answerConnection !== "close"
+  const framing = isOld && plan.framing !== "none" ? "length" : plan.framing
+  const headers = [...plan.answer.headers, ...(answerConnection ? [["Connection", answerConnection]] : [])]
+  return {
+    ...plan,
+    framing,
+    expect: isOld || framing === "none" ? "" : plan.expect,
+    isEarly: plan.isEarly && staysOpen,
+    answer: { ...plan.answer, headers, endsLate: plan.answer.endsLate && staysOpen }
+  }
+}
+
 const exchange = fc
   .record({
     handler: oneOf("exchange"),
@@ -75,18 +91,7 @@ const exchange = fc
     answer,
     answerConnection: oneOf("", "", "", "close", "X-Twice")
   })
-  .map(({ answerConnection, ...plan }) => {
-    const isOld = plan.version === "1.0"
-    const framing = isOld && plan.framing !== "none" ? "length" : plan.framing
-    const expect = isOld || framing === "none" ? "" : plan.expect
-    // A plain server that closes after an early answer gets a part of the body, by chance.
-    const isEarly = plan.isEarly && !isOld && plan.connection !== "close" && answerConnection !== "close"
-    const headers = [...plan.answer.headers, ...(answerConnection ? [["Connection", answerConnection]] : [])]
-    // A client that has its whole answer closes, and a late end races with that.
-    const endsLate =
-      plan.answer.endsLate && !isOld && plan.connection !== "close" && answerConnection !== "close"
-    return { ...plan, framing, expect, isEarly, answer: { ...plan.answer, headers, endsLate } }
-  })
+  .map(withoutRaces)
 
 /** The head of an exchange, and its body in two parts. */
 const requestOf = (plan) => {
@@ -341,7 +346,8 @@ const owners = {
 /** What the client and the handler saw, once every socket has closed. */
 const observe = async (server, talk, plan) => {
   const id = String(notes.size)
-  const seen = notes.set(id, new Set()).get(id)
+  const seen = new Set<string>()
+  notes.set(id, seen)
   const noted = (start: string) => soon(() => [...seen].some((note) => note.startsWith(start)))
   const isIdle = async () => (await promisify(server.getConnections).call(server)) === 0
   const { port } = server.address()
@@ -364,7 +370,7 @@ describe.each(Object.entries(owners))("behind forward, with the owner in %s", (_
   it.each(Object.entries(clients))("%s", { timeout: 120_000 }, async (_, { every, plans, runs, talk }) => {
     const compare = async (plan) => {
       const expected = await observe(plain, talk, plan)
-      expect(await observe(front, talk, plan), JSON.stringify(plan)).toEqual(expected)
+      expect({ plan, ...(await observe(front, talk, plan)) }).toEqual({ plan, ...expected })
     }
     for (const plan of every ?? []) await compare(plan)
     if (plans) await fc.assert(fc.asyncProperty(plans, compare), { numRuns: runs, endOnFailure: true })

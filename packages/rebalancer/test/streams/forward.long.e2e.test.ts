@@ -9,7 +9,7 @@ import {
   type ServerResponse
 } from "node:http"
 import { createServer as createSecureServer } from "node:https"
-import { connect } from "node:net"
+import { type AddressInfo, connect } from "node:net"
 import { buffer, json, text } from "node:stream/consumers"
 import { setTimeout as sleep } from "node:timers/promises"
 import { connect as connectSecurely } from "node:tls"
@@ -17,6 +17,7 @@ import { connect as connectSecurely } from "node:tls"
 import { describe, expect, it, onTestFinished } from "vitest"
 import { WebSocket, WebSocketServer } from "ws"
 
+import type { OwnedShard } from "../../src/calls/promiseApi.ts"
 import type { RunningShards } from "../../src/runShards.ts"
 import { testShards } from "../../src/testShards.ts"
 import { until } from "../support/hostsHere.ts"
@@ -139,7 +140,7 @@ describe.each(Object.entries(places))("forwarding %s", (_, start) => {
     const asked: Array<string> = []
     const held: Array<() => unknown> = []
     const { move, reader } = await start({
-      run: (_, { host, serve }) => {
+      run: (_, { host, serve }: OwnedShard & { host: string }) => {
         const server = createServer((request, response) => {
           asked.push(`${host} ${request.url}`)
           response.writeEarlyHints({ link: "</a>; rel=preload" })
@@ -147,7 +148,8 @@ describe.each(Object.entries(places))("forwarding %s", (_, start) => {
           if (host === "b") response.end()
           else held.push(() => response.end())
         })
-        const verifyClient = (_, accept) => (host === "b" ? accept(true) : asked.push("a upgrade"))
+        const verifyClient = (_: unknown, accept: (isAccepted: boolean) => void) =>
+          host === "b" ? accept(true) : void asked.push("a upgrade")
         new WebSocketServer({ server, verifyClient }).on("connection", (socket) => socket.close(1000, host))
         serve(server)
       }
@@ -218,9 +220,9 @@ describe("forwarding", () => {
   it("gives the owner the headers and the URL that the front has left, also for upgrades", async () => {
     const { reader } = await start({
       run: (_, { serve }) =>
-        serve(async (request, response) => {
+        serve((request, response) => {
           const { headersDistinct, url } = request
-          response.end(JSON.stringify({ url, ...headersDistinct, body: await text(request) }))
+          void text(request).then((body) => response.end(JSON.stringify({ url, ...headersDistinct, body })))
         })
     })
     const address = await listen(reader, (request) => {
@@ -296,7 +298,7 @@ describe("forwarding", () => {
     const { a, reader } = await start({
       run: (_, { serve }) =>
         serve((request, response) => {
-          body = text(request).catch(({ code }) => code)
+          body = text(request).catch((error: NodeJS.ErrnoException) => error.code)
           response.writeHead(202).end()
         })
     })
@@ -349,7 +351,7 @@ describe("forwarding", () => {
     )
     await once(server.listen(0, "127.0.0.1"), "listening")
     onTestFinished(() => server.close().closeAllConnections())
-    const client = connectSecurely(server.address().port, "127.0.0.1", {
+    const client = connectSecurely((server.address() as AddressInfo).port, "127.0.0.1", {
       ...tls,
       pskCallback: () => ({ psk, identity: "client" }),
       checkServerIdentity: () => undefined

@@ -1,4 +1,5 @@
 /** The recipes of docs/developers/connections.md, read from that page and run with the real libraries. */
+/* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-call, typescript/no-unsafe-member-access, typescript/no-unsafe-return, typescript/strict-boolean-expressions -- What a recipe returns has no type. */
 import { fork } from "node:child_process"
 import { EventEmitter, on, once } from "node:events"
 import { readFileSync } from "node:fs"
@@ -46,6 +47,7 @@ const post = (address: string, body: string) =>
 const save = async (room: string, message) => ({ room, length: message.text.length })
 const message = JSON.stringify({ text: "x".repeat(90_000) })
 const roomOf = () => "lobby"
+const userOf = async (cookie) => (cookie === "session=1" ? { name: "Zoë 王" } : undefined)
 
 describe("the recipes", () => {
   it("parse a body at the owner with Express, and refuse a malformed one there", async () => {
@@ -69,7 +71,6 @@ describe("the recipes", () => {
   })
 
   it("bring a login to the owner, for requests and upgrades", async () => {
-    const userOf = async (cookie) => (cookie === "session=1" ? { name: "Zoë 王" } : undefined)
     const address = await listen((await cook("A login at the front", { createServer, roomOf, userOf })).front)
     const ask = async (headers) => {
       const [response] = await once(get(address, { headers: { "x-user": "root", ...headers } }), "response")
@@ -197,7 +198,6 @@ describe("the recipes", () => {
       }
       for (const timer of [talking, calling]) clearInterval(timer)
 
-      console.log(`${acknowledged.length} messages acknowledged; longest pauses: ${pauses.join(" and ")} ms`)
       const saved = new Set(readFileSync(file, "utf8").split("\n"))
       expect([failures, acknowledged.filter((id) => !saved.has(id))]).toEqual([[], []])
       expect(Math.min(...guests.map(({ connects }) => connects))).toBeGreaterThan(1)

@@ -5,5 +5,6 @@ import { runShards } from "../../src/runShards.ts"
 import { observedServer } from "./observedServer.ts"
 
 const server = observedServer((id, note) => process.send([id, note]))
-await runShards({ ...JSON.parse(process.argv[2]), self: "owner", run: (_, { serve }) => serve(server) })
+const options = JSON.parse(process.argv[2]) as { name: string; shards: number; store: string }
+await runShards({ ...options, self: "owner", run: (_, { serve }) => serve(server) })
 process.on("disconnect", () => process.exit())

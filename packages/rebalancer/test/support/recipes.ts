@@ -1,4 +1,5 @@
 /** The recipes of docs/developers/connections.md as functions, so that tests run what the page shows. */
+/* oxlint-disable typescript/no-unsafe-call, typescript/no-unsafe-return -- A recipe is text, and has no type. */
 
 const AsyncFunction = (async () => {}).constructor
 

@@ -30,6 +30,11 @@ const joinRooms = Effect.fnUntraced(function* (options: object = {}) {
 
 const startRooms = (options?: object) => Effect.flatMap(joinRooms(options), ({ ready }) => ready)
 
+const failBadKey = () =>
+  ShardLease.use((lease) =>
+    lease.answer(({ key }) => (key === "bad" ? Effect.die("broken") : Effect.succeed(null)))
+  )
+
 const runAt =
   (url: string) =>
   (...args: ReadonlyArray<string>) =>
@@ -109,13 +114,9 @@ describe("coterie shards and coterie shard", () => {
     withAgent(
       (_, url) =>
         Effect.gen(function* () {
-          const run = () =>
-            ShardLease.use(({ answer }) =>
-              answer(({ key }) => (key === "bad" ? Effect.die("broken") : Effect.succeed(null)))
-            )
-          const { call, ready } = yield* joinRooms({ expect: 1, run })
-          yield* ready
-          for (const key of ["bad", "good", "good"]) yield* Effect.exit(call(key, null))
+          const rooms = yield* joinRooms({ expect: 1, run: failBadKey })
+          yield* rooms.ready
+          for (const key of ["bad", "good", "good"]) yield* Effect.exit(rooms.call(key, null))
           yield* Effect.repeat(runAt(url)("shards"), {
             until: ({ out }) => /FAILED CALLS\nn1 +active +4 .* 34% of 3/.test(out),
             schedule: Schedule.spaced("100 millis")
