@@ -210,8 +210,9 @@ const responseParser = ({ method }: RequestHead, owner: ChannelSocket): ClientRe
   })
   parser.maxHeadersCount = 0
   // Else it would close the socket at the end of the response, though the body of the request may still be on its way.
-  parser.shouldKeepAlive = true
-  return parser
+  return parser.on("response", ({ headers }) => {
+    parser.shouldKeepAlive = !/\bclose\b/i.test(headers.connection ?? "")
+  })
 }
 
 const closeAfterLastByte = (client: Socket): void =>

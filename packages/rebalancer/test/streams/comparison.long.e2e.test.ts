@@ -116,6 +116,18 @@ const clients = {
   "requests and responses of every form": {
     runs: 150,
     plans: exchange,
+    // Node's client takes a response to HEAD without a length for the end of the connection.
+    every: [
+      {
+        handler: "exchange",
+        method: "HEAD",
+        headers: [],
+        framing: "chunks",
+        size: 1000,
+        isEarly: true,
+        answer: { status: 202, size: 0, headers: [] }
+      }
+    ],
     talk: async (plan, client: RawClient, { noted }) => {
       const [head, first, second] = requestOf(plan)
       client.send(head)
