@@ -24,9 +24,10 @@ describe("a rule that must last", () => {
     page
   })
 
+  const levels = (millisAgo) =>
+    applyRules([paused], ["a", "b"], { facts: ["a"], millisAgo }).map(({ level }) => level)
+
   it("has its level only where an earlier look, long enough ago, shows the same case", () => {
-    const levels = (millisAgo) =>
-      applyRules([paused], ["a", "b"], { facts: ["a"], millisAgo }).map(({ level }) => level)
     assert.deepStrictEqual(levels(1000), ["outage", "note"])
     assert.deepStrictEqual(levels(999), ["note", "note"])
   })

@@ -45,12 +45,13 @@ export const edited = (recording: Recording, edit: Edit): Recording => {
   return copy
 }
 
+const caseOf = (name: string, recording: Recording) => ({
+  name,
+  recording,
+  expected: join(testdata, `${name}.txt`)
+})
+
 export const casesOf = ({ edits, folders }: Suite): ReadonlyArray<Case> => {
-  const caseOf = (name: string, recording: Recording) => ({
-    name,
-    recording,
-    expected: join(testdata, `${name}.txt`)
-  })
   const recorded = folders
     .filter((folder) => existsSync(join(testdata, folder)))
     .flatMap((folder) => readdirSync(join(testdata, folder)).map((file) => `${folder}/${file}`))

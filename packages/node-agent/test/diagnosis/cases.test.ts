@@ -17,23 +17,24 @@ const problemsOf = (findings) =>
     .map(({ code, members }) => `${code} ${members.toSorted().join(" ")}`)
 
 for (const suite of suites)
-  describe(suite.folders.join(" and "), () => {
+  describe(`${suite.folders.join(" and ")}:`, () => {
     const cases = casesOf(suite)
     const { reorder, withExpiringCertificate, withoutRight = {} } = suite
     const forAll = (what: string, check: (recording, judged: Judged, name: string) => unknown) =>
-      it(what, async () => {
+      it(`in every case, ${what}`, async () => {
+        assert.isNotEmpty(cases)
         for (const { name, recording } of cases) await check(recording, await judge(suite, recording), name)
       })
 
     for (const { expected, name, recording } of cases)
-      it(name, async () => expect(answerOf(await judge(suite, recording))).toMatchFileSnapshot(expected))
+      it(`case ${name}`, async () =>
+        expect(answerOf(await judge(suite, recording))).toMatchFileSnapshot(expected))
 
     it("has a case for every rule, and a rule for every finding", async () => {
       const judged = await Promise.all(cases.map(({ recording }) => judge(suite, recording)))
       const fired = judged.flatMap(({ reading }) => reading.findings.map(({ code }) => code))
       const declared = (await Effect.runPromise(rulesOf(suite.kind))).map(({ code }) => code)
-      if (declared.length > 0)
-        assert.sameMembers([...new Set(fired.filter((code) => !/^(check|engine)\./.test(code)))], declared)
+      assert.sameMembers([...new Set(fired.filter((code) => !/^(check|engine)\./.test(code)))], declared)
     })
 
     forAll("merges no findings that say different things", (_, { reading }, name) => {

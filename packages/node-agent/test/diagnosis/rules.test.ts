@@ -22,7 +22,8 @@ const judged = await Promise.all([
 ])
 
 for (const { expected, name, recording } of sharedCases)
-  it(name, async () => expect(answerOf(await judge(etcdSuite, recording))).toMatchFileSnapshot(expected))
+  it(`shared/${name}`, async () =>
+    expect(answerOf(await judge(etcdSuite, recording))).toMatchFileSnapshot(expected))
 
 /** By code: the codes that it explains, as its rule declares and as its findings in the cases do. */
 const consequences = Map.groupBy(
@@ -60,8 +61,9 @@ it("explains only codes that exist, and never in a circle", () => {
   for (const code of codes) follow([], code)
 })
 
+const answerTo = (reading) => answerOf({ reading, diagnosis: diagnose(reading) })
+
 it("gives the same answers when the engines' findings have other sentences", () => {
-  const answerTo = (reading) => answerOf({ reading, diagnosis: diagnose(reading) })
   for (const { reading } of judged) {
     const findings = reading.findings.map((one) => Object.assign({}, one, { summary: "x", remedy: "y" }))
     assert.strictEqual(answerTo({ ...reading, findings }), answerTo(reading))

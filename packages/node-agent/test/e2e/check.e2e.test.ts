@@ -216,10 +216,11 @@ it("a server that completes the TLS handshake and then hangs is busy, not at a w
         const address = await listening(
           createSecureServer({ cert: certificate, key }, (socket) => socket.on("error", () => {}))
         )
-        await eventually(
+        const { code } = await eventually(
           () => run(["check", address, "--cacert", files.certificate, "--timeout", "4s"]),
-          ({ code, stderr }) => code === 3 && stderr.includes("accepts TLS but does not answer in time")
+          ({ stderr }) => stderr.includes("accepts TLS but does not answer in time")
         )
+        expect(code).toBe(3)
       })
     )
   ))

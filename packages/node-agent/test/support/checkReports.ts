@@ -7,7 +7,7 @@ import { reportOf } from "../../src/features/setup/check/reportOf.ts"
 /** The report and the view that `check` makes of one reading. `groups` stand for what it measured. */
 export const checked = (
   reading: EngineReading,
-  { groups = [], isVerbose = false, muted = [], section = undefined, without = [] } = {}
+  { groups = [], isVerbose = false, muted = [], section, without = [] } = {}
 ) => {
   const judgement = { ...judgeLooks([{ reading }], { kind: { title: "e" }, url: "u", muted }), groups }
   const recording = { engine: "e", url: "u" }

@@ -98,7 +98,7 @@ const readsAHealthyCluster = Effect.fnUntraced(function* ({ ordinary, system }: 
       ["z1", "z2", "z3"]
     )
     assert.deepStrictEqual(
-      reading.groups.filter(({ isVolatile }) => isVolatile).map(({ name }) => name),
+      reading.groups.filter(({ isVolatile }) => isVolatile === true).map(({ name }) => name),
       ["SOLO"]
     )
   })

@@ -1,4 +1,3 @@
-/* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-call, typescript/no-unsafe-member-access, typescript/no-unsafe-return -- The edits change plain JSON. */
 import { etcd } from "../../../src/engines/etcd/engine.ts"
 import type { Suite } from "../Suite.ts"
 import {

@@ -1,4 +1,3 @@
-/* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-call, typescript/no-unsafe-member-access, typescript/no-unsafe-return -- The edits change plain JSON. */
 /** Edits that etcd and rqlite share. In JSON, a map is a list of pairs. */
 import type { Edit, Suite } from "../Suite.ts"
 

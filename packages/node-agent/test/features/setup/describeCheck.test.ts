@@ -128,7 +128,7 @@ it("members that cannot be reached from here leave the verdict open, unless a pr
   const unseen = { silence: { cause: "refused", detail: "" }, isOutOfReach: true }
   const reading = {
     ...healthy,
-    members: healthy.members.map((one, index) => ({ ...one, ...(index > 0 && unseen) }))
+    members: healthy.members.map((one, index) => Object.assign({}, one, index > 0 && unseen))
   }
   const text = printed(reading)
   assert.match(text, /^e at u: unknown\nnote: n2 and n3 cannot be reached from here/)

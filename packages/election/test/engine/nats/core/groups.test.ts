@@ -25,7 +25,7 @@ it.for([
         )
       )
       assert.deepStrictEqual(
-        groups.filter(({ isVolatile }) => isVolatile).map(({ name }) => name),
+        groups.filter(({ isVolatile }) => isVolatile === true).map(({ name }) => name),
         names
       )
     }
@@ -104,9 +104,12 @@ it("calls it an outage if a cluster that had JetStream comes back without it", (
 
 it("tries no further port of a healthy cluster, but for the routes' certificates in check", () => {
   const secure = surveyOf(({ VARZ }) => VARZ.map(({ data }) => (data.cluster.tls_required = true)))
-  const plan = (look, readsData) => planSearch(look, readingOf(look), readsData)?.routes.length
   assert.deepStrictEqual(
-    [plan(healthy, true), plan(secure, false), plan(secure, true)],
+    [
+      [healthy, true],
+      [secure, false],
+      [secure, true]
+    ].map(([look, readsData]) => planSearch(look, readingOf(look), readsData)?.routes.length),
     [undefined, undefined, 3]
   )
 })

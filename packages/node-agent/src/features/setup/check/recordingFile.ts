@@ -23,7 +23,9 @@ export const saveRecording = Effect.fnUntraced(function* (
   yield* Effect.mapError(
     files.writeFileString(file, `${JSON.stringify({ ...recording, looks })}\n`),
     (error) => {
-      const reason = writeFailure[error.reason._tag] ?? String(error.cause ?? error.reason._tag)
+      const reason =
+        writeFailure[error.reason._tag] ??
+        (error.cause instanceof Error ? error.cause.message : error.reason._tag)
       return new CliFailure({ code: exitCode.usage, detail: `--save: ${file} cannot be written: ${reason}` })
     }
   )

@@ -15,7 +15,7 @@ export const setVariables = (
     Object.entries(variables).flatMap(([key, names]: [string, ReadonlyArray<string>]) =>
       names
         .flatMap((name) =>
-          (environment[name] ?? "") === "" ? [] : [[key, { name, value: environment[name] }]]
+          (environment[name] ?? "") === "" ? [] : [[key, { name, value: environment[name] ?? "" }] as const]
         )
         .slice(0, 1)
     )

@@ -44,15 +44,16 @@ export const runExplain = Effect.fnUntraced(function* (features: ReadonlyArray<F
     return yield* new CliFailure({ code: exitCode.usage, detail })
   }
   const rules = found.map(({ code, lasts, level, page }) => ({ code, level, lastsMillis: lasts, ...page }))
+  const [only] = found.length === 1 ? found : []
   return yield* printReport(Explained, { schema: "explain/v1", rules }, ({ strong }) =>
-    found.length === 1
-      ? found.flatMap((rule) => [
-          `${strong(rule.code)}: ${levelOf(rule)}`,
-          ...pageOf(rule).flatMap(([title, text]) => ["", strong(title), ...wrapped(text)])
-        ])
-      : tableLines(
+    only === undefined
+      ? tableLines(
           ["CODE", "LEVEL"].map(strong),
           found.map((rule) => [rule.code, levelOf(rule)])
         )
+      : [
+          `${strong(only.code)}: ${levelOf(only)}`,
+          ...pageOf(only).flatMap(([title, text]) => ["", strong(title)].concat(wrapped(text)))
+        ]
   )
 })

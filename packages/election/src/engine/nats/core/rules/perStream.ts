@@ -18,7 +18,7 @@ export const merged = <Fault extends object>(
     const names = same.map(({ name }) => name)
     return first === undefined
       ? []
-      : { ...first.fault, members: first.fault.members ?? [], subject: namesOf(names), names }
+      : Object.assign({}, first.fault, { members: first.fault.members ?? [], subject: namesOf(names), names })
   })
 }
 

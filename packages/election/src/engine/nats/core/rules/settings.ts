@@ -165,16 +165,16 @@ const findUnlikeAccounts = (facts: NatsFacts): ReadonlyArray<Unlike> => {
         }))
       )
     const hasStreams = all.some(({ stream_detail }) => (stream_detail ?? []).length > 0)
-    return [
-      ...compare("jetstream", (account) => onOrOff(account !== undefined)).map((difference) =>
-        refusing(difference, id, (value) => hasStreams && value === "off")
-      ),
-      ...accountLimits.flatMap(({ key, limit, used }) =>
+    const ofJetStream = compare("jetstream", (account) => onOrOff(account !== undefined)).map((difference) =>
+      refusing(difference, id, (value) => hasStreams && value === "off")
+    )
+    return ofJetStream.concat(
+      accountLimits.flatMap(({ key, limit, used }) =>
         compare(key, (account) => limitOf(account?.[limit])).map((difference) =>
           refusing(difference, id, (max) => all.some((account) => (account[used] ?? 0) > Number(max)))
         )
       )
-    ]
+    )
   })
 }
 

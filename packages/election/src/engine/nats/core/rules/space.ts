@@ -78,7 +78,9 @@ const findFullServers = (facts: NatsFacts) => {
   return found.map(({ members, owner, type }) => {
     const held = facts.assets.filter((asset) => asset.kind === "stream" && holdersOf(asset).includes(owner))
     const isSpared = held.length > 0 && !held.some(isStopped)
-    return { members, type, isSpared, ...(isSpared && ({ level: "problem", impairs: "copy" } as const)) }
+    return isSpared
+      ? { members, type, isSpared, level: "problem" as const, impairs: "copy" as const }
+      : { members, type, isSpared }
   })
 }
 

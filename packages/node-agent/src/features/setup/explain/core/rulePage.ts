@@ -40,14 +40,15 @@ export const wrapped = (markdown: string): ReadonlyArray<string> =>
   markdown
     .replaceAll(/\[([^\]]+)\]\([^)]+\)/g, "$1")
     .split("\n")
-    .flatMap((paragraph) =>
-      (paragraph.match(/(?:`[^`]*`|\S)+/g) ?? []).reduce(
-        (lines, word) => {
-          const last = lines.at(-1) ?? ""
-          return last.trim() !== "" && last.length + word.length >= 80
-            ? [...lines, `  ${word}`]
-            : lines.with(-1, `${last === "" ? " " : last} ${word}`)
-        },
-        [""]
-      )
-    )
+    .flatMap((paragraph) => {
+      const lines: Array<string> = []
+      let line = ""
+      for (const word of paragraph.match(/(?:`[^`]*`|\S)+/g) ?? []) {
+        if (line !== "" && line.length + word.length >= 80) {
+          lines.push(line)
+          line = ""
+        }
+        line = `${line === "" ? " " : line} ${word}`
+      }
+      return lines.concat(line)
+    })

@@ -96,7 +96,12 @@ export const silent = rule({
       return `it is to leave for good, so leave it down; coterie decommission ${node} takes it out`
     const { remedy } = explanations[cause](member)
     const wayOut = wayOutOf(facts, member, cause)
-    return member.remedy ?? (remedy && wayOut ? `${remedy}, or if it is gone for good: ${wayOut}` : remedy)
+    return (
+      member.remedy ??
+      (remedy === undefined || wayOut === undefined
+        ? remedy
+        : `${remedy}, or if it is gone for good: ${wayOut}`)
+    )
   },
   page: {
     meaning:
