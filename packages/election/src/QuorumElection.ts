@@ -43,12 +43,11 @@ const decodePayload = Schema.decodeUnknownOption(Payload)
 
 const metrics = {
   disagreements: Metric.counter("election_disagreements_total", {
-    description:
-      "Messages of peers that name another leader than this node does; lasting growth means two leaders",
+    description: "QuorumElection: heartbeats that named another leader; lasting growth means two leaders",
     incremental: true
   }),
   ignored: Metric.counter("election_messages_ignored_total", {
-    description: "Messages that were not counted, or payloads that could not be read, by reason",
+    description: "QuorumElection: messages that were unreadable or not counted, by reason",
     incremental: true
   })
 }

@@ -1,11 +1,27 @@
 /** The `coterie` program. */
-import { commandLine } from "./cli/commandLine.ts"
+import { commandLine, type CommandsByTask } from "./cli/commandLine.ts"
 import { runMain } from "./cli/process/runMain.ts"
 import { devCommand } from "./dev/command.ts"
 import { builtInFeatures } from "./features/builtIn.ts"
 
+const description = "Checks and maintains a cluster, and keeps its leaders, slots and shards well placed"
+
+const byTask: CommandsByTask = {
+  "Without an agent": ["check", "explain", "restart", "lead", "dev"],
+  "Set up agents": ["init", "join", "agent", "config", "reload", "keyring", "token"],
+  "Look at the cluster": ["status", "store", "members", "events", "history", "why", "sql"],
+  "Place leaders": ["leader", "groups", "decisions", "rtt", "locality"],
+  "Balance slots and shards": ["rebalance", "shards", "shard"],
+  "Hold things in place": ["pin", "unpin", "pause", "resume"],
+  "Take nodes out": ["ok-to-stop", "drain", "undrain", "replace", "decommission", "recommission"]
+}
+
 /** Its command line: the built-in features, and the demo. */
-export const coterie = commandLine([{ name: "dev", commands: [devCommand] }, ...builtInFeatures])
+export const coterie = commandLine(
+  [{ name: "dev", commands: [devCommand] }, ...builtInFeatures],
+  { description },
+  byTask
+)
 
 /** Runs the command line and ends the process. */
 export const main = (): void => runMain(coterie)

@@ -5,7 +5,7 @@ import { Election } from "../Election.ts"
 import { LeadershipLost } from "../LeaderLease.ts"
 
 const failures = Metric.counter("election_leader_work_failures_total", {
-  description: "Leaderships given up because the leader's work failed",
+  description: "Times that campaign gave up leadership because the work failed",
   incremental: true
 })
 

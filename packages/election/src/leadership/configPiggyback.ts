@@ -16,10 +16,10 @@ const decodeConfig = Schema.decodeUnknownOption(ElectionConfig)
 
 const metrics = {
   others: Metric.gauge("election_other_configs", {
-    description: "Nodes heard of whose voters, strategy or lease are others than this node's"
+    description: "Nodes whose voters, strategy or lease differ from this node's"
   }),
   unreadable: Metric.counter("election_configs_unreadable_total", {
-    description: "What nodes said of their election and could not be understood",
+    description: "Hashes of other nodes' election settings that could not be read",
     incremental: true
   })
 }

@@ -5,14 +5,14 @@ import { Effect, Metric } from "effect"
 const metrics = {
   isLeader: Metric.gauge("election_is_leader", { description: "1 while this node leads" }),
   term: Metric.gauge("election_term", {
-    description:
-      "Newest term: that this node led where terms are fencing tokens, that it has seen where they are not"
+    description: "The current term: the last that this node led or, with QuorumElection, has seen"
   }),
   quorum: Metric.gauge("election_quorum", {
-    description: "1 while enough members are alive, or the lease store answers"
+    description:
+      "1 while enough members are alive (QuorumElection), or while the store answers (LeaseElection)"
   }),
   changes: Metric.counter("election_changes_total", {
-    description: "Changes of leadership by cause: of this node's own, or, without votes and leases, of any",
+    description: "Changes of this node's leadership, by cause; with QuorumElection, every change of leader",
     incremental: true
   })
 }

@@ -9,19 +9,19 @@ import { makeElectionReporter } from "../leadership/electionMetrics.ts"
 
 const metrics = {
   saveFailures: Metric.counter("election_promise_failures_total", {
-    description: "Votes that were not given because the promise could not be saved",
+    description: "LeasedQuorumElection: votes withheld because the promise could not be saved",
     incremental: true
   }),
   dropped: Metric.counter("election_lease_messages_dropped_total", {
-    description: "Lease messages that were not sent, not understood or not believed, by reason",
+    description: "LeasedQuorumElection: messages that were unsent, unreadable or rejected, by reason",
     incremental: true
   }),
   doubled: Metric.counter("election_doubled_ids_total", {
-    description: "Times that two processes were found to have the id of one node",
+    description: "LeasedQuorumElection: times that two processes were found to have the same node id",
     incremental: true
   }),
   missedEvents: Metric.counter("election_lease_events_missed_total", {
-    description: "Messages and rounds that were lost because too many waited for a promise to be saved",
+    description: "LeasedQuorumElection: messages and rounds dropped while a promise was being saved",
     incremental: true
   })
 }

@@ -12,7 +12,7 @@ export const loop = makeLoopMetrics("locality_loop")
 /** Ticks that were dropped because a pass took longer than the interval. */
 export const droppedTicks = counter(
   "locality_loop_dropped_ticks_total",
-  "Ticks dropped because a pass took longer than the interval"
+  "Evaluations skipped because the previous one took longer than the interval"
 )
 
 const decisions = counter("locality_decisions_total", "Decisions by action and reason")
@@ -24,7 +24,7 @@ const refusedRows = counter(
 const echoesDropped = counter("locality_echo_dropped_total", "Echoes over UDP that were dropped, by reason")
 const engineRowsFailed = counter(
   "locality_engine_rows_failed_total",
-  "Times that an engine did not show the round trips that it measures, by kind"
+  "Failures to read the round trips that the engine measures, by kind"
 )
 const rtt = Metric.gauge("locality_rtt_seconds", {
   description: "Last minimum round trip to a voter of a group led here"
@@ -33,7 +33,7 @@ const rtt = Metric.gauge("locality_rtt_seconds", {
 /** How much cheaper an operation could be, over all groups led here. */
 export const regret = Metric.gauge("locality_regret_seconds", {
   description:
-    "Expected cost of an operation under the leader less that under the best voter, summed over the groups led here"
+    "Extra cost of an operation under the present leaders over the best voters, summed over the groups led here"
 })
 
 /** Counts a report of another agent that was not taken in. */

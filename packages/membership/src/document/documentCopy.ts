@@ -40,7 +40,7 @@ export class VersionNotNewer extends Schema.TaggedError<VersionNotNewer>()("Vers
 const reportedMax = 1024
 
 const divergencesTotal = Metric.counter("document_divergences_total", {
-  description: "Equal versions with different content, by document",
+  description: "Times that a peer had a document with the same version and different content",
   incremental: true
 })
 

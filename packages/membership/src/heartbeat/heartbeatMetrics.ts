@@ -15,17 +15,17 @@ const refused = Metric.counter("heartbeat_refused_total", {
 })
 
 const riderFailures = Metric.counter("heartbeat_rider_failures_total", {
-  description: "Riders that died inside a beat, by rider",
+  description: "Failures of the code that sends or reads a heartbeat's piggybacked data",
   incremental: true
 })
 
 const unclaimed = Metric.counter("heartbeat_unclaimed_payloads_total", {
-  description: "Payloads of beats for which this node has no rider",
+  description: "Piggybacked payloads that nothing on this node reads",
   incremental: true
 })
 
 const stalls = Metric.counter("heartbeat_stalls_total", {
-  description: "Times this process stood still longer than a quarter of the interval",
+  description: "Times that this process stalled for longer than a quarter of the heartbeat interval",
   incremental: true
 })
 

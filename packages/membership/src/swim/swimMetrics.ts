@@ -33,8 +33,14 @@ const counter = (name: string, description: string) =>
   Metric.counter(name, { description, incremental: true })
 
 const refused = counter("swim_refused_total", "Packets and streams that were refused, by reason")
-const streamFaults = counter("swim_streams_dropped_total", "Streams that this node closed, by fault")
-const skipped = counter("swim_extensions_skipped_total", "Extensions of newer versions that were passed over")
+const streamFaults = counter(
+  "swim_streams_dropped_total",
+  "Streams that this node closed, by fault: too_many, too_long, unproven or unexpected"
+)
+const skipped = counter(
+  "swim_extensions_skipped_total",
+  "Extensions of newer versions that this node skipped"
+)
 const oversized = counter("swim_packets_too_large_total", "Packets that no datagram can carry")
 const forgotten = counter("swim_senders_forgotten_total", "Senders whose packets could be replayed again")
 const callsRefused = counter(

@@ -21,7 +21,7 @@ export interface SealedQuestion<E> {
 export const askAgain = "again"
 
 const unsealed = Metric.counter("heartbeat_unsealed_total", {
-  description: "Exchanges with nodes that do not seal, by a node that has keys",
+  description: "Unencrypted exchanges of a node that has keys with nodes that have none",
   incremental: true
 })
 

@@ -53,7 +53,7 @@ export class UdpTransportFailed extends Schema.TaggedError<UdpTransportFailed>()
 }
 
 const lost = Metric.counter("swim_packets_lost_total", {
-  description: "Packets that this node could not send, by what the system said",
+  description: "Packets that this node could not send, by the system's error code",
   incremental: true
 })
 const droppedConnections = Metric.counter("swim_connections_dropped_total", {

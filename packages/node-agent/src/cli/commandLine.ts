@@ -16,13 +16,17 @@ export interface Program {
   readonly description?: string
 }
 
+/** The headings of `--help`, each with the names of its commands. */
+export type CommandsByTask = Readonly<Record<string, ReadonlyArray<string>>>
+
 /** The root command for these features. Throws if a feature adds subcommands to a command that does not exist. */
 export const commandLine = (
   features: ReadonlyArray<Feature>,
   {
     description = "Keeps the leaders, slots and shards of a cluster well placed, and shows why",
     name: program = "coterie"
-  }: Program = {}
+  }: Program = {},
+  byTask: CommandsByTask = {}
 ) => {
   const first = [
     agentCommand(features),
@@ -54,13 +58,25 @@ export const commandLine = (
   )
   return Command.make(program).pipe(
     Command.withDescription(description),
-    Command.withSubcommands(commands),
+    Command.withSubcommands(grouped(commands, byTask)),
     Command.withGlobalFlags(globalOptions)
   )
 }
 
 /** A command as the root sees it: it may fail in any way, and needs what `runMain` provides. */
 type Runnable = Command.Command<string, never, object, unknown, StopSignal>
+
+/** A command that belongs to no task stays outside the groups. */
+const grouped = (commands: ReadonlyArray<Runnable>, byTask: CommandsByTask) => {
+  const listed = Object.values(byTask).flat()
+  return [
+    ...commands.filter(({ name }) => !listed.includes(name)),
+    ...Object.entries(byTask).map(([group, names]) => ({
+      group,
+      commands: names.flatMap((name) => commands.filter((command) => command.name === name))
+    }))
+  ]
+}
 
 const withChildren = (
   command: Command.Command.Any,

@@ -32,7 +32,9 @@ const loadAgent = () => {
 export const agentCommand = (features: ReadonlyArray<Feature>) =>
   Command.make("agent", { config: file }, (flags) =>
     Effect.flatMap(Effect.promise(loadAgent), ({ runAgent }) => runAgent(features, sources(flags)))
-  ).pipe(Command.withDescription("Run an agent until SIGTERM or SIGINT, then drain and stop; SIGHUP reloads"))
+  ).pipe(
+    Command.withDescription("Run an agent; SIGTERM or SIGINT drains and stops it, and SIGHUP reloads it")
+  )
 
 const configCommands = Effect.promise(() => import("./configCommands.ts"))
 

@@ -86,3 +86,6 @@ export const CaFile = GlobalFlag.Setting("ca-file")({
 
 /** All of them. */
 export const globalOptions = [Endpoint, Json, Timeout, NoColor, Reason, TokenFile, CaFile] as const
+
+/** The flags of Effect's own that the program offers. */
+export const builtIns = [GlobalFlag.Help, GlobalFlag.Version, GlobalFlag.Completions] as const

@@ -6,7 +6,7 @@ import { roles } from "../api/guard/core/access.ts"
 
 /** `coterie token` */
 export const token = Command.make("token").pipe(
-  Command.withDescription("Tokens for callers on other machines"),
+  Command.withDescription("Create tokens for callers on other machines"),
   Command.withSubcommands([
     Command.make(
       "create",

@@ -61,7 +61,7 @@ export const devCommand = Command.make("dev", flags, (read: DevFlags) =>
   )
 ).pipe(
   Command.withDescription(
-    "Run five agents on this machine with slow links between them, and watch a badly placed leader move, also on a web page"
+    "Run a demo with a web page: five agents on this machine move a badly placed leader"
   ),
   Command.withSubcommands([node])
 )

@@ -1,4 +1,4 @@
-/** What holds for all rules together. docs/reference/findings.md is written from them: `npx vitest run packages/node-agent/test/diagnosis -u`. */
+/** What holds for all rules together. docs/reference/findings.md is written from them: `npm run docs`. */
 import { fileURLToPath } from "node:url"
 
 import { Effect } from "effect"
@@ -81,7 +81,7 @@ const titles = {
 const reference = (): string =>
   [
     "# Findings",
-    "<!-- This page is written from the rules. -->",
+    "<!-- The rest of this page is generated: npm run docs -->",
     "`coterie explain CODE` prints the same text. Each heading is a code, and its first line has the usual level; the page says where a finding may have another. [Diagnosis](../how-it-works/diagnosis.md) explains the levels.",
     ...[...Map.groupBy(rules, ({ code }) => titles[code.split(".")[0]] ?? "Every engine")].flatMap(
       ([title, same]) =>

@@ -10,14 +10,14 @@ import { agentConfig, configFile, eventually, freePorts, run, start, startAgent 
 
 /** Arguments, the exit code, and what must be on which output. */
 const calls: Readonly<Record<string, readonly [ReadonlyArray<string>, number, RegExp, RegExp]>> = {
-  "help is data": [["--help"], 0, /SUBCOMMANDS[\s\S]*EXIT CODES\n  0 +Done\n/, /^$/],
+  "help is data": [["--help"], 0, /Without an agent:\n +check [\s\S]*EXIT CODES\n  0 +Done\n/, /^$/],
   "help names defaults": [
     ["status", "--help"],
     0,
     /--endpoint HOST:PORT .*default 127\.0\.0\.1:7480\)[\s\S]*--timeout DURATION .*\(default 10s\)/,
     /^$/
   ],
-  "no command is a wish for help": [[], 0, /SUBCOMMANDS/, /^$/],
+  "no command is a wish for help": [[], 0, /Without an agent:/, /^$/],
   "the version is data": [["--version"], 0, /^coterie v\d+\.\d+\.\d+\n$/, /^$/],
   "an unknown command is a usage error with a suggestion": [
     ["membrs"],

@@ -5,10 +5,10 @@ import type { CoordinatorState } from "../core/shards/coordinatorState.ts"
 import type { Space } from "../core/shards/space.ts"
 
 const withoutOwner = Metric.gauge("shards_without_owner", {
-  description: "Shards that no process owns, by what they are called."
+  description: "Shards that no process owns; reported by the coordinator."
 })
 const withoutWarmStandby = Metric.gauge("shards_without_warm_standby", {
-  description: "Shards that should have a standby and have no warm one, by what they are called."
+  description: "Shards that should have a standby and have no warm one; reported by the coordinator."
 })
 
 /**

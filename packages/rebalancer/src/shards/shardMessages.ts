@@ -128,7 +128,7 @@ export const renewCall = PeerCall.make({
 export const askCall = PeerCall.make({ name: "shards.ask", request: Schema.Struct(signature), timeout })
 
 const dropped = Metric.counter("shards_messages_dropped_total", {
-  description: "Messages about shards that were not taken in, by reason",
+  description: "Messages about shards that were dropped, by reason",
   incremental: true
 })
 

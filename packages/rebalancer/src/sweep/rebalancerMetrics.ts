@@ -23,17 +23,18 @@ const noMoves = Metric.counter("rebalancer_no_move_total", {
   incremental: true
 })
 const moves = Metric.counter("rebalancer_moves_total", {
-  description: "Dispatched moves that ended, by kind and outcome.",
+  description:
+    "Moves that ended, by kind and outcome: completed, failed, refused, or withdrawn (no longer wanted).",
   incremental: true
 })
 const fullest = Metric.gauge("rebalancer_max_over_fair", {
-  description: "The fullest node's part of its fair share, by dimension; 1 is exactly fair."
+  description: "The fullest node's load divided by its fair share, by dimension; 1 is exactly fair."
 })
 const lowerBound = Metric.gauge("rebalancer_lower_bound", {
-  description: "The least that the fullest node could carry in any placement, by dimension."
+  description: "The lowest rebalancer_max_over_fair that any placement could reach, by dimension."
 })
 const gap = Metric.gauge("rebalancer_gap", {
-  description: "The part by which the fullest node carries more than that least, by dimension."
+  description: "The fraction by which the fullest node exceeds the lower bound, by dimension."
 })
 const plannedMoves = Metric.gauge("rebalancer_planned_moves", {
   description: "Moves in the latest plan; 0 when no move is worth its cost."
@@ -45,10 +46,12 @@ const stranded = Metric.gauge("rebalancer_stranded_shards", {
   description: "Copies of shards that have to move, and that no node may or can take."
 })
 const frozen = Metric.gauge("rebalancer_frozen_nodes", {
-  description: "Nodes that neither give nor take shards, by reason."
+  description:
+    "Nodes that neither give nor take shards, by reason: joining, suspect, or unreadable (a load is not a number)."
 })
 const repeated = Metric.counter("rebalancer_repeated_moves_total", {
-  description: "Moves of shards that had moved less than an hour before.",
+  description:
+    "Moves of shards that had moved less than an hour before; growth means that load is being passed around.",
   incremental: true
 })
 const planning = Metric.histogram("rebalancer_plan_seconds", {

@@ -77,7 +77,8 @@ const followTokens = Effect.fnUntraced(function* (file: string | undefined) {
 })
 
 const refusedRequests = Metric.counter("http_refused_requests_total", {
-  description: "Requests to the operators' API that were denied, by reason",
+  description:
+    "Requests to the API that were denied, by reason: unauthorized (no token, or an unknown one) or forbidden",
   incremental: true
 })
 

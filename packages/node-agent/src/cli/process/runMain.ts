@@ -1,11 +1,12 @@
 /** The `coterie` process: arguments in, output and exit code out. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Cause, Console, Effect, Exit, Layer, Logger, Runtime } from "effect"
-import { CliConfig, CliError, CliOutput, Command, GlobalFlag } from "effect/cli"
+import { CliConfig, CliError, CliOutput, Command } from "effect/cli"
 
 import { version } from "../../version.ts"
 import type { commandLine } from "../commandLine.ts"
 import { CliFailure, exitCode, exitCodesHelp } from "../exit.ts"
+import { builtIns } from "../options.ts"
 import { StopSignal } from "../StopSignal.ts"
 import { listenForSignals } from "./listenForSignals.ts"
 
@@ -44,7 +45,7 @@ const surroundings = Layer.mergeAll(
   NodeServices.layer,
   Layer.succeed(Logger.LogToStderr, true),
   CliOutput.layerPresenter(presenter),
-  CliConfig.layer({ builtIns: [GlobalFlag.Help, GlobalFlag.Version, GlobalFlag.Completions] })
+  CliConfig.layer({ builtIns })
 )
 
 /** A pipe takes only so much at once, and `process.exit` would drop the rest. */

@@ -32,14 +32,14 @@ export const DecommissionGroup = HttpApiGroup.make("decommission")
     ),
     HttpApiEndpoint.post("decommission", path, { ...one, payload: DecommissionRequest }).annotateMerge(
       describe(
-        "Check, then begin to take a node out for good or to replace it. A repeat shows the same operation."
+        "Check, then begin to take a node out for good or to replace it. A repeated request returns the same operation."
       )
     ),
     HttpApiEndpoint.post("cancel", `${path}/cancel`, one).annotateMerge(
       describe("Stop the operation, and undo what can be undone.")
     ),
     HttpApiEndpoint.delete("recommission", path, one).annotateMerge(
-      describe("Take a finished decommission back. It adds no member to an engine.")
+      describe("Let a decommissioned node take work again. This adds no member to an engine.")
     )
   )
   .annotateMerge(OpenApi.annotations({ description: "Nodes that leave for good." }))

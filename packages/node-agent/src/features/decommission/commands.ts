@@ -25,7 +25,7 @@ const port = (name: string, purpose: string) =>
 const shared = {
   dryRun: onOff("dry-run", "Only print the check and the steps; exit code 5 if something blocks them"),
   cancel: onOff("cancel", "Stop the operation, and undo what can be undone"),
-  detach: onOff("detach", "Return once the operation has begun"),
+  detach: onOff("detach", "Return as soon as the operation has begun"),
   isDead: onOff("dead", "The node does not answer, and is gone for good"),
   allowsFewer: onOff(
     "allow-fewer",

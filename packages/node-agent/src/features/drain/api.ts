@@ -23,7 +23,9 @@ export const OverridesApi = HttpApiGroup.make("steering")
     HttpApiEndpoint.get("localCopy", "/v1/steering/local", {
       success: OverridesReport,
       error: NotThere
-    }).annotateMerge(describe("The same from this node's copy, which may be behind but needs no leader.")),
+    }).annotateMerge(
+      describe("What /v1/steering returns, from this node's copy, which may be behind but needs no leader.")
+    ),
     HttpApiEndpoint.get("versions", "/v1/steering/versions", {
       success: VersionsReport,
       error: NotThere

@@ -30,7 +30,7 @@ export const drainCommand = Command.make(
   (wanted) => asking(steering, ({ drainNode }) => drainNode(wanted))
 ).pipe(
   Command.withDescription(
-    "Move a node's leaders, slots and shards to other nodes until coterie undrain; without NODE, show what is drained and paused"
+    "Move a node's leaders, slots and shards to other nodes; without NODE, list the drains"
   )
 )
 

@@ -16,14 +16,14 @@ export const storeCommand = (kinds: Engines["Service"]) =>
     showing(watch, storeModule, ({ showStore }) => showStore(kinds))
   ).pipe(
     Command.withDescription(
-      "Every replica of the engine: role, reachability, log position, and the cost of a write if it led; for a Valkey Cluster, slots, memory and zone"
+      "List the engine's replicas with their role, state and lag, or their slots and memory"
     )
   )
 
 /** `coterie groups` */
 export const groupsCommand = Command.make("groups", { watch }, ({ watch }) =>
   showing(watch, queries, ({ showGroups }) => showGroups)
-).pipe(Command.withDescription("Every group of the engine, its leader, and why the leader is there"))
+).pipe(Command.withDescription("List the engine's groups, their leaders, and why each leader is there"))
 
 /** `coterie history` */
 export const historyCommand = Command.make(
@@ -36,11 +36,7 @@ export const historyCommand = Command.make(
     limit: limitFlag("changes")
   },
   (wanted) => asking(storeModule, ({ showHistory }) => showHistory(wanted))
-).pipe(
-  Command.withDescription(
-    "Past leaders of the engine's groups and of the agents, why they changed, and who requested it"
-  )
-)
+).pipe(Command.withDescription("List the changes of leader, each with its cause and who requested it"))
 
 /** `coterie leader`, for a group too. */
 export const groupLeaderCommand = Command.make(

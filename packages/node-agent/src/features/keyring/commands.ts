@@ -23,7 +23,7 @@ const force = Flag.Boolean("force").pipe(
 
 /** `coterie keyring` */
 export const keyringCommand = Command.make("keyring").pipe(
-  Command.withDescription("The keys of all members; to rotate: generate, install, use, remove"),
+  Command.withDescription("List or rotate the members' keys: generate, install, use, remove"),
   Command.withSubcommands([
     Command.make("generate", {}, () =>
       Effect.flatMap(Effect.promise(keyringModule), ({ generateKey }) => generateKey)

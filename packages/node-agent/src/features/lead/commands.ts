@@ -17,7 +17,9 @@ const flags = {
     )
   ),
   storeFile: Flag.optional(text("store-file", "FILE", "File with that URL, for one that holds a password")),
-  name: Flag.optional(text("name", "NAME", "Which election; give each program its own (default leader)")),
+  name: Flag.optional(
+    text("name", "NAME", "Name of the election; give each program its own (default leader)")
+  ),
   self: Flag.optional(text("self", "NAME", "Name of this process (default: host name and process id)")),
   lease: text(
     "lease",
@@ -35,7 +37,7 @@ const flags = {
     "For cron: the shortest time between two runs. The command runs on one machine each time; needs --name"
   ).pipe(Flag.withSchema(durationBetween("1s", "366d")), Flag.optional),
   skipIfHeld: Flag.Boolean("skip-if-held").pipe(
-    Flag.withDescription("End with 0 as soon as another process is seen to hold the lease"),
+    Flag.withDescription("Exit with 0 if another process holds the lease"),
     Flag.withDefault(false),
     Flag.withoutNegation
   ),

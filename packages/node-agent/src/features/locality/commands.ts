@@ -20,11 +20,11 @@ export const rttCommand = Command.make(
     )
   },
   (selection) => asking(localityQueries, ({ showRtt }) => showRtt(selection))
-).pipe(Command.withDescription("Round trips between replicas, or of one link"))
+).pipe(Command.withDescription("Show the round trips between all replicas, or those of one link"))
 
 /** `coterie locality` */
 export const localityCommand = Command.make("locality").pipe(
-  Command.withDescription("Show where leaders would be placed under assumptions"),
+  Command.withDescription("Show where leaders would go if nodes failed or links changed"),
   Command.withSubcommands([
     Command.make(
       "plan",
@@ -57,7 +57,7 @@ export const decisionsCommand = Command.make(
       () => import("./cli/decisions.ts"),
       ({ showDecisions }) => showDecisions(flags)
     )
-).pipe(Command.withDescription("The latest decisions about leaders, newest last"))
+).pipe(Command.withDescription("List the latest decisions about leaders, newest last"))
 
 /** `coterie why group` */
 export const whyGroupCommand = Command.make(

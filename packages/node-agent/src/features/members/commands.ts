@@ -21,7 +21,7 @@ export const membersCommand = Command.make(
       ({ showMembers }) => showMembers(wide)
     )
 ).pipe(
-  Command.withDescription("Every member as this node sees it; * marks the node that answers"),
+  Command.withDescription("List the members as one agent sees them; * marks that agent"),
   Command.withSubcommands([
     Command.make(
       "force-leave",

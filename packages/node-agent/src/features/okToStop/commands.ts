@@ -37,8 +37,4 @@ export const okToStopCommand = Command.make(
       () => import("./askOkToStop.ts"),
       ({ askOkToStop }) => askOkToStop(selection, wait, verbose)
     )
-).pipe(
-  Command.withDescription(
-    "Whether these nodes may stop together: exit code 0 if everything stays available and the remaining copies are caught up, else 4"
-  )
-)
+).pipe(Command.withDescription("Say whether these nodes may stop together: exit code 0 for yes, 4 for no"))

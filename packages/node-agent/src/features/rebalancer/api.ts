@@ -35,7 +35,7 @@ export const BalanceGroup = HttpApiGroup.make("balance")
       query: { node: Schema.String.check(Schema.isMaxLength(256)) },
       success: ExplainBalanceReport,
       error: planFailures
-    }).annotateMerge(describe("Why a primary carries what it carries, and what would help.")),
+    }).annotateMerge(describe("Why a primary has its present load, and what would reduce it.")),
     HttpApiEndpoint.get("balanceRun", "/v1/balance/run", {
       success: BalanceRunReport,
       error: NotThere

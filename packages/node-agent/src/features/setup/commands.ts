@@ -66,7 +66,7 @@ const checkFlags = {
     Flag.optional
   ),
   save: text("save", "FILE", "Also write what the members answered to this file, without passwords or data"),
-  from: text("from", "FILE", "Judge a file that --save wrote, with no network")
+  from: text("from", "FILE", "Diagnose a file that --save wrote, without using the network")
 }
 
 /** What `coterie check` is given. */
@@ -81,7 +81,7 @@ export const checkCommand = (features: ReadonlyArray<Feature>) =>
     )
   ).pipe(
     Command.withDescription(
-      "Show an engine's health and what Coterie could gain; needs no agent and changes nothing"
+      "Show a cluster's health, with the cause and remedy of each problem; changes nothing"
     )
   )
 
@@ -158,8 +158,4 @@ export const joinCommand = (features: ReadonlyArray<Feature>) =>
       Effect.promise(() => import("./join/runJoin.ts")),
       ({ runJoin }) => runJoin(features, flags)
     )
-  ).pipe(
-    Command.withDescription(
-      "Write the configuration of an agent that joins a running cluster; replace prints the whole command"
-    )
-  )
+  ).pipe(Command.withDescription("Write the configuration of an agent that joins a running cluster"))

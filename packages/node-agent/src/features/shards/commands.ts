@@ -22,7 +22,7 @@ export const shardsCommand = Command.make(
     watch
   },
   ({ hot, name, watch }) => showing(watch, shardsModule, ({ showShards }) => showShards(name, hot))
-).pipe(Command.withDescription("Which process runs which shards, since when and why"))
+).pipe(Command.withDescription("Show which process runs which shards, since when and why"))
 
 /** Names one shard. */
 const oneShard = {
@@ -42,7 +42,9 @@ const oneShard = {
 /** `coterie shard` */
 export const shardCommand = Command.make("shard", oneShard, (wanted) =>
   asking(shardsModule, ({ showShard }) => showShard(wanted))
-).pipe(Command.withDescription("Who owns the shard of a key, since when and why, and where it goes next"))
+).pipe(
+  Command.withDescription("Show who owns the shard of a key, since when and why, and where it goes next")
+)
 
 /** `coterie pin shard` */
 export const pinShardCommand = Command.make(

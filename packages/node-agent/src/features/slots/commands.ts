@@ -43,7 +43,7 @@ export const whyNodeCommand = Command.make(
       () => import("../rebalancer/cli/rebalance.ts"),
       ({ whyPlaced }) => whyPlaced({ node })
     )
-).pipe(Command.withDescription("Why a primary carries what it carries, and what would help"))
+).pipe(Command.withDescription("Why a primary has its present load, and what would reduce it"))
 
 /** `coterie pin slot` */
 export const pinSlotCommand = Command.make("slot", { ...oneSlot, node: server }, ({ node, ...wanted }) =>

@@ -29,7 +29,5 @@ export const eventsCommand = (features: ReadonlyArray<Feature>) =>
         ({ showEvents }) => showEvents(features, wanted)
       )
   ).pipe(
-    Command.withDescription(
-      "Events at this node: members, leaders, transfers; --json prints one JSON object per line"
-    )
+    Command.withDescription("Show what happened to members and leaders; with --json, one object per line")
   )

@@ -31,7 +31,7 @@ const pinoLevels: Readonly<Record<LogLevel.LogLevel, Level>> = {
 }
 
 const droppedLines = Metric.counter("log_dropped_lines_total", {
-  description: "Log lines that were lost because the output failed or was too slow, by kind",
+  description: "Log lines that were lost because the output failed or was too slow, by kind: audit or other",
   incremental: true
 })
 

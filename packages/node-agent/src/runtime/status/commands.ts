@@ -23,4 +23,4 @@ export const statusCommand = (features: ReadonlyArray<Feature>) =>
         () => import("./showStatus.ts"),
         ({ showStatus }) => showStatus(statusFieldsOf(features), failOn, verbose)
       )
-  ).pipe(Command.withDescription("The agent at a glance, and every problem with its remedy"))
+  ).pipe(Command.withDescription("Show the state of the agent, and every problem with its remedy"))

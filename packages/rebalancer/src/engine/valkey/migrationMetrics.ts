@@ -23,12 +23,13 @@ const stepsBegun = Metric.counter("migration_steps_begun_total", {
   incremental: true
 })
 const stepSeconds = Metric.histogram("migration_step_seconds", {
-  description: "How long the steps of migrations took that were done.",
+  description: "Duration of the completed steps of migrations.",
   attributes,
   boundaries: Metric.boundariesFromIterable([0.05, 0.1, 0.25, 0.5, 1, 2.5, 10, 60])
 })
 const aborts = Metric.counter("migration_aborts_total", {
-  description: "Migrations after which the slots stayed, by the step that failed and the reason.",
+  description:
+    "Migrations that left the slots in place and will be retried, by the step that failed and the reason.",
   attributes,
   incremental: true
 })
@@ -38,7 +39,8 @@ const resumes = Metric.counter("migration_resumes_total", {
   incremental: true
 })
 const predictionError = Metric.gauge("migration_prediction_error_ratio", {
-  description: "By which part the slots that moved last carry more, or less, than was expected of them.",
+  description:
+    "How far the load of the slots that moved last is from the plan's estimate: 0 is exact, 0.2 is a fifth more.",
   attributes
 })
 

@@ -8,8 +8,12 @@ const slotCount = 16_384
 const clusterUp = Metric.gauge("slots_cluster_up", {
   description: "1 while this agent can read the Valkey Cluster"
 })
-const unserved = Metric.gauge("slots_unserved", { description: "Slots without a primary that answers" })
-const servers = Metric.gauge("slots_servers", { description: "Servers of the cluster, by state: up or down" })
+const unserved = Metric.gauge("slots_unserved", {
+  description: "Slots without a primary that answers; absent while the cluster cannot be read"
+})
+const servers = Metric.gauge("slots_servers", {
+  description: "Servers of the cluster, by state: up or down; absent while the cluster cannot be read"
+})
 const serversUp = Metric.withAttributes(servers, { state: "up" })
 const serversDown = Metric.withAttributes(servers, { state: "down" })
 const movesBlocked = Metric.gauge("slots_moves_blocked", {

@@ -6,11 +6,13 @@ import { Overrides } from "../Overrides.ts"
 import { Workloads } from "../Workloads.ts"
 
 const remaining = Metric.gauge("drain_remaining", {
-  description: "Workloads left on a drained node, by kind"
+  description:
+    "Workloads left on a drained node, by kind: leadership, group, slots or shards; reported by the agents' leader"
 })
 
 const eta = Metric.gauge("drain_eta_seconds", {
-  description: "Estimated time until a drained node is empty, at the rate so far"
+  description:
+    "Estimated time until a drained node is empty, at the rate so far; reported by the agents' leader"
 })
 
 /** Time between two reports while a drained node still has work, and once all are empty. */

@@ -15,7 +15,7 @@ const votersAlive = Metric.gauge("store_voters_alive", {
   description: "Voters that answer, in the group that is nearest to losing its majority"
 })
 const votersNeeded = Metric.gauge("store_voters_needed", {
-  description: "Voters that this group needs"
+  description: "Voters needed for a quorum, in the group that is nearest to losing its majority"
 })
 const atRisk = Metric.gauge("store_groups_at_risk", {
   description: "Groups that have lost a voter, and that one more loss would stop"

@@ -16,8 +16,4 @@ export const explainCommand = (features: ReadonlyArray<Feature>) =>
       Effect.promise(() => import("./runExplain.ts")),
       ({ runExplain }) => runExplain(features, Option.getOrUndefined(code))
     )
-  ).pipe(
-    Command.withDescription(
-      "Say what a finding means, how it is seen and what to do; without a code, list all codes"
-    )
-  )
+  ).pipe(Command.withDescription("Explain a finding and its remedy; without a code, list all codes"))

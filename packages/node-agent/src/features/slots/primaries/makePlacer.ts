@@ -11,7 +11,7 @@ import { Overrides } from "../../drain/Overrides.ts"
 import type { FailoverParts } from "./byHand.ts"
 
 const wantedGauge = Metric.gauge("slots_failover_wanted", {
-  description: "1 while a fail-over would place the primaries better; of the agents' leader"
+  description: "1 while a fail-over would place the primaries better; reported by the agents' leader"
 })
 
 /** Places the primaries whenever this agent leads, until the scope closes. */

@@ -1,14 +1,9 @@
-/** The tables of docs/reference/configuration.md are written from the schema: `npx vitest run packages/node-agent/test/configurationPage.test.ts -u`. */
-import { readFile } from "node:fs/promises"
-import { fileURLToPath } from "node:url"
-
-import { expect, it } from "@effect/vitest"
+/** The tables of docs/reference/configuration.md come from the schema. */
+import { it } from "@effect/vitest"
 import { Effect, Schema, SchemaAST } from "effect"
 
-import { AgentConfig, configFrom } from "../src/AgentConfig.ts"
-
-const page = fileURLToPath(new URL("../../../docs/reference/configuration.md", import.meta.url))
-const begin = "<!-- The tables below are written from the schema. -->\n"
+import { AgentConfig, configFrom } from "../../src/AgentConfig.ts"
+import { expectGeneratedPart, table } from "./generatedPart.ts"
 
 interface Option {
   readonly path: string
@@ -103,17 +98,6 @@ const defaultAt = (defaults: unknown, path: string): string => {
   return typeof value === "string" || typeof value === "boolean" ? `\`${String(value)}\`` : "empty"
 }
 
-/** A Markdown table with aligned columns, as the formatter leaves it. */
-const table = (rows: ReadonlyArray<ReadonlyArray<string>>): string => {
-  const widths = rows[0].map((_, column) => Math.max(3, ...rows.map((row) => row[column].length)))
-  const line = (cells: ReadonlyArray<string>) =>
-    `| ${cells.map((cell, column) => cell.padEnd(widths[column])).join(" | ")} |`
-  const [head, ...body] = rows
-  return [line(head), `| ${widths.map((width) => "-".repeat(width)).join(" | ")} |`, ...body.map(line)].join(
-    "\n"
-  )
-}
-
 it("the page of options says what the schema says", async () => {
   const config = await Effect.runPromise(configFrom({ cluster: "x" }))
   const defaults = Schema.encodeSync(AgentConfig)(config)
@@ -131,8 +115,7 @@ it("the page of options says what the schema says", async () => {
       description
     ])
     const head = ["key", ...(isByCase ? [`for \`${tag}\``] : []), "default", "meaning"]
-    return `## ${section}\n\n${table([head, ...rows])}\n`
+    return `## ${section}\n\n${table(head, rows)}`
   })
-  const [introduction = ""] = (await readFile(page, "utf8")).split(begin)
-  await expect(`${introduction}${begin}\n${tables.join("\n")}`).toMatchFileSnapshot(page)
+  await expectGeneratedPart("configuration.md", tables)
 })

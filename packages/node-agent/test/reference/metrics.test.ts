@@ -1,0 +1,68 @@
+/**
+ * The tables of docs/reference/metrics.md come from the declarations in the sources.
+ *
+ * A declaration names no labels, so those are written into the page by hand, and kept when it is generated again.
+ */
+import { globSync, readFileSync } from "node:fs"
+import { join } from "node:path"
+
+import { expect, it } from "@effect/vitest"
+
+import { expectGeneratedPart, plain, readPage, table } from "./generatedPart.ts"
+
+const packages = join(import.meta.dirname, "../../..")
+const sources = globSync("*/src/**/*.ts", { cwd: packages }).map((path) =>
+  readFileSync(join(packages, path), "utf8")
+)
+
+const matches = (pattern: RegExp) => sources.flatMap((source) => Array.from(source.matchAll(pattern)))
+
+const metrics = matches(/\b(counter|gauge|histogram)\(\s*"(\w+)",\s*(?:\{\s*description:\s*)?"([^"]+)"/g)
+  .map(([, type, name, description]) => ({ type, name, description }))
+  .toSorted((a, b) => (a.name < b.name ? -1 : 1))
+
+/** The sections, each with the prefixes of its metrics. The last takes all others. */
+const sections = Object.entries({
+  Membership: /^(membership|heartbeat|document|reachability)_/,
+  SWIM: /^swim_/,
+  Elections: /^election_/,
+  "Leadership placement": /^locality_/,
+  "Reads nearby": /^reads_/,
+  "The engine": /^(engine|store|nats|rqlite)_/,
+  Valkey: /^(slots|migration)_/,
+  Rebalancer: /^(rebalancer|drain)_/,
+  Shards: /^shards_/,
+  "The agent": /^/
+})
+
+const page = readPage("metrics.md")
+const labelsOf = (name: string) => new RegExp(`^\\| \`${name}(\\{[\\w,]+\\})\``, "m").exec(page)?.[1] ?? ""
+
+it("every metric with a fixed name has a description", () => {
+  const described = metrics.map(({ name }) => name)
+  const declared = matches(/\b(?:counter|gauge|histogram)\(\s*"(\w+)"/g).map(([, name]) => name)
+  expect(declared.filter((name) => !described.includes(name))).toEqual([])
+})
+
+it("the page of metrics names every loop", () => {
+  const loops = matches(/makeLoopMetrics(?:<.*>)?\("(\w+)"\)/g).map(([, name]) => name)
+  expect(loops.filter((name) => !page.includes(`\`${name}\``))).toEqual([])
+})
+
+it("the page of metrics says what the sources say", () => {
+  const bySection = Map.groupBy(metrics, ({ name }) => sections.find(([, prefix]) => prefix.test(name))?.[0])
+  return expectGeneratedPart(
+    "metrics.md",
+    sections.flatMap(([title]) => [
+      `## ${title}`,
+      table(
+        ["metric", "type", "meaning"],
+        (bySection.get(title) ?? []).map(({ description, name, type }) => [
+          `\`${name}${labelsOf(name)}\``,
+          type,
+          plain(description.replace(/\.$/, ""))
+        ])
+      )
+    ])
+  )
+})
