@@ -116,3 +116,19 @@ it(
     )
   }
 )
+
+it("a user's rule is found by check, and has its page in explain", { timeout: 120_000 }, async () => {
+  const [a, b] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`)
+  start(["shelf", `a=${a}`, `b=${b}`], environment)
+  start(["shelf", `b=${b}`], environment)
+
+  const checked = await eventually(
+    () => coterie("check", a),
+    ({ stdout }) => stdout.includes("[shelf.unlisted]")
+  )
+  expect(checked.stdout).toMatch(/b does not list a \[shelf\.unlisted]\n.*restart it with the whole list/)
+  expect(await run(["explain", "shelf.unlisted"], environment)).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/^shelf\.unlisted: problem\n[^]*A member does not know all other members\./)
+  })
+})
