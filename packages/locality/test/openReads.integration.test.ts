@@ -36,9 +36,9 @@ const engines = [
   ...etcdVersions.map((gate) => ({ gate, engine: "etcd" as const, client: etcdClient }))
 ]
 
-/** Runs the program of docs/developers/reads.md with this number against a node. */
-const runPage = async (index: number, url: string) => {
-  const page = readFileSync(join(import.meta.dirname, "../../../docs/developers/reads.md"), "utf8")
+/** Runs the program with this number on a page of the manual against a node. */
+const runPage = async (path: string, index: number, url: string) => {
+  const page = readFileSync(join(import.meta.dirname, "../../../docs", path), "utf8")
   const source = [...page.matchAll(/^```ts\n([\s\S]*?)^```/gm)][index]?.[1] ?? ""
   const words = [
     "--conditions=@coterie/source",
@@ -101,8 +101,13 @@ describe.each(engines)("openReads on $gate.name", ({ client, engine, gate }) => 
           if (engine === "etcd") {
             await post(`${first.url}/v3/kv/put`, { key: btoa("colour"), value: btoa("red") })
             if (gate === etcdVersions.at(-1))
-              for (const program of [1, 2]) assert.include(await runPage(program, near.url), "red")
-          } else assert.match(await runPage(0, near.url), /values: \[ \[ 1 \] \] \} (replica|leader) \d/)
+              for (const program of [0, 1])
+                assert.include(await runPage("reference/reads.md", program, near.url), "red")
+          } else
+            assert.match(
+              await runPage("developers/reads.md", 0, near.url),
+              /values: \[ \[ 1 \] \] \} (replica|leader) \d/
+            )
         })
 
         yield* Effect.all([first.kill, second.kill])

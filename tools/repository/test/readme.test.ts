@@ -57,7 +57,7 @@ describe("the pages", () => {
     const features = repositoryFiles().flatMap(
       (path) => /features\/(\w+)\/feature\.ts$/.exec(path)?.[1] ?? []
     )
-    const page = read("docs/developers/custom-agent.md")
+    const page = read("docs/reference/features.md")
     assert.deepStrictEqual(
       features.filter((name) => !page.includes(`| \`${name}\` `)),
       []

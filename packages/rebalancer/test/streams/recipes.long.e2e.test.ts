@@ -1,4 +1,4 @@
-/** The recipes of docs/developers/connections.md, read from that page and run with the real libraries. */
+/** The recipes of docs/developers/connection-recipes.md, read from that page and run with the real libraries. */
 /* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-call, typescript/no-unsafe-member-access, typescript/no-unsafe-return, typescript/strict-boolean-expressions -- What a recipe returns has no type. */
 import { fork } from "node:child_process"
 import { EventEmitter, on, once } from "node:events"
@@ -18,7 +18,10 @@ import { keyOfShard } from "../support/keyOfShard.ts"
 import { recipe } from "../support/recipes.ts"
 import { places } from "./places.ts"
 
-const page = readFileSync(new URL("../../../../docs/developers/connections.md", import.meta.url), "utf8")
+const page = readFileSync(
+  new URL("../../../../docs/developers/connection-recipes.md", import.meta.url),
+  "utf8"
+)
 
 const listen = async (server) => {
   await once(server.listen(0, "127.0.0.1"), "listening")
