@@ -132,3 +132,13 @@ it("a user's rule is found by check, and has its page in explain", { timeout: 12
     stdout: expect.stringMatching(/^shelf\.unlisted: problem\n[^]*A member does not know all other members\./)
   })
 })
+
+it("the guide shows the example's code as it is", async () => {
+  const read = (path: string) => readFile(join(import.meta.dirname, "../../../..", path), "utf8")
+  const example = await read("examples/custom-engine.ts")
+  const blocks = [
+    ...(await read("docs/developers/custom-engine.md")).matchAll(/^```typescript\n([^]*?)^```/gm)
+  ]
+  expect(blocks).not.toHaveLength(0)
+  for (const [, code] of blocks) expect(example).toContain(code)
+})
