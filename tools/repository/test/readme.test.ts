@@ -4,16 +4,15 @@ import { assert, describe, it } from "vitest"
 import { pages } from "../src/pageExamples.ts"
 import { read, repositoryFiles } from "../src/Sources.ts"
 
-/** The anchors of a page's headings, as code hosts write them. */
+/** The anchor of a heading, as code hosts write it. */
+const anchorOf = (heading: string): string =>
+  heading
+    .toLowerCase()
+    .replace(/[^\w\- ]/g, "")
+    .replaceAll(" ", "-")
+
 const anchorsOf = (page: string): ReadonlySet<string> =>
-  new Set(
-    [...read(page).matchAll(/^#+ (.+)$/gm)].map((match) =>
-      (match[1] ?? "")
-        .toLowerCase()
-        .replace(/[^\w\- ]/g, "")
-        .replaceAll(" ", "-")
-    )
-  )
+  new Set([...read(page).matchAll(/^#+ (.+)$/gm)].map(([, heading = ""]) => anchorOf(heading)))
 
 describe("the pages' links", () => {
   const files = repositoryFiles()
@@ -34,6 +33,18 @@ describe("the pages' links", () => {
           .map((match) => match[1] ?? "")
           .filter((link) => broken(page, link))
           .map((link) => `${page}: ${link}`)
+      )
+    assert.deepStrictEqual(found, [])
+  })
+
+  it("in messages, comments and deployment files lead to pages and headings that exist", () => {
+    const found = files
+      .filter((path) => /\.(tsx?|html|ya?ml|json|service|txt)$/.test(path))
+      .flatMap((path) =>
+        [...read(path).matchAll(/(?:"([^"\n]+)" in )?(?<![\w-])(docs\/[\w/-]+\.md(?:#[\w-]+)?)/g)]
+          .map(([, heading, link = ""]) => (heading === undefined ? link : `${link}#${anchorOf(heading)}`))
+          .filter((link) => broken("README.md", link))
+          .map((link) => `${path}: ${link}`)
       )
     assert.deepStrictEqual(found, [])
   })
