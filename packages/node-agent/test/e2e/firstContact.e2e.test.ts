@@ -308,7 +308,10 @@ it.skipIf(lacks("valkey"))(
           await agents[0].shows("/v1/status", /WRONGPASS/)
           await writeFile(join(folder, "coterie.password"), "second")
           for (const { coterie, edit } of agents) {
-            await edit((text) => `${text}  interval: 1s\n`)
+            await edit((text) => {
+              expect(text).toContain("primaries:\n  mode: advise")
+              return `${text}  interval: 1s\n`
+            })
             expect((await coterie("reload")).stdout).toContain("backend.password: changed")
           }
           await agents[0].shows("/v1/balance", /"from"/)

@@ -73,7 +73,7 @@ const faults: Readonly<Record<string, Fault>> = {
     begin: ({ nodes }) => does(nodes[2].kill),
     says: thirdIsSilent(
       (id) =>
-        `start ${id} \\(if it exits, read its log\\), or if it is gone for good: coterie replace ${id} --with NEW --dead`
+        `start ${id} \\(if it exits, read its log\\), or if it is gone for good: coterie replace ${id} --with NEW --host HOST --dead`
     ),
     end: ({ nodes }) => does(nodes[2].restart)
   },

@@ -7,7 +7,7 @@ import { flagsOf, portsToAsk } from "./core/flags.ts"
 import { toHash } from "./core/hashes.ts"
 import type { EtcdClient } from "./EtcdClient.ts"
 import type { EtcdState } from "./EtcdSurvey.ts"
-import { askPeerPort, type Caller, get } from "./peerPort.ts"
+import { askPeerPort, type Caller, readCommandLine } from "./peerPort.ts"
 
 /** For members whose JSON gateway lacks the call, as that of etcd 3.4 does. Field numbers are those of `rpc.proto`. */
 export const hashCall: GrpcCalls = new Map([
@@ -49,10 +49,6 @@ export const askHashes = (
   )
 }
 
-const decodeVars = Schema.decodeUnknownEffect(
-  Schema.fromJsonString(Schema.Struct({ cmdline: Schema.Array(Schema.String) }))
-)
-
 const portsMax = 20
 
 /** The members' flags, and the peer ports that only those name. It sends no login. */
@@ -63,10 +59,7 @@ export const askFlags = Effect.fnUntraced(function* (
 ) {
   const half = Duration.divideUnsafe(timeout, 2)
   const flags = yield* askEach(new Map(view.running.map(({ id, origin }) => [id, origin])), (origin) =>
-    get(caller, origin, "/debug/vars", half).pipe(
-      Effect.flatMap(({ body }) => decodeVars(body)),
-      Effect.map(({ cmdline }) => flagsOf(cmdline))
-    )
+    Effect.map(readCommandLine(caller, origin, half), flagsOf)
   )
   const origins = portsToAsk(view, flags).slice(0, portsMax)
   const ports = yield* askEach(new Map(origins.map((origin) => [origin, origin])), (origin) =>

@@ -1,7 +1,7 @@
 /**
  * `GroupMembers` over etcd, through the JSON gateway or gRPC. A member's id is hexadecimal, as `etcdctl member list` prints it.
  *
- * Asks for status, the list of members and a transfer, and adds, promotes and removes members. With authentication on, the user needs the role `root`.
+ * Asks for status, the list of members, a member's command line and a transfer, and adds, promotes and removes members. With authentication on, the user needs the role `root`.
  */
 import { checkOptions } from "@coterie/membership/options"
 import { type Duration, Effect, Layer } from "effect"
@@ -14,8 +14,8 @@ import {
   Unsupported
 } from "../../ConsensusGroups.ts"
 import { isDowngrade } from "../../core/isDowngrade.ts"
-import { type ChangeOutcome, GroupMembers, type StartCommand } from "../../GroupMembers.ts"
-import type { MemberChange, Newcomer } from "../../members/core/MembersReading.ts"
+import { type ChangeOutcome, GroupMembers } from "../../GroupMembers.ts"
+import type { MemberChange } from "../../members/core/MembersReading.ts"
 import {
   accepted,
   membersOver,
@@ -29,8 +29,10 @@ import {
 import { type EngineHooks, makeEngineHttp, type Silence } from "../EngineHttp.ts"
 import type { EtcdMember } from "./core/EtcdState.ts"
 import { etcdMemberCalls } from "./core/memberCalls.ts"
+import { startCommand } from "./core/startCommand.ts"
 import { type EtcdClient, type EtcdRefused, makeEtcdClient } from "./EtcdClient.ts"
 import { EtcdOptions } from "./EtcdOptions.ts"
+import { type Caller, readCommandLine } from "./peerPort.ts"
 import { decimalOf, decodeMembers, decodeStatus } from "./replies.ts"
 import { withGrpc } from "./withGrpc.ts"
 
@@ -51,7 +53,8 @@ export const layerEtcdMembers = (
       const clusters = new Map(
         options.groups.map(({ auth = options.auth, name, tls = options.tls, url }): [string, Cluster] => {
           const { origin } = new URL(url)
-          return [name, { options, local: origin, client: makeEtcdClient(http, { origin, auth, tls }) }]
+          const client = makeEtcdClient(http, { origin, auth, tls })
+          return [name, { options, local: origin, client, caller: { http, tls } }]
         })
       )
       const known = [...clusters.keys()]
@@ -69,6 +72,7 @@ export const layerEtcdMembers = (
 interface Cluster {
   readonly options: EtcdOptions
   readonly client: EtcdClient<string>
+  readonly caller: Caller
   /** Origin of the local member. */
   readonly local: string
 }
@@ -104,18 +108,38 @@ const observe = Effect.fnUntraced(function* (cluster: Cluster) {
         isCaughtUp: status?.leader === leader && status.applied >= committed,
         entriesBehind: status && Math.max(0, committed - status.applied)
       }
-      return { observed, agrees: status?.leader === leader }
+      return { member, at, observed, agrees: status?.leader === leader }
     }),
     { concurrency: 16 }
   )
+  // The first that answers, so that the command stays the same when the leader changes.
+  const first = answers.find(({ observed }) => observed.answers)
+  const model =
+    first?.at !== undefined && listed.some(({ clientUrls }) => clientUrls.length === 0)
+      ? yield* readModel(cluster, first.member, first.at)
+      : undefined
   return {
     reading: { self, leader, joinsAs: "learner" },
     members: answers.map(({ observed }) => observed),
     confirmedBy: answers.filter(({ agrees }) => agrees).map(({ observed }) => observed.id),
     send: (change) => send(cluster, origin, requestFor(change, listed)),
-    startCommand: (newcomer) => startCommand(listed, newcomer)
+    startCommand: ({ clientAddress, name, peerAddress }) => {
+      const peerUrl = urlOf(listed, "peerUrls", peerAddress)
+      return startCommand(
+        listed,
+        { name, peerUrl, clientUrl: urlOf(listed, "clientUrls", clientAddress) },
+        model
+      )
+    }
   } satisfies Observation
 })
+
+/** Only needed while a member waits to be started. */
+const readModel = ({ caller, options }: Cluster, member: EtcdMember, origin: string) =>
+  readCommandLine(caller, origin, options.statusTimeout).pipe(
+    Effect.map((cmdline) => ({ ...member, cmdline })),
+    Effect.orElseSucceed(() => undefined)
+  )
 
 /** As it was written: `URL` would drop a default port. */
 const addressOf = (url = ""): string => url.replace(/^\w+:\/\//, "").replace(/\/$/, "")
@@ -211,29 +235,3 @@ const outcomeOf = (error: EtcdRefused | Silence): ChangeOutcome => {
   const tag = outcomes.find(([pattern]) => pattern.test(detail))?.[1] ?? "Unknown"
   return tag === "Accepted" ? accepted : { _tag: tag, detail }
 }
-
-const startCommand = (listed: ReadonlyArray<EtcdMember>, newcomer: Newcomer): StartCommand => {
-  const peerUrl = urlOf(listed, "peerUrls", newcomer.peerAddress)
-  const clientUrl = urlOf(listed, "clientUrls", newcomer.clientAddress)
-  const others = listed
-    .flatMap(({ name, peerUrls }) => peerUrls.map((url) => ({ name, url })))
-    .filter(({ url }) => url !== peerUrl)
-    .map(({ name, url }) => `${name}=${url}`)
-  return {
-    command: [
-      "etcd",
-      `--name=${newcomer.name}`,
-      `--data-dir=${newcomer.name}.etcd`,
-      `--listen-peer-urls=${listenUrl(peerUrl)}`,
-      `--initial-advertise-peer-urls=${peerUrl}`,
-      `--listen-client-urls=${listenUrl(clientUrl)}`,
-      `--advertise-client-urls=${clientUrl}`,
-      `--initial-cluster=${[...others, `${newcomer.name}=${peerUrl}`].join(",")}`,
-      "--initial-cluster-state=existing"
-    ],
-    notes: ["The data folder must be empty. Add the flags for TLS that the other members have."]
-  }
-}
-
-/** etcd listens on IP addresses only. */
-const listenUrl = (url: string): string => url.replace(/\/\/(?!localhost:|\[|[\d.]+:)[^:]+/, "//0.0.0.0")

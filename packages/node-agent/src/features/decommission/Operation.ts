@@ -1,6 +1,7 @@
 /** The stored intent of an operation. Agents of different releases read it: add only optional fields. */
 import { Schema } from "effect"
 
+import { shellLine } from "../../core/shellLine.ts"
 import { ValkeyIntent } from "../../engines/valkey/RemovalIntent.ts"
 import { Consent } from "../../runtime/engines/MemberRemover.ts"
 import { Replacement } from "./responses.ts"
@@ -95,6 +96,8 @@ export const hasLeft = ({ node, replacement, state }: Operation): boolean =>
 
 /** The command that shows the operation. */
 export const commandOf = ({ node, replacement }: Operation): string =>
-  replacement === undefined
-    ? `coterie decommission ${node}`
-    : `coterie replace ${node} --with ${replacement.name}`
+  shellLine(
+    replacement === undefined
+      ? ["coterie", "decommission", node]
+      : ["coterie", "replace", node, "--with", replacement.name]
+  )

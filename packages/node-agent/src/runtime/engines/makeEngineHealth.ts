@@ -117,7 +117,7 @@ const keyOf = (engine: string, finding: Finding) => engine + findingKey(finding)
 const ifGone = (engine: OpenEngine | undefined) => (member: string) =>
   shellLine(
     engine?.session().removal === undefined
-      ? ["coterie", "replace", member, "--with", "NEW", "--dead"]
+      ? ["coterie", "replace", member, "--with", "NEW", "--host", "HOST", "--dead"]
       : ["coterie", "decommission", member, "--dead"]
   )
 

@@ -116,7 +116,7 @@ describe("agents that each reach only the engine node beside them", () => {
       for (const { problems } of yield* statuses)
         assert.match(
           problems.join("\n"),
-          /^m3 does not answer.*; start m3 .*: coterie replace m3 --with NEW --dead$/
+          /^m3 does not answer.*; start m3 .*: coterie replace m3 --with NEW --host HOST --dead$/
         )
       yield* Context.get(agents[0], Status).retireMembers(Effect.succeed(["a3"]))
       assert.match(
