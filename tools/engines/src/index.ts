@@ -7,7 +7,8 @@ export { freePorts, portMax, portMin } from "./freePorts.ts"
 export { type HttpAnswer, httpAnswer, type HttpQuestion, type TlsFiles } from "./httpAnswer.ts"
 export { type LaunchOptions } from "./launchCluster.ts"
 export { listens } from "./listens.ts"
-export { locate, locateCommand, locateCompanion, type LocateWorld, version } from "./locate.ts"
+export { locate, locateCommand, locateCompanion, locateOther, type LocateWorld, version } from "./locate.ts"
+export { locatePython } from "./locatePython.ts"
 export { type NotYet, type PollOptions, PollTimeout, pollUntil } from "./pollUntil.ts"
 export {
   type Capability,

@@ -10,7 +10,7 @@ import { installDebianPackages } from "./install/debianPackages.ts"
 import { buildGoTools, goToolsAreCurrent } from "./install/goTools.ts"
 import { type Findings, type Found, planInstall, type Step } from "./install/planInstall.ts"
 import { cacheFolder, locate, locateCommand, locateOther, version } from "./locate.ts"
-import { locatePsycopg } from "./locatePsycopg.ts"
+import { locatePython } from "./locatePython.ts"
 
 const inspectEngine = (engine: EngineName, path: string | undefined): Found => {
   const stated = version(engine, path)
@@ -22,9 +22,14 @@ const inspectEngine = (engine: EngineName, path: string | undefined): Found => {
   }
 }
 
+const pythonModules: Readonly<Record<string, string>> = { psycopg: "psycopg", "redis-py": "redis" }
+
 const inspectProgram = (...names: ReadonlyArray<string>): Found => {
   const path = names
-    .map((name) => (name === "psycopg" ? locatePsycopg() : locateCommand(name)))
+    .map((name) => {
+      const module = pythonModules[name]
+      return module === undefined ? locateCommand(name) : locatePython(module)
+    })
     .find((found) => found !== undefined)
   return path === undefined ? {} : { path }
 }
@@ -42,6 +47,7 @@ const inspect = (): Findings => ({
   ip: inspectProgram("ip"),
   ethtool: inspectProgram("ethtool"),
   psycopg: inspectProgram("psycopg"),
+  redisPy: inspectProgram("redis-py"),
   cc: inspectProgram("cc", "gcc"),
   go: inspectProgram("go"),
   micromamba: inspectProgram("micromamba")

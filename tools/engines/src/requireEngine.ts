@@ -8,7 +8,7 @@ import { spawnSync } from "node:child_process"
 import { type EngineName, engines } from "./Engine.ts"
 import { isOlder } from "./install/planInstall.ts"
 import { locate, locateCommand, locateOther, version } from "./locate.ts"
-import { locatePsycopg } from "./locatePsycopg.ts"
+import { locatePython } from "./locatePython.ts"
 
 /** Whether the suite can run. */
 export interface Gate {
@@ -56,7 +56,7 @@ export const requireVersions = (engine: EngineName, suite: string): ReadonlyArra
 
 /** A Python with psycopg; gated like `requireEngine`. */
 export const requirePsycopg = (suite: string): VersionGate => {
-  const program = locatePsycopg()
+  const program = locatePython("psycopg")
   return {
     ...gate(program === undefined ? "CLIENT MISSING: psycopg" : undefined, suite),
     name: "psycopg",

@@ -20,9 +20,9 @@ export interface WriteReport {
   readonly longestShardGapMillis: number
 }
 
-/** The cluster that is written to. */
+/** The cluster that is written to. Under Sentinel, its `nodes` are the Sentinels. */
 export interface Written extends Pick<ChangingCluster, "nodes"> {
-  readonly engine: ChangingEngine | "valkey"
+  readonly engine: ChangingEngine | "valkey" | "sentinel"
 }
 
 /** Writes about 20 times a second, to one running node until a write fails. Yields what stops it and reports. */
@@ -143,6 +143,16 @@ const askValkey = async (
 /** One key in each third of the slots. */
 const valkeyKeys = ["b", "c", "a"]
 
+/** One command at the primary that this Sentinel names. */
+const askPrimary = async (sentinel: string, words: readonly [string, ...Array<string>]): Promise<unknown> => {
+  const [host, port] = (await askValkey(sentinel, [
+    "SENTINEL",
+    "GET-MASTER-ADDR-BY-NAME",
+    "main"
+  ])) as ReadonlyArray<string>
+  return askValkey(`redis://${host}:${port}`, words)
+}
+
 const stores: Readonly<Record<Written["engine"], Store>> = {
   valkey: {
     prepare: async () => undefined,
@@ -152,6 +162,11 @@ const stores: Readonly<Record<Written["engine"], Store>> = {
         String(await Promise.all(valkeyKeys.map((key) => askValkey(url, ["SMEMBERS", key])))),
         /(\d+)/g
       )
+  },
+  sentinel: {
+    prepare: async () => undefined,
+    write: (url, value) => askPrimary(url, ["SADD", "writes", String(value)]),
+    read: async (url) => numbersIn(String(await askPrimary(url, ["SMEMBERS", "writes"])), /(\d+)/g)
   },
   rqlite: {
     prepare: (url) => post(`${url}/db/execute`, ["CREATE TABLE IF NOT EXISTS writes (value INTEGER)"]),

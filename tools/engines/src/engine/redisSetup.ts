@@ -26,6 +26,8 @@ export interface RedisSetupOptions extends LaunchOptions {
   readonly topology: RedisTopology
   /** Three machines, or six for one process each; a primary and its replicas are on different ones. Default: all on loopback. */
   readonly placements?: ReadonlyArray<RedisPlacement>
+  /** Silence after which a primary is replaced. Default 1000. */
+  readonly downAfterMillis?: number
   /** Further lines for the configuration of each server. */
   readonly extraConfiguration?: string
 }
@@ -38,9 +40,6 @@ interface Plan extends ValkeyPlan {
   readonly machine: number
   readonly isSentinel: boolean
 }
-
-/** Silence after which a primary is replaced. */
-const downAfterMillis = 1000
 
 /** Starts the servers and waits until a fail-over could succeed. They end with the scope. */
 export const startRedisSetup = Effect.fnUntraced(function* (options: RedisSetupOptions) {
@@ -67,6 +66,8 @@ export const startRedisSetup = Effect.fnUntraced(function* (options: RedisSetupO
   return {
     /** The value of the option `store`. */
     url: `redis://${hosts.join(",")}${topology === "sentinel" ? "?sentinel=main" : ""}`,
+    /** Folder of logs and data. */
+    directory: launched.directory,
     servers,
     sentinels: all.filter(({ isSentinel }) => isSentinel),
     /** Waits until all servers run and agree; gives the primary of the key, and its replicas. */
@@ -100,7 +101,7 @@ const roleOf = async ({ send }: Plan, key: string) => {
 }
 
 const planNodes = async (
-  { extraConfiguration = "", placements, topology }: RedisSetupOptions,
+  { downAfterMillis = 1000, extraConfiguration = "", placements, topology }: RedisSetupOptions,
   { directory, program }: { readonly directory: string; readonly program: string }
 ): Promise<ReadonlyArray<Plan>> => {
   const ports = await freePorts(12)
@@ -120,7 +121,7 @@ const planNodes = async (
         ? [
             `sentinel monitor main ${first} 2`,
             `sentinel down-after-milliseconds main ${downAfterMillis}`,
-            "sentinel failover-timeout main 3000"
+            `sentinel failover-timeout main ${3 * downAfterMillis}`
           ]
         : [...server, index === 0 ? "" : `replicaof ${first}`],
       cluster: [

@@ -23,6 +23,8 @@ export interface Findings {
   readonly ethtool: Found
   /** Python with psycopg, a client in the tests of the SQL console. */
   readonly psycopg: Found
+  /** Python with redis-py, a client in the trial of hand-overs under Sentinel. */
+  readonly redisPy: Found
   /** A C compiler, which rqlite's SQLite needs. */
   readonly cc: Found
   readonly go: Found
@@ -60,6 +62,7 @@ export const planInstall = (findings: Findings, machine: Machine): ReadonlyArray
     planProgram({ item: "ip", found: findings.ip, packages: ["iproute2"] }, machine),
     planProgram({ item: "ethtool", found: findings.ethtool, packages: ["ethtool"] }, machine),
     planProgram({ item: "psycopg", found: findings.psycopg, packages: ["python3-psycopg"] }, machine),
+    planProgram({ item: "redis-py", found: findings.redisPy, packages: ["python3-redis"] }, machine),
     ...(builds
       ? [planProgram({ item: "cc", found: findings.cc, packages: ["gcc", "libc6-dev"] }, machine)]
       : [])

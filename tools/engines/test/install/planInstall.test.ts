@@ -25,6 +25,7 @@ const nothing: Findings = {
   ip: {},
   ethtool: {},
   psycopg: {},
+  redisPy: {},
   cc: {},
   go: {},
   micromamba: {}
@@ -52,6 +53,7 @@ const everything: Findings = {
   ip: { path: "/x/ip" },
   ethtool: { path: "/x/ethtool" },
   psycopg: { path: "/x/python3" },
+  redisPy: { path: "/x/python3" },
   cc: { path: "/x/cc" },
   go: { path: "/x/go" },
   micromamba: { path: "/x/micromamba" }
@@ -91,6 +93,7 @@ describe("planInstall", () => {
       ip: "debian",
       ethtool: "debian",
       psycopg: "debian",
+      "redis-py": "debian",
       cc: "debian"
     })
   })

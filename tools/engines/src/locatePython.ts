@@ -1,10 +1,10 @@
-/** Finds a Python that has psycopg. Imports only `node:` modules, for the installer. */
+/** Finds a Python that has a given module. Imports only `node:` modules, for the installer. */
 import { spawnSync } from "node:child_process"
 
 import { locateCommand } from "./locate.ts"
 
 /** The path of that Python, or `undefined`. Debian's package is only for Debian's own Python, which need not be the first on PATH. */
-export const locatePsycopg = (): string | undefined =>
+export const locatePython = (module: string): string | undefined =>
   ["/usr/bin/python3", locateCommand("python3")].find(
-    (python) => python !== undefined && spawnSync(python, ["-c", "import psycopg"]).status === 0
+    (python) => python !== undefined && spawnSync(python, ["-c", `import ${module}`]).status === 0
   )
