@@ -109,7 +109,7 @@ const initAndStart = async (args: ReadonlyArray<string>): Promise<{ agents: Agen
 
 const setMode = async (agents: Agents, mode: string) => {
   for (const { edit, hangUp, shows } of agents) {
-    await edit((text) => text.replace(/mode: \w+/, `mode: ${mode}`))
+    await edit((text) => text.replaceAll(/mode: \w+/g, `mode: ${mode}`))
     hangUp()
     await shows("/v1/status", new RegExp(`"mode": ?"${mode}"`))
   }
