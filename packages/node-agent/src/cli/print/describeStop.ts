@@ -1,6 +1,6 @@
 /** Whether members may stop, as lines for people. */
 import { listed } from "../../core/listed.ts"
-import type { StopAnswer } from "../../runtime/engines/core/okToStop.ts"
+import type { StopAnswer } from "../../runtime/engines/core/answerStop.ts"
 import { noteLines, problemLines, uncheckedLines } from "./describeProblems.ts"
 import type { Paint } from "./output.ts"
 import { printable } from "./table.ts"

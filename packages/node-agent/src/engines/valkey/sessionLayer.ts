@@ -1,10 +1,11 @@
-/** The session with a Valkey Cluster. It changes nothing, and connects at its first use: an agent reads the cluster through the feature `slots`. */
+/** The session with a Valkey Cluster. It connects at its first use: an agent reads the cluster through the feature `slots`. */
 import {
   clusterReading,
   inspectCluster,
   Inspection,
   layerValkey,
   ValkeyCluster,
+  ValkeyFailover,
   ValkeySurvey
 } from "@coterie/rebalancer/engine/valkey"
 import { Context, Duration, Effect, Layer, Schema, Scope } from "effect"
@@ -13,6 +14,7 @@ import type { OpenOptions } from "../../runtime/engines/EngineKind.ts"
 import type { EngineProblem, EngineSession } from "../../runtime/engines/EngineSession.ts"
 import type { ValkeyConfig } from "./config.ts"
 import { valkeyConnection } from "./connection.ts"
+import { handOverBy } from "./handOver.ts"
 import { clusterTable } from "./health/core/clusterTable.ts"
 import { rearrange } from "./health/core/rearrange.ts"
 import type { MeasureSlots } from "./MeasureSlots.ts"
@@ -47,6 +49,7 @@ export const open = Effect.fnUntraced(function* (
   const connect = yield* Layer.build(
     layerValkey({ ...options, ...(lookTimeout && { timeout: lookTimeout }) })
   ).pipe(Scope.provide(yield* Effect.scope), Effect.mapError(problemOf), Effect.cached)
+  const failover = Effect.map(connect, Context.get(ValkeyFailover))
   let last: Inspection | undefined
   const session: EngineSession = {
     rearrange,
@@ -60,6 +63,11 @@ export const open = Effect.fnUntraced(function* (
     }),
     nodes: Effect.flatMap(connect, (parts) => nodesOf(Context.get(parts, ValkeyCluster), engine)),
     measure: (limits) => Effect.suspend(() => measureSlots({ ...limits, connect, survey: last, window })),
+    handOver: handOverBy(failover),
+    restartObstacle: failover.pipe(
+      Effect.flatMap(({ movingSlots }) => movingSlots ?? Effect.undefined),
+      Effect.catch(({ detail }) => Effect.succeed(detail))
+    ),
     removal: Effect.flatMap(
       Effect.promise(() => import("./removal.ts")),
       ({ openRemoval }) => openRemoval(engine, key)

@@ -3,9 +3,11 @@ import { Argument, Command, Flag } from "effect/cli"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { asking, limitFlag, showing, watch } from "../../cli/runCommand.ts"
+import type { Feature } from "../../Feature.ts"
 import { leaderFlags, runLeader } from "../../runtime/election/commands.ts"
 import type { Engines } from "../../runtime/engines/Engines.ts"
 import { memberArgument } from "../drain/commands.ts"
+import { engineFlags, wantsEngine } from "../setup/commands.ts"
 
 const queries = () => import("./cli/groups.ts")
 const storeModule = () => import("./cli/store.ts")
@@ -39,34 +41,47 @@ export const historyCommand = Command.make(
 ).pipe(Command.withDescription("List the changes of leader, each with its cause and who requested it"))
 
 /** `coterie leader`, for a group too. */
-export const groupLeaderCommand = Command.make(
-  "leader",
-  {
-    group: Argument.String("group").pipe(
-      Argument.withDescription(
-        "A group of the engine, or a shard by one of its slots or servers; without it, the agents' own leader"
+export const groupLeaderCommand = (features: ReadonlyArray<Feature>) =>
+  Command.make(
+    "leader",
+    {
+      group: Argument.String("group").pipe(
+        Argument.withDescription(
+          "A group of the engine, or a shard by one of its slots or servers; without it, the agents' own leader"
+        ),
+        Argument.optional
       ),
-      Argument.optional
-    ),
-    transfer: leaderFlags.transfer,
-    stay: Flag.Boolean("stay").pipe(
-      Flag.withDescription("With GROUP --transfer: pin the leader there until the next manual transfer"),
-      Flag.withDefault(false),
-      Flag.withoutNegation
-    ),
-    wait: leaderFlags.wait
-  },
-  ({ group, stay, transfer, wait }) => {
-    if (Option.isSome(group) && Option.isSome(transfer))
-      return asking(
-        () => import("./cli/transferGroup.ts"),
-        ({ moveGroup }) => moveGroup({ group: group.value, to: transfer.value, stay })
-      )
-    return stay
-      ? new CliFailure({ code: exitCode.usage, detail: "--stay requires GROUP --transfer NODE" })
-      : runLeader({ transfer, wait }, group)
-  }
-).pipe(Command.withDescription("Show the leader of the agents or of a group, or transfer leadership"))
+      transfer: leaderFlags.transfer,
+      stay: Flag.Boolean("stay").pipe(
+        Flag.withDescription("With GROUP --transfer: pin the leader there until the next manual transfer"),
+        Flag.withDefault(false),
+        Flag.withoutNegation
+      ),
+      wait: leaderFlags.wait,
+      engine: engineFlags
+    },
+    ({ engine, group, stay, transfer, wait }) => {
+      if (wantsEngine(engine))
+        return Option.isSome(group) && Option.isSome(transfer) && !stay
+          ? asking(
+              () => import("./cli/transferAtEngine.ts"),
+              ({ transferAtEngine }) =>
+                transferAtEngine(features, engine, { group: group.value, to: transfer.value })
+            )
+          : new CliFailure({
+              code: exitCode.usage,
+              detail: "--engine requires GROUP --transfer NODE, and takes no --stay"
+            })
+      if (Option.isSome(group) && Option.isSome(transfer))
+        return asking(
+          () => import("./cli/transferGroup.ts"),
+          ({ moveGroup }) => moveGroup({ group: group.value, to: transfer.value, stay })
+        )
+      return stay
+        ? new CliFailure({ code: exitCode.usage, detail: "--stay requires GROUP --transfer NODE" })
+        : runLeader({ transfer, wait }, group)
+    }
+  ).pipe(Command.withDescription("Show the leader of the agents or of a group, or transfer leadership"))
 
 const group = Argument.String("group").pipe(
   Argument.withDescription("A group of the engine, as coterie groups shows it")

@@ -27,8 +27,8 @@ export interface GroupsParts {
 export const groups = defineFeature({
   name: "groups",
   engines: enginesWithGroups,
-  commands: [groupsCommand, historyCommand, groupLeaderCommand],
-  commandsFor: (features) => [storeCommand(engineKindsOf(features))],
+  commands: [groupsCommand, historyCommand],
+  commandsFor: (features) => [groupLeaderCommand(features), storeCommand(engineKindsOf(features))],
   subcommands: { pin: [pinGroupCommand], unpin: [unpinGroupCommand] },
   status: [backendStatus],
   tables: async (features) => (await import("./tables.ts")).groupsTables(engineKindsOf(features)),

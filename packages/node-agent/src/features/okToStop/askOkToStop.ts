@@ -8,7 +8,9 @@ import { describeStop } from "../../cli/print/describeStop.ts"
 import { printReport } from "../../cli/print/output.ts"
 import { makeProgressLine } from "../../cli/print/progressLine.ts"
 import { printable } from "../../cli/print/table.ts"
-import type { Selection } from "../../runtime/engines/core/okToStop.ts"
+import type { Feature } from "../../Feature.ts"
+import type { Selection } from "../../runtime/engines/core/answerStop.ts"
+import { type EngineFlags, wantsEngine } from "../setup/commands.ts"
 import { OkToStopApi, OkToStopReport } from "./api.ts"
 
 /** The agent's reading is renewed no sooner. */
@@ -17,17 +19,28 @@ const pollInterval = Duration.seconds(1)
 /** An answer takes two readings, and each may wait for a member that hangs. */
 const answerTime = Duration.seconds(15)
 
+interface Asking {
+  readonly features: ReadonlyArray<Feature>
+  readonly engine: EngineFlags
+  readonly wait: Option.Option<Duration.Duration>
+  readonly isVerbose: boolean
+}
+
 /** Prints the answer, and ends with exit code 4 if it is no. */
 export const askOkToStop = Effect.fnUntraced(function* (
   selection: Selection,
-  wait: Option.Option<Duration.Duration>,
-  isVerbose: boolean
+  { engine, features, isVerbose, wait }: Asking
 ) {
   const time = Option.isSome(wait) ? selection.nodes.find((node) => /^\d+(ms|s|m|h)$/.test(node)) : undefined
   if (time !== undefined)
     return yield* new CliFailure({ code: exitCode.usage, detail: `${time} is no node; write --wait=${time}` })
   const query = { node: selection.nodes, host: selection.hosts, zone: selection.zones }
-  const read = ask(OkToStopApi, (agent) => agent.state.okToStop({ query }), answerTime)
+  const read = Effect.gen(function* () {
+    if (!wantsEngine(engine))
+      return yield* ask(OkToStopApi, (agent) => agent.state.okToStop({ query }), answerTime)
+    const { askEngine } = yield* Effect.promise(() => import("./askEngine.ts"))
+    return yield* askEngine(features, engine, selection)
+  })
   const report = yield* Option.isSome(wait) ? untilOk(read, wait.value) : read
   yield* printReport(OkToStopReport, report, (paint) => describeStop(report, paint, isVerbose))
   if (!report.isOk) return yield* new CliFailure({ code: exitCode.degraded, detail: "not ok to stop" })

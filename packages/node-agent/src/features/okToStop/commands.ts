@@ -3,6 +3,8 @@ import { Argument, Command, Flag } from "effect/cli"
 
 import { asking, verbose } from "../../cli/runCommand.ts"
 import { durationBetween } from "../../config/configValues.ts"
+import type { Feature } from "../../Feature.ts"
+import { engineFlags } from "../setup/commands.ts"
 
 const place = (kind: "host" | "zone") =>
   Flag.String(kind).pipe(
@@ -12,29 +14,31 @@ const place = (kind: "host" | "zone") =>
   )
 
 /** `coterie ok-to-stop` */
-export const okToStopCommand = Command.make(
-  "ok-to-stop",
-  {
-    nodes: Argument.String("node").pipe(
-      Argument.withDescription("A member of the engine, as coterie store shows it, or the agent beside it"),
-      Argument.atLeast(0)
-    ),
-    hosts: place("host"),
-    zones: place("zone"),
-    verbose,
-    wait: Flag.String("wait").pipe(
-      Flag.withMetavar("DURATION"),
-      Flag.withOptionalValue("10m"),
-      Flag.withDescription(
-        "Ask again until the answer is yes, for at most 10m; --wait=30s sets another limit"
+export const okToStopCommand = (features: ReadonlyArray<Feature>) =>
+  Command.make(
+    "ok-to-stop",
+    {
+      nodes: Argument.String("node").pipe(
+        Argument.withDescription("A member of the engine, as coterie store shows it, or the agent beside it"),
+        Argument.atLeast(0)
       ),
-      Flag.withSchema(durationBetween("1s", "1d")),
-      Flag.optional
-    )
-  },
-  ({ verbose, wait, ...selection }) =>
-    asking(
-      () => import("./askOkToStop.ts"),
-      ({ askOkToStop }) => askOkToStop(selection, wait, verbose)
-    )
-).pipe(Command.withDescription("Say whether these nodes may stop together: exit code 0 for yes, 4 for no"))
+      hosts: place("host"),
+      zones: place("zone"),
+      engine: engineFlags,
+      verbose,
+      wait: Flag.String("wait").pipe(
+        Flag.withMetavar("DURATION"),
+        Flag.withOptionalValue("10m"),
+        Flag.withDescription(
+          "Ask again until the answer is yes, for at most 10m; --wait=30s sets another limit"
+        ),
+        Flag.withSchema(durationBetween("1s", "1d")),
+        Flag.optional
+      )
+    },
+    ({ engine, verbose, wait, ...selection }) =>
+      asking(
+        () => import("./askOkToStop.ts"),
+        ({ askOkToStop }) => askOkToStop(selection, { features, engine, wait, isVerbose: verbose })
+      )
+  ).pipe(Command.withDescription("Say whether these nodes may stop together: exit code 0 for yes, 4 for no"))

@@ -5,6 +5,6 @@ import { okToStopCommand } from "./commands.ts"
 /** `coterie ok-to-stop` and its route. */
 export const okToStop = defineFeature({
   name: "okToStop",
-  commands: [okToStopCommand],
+  commandsFor: (features) => [okToStopCommand(features)],
   layer: async () => (await import("./layer.ts")).okToStopLayer
 })

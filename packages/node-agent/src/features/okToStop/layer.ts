@@ -4,7 +4,8 @@ import { Duration, Effect, Layer } from "effect"
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
 import { NotThere } from "../../api/problems.ts"
 import { serve } from "../../api/Routes.ts"
-import { answerStop, type Selection } from "../../runtime/engines/core/okToStop.ts"
+import { answerStop, type Selection } from "../../runtime/engines/core/answerStop.ts"
+import type { NamedReading } from "../../runtime/engines/core/chooseReadings.ts"
 import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
 import { OkToStopApi, type OkToStopReport, SelectionInvalid } from "./api.ts"
 
@@ -19,7 +20,7 @@ export const okToStopLayer = Layer.effectDiscard(
   })
 )
 
-/** A reading is kept for 1 s, and may rest on answers that were kept as long. */
+/** The groups, and the readings of agents of earlier releases, are kept for 1 s, and may rest on answers that were kept as long. */
 const keptTime = Duration.seconds(2)
 
 /**
@@ -27,10 +28,10 @@ const keptTime = Duration.seconds(2)
  * The first one refuses a wrong name at once.
  */
 export const okToStopReport = (selection: Selection) =>
-  Effect.andThen(answer(selection), Effect.delay(answer(selection), keptTime))
+  Effect.andThen(answer(selection, "fresh"), Effect.delay(answer(selection, "thorough"), keptTime))
 
-const answer = Effect.fnUntraced(function* (selection: Selection) {
-  const engines = yield* (yield* EngineHealth).fresh
+const answer = Effect.fnUntraced(function* (selection: Selection, reading: "fresh" | "thorough") {
+  const engines: ReadonlyArray<NamedReading> = yield* (yield* EngineHealth)[reading]
   if (engines.length === 0)
     return yield* new NotThere({ detail: "no agent manages an engine; set backend.kind" })
   const found = answerStop(engines, selection)

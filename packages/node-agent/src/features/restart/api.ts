@@ -1,9 +1,17 @@
-/** The routes that `coterie restart` uses. None of them runs anything. */
+/** The routes that `coterie restart` uses. None of them runs a command. */
+import { Schema } from "effect"
 import { HttpApiEndpoint, HttpApiError, HttpApiGroup, OpenApi } from "effect/http-api"
 
 import { describe } from "../../api/parameters.ts"
 import { LeaderUnavailable, MutationRefused } from "../../api/problems.ts"
-import { Claim, Renewal, RestartNodesReport, RestartReport } from "./responses.ts"
+import {
+  Claim,
+  HandOverReport,
+  HandOverRequest,
+  Renewal,
+  RestartNodesReport,
+  RestartReport
+} from "./responses.ts"
 
 /** It is not this caller's turn; nothing was changed. */
 export class RestartRefused extends HttpApiError.Problem<RestartRefused>()("RestartRefused", {
@@ -21,9 +29,18 @@ const answer = {
 /** Rolling restarts. */
 export const RestartApi = HttpApiGroup.make("restart")
   .add(
-    HttpApiEndpoint.get("nodes", `${path}/nodes`, { success: RestartNodesReport }).annotateMerge(
-      describe("The engine's members: which process each is, what it leads, and whether it has caught up.")
+    HttpApiEndpoint.get("nodes", `${path}/nodes`, {
+      query: { reading: Schema.optionalKey(Schema.Literals(["fresh", "thorough"])) },
+      success: RestartNodesReport
+    }).annotateMerge(
+      describe(
+        "The engine's members: which process each is, what it leads, and whether it has caught up. `reading` adds the whole reading; `thorough` reads data and certificates too."
+      )
     ),
+    HttpApiEndpoint.post("handOver", `${path}/hand-over`, {
+      payload: HandOverRequest,
+      success: HandOverReport
+    }).annotateMerge(describe("Hand over a group that the route for transfers does not know.")),
     HttpApiEndpoint.get("show", path, answer).annotateMerge(
       describe("The rolling restart that is under way or has stopped halfway.")
     ),

@@ -4,6 +4,7 @@ import { Effect, Layer } from "effect"
 import { Caller } from "../../api/Caller.ts"
 import { serve } from "../../api/Routes.ts"
 import { RestartApi } from "./api.ts"
+import { handOverHere } from "./handOverHere.ts"
 import { readNodes } from "./readNodes.ts"
 import { openTurns, type TurnRequest } from "./turns.ts"
 
@@ -19,7 +20,8 @@ export const restartLayer = Layer.effectDiscard(
         unfinished: found ?? undefined
       }))
     yield* serve(RestartApi, {
-      nodes: () => Effect.map(readNodes, (nodes) => ({ schema: "restart-nodes/v1" as const, nodes })),
+      nodes: ({ query }) => readNodes(query.reading),
+      handOver: ({ payload }) => handOverHere(payload),
       show: () => ask({ _tag: "show" }),
       claim: ({ payload }) => Effect.flatMap(caller, (by) => ask({ _tag: "claim", by, ...payload })),
       renew: ({ payload }) => ask({ _tag: "renew", ...payload }),

@@ -1,48 +1,75 @@
-/** The engines' members as a restart needs to know them, from the one reading of each engine. */
-import type { EngineMember, ReplicaGroup } from "@coterie/election"
+/** The engines' members as a restart needs to know them, with what only the agents know. */
 import { Membership, monotonicMillis } from "@coterie/membership"
-import { Duration, Effect } from "effect"
+import { Duration, Effect, Ref } from "effect"
 
 import { noServer, serverLabel } from "../../runtime/cluster/core/labels.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
-import { groupNames, placeOf } from "../../runtime/engines/core/survival.ts"
+import type { NamedReading } from "../../runtime/engines/core/chooseReadings.ts"
+import { driverIdOf, titleOf } from "../../runtime/engines/core/leadership.ts"
 import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
+import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { livingAgents } from "../../runtime/peers/gather.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import type { GroupView } from "../groups/core/groupView.ts"
 import { Groups } from "../groups/Groups.ts"
-import type { RestartNode } from "./responses.ts"
+import { combineReadings, nodesOf, qualified } from "./core/nodesOf.ts"
+import { isCalled } from "./core/progress.ts"
+import type { RestartFacts, RestartNode, RestartNodesReport } from "./responses.ts"
 
-/** Members of one name in several engines are one node. */
-export const readNodes = Effect.gen(function* () {
+/** With `wanted`, the report also has what a restart plans with. */
+export const readNodes = Effect.fnUntraced(function* (wanted: "fresh" | "thorough" | undefined) {
   const { engine, observer } = yield* Groups
-  const [engines, seen] = yield* Effect.all([(yield* EngineHealth).fresh, observer.fresh], { concurrency: 2 })
+  const read: Effect.Effect<ReadonlyArray<NamedReading>> = (yield* EngineHealth)[wanted ?? "fresh"]
+  const [engines, seen] = yield* Effect.all([read, observer.fresh], { concurrency: 2 })
   // Such an engine cannot be given a successor.
   const views = engine?.capabilities.targeted === false ? [] : seen.groups
   const agents = yield* readAgents
   const draining = yield* (yield* Overrides).drainingNodes
-  const groups = engines.flatMap(({ reading }) => reading.groups)
-  const byName = Map.groupBy(
-    engines.flatMap(({ reading }) => reading.members),
-    ({ name }) => name
+  const reading = combineReadings(engines)
+  const nodes = nodesOf(reading).map((node) =>
+    Object.assign(node, {
+      transfers: views.flatMap((view) => transferOf(view, (word) => isCalled(node, word), draining)),
+      agent: agents.find(({ id }) => isCalled(node, id))
+    })
   )
-  return [...byName].map(([name, members]): RestartNode => {
-    const aliases = members.flatMap(({ address, aliases = [] }) => aliases.concat(address ?? []))
-    const isIt = (word: string) => word === name || aliases.includes(word)
-    const runIds = members.flatMap(({ runId }) => runId ?? [])
-    return {
-      name,
-      aliases,
-      host: members.map((member) => placeOf("host", member))[0],
-      port: /:(\d+)\/?$/.exec(members[0]?.address ?? "")?.[1],
-      answers: members.every(({ silence }) => silence === undefined),
-      runId: runIds.length === members.length ? runIds.join(" ") : undefined,
-      trouble: troubleOf(name, members, groups),
-      leadCount: groups.filter(({ leader }) => leader === name).length,
-      transfers: views.flatMap((view) => transferOf(view, isIt, draining)),
-      agent: agents.find(({ id }) => isIt(id))
-    }
+  const facts = wanted && {
+    reading,
+    routes: yield* routesOf(engines, views),
+    draining: nodes.filter((node) => [...draining].some((id) => isCalled(node, id))).map(({ name }) => name),
+    obstacle: wanted === "thorough" ? yield* readObstacle : undefined
+  }
+  return { schema: "restart-nodes/v1", nodes, facts } satisfies typeof RestartNodesReport.Type
+})
+
+const readObstacle = OpenEngines.use(({ all }) =>
+  Effect.map(
+    Effect.forEach(all, ({ session }) => session().restartObstacle ?? Effect.undefined),
+    (found) => found.find((sentence) => sentence !== undefined)
+  )
+)
+
+/** The agents' own transfers come first: they enter the history, and never meet a move of slots. */
+const routesOf = Effect.fnUntraced(function* (
+  engines: ReadonlyArray<NamedReading>,
+  views: ReadonlyArray<GroupView>
+) {
+  const { all } = yield* OpenEngines
+  const hasPrimaries = (yield* Ref.get((yield* Groups).primaries)) !== undefined
+  const byId = new Map(views.map((view) => [view.group, view]))
+  return engines.flatMap(({ name, reading }) => {
+    const open = all.find((one) => one.name === name)
+    const handOver = open?.session().handOver
+    return reading.groups.flatMap((group): RestartFacts["routes"] => {
+      const title = titleOf(qualified(engines, name, group))
+      const choosesSuccessor = handOver?.choosesSuccessor
+      if (handOver !== undefined && (choosesSuccessor === true || !hasPrimaries))
+        return [{ title, choosesSuccessor }]
+      if (group.rule === "promotion") return [{ title, id: group.leader }]
+      const view = byId.get(`${name}/${driverIdOf(group)}`) ?? byId.get(driverIdOf(group))
+      const from = view?.replicas.filter(({ agents }) => agents.length > 0).map(({ id }) => id)
+      return view === undefined ? [] : [{ title, id: view.group, from }]
+    })
   })
 })
 
@@ -66,19 +93,6 @@ const readAgents = Effect.gen(function* () {
       isDrainable: (metadata[serverLabel] ?? noServer) === noServer
     }))
 })
-
-const troubleOf = (
-  name: string,
-  members: ReadonlyArray<EngineMember>,
-  groups: ReadonlyArray<ReplicaGroup>
-) => {
-  const silence = members.find((member) => member.silence !== undefined)?.silence
-  if (silence !== undefined) return `${name} does not answer: ${silence.detail}`
-  const behind = groups.filter(({ copies }) =>
-    copies.some(({ member, state }) => member === name && state !== "current")
-  )
-  return behind.length === 0 ? undefined : `${name} has not caught up with ${groupNames(behind)}`
-}
 
 /** Only the agent beside a leader can hand its group over. */
 const transferOf = (

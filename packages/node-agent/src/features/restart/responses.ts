@@ -1,4 +1,5 @@
 /** What the API says about a rolling restart. Agents of different releases store and exchange these shapes: add only optional fields. */
+import { EngineReading } from "@coterie/election"
 import { Schema } from "effect"
 
 const Names = Schema.Array(Schema.String)
@@ -8,6 +9,7 @@ export const RestartNode = Schema.Struct({
   name: Schema.String,
   aliases: Names,
   host: Schema.optional(Schema.String),
+  zone: Schema.optional(Schema.String),
   port: Schema.optional(Schema.String),
   answers: Schema.Boolean,
   /** Differs after each start of its process. Absent while it is silent, or if its engine does not tell. */
@@ -33,10 +35,53 @@ export const RestartNode = Schema.Struct({
 /** A member of the engines. */
 export type RestartNode = typeof RestartNode.Type
 
+/** How the agents hand a group over. */
+const GroupRoute = Schema.Struct({
+  /** The group's kind and name. */
+  title: Schema.String,
+  /** Its name at the route that transfers groups. Absent if the engine's session hands it over. */
+  id: Schema.optional(Schema.String),
+  /** The leaders that can hand it over, if not all can. */
+  from: Schema.optional(Names),
+  choosesSuccessor: Schema.optional(Schema.Boolean)
+})
+
+/** What a restart plans with. */
+export const RestartFacts = Schema.Struct({
+  /** Of all engines together. */
+  reading: EngineReading,
+  routes: Schema.Array(GroupRoute),
+  /** The members whose agents are draining. */
+  draining: Names,
+  obstacle: Schema.optional(Schema.String)
+})
+/** What a restart plans with. */
+export type RestartFacts = typeof RestartFacts.Type
+
+/** Asks the engine's session to hand a group over, or with `dryRun` whether it would. */
+export const HandOverRequest = Schema.Struct({
+  title: Schema.String,
+  to: Schema.String,
+  dryRun: Schema.Boolean
+})
+
+/** Who leads after the hand-over, or what its dry run could not check, or why it failed. */
+export const HandOverReport = Schema.Struct({
+  schema: Schema.Literal("hand-over/v1"),
+  leader: Schema.optional(Schema.String),
+  unchecked: Schema.optional(Names),
+  warnings: Schema.optional(Names),
+  failure: Schema.optional(
+    Schema.Struct({ kind: Schema.Literals(["refused", "notNow", "unknown"]), detail: Schema.String })
+  )
+})
+
 /** All members, from a reading that is about a second old. */
 export const RestartNodesReport = Schema.Struct({
   schema: Schema.Literal("restart-nodes/v1"),
-  nodes: Schema.Array(RestartNode)
+  nodes: Schema.Array(RestartNode),
+  /** Only on request, and not from agents of earlier releases. */
+  facts: Schema.optional(RestartFacts)
 })
 
 /** How far a restart is. */
@@ -45,12 +90,20 @@ export const RestartProgress = Schema.Struct({
   left: Names,
   /** The agent that is to be drained now. */
   drain: Schema.optional(Schema.String),
+  /** Further agents that stop in the same turn. */
+  alsoDrain: Schema.optional(Names),
+  /** A hash of the command, which may hold a secret. Only the same command continues the restart. */
+  command: Schema.optional(Schema.String),
+  /** By group, the leader to which it returns at the end. */
+  homes: Schema.optional(Schema.Record(Schema.String, Schema.String)),
   /** The node whose command has begun, as it was before. Until it is done it may go down at any time, so no other node has a turn. */
   started: Schema.optional(
     Schema.Struct({
       node: Schema.String,
       runId: Schema.optional(Schema.String),
-      agent: Schema.optional(Schema.String)
+      agent: Schema.optional(Schema.String),
+      /** Once the command has ended with 0: the run id that each node of the turn had before. */
+      succeeded: Schema.optional(Schema.Record(Schema.String, Schema.String))
     })
   )
 })
@@ -64,7 +117,8 @@ const Turn = Schema.Struct({
   runner: Schema.optional(Schema.String),
   isRunning: Schema.Boolean,
   /** The agent whose drain is this restart's own, and ends with it. */
-  drained: Schema.optional(Schema.String)
+  drained: Schema.optional(Schema.String),
+  alsoDrained: Schema.optional(Names)
 })
 /** Whose turn it is to restart nodes. */
 export type Turn = typeof Turn.Type

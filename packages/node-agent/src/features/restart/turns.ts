@@ -13,7 +13,7 @@ import { makeLedger } from "../decommission/Ledger.ts"
 import { commandOf, isUnderWay } from "../decommission/Operation.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { RestartRefused } from "./api.ts"
-import { progressFor } from "./core/progress.ts"
+import { drainsOf, progressFor } from "./core/progress.ts"
 import { Claim, Renewal, StoredTurn, type Turn, Unfinished } from "./responses.ts"
 
 const TurnRequest = Schema.TaggedUnion({
@@ -74,18 +74,20 @@ const makeStore = (
   read: makeLedger(changeIntent).restart,
   /** A drain is recorded before it begins and until it has ended, so a crash in between leaves none behind. */
   write: Effect.fnUntraced(function* (before: Turn | null, turn: Turn | null) {
-    const wanted = turn?.isRunning === true ? turn.progress.drain : undefined
+    const wanted = turn?.isRunning === true ? drainsOf(turn.progress) : []
+    const own = [before?.drained ?? [], before?.alsoDrained ?? []].flat()
     const asked = { by: (turn ?? before)?.by ?? "", reason: "coterie restart" }
-    if (before?.drained !== undefined && before.drained !== wanted)
-      yield* decisions.decide({ _tag: "undrain", node: before.drained, ...asked })
+    for (const node of own)
+      if (!wanted.includes(node)) yield* decisions.decide({ _tag: "undrain", node, ...asked })
     // An operator's own drain must outlast the restart.
-    const wasDrained = wanted !== before?.drained && (yield* decisions.read).drained.includes(wanted ?? "")
-    const drained = wasDrained ? undefined : wanted
-    const next = yield* Schema.encodeEffect(StoredTurn)(turn && { ...turn, drained })
+    const earlier = wanted.every((node) => own.includes(node)) ? [] : (yield* decisions.read).drained
+    const drains = wanted.filter((node) => own.includes(node) || !earlier.includes(node))
+    const [drained, alsoDrained] = [drains[0], drains.length > 1 ? drains.slice(1) : undefined]
+    const next = yield* Schema.encodeEffect(StoredTurn)(turn && { ...turn, drained, alsoDrained })
     yield* changeIntent("restart", (intent) =>
       JSON.stringify(intent) === JSON.stringify(next) ? intent : next
     )
-    if (drained !== undefined) yield* decisions.decide({ _tag: "drain", node: drained, ...asked })
+    for (const node of drains) yield* decisions.decide({ _tag: "drain", node, ...asked })
   }, Effect.mapError(problemOf))
 })
 

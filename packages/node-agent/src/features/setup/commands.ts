@@ -1,4 +1,4 @@
-import { Effect } from "effect"
+import { Effect, Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 
 import { verbose, watch } from "../../cli/runCommand.ts"
@@ -39,13 +39,33 @@ const loginFlags = {
 /** How to log in at an engine. */
 export type LoginFlags = Command.Command.Config.Infer<typeof loginFlags>
 
+const config = text(
+  "config",
+  "FILE",
+  "An agent's configuration, for the address, login and TLS that no flag gives"
+).pipe(Flag.withAlias("c"))
+
+/** The flags by which a command asks the engine itself, as `check` does, instead of an agent. */
+export const engineFlags = {
+  addresses: Flag.String("engine").pipe(
+    Flag.withMetavar("ADDRESS"),
+    Flag.withDescription("Work without agents, through this member of the engine; may be repeated"),
+    Flag.atLeast(0)
+  ),
+  config,
+  ...loginFlags
+}
+
+/** Where the engine is, and how to log in. */
+export type EngineFlags = Command.Command.Config.Infer<typeof engineFlags>
+
+/** Whether any of them is given. A login alone must not be ignored. */
+export const wantsEngine = ({ addresses, ...login }: EngineFlags): boolean =>
+  addresses.length > 0 || Object.values(login).some(Option.isSome)
+
 const checkFlags = {
   urls,
-  config: text(
-    "config",
-    "FILE",
-    "An agent's configuration, for the address, login and TLS that no flag gives"
-  ).pipe(Flag.withAlias("c")),
+  config,
   ...loginFlags,
   without: Flag.String("without").pipe(
     Flag.withMetavar("NODE"),

@@ -2,7 +2,7 @@
 import type { EngineReading, Finding } from "@coterie/election"
 import { Context, type Effect } from "effect"
 
-import type { GroupsSeen } from "./core/chooseReadings.ts"
+import type { GroupsSeen, NamedReading } from "./core/chooseReadings.ts"
 import type { EngineDiagnosis } from "./core/diagnose.ts"
 import type { Rearrange } from "./core/sharedFacts.ts"
 import type { EngineProblem } from "./EngineSession.ts"
@@ -23,6 +23,8 @@ export interface EngineReader {
   readonly label?: string | undefined
   /** Undefined for an engine whose reading is made of its groups. */
   readonly read: Effect.Effect<EngineReading, EngineProblem> | undefined
+  /** As `read`, with the members' data and certificates. Default: that of the engine's session, or else `read`. */
+  readonly readThoroughly?: Effect.Effect<EngineReading, EngineProblem> | undefined
   readonly rearrange?: Rearrange | undefined
 }
 
@@ -40,6 +42,8 @@ export class EngineHealth extends Context.Service<
   {
     /** At most 1 s old, plus the time to read the members. */
     readonly fresh: Effect.Effect<ReadonlyArray<EngineReport>>
+    /** The reading of `check`, with data and certificates, begun after the call. It loads the members, so it is only for a decision to stop some. */
+    readonly thorough: Effect.Effect<ReadonlyArray<NamedReading>>
     /** The last reports. At rest they may be minutes old. */
     readonly latest: Effect.Effect<ReadonlyArray<EngineReport>>
     /** Reads the engines now, for a caller that has seen a change. */

@@ -10,6 +10,8 @@ export interface Move {
   readonly group: ReplicaGroup
   /** A member whose copy is current and can lead. An engine that chooses for itself ignores it. */
   readonly to: string
+  /** Tells the operator what is left to do after a hand-over that has worked. */
+  readonly warn?: ((sentence: string) => Effect.Effect<void>) | undefined
 }
 
 /** Leadership has not moved, or its outcome is not known. */

@@ -47,20 +47,34 @@ export const makeEngineHealth = Effect.gen(function* () {
   let groups: GroupsSource = { fresh: Effect.succeed([]), known: Effect.succeed([]) }
   let last: { readonly atMillis: number; readonly reports: ReadonlyArray<EngineReport> } | undefined
 
-  const check = Effect.fnUntraced(function* (view: keyof GroupsSource, maxAgeMillis: number) {
-    const atMillis = yield* monotonicMillis
-    const [own, seen] = yield* Effect.all([shared.own, groups[view]], { concurrency: 2 })
+  const read = Effect.fnUntraced(function* (
+    view: keyof GroupsSource,
+    maxAgeMillis: number,
+    isThorough?: boolean
+  ) {
+    const [own, seen] = yield* Effect.all(
+      [isThorough === true ? shared.thorough : shared.own, groups[view]],
+      { concurrency: 2 }
+    )
     const all = yield* members
     const living = new Set(livingAgents(all).filter((id) => id !== self))
-    const peers = { self, members: all, living, ask: (agent: string) => shared.ask(agent, maxAgeMillis) }
+    const peers = {
+      self,
+      members: all,
+      living,
+      ask: (agent: string) => shared.ask(agent, maxAgeMillis, isThorough)
+    }
     const withServer =
       own.length > 0 ? [] : all.filter(({ metadata }) => (metadata[serverLabel] ?? noServer) !== noServer)
     const borrowed = yield* borrow([...lendersFor(own, seen), ...withServer.map(({ id }) => id)], peers)
     const chosen = chooseReadings({ self, own, borrowed, seen })
-    const completed = yield* Effect.forEach(chosen, (one) => complete(one, peers), {
+    return yield* Effect.forEach(chosen, (one) => complete(one, peers), {
       concurrency: "unbounded"
     })
-    const reports = yield* judge(completed)
+  })
+  const check = Effect.fnUntraced(function* (view: keyof GroupsSource, maxAgeMillis: number) {
+    const atMillis = yield* monotonicMillis
+    const reports = yield* judge(yield* read(view, maxAgeMillis))
     // A check that waited for a hung member may end after a later one.
     if (last === undefined || last.atMillis <= atMillis) last = { atMillis, reports }
     yield* news.open
@@ -70,9 +84,13 @@ export const makeEngineHealth = Effect.gen(function* () {
   const atRest = check("known", restingAgeMillis)
   const health = {
     fresh,
+    thorough: read("fresh", 0, true),
     latest: Effect.suspend(() => (last === undefined ? atRest : Effect.succeed(last.reports))),
     recheck: Effect.andThen(shared.forget, check("known", 1000)),
-    setReader: (name, reader) => Effect.sync(() => void readers.set(name, reader)),
+    setReader: (name, reader) =>
+      Effect.sync(
+        () => void readers.set(name, { readThoroughly: readers.get(name)?.readThoroughly, ...reader })
+      ),
     setGroups: (source) => Effect.sync(() => void (groups = source))
   } satisfies EngineHealth["Service"]
   yield* reportEngineProblems(health, { atRest, news })

@@ -2,17 +2,17 @@
 import { EngineReading } from "@coterie/election"
 import { monotonicMillis, PeerCall } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
-import { Cause, Duration, Effect, Schema } from "effect"
+import { Cause, Duration, Effect, Schema, Semaphore } from "effect"
 
 import { PeerNetwork } from "../cluster/PeerNetwork.ts"
 import { type OwnReading, successesOf } from "./core/chooseReadings.ts"
 import type { EngineReader } from "./EngineHealth.ts"
 import { type EngineProblem, type EngineSession, usualInspectTimeout } from "./EngineSession.ts"
 
-/** Asks an agent for its own readings, which may be `maxAgeMs` old. Earlier releases lack the call. */
+/** Asks an agent for its own readings, which may be `maxAgeMs` old. Earlier releases lack the call, or ignore `isThorough`. */
 const readingsCall = PeerCall.make({
   name: "engine.readings",
-  request: Schema.Struct({ maxAgeMs: Schema.Finite }),
+  request: Schema.Struct({ maxAgeMs: Schema.Finite, isThorough: Schema.optional(Schema.Boolean) }),
   reply: Schema.Array(
     Schema.Struct({ name: Schema.String, label: Schema.optional(Schema.String), reading: EngineReading })
   ),
@@ -26,16 +26,13 @@ export const readerOf = (session: () => EngineSession, label?: string): EngineRe
   const { inspect, inspectTimeout = usualInspectTimeout, rearrange } = session()
   const readerTimeout = Duration.sum(inspectTimeout, Duration.seconds(1))
   const detail = `no answer within ${Duration.format(readerTimeout)}`
-  return {
-    label,
-    rearrange,
-    read:
-      inspect &&
-      Effect.timeoutOrElse(
-        Effect.suspend(() => (session().inspect ?? inspect)({ timeout: inspectTimeout })),
-        { duration: readerTimeout, orElse: () => Effect.fail<EngineProblem>({ kind: "TimedOut", detail }) }
-      )
-  }
+  const read = (readsData: boolean) =>
+    inspect &&
+    Effect.timeoutOrElse(
+      Effect.suspend(() => (session().inspect ?? inspect)({ timeout: inspectTimeout, readsData })),
+      { duration: readerTimeout, orElse: () => Effect.fail<EngineProblem>({ kind: "TimedOut", detail }) }
+    )
+  return { label, rearrange, read: read(false), readThoroughly: read(true) }
 }
 
 const readOne = ([name, { label, read }]: readonly [string, EngineReader]): Effect.Effect<OwnReading> =>
@@ -60,18 +57,30 @@ export const shareReadings = Effect.fnUntraced(function* (readers: ReadonlyMap<s
     return last.readings
   })
   const { forget, get: own } = yield* makeSteadyCache(readAll, "1 second")
-  yield* readingsCall.serve(calls, ({ maxAgeMs }) =>
-    Effect.flatMap(monotonicMillis, (nowMillis) =>
-      Effect.map(
-        last !== undefined && nowMillis - last.atMillis < maxAgeMs ? Effect.succeed(last.readings) : own,
-        successesOf
-      )
+  // One at a time, so that many callers cannot overload the members.
+  const thorough = Effect.suspend(() =>
+    Effect.forEach(
+      readers,
+      ([name, reader]) => readOne([name, { ...reader, read: reader.readThoroughly ?? reader.read }]),
+      { concurrency: "unbounded" }
     )
+  ).pipe((yield* Semaphore.make(1)).withPermits(1))
+  yield* readingsCall.serve(calls, ({ isThorough, maxAgeMs }) =>
+    isThorough === true
+      ? Effect.map(thorough, successesOf)
+      : Effect.flatMap(monotonicMillis, (nowMillis) =>
+          Effect.map(
+            last !== undefined && nowMillis - last.atMillis < maxAgeMs ? Effect.succeed(last.readings) : own,
+            successesOf
+          )
+        )
   )
   return {
     /** At most 1 s old; after `forget` it is new. */
     own,
     forget,
-    ask: (agent: string, maxAgeMs: number) => readingsCall.call(calls, agent, { maxAgeMs })
+    thorough,
+    ask: (agent: string, maxAgeMs: number, isThorough?: boolean) =>
+      readingsCall.call(calls, agent, { maxAgeMs, isThorough })
   }
 })

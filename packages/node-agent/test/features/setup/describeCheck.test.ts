@@ -6,7 +6,7 @@ import { defineEngine } from "../../../src/compose.ts"
 import { builtInEngines } from "../../../src/engines/builtIn.ts"
 import { describeCheck } from "../../../src/features/setup/check/describeCheck.ts"
 import { unfindable } from "../../../src/features/setup/core/target.ts"
-import { answerStop, selectionOf } from "../../../src/runtime/engines/core/okToStop.ts"
+import { answerStop, selectionOf } from "../../../src/runtime/engines/core/answerStop.ts"
 import { checked } from "../../support/checkReports.ts"
 
 const onHosts = (...hosts: ReadonlyArray<string>): EngineReading => {

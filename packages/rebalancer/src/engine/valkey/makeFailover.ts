@@ -3,7 +3,7 @@ import { Effect, Option, Schedule, type Semaphore } from "effect"
 
 import { checkRights, need } from "./checkRights.ts"
 import { ownNode } from "./core/clusterNodes.ts"
-import { findObstacle } from "./core/clusterView.ts"
+import { findMovingSlots, findObstacle } from "./core/clusterView.ts"
 import type { Cluster } from "./makeCluster.ts"
 import { askNodeList } from "./readCluster.ts"
 import type { ValkeyCommandFailed } from "./ValkeyClient.ts"
@@ -53,6 +53,7 @@ export const makeFailover = (
 
   return {
     isMoving,
+    movingSlots: Effect.match(observe, { onSuccess: findMovingSlots, onFailure: ({ message }) => message }),
     obstacle: Effect.flatMap(isMoving, (is) => (is ? Effect.succeed(slotsAreMoving) : serversObstacle)),
     checkRights: (addresses) =>
       checkRights(

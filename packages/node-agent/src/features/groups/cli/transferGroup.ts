@@ -30,6 +30,12 @@ export const moveGroup = Effect.fnUntraced(function* ({
       agent.leadership.transferGroup({ params: { group }, payload: { to, ...(stay ? { stay } : {}) } }),
     transferTimeout
   )
+  yield* reportTransfer(report)
+})
+
+/** Prints the outcome, and fails unless the wanted node leads. */
+export const reportTransfer = Effect.fnUntraced(function* (report: GroupTransferReport) {
+  const { group, to } = report
   yield* printReport(GroupTransferReport, report, () => describeGroupTransfer(report))
   switch (report.outcome) {
     case "moved":

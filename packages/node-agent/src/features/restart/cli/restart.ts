@@ -1,25 +1,34 @@
-/** `coterie restart`: takes the turn, restarts one node after the other, and gives the turn back however it ends. */
-import { randomUUID } from "node:crypto"
+/** `coterie restart`: from the command line to an order, with or without agents. */
+import { createHash } from "node:crypto"
 
-import { Cause, Duration, Effect, Exit, Schema, Stdio } from "effect"
+import { type Duration, Effect, Option, References, Schema, Stdio } from "effect"
 
-import { afterChange, CliFailure, exitCode } from "../../../cli/exit.ts"
+import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
 import { fewOf } from "../../../core/listed.ts"
-import { commandsFor } from "../core/commandsFor.ts"
-import { inOrder, selectNodes, stoppedAt } from "../core/progress.ts"
-import { type Renewal, type RestartProgress, RestartReport } from "../responses.ts"
-import { askRestart, readNodes } from "./askAgents.ts"
-import { checkHandOver } from "./handOver.ts"
-import { restartNode } from "./restartNode.ts"
-import { showPlan } from "./showPlan.ts"
-import { NotYet, patiently } from "./waiting.ts"
+import type { Feature } from "../../../Feature.ts"
+import { type EngineFlags, wantsEngine } from "../../setup/commands.ts"
+import { commandsFor, type Scope, scopeOf } from "../core/commandsFor.ts"
+import type { View } from "../core/Order.ts"
+import { orderOf } from "../core/orderOf.ts"
+import { progressFor, progressOfCommand, selectNodes } from "../core/progress.ts"
+import { type RestartProgress, RestartReport } from "../responses.ts"
+import { makeAgentsSite } from "./agentsSite.ts"
+import { askRestart } from "./askAgents.ts"
+import { holdTurn } from "./holdTurn.ts"
+import { checkPlan, showPlan } from "./showPlan.ts"
+import type { Site } from "./Site.ts"
+import { type Run, takeSteps } from "./takeSteps.ts"
 
 /** What was asked for on the command line. */
 export interface Wanted {
   /** The nodes, then the command. */
   readonly words: ReadonlyArray<string>
+  readonly engine: EngineFlags
+  readonly by: Option.Option<Scope>
+  readonly allowsDowntime: boolean
+  readonly acceptsLoss: boolean
   readonly dryRun: boolean
   readonly cancel: boolean
   readonly wait: Duration.Duration
@@ -30,115 +39,94 @@ const Restarted = Schema.Struct({
   nodes: Schema.Array(Schema.String)
 })
 
-const renewInterval = Duration.seconds(5)
-
 const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
+const refused = (detail: string) => new CliFailure({ code: exitCode.refused, detail })
 
 /** Restarts the nodes, shows the plan, or cancels. */
-export const restart = Effect.fnUntraced(function* ({ cancel, dryRun, wait, words }: Wanted) {
-  if (cancel) return yield* dryRun ? usage("--cancel has no --dry-run") : forget
-  // The parser drops the `--`.
-  const args = yield* (yield* Stdio.Stdio).args
-  const template = args.includes("--") ? args.slice(args.indexOf("--") + 1) : []
-  if (template.length === 0 || template[0] === "")
-    return yield* usage(
-      "the command is missing; for example: coterie restart -- ssh {host} systemctl restart etcd"
-    )
-  const all = yield* readNodes
-  if (all.length === 0)
-    return yield* new CliFailure({
-      code: exitCode.unreachable,
-      detail: "no engine can be read; coterie status says why"
-    })
-  const nodes = selectNodes(all, words.slice(0, -template.length))
-  if (typeof nodes === "string") return yield* usage(nodes)
-  const commands = commandsFor(template, nodes)
-  if (typeof commands === "string") return yield* usage(commands)
-  if (dryRun) return yield* showPlan(nodes, commands)
-  // Leaders restart last, so a missing right would show only after all others have restarted.
-  const checked = yield* Effect.forEach(nodes, (node) => patiently(wait, checkHandOver(node)))
-  for (const text of new Set(checked.flatMap(({ unchecked }) => unchecked))) yield* note(printable(text))
-  const done = yield* restartAll(commands, wait)
-  yield* printReport(Restarted, { schema: "restarted/v1", nodes: done }, () => [
-    printable(`restarted ${fewOf(done)}`)
-  ])
-})
+export const restart = Effect.fnUntraced(
+  function* (features: ReadonlyArray<Feature>, wanted: Wanted) {
+    const { cancel, dryRun, engine } = wanted
+    if (cancel && wantsEngine(engine))
+      return yield* usage("without agents nothing is stored, so there is nothing to cancel")
+    if (cancel) return yield* dryRun ? usage("--cancel has no --dry-run") : forget
+    // The parser drops the `--`.
+    const args = yield* (yield* Stdio.Stdio).args
+    const template = args.includes("--") ? args.slice(args.indexOf("--") + 1) : []
+    if (template.length === 0 || template[0] === "")
+      return yield* usage(
+        "the command is missing; for example: coterie restart -- ssh {host} systemctl restart etcd"
+      )
+    if (!wantsEngine(engine)) return yield* withAgents(wanted, template)
+    const { openEngineSite } = yield* Effect.promise(() => import("./engineSite.ts"))
+    const { site, view } = yield* openEngineSite(features, engine, template)
+    const { names, runFrom } = yield* prepare(wanted, template, view)
+    const run = runFrom(site, { done: [], left: names })
+    return yield* dryRun ? showPlan(run) : Effect.andThen(checkPlan(run), restartAll(run))
+  },
+  Effect.scoped,
+  // The restart says what the drivers would log.
+  Effect.provideService(References.MinimumLogLevel, "None")
+)
 
 const forget = Effect.flatMap(
   askRestart((routes) => routes.cancel()),
   (report) => printReport(RestartReport, report, () => ["the next restart starts over"])
 )
 
-const restartAll = Effect.fnUntraced(function* (
-  commands: ReadonlyMap<string, ReadonlyArray<string>>,
-  limit: Duration.Duration
-) {
-  const runner = randomUUID()
-  const renew = (renewal: Omit<Renewal, "runner">) =>
-    askRestart((routes) => routes.renew({ payload: { runner, ...renewal } }))
-  let progress = yield* claim(runner, [...commands.keys()], limit)
-  let current = progress.left[0]
-  const save = (next: RestartProgress) =>
-    Effect.tap(patiently(limit, renew({ progress: next })), () => Effect.sync(() => (progress = next)))
-  if (progress.done.length > 0)
-    yield* note(printable(`an earlier run has restarted ${fewOf(progress.done)}; --cancel forgets that`))
+const withAgents = Effect.fnUntraced(function* (wanted: Wanted, template: ReadonlyArray<string>) {
+  const site = makeAgentsSite()
+  const { names, runFrom } = yield* prepare(wanted, template, yield* site.read("thorough"))
+  const { unfinished } = yield* askRestart((routes) => routes.show())
+  const expected = progressFor(names, unfinished)
+  const isTaken = unfinished?.silentMs !== undefined
+  if (wanted.dryRun) {
+    if (typeof expected === "string") return yield* refused(expected)
+    yield* showPlan(runFrom(site, expected))
+    return yield* isTaken ? refused(`${unfinished.by} is restarting nodes`) : Effect.void
+  }
+  // The claim replaces an unfinished restart of other nodes, so a refusal must come before it.
+  if (typeof expected !== "string") yield* checkPlan(runFrom(site, expected))
+  const { progress, save } = yield* holdTurn(names, wanted.wait)
+  const run = runFrom({ ...site, save }, progress)
+  if (run.order.done.length > 0)
+    yield* note(printable(`an earlier run has restarted ${fewOf(run.order.done)}; --cancel forgets that`))
+  if (run.order.ran !== undefined)
+    yield* note(printable(`${run.order.interrupted} has restarted since the last run`))
+  return yield* restartAll(run)
+})
 
-  const work = Effect.gen(function* () {
-    while (progress.left.length > 0) {
-      const node = yield* patiently(limit, nextNode(progress))
-      const { done, left } = progress
-      current = node.name
-      yield* note(printable(`[${done.length + 1}/${commands.size}] ${current}`))
-      yield* restartNode({ node, command: commands.get(current) ?? [], progress, limit, save })
-      yield* save({ done: [...done, current], left: left.filter((name) => name !== current) })
+/** The names of the nodes, and the run that starts from a given progress. */
+const prepare = Effect.fnUntraced(function* (wanted: Wanted, template: ReadonlyArray<string>, view: View) {
+  const { acceptsLoss, allowsDowntime, wait: limit, words } = wanted
+  if (view.nodes.length === 0)
+    return yield* new CliFailure({
+      code: exitCode.unreachable,
+      detail: "no engine can be read; coterie status says why"
+    })
+  const nodes = selectNodes(view.nodes, words.slice(0, -template.length))
+  if (typeof nodes === "string") return yield* usage(nodes)
+  const by = Option.getOrElse(wanted.by, () => scopeOf(template))
+  const commands = commandsFor(template, nodes, by)
+  if (typeof commands === "string") return yield* usage(commands)
+  const hash = createHash("sha256")
+    .update(JSON.stringify([by, template]))
+    .digest("hex")
+    .slice(0, 16)
+  const runFrom = <R>(site: Site<R>, stored: RestartProgress): Run<R> => {
+    const progress = progressOfCommand(stored, hash)
+    return {
+      site,
+      commands,
+      limit,
+      view,
+      progress,
+      order: orderOf({ by, allowsDowntime, acceptsLoss }, progress, view)
     }
-  })
-  // A renewal that is refused shows at the next `save`, which comes before each command.
-  const keepTurn = Effect.forever(Effect.delay(Effect.ignore(renew({})), renewInterval))
-  const giveUp = renew({ stops: true }).pipe(
-    Effect.timeout("5 seconds"),
-    Effect.catch(() => note("the agents do not answer; they end this restart's drain after 20 s"))
-  )
-  const stopped = () => stoppedAt(current ?? "", progress)
-  yield* Effect.raceFirst(work, keepTurn).pipe(
-    Effect.onExit((exit) =>
-      Exit.isSuccess(exit)
-        ? Effect.void
-        : Effect.andThen(giveUp, Cause.hasInterruptsOnly(exit.cause) ? note(`\n${stopped()}`) : Effect.void)
-    ),
-    Effect.mapError(afterChange),
-    Effect.mapError(({ code, detail }) => new CliFailure({ code, detail: `${detail}\n${stopped()}` }))
-  )
-  return progress.done
+  }
+  return { names: [...commands.keys()], runFrom }
 })
 
-/** A runner that was killed keeps its turn for a while, and is waited out. One that renews its turn is alive, and refuses us. */
-const claim = Effect.fnUntraced(function* (
-  runner: string,
-  nodes: ReadonlyArray<string>,
-  limit: Duration.Duration
-) {
-  let lastSilentMs = -1
-  const isDecided = Effect.gen(function* () {
-    const { by, silentMs } = (yield* askRestart((routes) => routes.show())).unfinished ?? {}
-    if (silentMs === undefined || silentMs < lastSilentMs) return
-    lastSilentMs = silentMs
-    return yield* new NotYet({ reason: `${by} is restarting nodes, unless that command was killed` })
-  })
-  yield* patiently(limit, isDecided)
-  const { unfinished } = yield* patiently(
-    limit,
-    askRestart((routes) => routes.claim({ payload: { runner, nodes } }))
+const restartAll = <R>(run: Run<R>) =>
+  Effect.flatMap(takeSteps(run), (nodes) =>
+    printReport(Restarted, { schema: "restarted/v1", nodes }, () => [printable(`restarted ${fewOf(nodes)}`)])
   )
-  const progress: RestartProgress = unfinished ?? { done: [], left: nodes }
-  return progress
-})
-
-const nextNode = Effect.fnUntraced(function* (progress: RestartProgress) {
-  const nodes = inOrder(yield* readNodes, progress)
-  const missing = progress.left.filter((name) => !nodes.some((node) => node.name === name))
-  const [next] = nodes
-  return next === undefined || missing.length > 0
-    ? yield* new NotYet({ reason: `the engine does not list ${fewOf(missing)}` })
-    : next
-})

@@ -1,15 +1,16 @@
-/** `coterie restart --dry-run`. */
-import { Effect, Schema } from "effect"
+/** What a restart says before its first step, and `coterie restart --dry-run`. */
+import { Effect, Result, Schema } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
 import { fewOf, plural } from "../../../core/listed.ts"
 import { shellLine } from "../../../core/shellLine.ts"
-import { inOrder, progressFor } from "../core/progress.ts"
-import type { RestartNode } from "../responses.ts"
-import { askOkToStop, askRestart } from "./askAgents.ts"
-import { checkHandOver } from "./handOver.ts"
+import { titleOf } from "../../../runtime/engines/core/leadership.ts"
+import { atBest } from "../core/foresee.ts"
+import { nextStep } from "../core/nextStep.ts"
+import { planTurns } from "../core/planTurns.ts"
+import type { Run } from "./takeSteps.ts"
 
 const Lines = Schema.Array(Schema.String)
 
@@ -17,53 +18,93 @@ const RestartPlan = Schema.Struct({
   schema: Schema.Literal("restart-plan/v1"),
   /** What an earlier run has done. */
   done: Lines,
-  /** `reasons` say why the node may not stop now. */
+  /** One for each node. Those with the same `turn` stop together, and with them all of `stops`. `reasons` say why they may not. */
   steps: Schema.Array(
-    Schema.Struct({ node: Schema.String, command: Lines, leadCount: Schema.Natural, reasons: Lines })
+    Schema.Struct({
+      node: Schema.String,
+      turn: Schema.Natural,
+      stops: Lines,
+      command: Lines,
+      leadCount: Schema.Natural,
+      reasons: Lines,
+      notes: Lines
+    })
   )
+})
+
+const refused = (reasons: ReadonlyArray<string>) =>
+  new CliFailure({ code: exitCode.refused, detail: reasons.map(printable).join("\n") })
+
+/** Leaders restart last, so a missing right would otherwise show only after all others have restarted. */
+const checkHandOvers = Effect.fnUntraced(function* <R>({ order, site, view }: Run<R>) {
+  const moves = planTurns(order, atBest(view)).flatMap((turn) => turn.moves)
+  const firstMoves = Map.groupBy(moves, ({ group }) => titleOf(group))
+  const results = yield* Effect.forEach(
+    view.reading.groups,
+    (group) => {
+      const to = firstMoves.get(titleOf(group))?.[0]?.to
+      return Effect.result(
+        to === undefined || group.leader === undefined
+          ? Effect.succeed([])
+          : site.checkHandOver({ reading: view.reading, group, to })
+      )
+    },
+    { concurrency: 8 }
+  )
+  for (const text of new Set(results.filter(Result.isSuccess).flatMap(({ success }) => success)))
+    yield* note(printable(text))
+  return results.filter(Result.isFailure).map(({ failure }) => ({
+    detail: failure.detail,
+    isLasting: failure._tag === "CliFailure" ? failure.code === exitCode.refused : failure.kind === "refused"
+  }))
+})
+
+/** Fails with all blockers that waiting cannot mend. Otherwise it names what the operator has accepted. */
+export const checkPlan = Effect.fnUntraced(function* <R>(run: Run<R>) {
+  const step = nextStep(run.order, run.view)
+  const rights = (yield* checkHandOvers(run)).filter(({ isLasting }) => isLasting).map(({ detail }) => detail)
+  const reasons = new Set([...(step._tag === "Refuse" ? step.reasons : []), ...rights])
+  if (reasons.size > 0) return yield* refused([...reasons])
+  for (const { isLimit, needs, what } of run.view.reading.unchecked)
+    if (isLimit !== true) yield* note(printable(`not checked: ${what}; that needs ${needs}`))
 })
 
 /** Prints the order as it is now, and fails if something would hold the restart up. */
-export const showPlan = Effect.fnUntraced(function* (
-  nodes: ReadonlyArray<RestartNode>,
-  commands: ReadonlyMap<string, ReadonlyArray<string>>
-) {
-  const { unfinished } = yield* askRestart((routes) => routes.show())
-  const progress = progressFor([...commands.keys()], unfinished)
-  if (typeof progress === "string") return yield* refused(progress)
-  const checked = yield* Effect.forEach(inOrder(nodes, progress), checkNode, { concurrency: 16 })
-  const steps = checked.map(({ node: { leadCount, name }, reasons }) => ({
-    node: name,
-    command: commands.get(name) ?? [],
-    leadCount,
-    reasons
-  }))
-  const { done } = progress
+export const showPlan = Effect.fnUntraced(function* <R>(run: Run<R>) {
+  const { commands, order, view } = run
+  const plan = planTurns(order, view)
+  const steps = plan.flatMap(({ members, nodes, notes, reasons }, index) =>
+    nodes.map((node) => ({
+      node,
+      turn: index + 1,
+      stops: members,
+      command: commands.get(node) ?? [],
+      leadCount: view.nodes.find(({ name }) => name === node)?.leadCount ?? 0,
+      reasons,
+      notes
+    }))
+  )
+  const { done } = order
   yield* printReport(RestartPlan, { schema: "restart-plan/v1", done, steps }, () =>
     [
       ...(done.length === 0 ? [] : [`an earlier run has restarted ${fewOf(done)}`]),
-      ...steps.flatMap(({ command, leadCount, node, reasons }, index) =>
-        [
-          `${index + 1}. ${node}${leadCount === 0 ? "" : `, which leads ${plural(leadCount, "group")}`}: ${shellLine(command)}`
-        ].concat(reasons.map((reason) => `   not ok to stop now: ${reason}`))
-      )
+      ...plan.flatMap(({ members, moves, nodes, notes, reasons }, index) => {
+        const lines = new Set(nodes.map((node) => shellLine(commands.get(node) ?? [])))
+        const first = moves.length === 0 ? "" : `, after ${plural(moves.length, "hand-over")}`
+        return [`${index + 1}. ${fewOf(members)}${first}: ${[...lines].join("; ")}`].concat(
+          reasons.map((reason) => `   not ok to stop now: ${reason}`),
+          notes.map((text) => `   note: ${text}`)
+        )
+      })
     ].map(printable)
   )
-  for (const text of new Set(checked.flatMap(({ unchecked }) => unchecked))) yield* note(printable(text))
-  if (unfinished?.silentMs !== undefined) return yield* refused(`${unfinished.by} is restarting nodes`)
+  const failures = yield* checkHandOvers(run)
   const held = steps.filter(({ reasons }) => reasons.length > 0).map(({ node }) => node)
-  if (held.length > 0) return yield* refused(`${fewOf(held)} may not stop now`)
+  const step = nextStep(order, view)
+  const others = "reasons" in step ? step.reasons : []
+  const reasons = new Set([
+    ...(held.length > 0 ? [`${fewOf(held)} may not stop now`] : others),
+    ...failures.map(({ detail }) => detail)
+  ])
+  if (reasons.size > 0) return yield* refused([...reasons])
 })
-
-const checkNode = Effect.fnUntraced(function* (node: RestartNode) {
-  const { reasons } = yield* askOkToStop(node.name)
-  if (reasons.length > 0) return { node, reasons, unchecked: [] }
-  const handOver = yield* Effect.catchIf(
-    checkHandOver(node),
-    ({ code }) => code === exitCode.refused,
-    ({ detail }) => Effect.succeed({ reasons: [detail], unchecked: [] })
-  )
-  return { node, ...handOver }
-})
-
-const refused = (detail: string) => new CliFailure({ code: exitCode.refused, detail })

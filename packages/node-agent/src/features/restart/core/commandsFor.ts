@@ -2,17 +2,34 @@
 import type { RestartNode } from "../responses.ts"
 
 /** `${host}` belongs to a shell that the command itself starts. */
-const placeholder = /(?<!\$)\{(node|host|port|agent)\}/g
+const placeholder = /(?<!\$)\{(node|host|zone|port|agent)\}/g
+
+/** What a command stops. */
+export type Scope = "node" | "host" | "zone"
+
+/** A command that cannot tell the nodes of a host apart may stop them all. */
+export const scopeOf = (template: ReadonlyArray<string>): Scope => {
+  const keys = new Set(Array.from(template.join(" ").matchAll(placeholder), ([, key]) => key))
+  if (["node", "port", "agent"].some((key) => keys.has(key))) return "node"
+  return (["host", "zone"] as const).find((key) => keys.has(key)) ?? "node"
+}
 
 /** The command of each node by its name, or a sentence that says why there is none. A value never adds an argument or an option. */
 export const commandsFor = (
   template: ReadonlyArray<string>,
-  nodes: ReadonlyArray<Pick<RestartNode, "agent" | "host" | "name" | "port">>
+  nodes: ReadonlyArray<Pick<RestartNode, "agent" | "host" | "name" | "port" | "zone">>,
+  by: Scope = "node"
 ): ReadonlyMap<string, ReadonlyArray<string>> | string => {
   const commands = new Map<string, ReadonlyArray<string>>()
-  const owners = new Map<string, string>()
-  for (const { agent, host, name, port } of nodes) {
-    const values: Readonly<Record<string, string | undefined>> = { node: name, host, port, agent: agent?.id }
+  const owners = new Map<string, { readonly name: string; readonly turn: string | undefined }>()
+  for (const { agent, host, name, port, zone } of nodes) {
+    const values: Readonly<Record<string, string | undefined>> = {
+      node: name,
+      host,
+      zone,
+      port,
+      agent: agent?.id
+    }
     for (const [word, key = ""] of template.join(" ").matchAll(placeholder)) {
       const value = values[key]
       if (value === undefined)
@@ -24,9 +41,9 @@ export const commandsFor = (
       word.replaceAll(placeholder, (_, key: string) => values[key] ?? "")
     )
     const twin = owners.get(JSON.stringify(command))
-    if (twin !== undefined)
-      return `${twin} and ${name} would get the same command; tell them apart with {node}, {host}, {port} or {agent}`
-    owners.set(JSON.stringify(command), name)
+    if (twin !== undefined && twin.turn !== values[by])
+      return `${twin.name} and ${name} would get the same command; tell them apart with {node}, {host}, {port} or {agent}`
+    owners.set(JSON.stringify(command), { name, turn: values[by] })
     commands.set(name, command)
   }
   return commands

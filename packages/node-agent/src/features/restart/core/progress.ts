@@ -2,7 +2,9 @@
 import { fewOf } from "../../../core/listed.ts"
 import type { RestartNode, RestartProgress } from "../responses.ts"
 
-const isCalled = ({ aliases, name }: RestartNode, given: string) => name === given || aliases.includes(given)
+/** Whether operators may mean the node by this name. */
+export const isCalled = ({ aliases, name }: RestartNode, given: string) =>
+  name === given || aliases.includes(given)
 
 /** The nodes of these names, or all; a sentence if a name matches none. */
 export const selectNodes = (
@@ -25,13 +27,36 @@ export const progressFor = (
     return `an earlier restart stopped at ${started.node}, which may still go down; restart ${started.node} too, or run coterie restart --cancel`
   const planned = new Set([...done, ...left])
   const isSame = planned.size === nodes.length && nodes.every((node) => planned.has(node))
-  return isSame ? { done, left, started } : { done: [], left: nodes, started }
+  return isSame ? { ...carried(earlier), done, left, started } : { done: [], left: nodes, started }
 }
+
+const carried = ({ command, homes }: Partial<RestartProgress> = {}) => ({
+  ...(command && { command }),
+  ...(homes && { homes })
+})
+
+/** What another command has done does not count for this one. The node at which it stopped still goes first. */
+export const progressOfCommand = (progress: RestartProgress, command: string): RestartProgress => {
+  const { done, homes, left, started } = progress
+  return progress.command === command
+    ? progress
+    : {
+        done: [],
+        left: [...done, ...left],
+        started: started && { ...started, succeeded: undefined },
+        command,
+        homes
+      }
+}
+
+/** The agents that are to be drained now. */
+export const drainsOf = ({ alsoDrain = [], drain }: RestartProgress): ReadonlyArray<string> =>
+  drain === undefined ? [] : [drain, ...alsoDrain]
 
 /** The nodes that are left. One that is unwell goes first, since no other may stop before it is back; leaders go last. */
 export const inOrder = (
   nodes: ReadonlyArray<RestartNode>,
-  { left, started }: RestartProgress
+  { left, started }: Pick<RestartProgress, "left" | "started">
 ): ReadonlyArray<RestartNode> => {
   const ranks = ({ agent, answers, leadCount, name, trouble }: RestartNode) =>
     [name !== started?.node, answers, trouble === undefined, leadCount, agent?.isLeader === true].map(Number)
@@ -44,7 +69,7 @@ export const inOrder = (
 
 /** Where an unfinished restart stands. A command that failed or was interrupted may have left its node stopped. */
 export const stoppedAt = (node: string, { started }: RestartProgress): string =>
-  `stopped at ${node}${started?.node === node ? ", which may be down" : ""}; the same command goes on from there`
+  `stopped at ${node}${started?.node === node ? ", which may be down" : ""}; `
 
 /** Whether another process answers than the one of `runId`. Without an id to compare, the node must have been seen down. */
 export const hasRestarted = (runId: string | undefined, now: RestartNode, wasDown: boolean): boolean =>

@@ -3,7 +3,7 @@ import type { EngineReading } from "@coterie/election"
 import { Effect } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
-import { answerStop, selectionOf } from "../../../runtime/engines/core/okToStop.ts"
+import { answerStop, selectionOf } from "../../../runtime/engines/core/answerStop.ts"
 import { sentencesOf } from "../../../runtime/engines/core/sentencesOf.ts"
 import { placeOf } from "../../../runtime/engines/core/survival.ts"
 import type { CheckReport } from "./CheckReport.ts"

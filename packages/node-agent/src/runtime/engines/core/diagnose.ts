@@ -1,7 +1,8 @@
 /** The one diagnosis of an engine: `check`, `status`, `store`, the page and SQL all show it. It names no engine. */
-import type { EngineReading, Finding, ReplicaGroup } from "@coterie/election"
+import type { EngineReading, Finding } from "@coterie/election"
 import { applyRules, resolve, type ResolveOptions } from "@coterie/election/rules"
 
+import { titleOf } from "./leadership.ts"
 import { type RemedyOptions, sharedFacts } from "./sharedFacts.ts"
 import { firstRules, lastRules } from "./sharedRules.ts"
 import { type FailureDomain, failureDomains, lossOf } from "./survival.ts"
@@ -45,5 +46,3 @@ const domainLoss = ({ groups }: EngineReading, domain: FailureDomain): DomainLos
   const { lost, stopped } = lossOf(groups, domain.members)
   return { ...domain, stops: stopped.map(titleOf), loses: lost.map(titleOf) }
 }
-
-const titleOf = ({ kind, name }: ReplicaGroup): string => `${kind} ${name}`

@@ -1,7 +1,8 @@
 import type { ReplicaGroup } from "@coterie/election"
 import { assert, describe, it } from "@effect/vitest"
 
-import { answerStop, okToStop } from "../../../../src/runtime/engines/core/okToStop.ts"
+import { answerStop } from "../../../../src/runtime/engines/core/answerStop.ts"
+import { okToStop } from "../../../../src/runtime/engines/core/okToStop.ts"
 import { groupOf, membersOn, readingOf } from "../../../support/engineReadings.ts"
 
 const five = membersOn("a", "a", "b", "b", "c")

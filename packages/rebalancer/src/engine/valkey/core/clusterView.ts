@@ -54,16 +54,26 @@ export const findObstacle = (view: ClusterView): string | undefined => {
   const { owners, primaries, silent } = view
   const blocked = silent[0] ?? findOpenSlots(view)
   if (blocked !== undefined) return blocked
-  for (const { address, isOk, migrations } of primaries) {
-    if (!isOk) return `${address} says that the cluster is not ok`
-    const running = migrations.find((job) => !hasEnded(job))
-    if (running?.state === "retrying")
-      return `${address} keeps trying a migration that fails: run CLUSTER MIGRATION CANCEL ID ${running.name} there`
-    if (running !== undefined) return `${address} is at migration ${running.name}, which has not ended yet`
+  for (const primary of primaries) {
+    const own = primary.isOk
+      ? runningMigration(primary)
+      : `${primary.address} says that the cluster is not ok`
+    if (own !== undefined) return own
   }
   const disputed = owners.flatMap((owner, slot) => (owner === undefined ? [slot] : []))
   return disputed.length === 0 ? undefined : `the primaries do not agree who owns ${briefSlots(disputed)}`
 }
+
+const runningMigration = ({ address, migrations }: PrimaryView): string | undefined => {
+  const running = migrations.find((job) => !hasEnded(job))
+  if (running?.state === "retrying")
+    return `${address} keeps trying a migration that fails: run CLUSTER MIGRATION CANCEL ID ${running.name} there`
+  return running && `${address} is at migration ${running.name}, which has not ended yet`
+}
+
+/** Which slots are moving, in one sentence; undefined when none is. */
+export const findMovingSlots = (view: ClusterView): string | undefined =>
+  findOpenSlots(view) ?? view.primaries.map(runningMigration).find((sentence) => sentence !== undefined)
 
 /** Why two readings gave no load for these slots; `view` belongs to the second reading. */
 export const explainUnknownLoads = (

@@ -1,0 +1,92 @@
+/** `coterie leader GROUP --transfer NODE --engine ADDRESS`. */
+import type { EngineReading } from "@coterie/election"
+import { Effect, References } from "effect"
+
+import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { note } from "../../../cli/print/output.ts"
+import { printable } from "../../../cli/print/table.ts"
+import { fewOf } from "../../../core/listed.ts"
+import type { Feature } from "../../../Feature.ts"
+import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
+import { driverIdOf, lostFollowers, titleOf, whyUnfit } from "../../../runtime/engines/core/leadership.ts"
+import type { EngineFlags } from "../../setup/commands.ts"
+import { openEngine } from "../../setup/contact/openEngine.ts"
+import { reportTransfer } from "./transferGroup.ts"
+
+const refused = (detail: string) => new CliFailure({ code: exitCode.refused, detail })
+
+/** Hands the group over without agents, and prints who leads it afterwards. */
+export const transferAtEngine = Effect.fnUntraced(
+  function* (
+    features: ReadonlyArray<Feature>,
+    flags: EngineFlags,
+    wanted: { readonly group: string; readonly to: string }
+  ) {
+    const { contact, handOver, obstacle, reading } = yield* openEngine(features, flags)
+    if (handOver === undefined) return yield* refused(`${contact.kind.title} cannot hand leadership over`)
+    const group = yield* findGroup(reading, wanted.group)
+    const to = memberCalled(reading, wanted.to)
+    if (group.leader === undefined)
+      return yield* refused(`${titleOf(group)} has no leader; coterie check says why`)
+    if (group.leader === to) return yield* refused(`${to} already leads ${titleOf(group)}`)
+    // An engine that chooses may take any of them.
+    const successors =
+      handOver.choosesSuccessor === true
+        ? group.copies
+            .filter(({ canLead, member, state }) => canLead && state !== "down" && member !== group.leader)
+            .map(({ member }) => member)
+        : []
+    const [reason] = [
+      ...[to, ...successors].flatMap((member) => whyUnfit(reading, group, member) ?? []),
+      ...lostFollowers(reading, group)
+    ].concat((yield* obstacle) ?? [])
+    if (reason !== undefined) return yield* refused(reason)
+    const move = { reading, group, to, warn: (sentence: string) => note(printable(`coterie: ${sentence}`)) }
+    const leader = yield* Effect.mapError(
+      Effect.andThen(handOver.check?.(move) ?? Effect.void, handOver.run(move)),
+      ({ detail, kind }) =>
+        new CliFailure({ code: kind === "unknown" ? exitCode.underWay : exitCode.refused, detail })
+    )
+    const other = leader === group.leader ? "unchanged" : "movedElsewhere"
+    const outcome = leader === to ? "moved" : other
+    yield* reportTransfer({
+      schema: "group-transfer/v1",
+      node: contact.address,
+      group: wanted.group,
+      to,
+      outcome,
+      leader
+    })
+  },
+  Effect.scoped,
+  // The outcome says what the drivers would log.
+  Effect.provideService(References.MinimumLogLevel, "None")
+)
+
+const memberCalled = ({ members }: EngineReading, given: string): string =>
+  members.find((member) => isCalled(member, given))?.name ?? given
+
+/** A shard may also be named by one of its servers or slots. */
+const findGroup = (reading: EngineReading, given: string) => {
+  const groups = reading.groups.filter(({ rule }) => rule !== "vote")
+  const server = memberCalled(reading, given)
+  const found =
+    groups.find((group) => driverIdOf(group) === given) ??
+    groups.find(({ name }) => name === given) ??
+    groups.find(
+      ({ copies, name, rule }) =>
+        rule === "promotion" && (copies.some(({ member }) => member === server) || hasSlot(name, given))
+    )
+  const known = fewOf(groups.map((group) => (group.rule === "promotion" ? group.name : driverIdOf(group))))
+  return found === undefined
+    ? Effect.fail(
+        new CliFailure({ code: exitCode.usage, detail: `the engine has no group ${given}; groups: ${known}` })
+      )
+    : Effect.succeed(found)
+}
+
+const hasSlot = (ranges: string, slot: string): boolean =>
+  /^\d+$/.test(slot) &&
+  [...ranges.matchAll(/(\d+)-(\d+)/g)].some(
+    ([, first, last]) => Number(first) <= Number(slot) && Number(slot) <= Number(last)
+  )

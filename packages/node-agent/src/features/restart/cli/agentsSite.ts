@@ -1,0 +1,147 @@
+/** A restart through the agents. */
+import type { EngineReading, ReplicaGroup } from "@coterie/election"
+import { Duration, Effect, Hash } from "effect"
+
+import { ask } from "../../../cli/client/askAgent.ts"
+import { note } from "../../../cli/print/output.ts"
+import { printable } from "../../../cli/print/table.ts"
+import { fewOf } from "../../../core/listed.ts"
+import { titleOf } from "../../../runtime/engines/core/leadership.ts"
+import { HandOverFailed, type Move } from "../../../runtime/engines/HandOver.ts"
+import { GroupTransferApi, StepDownApi } from "../../groups/api.ts"
+import type { Order, Turn, View } from "../core/Order.ts"
+import type { RestartFacts, RestartNode } from "../responses.ts"
+import { askOkToStop, askRestart } from "./askAgents.ts"
+import type { Site } from "./Site.ts"
+import { NotYet } from "./waiting.ts"
+
+/** What asking an agent needs. */
+export type Asking = Effect.Services<ReturnType<typeof askOkToStop>>
+
+const transferTime = Duration.seconds(45)
+
+/** The agent that answers may be upgraded during the restart, so each answer says anew whether it has the facts to plan with. */
+export const makeAgentsSite = (): Site<Asking> => {
+  let routes: ReadonlyMap<string, RestartFacts["routes"][number]> | undefined
+  const routeOf = (group: ReplicaGroup) => routes?.get(titleOf(group))
+  const chooserOf: View["chooserOf"] = (group) => {
+    const route = routeOf(group)
+    if (route === undefined || route.from?.includes(group.leader ?? "") === false) return undefined
+    return route.choosesSuccessor === true ? "engine" : "we"
+  }
+  return {
+    read: Effect.fnUntraced(function* (reading) {
+      const { facts, nodes } = yield* askRestart((agent) => agent.nodes({ query: { reading } }))
+      routes = facts && new Map(facts.routes.map((route) => [route.title, route]))
+      return { nodes, chooserOf, ...(facts ?? { reading: membersOnly(nodes), draining: [] }) }
+    }),
+    checkHandOver: Effect.fnUntraced(function* (move) {
+      if (routeOf(move.group)?.id === undefined) return (yield* askSession(move, true)).unchecked ?? []
+      if (move.group.rule !== "promotion") return []
+      return (yield* stepDown({ node: move.group.leader ?? "", dryRun: true })).unchecked ?? []
+    }),
+    handOver: Effect.fnUntraced(function* (move) {
+      const id = routeOf(move.group)?.id
+      const { leader } = id === undefined ? yield* askSession(move, false) : yield* transfer(id, move.to)
+      return (
+        leader ??
+        (yield* new HandOverFailed({
+          kind: "unknown",
+          detail: `${titleOf(move.group)} has no known leader yet`
+        }))
+      )
+    }),
+    confirm: (turn, order, view) =>
+      Effect.catchTag(
+        routes === undefined ? confirmWithoutFacts(turn, order, view) : keepPrimariesAway(turn, view),
+        "HandOverFailed",
+        ({ detail }) => Effect.fail(new NotYet({ reason: detail }))
+      ),
+    howToGoOn: ({ left }) =>
+      left.length > 0
+        ? "the same command goes on from there"
+        : "coterie leader GROUP --transfer NODE moves them"
+  }
+}
+
+const askSession = Effect.fnUntraced(function* ({ group, to, warn }: Move, dryRun: boolean) {
+  const report = yield* askRestart(
+    (agent) => agent.handOver({ payload: { title: titleOf(group), to, dryRun } }),
+    transferTime
+  )
+  if (warn !== undefined) for (const sentence of report.warnings ?? []) yield* warn(sentence)
+  return report.failure === undefined ? report : yield* new HandOverFailed(report.failure)
+})
+
+const transfer = (group: string, to: string) =>
+  notNow(
+    ask(
+      GroupTransferApi,
+      (agent) => orReason(agent.leadership.transferGroup({ params: { group }, payload: { to } })),
+      transferTime
+    )
+  )
+
+const stepDown = (payload: { readonly node: string; readonly dryRun?: boolean }) =>
+  notNow(ask(StepDownApi, (agent) => orReason(agent.leadership.stepDown({ payload })), transferTime))
+
+/** Turns the refusals that may pass into their sentence. */
+const orReason = <A, E extends { readonly _tag: string; readonly message: string }>(
+  request: Effect.Effect<A, E>
+) =>
+  Effect.catchIf(
+    request,
+    ({ _tag }) => ["TransferConflict", "TargetUnfit", "NotThere"].includes(_tag),
+    ({ message }) => Effect.succeed(message)
+  )
+
+const notNow = <A extends object, E, R>(request: Effect.Effect<A | string, E, R>) =>
+  Effect.flatMap(request, (answer) =>
+    typeof answer === "string"
+      ? Effect.fail(new HandOverFailed({ kind: "notNow", detail: answer }))
+      : Effect.succeed(answer)
+  )
+
+/** After a step-down, the agents' placement passes a member over for a while. */
+const stepDownAll = Effect.fnUntraced(function* (nodes: ReadonlyArray<RestartNode>) {
+  for (const { name } of nodes.filter(({ answers }) => answers)) {
+    const { moved } = yield* stepDown({ node: name })
+    for (const { group, to } of moved) yield* note(printable(`  ${to} now leads ${group}`))
+    if (moved.length > 0) return yield* new NotYet({ reason: `${name} is handing over` })
+  }
+})
+
+const keepPrimariesAway = ({ members }: Turn, { nodes }: View) =>
+  stepDownAll(nodes.filter(({ leadCount, name }) => leadCount === 0 && members.includes(name)))
+
+/** An agent of an earlier release shows no groups, so nothing can be planned ahead. */
+const membersOnly = (nodes: ReadonlyArray<RestartNode>): EngineReading => ({
+  members: nodes.map(({ name }) => ({ name })),
+  groups: [],
+  findings: [],
+  unchecked: []
+})
+
+/** Such an agent judges the stop itself, and says what to hand over. */
+const confirmWithoutFacts = Effect.fnUntraced(function* (
+  { members }: Turn,
+  { left }: Order,
+  { nodes }: View
+) {
+  const { isOk, reasons } = yield* askOkToStop(members)
+  if (!isOk) return yield* new NotYet({ reason: `not ok to stop ${fewOf(members)}: ${reasons.join("; ")}` })
+  const stopping = nodes.filter(({ name }) => members.includes(name))
+  yield* stepDownAll(stopping)
+  const transfers = stopping.flatMap((node) => (node.answers ? node.transfers : []))
+  const handOver = ({ group, successors }: RestartNode["transfers"][number]) => {
+    const staying = successors.filter((id) => !members.includes(id))
+    const restarted = staying.filter((id) => !left.includes(id))
+    const choice = restarted.length > 0 ? restarted : staying
+    const to = choice[Math.abs(Hash.string(group)) % choice.length]
+    return to === undefined
+      ? Effect.succeed(`no other voter can lead group ${group}; start or undrain one`)
+      : Effect.as(transfer(group, to), `group ${group} is moving to ${to}`)
+  }
+  const [reason] = yield* Effect.forEach(transfers, handOver, { concurrency: 8 })
+  if (reason !== undefined) return yield* new NotYet({ reason })
+})

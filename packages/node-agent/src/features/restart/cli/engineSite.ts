@@ -1,0 +1,90 @@
+/** A restart without agents. It stores nothing. */
+import type { EngineReading } from "@coterie/election"
+import { Effect, Option, String as Text } from "effect"
+
+import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { shellLine } from "../../../core/shellLine.ts"
+import type { Feature } from "../../../Feature.ts"
+import { driverIdOf } from "../../../runtime/engines/core/leadership.ts"
+import { HandOverFailed } from "../../../runtime/engines/HandOver.ts"
+import type { EngineFlags } from "../../setup/commands.ts"
+import { openEngine, urlOfMember } from "../../setup/contact/openEngine.ts"
+import { displaced } from "../core/nextStep.ts"
+import { nodesOf } from "../core/nodesOf.ts"
+import type { Order, View } from "../core/Order.ts"
+import type { Site } from "./Site.ts"
+
+/** Maximum number of hand-overs that a restart prints when it stops. */
+const printedMovesMax = 10
+
+/** The site, and its first view. Refuses while slots move, since nothing here could hold the next move back. */
+export const openEngineSite = Effect.fnUntraced(function* (
+  features: ReadonlyArray<Feature>,
+  flags: EngineFlags,
+  template: ReadonlyArray<string>
+) {
+  const engine = yield* openEngine(features, flags)
+  const { contact, handOver } = engine
+  const moving = yield* engine.obstacle
+  if (moving !== undefined)
+    return yield* new CliFailure({ code: exitCode.refused, detail: `no node may restart now: ${moving}` })
+  const chooser = handOver && (handOver.choosesSuccessor === true ? "engine" : "we")
+  const viewOf = (reading: EngineReading, obstacle?: string): View => ({
+    reading,
+    nodes: nodesOf(reading),
+    draining: [],
+    obstacle,
+    chooserOf: () => chooser
+  })
+  const howToGoOn = (order: Order, view: View) => {
+    // The member that was given may be the one that is down.
+    const others = view.nodes.flatMap(({ answers, name }) =>
+      answers ? (urlOfMember(contact, view.reading, name) ?? []) : []
+    )
+    const access = [
+      "--engine",
+      [...new Set([contact.url, ...others])].slice(0, 3).join(","),
+      ...loginWords(flags)
+    ]
+    const accepted = [
+      order.allowsDowntime ? ["--allow-downtime"] : [],
+      order.acceptsLoss ? ["--accept-loss"] : []
+    ].flat()
+    const commands = [
+      ...(order.left.length === 0
+        ? []
+        : [["restart", ...access, "--by", order.by, ...accepted, ...order.left, "--", ...template]]),
+      ...displaced(order, view)
+        .slice(0, printedMovesMax)
+        .map(({ group, to }) => ["leader", driverIdOf(group), "--transfer", to].concat(access))
+    ]
+    const login = flags.addresses.some((address) => address.includes("@"))
+      ? ", with the login that the address had"
+      : ""
+    return [
+      `to go on, run${login}:`,
+      ...commands.map((words) => `  ${shellLine(["coterie", ...words])}`)
+    ].join("\n")
+  }
+  const site: Site<never> = {
+    read: (wanted) =>
+      (wanted === "fresh"
+        ? Effect.map(engine.fresh, (reading) => viewOf(reading))
+        : Effect.zipWith(engine.thorough, engine.obstacle, viewOf, { concurrent: true })
+      ).pipe(
+        // The login has worked, so a refusal comes from a member that is starting or stopping.
+        Effect.mapError(({ detail }) => new CliFailure({ code: exitCode.unreachable, detail }))
+      ),
+    checkHandOver: (move) => handOver?.check?.(move) ?? Effect.succeed([]),
+    handOver: (move) =>
+      handOver?.run(move) ??
+      Effect.fail(new HandOverFailed({ kind: "refused", detail: "the engine cannot hand over" })),
+    howToGoOn
+  }
+  return { site, view: viewOf(engine.reading) }
+})
+
+const loginWords = ({ addresses: _, ...login }: EngineFlags): ReadonlyArray<string> =>
+  Object.entries(login).flatMap(([key, value]) =>
+    Option.isSome(value) ? [`--${Text.kebabCase(key)}`, value.value] : []
+  )

@@ -1,0 +1,212 @@
+/** Carries out what `nextStep` decides, until the restart is done. */
+import { Cause, Duration, Effect, Exit, Result } from "effect"
+
+import { afterChange, CliFailure, exitCode } from "../../../cli/exit.ts"
+import { note } from "../../../cli/print/output.ts"
+import { printable } from "../../../cli/print/table.ts"
+import { fewOf } from "../../../core/listed.ts"
+import { shellLine } from "../../../core/shellLine.ts"
+import { titleOf } from "../../../runtime/engines/core/leadership.ts"
+import type { Move } from "../../../runtime/engines/HandOver.ts"
+import { nextStep } from "../core/nextStep.ts"
+import type { Order, View } from "../core/Order.ts"
+import type { PlannedTurn } from "../core/planTurns.ts"
+import { stoppedAt } from "../core/progress.ts"
+import type { RestartProgress } from "../responses.ts"
+import { runProgram } from "./runProgram.ts"
+import type { Site } from "./Site.ts"
+import { NotYet, patiently, timedOut } from "./waiting.ts"
+
+/** A restart while it runs. */
+export interface Run<R> {
+  readonly site: Site<R>
+  /** By node. */
+  readonly commands: ReadonlyMap<string, ReadonlyArray<string>>
+  /** Maximum time for each step. */
+  readonly limit: Duration.Duration
+  order: Order
+  /** The last one. */
+  view: View
+  /** What the agents know. */
+  progress: RestartProgress
+}
+
+/** The agents' overrides share 32 KiB, so a restart that is continued returns only so many leaders. */
+const storedHomesMax = 100
+
+/** Returns the nodes on which the command has succeeded. A restart that stops says how to go on. */
+export const takeSteps = <R>(run: Run<R>) => {
+  const doneBefore = run.order.done.length
+  const hasBegun = () => run.order.turn !== undefined || run.order.done.length > doneBefore
+  const stopped = () => {
+    const { done, left, turn } = run.order
+    const at = turn?.nodes[0] ?? left[0]
+    const where =
+      at === undefined ? "not all leaders are back where they were; " : stoppedAt(at, run.progress)
+    return [
+      ...(done.length === 0 ? [] : [`restarted ${fewOf(done)}`]),
+      where + run.site.howToGoOn(run.order, run.view)
+    ].join("\n")
+  }
+  return Effect.repeat(takeStep(run), { until: (isDone) => isDone }).pipe(
+    Effect.onExit((exit) =>
+      Exit.isFailure(exit) && Cause.hasInterruptsOnly(exit.cause) && hasBegun()
+        ? note(`\n${stopped()}`)
+        : Effect.void
+    ),
+    Effect.mapBoth({
+      onSuccess: () => run.order.done,
+      onFailure: (failure) =>
+        hasBegun()
+          ? new CliFailure({ code: afterChange(failure).code, detail: `${failure.detail}\n${stopped()}` })
+          : failure
+    })
+  )
+}
+
+/** Returns whether the restart is done. */
+const takeStep = Effect.fnUntraced(function* <R>(run: Run<R>) {
+  const step = yield* patiently(run.limit, decide(run))
+  if (step._tag === "Begin") yield* beginTurn(run, step.turn)
+  if (step._tag === "Run") yield* runCommands(run, step.turn)
+  if (step._tag === "EndTurn") yield* endTurn(run)
+  if (step._tag === "Done") yield* save(run, { done: run.order.done, left: [] })
+  return step._tag === "Done"
+})
+
+/** Hand-overs count as waiting, so that `--wait` also ends a leadership that keeps coming back. */
+const decide = Effect.fnUntraced(function* <R>(run: Run<R>) {
+  yield* look(run, run.order.ran === undefined ? "thorough" : "fresh")
+  const step = nextStep(run.order, run.view)
+  switch (step._tag) {
+    case "Wait":
+      return yield* new NotYet({ reason: step.reasons.join("; ") })
+    case "Refuse":
+    case "Abort":
+      return yield* new CliFailure({
+        code: step._tag === "Refuse" ? exitCode.refused : exitCode.internal,
+        detail: step.reasons.map(printable).join("\n")
+      })
+    case "HandOver":
+    case "HandBack": {
+      // Each fail-over needs the votes of the other primaries, so only one runs at a time.
+      const concurrency = step.moves.some(({ group }) => group.rule === "promotion") ? 1 : 8
+      const failures = yield* Effect.forEach(step.moves, (move) => handOver(run, move), { concurrency })
+      return yield* new NotYet({
+        reason: failures.find((one) => one !== undefined) ?? "the new leaders are settling"
+      })
+    }
+    case "Run":
+      return yield* Effect.as(run.site.confirm?.(step.turn, run.order, run.view) ?? Effect.void, step)
+    default:
+      return step
+  }
+})
+
+const look = Effect.fnUntraced(function* <R>(run: Run<R>, reading: "fresh" | "thorough") {
+  run.view = yield* run.site.read(reading)
+  const { ran } = run.order
+  if (ran !== undefined)
+    run.order = {
+      ...run.order,
+      ran: { ...ran, seenDown: [...new Set([...ran.seenDown, ...silentIn(run.view)])] }
+    }
+})
+
+const silentIn = ({ nodes }: View) => nodes.filter(({ answers }) => !answers).map(({ name }) => name)
+
+const save = Effect.fnUntraced(function* <R>(
+  run: Run<R>,
+  change: Partial<RestartProgress>,
+  limit = run.limit
+) {
+  const progress = { ...run.progress, ...change }
+  yield* run.site.save?.(progress, limit) ?? Effect.void
+  run.progress = progress
+})
+
+/** Returns why the group has not moved, if that may pass. */
+const handOver = Effect.fnUntraced(function* <R>(run: Run<R>, move: Move) {
+  const title = titleOf(move.group)
+  const result = yield* Effect.result(
+    run.site.handOver({ ...move, warn: (sentence) => note(printable(`  note: ${sentence}`)) })
+  )
+  if (Result.isSuccess(result)) {
+    if (result.success === move.group.leader) return `${result.success} still leads ${title}`
+    // Agents may prefer another place, so a group returns only once.
+    const { [title]: home, ...homes } = run.order.homes
+    if (run.order.left.length === 0 && result.success === home) run.order = { ...run.order, homes }
+    return yield* Effect.as(note(printable(`  ${result.success} now leads ${title}`)), undefined)
+  }
+  const { failure } = result
+  if (failure._tag === "CliFailure") return yield* failure
+  if (failure.kind !== "refused") return failure.detail
+  if (move.group.rule === "promotion")
+    return yield* new CliFailure({ code: exitCode.refused, detail: failure.detail })
+  run.order = { ...run.order, unmovable: [...run.order.unmovable, title] }
+  return yield* Effect.as(
+    note(
+      printable(`  note: ${title} cannot be handed over, and elects its leader itself: ${failure.detail}`)
+    ),
+    undefined
+  )
+})
+
+const beginTurn = Effect.fnUntraced(function* <R>(run: Run<R>, { members, nodes }: PlannedTurn) {
+  const { done, homes, left } = run.order
+  const others = members.filter((name) => !nodes.includes(name))
+  const along = others.length === 0 ? "" : `, which may stop ${fewOf(others)} too`
+  yield* note(
+    printable(`[${done.length + nodes.length}/${done.length + left.length}] ${fewOf(nodes)}${along}`)
+  )
+  run.order = { ...run.order, turn: { members, nodes } }
+  const [drain, ...alsoDrain] = run.view.nodes.flatMap(({ agent, name }) =>
+    members.includes(name) && agent?.isDrainable === true ? [agent.id] : []
+  )
+  yield* save(run, {
+    drain,
+    alsoDrain,
+    homes: Object.fromEntries(Object.entries(homes).slice(0, storedHomesMax))
+  })
+})
+
+const runCommands = Effect.fnUntraced(function* <R>(run: Run<R>, { nodes, notes }: PlannedTurn) {
+  const { commands, limit, view } = run
+  for (const text of notes) yield* note(printable(`  note: ${text}`))
+  const named = view.nodes.filter(({ name }) => nodes.includes(name))
+  const first = named.find(({ name }) => name === nodes[0])
+  const started = { node: nodes[0] ?? "", runId: first?.runId, agent: first?.agent?.id }
+  // Only a quick answer will do: the reading must not grow old while the agents are waited for.
+  const saved = yield* Effect.result(save(run, { started }, Duration.zero))
+  if (Result.isFailure(saved)) return yield* save(run, {})
+  run.order = { ...run.order, ran: { before: view.nodes, seenDown: silentIn(view) } }
+  // An engine without run ids may go down and come back while the command runs.
+  if (named.some(({ runId }) => runId === undefined))
+    yield* Effect.forkScoped(Effect.forever(Effect.delay(Effect.ignore(look(run, "fresh")), "500 millis")))
+  // The nodes of a host may share one command.
+  for (const [line, command] of new Map(
+    nodes.map((name) => commands.get(name) ?? []).map((words) => [shellLine(words), words])
+  )) {
+    yield* note(printable(`  running ${line}`))
+    yield* Effect.timeoutOrElse(runProgram(command), {
+      duration: limit,
+      orElse: () => Effect.fail(timedOut(limit, "the command has not ended"))
+    })
+  }
+  const succeeded = Object.fromEntries(named.map(({ name, runId = "" }) => [name, runId]))
+  // The command may have stopped the agent. If this is not stored, a later run only repeats the command.
+  yield* Effect.ignore(save(run, { started: { ...started, succeeded } }, Duration.zero))
+}, Effect.scoped)
+
+const endTurn = Effect.fnUntraced(function* <R>(run: Run<R>) {
+  const { nodes = [] } = run.order.turn ?? {}
+  const done = [...run.order.done, ...nodes]
+  const left = run.order.left.filter((name) => !nodes.includes(name))
+  run.order = { ...run.order, done, left, turn: undefined, ran: undefined, interrupted: undefined }
+  // The agents forget a restart without nodes left, and it needs its turn until the leaders are back.
+  yield* save(run, {
+    drain: undefined,
+    alsoDrain: undefined,
+    ...(left.length > 0 && { done, left, started: undefined })
+  })
+})

@@ -1,0 +1,46 @@
+/** What a restart decides from: the operator's order, and a view of the engine. */
+import type { EngineReading, ReplicaGroup } from "@coterie/election"
+
+import type { RestartNode } from "../responses.ts"
+import type { Scope } from "./commandsFor.ts"
+
+/** The members that one run of the command may stop. */
+export interface Turn {
+  /** Those that the operator named. They must restart. */
+  readonly nodes: ReadonlyArray<string>
+  /** With the others of their host or zone. */
+  readonly members: ReadonlyArray<string>
+}
+
+/** What the operator asked for, and how far it has come. */
+export interface Order {
+  readonly done: ReadonlyArray<string>
+  readonly left: ReadonlyArray<string>
+  readonly by: Scope
+  readonly allowsDowntime: boolean
+  readonly acceptsLoss: boolean
+  /** By the group's title, the leader to which it has yet to return. */
+  readonly homes: Readonly<Record<string, string>>
+  /** The titles of groups whose hand-over the engine has refused. They elect a leader by themselves. */
+  readonly unmovable: ReadonlyArray<string>
+  /** A node at which an earlier run stopped. It may still go down, so it goes first. */
+  readonly interrupted?: string | undefined
+  /** The turn that has begun. */
+  readonly turn?: Turn | undefined
+  /** Once the turn's command has succeeded: all nodes as they were before it, and those that were seen down since. */
+  readonly ran?:
+    | { readonly before: ReadonlyArray<RestartNode>; readonly seenDown: ReadonlyArray<string> }
+    | undefined
+}
+
+/** The engine at one moment. */
+export interface View {
+  readonly reading: EngineReading
+  readonly nodes: ReadonlyArray<RestartNode>
+  /** Members that must not be given a leadership. */
+  readonly draining: ReadonlyArray<string>
+  /** Why no member may restart now. */
+  readonly obstacle?: string | undefined
+  /** Who chooses the group's next leader in a hand-over; undefined if it cannot be handed over. */
+  readonly chooserOf: (group: ReplicaGroup) => "we" | "engine" | undefined
+}

@@ -1,0 +1,38 @@
+/** Readings of the future, to plan with. No command runs on one of them. */
+import type { EngineReading, Finding, ReplicaCopy, ReplicaGroup } from "@coterie/election"
+
+import { votersOf } from "../../../runtime/engines/core/survival.ts"
+import type { View } from "./Order.ts"
+
+/** The reading once these members answer and have caught up. A restart is not expected to mend a fault of their data or settings. */
+export const afterReturn = (reading: EngineReading, names: ReadonlyArray<string>): EngineReading => {
+  const caughtUp = (copy: ReplicaCopy): ReplicaCopy =>
+    names.includes(copy.member) ? { ...copy, state: "current", follows: undefined } : copy
+  const groupAfter = (group: ReplicaGroup): ReplicaGroup => {
+    const elected =
+      group.rule === "quorum" ? votersOf(group).find(({ member }) => names.includes(member)) : undefined
+    return { ...group, leader: group.leader ?? elected?.member, copies: group.copies.map(caughtUp) }
+  }
+  return {
+    ...reading,
+    members: reading.members.map((member) =>
+      names.includes(member.name) && member.isOutOfReach !== true ? { ...member, silence: undefined } : member
+    ),
+    groups: reading.groups.map(groupAfter),
+    findings: reading.findings.filter(
+      (finding) => isLasting(finding) || !finding.members.some((name) => names.includes(name))
+    )
+  }
+}
+
+/** The best that waiting could bring about. */
+export const atBest = (view: View): View => {
+  const reading = afterReturn(
+    view.reading,
+    view.nodes.map(({ name }) => name)
+  )
+  return { ...view, reading: { ...reading, findings: reading.findings.filter(isLasting) }, draining: [] }
+}
+
+const isLasting = ({ blocksRejoin, cause, impairs, problemAfterMillis }: Finding): boolean =>
+  (impairs === "copy" || blocksRejoin === true) && cause === undefined && problemAfterMillis === undefined

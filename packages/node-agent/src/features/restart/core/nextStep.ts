@@ -1,0 +1,115 @@
+/** The next step of a restart, from its order and a fresh view. It is the same with and without agents. */
+import { fewOf } from "../../../core/listed.ts"
+import { lostFollowers, titleOf, whyUnfit } from "../../../runtime/engines/core/leadership.ts"
+import type { Move } from "../../../runtime/engines/HandOver.ts"
+import { atBest } from "./foresee.ts"
+import type { Order, Turn, View } from "./Order.ts"
+import { type PlannedTurn, planTurns } from "./planTurns.ts"
+import { hasRestarted } from "./progress.ts"
+
+/** What to do now. `Refuse`: waiting would not help. `Abort`: the command has done what it must not. */
+export type Step =
+  | { readonly _tag: "Wait" | "Refuse" | "Abort"; readonly reasons: ReadonlyArray<string> }
+  | { readonly _tag: "Begin" | "Run"; readonly turn: PlannedTurn }
+  | { readonly _tag: "HandOver" | "HandBack"; readonly moves: ReadonlyArray<Move> }
+  | { readonly _tag: "EndTurn" | "Done" }
+
+const wait = (...reasons: ReadonlyArray<string>): Step => ({ _tag: "Wait", reasons })
+
+/** `Run` comes only for a view on which `okToStop` says yes, apart from what the order accepts. */
+export const nextStep = (order: Order, view: View): Step => {
+  const { done, left, ran, turn } = order
+  if (turn !== undefined && ran !== undefined) return awaitReturn(turn, ran, view)
+  if (left.length === 0) return handBack(order, view)
+  const missing = left.filter((name) => !view.nodes.some((node) => node.name === name))
+  if (missing.length > 0) return wait(`the engine does not list ${fewOf(missing)}`)
+  const plan = planTurns(order, view)
+  const blockers = blockersOf(plan)
+  const lasting = [
+    ...unplaced(order, view),
+    ...(blockers.length === 0 ? [] : blockersOf(planTurns(order, atBest(view))))
+  ]
+  if (lasting.length > 0) return { _tag: "Refuse", reasons: lasting }
+  if (view.obstacle !== undefined) return wait(view.obstacle)
+  const [next] = plan
+  // The first turn begins only when all can follow. Later, a passing state holds up only the turns that it concerns.
+  if (next === undefined || (done.length === 0 && turn === undefined && blockers.length > 0))
+    return wait(...blockers)
+  if (next.reasons.length > 0) return wait(...blockersOf([next]))
+  if (turn === undefined) return { _tag: "Begin", turn: next }
+  return next.moves.length > 0 ? { _tag: "HandOver", moves: next.moves } : { _tag: "Run", turn: next }
+}
+
+/** Each reason once, with the turns that it holds up. */
+const blockersOf = (plan: ReadonlyArray<PlannedTurn>): ReadonlyArray<string> => {
+  const all = plan.flatMap(({ members, reasons }) => reasons.map((reason) => ({ members, reason })))
+  return Array.from(
+    Map.groupBy(all, ({ reason }) => reason),
+    ([reason, same]) => `not ok to stop ${fewOf(same.flatMap(({ members }) => members))}: ${reason}`
+  )
+}
+
+/** A member of unknown place may stop in any turn. */
+const unplaced = ({ by, left }: Order, { nodes }: View): ReadonlyArray<string> => {
+  const unknown = nodes.filter(
+    (node) => by !== "node" && node[by] === undefined && (node.answers || left.includes(node.name))
+  )
+  return unknown.length === 0
+    ? []
+    : [`the ${by} of ${fewOf(unknown.map(({ name }) => name))} is not known; restart by node`]
+}
+
+const awaitReturn = (turn: Turn, { before, seenDown }: NonNullable<Order["ran"]>, { nodes }: View): Step => {
+  const pairs = before.map((was) => ({ was, now: nodes.find(({ name }) => name === was.name) }))
+  const stray = pairs.find(
+    ({ now, was }) =>
+      !turn.members.includes(was.name) && now !== undefined && hasRestarted(was.runId, now, false)
+  )
+  if (stray !== undefined)
+    return {
+      _tag: "Abort",
+      reasons: [
+        `${stray.was.name} has restarted, though it was not its turn; check the command, or say with --by what it stops`
+      ]
+    }
+  const reasons = pairs.flatMap(({ now, was: { agent, answers, name, runId } }) => {
+    const isNamed = turn.nodes.includes(name)
+    if (!isNamed && !(answers && turn.members.includes(name))) return []
+    if (now === undefined) return [`the engine does not list ${name}`]
+    if (isNamed && now.answers && !hasRestarted(runId, now, seenDown.includes(name)))
+      return [`${name} has not restarted: the same process still answers`]
+    if (now.trouble !== undefined) return [now.trouble]
+    if (agent === undefined || now.agent?.isSettled === true) return []
+    return [
+      `the agent ${agent.id} ${now.agent === undefined ? "does not answer" : "has just started, and does not vote yet"}`
+    ]
+  })
+  return reasons.length === 0 ? { _tag: "EndTurn" } : wait(...reasons)
+}
+
+/** The hand-overs that would put the leaders back where they were. */
+export const displaced = ({ homes, unmovable }: Order, { chooserOf, reading }: View): ReadonlyArray<Move> =>
+  reading.groups.flatMap((group) => {
+    const to = homes[titleOf(group)]
+    const isMovable = chooserOf(group) === "we" && !unmovable.includes(titleOf(group))
+    const canReturn = isMovable && group.copies.some(({ canLead, member }) => canLead && member === to)
+    return to === undefined || to === group.leader || !canReturn ? [] : [{ reading, group, to }]
+  })
+
+const handBack = (order: Order, view: View): Step => {
+  const wanted = displaced(order, view)
+  if (wanted.length === 0) return { _tag: "Done" }
+  const whyNot = ({ draining, reading }: View, { group: { kind, name }, to }: Move) =>
+    reading.groups
+      .filter((group) => group.kind === kind && group.name === name)
+      .flatMap((group) => [
+        ...(group.leader === undefined ? [`${titleOf(group)} has no leader`] : []),
+        ...(draining.includes(to) ? [`${to} is draining`] : []),
+        ...lostFollowers(reading, group).concat(whyUnfit(reading, group, to) ?? [])
+      ])
+  const moves = wanted.filter((move) => whyNot(view, move).length === 0)
+  if (moves.length > 0) return view.obstacle === undefined ? { _tag: "HandBack", moves } : wait(view.obstacle)
+  const best = atBest(view)
+  const reasons = [...new Set(wanted.flatMap((move) => whyNot(view, move)))]
+  return { _tag: wanted.every((move) => whyNot(best, move).length > 0) ? "Refuse" : "Wait", reasons }
+}

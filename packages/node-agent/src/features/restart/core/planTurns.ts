@@ -1,0 +1,163 @@
+/** Plans the turns that are left, each on the reading as it would be after the earlier turns and its own hand-overs. */
+import type { EngineReading, ReplicaGroup } from "@coterie/election"
+
+import { fewOf } from "../../../core/listed.ts"
+import { afterHandOvers, lostFollowers, titleOf, whyUnfit } from "../../../runtime/engines/core/leadership.ts"
+import { okToStop } from "../../../runtime/engines/core/okToStop.ts"
+import { groupNames, votersOf } from "../../../runtime/engines/core/survival.ts"
+import type { Move } from "../../../runtime/engines/HandOver.ts"
+import { afterReturn } from "./foresee.ts"
+import type { Order, Turn, View } from "./Order.ts"
+import { inOrder } from "./progress.ts"
+
+/** A turn, and what it takes. */
+export interface PlannedTurn extends Turn {
+  readonly moves: ReadonlyArray<Move>
+  /** Why it may not run. */
+  readonly reasons: ReadonlyArray<string>
+  /** What clients will notice. */
+  readonly notes: ReadonlyArray<string>
+}
+
+/** The turns in their order. Those that nothing would clear come last, with their reasons. */
+export const planTurns = (order: Order, view: View): ReadonlyArray<PlannedTurn> => {
+  const turns = turnsOf(order, view)
+  const next = firstClear(order, view, turns)
+  if (next === undefined) return turns.map((turn) => planTurn(order, view, turn))
+  const left = order.left.filter((name) => !next.nodes.includes(name))
+  const reading = afterReturn(afterHandOvers(view.reading, next.moves), next.nodes)
+  const nodes = view.nodes.map((node) => ({
+    ...node,
+    leadCount: reading.groups.filter(({ leader }) => leader === node.name).length
+  }))
+  return [
+    next,
+    ...planTurns({ ...order, left, turn: undefined, interrupted: undefined }, { ...view, nodes, reading })
+  ]
+}
+
+const firstClear = (order: Order, view: View, turns: ReadonlyArray<Turn>): PlannedTurn | undefined => {
+  const isBound = order.turn !== undefined || order.interrupted !== undefined
+  for (const turn of isBound ? turns.slice(0, 1) : turns) {
+    const planned = planTurn(order, view, turn)
+    if (planned.reasons.length === 0) return planned
+  }
+  return undefined
+}
+
+/** Unwell nodes come first, then those that lead least: a replica can follow an older primary, but not always a newer one. */
+const turnsOf = ({ by, interrupted, left, turn }: Order, { nodes }: View): ReadonlyArray<Turn> => {
+  const places = Map.groupBy(nodes, (node) => (by === "node" ? node.name : node[by]))
+  const weighed = [...places.values()].flatMap((together) => {
+    const leadCount = together.reduce((sum, node) => sum + node.leadCount, 0)
+    return together.map((node) => ({ ...node, leadCount }))
+  })
+  const first = turn?.nodes[0] ?? interrupted
+  const ordered = inOrder(weighed, { left, started: first === undefined ? undefined : { node: first } })
+  return Array.from(
+    Map.groupBy(ordered, (node) => (by === "node" ? node.name : node[by])),
+    ([place, named]) => ({
+      nodes: named.map(({ name }) => name),
+      members: (places.get(place) ?? []).map(({ name }) => name)
+    })
+  )
+}
+
+const planTurn = (order: Order, view: View, turn: Turn): PlannedTurn => {
+  const { members } = turn
+  const { moves, stuck } = chooseMoves(order, view, members)
+  const after = afterHandOvers(view.reading, moves)
+  const alone = after.groups.filter((group) => isAlone(group, members))
+  const verdict = okToStop(after, members, alone)
+  const { away = [], lost = [] } = Object.groupBy(
+    alone.filter(({ rule }) => rule !== "vote"),
+    (group) => (isVolatile(group) ? "lost" : "away")
+  )
+  const reasons = [
+    ...verdict.reasons,
+    ...(verdict.isOk ? stuck : []),
+    ...moves.flatMap(({ group }) => lostFollowers(view.reading, group)),
+    ...about(
+      order.allowsDowntime ? [] : away,
+      "would be unavailable, because no other copy can take over; --allow-downtime accepts that"
+    ),
+    ...about(
+      order.acceptsLoss ? [] : lost,
+      "would be lost, because the data is only in memory; --accept-loss accepts that"
+    ),
+    ...(away.length + lost.length > 0 || order.allowsDowntime
+      ? []
+      : about(alone, "would stop, because no other member votes; --allow-downtime accepts that"))
+  ]
+  const notes = [
+    ...verdict.notes,
+    ...about(away, `will be unavailable until ${fewOf(members)} ${members.length === 1 ? "is" : "are"} back`),
+    ...about(lost, "will be lost")
+  ]
+  return { ...turn, moves, reasons: [...new Set(reasons)], notes: reasons.length === 0 ? notes : [] }
+}
+
+const about = (groups: ReadonlyArray<ReplicaGroup>, predicate: string): ReadonlyArray<string> =>
+  groups.length === 0 ? [] : [`${groupNames(groups)} ${predicate}`]
+
+/** Whether the group's only copy that can lead stops in this turn. */
+const isAlone = (group: ReplicaGroup, members: ReadonlyArray<string>): boolean => {
+  const [only, ...others] = votersOf(group)
+  return only !== undefined && others.length === 0 && members.includes(only.member)
+}
+
+const isVolatile = (group: ReplicaGroup): boolean =>
+  group.isVolatile === true || votersOf(group).every((copy) => copy.isVolatile === true)
+
+/** A successor for each group that the members lead, and a sentence for each that has none. */
+const chooseMoves = (
+  { left, unmovable }: Order,
+  { chooserOf, draining, nodes, reading }: View,
+  members: ReadonlyArray<string>
+) => {
+  const hosts = new Map(nodes.map(({ host, name }) => [name, host ?? name]))
+  const loads = new Map<string | undefined, number>()
+  const loadOf = (member: string) => loads.get(hosts.get(member)) ?? 0
+  const addLoad = (member: string) => loads.set(hosts.get(member), loadOf(member) + 1)
+  for (const { leader } of reading.groups) if (leader !== undefined) addLoad(leader)
+  const moves: Array<Move> = []
+  const stuck: Array<string> = []
+  for (const group of reading.groups) {
+    const chooser = unmovable.includes(titleOf(group)) ? undefined : chooserOf(group)
+    if (chooser === undefined || !isLedBy(reading, group, members) || isAlone(group, members)) continue
+    const others = votersOf(group)
+      .map(({ member }) => member)
+      .filter((member) => member !== group.leader)
+    // A successor that has restarted already keeps the group until the end.
+    const [to] = others
+      .filter(
+        (member) =>
+          !members.includes(member) &&
+          !draining.includes(member) &&
+          whyUnfit(reading, group, member) === undefined
+      )
+      .toSorted((a, b) => Number(left.includes(a)) - Number(left.includes(b)) || loadOf(a) - loadOf(b))
+    const neighbour = chooser === "engine" ? others.find((member) => members.includes(member)) : undefined
+    if (neighbour !== undefined)
+      stuck.push(
+        `the engine may hand ${titleOf(group)} to ${neighbour}, which stops in the same turn; restart by node`
+      )
+    if (to === undefined) {
+      stuck.push(`no other member can lead ${titleOf(group)}; start or undrain one`)
+      continue
+    }
+    addLoad(to)
+    moves.push({ reading, group, to })
+  }
+  return { moves, stuck }
+}
+
+/** A leader that does not answer cannot hand over. */
+const isLedBy = (
+  { members: all }: EngineReading,
+  { leader = "", rule }: ReplicaGroup,
+  members: ReadonlyArray<string>
+): boolean =>
+  rule !== "vote" &&
+  members.includes(leader) &&
+  all.some(({ name, silence }) => name === leader && silence === undefined)

@@ -1,0 +1,42 @@
+/** Hands a group over through this agent's session with the engine. */
+import { Effect } from "effect"
+
+import { titleOf, whyUnfit } from "../../runtime/engines/core/leadership.ts"
+import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
+import { HandOverFailed } from "../../runtime/engines/HandOver.ts"
+import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
+import { qualified } from "./core/nodesOf.ts"
+import type { HandOverReport, HandOverRequest } from "./responses.ts"
+
+const schema = "hand-over/v1"
+
+/** A failure is part of the report. */
+export const handOverHere = (request: typeof HandOverRequest.Type) =>
+  Effect.match(attempt(request), {
+    onSuccess: (outcome): typeof HandOverReport.Type => ({ schema, ...outcome }),
+    onFailure: ({ detail, kind }): typeof HandOverReport.Type => ({ schema, failure: { kind, detail } })
+  })
+
+const attempt = Effect.fnUntraced(function* ({ dryRun, title, to }: typeof HandOverRequest.Type) {
+  const engines = yield* (yield* EngineHealth).thorough
+  for (const { name, session } of (yield* OpenEngines).all) {
+    const { handOver } = session()
+    const reading = engines.find((engine) => engine.name === name)?.reading
+    const group = reading?.groups.find((one) => titleOf(qualified(engines, name, one)) === title)
+    if (handOver === undefined || reading === undefined || group?.leader === undefined) continue
+    const warnings: Array<string> = []
+    const move = {
+      reading,
+      group,
+      to,
+      warn: (sentence: string) => Effect.sync(() => void warnings.push(sentence))
+    }
+    if (dryRun) return { unchecked: yield* handOver.check?.(move) ?? Effect.succeed([]) }
+    if (group.leader === to) return { leader: to }
+    const detail = whyUnfit(reading, group, to)
+    if (detail !== undefined) return yield* new HandOverFailed({ kind: "notNow", detail })
+    // Writes may be paused, so the hand-over must end even if its caller is gone.
+    return { leader: yield* Effect.uninterruptible(handOver.run(move)), warnings }
+  }
+  return yield* new HandOverFailed({ kind: "notNow", detail: `this agent cannot hand ${title} over now` })
+})

@@ -1,0 +1,98 @@
+/** The engine of `--engine`, for commands that read it again and again and move its leaders. */
+import type { ConsensusError, EngineReading } from "@coterie/election"
+import { monotonicMillis } from "@coterie/membership"
+import { Cache, Duration, Effect, Scope } from "effect"
+
+import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { Timeout } from "../../../cli/options.ts"
+import { note } from "../../../cli/print/output.ts"
+import { printable } from "../../../cli/print/table.ts"
+import type { Feature } from "../../../Feature.ts"
+import { driverIdOf, titleOf } from "../../../runtime/engines/core/leadership.ts"
+import { usualInspectTimeout } from "../../../runtime/engines/EngineSession.ts"
+import { type HandOver, HandOverFailed } from "../../../runtime/engines/HandOver.ts"
+import { checkEngine } from "../check/checkEngine.ts"
+import { judgeLooks } from "../check/judgeLooks.ts"
+import { takeLooks } from "../check/takeLooks.ts"
+import type { EngineFlags } from "../commands.ts"
+import { urlOf } from "../core/target.ts"
+import { atAnyMember } from "./atAnyMember.ts"
+import { type Contact, explainProblem } from "./Contact.ts"
+import { openNode } from "./openNode.ts"
+import { readEndpoints } from "./readEndpoints.ts"
+
+/** Finds the engine as `check` does, and takes the same reading. The session stays open until the scope closes, and remembers the members. */
+export const openEngine = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, flags: EngineFlags) {
+  if (flags.addresses.length === 0)
+    return yield* new CliFailure({
+      code: exitCode.usage,
+      detail: "-c and the flags for the engine's login require --engine ADDRESS"
+    })
+  const { endpoints } = yield* readEndpoints(features, flags.addresses, flags)
+  const { contact, judgement, recording, session } = yield* atAnyMember(endpoints, (found) =>
+    Effect.map(checkEngine(found), (checked) => ({ ...checked, contact: found }))
+  )
+  for (const remark of contact.remarks) yield* note(printable(`coterie: ${remark}`))
+  const source = { kind: contact.kind, url: contact.url, hasSystemLogin: recording.hasSystemLogin }
+  const timeoutMillis = Duration.toMillis(yield* Timeout)
+  const thorough = Effect.gen(function* () {
+    const deadlineMillis = (yield* monotonicMillis) + timeoutMillis
+    return judgeLooks(yield* takeLooks({ ...contact, deadlineMillis }, session, source), source).reading
+  }).pipe(Effect.scoped)
+  const inspect = session.inspect?.({ timeout: session.inspectTimeout ?? usualInspectTimeout })
+  return {
+    contact,
+    reading: judgement.reading,
+    /** Another reading like the first. */
+    thorough,
+    /** A reading without data and certificates. */
+    fresh:
+      inspect === undefined
+        ? thorough
+        : Effect.mapError(inspect, (problem) => explainProblem(contact, problem)),
+    obstacle: session.restartObstacle ?? Effect.undefined,
+    handOver: session.handOver ?? (session.groups && (yield* handOverAtLeader(contact)))
+  }
+})
+
+/** The member's URL. It has TLS if the given address has, so the login never travels in plain text. */
+export const urlOfMember = (
+  { isSecure, kind }: Contact,
+  { members }: EngineReading,
+  name?: string
+): string | undefined => {
+  const address = members.find((member) => member.name === name)?.address
+  return (
+    address && urlOf(kind, isSecure || address.startsWith("https://"), address.replace(/^\w+:\/\/|\/$/g, ""))
+  )
+}
+
+const lasting = new Set(["UnknownGroup", "Unauthorized", "Unsupported"])
+
+const failureOf = ({ message, reason }: ConsensusError) =>
+  new HandOverFailed({
+    kind: lasting.has(reason._tag) ? "refused" : reason._tag === "TimedOut" ? "unknown" : "notNow",
+    detail: message
+  })
+
+/** A driver hands over only what its own node leads. */
+const handOverAtLeader = Effect.fnUntraced(function* (contact: Contact) {
+  const scope = yield* Effect.scope
+  const sessions = yield* Cache.make({
+    capacity: 1000,
+    lookup: (url: string) => Scope.provide(openNode(contact, url), scope)
+  })
+  const handOver: HandOver = {
+    run: Effect.fnUntraced(function* ({ group, reading, to }) {
+      const refused = (detail: string) => new HandOverFailed({ kind: "refused", detail })
+      const url = urlOfMember(contact, reading, group.leader) ?? contact.url
+      const { groups } = yield* Effect.mapError(Cache.get(sessions, url), ({ detail }) => refused(detail))
+      if (groups === undefined) return yield* refused(`${url} has no groups`)
+      const outcome = yield* Effect.mapError(groups.transferLeadership(driverIdOf(group), to), failureOf)
+      return outcome._tag === "Unknown"
+        ? yield* new HandOverFailed({ kind: "unknown", detail: `${titleOf(group)} has no known leader yet` })
+        : outcome.leader
+    })
+  }
+  return handOver
+})

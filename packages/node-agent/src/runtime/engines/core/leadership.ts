@@ -1,0 +1,57 @@
+/** Who may take a group over, and what a reading looks like afterwards. */
+import type { EngineReading, Finding, ReplicaGroup } from "@coterie/election"
+
+/** Such as "stream ORDERS". It is unique in a reading. */
+export const titleOf = ({ kind, name }: ReplicaGroup): string => `${kind} ${name}`
+
+/** The group's name at `ConsensusGroups`, such as "default" or "stream/ORDERS". */
+export const driverIdOf = ({ kind, name }: ReplicaGroup): string =>
+  kind === "group" ? name : `${kind}/${name}`
+
+/** Why the member may not take the group over now; undefined if it may. */
+export const whyUnfit = (
+  { findings }: EngineReading,
+  group: ReplicaGroup,
+  member: string
+): string | undefined => {
+  const copy = group.copies.find((one) => one.member === member)
+  if (copy?.canLead !== true) return `${member} has no copy of ${titleOf(group)} that can lead`
+  if (copy.state !== "current") return `${member} has not caught up with ${titleOf(group)}`
+  const fault = findings.find(({ impairs, members }) => impairs === "copy" && members.includes(member))
+  return fault && `${member} cannot stand in: ${fault.summary}`
+}
+
+/** The members that would not follow the next primary, the present one included. */
+export const lostFollowers = (
+  { findings }: EngineReading,
+  { copies, rule }: ReplicaGroup
+): ReadonlyArray<string> =>
+  findings
+    .filter(({ blocksRejoin, level }) => rule === "promotion" && blocksRejoin === true && level !== "note")
+    .filter(({ members }) => copies.some(({ member }) => members.includes(member)))
+    .map(({ summary }) => summary)
+
+/** The reading as it would be after these hand-overs. A primary's vote passes to its successor, and a fault of its own no longer fails clients. */
+export const afterHandOvers = (
+  reading: EngineReading,
+  moves: ReadonlyArray<{ readonly group: ReplicaGroup; readonly to: string }>
+): EngineReading => {
+  const leaders = new Map(moves.map(({ group, to }) => [group, to]))
+  const heirs = new Map(
+    moves.filter(({ group }) => group.rule === "promotion").map(({ group, to }) => [group.leader, to])
+  )
+  const groupAfter = (group: ReplicaGroup): ReplicaGroup => {
+    if (group.rule !== "vote") return leaders.has(group) ? { ...group, leader: leaders.get(group) } : group
+    return {
+      ...group,
+      copies: group.copies.map((copy) => ({ ...copy, member: heirs.get(copy.member) ?? copy.member }))
+    }
+  }
+  const findingAfter = (finding: Finding): Finding => {
+    const { impairs, level, members } = finding
+    const isOwnFault =
+      level === "outage" && impairs === "copy" && members.length === 1 && heirs.has(members[0])
+    return isOwnFault ? { ...finding, level: "problem" } : finding
+  }
+  return { ...reading, groups: reading.groups.map(groupAfter), findings: reading.findings.map(findingAfter) }
+}
