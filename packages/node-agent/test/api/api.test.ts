@@ -279,6 +279,7 @@ describe("everything else", () => {
           "/v1/members/{id}/decommission/cancel",
           "/v1/decommissions",
           "/v1/restart",
+          "/v1/restart/hand-over",
           "/v1/restart/nodes",
           "/v1/steering",
           "/v1/steering/batch",

@@ -60,12 +60,12 @@ describe.skipIf(!requireEngine("etcd", "rolling restarts").available)(
         })
       )
 
-      it.effect("goes on after it was killed, and does not restart its node again", () =>
+      it.effect("goes on after it was killed, and does not repeat a command that has succeeded", () =>
         Effect.gen(function* () {
           const site = yield* Shared
           const words = ["restart", "n1", "--", ...site.command]
           const first = site.begin(...words)
-          yield* site.nextRequest
+          yield* until("the wait", () => first.printed().includes("the same process still answers"))
           first.command.signal("SIGKILL")
           yield* site.serveRequest(false)
           yield* Effect.repeat(

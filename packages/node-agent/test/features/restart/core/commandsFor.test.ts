@@ -1,6 +1,6 @@
 import { assert, it } from "@effect/vitest"
 
-import { commandsFor } from "../../../../src/features/restart/core/commandsFor.ts"
+import { commandsFor, scopeOf } from "../../../../src/features/restart/core/commandsFor.ts"
 
 it("keeps a name in one argument, and fills nothing into a name or a shell's variable", () => {
   const name = "a b; {host} $&"
@@ -15,4 +15,13 @@ it("refuses a value that is unknown or an option, and one command for two nodes"
   assert.include(commandsFor(["ssh", "{node}"], [{ name: "-v" }]), "would be taken for an option")
   const neighbours = ["n1", "n2"].map((name) => ({ name, host: "h" }))
   assert.include(commandsFor(["ssh", "{host}"], neighbours), "n1 and n2 would get the same command")
+})
+
+it("takes a command that cannot tell a host's nodes apart to stop the host, and runs it once there", () => {
+  const scopes = ["ssh {host} reboot", "ssh {host} restart {port}", "cycle {zone}", "echo ${host}"].map(
+    (line) => scopeOf(line.split(" "))
+  )
+  assert.deepStrictEqual(scopes, ["host", "node", "zone", "node"])
+  const neighbours = ["n1", "n2"].map((name) => ({ name, host: "h" }))
+  assert.instanceOf(commandsFor(["ssh", "{host}"], neighbours, "host"), Map)
 })

@@ -1,0 +1,63 @@
+/** On every recording, "may this stop?" has one answer, whichever command asks. */
+import { Effect } from "effect"
+import { assert, describe, it } from "vitest"
+
+import { nextStep } from "../../src/features/restart/core/nextStep.ts"
+import { combineReadings, nodesOf } from "../../src/features/restart/core/nodesOf.ts"
+import { orderOf } from "../../src/features/restart/core/orderOf.ts"
+import { reportOf } from "../../src/features/setup/check/reportOf.ts"
+import { answerStop } from "../../src/runtime/engines/core/answerStop.ts"
+import { afterHandOvers } from "../../src/runtime/engines/core/leadership.ts"
+import { casesOf, judge } from "./Suite.ts"
+import { suites } from "./suites.ts"
+
+const okToStop = (reading, selection) =>
+  answerStop([{ name: "engine", reading }], { nodes: [], hosts: [], zones: [], ...selection })
+
+/** The reading on which `restart` would run its command for this node, if it would. */
+const readingAtRun = (first, node: string, by: "node" | "host") => {
+  const viewOf = (reading) => ({
+    reading,
+    nodes: nodesOf(reading),
+    draining: [],
+    chooserOf: () => "we" as const
+  })
+  let view = viewOf(combineReadings([{ name: "engine", reading: first }]))
+  let order = orderOf({ by, allowsDowntime: false, acceptsLoss: false }, { done: [], left: [node] }, view)
+  for (;;) {
+    const step = nextStep(order, view)
+    if (step._tag === "Begin") order = { ...order, turn: step.turn }
+    else if (step._tag === "HandOver") view = viewOf(afterHandOvers(view.reading, step.moves))
+    else return step._tag === "Run" ? view.reading : undefined
+  }
+}
+
+for (const suite of suites)
+  describe(suite.folders.join(" and "), () => {
+    it("ok-to-stop and check --without agree, and restart runs its command only where they say yes", async () => {
+      let runCount = 0
+      for (const { name, recording } of casesOf(suite)) {
+        const judgement = await judge(suite, recording)
+        for (const { host, name: node } of nodesOf(judgement.reading)) {
+          const checked = await Effect.runPromise(
+            reportOf({ judgement, recording, section: undefined, title: "engine" }, [node])
+          )
+          assert.deepStrictEqual(
+            checked.okToStop,
+            okToStop(judgement.reading, { nodes: [node] }),
+            `${name}, ${node}`
+          )
+          for (const [by, selection] of [
+            ["node", { nodes: [node] }],
+            ["host", { hosts: [host] }]
+          ] as const) {
+            const reading = readingAtRun(judgement.reading, node, by)
+            if (reading === undefined) continue
+            runCount++
+            assert.deepStrictEqual(okToStop(reading, selection).reasons, [], `${name}, ${node} by ${by}`)
+          }
+        }
+      }
+      assert.isAbove(runCount, 0)
+    })
+  })
