@@ -6,7 +6,7 @@ import type { TlsFiles } from "@coterie/tools-engines"
 
 import type { Timeline } from "../valkey/chaos/Timeline.ts"
 import { Client } from "./Client.ts"
-import { failedFor, names, outageMillis, recoveryMillis } from "./core/brokenDemands.ts"
+import { expectsService, failedFor, names, outageMillis, recoveryMillis } from "./core/brokenDemands.ts"
 import type { History, Injected, Look, LookAtHurt, Remedy, Stop } from "./core/History.ts"
 import type { Plan } from "./core/planSeed.ts"
 import type { Coterie, Verdict } from "./Coterie.ts"
@@ -232,7 +232,7 @@ class Run {
     this.#parts.timeline.note(`${question}: ${stop.answer?.isOk === true ? "yes" : `no: ${stop.said}`}`)
     await Promise.all(victims.map((server) => server.kill()))
     const isServed = await this.#client.worksWithin(
-      stop.answer?.isOk === true ? failOverMillis : outageMillis + 500
+      expectsService(stop) ? failOverMillis : outageMillis + 500
     )
     // This is an outage too, so "ok" would be wrong.
     if (!isServed) await this.#status().then(() => this.#client.worksWithin(0))

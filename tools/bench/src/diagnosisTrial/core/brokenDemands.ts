@@ -135,12 +135,16 @@ const failedRemedy = ({ command, error, isFindingGone, isServed }: Remedy): Read
   return isServed === false ? [`failedRemedy: the client still failed after ${command}`] : []
 }
 
+/** Whether Coterie expects clients to work on. The trial kills members for good, so a no that only fears their return counts as a yes. */
+export const expectsService = ({ answer, said }: Pick<Stop, "answer" | "said">): boolean =>
+  answer?.isOk === true || said.split(" | ").every((reason) => reason.includes("could come back empty"))
+
 const wrongStop = ({ answer, isServed, killed, question, said }: Stop): ReadonlyArray<string> => {
   if (answer === undefined) return [`wrongStop: ${question} gave no answer: ${said}`]
   if (answer.members.toSorted().join() !== killed.toSorted().join())
     return [`wrongStop: ${question} is about ${killed.join(", ")}, not ${answer.members.join(", ")}`]
-  if (answer.isOk === isServed) return []
-  return answer.isOk
+  if (expectsService({ answer, said }) === isServed) return []
+  return !isServed
     ? [`wrongStop: ${question} said yes, and the client failed without them`]
     : [`wrongStop: ${question} said no, and the client worked without them: ${said}`]
 }
