@@ -20,7 +20,9 @@ export const launch = (): void => {
   if (words[0] === "lead") process.on("SIGUSR2", () => {})
   const folder = mayBeDaemon ? undefined : cacheFolder()
   // The engines' drivers have a script of their own, so that other commands need not read them. Neither has the SQL console.
-  const asksEngine = words[0] !== "config" && (words.includes("check") || words.includes("init"))
+  const asksEngine =
+    (words[0] !== "config" && (words.includes("check") || words.includes("init"))) ||
+    process.argv.some((word) => word.startsWith("--engine"))
   const name = asksEngine ? "check" : "commands"
   // The build writes it beside this file. The sources have none.
   const script = join(import.meta.dirname, `${name}.cjs`)

@@ -1,0 +1,44 @@
+/** The commands that take `--engine`, against a real etcd. `trial:restart` restarts whole clusters under a writer. */
+import { requireEngine, startEtcdCluster } from "@coterie/tools-engines"
+import { assert, it } from "@effect/vitest"
+import { Effect } from "effect"
+
+import { run } from "./AgentProcess.ts"
+
+const hosts = ["127.0.58.11", "127.0.58.11", "127.0.58.12"]
+
+it.live.skipIf(!requireEngine("etcd", "commands without agents").available)(
+  "a restart refuses a host with a majority, and one that fails prints how to go on and how to move the leader back",
+  () =>
+    Effect.gen(function* () {
+      const { nodes } = yield* startEtcdCluster({ placements: hosts.map((host) => ({ host })) })
+      const [first, second, third] = nodes
+      const coterie = (...words: ReadonlyArray<string>) =>
+        Effect.map(
+          Effect.promise(() => run(words)),
+          ({ code, stderr, stdout }) => `${code} ${stdout}${stderr}`
+        )
+      const engine = ["--engine", first.url]
+      assert.match(yield* coterie("ok-to-stop", third.id, "--wait=1m", ...engine), /^0 ok to stop/)
+      assert.match(yield* coterie("ok-to-stop", first.id, second.id, ...engine), /^4 not ok to stop/)
+      assert.match(yield* coterie("ok-to-stop", first.id, "--username", "root"), /^2 .*require --engine/)
+      assert.match(
+        yield* coterie("restart", ...engine, "--", "true", "{host}"),
+        /^5 .*no majority would remain/
+      )
+
+      assert.match(
+        yield* coterie("leader", "default", "--transfer", third.id, ...engine),
+        /^0 |already leads/
+      )
+      const failed = yield* coterie("restart", third.id, ...engine, "--", "false", "{node}")
+      assert.match(failed, /^1 .*now leads group default.*which may be down/s)
+      assert.match(
+        failed,
+        new RegExp(`coterie restart --engine \\S+ --by node ${third.id} -- false '\\{node\\}'`)
+      )
+      const [, handBack = ""] = /coterie (leader .*)/.exec(failed) ?? []
+      assert.match(yield* coterie(...handBack.split(" ")), new RegExp(`^0 .*leader +${third.id}`, "s"))
+    }),
+  120_000
+)
