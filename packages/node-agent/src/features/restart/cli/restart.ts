@@ -6,7 +6,7 @@ import { type Duration, Effect, Option, References, Schema, Stdio } from "effect
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
-import { fewOf } from "../../../core/listed.ts"
+import { fewOf, listed } from "../../../core/listed.ts"
 import type { Feature } from "../../../Feature.ts"
 import { type EngineFlags, wantsEngine } from "../../setup/commands.ts"
 import { commandsFor, type Scope, scopeOf } from "../core/commandsFor.ts"
@@ -128,5 +128,5 @@ const prepare = Effect.fnUntraced(function* (wanted: Wanted, template: ReadonlyA
 
 const restartAll = <R>(run: Run<R>) =>
   Effect.flatMap(takeSteps(run), (nodes) =>
-    printReport(Restarted, { schema: "restarted/v1", nodes }, () => [printable(`restarted ${fewOf(nodes)}`)])
+    printReport(Restarted, { schema: "restarted/v1", nodes }, () => [printable(`restarted ${listed(nodes)}`)])
   )

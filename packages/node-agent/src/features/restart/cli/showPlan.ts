@@ -59,12 +59,14 @@ const checkHandOvers = Effect.fnUntraced(function* <R>({ order, site, view }: Ru
   }))
 })
 
-/** Fails with all blockers that waiting cannot mend. Otherwise it names what the operator has accepted. */
+/** Fails with all blockers that waiting cannot mend. Otherwise it says what clients will notice, and what was not checked. */
 export const checkPlan = Effect.fnUntraced(function* <R>(run: Run<R>) {
   const step = nextStep(run.order, run.view)
   const rights = (yield* checkHandOvers(run)).filter(({ isLasting }) => isLasting).map(({ detail }) => detail)
   const reasons = new Set([...(step._tag === "Refuse" ? step.reasons : []), ...rights])
   if (reasons.size > 0) return yield* refused([...reasons])
+  for (const text of new Set(planTurns(run.order, run.view).flatMap(({ notes }) => notes)))
+    yield* note(printable(`note: ${text}`))
   for (const { isLimit, needs, what } of run.view.reading.unchecked)
     if (isLimit !== true) yield* note(printable(`not checked: ${what}; that needs ${needs}`))
 })

@@ -4,7 +4,7 @@ import { Cause, Duration, Effect, Exit, Result } from "effect"
 import { afterChange, CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
-import { fewOf } from "../../../core/listed.ts"
+import { fewOf, listed } from "../../../core/listed.ts"
 import { shellLine } from "../../../core/shellLine.ts"
 import { titleOf } from "../../../runtime/engines/core/leadership.ts"
 import type { Move } from "../../../runtime/engines/HandOver.ts"
@@ -44,7 +44,7 @@ export const takeSteps = <R>(run: Run<R>) => {
     const where =
       at === undefined ? "not all leaders are back where they were; " : stoppedAt(at, run.progress)
     return [
-      ...(done.length === 0 ? [] : [`restarted ${fewOf(done)}`]),
+      ...(done.length === 0 ? [] : [`restarted ${listed(done)}`]),
       where + run.site.howToGoOn(run.order, run.view)
     ].join("\n")
   }
