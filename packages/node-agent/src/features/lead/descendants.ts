@@ -6,6 +6,7 @@
  * command's process group is found.
  */
 import { readdirSync, readFileSync, readlinkSync } from "node:fs"
+import { performance } from "node:perf_hooks"
 import { setTimeout } from "node:timers/promises"
 
 /** The environment variable that marks the descendants of one run of the command. */
@@ -13,6 +14,7 @@ export const markVariable = "COTERIE_LEAD_RUN"
 
 /** A command and its descendants. */
 export interface Descendants {
+  /** Call it until they are. A daemon that has missed the last signals, because it was just starting, gets them now. */
   readonly areGone: () => boolean
   /** Sends the signals to each of them once. */
   readonly signal: (...signals: ReadonlyArray<NodeJS.Signals>) => void
@@ -23,14 +25,20 @@ export interface Descendants {
 /** How long a process may take to end after SIGKILL, for example to free its memory. */
 const killMillisMax = 10_000
 const killPollMillis = 10
+/** How long an orphan whose environment cannot be read may still turn out to be a descendant. No process shows one during `exec` or `exit`. */
+const doubtMillis = 250
 
 /** The descendants of the process `command`, if its id is known, and the orphans with this mark. */
 export const descendantsOf = (command: number | undefined, mark: string): Descendants => {
   let sessions = new Set(command === undefined ? [] : [command])
+  let last = { signals: [] as ReadonlyArray<NodeJS.Signals>, groups: new Set<number>() }
+  let emptySinceMillis: number | undefined
 
-  const find = (): ReadonlyArray<Pick<ProcessEntry, "pid" | "group" | "name">> => {
+  const find = () => {
     const all = readProcesses()
-    const found = inSessions(all, [...sessions, ...markedSessions(all, mark)])
+    const orphans = readOrphans(all)
+    const daemons = orphans.filter(({ environ }) => environ.includes(`${markVariable}=${mark}\0`))
+    const found = inSessions(all, [...sessions, ...daemons.map(({ session }) => session)])
     // `/proc` may be missing, or hide the processes of other users.
     const isHidden =
       command !== undefined &&
@@ -39,33 +47,52 @@ export const descendantsOf = (command: number | undefined, mark: string): Descen
       send(-command, 0) !== "ESRCH"
     // Empty sessions are forgotten, because their ids may be used again.
     sessions = new Set(found.map(({ session }) => session))
-    const living = found.filter(({ isAlive }) => isAlive)
-    if (!isHidden) return living
-    sessions.add(command)
-    return [...living, { pid: -command, group: command, name: "the command's group" }]
+    const living: Array<Member> = found.filter(({ isAlive }) => isAlive)
+    if (isHidden) {
+      sessions.add(command)
+      living.push({ pid: -command, group: command, name: "the command's group" })
+    }
+    const nowMillis = performance.now()
+    emptySinceMillis = living.length === 0 ? (emptySinceMillis ?? nowMillis) : undefined
+    const waitMillis = orphans.some(({ environ }) => environ === "") ? doubtMillis : 0
+    return { daemons, living, areGone: nowMillis >= (emptySinceMillis ?? Infinity) + waitMillis }
   }
 
   /** By groups, so that a child that is forked at this moment gets the signal too. */
-  const signal = (...signals: ReadonlyArray<NodeJS.Signals>) => {
-    const living = find()
-    for (const group of new Set(living.map(({ group }) => group)))
-      for (const name of signals) send(-group, name)
-    return living
-  }
-
-  const kill = async () => {
-    for (let waitedMillis = 0; ; waitedMillis += killPollMillis) {
-      const living = signal("SIGKILL")
-      if (living.length === 0) return undefined
-      const refused = living.filter(({ pid }) => send(pid, 0) === "EPERM")
-      if (refused.length > 0)
-        return `the command still runs, because this process may not signal ${list(refused)}. End it yourself, and run coterie as the command's user or with the capability KILL`
-      if (waitedMillis >= killMillisMax)
-        return `the command still runs, because SIGKILL has not ended ${list(living)}`
-      await setTimeout(killPollMillis)
+  const sendOnce = (members: ReadonlyArray<Member>) => {
+    for (const { group } of members) {
+      if (!last.groups.has(group)) for (const name of last.signals) send(-group, name)
+      last.groups.add(group)
     }
   }
-  return { areGone: () => find().length === 0, signal, kill }
+
+  const signal = (...signals: ReadonlyArray<NodeJS.Signals>) => {
+    const found = find()
+    last = { signals, groups: new Set() }
+    sendOnce(found.living)
+    return found
+  }
+
+  const areGone = () => {
+    const found = find()
+    sendOnce(found.daemons)
+    return found.areGone
+  }
+
+  return { areGone, signal, kill: () => killAll(() => signal("SIGKILL")) }
+}
+
+const killAll = async (kill: () => { readonly areGone: boolean; readonly living: ReadonlyArray<Member> }) => {
+  for (let waitedMillis = 0; ; waitedMillis += killPollMillis) {
+    const { areGone, living } = kill()
+    if (areGone) return undefined
+    const refused = living.filter(({ pid }) => send(pid, 0) === "EPERM")
+    if (refused.length > 0)
+      return `the command still runs, because this process may not signal ${list(refused)}. End it yourself, and run coterie as the command's user or with the capability KILL`
+    if (waitedMillis >= killMillisMax && living.length > 0)
+      return `the command still runs, because SIGKILL has not ended ${list(living)}`
+    await setTimeout(killPollMillis)
+  }
 }
 
 /** Sends a signal as `kill` does, and returns the code of its error, if any. */
@@ -78,14 +105,17 @@ export const send = (pid: number, signal: NodeJS.Signals | 0): string | undefine
   }
 }
 
-const list = (entries: ReadonlyArray<Pick<ProcessEntry, "pid" | "name">>): string =>
+const list = (entries: ReadonlyArray<Member>): string =>
   entries.map(({ name, pid }) => `process ${Math.abs(pid)} (${name})`).join(", ")
 
-interface ProcessEntry {
+interface Member {
   readonly pid: number
   readonly name: string
-  readonly parent: number
   readonly group: number
+}
+
+interface ProcessEntry extends Member {
+  readonly parent: number
   readonly session: number
   /** False for a zombie, which only waits for its parent. */
   readonly isAlive: boolean
@@ -106,8 +136,8 @@ const inSessions = (
     : inSessions(all, [...known, ...further.map(({ session }) => session)])
 }
 
-/** The sessions of daemons: their parent has ended, and process 1 or another of our ancestors has adopted them. */
-const markedSessions = (all: ReadonlyArray<ProcessEntry>, mark: string): ReadonlyArray<number> => {
+/** The processes that may be daemons of the command, with their environments: process 1 or another of our ancestors has adopted them. */
+const readOrphans = (all: ReadonlyArray<ProcessEntry>) => {
   const byPid = new Map(all.map((entry) => [entry.pid, entry]))
   const lineage: Array<ProcessEntry> = []
   for (
@@ -116,15 +146,20 @@ const markedSessions = (all: ReadonlyArray<ProcessEntry>, mark: string): Readonl
     entry = byPid.get(entry.parent)
   )
     lineage.push(entry)
-  const isOrphan = ({ parent, session, startedAt }: ProcessEntry) =>
+  const isOrphan = ({ isAlive, parent, session, startedAt }: ProcessEntry) =>
+    isAlive &&
     startedAt >= (lineage[0]?.startedAt ?? Infinity) &&
     (parent === 1 || lineage.some(({ pid }) => pid === parent)) &&
     lineage.every((own) => own.session !== session)
   return all
-    .filter(
-      (entry) => isOrphan(entry) && readProc(`${entry.pid}/environ`).includes(`${markVariable}=${mark}\0`)
-    )
-    .map(({ session }) => session)
+    .filter(isOrphan)
+    .map(({ group, name, pid, session }) => ({
+      group,
+      name,
+      pid,
+      session,
+      environ: readProc(`${pid}/environ`)
+    }))
 }
 
 /** All processes that `/proc` shows; none if it is missing or belongs to another namespace. */
