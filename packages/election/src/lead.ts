@@ -3,7 +3,8 @@
  *
  * Options name the place where the processes meet, and nothing else is to be assembled; the election is the same as that of the layers.
  */
-import { Cause, Data, Duration, Effect, Exit, Fiber, Layer, Schema } from "effect"
+import { OptionInvalid } from "@coterie/membership/options"
+import { Cause, Data, Duration, Effect, Exit, Fiber, Layer, Predicate, Schema } from "effect"
 
 import { Election } from "./Election.ts"
 import { makeScheduledJobs } from "./jobs/scheduledJobs.ts"
@@ -78,6 +79,7 @@ interface Program<A> {
 const run = async <A>(options: LeadOptions, program: Program<A>): Promise<A | undefined> => {
   const { handOver, name } = await Effect.runPromise(checkLeadOptions(options))
   checkLogger("lead", options.logger)
+  checkSignal(options.signal)
   const grace = Duration.times(handOver, 2)
   const stop =
     options.signal === undefined
@@ -105,6 +107,11 @@ const run = async <A>(options: LeadOptions, program: Program<A>): Promise<A | un
   } finally {
     stop.ended()
   }
+}
+
+const checkSignal = (signal: unknown): void => {
+  if (signal !== undefined && !Predicate.hasProperty(signal, "addEventListener"))
+    throw new OptionInvalid({ of: "lead", option: "signal", detail: "signal must be an AbortSignal" })
 }
 
 const untilAborted = (signal: AbortSignal): Effect.Effect<void> =>

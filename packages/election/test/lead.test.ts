@@ -189,6 +189,8 @@ describe("lead", () => {
       { store: "sqlite:app.db", logger: () => {} },
       "lead: logger must be an object with the methods info, warn and error"
     ],
+    [{ store: "sqlite:app.db", signal: new AbortController() }, "lead: signal must be an AbortSignal"],
+    [{ store: "sqlite:app.db", signal: null }, "lead: signal must be an AbortSignal"],
     [{ peers: { a: undefined } }, /^lead: peers.a must be/],
     [
       {},
