@@ -268,6 +268,20 @@ describe("coterie lead", () => {
     assert.strictEqual(await lead(await unreachable(), "echo ran", "--name=backup", "--period=1s").code, 3)
   })
 
+  it.concurrent("--period frees the lease of a crashed run, also if that takes longer than a period", async () => {
+    const store = newStore()
+    const job = (script: string, period: string) => lead(store, script, "--name=poll", "--lease=3s", period)
+    const crashed = job(stubborn, "--period=1h")
+    await crashed.prints(runs)
+    crashed.child.kill("SIGKILL")
+    await crashed.code
+    const next = job("echo ran", "--period=1s")
+    assert.strictEqual(await next.code, 6)
+    using database = new DatabaseSync(store.slice("sqlite:".length))
+    const lease = database.prepare("SELECT holder FROM coterie_lease WHERE name = 'poll'").get()
+    assert.isNull(lease?.["holder"], next.output())
+  })
+
   it.concurrent.each(["SIGKILL", "SIGSTOP"] as const)(
     "after %s, the group is gone before the next command starts",
     async (signal) => {

@@ -3,7 +3,7 @@ import { Election } from "@coterie/election"
 import { electionAt } from "@coterie/election/lead/electionAt"
 import { refuseShards } from "@coterie/election/lead/holderAddress"
 import { OptionInvalid } from "@coterie/membership/options"
-import { Console, Deferred, Effect, Option, References, Schema, Stream } from "effect"
+import { Console, Deferred, type Duration, Effect, Option, References, Schema, Stream } from "effect"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { Timeout } from "../../cli/options.ts"
@@ -44,7 +44,7 @@ export const runLead = Effect.fnUntraced(function* (flags: LeadFlags) {
         election,
         Option.getOrElse(listen, () => sidecarAddress)
       )
-    const once = yield* onceOf(flags, settings.name, holder?.held)
+    const once = yield* onceOf(flags, settings, holder?.held)
     // cron mails whatever a job prints.
     if (isTerminal || once === undefined) yield* Effect.forkScoped(sayWhoLeads(election))
     const work =
@@ -79,10 +79,10 @@ interface Once {
 /** Undefined unless a flag says that the command runs at most once. */
 const onceOf = Effect.fnUntraced(function* (
   { period }: LeadFlags,
-  name: string,
+  { lease, name }: { readonly lease: Duration.Duration; readonly name: string },
   held: Effect.Effect<void> | undefined
 ) {
-  const scheduled = Option.isSome(period) ? yield* scheduledRun(name, period.value) : undefined
+  const scheduled = Option.isSome(period) ? yield* scheduledRun(name, period.value, lease) : undefined
   const giveUp = [
     ...(scheduled === undefined ? [] : [scheduled.giveUp]),
     ...(held === undefined

@@ -5,9 +5,15 @@ import { Clock, Duration, Effect, Schedule } from "effect"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 
+const pollMillis = 500
+
 /** Joins the job that has the election's name. */
-export const scheduledRun = Effect.fnUntraced(function* (name: string, period: Duration.Duration) {
-  const { quorum } = yield* Election
+export const scheduledRun = Effect.fnUntraced(function* (
+  name: string,
+  period: Duration.Duration,
+  lease: Duration.Duration
+) {
+  const { explainWait = Effect.undefined, quorum } = yield* Election
   const record = yield* openJobRecord(name)
   if (record === undefined)
     return yield* new CliFailure({ code: exitCode.usage, detail: "--period needs a store that keeps notes" })
@@ -15,17 +21,24 @@ export const scheduledRun = Effect.fnUntraced(function* (name: string, period: D
   // On a busy machine, loading this program and opening the store take seconds.
   const tick = { ...made, atMillis: made.atMillis - Math.round(1000 * process.uptime()) }
 
-  /** Ends with 0 once another process has recorded the tick, and fails when the period is over. */
+  /**
+   * Ends with 0 once another process has recorded the tick, and fails when the period is over. A lease that is expiring is waited for even
+   * then: each process counts that time anew, so with a short period no later run would ever get the lease.
+   */
   const giveUp = Effect.gen(function* () {
+    let heldMillis = 0
     while (!(yield* record.isDone(tick))) {
-      if ((yield* Clock.currentTimeMillis) - tick.atMillis >= tick.periodMillis) {
-        const [code, reason] = (yield* quorum).present
+      const { present } = yield* quorum
+      heldMillis = present && (yield* explainWait) === undefined ? heldMillis + pollMillis : 0
+      const mayExpire = present && heldMillis <= Duration.toMillis(lease) + pollMillis
+      if (!mayExpire && (yield* Clock.currentTimeMillis) - tick.atMillis >= tick.periodMillis) {
+        const [code, reason] = present
           ? [exitCode.underWay, "this process could not record its tick"]
           : [exitCode.unreachable, "the store did not answer"]
         const detail = `${reason} within ${Duration.format(period)}, so the command was not run here`
         return yield* new CliFailure({ code, detail })
       }
-      yield* Effect.sleep("500 millis")
+      yield* Effect.sleep(pollMillis)
     }
     return exitCode.ok
   })
