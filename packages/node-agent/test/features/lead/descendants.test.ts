@@ -2,7 +2,7 @@ import { spawn } from "node:child_process"
 import { randomUUID } from "node:crypto"
 import { once } from "node:events"
 
-import { describe, expect, it, onTestFinished } from "vitest"
+import { assert, describe, expect, it, onTestFinished } from "vitest"
 
 import { descendantsOf, markVariable, send } from "../../../src/features/lead/descendants.ts"
 
@@ -15,14 +15,16 @@ const start = async (line: string) => {
     env,
     stdio: ["ignore", "pipe", "ignore", "pipe"]
   })
+  const [, output, , input] = child.stdio
+  assert(output && input)
   const [exited, closed] = [once(child, "exit"), once(child, "close")]
-  const pid = Number(await once(child.stdout!, "data"))
+  const pid = Number(await once(output, "data"))
   const descendants = descendantsOf(child.pid, mark)
   onTestFinished(async () => {
-    if (child.stdout!.readable) send(pid, "SIGKILL")
+    if (output.readable) send(pid, "SIGKILL")
     await descendants.kill()
   })
-  return { closed, descendants, exited, goOn: () => child.stdio[3]!.destroy() }
+  return { closed, descendants, exited, goOn: () => input.destroy() }
 }
 
 describe.runIf(process.platform === "linux")("a daemon that is just starting", () => {
