@@ -108,7 +108,7 @@ export const isolationOf = (
   look: NatsLook,
   members: ReadonlyArray<EngineMember>,
   meta: Asset | undefined
-): Isolation | undefined => withoutLeader(look, members) ?? outnumbered(look, meta)
+): Isolation | undefined => withoutLeader(look, members) ?? outnumbered(look, meta) ?? unheard(look, members)
 
 const reported = ({ system }: NatsLook): ReadonlyArray<string> =>
   (system?.jetStream ?? []).map(({ server }) => server.name)
@@ -136,4 +136,12 @@ const outnumbered = (look: NatsLook, meta: Asset | undefined): Isolation | undef
   return meta === undefined || far.length <= near.length || isInTouch
     ? undefined
     : { near, far, areOpen: true }
+}
+
+/** Just after a cut, a former leader still counts its followers as active, but the roll call already goes unanswered. */
+const unheard = (look: NatsLook, members: ReadonlyArray<EngineMember>): Isolation | undefined => {
+  const gap = missingRoutes(look).find(({ members: [worst] }) => worst === look.entry?.server_name)
+  return gap?.areOpen === true && 2 * gap.others.length > members.length
+    ? { near: gap.members.slice(0, 1), far: gap.others, areOpen: true }
+    : undefined
 }

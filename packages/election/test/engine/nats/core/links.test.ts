@@ -64,6 +64,14 @@ it("blames the network, not the routes' settings, while routes are open and carr
   assert.match(`${finding?.summary}; ${finding?.remedy}`, /^n3 does not reach n1 and n2, .* congestion/)
 })
 
+it("judges no group by a server that hears nobody, although it still counts the others as active", () => {
+  const survey = surveyOf(() => undefined)
+  const own = present(survey.entry).server_id
+  const others = survey.contacts.map(({ info }) => present(info).server_id).filter((id) => id !== own)
+  const heardBy = new Map([[own, new Set([own])], ...others.map((id) => [id, new Set(others)] as const)])
+  assert.include(levelsOf({ ...survey, heardBy }).join(), "nats.isolated view")
+})
+
 it.each([
   ["they name every voter", 3, "n2"],
   ["they do not, as older servers", 5, undefined]
