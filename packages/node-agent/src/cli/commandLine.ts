@@ -68,9 +68,9 @@ type Runnable = Command.Command<string, never, object, unknown, StopSignal>
 
 /** A command that belongs to no task stays outside the groups. */
 const grouped = (commands: ReadonlyArray<Runnable>, byTask: CommandsByTask) => {
-  const listed = Object.values(byTask).flat()
+  const listed = new Set(Object.values(byTask).flat())
   return [
-    ...commands.filter(({ name }) => !listed.includes(name)),
+    ...commands.filter(({ name }) => !listed.has(name)),
     ...Object.entries(byTask).map(([group, names]) => ({
       group,
       commands: names.flatMap((name) => commands.filter((command) => command.name === name))

@@ -6,16 +6,17 @@ import { CliConfig, CliOutput, type HelpDoc } from "effect/cli"
 import { builtIns } from "../../src/cli/options.ts"
 import { coterie } from "../../src/main.ts"
 import { runCommand } from "../cli/localityFleet.ts"
-import { expectGeneratedPart, plain, table } from "./generatedPart.ts"
+import { plain, referencePage, table, withGeneratedPart } from "./generatedPart.ts"
+
+const page = referencePage("commands.md")
 
 const helpOf = async (path: ReadonlyArray<string>): Promise<HelpDoc.HelpDoc> => {
   const shown: Array<HelpDoc.HelpDoc> = []
-  const formatHelpDoc = (doc: HelpDoc.HelpDoc) => String(shown.push(doc))
+  const presenter = CliOutput.layerPresenter({
+    present: (event) => Effect.sync(() => void (event._tag === "Help" && shown.push(event.helpDoc)))
+  })
   await Effect.runPromise(
-    Effect.provideService(runCommand([...path, "--help"]), CliOutput.Formatter, {
-      ...CliOutput.defaultFormatter(),
-      formatHelpDoc
-    }).pipe(Effect.provide(CliConfig.layer({ builtIns })))
+    Effect.provide(runCommand([...path, "--help"]), [presenter, CliConfig.layer({ builtIns })])
   )
   return shown[0]
 }
@@ -60,9 +61,10 @@ it("the page of commands says what --help says", async () => {
   const tasks = subcommands.map(async ({ commands, group }) =>
     [`## ${group}`].concat(await sectionsOf([], commands))
   )
-  await expectGeneratedPart("commands.md", [
+  const paragraphs = [
     "## Flags of every command",
     table(["flag", "meaning"], globalFlags.map(flagRow)),
     ...(await Promise.all(tasks)).flat()
-  ])
+  ]
+  await expect(withGeneratedPart(page, paragraphs)).toMatchFileSnapshot(page)
 })

@@ -1,9 +1,11 @@
 /** The tables of docs/reference/configuration.md come from the schema. */
-import { it } from "@effect/vitest"
+import { expect, it } from "@effect/vitest"
 import { Effect, Schema, SchemaAST } from "effect"
 
 import { AgentConfig, configFrom } from "../../src/AgentConfig.ts"
-import { expectGeneratedPart, table } from "./generatedPart.ts"
+import { referencePage, table, withGeneratedPart } from "./generatedPart.ts"
+
+const page = referencePage("configuration.md")
 
 interface Option {
   readonly path: string
@@ -117,5 +119,5 @@ it("the page of options says what the schema says", async () => {
     const head = ["key", ...(isByCase ? [`for \`${tag}\``] : []), "default", "meaning"]
     return `## ${section}\n\n${table(head, rows)}`
   })
-  await expectGeneratedPart("configuration.md", tables)
+  await expect(withGeneratedPart(page, tables)).toMatchFileSnapshot(page)
 })

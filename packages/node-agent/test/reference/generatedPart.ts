@@ -2,20 +2,15 @@
 import { readFileSync } from "node:fs"
 import { fileURLToPath } from "node:url"
 
-import { expect } from "vitest"
-
 const marker = "<!-- The rest of this page is generated: npm run docs -->\n"
 
-const pathOf = (page: string) => fileURLToPath(new URL(`../../../../docs/reference/${page}`, import.meta.url))
+/** The path of a page. */
+export const referencePage = (name: string): string =>
+  fileURLToPath(new URL(`../../../../docs/reference/${name}`, import.meta.url))
 
-/** The text of a page as it is now. */
-export const readPage = (page: string): string => readFileSync(pathOf(page), "utf8")
-
-/** Expects these paragraphs below the page's marker. What stands above it is written by hand. */
-export const expectGeneratedPart = (page: string, paragraphs: ReadonlyArray<string>): Promise<void> => {
-  const [written = ""] = readPage(page).split(marker)
-  return expect(`${written}${marker}\n${paragraphs.join("\n\n")}\n`).toMatchFileSnapshot(pathOf(page))
-}
+/** A page with these paragraphs below its marker. What stands above the marker is written by hand. */
+export const withGeneratedPart = (page: string, paragraphs: ReadonlyArray<string>): string =>
+  `${readFileSync(page, "utf8").split(marker)[0]}${marker}\n${paragraphs.join("\n\n")}\n`
 
 /** A Markdown table with aligned columns, as the formatter leaves it. */
 export const table = (head: ReadonlyArray<string>, rows: ReadonlyArray<ReadonlyArray<string>>): string => {

@@ -8,7 +8,9 @@ import { join } from "node:path"
 
 import { expect, it } from "@effect/vitest"
 
-import { expectGeneratedPart, plain, readPage, table } from "./generatedPart.ts"
+import { plain, referencePage, table, withGeneratedPart } from "./generatedPart.ts"
+
+const page = referencePage("metrics.md")
 
 const packages = join(import.meta.dirname, "../../..")
 const sources = globSync("*/src/**/*.ts", { cwd: packages }).map((path) =>
@@ -35,34 +37,32 @@ const sections = Object.entries({
   "The agent": /^/
 })
 
-const page = readPage("metrics.md")
-const labelsOf = (name: string) => new RegExp(`^\\| \`${name}(\\{[\\w,]+\\})\``, "m").exec(page)?.[1] ?? ""
+const text = readFileSync(page, "utf8")
+const labelsOf = (name: string) => new RegExp(`^\\| \`${name}(\\{[\\w,]+\\})\``, "m").exec(text)?.[1] ?? ""
 
 it("every metric with a fixed name has a description", () => {
-  const described = metrics.map(({ name }) => name)
+  const described = new Set(metrics.map(({ name }) => name))
   const declared = matches(/\b(?:counter|gauge|histogram)\(\s*"(\w+)"/g).map(([, name]) => name)
-  expect(declared.filter((name) => !described.includes(name))).toEqual([])
+  expect(declared.filter((name) => !described.has(name))).toEqual([])
 })
 
 it("the page of metrics names every loop", () => {
   const loops = matches(/makeLoopMetrics(?:<.*>)?\("(\w+)"\)/g).map(([, name]) => name)
-  expect(loops.filter((name) => !page.includes(`\`${name}\``))).toEqual([])
+  expect(loops.filter((name) => !text.includes(`\`${name}\``))).toEqual([])
 })
 
-it("the page of metrics says what the sources say", () => {
+it("the page of metrics says what the sources say", async () => {
   const bySection = Map.groupBy(metrics, ({ name }) => sections.find(([, prefix]) => prefix.test(name))?.[0])
-  return expectGeneratedPart(
-    "metrics.md",
-    sections.flatMap(([title]) => [
-      `## ${title}`,
-      table(
-        ["metric", "type", "meaning"],
-        (bySection.get(title) ?? []).map(({ description, name, type }) => [
-          `\`${name}${labelsOf(name)}\``,
-          type,
-          plain(description.replace(/\.$/, ""))
-        ])
-      )
-    ])
-  )
+  const paragraphs = sections.flatMap(([title]) => [
+    `## ${title}`,
+    table(
+      ["metric", "type", "meaning"],
+      (bySection.get(title) ?? []).map(({ description, name, type }) => [
+        `\`${name}${labelsOf(name)}\``,
+        type,
+        plain(description.replace(/\.$/, ""))
+      ])
+    )
+  ])
+  await expect(withGeneratedPart(page, paragraphs)).toMatchFileSnapshot(page)
 })

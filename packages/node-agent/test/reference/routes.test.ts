@@ -1,10 +1,12 @@
 /** The routes of docs/reference/routes.md come from the OpenAPI document. */
-import { it } from "@effect/vitest"
+import { expect, it } from "@effect/vitest"
 import { OpenApi } from "effect/http-api"
 
 import { neededRole } from "../../src/api/guard/core/access.ts"
 import { AgentApi } from "../../src/index.ts"
-import { expectGeneratedPart, plain, table } from "./generatedPart.ts"
+import { plain, referencePage, table, withGeneratedPart } from "./generatedPart.ts"
+
+const page = referencePage("routes.md")
 
 interface BodySchema {
   readonly $ref?: string
@@ -37,8 +39,8 @@ const operations = Object.entries(paths).flatMap(([route, item]) =>
   })
 )
 
-it("the page of routes says what /openapi.json says", () =>
-  expectGeneratedPart("routes.md", [
+it("the page of routes says what /openapi.json says", async () => {
+  const paragraphs = [
     "## All routes",
     ...tags.flatMap(({ description = "", name }) => [
       `### ${name}`,
@@ -48,4 +50,6 @@ it("the page of routes says what /openapi.json says", () =>
         operations.filter(({ tag }) => tag === name).map(({ row }) => row)
       )
     ])
-  ]))
+  ]
+  await expect(withGeneratedPart(page, paragraphs)).toMatchFileSnapshot(page)
+})
