@@ -1,138 +1,126 @@
-/** A cluster of one engine with an agent beside each node, and a service manager that restarts both. */
+/** A cluster of one engine, perhaps with an agent beside each node, and a service manager that restarts both. */
 import { execFileSync } from "node:child_process"
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
+import { tmpdir } from "node:os"
 import { join } from "node:path"
 
-import {
-  type EngineNode,
-  EngineProcess,
-  freePorts,
-  listens,
-  pollUntil,
-  startChangingCluster,
-  startRedisCluster,
-  startValkeyCluster
-} from "@coterie/tools-engines"
-import { Effect } from "effect"
+import { type EngineNode, engines, freePorts, listens, locate } from "@coterie/tools-engines"
+import { Effect, Schedule } from "effect"
 
-/** The engines of the trial. */
-export const engines = ["rqlite", "etcd", "nats", "valkey", "redis"] as const
-/** An engine of the trial. */
-export type Engine = (typeof engines)[number]
+import { makeSpawner, until } from "./commandLine.ts"
+import type { Cluster, Kind, Scenario } from "./scenarios.ts"
 
 /** How long a node is down. */
-const downTime = "2 seconds"
+const downTime = "1 second"
 /** A slow node opens its port, and then does nothing for this long. */
-const slowTime = "8 seconds"
+const slowTime = "5 seconds"
 
-/** Waits for a condition, for five minutes at most. */
-export const until = (what: string, holds: () => Promise<boolean> | boolean): Effect.Effect<void> =>
-  Effect.promise((signal) =>
-    pollUntil(async () => ((await holds()) ? undefined : what), {
-      timeoutMillis: 300_000,
-      intervalMillis: 20,
-      signal
-    })
-  )
-
-const startEngine = Effect.fnUntraced(function* (engine: Engine) {
-  if (engine !== "valkey" && engine !== "redis") {
-    const { directory, nodes } = yield* startChangingCluster(engine)
-    return { kind: engine, directory, nodes: [...nodes.values()] }
-  }
-  const start = engine === "valkey" ? startValkeyCluster : startRedisCluster
-  const { directory, primaries, replicas } = yield* start({
-    replicasPerPrimary: 1,
-    nodeTimeout: "15 seconds"
-  })
-  return { kind: "valkey" as const, directory, nodes: [...primaries, ...replicas] }
+/** Starts the nodes through a link, and then points it at the engine's program, as installing a package does. */
+const startCluster = Effect.fnUntraced(function* ({ engine, start, upgradesFrom }: Scenario) {
+  const [now, before] = [locate(engine), upgradesFrom === undefined ? locate(engine) : upgradesFrom()]
+  if (now === undefined || before === undefined)
+    return yield* Effect.die(`${engine} is missing; run npm run engines:install`)
+  const folder = mkdtempSync(join(tmpdir(), "coterie-installed-"))
+  yield* Effect.addFinalizer(() => Effect.sync(() => rmSync(folder, { recursive: true })))
+  const link = join(folder, engines[engine].binary)
+  symlinkSync(before, link)
+  const cluster = yield* start(link)
+  rmSync(link)
+  symlinkSync(now, link)
+  return cluster
 })
 
 const makeRestarter = Effect.map(Effect.scope, (scope) => {
-  let paused: EngineNode | undefined
+  const paused = new Set<EngineNode>()
+  const restartOne = Effect.fnUntraced(function* (node: EngineNode, isSlow: boolean) {
+    yield* Effect.andThen(node.stop, Effect.sleep(downTime))
+    yield* Effect.forkIn(Effect.ignore(node.restart), scope)
+    const { hostname, port } = new URL(node.url)
+    yield* until(`the port of ${node.id}`, async () => (await listens(Number(port), hostname)) === undefined)
+    if (!isSlow) return
+    yield* node.pause
+    paused.add(node)
+    const resume = Effect.suspend(() => (paused.delete(node), node.resume))
+    yield* Effect.forkIn(Effect.delay(resume, slowTime), scope)
+  })
   return {
-    paused: () => paused,
-    /** Returns when the node's port is open again. */
-    restart: Effect.fnUntraced(function* (node: EngineNode, isSlow: boolean) {
-      yield* Effect.andThen(node.stop, Effect.sleep(downTime))
-      yield* Effect.forkIn(Effect.ignore(node.restart), scope)
-      const { hostname, port } = new URL(node.url)
-      yield* until(
-        `the port of ${node.id}`,
-        async () => (await listens(Number(port), hostname)) === undefined
-      )
-      if (!isSlow) return
-      yield* node.pause
-      paused = node
-      const resume = Effect.suspend(() => ((paused = undefined), node.resume))
-      yield* Effect.forkIn(Effect.delay(resume, slowTime), scope)
-    })
+    paused: paused as ReadonlySet<EngineNode>,
+    /** Restarts these nodes at once. Returns when their ports are open again. */
+    restart: (nodes: ReadonlyArray<EngineNode>, isSlow: boolean) =>
+      Effect.forEach(nodes, (node) => restartOne(node, isSlow), { concurrency: "unbounded", discard: true })
   }
 })
 
-/** Everything ends with the scope. `program` is the bundled `coterie`; its commands ask the agent of n1. */
-export const startSite = Effect.fnUntraced(function* (program: string, engine: Engine) {
-  const { directory, kind, nodes } = yield* startEngine(engine)
-  const processes: Array<EngineProcess> = []
-  yield* Effect.addFinalizer(() => Effect.promise(() => Promise.all(processes.map((one) => one.kill()))))
-  const spawn = (id: string, words: ReadonlyArray<string>) => {
-    const logPath = join(directory, `${id}.log`)
-    const spawned = new EngineProcess({ id, command: [process.execPath, program, ...words], logPath })
-    processes.push(spawned)
-    spawned.start()
-    return spawned
-  }
-  const { endpoint, files } = yield* Effect.promise(() =>
-    writeAgentFiles(program, { directory, kind, nodes })
+/** Everything ends with the scope. `program` is the bundled `coterie`; its commands ask the agent of n1, or else the engine. */
+export const startSite = Effect.fnUntraced(function* (
+  program: string,
+  scenario: Scenario,
+  hasAgents: boolean
+) {
+  const { by = "port", flags = [], kind } = scenario
+  const cluster = yield* startCluster(scenario)
+  const { directory, entries = cluster.nodes, nodes } = cluster
+  const spawn = yield* makeSpawner(directory)
+  const coterie = (name: string, words: ReadonlyArray<string>) =>
+    spawn(name, [process.execPath, program, ...words])
+  const { endpoint, files } = hasAgents
+    ? yield* Effect.promise(() => writeAgentFiles(program, kind, cluster))
+    : { endpoint: undefined, files: [] }
+  const agents = new Map(
+    files.map(({ id, path }) => [id, coterie(`agent-${id}`, ["agent", "-c", path]).command])
   )
-  const agents = new Map(files.map(({ id, path }) => [id, spawn(`agent-${id}`, ["agent", "-c", path])]))
+  const access = hasAgents ? [`--endpoint=${endpoint}`] : engineFlags(kind, cluster)
+  const begin = (...[name = "", ...words]: ReadonlyArray<string>) =>
+    coterie("command", [name, ...access, ...words])
 
-  const begin = (...words: ReadonlyArray<string>) => {
-    const command = spawn(`command-${processes.length}`, [`--endpoint=${endpoint}`, ...words])
-    const printed = () => readFileSync(command.spec.logPath, "utf8")
-    const ended = until(`the end of coterie ${words.join(" ")}`, () => command.exit !== undefined)
-    return { command, printed, ended: Effect.map(ended, () => `${command.exit}\n${printed()}`) }
-  }
-  const untilWell = Effect.repeat(
-    Effect.delay(
-      Effect.suspend(() => begin("restart", "--dry-run", "--", "true", "{agent}").ended),
-      "1 second"
-    ),
-    { until: (said) => said.startsWith("exit code 0") }
-  )
-  yield* Effect.timeout(untilWell, "2 minutes")
-
-  const { paused, restart } = yield* makeRestarter
   const requests = join(directory, "requests")
   mkdirSync(requests)
-  const nextRequest = until("a request to restart", () => readdirSync(requests).length > 0)
+  /** Asks for a restart, and returns before the node has even stopped. Each run leaves a file of its own. */
+  const command = ["mktemp", "-p", requests, `{${by}}_XXXXXX`]
+  const dryRun = Effect.suspend(() => begin("restart", "--dry-run", ...flags, "--", ...command).ended)
+  yield* dryRun.pipe(
+    Effect.filterOrFail(
+      (said) => said.startsWith("exit code 0"),
+      (said) => said
+    ),
+    Effect.retry(Schedule.upTo(Schedule.spaced("1 second"), { duration: "1 minute" })),
+    Effect.orDie
+  )
+
+  const { paused, restart } = yield* makeRestarter
+  const turns = Map.groupBy(nodes, ({ url }) => new URL(url)[by === "host" ? "hostname" : "port"])
+  const hasRequest = () => readdirSync(requests).length > 0
+  const nextRequest = until("a request to restart", hasRequest)
   return {
+    scenario,
+    cluster,
     written: {
       engine: kind,
-      /** As behind a load balancer, the writer is not sent to the slow node. */
+      /** As behind a load balancer, the writer is not sent to a slow node. */
       get nodes() {
-        return new Map(nodes.filter((node) => node !== paused()).map((node) => [node.id, node]))
+        return new Map(entries.filter((node) => !paused.has(node)).map((node) => [node.id, node]))
       }
     },
-    nodes,
+    /** The nodes that each command stops, by the word that it gets. */
+    turns,
     begin,
-    untilWell,
     restart,
     paused,
+    hasRequest,
     nextRequest,
-    /** Asks for a restart, and returns before the node has even stopped. */
-    command: ["touch", join(requests, "{agent}")],
-    /** Waits for the next request of `command`, and restarts that node with its agent. Returns the node. */
+    command,
+    /** Waits for the next request of `command`, and restarts those nodes with their agents. Returns the turn's word. */
     serveRequest: Effect.fnUntraced(function* (isSlow: boolean) {
       yield* nextRequest
-      const [id = ""] = readdirSync(requests)
-      rmSync(join(requests, id))
-      const [node, agent] = [nodes.find((one) => one.id === id), agents.get(id)]
-      if (node === undefined || agent === undefined) return yield* Effect.die(`there is no node ${id}`)
-      yield* Effect.promise(() => agent.stop(30_000))
-      yield* restart(node, isSlow)
-      agent.start()
-      return node
+      const [file = ""] = readdirSync(requests)
+      rmSync(join(requests, file))
+      const [word = ""] = file.split("_")
+      const turn = turns.get(word) ?? (yield* Effect.die(`no node has the ${by} ${word}`))
+      const beside = turn.flatMap(({ id }) => agents.get(id) ?? [])
+      yield* Effect.promise(() => Promise.all(beside.map((agent) => agent.stop(30_000))))
+      yield* restart(turn, isSlow)
+      for (const agent of beside) agent.start()
+      return word
     })
   }
 })
@@ -140,10 +128,15 @@ export const startSite = Effect.fnUntraced(function* (program: string, engine: E
 /** What `startSite` returns. */
 export type Site = Effect.Success<ReturnType<typeof startSite>>
 
-const writeAgentFiles = async (
-  program: string,
-  { directory, kind, nodes }: Effect.Success<ReturnType<typeof startEngine>>
-) => {
+const engineFlags = (kind: Kind, { directory, nodes }: Cluster): ReadonlyArray<string> => {
+  const address = `--engine=${nodes[0]?.url}`
+  if (kind !== "nats") return [address]
+  const password = join(directory, "system-password")
+  writeFileSync(password, "sys", { mode: 0o600 })
+  return [address, "--system-username=sys", `--system-password-file=${password}`]
+}
+
+const writeAgentFiles = async (program: string, kind: Kind, { directory, nodes }: Cluster) => {
   const keys = join(directory, "keys")
   writeFileSync(keys, execFileSync(process.execPath, [program, "keyring", "generate"]), { mode: 0o600 })
   const addresses = (await freePorts(2 * nodes.length)).map((port) => `127.0.0.1:${port}`)

@@ -1,72 +1,131 @@
-/** Three rounds under a writer: plain hand-overs, `coterie restart`, and the usual script. The first node of a restart is slow to catch up. */
-import { startWriter } from "@coterie/tools-engines"
-import { Effect, Fiber } from "effect"
+/** Three rounds under a writer: `coterie restart`, the same until it is killed, and the usual script. The first turn is slow to catch up. */
+import { startWriter, version } from "@coterie/tools-engines"
+import { type Duration, Effect, Fiber, Schedule } from "effect"
 
+import { leads, runningVersion } from "./askNode.ts"
+import { until } from "./commandLine.ts"
 import type { Site } from "./Site.ts"
 
-const underWriter = Effect.fnUntraced(function* (site: Site, round: Effect.Effect<void>) {
+/** The demands that a round has broken. */
+type Broken = ReadonlyArray<string>
+
+/** Whether, within a minute, there comes a second in which every write succeeds. */
+const serves = (site: Site): Effect.Effect<boolean> =>
+  Effect.flatMap(startWriter(site.written), ({ stop }) => Effect.delay(stop, "1 second")).pipe(
+    Effect.scoped,
+    Effect.filterOrFail(({ acknowledged, failed }) => acknowledged >= 3 && failed === 0),
+    Effect.retry(Schedule.upTo(Schedule.forever, { duration: "1 minute" })),
+    Effect.isSuccess
+  )
+
+const underWriter = Effect.fnUntraced(function* (site: Site, round: Effect.Effect<Broken>) {
   const writer = yield* startWriter(site.written)
-  const startedMillis = performance.now()
-  yield* round
-  const seconds = (performance.now() - startedMillis) / 1000
+  if (!(yield* serves(site))) return yield* Effect.die("the cluster does not serve before the round")
+  const [duration, broken] = yield* Effect.timed(round)
   // A gap counts only once a write has ended it.
-  yield* Effect.andThen(site.untilWell, Effect.sleep("500 millis"))
-  return { seconds, ...(yield* writer.stop) }
+  const isServing = yield* serves(site)
+  const report = yield* writer.stop
+  return {
+    ...report,
+    duration,
+    /** Reads this round's writes back once more. */
+    lostByNow: Effect.map(writer.stop, ({ lost }) => lost),
+    broken: [
+      ...broken,
+      ...(isServing ? [] : ["the cluster does not serve"]),
+      ...(report.lost === 0 ? [] : [`${report.lost} acknowledged writes are lost`]),
+      ...(yield* site.cluster.damage ?? Effect.succeed([]))
+    ]
+  }
 }, Effect.scoped)
 
 /** What the writer saw in one round. */
 export type RoundReport = Effect.Success<ReturnType<typeof underWriter>>
 
-/** Hands each group over as an operator would, and restarts nothing. */
-export const handOvers = (site: Site) => {
-  const { engine } = site.written
-  const group = engine === "nats" ? "stream/WRITES" : "default"
-  const moves =
-    engine === "valkey"
-      ? ["0-5460", "5461-10922", "10923-16383"].map((shard, index) => [
-          "leader",
-          shard,
-          "--transfer",
-          `n${index + 4}`
-        ])
-      : ["n1", "n2", "n3"].map((to) => ["leader", group, "--transfer", to])
-  const move = (words: ReadonlyArray<string>) =>
-    Effect.suspend(() => site.begin(...words).ended).pipe(
-      Effect.delay("1 second"),
-      Effect.filterOrFail(
-        (said) => said.startsWith("exit code 0") || said.includes("already"),
-        (said) => said
-      ),
-      Effect.retry({ times: 20 }),
-      Effect.orDie
-    )
-  return underWriter(site, Effect.forEach(moves, move, { discard: true }))
-}
+const leadersOf = ({ cluster: { nodes }, scenario: { kind } }: Site): Effect.Effect<ReadonlyArray<string>> =>
+  Effect.map(
+    Effect.filter(nodes, (node) => Effect.promise(() => leads[kind](node))),
+    (leaders) => leaders.map(({ id }) => id)
+  )
 
-/** Each agent restarts with its node. Dies unless every node restarts once, none while it leads, and none while the slow one is behind. */
+/** Runs `coterie restart`, and serves its requests until it ends and no node is down. */
+const runRestart = Effect.fnUntraced(function* (site: Site, killsAfter?: Duration.Duration) {
+  const { command, ended } = site.begin(
+    "restart",
+    "--wait=1m",
+    ...(site.scenario.flags ?? []),
+    "--",
+    ...site.command
+  )
+  const killing = yield* Effect.forkChild(
+    killsAfter === undefined
+      ? Effect.void
+      : Effect.delay(
+          Effect.sync(() => command.signal("SIGKILL")),
+          killsAfter
+        )
+  )
+  const [served, broken] = [[] as Array<string>, [] as Array<string>]
+  for (;;) {
+    yield* until("a request or the end", () => site.hasRequest() || command.exit !== undefined)
+    if (!site.hasRequest()) break
+    if (site.paused.size > 0) broken.push("a turn began while the slow node was behind")
+    served.push(yield* site.serveRequest(served.length === 0))
+  }
+  yield* Fiber.interrupt(killing)
+  yield* until("the slow node", () => site.paused.size === 0)
+  const said = yield* ended
+  console.error(said)
+  return { said, served, broken }
+})
+
+/** Each agent restarts with its node. Demands that each turn runs the command once, and that the leaders end where they were. */
 export const withCoterie = (site: Site) =>
   underWriter(
     site,
     Effect.gen(function* () {
-      const { ended } = site.begin("restart", "--wait=2m", "--", ...site.command)
-      const restarted: Array<string> = []
-      const serve = Effect.gen(function* () {
-        if (site.paused() !== undefined)
-          return yield* Effect.die("a node was restarted while the slow one was behind")
-        restarted.push((yield* site.serveRequest(restarted.length === 0)).id)
-      })
-      const serving = yield* Effect.forkChild(Effect.forever(Effect.andThen(site.nextRequest, serve)))
-      const said = yield* Effect.raceFirst(ended, Fiber.join(serving))
-      console.error(said)
-      const isComplete = String(restarted.toSorted()) === String(site.nodes.map(({ id }) => id))
-      if (!said.startsWith("exit code 0") || !isComplete || said.includes("will pause"))
-        return yield* Effect.die(`restarted: ${restarted.join(", ")}; coterie restart ended with ${said}`)
+      const before = yield* leadersOf(site)
+      const { broken, said, served } = yield* runRestart(site)
+      if (!said.startsWith("exit code 0") || said.includes("will pause"))
+        return [...broken, `coterie restart ended with ${said}`]
+      const after = yield* leadersOf(site)
+      // The Sentinels choose the primary themselves.
+      const isAsBefore =
+        site.scenario.kind === "sentinel" ? after.length === 1 : String(after) === String(before)
+      const isOnceEach = String(served.toSorted()) === String([...site.turns.keys()].toSorted())
+      return [
+        ...broken,
+        ...(isOnceEach ? [] : [`the command ran for ${served.join(", ")}`]),
+        ...(isAsBefore ? [] : [`the leaders were ${before.join(", ")}, and are ${after.join(", ")}`]),
+        ...(yield* notUpgraded(site))
+      ]
     })
+  )
+
+const notUpgraded = ({ cluster, scenario }: Site): Effect.Effect<Broken> =>
+  scenario.upgradesFrom === undefined
+    ? Effect.succeed([])
+    : Effect.map(
+        Effect.promise(() => Promise.all(cluster.nodes.map(runningVersion))),
+        (all) =>
+          all.every((one) => one === version(scenario.engine)) ? [] : [`the nodes run ${all.join(", ")}`]
+      )
+
+/** Kills the command line with SIGKILL after this time. */
+export const untilKilled = (site: Site, after: Duration.Duration) =>
+  underWriter(
+    site,
+    Effect.map(runRestart(site, after), ({ broken, said }) =>
+      said.startsWith("signal SIGKILL") ? broken : [...broken, `it ended before the kill, with ${said}`]
+    )
   )
 
 /** Restart, wait for the port, next. */
 export const withScript = (site: Site) =>
   underWriter(
     site,
-    Effect.forEach(site.nodes, (node, index) => site.restart(node, index === 0), { discard: true })
+    Effect.as(
+      Effect.forEach(site.turns.values(), (nodes, index) => site.restart(nodes, index === 0)),
+      []
+    )
   )

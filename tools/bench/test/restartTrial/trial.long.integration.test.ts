@@ -2,8 +2,10 @@ import { requireEngine } from "@coterie/tools-engines"
 import { assert, describe, layer } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"
 
+import { until } from "../../src/restartTrial/commandLine.ts"
 import { withCoterie } from "../../src/restartTrial/rounds.ts"
-import { type Site, startSite, until } from "../../src/restartTrial/Site.ts"
+import { scenarios } from "../../src/restartTrial/scenarios.ts"
+import { type Site, startSite } from "../../src/restartTrial/Site.ts"
 import { bundleAgent } from "../../src/valkey/chaos/bundleAgent.ts"
 
 class Shared extends Context.Service<Shared, Site>()(
@@ -12,7 +14,7 @@ class Shared extends Context.Service<Shared, Site>()(
 
 const shared = Layer.effect(
   Shared,
-  Effect.flatMap(bundleAgent, (program) => startSite(program, "etcd"))
+  Effect.flatMap(bundleAgent, (program) => startSite(program, scenarios.etcd, true))
 )
 
 const drained = ({ begin }: Site) => Effect.map(begin("drain").ended, (said) => said.split("\n")[1])
@@ -83,9 +85,9 @@ describe.skipIf(!requireEngine("etcd", "rolling restarts").available)(
 
       it.effect("restarts every node once, waits for a slow one, and loses no write", () =>
         Effect.gen(function* () {
-          const { acknowledged, lost } = yield* withCoterie(yield* Shared)
+          const { acknowledged, broken } = yield* withCoterie(yield* Shared)
           assert.isAbove(acknowledged, 0)
-          assert.strictEqual(lost, 0)
+          assert.deepStrictEqual(broken, [])
         })
       )
     })
