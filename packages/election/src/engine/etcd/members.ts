@@ -53,7 +53,7 @@ export const layerEtcdMembers = (
       const clusters = new Map(
         options.groups.map(({ auth = options.auth, name, tls = options.tls, url }): [string, Cluster] => {
           const { origin } = new URL(url)
-          const client = makeEtcdClient(http, { origin, auth, tls })
+          const client = makeEtcdClient<string>(http, { origin, auth, tls })
           return [name, { options, local: origin, client, caller: { http, tls } }]
         })
       )
