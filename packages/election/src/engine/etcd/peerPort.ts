@@ -2,11 +2,12 @@
 import { connect } from "node:net"
 import { networkInterfaces } from "node:os"
 
-import { type Duration, Effect, Schema } from "effect"
+import { type Duration, Effect } from "effect"
 
 import { silenceOf } from "../core/silenceOf.ts"
 import type { EngineHttp, HttpAnswer } from "../EngineHttp.ts"
 import type { EngineTls } from "../optionFields.ts"
+import { decodeCommandLine } from "../raft/commandLine.ts"
 import type { MemberView } from "../raft/core/clusterView.ts"
 import { readEtcdMetrics } from "./core/etcdMetrics.ts"
 import { listedOf } from "./core/EtcdState.ts"
@@ -27,16 +28,9 @@ export const get = ({ http, tls }: Caller, origin: string, path: string, timeout
 export const readMetrics = (caller: Caller, origin: string, timeout: Duration.Duration) =>
   Effect.map(get(caller, origin, "/metrics", timeout), ({ body }) => readEtcdMetrics(body))
 
-const decodeVars = Schema.decodeUnknownEffect(
-  Schema.fromJsonString(Schema.Struct({ cmdline: Schema.Array(Schema.String) }))
-)
-
 /** The command line of the member at a client URL. */
 export const readCommandLine = (caller: Caller, origin: string, timeout: Duration.Duration) =>
-  get(caller, origin, "/debug/vars", timeout).pipe(
-    Effect.flatMap(({ body }) => decodeVars(body)),
-    Effect.map(({ cmdline }) => cmdline)
-  )
+  Effect.flatMap(get(caller, origin, "/debug/vars", timeout), ({ body }) => decodeCommandLine(body))
 
 /** Who is behind a peer port; undefined without a clear answer. Its certificate is not verified, since it may be the fault. */
 export const askPeerPort = Effect.fnUntraced(

@@ -1,7 +1,7 @@
 /**
  * `GroupMembers` over rqlite. It has no request that adds or promotes a member: a new node joins by itself and votes at once.
  *
- * Asks `GET /status` and `/nodes`, `POST /leader` and `DELETE /remove`. Users need the permissions `status`, `leader-ops` and `remove`.
+ * Asks `GET /status`, `/nodes` and `/debug/vars`, `POST /leader` and `DELETE /remove`. Users need the permissions `status`, `leader-ops` and `remove`.
  */
 import { checkOptions } from "@coterie/membership/options"
 import { Duration, Effect, Layer } from "effect"
@@ -9,8 +9,8 @@ import { Duration, Effect, Layer } from "effect"
 import { ProtocolViolation, Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
 import { isDowngrade } from "../../core/isDowngrade.ts"
 import type { RqliteAnswer } from "../../core/rqliteAnswers.ts"
-import { type ChangeOutcome, GroupMembers, type StartCommand } from "../../GroupMembers.ts"
-import type { MemberChange, Newcomer } from "../../members/core/MembersReading.ts"
+import { type ChangeOutcome, GroupMembers } from "../../GroupMembers.ts"
+import type { MemberChange } from "../../members/core/MembersReading.ts"
 import {
   accepted,
   membersOver,
@@ -21,6 +21,8 @@ import {
   untilCaughtUp
 } from "../../members/MembersDriver.ts"
 import { type EngineHooks, type EngineHttp, type HttpQuestion, makeEngineHttp } from "../EngineHttp.ts"
+import { decodeCommandLine } from "../raft/commandLine.ts"
+import { startCommand } from "./core/startCommand.ts"
 import { makeGroupDirectory } from "./groupDirectory.ts"
 import { bodyOf, decodeNodes, decodeStatus } from "./replies.ts"
 import { rqliteHeaders, type RqliteEndpoint } from "./RqliteClient.ts"
@@ -94,12 +96,20 @@ const observe = Effect.fnUntraced(function* (at: Group) {
     { concurrency: 16 }
   )
   const members = answers.map(({ member }) => member)
+  const seeds = members.filter((member) => member.answers)
+  // The first that answers, so that the command stays the same when the leader changes.
+  const cmdline = yield* readCommandLine(at, replicas.find(({ id }) => id === seeds[0]?.id)?.api ?? origin)
   return {
     reading: { self, leader, joinsAs: "voter" },
     members,
     confirmedBy: answers.filter(({ agrees }) => agrees).map(({ member }) => member.id),
     send: (change) => send(at, origin, change),
-    startCommand: (newcomer) => startCommand(members, newcomer)
+    startCommand: (newcomer) =>
+      startCommand(
+        seeds.map(({ peerAddress }) => peerAddress),
+        newcomer,
+        cmdline
+      )
   } satisfies Observation
 })
 
@@ -139,6 +149,13 @@ const readNodes = (at: Group, origin: string) => {
   const timeout = Duration.sum(probeTimeout, nodesTimeout)
   return Effect.flatMap(get(at, origin, { path: "/nodes", query, timeout }), decodeNodes)
 }
+
+/** Empty where a proxy hides the route. */
+const readCommandLine = (at: Group, origin: string) =>
+  get(at, origin, { path: "/debug/vars", timeout: at.options.statusTimeout }).pipe(
+    Effect.flatMap(decodeCommandLine),
+    Effect.orElseSucceed(() => [])
+  )
 
 const get = (at: Group, origin: string, request: Pick<HttpQuestion, "path" | "query" | "timeout">) =>
   Effect.flatMap(ask(at, origin, { ...request, method: "GET" }), bodyOf(request.path))
@@ -180,22 +197,4 @@ const outcomeOf = (path: "/leader" | "/remove", { body, status }: RqliteAnswer):
   }
   const detail = `${path} answered ${status} ${body.slice(0, 160).replaceAll(/[\p{Cc}\s]+/gu, " ")}`.trim()
   return { _tag: body.includes("leader not found") ? "NotYet" : "Unknown", detail }
-}
-
-const startCommand = (members: ReadonlyArray<ObservedMember>, newcomer: Newcomer): StartCommand => {
-  const seeds = members.filter(({ answers }) => answers).map(({ peerAddress }) => peerAddress)
-  return {
-    command: [
-      "rqlited",
-      `-node-id=${newcomer.name}`,
-      `-http-addr=${newcomer.clientAddress}`,
-      `-raft-addr=${newcomer.peerAddress}`,
-      `-join=${seeds.join(",")}`,
-      `${newcomer.name}.rqlite`
-    ],
-    notes: [
-      "The data folder must be empty, and the major version that of the other nodes.",
-      "Add their flags for TLS and -auth; with -auth, also -join-as and a user with the permission join."
-    ]
-  }
 }

@@ -121,7 +121,7 @@ describe("agents that each reach only the engine node beside them", () => {
       yield* Context.get(agents[0], Status).retireMembers(Effect.succeed(["a3"]))
       assert.match(
         (yield* statuses)[0].problems.join("\n"),
-        /^m3 does not answer.*coterie decommission a3 takes it out$/
+        /^m3 does not answer.*coterie decommission a3 --dead takes it out$/
       )
     })
   )

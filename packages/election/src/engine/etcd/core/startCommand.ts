@@ -1,6 +1,6 @@
 /** The command line of a new member. It follows that of a member that runs, so that clients and scrapers find the same listeners. */
 import { listed } from "../../../diagnosis/core/names.ts"
-import { flagsIn } from "../../raft/core/flagsIn.ts"
+import { copyOfFlags, flagsIn } from "../../raft/core/flagsIn.ts"
 import { sharedFlags } from "./flags.ts"
 
 /** The URLs that a member advertises. */
@@ -63,8 +63,8 @@ export const startCommand = (
     .filter(({ url }) => url !== peerUrl)
   const isAlone = others.every(({ url }) => machineOf(url) !== machineOf(peerUrl))
   const { flags: listeners, leftOut } = listenersOf(joiner, model, isAlone)
-  const copied = Object.entries(flagsIn(model?.cmdline ?? [], copiedFlags))
-  const files = new Set(copied.flatMap(([flag, path]) => (flag in fileFlags ? [path] : [])))
+  const cmdline = model?.cmdline ?? []
+  const files = new Set(Object.values(flagsIn(cmdline, fileFlags)))
   return {
     command: [
       "etcd",
@@ -75,24 +75,19 @@ export const startCommand = (
       `--advertise-client-urls=${clientUrl}`,
       `--initial-cluster=${[...others, { name, url: peerUrl }].map((one) => `${one.name}=${one.url}`).join(",")}`,
       "--initial-cluster-state=existing",
-      ...copied.flatMap(([flag, value]) => wordsOf(flag, value))
+      ...copyOfFlags(cmdline, copiedFlags).map((flag) => `--${flag}`)
     ],
     notes: [
       "The data folder must be empty.",
       ...(files.size === 0 ? [] : [`It needs ${listed([...files])}, with certificates for its own address.`]),
       ...(leftOut.length === 0 ? [] : [`${model?.name} also listens at ${listed(leftOut)}; add its own.`]),
-      ...(flagsIn(model?.cmdline ?? [], listenerFlags)["listen-client-urls"] === undefined
+      ...(flagsIn(cmdline, listenerFlags)["listen-client-urls"] === undefined
         ? [
             "Add the TLS files and further listeners that the other members have; their flags do not show them."
           ]
         : [])
     ]
   }
-}
-
-const wordsOf = (flag: string, value: string): ReadonlyArray<string> => {
-  if (copiedFlags[flag as keyof typeof copiedFlags] === "value") return [`--${flag}=${value}`]
-  return value === "on" ? [`--${flag}`] : []
 }
 
 const listenersOf = (joiner: Joiner, model: Model | undefined, isAlone: boolean) => {

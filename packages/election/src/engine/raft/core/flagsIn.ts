@@ -17,3 +17,13 @@ export const flagsIn = (
       return value === "" ? [] : [[name, kinds[name] === "secret" ? "set" : value]]
     })
   )
+
+/** The flags of these names for another command line, without their dashes. */
+export const copyOfFlags = (
+  words: ReadonlyArray<string>,
+  kinds: Readonly<Record<string, "value" | "switch">>
+): ReadonlyArray<string> =>
+  Object.entries(flagsIn(words, kinds)).flatMap(([name, value]) => {
+    if (kinds[name] === "value") return [`${name}=${value}`]
+    return value === "on" ? [name] : []
+  })

@@ -93,7 +93,7 @@ export const silent = rule({
   remedy: ({ cause, member }, facts) => {
     const node = facts.retired?.find((name) => namesOf(member).includes(name))
     if (node !== undefined)
-      return `it is to leave for good, so leave it down; coterie decommission ${node} takes it out`
+      return `it is to leave for good, so leave it down; coterie decommission ${node} --dead takes it out`
     const { remedy } = explanations[cause](member)
     const wayOut = wayOutOf(facts, member, cause)
     return (
