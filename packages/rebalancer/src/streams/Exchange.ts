@@ -63,8 +63,8 @@ export class Exchange {
       },
       onClose: () => this.#onClientClosed()
     })
-    // The public server may respond by itself, as after a timeout of its own.
-    forwarded.response.once("finish", () => this.#reply === "awaited" && this.#abort?.())
+    // The front may respond by itself, or end the owner's response halfway, as after a timeout of its own.
+    forwarded.response.once("finish", () => this.#reply !== "ended" && this.#abort?.())
   }
 
   /** Calls the owner that is known now. */
@@ -185,6 +185,7 @@ export class Exchange {
     if (answer === "cut") hangUp(response)
   }
 
+  /** Needs no limit: each repetition takes a move of the shard, and a client that is still waiting. */
   #repeat(): void {
     this.#owner?.destroy()
     this.#owner = undefined

@@ -46,6 +46,8 @@ export const writeInterim = (interim: InformationEvent, response: ServerResponse
 export const writeResponse = (incoming: IncomingMessage, response: ServerResponse): void => {
   const { statusCode = 502, statusMessage } = incoming
   incoming.on("error", () => hangUp(response))
+  // If the front ends the response itself, the owner's next bytes are an error that would end the process.
+  response.on("error", () => undefined)
   try {
     mergeHeaders(incoming, response)
     response.writeHead(statusCode, statusMessage)
@@ -70,6 +72,11 @@ const mergeHeaders = ({ headers, rawHeaders }: IncomingMessage, response: Server
   for (const name of response.getHeaderNames())
     if (name === "content-length" || (name in headers && passes(name) && !additive.has(name)))
       response.removeHeader(name)
+  // `appendHeader` would add to the front's own array, which it may also use for other clients.
+  for (const name of additive) {
+    const values = response.getHeader(name)
+    if (Array.isArray(values)) response.setHeader(name, [...values])
+  }
   // Without this header or a length, the end of the connection ends the body.
   response.removeHeader("transfer-encoding")
   response.sendDate = false

@@ -339,6 +339,42 @@ describe("forwarding", () => {
     expect([await (await slow).text(), asked]).toEqual(["c", ["a", "b", "c"]])
   })
 
+  it("adds the owner's cookies to no list that the front uses for other clients", async () => {
+    const { reader } = await start({
+      run: (_, { serve }) =>
+        serve(({ url }, response) => void response.setHeader("set-cookie", `session=${url}`).end())
+    })
+    const forAll = ["region=eu"]
+    const address = await listen(reader, (_, response) => response.setHeader("set-cookie", forAll))
+    for (const user of ["/ann", "/bob"]) {
+      const { headers } = await fetch(`http://${address}${user}`)
+      expect(headers.getSetCookie()).toEqual(["region=eu", `session=${user}`])
+    }
+  })
+
+  it("closes the owner's response when the front ends it halfway", async () => {
+    let atOwner: ServerResponse
+    let atFront: ServerResponse
+    const { reader } = await start({
+      run: (_, { serve }) => serve((_, response) => void (atOwner = response).write("begun"))
+    })
+    const address = await listen(reader, (_, response) => {
+      atFront = response
+      // The connection stays open, like that of a load balancer.
+      Reflect.get(response.socket, "server").keepAliveTimeout = 0
+    })
+    const client = connect(Number(address.split(":")[1]), "127.0.0.1")
+    client.write("GET / HTTP/1.1\r\nHost: h\r\n\r\n")
+    await once(client, "data")
+    // The client does not read, so the front's response is slow to finish.
+    client.pause()
+    atFront.end(Buffer.alloc(16_000_000))
+    atOwner.write("late")
+    await sleep(50)
+    client.resume()
+    await once(atOwner, "close", { signal: AbortSignal.timeout(10_000) })
+  })
+
   it("answers a client that half-closes its TLS connection, and says that it is encrypted", async () => {
     const { reader } = await start({
       run: (_, { serve }) =>
