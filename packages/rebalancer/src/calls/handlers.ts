@@ -23,9 +23,14 @@ export interface HandlerRun {
   readonly answer: (value: unknown) => void
   readonly fail: (thrown: unknown) => void
   readonly end: (reply: NoAnswer) => void
+  /** Counts it now for the share of failed calls, and not when it ends. Only the first count holds. */
+  readonly count: (failure?: Cause.Cause<unknown>) => void
   /** Sets the function that is called when the shard begins to leave, or its work has failed. */
-  readonly onLeaving: (listener: () => void) => void
+  readonly onLeaving: (listener: (reason: LeavingReason) => void) => void
 }
+
+/** Why a handler is no longer offered. */
+export type LeavingReason = "shardLeaves" | "workFailed"
 
 /** Starts to handle a question, and returns how to abort that. Never throws. */
 export type Handler = (asked: ShardQuestion<unknown>, run: HandlerRun) => () => void

@@ -1,6 +1,6 @@
 /** Where one shard's calls, streams and connections are handled while this process owns it. Each attempt gets one reply, and runs the handler at most once. */
 import { type Alarm, makeAlarm } from "@coterie/membership/alarm"
-import { type Clock, Context, Effect, Latch, type Scope } from "effect"
+import { Cause, type Clock, Context, Effect, Latch, type Scope } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
 import {
@@ -17,10 +17,10 @@ import { makeCallQueue } from "../calls/callQueue.ts"
 import type { ChannelKind } from "../calls/Channel.ts"
 import { type Checked, checkQuestion } from "../calls/checkQuestion.ts"
 import { type Account, computeMillis, switchAccount } from "../calls/computeTime.ts"
-import { type Handler, unsendableAnswer } from "../calls/handlers.ts"
+import { type Handler, type LeavingReason, unsendableAnswer } from "../calls/handlers.ts"
 import { type KeyQueues, oneAtATime } from "../calls/oneAtATime.ts"
 import { Slots } from "../calls/Slots.ts"
-import { encodeThrown, encodeValue } from "../calls/values.ts"
+import { decodeThrown, encodeThrown, encodeValue } from "../calls/values.ts"
 
 type Kind = "call" | ChannelKind
 
@@ -63,8 +63,8 @@ export interface RequestHandlerOptions {
   readonly isMine: () => boolean
   /** How long a handler may go on when the shard leaves, and how long it still counts as running after its caller gave up, in ms. */
   readonly handOverMillis: number
-  /** Counts the calls that end. Changed in place. */
-  readonly calls: { handled: number; failed: number }
+  /** Called at most once for each call, stream and forwarded request. */
+  readonly onHandled: (failure: Cause.Cause<unknown> | undefined) => void
   /** Who wants to know the compute time of a call that starts now, if anybody. */
   readonly meter: () => ((key: string, computeMillis: number) => void) | undefined
 }
@@ -98,7 +98,8 @@ interface Call {
   alarm: Alarm | undefined
   /** Set once the handler has started. */
   abort: (() => void) | undefined
-  onLeaving: (() => void) | undefined
+  onLeaving: ((reason: LeavingReason) => void) | undefined
+  isCounted: boolean
   /** Set when it has waited and is being asked anew. */
   forwarded: Withdraw | undefined
 }
@@ -133,7 +134,7 @@ export const makeRequestHandler = (options: RequestHandlerOptions): RequestHandl
   const close = (): void => {
     if (!state.isClosed.openUnsafe()) return
     for (const call of state.waiting) end(state, call, notMine)
-    for (const call of state.running.values()) call.onLeaving?.()
+    for (const call of state.running.values()) call.onLeaving?.("shardLeaves")
   }
   return {
     ask: (attempt, onReply) => ask(state, attempt, onReply),
@@ -177,7 +178,7 @@ const removeOffer = (state: State, offer: Offer): void => {
   if (state.offers[offer.kind] !== offer) return
   delete state.offers[offer.kind]
   if (state.isClosed.isOpen()) return
-  for (const call of state.running.values()) if (call.kind === offer.kind) call.onLeaving?.()
+  for (const call of state.running.values()) if (call.kind === offer.kind) call.onLeaving?.("workFailed")
 }
 
 /** The calls that waited are asked anew through a queue, so that thousands of them take turns with the rest of the process. */
@@ -207,6 +208,7 @@ const ask = (state: State, attempt: Attempt, onReply: (reply: Reply) => void): W
     alarm: undefined,
     abort: undefined,
     onLeaving: undefined,
+    isCounted: false,
     forwarded: undefined
   }
   state.open[kind]++
@@ -229,7 +231,7 @@ const begin = (state: State, call: Call, { handler, schema }: Offer): void => {
   const account = meter && { millis: 0 }
   const finish = (reply: Reply): void => {
     if (account !== undefined) meter?.(call.attempt.key, computeMillis(account))
-    count(state, call, reply)
+    countAtEnd(state, call, reply)
     end(state, call, reply)
   }
   const handle = (checked: Checked): void => {
@@ -245,16 +247,25 @@ const begin = (state: State, call: Call, { handler, schema }: Offer): void => {
   switchAccount(previous)
 }
 
-/** A handler whose caller has given up usually throws because of its signal, so it does not count. */
-const count = ({ calls }: State, { kind, onReply }: Call, reply: Reply): void => {
-  if (kind !== "call" || onReply === undefined) return
-  const hasFailed = reply._tag === "Threw" || ("code" in reply && reply.code === "invalidAnswer")
-  if (hasFailed || reply._tag === "Answered") calls.handled++
-  if (hasFailed) calls.failed++
+const countAtEnd = (state: State, call: Call, reply: Reply): void => {
+  // A connection counts itself, by the status of its response.
+  if (call.kind === "connection") return
+  // A handler whose caller has given up usually throws because of its signal.
+  if (call.kind === "call" && call.onReply === undefined) return
+  if (reply._tag === "Answered") count(state, call)
+  else if (reply._tag === "Threw") count(state, call, Cause.fail(decodeThrown(reply.value)))
+  else if (reply.code === "invalidAnswer") count(state, call, Cause.fail(reply.detail))
+  // Most streams end this way: their reader goes, or their shard leaves.
+  else if (call.kind === "stream" && reply.code === "ownerLost") count(state, call)
+}
+
+const count = (state: State, call: Call, failure?: Cause.Cause<unknown>): void => {
+  if (!call.isCounted) state.onHandled(failure)
+  call.isCounted = true
 }
 
 const run = (
-  { clock, handOverMillis, isMine }: State,
+  state: State,
   call: Call,
   handler: Handler,
   {
@@ -263,6 +274,7 @@ const run = (
     question
   }: { question: unknown; account: Account | undefined; finish: (reply: Reply) => void }
 ): void => {
+  const { clock, handOverMillis, isMine } = state
   const { attempt } = call
   const { from, key } = attempt
   // The handler may cause its own call to be cut or withdrawn before it returns.
@@ -276,6 +288,7 @@ const run = (
       handOverMillis,
       account,
       end: finish,
+      count: (failure) => count(state, call, failure),
       onLeaving: (listener) => (call.onLeaving = listener),
       answer: (value) => finish(answered(value)),
       fail: (thrown) => finish({ _tag: "Threw", value: encodeThrown(thrown) })

@@ -22,7 +22,8 @@ import { type AnswerOptions, ShardLease, ShardLost, type ShardQuestion } from ".
 import type { ShardSubscription } from "../ShardQuestion.ts"
 import { streamHandler } from "../streams/streamHandler.ts"
 import type { OpenChannels } from "./core/usageMeter.ts"
-import { RequestHandler, makeRequestHandler, type RequestHandlerOptions } from "./requestHandler.ts"
+import { countHandled, type HandledCounter } from "./countHandled.ts"
+import { RequestHandler, makeRequestHandler } from "./requestHandler.ts"
 import { WorkStarted } from "./workStart.ts"
 
 const failuresTotal = Metric.counter("shards_work_failures_total", {
@@ -101,7 +102,7 @@ export const makeShardWork = Effect.fnUntraced(function* <R>(
     run: provideWork(run, yield* Effect.context<WorkNeeds<R>>()),
     handOver,
     clock: yield* Clock.Clock,
-    calls: { handled: 0, failed: 0 },
+    handled: yield* countHandled(name),
     onCall: undefined
   }
   const running = new Map<number, Running>()
@@ -140,7 +141,7 @@ export const makeShardWork = Effect.fnUntraced(function* <R>(
       stopMeasuring ??= followPromises()
     },
     channels: () => [...running.values()].flatMap(openChannels),
-    calls: context.calls,
+    calls: context.handled.totals,
     failing: () => [...running.values()].flatMap(({ state }) => state.failing ?? [])
   } satisfies ShardWork
 })
@@ -154,7 +155,7 @@ interface WorkContext {
   readonly run: RunShard<ShardOwn>
   readonly handOver: Duration.Duration
   readonly clock: Clock.Clock
-  readonly calls: RequestHandlerOptions["calls"]
+  readonly handled: HandledCounter
   onCall: OnCall | undefined
 }
 
@@ -194,7 +195,7 @@ const startWork = Effect.fnUntraced(function* (context: WorkContext, grant: Gran
     clock,
     isMine: () => leftMillis() > 0,
     handOverMillis: Duration.toMillis(handOver),
-    calls: context.calls,
+    onHandled: (failure) => context.handled.count(shard, failure),
     meter: () => context.onCall && onCall
   })
   const untilFailure = Effect.suspend(() => run(shard)).pipe(

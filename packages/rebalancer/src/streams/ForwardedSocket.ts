@@ -7,8 +7,12 @@ import { clearTimeout, setTimeout } from "node:timers"
 import { ChannelSocket } from "./ChannelSocket.ts"
 import type { ConnectionQuestion } from "./connectionMessages.ts"
 
+/** NaN if the bytes do not begin with a status line. */
+const statusOf = (bytes: Buffer): number =>
+  Number(/^HTTP\/1\.\d (\d{3})/.exec(bytes.toString("latin1", 0, 12))?.[1])
+
 /** A status of 1xx announces the response, except for 101, which is the response. */
-const isInterim = (bytes: Buffer): boolean => /^HTTP\/1\.1 1(?!01)/.test(bytes.toString("latin1", 0, 12))
+const isInterim = (status: number): boolean => status < 200 && status !== 101
 
 /** How long a connection that is closing waits for the next bytes of its request's body. */
 const lastBytesMillis = 5000
@@ -16,6 +20,15 @@ const lastBytesMillis = 5000
 /** The error that Node gives when the client has gone. */
 export const connectionReset = (message: string): Error =>
   Object.assign(new Error(message), { code: "ECONNRESET" })
+
+/** What a socket asks and tells the handler of connections. */
+interface Owner {
+  /** The socket is destroyed when data arrives and this is false. */
+  readonly isMine: () => boolean
+  /** Called when the response begins. */
+  readonly onStatus: (status: number) => void
+  readonly onThrown: (thrown: unknown) => void
+}
 
 /** A forwarded connection at the owner. It has the addresses of the client's own socket. */
 export class ForwardedSocket extends ChannelSocket {
@@ -30,18 +43,22 @@ export class ForwardedSocket extends ChannelSocket {
   /** The idle timeout in ms. */
   timeout: number | undefined
   readonly #client: ConnectionQuestion
-  readonly #isMine: () => boolean
+  readonly #owner: Owner
   #idleTimer: NodeJS.Timeout | undefined
   /** Set when the response has ended. */
   #answered: IncomingMessage | undefined
 
-  /** The socket is destroyed when data arrives, unless `isMine`. */
-  constructor(shardKey: string, client: ConnectionQuestion, isMine: () => boolean) {
+  constructor(shardKey: string, client: ConnectionQuestion, owner: Owner) {
     super()
     Object.assign(this, client)
     this.shardKey = shardKey
     this.#client = client
-    this.#isMine = isMine
+    this.#owner = owner
+  }
+
+  /** Says that the listener of its request has thrown. */
+  reportThrown(thrown: unknown): void {
+    this.#owner.onThrown(thrown)
   }
 
   /** Whether the response has ended, and the body of its request is still arriving. */
@@ -69,13 +86,20 @@ export class ForwardedSocket extends ChannelSocket {
 
   protected override onTraffic(direction: "in" | "out"): void {
     this.#idleTimer?.refresh()
-    if (direction === "in" && !this.#isMine()) this.destroy()
+    if (direction === "in" && !this.#owner.isMine()) this.destroy()
   }
 
   override _writev(chunks: Array<{ chunk: Buffer }>, callback: () => void): void {
-    this.hasResponded ||= chunks.some(({ chunk }) => !isInterim(chunk))
+    if (!this.hasResponded) this.#findResponse(chunks)
     // oxlint-disable-next-line eslint/no-underscore-dangle -- Node's name.
     super._writev(chunks, callback)
+  }
+
+  #findResponse(chunks: ReadonlyArray<{ chunk: Buffer }>): void {
+    const status = chunks.map(({ chunk }) => statusOf(chunk)).find((status) => !isInterim(status))
+    if (status === undefined) return
+    this.hasResponded = true
+    this.#owner.onStatus(status)
   }
 
   override _destroy(error: Error | null, callback: (error: Error | null) => void): void {

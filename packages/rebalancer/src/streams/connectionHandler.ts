@@ -6,6 +6,7 @@ import { nextTick } from "node:process"
 import { setTimeout } from "node:timers"
 
 import { OptionInvalid } from "@coterie/membership"
+import { Cause } from "effect"
 
 import { ownerLost } from "../calls/Attempt.ts"
 import type { Handler } from "../calls/handlers.ts"
@@ -20,7 +21,7 @@ const repeatAfterMillis = 1000
 
 /** A handler of connections. */
 export const connectionHandler = (given: Server | RequestListener): Handler => {
-  const server = typeof given === "function" ? createServer(given) : given
+  const server = typeof given === "function" ? createServer(reportingThrown(given)) : given
   if (!(server instanceof Server)) {
     const detail =
       "serve takes a request listener or a Server of node:http, such as the one that a WebSocket server is attached to"
@@ -30,12 +31,19 @@ export const connectionHandler = (given: Server | RequestListener): Handler => {
   return ({ key, question }, run) => {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- Only `forward` opens connections.
     const client = question as ConnectionQuestion
-    const socket = new ForwardedSocket(key, client, run.isMine)
+    const socket = new ForwardedSocket(key, client, {
+      isMine: run.isMine,
+      // Express and Fastify turn what a handler throws into such a status.
+      onStatus: (status) =>
+        run.count(status >= 500 ? Cause.fail(`it responded with status ${status}`) : undefined),
+      onThrown: (thrown) => run.count(Cause.fail(thrown))
+    })
     const answer: (value: ConnectionAnswer) => void = run.answer
     socket.once("close", () => (run.isMine() ? answer(socket.isCut ? "cut" : null) : run.end(ownerLost)))
-    run.onLeaving(() => {
-      const waitMillis =
-        client.isRepeatable === true ? Math.min(repeatAfterMillis, run.handOverMillis / 2) : Infinity
+    run.onLeaving((reason) => {
+      // A request that has made the work fail would make it fail again.
+      const isRepeated = client.isRepeatable === true && reason === "shardLeaves"
+      const waitMillis = isRepeated ? Math.min(repeatAfterMillis, run.handOverMillis / 2) : Infinity
       closeForMove(socket, performance.now() + waitMillis, () => answer("unanswered"))
     })
     socket.channel.peer = run.attempt.channel?.open(socket.channel)
@@ -43,6 +51,23 @@ export const connectionHandler = (given: Server | RequestListener): Handler => {
     return () => socket.destroy(socket.writableEnded ? undefined : connectionReset("read ECONNRESET"))
   }
 }
+
+/** The error is thrown on, so it reaches the process as it would from a plain server. A process that survives it never responds. */
+const reportingThrown = (listener: (...args: Parameters<RequestListener>) => unknown): RequestListener =>
+  function (this: Server, request, response) {
+    const { socket } = request
+    const reportAndThrow = (thrown: unknown): never => {
+      if (socket instanceof ForwardedSocket) socket.reportThrown(thrown)
+      throw thrown
+    }
+    try {
+      const result = listener.call(this, request, response)
+      // Returned for the sake of Node's `captureRejections`.
+      return result instanceof Promise ? result.catch(reportAndThrow) : result
+    } catch (thrown) {
+      return reportAndThrow(thrown)
+    }
+  }
 
 /** A request is waited for like a call, until it has its response and its body. One that is still unanswered at `repeatMillis` is given back. */
 const closeForMove = (socket: ForwardedSocket, repeatMillis: number, giveBack: () => void): void => {

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Stream } from "effect"
+import { Cause, Effect, Logger, Stream } from "effect"
 import { TestClock } from "effect/testing"
 
 import { ShardLease, ShardStreams } from "../../src/index.ts"
@@ -84,6 +84,50 @@ describe("what hosts report", () => {
         assert.include(metricsText(), 'coterie_shards_failed_calls_ratio{space="rooms"} 0\n')
       })
   )
+
+  it.effect("counts a stream once, when it ends or its reader leaves", () =>
+    Effect.gen(function* () {
+      const cluster = yield* makeShardsCluster(["a"])
+      const streams: Record<string, Stream.Stream<unknown>> = {
+        ends: Stream.make(1),
+        endless: Stream.concat(Stream.make(1), Stream.never),
+        throws: Stream.die("broken"),
+        unsendable: Stream.make(() => 1)
+      }
+      const run = () => ShardStreams.make<null, unknown>().stream(({ key }) => streams[key])
+      const { directory, shards } = yield* cluster.start("a", { run })
+      yield* finish(shards.ready)
+      for (const key of Object.keys(streams)) {
+        const items = Stream.take(shards.subscribe(key, null), key === "endless" ? 1 : 2)
+        yield* finish(Effect.exit(Stream.runDrain(items)))
+      }
+      yield* pass(3)
+      const [space] = yield* directory.spaces
+      assert.deepNestedInclude(space, { "processes[0].recentCalls": { handled: 4, failed: 2 } })
+    })
+  )
+
+  it.effect("warns of a handler's failure at once, and of further ones once a minute", () => {
+    const lines: Array<string> = []
+    const logger = Logger.make(({ cause, logLevel, message }) => {
+      const text = JSON.stringify(message)
+      if (text.includes("handler"))
+        lines.push(`${logLevel} ${/"failures":\d+/.exec(text)?.[0]} ${String(Cause.squash(cause))}`)
+    })
+    return Effect.gen(function* () {
+      const cluster = yield* makeShardsCluster(["a"])
+      const run = () => ShardLease.use((lease) => lease.answer(({ key }) => Effect.die(new Error(key))))
+      const { shards } = yield* cluster.start("a", { run })
+      yield* finish(shards.ready)
+      for (const key of ["first", "second", "third"]) {
+        yield* finish(Effect.exit(shards.call(key, null)))
+        yield* pass(1)
+      }
+      assert.deepEqual(lines, ['Warn "failures":1 Error: first'])
+      yield* pass(125)
+      assert.deepEqual(lines.slice(1), ['Warn "failures":2 Error: third'])
+    }).pipe(Effect.provide(Logger.layer([logger])))
+  })
 
   it.effect("shows a shard as failing, with the count and the last error, until it has run for a while", () =>
     Effect.gen(function* () {

@@ -19,8 +19,9 @@ import { WebSocket, WebSocketServer } from "ws"
 
 import type { OwnedShard } from "../../src/calls/promiseApi.ts"
 import type { RunningShards } from "../../src/runShards.ts"
+import { metricsText } from "../../src/runShards/metricsText.ts"
 import { testShards } from "../../src/testShards.ts"
-import { until } from "../support/hostsHere.ts"
+import { hostsHere, until } from "../support/hostsHere.ts"
 import { places } from "./places.ts"
 
 /** A public server of this host; gives its address. */
@@ -339,6 +340,27 @@ describe("forwarding", () => {
     expect([await (await slow).text(), asked]).toEqual(["c", ["a", "b", "c"]])
   })
 
+  it("does not repeat a GET when run fails, because that GET may be the cause", async () => {
+    const asked: Array<string> = []
+    let runs = 0
+    const { reader } = await start({
+      handOver: "1 second",
+      logger: { info() {}, warn() {}, error() {} },
+      run: (_, { serve, signal }) =>
+        new Promise((resolve, reject) => {
+          const run = ++runs
+          signal.addEventListener("abort", resolve)
+          serve((_, response) => {
+            asked.push(`run ${run}`)
+            if (run === 1) reject(new Error("broken"))
+            void until(() => runs === 2).then(() => response.end(`run ${run}`))
+          })
+        })
+    })
+    const response = await fetch(`http://${await listen(reader)}/`)
+    expect([await response.text(), asked]).toEqual(["run 1", ["run 1"]])
+  })
+
   it("adds the owner's cookies to no list that the front uses for other clients", async () => {
     const { reader } = await start({
       run: (_, { serve }) =>
@@ -495,5 +517,55 @@ describe("forwarding", () => {
     expect(await (await fetch(`http://${address}/`, { method: "POST", body: "x" })).text()).toContain(
       "the body was read"
     )
+  })
+})
+
+describe("a release whose forwarded requests fail", () => {
+  const shareIs = (share: number) =>
+    until(() => metricsText().includes(`shards_failed_calls_ratio{space="web"} ${share}\n`))
+
+  it("shows in the share of failed calls and in the log, by its statuses of 500 and above", async () => {
+    const { start, warnings } = hostsHere()
+    const server = createServer(({ url }, response) => {
+      response.writeEarlyHints({ link: "</a>; rel=preload" })
+      response.writeHead(Number(url.slice(1))).end()
+    })
+    const sockets = new WebSocketServer({ server })
+    const host = await start("a", { name: "web", lease: "4 seconds", run: (_, { serve }) => serve(server) })
+    await host.ready()
+    const address = await listen(host)
+    await once(new WebSocket(`ws://${address}/`), "open")
+    for (const status of [200, 404, 500, 503]) await fetch(`http://${address}/${status}`)
+    await shareIs(0.4)
+    expect(sockets.clients.size).toBe(1)
+    expect(warnings.filter((warning) => warning.includes("handler"))).toHaveLength(1)
+  })
+
+  it("shows when its listener throws, and the error still reaches the process", async () => {
+    const escaped: Array<string> = []
+    for (const event of ["uncaughtException", "unhandledRejection"]) {
+      const others = process.rawListeners(event)
+      process.removeAllListeners(event).on(event, ({ message }: Error) => escaped.push(`${event} ${message}`))
+      onTestFinished(() => {
+        process.removeAllListeners(event)
+        for (const listener of others) process.on(event, listener)
+      })
+    }
+    const listener = ({ url }: IncomingMessage) => {
+      if (url === "/now") throw new Error("now")
+      return Promise.reject(new Error("later"))
+    }
+    const { start } = hostsHere()
+    const options = { name: "web", lease: "4 seconds", handOver: "1 second" } as const
+    const host = await start("a", { ...options, run: (_, { serve }) => serve(listener) })
+    await host.ready()
+    const address = await listen(host)
+    for (const path of ["now", "later"])
+      request(`http://${address}/${path}`)
+        .on("error", () => {})
+        .end()
+    await until(() => escaped.length === 2)
+    expect(escaped.toSorted()).toEqual(["uncaughtException now", "unhandledRejection later"])
+    await shareIs(1)
   })
 })

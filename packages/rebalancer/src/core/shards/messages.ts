@@ -73,7 +73,7 @@ export interface FailingShard {
   readonly lastError: string
 }
 
-/** Calls whose handler has ended while the caller was waiting, and those of them where it threw or gave an answer that cannot be sent. */
+/** The calls, streams and forwarded requests that were handled, and those of them whose handler failed. */
 export interface CallCounts {
   readonly handled: number
   readonly failed: number
