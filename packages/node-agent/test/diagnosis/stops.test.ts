@@ -14,26 +14,27 @@ import { suites } from "./suites.ts"
 const okToStop = (reading, selection) =>
   answerStop([{ name: "engine", reading }], { nodes: [], hosts: [], zones: [], ...selection })
 
+const viewOf = (reading) => ({
+  reading,
+  nodes: nodesOf(reading),
+  draining: [],
+  chooserOf: () => "we" as const
+})
+
 /** The reading on which `restart` would run its command for this node, if it would. */
 const readingAtRun = (first, node: string, by: "node" | "host") => {
-  const viewOf = (reading) => ({
-    reading,
-    nodes: nodesOf(reading),
-    draining: [],
-    chooserOf: () => "we" as const
-  })
   let view = viewOf(combineReadings([{ name: "engine", reading: first }]))
-  let order = orderOf({ by, allowsDowntime: false, acceptsLoss: false }, { done: [], left: [node] }, view)
+  const order = orderOf({ by, allowsDowntime: false, acceptsLoss: false }, { done: [], left: [node] }, view)
   for (;;) {
     const step = nextStep(order, view)
-    if (step._tag === "Begin") order = { ...order, turn: step.turn }
+    if (step._tag === "Begin") Object.assign(order, { turn: step.turn })
     else if (step._tag === "HandOver") view = viewOf(afterHandOvers(view.reading, step.moves))
     else return step._tag === "Run" ? view.reading : undefined
   }
 }
 
 for (const suite of suites)
-  describe(suite.folders.join(" and "), () => {
+  describe(`${suite.folders.join(" and ")}:`, () => {
     it("ok-to-stop and check --without agree, and restart runs its command only where they say yes", async () => {
       let runCount = 0
       for (const { name, recording } of casesOf(suite)) {

@@ -7,17 +7,18 @@ import { run } from "./AgentProcess.ts"
 
 const hosts = ["127.0.58.11", "127.0.58.11", "127.0.58.12"]
 
+const coterie = (...words: ReadonlyArray<string>) =>
+  Effect.map(
+    Effect.promise(() => run(words)),
+    ({ code, stderr, stdout }) => `${code} ${stdout}${stderr}`
+  )
+
 it.live.skipIf(!requireEngine("etcd", "commands without agents").available)(
   "a restart refuses a host with a majority, and one that fails prints how to go on and how to move the leader back",
   () =>
     Effect.gen(function* () {
       const { nodes } = yield* startEtcdCluster({ placements: hosts.map((host) => ({ host })) })
       const [first, second, third] = nodes
-      const coterie = (...words: ReadonlyArray<string>) =>
-        Effect.map(
-          Effect.promise(() => run(words)),
-          ({ code, stderr, stdout }) => `${code} ${stdout}${stderr}`
-        )
       const engine = ["--engine", first.url]
       assert.match(yield* coterie("ok-to-stop", third.id, "--wait=1m", ...engine), /^0 ok to stop/)
       assert.match(yield* coterie("ok-to-stop", first.id, second.id, ...engine), /^4 not ok to stop/)

@@ -66,6 +66,9 @@ const problemOf = (error: DecisionRefused | DecisionsUnavailable | Schema.Schema
     ? leaderUnavailable(error)
     : new MutationRefused({ detail: error.message })
 
+const ownDrains = (turn: Turn | null): ReadonlyArray<string> =>
+  [turn?.drained ?? [], turn?.alsoDrained ?? []].flat()
+
 const makeStore = (
   decisions: Decisions["Service"],
   changeIntent: NonNullable<Decisions["Service"]["changeIntent"]>
@@ -75,7 +78,7 @@ const makeStore = (
   /** A drain is recorded before it begins and until it has ended, so a crash in between leaves none behind. */
   write: Effect.fnUntraced(function* (before: Turn | null, turn: Turn | null) {
     const wanted = turn?.isRunning === true ? drainsOf(turn.progress) : []
-    const own = [before?.drained ?? [], before?.alsoDrained ?? []].flat()
+    const own = ownDrains(before)
     const asked = { by: (turn ?? before)?.by ?? "", reason: "coterie restart" }
     for (const node of own)
       if (!wanted.includes(node)) yield* decisions.decide({ _tag: "undrain", node, ...asked })

@@ -35,12 +35,7 @@ const restingAgeMillis = 30_000
 export const makeEngineHealth = Effect.gen(function* () {
   const { members, self } = yield* Membership
   const { all: engines } = yield* OpenEngines
-  const readers = new Map(
-    engines.map((engine) => [
-      engine.name,
-      readerOf(engine.session, engines.length > 1 ? engine.name : undefined)
-    ])
-  )
+  const readers = readersOf(engines)
   const shared = yield* shareReadings(readers)
   const judge = makeJudge(readers, (yield* Status).retiredMembers, engines, yield* followMuted)
   const news = Latch.makeUnsafe()
@@ -96,6 +91,14 @@ export const makeEngineHealth = Effect.gen(function* () {
   yield* reportEngineProblems(health, { atRest, news })
   return health
 })
+
+const readersOf = (engines: ReadonlyArray<OpenEngine>) =>
+  new Map(
+    engines.map((engine) => [
+      engine.name,
+      readerOf(engine.session, engines.length > 1 ? engine.name : undefined)
+    ])
+  )
 
 /** Each agent keeps to one lender, so that its readings never go back in time, and agents spread over the lenders. */
 const borrow = (lenders: ReadonlyArray<string>, { ask, living, self }: Peers) => {

@@ -1,6 +1,6 @@
 /** A restart without agents. It stores nothing. */
 import type { EngineReading } from "@coterie/election"
-import { Effect, Option, String as Text } from "effect"
+import { Effect, Option, String as Text, Struct } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { shellLine } from "../../../core/shellLine.ts"
@@ -8,6 +8,7 @@ import type { Feature } from "../../../Feature.ts"
 import { driverIdOf } from "../../../runtime/engines/core/leadership.ts"
 import { HandOverFailed } from "../../../runtime/engines/HandOver.ts"
 import type { EngineFlags } from "../../setup/commands.ts"
+import type { Contact } from "../../setup/contact/Contact.ts"
 import { openEngine, urlOfMember } from "../../setup/contact/openEngine.ts"
 import { displaced } from "../core/nextStep.ts"
 import { nodesOf } from "../core/nodesOf.ts"
@@ -36,7 +37,27 @@ export const openEngineSite = Effect.fnUntraced(function* (
     obstacle,
     chooserOf: () => chooser
   })
-  const howToGoOn = (order: Order, view: View) => {
+  const site: Site<never> = {
+    read: (wanted) =>
+      (wanted === "fresh"
+        ? Effect.map(engine.fresh, (reading) => viewOf(reading))
+        : Effect.zipWith(engine.thorough, engine.obstacle, viewOf, { concurrent: true })
+      ).pipe(
+        // The login has worked, so a refusal comes from a member that is starting or stopping.
+        Effect.mapError(({ detail }) => new CliFailure({ code: exitCode.unreachable, detail }))
+      ),
+    checkHandOver: (move) => handOver?.check?.(move) ?? Effect.succeed([]),
+    handOver: (move) =>
+      handOver?.run(move) ??
+      Effect.fail(new HandOverFailed({ kind: "refused", detail: "the engine cannot hand over" })),
+    howToGoOn: howToGoOn(contact, flags, template)
+  }
+  return { site, view: viewOf(engine.reading) }
+})
+
+/** The commands for the remaining nodes, and for the leaders that have not returned. */
+const howToGoOn =
+  (contact: Contact, flags: EngineFlags, template: ReadonlyArray<string>) => (order: Order, view: View) => {
     // The member that was given may be the one that is down.
     const others = view.nodes.flatMap(({ answers, name }) =>
       answers ? (urlOfMember(contact, view.reading, name) ?? []) : []
@@ -66,25 +87,8 @@ export const openEngineSite = Effect.fnUntraced(function* (
       ...commands.map((words) => `  ${shellLine(["coterie", ...words])}`)
     ].join("\n")
   }
-  const site: Site<never> = {
-    read: (wanted) =>
-      (wanted === "fresh"
-        ? Effect.map(engine.fresh, (reading) => viewOf(reading))
-        : Effect.zipWith(engine.thorough, engine.obstacle, viewOf, { concurrent: true })
-      ).pipe(
-        // The login has worked, so a refusal comes from a member that is starting or stopping.
-        Effect.mapError(({ detail }) => new CliFailure({ code: exitCode.unreachable, detail }))
-      ),
-    checkHandOver: (move) => handOver?.check?.(move) ?? Effect.succeed([]),
-    handOver: (move) =>
-      handOver?.run(move) ??
-      Effect.fail(new HandOverFailed({ kind: "refused", detail: "the engine cannot hand over" })),
-    howToGoOn
-  }
-  return { site, view: viewOf(engine.reading) }
-})
 
-const loginWords = ({ addresses: _, ...login }: EngineFlags): ReadonlyArray<string> =>
-  Object.entries(login).flatMap(([key, value]) =>
+const loginWords = (flags: EngineFlags): ReadonlyArray<string> =>
+  Object.entries(Struct.omit(flags, ["addresses"])).flatMap(([key, value]) =>
     Option.isSome(value) ? [`--${Text.kebabCase(key)}`, value.value] : []
   )

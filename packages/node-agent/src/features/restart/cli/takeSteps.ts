@@ -32,7 +32,7 @@ export interface Run<R> {
 }
 
 /** The agents' overrides share 32 KiB, so a restart that is continued returns only so many leaders. */
-const storedHomesMax = 100
+const storedHomesMax = 50
 
 /** Returns the nodes on which the command has succeeded. A restart that stops says how to go on. */
 export const takeSteps = <R>(run: Run<R>) => {
@@ -78,29 +78,21 @@ const takeStep = Effect.fnUntraced(function* <R>(run: Run<R>) {
 const decide = Effect.fnUntraced(function* <R>(run: Run<R>) {
   yield* look(run, run.order.ran === undefined ? "thorough" : "fresh")
   const step = nextStep(run.order, run.view)
-  switch (step._tag) {
-    case "Wait":
-      return yield* new NotYet({ reason: step.reasons.join("; ") })
-    case "Refuse":
-    case "Abort":
-      return yield* new CliFailure({
-        code: step._tag === "Refuse" ? exitCode.refused : exitCode.internal,
-        detail: step.reasons.map(printable).join("\n")
-      })
-    case "HandOver":
-    case "HandBack": {
-      // Each fail-over needs the votes of the other primaries, so only one runs at a time.
-      const concurrency = step.moves.some(({ group }) => group.rule === "promotion") ? 1 : 8
-      const failures = yield* Effect.forEach(step.moves, (move) => handOver(run, move), { concurrency })
-      return yield* new NotYet({
-        reason: failures.find((one) => one !== undefined) ?? "the new leaders are settling"
-      })
-    }
-    case "Run":
-      return yield* Effect.as(run.site.confirm?.(step.turn, run.order, run.view) ?? Effect.void, step)
-    default:
-      return step
+  if (step._tag === "Wait") return yield* new NotYet({ reason: step.reasons.join("; ") })
+  if ("reasons" in step) {
+    const code = step._tag === "Refuse" ? exitCode.refused : exitCode.internal
+    return yield* new CliFailure({ code, detail: step.reasons.map(printable).join("\n") })
   }
+  if ("moves" in step) {
+    // Each fail-over needs the votes of the other primaries, so only one runs at a time.
+    const concurrency = step.moves.some(({ group }) => group.rule === "promotion") ? 1 : 8
+    const failures = yield* Effect.forEach(step.moves, (move) => handOver(run, move), { concurrency })
+    return yield* new NotYet({
+      reason: failures.find((one) => one !== undefined) ?? "the new leaders are settling"
+    })
+  }
+  if (step._tag === "Run") yield* run.site.confirm?.(step.turn, run.order, run.view) ?? Effect.void
+  return step
 })
 
 const look = Effect.fnUntraced(function* <R>(run: Run<R>, reading: "fresh" | "thorough") {

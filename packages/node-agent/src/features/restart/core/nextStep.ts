@@ -99,17 +99,20 @@ export const displaced = ({ homes, unmovable }: Order, { chooserOf, reading }: V
 const handBack = (order: Order, view: View): Step => {
   const wanted = displaced(order, view)
   if (wanted.length === 0) return { _tag: "Done" }
-  const whyNot = ({ draining, reading }: View, { group: { kind, name }, to }: Move) =>
-    reading.groups
-      .filter((group) => group.kind === kind && group.name === name)
-      .flatMap((group) => [
-        ...(group.leader === undefined ? [`${titleOf(group)} has no leader`] : []),
-        ...(draining.includes(to) ? [`${to} is draining`] : []),
-        ...lostFollowers(reading, group).concat(whyUnfit(reading, group, to) ?? [])
-      ])
   const moves = wanted.filter((move) => whyNot(view, move).length === 0)
   if (moves.length > 0) return view.obstacle === undefined ? { _tag: "HandBack", moves } : wait(view.obstacle)
   const best = atBest(view)
   const reasons = [...new Set(wanted.flatMap((move) => whyNot(view, move)))]
   return { _tag: wanted.every((move) => whyNot(best, move).length > 0) ? "Refuse" : "Wait", reasons }
+}
+
+/** Why the group cannot return in this view. */
+const whyNot = ({ draining, reading }: View, move: Move): ReadonlyArray<string> => {
+  const group = reading.groups.find((one) => titleOf(one) === titleOf(move.group)) ?? move.group
+  return [
+    group.leader === undefined ? `${titleOf(group)} has no leader` : undefined,
+    draining.includes(move.to) ? `${move.to} is draining` : undefined,
+    whyUnfit(reading, group, move.to),
+    ...lostFollowers(reading, group)
+  ].filter((reason) => reason !== undefined)
 }

@@ -31,7 +31,7 @@ export const progressFor = (
 }
 
 const carried = ({ command, homes }: Partial<RestartProgress> = {}) => ({
-  ...(command && { command }),
+  ...(command !== undefined && { command }),
   ...(homes && { homes })
 })
 

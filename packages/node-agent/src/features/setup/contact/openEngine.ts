@@ -62,10 +62,12 @@ export const urlOfMember = (
   name?: string
 ): string | undefined => {
   const address = members.find((member) => member.name === name)?.address
-  return (
-    address && urlOf(kind, isSecure || address.startsWith("https://"), address.replace(/^\w+:\/\/|\/$/g, ""))
-  )
+  return address === undefined
+    ? undefined
+    : urlOf(kind, isSecure || address.startsWith("https://"), address.replace(/^\w+:\/\/|\/$/g, ""))
 }
+
+const refused = (detail: string) => new HandOverFailed({ kind: "refused", detail })
 
 const lasting = new Set(["UnknownGroup", "Unauthorized", "Unsupported"])
 
@@ -84,7 +86,6 @@ const handOverAtLeader = Effect.fnUntraced(function* (contact: Contact) {
   })
   const handOver: HandOver = {
     run: Effect.fnUntraced(function* ({ group, reading, to }) {
-      const refused = (detail: string) => new HandOverFailed({ kind: "refused", detail })
       const url = urlOfMember(contact, reading, group.leader) ?? contact.url
       const { groups } = yield* Effect.mapError(Cache.get(sessions, url), ({ detail }) => refused(detail))
       if (groups === undefined) return yield* refused(`${url} has no groups`)

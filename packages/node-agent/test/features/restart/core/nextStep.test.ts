@@ -40,14 +40,15 @@ it("restarts replicas before primaries", () =>
     "p3"
   ]))
 
+const single = (name, leader, isVolatile): Group => ({
+  name,
+  rule: "quorum",
+  leader,
+  copies: [leader],
+  isVolatile
+})
+
 it("names every blocker before the first step, and takes each flag only for its own kind", () => {
-  const single = (name, leader, isVolatile): Group => ({
-    name,
-    rule: "quorum",
-    leader,
-    copies: [leader],
-    isVolatile
-  })
   const cluster = { hosts: three, groups: [raft, single("disk", "n3", false), single("memory", "n1", true)] }
   const refused = simulate(cluster, all)
   assert.deepStrictEqual(refused.turns, [])

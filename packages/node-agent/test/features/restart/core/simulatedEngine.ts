@@ -23,7 +23,12 @@ export interface Cluster {
 export const plainTerms: Terms = { by: "node", allowsDowntime: false, acceptsLoss: false }
 
 /** `below(n)` gives how long members are down and behind, and which hand-overs fail. */
-export const simulate = (cluster: Cluster, names, terms: Partial<Terms> = {}, below = (_: number) => 0) => {
+export const simulate = (
+  cluster: Cluster,
+  names,
+  terms: Partial<Terms> = {},
+  below: (count: number) => number = () => 0
+) => {
   const { choosesSuccessor, findings = [], hosts } = cluster
   const groups = structuredClone(cluster.groups)
   const members = Object.keys(hosts)
@@ -32,9 +37,10 @@ export const simulate = (cluster: Cluster, names, terms: Partial<Terms> = {}, be
   const isUp = (name) => now >= lives.get(name).upAt
   const isCurrent = (name) => now >= lives.get(name).currentAt
   const stateOf = (name) => (isCurrent(name) ? "current" : isUp(name) ? "behind" : "down")
+  const copyOf = (member, isVolatile?) =>
+    ({ member, canLead: true, state: stateOf(member), isVolatile }) as const
+
   const view = (): View => {
-    const copyOf = (member, isVolatile?) =>
-      ({ member, canLead: true, state: stateOf(member), isVolatile }) as const
     const primaries = groups.filter(({ rule }) => rule === "promotion").map(({ leader }) => copyOf(leader))
     const reading = {
       members: members.map((name) =>
@@ -61,7 +67,7 @@ export const simulate = (cluster: Cluster, names, terms: Partial<Terms> = {}, be
       reading,
       nodes: nodesOf(reading),
       draining: [],
-      chooserOf: () => (choosesSuccessor ? "engine" : "we")
+      chooserOf: () => (choosesSuccessor === true ? "engine" : "we")
     }
   }
 
@@ -72,7 +78,7 @@ export const simulate = (cluster: Cluster, names, terms: Partial<Terms> = {}, be
       group.copies.some((one) => stopping.includes(one))
     )) {
       const remaining = copies.filter((one) => !stopping.includes(one) && isCurrent(one))
-      if (copies.length === 1) harms.push(`${isVolatile ? "lost" : "away"} ${name}`)
+      if (copies.length === 1) harms.push(`${isVolatile === true ? "lost" : "away"} ${name}`)
       else if (stopping.includes(leader) || (rule === "quorum" && 2 * remaining.length <= copies.length))
         harms.push(`stopped ${name}`)
     }
@@ -82,12 +88,12 @@ export const simulate = (cluster: Cluster, names, terms: Partial<Terms> = {}, be
     }
   }
 
-  let order: Order = orderOf({ ...plainTerms, ...terms }, { done: [], left: names }, view())
+  const order: Order = orderOf({ ...plainTerms, ...terms }, { done: [], left: names }, view())
   let handOverCount = 0
   for (; now < 2000; now++) {
     const seen = view()
     const step = nextStep(order, seen)
-    if (step._tag === "Begin") order = { ...order, turn: step.turn }
+    if (step._tag === "Begin") Object.assign(order, { turn: step.turn })
     else if (step._tag === "Run") {
       turns.push(step.turn.nodes)
       // The command stops what `by` says, whatever the plan believes.
@@ -96,16 +102,15 @@ export const simulate = (cluster: Cluster, names, terms: Partial<Terms> = {}, be
           step.turn.nodes.some((node) => (order.by === "host" ? hosts[node] === hosts[one] : node === one))
         )
       )
-      order = { ...order, ran: { before: seen.nodes, seenDown: [] } }
+      Object.assign(order, { ran: { before: seen.nodes, seenDown: [] } })
     } else if (step._tag === "EndTurn") {
       const { nodes } = order.turn
-      order = {
-        ...order,
+      Object.assign(order, {
         done: [...order.done, ...nodes],
         left: order.left.filter((one) => !nodes.includes(one)),
         turn: undefined,
         ran: undefined
-      }
+      })
     } else if ("moves" in step)
       for (const { group, to } of step.moves.filter(() => below(4) < 3)) {
         handOverCount++
