@@ -252,8 +252,8 @@ const countAtEnd = (state: State, call: Call, reply: Reply): void => {
   if (call.kind === "connection") return
   // A handler whose caller has given up usually throws because of its signal.
   if (call.kind === "call" && call.onReply === undefined) return
-  if (reply._tag === "Answered") count(state, call)
-  else if (reply._tag === "Threw") count(state, call, Cause.fail(decodeThrown(reply.value)))
+  if ("value" in reply)
+    count(state, call, reply._tag === "Threw" ? Cause.fail(decodeThrown(reply.value)) : undefined)
   else if (reply.code === "invalidAnswer") count(state, call, Cause.fail(reply.detail))
   // Most streams end this way: their reader goes, or their shard leaves.
   else if (call.kind === "stream" && reply.code === "ownerLost") count(state, call)
