@@ -80,8 +80,8 @@ const trial = Effect.gen(function* () {
   const program = yield* bundleAgent
   for (const [part, scenario] of Object.entries<Scenario>(scenarios)) {
     if (!chosen.includes(part)) continue
-    // Every turn takes the same steps, and the first half is sure to be reached.
-    const share = yield* Random.withSeed(Random.nextBetween(0, 0.5), `${seed} ${part}`)
+    // Late enough for the first turn to have begun, and early enough for a faster second restart.
+    const share = yield* Random.withSeed(Random.nextBetween(0.2, 0.6), `${seed} ${part}`)
     for (const hasAgents of scenario.upgradesFrom === undefined ? [false, true] : [false])
       yield* tryCoterie(program, scenario, hasAgents, share).pipe(orReport(part))
     yield* tryScript(program, scenario).pipe(orReport(part))
