@@ -116,8 +116,9 @@ describe("what hosts report", () => {
     })
     return Effect.gen(function* () {
       const cluster = yield* makeShardsCluster(["a"])
-      const run = () => ShardLease.use((lease) => lease.answer(({ key }) => Effect.die(new Error(key))))
-      const { shards } = yield* cluster.start("a", { run })
+      const { shards } = yield* cluster.start("a", {
+        run: () => ShardLease.use((lease) => lease.answer(({ key }) => Effect.die(new Error(key))))
+      })
       yield* finish(shards.ready)
       for (const key of ["first", "second", "third"]) {
         yield* finish(Effect.exit(shards.call(key, null)))

@@ -1,5 +1,4 @@
 /** The same handlers on a plain server and behind `forward`. Seeded clients talk to both; client and handler must see the same, and no socket stays open. */
-/* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-call, typescript/no-unsafe-member-access, typescript/no-unsafe-return, typescript/strict-boolean-expressions -- Plans are JSON, with another shape for each kind of client. */
 import { fork } from "node:child_process"
 import { once } from "node:events"
 import { mkdtempSync, rmSync } from "node:fs"

@@ -18,29 +18,10 @@ import { describe, expect, it, onTestFinished } from "vitest"
 import { WebSocket, WebSocketServer } from "ws"
 
 import type { OwnedShard } from "../../src/calls/promiseApi.ts"
-import type { RunningShards } from "../../src/runShards.ts"
-import { metricsText } from "../../src/runShards/metricsText.ts"
 import { testShards } from "../../src/testShards.ts"
-import { hostsHere, until } from "../support/hostsHere.ts"
+import { until } from "../support/hostsHere.ts"
+import { listen } from "./listen.ts"
 import { places } from "./places.ts"
-
-/** A public server of this host; gives its address. */
-const listen = async (
-  { forward }: RunningShards,
-  before = (_request: IncomingMessage, _response?: ServerResponse): unknown => undefined
-) => {
-  const server = createServer(
-    (request, response) =>
-      void Promise.resolve(before(request, response)).then(() => forward("key", request, response))
-  )
-  server.on("upgrade", (request, socket, head) => {
-    before(request)
-    forward("key", request, socket, head)
-  })
-  await once(server.listen(0, "127.0.0.1"), "listening")
-  onTestFinished(() => server.close().closeAllConnections())
-  return `127.0.0.1:${server.address().port}`
-}
 
 const responseTo = (sent: ClientRequest) =>
   new Promise<IncomingMessage>((resolve) => sent.once("response", resolve))
@@ -394,7 +375,8 @@ describe("forwarding", () => {
     atOwner.write("late")
     await sleep(50)
     client.resume()
-    await once(atOwner, "close", { signal: AbortSignal.timeout(10_000) })
+    await until(() => atOwner.destroyed)
+    expect(client.destroyed).toBe(false)
   })
 
   it("answers a client that half-closes its TLS connection, and says that it is encrypted", async () => {
@@ -517,55 +499,5 @@ describe("forwarding", () => {
     expect(await (await fetch(`http://${address}/`, { method: "POST", body: "x" })).text()).toContain(
       "the body was read"
     )
-  })
-})
-
-describe("a release whose forwarded requests fail", () => {
-  const shareIs = (share: number) =>
-    until(() => metricsText().includes(`shards_failed_calls_ratio{space="web"} ${share}\n`))
-
-  it("shows in the share of failed calls and in the log, by its statuses of 500 and above", async () => {
-    const { start, warnings } = hostsHere()
-    const server = createServer(({ url }, response) => {
-      response.writeEarlyHints({ link: "</a>; rel=preload" })
-      response.writeHead(Number(url.slice(1))).end()
-    })
-    const sockets = new WebSocketServer({ server })
-    const host = await start("a", { name: "web", lease: "4 seconds", run: (_, { serve }) => serve(server) })
-    await host.ready()
-    const address = await listen(host)
-    await once(new WebSocket(`ws://${address}/`), "open")
-    for (const status of [200, 404, 500, 503]) await fetch(`http://${address}/${status}`)
-    await shareIs(0.4)
-    expect(sockets.clients.size).toBe(1)
-    expect(warnings.filter((warning) => warning.includes("handler"))).toHaveLength(1)
-  })
-
-  it("shows when its listener throws, and the error still reaches the process", async () => {
-    const escaped: Array<string> = []
-    for (const event of ["uncaughtException", "unhandledRejection"]) {
-      const others = process.rawListeners(event)
-      process.removeAllListeners(event).on(event, ({ message }: Error) => escaped.push(`${event} ${message}`))
-      onTestFinished(() => {
-        process.removeAllListeners(event)
-        for (const listener of others) process.on(event, listener)
-      })
-    }
-    const listener = ({ url }: IncomingMessage) => {
-      if (url === "/now") throw new Error("now")
-      return Promise.reject(new Error("later"))
-    }
-    const { start } = hostsHere()
-    const options = { name: "web", lease: "4 seconds", handOver: "1 second" } as const
-    const host = await start("a", { ...options, run: (_, { serve }) => serve(listener) })
-    await host.ready()
-    const address = await listen(host)
-    for (const path of ["now", "later"])
-      request(`http://${address}/${path}`)
-        .on("error", () => {})
-        .end()
-    await until(() => escaped.length === 2)
-    expect(escaped.toSorted()).toEqual(["uncaughtException now", "unhandledRejection later"])
-    await shareIs(1)
   })
 })

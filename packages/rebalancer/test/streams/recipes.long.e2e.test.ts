@@ -1,5 +1,4 @@
 /** The recipes of docs/developers/connection-recipes.md, read from that page and run with the real libraries. */
-/* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-call, typescript/no-unsafe-member-access, typescript/no-unsafe-return, typescript/strict-boolean-expressions -- What a recipe returns has no type. */
 import { fork } from "node:child_process"
 import { EventEmitter, on, once } from "node:events"
 import { readFileSync } from "node:fs"

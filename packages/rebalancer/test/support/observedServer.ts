@@ -1,5 +1,4 @@
 /** The handlers that run both on a plain server and behind `forward`. Each request carries its plan in its URL, and the handler notes what it sees. */
-/* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-call, typescript/no-unsafe-member-access, typescript/no-unsafe-return, typescript/strict-boolean-expressions -- Plans are JSON, with another shape for each handler. */
 import { createHash } from "node:crypto"
 import { createServer } from "node:http"
 

@@ -1,5 +1,4 @@
 /** The recipes of docs/developers/connection-recipes.md as functions, so that tests run what the page shows. */
-/* oxlint-disable typescript/no-unsafe-call, typescript/no-unsafe-return -- A recipe is text, and has no type. */
 
 const AsyncFunction = (async () => {}).constructor
 

@@ -1,5 +1,4 @@
 /** A process with the recipe for Socket.IO. It appends each message to a file that all processes share, and sends its port to its parent once it is ready. */
-/* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-call, typescript/no-unsafe-member-access, typescript/no-unsafe-return -- What a recipe returns has no type. */
 import { once } from "node:events"
 import { appendFile } from "node:fs/promises"
 import { createServer } from "node:http"
