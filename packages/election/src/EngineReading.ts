@@ -76,6 +76,8 @@ export const ReplicaCopy = Schema.Struct({
   state: Schema.Literals(["current", "behind", "cutOff", "down", "unknown"]),
   /** Whom this copy takes for the leader, if that is not the group's `leader`. */
   follows: Schema.optional(Schema.String),
+  /** Where the engine chooses the next leader, it prefers the lowest rank. Absent for a copy that it would never choose. */
+  rank: Schema.optional(Schema.Finite),
   /** It lives only in memory, so its member comes back without it. */
   isVolatile: Schema.optional(Schema.Boolean)
 })
@@ -96,7 +98,13 @@ export const ReplicaGroup = Schema.Struct({
   rule: Schema.Literals(["quorum", "promotion", "vote"]),
   /** Absent while it has none. */
   leader: Schema.optional(Schema.String),
+  /** Rises with each change of leader. Only with `promotion`, where the engine counts them. */
+  term: Schema.optional(Schema.Finite),
   copies: Schema.Array(ReplicaCopy),
+  /** With `vote`: it also needs this many votes, if that is more than a majority. */
+  votesMin: Schema.optional(Schema.Finite),
+  /** With `vote`: only a fail-over needs it, so its loss is no outage. */
+  isForFailOver: Schema.optional(Schema.Boolean),
   /** With `promotion`: it takes writes only while this many copies take part, the leader's included. Default 1. */
   copiesMin: Schema.optional(Schema.Finite),
   /** It has no leader that serves, and the engine is about to choose one by itself. */

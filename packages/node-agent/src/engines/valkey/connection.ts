@@ -2,6 +2,7 @@
 import { Effect, type Redacted } from "effect"
 
 import { readTls, userOf } from "../../runtime/engines/credentials.ts"
+import type { EngineProblem } from "../../runtime/engines/EngineSession.ts"
 import type { ValkeyConfig } from "./config.ts"
 
 /** The part of `ValkeyOptions` that says where and how to connect. */
@@ -30,3 +31,9 @@ export const valkeyConnection = Effect.fnUntraced(function* (engine: ValkeyConfi
 const isSecure = (url: string): boolean => /^(valkeys|rediss):/.test(url)
 
 const addressIn = (url: string): string => url.replace(/^\w+:\/\//, "").replace(/\/$/, "")
+
+/** A failure of the driver, as the port has it. */
+export const problemOf = ({ message }: { readonly message: string }): EngineProblem => ({
+  kind: /NOAUTH|NOPERM|WRONGPASS/.test(message) ? "Unauthorized" : "Unavailable",
+  detail: message
+})

@@ -11,6 +11,14 @@ import type { MeasureSlots } from "./MeasureSlots.ts"
 const plain = { isSecure: false, port: 6379 }
 const secure = { isSecure: true, port: 6379 }
 
+/** How any Valkey or Redis is found, in a Cluster or not. */
+export const valkeyAddress = {
+  schemes: { valkey: plain, valkeys: secure, redis: plain, rediss: secure },
+  variables: { password: ["VALKEYCLI_AUTH", "REDISCLI_AUTH"] },
+  recognize,
+  explain
+}
+
 /** `backend.kind: valkey`. Without `measureSlots`, `check` shows the servers and no plan. */
 export const valkeyKind = (measureSlots?: MeasureSlots) =>
   defineEngine({
@@ -20,11 +28,8 @@ export const valkeyKind = (measureSlots?: MeasureSlots) =>
     // `requirepass` is a password without a user.
     check: (engine) => loginProblems(engine, { isUserOptional: true }),
     address: {
-      schemes: { valkey: plain, valkeys: secure, redis: plain, rediss: secure },
-      variables: { password: ["VALKEYCLI_AUTH", "REDISCLI_AUTH"] },
-      recognize,
+      ...valkeyAddress,
       configFor: (url, access) => ({ url, ...access }),
-      explain,
       advice: {
         settings: [
           "primaries:",

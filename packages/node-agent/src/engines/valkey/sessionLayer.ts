@@ -11,9 +11,9 @@ import {
 import { Context, Duration, Effect, Layer, Schema, Scope } from "effect"
 
 import type { OpenOptions } from "../../runtime/engines/EngineKind.ts"
-import type { EngineProblem, EngineSession } from "../../runtime/engines/EngineSession.ts"
+import type { EngineSession } from "../../runtime/engines/EngineSession.ts"
 import type { ValkeyConfig } from "./config.ts"
-import { valkeyConnection } from "./connection.ts"
+import { problemOf, valkeyConnection } from "./connection.ts"
 import { handOverBy } from "./handOver.ts"
 import { clusterTable } from "./health/core/clusterTable.ts"
 import { rearrange } from "./health/core/rearrange.ts"
@@ -23,11 +23,6 @@ import { shardReport } from "./report/shardReport.ts"
 
 /** Time between the two readings from which `check` computes loads. */
 const window = Duration.seconds(1)
-
-const problemOf = ({ message }: { readonly message: string }): EngineProblem => ({
-  kind: /NOAUTH|NOPERM|WRONGPASS/.test(message) ? "Unauthorized" : "Unavailable",
-  detail: message
-})
 
 const listServers: MeasureSlots = ({ survey }) => {
   const shards = survey === undefined ? [] : clusterTable(survey).map(shardReport)

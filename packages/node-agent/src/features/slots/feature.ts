@@ -2,6 +2,7 @@
 import { Effect, type Layer } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
+import { sentinel } from "../../engines/sentinel/engine.ts"
 import { valkeyKind } from "../../engines/valkey/engine.ts"
 import { defineFeature, type Runtime } from "../../Feature.ts"
 import type { Overrides } from "../drain/Overrides.ts"
@@ -26,7 +27,7 @@ export const slots = defineFeature({
   config: slotsSections,
   reloadable: slotsReloadable,
   check: oneValkey,
-  engines: { valkey },
+  engines: { valkey, sentinel },
   commands: [rebalanceCommand],
   subcommands: { why: [whySlotCommand, whyNodeCommand], pin: [pinSlotCommand], unpin: [unpinSlotCommand] },
   status: [valkeyStatus, rebalancerStatus],

@@ -53,6 +53,14 @@ export interface EngineAddress<Values = object> {
    * TLS. Without it, operators must give one of its schemes.
    */
   recognize?(greeting: string, isSecure: boolean): Recognized | undefined
+  /**
+   * For a kind whose servers greet like those of another `kind`. `test` gets the login, and says whether the server is of this kind instead;
+   * undefined if it cannot tell.
+   */
+  readonly variantOf?: {
+    readonly kind: string
+    test(engine: Values, timeout: Duration.Duration): Effect.Effect<boolean | undefined>
+  }
   /** Tries a server that no kind has recognized. `engine` holds no login. */
   probe?(engine: Values, timeout: Duration.Duration): Effect.Effect<boolean>
   /** One sentence about a server that accepts connections and does not answer, if it is of this kind. `engine` holds no login. */

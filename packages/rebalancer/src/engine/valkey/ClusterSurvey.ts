@@ -48,7 +48,8 @@ const ServerInfo = Schema.Struct({
 /** What a server says about itself. */
 export type ServerInfo = typeof ServerInfo.Type
 
-const ServerStatus = Schema.Struct({
+/** What any server says, whether it is in a cluster or not. */
+export const ServerStatus = Schema.Struct({
   summary: ServerInfo,
   /** The fields of `INFO` and, in a cluster, of `CLUSTER INFO`, by name. */
   fields: Values,

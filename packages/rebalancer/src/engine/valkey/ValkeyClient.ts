@@ -100,7 +100,8 @@ const retire = (client: Redis): void => {
   client.quit().then(close, close)
 }
 
-const connectionOptions = ({ password, timeout, tls, username }: ValkeyOptions) => ({
+/** The options of `ioredis` for a connection that never reconnects by itself. */
+export const connectionOptions = ({ password, timeout, tls, username }: ValkeyOptions) => ({
   protocol: 2 as const,
   connectionName: "coterie",
   // Hosts may have IPv4 addresses, IPv6 addresses or both; by default ioredis asks for IPv4 only.

@@ -1,4 +1,5 @@
 /** Surveys a Valkey or Redis Cluster, twice if once leaves a doubt. */
+import type { MemberSilence } from "@coterie/election"
 import { Duration, Effect } from "effect"
 
 import type { Inspection } from "./ClusterSurvey.ts"
@@ -10,16 +11,26 @@ import type { ValkeySurvey } from "./ValkeySurvey.ts"
 const gap = Duration.millis(gapMillis)
 
 /** Takes what `clusterReading` judges. Returns within `timeout`, and as soon as all servers have answered if the cluster is well. */
-export const inspectCluster = Effect.fnUntraced(function* (
+export const inspectCluster = (
   surveys: ValkeySurvey["Service"],
   timeout: Duration.Duration,
   countsKeys?: boolean
-): Effect.fn.Return<Inspection, ClusterUnreachable> {
-  const take = (time: Duration.Duration) =>
-    Effect.map(surveys.take(time, { countsKeys }), withoutUnreadFields)
+): Effect.Effect<Inspection, ClusterUnreachable> =>
+  lookTwice((time) => Effect.map(surveys.take(time, { countsKeys }), withoutUnreadFields), isInDoubt, timeout)
+
+interface Look {
+  readonly servers: ReadonlyArray<{ readonly failure?: MemberSilence | undefined }>
+}
+
+/** Takes a second survey if the first leaves a doubt, and there is time. */
+export const lookTwice = Effect.fnUntraced(function* <Survey extends Look, E>(
+  take: (time: Duration.Duration) => Effect.Effect<Survey, E>,
+  leavesDoubt: (survey: Survey) => boolean,
+  timeout: Duration.Duration
+): Effect.fn.Return<Survey & { readonly earlier?: Survey }, E> {
   const [took, earlier] = yield* Effect.timed(take(timeout))
   const left = Duration.subtract(timeout, Duration.sum(took, gap))
-  if (!Duration.isGreaterThan(left, took) || !isInDoubt(earlier)) return earlier
+  if (!Duration.isGreaterThan(left, took) || !leavesDoubt(earlier)) return earlier
   const later = yield* take(left).pipe(
     Effect.delay(gap),
     Effect.orElseSucceed(() => undefined)

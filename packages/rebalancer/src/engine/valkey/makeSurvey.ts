@@ -1,11 +1,11 @@
 /** Reads a cluster for its health: every server is asked, and one that is silent is a fact like any other. */
-import { type SilenceCause, silenceOf } from "@coterie/election"
 import { Clock, Duration, Effect } from "effect"
 
 import type { ClusterSurvey, Follower, ServerAnswer, SurveyedServer } from "./ClusterSurvey.ts"
 import { ownNode } from "./core/clusterNodes.ts"
 import { readEquipment } from "./core/equipment.ts"
 import { failoverSettings, healthSettings, readHealthSettings } from "./core/healthSettings.ts"
+import { causeOf } from "./core/refusals.ts"
 import { fieldsOf, listOf, readFields, textOf } from "./core/replies.ts"
 import { secondAddressesIn, withSecondAnswer } from "./core/secondAddress.ts"
 import { readServerInfo } from "./core/serverInfo.ts"
@@ -104,12 +104,6 @@ const surveyed = ({ failure, ...server }: Asked<ServerAnswer>, zone: string | un
   zone,
   failure: failure && { cause: causeOf(failure), detail: failure.detail, isRefusal: failure.isRefusal }
 })
-
-const causeOf = ({ detail, isRefusal }: ValkeyCommandFailed): SilenceCause => {
-  if (/^(NOAUTH|NOPERM|WRONGPASS|ERR AUTH)\b/.test(detail)) return "login"
-  if (detail.includes("cluster support disabled")) return "otherCluster"
-  return isRefusal ? "unknown" : silenceOf(detail).cause
-}
 
 /** `id` stands in while the server cannot tell its own. */
 const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: string, countsKeys: boolean) {

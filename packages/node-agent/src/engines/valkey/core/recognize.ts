@@ -9,7 +9,7 @@ export const recognize = (answer: string, isSecure: boolean): Recognized | undef
 /** Why Coterie cannot work with the server at this address, if its failure says so. */
 export const explain = ({ detail }: EngineProblem, address: string): string | undefined => {
   if (/cluster support disabled|unknown command/i.test(detail))
-    return `${address} is a standalone Valkey or Redis server, so it has no slots to balance; Coterie needs a server of a cluster`
+    return `${address} is not a server of a Valkey or Redis Cluster; for a single server, a primary with replicas or a Sentinel, backend.kind is sentinel`
   if (/unknown subcommand/i.test(detail))
     return `${address} is older than Redis 7, which is the first version that Coterie can read`
   if (detail.includes("max number of clients"))

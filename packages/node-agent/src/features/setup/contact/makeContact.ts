@@ -30,7 +30,26 @@ export const makeContact = Effect.fnUntraced(function* (
   const wrong = whyUnfit(target, server, given)
   if (wrong !== undefined)
     return yield* new CliFailure({ code: exitCode.refused, detail: `${target.address} ${wrong}` })
-  const { isSecure, kind, name } = server
+  const contactAs = (kind: FindableKind) =>
+    withLogin(endpoints, target, { ...server, kind }, { given, limits })
+  for (const kind of endpoints.kinds) {
+    const { variantOf } = kind.address
+    if (variantOf?.kind !== server.kind.name) continue
+    const contact = yield* contactAs(kind)
+    const isIt = yield* variantOf.test(kind.address.configFor(contact.url, contact.access), limits.timeout)
+    // A configuration that has only the variant decides what the server does not tell.
+    const configured = endpoints.defaults.map((one) => one.kind.name)
+    if (isIt ?? (configured.includes(kind.name) && !configured.includes(variantOf.kind))) return contact
+  }
+  return yield* contactAs(server.kind)
+})
+
+const withLogin = Effect.fnUntraced(function* (
+  endpoints: Endpoints,
+  target: Target,
+  { isSecure, kind, name }: Server,
+  { given, limits }: { readonly given: Access; readonly limits: Pick<Contact, "deadlineMillis" | "timeout"> }
+) {
   const defaults = endpoints.defaults.find((one) => one.kind.name === kind.name)
   const tls = isSecure ? defaults?.tls : undefined
   const { address } = target

@@ -41,18 +41,17 @@ const schemesOf = (kinds: ReadonlyArray<FindableKind>): ReadonlyMap<string, Sche
 
 /** Such as "rqlite, etcd, Valkey or Redis". */
 export const anyOf = (kinds: ReadonlyArray<FindableKind>): string =>
-  listed(
-    kinds.flatMap(({ title }) => title.split(" or ")),
-    "or"
-  )
+  listed([...new Set(kinds.flatMap(({ title }) => title.split(" or ")))], "or")
 
 /** The port at which most servers of this kind take clients. */
 export const usualPort = ({ address }: EngineKind): number | undefined =>
   address?.usualPort ?? Object.values(address?.schemes ?? {})[0]?.port
 
 /** For sentences about a wrong port. */
-export const usualPorts = (kinds: ReadonlyArray<FindableKind>): string =>
-  `the usual ${kinds.length === 1 ? "port is" : "ports are"} ${listed(kinds.map((kind) => `${usualPort(kind)} for ${kind.title}`))}`
+export const usualPorts = (kinds: ReadonlyArray<FindableKind>): string => {
+  const ports = [...new Set(kinds.map((kind) => `${usualPort(kind)} for ${kind.title}`))]
+  return `the usual ${ports.length === 1 ? "port is" : "ports are"} ${listed(ports)}`
+}
 
 /** An address, taken apart. */
 export interface Target {

@@ -50,7 +50,8 @@ export const survives = (group: ReplicaGroup, gone: ReadonlySet<string>): boolea
         ({ canLead, member, state }) => member === group.leader || (canLead && state === "current")
       )
     )
-  return remaining.filter(({ canLead }) => canLead).length >= majorityOf(votersOf(group).length)
+  const needed = Math.max(majorityOf(votersOf(group).length), group.votesMin ?? 0)
+  return remaining.filter(({ canLead }) => canLead).length >= needed
 }
 
 /** What would stop, and what would be lost, if these members were gone. Groups that have stopped already count too. */

@@ -10,7 +10,7 @@ import { failoverOf } from "./facts/failover.ts"
 import { cannotWrite, replicasNeededBy, savesNothing } from "./facts/limits.ts"
 import { readFacts } from "./facts/readFacts.ts"
 import { linkOf, replicaState } from "./facts/replication.ts"
-import { answers, fieldOf, moment, namesOf, refusalOf } from "./facts/serverFacts.ts"
+import { answers, fieldOf, moment, namesOf, refusalOf, silenceOf } from "./facts/serverFacts.ts"
 import { saysClusterDown } from "./facts/slotOwners.ts"
 import { clusterRules } from "./rules/allRules.ts"
 import { adviceFor } from "./silentAdvice.ts"
@@ -53,14 +53,6 @@ export const isInDoubt = (survey: ClusterSurvey): boolean => {
         shard.replicas.some((replica) => answers(replica) && replicaState(shard, replica) !== "current")
     ) || applyRules(clusterRules, facts).some(({ problemAfterMillis }) => problemAfterMillis === moment)
   )
-}
-
-/** A replica that loads a full copy is not silent, and neither is a server that says why it refuses us: rules judge those. */
-const silenceOf = (server: ClusterServer): MemberSilence | undefined => {
-  const { answer, failure } = server
-  if (fieldOf(answer, "loading") === "1" && fieldOf(answer, "master_sync_in_progress") !== "1")
-    return { cause: "loading", detail: "it is reading its data from disk" }
-  return refusalOf(server) === undefined ? failure : undefined
 }
 
 const memberOf = (facts: ClusterFacts, server: ClusterServer): EngineMember => {

@@ -1,5 +1,5 @@
 /** The fields of `INFO` and `CLUSTER INFO` that the diagnosis reads. A recording keeps no others: they are many, and some name files. */
-import type { ClusterSurvey, ServerAnswer } from "../ClusterSurvey.ts"
+import type { ClusterSurvey, ServerStatus } from "../ClusterSurvey.ts"
 
 const names = [
   "aof_enabled",
@@ -43,12 +43,14 @@ const names = [
   "paused_actions",
   "paused_reason",
   "paused_timeout_milliseconds",
+  "pubsub_channels",
   "rdb_current_bgsave_time_sec",
   "rdb_last_bgsave_status",
   "rdb_last_load_keys_loaded",
   "run_id",
   "second_repl_offset",
   "server_time_usec",
+  "slave_priority",
   "sync_full",
   "sync_partial_err",
   "tcp_port",
@@ -67,7 +69,8 @@ const kept = new Set<string>(names)
 /** Databases, replicas, commands that block, and those of `CLUSTER` that change something. */
 const families = /^(db\d|slave\d|cmdstat_(b[lrz]|xread|wait|cluster\|(add|forget|meet|migration|set|sync)))/
 
-const leanAnswer = (answer: ServerAnswer): ServerAnswer => ({
+/** The answer without the fields that the diagnosis does not read. */
+export const leanAnswer = <Answer extends ServerStatus>(answer: Answer): Answer => ({
   ...answer,
   fields: Object.fromEntries(
     Object.entries(answer.fields).filter(([name]) => kept.has(name) || families.test(name))

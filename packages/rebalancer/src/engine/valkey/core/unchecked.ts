@@ -1,9 +1,9 @@
-/** What a reading of a cluster has not checked. */
+/** What a reading has not checked. */
 import type { Unchecked } from "@coterie/election"
 
 import { isSuspected } from "./facts/bus.ts"
 import type { ClusterFacts, ClusterServer } from "./facts/ClusterFacts.ts"
-import { fieldOf } from "./facts/serverFacts.ts"
+import { fieldOf, type ServerFacts } from "./facts/serverFacts.ts"
 import { rightFor } from "./refusals.ts"
 
 const neverChecked: ReadonlyArray<Unchecked> = [
@@ -28,53 +28,75 @@ const neverChecked: ReadonlyArray<Unchecked> = [
 const isUnexplained = (server: ClusterServer): boolean =>
   server.failure?.cause === "refused" && !isSuspected(server)
 
+const isGranted = ({ answering }: ServerFacts, command: string): boolean =>
+  !answering.some(({ answer }) => answer.denied?.includes(command) === true)
+
 /** What a server was not asked, or is too old to tell, is a limit. A right that it denied is not. */
-export const uncheckedIn = ({ answering, servers }: ClusterFacts): ReadonlyArray<Unchecked> => {
-  const loaded = answering.filter(({ answer }) => fieldOf(answer, "loading") !== "1")
-  const isGranted = (command: string) =>
-    !answering.some(({ answer }) => answer.denied?.includes(command) === true)
-  const lacking = (command: string, otherwise: string) =>
-    isGranted(command) ? { needs: otherwise, isLimit: true } : { needs: `the right ${rightFor(command)}` }
-  const gaps = [
+const lacking = (facts: ServerFacts, command: string, otherwise: string) =>
+  isGranted(facts, command)
+    ? { needs: otherwise, isLimit: true }
+    : { needs: `the right ${rightFor(command)}` }
+
+const loadedIn = ({ answering }: ServerFacts) =>
+  answering.filter(({ answer }) => fieldOf(answer, "loading") !== "1")
+
+const missing = (
+  gaps: ReadonlyArray<Unchecked & { readonly isMissing: boolean }>
+): ReadonlyArray<Unchecked> => gaps.flatMap(({ isMissing, ...gap }) => (isMissing ? [gap] : []))
+
+/** What is unchecked at any Valkey or Redis, whether it runs in a cluster or not. */
+export const uncheckedAtServers = (facts: ServerFacts): ReadonlyArray<Unchecked> => [
+  ...missing([
     {
-      isMissing: answering.length > 0 && servers.some(({ isOutOfReach }) => isOutOfReach),
-      what: "whether clients can reach the addresses that the servers announce",
-      needs: "a check from the clients' network"
-    },
-    {
-      isMissing: loaded.some(({ answer }) => answer.settings === undefined),
+      isMissing: loadedIn(facts).some(({ answer }) => answer.settings === undefined),
       what: "the servers' settings, such as those for snapshots and replication",
       needs: "the right +config|get"
     },
     {
-      isMissing: loaded.some(({ answer }) => fieldOf(answer, "cluster_state") === undefined),
-      what: "whether the servers say CLUSTERDOWN",
-      needs: "the right +cluster|info"
-    },
-    {
-      isMissing: !isGranted("CLUSTER LINKS") && servers.some(isUnexplained),
-      what: "whether a server that refuses connections runs at another address",
-      needs: "the right +cluster|links"
-    },
-    {
-      isMissing: answering.some(({ answer }) => fieldOf(answer, "paused_actions") === undefined),
+      isMissing: facts.answering.some(({ answer }) => fieldOf(answer, "paused_actions") === undefined),
       what: "CLIENT PAUSE, while no client is waiting for its end",
       needs: "Valkey 8.1 or later",
       isLimit: true
     },
     {
-      isMissing: answering.some(
+      isMissing: facts.answering.some(({ answer }) => answer.users === undefined),
+      what: "whether all servers have the same users",
+      ...lacking(facts, "ACL USERS", "coterie check with +acl|users")
+    }
+  ]),
+  ...neverChecked
+]
+
+/** What is unchecked in a cluster. */
+export const uncheckedIn = (facts: ClusterFacts): ReadonlyArray<Unchecked> => [
+  ...missing([
+    {
+      isMissing: facts.answering.length > 0 && facts.servers.some(({ isOutOfReach }) => isOutOfReach),
+      what: "whether clients can reach the addresses that the servers announce",
+      needs: "a check from the clients' network"
+    },
+    {
+      isMissing: loadedIn(facts).some(({ answer }) => fieldOf(answer, "cluster_state") === undefined),
+      what: "whether the servers say CLUSTERDOWN",
+      needs: "the right +cluster|info"
+    },
+    {
+      isMissing: !isGranted(facts, "CLUSTER LINKS") && facts.servers.some(isUnexplained),
+      what: "whether a server that refuses connections runs at another address",
+      needs: "the right +cluster|links"
+    },
+    {
+      isMissing: facts.answering.some(
         ({ answer, node }) =>
           node.slots.length > 0 && answer.summary.keys > 0 && answer.hiddenKeys === undefined
       ),
       what: "keys in slots that their server does not own",
-      ...lacking("CLUSTER SLOT-STATS", "coterie check with +cluster|slot-stats, on Valkey 8 or Redis 8.2")
-    },
-    {
-      isMissing: answering.some(({ answer }) => answer.users === undefined),
-      what: "whether all servers have the same users",
-      ...lacking("ACL USERS", "coterie check with +acl|users")
+      ...lacking(
+        facts,
+        "CLUSTER SLOT-STATS",
+        "coterie check with +cluster|slot-stats, on Valkey 8 or Redis 8.2"
+      )
     }
-  ]
-  return [...gaps.flatMap(({ isMissing, ...gap }) => (isMissing ? [gap] : [])), ...neverChecked]
-}
+  ]),
+  ...uncheckedAtServers(facts)
+]

@@ -63,11 +63,16 @@ const noQuorum = rule({
   detect: (facts: SharedFacts) =>
     byCulprits(groupsThat("noQuorum", facts), (group) =>
       votersOf(group).filter((copy) => !takesPart(group, copy))
+    ).map((found) =>
+      found.groups.every(({ isForFailOver }) => isForFailOver === true)
+        ? Object.assign(found, { level: "problem" as const })
+        : found
     ),
   summary: ({ copies, groups }, { reading }) => `${have(groups)} no quorum: ${absence(reading, copies)}`,
   remedy: recoveryOf,
   page: {
-    meaning: "Fewer than a majority of a group's voters take part, so the group can neither elect nor write.",
+    meaning:
+      "Fewer than a majority of a group's voters take part, so the group can neither elect nor write. For the vote of the Sentinels that is a problem and no outage: the primary serves, but nothing replaces it.",
     seen: "The missing voters are silent, or run without following a leader.",
     remedy:
       "Bring the missing voters back with their data. Use the engine's forced recovery only if they are gone for good: voters that still run may have a quorum of their own."

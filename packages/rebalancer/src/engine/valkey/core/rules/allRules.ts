@@ -17,7 +17,7 @@ import { slotOwnerRules } from "./slotOwners.ts"
 import { unownedSlotRules } from "./unownedSlots.ts"
 
 /** They hold for any Valkey or Redis: their facts know nothing of slots or the cluster bus. */
-const serverRules: ReadonlyArray<Rule<ServerFacts>> = [
+export const serverRules: ReadonlyArray<Rule<ServerFacts>> = [
   ...memoryRules,
   ...persistenceRules,
   ...clientRules,

@@ -1,0 +1,12 @@
+/** What is known about servers and Sentinels without a network. */
+import { SentinelInspection, sentinelReading, sentinelRules } from "@coterie/rebalancer/engine/sentinel"
+import { Effect, Schema } from "effect"
+
+import type { EngineRules } from "../../runtime/engines/EngineKind.ts"
+
+/** The rules, and the reading of a recording. */
+export const diagnosis: EngineRules = {
+  rules: sentinelRules,
+  judge: (answers) =>
+    Effect.map(Schema.decodeUnknownEffect(Schema.toCodecJson(SentinelInspection))(answers), sentinelReading)
+}

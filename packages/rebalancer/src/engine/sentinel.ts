@@ -1,0 +1,90 @@
+/**
+ * Valkey or Redis outside a Cluster: a single server, a primary with replicas, or all the primaries that some Sentinels watch. It reads them,
+ * and hands a primary over without losing an acknowledged write. docs/sentinel.md lists the rights that this needs.
+ */
+import { checkOptions } from "@coterie/membership/options"
+import { Duration, Effect, type Scope } from "effect"
+
+import { chooseMethod } from "./sentinel/chooseMethod.ts"
+import { type Login, makeConnections } from "./sentinel/connections.ts"
+import { readFacts } from "./sentinel/core/facts.ts"
+import { planHandOver, unrestIn } from "./sentinel/core/planHandOver.ts"
+import { isInDoubt } from "./sentinel/core/reading.ts"
+import { type HandedOver, handOverCoordinated, handOverPaused } from "./sentinel/handOver.ts"
+import { HandOverError } from "./sentinel/HandOverError.ts"
+import { makeSurvey } from "./sentinel/makeSurvey.ts"
+import type { SentinelInspection } from "./sentinel/Survey.ts"
+import { lookTwice } from "./valkey/inspectCluster.ts"
+import type { ValkeyClientMissing, ValkeyCommandFailed } from "./valkey/ValkeyClient.ts"
+import { ValkeyOptions } from "./valkey/ValkeyOptions.ts"
+
+export { sentinelReading } from "./sentinel/core/reading.ts"
+export { sentinelRules } from "./sentinel/core/rules.ts"
+export { HandOverError } from "./sentinel/HandOverError.ts"
+export { SentinelInspection } from "./sentinel/Survey.ts"
+
+/** How to reach the servers. `nodes` may be servers or Sentinels. */
+export interface SentinelOptions extends Pick<
+  (typeof ValkeyOptions)["~type.make.in"],
+  "nodes" | "password" | "timeout" | "tls" | "username"
+> {
+  /** The Sentinels' own login. Default: none, or that of the servers if they demand one. */
+  readonly sentinelLogin?: Login | undefined
+}
+
+/** The servers and their Sentinels. */
+export interface SentinelDriver {
+  /** Whether the address belongs to a Cluster, which this driver does not read. */
+  isCluster(address: string): Effect.Effect<boolean, ValkeyCommandFailed>
+  /** Takes what `sentinelReading` judges, within `timeout`. `isThorough` adds users and logins. Fails only if no member is known. */
+  inspect(
+    timeout: Duration.Duration,
+    isThorough?: boolean
+  ): Effect.Effect<SentinelInspection, ValkeyCommandFailed>
+  /** Says so while a fail-over is running, or the Sentinels disagree. */
+  readonly unrest: Effect.Effect<string | undefined, ValkeyCommandFailed>
+  /** Fails if `handOver` would refuse, and changes nothing. Returns a sentence for each thing that it could not check. */
+  checkHandOver(group: string, from: string): Effect.Effect<ReadonlyArray<string>, HandOverError>
+  /** Has the Sentinels replace the primary `from`. Once it has begun, it cannot be interrupted, and ends within about 30 s. */
+  handOver(group: string, from: string): Effect.Effect<HandedOver, HandOverError>
+}
+
+/** Enough to hear a Sentinel's greeting, and then wait for a member that hangs. */
+const lookTimeout = Duration.seconds(5)
+
+/** Connects at its first use, until the scope closes. Options that break a rule of `ValkeyOptions` are a defect. */
+export const makeSentinelDriver = Effect.fnUntraced(function* ({
+  sentinelLogin,
+  ...options
+}: SentinelOptions): Effect.fn.Return<SentinelDriver, ValkeyClientMissing, Scope.Scope> {
+  const connections = yield* makeConnections(
+    yield* checkOptions("engine/sentinel", ValkeyOptions, options),
+    sentinelLogin
+  )
+  const take = makeSurvey(connections)
+  const inspect: SentinelDriver["inspect"] = (timeout, isThorough = false) =>
+    lookTwice((time) => take(time, isThorough), isInDoubt, timeout)
+  const prepare = Effect.fnUntraced(function* (group: string, from: string) {
+    const inspection = yield* Effect.mapError(
+      inspect(lookTimeout, true),
+      ({ message }) => new HandOverError({ kind: "notNow", detail: message })
+    )
+    const plan = planHandOver(inspection, group, from)
+    if ("kind" in plan) return yield* new HandOverError(plan)
+    return { plan, ...(yield* chooseMethod(connections, plan)) }
+  })
+  return {
+    isCluster: (address) => Effect.map(connections.modeAt(address), (mode) => mode === "cluster"),
+    inspect,
+    unrest: Effect.map(take(lookTimeout, false), (survey) =>
+      readFacts(survey)
+        .shards.map(unrestIn)
+        .find((reason) => reason !== undefined)
+    ),
+    checkHandOver: (group, from) => Effect.map(prepare(group, from), ({ unchecked }) => unchecked),
+    handOver: (group, from) =>
+      Effect.flatMap(prepare(group, from), ({ isCoordinated, plan }) =>
+        isCoordinated ? handOverCoordinated(connections, plan) : handOverPaused(connections, plan)
+      )
+  }
+})

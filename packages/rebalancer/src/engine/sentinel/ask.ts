@@ -1,0 +1,99 @@
+/** The questions to one server, and to one Sentinel. */
+import { Effect } from "effect"
+
+import type { ServerStatus } from "../valkey/ClusterSurvey.ts"
+import { readEquipment } from "../valkey/core/equipment.ts"
+import { failoverSettings, healthSettings, readHealthSettings } from "../valkey/core/healthSettings.ts"
+import { leanAnswer } from "../valkey/core/infoFields.ts"
+import { fieldsOf, formatAddress, listOf, readFields, readInfo, textOf } from "../valkey/core/replies.ts"
+import { readServerInfo } from "../valkey/core/serverInfo.ts"
+import type { Send } from "../valkey/ValkeyClient.ts"
+import { helloChannel } from "./connections.ts"
+import type { Instance, SentinelStatus, Watch } from "./Survey.ts"
+
+/** With `isThorough`, it also reads what matters only after a fail-over: users and logins. */
+export const askServer = Effect.fnUntraced(function* (send: Send, address: string, isThorough: boolean) {
+  const denied: Array<string> = []
+  const ifGranted = (command: string, ...words: ReadonlyArray<string>) =>
+    Effect.catchIf(
+      send(address, command, ...words),
+      ({ isRefusal }) => isRefusal,
+      ({ detail }) => Effect.sync(() => void (detail.startsWith("NOPERM") && denied.push(command)))
+    )
+  const [info, settings, users] = yield* Effect.all(
+    [
+      Effect.map(send(address, "INFO", "all"), textOf),
+      ifGranted("CONFIG GET", "replica-priority", ...healthSettings, ...(isThorough ? failoverSettings : [])),
+      isThorough ? ifGranted("ACL USERS") : Effect.undefined
+    ],
+    { concurrency: "unbounded" }
+  )
+  return leanAnswer<ServerStatus>({
+    summary: readServerInfo(info),
+    fields: readFields(info),
+    settings: settings === undefined ? undefined : readHealthSettings(settings),
+    ...(users !== undefined && { users: listOf(users).map(textOf) }),
+    modules: [...readEquipment(info).modules.keys()],
+    denied
+  })
+})
+
+/** False if no Sentinel is connected to the server. */
+export const mayBeWatched = (send: Send, address: string, { fields }: ServerStatus): Effect.Effect<boolean> =>
+  fields["pubsub_channels"] === "0"
+    ? Effect.succeed(false)
+    : Effect.match(send(address, "PUBSUB NUMSUB", helloChannel), {
+        onSuccess: (reply) => listOf(reply)[1] !== 0,
+        onFailure: () => true
+      })
+
+/** Asks about all the primaries that it watches. */
+export const askSentinel = Effect.fnUntraced(function* (send: Send, address: string) {
+  const [info, id, primaries] = yield* Effect.all(
+    [
+      Effect.map(send(address, "INFO"), textOf),
+      send(address, "SENTINEL MYID"),
+      send(address, "SENTINEL MASTERS")
+    ],
+    { concurrency: "unbounded" }
+  )
+  const list = (command: string, name: string) =>
+    Effect.map(send(address, command, name), (reply) => listOf(reply).map(readInstance))
+  const watchOf = Effect.fnUntraced(function* (entry: unknown) {
+    const fields = fieldsOf(entry)
+    const name = textOf(fields.get("name"))
+    const [replicas, sentinels] = yield* Effect.all(
+      [list("SENTINEL REPLICAS", name), list("SENTINEL SENTINELS", name)],
+      { concurrency: 2 }
+    )
+    return {
+      name,
+      primary: readInstance(entry),
+      epoch: Number(fields.get("config-epoch")),
+      quorum: Number(fields.get("quorum")),
+      downAfterMillis: Number(fields.get("down-after-milliseconds")),
+      replicas,
+      // A Sentinel keeps the entry of a peer whose address another has taken, with port 0.
+      sentinels: sentinels.filter((peer) => !peer.address.endsWith(":0"))
+    } satisfies Watch
+  })
+  return {
+    id: textOf(id),
+    runId: readInfo(info, "run_id") ?? "",
+    version: readServerInfo(info).version,
+    isTilted: readInfo(info, "sentinel_tilt") === "1",
+    watches: yield* Effect.forEach(listOf(primaries), watchOf, { concurrency: "unbounded" })
+  } satisfies SentinelStatus
+})
+
+/** Reads one entry of `SENTINEL MASTERS`, `REPLICAS` or `SENTINELS`. */
+export const readInstance = (entry: unknown): Instance => {
+  const fields = fieldsOf(entry)
+  const priority = fields.get("slave-priority") ?? fields.get("replica-priority")
+  return {
+    address: formatAddress(textOf(fields.get("ip")), Number(fields.get("port"))),
+    id: textOf(fields.get("runid")),
+    flags: textOf(fields.get("flags")).split(","),
+    ...(priority !== undefined && { priority: Number(priority) })
+  }
+}

@@ -1,0 +1,65 @@
+/** The connections to servers and to Sentinels, which may each have a login of their own. */
+import { Effect, Struct } from "effect"
+
+import { causeOf } from "../valkey/core/refusals.ts"
+import { parseAddress, readInfo, textOf } from "../valkey/core/replies.ts"
+import { connectionOptions, makeSend, type Send } from "../valkey/ValkeyClient.ts"
+import type { ValkeyOptions } from "../valkey/ValkeyOptions.ts"
+
+/** A user and a password. */
+export type Login = Pick<ValkeyOptions, "password" | "username">
+
+/** Where Sentinels announce themselves, every 2 s. */
+export const helloChannel = "__sentinel__:hello"
+
+/** The connections, which close with the scope. */
+export type Connections = Effect.Success<ReturnType<typeof makeConnections>>
+
+/** Without `sentinelLogin`, a Sentinel that demands a login gets that of the servers. */
+export const makeConnections = Effect.fnUntraced(function* (options: ValkeyOptions, sentinelLogin?: Login) {
+  const anonymous = Struct.omit(options, ["username", "password"])
+  const [toServer, withoutLogin] = [yield* makeSend(() => options), yield* makeSend(() => anonymous)]
+  const ofSentinels = { ...anonymous, ...sentinelLogin }
+  const withAnyLogin = orElse(withoutLogin, toServer)
+  const toSentinel = sentinelLogin === undefined ? withAnyLogin : yield* makeSend(() => ofSentinels)
+  return {
+    options,
+    toServer,
+    toSentinel,
+    /** "standalone", "cluster" or "sentinel". */
+    modeAt: (address: string) =>
+      Effect.map(orElse(withAnyLogin, toSentinel)(address, "INFO", "server"), (reply) =>
+        modeIn(textOf(reply))
+      )
+  }
+})
+
+const modeIn = (info: string): string =>
+  readInfo(info, "redis_mode") ?? readInfo(info, "server_mode") ?? "standalone"
+
+const orElse =
+  (first: Send, second: Send): Send =>
+  (...request) =>
+    Effect.catchIf(
+      first(...request),
+      (failure) => causeOf(failure) === "login",
+      () => second(...request)
+    )
+
+/** Passes on each greeting of a Sentinel at this server, until it is interrupted. It ends only if it cannot listen, with the reason. */
+export const listenForSentinels = Effect.fnUntraced(function* (
+  options: ValkeyOptions,
+  address: string,
+  onHello: (message: string) => void
+) {
+  const { Redis } = yield* Effect.promise(() => import("ioredis"))
+  const client = yield* Effect.acquireRelease(
+    Effect.sync(() => new Redis({ ...parseAddress(address), ...connectionOptions(options) })),
+    (open) => Effect.sync(() => open.disconnect())
+  )
+  return yield* Effect.callback<string>((resume) => {
+    const end = (cause: unknown) => resume(Effect.succeed(String(cause)))
+    client.on("error", end).on("message", (_, message: string) => onHello(message))
+    client.subscribe(helloChannel).catch(end)
+  })
+}, Effect.scoped)

@@ -1,0 +1,217 @@
+/** What keeps a fail-over from working, or makes one lose data. The rules about a server and about replication are those of a Cluster. */
+import { differences, fewOf, listed, plural, type Rule, rule } from "@coterie/election/rules"
+
+import { answers, moment } from "../../valkey/core/facts/serverFacts.ts"
+import { serverRules } from "../../valkey/core/rules/allRules.ts"
+import { type Group, isAt, membersOf, priorityOf, type SentinelFacts } from "./facts.ts"
+import { isUnreached, missedBy, votesNeeded } from "./vote.ts"
+
+/** Sentinels hear of each other's news, and reconnect, within this many ms. */
+const gossip = 5000
+
+const inWatched =
+  <Case>(detect: (group: Group) => ReadonlyArray<Case>) =>
+  ({ isOutOfReach, shards }: SentinelFacts) =>
+    shards
+      .filter(({ views }) => views.length > 0 && !isOutOfReach)
+      .flatMap((group) => detect(group).map((found) => ({ ...found, group, subject: group.name })))
+
+const unwatched = rule({
+  code: "sentinel.unwatched",
+  level: "note",
+  explains: ["host.singlePointOfFailure"],
+  detect: ({ shards, unheard }: SentinelFacts) =>
+    shards
+      .filter(({ sentinels }) => sentinels.length === 0 && unheard === undefined)
+      .map((group) => ({ members: [group.primary.name], group })),
+  summary: ({ group: { primary, replicas } }) =>
+    replicas.length === 0
+      ? `${primary.name} is a single server, so nothing takes over if it stops`
+      : `no Sentinel watches ${primary.name}, so no replica takes over if it stops`,
+  page: {
+    meaning:
+      "No Sentinel watches a primary, so nothing replaces it when it stops. Its restart is downtime. Sentinels that have all stopped look the same to `check`.",
+    seen: "No client of the servers listens on the channel `__sentinel__:hello`.",
+    remedy: "If you need a fail-over, run a replica and three Sentinels, on separate hosts."
+  }
+})
+
+const tooFew = rule({
+  code: "sentinel.tooFew",
+  level: "problem",
+  explainsAll: ["group.noQuorum"],
+  detect: inWatched((group) => {
+    const [needed, count] = [votesNeeded(group), group.sentinels.length]
+    const level = needed > count ? ("problem" as const) : ("note" as const)
+    return needed < count ? [] : [{ members: [], needed, count, level }]
+  }),
+  summary: ({ count, group, needed }) =>
+    `a fail-over of ${group.name} needs ${plural(needed, "Sentinel")}, and ${needed > count ? `only ${count} ${count === 1 ? "is" : "are"} known` : "there is none to spare"}`,
+  remedy: ({ count, group }) =>
+    count < 3
+      ? "run three Sentinels, on separate hosts"
+      : `run SENTINEL SET ${group.name} quorum ${Math.floor(count / 2) + 1} on each Sentinel`,
+  page: {
+    meaning:
+      "A fail-over needs both `quorum` and a majority of all known Sentinels. If that is more than there are, it can never happen. If it takes all of them, this is a note.",
+    seen: "`SENTINEL MASTERS` shows the quorum, and `SENTINEL SENTINELS` the known Sentinels.",
+    remedy: "Run at least three Sentinels, and set `quorum` to a majority of them."
+  }
+})
+
+const noCandidate = rule({
+  code: "sentinel.noCandidate",
+  level: "problem",
+  detect: inWatched((group) =>
+    group.replicas.every((replica) => priorityOf(group, replica) === 0)
+      ? [{ members: membersOf(group).map(({ name }) => name) }]
+      : []
+  ),
+  summary: ({ group: { name, replicas } }) =>
+    `the Sentinels could not fail ${name} over: ${replicas.length === 0 ? "it has no replica" : "every replica has replica-priority 0"}`,
+  remedy: ({ group }) =>
+    group.replicas.length === 0 ? "add a replica" : "give a replica a replica-priority above 0",
+  page: {
+    meaning: "The Sentinels have no replica that they may promote.",
+    seen: "The primary has no replica, or `INFO` shows priority 0 on each.",
+    remedy: "Add a replica, or set `replica-priority` above 0 on one, and keep it with `CONFIG REWRITE`."
+  }
+})
+
+const disagree = rule({
+  code: "sentinel.disagree",
+  level: "problem",
+  lasts: gossip,
+  detect: inWatched(({ primary, views }) => {
+    const stale = views.filter((view) => !isAt(primary, view.primary.address))
+    const named = [...new Set(stale.map((view) => view.primary.address))]
+    return stale.length === 0 ? [] : [{ members: stale.map(({ of }) => of.address), named }]
+  }),
+  summary: ({ group, members, named }) =>
+    `the Sentinels disagree on the primary of ${group.name}: ${listed(named)} at ${fewOf(members)}, and ${group.primary.name} elsewhere`,
+  remedy: ({ group }) =>
+    `check the network between the Sentinels; to correct one, run SENTINEL REMOVE ${group.name} there, and monitor ${group.primary.name} anew`,
+  page: {
+    meaning:
+      "Sentinels name different primaries, so clients may write to a server whose data will be dropped. That is normal for a moment after a fail-over.",
+    seen: "`SENTINEL MASTERS` at each Sentinel. The primary with the highest `config-epoch` counts.",
+    remedy:
+      "Check the network between the Sentinels. To correct one, run `SENTINEL REMOVE` and `SENTINEL MONITOR` there, and repeat its other settings."
+  }
+})
+
+const secondPrimary = rule({
+  code: "sentinel.secondPrimary",
+  level: "problem",
+  lasts: moment,
+  explains: ["copy.cutOff"],
+  detect: inWatched(({ primary, replicas }) =>
+    answers(primary) && primary.primaryId === undefined
+      ? replicas
+          .filter((server) => answers(server) && server.primaryId === undefined)
+          .map(({ name }) => ({ members: [name], name }))
+      : []
+  ),
+  summary: ({ group, name }) =>
+    `${name} acts as a second primary of ${group.name}, so what clients write to it will be lost`,
+  remedy: ({ group }) =>
+    `keep clients away from it; the Sentinels make it a replica of ${group.primary.name} once they reach it, which drops its data`,
+  page: {
+    meaning:
+      "A server that should be a replica accepts writes. A former primary does that until the Sentinels reach it, and for about 10 s more.",
+    seen: "`INFO` shows the role of a primary, and the Sentinels name another server.",
+    remedy:
+      "Keep clients away from it, and save what they wrote there. Then let the Sentinels reach it, or run `REPLICAOF` on it."
+  }
+})
+
+const cutOff = rule({
+  code: "sentinel.cutOff",
+  level: "problem",
+  lasts: gossip,
+  detect: inWatched((group) =>
+    [...membersOf(group), ...group.sentinels].flatMap((member) => {
+      const found = (what: string) => [{ members: [member.address], what }]
+      if (isUnreached(group, member))
+        return found(`the Sentinels of ${group.name} cannot reach ${member.address}`)
+      if ("primaryId" in member || member.answer === undefined) return []
+      if (!group.views.some(({ of }) => of === member))
+        return found(`the Sentinel ${member.address} no longer watches ${group.name}`)
+      const missed = missedBy(group, member)
+      return missed.length === 0 ? [] : found(`the Sentinel ${member.address} cannot reach ${fewOf(missed)}`)
+    })
+  ),
+  summary: ({ what }) => what,
+  remedy:
+    "check the network between them, and monitor, auth-user, auth-pass and sentinel-pass on the Sentinels",
+  page: {
+    meaning:
+      "A member runs, but Sentinels cannot reach it or log in to it. They don't promote such a replica, and a Sentinel that is cut off cannot take part in a fail-over.",
+    seen: "The member answers Coterie, and a Sentinel marks it `s_down` or `disconnected`, or does not know it.",
+    remedy:
+      "Check the network and the announced addresses. Compare `monitor`, `auth-user`, `auth-pass` and `sentinel-pass` on the Sentinels."
+  }
+})
+
+const tilt = rule({
+  code: "sentinel.tilt",
+  level: "problem",
+  lasts: 45_000,
+  detect: ({ sentinels }: SentinelFacts) =>
+    sentinels
+      .filter(({ answer }) => answer?.isTilted)
+      .map(({ address }) => ({ members: [address], address })),
+  summary: ({ address }) => `the Sentinel ${address} is in TILT mode, and takes no action`,
+  remedy: "it ends 30 s after the last stall; if it persists, check the host's clock, processor and disk",
+  page: {
+    meaning: "A Sentinel was stalled, or its clock jumped. It starts no fail-over for the next 30 s.",
+    seen: "`INFO` shows `sentinel_tilt:1`.",
+    remedy: "Wait. If it persists, check the clock, the processor and the disk of its host."
+  }
+})
+
+const settingsDiffer = rule({
+  code: "sentinel.settingsDiffer",
+  level: "note",
+  detect: inWatched(({ views }) => {
+    const found = differences(
+      views.map(({ downAfterMillis, of, quorum }) => ({
+        name: of.address,
+        settings: { quorum: String(quorum), "down-after-milliseconds": String(downAfterMillis) }
+      }))
+    )
+    const members = [...new Set(found.flatMap(({ odd }) => odd))]
+    return found.length === 0 ? [] : [{ members, settings: found.map(({ setting }) => setting) }]
+  }),
+  summary: ({ group, settings }) => `the Sentinels of ${group.name} differ in ${listed(settings)}`,
+  remedy: "Sentinels don't share their settings: run SENTINEL SET on each",
+  page: {
+    meaning:
+      "Sentinels have different settings for one primary, so a fail-over depends on which of them remain.",
+    seen: "Coterie compares `quorum` and `down-after-milliseconds` in `SENTINEL MASTERS`.",
+    remedy: "Run the same `SENTINEL SET` on each Sentinel."
+  }
+})
+
+/** The primaries of one Sentinel are unrelated, so servers are compared only within a group. */
+const inEachGroup = (shared: (typeof serverRules)[number]): Rule<SentinelFacts> => ({
+  ...shared,
+  find: ({ client, shards }) =>
+    shards.flatMap((group) => {
+      const servers = membersOf(group)
+      return shared.find({ client, servers, answering: servers.filter(answers), shards: [group] })
+    })
+})
+
+/** The rules for servers outside a Cluster, and for their Sentinels. */
+export const sentinelRules: ReadonlyArray<Rule<SentinelFacts>> = [
+  secondPrimary,
+  disagree,
+  tooFew,
+  noCandidate,
+  cutOff,
+  tilt,
+  ...serverRules.map(inEachGroup),
+  settingsDiffer,
+  unwatched
+]

@@ -1,0 +1,55 @@
+/** Whether the Sentinels of a group could fail it over. */
+import type { ReplicaCopy } from "@coterie/election"
+
+import {
+  type Group,
+  instanceIn,
+  isUp,
+  membersOf,
+  type Sentinel,
+  type View,
+  type WatchedServer
+} from "./facts.ts"
+
+/** A fail-over needs both `quorum` and a majority of all known Sentinels, dead ones included. */
+export const votesNeeded = ({ sentinels, views }: Group): number =>
+  Math.max(Math.floor(sentinels.length / 2) + 1, ...views.map(({ quorum }) => quorum))
+
+const misses = (view: View, member: Sentinel | WatchedServer): boolean => {
+  const instance = instanceIn(view, member)
+  // A Sentinel never lists the replica of a replica, but it should know every peer.
+  return instance === undefined ? !("primaryId" in member) : !isUp(instance)
+}
+
+/** Whether the member answers us, though none of the Sentinels can reach it. */
+export const isUnreached = ({ views }: Group, member: Sentinel | WatchedServer): boolean => {
+  const others = views.filter(({ of }) => of !== member)
+  return member.answer !== undefined && others.length > 0 && others.every((view) => misses(view, member))
+}
+
+/** The members that this Sentinel cannot reach, though we and another Sentinel can. */
+export const missedBy = (group: Group, sentinel: Sentinel): ReadonlyArray<string> => {
+  const view = group.views.find(({ of }) => of === sentinel)
+  if (view === undefined) return []
+  return [...membersOf(group), ...group.sentinels]
+    .filter((member) => member !== sentinel && member.answer !== undefined)
+    .filter((member) => misses(view, member) && !isUnreached(group, member))
+    .map(({ address }) => address)
+}
+
+/** A Sentinel that refuses us may still vote, and then its peers say so. */
+export const voterState = (group: Group, sentinel: Sentinel): ReplicaCopy["state"] => {
+  const { answer, failure } = sentinel
+  if (answer === undefined) {
+    const isReported = group.views.some((view) => isUp(instanceIn(view, sentinel)))
+    const mayRun = group.views.length === 0 && ["certificate", "login"].includes(failure?.cause ?? "")
+    return isReported || mayRun ? "unknown" : "down"
+  }
+  const isWatching = group.views.some(({ of }) => of === sentinel)
+  const isCutOff = isUnreached(group, sentinel) || missedBy(group, sentinel).length > 0
+  return answer.isTilted || !isWatching || isCutOff ? "cutOff" : "current"
+}
+
+/** Whether enough Sentinels are known to be ready for a fail-over. */
+export const hasQuorum = (group: Group): boolean =>
+  group.sentinels.filter((sentinel) => voterState(group, sentinel) === "current").length >= votesNeeded(group)

@@ -1,0 +1,157 @@
+/** Finds the servers and Sentinels from any one of them, and asks each. One that is silent is a fact like any other. */
+import { Clock, Duration, Effect, FiberSet, Latch, Result } from "effect"
+
+import type { ServerStatus } from "../valkey/ClusterSurvey.ts"
+import { causeOf } from "../valkey/core/refusals.ts"
+import { withGreeting } from "../valkey/readGreeting.ts"
+import { ValkeyCommandFailed } from "../valkey/ValkeyClient.ts"
+import { askSentinel, askServer, mayBeWatched } from "./ask.ts"
+import { type Connections, listenForSentinels } from "./connections.ts"
+import { membersIn, neighboursOf, peersOf, senderOf, serversOf } from "./core/members.ts"
+import type { SentinelStatus, Survey, Surveyed } from "./Survey.ts"
+
+/** How long one member may take, so that one which hangs leaves time for those that are found later. */
+const answerMillis = 2500
+
+/** Each Sentinel greets once in this time. */
+const helloMillis = 2300
+
+/** Asks all members within `timeout`. Fails only if none is known: no configured address can be read, and none ever could. */
+export type TakeSurvey = (
+  timeout: Duration.Duration,
+  isThorough: boolean
+) => Effect.Effect<Survey, ValkeyCommandFailed>
+
+/** Each survey begins with the members of the last, so it goes on while the configured addresses are down. */
+export const makeSurvey = (connections: Connections): TakeSurvey => {
+  const modes = new Map<string, string>()
+  let last: Survey = { servers: [], sentinels: [] }
+  return Effect.fnUntraced(function* (timeout, isThorough) {
+    const search = yield* makeSearch(connections, timeout, isThorough)
+    const failures: Array<ValkeyCommandFailed> = []
+    const enter = Effect.fnUntraced(function* (address: string) {
+      const mode = modes.get(address) ?? (yield* search.inTime(address, connections.modeAt(address)))
+      const detail = "it is a server of a Cluster, whose backend.kind is valkey"
+      if (mode === "cluster")
+        return yield* new ValkeyCommandFailed({ address, command: "INFO", isRefusal: true, detail })
+      modes.set(address, mode)
+      return mode === "sentinel" ? search.visitSentinel(address) : search.visitServer(address)
+    })
+    for (const { address } of last.sentinels) search.visitSentinel(address)
+    for (const { address } of last.servers) search.visitServer(address)
+    yield* Effect.forEach(
+      connections.options.nodes,
+      (address) => Effect.catch(enter(address), (failure) => Effect.sync(() => failures.push(failure))),
+      { concurrency: "unbounded" }
+    )
+    const { asked, greeted, refusals } = yield* search.finish
+    const known = [...last.servers, ...last.sentinels].map(({ address }) => address)
+    const survey = membersIn(asked, [...known, ...greeted])
+    const [failure] = [...failures, ...refusals]
+    if (survey.servers.length + survey.sentinels.length === 0 && failure !== undefined) return yield* failure
+    last = survey
+    return survey
+  }, Effect.scoped)
+}
+
+/** Asks each address once, as soon as an answer names it. */
+const makeSearch = Effect.fnUntraced(function* (
+  { options, toSentinel, toServer }: Connections,
+  timeout: Duration.Duration,
+  isThorough: boolean
+) {
+  const deadline = (yield* Clock.currentTimeMillis) + Duration.toMillis(timeout)
+  const atMost = (millis: number) =>
+    Effect.map(Clock.currentTimeMillis, (now) => Math.min(millis, deadline - now))
+  const visits = yield* FiberSet.make()
+  const start = yield* FiberSet.runtime(visits)()
+  const servers = new Map<string, Surveyed<ServerStatus>>()
+  const sentinels = new Map<string, Surveyed<SentinelStatus>>()
+  const [greeted, refusals] = [new Set<string>(), new Array<ValkeyCommandFailed>()]
+  const hasSentinel = Latch.makeUnsafe()
+  let unheard: Survey["unheard"]
+
+  const inTime = Effect.fnUntraced(function* <A>(
+    address: string,
+    ask: Effect.Effect<A, ValkeyCommandFailed>
+  ) {
+    return yield* Effect.timeoutOrElse(Effect.catch(ask, withGreeting), {
+      duration: yield* atMost(answerMillis),
+      orElse: () =>
+        Effect.fail(
+          new ValkeyCommandFailed({ address, command: "INFO", isRefusal: false, detail: "timed out" })
+        )
+    })
+  })
+
+  const visitor =
+    <Answer>(
+      found: Map<string, Surveyed<Answer>>,
+      ask: (address: string) => Effect.Effect<Answer, ValkeyCommandFailed>,
+      goOn: (answer: Answer, address: string) => Effect.Effect<unknown>
+    ) =>
+    (address: string): void => {
+      if (found.has(address)) return
+      found.set(address, { address, aliases: [] })
+      start(
+        Effect.flatMap(Effect.result(inTime(address, ask(address))), (result) => {
+          if (Result.isSuccess(result)) {
+            found.set(address, { address, aliases: [], answer: result.success })
+            return goOn(result.success, address)
+          }
+          const { failure } = result
+          found.set(address, {
+            address,
+            aliases: [],
+            failure: { cause: causeOf(failure), detail: failure.detail }
+          })
+          return Effect.sync(() => refusals.push(failure))
+        })
+      )
+    }
+
+  const onHello = (message: string) => {
+    const sender = senderOf(message)
+    if (sender === undefined) return
+    greeted.add(sender)
+    visitSentinel(sender)
+  }
+
+  /** A server does not know its Sentinels, but they greet each other through it. */
+  const listenAt = Effect.fnUntraced(function* (address: string, answer: ServerStatus) {
+    if (!(yield* mayBeWatched(toServer, address, answer))) return
+    unheard ??= "silent"
+    if ((yield* listenForSentinels(options, address, onHello)).includes("NOPERM")) unheard = "denied"
+  })
+
+  const visitServer: (address: string) => void = visitor(
+    servers,
+    (address) => askServer(toServer, address, isThorough),
+    Effect.fnUntraced(function* (answer, address) {
+      for (const neighbour of neighboursOf(answer)) visitServer(neighbour)
+      // A Sentinel that is known already has a head start.
+      const listen = Effect.delay(listenAt(address, answer), sentinels.size > 0 ? 100 : 0)
+      yield* Effect.timeoutOption(Effect.raceFirst(hasSentinel.await, listen), yield* atMost(helloMillis))
+    })
+  )
+
+  const visitSentinel: (address: string) => void = visitor(
+    sentinels,
+    (address) => askSentinel(toSentinel, address),
+    (answer) => {
+      for (const server of serversOf(answer)) visitServer(server)
+      for (const peer of peersOf(answer)) visitSentinel(peer)
+      return hasSentinel.open
+    }
+  )
+
+  const finish = Effect.map(FiberSet.awaitEmpty(visits), () => {
+    const asked: Survey = {
+      servers: [...servers.values()],
+      sentinels: [...sentinels.values()],
+      ...(sentinels.size === 0 && unheard !== undefined && { unheard })
+    }
+    return { asked, greeted, refusals }
+  })
+  return { finish, inTime, visitSentinel, visitServer }
+})
