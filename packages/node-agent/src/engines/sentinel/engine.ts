@@ -28,7 +28,7 @@ export const sentinel = defineEngine({
         "primaries:",
         "  mode: advise # `act` returns the primary to the server with the best replica-priority"
       ],
-      command: "why"
+      command: "history"
     }
   },
   diagnosis: Effect.promise(async () => (await import("./diagnosis.ts")).diagnosis),

@@ -49,7 +49,7 @@ const primariesKeys = {
   mode: withDefault(
     oneOf("advise", "act"),
     "advise",
-    "Valkey Cluster: `advise` names the fail-overs that would place the primaries better; with `act` the elected agent starts them."
+    "Valkey and Redis: `advise` names the fail-overs that would place the primaries better; with `act` the elected agent starts them."
   ),
   cooldown: withDefault(
     durationBetween("1s", "7d"),
@@ -83,8 +83,16 @@ const valkeyEngines = (config: Pick<RuntimeConfig, "backend" | "backends">) =>
 export const valkeyEngine = (config: Pick<RuntimeConfig, "backend" | "backends">): ValkeyEngine | undefined =>
   valkeyEngines(config)[0]
 
-/** Refuses a second Valkey Cluster. */
+/** Refuses a second Valkey Cluster, and a second engine with primaries. */
 export const oneValkey = (config: RuntimeConfig): ReadonlyArray<Schema.FilterIssue> =>
-  valkeyEngines(config)
+  enginesOf(config)
+    .filter(({ engine }) => engine.kind === "valkey" || engine.kind === "sentinel")
     .slice(1)
-    .map(({ path }) => issueAt(path, "is a second Valkey Cluster; an agent balances only one"))
+    .map(({ engine, path }) =>
+      issueAt(
+        path,
+        engine.kind === "valkey" && valkeyEngines(config).length > 1
+          ? "is a second Valkey Cluster; an agent balances only one"
+          : "is a second Valkey or Redis; an agent places the primaries of only one"
+      )
+    )

@@ -21,7 +21,7 @@ const valkey = valkeyKind((cluster) =>
   )
 )
 
-/** The engine `valkey`, and `coterie rebalance`, `why shard`, `why node` and `pin slot`. Needs `drain` and `groups`. Shares the key `rebalancer.interval` and its line of the status with `rebalancer`. */
+/** The engines `valkey` and `sentinel`, and `coterie rebalance`, `why shard`, `why node` and `pin slot`. Needs `drain` and `groups`. Shares the key `rebalancer.interval` and its line of the status with `rebalancer`. */
 export const slots = defineFeature({
   name: "slots",
   config: slotsSections,
@@ -37,7 +37,7 @@ export const slots = defineFeature({
   ): Promise<Layer.Layer<never, AgentFailed, Groups | Overrides | Runtime | Workloads>> => {
     const engine = valkeyEngine(config)
     return engine === undefined
-      ? (await import("./offLayer.ts")).offLayer
+      ? (await import("./offLayer.ts")).offLayer(config)
       : (await import("./layer.ts")).slotsLayer(engine, config)
   }
 })

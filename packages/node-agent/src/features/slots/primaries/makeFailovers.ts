@@ -8,6 +8,7 @@ import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
 import { gather, livingAgents } from "../../../runtime/peers/gather.ts"
 import { Groups } from "../../groups/Groups.ts"
 import type { LeaderCause } from "../../groups/history/LeaderChange.ts"
+import { failoversTotal } from "./failoversTotal.ts"
 import type { RoleWatch } from "./watchRoles.ts"
 
 /** The fail-overs of this agent. */
@@ -25,11 +26,6 @@ export interface Failovers {
 
 /** Whether an agent moves slots or fails a shard over. It does both when an operator asks it, and need not lead for that. */
 const movingCall = PeerCall.make({ name: "slots.moving", reply: Schema.Boolean })
-
-const failoversTotal = Metric.counter("slots_failovers_total", {
-  description: "Fail-overs that this agent asked for, by outcome: moved, denied, timedOut or unknown",
-  incremental: true
-})
 
 /** Answers the other agents until the scope closes. */
 export const makeFailovers = Effect.fnUntraced(function* (
