@@ -74,7 +74,11 @@ const isolated = [
 
 /** The programs of the engine's versions, oldest first. NATS 2.11 is left out: it often fails to recover a stream after a kill. */
 export const serversOf = (engine: EngineName): ReadonlyArray<string> =>
-  requireVersions(engine === "redis" ? "redis8" : engine, "the trial of the diagnosis")
+  (engine === "sentinel"
+    ? (["redis", "redis8", "valkey"] as const)
+    : [engine === "redis" ? "redis8" : engine]
+  )
+    .flatMap((name) => requireVersions(name, "the trial of the diagnosis"))
     .flatMap(({ program }) => program ?? [])
     .slice(engine === "nats" ? -1 : 0)
 

@@ -1,7 +1,7 @@
 /** Valkey and Redis Cluster, beside `--cluster check`. n1, n2 and n3 are primaries; n4, n5 and n6 are their replicas. */
 import { writeFileSync } from "node:fs"
 
-import { pollUntil } from "@coterie/tools-engines"
+import { pollUntil, type TlsFiles } from "@coterie/tools-engines"
 
 import { demand, type Engine, type Fault, type Servers } from "../Engine.ts"
 import { commonFaults, diskFull, killed, largeValue, retry, wrongPassword } from "../faults.ts"
@@ -112,6 +112,17 @@ const ownFaults: ReadonlyArray<Fault> = [
   }
 ]
 
+/** The settings of a server that speaks only TLS. */
+export const tlsLines = (port: number, tls: TlsFiles): ReadonlyArray<string> => [
+  "port 0",
+  `tls-port ${port}`,
+  `tls-cert-file ${tls.certificate}`,
+  `tls-key-file ${tls.key}`,
+  `tls-ca-cert-file ${tls.authority}`,
+  "tls-auth-clients no",
+  "tls-replication yes"
+]
+
 const argumentsOf =
   (server: "valkey" | "redis"): Engine["serverArguments"] =>
   ({ host, peerPort, port: announced, zone }, { data, password: own, port, tls }) => {
@@ -141,16 +152,7 @@ const argumentsOf =
       ...(server === "valkey" ? [`availability-zone ${zone}`] : []),
       ...(tls === undefined
         ? [`port ${port}`, `cluster-announce-port ${announced}`]
-        : [
-            "port 0",
-            `tls-port ${port}`,
-            `tls-cert-file ${tls.certificate}`,
-            `tls-key-file ${tls.key}`,
-            `tls-ca-cert-file ${tls.authority}`,
-            "tls-auth-clients no",
-            "tls-cluster yes",
-            "tls-replication yes"
-          ])
+        : [...tlsLines(port, tls), "tls-cluster yes"])
     ]
     writeFileSync(`${data}.conf`, lines.join("\n"))
     return [`${data}.conf`]
