@@ -15,7 +15,7 @@ const nats = "name: jobs, kind: nats, url: nats://127.0.0.1:4222"
 const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]>> = {
   "an unknown engine": [
     "backends: [{ name: a, kind: redis }]",
-    ['$:2:29  backends.0.kind: expected one of rqlite, etcd, nats, valkey, got "redis"']
+    ['$:2:29  backends.0.kind: expected one of rqlite, etcd, nats, valkey, sentinel, got "redis"']
   ],
   "a reserve without its percent sign": [
     "rebalancer: { memoryReserve: 20 }",
@@ -23,7 +23,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   ],
   "an engine of no kind": [
     "backends: [{ name: a }]",
-    ["$:2:12  backends.0.kind: is required: one of rqlite, etcd, nats, valkey"]
+    ["$:2:12  backends.0.kind: is required: one of rqlite, etcd, nats, valkey, sentinel"]
   ],
   "a key that no engine has": [
     `backends: [{ ${etcd}, colour: red }]`,
@@ -63,7 +63,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
     `backends: [{ ${etcd}, dataFolder: /data, servers: [], token_file: t }]`,
     [
       "$:2:78  backends.0.dataFolder: is only for kind: rqlite; the kind here is etcd",
-      "$:2:94  backends.0.servers: is only for kind: nats, valkey; the kind here is etcd",
+      "$:2:94  backends.0.servers: is only for kind: nats, valkey, sentinel; the kind here is etcd",
       "$:2:110  backends.0.token_file: is only for kind: nats; the kind here is etcd"
     ]
   ],
@@ -121,7 +121,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   ],
   "keys of an engine that is not there": [
     "backend: { tls: { verify: false } }",
-    ["$:2:10  backend.kind: is required: one of none, rqlite, etcd, nats, valkey"]
+    ["$:2:10  backend.kind: is required: one of none, rqlite, etcd, nats, valkey, sentinel"]
   ],
   "a Valkey Cluster by the address of another engine": [
     "backend: { kind: valkey, url: http://127.0.0.1:6379, servers: [nats://127.0.0.1:4222] }",

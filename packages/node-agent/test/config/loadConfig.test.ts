@@ -199,7 +199,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   ],
   "an address without an engine": [
     "cluster: prod\nbackend: { url: http://127.0.0.1:4001 }\n",
-    ["$:2:10  backend.kind: is required: one of none, rqlite, etcd, nats, valkey"]
+    ["$:2:10  backend.kind: is required: one of none, rqlite, etcd, nats, valkey, sentinel"]
   ],
   "two sources of groups": [
     "cluster: prod\nbackend: { kind: rqlite, url: http://127.0.0.1:4001, dataFolder: /data }\n",

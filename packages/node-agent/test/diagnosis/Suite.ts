@@ -19,6 +19,8 @@ export interface Suite {
   readonly folders: ReadonlyArray<string>
   /** By name: the recording, such as "etcd/healthy", and its edit. */
   readonly edits: Readonly<Record<string, readonly [recording: string, edit: Edit]>>
+  /** The codes of the rules that it shares with an engine whose suite has their cases. */
+  readonly borrows?: RegExp
   /** Reverses every list of members, and keeps the address that was asked. */
   readonly reorder?: Edit
   /** By right: makes the answers what they are without it. */

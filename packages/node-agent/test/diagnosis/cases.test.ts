@@ -34,7 +34,9 @@ for (const suite of suites)
       const judged = await Promise.all(cases.map(({ recording }) => judge(suite, recording)))
       const fired = judged.flatMap(({ reading }) => reading.findings.map(({ code }) => code))
       const declared = (await Effect.runPromise(rulesOf(suite.kind))).map(({ code }) => code)
-      assert.sameMembers([...new Set(fired.filter((code) => !/^(check|engine)\./.test(code)))], declared)
+      const borrowed = declared.filter((code) => suite.borrows?.test(code) === true)
+      const covered = [...fired.filter((code) => !/^(check|engine)\./.test(code)), ...borrowed]
+      assert.sameMembers([...new Set(covered)], declared)
     })
 
     forAll("merges no findings that say different things", (_, { reading }, name) => {

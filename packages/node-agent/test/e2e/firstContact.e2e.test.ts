@@ -328,14 +328,9 @@ it.skipIf(lacks("valkey"))(
     )
 )
 
-for (const [engine, scheme, flags, sentence] of [
-  [
-    "valkey",
-    "valkey",
-    ["--save", "", "--bind", "127.0.0.1", "--port"],
-    "is a standalone Valkey or Redis server"
-  ],
-  ["nats", "nats", ["--addr", "127.0.0.1", "--port"], "is NATS without JetStream"]
+for (const [engine, scheme, flags, code, sentence] of [
+  ["valkey", "valkey", ["--save", "", "--bind", "127.0.0.1", "--port"], 0, "is a single server"],
+  ["nats", "nats", ["--addr", "127.0.0.1", "--port"], 5, "is NATS without JetStream"]
 ] as const)
   it.skipIf(lacks(engine))(`a single ${engine} server gets one sentence`, long, (context) =>
     withEngines(
@@ -355,10 +350,9 @@ for (const [engine, scheme, flags, sentence] of [
           () => readFile(logPath, "utf8"),
           (log) => /ready/i.test(log)
         )
-        expect(await run(["check", ...patient, `${scheme}://127.0.0.1:${port}`])).toMatchObject({
-          code: 5,
-          stderr: expect.stringContaining(sentence) as string
-        })
+        const checked = await run(["check", ...patient, `${scheme}://127.0.0.1:${port}`])
+        expect(checked.stdout + checked.stderr).toContain(sentence)
+        expect(checked.code).toBe(code)
       })
     )
   )

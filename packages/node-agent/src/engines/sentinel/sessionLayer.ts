@@ -10,6 +10,7 @@ import { Duration, Effect, Schema } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
 import { hostOf } from "../../core/hostOf.ts"
+import { noServer, serverLabel } from "../../runtime/cluster/core/labels.ts"
 import { namesOf } from "../../runtime/engines/core/agentsBeside.ts"
 import type { OpenOptions } from "../../runtime/engines/EngineKind.ts"
 import type { EngineNodes, EngineSession } from "../../runtime/engines/EngineSession.ts"
@@ -78,7 +79,8 @@ export const open = Effect.fnUntraced(function* (
       })
     },
     removal: Effect.succeed({
-      resolve: () => Effect.fail(noRemoval),
+      resolve: ({ labels }) =>
+        labels?.[serverLabel] === noServer ? Effect.undefined : Effect.fail(noRemoval),
       step: () => Effect.die(noRemoval.problem)
     })
   }

@@ -28,8 +28,8 @@ const loginFlags = {
     "File with the password; for NATS without a user, with the token"
   ),
   credentialsFile: text("credentials-file", "FILE", "NATS: file with a JWT and its key"),
-  systemUsername: text("system-username", "NAME", "NATS: user of the system account"),
-  systemPasswordFile: text("system-password-file", "FILE", "NATS: file with that user's password"),
+  systemUsername: text("system-username", "NAME", "User of the system account of NATS, or of Sentinels"),
+  systemPasswordFile: text("system-password-file", "FILE", "File with that user's password"),
   systemCredentialsFile: text("system-credentials-file", "FILE", "NATS: credentials of the system account"),
   tlsCa: tlsFile("tls-ca", "cacert", "PEM file of the authority that signed the engine's certificate"),
   tlsCert: tlsFile("tls-cert", "cert", "PEM file of the client certificate"),

@@ -9,12 +9,13 @@ import { isUnreached, missedBy, votesNeeded } from "./vote.ts"
 /** Sentinels hear of each other's news, and reconnect, within this many ms. */
 const gossip = 5000
 
-const inWatched =
-  <Case>(detect: (group: Group) => ReadonlyArray<Case>) =>
-  ({ isOutOfReach, shards }: SentinelFacts) =>
-    shards
-      .filter(({ views }) => views.length > 0 && !isOutOfReach)
-      .flatMap((group) => detect(group).map((found) => ({ ...found, group, subject: group.name })))
+const inWatched = <Case>(
+  { isOutOfReach, shards }: SentinelFacts,
+  detect: (group: Group) => ReadonlyArray<Case>
+) =>
+  shards
+    .filter(({ views }) => views.length > 0 && !isOutOfReach)
+    .flatMap((group) => detect(group).map((found) => ({ ...found, group, subject: group.name })))
 
 const unwatched = rule({
   code: "sentinel.unwatched",
@@ -40,11 +41,12 @@ const tooFew = rule({
   code: "sentinel.tooFew",
   level: "problem",
   explainsAll: ["group.noQuorum"],
-  detect: inWatched((group) => {
-    const [needed, count] = [votesNeeded(group), group.sentinels.length]
-    const level = needed > count ? ("problem" as const) : ("note" as const)
-    return needed < count ? [] : [{ members: [], needed, count, level }]
-  }),
+  detect: (facts: SentinelFacts) =>
+    inWatched(facts, (group) => {
+      const [needed, count] = [votesNeeded(group), group.sentinels.length]
+      const level = needed > count ? ("problem" as const) : ("note" as const)
+      return needed < count ? [] : [{ members: [], needed, count, level }]
+    }),
   summary: ({ count, group, needed }) =>
     `a fail-over of ${group.name} needs ${plural(needed, "Sentinel")}, and ${needed > count ? `only ${count} ${count === 1 ? "is" : "are"} known` : "there is none to spare"}`,
   remedy: ({ count, group }) =>
@@ -62,11 +64,12 @@ const tooFew = rule({
 const noCandidate = rule({
   code: "sentinel.noCandidate",
   level: "problem",
-  detect: inWatched((group) =>
-    group.replicas.every((replica) => priorityOf(group, replica) === 0)
-      ? [{ members: membersOf(group).map(({ name }) => name) }]
-      : []
-  ),
+  detect: (facts: SentinelFacts) =>
+    inWatched(facts, (group) =>
+      group.replicas.every((replica) => priorityOf(group, replica) === 0)
+        ? [{ members: membersOf(group).map(({ name }) => name) }]
+        : []
+    ),
   summary: ({ group: { name, replicas } }) =>
     `the Sentinels could not fail ${name} over: ${replicas.length === 0 ? "it has no replica" : "every replica has replica-priority 0"}`,
   remedy: ({ group }) =>
@@ -82,11 +85,12 @@ const disagree = rule({
   code: "sentinel.disagree",
   level: "problem",
   lasts: gossip,
-  detect: inWatched(({ primary, views }) => {
-    const stale = views.filter((view) => !isAt(primary, view.primary.address))
-    const named = [...new Set(stale.map((view) => view.primary.address))]
-    return stale.length === 0 ? [] : [{ members: stale.map(({ of }) => of.address), named }]
-  }),
+  detect: (facts: SentinelFacts) =>
+    inWatched(facts, ({ primary, views }) => {
+      const stale = views.filter((view) => !isAt(primary, view.primary.address))
+      const named = [...new Set(stale.map((view) => view.primary.address))]
+      return stale.length === 0 ? [] : [{ members: stale.map(({ of }) => of.address), named }]
+    }),
   summary: ({ group, members, named }) =>
     `the Sentinels disagree on the primary of ${group.name}: ${listed(named)} at ${fewOf(members)}, and ${group.primary.name} elsewhere`,
   remedy: ({ group }) =>
@@ -105,13 +109,14 @@ const secondPrimary = rule({
   level: "problem",
   lasts: moment,
   explains: ["copy.cutOff"],
-  detect: inWatched(({ primary, replicas }) =>
-    answers(primary) && primary.primaryId === undefined
-      ? replicas
-          .filter((server) => answers(server) && server.primaryId === undefined)
-          .map(({ name }) => ({ members: [name], name }))
-      : []
-  ),
+  detect: (facts: SentinelFacts) =>
+    inWatched(facts, ({ primary, replicas }) =>
+      answers(primary) && primary.primaryId === undefined
+        ? replicas
+            .filter((server) => answers(server) && server.primaryId === undefined)
+            .map(({ name }) => ({ members: [name], name }))
+        : []
+    ),
   summary: ({ group, name }) =>
     `${name} acts as a second primary of ${group.name}, so what clients write to it will be lost`,
   remedy: ({ group }) =>
@@ -129,18 +134,21 @@ const cutOff = rule({
   code: "sentinel.cutOff",
   level: "problem",
   lasts: gossip,
-  detect: inWatched((group) =>
-    [...membersOf(group), ...group.sentinels].flatMap((member) => {
-      const found = (what: string) => [{ members: [member.address], what }]
-      if (isUnreached(group, member))
-        return found(`the Sentinels of ${group.name} cannot reach ${member.address}`)
-      if ("primaryId" in member || member.answer === undefined) return []
-      if (!group.views.some(({ of }) => of === member))
-        return found(`the Sentinel ${member.address} no longer watches ${group.name}`)
-      const missed = missedBy(group, member)
-      return missed.length === 0 ? [] : found(`the Sentinel ${member.address} cannot reach ${fewOf(missed)}`)
-    })
-  ),
+  detect: (facts: SentinelFacts) =>
+    inWatched(facts, (group) =>
+      [...membersOf(group), ...group.sentinels].flatMap((member) => {
+        const found = (what: string) => [{ members: [member.address], what }]
+        if (isUnreached(group, member))
+          return found(`the Sentinels of ${group.name} cannot reach ${member.address}`)
+        if ("primaryId" in member || member.answer === undefined) return []
+        if (!group.views.some(({ of }) => of === member))
+          return found(`the Sentinel ${member.address} no longer watches ${group.name}`)
+        const missed = missedBy(group, member)
+        return missed.length === 0
+          ? []
+          : found(`the Sentinel ${member.address} cannot reach ${fewOf(missed)}`)
+      })
+    ),
   summary: ({ what }) => what,
   remedy:
     "check the network between them, and monitor, auth-user, auth-pass and sentinel-pass on the Sentinels",
@@ -173,16 +181,17 @@ const tilt = rule({
 const settingsDiffer = rule({
   code: "sentinel.settingsDiffer",
   level: "note",
-  detect: inWatched(({ views }) => {
-    const found = differences(
-      views.map(({ downAfterMillis, of, quorum }) => ({
-        name: of.address,
-        settings: { quorum: String(quorum), "down-after-milliseconds": String(downAfterMillis) }
-      }))
-    )
-    const members = [...new Set(found.flatMap(({ odd }) => odd))]
-    return found.length === 0 ? [] : [{ members, settings: found.map(({ setting }) => setting) }]
-  }),
+  detect: (facts: SentinelFacts) =>
+    inWatched(facts, ({ views }) => {
+      const found = differences(
+        views.map(({ downAfterMillis, of, quorum }) => ({
+          name: of.address,
+          settings: { quorum: String(quorum), "down-after-milliseconds": String(downAfterMillis) }
+        }))
+      )
+      const members = [...new Set(found.flatMap(({ odd }) => odd))]
+      return found.length === 0 ? [] : [{ members, settings: found.map(({ setting }) => setting) }]
+    }),
   summary: ({ group, settings }) => `the Sentinels of ${group.name} differ in ${listed(settings)}`,
   remedy: "Sentinels don't share their settings: run SENTINEL SET on each",
   page: {

@@ -1,0 +1,52 @@
+import { sentinel } from "../../../src/engines/sentinel/engine.ts"
+import type { Edit, Suite } from "../Suite.ts"
+
+/** Applies the edit to both surveys of an inspection. */
+const inEach =
+  (edit: Edit): Edit =>
+  (inspection) => {
+    for (const survey of inspection.earlier ? [inspection, inspection.earlier] : [inspection]) edit(survey)
+  }
+
+const answersOf = (members) => members.flatMap(({ answer }) => answer ?? [])
+const watchesIn = ({ sentinels }) => answersOf(sentinels).flatMap(({ watches }) => watches)
+const primaryIn = ({ servers }) => answersOf(servers).find(({ fields }) => fields.master_host === undefined)
+
+const denying = (command: string, field: "settings" | "users") =>
+  inEach(({ servers }) => {
+    for (const answer of answersOf(servers).filter((one) => (one[field] ?? undefined) !== undefined)) {
+      answer[field] = null
+      answer.denied.push(command)
+    }
+  })
+
+const healthy = (edit: Edit) => ["sentinel/healthy", inEach(edit)] as const
+
+export const sentinelSuite: Suite = {
+  kind: sentinel,
+  folders: ["sentinel"],
+  borrows: /^valkey\./,
+  edits: {
+    "a-sentinel-in-tilt": healthy(({ sentinels }) => (sentinels[0].answer.isTilted = true)),
+    "a-sentinel-that-watches-nothing": healthy(({ sentinels }) => (sentinels[0].answer.watches = [])),
+    "down-after-differs": healthy((survey) => (watchesIn(survey)[0].downAfterMillis = 30_000)),
+    "quorum-takes-all-sentinels": healthy((survey) => {
+      for (const watch of watchesIn(survey)) watch.quorum = 3
+    }),
+    "user-only-on-the-primary": healthy((survey) => primaryIn(survey).users.push("app")),
+    "primary-without-masterauth": healthy((survey) => {
+      for (const { settings } of answersOf(survey.servers))
+        Object.assign(settings, { requirepass: "set", masterauth: "set" })
+      primaryIn(survey).settings.masterauth = "unset"
+    }),
+    "primary-without-persistence": healthy((survey) => (primaryIn(survey).fields.aof_enabled = "0"))
+  },
+  reorder: inEach((survey) => {
+    const lists = watchesIn(survey).flatMap(({ replicas, sentinels }) => [replicas, sentinels])
+    for (const list of [survey.servers, survey.sentinels, ...lists]) list.reverse()
+  }),
+  withoutRight: {
+    "+config|get": denying("CONFIG GET", "settings"),
+    "+acl|users": denying("ACL USERS", "users")
+  }
+}
