@@ -11,6 +11,7 @@ import {
   selfSigned,
   startEtcdCluster,
   startNatsCluster,
+  startRedisSetup,
   startRqliteCluster,
   startValkeyCluster
 } from "@coterie/tools-engines"
@@ -323,6 +324,65 @@ it.skipIf(lacks("valkey"))(
           await setMode(agents, "act")
           await eventually(keysLeft, (count) => Number(count) < 12_000)
           await setMode(agents, "advise")
+        })
+      })
+    )
+)
+
+it.skipIf(lacks("redis"))(
+  "Redis with Sentinel: a hand-over without agents, and the agents' way back to the best priority",
+  long,
+  (context) =>
+    withEngines(
+      context,
+      Effect.gen(function* () {
+        const setup = yield* startRedisSetup({ engine: "redis", topology: "sentinel" })
+        for (const { command } of setup.sentinels) {
+          yield* command(
+            "SENTINEL",
+            "SET",
+            "main",
+            "down-after-milliseconds",
+            "20000",
+            "failover-timeout",
+            "30000"
+          )
+          yield* command("SENTINEL", "DEBUG", "INFO-PERIOD", "500")
+        }
+        const { primary, replicas } = yield* setup.settled("key")
+        yield* primary.command("CONFIG", "SET", "replica-priority", "10")
+        yield* replicas[0].command("CONFIG", "SET", "replica-priority", "20")
+        const [preferred, second, third, entry] = [primary, ...replicas, setup.sentinels[0]].map(({ node }) =>
+          addressOf(node)
+        )
+        yield* Effect.promise(async () => {
+          await check([second], ({ status }) => status === "ok")
+          await eventually(
+            () => run(["leader", "main", "--transfer", second, "--engine", entry, ...patient]),
+            ({ code }) => code === 0
+          )
+
+          const { agents } = await initAndStart([entry])
+          const [{ coterie, shows }] = agents
+          await shows(
+            "/v1/status",
+            new RegExp(`${preferred} has a better priority.*primaries.mode is advise`)
+          )
+          expect((await coterie("leader", "main", "--transfer", third)).stderr).toContain(
+            `would promote ${preferred}`
+          )
+          for (const { edit, hangUp } of agents) {
+            await edit((text) => `${text.replace("mode: advise", "mode: act")}  cooldown: 1s\n`)
+            hangUp()
+          }
+          await eventually(
+            () => coterie("history", "main"),
+            ({ stdout }) => stdout.includes(`${preferred} has a better priority`)
+          )
+          expect((await coterie("leader", "main")).stdout).toContain(preferred)
+          expect((await coterie("why", "group", "main")).stdout).toContain(
+            `${preferred} is the primary of main`
+          )
         })
       })
     )

@@ -13,7 +13,7 @@ import { hostOf } from "../../core/hostOf.ts"
 import { noServer, serverLabel } from "../../runtime/cluster/core/labels.ts"
 import { namesOf } from "../../runtime/engines/core/agentsBeside.ts"
 import type { OpenOptions } from "../../runtime/engines/EngineKind.ts"
-import type { EngineNodes, EngineSession } from "../../runtime/engines/EngineSession.ts"
+import type { EngineNodes, EngineProblem, EngineSession } from "../../runtime/engines/EngineSession.ts"
 import { HandOverFailed } from "../../runtime/engines/HandOver.ts"
 import { problemOf, valkeyConnection } from "../valkey/connection.ts"
 import type { SentinelConfig } from "./config.ts"
@@ -64,8 +64,9 @@ export const open = Effect.fnUntraced(function* (
   const session: EngineSession = {
     inspect,
     inspectTimeout,
-    nodes: Effect.map(inspect({ timeout: inspectTimeout }), (reading) =>
-      nodesIn(reading, engine.url, address)
+    nodes: inspect({ timeout: inspectTimeout }).pipe(
+      Effect.tap(requireLogin),
+      Effect.map((reading) => nodesIn(reading, engine.url, address))
     ),
     restartObstacle: Effect.catch(driver.unrest, ({ message }) => Effect.succeed(message)),
     handOver: {
@@ -90,6 +91,12 @@ export const open = Effect.fnUntraced(function* (
 const noRemoval = {
   problem: "Coterie neither replaces nor removes a server outside a Cluster, or a Sentinel",
   remedy: "stop it when coterie ok-to-stop agrees, and then run SENTINEL RESET on each Sentinel, 30 s apart"
+}
+
+/** A Sentinel may answer without the login that its servers demand. */
+const requireLogin = ({ members }: EngineReading): Effect.Effect<void, EngineProblem> => {
+  const silence = members.find((member) => member.silence?.cause === "login")?.silence
+  return silence === undefined ? Effect.void : Effect.fail({ kind: "Unauthorized", detail: silence.detail })
 }
 
 /** Each server gets an agent. So does a Sentinel on a host without a server, because the agents need a majority too. */

@@ -1,5 +1,6 @@
 /** Valkey and Redis under Sentinel, beside `SENTINEL CKQUORUM` and `INFO`. n2 is the primary, n1 and n3 are replicas, and n4 to n6 are Sentinels. */
-import { existsSync, readFileSync, writeFileSync } from "node:fs"
+import { chmodSync, chownSync, existsSync, readFileSync, writeFileSync } from "node:fs"
+import { join } from "node:path"
 
 import { demand, type Engine, type Fault, type Scene, type Servers } from "../Engine.ts"
 import { killed, retry } from "../faults.ts"
@@ -48,6 +49,9 @@ const serverArguments: Engine["serverArguments"] = (server, { data, password, po
     ...kept
   ]
   writeFileSync(file, `${lines.join("\n")}\n`)
+  // A Sentinel checks that its own user id may write the file.
+  chownSync(file, server.port, 0)
+  chmodSync(join(data, "../../.."), 0o711)
   return [file, ...(isSentinel ? ["--sentinel"] : [])]
 }
 
