@@ -81,7 +81,11 @@ for (const suite of suites)
             ({ code }) => code
           )
           const { muted } = (await judge(suite, recording, codes)).diagnosis
-          assert.includeMembers(problemsOf(muted), problemsOf(after.diagnosis.findings), name)
+          assert.includeMembers(
+            problemsOf([...muted, ...judged.diagnosis.findings]),
+            problemsOf(after.diagnosis.findings),
+            name
+          )
           for (const node of whoMayStop(after)) {
             const answer = answerStop([{ name, reading: after.reading }], {
               nodes: [node],

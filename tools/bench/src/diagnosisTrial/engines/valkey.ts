@@ -76,7 +76,7 @@ const ownFaults: ReadonlyArray<Fault> = [
     inject: async ({ leader }) => ({
       members: [leader.name],
       words: "min-replicas|too ?few ?replicas|noReplicas",
-      repair: await setConfig(leader, "min-replicas-to-write", "2")
+      repair: await setConfig(leader, "min-replicas-to-write", "3")
     })
   },
   {

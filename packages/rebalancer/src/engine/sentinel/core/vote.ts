@@ -4,6 +4,8 @@ import type { ReplicaCopy } from "@coterie/election"
 import {
   type Group,
   instanceIn,
+  isAt,
+  isFailingOver,
   isUp,
   membersOf,
   type Sentinel,
@@ -45,9 +47,13 @@ export const voterState = (group: Group, sentinel: Sentinel): ReplicaCopy["state
     const mayRun = group.views.length === 0 && ["certificate", "login"].includes(failure?.cause ?? "")
     return isReported || mayRun ? "unknown" : "down"
   }
-  const isWatching = group.views.some(({ of }) => of === sentinel)
-  const isCutOff = isUnreached(group, sentinel) || missedBy(group, sentinel).length > 0
-  return answer.isTilted || !isWatching || isCutOff ? "cutOff" : "current"
+  const { primary, views } = group
+  const named = views.find(({ of }) => of === sentinel)?.primary.address
+  const isInformed = isAt(primary, named) || (named !== undefined && views.some(isFailingOver))
+  // One that takes the primary for dead still votes.
+  const isCutOff =
+    isUnreached(group, sentinel) || missedBy(group, sentinel).some((name) => name !== primary.name)
+  return answer.isTilted || !isInformed || isCutOff ? "cutOff" : "current"
 }
 
 /** Whether enough Sentinels are known to be ready for a fail-over. */

@@ -125,7 +125,7 @@ const improvable = ({ groups, members }: EngineReading, kind: FailureDomain["kin
         voters > (group.copiesMin ?? 1) &&
         sizes.reduce((sum, size) => sum + size, 0) - Math.max(0, ...sizes) >= promoted
       )
-    const spare = voters - majorityOf(voters)
+    const spare = voters - Math.max(majorityOf(voters), group.votesMin ?? 0)
     return sizes.reduce((sum, size) => sum + Math.min(size, spare), 0) >= voters
   }
 }
