@@ -29,7 +29,7 @@ export const nextStep = (order: Order, view: View): Step => {
     ...unplaced(order, view),
     ...(blockers.length === 0 ? [] : blockersOf(planTurns(order, atBest(view))))
   ]
-  if (lasting.length > 0) return { _tag: "Refuse", reasons: lasting }
+  if (lasting.length > 0) return { _tag: "Refuse", reasons: [...lasting, ...scopeAdvice(order, plan)] }
   if (view.obstacle !== undefined) return wait(view.obstacle)
   const [next] = plan
   // The first turn begins only when all can follow. Later, a passing state holds up only the turns that it concerns.
@@ -48,6 +48,13 @@ const blockersOf = (plan: ReadonlyArray<PlannedTurn>): ReadonlyArray<string> => 
     ([reason, same]) => `not ok to stop ${fewOf(same.flatMap(({ members }) => members))}: ${reason}`
   )
 }
+
+const scopeAdvice = ({ by }: Order, plan: ReadonlyArray<PlannedTurn>): ReadonlyArray<string> =>
+  plan.some(({ members, reasons }) => members.length > 1 && reasons.length > 0)
+    ? [
+        `each turn stops a whole ${by}; if the command can stop a single node, use {node} or {port} in it, and --by node`
+      ]
+    : []
 
 /** A member of unknown place may stop in any turn. */
 const unplaced = ({ by, left }: Order, { nodes }: View): ReadonlyArray<string> => {
