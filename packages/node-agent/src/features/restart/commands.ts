@@ -49,8 +49,4 @@ export const restartCommand = (features: ReadonlyArray<Feature>) =>
         () => import("./cli/restart.ts"),
         ({ restart }) => restart(features, wanted)
       )
-  ).pipe(
-    Command.withDescription(
-      "Restart the engine's nodes one at a time, leaders last: coterie restart -- ssh {host} systemctl restart etcd"
-    )
-  )
+  ).pipe(Command.withDescription("Restart the engine's nodes one at a time, with your command"))
