@@ -55,6 +55,25 @@ describe("resolve", () => {
     assert.deepStrictEqual(shown([cutOff, { ...expires, explains: undefined }]), ["problem expires a"])
   })
 
+  it("keeps the first of the findings that explain each other", () => {
+    const silent = finding("member.silent", "problem", ["a"], { cause: "refused" })
+    const own = { ...silent, summary: "the engine's own", explains: undefined }
+    assert.deepStrictEqual(
+      resolve([own, silent]).findings.map(({ summary }) => summary),
+      [own.summary]
+    )
+    const circle = [
+      finding("disk", "outage", ["a"], { explains: ["log"] }),
+      finding("log", "outage", ["a"], { explains: ["disk", "copy.cutOff"] })
+    ]
+    assert.deepStrictEqual(shown([cutOff, ...circle]), ["outage disk a"])
+  })
+
+  it("drops no finding of an engine without rules for another of them", () => {
+    const own = { ...cutOff, explains: undefined }
+    assert.lengthOf(shown([own, { ...own, summary: "of another group" }, { ...own, code: "disk" }]), 3)
+  })
+
   it("hides no worse finding", () =>
     assert.lengthOf(shown([cutOff, finding("disk", "note", ["a"], { explains: ["copy.cutOff"] })]), 2))
 

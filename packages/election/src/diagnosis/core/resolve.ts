@@ -36,15 +36,8 @@ export const resolve = (
       .map((finding) => (finding.level === "note" ? afterLasting(finding, ageOf(finding)) : finding))
       .toSorted((a, b) => rankOf(a) - rankOf(b))
   )
-  const shown = distinct.filter(({ code }) => !muted.includes(code))
-  const causes = Map.groupBy(
-    shown.flatMap((cause) => consequencesOf(cause).map((code) => ({ cause, code }))),
-    ({ code }) => code
-  )
-  const isExplained = (finding: Finding): boolean =>
-    causes.get(finding.code)?.some(({ cause }) => cause !== finding && explains(cause, finding)) === true
   return {
-    findings: shown.filter((finding) => !isExplained(finding)).map(finished),
+    findings: withoutConsequences(distinct.filter(({ code }) => !muted.includes(code))).map(finished),
     muted: distinct.filter(({ code }) => muted.includes(code)).map(finished)
   }
 }
@@ -59,6 +52,27 @@ const firstOfEach = (findings: ReadonlyArray<Finding>): ReadonlyArray<Finding> =
     ).values()
   ].flatMap((same) => same.slice(0, 1))
 
+/** A finding goes only if one that stays explains it, directly or not. So of findings that explain each other, the first stays. */
+const withoutConsequences = (findings: ReadonlyArray<Finding>): ReadonlyArray<Finding> => {
+  const byCode = Map.groupBy(findings, ({ code }) => code)
+  const effectsOf = (cause: Finding) =>
+    consequencesOf(cause)
+      .flatMap((code) => byCode.get(code) ?? [])
+      .filter((effect) => effect !== cause && explains(cause, effect))
+  const explained = new Set(findings.flatMap(effectsOf))
+  const [kept, covered] = [new Set<Finding>(), new Set<Finding>()]
+  const cover = (finding: Finding): void => {
+    if (covered.has(finding)) return
+    covered.add(finding)
+    effectsOf(finding).forEach(cover)
+  }
+  for (const finding of [...findings.filter((one) => !explained.has(one)), ...findings]) {
+    if (!covered.has(finding)) kept.add(finding)
+    cover(finding)
+  }
+  return findings.filter((finding) => kept.has(finding))
+}
+
 const ofCopies = ["copy.cutOff", "copy.behind", "group.twoLeaders"]
 const ofSilence = ["member.silent", ...ofCopies]
 
@@ -70,6 +84,8 @@ const consequencesOf = ({ cause, explains, explainsAll = [], level }: Finding): 
 
 /** No finding hides a worse one, except that the cause of a member's silence stands in for that silence. */
 const explains = (cause: Finding, effect: Finding): boolean => {
+  // An engine without rules has left out its own consequences already.
+  if ((cause.explains ?? cause.explainsAll ?? effect.explains) === undefined) return false
   const isOfSilence = cause.cause !== undefined && ofSilence.includes(effect.code)
   if (!isOfSilence && rankOf(cause) > rankOf(effect)) return false
   return (
