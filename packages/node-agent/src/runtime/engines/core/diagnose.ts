@@ -3,6 +3,7 @@ import type { EngineReading, Finding } from "@coterie/election"
 import { applyRules, resolve, type ResolveOptions } from "@coterie/election/rules"
 
 import { titleOf } from "./leadership.ts"
+import { unreadableRule } from "./rules/reading.ts"
 import { type RemedyOptions, sharedFacts } from "./sharedFacts.ts"
 import { firstRules, lastRules } from "./sharedRules.ts"
 import { type FailureDomain, failureDomains, lossOf } from "./survival.ts"
@@ -29,10 +30,12 @@ export interface DiagnoseOptions extends ResolveOptions, RemedyOptions {}
 
 /** Judges a reading. */
 export const diagnose = (reading: EngineReading, options: DiagnoseOptions = {}): EngineDiagnosis => {
-  const facts = sharedFacts(reading, options)
+  // Where nothing was read, nothing else could keep the verdict from being ok.
+  const accepted = options.muted?.filter((code) => code !== unreadableRule.code)
+  const facts = sharedFacts(reading, options, accepted)
   const { findings, muted } = resolve(
     [...applyRules(firstRules, facts), ...reading.findings, ...applyRules(lastRules, facts)],
-    options
+    { ...options, muted: accepted }
   )
   return {
     verdict: findings.every(({ level }) => level === "note") ? "ok" : "degraded",

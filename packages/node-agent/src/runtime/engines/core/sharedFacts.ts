@@ -32,14 +32,19 @@ export interface SharedFacts extends RemedyOptions {
   readonly failing: ReadonlySet<string> | undefined
 }
 
-/** Works out the facts once for all rules. */
-export const sharedFacts = (reading: EngineReading, options: RemedyOptions = {}): SharedFacts => {
+/** Works out the facts once for all rules. A `muted` finding does not keep the groups from being judged. */
+export const sharedFacts = (
+  reading: EngineReading,
+  options: RemedyOptions = {},
+  muted: ReadonlyArray<string> = []
+): SharedFacts => {
   const { findings, groups, members } = reading
   const outages = findings.filter(({ level }) => level === "outage")
+  const shown = findings.filter(({ code }) => !muted.includes(code))
   return {
     ...options,
     reading,
-    groups: isPartialView(reading) ? [] : groups,
+    groups: isPartialView({ ...reading, findings: shown }) ? [] : groups,
     silent: new Set(
       members.flatMap(({ isOutOfReach, name, silence }) =>
         silence === undefined || isOutOfReach === true ? [] : [name]

@@ -16,7 +16,8 @@ export const unreadableRule = rule({
   summary: ({ summary }) => summary,
   remedy: ({ remedy }) => remedy,
   page: {
-    meaning: "An agent or `check` cannot read the engine's groups, or the health of its members.",
+    meaning:
+      "An agent or `check` cannot read the engine's groups, or the health of its members. This finding cannot be muted.",
     seen: "The request fails or times out. The finding quotes the error.",
     remedy: "Mend the cause that it names. If the engine has thousands of groups, raise `--timeout`."
   }
