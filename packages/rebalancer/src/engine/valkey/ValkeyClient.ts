@@ -83,7 +83,7 @@ export const makeSend: (
           const isRefusal = cause instanceof Error && cause.name === "ReplyError"
           // A server that was frozen, or cut off, never says that its connection is gone.
           if (!isRefusal) forget(address, connection)
-          const detail = isRefusal ? cause.message : (connection.problem ?? describe(cause))
+          const detail = isRefusal ? describe(cause) : (connection.problem ?? describe(cause))
           return new ValkeyCommandFailed({ address, command, isRefusal, detail })
         }
       })
@@ -121,4 +121,6 @@ const tlsOptions = ({ key, ...tls }: NonNullable<ValkeyOptions["tls"]>) => ({
   ...(key === undefined ? {} : { key: Redacted.value(key) })
 })
 
-const describe = (cause: unknown): string => (cause instanceof Error ? cause.message : String(cause))
+/** A server repeats the arguments of a command that it does not know. Those of a renamed `AUTH` or `MIGRATE` are a password or keys. */
+const describe = (cause: unknown): string =>
+  (cause instanceof Error ? cause.message : String(cause)).replace(/, with args beginning with:.*/s, "")
