@@ -30,7 +30,9 @@ export const runCheck = Effect.fnUntraced(
       format === "nagios"
         ? showNagios(Effect.flatMap(prepared, ({ check }) => check))
         : (format === "prometheus" ? showMetrics : showReport)(yield* prepared)
-    return yield* Option.isSome(flags.watch) ? printAgain(show, flags.watch.value) : show
+    return yield* Option.isSome(flags.watch)
+      ? printAgain(show, flags.watch.value, format !== undefined)
+      : show
   },
   // The report says what the drivers would log.
   Effect.provideService(References.MinimumLogLevel, "None")
