@@ -76,7 +76,7 @@ const isolated = [
 export const serversOf = (engine: EngineName): ReadonlyArray<string> =>
   (engine === "sentinel"
     ? (["redis", "redis8", "valkey"] as const)
-    : [engine === "redis" ? "redis8" : engine]
+    : ([engine === "redis" ? "redis8" : engine] as const)
   )
     .flatMap((name) => requireVersions(name, "the trial of the diagnosis"))
     .flatMap(({ program }) => program ?? [])

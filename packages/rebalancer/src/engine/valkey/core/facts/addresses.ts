@@ -4,7 +4,7 @@ import type { ClusterFacts, ClusterServer } from "./ClusterFacts.ts"
 import { answers, fieldOf, refusalOf } from "./serverFacts.ts"
 
 /** Whether nothing at all answers at its address. */
-export const isUnreached = (server: ClusterServer): boolean =>
+const isUnreached = (server: ClusterServer): boolean =>
   !answers(server) &&
   refusalOf(server) === undefined &&
   ["refused", "timedOut", "nameNotFound", "unknown"].includes(server.failure?.cause ?? "")
