@@ -95,4 +95,4 @@ const explains = (cause: Finding, effect: Finding): boolean => {
   )
 }
 
-const finished = ({ explains: _, explainsAll: __, ...finding }: Finding): Finding => finding
+const finished = ({ explains: _explains, explainsAll: _explainsAll, ...finding }: Finding): Finding => finding

@@ -1,4 +1,4 @@
-import { expect, it } from "@effect/vitest"
+import { assert, it } from "@effect/vitest"
 import { Console, Duration, Effect } from "effect"
 import { TestClock, TestConsole } from "effect/testing"
 
@@ -11,7 +11,7 @@ it.effect("--watch with --json keeps remarks and failures out of the data", () =
     const show = Effect.all([note("a remark"), Console.log("{}"), Effect.fail("found 1 problem")])
     yield* Effect.forkChild(Effect.provideService(printAgain(show, Duration.seconds(2)), Json, true))
     yield* TestClock.adjust("1 second")
-    expect(yield* TestConsole.logLines).toEqual(["{}"])
-    expect(yield* TestConsole.errorLines).toEqual(["a remark", "coterie: found 1 problem"])
+    assert.deepStrictEqual(yield* TestConsole.logLines, ["{}"])
+    assert.deepStrictEqual(yield* TestConsole.errorLines, ["a remark", "coterie: found 1 problem"])
   })
 )
